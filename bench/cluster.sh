@@ -35,9 +35,9 @@ get() { curl --silent --max-time 5 "http://127.0.0.1:$((api + $1))$2"; }
 operations() { get 0 /metrics | awk '$1 == "creto_operations_total" {print $2}'; }
 commit_of() { get "$1" /v1/node/status | jq '.commit_index // 0'; }
 
-ask_batch() { load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --seconds 8 --txs 16000; }
+ask_batch() { load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --seconds 8 --txs 48000; }
 ask_minute() {
-    load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --seconds 64 --txs 128000 >"$home/load" &
+    load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --seconds 64 --txs 256000 >"$home/load" &
     local bench=$! before now
     until [ "$(operations)" -gt 300 ]; do sleep 0.1; done # more than the accounts of the load
     before=$(operations)

@@ -59,6 +59,7 @@ void cr_log_close(struct cr_log *log)
     if (log->fd >= 0) cr_files_close(log->options.io, log->fd);
     if (log->spare.fd >= 0) cr_files_close(log->options.io, log->spare.fd);
     if (log->folder >= 0) cr_files_close(log->options.io, log->folder); /* gives the lock back */
+    pthread_mutex_destroy(&log->floor_lock);
     free(log->buffer);
     free(log->path);
     free(log);
@@ -130,6 +131,15 @@ static enum cr_err rotate(struct cr_log *log, struct cr_store_failure *failure)
     store_relaxed(&log->bytes,
                   (uint64_t)index * log->options.segment_bytes + CR_SEGMENT_HEADER_BYTES);
     return CR_OK;
+}
+
+enum cr_err cr_log_begin_segment(struct cr_log *log, struct cr_store_failure *failure)
+{
+    enum cr_err err = cr_log_write(log, failure);
+    if (err == CR_OK) err = rotate(log, failure);
+    if (err == CR_OK) err = write_buffer(log, failure);
+    if (err != CR_OK || cr_files_sync(log->options.io, log->fd)) return err;
+    return cr_log_fail(log, "sync", log->index, failure);
 }
 
 /* Makes room for `bytes` bytes in the current segment and in the buffer. */

@@ -86,9 +86,21 @@ CR_MUST_CHECK enum cr_err cr_log_peek(struct cr_log *log, struct cr_log_position
                                       enum cr_log_kind *kind, uint8_t *buffer, size_t buffer_bytes,
                                       size_t *count);
 
+/* From any thread. It never falls. */
+struct cr_log_floor cr_log_floor(struct cr_log *log);
+/* Raises the floor durably, and then deletes the segments below it. Their records are
+ * CR_ERR_NOT_FOUND. All records before the position must be durable. One thread at a time, beside
+ * the one that appends. A failure leaves the log usable. */
+CR_MUST_CHECK enum cr_err cr_log_prune(struct cr_log *log, const struct cr_log_floor *floor,
+                                       struct cr_store_failure *failure);
+/* Goes on in a new segment, so that all records so far can be pruned. */
+CR_MUST_CHECK enum cr_err cr_log_begin_segment(struct cr_log *log,
+                                               struct cr_store_failure *failure);
+
 struct cr_log_stats {
-    uint64_t records; /* durable ones */
-    uint64_t bytes, syncs, segments, torn_bytes_cut;
+    uint64_t records;         /* durable ones */
+    uint64_t bytes, segments; /* pruned ones included */
+    uint64_t syncs, torn_bytes_cut;
     uint64_t sync_us_last, sync_us_max;
     uint64_t unreadable; /* reads of records that are damaged, or that the disk does not give */
     uint64_t prepare_failures; /* rises when there is no space for the next segment: a warning while

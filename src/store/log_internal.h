@@ -56,7 +56,20 @@ struct cr_log {
     _Atomic uint64_t unreadable; /* relaxed, from any thread */
 
     struct cr_segment_files files;
+
+    pthread_mutex_t floor_lock;
+    struct cr_log_floor floor;
+    uint32_t first_file; /* older segments are deleted; of the thread that prunes */
 };
+
+/* log_floor.c */
+#define CR_LOG_FLOOR_NAME "floor"
+/* Reads the floor of the log in this folder. CR_ERR_CORRUPT: the file is damaged.
+ * CR_ERR_MISMATCH, CR_ERR_VERSION; CR_ERR_IO and errno. */
+CR_MUST_CHECK enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
+                                            const struct cr_hash *genesis_id,
+                                            struct cr_log_floor *out);
+void cr_log_delete_pruned(struct cr_log *log);
 
 /* Remembers the failure for ever and returns it. */
 enum cr_err cr_log_fail(struct cr_log *log, const char *what, uint32_t index,

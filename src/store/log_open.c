@@ -25,9 +25,9 @@ _Static_assert(CR_LOG_RECORD_BYTES_MAX + CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEA
 
 struct recovery {
     struct cr_log *log;
-    uint32_t files_count; /* segments 0 .. files_count - 1 are there */
+    uint32_t files_count; /* the segments from the floor to files_count - 1 are there */
     uint32_t used_count;  /* up to the last one that has a header */
-    uint64_t floor;       /* the guard knows that every record up to here was durable */
+    uint64_t durable;     /* the guard knows that every record up to here was durable */
     uint64_t sequence;    /* of the next record */
     uint8_t *image;       /* of one segment */
     size_t image_bytes;   /* what the file had of it; the rest is zero */
@@ -63,8 +63,28 @@ static enum cr_err corrupt(const struct recovery *recovery, uint32_t index, uint
     return cr_log_refuse(recovery->log, what, recovery->failure);
 }
 
+static enum cr_err read_floor(struct recovery *recovery)
+{
+    struct cr_log *log = recovery->log;
+    const enum cr_err err =
+        cr_log_floor_read(log->options.io, log->folder, &log->genesis_id, &log->floor);
+    if (err == CR_ERR_IO) return cr_store_fail_errno(recovery->failure, "read files in", log->path);
+    if (err == CR_ERR_CORRUPT)
+        return cr_log_refuse(log, "the file 'floor' of the log is damaged", recovery->failure);
+    if (err != CR_OK) {
+        return cr_store_fail(
+            recovery->failure, err, "the log '%s' %s", log->path,
+            err == CR_ERR_VERSION
+                ? "has a newer format; run a newer program"
+                : "belongs to another genesis: put the genesis.json back that it began with");
+    }
+    recovery->durable = cr_max(recovery->durable, log->floor.position.sequence - 1);
+    return CR_OK;
+}
+
 struct count {
-    uint32_t found, end;
+    uint32_t floor, found, end; /* segments below `floor` are not counted */
+    uint32_t least;
 };
 
 static bool count_file(void *argument, const char *name)
@@ -72,7 +92,8 @@ static bool count_file(void *argument, const char *name)
     struct count *count = argument;
     uint32_t index;
     if (!cr_segment_parse_name(name, &index)) return true;
-    count->found++;
+    if (index < count->least) count->least = index;
+    if (index >= count->floor) count->found++;
     if (index >= count->end) count->end = index + 1;
     return true;
 }
@@ -80,19 +101,21 @@ static bool count_file(void *argument, const char *name)
 /* Segments are numbered without gaps; anything else in the folder is not ours. */
 static enum cr_err count_files(struct recovery *recovery)
 {
-    const struct cr_log *log = recovery->log;
-    struct count count = {0};
+    struct cr_log *log = recovery->log;
+    const uint32_t floor = log->floor.position.segment;
+    struct count count = {.floor = floor, .end = floor > 0 ? floor + 1 : 0, .least = floor};
     if (!cr_files_list(log->options.io, log->folder, count_file, &count))
         return cr_store_fail_errno(recovery->failure, "list", log->path);
-    if (count.found != count.end) {
+    if (count.found != count.end - floor) {
         char what[100];
         (void)snprintf(what, sizeof what,
                        "the log has %" PRIu32 " of its %" PRIu32
                        " segment files: put the others back, or else",
-                       count.found, count.end);
+                       count.found, count.end - floor);
         return cr_log_refuse(log, what, recovery->failure);
     }
     recovery->files_count = count.end;
+    log->first_file = count.least;
     return CR_OK;
 }
 
@@ -151,7 +174,8 @@ static enum cr_err check_header(struct recovery *recovery, uint32_t index,
  * segment is read. */
 static enum cr_err find_last(struct recovery *recovery)
 {
-    for (uint32_t i = recovery->files_count; i-- > 0;) {
+    const uint32_t floor = recovery->log->floor.position.segment;
+    for (uint32_t i = recovery->files_count; i-- > floor;) {
         const enum cr_err err = load(recovery, i, CR_SEGMENT_HEADER_BYTES);
         if (err != CR_OK) return err;
         struct cr_segment_header header;
@@ -169,7 +193,7 @@ static enum cr_err find_last(struct recovery *recovery)
         recovery->sequence = header.first_sequence;
         return check_header(recovery, i, &header);
     }
-    return CR_OK;
+    return floor > 0 ? corrupt(recovery, floor, 0) : CR_OK;
 }
 
 /* Finds the end of the log. */
@@ -186,12 +210,12 @@ static enum cr_err scan_last(struct recovery *recovery)
         log->offset = scan.end;
         log->bytes = (uint64_t)log->index * log->options.segment_bytes + scan.end;
     }
-    if (recovery->sequence - 1 >= recovery->floor) return CR_OK;
+    if (recovery->sequence - 1 >= recovery->durable) return CR_OK;
     if (recovery->used_count > 0) return corrupt(recovery, log->index, log->offset);
     return cr_store_fail(recovery->failure, CR_ERR_CORRUPT,
                          "the log '%s' is empty, but the guard knows %" PRIu64
                          " durable records: is another folder configured? " DELETE_GUARD,
-                         log->path, recovery->floor);
+                         log->path, recovery->durable);
 }
 
 /* Files behind the end hold nothing, or what a lost machine left of a write that was not synced. A
@@ -285,12 +309,14 @@ static enum cr_err take_over(struct recovery *recovery)
 
 static enum cr_err recover(struct recovery *recovery)
 {
-    enum cr_err err = count_files(recovery);
+    enum cr_err err = read_floor(recovery);
+    if (err == CR_OK) err = count_files(recovery);
     if (err == CR_OK) err = find_last(recovery);
     if (err == CR_OK) err = scan_last(recovery);
     if (err == CR_OK) err = check_unused(recovery);
     if (err == CR_OK) err = repair(recovery);
     if (err == CR_OK) err = take_over(recovery);
+    if (err == CR_OK) cr_log_delete_pruned(recovery->log);
     return err;
 }
 
@@ -305,6 +331,7 @@ static struct cr_log *new_log(const char *path, const struct cr_hash *genesis_id
     log->folder = log->fd = log->spare.fd = -1;
     log->sequence_next = 1;
     cr_segment_files_init(&log->files, options->io, -1);
+    pthread_mutex_init(&log->floor_lock, NULL);
     log->path = strdup(path);
     log->buffer = malloc(options->buffer_bytes);
     if (log->path != NULL && log->buffer != NULL) return log;
@@ -321,7 +348,7 @@ enum cr_err cr_log_open_with(const char *path, const struct cr_hash *genesis_id,
     struct cr_log *log = new_log(path, genesis_id, options);
     struct recovery recovery = {
         .log = log,
-        .floor = durable_sequence,
+        .durable = durable_sequence,
         .sequence = 1,
         .image = malloc(options->segment_bytes),
         .failure = failure,

@@ -55,7 +55,7 @@ static enum cr_err locate(struct cr_log *log, uint64_t last, struct cr_log_posit
         at->segment++;
     }
     const enum cr_err err = find_first(log, at);
-    return err != CR_OK ? err : read_header(log, at, header);
+    return err != CR_OK ? err : locate(log, last, at, header); /* a segment may have no records */
 }
 
 static enum cr_err read_at(struct cr_log *log, uint64_t last, struct cr_log_position *at,

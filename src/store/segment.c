@@ -88,6 +88,20 @@ void cr_segment_files_deinit(struct cr_segment_files *files)
     }
 }
 
+bool cr_segment_files_remove(struct cr_segment_files *files, uint32_t index)
+{
+    struct cr_segment_file *slot = &files->slots[index % CR_SEGMENT_FILES];
+    char name[CR_SEGMENT_NAME_BYTES];
+    cr_segment_name(index, name);
+    if (!cr_files_remove(files->io, files->folder, name) && errno != ENOENT) return false;
+    pthread_mutex_lock(&slot->lock);
+    const int fd = slot->index == index ? slot->fd : -1;
+    if (fd >= 0) slot->fd = -1;
+    pthread_mutex_unlock(&slot->lock);
+    if (fd >= 0) cr_files_close(files->io, fd);
+    return true;
+}
+
 static enum cr_err read_slot(struct cr_segment_files *files, struct cr_segment_file *slot,
                              uint32_t index, uint64_t offset, uint8_t *bytes, size_t count,
                              size_t *read_count)

@@ -47,6 +47,8 @@ struct cr_segment_files {
 
 void cr_segment_files_init(struct cr_segment_files *files, const struct cr_files *io, int folder);
 void cr_segment_files_deinit(struct cr_segment_files *files);
+/* Deletes a segment and closes it, which frees its space. */
+CR_MUST_CHECK bool cr_segment_files_remove(struct cr_segment_files *files, uint32_t index);
 /* Like cr_files_read. CR_ERR_NOT_FOUND: there is no such segment. */
 CR_MUST_CHECK enum cr_err cr_segment_files_read(struct cr_segment_files *files, uint32_t index,
                                                 uint64_t offset, uint8_t *bytes, size_t count,

@@ -3,7 +3,7 @@
 #ifndef CR_WIRE_LOG_RECORD_H
 #define CR_WIRE_LOG_RECORD_H
 
-#include "base/base.h"
+#include "wire/commit.h"
 
 enum { CR_LOG_RECORD_BYTES_MAX = 4 * 1024 * 1024 };
 
@@ -17,6 +17,14 @@ struct cr_log_position {
     uint64_t sequence; /* 1 is the first record */
     uint32_t segment;  /* index of the segment file, from 0 */
     uint32_t offset;   /* of the record in it */
+};
+
+/* Where a log begins whose oldest commits were pruned, or skipped by a state sync. */
+struct cr_log_floor {
+    uint64_t commit;                 /* the log has all commits after this one; 0: it is whole */
+    struct cr_log_position position; /* they and their vertices lie here or later */
+    /* The history up to `commit` has passed this checkpoint. The log cannot show that any more. */
+    struct cr_trusted_epoch trusted;
 };
 
 #endif

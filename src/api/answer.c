@@ -7,6 +7,26 @@
 
 #include "api/request.h"
 
+/* When an allocation fails, jansson leaves a member or an item out and continues. So this file
+ * notes the failure, and the thread sends nothing of that answer. */
+static _Thread_local bool out_of_memory;
+static json_malloc_t plain_allocate;
+
+static void *allocate(size_t bytes)
+{
+    void *memory = plain_allocate(bytes);
+    if (!memory) out_of_memory = true;
+    return memory;
+}
+
+void cr_answers_init(void)
+{
+    json_free_t release;
+    if (plain_allocate) return;
+    json_get_alloc_funcs(&plain_allocate, &release);
+    json_set_alloc_funcs(allocate, release);
+}
+
 enum MHD_Result cr_request_send(struct cr_request *request, unsigned status,
                                 struct MHD_Response *response)
 {
@@ -34,14 +54,14 @@ static enum MHD_Result answer(struct cr_request *request, unsigned status, const
     return cr_request_send(request, status, response);
 }
 
-/* A line of JSON. NULL: memory is out, and the connection closes. */
+/* A line of JSON. NULL: out of memory. */
 static struct MHD_Response *response_of(json_t *json)
 {
     char *text = json ? json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
     json_decref(json);
-    if (!text) return NULL;
-    const size_t count = strlen(text);
-    char *line = realloc(text, count + 2);
+    const size_t count = text ? strlen(text) : 0;
+    char *line = text && !out_of_memory ? realloc(text, count + 2) : NULL;
+    out_of_memory = false;
     if (!line) {
         free(text);
         return NULL;
@@ -122,7 +142,10 @@ enum MHD_Result cr_answer_problem(struct cr_request *request, const struct cr_pr
 json_t *cr_json_hex(const uint8_t *bytes, size_t count)
 {
     char *text = malloc(2 * count + 1);
-    if (!text) return NULL;
+    if (!text) {
+        out_of_memory = true;
+        return NULL;
+    }
     cr_hex_encode(bytes, count, text);
     json_t *json = json_string(text);
     free(text);

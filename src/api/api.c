@@ -128,6 +128,7 @@ enum cr_err cr_api_open(const struct cr_api_config *config, struct cr_api **out,
         close(fd);
         return fail(failure, CR_ERR_FULL, "cannot serve on", config->listen, "memory is out");
     }
+    cr_answers_init();
     api->config = *config;
     pthread_mutex_init(&api->lock, NULL);
     api->clients.max = config->connections_max;

@@ -4,6 +4,7 @@
 #include "store/testing.h"
 
 #include <arpa/inet.h>
+#include <jansson.h>
 #include <sys/socket.h>
 
 #include "api/api.h"
@@ -12,6 +13,13 @@ static struct cr_node_status said;
 static struct cr_state_db *db;
 static struct cr_api *api;
 static in_port_t port;
+
+static _Atomic int allocations_left; /* of jansson: the one that makes it 0 fails */
+
+static void *allocate(size_t bytes)
+{
+    return --allocations_left == 0 ? NULL : malloc(bytes);
+}
 
 static void on_status(void *context, struct cr_node_status *out)
 {
@@ -38,6 +46,7 @@ static int set_up(void **state)
     socklen_t bytes = sizeof address;
     bool rebuilt;
     (void)state;
+    json_set_alloc_funcs(allocate, free);
     test_root_make();
     const struct test_path path = path_of("state");
     assert_int_equal(
@@ -68,21 +77,28 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* The answer begins with this status, and says this `outcome`. */
-static void expect(const char *path, const char *status, const char *outcome)
+enum { ANSWER_BYTES = 4096 };
+
+static void get(const char *path, char text[ANSWER_BYTES])
 {
-    char text[4096], wanted[64];
     size_t count = 0;
     ssize_t got = 1;
     const int fd = open_socket(connect, port);
-    const int sent = snprintf(text, sizeof text, "GET %s HTTP/1.0\r\n\r\n", path);
+    const int sent = snprintf(text, ANSWER_BYTES, "GET %s HTTP/1.0\r\n\r\n", path);
     assert_int_equal(write(fd, text, (size_t)sent), sent);
-    while (got > 0 && count + 1 < sizeof text) {
-        got = read(fd, text + count, sizeof text - 1 - count);
+    while (got > 0 && count + 1 < ANSWER_BYTES) {
+        got = read(fd, text + count, ANSWER_BYTES - 1 - count);
         count += got > 0 ? (size_t)got : 0;
     }
     close(fd);
     text[count] = 0;
+}
+
+/* The answer begins with this status, and says this `outcome`. */
+static void expect(const char *path, const char *status, const char *outcome)
+{
+    char text[ANSWER_BYTES], wanted[64];
+    get(path, text);
     snprintf(wanted, sizeof wanted, "\"outcome\":\"%s\"", outcome);
     if (strncmp(text + strlen("HTTP/1.1 "), status, 3) != 0 || !strstr(text, wanted))
         fail_msg("%s: expected %s %s, got %s", path, status, outcome, text);
@@ -114,6 +130,24 @@ static void absence_is_definite_when_the_node_is_up_to_date(void **state)
     expect("/v1/epochs/0", "404", "unknown");
 }
 
+/* Goal: a node that is out of memory leaves nothing out of an answer. Method: each allocation of
+ * one answer fails once. */
+static void answers_are_complete_or_refused(void **state)
+{
+    (void)state;
+    char whole[ANSWER_BYTES], text[ANSWER_BYTES];
+    said = (struct cr_node_status){.started = true};
+    allocations_left = 0;
+    get("/v1/node/status", whole);
+    assert_non_null(strstr(whole, " 200 "));
+    assert_true(allocations_left < -20);
+    for (int failing = -allocations_left; failing > 0; failing--) {
+        allocations_left = failing;
+        get("/v1/node/status", text);
+        if (!strstr(text, " 503 ")) assert_string_equal(strchr(text, '{'), strchr(whole, '{'));
+    }
+}
+
 /* Goal: a record that the node cannot read is not reported as missing: another node has it. */
 static void damaged_records_are_not_missing(void **state)
 {
@@ -141,6 +175,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(starting_node_knows_nothing),
         cmocka_unit_test(absence_is_definite_when_the_node_is_up_to_date),
+        cmocka_unit_test(answers_are_complete_or_refused),
         cmocka_unit_test(damaged_records_are_not_missing)};
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -206,7 +206,7 @@ enum MHD_Result cr_serve_state(struct cr_request *request)
 
 /* ---- commits ---- */
 
-/* NULL while the record is not durable: for some milliseconds after the commit. */
+/* NULL: the record cannot be read from the log. */
 static json_t *leaders_json(struct cr_request *request, const struct cr_commit_row *row,
                             uint8_t *buffer)
 {

@@ -115,6 +115,9 @@ void cr_upload_take(struct cr_request *request, const char *data, size_t count);
 void cr_upload_free(struct cr_request *request);
 
 /* ---- answers (answer.c) ---- */
+/* Call it before other threads use jansson. From then on no answer is sent that is incomplete
+ * because an allocation has failed. */
+void cr_answers_init(void);
 /* Takes the response. Afterwards the request may be gone; while it is at work it keeps the response
  * until the server has its connection again. */
 enum MHD_Result cr_request_send(struct cr_request *request, unsigned status,
@@ -159,7 +162,8 @@ void cr_request_park(void *context);
 void cr_request_leave(struct cr_request *request);
 
 /* ---- JSON form of a transaction (tx_json.c) ---- */
-/* Encodes the JSON into `bytes` (CR_TX_BYTES_MAX). On failure `why` names the field. */
+/* Encodes the JSON into `bytes` (CR_TX_BYTES_MAX). CR_ERR_FULL: out of memory. After another
+ * failure `why` names the field. */
 CR_MUST_CHECK enum cr_err cr_tx_from_json(const json_t *json, uint8_t *bytes, size_t bytes_max,
                                           size_t *count, char why[160]);
 

@@ -60,7 +60,7 @@ static enum cr_err take_bytes(const json_t *json, const char *name, const uint8_
         return complain(why, "'%s' must be a string or {\"hex\": \"...\"}", name);
     const size_t bytes = json_string_length(hex) / 2;
     *owned = malloc(bytes + 1);
-    if (!*owned) return complain(why, "memory is out");
+    if (!*owned) return CR_ERR_FULL;
     if (cr_hex_decode(json_string_value(hex), json_string_length(hex), *owned, bytes) != CR_OK)
         return complain(why, "'%s' is not hexadecimal", name);
     *out = *owned;
@@ -96,7 +96,7 @@ static enum cr_err add_op(struct cr_tx_builder *builder, const json_t *json, cha
     uint8_t *owned_value = NULL;
     struct cr_op *op = calloc(1, sizeof *op);
     enum cr_err err = CR_OK;
-    if (!op) return complain(why, "memory is out");
+    if (!op) return CR_ERR_FULL;
     if (!name) {
         err = complain(why, "'op' is missing");
     } else if (strcmp(name, "register") == 0) {
@@ -174,6 +174,7 @@ enum cr_err cr_tx_from_json(const json_t *json, uint8_t *bytes, size_t bytes_max
     {
         char inner[160];
         err = add_op(&builder, op, inner);
+        if (err == CR_ERR_FULL) return err;
         if (err != CR_OK) return complain(why, "operation %zu: %.120s", i, inner);
     }
     err = cr_tx_end(&builder, &id);

@@ -41,7 +41,7 @@ struct cr_rows {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     pthread_t thread;
-    /* Relaxed: who sees them late works a little longer. */
+    /* Relaxed: a thread that sees them late works a little longer. */
     _Atomic bool stopping, merges_end;
     struct memory *newest;
     struct memory *frozen;                /* the thread writes it; NULL: there is none */
@@ -573,6 +573,14 @@ uint64_t cr_rows_bytes(struct cr_rows *rows)
     return bytes;
 }
 
+uint32_t cr_rows_newest_run(struct cr_rows *rows)
+{
+    pthread_mutex_lock(&rows->lock);
+    const uint32_t number = rows->next - 1;
+    pthread_mutex_unlock(&rows->lock);
+    return number;
+}
+
 /* ---- opening ---- */
 
 static int compare_pieces(const void *a, const void *b)
@@ -614,7 +622,7 @@ static enum cr_err list_runs(struct cr_rows *rows, struct cr_store_failure *fail
     return cr_store_fail(failure, CR_ERR_FULL, "'%s' has too many files", rows->path);
 }
 
-/* Deletes merged runs that a crash has left behind. */
+/* Deletes merged runs that a crash has left behind. The others have all numbers from 1 on. */
 static enum cr_err open_runs(struct cr_rows *rows, struct cr_store_failure *failure)
 {
     uint32_t kept = 0;
@@ -631,6 +639,8 @@ static enum cr_err open_runs(struct cr_rows *rows, struct cr_store_failure *fail
         if (err == CR_OK)
             err = cr_run_open(rows->options.io, rows->folder, name, &rows->genesis_id, &piece->run,
                               failure);
+        if (err == CR_OK && piece->from > (kept == 0 ? 0 : rows->pieces[kept - 1]->to) + 1)
+            err = cr_store_fail(failure, CR_ERR_CORRUPT, "a file in '%s' is missing", rows->path);
         rows->pieces[kept++] = piece;
     }
     rows->pieces_count = kept;

@@ -51,5 +51,7 @@ void cr_rows_end_merges(struct cr_rows *rows);
 /* The error that stopped the thread. */
 enum cr_err cr_rows_failure(struct cr_rows *rows, struct cr_store_failure *failure);
 uint64_t cr_rows_bytes(struct cr_rows *rows); /* on the disk */
+/* The number of the newest durable run; 0: none. Opening cannot notice that this one is missing. */
+uint32_t cr_rows_newest_run(struct cr_rows *rows);
 
 #endif

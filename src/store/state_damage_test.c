@@ -208,6 +208,24 @@ static void lost_entries(void **state)
     assert_true(start_goes_well(true));
 }
 
+/* Each run is missing once. Its rows must not look absent: a client would be told that an executed
+ * payment has expired. */
+static void lost_runs_are_noticed(void **state)
+{
+    (void)state;
+    struct cr_prng prng = cr_prng_stream(14, 9, 4);
+    (void)make_state(&prng);
+    const struct test_names runs = names_with("state/history", ".run");
+    assert_true(runs.count > 0);
+    for (uint32_t i = 0; i < runs.count; i++) {
+        struct cr_memory_disk *original = begin_copy();
+        const struct test_path path = path_in("state/history", runs.names[i]);
+        assert_true(cr_files_remove(test_files, CR_NO_FOLDER, path.text));
+        assert_true(start_goes_well(true));
+        end_copy(original);
+    }
+}
+
 /* ---- what a save refers to ---- */
 
 /* Ends as after kill -9, and starts again, with a reader. */
@@ -328,6 +346,7 @@ int main(void)
     const struct CMUnitTest tests[] = {DISK_TEST(damaged_entries),
                                        DISK_TEST(damaged_files),
                                        DISK_TEST(lost_entries),
+                                       DISK_TEST(lost_runs_are_noticed),
                                        DISK_TEST(saves_survive_a_power_loss),
                                        DISK_TEST(old_bucket_digests_are_dropped),
                                        DISK_TEST(expiries_are_taken_once)};

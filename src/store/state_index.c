@@ -115,6 +115,13 @@ static bool write_live(struct save *save, const struct cr_state_capture *capture
     return true;
 }
 
+static bool write_newest_run(struct save *save, struct cr_rows *rows)
+{
+    uint8_t key[1] = {0}, value[4];
+    cr_store_le(value, cr_rows_newest_run(rows), sizeof value);
+    return write_record(save, CR_BATCH_ROW, key, sizeof key, value, sizeof value);
+}
+
 static bool write_all(struct cr_state_db *db, const struct cr_state_capture *capture,
                       struct save *save)
 {
@@ -128,7 +135,7 @@ static bool write_all(struct cr_state_db *db, const struct cr_state_capture *cap
     if (!write_bytes(save, header, sizeof header)) return false;
     if (!cr_tree_save(&capture->view, &sink, &root) ||
         !cr_expiries_save(db->expiries, write_expiry, save) || !write_buckets(save, capture) ||
-        !write_live(save, capture) ||
+        !write_live(save, capture) || !write_newest_run(save, db->rows) ||
         !write_record(save, CR_BATCH_HEAD, head, 0, head, cr_row_encode_head(&capture->head, head)))
         return false;
     cursor = cr_writer_of(end, sizeof end);
@@ -237,9 +244,13 @@ static bool apply_record(void *context, uint64_t place, const struct cr_batch_re
     return false;
 }
 
-/* A row with a number as its key: the digest of a bucket, or the live bytes of a file. */
+/* A row with a number as its key: the newest run, the live bytes of a file, or a bucket digest. */
 static bool apply_number(struct cr_state_db *db, const struct cr_batch_record *record)
 {
+    if (record->key_bytes == 1 && record->value_bytes == 4) {
+        if (cr_rows_newest_run(db->rows) < cr_load_le(record->value, 4)) cr_state_db_condemn(db);
+        return true;
+    }
     if (record->key_bytes == 4 && record->value_bytes == 8) {
         const uint64_t live = cr_load_le(record->value, 8);
         db->space.live[cr_load_le(record->key, 4) % CR_STATE_FILES_MAX] = live;

@@ -176,8 +176,8 @@ static enum cr_err open_history(struct cr_node *node, struct cr_store_failure *f
     const struct cr_history_options options = {.io = &cr_files_system,
                                                .memory_bytes = 64 * 1024 * 1024};
     char path[CR_PATH_BYTES_MAX + 32];
-    if (!node->config->storage_index) return CR_OK;
     snprintf(path, sizeof path, "%s/index", node->config->data);
+    if (!node->config->storage_index) return cr_history_delete(options.io, path, failure);
     return cr_history_open(path, &node->genesis->id, &options, node->recovered_head.index,
                            &node->history, failure);
 }

@@ -275,7 +275,9 @@ static enum cr_err restore_all(struct restore *restore)
                              "data; move it away first",
                              restore->path, parts[i]);
     }
-    bool done = remove_folder(restore->data, RESTORING, 2);
+    /* An index that is left has positions in another log. */
+    bool done =
+        remove_folder(restore->data, "index", 0) && remove_folder(restore->data, RESTORING, 2);
     for (uint32_t i = 0; done && i < CR_COUNT_OF(folders); i++)
         done = mkdirat(restore->data, folders[i], 0700) == 0;
     if (done)

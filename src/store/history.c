@@ -231,20 +231,35 @@ static enum cr_err open_rows(struct cr_history *history, uint64_t newest,
     return err;
 }
 
-static enum cr_err open_again(struct cr_history *history, uint64_t newest,
-                              struct cr_store_failure *failure)
+static void close_rows(struct cr_history *history)
 {
     cr_rows_close(history->rows);
     history->rows = NULL;
-    enum cr_err err = history->damaged ? CR_ERR_CORRUPT : open_rows(history, newest, failure);
+}
+
+/* An empty state makes all rows useless. They may even be wrong, if that is why it was removed. */
+static enum cr_err open_or_replace(struct cr_history *history, uint64_t newest,
+                                   struct cr_store_failure *failure)
+{
+    enum cr_err err = newest == 0 ? CR_ERR_CORRUPT : open_rows(history, newest, failure);
     if (err == CR_ERR_CORRUPT) {
-        cr_rows_close(history->rows);
-        history->rows = NULL;
-        err =
-            cr_files_empty_folder(history->options.io, CR_NO_FOLDER, history->path, NULL, failure);
+        close_rows(history);
+        err = cr_history_delete(history->options.io, history->path, failure);
         if (err == CR_OK) err = open_rows(history, newest, failure);
     }
-    if (err == CR_OK) history->damaged = false;
+    if (err != CR_OK) close_rows(history);
+    return err;
+}
+
+enum cr_err cr_history_delete(const struct cr_files *io, const char *path,
+                              struct cr_store_failure *failure)
+{
+    enum cr_err err = cr_files_empty_folder(io, CR_NO_FOLDER, path, NULL, failure);
+    const int folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
+    if (folder < 0) return err;
+    if (err == CR_OK && !cr_files_sync_folder(io, folder))
+        err = cr_store_fail_errno(failure, "sync", path);
+    cr_files_close(io, folder);
     return err;
 }
 
@@ -262,7 +277,7 @@ enum cr_err cr_history_open(const char *path, const struct cr_hash *genesis_id,
     history->genesis_id = *genesis_id;
     pthread_mutex_init(&history->lock, NULL);
     cr_cond_init(&history->changed);
-    const enum cr_err err = open_again(history, newest, failure);
+    const enum cr_err err = open_or_replace(history, newest, failure);
     if (err == CR_OK)
         *out = history;
     else
@@ -270,14 +285,27 @@ enum cr_err cr_history_open(const char *path, const struct cr_hash *genesis_id,
     return err;
 }
 
+/* Uses the disk without the lock, because the main loop takes it. */
 enum cr_err cr_history_reopen(struct cr_history *history, struct cr_store_failure *failure)
 {
+    struct cr_history next = {
+        .options = history->options, .genesis_id = history->genesis_id, .path = history->path};
     pthread_mutex_lock(&history->lock);
+    struct cr_rows *old = history->rows;
+    history->rows = NULL;
     while (history->searches > 0)
         pthread_cond_wait(&history->changed, &history->lock);
-    const enum cr_err err = open_again(history, history->newest, failure);
+    if (history->damaged) history->newest = 0;
+    history->damaged = false;
     pthread_mutex_unlock(&history->lock);
-    return err;
+    cr_rows_close(old);
+    const enum cr_err err = open_or_replace(&next, history->newest, failure);
+    if (err != CR_OK) return err;
+    pthread_mutex_lock(&history->lock);
+    history->rows = next.rows;
+    history->newest = next.newest;
+    pthread_mutex_unlock(&history->lock);
+    return CR_OK;
 }
 
 void cr_history_close(struct cr_history *history)

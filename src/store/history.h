@@ -3,7 +3,7 @@
  * name places in the log; the contents are there (docs/storage.md).
  *
  * All of it follows from log and state. A thread adds each commit soon after its execution
- * (history_builder.c), so that nobody who pays waits for it. Who searches does. */
+ * (history_builder.c), so that only searches wait for it, and transactions do not. */
 #ifndef CR_STORE_HISTORY_H
 #define CR_STORE_HISTORY_H
 
@@ -23,6 +23,9 @@ CR_MUST_CHECK enum cr_err cr_history_open(const char *path, const struct cr_hash
                                           const struct cr_history_options *options, uint64_t newest,
                                           struct cr_history **out,
                                           struct cr_store_failure *failure);
+/* Deletes a history that is not open. Its rows would be wrong once the log is replaced. */
+CR_MUST_CHECK enum cr_err cr_history_delete(const struct cr_files *io, const char *path,
+                                            struct cr_store_failure *failure);
 /* NULL is allowed. There are no searches and no builder any more. */
 void cr_history_close(struct cr_history *history);
 

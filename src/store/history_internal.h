@@ -21,7 +21,7 @@ struct cr_history {
     bool damaged;            /* a search has found it */
     bool executed, stopping; /* for the builder: there may be new commits; it must end */
     uint64_t asked_us;       /* when a search last had to wait */
-    uint64_t given_up_us;    /* when one last did in vain */
+    uint64_t given_up_us;    /* when such a wait last timed out */
 };
 
 /* False: memory is out. Only transactions whose operations were executed; by one thread. */

@@ -343,6 +343,78 @@ static void damage_is_made_good(void **state)
     cr_history_close(history);
 }
 
+/* An index of 30 commits that was closed after every tenth one. */
+static void make_runs(void)
+{
+    for (uint32_t turn = 0; turn < 3; turn++) {
+        struct cr_history *history = open_in(test_files, "index", UINT64_MAX);
+        for (uint32_t i = 0; i < 10; i++)
+            put_commit(history, newest + 1);
+        cr_history_close(history);
+    }
+}
+
+/* Without one of its older files the index begins again, so that no search leaves rows out. */
+static void a_missing_file_is_damage(void **state)
+{
+    (void)state;
+    make_runs();
+    assert_true(cr_files_remove(test_files, CR_NO_FOLDER, "index/00000002-00000002.run"));
+    cr_history_close(open_in(test_files, "index", 30));
+    assert_int_equal(newest, 0);
+}
+
+/* An operator removes a state that was computed wrongly. No row of its results may stay. */
+static void an_empty_state_has_an_empty_index(void **state)
+{
+    (void)state;
+    make_runs();
+    cr_history_close(open_in(test_files, "index", 0));
+    assert_int_equal(names_with("index", ".run").count, 0);
+}
+
+static struct cr_history *watched;
+static _Atomic uint32_t removals, removals_with_lock;
+
+static int refuse_removal(void *context, int folder, const char *name)
+{
+    (void)context, (void)folder, (void)name;
+    if (pthread_mutex_trylock(&watched->lock) == 0)
+        pthread_mutex_unlock(&watched->lock);
+    else
+        removals_with_lock++;
+    removals++;
+    errno = EROFS;
+    return -1;
+}
+
+/* A damaged index cannot be deleted. The builder pauses before its next attempt, and does not hold
+ * the lock while it uses the disk: the main loop takes that lock. */
+static void a_failing_disk_stops_only_the_index(void **state)
+{
+    (void)state;
+    struct cr_state_db *db;
+    struct cr_ledger_head head;
+    bool rebuilt;
+    struct cr_files files = cr_files_system;
+    files.remove = refuse_removal;
+    assert_int_equal(
+        cr_state_db_open(path_of("state").text, &genesis, &db, &head, &rebuilt, &failure), CR_OK);
+    watched = open_in(&files, path_of("index").text, 0);
+    put_commit(watched, 1);
+    assert_int_equal(cr_rows_flush(watched->rows, &failure), CR_OK);
+    cr_history_condemn(watched);
+    struct cr_history_builder *builder = cr_history_builder_start(watched, NULL, db);
+    for (uint32_t i = 0; removals == 0 && i < 10000; i++)
+        usleep(1000);
+    usleep(50 * 1000);
+    cr_history_builder_stop(builder);
+    assert_int_equal(removals, 1);
+    assert_int_equal(removals_with_lock, 0);
+    cr_history_close(watched);
+    cr_state_db_close(db);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +423,9 @@ int main(void)
         STORE_TEST(killed_writers_lose_no_row),
         DISK_TEST(commits_that_the_log_lost_are_added_again),
         DISK_TEST(damage_is_made_good),
+        DISK_TEST(a_missing_file_is_damage),
+        DISK_TEST(an_empty_state_has_an_empty_index),
+        STORE_TEST(a_failing_disk_stops_only_the_index),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,3 +85,22 @@ for n in 0 2; do
     found=$(get $n "/v1/history/p/{1,2,3,4,5}{0,1,3}" | jq -r '"\(.key) \(.versions[].value)"')
     check "node $n finds transactions of all vertices" equal "$found" "$written"
 done
+
+# ---- another log under the same index: the places in its rows are wrong ----
+data=$home/node2/data
+has_versions() { [ "$(versions 2 2>/dev/null)" = "$expected" ]; }
+save_and_kill() { localnet restart 2 && localnet kill 2; } # a clean stop writes the index
+save_and_kill
+rm -r "$data/log"
+CRETO_STORAGE_INDEX=none localnet restart 2
+check 'a node without an index fetches its log again' wait_until 20 reached 2 "$fifth"
+localnet restart 2
+check 'and then has all versions' wait_until 20 has_versions
+save_and_kill
+localnet restart 0 # saves its state
+"$creto" backup create "$home/backup" --home "$home/node0" >/dev/null
+rm -rf "$data"/{log,state,epochs}
+check 'the backup of another node is restored' \
+    eval '"$creto" backup restore "$home/backup" --home "$home/node2" >/dev/null'
+localnet restart 2
+check 'and then it has all versions' wait_until 20 has_versions

@@ -28,7 +28,9 @@ check: ## all that continuous integration checks on top: format, lint, layers, p
 install: build ## bin/creto, and library and headers of the core, below PREFIX=/usr/local (docs/embedding.md)
 	@tools/install $(PREFIX) $(PRESET)
 
-demo: build ## four nodes on this machine, load, a crash, a recovery; ends by itself
+demo: deps ## four nodes on this machine, load, a crash, a recovery; ends by itself
+	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
+	@tools/build release creto
 	@tools/demo $(ARGS)
 
 sim: build ## all scenarios and crash points, some minutes; one run: make sim SEED=42

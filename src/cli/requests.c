@@ -46,7 +46,7 @@ int cr_cli_url_of_home(const char *flag, struct cr_urls *out)
     static struct cr_config config;
     char url[CR_URL_BYTES_MAX];
     const char *host = "";
-    out->count = out->first = 0;
+    *out = (struct cr_urls){.count = 0};
     int code = cr_cli_config_load(flag, &config);
     if (code == CR_EXIT_OK && flag != NULL) code = cr_cli_find_home(config.home, CR_EXIT_NOT_FOUND);
     if (code != CR_EXIT_OK) return code;
@@ -63,7 +63,7 @@ int cr_cli_url_of_home(const char *flag, struct cr_urls *out)
 
 int cr_cli_urls(const char *flag, struct cr_urls *out)
 {
-    out->count = out->first = 0;
+    *out = (struct cr_urls){.count = 0};
     const char *at = flag != NULL ? flag : getenv("CRETO_API");
     if (at == NULL) {
         const char *home = getenv("CRETO_NODE_HOME");
@@ -115,8 +115,11 @@ int cr_cli_problem(int status, json_t *problem)
 
 int cr_cli_get_json(struct cr_urls *urls, const char *path, json_t **out)
 {
+    struct cr_client_failure failure;
     int status = 0;
     *out = NULL;
+    const enum cr_err err = cr_client_prefer_ready(urls, &failure);
+    if (err != CR_OK) return fail(err, &failure);
     const struct cr_http_request request = {.method = "GET", .path = path};
     int code = cr_cli_call(urls, &request, &status, out);
     if (code == CR_EXIT_OK && status != 200) code = cr_cli_problem(status, *out);

@@ -2,6 +2,7 @@
 /* creto tx pending, creto tx send, creto tx forget: transactions of earlier commands without an
  * outcome */
 #include <dirent.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -86,8 +87,13 @@ int cr_cli_tx_pending(const struct cr_command *command, int words, char **word)
     int code = cr_options_read(&options, words, word);
     if (code >= 0) return code;
     struct dirent **entries = NULL;
-    json_t *all = json_array();
     const int count = find_folder(&kept) ? scandir(kept.path, &entries, is_name, alphasort) : 0;
+    if (count < 0 && errno != ENOENT) { /* an empty list would say that no payment is open */
+        const int error = errno;
+        return cr_cli_fail(cr_cli_exit_of(cr_path_error(error)), "cannot read %s: %s", kept.path,
+                           strerror(error));
+    }
+    json_t *all = json_array();
     for (int i = 0; i < count; i++) {
         const enum cr_err err = cr_pending_look(kept.path, entries[i]->d_name, &kept.pending);
         json_t *item = describe(entries[i]->d_name, err, &kept.pending);

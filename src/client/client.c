@@ -118,6 +118,18 @@ static bool is_ready(const json_t *status)
     return json_is_true(json_object_get(status, "ready"));
 }
 
+enum cr_err cr_client_prefer_ready(struct cr_urls *urls, struct cr_client_failure *failure)
+{
+    const struct cr_http_request request = {.method = "GET", .path = "/v1/node/status"};
+    json_t *answer = NULL;
+    int status = 0;
+    if (urls->count == 1 || urls->chosen) return CR_OK;
+    urls->chosen = true;
+    const enum cr_err err = call(urls, &request, is_ready, &status, &answer, failure);
+    json_decref(answer);
+    return err;
+}
+
 enum cr_err cr_client_chain(struct cr_urls *urls, struct cr_client_chain *out,
                             struct cr_client_failure *failure)
 {

@@ -14,6 +14,7 @@ enum { CR_CLIENT_TIMEOUT_MS = 5000, CR_URL_BYTES_MAX = 192 };
 struct cr_urls {
     uint32_t count;
     uint32_t first; /* the node that answered last: the next request goes there first */
+    bool chosen;    /* the nodes were asked which of them is ready */
     char list[CR_VALIDATORS_MAX][CR_URL_BYTES_MAX]; /* each is valid for cr_url_parse */
 };
 
@@ -28,6 +29,11 @@ struct cr_client_failure {
 CR_MUST_CHECK enum cr_err cr_client_call(struct cr_urls *urls,
                                          const struct cr_http_request *request, int *status,
                                          json_t **answer, struct cr_client_failure *failure);
+
+/* Lets the following requests begin with a node that is ready, if there is one: a node that is cut
+ * off or catches up has an old state. Only the first call asks. Errors as for cr_client_call. */
+CR_MUST_CHECK enum cr_err cr_client_prefer_ready(struct cr_urls *urls,
+                                                 struct cr_client_failure *failure);
 
 /* A member as text or number; "" and 0 if it is missing. */
 const char *cr_client_text(const json_t *object, const char *name);

@@ -72,9 +72,15 @@ static bool is_current(int fd, const char *path)
            ours.st_dev == named.st_dev;
 }
 
+/* json_loadfd would make a system call for each byte. */
+static size_t read_part(void *buffer, size_t bytes_max, void *fd)
+{
+    return (size_t)read(*(int *)fd, buffer, bytes_max);
+}
+
 static enum cr_err load(struct cr_pending *p)
 {
-    p->json = json_loadfd(p->fd, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
+    p->json = json_load_callback(read_part, &p->fd, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
     return p->json != NULL && decode(p) ? CR_OK : CR_ERR_CORRUPT;
 }
 

@@ -8,7 +8,7 @@ payments=${PAYMENTS:-40}
 RANDOM=${SEED:-1}
 export XDG_DATA_HOME=$home/data
 pending() { "$creto" tx pending --json | jq '.pending | length'; }
-balance() { "$creto" account "$1" --api "$(urls 0 1 2 3)" --json | jq .balance; }
+balance() { each "/v1/accounts/$1" 0 1 2 3 | jq -s 'map(.balance) | max'; } # a node may be behind
 
 idle_ms=40
 must 'four nodes come up' up 4
@@ -26,6 +26,11 @@ check 'its last commit passes' wait_until 30 reached 1 $((until_commit + 5))
 again=$(XDG_DATA_HOME=$home/elsewhere late --id "$(printf %032x 99)" --valid-until "$until_commit")
 check 'a late copy has the same result' equal "$(jq -c '[.id,.state,.commit_index]' <<<"$again")" \
     "$(jq -c '[.id,.state,.commit_index]' <<<"$first")"
+
+localnet pause 0
+took=$(put 1 hung yes --api "$(urls 0 1)" | jq 'select(.state == "final") | .latency_ms | floor')
+check "with the first of two nodes hung, a transaction is final within 3 s: $took ms" [ "$took" -lt 3000 ]
+localnet resume 0
 
 disturb() { # one node at a time, so that the others go on
     trap 'exit 0' TERM
@@ -95,3 +100,15 @@ check 'the same command goes on' wait_until 30 pay
 check 'with the same payment' equal "$(balance "$receiver")" $((payments + 1))
 check 'after that it pays again' pay
 check 'once' equal "$(balance "$receiver")" $((payments + 2))
+
+# Node 0 is cut off and keeps the old balance. A user who saw that after a payment would pay again.
+localnet kill 0
+nowhere=127.0.0.1:$((p2p_port + 9))
+"$creto" start --home "$home/node0" --set p2p.listen=127.0.0.1:$((p2p_port + 8)) --set p2p.peer.node1=$nowhere \
+    --set p2p.peer.node2=$nowhere --set p2p.peer.node3=$nowhere 2>/dev/null &
+started+=($!)
+check 'a node starts without its peers' wait_until 20 eval 'get 0 /startupz >/dev/null'
+check 'another one is ready' wait_until 20 is_ready 1
+check 'a payment goes to that one' pay --api "$(urls 0 1)"
+check 'and so does the question for the balance' \
+    equal "$("$creto" account "$receiver" --api "$(urls 0 1)" --json | jq .balance)" $((payments + 3))

@@ -68,6 +68,8 @@ check 'then it is done' is_open 0
 localnet pause 1
 check 'one that is not wanted any more is forgotten' exits 0 "$creto" tx forget "$(submit d --timeout 1 | jq -r .id)"
 check 'and gone' is_open 0
+check 'a folder that cannot be read does not look empty' \
+    contains "$("$creto" tx pending --pending "$home/client.key" 2>&1)" 'cannot read'
 localnet resume 1
 
 # ---- a refusal ----

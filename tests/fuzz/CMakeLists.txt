@@ -50,7 +50,7 @@ cr_fuzz(epoch_json_fuzz audit)
 cr_fuzz(config_fuzz config)
 cr_fuzz(http_fuzz client)
 cr_fuzz(key_file_fuzz cli RUNS 4000) # OpenSSL makes the keys
-cr_fuzz(pending_fuzz client RUNS 500) # jansson reads a file byte by byte
+cr_fuzz(pending_fuzz client RUNS 4000)
 cr_fuzz(tx_file_fuzz client)
 
 cr_program(fuzz_seeds SOURCES seeds.c USES wire consensus core store)

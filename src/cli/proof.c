@@ -20,33 +20,51 @@ struct claim {
     uint8_t entry_bytes[CR_ENTRY_BYTES_MAX], proof[CR_STATE_PROOF_BYTES_MAX];
 };
 
+/* "" if it contains a zero byte: what follows that would not be checked. */
+static const char *read_text(const json_t *json, const char *name)
+{
+    const char *text = cr_client_text(json, name);
+    return strlen(text) == json_string_length(json_object_get(json, name)) ? text : "";
+}
+
 /* Hexadecimal digits of at most `max` bytes; returns how many, 0: none. */
 static size_t read_hex(const json_t *json, const char *name, uint8_t *out, size_t max)
 {
-    const char *hex = cr_client_text(json, name);
+    const char *hex = read_text(json, name);
     const size_t count = strlen(hex) / 2;
     return count <= max && cr_hex_decode(hex, strlen(hex), out, count) == CR_OK ? count : 0;
 }
 
-static bool read_claim(const json_t *json, struct claim *out)
+/* Returns the name of a member that is missing or wrong, or NULL. */
+static const char *read_claim(const json_t *json, struct claim *out)
 {
     uint8_t summary[CR_SUMMARY_BYTES];
-    out->key = cr_client_text(json, "key");
-    const size_t key_bytes = strlen(out->key);
+    struct cr_hash effects;
+    out->key = read_text(json, "key");
+    if (out->key[0] == 0 || strlen(out->key) > CR_STATE_KEY_BYTES_MAX) return "key";
     out->has_entry = json_is_string(json_object_get(json, "entry"));
     const size_t entry_bytes = read_hex(json, "entry", out->entry_bytes, sizeof out->entry_bytes);
+    if (out->has_entry && entry_bytes == 0) return "entry";
     out->entry = (struct cr_state_value){.bytes = out->entry_bytes, .count = (uint32_t)entry_bytes};
     out->proof_bytes = read_hex(json, "proof", out->proof, sizeof out->proof);
-    if (read_hex(json, "summary", summary, sizeof summary) != sizeof summary) return false;
-    if (cr_summary_decode(summary, sizeof summary, &out->summary) != CR_OK) return false;
+    if (out->proof_bytes == 0) return "proof";
+    if (read_hex(json, "summary", summary, sizeof summary) != sizeof summary ||
+        cr_summary_decode(summary, sizeof summary, &out->summary) != CR_OK)
+        return "summary";
     out->effects = cr_summary_digest(&out->summary);
-    return key_bytes > 0 && key_bytes <= CR_STATE_KEY_BYTES_MAX && out->proof_bytes > 0 &&
-           out->has_entry == (entry_bytes > 0);
+    if (read_hex(json, "effects_digest", effects.bytes, CR_HASH_BYTES) != CR_HASH_BYTES ||
+        !cr_hash_equal(&effects, &out->effects))
+        return "effects_digest";
+    return cr_client_number(json, "commit_index") == out->summary.index ? NULL : "commit_index";
 }
 
 /* Prints what is wrong, and returns the exit code. */
-static int check_claim(const struct claim *claim, const char *name)
+static int check_claim(const json_t *json, const char *name, struct claim *claim)
 {
+    const char *wrong = read_claim(json, claim);
+    if (wrong != NULL)
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is not a proof: '%s' is missing or wrong",
+                           name, wrong);
     const struct cr_hash key =
         cr_entry_key(CR_ENTRY_RECORD, (const uint8_t *)claim->key, strlen(claim->key));
     const struct cr_state_value *entry = claim->has_entry ? &claim->entry : NULL;
@@ -113,10 +131,8 @@ int cr_cli_proof_get(const struct cr_command *command, int words, char **word)
     if (json_object_set_new(json, "key", json_string(key)) != 0) {
         code = cr_cli_fail(CR_EXIT_USAGE, "the key is not UTF-8, and a file with a proof has it as "
                                           "text: use GET /v1/proofs (docs/api.md)");
-    } else if (!read_claim(json, &claim)) {
-        code = cr_cli_fail(CR_EXIT_VERIFICATION, "the node's answer is no proof");
     }
-    if (code == CR_EXIT_OK) code = check_claim(&claim, "the node's answer");
+    if (code == CR_EXIT_OK) code = check_claim(json, "the node's answer", &claim);
     if (code == CR_EXIT_OK && get.out)
         code = cr_cli_save_proof(get.out, json, "proof verify", "--effects DIGEST");
     if (code == CR_EXIT_OK) print_claim(&claim);
@@ -144,7 +160,7 @@ static int check_effects(const struct claim *claim, const char *text)
 
 int cr_cli_proof_verify(const struct cr_command *command, int words, char **word)
 {
-    static struct verify verify;
+    struct verify verify = {0};
     static struct claim claim;
     const struct cr_option list[] = {
         {.name = "effects",
@@ -167,8 +183,7 @@ int cr_cli_proof_verify(const struct cr_command *command, int words, char **word
                                           "('creto commits --json' shows it)");
     json_t *json = cr_cli_load_json(path, &code);
     if (!json) return code;
-    code = read_claim(json, &claim) ? check_claim(&claim, path)
-                                    : cr_cli_fail(CR_EXIT_VERIFICATION, "%s is no proof", path);
+    code = check_claim(json, path, &claim);
     if (code == CR_EXIT_OK) code = check_effects(&claim, verify.effects);
     if (code == CR_EXIT_OK) print_claim(&claim);
     json_decref(json);

@@ -26,6 +26,10 @@ check 'and for no other' equal $? 4
 jq -c '.entry |= sub("62$"; "63")' "$proof" >"$home/forged.json"
 verify "$home/forged.json" "$effects" >/dev/null
 check 'another value is not proven' equal $? 4
+for change in 'key += "\u0000b"' 'commit_index += 1' 'effects_digest = .genesis_id' 'entry += " "'; do
+    jq -c ".$change" "$proof" >"$home/forged.json"
+    check "a changed ${change%% *} is named" contains "$(verify "$home/forged.json" "$effects")" "'${change%% *}' is"
+done
 text=$("$creto" proof get none --api "$(url 2)" 2>&1)
 check 'that there is no record is proven, too' contains "$text" 'there is no record'
 check 'every commit has its state root' equal \

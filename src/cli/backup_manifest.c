@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "config/json_members.h"
+#include "config/text_file.h"
 
 enum { FORMAT = 1 };
 #define MANIFEST "manifest.json"
@@ -97,13 +98,13 @@ int cr_cli_manifest_load(const char *folder, struct cr_backup *out)
     if (!cr_path_join(path, folder, MANIFEST))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", folder);
     if (access(path, F_OK) != 0 && errno == ENOENT) return CR_EXIT_NOT_FOUND;
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
+    struct cr_text_file file;
+    if (!cr_text_file_open(path, INT32_MAX, &file)) {
         const enum cr_err err = cr_path_error(errno);
         return cr_cli_fail(cr_cli_exit_of(err), "cannot read %s: %s", path, strerror(errno));
     }
-    json_t *json = json_loadf(file, JSON_REJECT_DUPLICATES, &error);
-    (void)fclose(file);
+    json_t *json = json_loadb(file.text, file.count, JSON_REJECT_DUPLICATES, &error);
+    cr_text_file_free(&file);
     const int code = json == NULL ? refuse(path, error.text) : read_manifest(path, json, out);
     json_decref(json);
     return code;

@@ -56,6 +56,8 @@ check 'nobody signed twice' equal "$(for n in 0 1 2 3; do metric $n creto_equivo
 chunk=$(jq -r '[.files[] | select(.name | startswith("log/"))][0].chunks[0]' "$folder/manifest.json")
 cp -r "$home/copies" "$home/bad"
 bad=$home/bad/node3
+sed '1s/^/\xef\xbb\xbf/; s/$/\r/' "$folder/manifest.json" >"$bad/manifest.json"
+check 'a manifest that Windows has saved is read' eval 'backup verify "$bad" >/dev/null'
 printf x >>"$bad/chunks/$chunk"
 printf x | dd of="$bad/chunks/$chunk" conv=notrunc status=none
 check 'a changed chunk is named' refused 4 "$chunk" backup verify "$bad"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/start_check.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <netdb.h>
@@ -117,6 +118,34 @@ static enum cr_exit check_data_folder(const char *path, struct cr_config_failure
                 strerror(errno));
 }
 
+static enum cr_exit check_access(const char *path, int mode, struct cr_config_failure *failure)
+{
+    if (access(path, mode) == 0 || errno != EACCES) return CR_EXIT_OK;
+    return fail(failure, CR_EXIT_USAGE, "%s: %s; give it to the user of the node (chown)", path,
+                strerror(EACCES));
+}
+
+/* Finds files that another user, mostly root, has restored or made. */
+static enum cr_exit check_owners(const char *data, struct cr_config_failure *failure)
+{
+    static const char *const parts[] = {"epochs", "log", "state", "state/history", "index"};
+    char path[PATH_BYTES + 256];
+    enum cr_exit code = CR_EXIT_OK;
+    for (uint32_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(parts); i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", data, parts[i]);
+        code = check_access(path, R_OK | W_OK, failure);
+        DIR *folder = opendir(path);
+        if (folder == NULL) continue;
+        const struct dirent *entry;
+        while (code == CR_EXIT_OK && (entry = readdir(folder)) != NULL) {
+            (void)snprintf(path, sizeof path, "%s/%s/%s", data, parts[i], entry->d_name);
+            if (entry->d_type == DT_REG) code = check_access(path, R_OK, failure);
+        }
+        (void)closedir(folder); /* it was only read */
+    }
+    return code;
+}
+
 /* An operator may have moved the log away, so that the node fetches it again. Then the state is
  * still there. If both are missing, or the log is a broken link, its disk is probably not
  * mounted. */
@@ -223,6 +252,7 @@ enum cr_exit cr_start_check(const struct cr_config *config, const struct cr_gene
     enum cr_exit code = check_guard(config, consensus, &runs, &log_sequence, failure);
     if (runs) return CR_EXIT_OK;
     if (code == CR_EXIT_OK) code = check_data_folder(config->data, failure);
+    if (code == CR_EXIT_OK) code = check_owners(config->data, failure);
     if (code == CR_EXIT_OK) code = check_log(config, log_sequence, failure);
     if (code == CR_EXIT_OK) code = check_data(config, genesis, failure);
     if (code == CR_EXIT_OK) code = check_vote(config, failure);

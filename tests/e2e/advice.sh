@@ -110,12 +110,14 @@ check 'nobody signed twice' equal "$("$creto" offences --api "$(url 0)" --json |
 
 # ---- what a start would find ----
 localnet kill 3
+plain=() # runs a command without the right of root to open every file
+[ "$(id -u)" != 0 ] || plain=(setpriv --inh-caps -all --bounding-set -dac_override,-dac_read_search)
 finds() { # finds CODE TEXT OPTION...: a start ends with the same code
     local out code=$1 text=$2
     shift 2
-    out=$("$creto" config check --home "$home/node3" "$@" 2>&1)
+    out=$("${plain[@]}" "$creto" config check --home "$home/node3" "$@" 2>&1)
     equal $? "$code" && contains "$out" "$text" || return
-    timeout 10 "$creto" start --home "$home/node3" "$@" 2>/dev/null
+    timeout 10 "${plain[@]}" "$creto" start --home "$home/node3" "$@" 2>/dev/null
     equal $? "$code"
 }
 check 'the check passes' eval '"$creto" config check --home "$home/node3" >/dev/null'
@@ -125,6 +127,11 @@ check 'it finds data that is gone' finds 2 'is its disk mounted' --set storage.p
 check 'it finds a disk that is not mounted' finds 74 'is its disk mounted' --set storage.path="$top/data"
 check 'and again after a start has made the folder' finds 74 'is its disk mounted' --set storage.path="$top/data"
 check 'it finds a file in the place of the data' finds 74 'is no folder' --set storage.path="$top/other/validator.json"
+for part in epochs log log/00000000.seg state state/history index; do
+    chmod u-rw "$home/node3/data/$part"
+    check "it finds that $part cannot be opened" finds 2 "data/$part: Permission denied"
+    chmod u+rw "$home/node3/data/$part"
+done
 echo damaged >"$home/node3/keys/epoch"
 check 'it finds a damaged vote' finds 74 'move it away'
 rm "$home/node3/keys/epoch"

@@ -45,11 +45,14 @@ cr_fuzz(state_open_fuzz store RUNS 500) # each opens a state
 cr_fuzz(inbox_fuzz net)
 cr_fuzz(tx_json_fuzz api)
 cr_fuzz(prefer_fuzz api)
+cr_fuzz(request_fuzz api RUNS 4000) # each opens a connection
 cr_fuzz(genesis_fuzz config RUNS 4000) # each clears three megabytes
 cr_fuzz(epoch_json_fuzz audit)
 cr_fuzz(config_fuzz config)
 cr_fuzz(http_fuzz client)
 cr_fuzz(key_file_fuzz cli RUNS 4000) # OpenSSL makes the keys
+cr_fuzz(manifest_fuzz cli)
+cr_fuzz(proof_file_fuzz cli)
 cr_fuzz(pending_fuzz client RUNS 4000)
 cr_fuzz(tx_file_fuzz client)
 

@@ -31,6 +31,15 @@ static inline const char *fuzz_file_set(struct fuzz_file *file, const uint8_t *b
     return file->path;
 }
 
+/* A stream for what commands print. */
+static inline FILE *fuzz_nowhere(void)
+{
+    static FILE *nowhere;
+    if (!nowhere) nowhere = fopen("/dev/null", "we");
+    CR_ASSERT(nowhere != NULL);
+    return nowhere;
+}
+
 static char fuzz_folder[64], fuzz_link[128];
 
 static inline void fuzz_folder_remove(void)

@@ -9,13 +9,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static struct fuzz_file file;
     static struct cr_genesis_validator validator;
-    static FILE *nowhere;
     struct cr_public_key key;
     const char *path = fuzz_file_set(&file, bytes, bytes_count);
     FILE *const said = stderr;
-    if (!nowhere) nowhere = fopen("/dev/null", "we");
-    CR_ASSERT(nowhere != NULL);
-    stderr = nowhere;
+    stderr = fuzz_nowhere();
     const int key_code = cr_cli_public_key_load(path, &key);
     const int validator_code = cr_cli_validator_load(path, &validator);
     stderr = said;

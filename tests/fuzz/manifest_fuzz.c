@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "file.h"
+
+#include <string.h>
+
+#include "cli/backup_manifest.h"
+
+static void load(const uint8_t *bytes, size_t count)
+{
+    static struct fuzz_file file;
+    struct cr_backup backup = {0};
+    FILE *const said = stderr;
+    (void)fuzz_file_set(&file, bytes, count);
+    stderr = fuzz_nowhere();
+    const int code = cr_cli_manifest_load(fuzz_folder_with(&file, "manifest.json"), &backup);
+    stderr = said;
+    for (uint32_t i = 0; code == CR_EXIT_OK && i < backup.files_count; i++) {
+        const char *name = backup.files[i].name;
+        CR_ASSERT(name[0] != '/' && strstr(name, "../") == NULL);
+    }
+    cr_backup_free(&backup);
+}
+
+/* The manifest of a backup, as it is and with a digest that matches. It names no file outside the
+ * data folder. */
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
+{
+    load(bytes, bytes_count);
+    json_t *json = json_loadb((const char *)bytes, bytes_count, 0, NULL);
+    if (json == NULL) return 0;
+    (void)json_object_del(json, "digest");
+    char *text = json_dumps(json, JSON_COMPACT | JSON_SORT_KEYS);
+    const struct cr_hash digest = cr_hash_of(text, strlen(text));
+    free(text);
+    (void)json_object_set_new(json, "digest", json_string(cr_chunk_name(&digest).text));
+    text = json_dumps(json, 0);
+    load((const uint8_t *)text, strlen(text));
+    free(text);
+    json_decref(json);
+    return 0;
+}

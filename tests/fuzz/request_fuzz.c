@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Paths, parameters, cursors and binary bodies of HTTP requests, sent to a server in this process.
+ * Its state and index are empty, on a disk in memory. */
+#include "fuzz.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "api/api.h"
+#include "store/history_internal.h"
+#include "store/memory_disk.h"
+#include "store/state_internal.h"
+
+enum { INPUT_BYTES_MAX = 8192, NEWEST = 1000 };
+
+static struct sockaddr_in address;
+
+static void on_status(void *context, struct cr_node_status *out)
+{
+    (void)context;
+    out->started = true;
+}
+
+static void on_submit(void *context, struct cr_submission *list, uint32_t count)
+{
+    (void)context;
+    for (uint32_t i = 0; i < count; i++)
+        list[i].answer = CR_SUBMIT_FULL;
+}
+
+static bool on_pending(void *context, const struct cr_hash *id, bool *ordered)
+{
+    (void)context;
+    *ordered = false;
+    return id->bytes[0] % 2 == 0;
+}
+
+static struct cr_api_backend make_backend(void)
+{
+    static const struct cr_hash genesis = {{1}};
+    struct cr_api_backend backend = {
+        .status = on_status, .submit = on_submit, .pending = on_pending};
+    const struct cr_files *io = cr_memory_disk_files(cr_memory_disk_new());
+    const struct cr_state_options state = {
+        .io = io, .file_bytes = 65536, .rows_bytes = 65536, .saved_bytes = 65536};
+    const struct cr_history_options index = {.io = io, .memory_bytes = 65536};
+    struct cr_store_failure failure;
+    struct cr_ledger_head head;
+    bool rebuilt;
+    CR_ASSERT(cr_state_db_open_with("state", &genesis, &state, &backend.state, &head, &rebuilt,
+                                    &failure) == CR_OK);
+    head.index = NEWEST;
+    CR_ASSERT(cr_state_db_begin(backend.state, &failure) == CR_OK);
+    CR_ASSERT(cr_state_db_end(backend.state, &head, &failure) == CR_OK);
+    CR_ASSERT(cr_history_open("index", &genesis, &index, 0, &backend.history, &failure) == CR_OK);
+    CR_ASSERT(cr_history_put_commit(backend.history, NEWEST));
+    return backend;
+}
+
+static void start_server(void)
+{
+    static char listen[32];
+    static struct cr_api *api;
+    struct cr_store_failure failure;
+    const struct cr_api_config config = {
+        .listen = listen, .connections_max = 64, .backend = make_backend()};
+    enum cr_err err = CR_ERR_BUSY;
+    for (uint16_t port = 19000; err == CR_ERR_BUSY; port++) {
+        (void)snprintf(listen, sizeof listen, "127.0.0.1:%u", (unsigned)port);
+        address = (struct sockaddr_in){.sin_family = AF_INET,
+                                       .sin_port = htons(port),
+                                       .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+        err = cr_api_open(&config, &api, &failure);
+    }
+    CR_ASSERT(err == CR_OK);
+}
+
+static void write_request(FILE *out, uint8_t number, const uint8_t *bytes, size_t count)
+{
+    static const char *const routes[] = {"GET /v1/state?",        "GET /v1/state/",
+                                         "GET /v1/history/",      "GET /v1/accounts/",
+                                         "GET /v1/commits?",      "GET /v1/transactions/",
+                                         "POST /v1/transactions", "POST /v1/transactions/query"};
+    const char *route = routes[number % CR_COUNT_OF(routes)];
+    const size_t path_bytes = route[0] == 'G' ? count : 0;
+    (void)fputs(route, out);
+    for (size_t i = 0; i < path_bytes; i++)
+        (void)fprintf(out, bytes[i] > ' ' ? "%c" : "%%%02x", bytes[i]);
+    (void)fprintf(out,
+                  " HTTP/1.0\r\nContent-Type: application/octet-stream\r\n"
+                  "Content-Length: %zu\r\n\r\n",
+                  count - path_bytes);
+    (void)fwrite(bytes, 1, count - path_bytes, out);
+    (void)fflush(out);
+}
+
+/* number of a route | the rest of its path, or its body. No input causes a server error. */
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
+{
+    char answer[4096] = "";
+    if (address.sin_port == 0) start_server();
+    if (bytes_count == 0 || bytes_count > INPUT_BYTES_MAX) return 0;
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    CR_ASSERT(connect(fd, (const struct sockaddr *)&address, sizeof address) == 0);
+    FILE *out = fdopen(fd, "w");
+    CR_ASSERT(out != NULL);
+    write_request(out, bytes[0], bytes + 1, bytes_count - 1);
+    (void)!recv(fd, answer, sizeof answer, MSG_WAITALL); /* too many parameters get no answer */
+    CR_ASSERT(answer[strlen("HTTP/1.1 ")] != '5');
+    (void)fclose(out);
+    return 0;
+}

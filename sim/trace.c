@@ -134,7 +134,7 @@ static char letter_of(enum cr_effect_kind kind)
     CR_UNREACHABLE();
 }
 
-/* "SSSPs" and so on; many equal ones in a row are counted: "d12". */
+/* Prints a letter for each effect, as in "SSSPs". A long run is a letter and its count: "d12". */
 static void print_effects(const struct cr_effects *effects, char *out, size_t out_bytes)
 {
     size_t at = 0;

@@ -33,7 +33,7 @@ static struct cr_hash account_of(const struct cr_sim *sim, uint32_t node)
 
 /* ---- the way there ---- */
 
-/* The operations are independent: the node may have an account by now. */
+/* The operations are independent, so the evidence counts even if the account exists already. */
 void cr_sim_accuse_send(struct cr_sim_node *node, const uint8_t *evidence, size_t bytes)
 {
     struct cr_sim *sim = node->sim;

@@ -126,7 +126,7 @@ enum cr_err cr_api_open(const struct cr_api_config *config, struct cr_api **out,
     struct cr_api *api = calloc(1, sizeof *api);
     if (!api) {
         close(fd);
-        return fail(failure, CR_ERR_FULL, "cannot serve on", config->listen, "memory is out");
+        return fail(failure, CR_ERR_FULL, "cannot serve on", config->listen, "out of memory");
     }
     cr_answers_init();
     api->config = *config;
@@ -139,7 +139,7 @@ enum cr_err cr_api_open(const struct cr_api_config *config, struct cr_api **out,
         err = start_daemon(api, fd, failure);
     else {
         close(fd);
-        err = fail(failure, CR_ERR_FULL, "cannot serve on", config->listen, "memory is out");
+        err = fail(failure, CR_ERR_FULL, "cannot serve on", config->listen, "out of memory");
     }
     if (err != CR_OK) {
         cr_api_close(api);

@@ -16,7 +16,7 @@
 
 enum {
     CR_BODY_BYTES_MAX = 1024 * 1024,
-    CR_BODIES_BYTES_MAX = 128 * 1024 * 1024, /* of all requests, without those up to 64 KiB */
+    CR_BODIES_BYTES_MAX = 128 * 1024 * 1024, /* sum of all request bodies above 64 KiB */
     CR_WAIT_SECONDS_MAX = 60,
     CR_COMMITS_PER_PAGE_MAX = 1000,
 };

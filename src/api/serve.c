@@ -107,7 +107,7 @@ static enum MHD_Result refuse_for_now(struct cr_request *request, const char *ti
     return cr_answer_problem(request, &problem, "ask another one, or later");
 }
 
-/* A route that cannot answer returns MHD_NO: memory is out, or the state is damaged. */
+/* A route that cannot answer returns MHD_NO: out of memory, or the state is damaged. */
 static enum MHD_Result serve(struct cr_request *request, cr_serve *serve_route)
 {
     const bool late = atomic_load_explicit(&request->api->stopping, memory_order_relaxed);

@@ -162,7 +162,7 @@ enum cr_err cr_cli_write_new(const char *path, const char *text)
 int cr_cli_save_proof(const char *path, const json_t *json, const char *checker, const char *option)
 {
     char *text = json_dumps(json, JSON_INDENT(1));
-    if (text == NULL) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (text == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     const enum cr_err err = cr_cli_write_new(path, text);
     free(text);
     if (err == CR_ERR_EXISTS) return cr_cli_fail(CR_EXIT_CONFLICT, "%s exists already", path);

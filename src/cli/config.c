@@ -86,7 +86,7 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
     }
     if (own == NULL && may_join) return CR_EXIT_OK;
     if (own == NULL) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s/consensus.key is no validator of %s", config->keys,
+        return cr_cli_fail(CR_EXIT_USAGE, "%s/consensus.key is not a validator of %s", config->keys,
                            config->genesis);
     }
     if (!cr_public_key_equal(&own->transport_key, transport)) {
@@ -124,7 +124,7 @@ int cr_cli_config_check(const struct cr_command *command, int words, char **word
                            config.genesis);
     }
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
-    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     struct cr_config_failure failure;
     const char *address = NULL;
     const enum cr_err err = cr_genesis_load(config.genesis, genesis, &failure);

@@ -121,7 +121,7 @@ static int read_one(struct cr_roster *roster, struct cr_epoch_proof *proof, cons
         return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is of another chain: its genesis is %.64s",
                            path, chain);
     if (!cr_epoch_proof_from_json(json, roster->chain.genesis->validators_count, proof))
-        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is no certificate: %s", path, proof->text);
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is not a certificate: %s", path, proof->text);
     if (cr_roster_add(roster, proof)) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_VERIFICATION,
                        "%s: the certificate of epoch %" PRIu64 " proves nothing: %s", path,
@@ -144,7 +144,7 @@ int cr_cli_roster_read(struct cr_roster *roster, const struct cr_words *files)
 {
     struct cr_epoch_proof *proof = malloc(sizeof *proof);
     int code = CR_EXIT_OK;
-    if (!proof) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (!proof) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     for (uint32_t i = 0; code == CR_EXIT_OK && i < files->count; i++)
         code = read_file(roster, proof, files->list[i]);
     free(proof);
@@ -200,7 +200,7 @@ static int prove(struct check *check)
     const enum cr_err err = cr_genesis_load(check->genesis_path, &check->genesis, &failure);
     if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
     if (!cr_roster_init(&check->roster, &check->genesis))
-        return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+        return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     chain->trusted = trusted;
     const int code = cr_cli_roster_read(&check->roster, &check->words);
     if (code != CR_EXIT_OK) return code;

@@ -160,7 +160,7 @@ static int compare(const struct wishes *wishes, const struct cr_roster *roster)
     }
     struct cr_store_failure failure;
     struct cr_finding *finding = calloc(1, sizeof *finding);
-    if (!finding) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (!finding) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     int code = CR_EXIT_OK;
     const enum cr_err err = cr_forensics(roster, nodes, finding, &failure);
     if (err != CR_OK) {
@@ -229,7 +229,7 @@ static int check_proof(const struct wishes *wishes, const struct cr_roster *rost
     {
         if (finding && !check_entry(roster, entry, finding)) bad++;
     }
-    if (!finding) code = cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (!finding) code = cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     if (finding) count_stake(roster, finding);
     if (finding && wishes->json) {
         cr_cli_print_json(json_pack(
@@ -252,9 +252,9 @@ static int check_proof(const struct wishes *wishes, const struct cr_roster *rost
 static int judge(const struct wishes *wishes, const struct cr_genesis *genesis)
 {
     struct cr_roster *roster = calloc(1, sizeof *roster);
-    if (!roster) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (!roster) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     int code =
-        cr_roster_init(roster, genesis) ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+        cr_roster_init(roster, genesis) ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     if (code == CR_EXIT_OK) code = cr_cli_roster_read(roster, &wishes->epochs);
     if (code == CR_EXIT_OK)
         code = wishes->words.count == 2 ? compare(wishes, roster) : check_proof(wishes, roster);
@@ -297,7 +297,7 @@ int cr_cli_forensics(const struct cr_command *command, int words, char **word)
         return cr_cli_fail(CR_EXIT_USAGE, "a proof is checked against a genesis: --genesis FILE");
     if (!find_genesis(&wishes, path)) return cr_cli_fail(CR_EXIT_USAGE, "the path is too long");
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
-    if (!genesis) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (!genesis) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     struct cr_config_failure failure;
     const enum cr_err err = cr_genesis_load(path, genesis, &failure);
     code = err == CR_OK ? judge(&wishes, genesis)

@@ -36,11 +36,11 @@ static int read_validator(const char *path, json_t *json, struct cr_genesis_vali
     const json_int_t stake = json_integer_value(json_object_get(json, "stake"));
     if (!cr_name_ok(name)) {
         return cr_cli_fail(CR_EXIT_USAGE,
-                           "%s: name '%s' is none: 1 to %d letters, digits, '-', '_', '.'", path,
+                           "%s: invalid name '%s': 1 to %d letters, digits, '-', '_', '.'", path,
                            name, CR_NAME_BYTES_MAX);
     }
     if (!cr_address_ok(address))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: address '%s' is no host:port", path, address);
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: address '%s' is not a host:port", path, address);
     if (stake <= 0) return cr_cli_fail(CR_EXIT_USAGE, "%s: stake is not above 0", path);
     if (!decode_key(json_object_get(json, "consensus_key"), CR_ALG_MLDSA65, &out->consensus_key) ||
         !decode_key(json_object_get(json, "transport_key"), CR_ALG_MLDSA65, &out->transport_key))
@@ -110,7 +110,7 @@ static int add_account(const char *text, struct cr_genesis *genesis)
     path[bytes] = 0;
     const unsigned long long balance = strtoull(equals + 1, &end, 10);
     if (*end != 0 || balance > INT64_MAX) {
-        return cr_cli_fail(CR_EXIT_USAGE, "--account: %s is no balance below 2^63", equals + 1);
+        return cr_cli_fail(CR_EXIT_USAGE, "--account: %s is not a balance below 2^63", equals + 1);
     }
     if (genesis->accounts_count == CR_GENESIS_ACCOUNTS_MAX) {
         return cr_cli_fail(CR_EXIT_USAGE, "--account: more than %d", CR_GENESIS_ACCOUNTS_MAX);
@@ -204,7 +204,7 @@ static int make_genesis(const struct new_genesis *new)
 {
     int code;
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
-    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     genesis->timestamp_ms = new->timestamp_ms > 0 ? new->timestamp_ms : cr_wall_ms();
     if (new->chain == NULL || !cr_name_ok(new->chain)) {
         code = cr_cli_fail(CR_EXIT_USAGE,
@@ -386,7 +386,7 @@ int cr_cli_genesis_show(const struct cr_command *command, int words, char **word
 {
     bool json = false;
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
-    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     const int code = load(command, words, word, &json, genesis);
     if (code < 0 && json) cr_cli_print_json(genesis_json(genesis));
     if (code < 0 && !json) print_genesis(genesis);
@@ -399,7 +399,7 @@ int cr_cli_genesis_id(const struct cr_command *command, int words, char **word)
     bool json = false;
     char id[2 * CR_HASH_BYTES + 1];
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
-    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     const int code = load(command, words, word, &json, genesis);
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
     free(genesis);

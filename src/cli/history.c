@@ -115,7 +115,7 @@ int cr_cli_list(const struct cr_command *command, int words, char **word)
         !cr_cli_add_key(query.words.list[0], path, sizeof path - (size_t)2 * CR_HASH_BYTES - 16))
         return CR_EXIT_USAGE;
     if (query.owner != NULL && !cr_cli_is_id(query.owner))
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is no account id of 64 hexadecimal digits",
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not an account id of 64 hexadecimal digits",
                            query.owner);
     const size_t end = strlen(path);
     if (query.owner != NULL)
@@ -142,7 +142,7 @@ int cr_cli_tx_list(const struct cr_command *command, int words, char **word)
     char path[2 * CR_HASH_BYTES + 64];
     const char *account = query.words.list[0];
     if (!cr_cli_is_id(account))
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is no account id of 64 hexadecimal digits",
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not an account id of 64 hexadecimal digits",
                            account);
     (void)snprintf(path, sizeof path, "/v1/accounts/%.64s/transactions", account);
     return print_pages(&query, path, "transactions", print_tx);

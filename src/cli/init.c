@@ -85,7 +85,7 @@ static int make_guard(const char *home, const struct cr_public_key *key)
 static int make_file(const char *home, const char *name, const char *text)
 {
     char path[CR_PATH_BYTES_MAX];
-    if (text == NULL) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (text == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     if (!cr_path_join(path, home, name)) return cr_cli_fail(CR_EXIT_USAGE, "%s: too long", home);
     const enum cr_err err = cr_cli_write_new(path, text);
     if (err == CR_OK || err == CR_ERR_EXISTS) return CR_EXIT_OK;
@@ -110,11 +110,12 @@ int cr_cli_make_validator(const struct cr_validator_plan *plan, struct cr_genesi
 {
     char keys[CR_PATH_BYTES_MAX];
     if (!cr_name_ok(plan->name)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is no name: 1 to %d letters, digits, '-', '_', '.'",
-                           plan->name, CR_NAME_BYTES_MAX);
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "'%s' is not a name: 1 to %d letters, digits, '-', '_', '.'", plan->name,
+                           CR_NAME_BYTES_MAX);
     }
     if (!cr_address_ok(plan->address)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is no address; write it like a.example:7000",
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not an address; write it like a.example:7000",
                            plan->address);
     }
     if (!cr_path_join(keys, plan->home, "keys")) {

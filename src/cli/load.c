@@ -37,7 +37,8 @@ static int explain_permission(const char *path)
                            path, user, cr_shell_word(user, word));
     }
     if (stat(path, &status) == 0 && !S_ISREG(status.st_mode))
-        return cr_cli_fail(CR_EXIT_AUTH, "%s is no regular file; name that of a secret key", path);
+        return cr_cli_fail(CR_EXIT_AUTH, "%s is not a regular file; name that of a secret key",
+                           path);
     return cr_cli_fail(CR_EXIT_AUTH,
                        "%s: a secret key must be your own regular file with mode 0600; try: chmod "
                        "600 %s",
@@ -58,7 +59,7 @@ int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
     if (err == CR_ERR_MALFORMED && stat(path, &status) == 0 && status.st_size == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "%s is empty", path);
     if (err == CR_ERR_MALFORMED) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s is no ML-DSA key in PKCS#8 PEM", path);
+        return cr_cli_fail(CR_EXIT_USAGE, "%s is not an ML-DSA key in PKCS#8 PEM", path);
     }
     return cr_cli_fail(cr_cli_exit_of(err), "%s: %s", path, cr_err_text(err));
 }

@@ -61,9 +61,9 @@ static const struct cr_command commands[] = {
      cr_cli_tx_status},
     {"tx pending", "", "List signed transactions whose outcome was never reported",
      "  $ creto tx pending\n", cr_cli_tx_pending},
-    {"tx send", "ID", "Go on with one of them until its outcome is known",
+    {"tx send", "ID", "Send a pending transaction until its outcome is known",
      "  $ creto tx send 5f1c...\n", cr_cli_tx_send},
-    {"tx forget", "ID", "Forget one of them: the same command then signs a new one",
+    {"tx forget", "ID", "Forget a pending transaction: the same command then signs a new one",
      "  $ creto tx forget 5f1c...\n", cr_cli_tx_forget},
     {"tx list", "ACCOUNT", "List what an account has signed or received, the newest first",
      "  $ creto tx list fc6a... --limit 10\n", cr_cli_tx_list},
@@ -79,13 +79,13 @@ static const struct cr_command commands[] = {
      "  $ creto account --key client.key\n", cr_cli_account},
     {"commits", "", "List commits, the newest last", "  $ creto commits --limit 5\n",
      cr_cli_commits},
-    {"offences", "", "List the validators that were proved to have signed what conflicts",
+    {"offences", "", "List the validators that are proven to have equivocated",
      "  $ creto offences --api http://127.0.0.1:7080\n", cr_cli_offences},
     {"proof get", "KEY", "Get a record with a proof that the state has it, or that it has none",
      "  $ creto proof get invoice/42 --out invoice-42.json\n"
      "\nThe newest commit must have the rules of protocol 2.\n",
      cr_cli_proof_get},
-    {"proof verify", "FILE", "Check such a proof, offline",
+    {"proof verify", "FILE", "Check the proof of a record, offline",
      "  $ creto proof verify invoice-42.json --effects 098dcf09...\n"
      "\nTake the effects digest of the commit from nodes that you trust: 'creto commits --json'.\n",
      cr_cli_proof_verify},
@@ -97,7 +97,7 @@ static const struct cr_command commands[] = {
      "  $ creto validator add bank-e/validator.json --key operator.key\n", cr_cli_validator_add},
     {"validator stake", "NAME N", "As the operator, set the stake that a validator has next",
      "  $ creto validator stake bank-b 20 --key operator.key\n", cr_cli_validator_stake},
-    {"validator remove", "NAME", "As the operator, take a validator its stake, and so its voice",
+    {"validator remove", "NAME", "As the operator, remove a validator (sets its stake to 0)",
      "  $ creto validator remove bank-b --key operator.key\n\n"
      "Its node goes on as an observer; 'creto validator stake' brings it back.\n",
      cr_cli_validator_remove},
@@ -281,10 +281,11 @@ static int run(int count, char **word)
     if (command != NULL) {
         const struct cr_verifier *verifier = cr_verifier_start(NULL);
         if (!verifier) {
-            return cr_cli_fail(CR_EXIT_USAGE,
-                               "CR_MLDSA_BACKEND: '%s' is no back end on this processor; 'scalar' "
-                               "always is",
-                               getenv("CR_MLDSA_BACKEND"));
+            return cr_cli_fail(
+                CR_EXIT_USAGE,
+                "CR_MLDSA_BACKEND: '%s' is not a back end on this processor; 'scalar' "
+                "always is",
+                getenv("CR_MLDSA_BACKEND"));
         }
         cr_verifier_use(verifier);
         /* Any command may have a secret key in memory, so core dumps are off. A node follows its

@@ -129,7 +129,7 @@ static int read_word(const struct cr_options *options, const char *word)
 {
     const uint32_t count = options->words == NULL ? 0 : options->words->count;
     if (count == options->words_most) {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is one word too many; see: %s %s --help", word,
+        return cr_cli_fail(CR_EXIT_USAGE, "unexpected argument '%s'; see: %s %s --help", word,
                            cr_shell_program(), options->command->name);
     }
     options->words->list[options->words->count++] = word;

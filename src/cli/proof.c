@@ -152,7 +152,7 @@ static int check_effects(const struct claim *claim, const char *text)
 {
     struct cr_hash known;
     if (cr_hex_decode(text, strlen(text), known.bytes, CR_HASH_BYTES) != CR_OK)
-        return cr_cli_fail(CR_EXIT_USAGE, "--effects: '%.80s' is no digest of 64 digits", text);
+        return cr_cli_fail(CR_EXIT_USAGE, "--effects: '%.80s' is not a digest of 64 digits", text);
     if (cr_hash_equal(&known, &claim->effects)) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_VERIFICATION,
                        "the proof is not of the state with this effects digest");

@@ -137,7 +137,7 @@ int cr_cli_account(const struct cr_command *command, int words, char **word)
     } else if (cr_cli_is_id(query.words.list[0])) {
         memcpy(hex, query.words.list[0], 2 * CR_HASH_BYTES + 1);
     } else {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is no account id of 64 hexadecimal digits",
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not an account id of 64 hexadecimal digits",
                            query.words.list[0]);
     }
     return cr_cli_show(&query.urls, path, query.json, print_account);
@@ -237,7 +237,8 @@ int cr_cli_tx_status(const struct cr_command *command, int words, char **word)
     if (code >= 0) return code;
     const char *id = query.words.list[0];
     if (!cr_cli_is_id(id)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is no transaction id of 64 hexadecimal digits", id);
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not a transaction id of 64 hexadecimal digits",
+                           id);
     }
     char path[32 + 2 * CR_HASH_BYTES];
     (void)snprintf(path, sizeof path, "/v1/transactions/%.64s", id);

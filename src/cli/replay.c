@@ -73,7 +73,7 @@ static int begin(struct replay *replay, const struct cr_recording_segment *segme
             !config_is_sound(&replay->config))
             return cr_cli_fail(CR_EXIT_FAILED, "segment %" PRIu64 " has no usable configuration",
                                segment->number);
-        if (!take_core(replay)) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+        if (!take_core(replay)) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
         replay->event = segment->event;
         if (segment->image_bytes > 0 &&
             !cr_core_load(replay->core, segment->image, segment->image_bytes)) {

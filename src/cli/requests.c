@@ -14,7 +14,7 @@ static int add_url(struct cr_urls *urls, const char *text, size_t count)
         return cr_cli_fail(CR_EXIT_USAGE, "--api: more than %d URLs", CR_VALIDATORS_MAX);
     }
     if (count >= CR_URL_BYTES_MAX || !cr_url_parse(text, count, &url)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%.*s' is no URL of a node; write it like %s",
+        return cr_cli_fail(CR_EXIT_USAGE, "invalid node URL '%.*s'; write it like %s",
                            (int)(count < 200 ? count : 200), text, CR_API_PRESET);
     }
     char *out = urls->list[urls->count++];

@@ -39,7 +39,7 @@ static json_t *make_stake_of(const char *name, int64_t stake, struct cr_urls *ur
         root = json_pack("{s:s,s:s,s:I}", "op", "validator-stake", "validator", id, "stake",
                          (json_int_t)stake);
     } else {
-        *code = cr_cli_fail(CR_EXIT_NOT_FOUND, "'%s' is no validator; see: %s validators", name,
+        *code = cr_cli_fail(CR_EXIT_NOT_FOUND, "'%s' is not a validator; see: %s validators", name,
                             cr_shell_program());
     }
     json_decref(answer);
@@ -51,7 +51,7 @@ static json_t *make_stake(const struct cr_words *words, struct cr_urls *urls, in
     char *end = NULL;
     const long long stake = strtoll(words->list[1], &end, 10);
     if (*end != 0 || words->list[1][0] == 0 || stake < 0) {
-        *code = cr_cli_fail(CR_EXIT_USAGE, "'%s' is no stake: it is a whole number, 0 or more",
+        *code = cr_cli_fail(CR_EXIT_USAGE, "'%s' is not a stake: it is a whole number, 0 or more",
                             words->list[1]);
         return NULL;
     }

@@ -41,7 +41,7 @@ enum cr_err cr_tx_file_read(const json_t *root, struct cr_tx_file *out,
         if (json_object_size(root) != (mode == NULL ? 1u : 2u)) {
             return fail(failure, "a member besides \"mode\" and \"operations\"");
         }
-        if (!json_is_array(inner)) return fail(failure, "\"operations\" is no list");
+        if (!json_is_array(inner)) return fail(failure, "\"operations\" is not a list");
     }
     if (!json_is_array(file.operations) && !json_is_object(file.operations)) {
         return fail(failure, "neither an operation nor a list of operations");
@@ -102,9 +102,9 @@ static enum cr_err read_transfer(const json_t *json, struct cr_op *op,
 {
     const json_t *to = json_object_get(json, "to"), *amount = json_object_get(json, "amount");
     if (!cr_json_read_hex(to, op->to.bytes, sizeof op->to.bytes))
-        return fail(failure, "\"to\" is no account id of 64 hexadecimal digits");
+        return fail(failure, "\"to\" is not an account id of 64 hexadecimal digits");
     if (!json_is_integer(amount) || json_integer_value(amount) <= 0) {
-        return fail(failure, "\"amount\" is no whole number above 0");
+        return fail(failure, "\"amount\" is not a whole number above 0");
     }
     op->amount = (uint64_t)json_integer_value(amount);
     return CR_OK;
@@ -115,7 +115,7 @@ static enum cr_err read_stake(const json_t *json, struct cr_op *op,
 {
     const json_t *stake = json_object_get(json, "stake");
     if (!json_is_integer(stake) || json_integer_value(stake) < 0)
-        return fail(failure, "\"stake\" is no whole number from 0");
+        return fail(failure, "\"stake\" is not a whole number from 0");
     op->amount = (uint64_t)json_integer_value(stake);
     return CR_OK;
 }
@@ -140,9 +140,9 @@ static enum cr_err read_validator(const json_t *json, struct buffers *buffers, s
     if (err == CR_OK) err = read_hex(json, "consensus_key", consensus, sizeof consensus, failure);
     if (err == CR_OK) err = read_hex(json, "transport_key", transport, sizeof transport, failure);
     if (err != CR_OK) return err;
-    if (name == NULL || !cr_name_ok(name)) return fail(failure, "\"name\" is no name");
+    if (name == NULL || !cr_name_ok(name)) return fail(failure, "\"name\" is not a name");
     if (address == NULL || !cr_address_ok(address))
-        return fail(failure, "\"address\" is no host:port");
+        return fail(failure, "\"address\" is not a host:port");
     memcpy(profile.name, name, strlen(name) + 1);
     memcpy(profile.address, address, strlen(address) + 1);
     op->value = buffers->value;

@@ -95,16 +95,16 @@ static void mistakes_are_refused(void **state)
         {"{\"op\":\"put\",\"key\":\"k\",\"value\":{\"hex\":\"0\"}}", "not hexadecimal"},
         {"{\"op\":\"put\",\"key\":\"k\",\"value\":{\"hex\":\"zz\"}}", "not hexadecimal"},
         {"{\"op\":\"put\",\"key\":\"k\",\"value\":\"v\",\"ttl\":1}", "a member that"},
-        {"{\"op\":\"transfer\",\"to\":\"00\",\"amount\":1}", "no account id"},
+        {"{\"op\":\"transfer\",\"to\":\"00\",\"amount\":1}", "not an account id"},
         {"{\"op\":\"transfer\",\"to\":\"01010101010101010101010101010101 "
          "01010101010101010101010101010101\",\"amount\":1}",
-         "no account id"},
+         "not an account id"},
         {"{\"op\":\"transfer\",\"to\":\"01010101010101010101010101010101"
          "01010101010101010101010101010101\\u0000\",\"amount\":1}",
-         "no account id"},
+         "not an account id"},
         {"{\"op\":\"register\",\"key\":\"k\"}", "a member that"},
         {"{\"mode\":\"both\",\"operations\":[{\"op\":\"register\"}]}", "neither"},
-        {"{\"mode\":\"atomic\",\"operations\":{}}", "no list"},
+        {"{\"mode\":\"atomic\",\"operations\":{}}", "not a list"},
         {"{\"modus\":1,\"operations\":[{\"op\":\"register\"}]}", "besides"},
     };
     struct cr_tx tx;

@@ -64,8 +64,8 @@ struct cr_core_config {
     uint32_t payload_bytes_max;
     uint32_t score_window; /* commits between two judgements of all leaders; 0: CR_SCORE_WINDOW */
     uint32_t round_window; /* 0: CR_ROUND_WINDOW; smaller powers of two stress the rings */
-    struct cr_epoch epoch; /* where this one begins; zeros: with the genesis */
-    uint32_t epoch_rounds; /* when it ends (docs/protocol.md 6.6); 0: not by this */
+    struct cr_epoch epoch; /* the beginning of this epoch; zeros: the genesis */
+    uint32_t epoch_rounds; /* length of an epoch (docs/protocol.md 6.6); 0: no limit */
     uint32_t epoch_ms;
     uint64_t sequence; /* of the last STORE of the core before in this process */
     uint64_t
@@ -140,7 +140,7 @@ struct cr_event {
         struct {
             uint32_t signed_round;
             enum cr_memory memory;
-            uint64_t nonce;     /* no other START has had it */
+            uint64_t nonce;     /* differs from that of every other START */
             uint64_t listen_us; /* not used any more: 0 */
         };
         uint64_t sequence;

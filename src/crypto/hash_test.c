@@ -45,7 +45,7 @@ static void parts_equal_the_whole(void **state)
         const struct cr_hash parts = cr_hasher_end(&hasher);
         assert_true(cr_hash_equal(&parts, &whole));
     }
-    for (size_t count = 0; count <= sizeof input; count++) { /* short ones go another way */
+    for (size_t count = 0; count <= sizeof input; count++) { /* short inputs use other code */
         const struct cr_hash at_once = cr_hash_of(input, count);
         cr_hasher_init(&hasher);
         cr_hasher_add(&hasher, input, count);

@@ -91,8 +91,8 @@ struct cr_dag_slot {
 struct cr_dag_round {
     struct cr_authors present; /* authors with an accepted vertex */
     bool variants;             /* some slot holds two copies */
-    uint32_t first;            /* index: list over round_next */
-    uint32_t missing;          /* index: list over missing_next */
+    uint32_t first;            /* index of its first vertex; round_next links them */
+    uint32_t missing;          /* the same for missing vertices, with missing_next */
     uint32_t missing_count;
 };
 

@@ -16,7 +16,7 @@ enum {
 
 struct accused {
     uint8_t *evidence;     /* [CR_EVIDENCE_BYTES_MAX] */
-    size_t evidence_bytes; /* 0: none, or recorded by now */
+    size_t evidence_bytes; /* 0: there is no evidence left to report */
     struct cr_hash report; /* id of its newest transaction */
     uint64_t epoch;        /* of the evidence */
     bool recorded;

@@ -3,7 +3,7 @@
 #include "host/host_internal.h"
 
 /* After this node was paused, a correct peer sends everything in its queues, and this node may have
- * all of it already. */
+ * all of it already. That must not exceed the budget for useless frames. */
 _Static_assert((uint64_t)CR_BUDGET_USELESS_PER_S *(CR_BUDGET_BURST_MS / 1000) *
                        CR_MLDSA65_SIG_BYTES >
                    UINT64_C(2) * 16 * 1024 * 1024,

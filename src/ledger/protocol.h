@@ -29,9 +29,9 @@ uint32_t cr_protocol_next(const struct cr_genesis *genesis, const struct cr_stat
 
 /* What the next epoch would have if the running one ended now. */
 struct cr_protocol_outlook {
-    uint64_t epoch; /* the running one; 0: the state does not say */
+    uint64_t epoch; /* the running epoch; 0: its validators are missing from the state */
     uint32_t running;
-    uint32_t next; /* that most stake signals; the one after `running` while nobody signals */
+    uint32_t next; /* the protocol that most stake signals; without signals, the successor */
     struct cr_signals signals; /* for it */
     uint64_t quorum;           /* of stake that it takes */
     bool too_old; /* more than F of the stake signals it, and this program does not know it */

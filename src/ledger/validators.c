@@ -165,9 +165,9 @@ static bool sum(const struct cr_entry_committee *committee, struct sums *out)
     return true;
 }
 
-/* Those whose stake stays are a quorum of both epochs: they can go on alone until the new ones
- * have come, and a fork of the old epoch would need one of them to lie. Three or fewer members
- * tolerate nothing anyway; there it is one validator at a time. */
+/* Validators whose stake is unchanged must be a quorum of both epochs. Then they make progress
+ * until new validators have caught up, and the old epoch cannot fork unless one of them lies. Three
+ * or fewer members tolerate no fault anyway, so they may change one validator at a time. */
 static bool change_fits(const struct cr_entry_committee *now, const struct cr_entry_committee *next,
                         const struct sums *before, const struct sums *after)
 {

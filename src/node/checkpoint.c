@@ -12,8 +12,8 @@
 
 enum {
     NICENESS = 10,
-    SHARE = 8,           /* hashing takes at most one part of this many of the time ... */
-    STRIDE_MAX = 1 << 12 /* ... or is that rare */
+    SHARE = 8,           /* checkpoints are skipped until hashing takes 1 / SHARE of the time */
+    STRIDE_MAX = 1 << 12 /* but at least one in so many is hashed */
 };
 
 struct cr_checkpoint {

@@ -43,7 +43,7 @@ struct cr_history_builder {
 
 /* ---- one commit ---- */
 
-/* False: memory is out. */
+/* False: out of memory. */
 static bool add_tx(struct cr_history_builder *b, const uint8_t *bytes, uint32_t count,
                    const struct cr_tx_place *place, uint64_t commit, uint32_t position)
 {

@@ -24,7 +24,7 @@ struct cr_history {
     uint64_t given_up_us;    /* when such a wait last timed out */
 };
 
-/* False: memory is out. Only transactions whose operations were executed; by one thread. */
+/* False: out of memory. Only transactions whose operations were executed; by one thread. */
 CR_MUST_CHECK bool cr_history_put_tx(struct cr_history *history,
                                      const struct cr_ledger_tx_result *result,
                                      const struct cr_tx_place *place);

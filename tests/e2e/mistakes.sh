@@ -40,7 +40,7 @@ check 'a validator is no place for a local network' says 7 'choose another --hom
     "$creto" localnet up --home "an \"other\" one"
 check 'a local network is no place for a validator' says 7 'choose another --home' "$creto" init --home "$home"
 mkdir foreign && echo mine >foreign/client.key && chmod 600 foreign/client.key
-check 'a network without a usable key is not made' says 2 'is no ML-DSA key' \
+check 'a network without a usable key is not made' says 2 'is not an ML-DSA key' \
     "$creto" localnet up -n 1 --home foreign --api-port $((api_port + 1)) --p2p-port $((p2p_port + 1))
 
 # ---- where nothing can be written ----
@@ -48,7 +48,7 @@ out=$("$creto" init --home /sys/none 2>&1)
 check 'a folder that cannot be made has a reason' eval '[[ $out == *"not permitted"* || $out == *permissions* ]]'
 
 check 'nor is a file made in a folder that is not there' says 3 'its folder does not exist' "$creto" keys new none/key
-check 'a folder is no key, whatever its mode' says 6 'is no regular file' "$creto" keys show foreign
+check 'a folder is no key, whatever its mode' says 6 'is not a regular file' "$creto" keys show foreign
 
 # ---- the wrong user ----
 key=/etc/shadow owner=root

@@ -177,7 +177,7 @@ static int prepare(void)
     bench.clients = calloc(bench.plan.clients, sizeof *bench.clients);
     bench.txs = calloc(bench.plan.txs_count, sizeof *bench.txs);
     if (bench.clients == NULL || bench.txs == NULL) {
-        return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+        return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     }
     for (uint64_t i = 0; i < bench.plan.txs_count; i++)
         bench.txs[i].state = CR_BENCH_MADE;

@@ -156,7 +156,7 @@ static int check_node(struct cr_bench *bench, const char *url, struct chunk *chu
 int cr_bench_check(struct cr_bench *bench)
 {
     struct chunk *chunk = malloc(sizeof *chunk);
-    if (chunk == NULL) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (chunk == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     for (uint32_t i = 0; i < bench->urls.count && bench->unknown > 0; i++) {
         struct cr_http http;
         CR_ASSERT(cr_http_open(&http, bench->urls.list[i], CR_CLIENT_TIMEOUT_MS)); /* as above */

@@ -483,5 +483,5 @@ int cr_bench_load(struct cr_bench *bench)
     const bool ok = open_load(&load);
     if (ok) run(&load);
     close_load(&load);
-    return ok ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_FAILED, "memory or file descriptors are out");
+    return ok ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_FAILED, "out of memory or file descriptors");
 }

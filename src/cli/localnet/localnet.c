@@ -435,7 +435,7 @@ static int open_network(const struct cr_command *command, int words, char **word
     char *end = NULL;
     const unsigned long number = strtoul(text, &end, 10);
     if (text[0] < '0' || text[0] > '9' || *end != 0 || number >= net->nodes) {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is no node: there are 0 to %u", text,
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not a node: there are 0 to %u", text,
                            net->nodes - 1);
     }
     *node = (uint32_t)number;

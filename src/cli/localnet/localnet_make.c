@@ -120,7 +120,7 @@ int cr_localnet_make(const struct cr_localnet *net)
     int code = make_list(net);
     if (code != CR_EXIT_OK) return code;
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
-    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "memory is out");
+    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     code = make_genesis(net, genesis);
     free(genesis);
     return code;

@@ -89,6 +89,9 @@ uint64_t cr_tree_find(const struct cr_tree_view *view, const struct cr_hash *key
 typedef void cr_tree_each(void *each_context, uint64_t place, const struct cr_hash *digest);
 void cr_tree_scan(const struct cr_tree_view *view, const struct cr_hash *key, uint32_t bits,
                   cr_tree_each *each, void *each_context);
+/* The digest of the subtree whose keys begin with `bits` bits of `key`; of a published state. */
+struct cr_hash cr_tree_digest(const struct cr_tree_view *view, const struct cr_hash *key,
+                              uint32_t bits);
 /* A proof for cr_state_proof_check that the entry exists, or that it does not. All changes must be
  * in the top digest. `out` holds CR_STATE_PROOF_BYTES_MAX; returns the bytes written. 0: the entry
  * cannot be read, or another key shares 255 bits, which no hash does. */

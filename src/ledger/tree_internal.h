@@ -97,9 +97,14 @@ struct cr_tree {
     struct cr_tree_hashing *hashing;
 };
 
+static inline uint64_t cr_tree_offset(uint64_t reference)
+{
+    return (reference & ((UINT64_C(1) << 40) - 1)) * 16;
+}
+
 static inline void *cr_tree_at(const struct cr_tree *tree, uint64_t reference)
 {
-    return tree->memory + (reference & ((UINT64_C(1) << 40) - 1)) * 16;
+    return tree->memory + cr_tree_offset(reference);
 }
 
 static inline uint32_t cr_tree_count(uint64_t reference)

@@ -25,6 +25,29 @@ static struct cr_hash digest_group(const struct cr_tree_source *source,
     return digest;
 }
 
+struct cr_hash cr_tree_digest(const struct cr_tree_view *view, const struct cr_hash *key,
+                              uint32_t bits)
+{
+    uint64_t reference = view->root;
+    uint32_t depth = 0;
+    for (; cr_tree_is_inner(reference); depth += CR_TREE_LEVELS) {
+        const struct cr_tree_inner *node = cr_tree_at(view->tree, reference);
+        const uint32_t child = cr_tree_child(key, depth);
+        if (bits <= depth + CR_TREE_LEVELS)
+            return node->digests[(CR_TREE_FANOUT + child) >> (depth + CR_TREE_LEVELS - bits)];
+        reference = node->children[child];
+    }
+    const struct cr_tree_leaf *leaves = cr_tree_at(view->tree, reference);
+    uint32_t count = cr_tree_count(reference);
+    for (; depth < bits && count > 0; depth++) {
+        const uint32_t left = cr_tree_left_half(&view->source, leaves, count, depth);
+        const bool right = cr_state_key_bit(key, depth) != 0;
+        if (right) leaves += left;
+        count = right ? count - left : left;
+    }
+    return digest_group(&view->source, leaves, count, depth);
+}
+
 /* Follows the key through a group; returns the entry where the path ends, NULL if there is none. */
 static const struct cr_tree_leaf *end_in_group(const struct cr_tree_source *source,
                                                const struct cr_tree_leaf *leaves, uint32_t count,

@@ -43,3 +43,57 @@ void cr_tree_load_end(struct cr_tree *tree, uint64_t bytes, uint64_t root, uint6
     tree->entries = entries;
     cr_tree_publish(tree);
 }
+
+/* ---- subtrees of a saved tree ---- */
+
+_Static_assert((int)CR_SUBTREE_LEVELS == (int)CR_TREE_LEVELS &&
+                   (int)CR_SUBTREE_ENTRIES_MAX == (int)CR_TREE_GROUP_MAX &&
+                   CR_TREE_NODE_BYTES_MAX == CR_TREE_GROUP_MAX * CR_TREE_UNIT_BYTES,
+               "a subtree is one node");
+
+static const void *read_node(const struct cr_tree_file *file, uint64_t reference, uint32_t depth)
+{
+    if (cr_tree_count(reference) > CR_TREE_GROUP_MAX) return NULL;
+    return file->read(file->source.context, depth, cr_tree_offset(reference),
+                      cr_tree_node_bytes(reference));
+}
+
+static bool write_group(const struct cr_tree_file *file, uint64_t reference, uint32_t depth,
+                        const struct cr_subtree_path *path, struct cr_writer *out)
+{
+    const struct cr_tree_leaf *leaves = read_node(file, reference, depth);
+    uint8_t *count = out->bytes + out->position;
+    cr_write_le(out, 0, 1);
+    for (uint32_t i = 0; leaves && i < cr_tree_count(reference); i++) {
+        const struct cr_tree_entry entry = cr_tree_read(&file->source, &leaves[i]);
+        if (!entry.key || entry.value.count > CR_ENTRY_BYTES_MAX) return false;
+        if (!cr_subtree_has(path, entry.key)) continue;
+        cr_write_hash(out, entry.key);
+        cr_write_le(out, entry.value.count, 2);
+        cr_write_bytes(out, entry.value.bytes, entry.value.count);
+        ++*count;
+    }
+    return *count > 0;
+}
+
+bool cr_tree_file_subtree(const struct cr_tree_file *file, const struct cr_subtree_path *path,
+                          struct cr_writer *out)
+{
+    uint64_t reference = file->root;
+    uint32_t depth = 0;
+    for (; cr_tree_is_inner(reference); depth += CR_TREE_LEVELS) {
+        const struct cr_tree_inner *node = read_node(file, reference, depth);
+        if (!node || depth > path->depth) return false;
+        if (depth == path->depth) {
+            cr_write_le(out, CR_SUBTREE_DIVIDED, 1);
+            cr_write_bytes(out, &node->digests[CR_TREE_FANOUT], sizeof node->digests / 2);
+            return true;
+        }
+        /* A path that ends inside of a node names a single entry, in one of several children. */
+        uint32_t child = cr_tree_child(&path->key, depth);
+        while (node->children[child] == 0 && child < CR_TREE_FANOUT - 1)
+            child++;
+        reference = node->children[child];
+    }
+    return write_group(file, reference, depth, path, out);
+}

@@ -4,6 +4,7 @@
 #ifndef CR_LEDGER_TREE_SAVE_H
 #define CR_LEDGER_TREE_SAVE_H
 
+#include "ledger/subtree.h"
 #include "ledger/tree.h"
 
 struct cr_tree_sink {
@@ -21,5 +22,18 @@ CR_MUST_CHECK bool cr_tree_save(const struct cr_tree_view *view, struct cr_tree_
 uint8_t *cr_tree_load_begin(struct cr_tree *tree, uint64_t bytes);
 /* Publishes the tree that the caller has read into that memory and checked. */
 void cr_tree_load_end(struct cr_tree *tree, uint64_t bytes, uint64_t root, uint64_t entries);
+
+/* A saved tree that is read in place. It may be damaged. */
+struct cr_tree_file {
+    struct cr_tree_source source;
+    /* Bytes of the file, valid until the next read at this `depth`. NULL: they cannot be read. */
+    const void *(*read)(void *context, uint32_t depth, uint64_t offset, size_t count);
+    uint64_t root;
+};
+enum { CR_TREE_NODE_BYTES_MAX = 768 };
+/* Writes a subtree (ledger/subtree.h) of up to CR_SUBTREE_BYTES_MAX. False: the file is damaged, or
+ * no correct node requests this path. */
+CR_MUST_CHECK bool cr_tree_file_subtree(const struct cr_tree_file *file,
+                                        const struct cr_subtree_path *path, struct cr_writer *out);
 
 #endif

@@ -55,17 +55,23 @@ bool cr_validators_profile(const struct cr_genesis *genesis, const struct cr_sta
     return true;
 }
 
+void cr_validator_of(const struct cr_profile *profile, uint64_t stake,
+                     struct cr_genesis_validator *out)
+{
+    memcpy(out->name, profile->name, sizeof out->name);
+    memcpy(out->address, profile->address, sizeof out->address);
+    out->stake = stake;
+    out->consensus_key.alg = out->transport_key.alg = CR_ALG_MLDSA65;
+    memcpy(out->consensus_key.bytes, profile->consensus_key, CR_MLDSA65_KEY_BYTES);
+    memcpy(out->transport_key.bytes, profile->transport_key, CR_MLDSA65_KEY_BYTES);
+}
+
 static bool fill(const struct cr_genesis *genesis, const struct cr_state *state, uint32_t seat,
                  uint64_t stake, struct cr_genesis_validator *out)
 {
     struct cr_profile profile;
     if (!cr_validators_profile(genesis, state, seat, &profile)) return false;
-    memcpy(out->name, profile.name, sizeof out->name);
-    memcpy(out->address, profile.address, sizeof out->address);
-    out->stake = stake;
-    out->consensus_key.alg = out->transport_key.alg = CR_ALG_MLDSA65;
-    memcpy(out->consensus_key.bytes, profile.consensus_key, CR_MLDSA65_KEY_BYTES);
-    memcpy(out->transport_key.bytes, profile.transport_key, CR_MLDSA65_KEY_BYTES);
+    cr_validator_of(&profile, stake, out);
     return true;
 }
 

@@ -28,6 +28,8 @@ bool cr_validators_stakes(const struct cr_genesis *genesis, const struct cr_stat
 /* Name, address and keys of a seat; views die with the next write. */
 bool cr_validators_profile(const struct cr_genesis *genesis, const struct cr_state *state,
                            uint32_t seat, struct cr_profile *out);
+void cr_validator_of(const struct cr_profile *profile, uint64_t stake,
+                     struct cr_genesis_validator *out);
 /* A validator as it was in an epoch. */
 bool cr_validators_find(const struct cr_genesis *genesis, const struct cr_state *state,
                         uint64_t epoch, uint32_t seat, struct cr_genesis_validator *out);

@@ -68,7 +68,8 @@ void cr_expiries_free(struct cr_expiries *expiries)
 static uint32_t slot_of(const struct cr_expiries *expiries, uint64_t commit)
 {
     const uint32_t mask = expiries->lists_max - 1;
-    uint32_t at = (uint32_t)commit & mask; /* commits follow each other */
+    /* Commits follow each other. In neighbouring slots, each removal would move all of them. */
+    uint32_t at = (uint32_t)(commit * UINT64_C(0x9e3779b97f4a7c15) >> 32) & mask;
     while (expiries->lists[at] != NULL && expiries->lists[at]->commit != commit)
         at = (at + 1) & mask;
     return at;
@@ -205,6 +206,19 @@ bool cr_expiries_take(struct cr_expiries *expiries, uint64_t commit, struct cr_h
     expiries->count -= *count;
     pthread_mutex_unlock(&expiries->lock);
     return done;
+}
+
+void cr_expiries_drop(struct cr_expiries *expiries, uint64_t commit)
+{
+    CR_ASSERT(expiries->saved == NULL && expiries->changes_count == 0);
+    for (uint32_t i = 0; i < expiries->lists_max; i++) {
+        /* Another list may take the place of a removed one. */
+        while (expiries->lists[i] != NULL && expiries->lists[i]->commit < commit) {
+            expiries->count -= expiries->lists[i]->count;
+            remove_list(expiries, expiries->lists[i]);
+        }
+    }
+    expiries->count_before = expiries->count;
 }
 
 uint64_t cr_expiries_count(const struct cr_expiries *expiries)

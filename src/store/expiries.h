@@ -18,6 +18,8 @@ CR_MUST_CHECK bool cr_expiries_put(struct cr_expiries *expiries, uint64_t commit
 /* Takes out up to `max` keys of this commit, ascending. False: out of memory. */
 CR_MUST_CHECK bool cr_expiries_take(struct cr_expiries *expiries, uint64_t commit,
                                     struct cr_hash *keys, uint32_t max, uint32_t *count);
+/* Forgets the keys of all commits before this one, for good. Nothing is changed or being saved. */
+void cr_expiries_drop(struct cr_expiries *expiries, uint64_t commit);
 uint64_t cr_expiries_count(const struct cr_expiries *expiries);
 
 /* Keeps or undoes all changes since the last call of either. */

@@ -859,9 +859,83 @@ static void readers_beside_the_writer(void **state)
     cr_log_close(reading.log);
 }
 
+/* ---- pruning ---- */
+
+static struct cr_log_floor wanted_floor;
+static uint32_t floors_seen[2];
+
+/* The log begins at the old floor or the new one, and has every record from there on. */
+static void check_pruned_copy(void)
+{
+    for (uint64_t seed = 0; seed < 4; seed++) {
+        struct cr_memory_disk *original = begin_copy();
+        struct cr_prng prng = cr_prng_stream(seed, 9, floors_seen[1]);
+        struct cr_log *log;
+        uint8_t body[BODY_MAX];
+        enum cr_log_kind kind;
+        size_t count;
+        if (seed > 0) cr_memory_disk_crash(test_disk, &prng);
+        assert_int_equal(open_log("log", 200, &log), CR_OK);
+        struct cr_log_floor floor = cr_log_floor(log);
+        if (floor.commit > 0) assert_memory_equal(&floor, &wanted_floor, sizeof floor);
+        assert_int_equal(file_bytes("log/00000000.seg") < 0, floor.commit > 0);
+        floors_seen[floor.commit > 0]++;
+        append_many(log, 3, NULL);
+        while (floor.position.sequence <= 203)
+            assert_int_equal(cr_log_next(log, &floor.position, &kind, body, sizeof body, &count),
+                             CR_OK);
+        cr_log_close(log);
+        end_copy(original);
+    }
+}
+
+/* First half of the records go, then in another log all of them. */
+static void pruning_survives_a_crash_after_each_call(void **state)
+{
+    struct cr_log_position positions[200];
+    struct cr_log *log;
+    (void)state;
+    for (uint32_t all = 0; all < 2; all++) {
+        use_new_disk();
+        assert_int_equal(open_log("log", 0, &log), CR_OK);
+        append_many(log, 200, positions);
+        fault->after = check_pruned_copy;
+        for (uint32_t i = 0; i < 2 * all; i++)
+            assert_int_equal(cr_log_begin_segment(log, &failure), CR_OK);
+        wanted_floor =
+            (struct cr_log_floor){7, all ? cr_log_end(log) : positions[100], {3, genesis}};
+        assert_int_equal(cr_log_prune(log, &wanted_floor, &failure), CR_OK);
+        assert_int_equal(file_bytes("log/00000001.seg"), -1);
+        cr_log_close(log);
+    }
+    assert_true(floors_seen[0] > 0 && floors_seen[1] > 0);
+}
+
+static void a_damaged_or_missing_floor_is_refused(void **state)
+{
+    struct cr_log_position positions[200];
+    struct cr_log *log;
+    (void)state;
+    assert_int_equal(open_log("log", 0, &log), CR_OK);
+    append_many(log, 200, positions);
+    const struct cr_log_floor floor = {.commit = 7, .position = positions[100]};
+    assert_int_equal(cr_log_prune(log, &floor, &failure), CR_OK);
+    cr_log_close(log);
+    for (uint64_t byte = 0; byte < (uint64_t)file_bytes("log/floor"); byte++) {
+        struct cr_memory_disk *original = begin_copy();
+        cr_memory_disk_flip(test_disk, "log/floor", 8 * byte);
+        assert_int_equal(open_log("log", 0, &log), CR_ERR_CORRUPT);
+        end_copy(original);
+    }
+    assert_true(cr_files_remove(test_files, CR_NO_FOLDER, "log/floor"));
+    assert_int_equal(open_log("log", 0, &log), CR_ERR_CORRUPT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        DISK_TEST(pruning_survives_a_crash_after_each_call),
+        DISK_TEST(a_damaged_or_missing_floor_is_refused),
         DISK_TEST(round_trip),
         DISK_TEST(documented_bytes),
         DISK_TEST(reading_edges),

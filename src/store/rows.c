@@ -253,6 +253,19 @@ void cr_rows_cursor_close(struct cr_rows_cursor *cursor)
     free(cursor);
 }
 
+enum cr_err cr_rows_verify(struct cr_rows *rows)
+{
+    struct cr_rows_cursor *cursor = NULL;
+    enum cr_err err = cr_rows_cursor_open(rows, &cursor);
+    for (uint32_t i = 0; err == CR_OK && i < cursor->count; i++) {
+        while (err == CR_OK)
+            err = cr_run_next(&cursor->runs[i]);
+        err = err == CR_ERR_NOT_FOUND ? CR_OK : CR_ERR_CORRUPT;
+    }
+    cr_rows_cursor_close(cursor);
+    return err;
+}
+
 static bool is_before(const struct cr_batch_record *row, const struct cr_batch_record *other)
 {
     return other->kind == 0 ||

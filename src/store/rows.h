@@ -48,6 +48,8 @@ CR_MUST_CHECK enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_fa
 bool cr_rows_has_room(struct cr_rows *rows);
 /* Ends a merge that is under way, and begins no other one: a flush is quick then. */
 void cr_rows_end_merges(struct cr_rows *rows);
+/* Reads all runs. CR_ERR_CORRUPT: one is damaged. */
+CR_MUST_CHECK enum cr_err cr_rows_verify(struct cr_rows *rows);
 /* The error that stopped the thread. */
 enum cr_err cr_rows_failure(struct cr_rows *rows, struct cr_store_failure *failure);
 uint64_t cr_rows_bytes(struct cr_rows *rows); /* on the disk */

@@ -5,7 +5,8 @@
  * One writer (the executor): begin, execute commits, end, all on one thread. Readers (the API) take
  * short snapshots of the last completed execution. Neither side blocks the other.
  * Everything that is read is checked. If anything is damaged, the whole state is condemned: every
- * begin returns CR_ERR_CORRUPT, and the next open begins with an empty state.
+ * begin returns CR_ERR_CORRUPT, and the next open goes back to a snapshot (snapshot.h) or to
+ * nothing.
  *
  * Durability: the end of an execution is written, not synced. A killed process loses nothing. After
  * a power loss the state may be behind the log, or ahead of it (cr_state_db_go_back). */
@@ -43,7 +44,7 @@ struct cr_tx_row {
 };
 
 /* Opens or creates the state in folder `path`. *head: the last executed commit (index 0 and zero
- * digest: none, run genesis). *rebuilt: the old state was deleted. CR_ERR_BUSY, CR_ERR_MISMATCH
+ * digest: none, run genesis). *rebuilt: the old state was damaged. CR_ERR_BUSY, CR_ERR_MISMATCH
  * (another genesis), CR_ERR_VERSION (a newer program): nothing was deleted. */
 CR_MUST_CHECK enum cr_err cr_state_db_open(const char *path, const struct cr_hash *genesis_id,
                                            struct cr_state_db **out, struct cr_ledger_head *head,
@@ -55,7 +56,7 @@ CR_MUST_CHECK enum cr_err cr_state_db_go_back(struct cr_state_db *db, uint64_t c
                                               struct cr_store_failure *failure);
 /* Saves and closes it; all readers must be closed. NULL is allowed. */
 void cr_state_db_close(struct cr_state_db *db);
-/* Marks the state as untrusted: the next open deletes it. From any thread. */
+/* Marks the state as untrusted: the next open does not use it. From any thread. */
 void cr_state_db_condemn(struct cr_state_db *db);
 /* The same in one system call, for the handler of a fatal signal. */
 void cr_state_db_condemn_in_crash(const struct cr_state_db *db);

@@ -77,12 +77,19 @@ static void close_parts(struct cr_state_db *db)
     db->tree_memory = NULL;
 }
 
-static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
-                              struct cr_store_failure *failure)
+static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *failure)
 {
     const struct cr_rows_options rows = {
         .io = db->options.io, .memory_bytes = db->options.rows_bytes, .weigh = cr_row_weigh};
     char path[4096];
+    if (snprintf(path, sizeof path, "%s/history", db->path) >= (int)sizeof path)
+        return cr_store_fail(failure, CR_ERR_CONFIG, "the path '%s' is too long", db->path);
+    return cr_rows_open(path, &db->genesis_id, &rows, &db->rows, failure);
+}
+
+static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
+                              struct cr_store_failure *failure)
+{
     db->head = (struct cr_ledger_head){.index = 0};
     db->has_head = false;
     db->read.place = 0;
@@ -93,12 +100,11 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
     db->space.cursor.buffer = malloc(CR_BATCH_CURSOR_BYTES);
     if (db->expiries == NULL || db->space.cursor.buffer == NULL || !make_tree(db))
         return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    if (snprintf(path, sizeof path, "%s/history", db->path) >= (int)sizeof path)
-        return cr_store_fail(failure, CR_ERR_CONFIG, "the path '%s' is too long", db->path);
     enum cr_err err = cr_batch_files_open(db->options.io, db->folder, db->path, &db->genesis_id,
                                           db->options.file_bytes, &db->files, failure);
-    if (err == CR_OK) err = cr_rows_open(path, &db->genesis_id, &rows, &db->rows, failure);
-    return err == CR_OK ? cr_state_load(db, newest, failure) : err;
+    if (err == CR_OK) err = open_rows(db, failure);
+    if (err == CR_OK) err = cr_state_load(db, newest, failure);
+    return err == CR_OK ? cr_snapshots_load(db, failure) : err;
 }
 
 /* ---- opening and closing ---- */
@@ -112,6 +118,49 @@ static enum cr_err start_again(struct cr_state_db *db, bool all, struct cr_store
     return err == CR_OK ? open_parts(db, UINT64_MAX, failure) : err;
 }
 
+static enum cr_err drop_damaged_rows(struct cr_state_db *db, struct cr_store_failure *failure)
+{
+    enum cr_err err = open_rows(db, failure);
+    if (err == CR_OK) err = cr_rows_verify(db->rows);
+    if (err == CR_ERR_FULL) (void)cr_store_fail(failure, err, "out of memory");
+    close_parts(db);
+    if (err != CR_ERR_CORRUPT) return err;
+    return cr_files_empty_folder(db->options.io, db->folder, "history", NULL, failure);
+}
+
+/* CR_ERR_CORRUPT: this snapshot is damaged, too. The mark stays until all of it was read. */
+static enum cr_err open_snapshot(struct cr_state_db *db, uint64_t commit,
+                                 struct cr_store_failure *failure)
+{
+    close_parts(db);
+    cr_state_db_condemn(db);
+    atomic_store_explicit(&db->condemned, false, memory_order_relaxed);
+    const struct cr_saves saves = cr_saves_list(db, CR_STATE_SAVE);
+    enum cr_err err = cr_saves_delete(db, &saves, 0, saves.count, failure);
+    if (err == CR_OK && !cr_save_link(db, commit, CR_STATE_SNAPSHOT, CR_STATE_SAVE))
+        err = errno == ENOENT ? CR_ERR_CORRUPT
+                              : cr_store_fail_errno(failure, "link a file in", db->path);
+    if (err == CR_OK) err = drop_damaged_rows(db, failure);
+    if (err == CR_OK) err = open_parts(db, commit, failure);
+    if (err == CR_OK) err = cr_state_verify(db, failure);
+    if (atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_ERR_CORRUPT;
+    if (err == CR_OK) err = cr_state_save(db, failure);
+    if (err == CR_OK) (void)cr_files_remove(db->options.io, db->folder, CR_STATE_CONDEMNED);
+    return err;
+}
+
+/* The log may be pruned, so a state that cannot be used goes back only as far as it has to: to an
+ * intact snapshot up to commit `newest`, or else to nothing. */
+static enum cr_err fall_back(struct cr_state_db *db, uint64_t newest,
+                             struct cr_store_failure *failure)
+{
+    const struct cr_saves snapshots = cr_saves_list(db, CR_STATE_SNAPSHOT);
+    enum cr_err err = CR_ERR_CORRUPT;
+    for (uint32_t i = 0; err == CR_ERR_CORRUPT && i < snapshots.count; i++)
+        if (snapshots.commits[i] <= newest) err = open_snapshot(db, snapshots.commits[i], failure);
+    return err == CR_ERR_CORRUPT ? start_again(db, true, failure) : err;
+}
+
 static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_store_failure *failure)
 {
     enum cr_err err;
@@ -123,7 +172,7 @@ static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_sto
         err = condemned ? CR_ERR_CORRUPT : open_parts(db, UINT64_MAX, failure);
     }
     *rebuilt = err == CR_ERR_CORRUPT;
-    return *rebuilt ? start_again(db, true, failure) : err;
+    return *rebuilt ? fall_back(db, UINT64_MAX, failure) : err;
 }
 
 static void free_db(struct cr_state_db *db)
@@ -185,8 +234,9 @@ enum cr_err cr_state_db_go_back(struct cr_state_db *db, uint64_t commit,
 {
     CR_ASSERT(!db->executing && db->readers == 0);
     close_parts(db);
-    enum cr_err err = commit == 0 ? CR_ERR_CORRUPT : open_parts(db, commit, failure);
-    if (err == CR_ERR_CORRUPT) err = start_again(db, true, failure);
+    const bool condemned = atomic_load_explicit(&db->condemned, memory_order_relaxed);
+    enum cr_err err = commit == 0 || condemned ? CR_ERR_CORRUPT : open_parts(db, commit, failure);
+    if (err == CR_ERR_CORRUPT) err = fall_back(db, commit, failure);
     if (err != CR_OK) close_parts(db);
     *head = db->head;
     return err;
@@ -199,7 +249,8 @@ void cr_state_db_close(struct cr_state_db *db)
     CR_ASSERT(db->readers == 0);
     if (db->executing) cr_state_db_cancel(db);
     /* Without a save the next start reads more. */
-    if (db->files != NULL && !atomic_load_explicit(&db->condemned, memory_order_relaxed)) {
+    if (db->files != NULL && !db->importing &&
+        !atomic_load_explicit(&db->condemned, memory_order_relaxed)) {
         cr_rows_end_merges(db->rows);
         (void)!cr_state_save(db, &failure);
     }

@@ -3,11 +3,10 @@
  * records of what else is only in memory, and a trailer with their offsets (docs/storage.md). A
  * start reads the newest one, and then what was written since. */
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "ledger/summary.h"
 #include "ledger/tree_save.h"
 #include "store/state_internal.h"
 #include "wire/cursor.h"
@@ -17,15 +16,9 @@ enum {
     HEADER_BYTES = 128,
     END_BYTES = 8 + 8 + 8 + 4 + 4 + CR_BATCH_CHECK_BYTES + CR_HASH_BYTES,
     BUFFER_BYTES = 1024 * 1024,
-    NAME_BYTES = 24, /* "0000000000000100.tree" */
     KEPT = 2,
 };
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'T', 'R', 'E'};
-
-static void name_of(uint64_t commit, char name[NAME_BYTES])
-{
-    (void)snprintf(name, NAME_BYTES, "%016" PRIx64 ".tree", commit);
-}
 
 /* ---- saving ---- */
 
@@ -150,44 +143,11 @@ static bool write_all(struct cr_state_db *db, const struct cr_state_capture *cap
     return write_bytes(save, check.bytes, sizeof check.bytes) && flush(save);
 }
 
-enum { SAVES_MAX = 16 };
-
-/* The commits of all saves, the newest first. */
-struct saves {
-    uint64_t commits[SAVES_MAX];
-    uint32_t count;
-};
-
-static bool add_save(void *argument, const char *name)
-{
-    struct saves *saves = argument;
-    char expected[NAME_BYTES];
-    const uint64_t commit = strtoull(name, NULL, 16);
-    name_of(commit, expected);
-    if (strcmp(expected, name) != 0) return true;
-    uint32_t at = saves->count++;
-    for (; at > 0 && saves->commits[at - 1] < commit; at--)
-        saves->commits[at] = saves->commits[at - 1];
-    saves->commits[at] = commit;
-    return saves->count < SAVES_MAX;
-}
-
-static struct saves list_saves(const struct cr_state_db *db)
-{
-    struct saves saves = {.count = 0};
-    (void)cr_files_list(db->options.io, db->folder, add_save, &saves); /* as if there were none */
-    return saves;
-}
-
 static void delete_old_saves(const struct cr_state_db *db)
 {
-    const struct saves saves = list_saves(db);
-    for (uint32_t i = KEPT; i < saves.count; i++) {
-        char name[NAME_BYTES];
-        name_of(saves.commits[i], name);
-        /* If it stays, the next save deletes it. */
-        (void)cr_files_remove(db->options.io, db->folder, name);
-    }
+    const struct cr_saves saves = cr_saves_list(db, CR_STATE_SAVE);
+    struct cr_store_failure failure;
+    (void)!cr_saves_delete(db, &saves, KEPT, saves.count, &failure); /* else the next save does */
 }
 
 enum cr_err cr_state_index_write(struct cr_state_db *db, const struct cr_state_capture *capture,
@@ -195,7 +155,7 @@ enum cr_err cr_state_index_write(struct cr_state_db *db, const struct cr_state_c
 {
     const struct cr_files *io = db->options.io;
     struct save save = {.io = io, .buffer = malloc(BUFFER_BYTES)};
-    char name[NAME_BYTES];
+    const struct cr_save_name name = cr_save_name(capture->head.index, CR_STATE_SAVE);
     if (save.buffer == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     cr_hasher_init(&save.hasher);
     save.fd = cr_files_open(io, db->folder, "saving", O_RDWR | O_CREAT | O_TRUNC);
@@ -203,9 +163,8 @@ enum cr_err cr_state_index_write(struct cr_state_db *db, const struct cr_state_c
     const int error = save.error != 0 ? save.error : errno;
     if (save.fd >= 0) cr_files_close(io, save.fd);
     free(save.buffer);
-    name_of(capture->head.index, name);
     errno = error;
-    done = done && io->rename(io->context, db->folder, "saving", name) == 0 &&
+    done = done && io->rename(io->context, db->folder, "saving", name.text) == 0 &&
            cr_files_sync_folder(io, db->folder);
     if (!done) return cr_store_fail_errno(failure, "save the index of the state in", db->path);
     atomic_store_explicit(&db->index_bytes, save.at, memory_order_relaxed);
@@ -280,20 +239,26 @@ static bool apply_saved(struct cr_state_db *db, const uint8_t *bytes, size_t cou
 }
 
 struct end {
-    uint64_t records_at, root, entries;
+    uint64_t file_bytes, records_at, root, entries;
     struct cr_batch_point point;
 };
 
-static bool read_end(const uint8_t bytes[END_BYTES], uint64_t file_bytes, struct end *out)
+static bool read_end(const struct cr_files *io, int fd, struct end *out)
 {
+    uint8_t bytes[END_BYTES];
+    const int64_t size = fd < 0 ? -1 : cr_files_size(io, fd);
+    if (size <= HEADER_BYTES + END_BYTES ||
+        cr_files_read(io, fd, bytes, END_BYTES, (uint64_t)size - END_BYTES) != END_BYTES)
+        return false;
     struct cr_reader reader = cr_reader_of(bytes, END_BYTES);
+    out->file_bytes = (uint64_t)size;
     out->records_at = cr_read_le(&reader, 8);
     out->root = cr_read_le(&reader, 8);
     out->entries = cr_read_le(&reader, 8);
     out->point.file = (uint32_t)cr_read_le(&reader, 4);
     out->point.offset = (uint32_t)cr_read_le(&reader, 4);
     memcpy(out->point.check, cr_read_bytes(&reader, CR_BATCH_CHECK_BYTES), CR_BATCH_CHECK_BYTES);
-    return out->records_at <= file_bytes - END_BYTES && out->records_at >= HEADER_BYTES;
+    return out->records_at <= out->file_bytes - END_BYTES && out->records_at >= HEADER_BYTES;
 }
 
 /* Reads the tree into its memory, and the rest into `rest`, and checks all of it. */
@@ -320,18 +285,12 @@ static bool read_save(struct cr_state_db *db, int fd, uint64_t file_bytes, uint8
 /* CR_ERR_NOT_FOUND: this save cannot be used. CR_ERR_FULL: out of memory. */
 static enum cr_err load_save(struct cr_state_db *db, uint64_t commit, struct cr_batch_point *point)
 {
-    char name[NAME_BYTES];
-    uint8_t bytes[END_BYTES];
-    struct end end;
-    name_of(commit, name);
+    struct end end = {0};
     const struct cr_files *io = db->options.io;
-    const int fd = cr_files_open(io, db->folder, name, O_RDONLY);
-    const int64_t size = fd < 0 ? -1 : cr_files_size(io, fd);
-    const uint64_t file_bytes = size < 0 ? 0 : (uint64_t)size;
-    bool good = file_bytes > HEADER_BYTES + END_BYTES &&
-                cr_files_read(io, fd, bytes, sizeof bytes, file_bytes - sizeof bytes) ==
-                    (ssize_t)sizeof bytes &&
-                read_end(bytes, file_bytes, &end);
+    const int fd =
+        cr_files_open(io, db->folder, cr_save_name(commit, CR_STATE_SAVE).text, O_RDONLY);
+    bool good = read_end(io, fd, &end);
+    const uint64_t file_bytes = end.file_bytes;
     uint8_t *rest = good ? malloc(file_bytes - end.records_at) : NULL;
     enum cr_err err = good && rest == NULL ? CR_ERR_FULL : CR_ERR_NOT_FOUND;
     good = rest != NULL && cr_batch_files_has(db->files, end.point.file) &&
@@ -364,23 +323,15 @@ static bool drop_expired(struct cr_state_db *db, uint64_t since)
     return true;
 }
 
-/* Deletes saves that do not count: no later start may load them. */
-static enum cr_err delete_saves(const struct cr_state_db *db, const uint64_t *commits,
-                                uint32_t count, struct cr_store_failure *failure)
+static bool has_snapshot(const struct cr_state_db *db, uint64_t newest)
 {
-    bool done = true;
-    for (uint32_t i = 0; done && i < count; i++) {
-        char name[NAME_BYTES];
-        name_of(commits[i], name);
-        done = cr_files_remove(db->options.io, db->folder, name);
-    }
-    if (done && (count == 0 || cr_files_sync_folder(db->options.io, db->folder))) return CR_OK;
-    return cr_store_fail_errno(failure, "delete files in", db->path);
+    const struct cr_saves snapshots = cr_saves_list(db, CR_STATE_SNAPSHOT);
+    return snapshots.count > 0 && snapshots.commits[snapshots.count - 1] <= newest;
 }
 
 enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_store_failure *failure)
 {
-    const struct saves saves = list_saves(db);
+    const struct cr_saves saves = cr_saves_list(db, CR_STATE_SAVE);
     struct cr_batch_point point = cr_batch_files_point(db->files);
     enum cr_err err = CR_ERR_NOT_FOUND;
     uint32_t i = 0;
@@ -388,7 +339,10 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
         if (saves.commits[i] <= newest) err = load_save(db, saves.commits[i], &point);
     if (err == CR_ERR_FULL) return cr_store_fail(failure, err, "out of memory");
     const bool loaded = err == CR_OK;
-    err = delete_saves(db, saves.commits, loaded ? i - 1 : i, failure);
+    /* Without a save, the replay may cut off the entries of that snapshot. */
+    if (!loaded && has_snapshot(db, newest))
+        return cr_store_fail(failure, CR_ERR_CORRUPT, "no index in '%s' can be used", db->path);
+    err = cr_saves_delete(db, &saves, 0, loaded ? i - 1 : i, failure); /* no start may load them */
     if (err != CR_OK) return err;
     const uint64_t since = loaded && db->head.index > 0 ? db->head.index - 1 : 0;
     /* The version of the tree: loading a save has published it once. */
@@ -396,7 +350,8 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
     if (loaded)
         db->saved[0] =
             (struct cr_state_saved){.execution = 1, .commit = db->head.index, .file = point.file};
-    err = cr_batch_files_replay(db->files, &point, newest, apply_record, db, failure);
+    err = cr_batch_files_replay(db->files, &point, cr_min(newest, CR_STATE_IMPORTED - 1),
+                                apply_record, db, failure);
     if (err != CR_OK) return err;
     /* So that repeated kills cannot delay the next save for ever. */
     const struct cr_batch_point end = cr_batch_files_point(db->files);
@@ -407,4 +362,47 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
     cr_tree_publish(db->tree);
     if (!atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_OK;
     return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", db->path);
+}
+
+/* ---- snapshots ---- */
+
+static void note_file(struct cr_snapshot *snapshot, uint64_t file)
+{
+    snapshot->needs[file % CR_STATE_FILES_MAX / 8] |= (uint8_t)(1u << file % 8);
+}
+
+static bool describe_records(const uint8_t *bytes, size_t count, struct cr_snapshot *out)
+{
+    struct cr_batch_record record = {0};
+    for (size_t at = 0, used; at < count; at += used) {
+        used = cr_batch_record_read(bytes + at, count - at, &record);
+        if (used == 0) return false;
+        if (record.kind == CR_BATCH_ROW && record.key_bytes == 4)
+            note_file(out, cr_load_le(record.key, 4));
+    }
+    const struct cr_state_value head = {.bytes = record.value, .count = record.value_bytes};
+    return record.kind == CR_BATCH_HEAD && cr_row_decode_head(&head, &out->head);
+}
+
+/* The hash of the file is not checked, which would triple the time of a start. Whoever uses the
+ * snapshot checks it. */
+bool cr_state_index_describe(const struct cr_state_db *db, uint64_t commit, struct cr_snapshot *out)
+{
+    const struct cr_files *io = db->options.io;
+    const int fd =
+        cr_files_open(io, db->folder, cr_save_name(commit, CR_STATE_SNAPSHOT).text, O_RDONLY);
+    struct end end = {0};
+    const size_t count = read_end(io, fd, &end) ? end.file_bytes - end.records_at - END_BYTES : 0;
+    uint8_t *records = count > 0 ? malloc(count) : NULL;
+    *out = (struct cr_snapshot){.root = end.root, .point = end.point};
+    note_file(out, end.point.file);
+    const bool good = records != NULL &&
+                      cr_files_read(io, fd, records, count, end.records_at) == (ssize_t)count &&
+                      describe_records(records, count, out);
+    free(records);
+    if (fd >= 0) cr_files_close(io, fd);
+    struct cr_summary summary;
+    if (!good || out->head.index != commit || !cr_summary_of(&out->head, &summary)) return false;
+    const struct cr_hash digest = cr_summary_digest(&summary);
+    return cr_hash_equal(&digest, &out->head.effects_digest);
 }

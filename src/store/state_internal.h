@@ -12,7 +12,7 @@
 #include "store/changes.h"
 #include "store/expiries.h"
 #include "store/rows.h"
-#include "store/state.h"
+#include "store/snapshot.h"
 
 /* ---- rows ---- */
 
@@ -120,6 +120,24 @@ struct cr_state_saved {
     uint32_t file;      /* in which the executions after the save begin */
 };
 
+struct cr_snapshot {
+    struct cr_ledger_head head;
+    uint64_t root; /* of the tree in its file */
+    struct cr_batch_point point;
+    uint8_t needs[CR_STATE_FILES_MAX / 8]; /* a bit for each file of entries, by its slot */
+};
+
+struct cr_snapshots {
+    uint64_t genesis_ms, period_ms; /* period 0: none are taken */
+    /* The writer changes these under `publishing`. */
+    uint32_t count;
+    struct cr_snapshot items[CR_SNAPSHOTS]; /* the newest first */
+    _Atomic uint64_t reading;               /* the commit of the one that a peer reads; 0: none */
+};
+
+/* The commit in the batches of an import. No start applies them: only a save makes them count. */
+#define CR_STATE_IMPORTED UINT64_MAX
+
 struct cr_state_db {
     struct cr_state_options options;
     char *path;
@@ -139,9 +157,10 @@ struct cr_state_db {
     struct cr_ledger_head head;
     bool has_head; /* something was executed: the genesis at least */
     uint64_t executions;
+    struct cr_snapshots snapshots;
 
     /* The writer's. */
-    bool executing;
+    bool executing, importing;
     struct cr_state keeper;
     struct cr_changes changes;
     struct cr_batch_record *new_rows; /* of the execution; their bytes are in `changes` */
@@ -227,10 +246,54 @@ void cr_state_remove_files(struct cr_state_db *db);
 /* Loads the state from its files, up to commit `newest`. */
 CR_MUST_CHECK enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest,
                                         struct cr_store_failure *failure);
+/* Reads all of a snapshot but its tree. False: it is damaged. */
+CR_MUST_CHECK bool cr_state_index_describe(const struct cr_state_db *db, uint64_t commit,
+                                           struct cr_snapshot *out);
+
+/* ---- state_names.c: saved indexes in the folder. A snapshot is a second name of one ---- */
+
+#define CR_STATE_SAVE     ".tree"
+#define CR_STATE_SNAPSHOT ".snapshot"
+
+struct cr_save_name {
+    char text[16 + sizeof CR_STATE_SNAPSHOT];
+};
+struct cr_save_name cr_save_name(uint64_t commit, const char *kind);
+
+struct cr_saves {
+    const char *kind;
+    uint64_t commits[16]; /* the newest first */
+    uint32_t count;
+};
+struct cr_saves cr_saves_list(const struct cr_state_db *db, const char *kind);
+/* Deletes the saves from place `first` up to before `end`, durably. */
+CR_MUST_CHECK enum cr_err cr_saves_delete(const struct cr_state_db *db,
+                                          const struct cr_saves *saves, uint32_t first,
+                                          uint32_t end, struct cr_store_failure *failure);
+/* Gives a saved index the other name too, durably. False: errno says why. */
+CR_MUST_CHECK bool cr_save_link(const struct cr_state_db *db, uint64_t commit, const char *from,
+                                const char *to);
+
+/* ---- snapshot.c ---- */
+
+/* After cr_state_load. Deletes those that are damaged, or newer than the state. */
+CR_MUST_CHECK enum cr_err cr_snapshots_load(struct cr_state_db *db,
+                                            struct cr_store_failure *failure);
+bool cr_snapshot_is_due(const struct cr_state_db *db);
+/* Makes the save of this commit a snapshot, and deletes the oldest one. From any thread. */
+CR_MUST_CHECK bool cr_snapshot_make(const struct cr_state_db *db, uint64_t commit,
+                                    struct cr_snapshot *out);
+void cr_snapshots_add(struct cr_state_db *db, const struct cr_snapshot *snapshot);
+
+/* ---- state_import.c ---- */
+
+/* Compares all entries with their digests, and puts the results of recent transactions again. */
+CR_MUST_CHECK enum cr_err cr_state_verify(struct cr_state_db *db, struct cr_store_failure *failure);
 
 /* ---- state_save.c: when and how it is saved; between two executions ---- */
 
-/* Begins a save if it is time, and ends one that is done. One that fails is tried again later. */
+/* Ends a save that is done, deletes the files that nothing needs any more, and begins a save if it
+ * is time. One that fails is tried again later. */
 void cr_state_save_now_and_then(struct cr_state_db *db);
 /* Saves the current state, and waits. */
 CR_MUST_CHECK enum cr_err cr_state_save(struct cr_state_db *db, struct cr_store_failure *failure);

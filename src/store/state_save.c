@@ -10,6 +10,8 @@ struct cr_state_saver {
     _Atomic bool done;
     struct cr_store_failure failure;
     struct cr_state_capture capture;
+    bool is_snapshot;
+    struct cr_snapshot snapshot;
 };
 
 static void *work(void *context)
@@ -23,6 +25,8 @@ static void *work(void *context)
         err = cr_batch_files_sync(db->files, capture->first_unsynced, &capture->point,
                                   &saver->failure);
     if (err == CR_OK) err = cr_state_index_write(db, capture, &saver->failure);
+    saver->is_snapshot = saver->is_snapshot && err == CR_OK &&
+                         cr_snapshot_make(db, capture->head.index, &saver->snapshot);
     saver->failure.err = err;
     atomic_store_explicit(&saver->done, true, memory_order_release);
     return NULL;
@@ -50,6 +54,7 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
         return cr_store_fail(failure, CR_ERR_FULL, "cannot save the state: out of memory");
     }
     saver->db = db;
+    saver->is_snapshot = db->importing || cr_snapshot_is_due(db);
     capture_state(db, &saver->capture);
     const bool begun = cr_expiries_begin_save(db->expiries);
     if (begun && pthread_create(&saver->thread, NULL, work, saver) == 0) {
@@ -70,6 +75,7 @@ static enum cr_err end_save(struct cr_state_db *db, struct cr_store_failure *fai
     pthread_join(saver->thread, NULL);
     cr_expiries_end_save(db->expiries);
     cr_tree_reader_end(db->tree, &saver->capture.view);
+    if (saver->is_snapshot) cr_snapshots_add(db, &saver->snapshot);
     const enum cr_err err = saver->failure.err;
     if (err == CR_OK) {
         /* A save of the same commit was replaced. */
@@ -85,13 +91,22 @@ static enum cr_err end_save(struct cr_state_db *db, struct cr_store_failure *fai
     return err;
 }
 
+void cr_snapshots_poll(struct cr_state_db *db)
+{
+    struct cr_store_failure failure;
+    if (db->saver != NULL && atomic_load_explicit(&db->saver->done, memory_order_acquire))
+        (void)!end_save(db, &failure);
+}
+
+/* A snapshot that is due during another save is taken at the end of the next epoch. */
 void cr_state_save_now_and_then(struct cr_state_db *db)
 {
     struct cr_store_failure failure;
-    if (db->saver == NULL && db->unsaved_bytes >= db->options.saved_bytes)
+    cr_snapshots_poll(db);
+    cr_state_remove_files(db);
+    if (db->saver == NULL &&
+        (db->unsaved_bytes >= db->options.saved_bytes || cr_snapshot_is_due(db)))
         (void)!begin_save(db, &failure);
-    else if (db->saver != NULL && atomic_load_explicit(&db->saver->done, memory_order_acquire))
-        (void)!end_save(db, &failure);
 }
 
 void cr_state_save_cancel(struct cr_state_db *db)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_space.c: reclaims the space of old versions. While more than half of all bytes are dead,
  * each execution also copies live entries of the emptiest file, about as many bytes as it writes
- * itself. A file without live entries is deleted when no save and no reader needs it. */
+ * itself. A file without live entries is deleted when no save, snapshot or reader needs it. */
 #include <string.h>
 
 #include "store/state_internal.h"
@@ -48,19 +48,25 @@ void cr_state_space_end(struct cr_state_db *db, bool keep)
 
 /* ---- compaction ---- */
 
-static uint64_t bytes_of_files(const struct cr_state_db *db)
+/* `dead_too`: also of files without live entries. They only wait for their deletion, so compaction
+ * does not help with them. */
+static uint64_t bytes_of_files(const struct cr_state_db *db, bool dead_too)
 {
     const struct cr_batch_point end = cr_batch_files_point(db->files);
     uint64_t bytes = end.offset;
     for (uint32_t file = cr_batch_files_first(db->files); file < end.file; file++)
-        if (cr_batch_files_has(db->files, file)) bytes += db->options.file_bytes;
+        if (dead_too ? cr_batch_files_has(db->files, file) : db->space.live[slot_of(file)] > 0)
+            bytes += db->options.file_bytes;
     return bytes;
 }
 
 uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes)
 {
     *save_bytes = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
-    return bytes_of_files(db) + cr_rows_bytes(db->rows) + 2 * *save_bytes; /* two are kept */
+    uint32_t saves = 2;
+    for (uint32_t i = 0; i < db->snapshots.count; i++)
+        saves += db->snapshots.items[i].head.index < db->saved[1].commit;
+    return bytes_of_files(db, true) + cr_rows_bytes(db->rows) + saves * *save_bytes;
 }
 
 /* Slots are reused, so the oldest file must go in time, even if all its entries are live. */
@@ -127,7 +133,7 @@ bool cr_state_compact(struct cr_state_db *db)
 {
     struct cr_state_space *space = &db->space;
     uint64_t moved = 0;
-    if (bytes_of_files(db) <= 2 * space->live_total + 4 * (uint64_t)db->options.file_bytes &&
+    if (bytes_of_files(db, false) <= 2 * space->live_total + 4 * (uint64_t)db->options.file_bytes &&
         !is_oldest_due(db))
         return true;
     if (!space->compacting && !choose_file(db)) return true;
@@ -149,6 +155,17 @@ bool cr_state_compact(struct cr_state_db *db)
 
 /* ---- removal ---- */
 
+static bool is_in_snapshot(const struct cr_snapshots *snapshots, uint32_t slot)
+{
+    const uint64_t reading = atomic_load(&snapshots->reading);
+    bool reads_older = reading != 0; /* one that was replaced a moment ago */
+    for (uint32_t i = 0; i < snapshots->count; i++) {
+        if (snapshots->items[i].needs[slot / 8] >> slot % 8 & 1) return true;
+        if (snapshots->items[i].head.index == reading) reads_older = false;
+    }
+    return reads_older;
+}
+
 void cr_state_remove_files(struct cr_state_db *db)
 {
     struct cr_state_space *space = &db->space;
@@ -159,6 +176,7 @@ void cr_state_remove_files(struct cr_state_db *db)
         const uint32_t slot = slot_of(file);
         if (space->live[slot] != 0 || !cr_batch_files_has(db->files, file)) continue;
         if (space->changed[slot] > older->execution || space->changed[slot] > oldest) continue;
+        if (is_in_snapshot(&db->snapshots, slot)) continue;
         cr_batch_files_remove(db->files, file);
         space->skipped[slot] = false;
         space->changed[slot] = 0;

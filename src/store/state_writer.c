@@ -440,13 +440,13 @@ enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head 
     if (atomic_load_explicit(&db->condemned, memory_order_relaxed))
         fail(db, CR_ERR_CORRUPT, "cannot trust");
     const uint64_t bytes_added = cr_batch_files_added_bytes(db->files);
+    const uint64_t commit = db->importing ? CR_STATE_IMPORTED : head->index;
     if (db->failed.err == CR_OK)
-        (void)!cr_batch_files_write(db->files, head->index, &db->failed); /* it is in `failed` */
+        (void)!cr_batch_files_write(db->files, commit, &db->failed); /* it is in `failed` */
     if (db->failed.err == CR_OK) {
         publish(db, head);
         db->unsaved_bytes += bytes_added;
-        cr_state_save_now_and_then(db);
-        cr_state_remove_files(db);
+        if (!db->importing) cr_state_save_now_and_then(db);
         return CR_OK;
     }
     throw_away(db);

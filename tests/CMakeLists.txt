@@ -5,7 +5,7 @@ foreach(name commit_under_load kill_one kill_all catch_up partition advice bad_i
     pay_once retry names validators amnesia backup maintenance mistakes trusted_epoch debug_mldsa http resources)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto)
 endforeach()
-foreach(name byzantine greedy lying_server protocol)
+foreach(name byzantine greedy lying_server protocol state_sync)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto creto-byz)
 endforeach()
 if(NOT CR_SANITIZE) # others link without sanitizers

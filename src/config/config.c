@@ -60,6 +60,16 @@ static const struct cr_config_key keys[] = {
     {"storage.index", CR_CONFIG_INDEX, INDEX_ON,
      "what can be searched: history and lists of records, transactions of accounts; or none", 0, 0,
      FIELD(storage_index)},
+    {"storage.keep_days", CR_CONFIG_INTEGER, "30", "older commits are pruned; not in protocol 1", 0,
+     36500, FIELD(keep_days)},
+    {"storage.keep_bytes", CR_CONFIG_SIZE, "64GiB",
+     "the oldest commits of a larger log are pruned; not in protocol 1", 0, CR_MIB *CR_GIB,
+     FIELD(keep_bytes)},
+    {"storage.archive", CR_CONFIG_SWITCH, "false",
+     "keep all commits: prune none, and skip none by a state sync", 0, 1, FIELD(archive)},
+    {"storage.snapshot_seconds", CR_CONFIG_INTEGER, "300",
+     "time between two snapshots of a busy state; the same at all nodes", 1, 86400,
+     FIELD(snapshot_seconds)},
     {"recorder.bytes", CR_CONFIG_SIZE, "64MiB", "size of the recording for creto replay; 0: none",
      0, 64 * CR_GIB, FIELD(recorder_bytes)},
     {"mempool.bytes", CR_CONFIG_SIZE, "32MiB", "bytes of transactions without a result", CR_MIB,
@@ -637,4 +647,11 @@ bool cr_config_get(const struct cr_config *config, const char *name, char *out, 
     print_key(config, key, out, out_bytes);
     *source = (enum cr_config_source)config->sources[key - keys];
     return true;
+}
+
+bool cr_config_is_set(const struct cr_config *config, const char *name)
+{
+    const struct cr_config_key *key = find_key(name);
+    CR_ASSERT(key != NULL);
+    return config->sources[key - keys] != CR_CONFIG_DEFAULT;
 }

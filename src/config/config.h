@@ -36,6 +36,10 @@ struct cr_config {
     uint32_t api_connections_max;          /* [api] connections_max = 1024 */
     uint64_t state_map_bytes;              /* [storage] map_bytes   = 8GiB; without effect */
     bool storage_index;                    /* [storage] index       = records,accounts */
+    uint32_t keep_days;                    /* [storage] keep_days   = 30 */
+    uint64_t keep_bytes;                   /* [storage] keep_bytes  = 64GiB */
+    bool archive;                          /* [storage] archive     = false */
+    uint32_t snapshot_seconds;             /* [storage] snapshot_seconds = 300 */
     uint64_t recorder_bytes;               /* [recorder] bytes      = 64MiB; 0: off */
     uint64_t mempool_bytes;                /* [mempool] bytes       = 32MiB */
     uint32_t mempool_txs;                  /* [mempool] transactions = 16384 */
@@ -98,5 +102,7 @@ CR_MUST_CHECK enum cr_err cr_config_set(struct cr_config *config, const char *na
 /* The value of a key as text and its source; false when there is no such key. */
 bool cr_config_get(const struct cr_config *config, const char *name, char *out, size_t out_bytes,
                    enum cr_config_source *source);
+/* Whether the operator has given this key a value. */
+bool cr_config_is_set(const struct cr_config *config, const char *name);
 
 #endif

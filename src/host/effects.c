@@ -82,7 +82,7 @@ static void commit(struct cr_host *host, const struct cr_effect *effect)
 static void send_status(struct cr_host *host, const struct cr_effect *effect)
 {
     struct cr_message message = {.type = CR_MESSAGE_STATUS, .status = effect->status};
-    message.status.oldest_commit = 1; /* nothing is pruned from the log */
+    message.status.oldest_commit = cr_log_reader_floor(&host->io.log).commit + 1;
     (void)!host->io.send(host->io.context, effect->peer, CR_STREAM_CONSENSUS, &message);
 }
 

@@ -13,9 +13,11 @@ static bool is_known(const struct cr_genesis *genesis, const struct cr_log_reade
 {
     struct cr_commit_place place;
     struct cr_hash table;
-    return log->find_commit(log->context, epoch->index, &place) &&
-           cr_hash_equal(&place.digest, &epoch->digest) &&
-           cr_hash_equal(&place.effects_digest, &epoch->effects_digest) &&
+    const bool agrees = log->find_commit(log->context, epoch->index, &place)
+                            ? cr_hash_equal(&place.digest, &epoch->digest) &&
+                                  cr_hash_equal(&place.effects_digest, &epoch->effects_digest)
+                            : epoch->index <= cr_log_reader_floor(log).commit; /* pruned */
+    return agrees &&
            cr_validators_hash_of(genesis, log->state(log->context), epoch->number, &table) &&
            cr_hash_equal(&table, &epoch->committee);
 }

@@ -89,6 +89,14 @@ static enum cr_err begin_committee(struct cr_host *host, uint32_t known,
     return CR_OK;
 }
 
+enum cr_err cr_host_start_state_sync(struct cr_host *host, struct cr_state_sync *sync,
+                                     struct cr_host_failure *failure)
+{
+    host->state_sync = sync;
+    host->view.epoch = host->io.head(host->io.context)->epoch;
+    return begin_committee(host, 0, failure);
+}
+
 static bool make_core(struct cr_host *host, const struct cr_core_config *config)
 {
     struct cr_arena arena;

@@ -38,6 +38,33 @@ static bool is_charged(const struct cr_host *host, uint32_t peer, enum cr_messag
     return type != CR_MESSAGE_SYNC;
 }
 
+/* NULL: the peer has sent none on this connection. */
+static void note_status(struct cr_host *host, uint32_t peer, const struct cr_status *status)
+{
+    struct cr_host_view *view = &host->view;
+    cr_authors_remove(&view->ahead, peer);
+    cr_authors_remove(&view->pruned, peer);
+    if (!status || status->epoch <= view->epoch.number) return;
+    cr_authors_add(&view->ahead, peer);
+    if (status->oldest_commit > host->io.head(host->io.context)->index + 1)
+        cr_authors_add(&view->pruned, peer);
+}
+
+static void on_state_message(struct cr_host *host, uint32_t peer,
+                             const struct cr_state_message *message, const uint8_t *frame,
+                             size_t count)
+{
+    const struct cr_host_io *io = &host->io;
+    if (message->type == CR_STATE_GET) {
+        if (!io->serve_state || !io->serve_state(io->context, peer, frame, count))
+            cr_host_blame(host, peer, CR_BLAME_REQUESTS, 1);
+    } else if (host->state_sync) {
+        cr_state_sync_on_answer(host->state_sync, peer, message, cr_host_now_us(host));
+    } else {
+        cr_host_blame(host, peer, CR_BLAME_UNASKED, 1);
+    }
+}
+
 static void on_message(struct cr_host *host, uint32_t peer, const struct cr_message *message)
 {
     struct cr_event event = {.peer = peer};
@@ -45,6 +72,7 @@ static void on_message(struct cr_host *host, uint32_t peer, const struct cr_mess
     case CR_MESSAGE_STATUS:
         cr_certify_check_commit(host->view.certify, peer, message->status.commit_index,
                                 &message->status.commit_digest);
+        note_status(host, peer, &message->status);
         event.kind = CR_EVENT_STATUS;
         event.status = message->status;
         cr_host_step(host, &event);
@@ -86,11 +114,18 @@ static bool pause_peer(struct cr_host *host, uint32_t peer)
 bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes, size_t count)
 {
     struct cr_message message;
+    struct cr_state_message state;
     struct cr_peer_record *record = &host->view.peers.items[peer];
     const uint64_t now_us = cr_host_now_us(host);
     if (cr_blame_is_cut(&record->score, now_us))
         return true; /* it was in flight when the peer was cut off */
     if (!is_within_budget(host, peer, now_us)) return true;
+    if (cr_state_message_decode(bytes, count, &state)) {
+        cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
+        on_state_message(host, peer, &state, bytes, count);
+        return true;
+    }
+    if (host->state_sync) return true;
     if (cr_message_decode(bytes, count, &message) != CR_OK) {
         cr_host_blame(host, peer, CR_BLAME_FRAME, 1);
         return true;
@@ -121,5 +156,9 @@ void cr_host_on_peer(struct cr_host *host, uint32_t peer, bool up)
     else
         cr_authors_remove(&host->view.up, peer);
     host->ranges.owed[peer] = 0;
-    cr_host_step(host, &event);
+    note_status(host, peer, NULL);
+    if (host->state_sync)
+        cr_state_sync_on_peer(host->state_sync, peer, up);
+    else
+        cr_host_step(host, &event);
 }

@@ -18,6 +18,7 @@
 #include "core/core.h"
 #include "core/vertex_memory.h"
 #include "host/log_reader.h"
+#include "host/state_sync.h"
 #include "ledger/entry.h"
 #include "ledger/genesis.h"
 #include "peer/peers.h"
@@ -151,6 +152,8 @@ struct cr_host_io {
     bool (*send_logged)(void *context, uint32_t peer, uint32_t body);
     /* Answers a SYNC (host/range_server.h), later. False: as above. */
     bool (*serve_range)(void *context, uint32_t peer, const struct cr_message *sync);
+    /* Answers a STATE_GET, later. False: as above. NULL: this node has no snapshots. */
+    bool (*serve_state)(void *context, uint32_t peer, const uint8_t *frame, size_t count);
     void (*cut)(void *context, uint32_t peer, uint32_t reason); /* ends the connection */
     void (*resume)(void *context, uint32_t peer); /* repeats the frame that had no room */
 
@@ -202,6 +205,9 @@ struct cr_host_view {
     struct cr_committee committee; /* that of the genesis until the recovery begins an epoch */
     uint32_t self;                 /* our seat; CR_VALIDATORS_MAX: none in this epoch */
     struct cr_authors up;          /* peers that are connected */
+    /* Of these, by their last STATUS: those in a later epoch, and those that have pruned the commit
+     * that this node needs next. */
+    struct cr_authors ahead, pruned;
     struct cr_vertex_memory memory;
     size_t core_bytes;
     uint32_t signed_round; /* of the newest vertex that this process has signed */
@@ -258,6 +264,11 @@ CR_MUST_CHECK enum cr_err cr_host_recover(struct cr_host *host, struct cr_arena 
                                           struct cr_host_failure *failure);
 /* Starts the core, which then sends and signs. False: there are no random numbers. */
 CR_MUST_CHECK bool cr_host_start(struct cr_host *host);
+
+/* Instead of both: the host has no core, and passes frames and connections of the validators in its
+ * state on to `sync`. It takes no other events. */
+CR_MUST_CHECK enum cr_err cr_host_start_state_sync(struct cr_host *host, struct cr_state_sync *sync,
+                                                   struct cr_host_failure *failure);
 
 /* ---- events ---- */
 /* False: there is no room now. Deliver the frame again after io.resume. */

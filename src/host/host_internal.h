@@ -57,7 +57,8 @@ struct cr_host {
     struct cr_authors paused;      /* peers whose frame was refused for want of room */
     struct cr_range_requests ranges;
     struct cr_evidence_reporter *evidence;
-    uint64_t evidence_us; /* last run of `evidence` */
+    uint64_t evidence_us;             /* last run of `evidence` */
+    struct cr_state_sync *state_sync; /* NULL: the host runs a core */
     struct cr_recovery *recovery;
     uint8_t *log_record;               /* room for a record while the host recovers, else NULL */
     uint8_t *cert_read, *cert_written; /* [CR_EPOCH_CERT_BYTES_MAX] */

@@ -23,6 +23,7 @@ struct cr_log_reader {
      * checksum. */
     enum cr_err (*peek)(void *context, struct cr_log_position *position, enum cr_log_kind *kind,
                         uint8_t *buffer, size_t buffer_bytes, size_t *count);
+    struct cr_log_floor (*floor)(void *context); /* NULL: the log is never pruned */
 
     /* Opens and closes a snapshot of the executed state. Use the calls below only between a `begin`
      * that returned CR_OK and `end`. If that returns an error, what was not found may exist:
@@ -34,6 +35,12 @@ struct cr_log_reader {
     bool (*find_vertex)(void *context, const struct cr_hash *digest, struct cr_log_position *out);
     const struct cr_state *(*state)(void *context);
 };
+
+static inline struct cr_log_floor cr_log_reader_floor(const struct cr_log_reader *reader)
+{
+    if (reader->floor) return reader->floor(reader->context);
+    return (struct cr_log_floor){.position.sequence = 1};
+}
 
 static inline enum cr_err cr_log_reader_read(const struct cr_log_reader *reader,
                                              const struct cr_log_position *position,

@@ -102,9 +102,10 @@ static bool find_uncommitted(struct cr_range_server *server, uint64_t from, uint
                              struct uncommitted *out)
 {
     struct logged before;
-    *out = (struct uncommitted){.epoch = epoch, .at = {.sequence = 1}, .end = UINT64_MAX};
-    if (from == 1) return true;
-    if (!read_commit(server, from - 1, &before)) return false;
+    const struct cr_log_floor floor = cr_log_reader_floor(&server->reader);
+    *out = (struct uncommitted){.epoch = epoch, .at = floor.position, .end = UINT64_MAX};
+    /* The genesis has no record, and neither has the commit of a fetched snapshot. */
+    if (from == 1 || !read_commit(server, from - 1, &before)) return from - 1 == floor.commit;
     if (before.commit.head.epoch == epoch) {
         out->at = before.record.scan;
         out->gc_round = before.commit.head.gc_round;
@@ -220,7 +221,7 @@ struct cr_message cr_range_server_answer(struct cr_range_server *server,
     const struct cr_log_reader *reader = &server->reader;
     struct answer answer = {.bytes = server->vertices, .records = server->commits};
     uint64_t index = sync->from_commit;
-    if (reader->begin(reader->context) == CR_OK) {
+    if (index > cr_log_reader_floor(reader).commit && reader->begin(reader->context) == CR_OK) {
         if (sync->to_commit < index)
             answer_uncommitted(server, sync, &answer);
         else

@@ -209,7 +209,7 @@ static enum cr_err roll_forward(struct cr_host *host, struct cr_log_position pos
 }
 
 /* Finds where to begin reading: at the scan position of the executed head, or at the first record
- * if nothing was executed. */
+ * if nothing of the log was executed. */
 static enum cr_err find_begin(struct cr_host *host, struct cr_log_position *begin,
                               struct cr_host_failure *failure)
 {
@@ -219,8 +219,9 @@ static enum cr_err find_begin(struct cr_host *host, struct cr_log_position *begi
     struct cr_commit_place place = {0};
     enum cr_log_kind kind;
     size_t count;
-    *begin = r->scan = (struct cr_log_position){.sequence = 1};
-    if (index == 0) return CR_OK;
+    const struct cr_log_floor floor = cr_log_reader_floor(log);
+    *begin = r->scan = floor.position;
+    if (index == floor.commit) return CR_OK;
 
     enum cr_err err = log->begin(log->context);
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);

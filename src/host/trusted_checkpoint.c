@@ -32,7 +32,10 @@ static bool find_past(struct cr_host *host, const struct cr_epoch *running, uint
     const struct cr_log_reader *log = &host->io.log;
     struct cr_commit_view commit;
     struct cr_commit_place place;
-    uint64_t before = 1, since = running->index; /* the searched commit is in [before, since) */
+    /* The searched commit is in [before, since), unless it is pruned. */
+    uint64_t before = cr_log_reader_floor(log).commit + 1, since = running->index;
+    if (before > 1 && (!read_commit(host, before, &commit) || commit.head.epoch >= number))
+        return false;
     while (since - before > 1) {
         const uint64_t middle = before + (since - before) / 2;
         if (!read_commit(host, middle, &commit)) return false;
@@ -70,6 +73,9 @@ enum cr_err cr_host_check_trusted(struct cr_host *host, const struct cr_epoch *r
     if (trusted->number == 0 || running->number < trusted->number) return CR_OK;
     /* In later epochs only a start compares: a running process has done so before. */
     if (running->number > trusted->number && !host->log_record) return CR_OK;
+    const struct cr_trusted_epoch passed = cr_log_reader_floor(&host->io.log).trusted;
+    if (passed.number == trusted->number && cr_hash_equal(&passed.origin, &trusted->origin))
+        return CR_OK;
     const enum cr_err err = find(host, running, trusted->number, &began, failure);
     if (err != CR_OK) return err;
     const struct cr_hash origin = cr_epoch_origin(&host->config.genesis->id, &began);

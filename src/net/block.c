@@ -19,6 +19,13 @@ struct cr_net_block *cr_net_block_new(size_t bytes_count)
     return block;
 }
 
+struct cr_net_block *cr_net_block_copy(const uint8_t *bytes, size_t count)
+{
+    struct cr_net_block *block = cr_net_block_new(count);
+    if (block) memcpy(block->bytes, bytes, count);
+    return block;
+}
+
 void cr_net_block_give(struct cr_net_block *block)
 {
     CR_ASSERT(block->references > 0);

@@ -55,6 +55,7 @@ struct cr_net_block {
 
 /* One reference, for the caller. NULL when memory is out. cr_net_block_give drops one. */
 struct cr_net_block *cr_net_block_new(size_t bytes_count);
+struct cr_net_block *cr_net_block_copy(const uint8_t *bytes, size_t count);
 void cr_net_block_give(struct cr_net_block *block);
 
 struct cr_net_peer {

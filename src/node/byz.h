@@ -16,6 +16,8 @@ void cr_byz_wrap(struct cr_node *node, struct cr_host_io *io);
 void cr_byz_turn(struct cr_node *node);
 /* Changes an answer to SYNC; false: nothing is answered. */
 bool cr_byz_answer(struct cr_message *range);
+/* Changes an answer to STATE_GET, and returns its length; 0: nothing is answered. */
+size_t cr_byz_snapshot(void *frame, size_t count);
 /* The newest protocol that it knows: less in a test that plays an older program. */
 uint32_t cr_byz_newest_protocol(void);
 #else
@@ -33,6 +35,11 @@ static inline bool cr_byz_answer(struct cr_message *range)
 {
     (void)range;
     return true;
+}
+static inline size_t cr_byz_snapshot(void *frame, size_t count)
+{
+    (void)frame;
+    return count;
 }
 static inline uint32_t cr_byz_newest_protocol(void)
 {

@@ -336,6 +336,12 @@ static bool serve_range(void *context, uint32_t peer, const struct cr_message *s
     return cr_log_server_request_range(node->log_server, peer, sync);
 }
 
+static bool serve_state(void *context, uint32_t peer, const uint8_t *frame, size_t count)
+{
+    const struct cr_node *node = context;
+    return cr_log_server_request_state(node->log_server, peer, frame, count);
+}
+
 static void cut(void *context, uint32_t peer, uint32_t reason)
 {
     const struct cr_node *node = context;
@@ -438,6 +444,7 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .send_vertex = send_vertex,
                             .send_logged = send_logged,
                             .serve_range = serve_range,
+                            .serve_state = serve_state,
                             .cut = cut,
                             .resume = resume,
                             .begin_epoch = begin_epoch,

@@ -16,7 +16,11 @@
  * time. */
 enum { NICE = 10 };
 
+/* Requests for a snapshot take memory, so few may wait. */
+enum { STATE_REQUESTS_MAX = 4 * CR_STATE_SYNC_WINDOW };
+
 struct request {
+    struct cr_net_block *state;      /* a STATE_GET, owned; NULL: the request is for the log */
     struct cr_log_position vertex;   /* sequence 0: the request is for a range */
     uint64_t from_commit, to_commit; /* as in SYNC */
     uint32_t skip;
@@ -35,6 +39,7 @@ struct queue {
 struct cr_log_server {
     struct cr_range_server *ranges; /* used only by the thread */
     struct cr_log_source source;    /* used only by the thread */
+    struct cr_snapshot_server snapshots;
     void *memory;
     int wake_fd;
     pthread_t thread;
@@ -119,6 +124,18 @@ static struct cr_net_block *read_answer(struct cr_range_server *ranges,
     return cr_byz_answer(&answer) ? frame_of(&answer) : NULL;
 }
 
+/* Frees the request. NULL: out of memory, or there is no answer. */
+static struct cr_net_block *read_snapshot(struct cr_log_server *s, struct cr_net_block *request)
+{
+    uint8_t *bytes = s->ranges->vertices; /* room for a frame */
+    size_t count =
+        cr_snapshot_server_answer(&s->snapshots, request->bytes, request->bytes_count, bytes);
+    cr_net_block_give(request);
+    s->ranges->bytes_read += count;
+    count = cr_byz_snapshot(bytes, count);
+    return count > 0 ? cr_net_block_copy(bytes, count) : NULL;
+}
+
 /* Serves the oldest request of a queue. The lock is held, but not while reading. */
 static void serve(struct cr_log_server *s, struct queue *queue)
 {
@@ -130,7 +147,8 @@ static void serve(struct cr_log_server *s, struct queue *queue)
 
     const uint64_t bytes_before = s->ranges->bytes_read;
     const uint64_t busy_before_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID);
-    struct cr_net_block *answer = read_answer(s->ranges, &request);
+    struct cr_net_block *answer =
+        request.state ? read_snapshot(s, request.state) : read_answer(s->ranges, &request);
     const uint64_t busy_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID) - busy_before_us;
 
     pthread_mutex_lock(&s->lock);
@@ -169,6 +187,7 @@ static bool open_ranges(struct cr_log_server *s, struct cr_log *log, struct cr_s
     struct cr_arena arena;
     s->source.log = log;
     if (cr_state_reader_open(db, &s->source.reader) != CR_OK) return false;
+    s->snapshots.reader = s->source.reader;
     const struct cr_log_reader reader = cr_log_source_reader(&s->source);
     cr_arena_init_measure(&arena);
     (void)cr_range_server_init(&arena, &reader, &limits);
@@ -187,7 +206,8 @@ static void free_server(struct cr_log_server *s)
     free(s);
 }
 
-struct cr_log_server *cr_log_server_start(struct cr_log *log, struct cr_state_db *db, int wake_fd)
+struct cr_log_server *cr_log_server_start(struct cr_log *log,
+                                          const struct cr_snapshot_server *state, int wake_fd)
 {
     struct cr_log_server *s = calloc(1, sizeof *s);
     if (!s) return NULL;
@@ -195,10 +215,12 @@ struct cr_log_server *cr_log_server_start(struct cr_log *log, struct cr_state_db
         calloc((size_t)CR_VALIDATORS_MAX * CR_LOG_SERVER_REQUESTS_MAX, sizeof *s->requests);
     for (size_t peer = 0; s->requests && peer < CR_VALIDATORS_MAX; peer++)
         s->queues[peer].requests = s->requests + peer * CR_LOG_SERVER_REQUESTS_MAX;
+    s->snapshots = *state;
     s->wake_fd = wake_fd;
     pthread_mutex_init(&s->lock, NULL);
     cr_cond_init(&s->more);
-    if (s->requests && open_ranges(s, log, db) && pthread_create(&s->thread, NULL, work, s) == 0)
+    if (s->requests && open_ranges(s, log, state->db) &&
+        pthread_create(&s->thread, NULL, work, s) == 0)
         return s;
     free_server(s);
     return NULL;
@@ -225,7 +247,8 @@ static bool put(struct cr_log_server *s, uint32_t peer, const struct request *re
 {
     struct queue *queue = &s->queues[peer];
     pthread_mutex_lock(&s->lock);
-    const bool room = queue->count < CR_LOG_SERVER_REQUESTS_MAX;
+    const bool room =
+        queue->count < (request->state ? (uint32_t)STATE_REQUESTS_MAX : CR_LOG_SERVER_REQUESTS_MAX);
     if (room) {
         queue->requests[(queue->first + queue->count) % CR_LOG_SERVER_REQUESTS_MAX] = *request;
         queue->count++;
@@ -251,11 +274,26 @@ bool cr_log_server_request_vertex(struct cr_log_server *s, uint32_t peer,
     return put(s, peer, &(struct request){.vertex = *position});
 }
 
+bool cr_log_server_request_state(struct cr_log_server *s, uint32_t peer, const uint8_t *frame,
+                                 size_t count)
+{
+    const struct request request = {.state = cr_net_block_copy(frame, count)};
+    if (!request.state) return true; /* as if it were lost */
+    if (put(s, peer, &request)) return true;
+    cr_net_block_give(request.state);
+    return false;
+}
+
 void cr_log_server_forget(struct cr_log_server *s, uint32_t peer)
 {
     struct queue *queue = &s->queues[peer];
     pthread_mutex_lock(&s->lock);
     queue->connection++;
+    for (uint32_t i = 0; i < queue->count; i++) {
+        const struct request *request =
+            &queue->requests[(queue->first + i) % CR_LOG_SERVER_REQUESTS_MAX];
+        if (request->state) cr_net_block_give(request->state);
+    }
     queue->count = 0;
     if (queue->answer) {
         cr_net_block_give(queue->answer);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* log_server.h: answers requests of peers from the log in a thread of its own: ranges of old
- * commits, and single vertices whose bytes are no longer in memory.
+ * commits, single vertices whose bytes are no longer in memory, and parts of snapshots.
  *
  * Each peer has a queue. The thread serves the peers in turn, one request each. It skips a peer
  * whose answers have used up its budget (peer/budget.h) until the budget has refilled. A request
@@ -10,7 +10,7 @@
 #define CR_NODE_LOG_SERVER_H
 
 #include "net/net.h"
-#include "store/state.h"
+#include "node/snapshot_server.h"
 #include "wire/message.h"
 
 /* Limit for the waiting requests of one peer: the vertices of the largest committee in sixteen
@@ -19,8 +19,10 @@ enum { CR_LOG_SERVER_REQUESTS_MAX = 16 * CR_VALIDATORS_MAX };
 
 struct cr_log_server;
 
-/* NULL: out of memory, or no thread could be started. An answer wakes `wake_fd`. */
-struct cr_log_server *cr_log_server_start(struct cr_log *log, struct cr_state_db *db, int wake_fd);
+/* NULL: out of memory, or no thread could be started. An answer wakes `wake_fd`. `state` is
+ * copied, and needs no reader. */
+struct cr_log_server *cr_log_server_start(struct cr_log *log,
+                                          const struct cr_snapshot_server *state, int wake_fd);
 void cr_log_server_stop(struct cr_log_server *server); /* NULL is allowed */
 
 /* ---- main loop ---- */
@@ -32,6 +34,9 @@ CR_MUST_CHECK bool cr_log_server_request_range(struct cr_log_server *server, uin
  * refused, as above. */
 CR_MUST_CHECK bool cr_log_server_request_vertex(struct cr_log_server *server, uint32_t peer,
                                                 const struct cr_log_position *position);
+/* Takes a STATE_GET of a peer. False: refused, as above. */
+CR_MUST_CHECK bool cr_log_server_request_state(struct cr_log_server *server, uint32_t peer,
+                                               const uint8_t *frame, size_t count);
 /* Drops the requests of a peer whose connection has ended. */
 void cr_log_server_forget(struct cr_log_server *server, uint32_t peer);
 

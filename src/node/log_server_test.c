@@ -20,7 +20,7 @@ static int set_up(void **state)
     (void)state;
     open_chain();
     wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    server = cr_log_server_start(chain_log, db, wake_fd);
+    server = cr_log_server_start(chain_log, &(struct cr_snapshot_server){.db = db}, wake_fd);
     assert_non_null(server);
     return 0;
 }

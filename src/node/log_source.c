@@ -15,6 +15,12 @@ static enum cr_err peek(void *context, struct cr_log_position *position, enum cr
     return cr_log_peek(source->log, position, kind, buffer, buffer_bytes, count);
 }
 
+static struct cr_log_floor find_floor(void *context)
+{
+    const struct cr_log_source *source = context;
+    return cr_log_floor(source->log);
+}
+
 static enum cr_err begin(void *context)
 {
     const struct cr_log_source *source = context;
@@ -54,6 +60,7 @@ struct cr_log_reader cr_log_source_reader(struct cr_log_source *source)
     return (struct cr_log_reader){.context = source,
                                   .next = next,
                                   .peek = peek,
+                                  .floor = source->log ? find_floor : NULL,
                                   .begin = begin,
                                   .end = end,
                                   .find_commit = find_commit,

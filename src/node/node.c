@@ -122,10 +122,22 @@ static void turn(struct cr_node *node)
     if (node->now_us - node->status_us < STATUS_PERIOD_US) return;
     cr_node_look_up_peers(node);
     cr_node_update_status(node);
+    cr_node_watch_peers(node);
+}
+
+static void turn_without_core(struct cr_node *node)
+{
+    cr_net_run(node->net, node->now_us);
+    send_answers(node);
+    cr_node_run_state_sync(node);
+    cr_net_flush(node->net, cr_now_us());
+    cr_node_look_up_peers(node);
 }
 
 static uint64_t find_deadline(struct cr_node *node)
 {
+    if (node->phase == CR_PHASE_STATE_SYNC)
+        return cr_min(cr_net_deadline_us(node->net), node->now_us + STATUS_PERIOD_US);
     const uint64_t deadlines[] = {cr_host_deadline_us(node->host), cr_net_deadline_us(node->net),
                                   node->status_us + UINT64_C(5) * STATUS_PERIOD_US};
     uint64_t deadline = UINT64_MAX;
@@ -157,6 +169,16 @@ static void sleep_until_work(struct cr_node *node)
     if (fds[1].revents != 0) (void)!read(node->wake_fd, &ignored, sizeof ignored);
 }
 
+static void turn_until_stop(struct cr_node *node, void (*each)(struct cr_node *node))
+{
+    while (!node->stopping) {
+        sleep_until_work(node);
+        node->now_us = cr_now_us();
+        atomic_store_explicit(&node->turned_us, node->now_us, memory_order_relaxed);
+        each(node);
+    }
+}
+
 static int loop(struct cr_node *node)
 {
     node->now_us = node->commit_us = cr_now_us();
@@ -165,12 +187,7 @@ static int loop(struct cr_node *node)
     cr_node_look_up_peers(node);
     cr_node_update_status(node);
     atomic_store_explicit(&node->accepting, true, memory_order_release);
-    while (!node->stopping) {
-        sleep_until_work(node);
-        node->now_us = cr_now_us();
-        atomic_store_explicit(&node->turned_us, node->now_us, memory_order_relaxed);
-        turn(node);
-    }
+    turn_until_stop(node, turn);
     atomic_store_explicit(&node->accepting, false, memory_order_release);
     if (node->exit_code == CR_EXIT_OK && node->view->halted) return CR_EXIT_HALT;
     if (node->exit_code == CR_EXIT_OK && node->view->twin) return CR_EXIT_TWIN;
@@ -195,11 +212,13 @@ static void set_signals(void)
     signal(SIGUSR2, SIG_IGN);
 }
 
-static int run(const struct cr_config *config)
+/* Runs one phase, and sets the next. */
+static int run_phase(const struct cr_config *config, enum cr_phase *phase)
 {
     struct cr_node *node = calloc(1, sizeof *node);
     if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     node->config = config;
+    node->phase = *phase;
     node->wake_fd = node->signal_fd = -1;
     snprintf(node->status.not_ready_because, sizeof node->status.not_ready_because,
              "recovering the log"); /* until the first cr_node_update_status */
@@ -209,7 +228,10 @@ static int run(const struct cr_config *config)
     cr_verifier_cross_check(config->cross_check);
 
     int code = cr_node_open(node);
-    if (code == CR_EXIT_OK && !node->stopping) {
+    if (code == CR_EXIT_OK && node->phase == CR_PHASE_STATE_SYNC) {
+        turn_until_stop(node, turn_without_core);
+        code = node->exit_code;
+    } else if (code == CR_EXIT_OK && !node->stopping) {
         char id[2 * CR_HASH_BYTES + 1];
         cr_hex_encode(node->genesis->id.bytes, CR_HASH_BYTES, id);
         cr_node_print_plan(node);
@@ -222,8 +244,17 @@ static int run(const struct cr_config *config)
         code = loop(node);
     }
     node->exit_code = code;
+    *phase = node->signalled ? CR_PHASE_NONE : node->next_phase;
     cr_node_close(node);
     free(node);
+    return code;
+}
+
+static int run(const struct cr_config *config)
+{
+    int code = CR_EXIT_OK;
+    for (enum cr_phase phase = CR_PHASE_FIRST; code == CR_EXIT_OK && phase != CR_PHASE_NONE;)
+        code = run_phase(config, &phase);
     if (code == CR_EXIT_OK) cr_report(CR_LOG_LEVEL_INFO, "node", "stopped", "code=0");
     return code;
 }

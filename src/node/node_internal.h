@@ -20,13 +20,14 @@
 #include "node/log_source.h"
 #include "node/mempool.h"
 #include "node/node.h"
+#include "node/pruner.h"
 #include "node/recorder.h"
 #include "node/signaller.h"
 #include "node/space.h"
 #include "node/vertex_signer.h"
 #include "os/report.h"
 #include "store/guard.h"
-#include "store/state.h"
+#include "store/snapshot.h"
 #include "verify/keycache.h"
 #include "verify/verify.h"
 #include "wire/message.h"
@@ -69,8 +70,28 @@ struct cr_node_decoded {
     size_t count;
 };
 
+/* A process opens and closes the node once for each phase. So a state sync shares the state with no
+ * core, executor or cache, and what follows it is an ordinary start. */
+enum cr_phase {
+    CR_PHASE_NONE = 0,
+    CR_PHASE_FIRST,      /* it runs a core */
+    CR_PHASE_STATE_SYNC, /* it fetches a snapshot */
+    CR_PHASE_AFTER_SYNC, /* it runs a core again */
+};
+
+struct cr_node_state_sync {
+    struct cr_state_sync *sync;
+    void *memory;
+    struct cr_proven_epoch *own;
+    uint64_t began_us, told_us;
+    uint64_t
+        served_us; /* with a core: when a peer last had the next commit, or none was connected */
+};
+
 struct cr_node {
     const struct cr_config *config;
+    enum cr_phase phase, next_phase; /* the next one begins when `stopping` is set */
+    struct cr_node_state_sync state_sync;
     struct cr_genesis *genesis;
     struct cr_genesis_validator *validators; /* by seat; written by the host */
     struct cr_host *host;
@@ -101,6 +122,7 @@ struct cr_node {
     struct cr_signer *signer;
     struct cr_disk *disk;
     struct cr_log_server *log_server;
+    struct cr_pruner *pruner;
     struct cr_net *net;
     struct cr_net_peer *net_peers; /* borrowed by the net */
     struct cr_node_peer peers[CR_VALIDATORS_MAX];
@@ -122,7 +144,7 @@ struct cr_node {
     struct cr_store_failure failure;          /* of the last failed callback of the host */
 
     int exit_code;
-    bool stopping;
+    bool stopping, signalled;
     uint32_t workers; /* threads that check signatures */
     struct cr_node_counters counters;
     uint64_t sign_failures_told;
@@ -194,6 +216,12 @@ void cr_node_end_lookups(struct cr_node *node);
 CR_MUST_CHECK enum cr_err cr_node_open_state(struct cr_node *node, bool *rebuilt,
                                              struct cr_store_failure *failure);
 
+/* Whether the state of this start is older than the first commit of the log. */
+bool cr_node_is_below_floor(const struct cr_node *node);
+/* state_sync_phase.c: ends a phase with a core if the node needs a snapshot. */
+void cr_node_watch_peers(struct cr_node *node);
+CR_MUST_CHECK int cr_node_open_state_sync(struct cr_node *node); /* returns an exit code */
+void cr_node_run_state_sync(struct cr_node *node);               /* in each turn of the loop */
 /* listen.c: opens the net. Returns an exit code. */
 CR_MUST_CHECK int cr_node_open_net(struct cr_node *node);
 /* frames.c: the callbacks of the net, and the results of the verifier. */

@@ -162,11 +162,7 @@ static enum cr_err open_log(struct cr_node *node, uint64_t durable,
 
 static void report_map_bytes(const struct cr_config *config)
 {
-    enum cr_config_source source;
-    char value[32];
-    if (!cr_config_get(config, "storage.map_bytes", value, sizeof value, &source) ||
-        source == CR_CONFIG_DEFAULT)
-        return;
+    if (!cr_config_is_set(config, "storage.map_bytes")) return;
     cr_report(CR_LOG_LEVEL_WARN, "config", "without-effect",
               "key=storage.map_bytes text=\"the state has no maximum size; remove this key\"");
 }
@@ -177,7 +173,8 @@ static enum cr_err open_history(struct cr_node *node, struct cr_store_failure *f
                                                .memory_bytes = 64 * 1024 * 1024};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/index", node->config->data);
-    if (!node->config->storage_index) return cr_history_delete(options.io, path, failure);
+    if (!node->config->storage_index || node->phase == CR_PHASE_STATE_SYNC)
+        return cr_history_delete(options.io, path, failure);
     return cr_history_open(path, &node->genesis->id, &options, node->recovered_head.index,
                            &node->history, failure);
 }
@@ -206,7 +203,11 @@ static int open_storage(struct cr_node *node)
     if (cr_node_open_state(node, &rebuilt, &failure) != CR_OK)
         return cr_node_refuse_store(&failure);
     cr_crash_watch(node->db);
-    if (rebuilt) {
+    cr_snapshots_schedule(node->db, node->genesis->timestamp_ms,
+                          node->config->snapshot_seconds * UINT64_C(1000));
+    if (cr_node_is_below_floor(node)) {
+        node->phase = CR_PHASE_STATE_SYNC;
+    } else if (rebuilt) {
         cr_report(CR_LOG_LEVEL_WARN, "store", "state-rebuilt",
                   "text=\"the state is missing or may be damaged; it is rebuilt from the log\"");
     }
@@ -321,10 +322,13 @@ static int open_threads(struct cr_node *node)
     node->verify = cr_verify_start(&config);
     node->signer = cr_signer_start(node->consensus_key, &node->genesis->id, node->wake_fd);
     node->disk = cr_disk_start(node->log, node->guard, node->wake_fd);
-    node->log_server = cr_log_server_start(node->log, node->db, node->wake_fd);
+    const struct cr_snapshot_server state = {
+        .genesis = node->genesis, .db = node->db, .epochs = node->epochs};
+    node->log_server = cr_log_server_start(node->log, &state, node->wake_fd);
+    node->pruner = cr_pruner_start(node->log, node->db, node->epochs);
     if (node->history)
         node->history_builder = cr_history_builder_start(node->history, node->log, node->db);
-    if (node->verify && node->signer && node->disk && node->log_server &&
+    if (node->verify && node->signer && node->disk && node->log_server && node->pruner &&
         (node->history_builder || !node->history))
         return CR_EXIT_OK;
     return cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start the threads of the node");
@@ -367,7 +371,8 @@ int cr_node_open(struct cr_node *node)
     if (code == CR_EXIT_OK) code = open_parts(node);
     if (code == CR_EXIT_OK) code = open_threads(node);
     if (code == CR_EXIT_OK) code = open_api(node);
-    if (code == CR_EXIT_OK) code = recover(node);
+    if (code == CR_EXIT_OK)
+        code = node->phase == CR_PHASE_STATE_SYNC ? cr_node_open_state_sync(node) : recover(node);
     if (node->stopping) return code;
     if (code == CR_EXIT_OK) code = refuse_old_trial(node);
     if (code == CR_EXIT_OK) code = cr_node_open_net(node);
@@ -391,6 +396,7 @@ void cr_node_close(struct cr_node *node)
     }
     cr_disk_stop(node->disk);
     cr_log_server_stop(node->log_server);
+    cr_pruner_stop(node->pruner);
     cr_epochs_close(node->epochs);
     cr_executor_free(node->executor);
     cr_history_builder_stop(node->history_builder);
@@ -413,6 +419,8 @@ void cr_node_close(struct cr_node *node)
     free(node->record_scratch);
     free(node->core_memory);
     free(node->host_memory);
+    free(node->state_sync.memory);
+    free(node->state_sync.own);
     free(node->net_peers);
     free(node->validators);
     free(node->genesis);

@@ -18,18 +18,59 @@ static bool log_has(const struct cr_node *node, const struct cr_commit_row *row)
            kind == CR_LOG_COMMIT;
 }
 
-/* The newest executed commit that the log has; 0: none. */
-static uint64_t newest_in_log(const struct cr_node *node, uint64_t index)
+/* The newest executed commit that the log has, or else its floor. *has_row: of the head. */
+static uint64_t newest_in_log(const struct cr_node *node, bool *has_row)
 {
+    const uint64_t floor = cr_log_floor(node->log).commit;
+    uint64_t index = node->recovered_head.index;
     struct cr_state_reader *reader;
     struct cr_commit_row row;
-    if (cr_state_reader_open(node->db, &reader) != CR_OK) return 0;
-    const bool log_is_empty = cr_log_end(node->log).sequence == 1;
-    if (log_is_empty || cr_state_reader_begin(reader) != CR_OK) index = 0;
-    while (index > 0 && (!cr_state_reader_commit(reader, index, &row) || !log_has(node, &row)))
+    *has_row = true;
+    if (cr_state_reader_open(node->db, &reader) != CR_OK) return floor;
+    const bool begun = cr_state_reader_begin(reader) == CR_OK;
+    if (begun) *has_row = cr_state_reader_commit(reader, index, &row);
+    if (!begun || !*has_row || cr_log_end(node->log).sequence == 1) index = floor;
+    while (index > floor && (!cr_state_reader_commit(reader, index, &row) || !log_has(node, &row)))
         index--;
+    if (begun &&
+        cr_state_reader_end(reader) != CR_OK) { /* damaged rows say nothing about the log */
+        *has_row = true;
+        index = floor > 0 ? node->recovered_head.index - 1 : 0;
+    }
     cr_state_reader_close(reader);
     return index;
+}
+
+bool cr_node_is_below_floor(const struct cr_node *node)
+{
+    return node->recovered_head.index < cr_log_floor(node->log).commit;
+}
+
+/* One step towards a state that the log continues. *fits: it needs none. */
+static enum cr_err fit_to_log(struct cr_node *node, bool *fits, bool *rebuilt,
+                              struct cr_store_failure *failure)
+{
+    const struct cr_ledger_head *head = &node->recovered_head;
+    struct cr_log_floor floor = cr_log_floor(node->log);
+    bool has_row = true;
+    const uint64_t index =
+        head->index <= floor.commit ? head->index : newest_in_log(node, &has_row);
+    *fits = index == head->index;
+    if (*fits) return CR_OK;
+    if (!has_row && floor.commit > 0) {
+        /* A snapshot without the rows of its past. Only a whole log could make them again. */
+        floor.commit = head->index;
+        if (head->epoch.index == head->index) return cr_log_prune(node->log, &floor, failure);
+        return cr_state_db_go_back(node->db, head->epoch.index, &node->recovered_head, failure);
+    }
+    *rebuilt = *rebuilt || index == 0;
+    if (index > 0) {
+        cr_report(CR_LOG_LEVEL_WARN, "store", "state-goes-back",
+                  "commit=%" PRIu64 " to=%" PRIu64
+                  " text=\"the log has lost commits of the state; they are executed again\"",
+                  head->index, index);
+    }
+    return cr_state_db_go_back(node->db, index, &node->recovered_head, failure);
 }
 
 enum cr_err cr_node_open_state(struct cr_node *node, bool *rebuilt,
@@ -39,15 +80,7 @@ enum cr_err cr_node_open_state(struct cr_node *node, bool *rebuilt,
     snprintf(path, sizeof path, "%s/state", node->config->data);
     enum cr_err err = cr_state_db_open(path, &node->genesis->id, &node->db, &node->recovered_head,
                                        rebuilt, failure);
-    if (err != CR_OK || node->recovered_head.index == 0) return err;
-    const uint64_t index = newest_in_log(node, node->recovered_head.index);
-    if (index == node->recovered_head.index) return CR_OK;
-    *rebuilt = *rebuilt || index == 0;
-    if (index > 0) {
-        cr_report(CR_LOG_LEVEL_WARN, "store", "state-goes-back",
-                  "commit=%" PRIu64 " to=%" PRIu64
-                  " text=\"the log has lost commits of the state; they are executed again\"",
-                  node->recovered_head.index, index);
-    }
-    return cr_state_db_go_back(node->db, index, &node->recovered_head, failure);
+    for (bool fits = false; err == CR_OK && !fits;)
+        err = fit_to_log(node, &fits, rebuilt, failure);
+    return err;
 }

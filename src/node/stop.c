@@ -13,6 +13,7 @@ void cr_node_read_signals(struct cr_node *node)
     struct signalfd_siginfo info;
     if (read(node->signal_fd, &info, sizeof info) != (ssize_t)sizeof info) return;
     cr_report(CR_LOG_LEVEL_INFO, "node", "stopping", "signal=%u", info.ssi_signo);
+    node->signalled = true;
     node->stopping = true;
 }
 
@@ -52,6 +53,12 @@ static void describe_untrusted(const struct cr_node *node, const struct cr_host_
                    trusted->number, ours, theirs);
 }
 
+static bool is_at_snapshot(const struct cr_node *node)
+{
+    struct cr_ledger_head heads[CR_SNAPSHOTS];
+    return cr_snapshots_list(node->db, heads) > 0 && heads[0].index == node->recovered_head.index;
+}
+
 int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *failure)
 {
     struct cr_store_failure out = {.err = failure->err};
@@ -66,7 +73,12 @@ int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *fail
                        failure->sequence, failure->what, cr_err_text(failure->err));
         (void)cr_log_refuse(node->log, what, &out);
         break;
-    case CR_HOST_STATE_AHEAD: /* the log counts */
+    case CR_HOST_STATE_AHEAD:       /* the log counts */
+        if (is_at_snapshot(node)) { /* the state would only come back to this commit */
+            (void)cr_log_refuse(node->log, "the last commit of the state is damaged in the log",
+                                &out);
+            break;
+        }
         cr_state_db_condemn(node->db);
         (void)snprintf(out.text, sizeof out.text,
                        "the state is ahead of the log, which has no commit at record %" PRIu64
@@ -81,6 +93,11 @@ int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *fail
                        "the state is damaged; start again: it is made again from the log");
         break;
     case CR_HOST_TRUSTED_UNKNOWN:
+        if (cr_log_floor(node->log).commit > 0) {
+            return cr_node_refuse(
+                CR_EXIT_USAGE, "trusted-epoch",
+                "the log does not reach back to node.trusted_epoch: name a newer epoch");
+        }
         (void)snprintf(what, sizeof what,
                        "the log does not tell how epoch %" PRIu64 " of node.trusted_epoch began",
                        node->config->trusted_epoch.number);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* watch_space.c: reacts before the disk is full. As free space shrinks, the node warns, refuses
- * clients' transactions, and stops before a write can fail (docs/operations.md, Full disk). */
+/* watch_space.c: reacts before the disk is full. As free space shrinks, the node warns, prunes,
+ * refuses clients' transactions, and stops before a write can fail (docs/operations.md, Full
+ * disk). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
@@ -8,7 +9,32 @@
 #include "node/node_internal.h"
 
 #define MIB    (UINT64_C(1) << 20)
+#define DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
 #define SECOND (UINT64_C(1000) * 1000)
+
+static bool may_prune(const struct cr_node *node)
+{
+    const struct cr_config *config = node->config;
+    const struct cr_committee *committee = &node->view->committee;
+    if (config->archive || committee->protocol < CR_PROTOCOL_2) return false;
+    if (node->view->halted) return false; /* the log is evidence */
+    /* A lone validator has only its log to repair its state from. */
+    if (cr_authors_count(&committee->members) == 1) return false;
+    /* An upgrade deletes nothing that the operator has not asked for. */
+    return node->genesis->protocol >= CR_PROTOCOL_2 ||
+           cr_config_is_set(config, "storage.keep_days") ||
+           cr_config_is_set(config, "storage.keep_bytes");
+}
+
+static void prune(struct cr_node *node)
+{
+    const struct cr_config *config = node->config;
+    struct cr_retention retention = {.keep_ms = config->keep_days * DAY_MS,
+                                     .keep_bytes = config->keep_bytes};
+    if (node->space >= CR_SPACE_SHORT) retention.keep_bytes = 0;
+    if (!cr_host_awaits_trusted(node->host)) retention.trusted = config->trusted_epoch;
+    if (may_prune(node)) cr_pruner_wake(node->pruner, &retention);
+}
 
 /* Which disk is filling up, what takes its space, and what to do. */
 static void describe(const struct cr_node *node, char *out, size_t out_bytes)
@@ -19,9 +45,12 @@ static void describe(const struct cr_node *node, char *out, size_t out_bytes)
     (void)snprintf(out, out_bytes,
                    "%" PRIu64 " of %" PRIu64 " MiB are free on the disk of %s, where the log takes "
                    "%" PRIu64 " and the state %" PRIu64 " MiB: make space, or move this folder to "
-                   "a larger disk (storage.path)",
+                   "a larger disk (storage.path)%s",
                    c->disk_free_bytes / MIB, c->disk_bytes / MIB, node->config->data,
-                   log.segments * (uint64_t)CR_LOG_SEGMENT_BYTES / MIB, c->state_bytes / MIB);
+                   (log.segments - cr_log_floor(node->log).position.segment) *
+                       (uint64_t)CR_LOG_SEGMENT_BYTES / MIB,
+                   c->state_bytes / MIB,
+                   may_prune(node) ? "; storage.keep_bytes limits the log" : "");
 }
 
 static void act(struct cr_node *node)
@@ -48,6 +77,8 @@ void cr_node_watch_space(struct cr_node *node)
     uint64_t save_bytes;
     if (node->space_us != 0 && node->now_us - node->space_us < SECOND) return;
     node->space_us = node->now_us;
+    cr_snapshots_poll(node->db);
+    prune(node);
     c->state_bytes = cr_state_db_bytes(node->db, &save_bytes);
     if (node->history) {
         struct cr_history_stats history;

@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_sync_phase.c: when a node fetches a snapshot instead of old commits, and how it goes on
+ * afterwards (docs/protocol.md 8.6). */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "audit/epoch_chain.h"
+#include "ledger/validators.h"
+#include "node/node_internal.h"
+#include "os/clock.h"
+
+enum {
+    SECOND_US = 1000 * 1000,
+    UNSERVED_US = 10 * SECOND_US, /* for other peers to connect, if only little stake has pruned */
+    NO_OFFER_US = 5 * SECOND_US,  /* after these a node goes back to its log, if it can */
+    NO_PROGRESS_US = 60 * SECOND_US,
+    REPORT_US = 10 * SECOND_US,
+    SUBTREES_MAX = 256 * 1024,
+};
+
+static void end_phase(struct cr_node *node, enum cr_phase next)
+{
+    node->next_phase = next;
+    node->stopping = true;
+}
+
+/* ---- while a core runs ---- */
+
+static bool has_correct_member(const struct cr_host_view *view, const struct cr_authors *peers)
+{
+    return cr_committee_stake_of(&view->committee, peers) > view->committee.faulty;
+}
+
+/* A node that began without data loses no history by a snapshot, so it takes one if there is
+ * any. */
+static bool prefers_snapshot(const struct cr_node *node)
+{
+    const uint64_t first_ms =
+        node->genesis->timestamp_ms + node->config->snapshot_seconds * UINT64_C(1000);
+    return node->recovered_head.index == 0 && node->replayed == 0 && !node->view->spoken &&
+           node->phase == CR_PHASE_FIRST && node->view->committee.protocol >= CR_PROTOCOL_2 &&
+           cr_wall_ms() > first_ms && has_correct_member(node->view, &node->view->ahead);
+}
+
+void cr_node_watch_peers(struct cr_node *node)
+{
+    const struct cr_host_view *view = node->view;
+    struct cr_node_state_sync *s = &node->state_sync;
+    const uint32_t pruned = cr_authors_count(&view->pruned);
+    if (s->began_us == 0) s->began_us = s->served_us = node->now_us;
+    if (pruned == 0 || pruned < cr_authors_count(&view->up)) s->served_us = node->now_us;
+    if (node->config->archive || view->halted || view->twin) return;
+    /* The last attempt may have found no snapshot, while some peer still has the commits. */
+    if (node->phase == CR_PHASE_AFTER_SYNC && node->now_us < s->began_us + UNSERVED_US) return;
+    if (has_correct_member(view, &view->pruned) || node->now_us >= s->served_us + UNSERVED_US ||
+        prefers_snapshot(node))
+        end_phase(node, CR_PHASE_STATE_SYNC);
+}
+
+/* ---- the callbacks of the sync ---- */
+
+static void send_frame(void *context, uint32_t peer, const uint8_t *frame, size_t count)
+{
+    const struct cr_node *node = context;
+    struct cr_net_block *block = cr_net_block_copy(frame, count);
+    if (!block) return;
+    (void)!cr_net_send(node->net, peer, CR_NET_SYNC, block); /* else the request times out */
+    cr_net_block_give(block);
+}
+
+static struct cr_hash digest(void *context, const struct cr_subtree_path *path)
+{
+    const struct cr_node *node = context;
+    return cr_import_digest(node->db, path);
+}
+
+static void replace(void *context, const struct cr_subtree_path *path,
+                    const struct cr_subtree *subtree)
+{
+    const struct cr_node *node = context;
+    cr_import_subtree(node->db, path, subtree);
+}
+
+static void refuse(void *context, uint32_t peer, bool untrusted)
+{
+    const struct cr_node *node = context;
+    cr_report(CR_LOG_LEVEL_WARN, "store", "forged-snapshot", "validator=%s text=\"%s\"",
+              node->validators[peer].name,
+              untrusted
+                  ? "its history is not that of node.trusted_epoch; if none is, correct that key"
+                  : "what it sent as its snapshot is proven wrong");
+}
+
+static bool read_own_epoch(struct cr_node *node, struct cr_proven_epoch *out)
+{
+    out->number = cr_executor_head(node->executor)->epoch.number;
+    if (cr_state_reader_begin(node->reader) != CR_OK) return false;
+    out->count = cr_validators_list(node->genesis, cr_state_reader_state(node->reader), out->number,
+                                    out->validators);
+    return cr_state_reader_end(node->reader) == CR_OK && out->count > 0;
+}
+
+int cr_node_open_state_sync(struct cr_node *node)
+{
+    struct cr_node_state_sync *s = &node->state_sync;
+    struct cr_host_failure failure = {.problem = CR_HOST_STATE_DAMAGED, .err = CR_ERR_CORRUPT};
+    struct cr_arena arena;
+    s->own = malloc(sizeof *s->own);
+    if (!s->own) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
+    if (!read_own_epoch(node, s->own)) return cr_node_refuse_host(node, &failure);
+    const struct cr_state_sync_config config = {
+        .checker = {node->genesis->id, node->config->trusted_epoch, cr_epoch_vote_valid},
+        .own = s->own,
+        .commit_min = cr_max(node->recovered_head.index + 1, cr_log_floor(node->log).commit),
+        .subtrees_max = SUBTREES_MAX,
+        .context = node,
+        .send = send_frame,
+        .digest = digest,
+        .replace = replace,
+        .refuse = refuse};
+    cr_arena_init_measure(&arena);
+    (void)cr_state_sync_init(&arena, &config);
+    s->memory = aligned_alloc(64, arena.bytes_used);
+    if (!s->memory) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
+    cr_arena_init(&arena, s->memory, arena.bytes_used);
+    s->sync = cr_state_sync_init(&arena, &config);
+    if (cr_host_start_state_sync(node->host, s->sync, &failure) != CR_OK)
+        return cr_node_refuse_host(node, &failure);
+    s->began_us = s->told_us = cr_now_us();
+    cr_report(CR_LOG_LEVEL_INFO, "store", "state-sync", "commit=%" PRIu64 " text=\"%s\"",
+              node->recovered_head.index,
+              cr_node_is_below_floor(node)
+                  ? "the state is missing or damaged, and the log is pruned; fetching a snapshot"
+                  : "the other validators are far ahead; fetching a snapshot");
+    return CR_EXIT_OK;
+}
+
+/* ---- progress and end ---- */
+
+/* If only the state was lost, the log may have commits after the snapshot, so all of it stays. */
+static enum cr_err raise_floor(struct cr_node *node, const struct cr_ledger_head *snapshot,
+                               struct cr_store_failure *failure)
+{
+    const struct cr_trusted_epoch *trusted = &node->config->trusted_epoch;
+    const bool was_behind = !cr_node_is_below_floor(node);
+    struct cr_log_floor floor = cr_log_floor(node->log);
+    floor.commit = snapshot->index;
+    /* The proof has passed the trusted epoch, or the phase before this one has. */
+    if (trusted->number > (was_behind ? 0 : node->state_sync.own->number) &&
+        trusted->number <= snapshot->epoch.number)
+        floor.trusted = *trusted;
+    if (was_behind) {
+        const enum cr_err err = cr_log_begin_segment(node->log, failure);
+        if (err != CR_OK) return err;
+        floor.position = cr_log_end(node->log);
+    }
+    return cr_log_prune(node->log, &floor, failure);
+}
+
+static enum cr_err finish(struct cr_node *node, const struct cr_state_sync_view *view,
+                          struct cr_store_failure *failure)
+{
+    const uint64_t fetched_us = cr_now_us();
+    enum cr_err err = cr_import_end(node->db, &view->target, failure);
+    if (err == CR_OK) err = raise_floor(node, &view->target, failure);
+    if (err != CR_OK) return err;
+    cr_report(CR_LOG_LEVEL_INFO, "store", "state-synced",
+              "commit=%" PRIu64 " epoch=%" PRIu64 " entries=%" PRIu64 " bytes=%" PRIu64
+              " fetch_ms=%" PRIu64 " save_ms=%" PRIu64,
+              view->target.index, view->target.epoch.number, view->entries, view->bytes,
+              (fetched_us - view->offered_us) / 1000, (cr_now_us() - fetched_us) / 1000);
+    end_phase(node, CR_PHASE_AFTER_SYNC);
+    return CR_OK;
+}
+
+static void show_progress(struct cr_node *node, const struct cr_state_sync_view *view)
+{
+    struct cr_node_status *status = &node->status;
+    pthread_mutex_lock(&node->status_lock);
+    status->syncing = true;
+    status->peers_up = cr_authors_count(&node->view->up);
+    if (view->target.index == 0) {
+        (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
+                       "waits for a validator with a snapshot; if none has one, restore a backup");
+    } else {
+        (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
+                       "fetches the snapshot of commit %" PRIu64 ": %" PRIu64 " entries so far",
+                       view->target.index, view->entries);
+    }
+    pthread_mutex_unlock(&node->status_lock);
+    if (node->now_us < node->state_sync.told_us + REPORT_US) return;
+    node->state_sync.told_us = node->now_us;
+    cr_report(CR_LOG_LEVEL_INFO, "node", "not-ready", "because=\"%s\"", status->not_ready_because);
+}
+
+void cr_node_run_state_sync(struct cr_node *node)
+{
+    const struct cr_node_state_sync *s = &node->state_sync;
+    const struct cr_state_sync_view *view = cr_state_sync_view(s->sync);
+    struct cr_store_failure failure;
+    enum cr_err err = cr_import_flush(node->db, &failure);
+    if (err == CR_OK) cr_state_sync_run(s->sync, node->now_us);
+    if (err == CR_OK && view->done) err = finish(node, view, &failure);
+    if (err != CR_OK) {
+        node->exit_code = cr_node_refuse_store(&failure);
+        node->stopping = true;
+    }
+    show_progress(node, view);
+    const uint64_t end_us = cr_max(s->began_us, view->progress_us) +
+                            (view->target.index == 0 ? NO_OFFER_US : NO_PROGRESS_US);
+    if (node->stopping || node->now_us < end_us || cr_node_is_below_floor(node)) return;
+    cr_report(CR_LOG_LEVEL_WARN, "store", "state-not-synced",
+              "text=\"no validator has delivered a snapshot; asking for old commits instead\"");
+    end_phase(node, CR_PHASE_AFTER_SYNC);
+}

@@ -1,0 +1,580 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Goal: snapshots, their proofs and the state sync lead to exactly the provider's state, whatever
+ * peers and disks do. Method: the product's ledger, state, server and receiver on disks in memory,
+ * in virtual time. Four peers answer from one provider and spoil the answers as a seed says. Only
+ * signatures are a stub. CR_SEEDS in the environment asks for more seeds. */
+#include "store/disk_testing.h"
+
+#include "consensus/committee.h"
+#include "host/state_sync.h"
+#include "ledger/testing.h"
+#include "ledger/validators.h"
+#include "node/snapshot_server.h"
+#include "store/epochs_internal.h"
+#include "store/state_internal.h"
+
+enum { PEERS = 4, SECOND_US = 1000 * 1000, ROTATIONS = 4 };
+
+static struct cr_store_failure failure;
+static uint8_t frame[CR_FRAME_BYTES_MAX];
+
+/* ---- a node that executes a chain ---- */
+
+struct replica {
+    struct cr_memory_disk *disk;
+    struct cr_state_db *db;
+    struct cr_epochs *epochs;
+    struct world *world;
+    uint64_t seed;     /* decides the chain */
+    struct cr_hash id; /* of its newest transaction */
+};
+
+static struct cr_hash signature_of(const struct cr_hash *origin, const struct cr_public_key *key)
+{
+    const struct cr_hash parts[2] = {*origin, cr_public_key_account(key)};
+    return cr_hash_of(parts, sizeof parts);
+}
+
+static bool verify(const struct cr_hash *origin, const struct cr_public_key *key,
+                   const uint8_t *signature)
+{
+    const struct cr_hash expected = signature_of(origin, key);
+    return memcmp(signature, &expected, sizeof expected) == 0 &&
+           cr_is_zero(signature + sizeof expected, CR_MLDSA65_SIG_BYTES - sizeof expected);
+}
+
+static void begin(struct replica *r)
+{
+    assert_int_equal(cr_state_db_begin(r->db, &failure), CR_OK);
+}
+
+static void end(struct replica *r)
+{
+    assert_int_equal(cr_state_db_end(r->db, world_head(r->world), &failure), CR_OK);
+    cr_state_save_cancel(r->db); /* waits, so that a seed always gives the same run */
+}
+
+static void open_state(struct replica *r)
+{
+    const struct cr_state_options options = {.io = cr_memory_disk_files(r->disk),
+                                             .file_bytes = 32 * 1024,
+                                             .rows_bytes = 64 * 1024,
+                                             .saved_bytes = UINT64_C(24) * 1024};
+    struct cr_ledger_head head;
+    bool rebuilt;
+    assert_int_equal(cr_state_db_open_with("state", &r->world->genesis.id, &options, &r->db, &head,
+                                           &rebuilt, &failure),
+                     CR_OK);
+    cr_snapshots_schedule(r->db, r->world->genesis.timestamp_ms, 1);
+    r->world->host.state = *cr_state_db_writer(r->db);
+    begin(r);
+    if (r->db->has_head)
+        cr_ledger_start_at(r->world->ledger, &head);
+    else
+        cr_ledger_start_genesis(r->world->ledger);
+    end(r);
+}
+
+static void restart(struct replica *r)
+{
+    cr_state_db_close(r->db);
+    open_state(r);
+}
+
+static struct replica open_replica(uint64_t seed, struct cr_memory_disk *disk)
+{
+    struct replica r = {.disk = disk, .world = world_new(), .seed = seed};
+    world_set_validators(r.world, PEERS, 1);
+    r.world->genesis.protocol = r.world->host.newest_protocol = CR_PROTOCOL_2;
+    r.world->genesis.operator_account = test_account(0);
+    assert_int_equal(
+        cr_epochs_open_with(cr_memory_disk_files(disk), "epochs", "vote", &r.epochs, &failure),
+        CR_OK);
+    open_state(&r);
+    return r;
+}
+
+static void close_replica(struct replica *r)
+{
+    cr_state_db_close(r->db);
+    cr_epochs_close(r->epochs);
+    cr_memory_disk_free(r->disk);
+    world_close(r->world);
+}
+
+static void read_epoch(struct replica *r, uint64_t number, struct cr_proven_epoch *out)
+{
+    begin(r);
+    out->number = number;
+    out->count =
+        cr_validators_list(&r->world->genesis, &r->world->host.state, number, out->validators);
+    cr_state_db_cancel(r->db);
+}
+
+/* All members of the epoch before sign. */
+static void certify(struct replica *r)
+{
+    static struct cr_proven_epoch signers;
+    uint8_t votes[PEERS][CR_EPOCH_VOTE_BYTES] = {0};
+    struct cr_epoch_cert cert = {.epoch = world_head(r->world)->epoch, .votes = votes[0]};
+    const struct cr_hash origin = cr_epoch_origin(&r->world->genesis.id, &cert.epoch);
+    struct cr_writer writer = cr_writer_of(frame, sizeof frame);
+    read_epoch(r, cert.epoch.number - 1, &signers);
+    for (uint32_t seat = 0; seat < signers.count; seat++) {
+        const struct cr_hash signature =
+            signature_of(&origin, &signers.validators[seat].consensus_key);
+        if (signers.validators[seat].stake == 0) continue;
+        cr_store_le(votes[cert.votes_count], seat, 2);
+        memcpy(votes[cert.votes_count++] + 2, &signature, sizeof signature);
+    }
+    cr_epoch_cert_write(&writer, &cert);
+    assert_true(cr_epochs_put(r->epochs, cert.epoch.number, frame, writer.position));
+}
+
+/* Puts and deletes of 2,000 records. In chains of odd seeds, the first epochs replace all
+ * validators. */
+static void execute_commit(struct replica *r, bool closing)
+{
+    static const uint8_t value[CR_STATE_VALUE_BYTES_MAX];
+    struct world *world = r->world;
+    const uint32_t epoch = (uint32_t)world_head(world)->epoch.number;
+    struct cr_prng prng = cr_prng_stream(r->seed, 1, world_head(world)->index);
+    world->client_id = world_head(world)->index;
+    tx_begin(world, 0, CR_TX_INDEPENDENT);
+    for (uint64_t left = epoch == 1 ? 400 : 1 + cr_prng_below(&prng, 40); left > 0; left--) {
+        char key[16];
+        snprintf(key, sizeof key, "%u", (uint32_t)cr_prng_below(&prng, 2000));
+        if (cr_prng_below(&prng, 3) == 0)
+            tx_delete(world, key);
+        else
+            tx_put_bytes(world, key, value, cr_prng_below(&prng, 100) == 0 ? sizeof value : 20);
+    }
+    if (closing && r->seed % 2 == 1 && epoch <= ROTATIONS) {
+        const struct cr_profile profile = test_validator(PEERS + epoch - 1);
+        tx_add_validator(world, &profile, 1);
+        tx_set_stake(world, epoch - 1, 0);
+    }
+    r->id = tx_end(world);
+    world->closing = closing;
+    begin(r);
+    world_commit(world);
+    end(r);
+    if (closing) certify(r);
+}
+
+/* An epoch has three commits. */
+static void execute_to(struct replica *r, uint64_t index)
+{
+    while (world_head(r->world)->index < index)
+        execute_commit(r, world_head(r->world)->index % 3 == 2);
+}
+
+static struct replica replica_at(uint64_t seed, uint64_t index)
+{
+    struct replica r = open_replica(seed, cr_memory_disk_new());
+    execute_to(&r, index);
+    return r;
+}
+
+/* Goes on until all recent transactions have expired. */
+static void expect_same_future(struct replica *a, struct replica *b)
+{
+    const uint64_t index = world_head(a->world)->index + WORLD_TTL + 2;
+    execute_to(a, index);
+    execute_to(b, index);
+    expect_same_head(world_head(a->world), world_head(b->world));
+    assert_int_equal(cr_expiries_count(a->db->expiries), cr_expiries_count(b->db->expiries));
+}
+
+static void expect_result(struct replica *r, const struct cr_hash *id, uint64_t commit)
+{
+    struct cr_state_reader *reader;
+    struct cr_tx_row row;
+    assert_int_equal(cr_state_reader_open(r->db, &reader), CR_OK);
+    assert_int_equal(cr_state_reader_begin(reader), CR_OK);
+    assert_true(cr_state_reader_tx(reader, id, &row));
+    assert_int_equal(row.commit_index, commit);
+    cr_state_reader_close(reader);
+}
+
+/* Into `frame`. */
+static size_t answer(const struct replica *r, const uint8_t *request, size_t count)
+{
+    struct cr_snapshot_server server = {
+        .genesis = &r->world->genesis, .db = r->db, .epochs = r->epochs};
+    assert_int_equal(cr_state_reader_open(r->db, &server.reader), CR_OK);
+    count = cr_snapshot_server_answer(&server, request, count, frame);
+    cr_state_reader_close(server.reader);
+    return count;
+}
+
+/* ---- the network ---- */
+
+enum manner { HONEST, SILENT, SLOW, VANISHES, DENIES, FLIPS, SHORTENS, EMPTIES, MANNERS };
+
+struct network {
+    struct replica *providers[PEERS], *receiver;
+    enum manner manners[PEERS];
+    struct cr_trusted_epoch trusted;
+    uint32_t subtrees_max;
+    uint32_t moves_at; /* after so many answers, provider 0 replaces both of its snapshots */
+    struct cr_prng prng;
+    uint64_t now_us;
+    struct flight {
+        uint32_t peer, count;
+        uint64_t due_us;
+        uint8_t bytes[CR_STATE_GET_BYTES_MAX];
+    } flights[128];
+    uint32_t flights_count, answers;
+    bool refused[PEERS], untrusted[PEERS];
+    struct cr_state_sync_view view;
+};
+static struct network net;
+
+static void connect_to(struct replica *provider, struct replica *receiver, uint64_t seed)
+{
+    net = (struct network){.providers = {provider, provider, provider, provider},
+                           .receiver = receiver,
+                           .subtrees_max = 4096,
+                           .prng = cr_prng_stream(seed, 2, 0)};
+}
+
+static void send_request(void *context, uint32_t peer, const uint8_t *bytes, size_t count)
+{
+    const bool slow = net.manners[peer] == SLOW && bytes[1] == CR_STATE_SUBTREES;
+    (void)context;
+    assert_true(net.flights_count < CR_COUNT_OF(net.flights));
+    assert_false(net.refused[peer]);
+    struct flight *flight = &net.flights[net.flights_count++];
+    flight->peer = peer;
+    flight->count = (uint32_t)count;
+    flight->due_us = net.now_us + (slow ? 3900000 : cr_prng_below(&net.prng, 10000));
+    memcpy(flight->bytes, bytes, count);
+}
+
+static struct cr_hash digest(void *db, const struct cr_subtree_path *path)
+{
+    return cr_import_digest(db, path);
+}
+
+static void replace(void *db, const struct cr_subtree_path *path, const struct cr_subtree *subtree)
+{
+    cr_import_subtree(db, path, subtree);
+}
+
+static void refuse(void *context, uint32_t peer, bool untrusted)
+{
+    (void)context;
+    net.refused[peer] = true;
+    net.untrusted[peer] = untrusted;
+}
+
+static size_t spoil(enum manner manner, size_t count)
+{
+    if (count == CR_STATE_HEAD_BYTES) return count;
+    const size_t at = CR_STATE_HEAD_BYTES + cr_prng_below(&net.prng, count - CR_STATE_HEAD_BYTES);
+    const bool now = cr_prng_below(&net.prng, frame[1] == CR_STATE_EPOCH ? 8 : 2) == 0;
+    if (manner == SILENT && frame[1] == CR_STATE_SUBTREES) return 0;
+    if (now && manner == DENIES) return CR_STATE_HEAD_BYTES;
+    if (now && manner == SHORTENS) return at;
+    if (now && manner == FLIPS) frame[at] ^= (uint8_t)(1u << cr_prng_below(&net.prng, 8));
+    if (!now || manner != EMPTIES) return count;
+    frame[CR_STATE_HEAD_BYTES] = 0; /* a smaller state: this subtree has no entries */
+    return CR_STATE_HEAD_BYTES + 1;
+}
+
+static void deliver(struct cr_state_sync *sync, const struct flight *flight)
+{
+    struct cr_state_message message;
+    const enum manner manner = net.manners[flight->peer];
+    if (++net.answers == net.moves_at)
+        execute_to(net.providers[0], world_head(net.providers[0]->world)->index + 6);
+    if (manner == VANISHES && cr_prng_below(&net.prng, 3) == 0) {
+        cr_state_sync_on_peer(sync, flight->peer, false);
+        if (cr_prng_below(&net.prng, 2) == 0) cr_state_sync_on_peer(sync, flight->peer, true);
+        return;
+    }
+    const size_t count =
+        spoil(manner, answer(net.providers[flight->peer], flight->bytes, flight->count));
+    if (cr_state_message_decode(frame, count, &message))
+        cr_state_sync_on_answer(sync, flight->peer, &message, net.now_us);
+}
+
+static enum cr_err exchange(struct cr_state_sync *sync)
+{
+    enum cr_err err = CR_OK;
+    while (err == CR_OK && !cr_state_sync_view(sync)->done) {
+        net.now_us += 2000;
+        if (net.now_us > UINT64_C(20) * SECOND_US) return CR_ERR_UNAVAILABLE;
+        for (uint32_t i = net.flights_count; i-- > 0;) {
+            if (net.flights[i].due_us > net.now_us) continue;
+            deliver(sync, &net.flights[i]);
+            net.flights[i] = net.flights[--net.flights_count];
+        }
+        err = cr_import_flush(net.receiver->db, &failure);
+        if (err == CR_OK) cr_state_sync_run(sync, net.now_us);
+    }
+    return err;
+}
+
+static enum cr_err sync_state(void)
+{
+    static struct cr_proven_epoch own;
+    struct replica *r = net.receiver;
+    struct cr_arena arena;
+    read_epoch(r, r->db->head.epoch.number, &own);
+    const struct cr_state_sync_config config = {
+        .checker = {r->world->genesis.id, net.trusted, verify},
+        .own = &own,
+        .commit_min = r->db->head.index + 1,
+        .subtrees_max = net.subtrees_max,
+        .context = r->db,
+        .send = send_request,
+        .digest = digest,
+        .replace = replace,
+        .refuse = refuse};
+    cr_arena_init_measure(&arena);
+    (void)cr_state_sync_init(&arena, &config);
+    cr_arena_init(&arena, aligned_alloc(64, arena.bytes_used), arena.bytes_used);
+    struct cr_state_sync *sync = cr_state_sync_init(&arena, &config);
+    for (uint32_t peer = 0; peer < PEERS; peer++)
+        cr_state_sync_on_peer(sync, peer, true);
+    const enum cr_err err = exchange(sync);
+    net.view = *cr_state_sync_view(sync);
+    free(arena.memory);
+    return err == CR_OK ? cr_import_end(r->db, &net.view.target, &failure) : err;
+}
+
+/* ---- syncs ---- */
+
+/* One honest peer is enough, no honest one is refused, and the node then executes like the
+ * others. */
+static void any_older_state_reaches_the_snapshot(void **state)
+{
+    const char *seeds = getenv("CR_SEEDS");
+    uint32_t refusals = 0;
+    (void)state;
+    for (uint64_t seed = 0; seed < (seeds ? strtoull(seeds, NULL, 10) : 16); seed++) {
+        struct cr_prng prng = cr_prng_stream(seed, 3, 0);
+        struct replica provider = replica_at(seed, 21 + cr_prng_below(&prng, 3));
+        struct replica receiver = replica_at(seed, seed % 3 == 0 ? 0 : cr_prng_below(&prng, 18));
+        connect_to(&provider, &receiver, seed);
+        for (uint32_t peer = 0; peer < PEERS; peer++)
+            net.manners[peer] = (enum manner)cr_prng_below(&prng, MANNERS);
+        net.manners[cr_prng_below(&prng, PEERS)] = HONEST;
+        net.subtrees_max = 1u << cr_prng_below(&prng, 12);
+        net.moves_at = (uint32_t)cr_prng_below(&prng, 60);
+        if (sync_state() != CR_OK) fail_msg("seed %u does not end", (uint32_t)seed);
+        for (uint32_t peer = 0; peer < PEERS; peer++) {
+            assert_true(!net.refused[peer] || net.manners[peer] >= FLIPS);
+            refusals += net.refused[peer];
+        }
+        restart(&receiver);
+        assert_true(world_head(receiver.world)->index >= 21);
+        expect_same_future(&provider, &receiver);
+        close_replica(&provider);
+        close_replica(&receiver);
+    }
+    assert_true(refusals > 0);
+}
+
+static void only_differences_travel_and_stragglers_are_passed(void **state)
+{
+    struct replica provider = replica_at(2, 9), receiver = replica_at(2, 8);
+    (void)state;
+    connect_to(&provider, &receiver, 0);
+    net.manners[0] = SLOW;
+    net.manners[2] = SILENT;
+    assert_int_equal(sync_state(), CR_OK);
+    assert_in_range(net.view.entries, 1, cr_tree_entries(provider.db->tree) / 2);
+    assert_in_range(net.now_us, 0, 2 * SECOND_US);
+    restart(&receiver);
+    expect_result(&receiver, &provider.id, 9);
+    close_replica(&provider);
+    close_replica(&receiver);
+}
+
+/* Three peers have the keys of the first validators, and have signed a longer history with them. */
+static void the_trusted_epoch_tells_histories_apart(void **state)
+{
+    struct replica real = replica_at(1, 6), forged = replica_at(2, 18), receiver = replica_at(1, 0);
+    const struct cr_epoch *epoch = &world_head(real.world)->epoch;
+    (void)state;
+    connect_to(&forged, &receiver, 0);
+    net.trusted =
+        (struct cr_trusted_epoch){epoch->number, cr_epoch_origin(&real.world->genesis.id, epoch)};
+    execute_to(&real, 15);
+    net.providers[3] = &real;
+    assert_int_equal(sync_state(), CR_OK);
+    assert_true(net.untrusted[0] && net.untrusted[1] && net.untrusted[2]);
+    expect_same_head(&receiver.db->head, world_head(real.world));
+    close_replica(&real);
+    close_replica(&forged);
+    close_replica(&receiver);
+}
+
+static enum cr_proof_step check_step(const struct replica *r, const struct cr_proven_epoch *from,
+                                     size_t count)
+{
+    static struct cr_proven_epoch to;
+    const struct cr_snapshot_checker checker = {.genesis_id = r->world->genesis.id,
+                                                .verify = verify};
+    struct cr_reader step = cr_reader_of(frame + CR_STATE_HEAD_BYTES, count - CR_STATE_HEAD_BYTES);
+    struct cr_ledger_head head;
+    return cr_snapshot_proof_check(&checker, from, &step, &to, &head);
+}
+
+/* Each byte at both ends of a proof is changed, and some of its keys and signatures. */
+static void a_changed_proof_is_refused(void **state)
+{
+    static struct cr_proven_epoch first;
+    const uint8_t request[CR_STATE_HEAD_BYTES + 8] = {CR_STATE_GET, CR_STATE_EPOCH, [6] = 1};
+    struct replica provider = replica_at(2, 9);
+    (void)state;
+    read_epoch(&provider, 1, &first);
+    const size_t count = answer(&provider, request, sizeof request);
+    assert_int_equal(check_step(&provider, &first, count), CR_PROOF_COMPLETE);
+    for (size_t at = CR_STATE_HEAD_BYTES; at < count; at += at < 200 || at > count - 400 ? 1 : 97) {
+        frame[at] ^= 1;
+        assert_int_equal(check_step(&provider, &first, count), CR_PROOF_FORGED);
+        frame[at] ^= 1;
+    }
+    for (; first.count < PEERS + 2; first.count++) /* four signers of six are no quorum */
+        first.validators[first.count].stake = 1;
+    assert_int_equal(check_step(&provider, &first, count), CR_PROOF_FORGED);
+    close_replica(&provider);
+}
+
+/* ---- disks ---- */
+
+static struct cr_memory_disk *images[256];
+static uint32_t images_count;
+
+static void keep_image(void)
+{
+    CR_ASSERT(images_count < CR_COUNT_OF(images));
+    images[images_count++] = cr_memory_disk_copy(net.receiver->disk);
+}
+
+/* The process is killed, or the power fails, after each call to the disk. */
+static void an_interrupted_sync_leaves_the_old_state_or_the_new(void **state)
+{
+    struct replica provider = replica_at(4, 9), receiver = replica_at(4, 3);
+    const struct cr_ledger_head heads[2] = {*world_head(receiver.world),
+                                            *world_head(provider.world)};
+    uint32_t seen[2] = {0};
+    (void)state;
+    connect_to(&provider, &receiver, 0);
+    cr_memory_disk_faults(receiver.disk)->after = keep_image;
+    assert_int_equal(sync_state(), CR_OK);
+    cr_memory_disk_faults(receiver.disk)->after = NULL;
+    for (uint32_t i = 0; i < 2 * images_count; i++) {
+        struct cr_memory_disk *disk =
+            i % 2 == 0 ? cr_memory_disk_copy(images[i / 2]) : images[i / 2];
+        if (i % 2 == 1) cr_memory_disk_crash(disk, &net.prng);
+        struct replica r = open_replica(4, disk);
+        const bool is_new = r.db->head.index == heads[1].index;
+        const struct cr_hash top = cr_tree_top(r.db->tree);
+        expect_same_head(&r.db->head, &heads[is_new]);
+        assert_true(cr_hash_equal(&top, &heads[is_new].state_root));
+        assert_int_equal(cr_state_verify(r.db, &failure), CR_OK);
+        seen[is_new]++;
+        close_replica(&r);
+    }
+    assert_true(seen[0] > 0 && seen[1] > 0);
+    close_replica(&provider);
+    close_replica(&receiver);
+}
+
+static void a_full_disk_ends_the_sync_and_keeps_the_state(void **state)
+{
+    struct replica provider = replica_at(4, 18), receiver = replica_at(4, 3);
+    struct cr_disk_faults *faults = cr_memory_disk_faults(receiver.disk);
+    (void)state;
+    connect_to(&provider, &receiver, 0);
+    net.subtrees_max = 1;
+    faults->bytes_max = cr_memory_disk_bytes(receiver.disk) + 16384;
+    assert_int_equal(sync_state(), CR_ERR_NO_SPACE);
+    faults->bytes_max = 0;
+    restart(&receiver);
+    assert_int_equal(world_head(receiver.world)->index, 3);
+    expect_same_future(&provider, &receiver);
+    close_replica(&provider);
+    close_replica(&receiver);
+}
+
+/* A long epoch overwrites most entries, with saves and a restart in between. */
+static void a_snapshot_outlives_compaction(void **state)
+{
+    struct replica provider = replica_at(6, 3), receiver = replica_at(6, 0);
+    (void)state;
+    restart(&provider);
+    for (uint32_t i = 0; i < 300; i++)
+        execute_commit(&provider, false);
+    assert_int_equal(provider.db->space.live[2], 0);
+    connect_to(&provider, &receiver, 0);
+    assert_int_equal(sync_state(), CR_OK);
+    for (uint32_t i = 0; i <= CR_SNAPSHOTS; i++)
+        execute_commit(&provider, true);
+    assert_false(cr_batch_files_has(provider.db->files, 2));
+    close_replica(&provider);
+    close_replica(&receiver);
+}
+
+static void damage(struct replica *r, const char *folder, const char *name, uint64_t byte)
+{
+    cr_state_db_condemn(r->db);
+    cr_state_db_close(r->db);
+    cr_memory_disk_flip(r->disk, path_in(folder, name).text, 8 * byte);
+    open_state(r);
+}
+
+static void damage_entry(struct replica *r, uint64_t epoch)
+{
+    const struct cr_hash key = cr_entry_committee_key(epoch);
+    const struct cr_tree_view now = cr_tree_now(r->db->tree);
+    const uint64_t place = cr_tree_find(&now, &key, NULL);
+    char name[16];
+    snprintf(name, sizeof name, "%08u.dat", cr_place_file(place));
+    damage(r, "state", name, cr_place_offset(place) + 60);
+}
+
+static void a_damaged_state_goes_back_only_as_far_as_it_must(void **state)
+{
+    struct replica r = replica_at(8, 9), other = replica_at(8, 9);
+    (void)state;
+    execute_to(&r, 11);
+    cr_state_db_condemn(r.db);
+    restart(&r);
+    assert_int_equal(r.db->head.index, 9);
+    use_disk(r.disk);
+    damage(&r, "state/history", names_with("state/history", ".run").names[0], 100);
+    assert_int_equal(r.db->head.index, 9);
+    assert_int_equal(cr_rows_verify(r.db->rows), CR_OK);
+    expect_result(&r, &other.id, 9);
+    damage(&r, "state", cr_save_name(9, CR_STATE_SNAPSHOT).text, 200);
+    assert_int_equal(r.db->head.index, 6);
+    execute_to(&r, 10);
+    damage_entry(&r, 4); /* only the newer snapshot has it */
+    assert_int_equal(r.db->head.index, 6);
+    expect_same_future(&other, &r);
+    damage_entry(&r, r.db->head.epoch.number - 1);
+    assert_int_equal(r.db->head.index, 0);
+    close_replica(&r);
+    close_replica(&other);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(any_older_state_reaches_the_snapshot),
+        cmocka_unit_test(only_differences_travel_and_stragglers_are_passed),
+        cmocka_unit_test(the_trusted_epoch_tells_histories_apart),
+        cmocka_unit_test(a_changed_proof_is_refused),
+        cmocka_unit_test(an_interrupted_sync_leaves_the_old_state_or_the_new),
+        cmocka_unit_test(a_full_disk_ends_the_sync_and_keeps_the_state),
+        cmocka_unit_test(a_snapshot_outlives_compaction),
+        cmocka_unit_test(a_damaged_state_goes_back_only_as_far_as_it_must),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

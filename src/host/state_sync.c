@@ -338,10 +338,11 @@ static void drop_stragglers(struct cr_state_sync *s, uint64_t now_us)
 {
     const struct provider *idle = choose_provider(s);
     uint64_t patience_us = UINT64_MAX;
-    if (idle && idle->requests == 0)
+    if (idle && idle->requests == 0) {
         patience_us = idle->answer_us == 0
                           ? CHOICE_US
                           : cr_max(STRAGGLER_US_MIN, STRAGGLER_FACTOR * idle->answer_us);
+    }
     for (uint32_t peer = 0; peer < s->config.own->count; peer++) {
         struct provider *p = &s->providers[peer];
         const uint64_t waited_us = now_us - p->since_us;

@@ -158,6 +158,7 @@ static void execute_commit(struct replica *r, bool closing)
     world->closing = closing;
     begin(r);
     world_commit(world);
+    cr_state_db_put_commit(r->db, &(struct cr_commit_row){.index = world_head(world)->index});
     end(r);
     if (closing) certify(r);
 }

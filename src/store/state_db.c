@@ -118,13 +118,19 @@ static enum cr_err start_again(struct cr_state_db *db, bool all, struct cr_store
     return err == CR_OK ? open_parts(db, UINT64_MAX, failure) : err;
 }
 
-static enum cr_err drop_damaged_rows(struct cr_state_db *db, struct cr_store_failure *failure)
+static enum cr_err drop_damaged_rows(struct cr_state_db *db, uint64_t commit,
+                                     struct cr_store_failure *failure)
 {
+    struct cr_snapshot snapshot;
+    if (!cr_state_index_describe(db, commit, &snapshot)) return CR_ERR_CORRUPT;
     enum cr_err err = open_rows(db, failure);
-    if (err == CR_OK) err = cr_rows_verify(db->rows);
+    if (err == CR_OK)
+        err = cr_rows_newest_run(db->rows) < snapshot.newest_run ? CR_ERR_CORRUPT
+                                                                 : cr_rows_verify(db->rows);
     if (err == CR_ERR_FULL) (void)cr_store_fail(failure, err, "out of memory");
     close_parts(db);
     if (err != CR_ERR_CORRUPT) return err;
+    db->rows_dropped = true;
     return cr_files_empty_folder(db->options.io, db->folder, "history", NULL, failure);
 }
 
@@ -140,8 +146,9 @@ static enum cr_err open_snapshot(struct cr_state_db *db, uint64_t commit,
     if (err == CR_OK && !cr_save_link(db, commit, CR_STATE_SNAPSHOT, CR_STATE_SAVE))
         err = errno == ENOENT ? CR_ERR_CORRUPT
                               : cr_store_fail_errno(failure, "link a file in", db->path);
-    if (err == CR_OK) err = drop_damaged_rows(db, failure);
+    if (err == CR_OK) err = drop_damaged_rows(db, commit, failure);
     if (err == CR_OK) err = open_parts(db, commit, failure);
+    db->rows_dropped = false;
     if (err == CR_OK) err = cr_state_verify(db, failure);
     if (atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_ERR_CORRUPT;
     if (err == CR_OK) err = cr_state_save(db, failure);

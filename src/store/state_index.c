@@ -207,7 +207,8 @@ static bool apply_record(void *context, uint64_t place, const struct cr_batch_re
 static bool apply_number(struct cr_state_db *db, const struct cr_batch_record *record)
 {
     if (record->key_bytes == 1 && record->value_bytes == 4) {
-        if (cr_rows_newest_run(db->rows) < cr_load_le(record->value, 4)) cr_state_db_condemn(db);
+        if (!db->rows_dropped && cr_rows_newest_run(db->rows) < cr_load_le(record->value, 4))
+            cr_state_db_condemn(db);
         return true;
     }
     if (record->key_bytes == 4 && record->value_bytes == 8) {
@@ -379,6 +380,8 @@ static bool describe_records(const uint8_t *bytes, size_t count, struct cr_snaps
         if (used == 0) return false;
         if (record.kind == CR_BATCH_ROW && record.key_bytes == 4)
             note_file(out, cr_load_le(record.key, 4));
+        if (record.kind == CR_BATCH_ROW && record.key_bytes == 1 && record.value_bytes == 4)
+            out->newest_run = (uint32_t)cr_load_le(record.value, 4);
     }
     const struct cr_state_value head = {.bytes = record.value, .count = record.value_bytes};
     return record.kind == CR_BATCH_HEAD && cr_row_decode_head(&head, &out->head);

@@ -124,6 +124,7 @@ struct cr_snapshot {
     struct cr_ledger_head head;
     uint64_t root; /* of the tree in its file */
     struct cr_batch_point point;
+    uint32_t newest_run;                   /* of the rows at that time */
     uint8_t needs[CR_STATE_FILES_MAX / 8]; /* a bit for each file of entries, by its slot */
 };
 
@@ -161,6 +162,7 @@ struct cr_state_db {
 
     /* The writer's. */
     bool executing, importing;
+    bool rows_dropped; /* a snapshot is being loaded without the rows of its past */
     struct cr_state keeper;
     struct cr_changes changes;
     struct cr_batch_record *new_rows; /* of the execution; their bytes are in `changes` */

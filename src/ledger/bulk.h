@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bulk.h: BLAKE3 of a stream that comes in small pieces. BLAKE3 takes 16 KiB at once five times
- * faster than a few bytes at a time, so pieces are collected first. Pure; plain memory. */
+/* bulk.h: BLAKE3 of a stream that comes in small pieces. BLAKE3 hashes 16 KiB at once five times
+ * faster than a few bytes at a time, so pieces are buffered. Pure; no allocation. */
 #ifndef CR_LEDGER_BULK_H
 #define CR_LEDGER_BULK_H
 

@@ -19,8 +19,8 @@ static void compare(struct cr_prng *prng, size_t count, size_t piece_max)
     assert_true(cr_hash_equal(&hash, &expected));
 }
 
-/* Goal: it is BLAKE3, however the bytes come. Method: streams of every length around the buffer's
- * borders, in pieces of random length, against the hash of the whole. */
+/* Goal: the digest is BLAKE3 of the stream, however it is split. Method: streams of every length
+ * around the buffer's borders, in pieces of random length, against the hash of the whole. */
 static void equals_the_hash_of_the_whole(void **unused)
 {
     (void)unused;

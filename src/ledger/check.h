@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* check.h: the invariants of a ledger's state, asserted by a scan of all of it: every entry decodes
- * and stands under its own key, in its bucket, ascending; no entry is of a later commit, no recent
- * transaction has outlived its time; cached bucket digests are those of the entries; the balances
- * add up to the genesis sum. For tests, the simulator and a node that checks itself. */
+/* check.h: asserts the invariants of the ledger state by a full scan. Every entry decodes and is
+ * stored under its own key, in its bucket, in ascending order. No entry comes from a future commit,
+ * and no RECENT entry has expired. Cached bucket digests match the entries. The balances add up to
+ * the genesis total. For tests, the simulator and a node's self-check. */
 #ifndef CR_LEDGER_CHECK_H
 #define CR_LEDGER_CHECK_H
 

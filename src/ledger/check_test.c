@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The checker must notice: a check that never fails is none. */
+/* The state checker must detect every kind of damage. */
 #include "ledger/testing.h"
 
 #include "ledger/check.h"
@@ -74,7 +74,7 @@ static void do_damage(const struct world *world, enum damage damage)
     if (damage == STALE_DIGEST) state->bucket_put(state->context, 77, &name);
 }
 
-/* Apart, because no local variable survives the jump for certain. */
+/* A separate function, because longjmp may clobber local variables. */
 static void expect_notice(const struct cr_ledger *ledger)
 {
     expect_assert_failure(cr_ledger_check(ledger));

@@ -44,7 +44,7 @@ static void run_scenario_commit(struct world *world)
     world_commit(world);
 }
 
-/* ---- what the keeper and the host were told, written down as effects.h says ---- */
+/* ---- records the calls to backend and host in the format of effects.h ---- */
 
 static struct recorder {
     uint8_t items[1024 * 1024];
@@ -132,9 +132,9 @@ static struct cr_hash recorded_digest(const struct cr_ledger_head *previous,
     return cr_hasher_end(&hasher);
 }
 
-/* Goal: the effects digest is the one that effects.h describes. Method: compute it from what keeper
- * and host were told, for genesis and each commit of the scenario, and for a commit that is larger
- * than the buffer. */
+/* Goal: the effects digest is the one that effects.h describes. Method: compute it from the calls
+ * to the state backend and the host, for genesis and each commit of the scenario, and for a commit
+ * that is larger than the buffer. */
 static void effects_digest_is_as_documented(void **unused)
 {
     (void)unused;
@@ -179,8 +179,9 @@ static void documented_commit_has_its_digest(void **unused)
     world_close(world);
 }
 
-/* Goal: what changes nothing writes nothing. Method: transfers of 0 and to oneself, and a record
- * that comes and goes; only the result and the remembered transaction are recorded. */
+/* Goal: an operation without effect writes nothing. Method: transfers of 0 and to oneself, and a
+ * record that is created and deleted; only the result and the remembered transaction are
+ * recorded. */
 static void no_change_is_no_write(void **unused)
 {
     (void)unused;
@@ -219,9 +220,9 @@ static void golden_digests(void **unused)
     world_close(world);
 }
 
-/* Goal: any difference in what is ordered or in what comes of it changes the effects digest, and
- * nothing else does. Method: one commit, varied in one thing at a time; all digests differ, except
- * those of the first two, which are the same commit. */
+/* Goal: any difference in the ordered input or its results changes the effects digest, and nothing
+ * else does. Method: one commit, varied in one thing at a time; all digests differ, except those of
+ * the first two, which are the same commit. */
 static void every_difference_shows(void **unused)
 {
     (void)unused;
@@ -258,8 +259,8 @@ static void every_difference_shows(void **unused)
     }
 }
 
-/* Goal: how a commit is cut into payloads, and who found out about the signatures, changes nothing.
- * Method: the same transactions in one payload with verdicts and in four without. */
+/* Goal: how a commit is cut into payloads, and whether signatures were verified in advance, changes
+ * nothing. Method: the same transactions in one payload with verdicts and in four without. */
 static void payload_borders_do_not_matter(void **unused)
 {
     (void)unused;
@@ -329,7 +330,7 @@ static struct cr_hash naive_root(const struct cr_state *state, uint32_t first, u
 
 static struct cr_hash naive_seal(const struct cr_ledger_head *head, const struct cr_hash *top)
 {
-    /* The genesis belongs to no epoch, but when its root is there the first one begins. */
+    /* The genesis root is computed before the first epoch begins, so it covers a zero epoch. */
     const struct cr_epoch epoch = head->index == 0 ? (struct cr_epoch){0} : head->epoch;
     uint8_t bytes[4 + 8 + 32 + 32 + 8 + 8 + 8 + 8 + 3 * 32 + 8 + 32] = "CSR1";
     cr_store_le(bytes + 4, head->index, 8);
@@ -381,7 +382,8 @@ static void state_root_is_as_documented(void **unused)
 }
 
 /* Goal: the tree depends on the entries, not on their history. Method: the same random entries put
- * in two orders, one with detours (other values, other entries that go again, updates between). */
+ * in two orders, one with detours (other values, other entries that are erased again, updates
+ * between). */
 static void tree_does_not_know_history(void **unused)
 {
     (void)unused;
@@ -433,7 +435,7 @@ static void tree_does_not_know_history(void **unused)
 }
 
 /* Goal: the same entries by different transactions give the same tree. Method: two ledgers whose
- * records end alike in one commit; compare once what they remember of the transactions is gone. */
+ * records end alike in one commit; compare once their RECENT entries have expired. */
 static void ledgers_meet_again(void **unused)
 {
     (void)unused;
@@ -468,8 +470,8 @@ static void ledgers_meet_again(void **unused)
     assert_false(cr_hash_equal(&heads[0].state_root, &heads[1].state_root));
 }
 
-/* Goal: a ledger that goes on from a head is the one that never stopped. Method: the scenario in
- * one run, and with a new ledger over the old keeper before every commit. */
+/* Goal: a ledger resumed from a head equals one that never stopped. Method: the scenario in one
+ * run, and with a new ledger over the old state before every commit. */
 static void resuming_changes_nothing(void **unused)
 {
     (void)unused;
@@ -489,7 +491,7 @@ static void resuming_changes_nothing(void **unused)
     world_close(halting);
 }
 
-/* Goal: who begins again on an emptied keeper has the root of a new ledger. */
+/* Goal: restarting from the genesis on a cleared backend gives the root of a new ledger. */
 static void state_can_begin_anew(void **unused)
 {
     (void)unused;

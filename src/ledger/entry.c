@@ -145,7 +145,7 @@ struct cr_hash cr_entry_offence_key(const struct cr_hash *validator, uint64_t ep
     return cr_entry_key(CR_ENTRY_OFFENCE, name, sizeof name);
 }
 
-/* Kind and version: every decoder begins with them. A short input is left to cr_reader_end. */
+/* Reads and checks the kind and version with which every entry begins. */
 static enum cr_err open_version(struct cr_reader *reader, enum cr_entry_kind kind, uint64_t newest,
                                 uint64_t *version)
 {
@@ -202,14 +202,14 @@ enum cr_err cr_entry_decode_record(const uint8_t *bytes, size_t count, struct cr
     return CR_OK;
 }
 
-/* What only version 2 of a RECENT has. False: no ledger writes it like this. */
+/* Reads the fields that version 2 adds to a RECENT entry. False: their values are invalid. */
 static bool read_result(struct cr_reader *reader, struct cr_entry_recent *out)
 {
     out->commit_index = cr_read_le(reader, 8);
     out->position = (uint32_t)cr_read_le(reader, 4);
     out->result = (uint8_t)cr_read_le(reader, 1);
     out->ops_count = (uint32_t)cr_read_le(reader, 2);
-    if (reader->bad) return true; /* cr_reader_end says so */
+    if (reader->bad) return true; /* cr_reader_end reports the truncation */
     out->ops = cr_read_bytes(reader, out->ops_count);
     return out->commit_index > 0 && out->ops_count >= 1 && out->ops_count <= CR_OPS_MAX;
 }
@@ -272,7 +272,7 @@ enum cr_err cr_entry_decode_validator(const uint8_t *bytes, size_t count,
     return err;
 }
 
-/* What only version 2 of a COMMITTEE has. False: not as this program writes it. */
+/* Reads the fields that version 2 adds to a COMMITTEE entry. False: unsupported values. */
 static bool read_rules(struct cr_reader *reader, uint32_t *protocol)
 {
     *protocol = (uint32_t)cr_read_le(reader, 4);
@@ -371,5 +371,5 @@ enum cr_err cr_entry_key_of(const uint8_t *bytes, size_t count, struct cr_hash *
     case CR_ENTRY_VALIDATOR: return key_of_validator(bytes, count, key);
     case CR_ENTRY_COMMITTEE: return key_of_committee(bytes, count, key);
     }
-    return CR_ERR_MALFORMED; /* not our byte, so not our enum either: no assertion */
+    return CR_ERR_MALFORMED; /* the kind is untrusted input, so do not assert */
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* entry.h: what stands in the state, byte for byte.
+/* entry.h: the encodings of state entries.
  *
  * key of an entry = BLAKE3("CEK1" | kind u8 | name)
  * Encodings, little-endian, canonical: equal entries are equal bytes. Every entry holds its own
@@ -8,20 +8,20 @@
  *   ACCOUNT 1   name: the account, BLAKE3 of the key (crypto/mldsa.h)
  *     kind u8 | version u8 | alg u8 | registered_at u64 | balance u64 | key (length by alg)
  *   RECORD 2    name: the key of the record
- *     kind u8 | version u8 | owner[32] | version u64 | key_bytes u16 | key | value (what is left)
+ *     kind u8 | version u8 | owner[32] | version u64 | key_bytes u16 | key | value (the remainder)
  *   RECENT 3    name: the id of a transaction that was executed and might be sent again
  *     kind u8 | 1 u8 | id[32] | valid_until_commit u64
  *     kind u8 | 2 u8 | id[32] | valid_until_commit u64 | commit_index u64 | position u32
  *     | result u8 | ops_count u16 | op result u8 x ops_count
- *     from protocol 2 on, with what came of it
+ *     from protocol 2 on, with the transaction's results
  *
  *   OFFENCE 4   name: account of the validator's consensus key, epoch u64
  *     kind u8 | version u8 | conflict u8 | validator[32] | epoch u64 | author u16 | round u32
  *     | first[32] | second[32] | commit_index u64 | reporter[32]
- *     that it has signed two vertices that conflict; the first proof counts, and stays
+ *     records that the validator signed two conflicting vertices; only the first proof is kept
  *   VALIDATOR 5 name: seat u16
  *     kind u8 | version u8 | seat u16 | since_epoch u64 | profile (wire/profile.h)
- *     one that was added after the genesis, from that epoch on and for ever
+ *     a validator added after the genesis; the entry is permanent
  *   COMMITTEE 6 name: epoch u64
  *     kind u8 | 1 u8 | epoch u64 | count u16 | count x stake u64
  *     by seat; in protocol 1, only on a chain with an operator (ledger/validators.h)
@@ -93,7 +93,7 @@ struct cr_entry_recent {
     struct cr_hash id;
     uint64_t valid_until_commit;
     /* Version 2; in version 1 they are zeros. */
-    uint64_t commit_index; /* that executed it */
+    uint64_t commit_index; /* the commit that executed the transaction */
     uint32_t position;     /* in that commit */
     uint8_t result;        /* enum cr_result */
     uint32_t ops_count;
@@ -108,7 +108,7 @@ struct cr_entry_offence {
     uint32_t round;               /* of the first vertex */
     struct cr_hash first, second; /* the two vertices, lower digest first */
     uint64_t commit_index;        /* at which it was proved */
-    struct cr_hash reporter;      /* account that brought the proof */
+    struct cr_hash reporter;      /* account that submitted the proof */
 };
 
 struct cr_entry_validator {
@@ -135,7 +135,7 @@ uint32_t cr_entry_encode_validator(const struct cr_entry_validator *validator, u
 uint32_t cr_entry_encode_committee(const struct cr_entry_committee *committee, uint8_t *out);
 struct cr_hash cr_entry_validator_key(uint32_t seat);
 struct cr_hash cr_entry_committee_key(uint64_t epoch);
-/* The key of the one entry that a validator can have for an epoch. */
+/* A validator has at most one OFFENCE entry per epoch. */
 struct cr_hash cr_entry_offence_key(const struct cr_hash *validator, uint64_t epoch);
 
 CR_MUST_CHECK enum cr_err cr_entry_decode_account(const uint8_t *bytes, size_t count,

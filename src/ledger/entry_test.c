@@ -198,8 +198,9 @@ static void encode_each(uint8_t entries[8][CR_ENTRY_BYTES_MAX + 1], uint32_t cou
     counts[7] = cr_entry_encode_recent(&recent, entries[7]);
 }
 
-/* Goal: what is no entry is refused and never read beyond. Method: every truncation (of a copy of
- * exactly that size, for the sanitizer) and a byte too many, for each kind; wrong fields. */
+/* Goal: malformed entries are rejected without reading past their end. Method: every truncation (of
+ * a copy of exactly that size, for the sanitizer) and a byte too many, for each kind; wrong
+ * fields. */
 static void malformed_entries_are_refused(void **unused)
 {
     (void)unused;
@@ -208,10 +209,10 @@ static void malformed_entries_are_refused(void **unused)
     encode_each(entries, counts);
     for (uint32_t i = 0; i < 8; i++)
         change_size_and_version(entries[i], counts[i]);
-    entries[7][42] = 0; /* no commit has executed it */
+    entries[7][42] = 0; /* commit_index 0 */
     assert_int_equal(decode(entries[7], counts[7]), CR_ERR_MALFORMED);
     entries[7][42] = 1;
-    entries[7][55] = 0; /* it had no operations */
+    entries[7][55] = 0; /* ops_count 0 */
     assert_int_equal(decode(entries[7], counts[7] - 3), CR_ERR_MALFORMED);
     entries[0][18] = 0x80; /* the balance is 2^63 */
     assert_int_equal(decode(entries[0], counts[0]), CR_ERR_MALFORMED);
@@ -235,12 +236,12 @@ static void malformed_entries_are_refused(void **unused)
     entries[3][44] = 0;
     entries[3][49] = 1; /* the same vertex twice */
     assert_int_equal(decode(entries[3], counts[3]), CR_ERR_MALFORMED);
-    entries[4][13] = '-'; /* no name */
+    entries[4][13] = '-'; /* invalid name */
     assert_int_equal(decode(entries[4], counts[4]), CR_ERR_MALFORMED);
     entries[4][13] = 'e';
     entries[4][3] = 1; /* no such seat */
     assert_int_equal(decode(entries[4], counts[4]), CR_ERR_MALFORMED);
-    entries[5][10] = 0; /* nobody */
+    entries[5][10] = 0; /* empty committee */
     assert_int_equal(decode(entries[5], counts[5]), CR_ERR_MALFORMED);
     for (uint32_t at = 14; at < 49; at++) { /* settings, standby, early: one value each so far */
         entries[6][at] ^= 1;

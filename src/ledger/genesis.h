@@ -8,23 +8,23 @@
 
 enum {
     CR_GENESIS_ACCOUNTS_MAX = 1024,
-    CR_GENESIS_EPOCH = 1, /* of the validators in it */
+    CR_GENESIS_EPOCH = 1, /* the epoch of the genesis validators */
 };
 
-/* Of one account: fits the signed 64-bit integers of every language, and two of them add up
- * within 64 bits. */
+/* Maximum balance of an account. It fits a signed 64-bit integer in any client language, and the
+ * sum of two balances fits 64 bits. */
 #define CR_BALANCE_MAX UINT64_C(0x7fffffffffffffff)
 
-/* Consensus parameters: agreed, never taken from a node's own configuration. */
+/* Consensus parameters: identical on all nodes, never taken from the local configuration. */
 struct cr_params {
     uint32_t gc_depth;           /* rounds, 8..CR_GC_DEPTH */
-    uint32_t round_delay_us;     /* least time between two own vertices */
+    uint32_t round_delay_us;     /* minimum time between two vertices of a validator */
     uint32_t idle_delay_us;      /* the same while there is nothing to order */
-    uint32_t checkpoint_commits; /* a state checkpoint every so many commits */
-    uint32_t score_window;       /* leaders are judged every so many commits */
+    uint32_t checkpoint_commits; /* commits between state checkpoints */
+    uint32_t score_window;       /* commits between evaluations of the leaders */
     uint32_t tx_ttl_max;         /* commits, <= CR_TX_TTL_MAX */
-    uint32_t epoch_rounds;       /* an epoch ends after so many rounds ... */
-    uint32_t epoch_ms;           /* ... or so long after its beginning; 0: not by this */
+    uint32_t epoch_rounds;       /* an epoch ends after this many rounds ... */
+    uint32_t epoch_ms;           /* ... or after this time; 0: no time limit */
     uint32_t payload_bytes_max;  /* of one vertex, <= CR_PAYLOAD_BYTES_MAX */
 };
 
@@ -37,7 +37,7 @@ struct cr_genesis_validator {
 };
 
 struct cr_genesis_account {
-    struct cr_public_key key; /* no two accounts have the same */
+    struct cr_public_key key; /* unique among the accounts */
     uint64_t balance;         /* <= CR_BALANCE_MAX */
 };
 
@@ -47,7 +47,7 @@ struct cr_genesis {
     uint32_t protocol; /* enum cr_protocol, of the first epoch */
     uint64_t timestamp_ms;
     struct cr_params params;
-    uint32_t validators_count; /* >= 1, sorted by consensus key bytes: their seats */
+    uint32_t validators_count; /* >= 1; sorted by consensus key, the index is the seat */
     struct cr_genesis_validator validators[CR_VALIDATORS_MAX];
     struct cr_hash operator_account; /* may change the validators; zero: nobody may */
     uint32_t accounts_count;

@@ -15,10 +15,10 @@
 
 enum {
     EXPIRIES_AT_ONCE = 256,
-    KNOWN_MAX = 256, /* what one byte tells apart */
+    KNOWN_MAX = 256, /* one slot per value of a byte */
 };
 
-/* An account that was found in the state: it stays there, with its key. */
+/* A cached account. Never stale: accounts are not deleted and their keys do not change. */
 struct known {
     struct cr_hash account;
     enum cr_alg alg; /* 0: none */
@@ -28,18 +28,18 @@ struct cr_ledger {
     const struct cr_genesis *genesis;  /* borrowed */
     const struct cr_ledger_host *host; /* borrowed */
     struct cr_ledger_head head;
-    uint32_t protocol;                     /* of its epoch */
-    const struct cr_ledger_commit *commit; /* in execution */
+    uint32_t protocol;                     /* of the current epoch */
+    const struct cr_ledger_commit *commit; /* being executed */
     uint32_t position;                     /* of the next transaction in it */
     struct cr_public_key signer;           /* of the transaction in execution, once needed */
     struct known known[KNOWN_MAX];         /* by the first byte of the account */
     struct cr_hash expired[EXPIRIES_AT_ONCE];
     struct cr_ledger_effects effects;
     struct cr_ops ops;
-    bool is_open;                    /* a checkpoint */
-    struct cr_ledger_head opened_at; /* what it is of */
-    struct cr_bucket_set written;    /* between the one before and it */
-    struct cr_root root;             /* of the thread that hashes it */
+    bool is_open;                    /* a checkpoint is open */
+    struct cr_ledger_head opened_at; /* the head at that checkpoint */
+    struct cr_bucket_set written;    /* buckets written between the last two checkpoints */
+    struct cr_root root;             /* owned by the hashing thread */
 };
 
 struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis *genesis,
@@ -89,7 +89,7 @@ void cr_ledger_take_checkpoint(struct cr_ledger *ledger)
 {
     CR_ASSERT(ledger->is_open);
     ledger->is_open = false;
-    if (ledger->protocol >= CR_PROTOCOL_2) return; /* it comes too late */
+    if (ledger->protocol >= CR_PROTOCOL_2) return; /* obsolete after the protocol upgrade */
     cr_root_cache(&ledger->root, &ledger->host->state, &ledger->effects.touched);
     ledger->head.checkpoint_index = ledger->opened_at.index;
     ledger->head.state_root = cr_root_seal(&ledger->opened_at, &ledger->root.nodes[1]);
@@ -112,7 +112,7 @@ static void begin_effects(struct cr_ledger *ledger, const struct cr_ledger_commi
         cr_ledger_effects_begin(&ledger->effects, state, &ledger->head.effects_digest, commit);
 }
 
-/* The head already names the commit. */
+/* The head must already hold the index, digest and timestamp of the commit. */
 static void end_effects(struct cr_ledger *ledger)
 {
     const struct cr_state *state = &ledger->host->state;
@@ -137,8 +137,8 @@ static void end_effects(struct cr_ledger *ledger)
 typedef void put_entry(struct cr_ledger_effects *effects, const struct cr_hash *key,
                        const uint8_t *bytes, uint32_t count);
 
-/* The committee of an epoch is fixed with the commit before it: from then on it stands in the
- * state. An operation may have written it already. */
+/* Writes the final committee of an epoch, during the closing commit of the previous epoch. A
+ * VALIDATOR operation may have written the same entry already. */
 static void fix_committee(struct cr_ledger *ledger, uint64_t epoch, uint32_t protocol,
                           put_entry *put)
 {
@@ -148,7 +148,8 @@ static void fix_committee(struct cr_ledger *ledger, uint64_t epoch, uint32_t pro
     struct cr_entry_committee committee;
     uint8_t bytes[CR_ENTRY_BYTES_MAX];
     if (!cr_validators_are_written(ledger->genesis, protocol)) return;
-    if (!cr_validators_stakes(ledger->genesis, state, epoch, &committee)) return; /* as above */
+    /* Fails only if the state backend has failed. */
+    if (!cr_validators_stakes(ledger->genesis, state, epoch, &committee)) return;
     committee.protocol = protocol;
     const uint32_t count = cr_entry_encode_committee(&committee, bytes);
     if (state->get(state->context, &key, &value) && value.count == count &&
@@ -168,7 +169,7 @@ static struct protocols find_protocols(const struct cr_ledger *ledger, uint64_t 
 {
     const struct cr_state *state = &ledger->host->state;
     struct cr_entry_committee running;
-    if (!cr_validators_stakes(ledger->genesis, state, epoch, &running)) /* state.h: it has failed */
+    if (!cr_validators_stakes(ledger->genesis, state, epoch, &running)) /* backend failure */
         return (struct protocols){CR_PROTOCOL_1, CR_PROTOCOL_1};
     if (ledger->host->newest_protocol == 0)
         return (struct protocols){running.protocol, running.protocol};
@@ -176,8 +177,8 @@ static struct protocols find_protocols(const struct cr_ledger *ledger, uint64_t 
                               cr_protocol_next(ledger->genesis, state, &running, index)};
 }
 
-/* The digests of a commit are those of its own protocol, and protocol 1 knows no other: its last
- * commit leaves the committee of protocol 2 in the state when they are there. */
+/* The digests of a commit follow its own protocol, and protocol 1 knows nothing of upgrades. So its
+ * last commit writes the protocol 2 committee only after the digests are computed. */
 static bool leaves_protocol_1(struct protocols protocols)
 {
     return protocols.running < CR_PROTOCOL_2 && protocols.next >= CR_PROTOCOL_2;
@@ -194,11 +195,11 @@ static void begin_epoch(struct cr_ledger *ledger, uint64_t number, struct protoc
                                     .effects_digest = head->effects_digest,
                                     .timestamp_ms = head->timestamp_ms};
     (void)cr_validators_hash_of(ledger->genesis, &ledger->host->state, number,
-                                &head->epoch.committee); /* false: as above */
+                                &head->epoch.committee); /* fails only if the backend has failed */
     if (head->index > 0) head->epoch.digest = head->commit_digest;
 }
 
-/* ---- the beginning ---- */
+/* ---- startup ---- */
 
 static void put_genesis_account(struct cr_ledger *ledger, const struct cr_genesis_account *account)
 {
@@ -224,7 +225,7 @@ static void put_genesis_stakes(struct cr_ledger *ledger)
     cr_ledger_effects_put(&ledger->effects, &key, bytes, cr_entry_encode_committee(&stakes, bytes));
 }
 
-/* Another one may have taken its place. */
+/* Drops the caches: the state may have been replaced. */
 static void forget_state(struct cr_ledger *ledger)
 {
     memset(ledger->known, 0, sizeof ledger->known);
@@ -254,7 +255,7 @@ void cr_ledger_start_genesis(struct cr_ledger *ledger)
     begin_epoch(ledger, CR_GENESIS_EPOCH, (struct protocols){genesis->protocol, genesis->protocol});
 }
 
-/* A program that did not know the protocol of this epoch may have begun it under its own. */
+/* An older version that did not know this epoch's protocol may have begun it under the old one. */
 static void begin_epoch_again(struct cr_ledger *ledger)
 {
     const struct cr_epoch *epoch = &ledger->head.epoch;
@@ -272,7 +273,7 @@ void cr_ledger_start_at(struct cr_ledger *ledger, const struct cr_ledger_head *h
     CR_ASSERT(head->checkpoint_index <= head->index);
     forget_state(ledger);
     ledger->head = *head;
-    ledger->protocol = ledger->genesis->protocol; /* of every epoch, unless the state says more */
+    ledger->protocol = ledger->genesis->protocol; /* unless the state records an upgrade */
     if (ledger->host->newest_protocol > 0) begin_epoch_again(ledger);
 }
 
@@ -294,7 +295,7 @@ static struct known *known_of(struct cr_ledger *ledger, const struct cr_hash *ac
     return &ledger->known[account->bytes[0]];
 }
 
-/* Its algorithm, if it is remembered; 0 says nothing. */
+/* The signature algorithm of a cached account; 0: not cached. */
 static enum cr_alg recall(struct cr_ledger *ledger, const struct cr_hash *account)
 {
     const struct known *known = known_of(ledger, account);
@@ -335,7 +336,7 @@ static enum cr_result check_signature(struct cr_ledger *ledger, const struct cr_
     return valid ? CR_RESULT_OK : CR_RESULT_BAD_SIGNATURE;
 }
 
-/* OK: its operations may run. The cheap questions come first. */
+/* CR_RESULT_OK: the operations may run. Cheap checks come first. */
 static enum cr_result admit(struct cr_ledger *ledger, const struct cr_tx *tx,
                             const struct cr_hash *recent_key, enum cr_sig_verdict verdict)
 {
@@ -356,7 +357,7 @@ static enum cr_result admit(struct cr_ledger *ledger, const struct cr_tx *tx,
 
 /* ---- execution ---- */
 
-/* From now on, and as long as it could be executed, the same transaction is a duplicate. */
+/* Writes the RECENT entry that marks copies of the transaction as duplicates until it expires. */
 static void remember(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_result result,
                      const struct cr_hash *key)
 {
@@ -444,8 +445,8 @@ static void execute_some(struct cr_ledger *ledger, const struct cr_hash_input *v
     }
 }
 
-/* What does not walk or decode was refused long before; should it come here all the same, every
- * replica does the same with it. */
+/* Malformed payloads are rejected long before execution. If one gets here anyway, every replica
+ * handles it identically. */
 static void execute_payload(struct cr_ledger *ledger, const struct cr_ledger_payload *payload)
 {
     struct cr_payload walk =

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ledger.h: the deterministic executor: commits in, results and state changes out.
  *
- * Agreed code: integers only, no clock, no allocation; everything it does is a function of the
- * genesis and of the ordered commits. Two digests come out of it:
+ * All nodes must compute the same result: integers only, no clock, no allocation; everything it
+ * does is a function of the genesis and of the ordered commits. Two digests come out of it:
  *   effects digest  a chain over the result of every transaction and every write, at each commit
  *                   (ledger/effects.h)
  *   state root      protocol 1: Merkle root over bucket digests, at every
@@ -10,13 +10,13 @@
  *                   protocol 2: the top digest of the state tree, at every commit
  * Equal effects digests mean equal states.
  *
- * A commit first takes out the recent transactions whose time is over, then runs its transactions.
- * Each is asked, in this order: does it decode, is it for this chain, is it still and already
- * valid, was it executed before, is its account known (or registered by its first operation), is
- * it signed? A transaction that passes is remembered until its time is over, whatever comes of it.
- * Its operations run in order and see each other's effects. ATOMIC: the first that fails gives the
+ * A commit first erases the expired RECENT entries, then runs its transactions. The checks, in
+ * order: the transaction decodes, is for this chain, is within its validity window, is not a
+ * duplicate, has a known account (or registers it in its first operation), and has a valid
+ * signature. A transaction that passes is remembered until it expires, whatever its result. Its
+ * operations run in order and see each other's effects. ATOMIC: the first that fails gives the
  * transaction its result, all others are ABORTED. INDEPENDENT: the result is OK, each operation has
- * its own. A transfer is asked in this order: overdraft, unknown receiver, overflow; an amount of
+ * its own. A transfer is checked in this order: overdraft, unknown receiver, overflow; an amount of
  * 0 and a transfer to oneself are allowed and change nothing.
  */
 #ifndef CR_LEDGER_LEDGER_H
@@ -30,8 +30,8 @@
 #include "wire/evidence.h"
 #include "wire/tx.h"
 
-/* Result of a transaction or of an operation. Stable numbers: they are hashed and stored. `text`
- * is for people: what is wrong, and the way out. */
+/* Result of a transaction or of an operation. Stable numbers: they are hashed and stored. `text` is
+ * for users: what is wrong and how to fix it. */
 #define CR_RESULTS(X)                                                                             \
     X(CR_RESULT_OK, 0, "ok", "done")                                                              \
     X(CR_RESULT_MALFORMED, 1, "malformed", "the transaction cannot be decoded")                   \
@@ -85,7 +85,7 @@ const char *cr_result_text(enum cr_result result);
 /* What is known of a transaction's signature before execution. An account is the hash of its key,
  * so a verdict does not depend on the state and may be found early, by any thread. */
 enum cr_sig_verdict {
-    CR_SIG_UNKNOWN = 0, /* the key was not known then: the ledger asks `verify` */
+    CR_SIG_UNKNOWN = 0, /* the key was not known yet: the ledger calls `verify` */
     CR_SIG_VALID = 1,
     CR_SIG_INVALID = 2,
 };
@@ -101,14 +101,14 @@ struct cr_ledger_commit {
     uint64_t index; /* exactly head.index + 1 */
     struct cr_hash digest;
     uint64_t timestamp_ms;
-    bool closing;       /* the last one of its epoch: a new one begins */
-    bool later;         /* local: if it is a checkpoint, it is only opened (below) */
-    bool no_checkpoint; /* local: it is none, whatever its index; not with `closing` */
+    bool closing;       /* the last commit of its epoch */
+    bool later;         /* local choice: defer the checkpoint, if one is due (see below) */
+    bool no_checkpoint; /* local choice: skip a due checkpoint; never with `closing` */
     uint32_t payloads_count;
-    const struct cr_ledger_payload *payloads; /* in linear order; NULL: the host reads each */
+    const struct cr_ledger_payload *payloads; /* in linear order; NULL: use read_payload */
 };
 
-/* What has been executed: the ledger's whole memory besides the state. */
+/* Progress of execution: all that the ledger must remember besides the state. */
 struct cr_ledger_head {
     uint64_t index; /* commits executed */
     struct cr_hash commit_digest;
@@ -116,8 +116,8 @@ struct cr_ledger_head {
     uint64_t checkpoint_index; /* 0: none yet */
     struct cr_hash state_root;
     uint64_t timestamp_ms;
-    struct cr_epoch epoch; /* of the next commit: with a closing commit it is the new one */
-    uint64_t txs_count;    /* transactions that took part in the order, duplicates excluded */
+    struct cr_epoch epoch; /* of the next commit: the new epoch after a closing commit */
+    uint64_t txs_count;    /* transactions ordered so far, duplicates excluded */
     /* Zeros after a commit of protocol 1. ledger/summary.h says what they are for. */
     struct cr_hash previous_effects; /* the effects digest before this commit */
     struct cr_hash results;          /* of this commit */
@@ -129,9 +129,10 @@ struct cr_ledger_tx_result {
     uint64_t commit_index;
     uint32_t position; /* in the commit, counted over all its payloads */
     enum cr_result result;
-    bool authentic; /* the signature was found valid and the operations ran: true at most once per
-                       id. Anyone can bring about any other result under the id of a transaction
-                       he has seen, so that none of them may replace or hide this one. */
+    /* The signature was valid and the operations ran: true at most once per id. An attacker who has
+     * seen a transaction can cause other results under its id, so those must never replace or hide
+     * the authentic result. */
+    bool authentic;
     uint32_t ops_count;
     const uint8_t *ops; /* enum cr_result per operation, valid during the call; NULL when the
                            transaction failed before its operations */
@@ -142,60 +143,61 @@ struct cr_ledger_host {
     void *context;
     /* Verifies under the registered key, when no verdict was known. */
     bool (*verify)(void *context, const struct cr_public_key *key, const struct cr_tx *tx);
-    /* Verifies the head of a vertex under a validator's key: evidence only. The same verdict
-     * everywhere, like any signature's. */
+    /* Verifies the signature of a vertex in evidence under a validator's key. The verdict must be
+     * the same on every node. */
     bool (*verify_vertex)(void *context, const struct cr_public_key *key,
                           const struct cr_vertex *vertex);
-    /* Told of every transaction in order, before its writes; of duplicates too, of undecodable
-     * ones not. May be NULL. */
+    /* Called for every transaction in order, before its writes. Includes duplicates, but not
+     * undecodable transactions. May be NULL. */
     void (*on_result)(void *context, const struct cr_ledger_tx_result *result);
-    /* The newest protocol whose rules the host has (docs/protocol.md 6.9); 0: signals for others
-     * are not read, and every epoch keeps the protocol of the first. */
+    /* The newest protocol that the host supports (docs/protocol.md 6.9). 0: upgrade signals are
+     * ignored, and every epoch keeps the genesis protocol. */
     uint32_t newest_protocol;
-    /* The payload with this place in the commit, when that has none: valid until the next call, so
-     * that a commit need not fit into memory. False: it cannot be read. Then the host has to throw
-     * away all that this commit has changed, and the ledger with it. */
+    /* Reads payload number `place` of a commit whose `payloads` is NULL. The result is valid until
+     * the next call, so a commit need not fit into memory. False: the read failed, and the host
+     * must discard the ledger and all changes of this commit. */
     bool (*read_payload)(void *context, uint32_t place, struct cr_ledger_payload *out);
 };
 
 struct cr_ledger; /* opaque, in the arena */
 
-/* Takes its scratch memory from the arena (about 400 KiB); NULL when that only measures. `genesis`
- * and `host` are borrowed and outlive it. */
+/* Takes its scratch memory from the arena (about 400 KiB); NULL when the arena only measures.
+ * `genesis` and `host` are borrowed and must outlive the ledger. */
 struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis *genesis,
                                  const struct cr_ledger_host *host);
 /* Starts from an empty state: writes the genesis accounts. head becomes that of commit 0, with the
  * genesis id as commit digest and a state root. */
 void cr_ledger_start_genesis(struct cr_ledger *ledger);
-/* Goes on from a state that was left at `head`. With `newest_protocol` it reads the state, and may
- * write the committee of an epoch that has just begun. */
+/* Resumes from an existing state at `head`. If host->newest_protocol is set, this reads the state
+ * and may write the committee of an epoch that has just begun. */
 void cr_ledger_start_at(struct cr_ledger *ledger, const struct cr_ledger_head *head);
 
 void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *commit);
 const struct cr_ledger_head *cr_ledger_head(const struct cr_ledger *ledger);
-/* The protocol of the running epoch if it is above what the host knows; else 0. Then what the last
- * commit has written is not to be kept: a newer program executes it again. */
+/* The protocol of the current epoch if the host does not support it, else 0. If nonzero, discard
+ * the writes of the last commit: a newer version will execute it again. */
 uint32_t cr_ledger_unknown_protocol(const struct cr_ledger *ledger);
 
-/* ---- a checkpoint made later: protocol 1 ----
- * To hash a large state takes seconds, and the next commits do not depend on it. A commit that is
- * executed with `later` opens a checkpoint of the state as it is then. The host keeps a snapshot of
- * that state, has it hashed while it executes further commits, and takes the root in. Until then it
- * opens no other one. One that is lost (the process ends) is never made. */
+/* ---- deferred checkpoints: protocol 1 ----
+ *
+ * Hashing a large state takes seconds, and later commits do not depend on the result. A commit
+ * executed with `later` only opens its checkpoint. The host snapshots the state, has the snapshot
+ * hashed while execution continues, then calls cr_ledger_take_checkpoint. At most one checkpoint is
+ * open at a time. If the process exits first, that checkpoint is skipped. */
 /* Whether the state is hashed after this commit. Never in protocol 2. */
 bool cr_ledger_is_checkpoint(const struct cr_ledger *ledger, uint64_t index);
 bool cr_ledger_has_open_checkpoint(const struct cr_ledger *ledger);
-/* The long part: any thread, once, and nobody takes it in meanwhile. Asks the snapshot for
- * `bucket_get` and `scan` only. */
+/* The slow step. Call it once, on any thread; it must return before cr_ledger_take_checkpoint is
+ * called. Uses only `bucket_get` and `scan` of the snapshot. */
 void cr_ledger_hash_checkpoint(struct cr_ledger *ledger, const struct cr_state *snapshot);
-/* The head gets its index and state root; the keeper gets bucket digests. */
+/* Stores the checkpoint's index and root in the head, and bucket digests in the state backend. */
 void cr_ledger_take_checkpoint(struct cr_ledger *ledger);
 
 /* Asserts conservation (sum of balances = genesis sum) and the form of every entry by a scan of all
  * buckets (ledger/check.h). For tests and the simulator. */
 void cr_ledger_check(const struct cr_ledger *ledger);
 
-/* ---- reading the state, for the API: pure functions over any keeper ---- */
+/* ---- reading the state, for the API: pure functions over any state backend ---- */
 
 struct cr_account {
     struct cr_public_key key;
@@ -208,7 +210,7 @@ struct cr_record {
     const uint8_t *value;
     uint32_t value_bytes;
 };
-/* False when there is none. Views are valid as long as the keeper's values are. */
+/* False: not found. Views are valid as long as the state backend's values are. */
 bool cr_ledger_find_account(const struct cr_state *state, const struct cr_hash *account,
                             struct cr_account *out);
 bool cr_ledger_find_record(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,

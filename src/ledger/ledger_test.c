@@ -4,7 +4,7 @@
 
 #include "ledger/entry.h"
 
-/* Goal: genesis gives the accounts, a root and the genesis id as commit digest. Method: look. */
+/* Goal: the genesis writes the accounts, has a root, and uses its id as the commit digest. */
 static void genesis_writes_accounts(void **unused)
 {
     (void)unused;
@@ -56,8 +56,8 @@ static void head_follows_commits(void **unused)
     world_close(world);
 }
 
-/* Goal: an epoch begins from what its closing commit has done, and waits for no state root. Method:
- * epochs end right before, at and behind a checkpoint that is made later, and never taken in. */
+/* Goal: an epoch starts from the effects of the closing commit, without waiting for a state root.
+ * Method: epochs end just before, at and after a deferred checkpoint that never completes. */
 static void an_epoch_waits_for_no_root(void **unused)
 {
     (void)unused;
@@ -103,7 +103,7 @@ static void unauthentic_ones_leave_nothing(void **unused)
     world->forged = true;
     const struct cr_hash id = tx_end(world);
 
-    tx_begin_with(world, CR_ALG_MLDSA87, &fields); /* the account's key is another one */
+    tx_begin_with(world, CR_ALG_MLDSA87, &fields); /* not the account's algorithm */
     tx_put(world, "k", "v");
     world->verdicts[world->txs_count] = CR_SIG_VALID;
     tx_end(world);
@@ -175,9 +175,9 @@ static enum cr_result run_as_valid(struct world *world, const struct cr_tx *fiel
     return tx_run(world);
 }
 
-/* Goal: what the ledger remembers of an account is true of that account and of this state only.
- * Method: a verdict "valid" for an account that is known, for one whose name begins alike, for one
- * under another algorithm, and, when the state has begun again, for one that is not registered. */
+/* Goal: the account cache never answers for another account or an earlier state. Method: pass the
+ * verdict "valid" for a cached account, an account with the same first byte, a wrong algorithm and,
+ * after a reset of the state, an unregistered account. */
 static void accounts_are_remembered_rightly(void **unused)
 {
     (void)unused;
@@ -242,7 +242,8 @@ static bool is_remembered(const struct world *world, const struct cr_hash *id)
 }
 
 /* Goal: for every lifetime, a transaction is a duplicate as long as it is valid and expired from
- * then on; its memory goes exactly when it expires. Method: send the same one in every commit. */
+ * then on; its RECENT entry is erased exactly when it expires. Method: send the same one in every
+ * commit. */
 static void a_transaction_runs_once(void **unused)
 {
     (void)unused;
@@ -269,7 +270,7 @@ static void a_transaction_runs_once(void **unused)
 }
 
 /* Goal: duplicates inside a commit and over its payloads have no effect and are not counted, but
- * they are told of and have a position. Method: five copies in three payloads, one of them
+ * they are reported and have a position. Method: five copies in three payloads, one of them
  * empty. */
 static void duplicates_inside_a_commit(void **unused)
 {
@@ -325,7 +326,7 @@ static void a_failed_one_does_not_run_later(void **unused)
     world_close(world);
 }
 
-/* Goal: many entries that expire at once all go. Method: more than the ledger takes at a time. */
+/* Goal: all entries that expire together are erased. Method: more than one batch of them. */
 static void many_expire_at_once(void **unused)
 {
     (void)unused;
@@ -348,8 +349,8 @@ static void many_expire_at_once(void **unused)
     world_close(world);
 }
 
-/* Goal: an account registers itself, with its first operation only. Method: the right way; then
- * what is not: another first operation, somebody else's key, a bad signature. */
+/* Goal: an account registers itself, with its first operation only. Method: a valid registration,
+ * and invalid ones: another first operation, somebody else's key, a bad signature. */
 static void accounts_register_themselves(void **unused)
 {
     (void)unused;
@@ -394,9 +395,9 @@ static void accounts_register_themselves(void **unused)
     world_close(world);
 }
 
-/* Goal: bytes that are no payload or no transaction do nothing, the same everywhere, and never
- * assert. Method: an undecodable transaction between good ones, then truncations of a payload of
- * two: what is whole runs, the rest is absent. */
+/* Goal: malformed payloads and transactions are ignored deterministically and never assert. Method:
+ * an undecodable transaction between good ones, then truncations of a payload of two: only complete
+ * transactions run. */
 static void malformed_payloads_are_harmless(void **unused)
 {
     (void)unused;
@@ -492,8 +493,8 @@ static bool failing_get(void *context, const struct cr_hash *key, struct cr_stat
     return cr_prng_below(&failing.prng, 4) > 0;
 }
 
-/* Goal: a keeper that has failed and answers anything does not make the ledger assert (state.h).
- * Method: `get` lies at random: nothing, half of it, or junk. What comes out does not matter. */
+/* Goal: arbitrary answers from a failed state backend do not make the ledger assert (state.h).
+ * Method: `get` randomly returns nothing, half an entry, or junk. The results are not checked. */
 static void failed_keepers_are_survived(void **unused)
 {
     (void)unused;

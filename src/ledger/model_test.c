@@ -14,12 +14,12 @@ enum {
     COMMITS = 150,
     COMMIT_TXS = 40,
     SENT = COMMITS * COMMIT_TXS,
-    SENT_AGAIN = 200, /* one of the last so many */
+    SENT_AGAIN = 200, /* a resend picks among this many latest transactions */
     OPERATOR = 0,
     SEATS_MAX = 128,
 };
 
-#define STAKE UINT64_C(6) /* of those of the genesis */
+#define STAKE UINT64_C(6) /* of each genesis validator */
 
 static const char *const key_names[KEYS] = {"a", "b", "c", "d", "e", "f", "g", "h", "ij"};
 
@@ -31,7 +31,7 @@ struct model_profile {
 struct model_op {
     enum cr_op_type type;
     uint32_t who; /* REGISTER, TRANSFER; VALIDATOR: whose stake */
-    bool adds;    /* VALIDATOR: the profile */
+    bool adds;    /* VALIDATOR: adds `profile` */
     struct model_profile profile;
     uint32_t key; /* PUT, DELETE */
     uint64_t amount;
@@ -43,7 +43,7 @@ struct model_tx {
     uint32_t flags;
     uint64_t valid_until;
     bool wrong_chain, forged;
-    bool changes; /* validators, in each operation */
+    bool changes; /* all its operations are VALIDATOR operations */
     uint32_t ops_count;
     struct model_op ops[OPS];
     uint64_t client_id;
@@ -64,9 +64,9 @@ struct model_stakes {
 struct model {
     uint64_t commit;
     bool has_operator;
-    bool is_new; /* protocol 2: committees of all chains stand in the state */
+    bool is_new; /* protocol 2: COMMITTEE entries exist even without an operator */
     uint64_t epoch;
-    bool changed; /* in this epoch: the next one's stakes stand in the state */
+    bool changed; /* this epoch has written the next epoch's stakes */
     struct model_profile seats[SEATS_MAX];
     struct model_stakes now, next; /* epochs */
     bool registered[PEOPLE];
@@ -75,14 +75,14 @@ struct model {
     uint64_t txs_count;
 };
 
-/* All that were ever made; executed[i]: with a good signature, in this commit or an earlier one. */
+/* All transactions generated so far. executed[i]: transaction i has run, with a valid signature. */
 struct history {
     struct model_tx txs[SENT];
     bool executed[SENT];
     uint32_t count;
-    struct model_stakes epochs[1 + COMMITS]; /* that have ended, by number */
+    struct model_stakes epochs[1 + COMMITS]; /* past epochs, by number */
     uint32_t genesis_members;
-    uint32_t validators; /* numbers that were drawn, and those of the genesis */
+    uint32_t validators; /* validator numbers used so far, including the genesis */
     uint32_t validators_max;
 };
 
@@ -111,7 +111,7 @@ static uint32_t members_of(const struct model_stakes *stakes)
     return members;
 }
 
-/* Rule 4. Seats that the running epoch does not have are zero in `of`. */
+/* Rule 6. Seats that the running epoch does not have are zero in `of`. */
 static bool is_small_change(const struct model_stakes *now, const struct model_stakes *next)
 {
     uint64_t risen = 0, fallen = 0;
@@ -125,7 +125,7 @@ static bool is_small_change(const struct model_stakes *now, const struct model_s
     return risen <= f_of(next) && fallen <= f_of(now);
 }
 
-/* Rules 3 and 4, of the table that would be left. */
+/* Rules 3 to 6, applied to the resulting table. */
 static enum cr_result model_table(const struct model_stakes *now, const struct model_stakes *next)
 {
     const uint32_t members = members_of(next);
@@ -244,9 +244,9 @@ static enum cr_result model_tx(struct model *model, struct history *history, uin
     return model_ops(model, tx, ops);
 }
 
-/* ---- drawing them ---- */
+/* ---- random generation ---- */
 
-/* One that was never drawn, perhaps with something of one that was. */
+/* Usually a new validator; it may reuse the name, address or keys of an earlier one. */
 static struct model_profile random_profile(struct cr_prng *prng, struct history *history)
 {
     const uint32_t other = (uint32_t)cr_prng_below(prng, history->validators);
@@ -263,7 +263,7 @@ static struct model_profile random_profile(struct cr_prng *prng, struct history 
     case 5: profile.transport = 2 * other; break;
     default: break;
     }
-    if (profile.consensus == profile.transport) profile.transport ^= 1; /* no form at all */
+    if (profile.consensus == profile.transport) profile.transport ^= 1; /* keep it well-formed */
     return profile;
 }
 
@@ -373,8 +373,8 @@ static void compare_stakes(const struct world *world, uint64_t epoch,
     assert_memory_equal(found.stake, stakes->of, stakes->count * sizeof stakes->of[0]);
 }
 
-/* The stakes of every epoch that there was, of this one and the next; who has which seat. Returns
- * the count of entries that they take. */
+/* Compares the stakes of all epochs up to the next one, and the seat assignments. Returns the
+ * number of state entries that they occupy. */
 static uint32_t compare_validators(const struct world *world, const struct model *model,
                                    const struct history *history)
 {
@@ -472,7 +472,7 @@ static void begin(struct world *world, struct model *model, struct history *hist
         model->seats[i] = (struct model_profile){i, i, 2 * i, 2 * i + 1};
         model->now.of[i] = STAKE;
     }
-    history->validators_max = seed % 2 == 0 ? SENT : count + 5; /* few: all bounds are near */
+    history->validators_max = seed % 2 == 0 ? SENT : count + 5; /* few: limits are hit often */
     model->now.count = history->genesis_members = history->validators = count;
     model->next = model->now;
     world_set_validators(world, count, STAKE);

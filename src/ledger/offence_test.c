@@ -70,8 +70,8 @@ static enum cr_result run_proof(struct world *world, uint32_t count)
     return tx_run(world);
 }
 
-/* Goal: a valid proof is recorded under the validator and epoch, changes the state root, and the
- * next one of the same validator finds it there without a signature being verified. */
+/* Goal: a valid proof is recorded under the validator and epoch, changes the state root, and a
+ * second proof against that validator is rejected without verifying a signature. */
 static void recorded_once(void **state)
 {
     (void)state;
@@ -114,7 +114,7 @@ static void statements_are_recorded(void **state)
     world_close(world);
 }
 
-/* Goal: each thing that is wrong has its result and leaves nothing behind. */
+/* Goal: each kind of invalid evidence gets its result code and records no offence. */
 static void what_is_not_recorded(void **state)
 {
     (void)state;

@@ -13,7 +13,8 @@ static void load(struct cr_ops *ops, struct cr_ops_slot *slot)
     struct cr_entry_record record;
     if (!ops->state->get(ops->state->context, &slot->key, &value)) return;
 
-    /* What does not decode comes from a keeper that has failed: whatever follows is thrown away. */
+    /* An entry fails to decode only if the state backend has failed; execution is then
+     * discarded. */
     switch (slot->kind) {
     case CR_ENTRY_ACCOUNT:
         if (cr_entry_decode_account(value.bytes, value.count, &account) != CR_OK) return;
@@ -24,7 +25,7 @@ static void load(struct cr_ops *ops, struct cr_ops_slot *slot)
         slot->own = cr_hash_equal(&record.owner, &ops->tx->account);
         break;
     case CR_ENTRY_OFFENCE:
-    case CR_ENTRY_VALIDATOR: break; /* that it is there is enough */
+    case CR_ENTRY_VALIDATOR: break; /* only existence matters */
     case CR_ENTRY_COMMITTEE:
         if (cr_entry_decode_committee(value.bytes, value.count, &ops->next) != CR_OK) return;
         break;
@@ -37,7 +38,8 @@ static void load(struct cr_ops *ops, struct cr_ops_slot *slot)
 /* Where a key is in the index, or would be. */
 static uint16_t place_of(const struct cr_ops *ops, const struct cr_hash *key)
 {
-    /* Multiply-shift with a seed from the order: keys chosen to collide would not. */
+    /* Multiply-shift, seeded from the commit digest so that an attacker cannot choose
+     * collisions. */
     uint64_t at = (cr_load_le(key->bytes, 8) * ops->seed) >> (64 - CR_OPS_INDEX_LOG2);
     while (ops->index[at] != 0 && !cr_hash_equal(&ops->slots[ops->index[at] - 1].key, key))
         at = (at + 1) & (CR_OPS_INDEX - 1);
@@ -75,7 +77,7 @@ static struct cr_ops_slot *touch(struct cr_ops *ops, enum cr_entry_kind kind, co
     return slot;
 }
 
-/* Before any other account is touched. Who only writes records does not need it. */
+/* Call before touching any other account. Operations on records do not need the signer's slot. */
 static struct cr_ops_slot *touch_signer(struct cr_ops *ops)
 {
     if (ops->has_signer) return &ops->slots[0];
@@ -146,7 +148,7 @@ static bool is_signed(void *context, const struct cr_vertex *vertex)
     return vertex->sig_alg == key->alg && ops->host->verify_vertex(ops->host->context, key, vertex);
 }
 
-/* The cheap questions come first: two verifications are all that an operation can cost. */
+/* Cheap checks come first. An operation costs at most two signature verifications. */
 static enum cr_result run_evidence(struct cr_ops *ops, const struct cr_op *op)
 {
     if (cr_evidence_decode(op->value, op->value_bytes, &ops->evidence) != CR_OK)
@@ -173,7 +175,7 @@ static enum cr_result run_evidence(struct cr_ops *ops, const struct cr_op *op)
 
 /* ---- the validators of the next epoch ---- */
 
-/* The stakes that the next epoch would begin with: ops->next. */
+/* Loads the pending stakes of the next epoch into ops->next. */
 static struct cr_ops_slot *touch_next(struct cr_ops *ops)
 {
     const struct cr_hash key = cr_entry_committee_key(ops->epoch + 1);
@@ -186,7 +188,7 @@ static struct cr_ops_slot *touch_next(struct cr_ops *ops)
     return slot;
 }
 
-/* A profile may be one that this transaction has added. */
+/* Also finds a profile that the current transaction has added. */
 static bool find_profile(const struct cr_ops *ops, uint32_t seat, struct cr_profile *out)
 {
     const struct cr_hash key = cr_entry_validator_key(seat);
@@ -204,7 +206,7 @@ static bool same_key(const uint8_t *a, const uint8_t *b)
     return memcmp(a, b, CR_MLDSA65_KEY_BYTES) == 0;
 }
 
-/* No key plays two roles, neither now nor ever. */
+/* Names, addresses and keys are never reused, not even a key in the other role. */
 static bool collide(const struct cr_profile *a, const struct cr_profile *b)
 {
     return strcmp(a->name, b->name) == 0 || strcmp(a->address, b->address) == 0 ||
@@ -297,7 +299,7 @@ static enum cr_result run(struct cr_ops *ops, const struct cr_op *op)
     CR_UNREACHABLE(); /* cr_tx_decode has checked the type */
 }
 
-/* Empties the overlay. The index is larger than most transactions. */
+/* Empties the overlay. Clears only the used index cells: most transactions use few. */
 static void forget(struct cr_ops *ops)
 {
     for (uint32_t i = ops->has_signer ? 0 : 1; i < ops->slots_count; i++)
@@ -342,7 +344,7 @@ enum cr_result cr_ops_run(struct cr_ops *ops, const struct cr_state *state, cons
     return CR_RESULT_OK;
 }
 
-/* Encodes into ops->scratch; false when the keeper no longer has what it had. */
+/* Encodes into ops->scratch. False: the state backend failed to return the account again. */
 static bool encode_account(struct cr_ops *ops, const struct cr_ops_slot *slot, uint32_t *count)
 {
     struct cr_entry_account account = {.alg = ops->registered.alg,
@@ -373,7 +375,7 @@ static uint32_t encode_record(struct cr_ops *ops, const struct cr_ops_slot *slot
 static uint32_t encode_offence(struct cr_ops *ops, const struct cr_ops_slot *slot)
 {
     const enum cr_err err = cr_evidence_decode(slot->value, slot->value_bytes, &ops->evidence);
-    CR_ASSERT(err == CR_OK); /* as when the operation ran */
+    CR_ASSERT(err == CR_OK); /* it decoded when the operation ran */
     const struct cr_vertex *vertices = ops->evidence.vertices;
     const struct cr_header *header = &vertices[0].header;
     struct cr_profile profile;
@@ -399,7 +401,7 @@ static uint32_t encode_validator(struct cr_ops *ops, const struct cr_ops_slot *s
     struct cr_entry_validator entry = {.seat = slot->seat, .since_epoch = ops->epoch + 1};
     struct cr_reader reader = cr_reader_of(slot->value, slot->value_bytes);
     const enum cr_err err = cr_profile_read(&reader, &entry.profile);
-    CR_ASSERT(err == CR_OK); /* as when the operation ran */
+    CR_ASSERT(err == CR_OK); /* it decoded when the operation ran */
     return cr_entry_encode_validator(&entry, ops->scratch);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ops.h: runs the operations of one transaction over an overlay, so that they see each other's
- * effects and can be forgotten together. The state itself changes only in cr_ops_write. */
+ * effects and can be discarded together. The state itself changes only in cr_ops_write. */
 #ifndef CR_LEDGER_OPS_H
 #define CR_LEDGER_OPS_H
 
@@ -17,7 +17,7 @@ enum {
 _Static_assert(CR_OPS_INDEX >= 2 * CR_OPS_SLOTS, "at most half full, so that probing ends soon");
 
 /* An entry that the transaction has touched. Views point into the transaction, never into the
- * state: those die with the first write. */
+ * state: the first write would invalidate those. */
 struct cr_ops_slot {
     struct cr_hash key;
     enum cr_entry_kind kind;
@@ -36,16 +36,16 @@ struct cr_ops_slot {
 };
 
 struct cr_ops {
-    uint64_t epoch;                    /* the running one; set before each commit */
-    const struct cr_genesis *genesis;  /* borrowed, set once: whose signatures evidence needs */
-    const struct cr_ledger_host *host; /* the same: who verifies them */
+    uint64_t epoch;                    /* the current epoch; set before each commit */
+    const struct cr_genesis *genesis;  /* borrowed, set once: validator keys for evidence */
+    const struct cr_ledger_host *host; /* borrowed, set once: verifies evidence */
     const struct cr_state *state;      /* borrowed */
     const struct cr_tx *tx;            /* of the last run */
     uint64_t commit_index;
-    uint64_t seed; /* of the index: from the commit digest, which no client knows when it signs */
-    struct cr_public_key registered; /* by this transaction; it can do so once */
+    uint64_t seed; /* hash seed of `index`: from the commit digest, unknown to a signing client */
+    struct cr_public_key registered; /* the key that this transaction registered, if any */
     uint32_t slots_count;
-    /* In the order of the first touch, but 0 is the signer: read when an operation needs it. */
+    /* In order of first access. Slot 0 is reserved for the signer and loaded on demand. */
     struct cr_ops_slot slots[CR_OPS_SLOTS];
     bool has_signer;
     uint16_t index[CR_OPS_INDEX]; /* by key: slot + 1, 0 for none */

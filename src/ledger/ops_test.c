@@ -2,7 +2,7 @@
 /* What the operations do, alone and together. */
 #include "ledger/testing.h"
 
-/* Goal: every way a transfer can end, in the documented order of questions. Method: a table. */
+/* Goal: every way a transfer can end, in the documented order of checks. Method: a table. */
 static void transfers(void **unused)
 {
     (void)unused;
@@ -60,8 +60,8 @@ static void balances_do_not_overflow(void **unused)
     world_close(world);
 }
 
-/* Goal: records belong to who created them until he deletes them. Method: two accounts take turns
- * on one key. */
+/* Goal: a record belongs to the account that created it until that account deletes it. Method: two
+ * accounts take turns on one key. */
 static void records_have_owners(void **unused)
 {
     (void)unused;
@@ -156,8 +156,8 @@ static void add_mixed(struct world *world, uint32_t flags)
     tx_put(world, "c", "3");
 }
 
-/* Goal: ATOMIC is all or none, INDEPENDENT is each for itself. Method: the same operations, of
- * which the third and the fourth fail. */
+/* Goal: ATOMIC is all or none, INDEPENDENT operations succeed or fail separately. Method: the same
+ * operations, of which the third and the fourth fail. */
 static void atomic_and_independent(void **unused)
 {
     (void)unused;

@@ -14,9 +14,9 @@ uint32_t cr_protocol_frozen(uint32_t newest)
     return cr_protocol_is_draft(newest) ? CR_PROTOCOL_1 : newest;
 }
 
-/* ---- what can follow ---- */
+/* ---- possible successors ---- */
 
-/* The numbers that members can signal, the one that counts first in front. */
+/* The protocol numbers that members can signal, in order of precedence. */
 struct followers {
     uint32_t count, protocol[2];
 };
@@ -38,7 +38,7 @@ bool cr_protocol_may_follow(uint32_t running, uint32_t next)
     return false;
 }
 
-/* ---- who decides ---- */
+/* ---- counting signals ---- */
 
 static uint64_t total_of(const struct cr_entry_committee *members)
 {

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* protocol.h: which agreed rules the next epoch has (docs/protocol.md 6.9).
+/* protocol.h: selects the protocol version of the next epoch (docs/protocol.md 6.9).
  *
- * Agreed code, but for `newest`: the newest protocol that the running program knows. It never
- * changes what the next epoch has, only whether this program can follow. */
+ * The result is the same on all nodes. The only local input is `newest`, the newest protocol that
+ * this program supports. It never affects the selection, only whether this program can follow. */
 #ifndef CR_LEDGER_PROTOCOL_H
 #define CR_LEDGER_PROTOCOL_H
 
 #include "ledger/ledger.h"
 #include "ledger/signal.h"
 
-/* From here on: drafts, for trials. One follows protocol 1 and is followed by none. */
+/* Numbers from here on are experimental drafts. A draft follows protocol 1 and has no successor. */
 enum { CR_PROTOCOL_DRAFTS = 1001 };
 
 static inline bool cr_protocol_is_draft(uint32_t protocol)
@@ -18,7 +18,7 @@ static inline bool cr_protocol_is_draft(uint32_t protocol)
 }
 /* Whether a program that knows protocols up to `newest` has the rules of `protocol`. */
 bool cr_protocol_is_known(uint32_t protocol, uint32_t newest);
-/* The newest of them that is no draft. */
+/* The newest supported protocol that is not a draft. */
 uint32_t cr_protocol_frozen(uint32_t newest);
 /* Whether an epoch of protocol `next` can come after one of `running`. */
 bool cr_protocol_may_follow(uint32_t running, uint32_t next);
@@ -27,14 +27,14 @@ bool cr_protocol_may_follow(uint32_t running, uint32_t next);
 uint32_t cr_protocol_next(const struct cr_genesis *genesis, const struct cr_state *state,
                           const struct cr_entry_committee *running, uint64_t index);
 
-/* What the next epoch would have if the running one ended now. */
+/* The state of the upgrade signals, as if the current epoch ended now. */
 struct cr_protocol_outlook {
     uint64_t epoch; /* the running epoch; 0: its validators are missing from the state */
     uint32_t running;
     uint32_t next; /* the protocol that most stake signals; without signals, the successor */
-    struct cr_signals signals; /* for it */
-    uint64_t quorum;           /* of stake that it takes */
-    bool too_old; /* more than F of the stake signals it, and this program does not know it */
+    struct cr_signals signals; /* for `next` */
+    uint64_t quorum;           /* stake needed for the upgrade */
+    bool too_old; /* more than F stake signals `next`, which this program does not support */
 };
 struct cr_protocol_outlook cr_protocol_look(const struct cr_genesis *genesis,
                                             const struct cr_state *state,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The change of the protocol at the end of an epoch, for programs of every age. */
+/* Protocol upgrades at the end of an epoch, as seen by old and new program versions. */
 #include "ledger/protocol.h"
 
 #include "ledger/testing.h"
@@ -7,8 +7,8 @@
 
 enum { MEMBERS = 4, DRAFT = CR_PROTOCOL_2, UNKNOWN = 2 };
 
-/* What a program knows: version 0.1.0 does not read signals; this one knows protocol 1 and a draft;
- * one between the two knows protocol 1 alone. */
+/* Program versions: RELEASED (0.1.0) ignores signals, OLD supports only protocol 1, and NEW also
+ * supports the draft. */
 enum { RELEASED = 0, OLD = CR_PROTOCOL_1, NEW = CR_PROTOCOL_2 };
 
 static struct world *open_with(uint32_t newest, bool has_operator)
@@ -69,15 +69,15 @@ static void a_quorum_changes_the_protocol(void **state)
     }
 }
 
-/* Goal: programs of different age have the same digests up to the end of the last epoch that they
- * all know, and its successor begins elsewhere for one that does not know it: they cannot fork. */
+/* Goal: all versions compute the same digests until the upgrade. A version that ignores the upgrade
+ * gets a different origin for the next epoch, so the versions cannot fork. */
 static void programs_agree_up_to_the_change(void **state)
 {
     (void)state;
     static const uint32_t newest[] = {RELEASED, OLD, NEW};
     for (uint32_t has_operator = 0; has_operator <= 1; has_operator++) {
         struct world *worlds[3];
-        struct cr_hash tables[3]; /* under the origin of the next epoch */
+        struct cr_hash tables[3]; /* part of the next epoch's origin */
         for (uint32_t i = 0; i < 3; i++) {
             worlds[i] = open_with(newest[i], has_operator);
             close_with(worlds[i], 1, DRAFT);
@@ -98,8 +98,8 @@ static void programs_agree_up_to_the_change(void **state)
     }
 }
 
-/* Goal: a newer program goes on from the state that version 0.1.0 has left, in the epoch as it
- * began for the others. Method: compare heads with a program that knew it all along. */
+/* Goal: a newer version resumes from the state of version 0.1.0 and starts the epoch as the other
+ * nodes did. Method: compare heads with a ledger that ran the new version from the start. */
 static void an_upgrade_begins_the_epoch_again(void **state)
 {
     (void)state;
@@ -149,7 +149,7 @@ static void an_open_checkpoint_ends_with_its_protocol(void **state)
     world_close(beside);
 }
 
-/* Goal: signals for a number that no program of today has are seen, and counted before a draft. */
+/* Goal: signals for an unknown protocol number are counted, and take precedence over a draft. */
 static void unknown_numbers_are_seen(void **state)
 {
     (void)state;

@@ -3,7 +3,7 @@
 
 #include "ledger/bulk.h"
 
-/* Of "CBK1" alone. Most buckets of a small state are empty, and all are when it begins. */
+/* The digest of an empty bucket, BLAKE3("CBK1"). Most buckets of a small state are empty. */
 static const struct cr_hash empty_bucket = {{0x9b, 0x41, 0xbf, 0xa6, 0x83, 0x0e, 0xb8, 0x2a,
                                              0xd3, 0x16, 0x12, 0x6a, 0xce, 0x66, 0x87, 0xdf,
                                              0x23, 0x67, 0xab, 0x4e, 0xae, 0x13, 0xa5, 0x3c,
@@ -31,7 +31,7 @@ static void add_entry(void *context, const struct cr_hash *key, const struct cr_
 struct cr_hash cr_root_bucket(const struct cr_state *state, uint32_t bucket)
 {
     CR_ASSERT(bucket < CR_BUCKETS);
-    /* Its buffer of 16 KiB is written before it is read: zeroing it for each of the buckets, as our
+    /* The 16 KiB buffer is written before it is read: zeroing it for each of the buckets, as our
      * build does with locals, took longer than hashing them. */
     struct bucket sum __attribute__((uninitialized));
     sum.begun = false;

@@ -8,7 +8,7 @@
 static const char client_name[] = "creto/protocol";
 _Static_assert(sizeof client_name - 1 + 2 == CR_TX_CLIENT_ID_BYTES, "name and number fill it");
 
-/* A signal is sent once in so many commits. */
+/* A validator renews its signal once per window of this many commits. */
 static uint64_t window_of(const struct cr_genesis *genesis)
 {
     return genesis->params.tx_ttl_max / 2;
@@ -46,7 +46,7 @@ bool cr_signal_is_executed(const struct cr_state *state, const struct cr_hash *i
     return state->get(state->context, &key, &value);
 }
 
-/* It was sent in this window of commits, or in the one before. */
+/* Whether the signal of the current or the previous window was executed. */
 static bool is_in_force(const struct cr_genesis *genesis, const struct cr_state *state,
                         const struct cr_public_key *key, uint64_t index, uint32_t protocol)
 {
@@ -70,7 +70,7 @@ struct cr_signals cr_signals_find(const struct cr_genesis *genesis, const struct
         struct cr_profile profile;
         struct cr_public_key key = {.alg = CR_ALG_MLDSA65};
         if (members->stake[seat] == 0) continue;
-        if (!cr_validators_profile(genesis, state, seat, &profile)) continue; /* state.h: failed */
+        if (!cr_validators_profile(genesis, state, seat, &profile)) continue; /* backend failure */
         memcpy(key.bytes, profile.consensus_key, CR_MLDSA65_KEY_BYTES);
         if (!is_in_force(genesis, state, &key, index, protocol)) continue;
         cr_authors_add(&signals.seats, seat);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* signal.h: how a validator says that it is ready for the next protocol number, and who says so
- * (docs/protocol.md 6.9).
+/* signal.h: builds and counts the signals by which validators announce support for the next
+ * protocol (docs/protocol.md 6.9).
  *
  * A signal is a transaction that protocol 1 executes already. All bytes that are signed are
  * prescribed, so every node can compute its id, and the state keeps the ids of executed
- * transactions until they expire (RECENT entries, ledger/entry.h). They are written only after the
- * signature was verified: nobody else can make a signal or block it, and it lapses when it is not
- * renewed.
+ * transactions until they expire (RECENT entries, ledger/entry.h). These entries are written only
+ * after the signature was verified: nobody else can make a signal or block it, and it lapses when
+ * it is not renewed.
  *
  *   flags                INDEPENDENT
  *   account              of the validator's consensus key
@@ -14,7 +14,7 @@
  *   valid_until_commit   (i / W + 2) W; i: the last executed commit, W = tx_ttl_max / 2
  *   operations           REGISTER of that key; already-registered from the second time on
  *
- * Agreed code: a pure function of the state. */
+ * Counting is a pure function of the state. */
 #ifndef CR_LEDGER_SIGNAL_H
 #define CR_LEDGER_SIGNAL_H
 
@@ -25,13 +25,13 @@
 
 enum { CR_SIGNAL_BYTES_MAX = 8192 }; /* a whole signal, with its signature */
 
-/* Whose signals for a number are in force. */
+/* The validators with an unexpired signal for one protocol number. */
 struct cr_signals {
     struct cr_authors seats;
     uint64_t stake;
 };
 
-/* The last commit at which a signal can execute that is sent after commit `index`. */
+/* The valid_until_commit of a signal that is sent after commit `index`. */
 uint64_t cr_signal_valid_until(const struct cr_genesis *genesis, uint64_t index);
 /* Builds the signed part in `builder` over `bytes`, of CR_SIGNAL_BYTES_MAX, and returns its id;
  * cr_tx_sign_with completes it. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Signals for the next protocol number: their bytes, and how long whose signal is in force. */
+/* Signals for the next protocol number: their encoding, lifetime and counting. */
 #include "ledger/signal.h"
 
 #include "ledger/testing.h"
@@ -42,8 +42,8 @@ static struct cr_signals find(const struct world *world, uint32_t protocol)
     return cr_signals_find(&world->genesis, &world->host.state, &members, head->index, protocol);
 }
 
-/* Goal: everybody computes the same bytes, for ever. Method: they are put together here by hand,
- * and their id is written down. */
+/* Goal: the encoding of a signal never changes. Method: compare with hand-built bytes and a golden
+ * id. */
 static void bytes_are_prescribed(void **state)
 {
     (void)state;
@@ -119,7 +119,7 @@ static void executed_signals_count(void **state)
     world_close(world);
 }
 
-/* Goal: nobody signals for another, and nobody can take its signal away by a forged one. */
+/* Goal: a forged signal neither counts nor blocks the genuine one. */
 static void forged_signals_do_not_count(void **state)
 {
     (void)state;
@@ -156,7 +156,7 @@ static void signals_lapse_unless_renewed(void **state)
     world_close(world);
 }
 
-/* Goal: a validator without stake has no say, and one that was added later has. */
+/* Goal: a validator's signal counts only in epochs in which it has stake. */
 static void only_members_count(void **state)
 {
     (void)state;

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state.h: what the ledger asks of whoever keeps the state: files in the node, memory in the
- * simulator and in tests. The state is a sorted map from 32-byte keys to bytes.
+/* state.h: the interface of a state backend: files in the node, memory in the simulator and in
+ * tests. The state is a sorted map from 32-byte keys to bytes.
  *
  * Key of an entry = BLAKE3 of its kind and name (ledger/entry.h), so that entries spread evenly
- * over CR_BUCKETS buckets: the bucket is the first CR_BUCKETS_LOG2 bits of the key, and a bucket
- * is a contiguous key range. A cached bucket digest is dropped by whoever keeps the state as soon
- * as an entry of that bucket changes: an absent digest means "compute it again".
+ * over CR_BUCKETS buckets: the bucket is the first CR_BUCKETS_LOG2 bits of the key, and a bucket is
+ * a contiguous key range. The backend drops a cached bucket digest as soon as an entry of that
+ * bucket changes: an absent digest means "compute it again".
  *
- * Failure: none of these calls can report one. A keeper whose disk fails remembers that, answers
- * anything (0 to expiry_take, which is asked until it says so), and its owner throws the whole
- * execution away (store/state.h).
+ * These calls cannot report errors. A backend whose disk fails records the failure and may return
+ * anything, except that expiry_take must return 0 to end the caller's loop. The backend's owner
+ * then discards the whole execution (store/state.h).
  */
 #ifndef CR_LEDGER_STATE_H
 #define CR_LEDGER_STATE_H
@@ -52,13 +52,14 @@ struct cr_state {
     void *context;
     bool (*get)(void *context, const struct cr_hash *key, struct cr_state_value *out);
     void (*put)(void *context, const struct cr_hash *key, const uint8_t *bytes, uint32_t count);
-    void (*erase)(void *context, const struct cr_hash *key); /* of an absent entry: nothing */
+    void (*erase)(void *context, const struct cr_hash *key); /* no-op if absent */
     /* Every entry of a bucket, ascending by key. */
     void (*scan)(void *context, uint32_t bucket, cr_state_each *each, void *each_context);
     bool (*bucket_get)(void *context, uint32_t bucket, struct cr_hash *digest);
     void (*bucket_put)(void *context, uint32_t bucket, const struct cr_hash *digest);
-    /* The expiry index: local order, derived from the entries, not under the state root. Takes out
-     * up to `max` keys filed under exactly `commit`, ascending; returns how many. */
+    /* The expiry index is local: derived from the entries, not covered by the state root.
+     * expiry_take removes up to `max` keys stored under exactly `commit`, in ascending order, and
+     * returns their count. */
     void (*expiry_put)(void *context, uint64_t commit, const struct cr_hash *key);
     uint32_t (*expiry_take)(void *context, uint64_t commit, struct cr_hash *keys, uint32_t max);
     /* The top digest of the state tree (docs/storage.md) after all writes so far. Protocol 1 does

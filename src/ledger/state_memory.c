@@ -9,14 +9,14 @@
 enum {
     BLOCK_BYTES = 64, /* the smallest; class c has BLOCK_BYTES << c */
     CLASSES = 9,
-    EXPIRY_TREES = 4096, /* a commit belongs to the tree of its number modulo this */
+    EXPIRY_TREES = 4096, /* indexed by commit modulo this count */
     NIL = 0,             /* node 0 and block 0 are never handed out */
 };
 
 _Static_assert(BLOCK_BYTES << (CLASSES - 1) >= CR_ENTRY_BYTES_MAX, "every entry fits a block");
 
-/* An entry, or a filed expiry. Entries are found through the state tree, which has their number as
- * the place; expiries through binary search trees, ordered by commit, then key. */
+/* An entry or an expiry. The state tree maps an entry's key to its node number. Expiries are in
+ * binary search trees, ordered by commit, then key. */
 struct node {
     struct cr_hash key;
     uint64_t commit;
@@ -193,7 +193,7 @@ static void unlink_node(struct cr_state_memory *memory, uint32_t *link)
     node_give(memory, gone);
 }
 
-/* ---- the keeper's calls ---- */
+/* ---- the backend interface ---- */
 
 static struct cr_state_value value_of(const struct cr_state_memory *memory, const struct node *node)
 {

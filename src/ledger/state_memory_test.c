@@ -75,9 +75,9 @@ static struct cr_state_memory *open_memory(const struct cr_state_memory_limits *
     return cr_state_memory_init(&arena, limits);
 }
 
-/* Goal: it is a sorted map with a cache of digests, within its capacity, however long it is used.
- * Method: random puts of all sizes and erases against a plain array; capacity for as many blocks of
- * each size as there are keys and no more, so that a leak of memory would be noticed. */
+/* Goal: the backend is a sorted map with a cache of digests, within its capacity, however long it
+ * is used. Method: random puts of all sizes and erases against a plain array; capacity for as many
+ * blocks of each size as there are keys and no more, so that a leak of memory would be noticed. */
 static void behaves_like_a_map(void **unused)
 {
     (void)unused;

@@ -46,8 +46,8 @@ static struct cr_hash leaf_of(const struct cr_hash *key, const struct cr_hash *v
     return leaf;
 }
 
-/* From the subtree at the path of `key` up to the top. So the result is the top digest only if that
- * subtree is really there: another path would have the siblings on other sides. */
+/* Hashes from a subtree up to the top along the path of `key`. The result equals the top digest
+ * only if the subtree is on that path: the key's bits decide the side of each sibling. */
 static struct cr_hash fold(struct cr_hash digest, const struct cr_hash *key,
                            const uint8_t *siblings, uint32_t count)
 {

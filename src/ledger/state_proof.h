@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state_proof.h: digests of the state tree, and the check of a proof that an entry is in the state,
- * or that none with its key is. docs/storage.md defines both, byte for byte. Pure. */
+/* state_proof.h: digests of the state tree, and verification of inclusion and exclusion proofs.
+ * docs/storage.md defines both, byte for byte. Pure. */
 #ifndef CR_LEDGER_STATE_PROOF_H
 #define CR_LEDGER_STATE_PROOF_H
 
@@ -30,10 +30,10 @@ CR_MUST_CHECK enum cr_err cr_state_proof_check(const struct cr_hash *top, const 
 /* Writes the first CR_STATE_PROOF_HEAD_BYTES of a proof. */
 void cr_state_proof_head(enum cr_state_proof_kind kind, uint32_t siblings, uint8_t *out);
 
-/* ---- digests: for whoever computes the tree ---- */
+/* ---- digests, for building the tree ---- */
 
 struct cr_hash cr_state_digest_value(const struct cr_state_value *entry);
-/* What that is the BLAKE3 of; returns its bytes: CR_STATE_TAG_BYTES more than the entry has. */
+/* Writes the bytes that cr_state_digest_value hashes: tag, then entry. Returns their count. */
 size_t cr_state_tag_value(const struct cr_state_value *entry, uint8_t *out);
 /* Digests of `count` pairs of 32 bytes: of the entry key and the value, or of the two subtrees. */
 void cr_state_digest_leaves(const uint8_t *const *pairs, uint32_t count, struct cr_hash *out);

@@ -59,7 +59,7 @@ static bool passes(const struct cr_writer *bytes, const struct cr_subtree_ref *w
     return cr_subtree_read(&reader, wanted, out) && cr_reader_end(&reader) == CR_OK;
 }
 
-/* Two neighbouring digests change places wherever their parent cannot tell. */
+/* Swaps a leaf digest with its empty sibling, which leaves the parent's digest unchanged. */
 static void misplace_entries(uint8_t *digests)
 {
     struct cr_hash pair[2];

@@ -3,7 +3,7 @@
  * these bytes, integers little-endian:
  *   "CEF2" | previous effects digest[32] | commit index u64 | commit digest[32] | timestamp_ms u64
  *   | txs_count u64 | results[32] | log size u64 | log root[32] | top digest[32]
- * So who knows an effects digest can check a top digest of the state, and with it single entries
+ * So a trusted effects digest authenticates a top digest of the state, and with it single entries
  * (ledger/state_proof.h). Pure. */
 #ifndef CR_LEDGER_SUMMARY_H
 #define CR_LEDGER_SUMMARY_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The digests of protocol 2, computed a second time from what host and state backend were told. */
+/* The digests of protocol 2, computed a second time from the calls to the host and the state
+ * backend. */
 #include "ledger/summary.h"
 
 #include "crypto/sha256.h"
@@ -205,7 +206,7 @@ static void the_documented_summary_has_its_digest(void **state)
     assert_memory_equal(bytes + CR_SUMMARY_BYTES, &digest, sizeof digest);
 }
 
-/* The state tells what came of a transaction as long as it could be executed again. */
+/* The state keeps the result of a transaction until the transaction expires. */
 static void the_state_has_recent_results(void **state)
 {
     (void)state;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* testing.h: a small world for the ledger's unit tests: a genesis with a few accounts, a keeper in
- * memory, a ledger, and the commit that is being put together. Transactions go through the real
- * encoding; signatures are a marker (`verify` below), for real ones are tested elsewhere. */
+/* testing.h: the fixture of the ledger's unit tests: a genesis with a few accounts, an in-memory
+ * state backend, a ledger, and the commit being built. Transactions use the real encoding. A
+ * signature is only a marker byte (world_verify); real signatures are tested elsewhere. */
 #ifndef CR_LEDGER_TESTING_H
 #define CR_LEDGER_TESTING_H
 
@@ -48,7 +48,7 @@ struct world {
     struct cr_ledger *ledger;
     void *arena_memory;
     uint32_t verify_calls, verify_vertex_calls;
-    /* The commit in the making. */
+    /* The commit being built. */
     uint8_t *payload;
     uint32_t payload_bytes;
     uint32_t txs_count;
@@ -56,12 +56,12 @@ struct world {
     bool closing; /* it ends the epoch */
     bool no_checkpoint;
     bool later; /* for all commits: checkpoints are only opened */
-    /* The transaction in the making: the last thing in `payload`. */
+    /* The transaction being built, at the end of `payload`. */
     struct cr_tx_builder builder;
     enum cr_alg alg;
     bool forged;
-    uint64_t client_id; /* of the next one */
-    /* What the last commit gave. */
+    uint64_t client_id; /* the last id used */
+    /* Results of the last commit. */
     uint32_t results_count;
     struct world_result results[WORLD_TXS_MAX];
     uint32_t ops_kept_count;
@@ -83,7 +83,7 @@ static inline struct cr_hash test_account(uint32_t number)
     return cr_public_key_account(&key);
 }
 
-/* A signature is good when it begins with 'V' and is asked about under the signer's own key. */
+/* A signature is valid if it begins with 'V'. Asserts that `key` is the signer's. */
 static inline bool world_verify(void *context, const struct cr_public_key *key,
                                 const struct cr_tx *tx)
 {
@@ -95,7 +95,7 @@ static inline bool world_verify(void *context, const struct cr_public_key *key,
     return tx->signature[0] == 'V';
 }
 
-/* The same of a validator's: asked about under the key of the vertex's author. */
+/* Like world_verify, for a vertex. Asserts that `key` is the author's. */
 static inline bool world_verify_vertex(void *context, const struct cr_public_key *key,
                                        const struct cr_vertex *vertex)
 {
@@ -146,7 +146,7 @@ static inline void world_fill_genesis(struct cr_genesis *genesis)
     }
 }
 
-/* Takes keeper and ledger from an arena of exactly the size they measure. */
+/* Allocates the state backend and the ledger; called once to measure, once to allocate. */
 static inline void world_take(struct world *world, struct cr_arena *arena)
 {
     const struct cr_state_memory_limits limits = {
@@ -189,7 +189,7 @@ static inline struct world *world_open(void)
     return world;
 }
 
-/* A new ledger over the keeper as it is; returns the memory it lives in. */
+/* Starts a new ledger on the existing state; returns the ledger's memory. */
 static inline void *world_restart(struct world *world, const struct cr_ledger_head *head)
 {
     struct cr_arena arena;
@@ -281,7 +281,7 @@ static inline void tx_delete(struct world *world, const char *key)
 
 /* ---- validators: test_validator(i) is number i, whatever seat it may get ---- */
 
-/* Its consensus key (role 0) or its transport key (1). */
+/* Role 0: the consensus key; role 1: the transport key. */
 static inline void test_validator_key(uint8_t *key, uint32_t number, uint32_t role)
 {
     struct cr_prng prng = cr_prng_stream(1, 30 + role, number);
@@ -289,7 +289,7 @@ static inline void test_validator_key(uint8_t *key, uint32_t number, uint32_t ro
         key[i] = (uint8_t)cr_prng_next(&prng);
 }
 
-/* Its keys last until the next call. */
+/* The keys are valid until the next call. */
 static inline struct cr_profile test_validator(uint32_t number)
 {
     static uint8_t keys[2 * CR_MLDSA65_KEY_BYTES];
@@ -309,7 +309,7 @@ static inline struct cr_hash test_validator_id(uint32_t number)
     return cr_public_key_account(&key);
 }
 
-/* Before the start: the first `members` of them are in the genesis, with that stake each. */
+/* Puts the first `members` test validators into the genesis. Call before starting the ledger. */
 static inline void world_set_validators(struct world *world, uint32_t members, uint64_t stake)
 {
     struct cr_genesis *genesis = &world->genesis;
@@ -344,7 +344,7 @@ static inline void tx_set_stake(struct world *world, uint32_t number, uint64_t s
     cr_tx_add(&world->builder, &op);
 }
 
-/* Closes it as the next transaction of the commit; returns its id. */
+/* Finishes the transaction and appends it to the commit; returns its id. */
 static inline struct cr_hash tx_end(struct world *world)
 {
     static const uint8_t good[CR_SIG_BYTES_MAX] = {'V'};
@@ -414,7 +414,7 @@ static inline void world_skip_to(struct world *world, uint64_t index)
         world_commit(world);
 }
 
-/* Executes a commit of one transaction, the one in the making; returns its result. */
+/* Finishes the transaction and executes it alone in a commit; returns its result. */
 static inline enum cr_result tx_run(struct world *world)
 {
     tx_end(world);
@@ -423,7 +423,7 @@ static inline enum cr_result tx_run(struct world *world)
     return world->results[0].result;
 }
 
-/* ---- looking ---- */
+/* ---- inspecting the state ---- */
 
 static inline uint64_t world_balance(const struct world *world, uint32_t number)
 {
@@ -440,7 +440,7 @@ static inline bool world_has_account(const struct world *world, uint32_t number)
     return cr_ledger_find_account(&world->host.state, &account, &found);
 }
 
-/* The record is there, has this value, owner and version; NULL: there is none. */
+/* Asserts the record's value, owner and version, or its absence if `value` is NULL. */
 static inline void world_expect(const struct world *world, const char *key, const char *value,
                                 uint32_t owner, uint64_t version)
 {

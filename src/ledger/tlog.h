@@ -14,7 +14,7 @@ struct cr_tlog {
     struct cr_hash roots[CR_TLOG_ROOTS_MAX]; /* of the complete subtrees, the largest first */
 };
 
-/* Each one bit of the size is a complete subtree. */
+/* There is one complete subtree per set bit of the size. */
 static inline uint32_t cr_tlog_roots_count(uint64_t size)
 {
     return (uint32_t)__builtin_popcountll(size);

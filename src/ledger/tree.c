@@ -5,7 +5,7 @@
 #include "ledger/tree_internal.h"
 
 enum {
-    MERGE_MAX = 8, /* entries below an inner node that become one group; half of what divides one */
+    MERGE_MAX = 8, /* an inner node with this few entries becomes a group; half a full group */
     AHEAD = 32,    /* changes whose paths are fetched from memory together */
 };
 

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tree.h: an index of all entries of the state that is also a Merkle tree. It maps entry keys to
- * places, which are numbers of the caller. Its top digest depends only on the set of entries
- * (docs/storage.md). The caller stores the entries; the tree reads them from it.
+ * places, which are numbers that the caller chooses. Its top digest depends only on the set of
+ * entries (docs/storage.md). The caller stores the entries; the tree reads them through a callback.
  *
  * One thread changes the tree. After cr_tree_publish, other threads read the state of that moment
  * without a lock, while changes go on: a published node is never changed, but replaced by a new
  * one, and its memory is used again when no reader can reach it. A tree that is never published is
  * changed in place.
  *
- * Keys are hashes. Those that were computed to share long prefixes take more time and memory, but
- * slow down only each other. Pure. */
+ * Keys are hashes. Keys that an attacker crafted to share long prefixes take more time and memory,
+ * but slow down only each other. Pure. */
 #ifndef CR_LEDGER_TREE_H
 #define CR_LEDGER_TREE_H
 
@@ -23,8 +23,8 @@ struct cr_tree_entry {
     struct cr_state_value value;
 };
 
-/* Reads entries for the tree: each one once after a change, to compute its digest, and those whose
- * keys share 64 bits. */
+/* Reads entries for the tree: once after each change, to compute the digest, and whenever keys with
+ * the same first 64 bits must be compared. */
 struct cr_tree_source {
     void *context;
     /* Valid until the next read. `digest`: the expected leaf digest; zeros: not known. Key NULL:
@@ -35,14 +35,14 @@ struct cr_tree_source {
 /* `bytes`: for nodes; running out of them is a bug of the caller. */
 struct cr_tree *cr_tree_init(struct cr_arena *arena, size_t bytes,
                              const struct cr_tree_source *source);
-/* Enough for this many entries without readers, also if their keys were computed to share 48 bits.
- * A twelfth of it is used if they were not. */
+/* Enough memory for this many entries without readers, even if their keys were crafted to share 48
+ * bits. Random keys use a twelfth of it. */
 size_t cr_tree_bytes_for(uint64_t entries);
-/* Forgets all entries; there are no readers. */
+/* Removes all entries. There must be no readers. */
 void cr_tree_clear(struct cr_tree *tree);
 uint64_t cr_tree_entries(const struct cr_tree *tree);
-uint64_t cr_tree_bytes_used(const struct cr_tree *tree); /* the most that nodes have taken so far */
-/* The part of it that only readers of older states need. */
+uint64_t cr_tree_bytes_used(const struct cr_tree *tree); /* peak memory of the nodes */
+/* Memory kept only for readers of older states. */
 uint64_t cr_tree_bytes_held(const struct cr_tree *tree);
 
 struct cr_tree_change {
@@ -56,11 +56,10 @@ void cr_tree_apply(struct cr_tree *tree, struct cr_tree_change *changes, uint32_
 struct cr_hash cr_tree_top(struct cr_tree *tree);
 /* Readers that begin from now on see the current state. */
 void cr_tree_publish(struct cr_tree *tree);
-/* Undoes all changes since the last cr_tree_publish. There must be one. */
+/* Undoes all changes since the last cr_tree_publish, which must have been called before. */
 void cr_tree_discard(struct cr_tree *tree);
 
-/* The number of the oldest published state that has readers or can still get some. The first one
- * published is 1. */
+/* The oldest published version that has readers or can still get one. Versions start at 1. */
 uint64_t cr_tree_oldest_read(struct cr_tree *tree);
 
 /* ---- reading ---- */
@@ -68,7 +67,7 @@ uint64_t cr_tree_oldest_read(struct cr_tree *tree);
 /* One state of the tree. */
 struct cr_tree_view {
     const struct cr_tree *tree;
-    struct cr_tree_source source; /* a reader on another thread puts its own here */
+    struct cr_tree_source source; /* a reader on another thread sets its own source */
     uint64_t root;
     uint32_t reader;
 };
@@ -81,8 +80,8 @@ bool cr_tree_reader_begin(struct cr_tree *tree, struct cr_tree_view *out);
 void cr_tree_reader_end(struct cr_tree *tree, const struct cr_tree_view *view);
 
 struct cr_hash cr_tree_view_top(const struct cr_tree_view *view); /* of a published state */
-/* 0: there is no such entry. `digest`: of the entry, or NULL; zeros: it was changed since the tree
- * was hashed. */
+/* Returns the entry's place, or 0 if absent. Unless NULL, `digest` receives the leaf digest, or
+ * zeros if the entry has changed since the tree was hashed. */
 uint64_t cr_tree_find(const struct cr_tree_view *view, const struct cr_hash *key,
                       struct cr_hash *digest);
 /* Every entry whose key begins with the first `bits` (at most 64) bits of `key`, ascending. */
@@ -92,9 +91,9 @@ void cr_tree_scan(const struct cr_tree_view *view, const struct cr_hash *key, ui
 /* The digest of the subtree whose keys begin with `bits` bits of `key`; of a published state. */
 struct cr_hash cr_tree_digest(const struct cr_tree_view *view, const struct cr_hash *key,
                               uint32_t bits);
-/* A proof for cr_state_proof_check that the entry exists, or that it does not. All changes must be
- * in the top digest. `out` holds CR_STATE_PROOF_BYTES_MAX; returns the bytes written. 0: the entry
- * cannot be read, or another key shares 255 bits, which no hash does. */
+/* A proof for cr_state_proof_check that the entry exists, or that it does not. Call cr_tree_top
+ * after the last change first. `out` holds CR_STATE_PROOF_BYTES_MAX; returns the bytes written. 0:
+ * the entry cannot be read, or another key shares 255 bits, which is infeasible for hashes. */
 size_t cr_tree_prove(const struct cr_tree_view *view, const struct cr_hash *key, uint8_t *out);
 
 #endif

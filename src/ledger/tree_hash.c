@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tree_hash.c: the digests of what has changed, many at a time.
+/* tree_hash.c: recomputes changed digests in batches.
  *
- * Entries do not depend on each other, and neither do subtrees of the same depth. So what has
- * changed is noted first, then hashed together: the entries, then the subtrees, the deepest first.
- * Groups are noted at once, inner nodes after their children, so all that is noted can be hashed.
- */
+ * Entries are independent of each other, and so are subtrees of the same depth. So changes are
+ * queued, then hashed together: first the entries, then the subtrees, deepest first. A group is
+ * queued as a whole and an inner node after its children, so a flush never misses an input. */
 #include "ledger/tree_internal.h"
 
 enum {
@@ -58,7 +57,7 @@ static bool is_empty(const struct cr_hash *digest)
     return cr_hash_equal(digest, &zero);
 }
 
-/* A subtree with one entry has the digest of that entry, and one without any has none. */
+/* A subtree with one entry has the digest of that entry, and an empty subtree has zeros. */
 static const struct cr_hash *only_leaf(const struct cr_hash pair[2])
 {
     if (is_empty(&pair[0]) && (cr_state_digest_is_leaf(&pair[1]) || is_empty(&pair[1])))

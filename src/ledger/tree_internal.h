@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tree_internal.h: nodes of the tree as they lie in memory, and where that memory comes from.
+/* tree_internal.h: memory layout and allocation of tree nodes.
  *
- * All nodes lie in one piece of memory, in blocks of whole units. A reference says where a node is
- * and what: offset / 16 in the low 40 bits, and the number of entries of a group in the high 8, or
- * 0 for an inner node. Reference 0 is an empty subtree. */
+ * All nodes lie in one piece of memory, in blocks of whole units. A reference encodes a node's
+ * position and type: offset / 16 in the low 40 bits, and the number of entries of a group in the
+ * high 8, or 0 for an inner node. Reference 0 is an empty subtree. */
 #ifndef CR_LEDGER_TREE_INTERNAL_H
 #define CR_LEDGER_TREE_INTERNAL_H
 
@@ -18,11 +18,11 @@ enum {
     CR_TREE_LEVELS = 3,     /* bits of the key that an inner node tells apart */
     CR_TREE_FANOUT = 1 << CR_TREE_LEVELS,
     CR_TREE_DEPTH_MAX = 8 * CR_HASH_BYTES,
-    CR_TREE_PATH_MAX = CR_TREE_DEPTH_MAX / CR_TREE_LEVELS + 1, /* inner nodes below each other */
-    CR_TREE_READERS_MAX = 128, /* 64 workers, and some threads more */
+    CR_TREE_PATH_MAX = CR_TREE_DEPTH_MAX / CR_TREE_LEVELS + 1, /* inner nodes on a path */
+    CR_TREE_READERS_MAX = 128,                                 /* 64 workers plus other threads */
     CR_TREE_JOBS_MAX = 4096,
     CR_TREE_LEAVES_MAX = 64,       /* hashed together */
-    CR_TREE_LEAF_BYTES_MAX = 1024, /* a longer one is hashed alone: BLAKE3 divides it itself */
+    CR_TREE_LEAF_BYTES_MAX = 1024, /* longer entries are hashed singly: BLAKE3 splits them */
 };
 
 /* An entry in a group: ascending by key. */
@@ -36,7 +36,7 @@ struct cr_tree_leaf {
 struct cr_tree_inner {
     union {
         struct {
-            uint64_t version; /* it is changed in place until this one is published */
+            uint64_t version; /* the node is mutable until this version is published */
             uint8_t changed;  /* bit c: the digest of child c must be computed */
             uint8_t own;      /* bit c: child c is a group that was made for this version, too */
         };
@@ -56,7 +56,7 @@ enum {
 /* References to replaced nodes that readers may still use. */
 struct cr_tree_retired {
     uint64_t before, after; /* neighbouring lists, ascending by version */
-    uint64_t version;       /* readers of this one or a newer one cannot reach the nodes */
+    uint64_t version;       /* readers of this version or later cannot reach the nodes */
     uint64_t count;
     uint64_t nodes[CR_TREE_RETIRED_MAX];
 };
@@ -148,7 +148,7 @@ static inline struct cr_tree_entry cr_tree_read(const struct cr_tree_source *sou
     return source->read(source->context, leaf->place, &leaf->digest);
 }
 
-/* Bit `depth` of the key of an entry, which must be read for it from the 65th bit on. */
+/* Bit `depth` of an entry's key. Beyond the 64-bit prefix, this reads the entry. */
 static inline uint32_t cr_tree_leaf_bit(const struct cr_tree_source *source,
                                         const struct cr_tree_leaf *leaf, uint32_t depth)
 {

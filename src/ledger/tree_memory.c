@@ -2,8 +2,8 @@
 /* tree_memory.c: blocks for nodes.
  *
  * There is a list of free blocks for each size. A missing size is cut from a larger free block,
- * else from unused memory. Blocks are never joined: so each size takes at most what it has needed
- * at some time, and a tree that grows and shrinks again and again does not take more and more. */
+ * else from unused memory. Blocks are never coalesced. Each size uses at most its own peak, so
+ * repeated growing and shrinking does not increase memory use. */
 #include "ledger/tree_internal.h"
 
 static uint64_t block_take(struct cr_tree *tree, uint32_t units)

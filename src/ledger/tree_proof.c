@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tree_proof.c: proofs that an entry is in the tree, or that none with its key is. */
+/* tree_proof.c: inclusion and exclusion proofs. */
 #include "ledger/tree_internal.h"
 
 struct proof {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tree_readers.c: published states of the tree, and when the memory of replaced nodes is free. */
+/* tree_readers.c: published states of the tree, and reclamation of replaced nodes. */
 #include "ledger/tree_internal.h"
 
 static struct cr_tree_retired *last_retired(const struct cr_tree *tree)
@@ -97,8 +97,8 @@ void cr_tree_discard(struct cr_tree *tree)
         tree->retired_first = 0;
 }
 
-/* The version is announced before the root is taken for good: either the writer sees it and keeps
- * what belongs to it, or this reader sees that there is a newer one, and tries again. */
+/* The reader announces its version before it relies on the root. Either the writer sees the
+ * announcement and keeps that version's nodes, or the reader sees a newer version and retries. */
 bool cr_tree_reader_begin(struct cr_tree *tree, struct cr_tree_view *out)
 {
     uint64_t version = atomic_load(&tree->published_version);

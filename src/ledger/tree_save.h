@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tree_save.h: a published state of the tree as bytes, which a later start reads into memory as
- * they are (docs/storage.md). Pure. */
+/* tree_save.h: saves a published tree in a format that a restart loads into memory unchanged
+ * (docs/storage.md). Pure. */
 #ifndef CR_LEDGER_TREE_SAVE_H
 #define CR_LEDGER_TREE_SAVE_H
 
@@ -17,7 +17,7 @@ struct cr_tree_sink {
 CR_MUST_CHECK bool cr_tree_save(const struct cr_tree_view *view, struct cr_tree_sink *sink,
                                 uint64_t *root);
 
-/* Memory for the first `bytes` of the saved file. NULL: the tree does not have so much. The tree
+/* Memory for the first `bytes` of the saved file. NULL: the tree has too little memory. The tree
  * must be empty and have no readers. */
 uint8_t *cr_tree_load_begin(struct cr_tree *tree, uint64_t bytes);
 /* Publishes the tree that the caller has read into that memory and checked. */

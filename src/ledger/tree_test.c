@@ -214,8 +214,8 @@ static void history_does_not_matter(void **unused)
 }
 
 /* Goal: keys that an attacker computed take no more memory than cr_tree_bytes_for says. Method:
- * sets of 17 that share 48 bits, 8 of each erased again, so that as few as possible keep all their
- * inner nodes; memory for those that stay. */
+ * sets of 17 that share 48 bits, 8 of each erased again, so that the fewest entries keep the most
+ * inner nodes; memory is sized for the remaining entries. */
 static void computed_keys_fit(void **unused)
 {
     (void)unused;
@@ -235,7 +235,7 @@ static void computed_keys_fit(void **unused)
 
 /* ---- proofs ---- */
 
-/* A proof that an entry exists is rewritten as one that "another" entry has its place. */
+/* Rewrites an inclusion proof as an exclusion proof (OTHER), which must be rejected. */
 static void assert_not_absent(const struct cr_hash *top, uint32_t i, uint64_t place,
                               const uint8_t *proof, size_t bytes)
 {
@@ -264,7 +264,7 @@ static void assert_proof(const struct cr_tree_view *view, const uint64_t *places
     assert_int_equal(cr_state_proof_check(&top, &model.keys[i], entry, proof, bytes), CR_OK);
     kinds[proof[4]]++;
 
-    /* No other claim, key, state, length or byte. */
+    /* The proof must fail for any other claim, key, state or length, and with any byte changed. */
     const uint64_t other_place = places[i] + 1;
     const struct cr_state_value other = {(const uint8_t *)&other_place, sizeof other_place};
     const struct cr_hash *next_key = &model.keys[(i + 1) % model.count];
@@ -282,7 +282,7 @@ static void assert_proof(const struct cr_tree_view *view, const uint64_t *places
     assert_int_equal(cr_state_proof_check(&top, &model.keys[i], entry, proof, bytes + 1),
                      CR_ERR_TRAILING);
     if (entry) assert_not_absent(&top, i, places[i], proof, bytes);
-    const size_t step = bytes > 1000 ? 173 : 1; /* long ones take long */
+    const size_t step = bytes > 1000 ? 173 : 1; /* sample long proofs to save time */
     for (size_t at = 0; at < bytes; at += step) {
         assert_int_equal(cr_state_proof_check(&top, &model.keys[i], entry, proof, at),
                          CR_ERR_TRUNCATED);

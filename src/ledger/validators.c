@@ -150,14 +150,14 @@ bool cr_validators_hash_of(const struct cr_genesis *genesis, const struct cr_sta
     return true;
 }
 
-/* ---- what may follow what ---- */
+/* ---- allowed committee changes ---- */
 
 struct sums {
     uint64_t total, largest;
     uint32_t members;
 };
 
-/* False: 2^63 or more. */
+/* False: the total stake is 2^63 or more. */
 static bool sum(const struct cr_entry_committee *committee, struct sums *out)
 {
     *out = (struct sums){0};
@@ -171,9 +171,10 @@ static bool sum(const struct cr_entry_committee *committee, struct sums *out)
     return true;
 }
 
-/* Validators whose stake is unchanged must be a quorum of both epochs. Then they make progress
- * until new validators have caught up, and the old epoch cannot fork unless one of them lies. Three
- * or fewer members tolerate no fault anyway, so they may change one validator at a time. */
+/* The stake that stays in place must be a quorum of both epochs. Then its holders make progress
+ * until new validators have caught up, and the old epoch cannot fork unless one of them is
+ * Byzantine. Three or fewer members tolerate no fault anyway, so they may change one validator at a
+ * time. */
 static bool change_fits(const struct cr_entry_committee *now, const struct cr_entry_committee *next,
                         const struct sums *before, const struct sums *after)
 {

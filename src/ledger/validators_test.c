@@ -60,8 +60,8 @@ static void expect_stakes(const struct world *world, uint64_t epoch, uint32_t co
 #define EXPECT_STAKES(world, epoch, ...) \
     expect_stakes(world, epoch, CR_COUNT_OF(((uint64_t[]){__VA_ARGS__})), (uint64_t[]){__VA_ARGS__})
 
-/* Goal: a change stands in the state at once and counts from the next epoch on; the table of every
- * epoch that there was can still be told, and the new one is under the origin of its epoch. */
+/* Goal: a change is stored at once and takes effect in the next epoch. The tables of past epochs
+ * stay readable, and the origin of the new epoch covers the new table. */
 static void changes_count_from_the_next_epoch(void **state)
 {
     (void)state;
@@ -78,12 +78,12 @@ static void changes_count_from_the_next_epoch(void **state)
     assert_int_equal(run_stake(world, 1, 0), CR_RESULT_OK);
     EXPECT_STAKES(world, 2, 10, 10, 10, 10, 7);
     close_epoch(world);
-    close_epoch(world); /* and nothing happens */
+    close_epoch(world); /* an epoch without changes */
     EXPECT_STAKES(world, 1, 10, 10, 10, 10);
     EXPECT_STAKES(world, 2, 10, 10, 10, 10, 7);
     EXPECT_STAKES(world, 3, 10, 0, 10, 10, 7);
     EXPECT_STAKES(world, 4, 10, 0, 10, 10, 7);
-    EXPECT_STAKES(world, 5, 10, 0, 10, 10, 7); /* what would be */
+    EXPECT_STAKES(world, 5, 10, 0, 10, 10, 7); /* the pending next epoch */
 
     static struct cr_genesis_validator all[CR_VALIDATORS_MAX];
     assert_int_equal(cr_validators_list(&world->genesis, &world->host.state, 4, all), 5);
@@ -100,8 +100,8 @@ static void changes_count_from_the_next_epoch(void **state)
     world_close(world);
 }
 
-/* Goal: the table of an epoch of protocol 2 is hashed as validators.h says, its protocol with it,
- * and so stands in the state of a chain without an operator, too. */
+/* Goal: in protocol 2 the table hash covers the protocol number, as validators.h says, and the
+ * table is stored even on a chain without an operator. */
 static void the_table_covers_the_protocol(void **state)
 {
     (void)state;
@@ -134,7 +134,7 @@ static void the_table_covers_the_protocol(void **state)
     world_close(world);
 }
 
-/* Goal: only the operator, and only when there is one. */
+/* Goal: only the operator may change validators; without an operator, nobody may. */
 static void nobody_else_may(void **state)
 {
     (void)state;
@@ -179,22 +179,22 @@ static void duplicates_are_refused(void **state)
     }
     tx_begin(world, OPERATOR, 0);
     tx_add(world, 9, 0);
-    tx_add(world, 9, 0); /* the one before, in the same transaction */
+    tx_add(world, 9, 0); /* a duplicate within one transaction */
     assert_int_equal(tx_run(world), CR_RESULT_KNOWN_VALIDATOR);
     EXPECT_STAKES(world, 2, 10, 10, 10, 10, 0); /* all or nothing */
     world_close(world);
 }
 
-/* Goal: those whose stake stays are a quorum before and after; so one of four may leave or come in
- * an epoch, and two may not. Several changes of one epoch count together, and against its
- * beginning: taking one back makes room. */
+/* Goal: the stake that stays is a quorum of both epochs, which limits how much may join or leave.
+ * The changes of an epoch are summed relative to its start, so undoing one makes room for
+ * another. */
 static void a_change_is_bounded(void **state)
 {
     (void)state;
     struct world *world = open_with(MEMBERS, true);
     assert_int_equal(run_add(world, 4, 10), CR_RESULT_OK);
     assert_int_equal(run_add(world, 5, 10), CR_RESULT_CHANGE_TOO_LARGE);
-    assert_int_equal(run_add(world, 5, 0), CR_RESULT_OK); /* without a voice */
+    assert_int_equal(run_add(world, 5, 0), CR_RESULT_OK); /* without stake */
     assert_int_equal(run_stake(world, 0, 0), CR_RESULT_OK);
     assert_int_equal(run_stake(world, 1, 6), CR_RESULT_CHANGE_TOO_LARGE);
     assert_int_equal(run_stake(world, 1, 9), CR_RESULT_OK); /* F of 40 is 13 */
@@ -209,8 +209,7 @@ static void a_change_is_bounded(void **state)
     world_close(world);
 }
 
-/* Goal: a seat is its validator's for ever: who comes next has the next one, and who left comes
- * back to its own. */
+/* Goal: seats are permanent. A new validator gets the next seat; a returning one gets its own. */
 static void seats_stay(void **state)
 {
     (void)state;
@@ -230,8 +229,8 @@ static void seats_stay(void **state)
     world_close(world);
 }
 
-/* Goal: F is below a third, and each bound counts by the epoch that the rule names. Method: changes
- * of just a third of a total that three divides. */
+/* Goal: F is strictly below a third, and each bound uses the F of the epoch that its rule names.
+ * Method: changes of exactly a third of a total divisible by three. */
 static void a_third_is_too_much(void **state)
 {
     (void)state;
@@ -254,7 +253,7 @@ static void a_third_is_too_much(void **state)
     world_close(world);
 }
 
-/* Goal: what comes is not set off against what goes. */
+/* Goal: added and removed stake are bounded separately and do not cancel out. */
 static void coming_and_going_are_bounded_apart(void **state)
 {
     (void)state;
@@ -268,7 +267,7 @@ static void coming_and_going_are_bounded_apart(void **state)
     world_close(world);
 }
 
-/* Goal: 2^63 are too many, though nobody holds more than F of them. */
+/* Goal: a total stake of 2^63 is rejected, even if no validator holds more than F. */
 static void the_sum_has_a_limit(void **state)
 {
     (void)state;
@@ -292,11 +291,12 @@ static void impossible_tables_are_refused(void **state)
     for (uint32_t number = MEMBERS; number < CR_VALIDATORS_MAX; number++)
         assert_int_equal(run_add(world, number, 0), CR_RESULT_OK);
     assert_int_equal(run_add(world, CR_VALIDATORS_MAX, 0), CR_RESULT_VALIDATORS_LIMIT);
-    assert_int_equal(run_add(world, 5, 0), CR_RESULT_KNOWN_VALIDATOR); /* that comes first */
+    /* Checked before the limit. */
+    assert_int_equal(run_add(world, 5, 0), CR_RESULT_KNOWN_VALIDATOR);
     world_close(world);
 }
 
-/* Goal: three or fewer tolerate nothing; there one comes at a time, and none leaves. */
+/* Goal: up to three members tolerate no fault; one validator may join per epoch, and none leave. */
 static void small_chains_grow(void **state)
 {
     (void)state;
@@ -308,14 +308,14 @@ static void small_chains_grow(void **state)
     assert_int_equal(run_add(world, 2, 10), CR_RESULT_OK);
     close_epoch(world);
     assert_int_equal(run_add(world, 3, 10), CR_RESULT_OK);
-    assert_int_equal(run_stake(world, 0, 11), CR_RESULT_CHANGE_TOO_LARGE); /* four, but not yet */
+    assert_int_equal(run_stake(world, 0, 11), CR_RESULT_CHANGE_TOO_LARGE); /* still three members */
     close_epoch(world);
     assert_int_equal(run_stake(world, 3, 0), CR_RESULT_VALIDATORS_LIMIT);
     EXPECT_STAKES(world, 4, 10, 10, 10, 10);
     world_close(world);
 }
 
-/* Goal: each of independent operations has its own fate, and one that fails changes nothing. */
+/* Goal: independent operations succeed or fail separately, and a failed one changes nothing. */
 static void independent_operations_do_not_mix(void **state)
 {
     (void)state;

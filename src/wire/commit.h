@@ -21,27 +21,28 @@ enum cr_row {
     CR_ROW_CLASSIC = 1,
 };
 
-/* Which agreed rules an epoch has (docs/protocol.md 6.9); 0 counts as 1. Protocol 2 is a draft:
- * until it is frozen, each change of its rules raises its number, and only this draft is known. */
+/* The protocol version of an epoch (docs/protocol.md 6.9); 0 counts as 1. Protocol 2 is a draft:
+ * until it is frozen, each change of its rules raises its number, and only the latest draft is
+ * supported. */
 enum cr_protocol {
     CR_PROTOCOL_1 = 1,
     CR_PROTOCOL_2 = 1002,
 };
 
-/* Where an epoch begins: behind the closing commit of the one before; the first behind the genesis,
- * which is commit 0 with a digest of zeros. */
+/* The start of an epoch: the closing commit of the previous epoch. The first epoch starts at the
+ * genesis, which is commit 0 with a zero digest. */
 struct cr_epoch {
     uint64_t number; /* 1 is the first */
     uint64_t index;
     struct cr_hash digest;
     struct cr_hash effects_digest; /* of that commit: all results and writes up to it */
-    struct cr_hash committee;      /* the table of its validators (ledger/validators.h) */
+    struct cr_hash committee;      /* hash of the validator table (ledger/validators.h) */
     uint64_t timestamp_ms;
 };
 
 /* Trusted checkpoint: an epoch that a trusted party gave the operator (docs/protocol.md 6.8). */
 struct cr_trusted_epoch {
-    uint64_t number; /* 0: none. Epoch 1 is never one: the genesis defines it */
+    uint64_t number; /* 0: none. Never 1: the genesis defines that epoch */
     struct cr_hash origin;
 };
 
@@ -54,7 +55,7 @@ struct cr_commit {
     uint32_t leader_round;
     uint32_t gc_round;     /* horizon after this commit */
     uint64_t schedule;     /* number of the leader schedule that decided it */
-    uint64_t timestamp_ms; /* agreed: stake-weighted median, never falling */
+    uint64_t timestamp_ms; /* stake-weighted median, never decreasing */
     uint32_t leaders_count;
     const struct cr_ref *leaders; /* ascending position in the schedule */
     uint32_t vertices_count;
@@ -62,7 +63,7 @@ struct cr_commit {
 };
 
 size_t cr_commit_bytes(const struct cr_commit *commit);
-/* A commit that would not decode is a bug of ours. Returns cr_commit_bytes(commit). */
+/* Asserts that the commit is well-formed. Returns cr_commit_bytes(commit). */
 size_t cr_commit_encode(const struct cr_commit *commit, uint8_t *bytes, size_t bytes_max);
 /* BLAKE3 of the encoding, computed without a buffer. */
 struct cr_hash cr_commit_digest(const struct cr_commit *commit);
@@ -71,7 +72,7 @@ struct cr_hash cr_commit_digest(const struct cr_commit *commit);
 struct cr_commit_view {
     struct cr_commit head; /* without its lists */
     const uint8_t *leaders, *vertices;
-    const uint8_t *bytes; /* all of it */
+    const uint8_t *bytes; /* the whole encoding */
     size_t bytes_count;
 };
 /* Checks the form as cr_commit_decode does. Views point into `bytes`; `out` is written only on

@@ -9,7 +9,7 @@ enum { REFS = 40 };
 static struct cr_ref given[REFS];
 static uint8_t bytes[4096];
 
-/* Goal: what was encoded comes back; nothing shorter, longer or newer does. */
+/* Goal: a record round-trips; truncation, trailing bytes and a newer version are rejected. */
 static void round_trip(void **state)
 {
     (void)state;

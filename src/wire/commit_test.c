@@ -49,7 +49,7 @@ static void decode_and_encode_are_inverse(void **state)
     }
 }
 
-/* Goal: no other length, no list that does not fit. */
+/* Goal: wrong lengths are rejected, and so are lists that do not fit the caller's array. */
 static void lengths(void **state)
 {
     (void)state;
@@ -64,7 +64,8 @@ static void lengths(void **state)
     assert_int_equal(decode(bytes, count, 7, &commit), CR_OK);
 }
 
-/* Goal: one encoding for each commit. Method: every bit flipped: refused, or encodes to it. */
+/* Goal: one encoding for each commit. Method: flip every bit; the result is rejected or re-encodes
+ * to the same bytes. */
 static void flipped_bits_fail_or_stay(void **state)
 {
     (void)state;
@@ -99,7 +100,7 @@ static void leaders_have_a_cap(void **state)
     assert_int_equal(decode(bytes, count + CR_REF_BYTES, REFS, &commit), CR_ERR_MALFORMED);
 }
 
-/* Goal: each rule of form is enforced, and ours to keep. */
+/* Goal: the decoder enforces each format rule, and the encoder asserts a well-formed commit. */
 static void each_rule_is_enforced(void **state)
 {
     (void)state;

@@ -10,7 +10,7 @@ const uint8_t *cr_read_bytes(struct cr_reader *reader, size_t count)
         reader->bad = true;
         return NULL;
     }
-    if (count == 0) return (const uint8_t *)""; /* `bytes` of nothing may be NULL */
+    if (count == 0) return (const uint8_t *)""; /* `bytes` may be NULL for empty input */
     const uint8_t *view = reader->bytes + reader->position;
     reader->position += count;
     return view;

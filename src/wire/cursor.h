@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cursor.h: the one way raw bytes are read and written. A cursor never passes its end: after the
- * first short read it is `bad` and yields zeros, so that a decoder checks once, at its end. */
+/* cursor.h: bounds-checked reading and writing of raw bytes. A cursor never passes its end: after
+ * the first short read it is `bad` and yields zeros, so that a decoder checks once, at its end. */
 #ifndef CR_WIRE_CURSOR_H
 #define CR_WIRE_CURSOR_H
 
@@ -10,7 +10,7 @@ struct cr_reader {
     const uint8_t *bytes; /* borrowed */
     size_t count;
     size_t position;
-    bool bad; /* something was missing */
+    bool bad; /* a read went past the end */
 };
 
 static inline struct cr_reader cr_reader_of(const uint8_t *bytes, size_t count)

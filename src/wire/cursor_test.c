@@ -26,7 +26,7 @@ static void short_reads_give_zero_and_stay_bad(void **state)
     }
 }
 
-/* Goal: lengths near SIZE_MAX and inputs of NULL are no trap. */
+/* Goal: lengths near SIZE_MAX and inputs of NULL are handled safely. */
 static void extreme_lengths(void **state)
 {
     (void)state;
@@ -44,7 +44,6 @@ static void extreme_lengths(void **state)
     assert_true(nothing.bad);
 }
 
-/* Goal: what is written is read. */
 static void writes_are_read_back(void **state)
 {
     (void)state;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* doc_sample.h: reads the examples of docs/wire.md, so that tests can hold them against the code.
- * For tests only, behind cmocka.h; they are compiled with CR_SOURCE_DIR. An example is ```hex NAME,
- * then lines of bytes; what follows ';' is comment. */
+/* doc_sample.h: reads the examples of docs/wire.md, so that tests can compare them with the code.
+ * For tests only, included after cmocka.h and compiled with CR_SOURCE_DIR. An example is ```hex
+ * NAME, then lines of bytes; what follows ';' is comment. */
 #ifndef CR_WIRE_DOC_SAMPLE_H
 #define CR_WIRE_DOC_SAMPLE_H
 
@@ -10,7 +10,7 @@
 
 #include "base/base.h"
 
-/* Appends the bytes of a line to the `count` that are there; returns how many there are then. */
+/* Appends the bytes of a line at out[count]; returns the new count. */
 static inline size_t cr_doc_line(const char *line, uint8_t *out, size_t count, size_t out_bytes)
 {
     for (size_t i = 0; line[i] != 0 && line[i] != ';' && line[i] != '\n';) {

@@ -60,7 +60,7 @@ void cr_epoch_cert_write(struct cr_writer *writer, const struct cr_epoch_cert *c
     cr_write_bytes(writer, cert->votes, (size_t)cert->votes_count * CR_EPOCH_VOTE_BYTES);
 }
 
-/* ---- two ends of one epoch ---- */
+/* ---- evidence of conflicting epoch votes ---- */
 
 enum { LONE_VOTE_BYTES = CR_EPOCH_CERT_HEAD_BYTES + CR_EPOCH_VOTE_BYTES };
 

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* epoch_cert.h: what the validators of an epoch sign about its end: votes, and a quorum of them.
+/* epoch_cert.h: votes on how an epoch ended, and certificates (a quorum of votes).
  *
  * encoded, little-endian:
  *   epoch u64 | index u64 | commit digest[32] | effects digest[32] | committee[32]
  *   | count u16 | count x {seat u16 | signature[3309]}
- * `epoch` is the one that begins, `committee` its table of validators (ledger/validators.h); the
- * seats ascend, and are those of the epoch that ends. What is signed, by ML-DSA-65 with the FIPS
- * 204 context "creto/epoch/1", is the origin of the epoch that begins (consensus/committee.h): a
- * hash over all this and the genesis id.
+ * `epoch` is the one that begins, `committee` the hash of its validator table
+ * (ledger/validators.h); the seats ascend, and are those of the epoch that ends. What is signed, by
+ * ML-DSA-65 with the FIPS 204 context "creto/epoch/1", is the origin of the epoch that begins
+ * (consensus/committee.h): a hash over all this and the genesis id.
  *
- * Proof that a validator has signed two ends of one epoch:
+ * Proof that a validator has signed two different ends of one epoch:
  *   tag "CEV2" | two of the above, with one vote each
- * Both are of one epoch and of one seat, and the bytes before the votes differ: those of the first
- * are the lower ones. Pure. */
+ * Both have the same epoch and seat. The bytes before the votes differ, and the lower bytes come
+ * first. Pure. */
 #ifndef CR_WIRE_EPOCH_CERT_H
 #define CR_WIRE_EPOCH_CERT_H
 
@@ -32,12 +32,12 @@ _Static_assert((int)CR_EPOCH_CERT_BYTES_MAX < (int)CR_FRAME_BYTES_MAX,
 #define CR_EPOCH_CONTEXT_BYTES (sizeof CR_EPOCH_CONTEXT - 1)
 
 struct cr_epoch_cert {
-    struct cr_epoch epoch; /* the one that begins; without its time */
+    struct cr_epoch epoch; /* the epoch that begins; timestamp_ms is not set */
     uint32_t votes_count;
     const uint8_t *votes; /* borrowed: as they are encoded */
 };
 
-/* The i-th vote; the signature is a view of CR_MLDSA65_SIG_BYTES. */
+/* Returns the seat of vote i; `signature` receives a view of CR_MLDSA65_SIG_BYTES. */
 uint32_t cr_epoch_cert_vote(const struct cr_epoch_cert *cert, uint32_t i,
                             const uint8_t **signature);
 

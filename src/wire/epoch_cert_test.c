@@ -43,7 +43,7 @@ static enum cr_err read(size_t count, struct cr_epoch_cert *out)
     return err;
 }
 
-/* Goal: read gives what was written, of no vote, of three, of all seats. */
+/* Goal: certificates with 0, 1, 3 and the maximum number of votes round-trip. */
 static void read_gives_what_was_written(void **state)
 {
     (void)state;
@@ -64,7 +64,7 @@ static void read_gives_what_was_written(void **state)
     }
 }
 
-/* Goal: every cut is refused. */
+/* Goal: every truncation is rejected. */
 static void truncated(void **state)
 {
     (void)state;
@@ -75,8 +75,8 @@ static void truncated(void **state)
         assert_int_equal(read(cut, &got), CR_ERR_TRUNCATED);
 }
 
-/* Goal: the form. A signer that is named twice, or out of order, is refused: no quorum can be made
- * of one vote. Neither is there a first epoch, a commit 0, a seat that nobody can have. */
+/* Goal: duplicate or unordered signers are rejected, so one vote cannot make a quorum. Epoch 1,
+ * commit 0 and seats out of range are rejected too. */
 static void form(void **state)
 {
     (void)state;
@@ -108,7 +108,7 @@ static void form(void **state)
     assert_int_equal(read(sizeof bytes, &got), CR_ERR_TOO_BIG);
 }
 
-/* ---- two ends of one epoch ---- */
+/* ---- evidence of conflicting epoch votes ---- */
 
 static struct cr_epoch_cert lone_vote(uint32_t seat, uint8_t end)
 {
@@ -138,7 +138,7 @@ static void evidence_of_two_ends(void **state)
     assert_int_equal(got.votes[1].epoch.effects_digest.bytes[31], 2);
 
     struct cr_epoch_cert other = b;
-    other.epoch = a.epoch; /* another signature of the same */
+    other.epoch = a.epoch; /* a second signature of the same content */
     assert_int_equal(cr_epoch_evidence_encode(&a, &other, back), 0);
     other = b;
     other.epoch.number++;
@@ -165,7 +165,7 @@ static void bad_evidence(void **state)
     assert_int_equal(cr_epoch_evidence_decode(good, sizeof good, &got), CR_ERR_MALFORMED);
     for (size_t at = 0; at < CR_EPOCH_EVIDENCE_BYTES; at++) {
         const size_t in = at < 4 ? 0 : (at - 4) % LONE;
-        /* What is signed may be anything, as long as the first is the lower one. */
+        /* Skip the signed fields: any value is valid as long as the two votes stay ordered. */
         if (at >= 4 && in >= 8 && in < CR_EPOCH_CERT_HEAD_BYTES - 2) continue;
         if (at >= 4 && in >= CR_EPOCH_CERT_HEAD_BYTES + 2) continue;
         memcpy(bad, good, sizeof bad);

@@ -40,7 +40,7 @@ const char *cr_conflict_name(enum cr_conflict conflict)
     return "none";
 }
 
-/* CR_OK: the two conflict, and stand in canonical order. */
+/* CR_OK: the two conflict, and are in canonical order. */
 static enum cr_err check_pair(const struct cr_vertex *first, const struct cr_vertex *second)
 {
     if (cr_header_conflict(&first->header, &second->header) == CR_CONFLICT_NONE)

@@ -77,7 +77,8 @@ static void what_proves_nothing(void **state)
     assert_int_equal(cr_evidence_decode(bytes, count, &evidence), CR_ERR_MALFORMED);
 }
 
-/* Goal: two rounds conflict by what they attest of one index, be it 0, the same, or another. */
+/* Goal: headers of different rounds conflict only if they attest different digests for the same
+ * nonzero index. */
 static void statements_conflict(void **state)
 {
     (void)state;

@@ -10,10 +10,10 @@ struct cr_guard_record {
     uint32_t round; /* 0: nothing signed yet */
     struct cr_hash digest;
     uint64_t log_sequence; /* everything up to here was durable when this was written */
-    bool lost; /* the key may have signed more than this: a copy, or made in place of one gone */
+    bool lost; /* the key may have signed more: this record is a copy or replaces a lost one */
 };
 
-/* Whether it is of a vertex; else its round only counts as signed (docs/protocol.md 4.5). */
+/* False: the record names no vertex and only marks its round as signed (docs/protocol.md 4.5). */
 static inline bool cr_guard_names_vertex(const struct cr_guard_record *record)
 {
     return !cr_hash_is_zero(&record->digest);

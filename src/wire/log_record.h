@@ -19,11 +19,11 @@ struct cr_log_position {
     uint32_t offset;   /* of the record in it */
 };
 
-/* Where a log begins whose oldest commits were pruned, or skipped by a state sync. */
+/* The start of a log after its oldest commits were pruned, or skipped by a state sync. */
 struct cr_log_floor {
     uint64_t commit;                 /* the log has all commits after this one; 0: it is whole */
     struct cr_log_position position; /* they and their vertices lie here or later */
-    /* The history up to `commit` has passed this checkpoint. The log cannot show that any more. */
+    /* The history up to `commit` matched this checkpoint; the pruned log can no longer prove it. */
     struct cr_trusted_epoch trusted;
 };
 

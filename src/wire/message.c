@@ -6,8 +6,8 @@
 #include "wire/payload.h"
 #include "wire/ref.h"
 
-/* All of these are called with what is behind the type; CR_OK leaves it to the caller to see that
- * nothing is left. */
+/* The read_* functions start after the type byte. On CR_OK the caller must still check for
+ * truncation and trailing bytes. */
 
 static enum cr_err read_vertex(struct cr_reader *reader, struct cr_message *out)
 {
@@ -146,7 +146,7 @@ enum cr_err cr_message_decode(const uint8_t *bytes, size_t count, struct cr_mess
     if (count == 0) return CR_ERR_TRUNCATED;
     if (count > CR_FRAME_BYTES_MAX) return CR_ERR_TOO_BIG;
     struct cr_reader reader = cr_reader_of(bytes, count);
-    /* Most messages have no `refs`, which are most of it. */
+    /* Do not zero `refs`: it is most of the struct, and only FETCH uses it. */
     struct cr_message message __attribute__((uninitialized));
     memset(&message, 0, offsetof(struct cr_message, refs));
     message.type = (enum cr_message_type)cr_read_le(&reader, 1);
@@ -203,7 +203,7 @@ static void write_fetch(struct cr_writer *writer, const struct cr_message *messa
 static void write_sync(struct cr_writer *writer, const struct cr_message *message)
 {
     CR_ASSERT(message->from_commit >= 1);
-    CR_ASSERT(message->to_commit >= message->from_commit - 1); /* that many: leftovers */
+    CR_ASSERT(message->to_commit >= message->from_commit - 1); /* equal: 0 commits */
     CR_ASSERT(message->to_commit - (message->from_commit - 1) <= CR_SYNC_COMMITS_MAX);
     cr_write_le(writer, message->from_commit, 8);
     cr_write_le(writer, message->to_commit - message->from_commit + 1, 2);

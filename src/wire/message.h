@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* message.h: what validators say to each other above the transport: one message per frame.
+/* message.h: the messages between validators, one per transport frame.
  *
  * frame = type u8 | body
  *   VERTEX  1  encoded vertex (wire/vertex.h), pushed or answering FETCH
@@ -8,20 +8,21 @@
  *              | oldest_commit u64 (the first commit this peer can serve)
  *   FETCH   3  count u16 | count x ref {round u32, author u16, digest[32]}
  *   SYNC    4  from_commit u64 | commits u16 | skip u32        (asks for a range of old commits;
- *              of none: for the leftovers of from_commit, docs/protocol.md 8.4)
+ *              0 commits: for the uncommitted vertices of from_commit, docs/protocol.md 8.4)
  *   RANGE   5  from_commit u64 | to_commit u64 | count u32 | skip u32 | records u8 | leftovers u8
  *              | records x {bytes u32, commit record} | count x {bytes u32, encoded vertex}
  *              records (wire/commit.h) of commits from..to, and their vertices in linear order;
- *              to < from: "cannot serve", count 0; leftovers 1: it answers a SYNC of no commits
- *   PROBE   6  nonce u64 | epoch u64 | round u32   (what has my key signed, and what have you?)
+ *              to < from: "cannot serve" if count is 0, else part of a commit (to = from - 1);
+ *              leftovers 1: answers a SYNC of 0 commits
+ *   PROBE   6  nonce u64 | epoch u64 | round u32   (asks what both sides have signed)
  *   PROBE_REPLY 7  nonce u64 | epoch u64 | round u32 | round_of_receiver u32 | recovering u8
  *   EPOCH_VOTE 8  certificate with one vote, the sender's (wire/epoch_cert.h)
- *   EPOCH_CERT 9  certificate; with no vote: asks for that of its epoch
+ *   EPOCH_CERT 9  certificate; without votes, a request for that epoch's certificate
  *
  * Form: 1..CR_FETCH_REFS_MAX references with authors < CR_VALIDATORS_MAX; from_commit >= 1;
  * 0..CR_SYNC_COMMITS_MAX commits, as many records at most; vertices of 1..CR_VERTEX_BYTES_MAX
- * bytes. Records and vertices are not looked into: what they say together is core/range.h.
- * leftovers and recovering are 0 or 1.
+ * bytes. Records and vertices are opaque here: core/range.h checks them. leftovers and recovering
+ * are 0 or 1.
  */
 #ifndef CR_WIRE_MESSAGE_H
 #define CR_WIRE_MESSAGE_H
@@ -43,7 +44,7 @@ enum cr_message_type {
 };
 
 struct cr_status {
-    uint64_t epoch;             /* that the sender is in: the rounds below are of it */
+    uint64_t epoch;             /* the sender's epoch; the rounds below belong to it */
     uint32_t round;             /* of the sender's newest own vertex */
     uint32_t round_of_receiver; /* highest round of the receiver's vertices the sender accepted */
     uint32_t gc_round;
@@ -54,17 +55,17 @@ struct cr_status {
 
 /* A node that has just started asks what it may have signed (docs/protocol.md 4.8). */
 struct cr_probe {
-    uint64_t nonce; /* of this start: an answer to an earlier one says nothing */
-    uint64_t epoch; /* that the sender is in */
-    uint32_t round; /* highest round that it knows to be signed by its key */
+    uint64_t nonce; /* new at each start, so that stale replies can be ignored */
+    uint64_t epoch; /* the sender's epoch */
+    uint32_t round; /* highest round that the sender knows its key has signed */
 };
 
 struct cr_probe_reply {
     uint64_t nonce;
-    uint64_t epoch;             /* that the replier is in */
-    uint32_t round;             /* it has signed nothing above this in that epoch */
-    uint32_t round_of_receiver; /* it has accepted no vertex of the receiver above this */
-    bool recovering;            /* it does not know what it has signed: round says nothing */
+    uint64_t epoch;             /* the replier's epoch */
+    uint32_t round;             /* the replier has signed no higher round in that epoch */
+    uint32_t round_of_receiver; /* highest round that the replier accepted from the receiver */
+    bool recovering;            /* the replier has lost its signing state: ignore `round` */
 };
 
 struct cr_message {
@@ -93,8 +94,8 @@ struct cr_message {
  * of `refs` as there are. Views point into `bytes`. */
 CR_MUST_CHECK enum cr_err cr_message_decode(const uint8_t *bytes, size_t count,
                                             struct cr_message *out);
-/* Exact size of the encoding, and the encoding. VERTEX and RANGE copy their views. A message that
- * would not decode is a bug of ours. */
+/* Exact size of the encoding, and the encoding. VERTEX and RANGE copy their views. Encoding asserts
+ * that the message is well-formed. */
 size_t cr_message_bytes(const struct cr_message *message);
 size_t cr_message_encode(const struct cr_message *message, uint8_t *bytes, size_t bytes_max);
 

@@ -17,7 +17,7 @@ static enum cr_err decode(const uint8_t *encoded, size_t count, struct cr_messag
     return err;
 }
 
-/* Lengths before items of up to `max` bytes; returns all bytes. */
+/* Writes `count` length-prefixed items of up to `max` bytes; returns the total length. */
 static uint32_t sample_list(struct cr_prng *prng, uint8_t *to, uint32_t count, uint32_t max)
 {
     uint32_t total = 0;
@@ -124,7 +124,7 @@ static void decode_and_encode_are_inverse(void **state)
         assert_true(got.records_count == message.records_count);
         assert_int_equal(cr_message_encode(&got, again, sizeof again), count);
         assert_memory_equal(again, bytes, count);
-        if (type == CR_MESSAGE_VERTEX) continue; /* any length is one */
+        if (type == CR_MESSAGE_VERTEX) continue; /* its body has no fixed length */
         for (size_t cut = 0; cut < count; cut++)
             assert_int_not_equal(decode(bytes, cut, &got), CR_OK);
         bytes[count] = 0;
@@ -132,7 +132,8 @@ static void decode_and_encode_are_inverse(void **state)
     }
 }
 
-/* Goal: one encoding for each message. Method: every bit flipped: refused, or encodes to it. */
+/* Goal: one encoding for each message. Method: flip every bit; the result is rejected or re-encodes
+ * to the same bytes. */
 static void flipped_bits_fail_or_stay(void **state)
 {
     (void)state;
@@ -194,8 +195,8 @@ static void caps(void **state)
     assert_int_equal(decode_parts(CR_MESSAGE_SYNC, UINT64_MAX, 8, 2, 2), CR_ERR_MALFORMED);
 }
 
-/* Goal: RANGE: a refusal is empty, a part is of the first commit, a range is not longer than
- * allowed, vertices fill it. */
+/* Goal: the format of RANGE. A refusal has no vertices, a partial answer belongs to from_commit,
+ * the number of commits is limited, and the vertices fill the frame exactly. */
 static void ranges(void **state)
 {
     (void)state;
@@ -225,7 +226,7 @@ static void ranges(void **state)
     cr_store_le(bytes + 9, 9, 8);
     assert_int_equal(decode(bytes, 32, &got), CR_OK);
 
-    cr_store_le(bytes + 25, 1, 2); /* the vertex was a record, and one vertex lacks */
+    cr_store_le(bytes + 25, 1, 2); /* the vertex is read as a record, so a vertex is missing */
     assert_int_equal(decode(bytes, 32, &got), CR_ERR_MALFORMED);
     cr_store_le(bytes + 17, 0, 4);
     assert_int_equal(decode(bytes, 32, &got), CR_OK);
@@ -250,7 +251,7 @@ static void ranges(void **state)
     cr_store_le(bytes + 26, 2, 1);
     assert_int_equal(decode(bytes, count, &got), CR_ERR_MALFORMED);
     cr_store_le(bytes + 26, 1, 1);
-    cr_store_le(bytes + 9, 9, 8); /* leftovers are in no commit */
+    cr_store_le(bytes + 9, 9, 8); /* uncommitted vertices cannot span a commit */
     assert_int_equal(decode(bytes, count, &got), CR_ERR_MALFORMED);
 
     struct cr_prng prng = cr_prng_stream(3, 5, 1);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* profile.h: who a validator is, for as long as the chain lives: everything but its stake.
+/* profile.h: the permanent identity of a validator: everything but its stake.
  *
  *   name_bytes u8 | name | address_bytes u8 | address | consensus key[1952] | transport key[1952]
  *
@@ -18,7 +18,7 @@ enum {
 struct cr_profile {
     char name[CR_NAME_BYTES_MAX + 1];
     char address[CR_ADDRESS_BYTES_MAX]; /* where peers dial */
-    const uint8_t *consensus_key;       /* ML-DSA-65; views, as the other */
+    const uint8_t *consensus_key;       /* both keys are ML-DSA-65, and borrowed */
     const uint8_t *transport_key;
 };
 

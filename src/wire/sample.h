@@ -87,8 +87,8 @@ static inline void cr_sample_header(struct cr_prng *prng, uint32_t validators,
     cr_sample_links(prng, out);
 }
 
-/* Header, a signature of noise and the payload that the header tells of: noise of up to 99 bytes.
- * Returns the count; `bytes` needs CR_HEADER_BYTES_MAX. */
+/* A header, a random signature and a random payload of up to 99 bytes. Returns the count; `bytes`
+ * needs CR_HEADER_BYTES_MAX. */
 static inline size_t cr_sample_vertex(struct cr_prng *prng, uint32_t validators, uint8_t *bytes,
                                       struct cr_header *header)
 {
@@ -106,8 +106,8 @@ static inline size_t cr_sample_vertex(struct cr_prng *prng, uint32_t validators,
     return head + header->payload_bytes;
 }
 
-/* Two vertices of one author and round, heads only, behind each other; `*count` is the first one's
- * length. Returns that of both; `bytes` needs 2 * CR_HEADER_BYTES_MAX. */
+/* Writes two vertex heads with the same author and round, back to back. `*count` receives the
+ * length of the first. Returns the total length; `bytes` needs 2 * CR_HEADER_BYTES_MAX. */
 static inline size_t cr_sample_copies(struct cr_prng *prng, uint32_t validators, uint8_t *bytes,
                                       size_t *count)
 {
@@ -163,7 +163,7 @@ static inline void cr_sample_op(struct cr_prng *prng, enum cr_op_type type, uint
         out->key = space;
         out->key_bytes = 1 + (uint32_t)cr_prng_below(prng, CR_STATE_KEY_BYTES_MAX);
         return;
-    case CR_OP_EVIDENCE: /* noise: a transaction does not look into it */
+    case CR_OP_EVIDENCE: /* random bytes: the transaction decoder does not parse them */
         out->value = space;
         out->value_bytes = 1 + (uint32_t)cr_prng_below(prng, 599);
         return;
@@ -181,7 +181,7 @@ static inline void cr_sample_op(struct cr_prng *prng, enum cr_op_type type, uint
 }
 
 /* `ops_count` operations of all types in turn, beginning with `type`. Returns the count; `bytes`
- * needs 5000 and 4100 for each operation. */
+ * needs 5000 bytes plus 4100 per operation. */
 static inline size_t cr_sample_tx(struct cr_prng *prng, enum cr_op_type type, uint32_t ops_count,
                                   uint8_t *bytes, size_t bytes_max)
 {

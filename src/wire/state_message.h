@@ -13,8 +13,8 @@
 enum cr_state_type { CR_STATE_GET = 10, CR_STATE_ANSWER = 11 };
 
 enum cr_state_what {
-    /* number: an epoch that the receiver has proven. Request: its trusted epoch u64, or 0. Answer:
-     * the proof of a later epoch (host/snapshot_proof.h). */
+    /* number: the epoch that the serving peer has proven so far. Request: the requester's trusted
+     * epoch u64, or 0. Answer: the proof of a later epoch (host/snapshot_proof.h). */
     CR_STATE_EPOCH = 0,
     /* number: the commit of a snapshot. Request: paths. Answer: subtrees (ledger/subtree.h). */
     CR_STATE_SUBTREES = 1,
@@ -33,7 +33,7 @@ struct cr_state_message {
     struct cr_reader body; /* a view of the frame */
 };
 
-/* False: it is another frame, or malformed. */
+/* False: the frame has another type, or is malformed. */
 CR_MUST_CHECK bool cr_state_message_decode(const uint8_t *bytes, size_t count,
                                            struct cr_state_message *out);
 /* Writes all but the body. */

@@ -85,7 +85,7 @@ static enum cr_err read_validator(struct cr_reader *reader, struct op_view *op)
     return CR_OK;
 }
 
-/* CR_OK leaves the reader to say whether the bytes were enough. */
+/* On CR_OK the caller must still check the reader for truncation. */
 static enum cr_err read_body(struct cr_reader *reader, struct op_view *op)
 {
     switch (op->type) {
@@ -229,7 +229,7 @@ bool cr_tx_op_next(const struct cr_tx *tx, size_t *position, struct cr_op *out)
     reader.position = *position;
     struct op_view op;
     const enum cr_err err = read_op(&reader, &op);
-    CR_ASSERT(err == CR_OK); /* cr_tx_decode has been here */
+    CR_ASSERT(err == CR_OK); /* cr_tx_decode has checked every operation */
     *position = reader.position;
     fill_op(&op, out);
     return true;
@@ -260,7 +260,7 @@ void cr_tx_begin(struct cr_tx_builder *builder, uint8_t *bytes, size_t bytes_max
     cr_write_bytes(&writer, fields->client_id, sizeof fields->client_id);
     cr_write_le(&writer, fields->valid_until_commit, 8);
     CR_ASSERT(writer.position == AT_OPS_COUNT);
-    cr_write_le(&writer, 0, 2); /* until cr_tx_end knows */
+    cr_write_le(&writer, 0, 2); /* ops_count: cr_tx_end fills it in */
     builder->bytes_count = writer.position;
 }
 
@@ -329,7 +329,7 @@ static void write_op(struct cr_writer *writer, const struct cr_op *op)
             cr_write_hash(writer, &op->to);
         return;
     }
-    CR_UNREACHABLE(); /* op_bytes knows no other */
+    CR_UNREACHABLE(); /* op_bytes rejects unknown types */
 }
 
 void cr_tx_add(struct cr_tx_builder *builder, const struct cr_op *op)

@@ -32,21 +32,22 @@ enum {
 #define CR_TX_CONTEXT_BYTES (sizeof CR_TX_CONTEXT - 1)
 
 enum cr_tx_flags {
-    CR_TX_INDEPENDENT = 1, /* every operation has its own fate; without it all or none (ATOMIC) */
+    /* Operations succeed or fail separately; default: all or none (ATOMIC). */
+    CR_TX_INDEPENDENT = 1,
 };
 
 enum cr_op_type {
-    CR_OP_REGISTER = 1, /* makes the signer's account known: BLAKE3 of the key is the account */
+    CR_OP_REGISTER = 1, /* registers the signer's account, which is BLAKE3 of the key */
     CR_OP_TRANSFER = 2,
-    CR_OP_PUT = 3,       /* creates a record owned by the account, or changes an own one */
-    CR_OP_DELETE = 4,    /* of an own record */
-    CR_OP_EVIDENCE = 5,  /* names a validator that has signed two vertices for one round */
+    CR_OP_PUT = 3,       /* creates or updates a record owned by the signer */
+    CR_OP_DELETE = 4,    /* deletes a record owned by the signer */
+    CR_OP_EVIDENCE = 5,  /* proves that a validator has signed two conflicting vertices */
     CR_OP_VALIDATOR = 6, /* the operator adds a validator or sets the stake of one */
 };
 
 enum cr_validator_action {
     CR_VALIDATOR_ADD = 1,
-    CR_VALIDATOR_STAKE = 2, /* 0: it is no member of the next committee any more */
+    CR_VALIDATOR_STAKE = 2, /* stake 0 removes the validator from the next committee */
 };
 #define CR_STAKE_MAX UINT64_C(0x7fffffffffffffff)
 
@@ -82,11 +83,11 @@ struct cr_tx {
 /* Decodes one transaction that fills `bytes` exactly and checks the form of every operation. `out`
  * is written only on CR_OK. Computes the id; does not verify the signature. */
 CR_MUST_CHECK enum cr_err cr_tx_decode(const uint8_t *bytes, size_t count, struct cr_tx *out);
-/* The same checks without the id: cheap, for whoever only needs to know that it would decode. */
+/* The checks of cr_tx_decode, without the cost of computing the id. */
 CR_MUST_CHECK enum cr_err cr_tx_check(const uint8_t *bytes, size_t count);
 
-/* Up to CR_TX_MANY of them: as cr_tx_decode, with the ids hashed together. Where `good` is false,
- * the transaction is not to be looked at. */
+/* cr_tx_decode for up to CR_TX_MANY transactions, with the ids hashed in one batch. out[i] is
+ * undefined where good[i] is false. */
 enum { CR_TX_MANY = 64 };
 void cr_tx_decode_many(const struct cr_hash_input *views, uint32_t count, struct cr_tx *out,
                        bool *good);
@@ -107,7 +108,7 @@ struct cr_tx_builder {
     enum cr_err err;
 };
 
-/* Of `fields` chain, account, client_id, valid_until_commit and flags are used. */
+/* Uses only chain, account, client_id, valid_until_commit and flags of `fields`. */
 void cr_tx_begin(struct cr_tx_builder *builder, uint8_t *bytes, size_t bytes_max,
                  const struct cr_tx *fields);
 void cr_tx_add(struct cr_tx_builder *builder, const struct cr_op *op);

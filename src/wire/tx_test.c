@@ -51,7 +51,8 @@ static void decode_and_encode_are_inverse(void **state)
     }
 }
 
-/* Goal: together is as one by one. Method: transactions of all types and sizes, some are cut. */
+/* Goal: batch decoding equals single decoding. Method: transactions of all types and sizes, some
+ * truncated. */
 static void many_equal_single(void **state)
 {
     static uint8_t encoded[CR_TX_MANY][16 * 1024];
@@ -222,8 +223,8 @@ static void each_rule_is_enforced(void **state)
     }
 }
 
-/* Goal: the form of a VALIDATOR operation: what it does is one of two things, a stake is below
- * 2^63, a name and an address can be one, and the two keys are two. */
+/* Goal: a VALIDATOR operation needs a known action, a stake below 2^63, a valid name and address,
+ * and two different keys. */
 static void validators_have_a_form(void **state)
 {
     (void)state;

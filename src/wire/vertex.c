@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decoding is done in two walks: the first checks every rule and notes where the parts lie, the
- * second believes it and fills in the caller's header. So a refused input has written nothing, no
- * second 10 KiB header is needed, and the encoder can ask the same checks about its own result. */
+/* Decoding has two passes. The first checks every rule and locates the parts; the second fills in
+ * the caller's header without checks. So rejected input writes nothing, no second 10 KiB header is
+ * needed, and the encoder can run the same checks on its output. */
 #include "wire/vertex.h"
 
 #include <string.h>
@@ -33,7 +33,7 @@ enum {
 
     OLD_BYTES = 2 + 4 + CR_HASH_BYTES,
     SIGNATURE_HEAD_BYTES = 1 + 2,
-    /* An author has one reference, of either kind; an old one is longer. */
+    /* At most one reference per author; a reference to an old parent is the longer kind. */
     HEADER_BYTES_WORST = FIXED_BYTES + CR_VALIDATORS_MAX / 8 + CR_VALIDATORS_MAX * OLD_BYTES + 2 +
                          2 + CR_EVIDENCE_MAX * CR_HASH_BYTES,
 };
@@ -153,7 +153,7 @@ static enum cr_err check_evidence(struct cr_reader *reader, struct parts *parts)
     if (parts->evidence_count > CR_EVIDENCE_MAX) return CR_ERR_TOO_BIG;
     parts->evidence = cr_read_bytes(reader, (size_t)parts->evidence_count * CR_HASH_BYTES);
     if (!parts->evidence) return CR_ERR_TRUNCATED;
-    const uint8_t *below = zero; /* so the first is not zero either */
+    const uint8_t *below = zero; /* also rejects a zero first digest */
     for (uint32_t i = 0; i < parts->evidence_count; i++) {
         const uint8_t *digest = parts->evidence + (size_t)i * CR_HASH_BYTES;
         if (memcmp(digest, below, CR_HASH_BYTES) <= 0) return CR_ERR_MALFORMED;

@@ -61,13 +61,13 @@ struct cr_header {
     struct cr_authors parents; /* authors of parents of round - 1 */
     uint32_t old_count;        /* weak links, round < this round - 1 */
     uint32_t evidence_count;
-    /* Only places named above say anything. */
+    /* Only the elements selected by `parents` and the two counts are valid. */
     struct cr_hash parent_digests[CR_VALIDATORS_MAX]; /* by author */
     struct cr_ref old[CR_OLD_PARENTS_MAX];
     struct cr_hash evidence[CR_EVIDENCE_MAX];
 };
 
-/* Nothing said yet. Quicker than zeros for 9 KiB, as copying is than an assignment. */
+/* Both skip the unused parts of the arrays (9 KiB), which is faster than memset or assignment. */
 void cr_header_clear(struct cr_header *header);
 void cr_header_copy(struct cr_header *out, const struct cr_header *header);
 
@@ -84,7 +84,7 @@ struct cr_vertex {
 
 size_t cr_header_bytes(const struct cr_header *header);
 /* Writes cr_header_bytes(header) bytes and returns how many. The header must be well-formed, by the
- * rules of cr_vertex_decode: a malformed one is a bug of ours. */
+ * rules of cr_vertex_decode: this is asserted. */
 size_t cr_header_encode(const struct cr_header *header, uint8_t *bytes, size_t bytes_max);
 struct cr_hash cr_header_digest(const uint8_t *header_bytes, size_t count);
 
@@ -103,7 +103,7 @@ size_t cr_vertex_encode_head(const struct cr_header *header, enum cr_alg alg,
 CR_MUST_CHECK enum cr_err cr_vertex_decode(const uint8_t *bytes, size_t count,
                                            struct cr_vertex *out);
 
-/* The same of the bytes up to the signature; what follows is not looked at, `payload` is NULL. */
+/* Like cr_vertex_decode, but stops after the signature; `payload` is NULL. */
 CR_MUST_CHECK enum cr_err cr_vertex_decode_head(const uint8_t *bytes, size_t count,
                                                 struct cr_vertex *out);
 

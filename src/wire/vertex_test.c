@@ -76,7 +76,8 @@ static void decode_gives_back_what_was_encoded(void **state)
     }
 }
 
-/* Goal: a copy says the same, whatever was in its place. Method: every committee size, ten each. */
+/* Goal: a copy equals the original, whatever the destination held. Method: every committee size,
+ * ten each. */
 static void copy_says_the_same(void **state)
 {
     (void)state;

@@ -13,6 +13,7 @@
 enum {
     MAX_TXS_PER_SECOND = 2000, /* closed loop: transactions to sign in advance for each second */
     REQUEST_BYTES_MAX = 1024 * 1024,
+    KEYS_MAX = 1000 * 1000 * 1000,
 };
 #define MEMORY_MAX (UINT64_C(4) << 30)
 
@@ -31,16 +32,35 @@ static int read_rate(const char *text, uint64_t *out)
     return CR_EXIT_OK;
 }
 
+/* A number, in thousands with k, in millions with M. */
+static int read_keys(const char *text, struct cr_bench_plan *plan)
+{
+    char *end = NULL;
+    const uint64_t number = strtoull(text, &end, 10);
+    const uint64_t unit = *end == 'M' ? 1000000 : *end == 'k' ? 1000 : 1;
+    if (plan->rewrite > 0) return cr_cli_fail(CR_EXIT_USAGE, "give either --keys or --rewrite");
+    if (text[0] < '0' || text[0] > '9' || end[unit > 1] != 0 || number > KEYS_MAX / unit ||
+        number * unit < plan->clients) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--keys: '%s' is not a number from %" PRIu64 " (--clients) to 1000M",
+                           text, plan->clients);
+    }
+    plan->keys = number * unit;
+    return CR_EXIT_OK;
+}
+
 /* Computes how many transactions to sign, and whether they fit into memory. */
 static int size_plan(struct cr_bench_plan *plan)
 {
-    const uint64_t each = cr_bench_tx_bytes(plan);
+    uint64_t each = cr_bench_tx_bytes(plan);
     if (each == 0 || each + 4 > REQUEST_BYTES_MAX) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "a transaction of %" PRIu64 " operations of %" PRIu64
                            " B exceeds %d bytes; lower --ops-per-tx or --op-bytes",
                            plan->ops_per_tx, plan->op_bytes, CR_TX_BYTES_MAX);
     }
+    /* Those that are signed live have their bytes only until they are settled. */
+    if (plan->sign_live) each = sizeof(struct cr_bench_tx);
     if (plan->rate > 0) {
         plan->txs_count = plan->rate * plan->seconds;
     } else if (plan->txs_count == 0) {
@@ -57,7 +77,7 @@ static int size_plan(struct cr_bench_plan *plan)
 }
 
 static struct cr_bench bench;
-static const char *api, *rate = "100";
+static const char *api, *keys, *rate = "100";
 static bool json;
 
 static const struct cr_option list[] = {
@@ -106,6 +126,11 @@ static const struct cr_option list[] = {
      .meaning = "after N transactions a client writes its first records again; default: never",
      .least = 1,
      .most = 10000000},
+    {.name = "keys",
+     .kind = CR_OPTION_TEXT,
+     .value = "N[k|M]",
+     .out = &keys,
+     .meaning = "each put writes one of so many records, at random; default: a new one"},
     {.name = "in-flight",
      .kind = CR_OPTION_NUMBER,
      .value = "N",
@@ -163,6 +188,7 @@ static int read_plan(const struct cr_command *command, int words, char **word)
     int code = cr_options_read(&options, words, word);
     if (code >= 0) return code;
     code = read_rate(rate, &bench.plan.rate);
+    if (code == CR_EXIT_OK && keys != NULL) code = read_keys(keys, &bench.plan);
     if (code == CR_EXIT_OK) code = size_plan(&bench.plan);
     if (code == CR_EXIT_OK) code = cr_cli_urls(api, &bench.urls);
     return code == CR_EXIT_OK ? -1 : code;

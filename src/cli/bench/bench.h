@@ -28,6 +28,7 @@ struct cr_bench_plan {
     uint64_t connections; /* connections to one node, at most */
     uint64_t ttl;
     uint64_t rewrite;   /* records of a client, which it then writes again; 0: always new ones */
+    uint64_t keys;      /* records of all clients, which they write at random; 0: no limit */
     uint64_t txs_count; /* transactions to sign */
     bool sign_live;
 };
@@ -40,7 +41,7 @@ enum cr_bench_state {
 };
 
 struct cr_bench_tx {
-    uint8_t *bytes; /* owned: {bytes u32, transaction} */
+    uint8_t *bytes; /* owned: {bytes u32, transaction}; NULL once it is settled */
     uint32_t bytes_count;
     uint32_t position;
     uint64_t commit_index;
@@ -53,6 +54,8 @@ struct cr_bench_tx {
 
 struct cr_bench_client {
     uint8_t seed[32];
+    uint64_t made;           /* transactions that were signed live; only for its signer */
+    _Atomic uint64_t issued; /* by the loop; relaxed: it only paces the signer */
 };
 
 struct cr_bench {

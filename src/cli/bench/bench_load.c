@@ -111,6 +111,8 @@ static void issue(struct load *load, uint64_t index, uint64_t due_us)
     tx->due_us = due_us;
     tx->state = CR_BENCH_SENT;
     load->bench->submitted++;
+    atomic_fetch_add_explicit(&load->bench->clients[index % load->bench->plan.clients].issued, 1,
+                              memory_order_relaxed);
     push(load, index);
 }
 
@@ -302,6 +304,8 @@ static void settle(struct load *load, uint64_t index, const json_t *item)
         push(load, index);
         return;
     }
+    free(tx->bytes);
+    tx->bytes = NULL;
     if (load->slots == NULL) return;
     load->slots[index % bench->plan.clients].open--;
     load->slots_changed = true;

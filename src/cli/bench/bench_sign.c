@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/prng.h"
 #include "cli/bench/bench.h"
@@ -10,22 +11,38 @@ enum {
     REGISTER_BATCH = 128, /* 4 kB each: half a request's limit */
     REGISTER_WAIT_S = 30,
     KEY_TEXT_BYTES = 96,
+    SIGN_PAUSE_US = 10000,
     SIGN_OVERHEAD = 4 + 76 + 3 + CR_MLDSA44_SIG_BYTES, /* frame, fixed part, signature */
 };
 
-/* The key of a record: different for each run, client and transaction. */
-static uint32_t key_text(const struct cr_bench *bench, uint64_t index, uint64_t op, char *out)
+/* Appends a slash and a number. Faster than snprintf: signers share the CPU with the nodes. */
+static char *add_number(char *at, uint64_t number)
 {
-    char run[2 * sizeof bench->run_id + 1];
-    cr_hex_encode(bench->run_id, sizeof bench->run_id, run);
-    const uint64_t client = index % bench->plan.clients, rewrite = bench->plan.rewrite;
-    uint64_t turn = index / bench->plan.clients;
-    if (rewrite > 0) turn %= rewrite;
-    const int count =
-        snprintf(out, KEY_TEXT_BYTES, "bench/%s/%llu/%llu/%llu", run, (unsigned long long)client,
-                 (unsigned long long)turn, (unsigned long long)op);
-    CR_ASSERT(count > 0 && count < KEY_TEXT_BYTES);
-    return (uint32_t)count;
+    char digits[20];
+    size_t count = 0;
+    do
+        digits[count++] = (char)('0' + number % 10);
+    while ((number /= 10) > 0);
+    *at++ = '/';
+    while (count > 0)
+        *at++ = digits[--count];
+    return at;
+}
+
+/* The key of a record, bench/RUN/CLIENT/TURN/OPERATION. With --keys: bench/RUN/CLIENT/NUMBER. */
+static uint32_t key_text(const struct cr_bench *bench, uint64_t index, uint64_t op,
+                         struct cr_prng *prng, char out[KEY_TEXT_BYTES])
+{
+    const struct cr_bench_plan *plan = &bench->plan;
+    const uint64_t turn = index / plan->clients;
+    char *at = stpcpy(out, "bench/");
+    cr_hex_encode(bench->run_id, sizeof bench->run_id, at);
+    at = add_number(at + 2 * sizeof bench->run_id, index % plan->clients);
+    if (plan->keys > 0)
+        at = add_number(at, cr_prng_below(prng, plan->keys / plan->clients));
+    else
+        at = add_number(add_number(at, plan->rewrite > 0 ? turn % plan->rewrite : turn), op);
+    return (uint32_t)(at - out);
 }
 
 uint64_t cr_bench_tx_bytes(const struct cr_bench_plan *plan)
@@ -111,12 +128,51 @@ static bool make_tx(struct signer *signer, uint64_t index)
             cr_store_le(value + at, cr_prng_next(&prng), 8);
         const struct cr_op op = {.type = CR_OP_PUT,
                                  .key = (const uint8_t *)key,
-                                 .key_bytes = key_text(bench, index, op_index, key),
+                                 .key_bytes = key_text(bench, index, op_index, &prng, key),
                                  .value = value,
                                  .value_bytes = (uint32_t)bench->plan.op_bytes};
         cr_tx_add(&builder, &op);
     }
-    return finish(signer->keys[client], &builder, &bench->txs[index]);
+    if (!finish(signer->keys[client], &builder, &bench->txs[index])) return false;
+    /* Release: the loop, which loads it with acquire, sees the transaction. */
+    atomic_store_explicit(&bench->txs[index].ready, true, memory_order_release);
+    return true;
+}
+
+static bool is_stopped(const struct cr_bench *bench)
+{
+    return atomic_load_explicit(&bench->stop_signing, memory_order_relaxed);
+}
+
+static bool sign_all(struct signer *signer)
+{
+    const struct cr_bench *bench = signer->bench;
+    for (uint64_t i = signer->index; i < bench->plan.txs_count && !is_stopped(bench);
+         i += bench->signers_count)
+        if (!make_tx(signer, i)) return false;
+    return true;
+}
+
+/* Stays a little ahead of what each of its clients has sent, so a run can be long. */
+static bool sign_live(struct signer *signer)
+{
+    struct cr_bench *bench = signer->bench;
+    const struct cr_bench_plan *plan = &bench->plan;
+    const uint64_t ahead = plan->rate > 0 ? plan->rate / plan->clients + 1 : 2 * plan->in_flight;
+    while (!is_stopped(bench)) {
+        bool made = false;
+        for (uint64_t i = signer->index; i < plan->clients; i += bench->signers_count) {
+            struct cr_bench_client *client = &bench->clients[i];
+            const uint64_t issued = atomic_load_explicit(&client->issued, memory_order_relaxed);
+            const uint64_t index = client->made * plan->clients + i;
+            if (client->made >= issued + ahead || index >= plan->txs_count) continue;
+            if (!make_tx(signer, index)) return false;
+            client->made++;
+            made = true;
+        }
+        if (!made) (void)usleep(SIGN_PAUSE_US); /* after an early wake-up it only looks sooner */
+    }
+    return true;
 }
 
 static void *run_signer(void *context)
@@ -124,13 +180,8 @@ static void *run_signer(void *context)
     struct signer *signer = context;
     struct cr_bench *bench = signer->bench;
     signer->keys = calloc(bench->plan.clients, sizeof(struct cr_secret_key *));
-    bool ok = signer->keys != NULL;
-    for (uint64_t i = signer->index; ok && i < bench->plan.txs_count; i += bench->signers_count) {
-        if (atomic_load_explicit(&bench->stop_signing, memory_order_relaxed)) break;
-        ok = make_tx(signer, i);
-        /* Release: the loop, which loads it with acquire, sees the transaction. */
-        if (ok) atomic_store_explicit(&bench->txs[i].ready, true, memory_order_release);
-    }
+    const bool ok =
+        signer->keys != NULL && (bench->plan.sign_live ? sign_live(signer) : sign_all(signer));
     if (!ok) atomic_store(&bench->signing_failed, true);
     for (uint64_t i = 0; signer->keys != NULL && i < bench->plan.clients; i++)
         cr_secret_key_free(signer->keys[i]);

@@ -3,7 +3,12 @@
 # One program per question; tools/bench runs them all. cluster.sh measures four real nodes.
 cr_program(ledger_bench SOURCES ledger_bench.c USES ledger os)
 cr_program(store_bench SOURCES store_bench.c USES os store)
-cr_program(tree_bench SOURCES tree_bench.c USES ledger os store)
+cr_program(state_bench SOURCES state_bench.c state_stores.c USES os store LIBS cr_dep_lmdb)
+find_library(CR_ROCKSDB rocksdb) # optional: librocksdb-dev
+if(CR_ROCKSDB AND TARGET state_bench)
+    target_compile_definitions(state_bench PRIVATE CR_ROCKSDB)
+    target_link_libraries(state_bench PRIVATE ${CR_ROCKSDB})
+endif()
 cr_program(net_bench SOURCES net_bench.c USES base crypto crypto_ossl os net)
 cr_program(bench-mldsa SOURCES bench_mldsa.c USES base crypto crypto_ossl os)
 cr_program(core_bench SOURCES core_bench.c USES base crypto wire dag consensus core os

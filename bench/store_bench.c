@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* store_bench.c: what does it cost to make a group durable, to open a log, to keep the state?
+/* store_bench.c: what does it cost to make a group durable, to open a log, to add history?
  *
  *   store_bench FOLDER    a folder on the disk in question; files are made in it and stay
  *
@@ -18,9 +18,6 @@
 #include "store/guard.h"
 #include "store/history_internal.h"
 #include "store/log.h"
-#include "store/state.h"
-
-enum { VALUE_BYTES = 100 };
 
 static const struct cr_hash genesis = {{1}};
 static struct cr_store_failure failure;
@@ -131,9 +128,9 @@ static void print_rate(const char *name, uint32_t batch, uint32_t count, uint64_
     fflush(stdout);
 }
 
-/* Puts the rows of a transaction that puts one record: its result, or its history. */
-static void put_rows(struct cr_state_db *db, struct cr_history *history, const struct cr_hash *id,
-                     uint64_t commit, uint32_t position)
+/* Puts the rows of a transaction that puts one record. */
+static void put_rows(struct cr_history *history, const struct cr_hash *id, uint64_t commit,
+                     uint32_t position)
 {
     static const uint8_t done[1]; /* CR_RESULT_OK */
     static uint8_t bytes[512];
@@ -156,70 +153,7 @@ static void put_rows(struct cr_state_db *db, struct cr_history *history, const s
     const struct cr_ledger_tx_result result = {
         .tx = &tx, .commit_index = commit, .position = position, .ops_count = 1, .ops = done};
     const struct cr_tx_place place = {.number = position};
-    if (db) cr_state_db_put_tx(db, &result);
-    if (history && !cr_history_put_tx(history, &result, &place)) abort();
-}
-
-/* Executions of `batch` puts until `total` entries are there. */
-static void bench_puts(struct cr_state_db *db, struct cr_prng *prng, uint32_t total, uint32_t batch,
-                       bool with_results)
-{
-    static uint8_t value[VALUE_BYTES];
-    static struct cr_ledger_head head;
-    const struct cr_state *state = cr_state_db_writer(db);
-    const uint64_t start_us = cr_now_us();
-    const uint64_t start_cpu_us = cr_clock_us(CLOCK_PROCESS_CPUTIME_ID);
-    for (uint32_t i = 0; i < total; i += batch) {
-        must(cr_state_db_begin(db, &failure));
-        for (uint32_t k = 0; k < batch; k++) {
-            const struct cr_hash key = random_key(prng);
-            state->put(state->context, &key, value, sizeof value);
-            if (with_results) put_rows(db, NULL, &key, head.index + 1, k);
-        }
-        head.index++;
-        must(cr_state_db_end(db, &head, &failure));
-    }
-    print_rate(with_results ? "state_put_results" : "state_put", batch, total,
-               cr_now_us() - start_us, cr_clock_us(CLOCK_PROCESS_CPUTIME_ID) - start_cpu_us);
-}
-
-static void bench_gets(struct cr_state_db *db, uint32_t count)
-{
-    struct cr_prng prng = cr_prng_stream(1, 1, 1); /* the keys that were put first */
-    struct cr_state_reader *reader;
-    struct cr_state_value value;
-    uint32_t found = 0;
-    must(cr_state_reader_open(db, &reader));
-    const struct cr_state *state = cr_state_reader_state(reader);
-    const uint64_t start_us = cr_now_us();
-    const uint64_t start_cpu_us = cr_clock_us(CLOCK_PROCESS_CPUTIME_ID);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct cr_hash key = random_key(&prng);
-        must(cr_state_reader_begin(reader));
-        found += state->get(state->context, &key, &value);
-        must(cr_state_reader_end(reader));
-    }
-    print_rate("state_get", 1, found, cr_now_us() - start_us,
-               cr_clock_us(CLOCK_PROCESS_CPUTIME_ID) - start_cpu_us);
-    cr_state_reader_close(reader);
-}
-
-static void bench_state(const char *folder)
-{
-    struct cr_state_db *db;
-    struct cr_ledger_head head;
-    bool rebuilt;
-    struct cr_prng prng = cr_prng_stream(1, 1, 1);
-    snprintf(path, sizeof path, "%s/state", folder);
-    must(cr_state_db_open(path, &genesis, &db, &head, &rebuilt, &failure));
-    bench_puts(db, &prng, 200000, 1000, false);
-    bench_puts(db, &prng, 200000, 1000, false);
-    bench_puts(db, &prng, 50000, 100, false);
-    bench_puts(db, &prng, 5000, 10, false);
-    bench_puts(db, &prng, 200000, 1000, true);
-    bench_puts(db, &prng, 200000, 1000, true);
-    bench_gets(db, 200000);
-    cr_state_db_close(db);
+    if (!cr_history_put_tx(history, &result, &place)) abort();
 }
 
 /* With the time until all of it is on the disk. */
@@ -237,7 +171,7 @@ static void bench_history(const char *folder)
     for (uint32_t i = 0; i < COUNT; i++) {
         const struct cr_hash id = random_key(&prng);
         const uint64_t commit = i / COMMIT + 1;
-        put_rows(NULL, history, &id, commit, i % COMMIT);
+        put_rows(history, &id, commit, i % COMMIT);
         if (i % COMMIT == COMMIT - 1 && !cr_history_put_commit(history, commit)) abort();
     }
     cr_history_close(history);
@@ -251,7 +185,6 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: store_bench FOLDER (an empty one, on the disk to be measured)\n");
         return EXIT_FAILURE;
     }
-    bench_state(argv[1]);
     bench_history(argv[1]);
     bench_log(argv[1]);
     bench_guard(argv[1]);

@@ -67,13 +67,11 @@ static struct cr_ops_slot *touch_key(struct cr_ops *ops, enum cr_entry_kind kind
     return open_slot(ops, ops->slots_count++, kind, key, at);
 }
 
-static struct cr_ops_slot *touch(struct cr_ops *ops, enum cr_entry_kind kind, const uint8_t *name,
-                                 uint32_t name_bytes)
+static struct cr_ops_slot *touch_record(struct cr_ops *ops, const struct cr_op *op)
 {
-    const struct cr_hash key = cr_entry_key(kind, name, name_bytes);
-    struct cr_ops_slot *slot = touch_key(ops, kind, &key);
-    slot->name = name;
-    slot->name_bytes = name_bytes;
+    struct cr_ops_slot *slot = touch_key(ops, CR_ENTRY_RECORD, &ops->records[ops->records_done++]);
+    slot->name = op->key;
+    slot->name_bytes = op->key_bytes;
     return slot;
 }
 
@@ -105,7 +103,8 @@ static enum cr_result run_transfer(struct cr_ops *ops, const struct cr_op *op)
 {
     struct cr_ops_slot *from = touch_signer(ops);
     if (from->balance < op->amount) return CR_RESULT_OVERDRAFT;
-    struct cr_ops_slot *to = touch(ops, CR_ENTRY_ACCOUNT, op->to.bytes, sizeof op->to.bytes);
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_ACCOUNT, op->to.bytes, sizeof op->to.bytes);
+    struct cr_ops_slot *to = touch_key(ops, CR_ENTRY_ACCOUNT, &key);
     if (!to->exists) return CR_RESULT_UNKNOWN_RECEIVER;
     if (to == from || op->amount == 0) return CR_RESULT_OK; /* nothing changes */
     if (op->amount > CR_BALANCE_MAX - to->balance) return CR_RESULT_OVERFLOW;
@@ -119,7 +118,7 @@ static enum cr_result run_transfer(struct cr_ops *ops, const struct cr_op *op)
 
 static enum cr_result run_put(struct cr_ops *ops, const struct cr_op *op)
 {
-    struct cr_ops_slot *record = touch(ops, CR_ENTRY_RECORD, op->key, op->key_bytes);
+    struct cr_ops_slot *record = touch_record(ops, op);
     if (record->exists && !record->own) return CR_RESULT_NOT_OWNER;
 
     record->exists = true;
@@ -132,7 +131,7 @@ static enum cr_result run_put(struct cr_ops *ops, const struct cr_op *op)
 
 static enum cr_result run_delete(struct cr_ops *ops, const struct cr_op *op)
 {
-    struct cr_ops_slot *record = touch(ops, CR_ENTRY_RECORD, op->key, op->key_bytes);
+    struct cr_ops_slot *record = touch_record(ops, op);
     if (!record->exists) return CR_RESULT_NO_SUCH_KEY;
     if (!record->own) return CR_RESULT_NOT_OWNER;
 
@@ -308,6 +307,21 @@ static void forget(struct cr_ops *ops)
     ops->has_signer = false;
 }
 
+/* The state reads many entries together faster than one by one. */
+static void list_records(struct cr_ops *ops)
+{
+    struct cr_op op;
+    uint32_t count = 0;
+    for (size_t position = 0; cr_tx_op_next(ops->tx, &position, &op);) {
+        CR_ASSERT(count < CR_OPS_MAX);
+        if (op.type == CR_OP_PUT || op.type == CR_OP_DELETE)
+            ops->records[count++] = cr_entry_key(CR_ENTRY_RECORD, op.key, op.key_bytes);
+    }
+    ops->records_done = 0;
+    if (count > 1 && ops->state->read_ahead)
+        ops->state->read_ahead(ops->state->context, ops->records, count);
+}
+
 static void begin(struct cr_ops *ops, const struct cr_state *state, const struct cr_tx *tx,
                   const struct cr_ledger_commit *commit)
 {
@@ -318,6 +332,7 @@ static void begin(struct cr_ops *ops, const struct cr_state *state, const struct
     CR_ASSERT(ops->slots_count == 0);
     ops->slots[0] = (struct cr_ops_slot){.kind = CR_ENTRY_ACCOUNT};
     ops->slots_count = 1;
+    list_records(ops);
 }
 
 enum cr_result cr_ops_run(struct cr_ops *ops, const struct cr_state *state, const struct cr_tx *tx,

@@ -48,8 +48,10 @@ struct cr_ops {
     /* In order of first access. Slot 0 is reserved for the signer and loaded on demand. */
     struct cr_ops_slot slots[CR_OPS_SLOTS];
     bool has_signer;
-    uint16_t index[CR_OPS_INDEX]; /* by key: slot + 1, 0 for none */
-    uint8_t results[CR_OPS_MAX];  /* enum cr_result of the last run */
+    uint16_t index[CR_OPS_INDEX];       /* by key: slot + 1, 0 for none */
+    uint8_t results[CR_OPS_MAX];        /* enum cr_result of the last run */
+    struct cr_hash records[CR_OPS_MAX]; /* entry keys of its puts and deletes, in order */
+    uint32_t records_done;
     uint8_t scratch[CR_ENTRY_BYTES_MAX];
     struct cr_evidence evidence; /* decoded */
     struct cr_genesis_validator accused;

@@ -65,6 +65,8 @@ struct cr_state {
     /* The top digest of the state tree (docs/storage.md) after all writes so far. Protocol 1 does
      * not ask for it: there it may be NULL. */
     struct cr_hash (*top)(void *context);
+    /* Advice: `get` will probably ask for these keys. May be NULL. */
+    void (*read_ahead)(void *context, const struct cr_hash *keys, uint32_t count);
 };
 
 #endif

@@ -44,7 +44,7 @@ static struct cr_subtree_ref make_tree(struct cr_prng *prng, uint32_t count, uin
         for (uint32_t at = 0; at < CR_HASH_BYTES; at++)
             keys[i].bytes[at] = at < shared_bytes && i % 8 > 0 ? 0x5a : (uint8_t)cr_prng_next(prng);
         keys[i].bytes[CR_HASH_BYTES - 1] = (uint8_t)i;
-        cr_tree_apply(tree, &(struct cr_tree_change){keys[i], i + 1}, 1);
+        cr_tree_apply(tree, &(struct cr_tree_change){.key = keys[i], .place = i + 1}, 1);
     }
     cr_tree_publish(tree);
     view = cr_tree_now(tree);

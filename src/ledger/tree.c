@@ -17,7 +17,7 @@ static void start_empty(struct cr_tree *tree)
     memset(tree->free, 0, sizeof tree->free);
     tree->version = 1;
     tree->entries = 0;
-    tree->retired_first = tree->retired_last = 0;
+    tree->retired_last = 0;
     tree->bytes_retired = 0;
     tree->root = cr_tree_take(tree, 0);
     struct cr_tree_inner *root = cr_tree_at(tree, tree->root);
@@ -82,8 +82,10 @@ static struct cr_tree_inner *own_inner(struct cr_tree *tree, uint64_t *link)
     struct cr_tree_inner *own = cr_tree_at(tree, copy);
     memcpy(own, node, sizeof *own);
     own->version = tree->version;
-    own->own = 0;
-    cr_tree_retire(tree, *link);
+    const uint64_t age = tree->version - node->version;
+    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
+        own->ages[child] = (uint16_t)cr_min(node->ages[child] + age, CR_TREE_AGE_MAX);
+    cr_tree_retire(tree, *link, age);
     *link = copy;
     return own;
 }
@@ -92,23 +94,23 @@ static void drop_group(struct cr_tree *tree, const struct cr_tree_inner *parent,
 {
     const uint64_t group = parent->children[child];
     if (group == 0) return;
-    if (parent->own >> child & 1)
+    if (parent->ages[child] == 0)
         cr_tree_give(tree, group);
     else
-        cr_tree_retire(tree, group);
+        cr_tree_retire(tree, group, parent->ages[child]);
 }
 
 static void set_group(struct cr_tree *tree, struct cr_tree_inner *parent, uint32_t child,
                       const struct cr_tree_leaf *leaves, uint32_t count)
 {
-    const bool fits = cr_tree_count(parent->children[child]) == count && (parent->own >> child & 1);
+    const bool fits = cr_tree_count(parent->children[child]) == count && parent->ages[child] == 0;
     if (!fits) {
         drop_group(tree, parent, child);
         parent->children[child] = count == 0 ? 0 : cr_tree_take(tree, count);
     }
     if (count > 0)
         memcpy(cr_tree_at(tree, parent->children[child]), leaves, count * sizeof leaves[0]);
-    parent->own |= (uint8_t)(1u << child);
+    parent->ages[child] = 0;
 }
 
 /* Divides more entries than a group holds; returns the inner node above them. */
@@ -142,13 +144,14 @@ static uint64_t divide(struct cr_tree *tree, const struct cr_tree_leaf *leaves, 
 
 /* Where the key is among ascending entries, or would be. */
 static uint32_t find_leaf(const struct cr_tree_source *source, const struct cr_tree_leaf *leaves,
-                          uint32_t count, const struct cr_hash *key, bool *found)
+                          uint32_t count, const struct cr_hash *key, bool exists, bool *found)
 {
     const uint64_t prefix = cr_tree_prefix(key);
     uint32_t at = 0;
-    *found = false;
     while (at < count && leaves[at].prefix < prefix)
         at++;
+    *found = exists && at < count && leaves[at].prefix == prefix;
+    if (*found && (at + 1 == count || leaves[at + 1].prefix != prefix)) return at;
     for (; at < count && leaves[at].prefix == prefix; at++) {
         const struct cr_hash *other = cr_tree_read(source, &leaves[at]).key;
         const int order = other ? cr_hash_compare(other, key) : 0;
@@ -217,7 +220,8 @@ static void change_entry(struct cr_tree *tree, struct cr_tree_change *change)
         memcpy(leaves, cr_tree_at(tree, parent->children[child]), count * sizeof leaves[0]);
 
     bool found;
-    const uint32_t at = find_leaf(&tree->source, leaves, count, &change->key, &found);
+    const uint32_t at =
+        find_leaf(&tree->source, leaves, count, &change->key, change->exists, &found);
     const uint64_t place = change->place;
     change->place = found ? leaves[at].place : 0;
     if (place == 0 && !found) return;
@@ -231,7 +235,7 @@ static void change_entry(struct cr_tree *tree, struct cr_tree_change *change)
             count++;
             tree->entries++;
         }
-        leaves[at] = (struct cr_tree_leaf){.prefix = cr_tree_prefix(&change->key), .place = place};
+        leaves[at] = (struct cr_tree_leaf){change->digest, cr_tree_prefix(&change->key), place};
     }
 
     if (count > CR_TREE_GROUP_MAX) {
@@ -245,41 +249,46 @@ static void change_entry(struct cr_tree *tree, struct cr_tree_change *change)
         ;
 }
 
-static void prefetch(const void *node, size_t bytes)
-{
-    for (size_t at = 0; at < bytes; at += 64)
-        __builtin_prefetch((const uint8_t *)node + at);
-}
-
-/* Prefetches the paths of all changes level by level, so that cache misses overlap. One by one,
- * most of the time would be spent waiting. */
-static void fetch_paths(const struct cr_tree *tree, const struct cr_tree_change *changes,
-                        uint32_t count)
+/* Prefetches the paths of all keys level by level, so that cache misses overlap. One by one, most
+ * of the time would be spent waiting. `digests`: also those of the inner nodes. */
+static void fetch_paths(const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count,
+                        bool digests)
 {
     uint64_t nodes[AHEAD];
     uint32_t inner = count;
     for (uint32_t i = 0; i < count; i++)
-        nodes[i] = tree->root;
+        nodes[i] = view->root;
     for (uint32_t depth = 0; inner > 0; depth += CR_TREE_LEVELS) {
         inner = 0;
         for (uint32_t i = 0; i < count; i++) {
             if (!cr_tree_is_inner(nodes[i])) continue;
-            const struct cr_tree_inner *node = cr_tree_at(tree, nodes[i]);
-            nodes[i] = node->children[cr_tree_child(&changes[i].key, depth)];
-            if (nodes[i] == 0) continue;
-            const uint32_t entries = cr_tree_count(nodes[i]);
-            prefetch(cr_tree_at(tree, nodes[i]),
-                     entries > 0 ? entries * sizeof(struct cr_tree_leaf) : sizeof *node);
-            inner += entries == 0;
+            const struct cr_tree_inner *node = cr_tree_at(view->tree, nodes[i]);
+            nodes[i] = node->children[cr_tree_child(&keys[i], depth)];
+            if (nodes[i] == 0 || (i > 0 && nodes[i] == nodes[i - 1])) continue;
+            const bool is_inner = cr_tree_is_inner(nodes[i]);
+            const size_t from = is_inner && !digests ? sizeof node->digests : 0;
+            cr_tree_fetch((const uint8_t *)cr_tree_at(view->tree, nodes[i]) + from,
+                          cr_tree_node_bytes(nodes[i]) - from);
+            inner += is_inner;
         }
     }
 }
 
+void cr_tree_prefetch(const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count)
+{
+    for (uint32_t at = 0; at < count; at += AHEAD)
+        fetch_paths(view, keys + at, count - at < AHEAD ? count - at : AHEAD, false);
+}
+
 void cr_tree_apply(struct cr_tree *tree, struct cr_tree_change *changes, uint32_t count)
 {
+    struct cr_hash keys[AHEAD] __attribute__((uninitialized)); /* `together` of them are in use */
     for (uint32_t at = 0; at < count; at += AHEAD) {
         const uint32_t together = count - at < AHEAD ? count - at : AHEAD;
-        if (together > 1) fetch_paths(tree, changes + at, together);
+        const struct cr_tree_view now = cr_tree_now(tree);
+        for (uint32_t i = 0; i < together; i++)
+            keys[i] = changes[at + i].key;
+        if (together > 1) fetch_paths(&now, keys, together, true);
         for (uint32_t i = 0; i < together; i++)
             change_entry(tree, &changes[at + i]);
     }
@@ -309,7 +318,7 @@ uint64_t cr_tree_find(const struct cr_tree_view *view, const struct cr_hash *key
     if (node == 0) return 0;
     const struct cr_tree_leaf *leaves = cr_tree_at(view->tree, node);
     bool found;
-    const uint32_t at = find_leaf(&view->source, leaves, cr_tree_count(node), key, &found);
+    const uint32_t at = find_leaf(&view->source, leaves, cr_tree_count(node), key, false, &found);
     if (found && digest != NULL) *digest = leaves[at].digest;
     return found ? leaves[at].place : 0;
 }

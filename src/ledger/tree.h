@@ -48,6 +48,9 @@ uint64_t cr_tree_bytes_held(const struct cr_tree *tree);
 struct cr_tree_change {
     struct cr_hash key;
     uint64_t place; /* in: the new place, 0: erase. Out: the old place, 0: none */
+    /* What the caller knows saves the tree a read of the old entry, and of the new one. */
+    bool exists;           /* the key is in the tree; false: not known */
+    struct cr_hash digest; /* of the new leaf; zeros: not known */
 };
 
 /* Applied in order. The source must already have the new entries. */
@@ -84,6 +87,8 @@ struct cr_hash cr_tree_view_top(const struct cr_tree_view *view); /* of a publis
  * zeros if the entry has changed since the tree was hashed. */
 uint64_t cr_tree_find(const struct cr_tree_view *view, const struct cr_hash *key,
                       struct cr_hash *digest);
+/* Advice: these keys are looked up soon. Their cache misses overlap. */
+void cr_tree_prefetch(const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count);
 /* Every entry whose key begins with the first `bits` (at most 64) bits of `key`, ascending. */
 typedef void cr_tree_each(void *each_context, uint64_t place, const struct cr_hash *digest);
 void cr_tree_scan(const struct cr_tree_view *view, const struct cr_hash *key, uint32_t bits,

@@ -19,7 +19,8 @@ enum {
     CR_TREE_FANOUT = 1 << CR_TREE_LEVELS,
     CR_TREE_DEPTH_MAX = 8 * CR_HASH_BYTES,
     CR_TREE_PATH_MAX = CR_TREE_DEPTH_MAX / CR_TREE_LEVELS + 1, /* inner nodes on a path */
-    CR_TREE_READERS_MAX = 128,                                 /* 64 workers plus other threads */
+    CR_TREE_READERS_MAX = 128,    /* 64 workers plus other threads */
+    CR_TREE_AGE_MAX = UINT16_MAX, /* stands for any higher one, too */
     CR_TREE_JOBS_MAX = 4096,
     CR_TREE_LEAVES_MAX = 64,       /* hashed together */
     CR_TREE_LEAF_BYTES_MAX = 1024, /* longer entries are hashed singly: BLAKE3 splits them */
@@ -38,7 +39,8 @@ struct cr_tree_inner {
         struct {
             uint64_t version; /* the node is mutable until this version is published */
             uint8_t changed;  /* bit c: the digest of child c must be computed */
-            uint8_t own;      /* bit c: child c is a group that was made for this version, too */
+            /* Of a child that is a group: how many versions older it is, up to CR_TREE_AGE_MAX. */
+            uint16_t ages[CR_TREE_FANOUT];
         };
         struct cr_hash digests[2 * CR_TREE_FANOUT]; /* 0 is unused; 1 only at the top */
     };
@@ -55,10 +57,10 @@ enum {
 
 /* References to replaced nodes that readers may still use. */
 struct cr_tree_retired {
-    uint64_t before, after; /* neighbouring lists, ascending by version */
+    uint64_t before, after; /* neighbouring lists, ascending by version; `after` only in a sweep */
     uint64_t version;       /* readers of this version or later cannot reach the nodes */
     uint64_t count;
-    uint64_t nodes[CR_TREE_RETIRED_MAX];
+    uint64_t nodes[CR_TREE_RETIRED_MAX]; /* bits 40 to 55: its age at `version` */
 };
 
 /* A digest to be computed from two others. */
@@ -91,9 +93,10 @@ struct cr_tree {
     uint64_t version;                     /* the next to be published; from 1 on */
     uint64_t entries, published_entries;
     uint64_t bytes_retired;
-    uint64_t retired_first, retired_last;               /* the oldest first */
+    uint64_t retired_last;                              /* the newest list */
     _Atomic uint64_t published_root, published_version; /* 0: none */
     _Atomic uint64_t readers[CR_TREE_READERS_MAX];      /* the version that is read; 0: free */
+    uint64_t readers_seen[CR_TREE_READERS_MAX];         /* by the last cr_tree_publish */
     struct cr_tree_hashing *hashing;
 };
 
@@ -121,6 +124,14 @@ static inline uint64_t cr_tree_node_bytes(uint64_t reference)
 {
     const uint32_t count = cr_tree_count(reference);
     return (count > 0 ? count : CR_TREE_INNER_UNITS) * (uint64_t)CR_TREE_UNIT_BYTES;
+}
+
+/* Begins to load these bytes into the cache. Not a call: gcc drops one that has no effect. */
+__attribute__((always_inline)) static inline void cr_tree_fetch(const void *bytes, size_t count)
+{
+    for (size_t at = 0; at < count; at += 64)
+        __builtin_prefetch((const uint8_t *)bytes + at);
+    __builtin_prefetch((const uint8_t *)bytes + count - 1);
 }
 
 static inline uint64_t cr_tree_prefix(const struct cr_hash *key)
@@ -177,7 +188,7 @@ void cr_tree_give(struct cr_tree *tree, uint64_t reference);
 
 /* ---- tree_readers.c ---- */
 
-/* Frees a published node after its last reader has ended. */
-void cr_tree_retire(struct cr_tree *tree, uint64_t reference);
+/* Frees a published node after its last reader has ended. It was made `age` versions ago. */
+void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age);
 
 #endif

@@ -19,6 +19,7 @@ static uint64_t block_take(struct cr_tree *tree, uint32_t units)
     }
     const uint64_t block = tree->free[from];
     memcpy(&tree->free[from], cr_tree_at(tree, block), sizeof block);
+    cr_tree_fetch(cr_tree_at(tree, tree->free[from]), (size_t)from * CR_TREE_UNIT_BYTES);
     if (from > units) {
         const uint64_t rest = block + (uint64_t)units * CR_TREE_UNIT_BYTES / 16;
         memcpy(cr_tree_at(tree, rest), &tree->free[from - units], sizeof rest);

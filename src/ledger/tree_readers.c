@@ -2,30 +2,32 @@
 /* tree_readers.c: published states of the tree, and reclamation of replaced nodes. */
 #include "ledger/tree_internal.h"
 
+enum { AGE_SHIFT = 40 };
+
 static struct cr_tree_retired *last_retired(const struct cr_tree *tree)
 {
     return tree->retired_last == 0 ? NULL : cr_tree_at(tree, tree->retired_last);
 }
 
-void cr_tree_retire(struct cr_tree *tree, uint64_t reference)
+static void hold(struct cr_tree *tree, uint64_t reference, uint64_t version)
 {
     struct cr_tree_retired *last = last_retired(tree);
-    if (!last || last->version != tree->version || last->count == CR_TREE_RETIRED_MAX) {
+    if (!last || last->version != version || last->count == CR_TREE_RETIRED_MAX) {
         const uint64_t added = cr_tree_take(tree, 0);
         struct cr_tree_retired *list = cr_tree_at(tree, added);
         list->before = tree->retired_last;
-        list->after = 0;
-        list->version = tree->version;
+        list->version = version;
         list->count = 0;
-        if (last)
-            last->after = added;
-        else
-            tree->retired_first = added;
         tree->retired_last = added;
         last = list;
     }
     last->nodes[last->count++] = reference;
     tree->bytes_retired += cr_tree_node_bytes(reference);
+}
+
+void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age)
+{
+    hold(tree, reference | cr_min(age, CR_TREE_AGE_MAX) << AGE_SHIFT, tree->version);
 }
 
 uint64_t cr_tree_oldest_read(struct cr_tree *tree)
@@ -38,27 +40,59 @@ uint64_t cr_tree_oldest_read(struct cr_tree *tree)
     return oldest;
 }
 
+/* Frees the nodes of a list that were made after the state of the newest reader before it, and
+ * holds the others again. So a reader holds only its own state, however long it takes. */
+static void sweep_list(struct cr_tree *tree, const struct cr_tree_retired *list)
+{
+    uint64_t read = 0;
+    for (uint32_t i = 0; i < CR_TREE_READERS_MAX; i++)
+        if (tree->readers_seen[i] < list->version) read = cr_max(read, tree->readers_seen[i]);
+    for (uint64_t i = 0; i < list->count; i++) {
+        const uint64_t node = list->nodes[i], age = node >> AGE_SHIFT & CR_TREE_AGE_MAX;
+        tree->bytes_retired -= cr_tree_node_bytes(node);
+        /* + 1: a reader that begins during a publication may get the root of the next version. */
+        if (read != 0 && (age == CR_TREE_AGE_MAX || list->version - age <= read + 1))
+            hold(tree, node, list->version);
+        else
+            cr_tree_give(tree, node);
+    }
+}
+
+/* Sweeps the nodes that were replaced after this version. */
+static void sweep(struct cr_tree *tree, uint64_t version)
+{
+    uint64_t next = 0;
+    struct cr_tree_retired *last;
+    while ((last = last_retired(tree)) && last->version > version) {
+        last->after = next;
+        next = tree->retired_last;
+        tree->retired_last = last->before;
+    }
+    while (next != 0) {
+        const uint64_t reference = next;
+        const struct cr_tree_retired *list = cr_tree_at(tree, reference);
+        sweep_list(tree, list);
+        next = list->after;
+        cr_tree_give(tree, reference);
+    }
+}
+
 void cr_tree_publish(struct cr_tree *tree)
 {
     (void)cr_tree_top(tree);
+    if (tree->version == 0) tree->version = 2; /* cr_tree_load_end */
     atomic_store(&tree->published_root, tree->root);
     atomic_store(&tree->published_version, tree->version);
     tree->published_entries = tree->entries;
-    tree->version++;
 
-    const uint64_t oldest = cr_tree_oldest_read(tree);
-    while (tree->retired_first != 0) {
-        const uint64_t reference = tree->retired_first;
-        const struct cr_tree_retired *retired = cr_tree_at(tree, reference);
-        if (retired->version > oldest) break;
-        for (uint64_t i = 0; i < retired->count; i++) {
-            tree->bytes_retired -= cr_tree_node_bytes(retired->nodes[i]);
-            cr_tree_give(tree, retired->nodes[i]);
-        }
-        tree->retired_first = retired->after;
-        cr_tree_give(tree, reference);
+    uint64_t unread = tree->version - 1; /* the oldest state that has lost a reader */
+    for (uint32_t i = 0; i < CR_TREE_READERS_MAX; i++) {
+        const uint64_t seen = tree->readers_seen[i];
+        tree->readers_seen[i] = atomic_load(&tree->readers[i]);
+        if (seen != 0 && seen != tree->readers_seen[i]) unread = cr_min(unread, seen);
     }
-    if (tree->retired_first == 0) tree->retired_last = 0;
+    sweep(tree, unread);
+    tree->version++;
 }
 
 /* Frees an inner node, if it is unpublished, and all such nodes below it. */
@@ -70,7 +104,7 @@ static void give_unpublished(struct cr_tree *tree, uint64_t reference)
         const uint64_t below = node->children[child];
         if (cr_tree_is_inner(below))
             give_unpublished(tree, below);
-        else if (below != 0 && (node->own >> child & 1))
+        else if (below != 0 && node->ages[child] == 0)
             cr_tree_give(tree, below);
     }
     cr_tree_give(tree, reference);
@@ -91,10 +125,6 @@ void cr_tree_discard(struct cr_tree *tree)
         tree->retired_last = last->before;
         cr_tree_give(tree, reference);
     }
-    if (last)
-        last_retired(tree)->after = 0;
-    else
-        tree->retired_first = 0;
 }
 
 /* The reader announces its version before it relies on the root. Either the writer sees the

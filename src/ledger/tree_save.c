@@ -41,7 +41,7 @@ void cr_tree_load_end(struct cr_tree *tree, uint64_t bytes, uint64_t root, uint6
     tree->bytes_used = bytes;
     tree->root = root;
     tree->entries = entries;
-    cr_tree_publish(tree);
+    tree->version = 0; /* that of the saved nodes */
 }
 
 /* ---- subtrees of a saved tree ---- */

@@ -20,7 +20,8 @@ CR_MUST_CHECK bool cr_tree_save(const struct cr_tree_view *view, struct cr_tree_
 /* Memory for the first `bytes` of the saved file. NULL: the tree has too little memory. The tree
  * must be empty and have no readers. */
 uint8_t *cr_tree_load_begin(struct cr_tree *tree, uint64_t bytes);
-/* Publishes the tree that the caller has read into that memory and checked. */
+/* Takes the tree that the caller has read into that memory and checked. It counts as state 1, but
+ * has no readers: until cr_tree_publish it is changed in place. */
 void cr_tree_load_end(struct cr_tree *tree, uint64_t bytes, uint64_t root, uint64_t entries);
 
 /* A saved tree that is read in place. It may be damaged. */

@@ -86,7 +86,9 @@ static void change_some(struct cr_prng *prng, uint32_t count, uint32_t puts_of_8
         const bool put = cr_prng_below(prng, 8) < puts_of_8;
         before[i] = model.places[number];
         model.places[number] = put ? ++model.version << NUMBER_BITS | number : 0;
-        changes[i] = (struct cr_tree_change){model.keys[number], model.places[number]};
+        changes[i] = (struct cr_tree_change){.key = model.keys[number],
+                                             .place = model.places[number],
+                                             .exists = i % 2 && before[i] != 0};
     }
     cr_tree_apply(model.tree, changes, count);
     for (uint32_t i = 0; i < count; i++)
@@ -95,7 +97,7 @@ static void change_some(struct cr_prng *prng, uint32_t count, uint32_t puts_of_8
 
 static void change_one(uint32_t number, uint64_t place)
 {
-    struct cr_tree_change change = {model.keys[number], place};
+    struct cr_tree_change change = {.key = model.keys[number], .place = place};
     model.places[number] = place;
     cr_tree_apply(model.tree, &change, 1);
 }
@@ -381,6 +383,35 @@ static void readers_keep_their_state(void **unused)
     end();
 }
 
+/* Goal: a slow reader holds no more than its own state. Method: one reads through more versions
+ * than an age counts, while short readers come and go. Most of its nodes are replaced at the end.
+ */
+static void a_reader_holds_only_its_state(void **unused)
+{
+    (void)unused;
+    static uint64_t places[KEYS_MAX];
+    struct cr_tree_view slow, quick;
+    struct cr_prng prng = {8};
+    start(200, false, ENOUGH);
+    change_some(&prng, 200, 8);
+    cr_tree_publish(model.tree);
+    const uint64_t bytes = cr_tree_bytes_used(model.tree);
+    memcpy(places, model.places, sizeof places);
+    assert_true(cr_tree_reader_begin(model.tree, &slow));
+    for (uint32_t step = 0; step < 66000; step++) {
+        assert_true(cr_tree_reader_begin(model.tree, &quick));
+        if (step < 5 || step > 65600) change_some(&prng, 2, 7);
+        cr_tree_publish(model.tree);
+        cr_tree_reader_end(model.tree, &quick);
+    }
+    assert_in_range(cr_tree_bytes_held(model.tree), 1, 2 * bytes);
+    assert_map(&slow, places);
+    cr_tree_reader_end(model.tree, &slow);
+    cr_tree_publish(model.tree);
+    assert_int_equal(cr_tree_bytes_held(model.tree), 0);
+    end();
+}
+
 /* Goal: unpublished changes can be discarded, also while there are readers. Method: discard some
  * batches; then the published state is there again, and little memory was lost. */
 static void changes_can_be_discarded(void **unused)
@@ -476,6 +507,7 @@ int main(void)
         cmocka_unit_test(proofs_hold_and_show_nothing_else),
         cmocka_unit_test(last_bit_counts),
         cmocka_unit_test(readers_keep_their_state),
+        cmocka_unit_test(a_reader_holds_only_its_state),
         cmocka_unit_test(changes_can_be_discarded),
         cmocka_unit_test(readers_need_no_lock),
     };

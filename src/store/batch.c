@@ -13,7 +13,8 @@ void cr_batch_record_write(const struct cr_batch_record *record, uint8_t *out)
 {
     const uint32_t bytes = cr_batch_record_bytes(record->key_bytes, record->value_bytes);
     struct cr_writer writer = cr_writer_of(out, bytes);
-    cr_write_le(&writer, (uint64_t)record->kind, 2);
+    cr_write_le(&writer, (uint64_t)record->kind, 1);
+    cr_write_le(&writer, record->replaces, 1);
     cr_write_le(&writer, record->key_bytes, 2);
     cr_write_le(&writer, record->value_bytes, 4);
     cr_write_bytes(&writer, record->key, record->key_bytes);
@@ -24,14 +25,15 @@ void cr_batch_record_write(const struct cr_batch_record *record, uint8_t *out)
 uint32_t cr_batch_record_read(const uint8_t *bytes, size_t count, struct cr_batch_record *out)
 {
     struct cr_reader reader = cr_reader_of(bytes, count);
-    const uint64_t kind = cr_read_le(&reader, 2);
+    const uint64_t kind = cr_read_le(&reader, 1), replaces = cr_read_le(&reader, 1);
     out->key_bytes = (uint32_t)cr_read_le(&reader, 2);
     out->value_bytes = (uint32_t)cr_read_le(&reader, 4);
-    if (reader.bad || kind == 0 || kind >= CR_BATCH_KINDS) return 0;
+    if (reader.bad || kind == 0 || kind >= CR_BATCH_KINDS || replaces > 1) return 0;
     if (out->value_bytes > CR_BATCH_RECORD_BYTES_MAX) return 0;
     const uint32_t all = cr_batch_record_bytes(out->key_bytes, out->value_bytes);
     if (all > count) return 0;
     out->kind = (enum cr_batch_kind)kind;
+    out->replaces = replaces == 1;
     out->key = bytes + CR_BATCH_RECORD_HEADER_BYTES;
     out->value = out->key + out->key_bytes;
     return all;

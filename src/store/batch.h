@@ -32,6 +32,7 @@ struct cr_batch_record {
     enum cr_batch_kind kind;
     uint32_t key_bytes, value_bytes;
     const uint8_t *key, *value;
+    bool replaces; /* of an entry, also an erased one: its key was in the state; false: not known */
 };
 
 /* Size of a record with its padding. */

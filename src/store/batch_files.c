@@ -336,6 +336,12 @@ enum cr_err cr_batch_files_sync(struct cr_batch_files *files, uint32_t from,
     return cr_store_fail_errno(failure, "sync the folder", files->path);
 }
 
+void cr_batch_files_forget(const struct cr_batch_files *files, uint32_t number)
+{
+    const int fd = fd_of(files, number);
+    if (fd >= 0) files->io->forget(files->io->context, fd);
+}
+
 void cr_batch_files_remove(struct cr_batch_files *files, uint32_t number)
 {
     char name[NAME_BYTES];

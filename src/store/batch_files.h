@@ -74,6 +74,8 @@ bool cr_batch_files_has(const struct cr_batch_files *files, uint32_t number);
 CR_MUST_CHECK enum cr_err cr_batch_files_sync(struct cr_batch_files *files, uint32_t from,
                                               const struct cr_batch_point *to,
                                               struct cr_store_failure *failure);
+/* Advice: the file will hardly be read again. */
+void cr_batch_files_forget(const struct cr_batch_files *files, uint32_t number);
 /* Deletes a file that is not the newest, nor in use. */
 void cr_batch_files_remove(struct cr_batch_files *files, uint32_t number);
 

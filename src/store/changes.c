@@ -28,7 +28,7 @@ static bool grow(struct cr_changes *changes)
     struct cr_change *items = realloc(changes->items, max * sizeof *items);
     if (items == NULL) return false;
     changes->items = items;
-    uint32_t *written = realloc(changes->written, max * sizeof *written);
+    uint32_t *written = realloc(changes->written, 2 * sizeof *written * max); /* and sorted */
     if (written == NULL) return false;
     changes->written = written;
     uint32_t *slots = calloc(2 * (size_t)max, sizeof *slots);
@@ -56,11 +56,29 @@ struct cr_change *cr_changes_at(struct cr_changes *changes, const struct cr_hash
     return item;
 }
 
+bool cr_changes_has(const struct cr_changes *changes, const struct cr_hash *key)
+{
+    return changes->count > 0 && changes->slots[slot_of(changes, key)] != 0;
+}
+
 void cr_changes_write(struct cr_changes *changes, struct cr_change *change)
 {
     if (change->written) return;
     change->written = true;
     changes->written[changes->written_count++] = (uint32_t)(change - changes->items);
+}
+
+const uint32_t *cr_changes_sort(struct cr_changes *changes)
+{
+    if (changes->written_count < 2) return changes->written;
+    uint32_t starts[UINT8_MAX + 2] = {0}, *sorted = changes->written + changes->max;
+    for (uint32_t i = 0; i < changes->written_count; i++)
+        starts[changes->items[changes->written[i]].key.bytes[0] + 1]++;
+    for (uint32_t byte = 1; byte <= UINT8_MAX; byte++)
+        starts[byte] += starts[byte - 1];
+    for (uint32_t i = 0; i < changes->written_count; i++)
+        sorted[starts[changes->items[changes->written[i]].key.bytes[0]]++] = changes->written[i];
+    return sorted;
 }
 
 uint8_t *cr_changes_room(struct cr_changes *changes, uint32_t bytes)

@@ -11,6 +11,7 @@ struct cr_change {
     const uint8_t *bytes; /* of the entry; NULL: there is none */
     uint32_t count;
     uint32_t slot; /* its index in `slots` */
+    bool exists;   /* the key is in the tree; false: not known */
     bool written;  /* it is in `written` */
 };
 
@@ -26,8 +27,11 @@ struct cr_changes {
 
 /* NULL: out of memory. `found`: false if the item is new; then it has only its key. */
 struct cr_change *cr_changes_at(struct cr_changes *changes, const struct cr_hash *key, bool *found);
+bool cr_changes_has(const struct cr_changes *changes, const struct cr_hash *key);
 /* Notes that the item has a new value. */
 void cr_changes_write(struct cr_changes *changes, struct cr_change *change);
+/* The items of `written`, by the first byte of their keys; valid until an item is added. */
+const uint32_t *cr_changes_sort(struct cr_changes *changes);
 /* Memory for an entry or other bytes, until cr_changes_clear. NULL: out of memory. */
 uint8_t *cr_changes_room(struct cr_changes *changes, uint32_t bytes);
 void cr_changes_clear(struct cr_changes *changes);

@@ -20,7 +20,9 @@
 static int system_open(void *context, int folder, const char *name, int flags)
 {
     (void)context;
-    return openat(folder, name, flags | O_CLOEXEC, 0600);
+    /* Access times slow down each small read. Only the owner of a file may turn them off. */
+    const int file = openat(folder, name, flags | O_CLOEXEC | O_NOATIME, 0600);
+    return file >= 0 || errno != EPERM ? file : openat(folder, name, flags | O_CLOEXEC, 0600);
 }
 
 static void system_close(void *context, int file)

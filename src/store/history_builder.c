@@ -15,7 +15,7 @@
 
 enum {
     PART_US = 5 * 1000,      /* between two looks at the processors */
-    RESTS = 50,              /* times as long as it has worked */
+    RESTS = 200,             /* times as long as it has worked */
     WANTED_US = 1000 * 1000, /* after a search that had to wait */
     RETRY_US = 10 * 1000 * 1000,
     PROGRESS_US = 10 * 1000 * 1000,
@@ -158,7 +158,7 @@ static struct use read_use(const struct cr_history_builder *b)
     return (struct use){.worked = worked, .waited = strtoull(behind, NULL, 10)};
 }
 
-/* Payments come first: while threads wait for processors, this one takes only a fiftieth of one,
+/* Payments come first: while threads wait for processors, this one takes only 0.5 % of one,
  * unless somebody searches. With the lock. */
 static void make_way(struct cr_history_builder *b)
 {
@@ -166,7 +166,7 @@ static void make_way(struct cr_history_builder *b)
     const uint64_t worked = use.worked - b->use.worked, waited = use.waited - b->use.waited;
     if (worked < PART_US * UINT64_C(1000)) return;
     b->use = use;
-    if (waited > worked / 2) pause_for(b->history, RESTS * worked / 1000, true);
+    if (waited > worked / 4) pause_for(b->history, RESTS * worked / 1000, true);
 }
 
 static void report_progress(struct cr_history_builder *b)

@@ -16,6 +16,7 @@ enum {
     SPARE_SLICE_BYTES = 64 * 1024,
     SPARE_BUSY_US = 1000,    /* the last sync took at least this long */
     SPARE_RETRY_SYNCS = 256, /* after the next segment could not be made */
+    CACHED_BYTES = 128 * 1024 * 1024,
 };
 
 void cr_log_segment_path(const struct cr_log *log, uint32_t index, char *out, size_t out_bytes)
@@ -107,6 +108,18 @@ static enum cr_err sync_written(struct cr_log *log, struct cr_store_failure *fai
     return CR_OK;
 }
 
+/* Old records are rarely read. The state needs the page cache more: each update reads an entry. */
+static void forget_old_segment(const struct cr_log *log)
+{
+    const struct cr_files *io = log->options.io;
+    const uint32_t cached = CACHED_BYTES / log->options.segment_bytes + 1;
+    if (log->index < cached) return;
+    const int fd = cr_segment_open(io, log->folder, log->index - cached, O_RDONLY);
+    if (fd < 0) return; /* it was pruned */
+    io->forget(io->context, fd);
+    cr_files_close(io, fd);
+}
+
 /* Goes on in the next segment. The old one is synced before the new one gets its header: a header
  * vouches for everything before it. */
 static enum cr_err rotate(struct cr_log *log, struct cr_store_failure *failure)
@@ -127,6 +140,7 @@ static enum cr_err rotate(struct cr_log *log, struct cr_store_failure *failure)
     log->index = index;
     log->offset = 0;
     cr_log_buffer_header(log, index);
+    forget_old_segment(log);
     store_relaxed(&log->segments, index + 1);
     store_relaxed(&log->bytes,
                   (uint64_t)index * log->options.segment_bytes + CR_SEGMENT_HEADER_BYTES);

@@ -9,6 +9,7 @@
 enum {
     CHUNK_BYTES = 1024 * 1024,
     SLOTS_MIN = 4096,
+    AHEAD = 8,             /* rows of each part that a merge prefetches */
     PARTS_MAX = 1024,      /* enough for the rows that come during the longest merge of runs */
     PART_ROWS = 32 * 1024, /* larger parts are not merged: that would take many milliseconds */
 };
@@ -169,6 +170,12 @@ static int compare_rows(const uint8_t *a, const uint8_t *b)
     return cr_row_compare(a_key, a_bytes, b_key, b_bytes);
 }
 
+__attribute__((always_inline)) static inline void fetch_key(const uint8_t *row)
+{
+    __builtin_prefetch(row);
+    __builtin_prefetch(row + 64);
+}
+
 /* Merges two neighbouring parts into `out`, and returns how many rows that are. Of rows with the
  * same key the newer one stays. */
 static uint32_t merge_two(const uint8_t *const *rows, uint32_t older, uint32_t newer,
@@ -176,6 +183,8 @@ static uint32_t merge_two(const uint8_t *const *rows, uint32_t older, uint32_t n
 {
     uint32_t i = 0, k = 0, count = 0;
     while (i < older && k < newer) {
+        if (i + AHEAD < older) fetch_key(rows[i + AHEAD]);
+        if (k + AHEAD < newer) fetch_key(rows[older + k + AHEAD]);
         const int order = compare_rows(rows[i], rows[older + k]);
         out[count++] = order < 0 ? rows[i] : rows[older + k];
         i += order <= 0;

@@ -69,6 +69,8 @@ CR_MUST_CHECK enum cr_err cr_state_db_begin(struct cr_state_db *db,
                                             struct cr_store_failure *failure);
 /* Whether readers of older states hold so much memory that executions should wait for them. */
 bool cr_state_db_is_crowded(const struct cr_state_db *db);
+/* About how many entries are in buckets without a digest; each KiB of them counts as one more. */
+uint64_t cr_state_db_unhashed(const struct cr_state_db *db);
 void cr_state_db_put_commit(struct cr_state_db *db, const struct cr_commit_row *row);
 /* Adds the state root to the row of an earlier commit. */
 void cr_state_db_put_root(struct cr_state_db *db, uint64_t index, const struct cr_hash *root);

@@ -286,6 +286,48 @@ static void saves_survive_a_power_loss(void **state)
     cr_state_db_close(written);
 }
 
+/* Set up: keys that share 64 bits are read ahead, put and erased at random; the process is killed
+ * after every few executions. Must hold: each read has the last value, each start the last top
+ * digest. */
+static void similar_keys_stay_apart(void **state)
+{
+    (void)state;
+    enum { COUNT = 6 };
+    struct cr_prng prng = cr_prng_stream(14, 9, 5);
+    struct cr_hash keys[COUNT];
+    uint8_t values[COUNT] = {0}; /* 0: absent */
+    for (uint32_t i = 0; i < COUNT; i++) {
+        keys[i] = key_of(i / 3);
+        keys[i].bytes[20] = (uint8_t)i;
+    }
+    struct cr_state_db *db = open_db();
+    for (uint8_t index = 1; index <= 100; index++) {
+        const struct cr_state *keeper = cr_state_db_writer(db);
+        struct cr_state_reader *reader;
+        struct cr_state_value value;
+        assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
+        for (uint32_t step = 0; step < 8; step++) {
+            const uint64_t i = cr_prng_below(&prng, COUNT);
+            if (step > 1) keeper->read_ahead(db, &keys[i], 1);
+            assert_int_equal(keeper->get(db, &keys[i], &value) ? value.bytes[0] : 0, values[i]);
+            values[i] = cr_prng_below(&prng, 2) == 0 ? index : 0;
+            keeper->put(db, &keys[i], &values[i], 1);
+            if (values[i] == 0) keeper->erase(db, &keys[i]);
+            if (cr_prng_below(&prng, 3) == 0) (void)keeper->top(db);
+        }
+        const struct cr_hash top = keeper->top(db);
+        head.index = index;
+        assert_int_equal(cr_state_db_end(db, &head, &failure), CR_OK);
+        if (index % 7 == 0) assert_int_equal(cr_state_save(db, &failure), CR_OK);
+        if (index % 5 != 0) continue;
+        db = restart(db, &reader);
+        const struct cr_hash found = cr_state_reader_state(reader)->top(reader);
+        assert_true(cr_hash_equal(&found, &top));
+        cr_state_reader_close(reader);
+    }
+    cr_state_db_close(db);
+}
+
 /* Set up: the digest of a bucket is saved, then an entry of the bucket is written, and the process
  * is killed. Must hold: the old digest is not used for the state root. */
 static void old_bucket_digests_are_dropped(void **state)
@@ -348,6 +390,7 @@ int main(void)
                                        DISK_TEST(lost_entries),
                                        DISK_TEST(lost_runs_are_noticed),
                                        DISK_TEST(saves_survive_a_power_loss),
+                                       DISK_TEST(similar_keys_stay_apart),
                                        DISK_TEST(old_bucket_digests_are_dropped),
                                        DISK_TEST(expiries_are_taken_once)};
     return cmocka_run_group_tests(tests, NULL, NULL);

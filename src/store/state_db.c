@@ -11,6 +11,8 @@
 /* Unused memory costs only address space. If the system refuses, half of it is tried. */
 #define TREE_BYTES_MAX (UINT64_C(1) << 38)
 #define TREE_BYTES_MIN (UINT64_C(1) << 28)
+/* Beyond this it has huge pages: a put touches ten nodes at random places. */
+#define SMALL_TREE_BYTES (UINT64_C(4) << 20)
 
 /* ---- the tree reads what it hashes ---- */
 
@@ -37,6 +39,8 @@ static bool make_tree(struct cr_state_db *db)
                             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
         if (memory == MAP_FAILED) continue;
         (void)madvise(memory, bytes, MADV_DONTDUMP);
+        (void)madvise((uint8_t *)memory + SMALL_TREE_BYTES, bytes - SMALL_TREE_BYTES,
+                      MADV_HUGEPAGE);
         db->tree_memory = memory;
         db->tree_bytes = bytes;
         cr_arena_init(&arena, memory, bytes);
@@ -93,6 +97,7 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
     db->head = (struct cr_ledger_head){.index = 0};
     db->has_head = false;
     db->read.place = 0;
+    db->scan.count = 0;
     memset(db->saved, 0, sizeof db->saved);
     memset(db->buckets.since, 0, sizeof db->buckets.since);
     memset(&db->space, 0, sizeof db->space);
@@ -190,7 +195,6 @@ static void free_db(struct cr_state_db *db)
     pthread_mutex_destroy(&db->publishing);
     cr_changes_free(&db->changes);
     free(db->new_rows);
-    free(db->tree_changes);
     free(db->path);
     free(db);
 }

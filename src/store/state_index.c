@@ -178,23 +178,23 @@ enum cr_err cr_state_index_write(struct cr_state_db *db, const struct cr_state_c
 static bool apply_record(void *context, uint64_t place, const struct cr_batch_record *record)
 {
     struct cr_state_db *db = context;
-    struct cr_tree_change change = {.place = record->kind == CR_BATCH_ENTRY ? place : 0};
+    struct cr_hash key;
     const struct cr_state_value value = {.bytes = record->value, .count = record->value_bytes};
     const bool has_key = record->key_bytes == CR_HASH_BYTES;
-    if (has_key) memcpy(change.key.bytes, record->key, CR_HASH_BYTES);
+    if (has_key) memcpy(key.bytes, record->key, CR_HASH_BYTES);
     switch (record->kind) {
     case CR_BATCH_ENTRY:
     case CR_BATCH_ERASED:
-        if (!has_key) return false;
-        cr_tree_apply(db->tree, &change, 1);
-        cr_state_space_replace(db, change.place, record->kind == CR_BATCH_ENTRY ? place : 0);
-        db->buckets.since[cr_state_bucket(&change.key)] = 0;
+        if (!has_key || value.count > CR_BATCH_RECORD_BYTES_MAX - CR_STATE_TAG_BYTES) return false;
+        cr_state_replay_add(db, place, record);
+        db->buckets.since[cr_state_bucket(&key)] = 0;
         return true;
     case CR_BATCH_EXPIRY:
         return has_key && value.count == 8 &&
-               cr_expiries_put(db->expiries, cr_load_le(value.bytes, 8), &change.key);
+               cr_expiries_put(db->expiries, cr_load_le(value.bytes, 8), &key);
     case CR_BATCH_ROW: return cr_rows_put(db->rows, record);
     case CR_BATCH_HEAD:
+        cr_state_replay_flush(db);
         cr_state_space_end(db, true);
         db->has_head = cr_row_decode_head(&value, &db->head);
         return db->has_head;
@@ -346,7 +346,7 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
     err = cr_saves_delete(db, &saves, 0, loaded ? i - 1 : i, failure); /* no start may load them */
     if (err != CR_OK) return err;
     const uint64_t since = loaded && db->head.index > 0 ? db->head.index - 1 : 0;
-    /* The version of the tree: loading a save has published it once. */
+    /* The version of the tree: a loaded save counts as the first one. */
     db->executions = loaded ? 2 : 1;
     if (loaded)
         db->saved[0] =

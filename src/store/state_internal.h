@@ -106,6 +106,23 @@ struct cr_state_entry {
     uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX];
 };
 
+enum { CR_STATE_SCANNED = 16 }; /* entries that are compared with their digests together */
+
+/* Memory for a scan. It belongs to the reader, because a scan must not fail for lack of memory: the
+ * state root would be wrong. */
+struct cr_state_scan {
+    const struct cr_state_db *db;
+    cr_state_each *each;
+    void *each_context;
+    enum cr_err err; /* the first one */
+    uint32_t count;
+    struct cr_tree_change replayed[CR_STATE_SCANNED];
+    struct cr_hash wanted[CR_STATE_SCANNED];
+    struct cr_hash pairs[CR_STATE_SCANNED][2]; /* parts of a leaf: key, digest of the value */
+    struct cr_state_value values[CR_STATE_SCANNED];
+    uint8_t buffers[CR_STATE_SCANNED][CR_BATCH_RECORD_BYTES_MAX];
+};
+
 struct cr_state_options {
     const struct cr_files *io;
     uint32_t file_bytes;  /* of the files with entries */
@@ -167,10 +184,9 @@ struct cr_state_db {
     struct cr_changes changes;
     struct cr_batch_record *new_rows; /* of the execution; their bytes are in `changes` */
     uint32_t new_rows_count, new_rows_max;
-    struct cr_tree_change *tree_changes;
-    uint32_t tree_changes_max;
     struct cr_store_failure failed; /* since begin */
     struct cr_state_entry read;
+    struct cr_state_scan scan;
     struct cr_state_space space;
     struct cr_state_saved saved[2]; /* the newest first */
     uint64_t unsaved_bytes;         /* written since the newest one */
@@ -199,27 +215,20 @@ CR_MUST_CHECK enum cr_err cr_state_read_newest(struct cr_state_db *db, uint64_t 
 
 /* ---- state_scan.c ---- */
 
-enum { CR_STATE_SCANNED = 16 }; /* entries that are compared with their digests together */
-
-/* Memory for a scan. It belongs to the reader, because a scan must not fail for lack of memory: the
- * state root would be wrong. */
-struct cr_state_scan {
-    const struct cr_state_db *db;
-    cr_state_each *each;
-    void *each_context;
-    enum cr_err err; /* the first one */
-    uint32_t count;
-    struct cr_hash wanted[CR_STATE_SCANNED];
-    struct cr_hash pairs[CR_STATE_SCANNED][2]; /* parts of a leaf: key, digest of the value */
-    struct cr_state_value values[CR_STATE_SCANNED];
-    uint8_t buffers[CR_STATE_SCANNED][CR_BATCH_RECORD_BYTES_MAX];
-};
-
 /* Calls `each` for the entries of a bucket, ascending. An error is damage. */
 CR_MUST_CHECK enum cr_err cr_state_scan_bucket(struct cr_state_scan *scan,
                                                const struct cr_state_db *db,
                                                const struct cr_tree_view *view, uint32_t bucket,
                                                cr_state_each *each, void *each_context);
+
+/* Adds to db->changes those of these entries that exist. CR_ERR_FULL: out of memory. */
+CR_MUST_CHECK enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys,
+                                              uint32_t count);
+
+/* At a start: collects entries and erasures of the files, and puts them into the tree. */
+void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
+                         const struct cr_batch_record *record);
+void cr_state_replay_flush(struct cr_state_db *db);
 
 /* ---- the writer ---- */
 
@@ -239,8 +248,8 @@ CR_MUST_CHECK enum cr_err cr_state_convert(struct cr_state_db *db,
 /* Counts a new version of an entry as live and the old one as dead. Place 0: none. */
 void cr_state_space_replace(struct cr_state_db *db, uint64_t old_place, uint64_t new_place);
 void cr_state_space_end(struct cr_state_db *db, bool keep);
-/* If too much space is dead, writes old live entries again. False: out of memory. */
-CR_MUST_CHECK bool cr_state_compact(struct cr_state_db *db);
+/* If too much space is dead, writes old live entries again. */
+CR_MUST_CHECK enum cr_err cr_state_compact(struct cr_state_db *db);
 void cr_state_remove_files(struct cr_state_db *db);
 
 /* ---- state_index.c: the index as a file ---- */

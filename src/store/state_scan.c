@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state_scan.c: reads all entries of a bucket, and compares many at a time with their digests: a
- * checkpoint reads large parts of the state. */
+/* state_scan.c: hashes entries of the files many at a time: those of a bucket for a checkpoint,
+ * those of a transaction for its execution, those since the last save for a start. */
 #include <string.h>
 
 #include "store/state_internal.h"
@@ -14,10 +14,9 @@ static struct cr_hash_input tagged(struct cr_state_scan *scan, uint32_t i)
     return (struct cr_hash_input){begin, CR_STATE_TAG_BYTES + scan->values[i].count};
 }
 
-static void give(struct cr_state_scan *scan)
+static void hash_entries(struct cr_state_scan *scan, struct cr_hash *digests)
 {
     struct cr_hash_input inputs[CR_STATE_SCANNED];
-    struct cr_hash digests[CR_STATE_SCANNED];
     const uint8_t *pairs[CR_STATE_SCANNED];
     for (uint32_t i = 0; i < scan->count; i++) {
         inputs[i] = tagged(scan, i);
@@ -27,6 +26,12 @@ static void give(struct cr_state_scan *scan)
     for (uint32_t i = 0; i < scan->count; i++)
         scan->pairs[i][1] = digests[i];
     cr_state_digest_leaves(pairs, scan->count, digests);
+}
+
+static void give(struct cr_state_scan *scan)
+{
+    struct cr_hash digests[CR_STATE_SCANNED];
+    hash_entries(scan, digests);
     for (uint32_t i = 0; i < scan->count && scan->err == CR_OK; i++) {
         if (cr_hash_equal(&digests[i], &scan->wanted[i]))
             scan->each(scan->each_context, &scan->pairs[i][0], &scan->values[i]);
@@ -52,17 +57,94 @@ static void read_entry(void *context, uint64_t place, const struct cr_hash *dige
     if (++scan->count == CR_STATE_SCANNED) give(scan);
 }
 
-enum cr_err cr_state_scan_bucket(struct cr_state_scan *scan, const struct cr_state_db *db,
-                                 const struct cr_tree_view *view, uint32_t bucket,
-                                 cr_state_each *each, void *each_context)
+static void begin_scan(struct cr_state_scan *scan, const struct cr_state_db *db,
+                       cr_state_each *each, void *each_context)
 {
     scan->db = db;
     scan->each = each;
     scan->each_context = each_context;
     scan->err = CR_OK;
     scan->count = 0;
-    const struct cr_hash first = cr_state_bucket_first(bucket);
-    cr_tree_scan(view, &first, CR_BUCKETS_LOG2, read_entry, scan);
+}
+
+static enum cr_err end_scan(struct cr_state_scan *scan)
+{
     if (scan->err == CR_OK && scan->count > 0) give(scan);
     return scan->err;
+}
+
+enum cr_err cr_state_scan_bucket(struct cr_state_scan *scan, const struct cr_state_db *db,
+                                 const struct cr_tree_view *view, uint32_t bucket,
+                                 cr_state_each *each, void *each_context)
+{
+    const struct cr_hash first = cr_state_bucket_first(bucket);
+    begin_scan(scan, db, each, each_context);
+    cr_tree_scan(view, &first, CR_BUCKETS_LOG2, read_entry, scan);
+    return end_scan(scan);
+}
+
+/* ---- for the writer ---- */
+
+static void keep_entry(void *context, const struct cr_hash *key, const struct cr_state_value *value)
+{
+    struct cr_state_db *db = context;
+    bool found;
+    uint8_t *bytes = cr_changes_room(&db->changes, value->count + 1);
+    struct cr_change *change = bytes != NULL ? cr_changes_at(&db->changes, key, &found) : NULL;
+    if (change == NULL) db->scan.err = CR_ERR_FULL;
+    if (change == NULL || found) return;
+    memcpy(bytes, value->bytes, value->count);
+    change->bytes = bytes;
+    change->count = value->count;
+    change->exists = true;
+}
+
+/* An entry that this execution has written is not in the files yet, but among its changes. */
+static void read_old_entry(void *context, uint64_t place, const struct cr_hash *digest)
+{
+    struct cr_state_db *db = context;
+    if (!cr_batch_files_is_added(db->files, place)) read_entry(&db->scan, place, digest);
+}
+
+/* The tree has 64 bits of each key, so this may read another entry too. */
+enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count)
+{
+    const struct cr_tree_view now = cr_tree_now(db->tree);
+    cr_tree_prefetch(&now, keys, count);
+    begin_scan(&db->scan, db, keep_entry, db);
+    for (uint32_t i = 0; i < count; i++)
+        if (!cr_changes_has(&db->changes, &keys[i]))
+            cr_tree_scan(&now, &keys[i], 64, read_old_entry, db);
+    return end_scan(&db->scan);
+}
+
+/* ---- for a start ---- */
+
+void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
+                         const struct cr_batch_record *record)
+{
+    struct cr_state_scan *scan = &db->scan;
+    const uint32_t i = scan->count++;
+    uint8_t *value = scan->buffers[i] + CR_STATE_TAG_BYTES;
+    memcpy(value, record->value, record->value_bytes);
+    memcpy(scan->pairs[i][0].bytes, record->key, CR_HASH_BYTES);
+    scan->values[i] = (struct cr_state_value){.bytes = value, .count = record->value_bytes};
+    scan->replayed[i] = (struct cr_tree_change){.key = scan->pairs[i][0],
+                                                .place = record->kind == CR_BATCH_ENTRY ? place : 0,
+                                                .exists = record->replaces};
+    cr_state_space_replace(db, 0, scan->replayed[i].place);
+    if (scan->count == CR_STATE_SCANNED) cr_state_replay_flush(db);
+}
+
+void cr_state_replay_flush(struct cr_state_db *db)
+{
+    struct cr_state_scan *scan = &db->scan;
+    struct cr_hash digests[CR_STATE_SCANNED];
+    hash_entries(scan, digests);
+    for (uint32_t i = 0; i < scan->count; i++)
+        scan->replayed[i].digest = digests[i];
+    cr_tree_apply(db->tree, scan->replayed, scan->count);
+    for (uint32_t i = 0; i < scan->count; i++)
+        cr_state_space_replace(db, scan->replayed[i].place, 0);
+    scan->count = 0;
 }

@@ -6,6 +6,11 @@
 
 #include "store/state_internal.h"
 
+enum {
+    TOGETHER = 64,    /* entries that are looked up in the tree at a time */
+    READ_FACTOR = 16, /* an execution reads at most so many times what it may copy */
+};
+
 static uint32_t slot_of(uint32_t file)
 {
     return file % CR_STATE_FILES_MAX;
@@ -94,28 +99,64 @@ static bool choose_file(struct cr_state_db *db)
     return space->compacting;
 }
 
-/* Makes the execution write this entry again, if this is its newest version. */
-static bool move_entry(struct cr_state_db *db, uint64_t place, const struct cr_batch_record *record,
-                       uint64_t *moved)
+/* Entries of the file that is compacted. */
+struct candidates {
+    uint32_t count;
+    struct cr_hash keys[TOGETHER];
+    uint64_t places[TOGETHER];
+};
+
+/* Returns the bytes that it has read. */
+static uint64_t read_candidates(struct cr_state_space *space, struct candidates *out)
 {
-    struct cr_hash key;
-    struct cr_hash digest;
-    bool found;
-    if (record->kind != CR_BATCH_ENTRY || record->key_bytes != CR_HASH_BYTES) return true;
-    memcpy(key.bytes, record->key, sizeof key.bytes);
-    const struct cr_tree_view now = cr_tree_now(db->tree);
-    if (cr_tree_find(&now, &key, &digest) != place) return true;
-    struct cr_change *change = cr_changes_at(&db->changes, &key, &found);
-    uint8_t *bytes = found ? NULL : cr_changes_room(&db->changes, record->value_bytes + 1);
-    if (change == NULL || (!found && bytes == NULL)) return false;
-    if (!found) {
-        memcpy(bytes, record->value, record->value_bytes);
-        change->bytes = bytes;
-        change->count = record->value_bytes;
+    uint64_t bytes = 0;
+    out->count = 0;
+    while (out->count < TOGETHER && bytes < CR_BATCH_RECORD_BYTES_MAX) {
+        struct cr_batch_record record;
+        uint64_t place;
+        if (cr_batch_cursor_next(&space->cursor, &place, &record) != CR_OK) {
+            /* The end, or damage. In both cases another file comes next. */
+            space->skipped[slot_of(space->cursor.file)] = true;
+            space->compacting = false;
+            break;
+        }
+        bytes += cr_place_bytes(place);
+        if (record.kind != CR_BATCH_ENTRY || record.key_bytes != CR_HASH_BYTES) continue;
+        memcpy(out->keys[out->count].bytes, record.key, CR_HASH_BYTES);
+        out->places[out->count++] = place;
     }
-    cr_changes_write(&db->changes, change);
-    *moved += cr_place_bytes(place);
-    return true;
+    return bytes;
+}
+
+static void clear_place(void *context, uint64_t place, const struct cr_hash *digest)
+{
+    uint64_t *missing = context;
+    (void)digest;
+    if (*missing == place) *missing = 0;
+}
+
+/* Makes the execution write those entries again whose place is in the tree. */
+static enum cr_err move_live(struct cr_state_db *db, struct candidates *some, uint64_t *moved)
+{
+    const struct cr_tree_view now = cr_tree_now(db->tree);
+    uint32_t live = 0;
+    cr_tree_prefetch(&now, some->keys, some->count);
+    for (uint32_t i = 0; i < some->count; i++) {
+        uint64_t missing = some->places[i];
+        cr_tree_scan(&now, &some->keys[i], 64, clear_place, &missing);
+        if (missing != 0) continue;
+        some->keys[live++] = some->keys[i];
+        *moved += cr_place_bytes(some->places[i]);
+    }
+    const enum cr_err err = cr_state_read_ahead(db, some->keys, live);
+    for (uint32_t i = 0; err == CR_OK && i < live; i++) {
+        bool found;
+        struct cr_change *change = cr_changes_at(&db->changes, &some->keys[i], &found);
+        if (change == NULL) return CR_ERR_FULL;
+        if (!found) return CR_ERR_CORRUPT; /* two reads of its key differ */
+        cr_changes_write(&db->changes, change);
+    }
+    return err;
 }
 
 /* What the execution is going to write. */
@@ -129,28 +170,33 @@ static uint64_t bytes_of_changes(const struct cr_state_db *db)
     return bytes;
 }
 
-bool cr_state_compact(struct cr_state_db *db)
+/* Files without live entries do not count: they only wait for the next saves. */
+static bool is_sparse(const struct cr_state_db *db)
+{
+    const uint32_t end = cr_batch_files_point(db->files).file;
+    const uint64_t file_bytes = db->options.file_bytes;
+    uint64_t bytes = 0;
+    for (uint32_t file = cr_batch_files_first(db->files); file <= end; file++)
+        if (db->space.live[slot_of(file)] > 0) bytes += file_bytes;
+    return bytes > 2 * db->space.live_total + 4 * file_bytes;
+}
+
+enum cr_err cr_state_compact(struct cr_state_db *db)
 {
     struct cr_state_space *space = &db->space;
-    uint64_t moved = 0;
-    if (bytes_of_files(db, false) <= 2 * space->live_total + 4 * (uint64_t)db->options.file_bytes &&
-        !is_oldest_due(db))
-        return true;
-    if (!space->compacting && !choose_file(db)) return true;
+    if (!is_sparse(db) && !is_oldest_due(db)) return CR_OK;
+    if (!space->compacting && !choose_file(db)) return CR_OK;
     const uint64_t budget = bytes_of_changes(db) + CR_BATCH_RECORD_BYTES_MAX;
+    uint64_t read = 0, moved = 0;
+    enum cr_err err = CR_OK;
     space->cursor.files = db->files;
-    while (moved < budget) {
-        struct cr_batch_record record;
-        uint64_t place;
-        if (cr_batch_cursor_next(&space->cursor, &place, &record) != CR_OK) {
-            /* The end, or damage. In both cases another file comes next. */
-            space->skipped[slot_of(space->cursor.file)] = true;
-            space->compacting = false;
-            return true;
-        }
-        if (!move_entry(db, place, &record, &moved)) return false;
+    while (err == CR_OK && space->compacting && moved < budget && read < READ_FACTOR * budget) {
+        struct candidates some;
+        read += read_candidates(space, &some);
+        err = move_live(db, &some, &moved);
     }
-    return true;
+    if (!space->compacting) cr_batch_files_forget(db->files, space->cursor.file);
+    return err;
 }
 
 /* ---- removal ---- */

@@ -7,6 +7,7 @@
 #include "store/state_internal.h"
 
 #define HELD_BYTES_MAX (UINT64_C(1) << 30)
+enum { APPLIED_MAX = 256 }; /* changes whose nodes stay in the cache until they are hashed */
 
 static void fail(struct cr_state_db *db, enum cr_err err, const char *what)
 {
@@ -57,6 +58,7 @@ static struct cr_change *entry_at(struct cr_state_db *db, const struct cr_hash *
     memcpy(bytes, value.bytes, value.count);
     change->bytes = bytes;
     change->count = value.count;
+    change->exists = true;
     return change;
 }
 
@@ -66,6 +68,14 @@ static bool keeper_get(void *context, const struct cr_hash *key, struct cr_state
     if (change == NULL || change->bytes == NULL) return false;
     *out = (struct cr_state_value){.bytes = change->bytes, .count = change->count};
     return true;
+}
+
+static void keeper_read_ahead(void *context, const struct cr_hash *keys, uint32_t count)
+{
+    struct cr_state_db *db = context;
+    CR_ASSERT(db->executing);
+    const enum cr_err err = db->failed.err == CR_OK ? cr_state_read_ahead(db, keys, count) : CR_OK;
+    if (err != CR_OK) fail(db, err, "cannot read");
 }
 
 /* ---- bucket digests ---- */
@@ -118,6 +128,14 @@ static void keeper_bucket_put(void *context, uint32_t bucket, const struct cr_ha
     change_digest(context, bucket, digest);
 }
 
+uint64_t cr_state_db_unhashed(const struct cr_state_db *db)
+{
+    uint64_t buckets = 0;
+    for (uint32_t bucket = 0; bucket < CR_BUCKETS; bucket++)
+        buckets += db->buckets.since[bucket] == 0;
+    return (cr_tree_entries(db->tree) + db->space.live_total / 1024) * buckets / CR_BUCKETS;
+}
+
 /* ---- changes ---- */
 
 static void keeper_put(void *context, const struct cr_hash *key, const uint8_t *bytes,
@@ -158,43 +176,40 @@ static void add_record(struct cr_state_db *db, const struct cr_batch_record *rec
     if (*place == 0) fail(db, CR_ERR_FULL, "no memory for");
 }
 
-static bool room_for_tree_changes(struct cr_state_db *db)
+static void apply_some(struct cr_state_db *db, const uint32_t *items, uint32_t count)
 {
-    if (db->tree_changes_max >= db->changes.written_count) return true;
-    free(db->tree_changes);
-    db->tree_changes_max = db->changes.max;
-    db->tree_changes = malloc(db->tree_changes_max * sizeof *db->tree_changes);
-    if (db->tree_changes != NULL) return true;
-    db->tree_changes_max = 0;
-    fail(db, CR_ERR_FULL, "no memory for");
-    return false;
-}
-
-/* Adds the entries that have changed since the last call to the batch and to the tree. */
-static void apply_changes(struct cr_state_db *db)
-{
-    uint32_t count = 0;
-    if (db->failed.err != CR_OK || !room_for_tree_changes(db)) return;
-    for (; db->failed.err == CR_OK && count < db->changes.written_count; count++) {
-        struct cr_change *change = &db->changes.items[db->changes.written[count]];
+    struct cr_tree_change changes[APPLIED_MAX] __attribute__((uninitialized)); /* `count` of them */
+    for (uint32_t i = 0; i < count; i++) {
+        struct cr_change *change = &db->changes.items[items[i]];
         const bool erased = change->bytes == NULL;
         const struct cr_batch_record record = {.kind = erased ? CR_BATCH_ERASED : CR_BATCH_ENTRY,
                                                .key = change->key.bytes,
                                                .key_bytes = sizeof change->key.bytes,
                                                .value = erased ? change->key.bytes : change->bytes,
-                                               .value_bytes = erased ? 0 : change->count};
-        struct cr_tree_change *tree_change = &db->tree_changes[count];
-        tree_change->key = change->key;
-        add_record(db, &record, &tree_change->place);
-        if (erased) tree_change->place = 0;
-        cr_state_space_replace(db, 0, tree_change->place);
+                                               .value_bytes = erased ? 0 : change->count,
+                                               .replaces = change->exists};
+        changes[i] = (struct cr_tree_change){.key = change->key, .exists = change->exists};
+        add_record(db, &record, &changes[i].place);
+        if (db->failed.err != CR_OK) return;
+        if (erased) changes[i].place = 0;
+        cr_state_space_replace(db, 0, changes[i].place);
+        change->exists = !erased;
         change->written = false;
     }
-    if (db->failed.err != CR_OK) return;
-    db->changes.written_count = 0;
-    cr_tree_apply(db->tree, db->tree_changes, count);
+    cr_tree_apply(db->tree, changes, count);
+    (void)cr_tree_top(db->tree); /* now, for later it would read the entries from their file */
     for (uint32_t i = 0; i < count; i++)
-        cr_state_space_replace(db, db->tree_changes[i].place, 0);
+        cr_state_space_replace(db, changes[i].place, 0);
+}
+
+/* Adds the entries that have changed since the last call to the batch and to the tree. They are
+ * sorted, so that few nodes are hashed twice. */
+static void apply_changes(struct cr_state_db *db)
+{
+    const uint32_t *items = cr_changes_sort(&db->changes), count = db->changes.written_count;
+    for (uint32_t at = 0; db->failed.err == CR_OK && at < count; at += APPLIED_MAX)
+        apply_some(db, items + at, count - at < APPLIED_MAX ? count - at : APPLIED_MAX);
+    db->changes.written_count = 0;
 }
 
 static struct cr_hash keeper_top(void *context)
@@ -274,6 +289,7 @@ void cr_state_writer_init(struct cr_state_db *db)
         .expiry_put = keeper_expiry_put,
         .expiry_take = keeper_expiry_take,
         .top = keeper_top,
+        .read_ahead = keeper_read_ahead,
     };
 }
 
@@ -406,7 +422,6 @@ static void publish(struct cr_state_db *db, const struct cr_ledger_head *head)
     /* First the rows: a reader that sees the new head needs them. Others ignore them. */
     for (uint32_t i = 0; i < db->new_rows_count; i++)
         if (!cr_rows_put(db->rows, &db->new_rows[i])) cr_state_db_condemn(db);
-    (void)cr_tree_top(db->tree); /* before the lock: this takes long */
     pthread_mutex_lock(&db->publishing);
     cr_tree_publish(db->tree);
     db->head = *head;
@@ -427,7 +442,8 @@ enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head 
     uint8_t bytes[CR_HEAD_ROW_BYTES_MAX];
     uint64_t place;
     CR_ASSERT(db->executing);
-    if (db->failed.err == CR_OK && !cr_state_compact(db)) fail(db, CR_ERR_FULL, "no memory for");
+    const enum cr_err err = db->failed.err == CR_OK ? cr_state_compact(db) : CR_OK;
+    if (err != CR_OK) fail(db, err, "cannot compact");
     apply_changes(db);
     for (uint32_t i = 0; db->failed.err == CR_OK && i < db->new_rows_count; i++)
         add_record(db, &db->new_rows[i], &place);

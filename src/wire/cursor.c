@@ -3,26 +3,6 @@
 
 #include <string.h>
 
-const uint8_t *cr_read_bytes(struct cr_reader *reader, size_t count)
-{
-    CR_ASSERT(reader->position <= reader->count);
-    if (reader->bad || count > reader->count - reader->position) {
-        reader->bad = true;
-        return NULL;
-    }
-    if (count == 0) return (const uint8_t *)""; /* `bytes` may be NULL for empty input */
-    const uint8_t *view = reader->bytes + reader->position;
-    reader->position += count;
-    return view;
-}
-
-uint64_t cr_read_le(struct cr_reader *reader, size_t count)
-{
-    CR_ASSERT(count >= 1 && count <= 8);
-    const uint8_t *bytes = cr_read_bytes(reader, count);
-    return bytes ? cr_load_le(bytes, count) : 0;
-}
-
 struct cr_hash cr_read_hash(struct cr_reader *reader)
 {
     struct cr_hash hash = {{0}};

@@ -17,11 +17,27 @@ static inline struct cr_reader cr_reader_of(const uint8_t *bytes, size_t count)
 {
     return (struct cr_reader){.bytes = bytes, .count = count};
 }
-/* Little-endian integer of `count` (1..8) bytes. */
-uint64_t cr_read_le(struct cr_reader *reader, size_t count);
-struct cr_hash cr_read_hash(struct cr_reader *reader);
 /* A view of the next `count` bytes, NULL (and bad) when there are fewer. */
-const uint8_t *cr_read_bytes(struct cr_reader *reader, size_t count);
+static inline const uint8_t *cr_read_bytes(struct cr_reader *reader, size_t count)
+{
+    CR_ASSERT(reader->position <= reader->count);
+    if (reader->bad || count > reader->count - reader->position) {
+        reader->bad = true;
+        return NULL;
+    }
+    if (count == 0) return (const uint8_t *)""; /* `bytes` may be NULL for empty input */
+    const uint8_t *view = reader->bytes + reader->position;
+    reader->position += count;
+    return view;
+}
+/* Little-endian integer of `count` (1..8) bytes. */
+static inline uint64_t cr_read_le(struct cr_reader *reader, size_t count)
+{
+    CR_ASSERT(count >= 1 && count <= 8);
+    const uint8_t *bytes = cr_read_bytes(reader, count);
+    return bytes ? cr_load_le(bytes, count) : 0;
+}
+struct cr_hash cr_read_hash(struct cr_reader *reader);
 /* CR_ERR_TRUNCATED when something was missing, CR_ERR_TRAILING when something is left. */
 CR_MUST_CHECK enum cr_err cr_reader_end(const struct cr_reader *reader);
 

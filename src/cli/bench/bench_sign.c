@@ -35,7 +35,7 @@ static uint32_t key_text(const struct cr_bench *bench, uint64_t index, uint64_t 
 {
     const struct cr_bench_plan *plan = &bench->plan;
     const uint64_t turn = index / plan->clients;
-    char *at = stpcpy(out, "bench/");
+    char *at = mempcpy(out, "bench/", strlen("bench/"));
     cr_hex_encode(bench->run_id, sizeof bench->run_id, at);
     at = add_number(at + 2 * sizeof bench->run_id, index % plan->clients);
     if (plan->keys > 0)

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_bench.c: how fast is the store of the state, compared with LMDB and RocksDB?
+ *
+ *   state_bench FOLDER STORE MILLIONS   an empty folder, whose files stay; creto, lmdb or rocksdb
+ *
+ * A process loads the entries in the order of their keys, which is quick in every store. A second
+ * one measures gets, puts of new and of existing entries, all with random keys, and is killed. Two
+ * more measure the start after that, and the start after a stop. */
+#include "state_bench.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/prng.h"
+#include "os/clock.h"
+
+enum {
+    MILLION = 1000000,
+    SAVE_PUTS = 5600000,     /* 1 GiB, after which Creto saves its index */
+    OTHERS_US = 5 * MILLION, /* for each kind of puts in the other stores */
+    GETS = 300000,
+};
+
+static const struct cr_bench_store *store = cr_bench_stores;
+static const char *folder;
+static uint64_t loaded, entries;
+static struct cr_prng prng = {1};
+
+_Noreturn void cr_assert_failed(const char *cond, const char *file, int line)
+{
+    fprintf(stderr, "%s:%d: %s\n", file, line, cond);
+    abort();
+}
+
+/* Each commit of the load has random keys of its own range. */
+static struct cr_hash key_of(uint64_t number)
+{
+    struct cr_hash key;
+    struct cr_prng bytes = cr_prng_stream(1, 1, number);
+    for (size_t i = 0; i < sizeof key.bytes; i += 8)
+        cr_store_le(key.bytes + i, cr_prng_next(&bytes), 8);
+    if (number >= loaded) return key;
+    const uint64_t range = UINT64_MAX / (loaded / CR_BENCH_COMMIT_PUTS);
+    const uint64_t prefix = number / CR_BENCH_COMMIT_PUTS * range + cr_prng_next(&bytes) % range;
+    cr_store_le(key.bytes, __builtin_bswap64(prefix), 8);
+    return key;
+}
+
+static void commit(bool updates)
+{
+    struct cr_hash keys[CR_BENCH_COMMIT_PUTS];
+    uint8_t entry[CR_BENCH_ENTRY_BYTES];
+    memset(entry, (uint8_t)cr_prng_next(&prng), sizeof entry);
+    for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++)
+        keys[i] = key_of(updates ? cr_prng_below(&prng, entries) : entries++);
+    const uint32_t found = store->commit(keys, entry);
+    CR_ASSERT(found == (updates ? CR_BENCH_COMMIT_PUTS : 0));
+}
+
+/* ---- figures ---- */
+
+static double read_figure(const char *path, const char *name)
+{
+    char line[256];
+    double figure = 0;
+    FILE *file = fopen(path, "re");
+    CR_ASSERT(file != NULL);
+    while (fgets(line, sizeof line, file))
+        if (strncmp(line, name, strlen(name)) == 0) figure = strtod(line + strlen(name), NULL);
+    fclose(file);
+    return figure;
+}
+
+struct use {
+    double wall_us, cpu_us, written;
+};
+
+static struct use read_use(void)
+{
+    return (struct use){(double)cr_now_us(), (double)cr_clock_us(CLOCK_PROCESS_CPUTIME_ID),
+                        read_figure("/proc/self/io", "write_bytes:")};
+}
+
+static void print(const char *name, struct use begin, double count)
+{
+    const struct use end = read_use();
+    const double seconds = (end.wall_us - begin.wall_us) / 1e6;
+    printf(
+        "{\"bench\":\"state_%s\",\"store\":\"%s\",\"millions\":%" PRIu64 ",\"seconds\":%.2f,"
+        "\"per_second\":%.0f,\"cpu_us\":%.2f,\"bytes_written\":%.0f,\"memory_per_entry\":%.0f}\n",
+        name, store->name, loaded / MILLION, seconds, count / seconds,
+        (end.cpu_us - begin.cpu_us) / count, (end.written - begin.written) / count,
+        read_figure("/proc/self/status", "VmRSS:") * 1024 / (double)entries);
+    fflush(stdout);
+}
+
+/* ---- questions ---- */
+
+static void bench_puts(bool updates, uint64_t most)
+{
+    const struct use begin = read_use();
+    const uint64_t end_us = store == cr_bench_stores ? UINT64_MAX : cr_now_us() + OTHERS_US;
+    uint64_t count = 0;
+    for (; count < most && cr_now_us() < end_us; count += CR_BENCH_COMMIT_PUTS)
+        commit(updates);
+    print(updates ? "update" : "insert", begin, (double)count);
+}
+
+static void get_some(uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cr_hash key = key_of(cr_prng_below(&prng, loaded));
+        const bool found = store->get(&key);
+        CR_ASSERT(found);
+    }
+}
+
+static void load(void)
+{
+    store->open(folder);
+    for (entries = 0; entries < loaded;)
+        commit(false);
+    store->close();
+    sync();
+}
+
+/* The updates include one save. The kill comes shortly before the next one: the slowest start. */
+static void work_until_killed(void)
+{
+    const uint64_t inserts = cr_min(loaded / 4, MILLION);
+    store->open(folder);
+    const struct cr_prng same = prng;
+    get_some(GETS); /* brings them into the page cache */
+    prng = same;
+    const struct use begin = read_use();
+    get_some(GETS);
+    print("get", begin, GETS);
+    bench_puts(false, inserts);
+    bench_puts(true, 2 * (uint64_t)SAVE_PUTS - inserts - MILLION / 10);
+    (void)raise(SIGKILL);
+}
+
+static void bench_start(const char *name)
+{
+    const struct use begin = read_use();
+    store->open(folder);
+    print(name, begin, 1);
+    get_some(1000);
+}
+
+static void start_after_kill(void)
+{
+    bench_start("start_after_kill");
+    store->close();
+}
+
+static void start_after_stop(void)
+{
+    bench_start("start_after_stop");
+}
+
+static int run_process(void (*work)(void))
+{
+    int status;
+    const pid_t child = fork();
+    if (child == 0) {
+        work();
+        _exit(EXIT_SUCCESS);
+    }
+    return child > 0 && waitpid(child, &status, 0) == child ? status : -1;
+}
+
+int main(int argc, char **argv)
+{
+    while (argc == 4 && store->name != NULL && strcmp(store->name, argv[2]) != 0)
+        store++;
+    if (argc == 4) loaded = entries = strtoull(argv[3], NULL, 10) * MILLION;
+    if (loaded == 0 || store->name == NULL) {
+        fputs(
+            "usage: state_bench FOLDER creto|lmdb|rocksdb MILLIONS (rocksdb: if it is built in)\n",
+            stderr);
+        return EXIT_FAILURE;
+    }
+    folder = argv[1];
+    const bool good = run_process(load) == 0 && run_process(work_until_killed) == SIGKILL &&
+                      run_process(start_after_kill) == 0 && run_process(start_after_stop) == 0;
+    return good ? EXIT_SUCCESS : EXIT_FAILURE;
+}

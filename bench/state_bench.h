@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_bench.h: what state_bench asks of a store. A call that fails ends the process. */
+#ifndef CR_BENCH_STATE_BENCH_H
+#define CR_BENCH_STATE_BENCH_H
+
+#include "base/base.h"
+
+enum { CR_BENCH_ENTRY_BYTES = 150, CR_BENCH_COMMIT_PUTS = 250 };
+
+struct cr_bench_store {
+    const char *name;
+    void (*open)(const char *folder);
+    /* Reads and writes CR_BENCH_COMMIT_PUTS entries, as the ledger does, without a sync. Returns
+     * how many of them it has found. */
+    uint32_t (*commit)(const struct cr_hash *keys, const uint8_t *entry);
+    bool (*get)(const struct cr_hash *key);
+    void (*close)(void);
+};
+
+extern const struct cr_bench_store cr_bench_stores[]; /* the last one has no name */
+
+#endif

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_stores.c: the stores that state_bench compares. Only Creto's computes a state root. */
+#include <lmdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#ifdef CR_ROCKSDB
+#include <rocksdb/c.h>
+#endif
+
+#include "state_bench.h"
+#include "store/state.h"
+
+static void must(bool good, const char *text)
+{
+    if (good) return;
+    fprintf(stderr, "state_bench: %s\n", text);
+    exit(EXIT_FAILURE);
+}
+
+/* ---- Creto ---- */
+
+static struct cr_state_db *db;
+static struct cr_state_reader *reader;
+static struct cr_ledger_head head;
+static struct cr_store_failure failure;
+
+static void creto_open(const char *folder)
+{
+    static const struct cr_hash genesis = {{1}};
+    bool rebuilt;
+    must(cr_state_db_open(folder, &genesis, &db, &head, &rebuilt, &failure) == CR_OK, failure.text);
+    must(cr_state_reader_open(db, &reader) == CR_OK, "out of memory");
+}
+
+static uint32_t creto_commit(const struct cr_hash *keys, const uint8_t *entry)
+{
+    const struct cr_state *state = cr_state_db_writer(db);
+    struct cr_state_value old;
+    uint32_t found = 0;
+    must(cr_state_db_begin(db, &failure) == CR_OK, failure.text);
+    state->read_ahead(state->context, keys, CR_BENCH_COMMIT_PUTS);
+    for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++) {
+        found += state->get(state->context, &keys[i], &old);
+        state->put(state->context, &keys[i], entry, CR_BENCH_ENTRY_BYTES);
+    }
+    head.index++;
+    must(cr_state_db_end(db, &head, &failure) == CR_OK, failure.text);
+    return found;
+}
+
+static bool creto_get(const struct cr_hash *key)
+{
+    const struct cr_state *state = cr_state_reader_state(reader);
+    struct cr_state_value value;
+    if (cr_state_reader_begin(reader) != CR_OK) return false;
+    const bool found = state->get(state->context, key, &value);
+    return cr_state_reader_end(reader) == CR_OK && found;
+}
+
+static void creto_close(void)
+{
+    cr_state_reader_close(reader);
+    cr_state_db_close(db);
+}
+
+/* ---- LMDB: a writable map without syncs, its fastest mode ---- */
+
+static MDB_env *env;
+static MDB_dbi table;
+
+static void lmdb_must(int code)
+{
+    must(code == 0, mdb_strerror(code));
+}
+
+static void lmdb_open(const char *folder)
+{
+    MDB_txn *txn;
+    lmdb_must(mdb_env_create(&env));
+    lmdb_must(mdb_env_set_mapsize(env, (size_t)1 << 36));
+    lmdb_must(mdb_env_open(env, folder, MDB_NOSYNC | MDB_WRITEMAP | MDB_NORDAHEAD, 0600));
+    lmdb_must(mdb_txn_begin(env, NULL, 0, &txn));
+    lmdb_must(mdb_dbi_open(txn, NULL, 0, &table));
+    lmdb_must(mdb_txn_commit(txn));
+}
+
+static uint32_t lmdb_commit(const struct cr_hash *keys, const uint8_t *entry)
+{
+    MDB_txn *txn;
+    uint32_t found = 0;
+    lmdb_must(mdb_txn_begin(env, NULL, 0, &txn));
+    for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++) {
+        struct cr_hash copy = keys[i];
+        MDB_val key = {sizeof copy, &copy}, old, value = {CR_BENCH_ENTRY_BYTES, NULL};
+        found += mdb_get(txn, table, &key, &old) == 0;
+        lmdb_must(mdb_put(txn, table, &key, &value, MDB_RESERVE));
+        memcpy(value.mv_data, entry, CR_BENCH_ENTRY_BYTES);
+    }
+    lmdb_must(mdb_txn_commit(txn));
+    return found;
+}
+
+static bool lmdb_get(const struct cr_hash *wanted)
+{
+    MDB_txn *txn;
+    struct cr_hash copy = *wanted;
+    MDB_val key = {sizeof copy, &copy}, value;
+    lmdb_must(mdb_txn_begin(env, NULL, MDB_RDONLY, &txn));
+    const bool found = mdb_get(txn, table, &key, &value) == 0;
+    mdb_txn_abort(txn);
+    return found;
+}
+
+static void lmdb_close(void)
+{
+    mdb_env_close(env);
+}
+
+/* ---- RocksDB: Bloom filters, a cache of 256 MiB, no compression ---- */
+#ifdef CR_ROCKSDB
+
+static rocksdb_t *rocks;
+static rocksdb_readoptions_t *reading;
+static rocksdb_writeoptions_t *writing;
+static char *error;
+
+static void rocks_open(const char *folder)
+{
+    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_options_set_create_if_missing(options, 1);
+    rocksdb_options_optimize_for_point_lookup(options, 256);
+    rocksdb_options_set_compression(options, rocksdb_no_compression);
+    rocks = rocksdb_open(options, folder, &error);
+    must(error == NULL, error);
+    rocksdb_options_destroy(options);
+    reading = rocksdb_readoptions_create();
+    writing = rocksdb_writeoptions_create();
+}
+
+static bool rocks_get(const struct cr_hash *key)
+{
+    size_t count;
+    char *value = rocksdb_get(rocks, reading, (const char *)key, sizeof *key, &count, &error);
+    const bool found = value != NULL;
+    rocksdb_free(value);
+    return found;
+}
+
+static uint32_t rocks_commit(const struct cr_hash *keys, const uint8_t *entry)
+{
+    rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++) {
+        found += rocks_get(&keys[i]);
+        rocksdb_writebatch_put(batch, (const char *)&keys[i], sizeof keys[i], (const char *)entry,
+                               CR_BENCH_ENTRY_BYTES);
+    }
+    rocksdb_write(rocks, writing, batch, &error);
+    must(error == NULL, error);
+    rocksdb_writebatch_destroy(batch);
+    return found;
+}
+
+static void rocks_close(void)
+{
+    rocksdb_close(rocks);
+}
+
+#endif
+
+const struct cr_bench_store cr_bench_stores[] = {
+    {"creto", creto_open, creto_commit, creto_get, creto_close},
+    {"lmdb", lmdb_open, lmdb_commit, lmdb_get, lmdb_close},
+#ifdef CR_ROCKSDB
+    {"rocksdb", rocks_open, rocks_commit, rocks_get, rocks_close},
+#endif
+    {.name = NULL},
+};

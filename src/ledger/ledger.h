@@ -103,7 +103,7 @@ struct cr_ledger_commit {
     uint64_t timestamp_ms;
     bool closing;       /* the last commit of its epoch */
     bool later;         /* local choice: defer the checkpoint, if one is due (see below) */
-    bool no_checkpoint; /* local choice: skip a due checkpoint; never with `closing` */
+    bool no_checkpoint; /* local choice: skip a due checkpoint */
     uint32_t payloads_count;
     const struct cr_ledger_payload *payloads; /* in linear order; NULL: use read_payload */
 };

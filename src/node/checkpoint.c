@@ -12,8 +12,8 @@
 
 enum {
     NICENESS = 10,
-    SHARE = 8,           /* checkpoints are skipped until hashing takes 1 / SHARE of the time */
-    STRIDE_MAX = 1 << 12 /* but at least one in so many is hashed */
+    ENTRIES_SMALL = 16 * 1024, /* take about 20 ms */
+    ENTRIES_PER_COMMIT = 256,  /* a tenth of the time at 250 commits/s */
 };
 
 struct cr_checkpoint {
@@ -23,9 +23,7 @@ struct cr_checkpoint {
     struct cr_ledger *ledger;
     pthread_t thread;
     bool is_under_way, has_thread;
-    uint32_t stride;             /* a power of two */
-    uint64_t began_us, since_us; /* since the one before began; 0: there was none */
-    uint64_t took_us;            /* owned by the thread until `done` */
+    uint64_t took_us; /* owned by the thread until `done` */
     _Atomic bool done;
     _Atomic bool given_up; /* relaxed: it orders no other data */
 };
@@ -51,7 +49,6 @@ struct cr_checkpoint *cr_checkpoint_new(struct cr_state_db *db, int wake_fd)
     struct cr_checkpoint *c = calloc(1, sizeof *c);
     if (!c) return NULL;
     c->wake_fd = wake_fd;
-    c->stride = 1;
     c->snapshot = (struct cr_state){.context = c, .scan = scan, .bucket_get = bucket_get};
     if (cr_state_reader_open(db, &c->reader) == CR_OK) return c;
     free(c);
@@ -93,9 +90,6 @@ enum cr_err cr_checkpoint_begin(struct cr_checkpoint *c, struct cr_ledger *ledge
         *failure = (struct cr_store_failure){.err = err, .text = "cannot read the state"};
         return err;
     }
-    const uint64_t now_us = cr_now_us();
-    c->since_us = c->began_us > 0 ? now_us - c->began_us : UINT64_MAX;
-    c->began_us = now_us;
     c->ledger = ledger;
     c->is_under_way = true;
     atomic_store_explicit(&c->done, false, memory_order_relaxed);
@@ -104,17 +98,13 @@ enum cr_err cr_checkpoint_begin(struct cr_checkpoint *c, struct cr_ledger *ledge
     return CR_OK;
 }
 
-bool cr_checkpoint_is_due(const struct cr_checkpoint *c, uint64_t number)
+bool cr_checkpoint_is_due(uint64_t index, uint64_t checkpoint_commits, uint64_t entries,
+                          bool blocks)
 {
-    return !c->is_under_way && number % c->stride == 0;
-}
-
-uint32_t cr_checkpoint_stride(uint32_t stride, uint64_t took_us, uint64_t since_us)
-{
-    if (stride > 1 && took_us < since_us / 2 / SHARE) return stride / 2;
-    for (; took_us > since_us / SHARE && stride < STRIDE_MAX; stride *= 2)
-        since_us *= 2;
-    return stride;
+    const uint64_t number = index / checkpoint_commits;
+    const uint64_t stride = number & ~(number - 1); /* the highest power of two that divides it */
+    if (entries <= ENTRIES_SMALL) return true;
+    return !blocks && entries / ENTRIES_PER_COMMIT <= stride * checkpoint_commits;
 }
 
 bool cr_checkpoint_is_under_way(const struct cr_checkpoint *c)
@@ -133,6 +123,5 @@ uint64_t cr_checkpoint_end(struct cr_checkpoint *c)
     if (c->has_thread) pthread_join(c->thread, NULL);
     (void)!cr_state_reader_end(c->reader); /* cr_state_db_end refuses what follows from damage */
     c->is_under_way = false;
-    c->stride = cr_checkpoint_stride(c->stride, c->took_us, c->since_us);
     return c->took_us;
 }

@@ -21,12 +21,11 @@ void cr_checkpoint_free(struct cr_checkpoint *checkpoint);
 CR_MUST_CHECK enum cr_err cr_checkpoint_begin(struct cr_checkpoint *checkpoint,
                                               struct cr_ledger *ledger,
                                               struct cr_store_failure *failure);
-/* Whether the node hashes the checkpoint with this number (1, 2, 3...): only while no other one is
- * under way. With a large state it hashes every second one, every fourth, and so on, so that this
- * takes a small part of the time. Then all validators still have the same ones in common. */
-bool cr_checkpoint_is_due(const struct cr_checkpoint *checkpoint, uint64_t number);
-/* The stride after a checkpoint that took so long and began `since_us` after the one before. */
-uint32_t cr_checkpoint_stride(uint32_t stride, uint64_t took_us, uint64_t since_us);
+/* Whether the node hashes the checkpoint of commit `index`, for which it must read so many entries.
+ * With many it hashes every second one, every fourth, and so on, so all validators still have some
+ * in common. `blocks`: execution would wait for it. */
+bool cr_checkpoint_is_due(uint64_t index, uint64_t checkpoint_commits, uint64_t entries,
+                          bool blocks);
 bool cr_checkpoint_is_under_way(const struct cr_checkpoint *checkpoint); /* begun and not ended */
 bool cr_checkpoint_is_done(const struct cr_checkpoint *checkpoint);      /* end would not wait */
 /* Waits for the hash. Then the ledger can use it. Returns the duration in microseconds. */

@@ -98,6 +98,7 @@ static void take(struct pair *pair)
     assert_true(head->checkpoint_index > 0 && head->checkpoint_index <= head->index);
     assert_true(cr_hash_equal(&head->state_root, &pair->roots[head->checkpoint_index]));
     cr_ledger_check(pair->beside->ledger); /* checks every cached digest */
+    if (head->checkpoint_index == head->index) assert_int_equal(cr_state_db_unhashed(pair->db), 0);
     pair->taken++;
 }
 
@@ -128,7 +129,7 @@ static void execute(struct pair *pair, bool closing)
     begin(pair);
     pair->beside->no_checkpoint = false;
     if (cr_ledger_has_open_checkpoint(ledger) && cr_ledger_is_checkpoint(ledger, index)) {
-        if (closing || cr_prng_below(&pair->prng, 2) == 0)
+        if (cr_prng_below(&pair->prng, 2) == 0)
             take(pair);
         else
             pair->beside->no_checkpoint = true;
@@ -251,20 +252,18 @@ static void a_lost_one_is_no_loss(void **unused)
     remove_tree(test_root);
 }
 
-/* Goal: hashing takes at most an eighth of the time, and as many checkpoints as fit into that. */
+/* Goal: a node hashes at most 256 entries for each commit, and execution waits only for a few. */
 static void large_states_are_hashed_rarely(void **unused)
 {
     (void)unused;
-    enum { EVERY_US = 1000 };
-    const uint64_t took_us[] = {100, 130, 3000, 3000, 100};
-    const uint32_t expected[] = {1, 2, 32, 32, 1};
-    uint32_t stride = 1;
-    for (size_t i = 0; i < CR_COUNT_OF(took_us); i++) {
-        for (int times = 0; times < 20; times++)
-            stride = cr_checkpoint_stride(stride, took_us[i], (uint64_t)stride * EVERY_US);
-        assert_int_equal(stride, expected[i]);
+    const uint64_t entries[] = {100, 65536, 70000, 10000000}, strides[] = {1, 1, 2, 256};
+    for (size_t i = 0; i < CR_COUNT_OF(entries); i++) {
+        for (uint64_t number = 1; number < 1000; number++) {
+            assert_int_equal(cr_checkpoint_is_due(256 * number, 256, entries[i], false),
+                             number % strides[i] == 0);
+            assert_int_equal(cr_checkpoint_is_due(256 * number, 256, entries[i], true), i == 0);
+        }
     }
-    assert_int_equal(cr_checkpoint_stride(1, 1000, UINT64_MAX), 1); /* the first one */
 }
 
 int main(void)

@@ -339,10 +339,12 @@ static bool execute(struct cr_executor *e, const struct cr_ledger_commit *commit
     return !e->running.failed;
 }
 
-static bool is_checkpoint_due(const struct cr_executor *e, uint64_t index)
+static bool is_checkpoint_due(const struct cr_executor *e, uint64_t index, bool blocks)
 {
-    return cr_checkpoint_is_due(e->checkpoint,
-                                index / e->config.genesis->params.checkpoint_commits);
+    return cr_ledger_is_checkpoint(e->ledger, index) &&
+           !cr_checkpoint_is_under_way(e->checkpoint) &&
+           cr_checkpoint_is_due(index, e->config.genesis->params.checkpoint_commits,
+                                cr_state_db_unhashed(e->config.db), blocks);
 }
 
 static bool execute_pending(struct cr_executor *e, struct pending *p)
@@ -353,7 +355,8 @@ static bool execute_pending(struct cr_executor *e, struct pending *p)
     }
     p->commit.payloads_count = p->bodies_count;
     p->commit.later = true;
-    p->commit.no_checkpoint = !p->commit.closing && !is_checkpoint_due(e, p->commit.index);
+    /* A closing commit may be the last one of protocol 1, which the ledger hashes at once. */
+    p->commit.no_checkpoint = !is_checkpoint_due(e, p->commit.index, p->commit.closing);
     if (!execute(e, &p->commit, p->bodies, NULL)) return false;
     put_rows(e, &p->commit, p->leader_round, p->gc_round, &p->position);
     return true;
@@ -395,13 +398,11 @@ static bool is_ready(const struct cr_executor *e, const struct pending *p)
     return p->position.sequence > 0;
 }
 
-/* Whether a commit has to wait for the checkpoint that is being hashed: the last one of an epoch
- * may need another one, and a snapshot must not take all memory. */
-static bool is_early(const struct cr_executor *e, const struct pending *p)
+/* Whether commits wait for the checkpoint that is being hashed: its snapshot must not take all
+ * memory. */
+static bool is_paused(const struct cr_executor *e)
 {
-    if (!cr_checkpoint_is_under_way(e->checkpoint) || cr_checkpoint_is_done(e->checkpoint))
-        return false;
-    return (p->commit.closing && cr_ledger_is_checkpoint(e->ledger, p->commit.index)) ||
+    return cr_checkpoint_is_under_way(e->checkpoint) && !cr_checkpoint_is_done(e->checkpoint) &&
            cr_state_db_is_crowded(e->config.db);
 }
 
@@ -410,7 +411,7 @@ static uint64_t count_ready(const struct cr_executor *e)
     uint64_t ready = 0;
     while (e->first + ready < e->end && ready < COMMITS_PER_RUN) {
         const struct pending *p = &e->pending[(e->first + ready) % CR_EXECUTOR_COMMITS_MAX];
-        if (!is_ready(e, p) || is_early(e, p)) break;
+        if (!is_ready(e, p) || is_paused(e)) break;
         ready++;
     }
     return ready;
@@ -490,6 +491,8 @@ enum cr_err cr_executor_replay(struct cr_executor *e, const struct cr_commit_vie
                                          .digest = *digest,
                                          .timestamp_ms = record->timestamp_ms,
                                          .closing = record->closing,
+                                         .no_checkpoint =
+                                             !is_checkpoint_due(e, record->index, true),
                                          .payloads_count = record->vertices_count};
     const enum cr_err err = cr_state_db_begin(e->config.db, failure);
     if (err != CR_OK) return err;

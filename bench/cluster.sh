@@ -3,7 +3,9 @@
 # bench/cluster.sh [RUNS [QUESTION...]]: what four validators on this machine do, everything on: QUIC, the
 # validators' and clients' signatures, fdatasync. Each run is a fresh network; `creto bench` checks every
 # transaction at every node. One JSON line per question: the median of RUNS (default 5), minimum, maximum.
-# Questions: batch single steady idle catchup; only when asked for: minute (operations/s, by the ten seconds) and
+# Questions: batch single steady idle catchup; only when asked for: lone (a transaction after 40 s without any),
+# sustained[:SECONDS] (operations/s in each tenth of 600 s, with 10 million records: takes 60 GB of disk; RATE=N offers
+# so many transactions/s) and
 # full[:SECONDS[:VALIDATORS]] (full payloads, by default for 600 s and 16 validators: fails when nothing is committed
 # for 30 s, or a node takes more memory than it has planned; a run of it is long, so name RUNS. Every node keeps every
 # vertex: the load pauses where three quarters of the free disk would not last for the rest)
@@ -31,30 +33,38 @@ up() {
 load() { "$creto" bench --api "$urls" --json "$@" 2>/dev/null; }
 pid_of() { cat "$home/net/node$1/node.pid" | tr -dc '0-9 ' | cut -d' ' -f1; }
 ticks_of() { awk '{print $14 + $15}' "/proc/$(pid_of "$1")/stat"; }
+memory_of() { awk '/^VmHWM/ {printf "%.0f\n", $2 * 1024}' "/proc/$(pid_of "$1")/status"; }
 get() { curl --silent --max-time 5 "http://127.0.0.1:$((api + $1))$2"; }
 operations() { get 0 /metrics | awk '$1 == "creto_operations_total" {print $2}'; }
 commit_of() { get "$1" /v1/node/status | jq '.commit_index // 0'; }
 
 ask_batch() { load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --seconds 8 --txs 48000; }
-ask_minute() {
-    load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --seconds 64 --txs 256000 >"$home/load" &
-    local bench=$! before now
-    until [ "$(operations)" -gt 300 ]; do sleep 0.1; done # more than the accounts of the load
-    before=$(operations)
-    for ((i = 1; i <= 6; i++)); do
-        sleep 10
+ask_sustained() {
+    local seconds=${1:-600} before now begin i
+    local step=$((seconds / 10))
+    load --clients 8 --ops-per-tx 64 --op-bytes 64 --keys 10M --rate "${RATE:-max}" --in-flight "${IN_FLIGHT:-32}" \
+        --seconds $((seconds + 2)) --txs $((seconds * 8000)) --sign-live >"$home/load" &
+    local bench=$!
+    until [ "$(operations)" -gt 300 ]; do kill -0 $bench; sleep 0.1; done # more than the accounts of the load
+    before=$(operations) begin=$EPOCHREALTIME
+    for ((i = 1; i <= 10; i++)); do
+        sleep "$(jq -n "[$begin + $i * $step - now, 0] | max")"
         now=$(operations)
-        printf '{"until_%ds":%d}\n' $((i * 10)) $(((now - before) / 10))
+        printf '{"until_%03ds":%d}\n' $((i * step)) $(((now - before) / step))
         before=$now
-    done | jq -cs add
-    wait $bench
+    done >"$home/steps"
+    wait $bench || fail 'the load lost something'
+    jq -e '.rejected == 0' "$home/load" >/dev/null || fail 'transactions were rejected'
+    jq -cs --argjson m "$(memory_of 0)" --argjson d "$(du -sB1 "$home/net/node0" | cut -f1)" \
+        --argjson c "$(metric_of 0 creto_checkpoint_index)" \
+        'add + {rss_bytes_max: $m, disk_bytes: $d, checkpoint_index: $c}' "$home/steps" "$home/load"
 }
 ask_single() { load --clients 16 --ops-per-tx 1 --op-bytes 128 --rate max --seconds 5 --txs 120000; }
 ask_steady() { load --clients 8 --ops-per-tx 1 --op-bytes 128 --rate 500 --seconds 10; }
 ask_idle() { # CPU of one node over 20 s without load, and its memory after load
     load --clients 4 --rate 200 --seconds 5 >/dev/null
     local rss before
-    rss=$(awk '/^VmHWM/ {print $2 * 1024}' "/proc/$(pid_of 0)/status")
+    rss=$(memory_of 0)
     sleep 2
     before=$(ticks_of 0)
     sleep 20

@@ -42,7 +42,7 @@ ask_batch() { load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --secon
 ask_sustained() {
     local seconds=${1:-600} before now begin i
     local step=$((seconds / 10))
-    load --clients 8 --ops-per-tx 64 --op-bytes 64 --keys 10M --rate "${RATE:-max}" --in-flight "${IN_FLIGHT:-32}" \
+    load --clients 8 --ops-per-tx 64 --op-bytes 64 --keys 10M --rate "${RATE:-max}" \
         --seconds $((seconds + 2)) --txs $((seconds * 8000)) --sign-live >"$home/load" &
     local bench=$!
     until [ "$(operations)" -gt 300 ]; do kill -0 $bench; sleep 0.1; done # more than the accounts of the load
@@ -70,6 +70,14 @@ ask_idle() { # CPU of one node over 20 s without load, and its memory after load
     sleep 20
     jq -cn --argjson t $(($(ticks_of 0) - before)) --argjson hz "$(getconf CLK_TCK)" --argjson rss "$rss" \
         '{cpu_percent: ($t / $hz / 20 * 100), rss_bytes_max: $rss}'
+}
+ask_lone() {
+    local pause
+    for pause in 0 40; do
+        sleep $pause
+        echo "{\"op\":\"put\",\"key\":\"lone\",\"value\":\"$pause\"}" |
+            "$creto" tx submit - --key "$home/net/client.key" --pending "$home/net/pending" --api "$urls" --json
+    done | jq -cs 'last | {latency_ms}'
 }
 ask_catchup() { # seconds until a node that was away for 2,000 commits has them
     "$creto" localnet kill 3 --home "$home/net" >/dev/null

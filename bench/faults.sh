@@ -15,8 +15,12 @@
 #                    commit to the next one, and the longest between two other commits of these seconds
 #   soak[:MINUTES]   only when asked for: under full load (10 minutes), node 3 is killed each minute (SIGKILL) and
 #                    started again on its data. Operations/s of each minute, and how long node 3 needs until it has
-#                    what the others have committed by then
+#                    what the others have committed by then. Fails if a transaction is lost or rejected, a minute has no
+#                    operation, a node reports an error or rebuilds its state, or effects digests differ at the end.
+#                    KEYS: the records of the load (1M). Without pruning it takes about 4 GB of disk a minute
 #
+# PROTOCOL=draft and EPOCH_ROUNDS=N change the network (not of heal). Nodes read CRETO_STORAGE_* and their other
+# settings from the environment.
 # The longest time without a commit is seen by asking a node every 20 ms or so, so it has that much error.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -45,7 +49,8 @@ down() {
 }
 trap 'down; rm -rf "$home"' EXIT
 up() { # up N [OPTION...]
-    "$creto" localnet up -n "$1" --home "$net" --api-port $api --p2p-port $p2p --timeout 60 "${@:2}" >/dev/null
+    "$creto" localnet up -n "$1" --home "$net" --api-port $api --p2p-port $p2p --timeout 60 \
+        ${PROTOCOL:+--protocol "$PROTOCOL"} ${EPOCH_ROUNDS:+--epoch-rounds "$EPOCH_ROUNDS"} "${@:2}" >/dev/null
 }
 url() { printf 'http://127.0.0.1:%d' $((api + $1)); }
 urls() { local list=; for i in $(seq 0 $(($1 - 1))); do list+=${list:+,}$(url "$i"); done; printf %s "$list"; }
@@ -215,7 +220,7 @@ times() { # times NODE FROM COUNT: "index ms" of commits
 }
 ask_epoch() { # ask_epoch N
     local first last epoch closing
-    up "$1" --epoch-rounds 1000
+    EPOCH_ROUNDS=1000 up "$1"
     load "$1" --clients 8 --ops-per-tx 64 --rate max --txs 10000 >/dev/null # 640,000 entries
     first=$(status 0 | jq .epoch)
     load "$1" --clients 8 --ops-per-tx 64 --rate 60 --seconds 40 >"$home/load"
@@ -235,41 +240,56 @@ ask_epoch() { # ask_epoch N
 }
 
 # ---- killed again and again ----
-ask_soak() { # ask_soak MINUTES
-    local minute before now at goal top=999999999 i index differing
-    up 4
-    load 3 --clients 8 --ops-per-tx 64 --rewrite 150 --rate max --sign-live --seconds $((60 * $1)) >"$home/load" &
-    local bench=$!
-    : >"$home/minutes"
-    local begin=$SECONDS
-    before=$(operations 0)
-    for ((minute = 1; minute <= $1; minute++)); do
-        sleep 30
-        "$creto" localnet kill 3 --home "$net" >/dev/null
-        at=$(now_ms) goal=$(commit_of 0)
-        "$creto" localnet restart 3 --home "$net" >/dev/null 2>&1 || true # it may take longer than that waits
-        until [ "$(commit_of 3)" -ge "$goal" ]; do
-            [ $(($(now_ms) - at)) -lt 120000 ] || { echo 'faults: node 3 does not come back' >&2; return 1; }
-            sleep 0.1
-        done
-        at=$(($(now_ms) - at))
-        while [ $((SECONDS - begin)) -lt $((60 * minute)) ]; do sleep 0.2; done
-        now=$(operations 0)
-        echo "$(((now - before) / 60)) $at $(du -sk "$net/node3/data/state" | cut -f1)" >>"$home/minutes"
-        before=$now
+complain() { echo "faults: $*" >&2; return 1; }
+effects_at() { # effects_at NODE COMMIT: waits until the node has executed it. The digest covers all commits before
+    local end=$((SECONDS + 120)) digest
+    until digest=$(get "$1" "/v1/commits?from=$2&limit=1" | jq -er '.commits[0].effects_digest'); do
+        [ $SECONDS -lt $end ] || complain "node $1 does not execute commit $2" || return
+        sleep 0.2
     done
-    wait $bench || { echo 'faults: the load lost something' >&2; return 1; }
-    sleep 2
-    for i in 0 1 2 3; do index=$(commit_of $i); [ "$index" -ge $top ] || top=$index; done
-    for i in 0 3; do get $i "/v1/commits?from=$((top - 99))&limit=100"; done |
-        jq -r '.commits[] | "\(.index) \(.effects_digest)"' | awk -v top="$top" '$1 <= top' | sort -u >"$home/digests"
-    differing=$(($(wc -l <"$home/digests") - 100))
-    jq -Rcn --argjson c "$top" --argjson d "$differing" '
-        [inputs | split(" ") | map(tonumber)] as $m | {n: 4, commits: $c, commits_that_differ: $d,
-         operations_per_second: ($m | map(.[0])), back_after_ms: ($m | map(.[1])),
-         state_mib: ($m | map(.[2] / 1024 | floor))}
-        ' "$home/minutes"
-    [ "$differing" = 0 ]
+    echo "$digest"
+}
+executed_by() { get "$1" /metrics | awk '$1 == "creto_executed_index" {print $2}'; }
+mib_in() { { du -sm "$1" 2>/dev/null || true; } | cut -f1; } # files may vanish meanwhile
+soak_minute() { # soak_minute END: prints operations/s, ms until node 3 is back, MiB of its state and log
+    local begin before at goal executed count
+    begin=$(now_ms) before=$(operations 0)
+    sleep $((10 + RANDOM % 20))
+    status 3 >/dev/null || complain 'node 3 has ended by itself' || return
+    "$creto" localnet kill 3 --home "$net" >/dev/null || return
+    at=$(now_ms) goal=$(commit_of 0)
+    "$creto" localnet restart 3 --home "$net" >/dev/null 2>&1 || true # it may take longer than that waits
+    until executed=$(executed_by 3) && [ "$executed" -ge "$goal" ]; do
+        [ $(($(now_ms) - at)) -lt 120000 ] || complain 'node 3 does not come back' || return
+        sleep 0.2
+    done
+    at=$(($(now_ms) - at))
+    [ $SECONDS -ge "$1" ] || sleep $(($1 - SECONDS))
+    count=$(($(operations 0) - before))
+    [ $count -gt 0 ] || complain 'a minute without operations' || return
+    echo "$((count * 1000 / ($(now_ms) - begin))) $at $(mib_in "$net/node3/data/state") $(mib_in "$net/node3/data/log")"
+}
+soak() { # soak MINUTES
+    local minute begin=$SECONDS top i
+    "$creto" bench --api "$(urls 3)" --json --clients 8 --ops-per-tx 64 --op-bytes 64 --keys "${KEYS:-1M}" --rate max \
+        --sign-live --seconds $((60 * $1)) --txs $((300000 * $1)) >"$home/load" &
+    started+=($!)
+    for ((minute = 1; minute <= $1; minute++)); do soak_minute $((begin + 60 * minute)) || return; done >"$home/minutes"
+    wait "${started[-1]}" || complain 'the load lost something' || return
+    unset 'started[-1]'
+    jq -e ".rejected == 0 and .seconds > 60 * $1 - 1" "$home/load" >/dev/null ||
+        complain "the load was rejected, or ended early: $(cat "$home/load")" || return
+    top=$(executed_by 0)
+    for i in 0 1 2 3; do effects_at $i "$top" || return; done >"$home/digests"
+    jq -Rcn --argjson c "$top" --slurpfile l "$home/load" '
+        [inputs | split(" ") | map(tonumber)] | transpose | {n: 4, commits: $c, transactions: $l[0].final,
+         operations_per_second: .[0], back_after_ms: .[1], state_mib: .[2], log_mib: .[3]}' "$home/minutes"
+    [ "$(sort -u "$home/digests" | wc -l)" = 1 ] || complain "effects digests of commit $top differ" || return
+    ! grep -iE 'level=error|event=state-rebuilt' "$net"/node?/node.log >&2
+}
+ask_soak() {
+    up 4 || return
+    soak "$1" || { cat "$home/minutes"; tail -n 20 "$net"/node?/node.log; return 1; } >&2
 }
 
 printf '{"machine":"%s","cpus":%d,"kernel":"%s","commit":"%s","load":%s}\n' \

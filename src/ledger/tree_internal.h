@@ -19,8 +19,8 @@ enum {
     CR_TREE_FANOUT = 1 << CR_TREE_LEVELS,
     CR_TREE_DEPTH_MAX = 8 * CR_HASH_BYTES,
     CR_TREE_PATH_MAX = CR_TREE_DEPTH_MAX / CR_TREE_LEVELS + 1, /* inner nodes on a path */
-    CR_TREE_READERS_MAX = 128,    /* 64 workers plus other threads */
-    CR_TREE_AGE_MAX = UINT16_MAX, /* stands for any higher one, too */
+    CR_TREE_READERS_MAX = 128,                                 /* 64 workers plus other threads */
+    CR_TREE_AGE_MAX = UINT16_MAX,                              /* stands for any higher one, too */
     CR_TREE_JOBS_MAX = 4096,
     CR_TREE_LEAVES_MAX = 64,       /* hashed together */
     CR_TREE_LEAF_BYTES_MAX = 1024, /* longer entries are hashed singly: BLAKE3 splits them */

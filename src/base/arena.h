@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* arena.h: memory that is handed out once, at start, and never given back.
  *
- * A module says how much it wants by taking from a measuring arena (no memory behind it), so that
- * one function serves as footprint and as init. The node prints who took what (the memory plan)
- * and seals the arena; taking from a sealed arena is a bug. Not thread-safe: start-up only.
+ * A module reports its size by allocating from a measuring arena, which has no memory, so one
+ * function both measures and initializes. The node prints each module's share (the memory plan) and
+ * seals the arena; taking from a sealed arena is a bug. Not thread-safe: start-up only.
  */
 #ifndef CR_BASE_ARENA_H
 #define CR_BASE_ARENA_H
@@ -22,7 +22,7 @@ void cr_arena_init(struct cr_arena *arena, void *memory, size_t bytes);
 void cr_arena_init_measure(struct cr_arena *arena);
 /* Zeroed memory for `count` objects of `bytes_each`, aligned to 64 bytes. Running out is a bug. */
 void *cr_arena_take(struct cr_arena *arena, size_t count, size_t bytes_each);
-/* The same with whatever was in it: for what is written before it is read. */
+/* Like cr_arena_take, but not zeroed: for memory that is written before it is read. */
 void *cr_arena_take_raw(struct cr_arena *arena, size_t count, size_t bytes_each);
 void cr_arena_seal(struct cr_arena *arena);
 

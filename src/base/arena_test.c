@@ -35,7 +35,7 @@ static void measure_and_take_agree(void **state)
     assert_true(end <= memory + real.bytes_used);
 }
 
-/* Goal: running out, taking late and sizes that overflow are bugs, and caught. */
+/* Goal: running out, allocating after the seal and sizes that overflow are bugs, and caught. */
 static void misuse_is_caught(void **state)
 {
     (void)state;

@@ -7,8 +7,8 @@
 
 static const struct rule {
     uint64_t first_us, growth, longest_us;
-    uint64_t forgotten_us; /* when the peer was well for so long; NEVER: by the caller, if at all */
-    uint64_t random_us;    /* the pause is drawn between this and what is due; 0: it is not drawn */
+    uint64_t forgotten_us; /* reset after this long without failure; NEVER: up to the caller */
+    uint64_t random_us;    /* minimum of a randomized pause; 0: no jitter */
 } rules[CR_BACKOFFS] = {
     [CR_BACKOFF_DIAL] = {150 * MS, 3, 2 * SECOND, 5 * SECOND, 50 * MS},
     [CR_BACKOFF_USELESS] = {CR_BACKOFF_USELESS_US, 2, 8 * SECOND, NEVER, 0},

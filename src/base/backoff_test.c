@@ -30,8 +30,8 @@ static void pauses_grow_to_the_longest(void **state)
     }
 }
 
-/* A peer that was well for long enough begins with the first pause again. Useless and forged
- * answers are not forgotten with time. */
+/* A peer that was free of faults for long enough begins with the first pause again. Useless and
+ * forged answers are not forgotten with time. */
 static void failures_are_forgotten(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* base.h: the words every other layer speaks: errors, assertions, small macros. No I/O.
+/* base.h: definitions that every layer uses: errors, assertions, small macros. No I/O.
  *
  * Three classes of failure are never mixed (CONTRIBUTING.md):
  *   bug    an invariant of ours is broken: CR_ASSERT, always on, the process stops
@@ -88,10 +88,11 @@ static inline bool cr_hash_equal(const struct cr_hash *a, const struct cr_hash *
 }
 
 bool cr_hash_is_zero(const struct cr_hash *hash);
-/* Order of the bytes as an unsigned big-endian number: < 0, 0, > 0. Used for every agreed sort. */
+/* Order of the bytes as an unsigned big-endian number: < 0, 0, > 0. Used for every sort that nodes
+ * must agree on. */
 int cr_hash_compare(const struct cr_hash *a, const struct cr_hash *b);
 
-/* Little-endian loads and stores of untyped bytes. Only wire/ and store/ formats use them. */
+/* Little-endian loads and stores of untyped bytes. */
 static inline uint64_t cr_load_le(const uint8_t *bytes, size_t count)
 {
     uint64_t value = 0;

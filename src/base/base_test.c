@@ -2,7 +2,7 @@
 #include "base/prng.h"
 #include "base/unit.h"
 
-/* Goal: every code has its own name and a text, and unknown ones are no trap. */
+/* Goal: every code has its own name and a text, and unknown ones are handled safely. */
 static void errors_have_names_and_texts(void **state)
 {
     (void)state;
@@ -62,7 +62,7 @@ static void little_endian(void **state)
     }
 }
 
-/* Goal: what does not fit is a bug, and caught. */
+/* Goal: a value or width that does not fit fails an assertion. */
 static void values_must_fit(void **state)
 {
     (void)state;

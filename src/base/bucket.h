@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bucket.h: how often something may happen. */
+/* bucket.h: a token bucket rate limiter. */
 #ifndef CR_BASE_BUCKET_H
 #define CR_BASE_BUCKET_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cover.h: marks on rare paths, so that a campaign of the simulator can prove that it went there.
+/* cover.h: marks on rare paths, so that a simulator campaign can prove that it reached them.
  *
- * CR_COVER(name) is nothing at all in the product and in unit tests. The simulator links the pure
+ * CR_COVER(name) compiles to nothing in the product and in unit tests. The simulator links the pure
  * layers compiled once more with CR_COVER_COUNTS: there every mark is a counter, and the linker
  * gathers all of them in one section (sim/cover.c), so that there is no list to keep. The same name
  * at several places is one mark. `creto-sim --cover` fails for a mark that was never reached. */
@@ -16,7 +16,7 @@ struct cr_cover_mark {
     const char *name;
     const char *file;
     uint64_t hits;
-} __attribute__((aligned(32))); /* as far apart as in an array, whatever a compiler prefers */
+} __attribute__((aligned(32))); /* makes the section an array with any compiler */
 
 #define CR_COVER(mark)                                                         \
     do {                                                                       \

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* deque.h: a bounded work-stealing deque (Chase and Lev, SPAA 2005). One thread, the owner, pushes
- * and takes the newest item; any thread steals the oldest. Whoever only pushes has a queue with one
- * producer and many consumers, first in, first out.
+ * and takes the newest item; any thread steals the oldest. If the owner only pushes, this is a FIFO
+ * queue with one producer and many consumers.
  *
  * All accesses of `top` and `bottom` that the two sides race with are sequentially consistent, so
- * the argument is that of the paper, for one memory: the owner says which item it takes (bottom)
- * before it looks how far the thieves are (top), a thief looks at top before bottom, and the last
- * item goes to whoever moves top. On x86 that costs one xchg in a push or take and nothing in a
- * load. Le and others (PPoPP 2013) get by with fences; those neither read well nor exist for the
- * thread sanitizer.
+ * the paper's proof applies: the owner claims an item (bottom) before it reads top, a thief reads
+ * top before bottom, and the thread that advances top gets the last item. On x86 that costs one
+ * xchg in a push or take and nothing in a load. Le and others (PPoPP 2013) use fences instead,
+ * which are harder to read and unsupported by the thread sanitizer.
  *
- * An item is written into its slot before the store of bottom that shows it, and read by a thief
- * after its load of bottom: that pair makes everything behind the pointer visible. A slot is
+ * An item is written into its slot before the store of bottom that publishes it, and read by a
+ * thief after its load of bottom: that pair makes everything behind the pointer visible. A slot is
  * written again only after a load of top has shown that its item is gone, which pairs with the
  * exchange of the thief; a thief that read it too late loses that exchange. */
 #ifndef CR_BASE_DEQUE_H
@@ -23,7 +22,7 @@
 #include "base/steps.h"
 
 struct cr_deque {
-    _Alignas(64) _Atomic int64_t top;    /* items stolen, and single ones taken */
+    _Alignas(64) _Atomic int64_t top;    /* advanced by a steal, or by taking the last item */
     _Alignas(64) _Atomic int64_t bottom; /* written by the owner */
     _Alignas(64) uint32_t capacity;      /* a power of two */
     _Atomic(void *) *slots;              /* borrowed: `capacity` of them */
@@ -53,7 +52,7 @@ static inline uint32_t cr_deque_count(struct cr_deque *deque)
     return bottom > top ? (uint32_t)(bottom - top) : 0;
 }
 
-/* Owner. False: it is full; nothing has changed. */
+/* Owner only. False: the deque is full. */
 static inline bool cr_deque_push(struct cr_deque *deque, void *item)
 {
     const int64_t bottom = atomic_load_explicit(&deque->bottom, memory_order_relaxed); /* own */
@@ -78,7 +77,7 @@ static inline void *cr_deque_take(struct cr_deque *deque)
     void *item = NULL;
     if (top <= newest)
         item = atomic_load_explicit(cr_deque_slot(deque, newest), memory_order_relaxed); /* own */
-    if (top < newest) return item; /* thieves cannot come that far any more */
+    if (top < newest) return item; /* no thief can reach this item any more */
     CR_STEP();
     if (top == newest && !atomic_compare_exchange_strong(&deque->top, &top, top + 1)) item = NULL;
     CR_STEP();

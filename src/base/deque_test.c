@@ -73,7 +73,7 @@ static void owner_few(void)
     note(cr_deque_take(&deque));
 }
 
-/* More than the slots hold, so that they are used again while a thief reads. */
+/* Pushes more items than there are slots, so that slots are reused while a thief reads. */
 static void owner_many(void)
 {
     for (uint32_t i = 0; i < SLOTS + 2; i++)
@@ -100,7 +100,7 @@ static void everything_once(void)
         assert_int_equal(atomic_load(&got[i]), i < pushed ? 1 : 0);
 }
 
-/* Of one thief: what is stolen comes in the order in which it was pushed. */
+/* With a single thief, items are stolen in the order in which they were pushed. */
 static void everything_once_in_order(void)
 {
     for (uint32_t i = 1; i < stolen_count; i++)
@@ -142,8 +142,9 @@ static void *steal_all(void *unused)
     return unused;
 }
 
-/* Goal: the same with real threads and the thread sanitizer, which also watches what an item points
- * to. Method: the owner pushes 200,000 items, writes each before, and takes now and then. */
+/* Goal: each item is delivered once with real threads and the thread sanitizer, which also watches
+ * what an item points to. Method: the owner pushes 200,000 items, writes each before pushing it,
+ * and takes now and then. */
 static void real_threads(void **state)
 {
     pthread_t threads[THIEVES];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* histogram.h: counts of unsigned values in log-linear buckets, relative error < 1/32.
- * Fixed size, no allocation; two histograms add. In the buckets (not in `sum` and `max`) values of
- * 2^40 and more count as 2^40 - 1. */
+/* histogram.h: counts of unsigned values in log-linear buckets, relative error < 1/32. Fixed size,
+ * no allocation. In the buckets (not in `sum` and `max`) values of 2^40 and more count as
+ * 2^40 - 1. */
 #ifndef CR_BASE_HISTOGRAM_H
 #define CR_BASE_HISTOGRAM_H
 
@@ -22,8 +22,8 @@ struct cr_histogram {
 };
 
 void cr_histogram_add(struct cr_histogram *histogram, uint64_t value);
-/* The largest value of the first bucket up to which `per_100000` of the values lie, never above the
- * true maximum: 50000 is the median, 99900 is p99.9. 0 when empty. */
+/* The upper bound of the bucket that holds the quantile, never above the true maximum: 50000 is the
+ * median, 99900 is p99.9. 0 when empty. */
 uint64_t cr_histogram_quantile(const struct cr_histogram *histogram, uint32_t per_100000);
 
 #endif

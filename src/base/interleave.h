@@ -4,8 +4,8 @@
  * The threads are coroutines of one real thread; control changes only at CR_STEP() (base/steps.h),
  * so a run is repeatable. A schedule is the list of choices made at those points; the search goes
  * depth first through all that interrupt a runnable thread at most `preemptions` times (most
- * mistakes need one or two: Musuvathi and Qadeer, PLDI 2007). This is one memory for all, so it
- * checks algorithms, not memory orders; those are for the thread sanitizer and the comments.
+ * mistakes need one or two: Musuvathi and Qadeer, PLDI 2007). Runs are sequentially consistent, so
+ * this checks algorithms, not memory orders; those are for the thread sanitizer and the comments.
  * Include it once, after defining CR_STEPS. */
 #ifndef CR_BASE_INTERLEAVE_H
 #define CR_BASE_INTERLEAVE_H
@@ -23,7 +23,7 @@ enum {
 
 struct cr_interleave {
     void (*start)(void);                              /* before each run */
-    void (*threads[CR_INTERLEAVE_THREADS_MAX])(void); /* NULL: no further */
+    void (*threads[CR_INTERLEAVE_THREADS_MAX])(void); /* NULL ends the list */
     void (*end)(void);                                /* after each run: asserts */
     uint32_t preemptions;
 };
@@ -36,7 +36,7 @@ static struct {
     bool (*until[CR_INTERLEAVE_THREADS_MAX])(void); /* what a waiting thread waits for */
     uint32_t steps, preempted;
     uint8_t choices[CR_INTERLEAVE_STEPS_MAX]; /* of this run */
-    uint8_t options[CR_INTERLEAVE_STEPS_MAX]; /* how many there were */
+    uint8_t options[CR_INTERLEAVE_STEPS_MAX]; /* number of options at each step */
     _Alignas(64) uint8_t stacks[CR_INTERLEAVE_THREADS_MAX][CR_INTERLEAVE_STACK_BYTES];
 } cr_interleaved;
 
@@ -46,7 +46,7 @@ void cr_step(void)
     swapcontext(&cr_interleaved.contexts[cr_interleaved.running], &cr_interleaved.scheduler);
 }
 
-/* Blocks the calling thread until the others have made it true. */
+/* Blocks the calling thread until `until` returns true. */
 static inline void cr_interleave_wait(bool (*until)(void))
 {
     cr_interleaved.until[cr_interleaved.running] = until;
@@ -67,7 +67,7 @@ static inline bool cr_interleave_can_run(uint32_t thread)
     return !cr_interleaved.finished[thread] && (until == NULL || until());
 }
 
-/* The thread to go on with: the one that runs, if it can, is the first option. */
+/* Chooses the next thread. Option 0 is the current thread, if it can run. */
 static inline uint32_t cr_interleave_choose(void)
 {
     uint32_t list[CR_INTERLEAVE_THREADS_MAX], options = 0;
@@ -78,7 +78,7 @@ static inline uint32_t cr_interleave_choose(void)
     for (uint32_t i = 0; may_change && i < cr_interleaved.count; i++) {
         if (i != last && cr_interleave_can_run(i)) list[options++] = i;
     }
-    CR_ASSERT(options > 0); /* else: everybody waits for ever */
+    CR_ASSERT(options > 0); /* otherwise the threads are deadlocked */
     CR_ASSERT(cr_interleaved.steps < CR_INTERLEAVE_STEPS_MAX);
     const uint32_t choice = cr_interleaved.choices[cr_interleaved.steps];
     cr_interleaved.options[cr_interleaved.steps++] = (uint8_t)options;
@@ -119,7 +119,7 @@ static inline void cr_interleave_one_run(const struct cr_interleave *test)
 
 #if defined(__has_feature)
 #if __has_feature(thread_sanitizer)
-#define CR_INTERLEAVE_NOTHING 1 /* it takes the coroutines for one thread gone wild */
+#define CR_INTERLEAVE_NOTHING 1 /* the thread sanitizer cannot follow the coroutines */
 #endif
 #endif
 

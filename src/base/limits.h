@@ -49,7 +49,7 @@ enum {
     CR_ROUND_WINDOW = 256,
     CR_GC_DEPTH = 64,     /* rounds below a committed leader round that may still be committed */
     CR_ROUNDS_AHEAD = 64, /* rounds above the highest accepted round that are held suspended */
-    CR_SCORE_WINDOW = 20, /* commits after which leaders are judged, unless the genesis differs */
+    CR_SCORE_WINDOW = 20, /* default commits between evaluations of the leaders */
     CR_VARIANTS_MAX = 4,  /* equivocating copies kept per author and round */
 
     /* Peer messages. */
@@ -57,7 +57,7 @@ enum {
     CR_FETCH_REFS_MAX = 32,                /* vertices asked for in one request */
     CR_SYNC_COMMITS_MAX = 64,              /* commits asked for in one range request */
     CR_SYNC_BYTES_MAX = 900 * 1024,        /* bytes of records and vertices in one sync response */
-    CR_SYNC_RECORD_BYTES_MAX = 192 * 1024, /* a larger commit record is left out of it */
+    CR_SYNC_RECORD_BYTES_MAX = 192 * 1024, /* a sync response omits larger commit records */
     CR_SYNC_LANES = 4,                     /* ranges asked for at a time */
 };
 

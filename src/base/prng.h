@@ -25,7 +25,7 @@ static inline uint64_t cr_prng_below(struct cr_prng *prng, uint64_t bound)
     return (uint64_t)(((cr_u128)cr_prng_next(prng) * bound) >> 64);
 }
 
-/* An independent stream for (seed, purpose, index): removing one draw elsewhere moves none here. */
+/* An independent stream for (seed, purpose, index): draws from other streams do not affect it. */
 static inline struct cr_prng cr_prng_stream(uint64_t seed, uint64_t purpose, uint64_t index)
 {
     struct cr_prng mix = {seed ^ (purpose * UINT64_C(0xd6e8feb86659fd93))};

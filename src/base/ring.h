@@ -49,7 +49,7 @@ static inline void cr_ring_put(struct cr_ring *ring)
     atomic_store_explicit(&ring->put, put + 1, memory_order_release);
 }
 
-/* Consumer: how many wait. */
+/* Consumer: how many items are queued. */
 static inline uint32_t cr_ring_count(const struct cr_ring *ring)
 {
     const uint64_t taken = atomic_load_explicit(&ring->taken, memory_order_relaxed);

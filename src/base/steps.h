@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* steps.h: marks in front of the shared accesses of lock-free code, so that a test can force every
- * order of them (base/interleave.h). Nothing at all in the product: a test defines CR_STEPS before
+ * order of them (base/interleave.h). They compile to nothing unless a test defines CR_STEPS before
  * it includes the code. */
 #ifndef CR_BASE_STEPS_H
 #define CR_BASE_STEPS_H

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-enum { REPLACEMENT = 0xfffd }; /* stands for what is no character */
+enum { REPLACEMENT = 0xfffd }; /* replaces an unpaired surrogate */
 
 static size_t put_utf8(uint32_t point, char *out)
 {
@@ -11,7 +11,7 @@ static size_t put_utf8(uint32_t point, char *out)
         out[0] = (char)point;
         return 1;
     }
-    const uint32_t more = point < 0x800 ? 1 : point < 0x10000 ? 2 : 3; /* bytes behind the first */
+    const uint32_t more = point < 0x800 ? 1 : point < 0x10000 ? 2 : 3; /* continuation bytes */
     static const uint32_t marks[] = {0, 0xc0, 0xe0, 0xf0};
     out[0] = (char)(marks[more] | (point >> (6 * more)));
     for (uint32_t i = 1; i <= more; i++)
@@ -54,7 +54,7 @@ static size_t special_space(const char *text, size_t count)
     return 0;
 }
 
-/* A quotation mark counts up to the end of its line. */
+/* Normalizes line ends and special spaces in place. An unclosed quote ends with its line. */
 static size_t simplify(char *text, size_t count)
 {
     size_t written = 0;
@@ -81,7 +81,7 @@ size_t cr_text_plain(const uint8_t *bytes, size_t count, char *out)
 {
     static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
     const bool is_pair = count >= 2;
-    /* Without a mark, the zero beside the first letter tells which of its bytes is the high one. */
+    /* Without a byte order mark, the zero byte of the first character reveals the byte order. */
     const bool big = is_pair && ((bytes[0] == 0xfe && bytes[1] == 0xff) || (!bytes[0] && bytes[1]));
     const bool little =
         is_pair && ((bytes[0] == 0xff && bytes[1] == 0xfe) || (bytes[0] && !bytes[1]));
@@ -94,7 +94,7 @@ size_t cr_text_plain(const uint8_t *bytes, size_t count, char *out)
     return simplify(out, count - skip);
 }
 
-/* Controls, marks that reverse the order of what follows, and what is no character. */
+/* Control characters, bidirectional marks and invalid code points. */
 static bool is_hidden(uint32_t point)
 {
     return point < 0x20 || (point >= 0x7f && point < 0xa0) || point == 0x200e || point == 0x200f ||
@@ -104,7 +104,7 @@ static bool is_hidden(uint32_t point)
 
 size_t cr_text_visible(const char *text)
 {
-    static const uint32_t least[] = {0, 0x80, 0x800, 0x10000}; /* of a character of this length */
+    static const uint32_t least[] = {0, 0x80, 0x800, 0x10000}; /* minimum code point by length */
     const uint8_t first = (uint8_t)text[0];
     const uint32_t more = first < 0x80 ? 0 : first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
     if ((first >= 0x80 && first < 0xc0) || first >= 0xf8) return 0;

@@ -30,7 +30,7 @@ static void marks_and_line_ends_go(void **state)
     assert_string_equal(PLAIN("a\r\nb\rc\r\r\nd"), "a\nb\nc\n\nd");
 }
 
-/* Goal: UTF-16 of either order is read, with a mark or without; what is broken stays visible. */
+/* Goal: UTF-16 is read in either byte order, with or without a mark; errors become U+FFFD. */
 static void utf_16_is_read(void **state)
 {
     (void)state;
@@ -62,7 +62,7 @@ static void special_spaces_are_spaces_outside_of_quotes(void **state)
     assert_string_equal(PLAIN("\xc2"), "\xc2");
 }
 
-/* Goal: a message can quote any text, and no text of somebody else steers the terminal. */
+/* Goal: a message can quote any text, and untrusted text cannot control the terminal. */
 static void hidden_characters_are_found(void **state)
 {
     (void)state;
@@ -70,7 +70,7 @@ static void hidden_characters_are_found(void **state)
     assert_int_equal(cr_text_visible("\xc3\xbc"), 2);
     assert_int_equal(cr_text_visible("\xe2\x82\xac"), 3);
     assert_int_equal(cr_text_visible("\xf0\x9f\x8e\x89"), 4);
-    assert_int_equal(cr_text_visible("\xe2\x80\x8d"), 3); /* joins letters and pictures */
+    assert_int_equal(cr_text_visible("\xe2\x80\x8d"), 3); /* zero width joiner */
     const char *const hidden[] = {
         "",
         "\n",

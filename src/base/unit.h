@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* unit.h: what every unit test begins with: cmocka, and assertions as cmocka knows them, so that
+/* unit.h: the preamble of every unit test. It includes cmocka and routes CR_ASSERT to it, so that
  * expect_assert_failure(call) checks that misuse is caught. One test program includes it once. */
 #ifndef CR_BASE_UNIT_H
 #define CR_BASE_UNIT_H
@@ -17,7 +17,7 @@
 
 _Noreturn void cr_assert_failed(const char *cond, const char *file, int line)
 {
-    mock_assert(0, cond, file, line); /* jumps away */
+    mock_assert(0, cond, file, line); /* does not return */
     abort();
 }
 

@@ -70,9 +70,9 @@ static bool wait_for_history(void)
     return false;
 }
 
-/* Stamps what the leaders add: everything above the horizon that is reachable and not committed.
- * Not "down to the author's last committed round": a vertex that only others reference would be
- * lost. Returns false when something of it has not arrived. */
+/* Stamps the vertices that a leader adds to the order: all that are reachable, uncommitted and
+ * above the horizon. Stopping at each author's last committed round would lose a vertex that only
+ * other authors reference. Returns false if one of the vertices has not been accepted yet. */
 static bool walk(struct cr_dag *dag, uint32_t from, uint32_t stamp, uint32_t *lowest)
 {
     uint32_t depth = 0;
@@ -108,7 +108,7 @@ static void append(struct cr_chain_commit *out, struct cr_dag_vertex *v)
     out->bodies[at] = v->body;
 }
 
-/* Ascending (round, author, digest): the rounds, the slots and their copies lie in that order. */
+/* Appends the stamped vertices by ascending (round, author, digest), the DAG's storage order. */
 static void list(struct cr_dag *dag, uint32_t stamp, uint32_t lowest, uint32_t highest,
                  struct cr_chain_commit *out)
 {
@@ -132,7 +132,8 @@ struct sample {
     uint64_t stake;
 };
 
-/* The stake-weighted lower median. F of a quorum cannot move it outside what correct ones said. */
+/* The stake-weighted lower median. Within a quorum, F faulty stake cannot move it outside the range
+ * of the correct timestamps. */
 static uint64_t median(struct sample *samples, uint32_t count)
 {
     uint64_t total = 0, below = 0;
@@ -178,7 +179,7 @@ static uint64_t agreed_time(const struct cr_chain *chain, const struct cr_dag *d
     }
     if (count == 0) { /* round 1: parents have no time */
         if (chain->committee->protocol >= CR_PROTOCOL_2) return chain->timestamp_ms;
-        /* Protocol 1: one false leader can be the only one, and set any time. */
+        /* Protocol 1: a Byzantine leader that is committed alone can set any time. */
         for (; count < leaders->count; count++) {
             const struct cr_dag_vertex *v = leaders->vertex[count];
             samples[count] = (struct sample){v->timestamp_ms, chain->committee->stake[v->author]};
@@ -189,9 +190,10 @@ static uint64_t agreed_time(const struct cr_chain *chain, const struct cr_dag *d
     return time > chain->timestamp_ms ? time : chain->timestamp_ms;
 }
 
-/* Judged by the vertex one round lower, a parent of how many leaders it was (docs/protocol.md 6.2).
- * A leader of the commit was in time unless a correct leader had to do without that vertex: more
- * than F did. Who may not lead was if more than half had it. */
+/* The authors that were in time, judged by the stake of the committed leaders that have the
+ * author's vertex as a parent (docs/protocol.md 6.2). An allowed author must be a committed leader
+ * and be omitted by at most F, since more would include a correct leader. Any other author must be
+ * referenced by more than half of the leaders' stake. */
 static struct cr_authors in_time(const struct cr_committee *committee,
                                  const struct cr_schedule *schedule, const struct leaders *leaders)
 {

@@ -2,23 +2,23 @@
 /* chain.h: turns decided leaders into commits: linear order, agreed time, digest (docs/protocol.md
  * 6).
  *
- * Agreed code: a commit is a function of the commits before it and the history of its leaders.
- * Invariants: indices are consecutive, leader rounds rise, time never falls, no vertex is committed
- * twice, none at or below the horizon of the previous commit.
+ * Deterministic: a commit is a function of the commits before it and the causal history of its
+ * leaders. Invariants: indices are consecutive, leader rounds rise, time never falls, no vertex is
+ * committed twice, none at or below the horizon of the previous commit.
  */
 #ifndef CR_CONSENSUS_CHAIN_H
 #define CR_CONSENSUS_CHAIN_H
 
 #include "consensus/decide.h"
 
-/* However short an epoch is meant to be: who comes late into it must be able to take part. Seed
- * 0x1388: epochs of one commit each, and one node always too late for it. */
+/* Every epoch is long enough for a node that enters it late to take part. Seed 0x1388 had epochs of
+ * one commit each, and one node was too late for all of them. */
 enum { CR_EPOCH_ROUNDS_MIN = 8 };
 
 struct cr_chain {
     const struct cr_committee *committee; /* borrowed */
     uint32_t gc_depth;
-    uint32_t end_round; /* the first commit that reaches one of the two closes the epoch */
+    uint32_t end_round; /* the first commit to reach end_round or end_ms closes the epoch */
     uint64_t end_ms;
     /* The last commit. */
     uint64_t index;
@@ -26,16 +26,16 @@ struct cr_chain {
     uint32_t leader_round;
     uint32_t gc_round;
     uint64_t timestamp_ms;
-    bool closed; /* it was the closing commit: there are no more */
+    bool closed; /* the last commit closed the epoch */
 };
 
 void cr_chain_init(struct cr_chain *chain, const struct cr_committee *committee, uint32_t gc_depth);
-/* The rounds of an epoch, when the genesis says `rounds`. From protocol 2 on, 0 means as many as
- * fit into `ms`: every epoch ends, though time may stand still. */
+/* The round limit of an epoch, from the genesis parameters. From protocol 2 on, `rounds` 0 means as
+ * many as fit into `ms`, so that every epoch ends even if the agreed time stands still. */
 uint32_t cr_chain_rounds(const struct cr_committee *committee, uint32_t rounds, uint32_t ms,
                          uint32_t round_delay_us);
-/* Index, digest and time go on from where the epoch before ended. A limit of 0: not by this; `ms`
- * from protocol 2 on: after a week. */
+/* Continues index, digest and time from the end of the previous epoch. 0 disables a limit, but from
+ * protocol 2 on an epoch lasts at most a week. */
 void cr_chain_begin(struct cr_chain *chain, const struct cr_epoch *epoch, uint32_t rounds,
                     uint32_t ms);
 /* Whether a commit with these values is the last one of the epoch. */
@@ -51,7 +51,7 @@ struct cr_chain_commit {
     uint32_t *bodies; /* as many as record.vertices_count */
 };
 
-/* Makes the next commit of the leaders of `round` and marks its vertices committed. Returns false
+/* Makes the next commit from the leaders of `round` and marks its vertices committed. Returns false
  * and changes nothing when a vertex of their history has not arrived (only in sync, protocol 8.3).
  * Does not advance the schedule. */
 bool cr_chain_append(struct cr_chain *chain, struct cr_dag *dag, const struct cr_decider *decider,

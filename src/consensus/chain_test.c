@@ -78,8 +78,8 @@ static void late_vertex_is_not_lost(void **state)
                         "1/3: a1 b1 c1 @101; 2/3: a2 b2 c2 @101; 3/3: d1 a3 b3 c3 @201; ");
 }
 
-/* Goal: F leaders that do without somebody's vertex, liars perhaps, do not make it late; one more
- * does, though it leads. */
+/* Goal: an author is in time if up to F leaders, possibly Byzantine, omit its vertex. If one more
+ * omits it, the author is late even though it is a committed leader. */
 static void late_is_who_comes_late_for_a_correct_leader(void **state)
 {
     (void)state;
@@ -163,9 +163,9 @@ static void an_epoch_ends_at_its_limits(void **state)
     assert_false(cr_chain_ends(&chain, CR_EPOCH_ROUNDS_MIN - 1, 1500));
 }
 
-/* Goal: one false leader alone in round 1 sets no time in protocol 2, and did in protocol 1.
- * Method: each correct vertex of round 2 goes without one other, so only d has a quorum of votes;
- * it says that the year is 9999. */
+/* Goal: a Byzantine leader committed alone in round 1 sets the time in protocol 1, but not in
+ * protocol 2. Method: each correct vertex of round 2 omits a different correct parent, so only d
+ * has a quorum of votes; d claims the year 9999. */
 static void a_false_first_leader_sets_no_time(void **state)
 {
     (void)state;
@@ -191,7 +191,8 @@ static void a_false_first_leader_sets_no_time(void **state)
 }
 
 /* Goal: in protocol 2 an epoch ends whatever the clocks say, and however far ahead its time is.
- * Method: limits of the genesis, and the round and the time after its beginning that they mean. */
+ * Method: a table of genesis limits, with the round and elapsed time at which the epoch must
+ * end. */
 static void every_epoch_of_protocol_2_ends(void **state)
 {
     (void)state;

@@ -5,7 +5,7 @@
 
 #include "crypto/hash.h"
 
-/* Tags: what is derived. Of one length, so that no two inputs can be the same bytes. */
+/* Domain separation tags. All have the same length, so different inputs never encode alike. */
 enum { TAG_BYTES = 20 };
 static const char seed_tag[TAG_BYTES + 1] = "creto/epoch-seed/1..";
 static const char origin_tag[TAG_BYTES + 1] = "creto/epoch-origin/1";

@@ -15,17 +15,17 @@ struct cr_committee {
     enum cr_row row;
     struct cr_hash origin; /* cr_epoch_origin */
     struct cr_hash seed;   /* of the epoch: leader permutations */
-    uint32_t protocol;     /* enum cr_protocol; set by the host after init, like the next one */
+    uint32_t protocol;     /* enum cr_protocol; the host sets this and the next field after init */
     uint32_t payload_bytes_max; /* of a vertex, from protocol 2 on; 0: CR_PAYLOAD_BYTES_MAX */
     uint32_t validators_count;
-    struct cr_authors members; /* who has stake; the others keep their index and have no voice */
+    struct cr_authors members; /* validators with stake; the others have an index but no vote */
     uint64_t stake[CR_VALIDATORS_MAX];
     uint64_t total;  /* N < 2^63 */
     uint64_t faulty; /* F */
     uint64_t quorum; /* Q */
     uint64_t honest; /* V: any set of this stake has a correct member */
     bool equal;      /* all stakes equal: masks are counted by popcount */
-    /* Otherwise by four authors at a time: the stake of each of their 16 subsets. */
+    /* For unequal stakes: per group of four authors, the stake of each of the 16 subsets. */
     uint64_t quads[CR_VALIDATORS_MAX / 4][16];
 };
 
@@ -35,8 +35,8 @@ struct cr_committee {
 CR_MUST_CHECK enum cr_err cr_committee_init(struct cr_committee *committee,
                                             const struct cr_hash *origin, uint64_t epoch,
                                             const uint64_t *stake, uint32_t validators_count);
-/* What an epoch grows from: the genesis id for the first, then a hash over everything in `epoch`
- * but the time. Whoever believes another past shares no vertex with us. */
+/* The hash that ties an epoch to its past: the genesis id for the first epoch, then a hash of that
+ * id and all of `epoch` but the time. Nodes with different pasts share no vertex. */
 struct cr_hash cr_epoch_origin(const struct cr_hash *genesis_id, const struct cr_epoch *epoch);
 /* The same validators with the same weights. */
 bool cr_committee_same_stakes(const struct cr_committee *a, const struct cr_committee *b);

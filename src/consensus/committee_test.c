@@ -73,7 +73,8 @@ static void stake_of_any_set_is_the_sum(void **state)
 }
 
 /* Goal: nodes that ended an epoch differently have nothing in common in the next. Method: the
- * origin changes with each field of the beginning, except its time; the first is the genesis. */
+ * origin changes with each field of cr_epoch except the time; the first origin is the genesis
+ * id. */
 static void origin_covers_the_past(void **state)
 {
     (void)state;
@@ -94,8 +95,8 @@ static void origin_covers_the_past(void **state)
     }
 }
 
-/* What is derived for one epoch or author is of no use in another: a vertex of round 1 belongs to
- * one epoch, and the leaders of the next one cannot be foreseen from those of this. */
+/* Genesis digests differ by epoch and author, and seeds by epoch. So a vertex of round 1 belongs to
+ * one epoch, and one epoch's leaders do not predict those of the next. */
 static void epochs_and_authors_have_their_own_genesis(void **state)
 {
     (void)state;

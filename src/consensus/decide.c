@@ -46,8 +46,8 @@ static bool votes_for(const struct cr_dag *dag, const struct cr_dag_vertex *p,
     return cr_authors_has(&p->parents, b->author) && cr_dag_ref(dag, p, b->author) == b;
 }
 
-/* The leader clause: x shows two copies of b's slot and still has the equivocator's next vertex
- * among its parents (docs/protocol.md 3.4). */
+/* The leader clause: the parents of x reference two copies of b's slot, and x still has the
+ * equivocator's next vertex among its parents (docs/protocol.md 3.4). */
 static bool breaks_clause(const struct cr_dag *dag, const struct cr_dag_vertex *x,
                           const struct cr_dag_vertex *b)
 {
@@ -69,8 +69,8 @@ static bool breaks_clause(const struct cr_dag *dag, const struct cr_dag_vertex *
     return false;
 }
 
-/* The masks are exact unless some author between them has two copies: then the parents of x must
- * be asked one by one. */
+/* The masks are exact unless an author equivocated in the round between b and x. In that case each
+ * parent of x is checked. */
 bool cr_decider_certifies(const struct cr_decider *decider, const struct cr_dag_vertex *x,
                           const struct cr_dag_vertex *b)
 {
@@ -120,7 +120,7 @@ static void conflict(struct cr_decider *decider, const char *why)
     if (decider->conflict == NULL) decider->conflict = why;
 }
 
-/* What the accepted vertices say directly (docs/protocol.md 5.2). The round above has a quorum. */
+/* The direct decision rule (docs/protocol.md 5.2). The next round must have a quorum. */
 static struct cr_leader_slot judge_direct(struct cr_decider *decider, uint32_t round,
                                           uint32_t author)
 {
@@ -148,7 +148,7 @@ static void decide_direct(struct cr_decider *decider, uint32_t round)
 {
     const struct cr_dag *dag = decider->dag;
     struct cr_leader_round *leaders = at(decider, round);
-    /* Without it there is neither a certificate nor anything skipped. */
+    /* Both a certificate and a skip need a quorum in the next round. */
     if (!cr_dag_in_window(dag, round + 1)) return;
     if (!quorum(decider, &cr_dag_round(dag, round + 1)->present)) return;
     for (uint32_t i = 0; i < leaders->count; i++) {
@@ -236,7 +236,7 @@ static void decide_all_indirect(struct cr_decider *decider, uint32_t lowest, uin
     }
 }
 
-/* How many rounds lie above the lowest one that is not decided. */
+/* Coverage marks for the number of rounds above the lowest undecided round. */
 static void note_depth(uint32_t depth)
 {
     if (depth < WAVE - 1) return; /* nothing could be decided yet */

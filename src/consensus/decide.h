@@ -2,12 +2,13 @@
 /* decide.h: which leader vertices are committed and which leader slots are skipped
  * (docs/protocol.md 5).
  *
- * Agreed code. A decision reads accepted vertices above the last committed leader round, and, where
- * it is indirect, only its anchor's history. It never reads the horizon, time or arrival order.
+ * Deterministic. A decision reads accepted vertices above the last committed leader round, and,
+ * where it is indirect, only its anchor's history. It never reads the horizon, time or arrival
+ * order.
  *
  * Invariants: a decision never changes while its round is undelivered and the schedule the same;
- * one copy per slot is committed. A broken one means that more than F stake lies: `conflict` is
- * set, nothing more may be delivered.
+ * one copy per slot is committed. A violation means that more than F stake is Byzantine: `conflict`
+ * is set, and nothing more may be delivered.
  */
 #ifndef CR_CONSENSUS_DECIDE_H
 #define CR_CONSENSUS_DECIDE_H
@@ -41,14 +42,14 @@ struct cr_decider {
     const struct cr_schedule *schedule;   /* borrowed; changes only between runs */
     struct cr_leader_round *rounds;       /* [dag->window] */
     uint32_t delivered;                   /* leader round of the last commit */
-    const char *conflict;                 /* why agreement is broken; NULL: it is not */
+    const char *conflict;                 /* describes the safety violation; NULL: none */
     uint64_t direct, indirect, skipped;   /* delivered slots */
 };
 
 void cr_decider_init(struct cr_decider *decider, struct cr_arena *arena, struct cr_dag *dag,
                      const struct cr_committee *committee, const struct cr_schedule *schedule);
-/* Right after cr_dag_accept: which blocks two rounds below does `v` certify? Returns false when `v`
- * breaks the leader clause for some slot (it counts as no certificate there). */
+/* Call right after cr_dag_accept. Records which vertices two rounds below `v` certifies. Returns
+ * false when `v` breaks the leader clause for some slot (it counts as no certificate there). */
 bool cr_decider_accept(struct cr_decider *decider, const struct cr_dag_vertex *v);
 /* Decides what can be decided. Returns the next leader round to deliver, or 0. */
 uint32_t cr_decider_run(struct cr_decider *decider);
@@ -63,7 +64,7 @@ bool cr_decider_certifies(const struct cr_decider *decider, const struct cr_dag_
                           const struct cr_dag_vertex *b);
 /* What is known of a slot; NONE for authors who do not lead. */
 enum cr_decision cr_decider_slot(const struct cr_decider *decider, uint32_t round, uint32_t author);
-/* Recomputes certificates. */
+/* Asserts that the recorded certifiers match a recomputation. */
 void cr_decider_check(const struct cr_decider *decider);
 
 #endif

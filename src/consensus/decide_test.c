@@ -35,7 +35,7 @@ static void play(const char *text)
 #define COMMIT CR_DECISION_COMMIT
 #define NONE   CR_DECISION_NONE
 
-/* ---- the cases every committer of this family is tried with ---- */
+/* ---- the standard cases for DAG commit rules ---- */
 
 static void full_rounds_commit_directly(void **state)
 {
@@ -114,7 +114,8 @@ static void late_vertex_changes_nothing(void **state)
     assert_null(scene.decider.conflict);
 }
 
-/* d@1 gets certificates from b and c only; the anchor of round 4 has one of them in its history. */
+/* d@1 is committed directly in the first DAG. In the second it has a single certificate, which the
+ * anchor of round 4 has in its history. */
 static void anchor_commits_what_is_certified(void **state)
 {
     (void)state;
@@ -127,8 +128,7 @@ static void anchor_commits_what_is_certified(void **state)
     assert_int_equal(decision(4, 'a'), COMMIT);
 }
 
-/* Two votes for d@1, two against: no certificate can exist, none directly skips; the anchor
- * does. */
+/* d@1 has two votes for and two against: no direct decision is possible, so the anchor skips it. */
 static void anchor_skips_what_is_not_certified(void **state)
 {
     (void)state;
@@ -206,7 +206,7 @@ static void split_copies_are_skipped_by_the_anchor(void **state)
     assert_int_equal(decision(1, 'a'), SKIP);
 }
 
-/* Each copy has three votes against it, by authors: the equivocating voter counts on both sides. */
+/* Votes are counted by author: an equivocating voter counts both for and against. */
 static void copies_are_counted_by_author(void **state)
 {
     (void)state;
@@ -236,7 +236,7 @@ static void weak_link_is_no_vote(void **state)
     assert_int_equal(decision(1, 'd'), SKIP);
 }
 
-/* x shows both copies of a and builds on a's next vertex: no certificate for that slot. */
+/* A vertex whose parents reference both copies of a@1 and include a@2 is no certificate for a@1. */
 static void leader_clause_takes_the_certificate(void **state)
 {
     (void)state;
@@ -244,7 +244,7 @@ static void leader_clause_takes_the_certificate(void **state)
     assert_int_equal(decision(1, 'a'), NONE); /* all parents: a@2 is among them */
     assert_int_equal(decision(1, 'b'), COMMIT);
     play("r1: a a' b c d; r2: a b c d(a'bcd); r3: a(abc) b(abc) c(abc) d");
-    assert_int_equal(decision(1, 'a'), COMMIT); /* these do not show a' */
+    assert_int_equal(decision(1, 'a'), COMMIT); /* their parents do not reference a' */
 }
 
 static void weights_are_counted(void **state)
@@ -271,7 +271,7 @@ static void genesis_is_never_a_leader(void **state)
     assert_int_equal(cr_decider_run(&scene.decider), 0);
 }
 
-/* More than F lie: a is certified for two different copies. Stop rather than choose. */
+/* More than F is Byzantine, and both copies of a are certified. The decider must stop. */
 static void two_certified_copies_stop_everything(void **state)
 {
     (void)state;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* oracle.h: the rules of docs/protocol.md 5 and 6, written down once more, by definition.
+/* oracle.h: a naive reference implementation of docs/protocol.md 5 and 6.
  *
- * Nothing is kept from one question to the next, nothing is counted before it is asked for, and no
- * code is shared with decide.c, chain.c and schedule.c. It reads headers only; `known` says which.
- * Slow and short, so that it can be checked against the text. For tests; include it after scene.h,
- * once. Scores (6.3) are not in it: nobody is bad here. */
+ * Nothing is cached or precomputed, and no code is shared with decide.c, chain.c and schedule.c. It
+ * reads headers only; `known` says which. Slow and short, so that it can be checked against the
+ * text. For tests; include it after scene.h, once. Scores (6.3) are not modelled, so no leader is
+ * ever marked bad. */
 #ifndef CR_CONSENSUS_ORACLE_H
 #define CR_CONSENSUS_ORACLE_H
 
@@ -190,7 +190,7 @@ static struct oracle_slot oracle_indirect(const struct oracle *o, int round, int
     return (struct oracle_slot){CR_DECISION_SKIP, NOBODY};
 }
 
-/* Everything above the last leader round, under the schedule of now. */
+/* Decides all slots above the last leader round, under the current schedule. */
 static void oracle_decide(struct oracle *o)
 {
     for (int round = o->highest; round > o->leader_round; round--) {
@@ -247,7 +247,7 @@ static int oracle_list(struct oracle *o, const int *leaders, int count, int *lis
     return listed;
 }
 
-/* 6.5: the lowest time at which half of the stake has spoken. Nobody has: UINT64_MAX. */
+/* 6.5: the stake-weighted lower median of the timestamps; UINT64_MAX if there are none. */
 static uint64_t oracle_median(const struct oracle *o, const int *said)
 {
     uint64_t best = UINT64_MAX;
@@ -284,7 +284,7 @@ static uint64_t oracle_time(const struct oracle *o, const int *leaders, int coun
     return median > o->time && median != UINT64_MAX ? median : o->time;
 }
 
-/* 6.2: who is absent after this commit. */
+/* 6.2: updates the set of absent authors after a commit. */
 static void oracle_advance(struct oracle *o, const int *leaders, int count)
 {
     const uint64_t *stake = o->scene->committee.stake;
@@ -297,7 +297,7 @@ static void oracle_advance(struct oracle *o, const int *leaders, int count)
             const uint32_t leader = oracle_author(o, leaders[i]);
             if ((int)leader == a) leads = true;
             all += stake[leader];
-            /* In round 1 the parents are genesis: they are there, too. */
+            /* Use the header's bitmap, so that the genesis parents of round 1 count too. */
             if (cr_authors_has(&o->scene->vertices[leaders[i]].header.parents, (uint32_t)a))
                 with += stake[leader];
         }

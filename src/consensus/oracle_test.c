@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The deciders, the chain and the schedule against the definitions: random DAGs with twins, unequal
- * stakes, suspended leaders and a near horizon. CR_SEEDS=100000 makes it a long search. */
+/* The deciders, the chain and the schedule against oracle.h: random DAGs with equivocations,
+ * unequal stakes, suspended leaders and a near horizon. CR_SEEDS=100000 makes it a long search. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@ static struct oracle oracle;
 static struct cr_chain chain;
 
 /* What was committed, as numbers: for each commit round, horizon, time, schedule, leaders,
- * vertices. A longer view of the same DAG must begin with the story of a shorter one. */
+ * vertices. The record of a partial view must be a prefix of the record of the whole DAG. */
 struct story {
     uint32_t count;
     uint64_t words[8192];
@@ -37,7 +37,7 @@ static void tell(struct story *story, uint64_t word)
     story->words[story->count++] = word;
 }
 
-/* ---- the product ---- */
+/* ---- the implementation ---- */
 
 static void prepare(const struct draw *draw)
 {
@@ -90,7 +90,7 @@ static void deliver(struct story *story)
     }
 }
 
-/* ---- the definitions ---- */
+/* ---- the oracle ---- */
 
 static void oracle_prepare(const struct draw *draw)
 {
@@ -132,7 +132,7 @@ static void oracle_deliver(uint32_t gc_depth, struct story *story)
     }
 }
 
-/* Both must have told the same, and agree on what is still open. */
+/* Implementation and oracle must have the same commits and agree on the undelivered slots. */
 static void agree(const struct story *product, const struct story *definition)
 {
     assert_int_equal(product->count, definition->count);
@@ -186,7 +186,7 @@ static struct draw draw_dag(struct cr_prng *random)
     liars = (uint32_t)cr_prng_below(random, liars + 1);
     draw_suspended(&draw, random);
     scene_draw(&scene, 5 + (uint32_t)cr_prng_below(random, 15), liars, random);
-    for (uint32_t i = 0; i < scene.count; i++) /* liars lie about the time, too */
+    for (uint32_t i = 0; i < scene.count; i++) /* add clock skew */
         scene.vertices[i].header.timestamp_ms += cr_prng_below(random, 300);
     draw.protocol = cr_prng_below(random, 2) ? CR_PROTOCOL_1 : CR_PROTOCOL_2;
     draw.begin_ms = cr_prng_below(random, 500);
@@ -208,7 +208,7 @@ static void draw_view(struct cr_prng *random)
     }
 }
 
-/* One vertex after the other, commits in between, as a node lives it. */
+/* Feeds the vertices one by one and commits in between, as a node does. */
 static void live(const uint32_t *order, struct story *story)
 {
     for (uint32_t i = 0; i < scene.count; i++) {
@@ -231,7 +231,7 @@ static void try_seed(uint64_t seed, struct totals *totals)
     scene.count = 0;
     const struct draw draw = draw_dag(&random);
 
-    /* All of it, at once, by definition and as it comes. */
+    /* The whole DAG: fed at once, evaluated by the oracle, and fed vertex by vertex. */
     whole.count = definition.count = now.count = 0;
     prepare(&draw);
     oracle_prepare(&draw);
@@ -249,7 +249,7 @@ static void try_seed(uint64_t seed, struct totals *totals)
     live(order, &now);
     agree(&now, &definition);
 
-    /* A part of it: the same decisions by definition, and a beginning of the whole. */
+    /* A partial view must agree with the oracle, and its commits must be a prefix of the whole. */
     now.count = definition.count = 0;
     prepare(&draw);
     oracle_prepare(&draw);
@@ -265,9 +265,10 @@ static void try_seed(uint64_t seed, struct totals *totals)
     totals->views += now.count > 0 && now.count < whole.count;
 }
 
-/* Goal: the product's masks, caches and marks give what the definitions say: decisions, leaders,
- * order, time, horizon and schedule. The order of arrival changes nothing, more vertices change no
- * commit, two views of one DAG never contradict each other. In protocol 1 and in protocol 2. */
+/* Goal: the implementation, with its masks and caches, agrees with the oracle on decisions,
+ * leaders, order, time, horizon and schedule. The order of arrival changes nothing, more vertices
+ * change no commit, two views of one DAG never contradict each other. In protocol 1 and in protocol
+ * 2. */
 static void the_product_is_as_defined(void **state)
 {
     (void)state;
@@ -276,7 +277,7 @@ static void the_product_is_as_defined(void **state)
     struct totals totals = {0};
     for (uint64_t seed = 1; seed <= seeds; seed++)
         try_seed(seed, &totals);
-    /* No empty praise: all of it has happened. */
+    /* The seeds must have exercised commits, schedule changes and partial views. */
     assert_true(totals.commits > 2 * seeds);
     assert_true(totals.reschedules > seeds / 20);
     assert_true(totals.views > seeds / 20);

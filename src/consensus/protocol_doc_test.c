@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The example of docs/protocol.md 6.2: whoever writes another implementation compares with it. */
+/* Checks the example of docs/protocol.md 6.2, which other implementations use as a test vector. */
 #include "base/unit.h"
 
 #include <stdio.h>

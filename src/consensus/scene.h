@@ -200,8 +200,8 @@ static void scene_shuffle(uint32_t *order, uint32_t count, struct cr_prng *rando
 
 /* ---- random scenes ---- */
 
-/* A random set of references to round - 1 that holds a quorum and, when it exists, the own vertex.
- * Of authors with several copies any one. */
+/* Gives `v` a random quorum of parents, including its author's previous vertex if that exists. For
+ * an equivocator it picks a random copy. */
 static void scene_refer_random(struct scene *s, struct scene_vertex *v, struct cr_prng *random)
 {
     const uint32_t n = s->committee.validators_count;
@@ -230,7 +230,7 @@ static void scene_refer_random(struct scene *s, struct scene_vertex *v, struct c
 }
 
 /* Authors below `liars` make up to three copies or none; every other author may be silent now and
- * then as long as the quorum of a round stands. */
+ * then as long as each round keeps a quorum. */
 static void scene_draw(struct scene *s, uint32_t rounds, uint32_t liars, struct cr_prng *random)
 {
     const uint32_t n = s->committee.validators_count;

@@ -8,8 +8,8 @@
 
 enum {
     PRESENT_ALWAYS = 0xff,
-    PRESENT_MIN = 4,      /* of eight commits; who was in time for fewer is absent */
-    RELAPSE_WINDOWS = 16, /* who is bad again within these stays away twice as long */
+    PRESENT_MIN = 4,      /* an author in time for fewer of the last 8 commits is absent */
+    RELAPSE_WINDOWS = 16, /* turning bad again this soon doubles the exclusion */
     STAY_WINDOWS_MAX = 8,
 };
 _Static_assert(CR_SCHEDULE_WINDOW == 8, "the history of an author is one byte");
@@ -29,7 +29,7 @@ static struct cr_authors allowed_of(const struct cr_schedule *schedule)
     return cr_authors_without(allowed, &schedule->bad);
 }
 
-/* The absent and bad sets have changed, or not. */
+/* Recomputes `allowed` from the absent and bad sets; returns whether it changed. */
 static bool settle(struct cr_schedule *schedule)
 {
     const struct cr_authors allowed = allowed_of(schedule);
@@ -41,8 +41,8 @@ static bool settle(struct cr_schedule *schedule)
     return true;
 }
 
-/* Returning comes before leaving, so that one who returns can make room for one who must go. Both
- * walk in ascending author: every node does the same. */
+/* Returns are processed before exclusions, so a returning author makes room to exclude another.
+ * Both loops run in author order, so every node gets the same result. */
 bool cr_schedule_advance(struct cr_schedule *schedule, const struct cr_authors *in_time)
 {
     const struct cr_committee *committee = schedule->committee;
@@ -71,7 +71,7 @@ bool cr_schedule_advance(struct cr_schedule *schedule, const struct cr_authors *
     return settle(schedule);
 }
 
-/* ---- who is bad ---- */
+/* ---- excluding leaders by score ---- */
 
 /* Ascending (score, author). */
 static void rank(const uint64_t *scores, uint32_t count, uint8_t order[CR_VALIDATORS_MAX])
@@ -84,7 +84,7 @@ static void rank(const uint64_t *scores, uint32_t count, uint8_t order[CR_VALIDA
     }
 }
 
-/* The lowest score that, with all lower ones, holds half of the stake. */
+/* The stake-weighted lower median of the scores. */
 static uint64_t median(const struct cr_committee *committee, const uint64_t *scores,
                        const uint8_t *order)
 {
@@ -96,8 +96,9 @@ static uint64_t median(const struct cr_committee *committee, const uint64_t *sco
     CR_UNREACHABLE();
 }
 
-/* Who is to be excluded if there is room: below half of the median; once out, until the stay is
- * over and three quarters are reached. One threshold would let a borderline case come and go. */
+/* Whether to exclude the author, if the quorum allows it. Exclusion starts below half the median.
+ * It ends once its time is over and the score reaches three quarters of the median. A single
+ * threshold would make a borderline author flap. */
 static bool deserves(const struct cr_schedule *schedule, uint32_t author, uint64_t score,
                      uint64_t middle)
 {
@@ -126,7 +127,7 @@ static void count_window(struct cr_schedule *schedule)
     }
 }
 
-/* The worst first; whose stake does not fit beside the absent ones is passed over. */
+/* Excludes the lowest scores first. Skips an author if absent and bad stake would exceed F. */
 bool cr_schedule_judge(struct cr_schedule *schedule, const uint64_t scores[CR_VALIDATORS_MAX])
 {
     const struct cr_committee *committee = schedule->committee;

@@ -46,7 +46,7 @@ static void leaders_are_a_weighted_permutation(void **state)
     }
 }
 
-/* Goal: the order is protocol: nobody may change it by accident. */
+/* Goal: the leader order is part of the protocol and must not change by accident. */
 static void leader_order_is_frozen(void **state)
 {
     (void)state;
@@ -94,7 +94,7 @@ static void absent_leader_leaves_and_returns(void **state)
     assert_int_equal(s.number, 3);
 }
 
-/* Goal: to be in time now and then does not help: it takes half of the commits. */
+/* Goal: an author stays allowed only if it is in time for at least half of the commits. */
 static void who_is_mostly_late_leaves(void **state)
 {
     (void)state;
@@ -124,7 +124,7 @@ static void a_quorum_always_leads(void **state)
     }
 }
 
-/* ---- who is bad ---- */
+/* ---- excluding leaders by score ---- */
 
 static uint64_t part(uint64_t thousandths)
 {
@@ -156,8 +156,8 @@ static void bad_below_half_of_the_median(void **state)
     assert_int_equal(s.number, 3);
 }
 
-/* Goal: whoever comes back and fails again stays away 1, 2, 4, 8, 8 windows; 16 good windows make
- * it forgotten. */
+/* Goal: an author that keeps relapsing is excluded for 1, 2, 4, 8, 8 windows; 16 good windows reset
+ * the count. */
 static void relapses_stay_longer(void **state)
 {
     (void)state;
@@ -201,7 +201,7 @@ static void a_quorum_leads_whatever_the_scores(void **state)
             assert_true(cr_committee_stake_of(&c, &s.bad) <= c.faulty);
         }
     }
-    const struct cr_committee c = equal(5); /* two deserve it, one fits */
+    const struct cr_committee c = equal(5); /* two score too low; only one can be excluded */
     const uint64_t scores[CR_VALIDATORS_MAX] = {part(100), part(50), part(900), part(900),
                                                 part(900)};
     struct cr_schedule s;
@@ -210,8 +210,8 @@ static void a_quorum_leads_whatever_the_scores(void **state)
     assert_int_equal(s.bad.words[0], 1 << 1);
 }
 
-/* Goal: a seat without stake (a former validator, one that will be) never leads, and is neither
- * absent nor bad, whatever it does: there is nothing to leave. */
+/* Goal: a seat without stake (a former or future validator) never leads, and is never marked absent
+ * or bad. */
 static void a_seat_without_stake_has_no_voice(void **state)
 {
     (void)state;
@@ -330,13 +330,14 @@ static void scores_are_frozen(void **state)
     assert_string_equal(
         scores_of("r1: a b c d; r2: a b c d; r3: a b c d; r4: a b c d; r5: a b c d", 3),
         "666 666 666 666");
-    /* Nobody builds on d: no support. a, b and c are a quorum: theirs is complete. */
+    /* Nobody else references d, so it has no support. a, b and c are a quorum and have full
+     * support. */
     assert_string_equal(scores_of("r1: a b c d; r2: a(abc) b(abc) c(abc) d;"
                                   "r3: a(abc) b(abc) c(abc) d; r4: a(abc) b(abc) c(abc) d;"
                                   "r5: a(abc) b(abc) c(abc)",
                                   3),
                         "666 666 666 0");
-    /* d refers to a and b only where it must not: one vote of three is missing. */
+    /* d omits the leader c in rounds 2 and 3, so it loses one vote in four. */
     assert_string_equal(scores_of("r1: a b c d; r2: a b c d(abd); r3: a b c d(abd);"
                                   "r4: a b c d; r5: a b c d",
                                   3),
@@ -346,8 +347,7 @@ static void scores_are_frozen(void **state)
                                   "r5: a b c d; r6: a b c d",
                                   3),
                         "636 636 636 0");
-    /* Only a refers to its vertex of round 2. That the one of round 1 has four supporters instead
-     * of three does not make up for it. */
+    /* Only a itself references a@2. The fourth supporter of a@1 does not make up for that. */
     assert_string_equal(scores_of("r1: a b c d; r2: a b c d; r3: a b(bcd) c(bcd) d(bcd);"
                                   "r4: a b c d; r5: a b c d",
                                   3),
@@ -418,7 +418,8 @@ static void restarts_change_no_byte(void **state)
     assert_true(changes > 100);
 }
 
-/* Goal: what is not a state of this committee at this commit is refused and changes nothing. */
+/* Goal: a saved state that does not match the committee and commit is refused and changes
+ * nothing. */
 static void foreign_states_are_refused(void **state)
 {
     (void)state;

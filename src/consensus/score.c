@@ -39,12 +39,12 @@ static bool enter(struct cr_score *score, uint32_t round, uint32_t author)
     return copy;
 }
 
-/* `author` refers to `slot`. Returns what that adds to the support of the slot's author: up to a
- * quorum, so that F who refuse to refer to somebody take nothing from him. */
+/* Records that `author` references `slot`; returns the support that this adds. Support is capped at
+ * a quorum, so F stake cannot lower a score by withholding references. */
 static uint64_t support(const struct cr_committee *committee, struct cr_score_slot *slot,
                         uint32_t author)
 {
-    if (cr_authors_has(&slot->supporters, author)) return 0; /* by another copy */
+    if (cr_authors_has(&slot->supporters, author)) return 0; /* counted for another copy */
     cr_authors_add(&slot->supporters, author);
     const uint64_t before = cr_min(slot->stake, committee->quorum);
     slot->stake += committee->stake[author];
@@ -55,7 +55,7 @@ void cr_score_vertex(struct cr_score *score, uint32_t round, uint32_t author,
                      const struct cr_authors *parents)
 {
     if (enter(score, round, author)) cr_authors_add(&score->copied, author);
-    if (round - 1 <= score->gc_round) return; /* too late to help anybody */
+    if (round - 1 <= score->gc_round) return; /* its parents are not above the horizon */
     const struct cr_score_round *before = round_at(score, round - 1);
     struct cr_score_slot *slots = slots_at(score, round - 1);
     for (uint32_t a = cr_authors_next(parents, 0); a < CR_VALIDATORS_MAX;
@@ -78,7 +78,7 @@ void cr_score_restore(struct cr_score *score, uint32_t round, uint32_t author,
         support(score->committee, &slots[a], author);
 }
 
-/* min, not mean: who is supported well because he only supports his friends shall not hide it. */
+/* The minimum, not the mean: good support must not hide that an author votes only for allies. */
 static uint64_t score_of(const struct cr_score *score, uint32_t author, uint32_t rounds)
 {
     const struct cr_score_author *of = &score->authors[author];

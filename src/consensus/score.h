@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* score.h: how well every validator has served in a window of commits (docs/protocol.md 6.3).
  *
- * Agreed code: a function of the committed prefix alone, in integers. Two things count: whether
- * others could build on a validator's vertices in time, and whether it voted for those that led.
+ * Deterministic: a function of the committed prefix alone, in integers. Two things count: whether
+ * others could build on a validator's vertices in time, and whether it voted for the committed
+ * leaders.
  *
  * A restart brings back the counts of the open window (cr_schedule_state) and the committed
- * vertices above the horizon, in any order; the marks of rounds and slots follow from these. They
- * are kept so that the order does not matter: who supports a slot is a set.
+ * vertices above the horizon, in any order; the marks of rounds and slots follow from these. The
+ * supporters of a slot are stored as a set, so the order does not matter.
  *
  * Invariant: after a restart the saved state is byte for byte what it would have been without one.
  */
@@ -16,17 +17,17 @@
 #include "base/arena.h"
 #include "consensus/committee.h"
 
-#define CR_SCORE_ONE (UINT64_C(1) << 32) /* nothing was missing */
+#define CR_SCORE_ONE (UINT64_C(1) << 32) /* a perfect score */
 
 struct cr_score_round {
     struct cr_authors committed; /* authors with a committed vertex */
-    struct cr_authors copied;    /* with two: an equivocation that counts for nothing */
+    struct cr_authors copied;    /* authors with two: an equivocation earns no support */
     struct cr_authors leaders;   /* committed as leaders */
 };
 
 struct cr_score_slot {
     struct cr_authors supporters; /* authors whose committed vertex of the next round refers here */
-    uint64_t stake;               /* of them */
+    uint64_t stake;               /* of the supporters */
 };
 
 struct cr_score_author {
@@ -61,7 +62,7 @@ void cr_score_vertex(struct cr_score *score, uint32_t round, uint32_t author,
 bool cr_score_commit(struct cr_score *score, const struct cr_authors *leaders,
                      uint32_t leader_round, uint32_t gc_round, uint64_t scores[CR_VALIDATORS_MAX]);
 
-/* A restart: a vertex of the committed prefix above the horizon, after cr_schedule_load. */
+/* On restart, after cr_schedule_load: replays a committed vertex above the horizon. */
 void cr_score_restore(struct cr_score *score, uint32_t round, uint32_t author,
                       const struct cr_authors *parents);
 

@@ -42,8 +42,8 @@ static bool horizon_fits(const struct cr_header *header)
     return true;
 }
 
-/* Its own earlier vertex is among the references, unless the author just jumped over its own
- * horizon, where nothing of its own can be left. */
+/* A vertex must reference an earlier vertex of its author, unless the author has just jumped ahead
+ * and its horizon has passed all of its own vertices. */
 static bool own_parent_fits(const struct cr_header *header)
 {
     if (cr_authors_has(&header->parents, header->author)) return true;
@@ -64,7 +64,7 @@ static bool genesis_fits(const struct cr_committee *committee, const struct cr_h
     return true;
 }
 
-/* Protocol 1 knows one limit for all chains. */
+/* In protocol 1 the limit is the same for all chains. */
 static uint32_t payload_bytes_max(const struct cr_committee *committee)
 {
     const bool limited = committee->protocol >= CR_PROTOCOL_2 && committee->payload_bytes_max > 0;
@@ -74,7 +74,7 @@ static uint32_t payload_bytes_max(const struct cr_committee *committee)
 enum cr_verdict cr_header_judge(const struct cr_committee *committee,
                                 const struct cr_header *header)
 {
-    /* A neighbour is before or behind an end that we see at another moment: no fault of his. */
+    /* Nodes change epochs at different moments, so an adjacent epoch is not a fault. */
     if (header->epoch + 1 == committee->epoch) return CR_VERDICT_OLD;
     if (header->epoch == committee->epoch + 1) return CR_VERDICT_FAR;
     if (header->epoch != committee->epoch) return CR_VERDICT_EPOCH;

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* validity.h: what may be said of a vertex without knowing any other (docs/protocol.md 3.1).
+/* validity.h: the validity rules that need no other vertex (docs/protocol.md 3.1).
  *
- * Agreed code: validity depends on the header and the epoch alone, never on a horizon, a clock or
- * what has arrived. Two correct nodes can therefore never differ about it.
+ * Validity depends on the header and the epoch alone, never on a horizon, a clock or what has
+ * arrived. Two correct nodes can therefore never differ about it.
  */
 #ifndef CR_CONSENSUS_VALIDITY_H
 #define CR_CONSENSUS_VALIDITY_H
 
 #include "consensus/committee.h"
 
-/* Why a vertex was let go. Everything above RELEASED is counted per author or peer. SELF and
- * LEADER_CLAUSE are marks: the vertex is counted in the statistics and kept (docs/protocol.md 3.4:
- * rejecting it would let nodes with different horizons differ). ANCESTOR is not given today. */
+/* Why a vertex was dropped. Everything above RELEASED is counted per author or peer. SELF and
+ * LEADER_CLAUSE do not drop it: the vertex is counted in the statistics and kept (docs/protocol.md
+ * 3.4: rejecting it would let nodes with different horizons differ). ANCESTOR is unused. */
 #define CR_VERDICTS(X)                                                                          \
     X(CR_VERDICT_OK, 0, "ok")                                                                   \
     X(CR_VERDICT_RELEASED, 1, "released") /* held before, now below the horizon */              \

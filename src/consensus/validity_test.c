@@ -6,7 +6,7 @@
 static struct cr_committee committee;
 static struct cr_header header;
 
-/* A valid vertex of round 5 of author 1 in a committee of four; a test then breaks one thing. */
+/* A valid vertex of author 1 in a committee of four; a test then breaks one thing. */
 static void make_valid(uint32_t round)
 {
     const uint64_t stakes[4] = {1, 1, 1, 1};
@@ -29,7 +29,7 @@ static void make_valid(uint32_t round)
 static void each_rule_has_its_verdict(void **state)
 {
     (void)state;
-    make_valid(5), header.epoch = 1; /* a neighbour: nobody's fault */
+    make_valid(5), header.epoch = 1; /* an adjacent epoch is not a fault */
     EXPECT(CR_VERDICT_OLD);
     make_valid(5), header.epoch = 3;
     EXPECT(CR_VERDICT_FAR);
@@ -39,7 +39,7 @@ static void each_rule_has_its_verdict(void **state)
     EXPECT(CR_VERDICT_EPOCH);
     make_valid(5), header.author = 4;
     EXPECT(CR_VERDICT_AUTHOR);
-    make_valid(5), committee.stake[1] = 0; /* a seat without a voice */
+    make_valid(5), committee.stake[1] = 0; /* a seat without stake */
     EXPECT(CR_VERDICT_AUTHOR);
     make_valid(5), header.validators_count = 5;
     EXPECT(CR_VERDICT_WIDTH);
@@ -77,7 +77,7 @@ static void one_reference_per_author(void **state)
     (void)state;
     make_valid(5), header.old_count = 1, header.old[0] = (struct cr_ref){.round = 2, .author = 0};
     EXPECT(CR_VERDICT_GC_ROUND);
-    header.old[0].author = 4; /* none of four */
+    header.old[0].author = 4; /* outside the committee */
     EXPECT(CR_VERDICT_WIDTH);
     header.old[0].author = 3;
     EXPECT(CR_VERDICT_OK);
@@ -107,7 +107,8 @@ static void own_parent_is_there_or_below_the_horizon(void **state)
     EXPECT(CR_VERDICT_SELF_PARENT);
 }
 
-/* The limit of the epoch binds everybody; in protocol 1 it was a matter of the proposer. */
+/* From protocol 2 on, the epoch's payload limit is a validity rule. In protocol 1 only the proposer
+ * applies it. */
 static void payloads_have_the_limit_of_the_epoch(void **state)
 {
     (void)state;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: the three facts behind protocol 10 (1-3), for every DAG of one wave. Method: exhaustive.
- * Four validators, F = 1; author 0 leads slot (r, 0) and may have two copies of everything. Every
- * vertex of rounds r + 1 and r + 2 takes every possible set of parents, every vertex of round r + 3
- * is a possible anchor. Whole DAGs suffice: what a part of one decides, the whole decides, too.
- * Anchors higher up see one of these. No code of the product: this is about the rule. */
+/* Goal: the three facts behind docs/protocol.md 10 (1-3), for every DAG of one wave. Method:
+ * exhaustive. Four validators, F = 1; author 0 leads slot (r, 0) and may have two copies of
+ * everything. Every vertex of rounds r + 1 and r + 2 takes every possible set of parents, every
+ * vertex of round r + 3 is a possible anchor. Whole DAGs suffice: what a part of one decides, the
+ * whole decides, too. Anchors higher up see one of these. This tests the rule, not its
+ * implementation. */
 #include <stdio.h>
 
 #include "base/unit.h"
@@ -30,8 +31,8 @@ struct totals {
     uint64_t revived;   /* skipped directly, and an anchor sees a certificate */
 };
 
-/* All sets of parents of a vertex: masks over VERTICES of the round below with one vertex per
- * author, its own author among them, of a quorum. */
+/* All possible parent sets of a vertex, as masks over the previous round: a quorum with one vertex
+ * per author that includes the vertex's own author. */
 static unsigned list_parents(unsigned vertex, unsigned masks[CHOICES_MAX])
 {
     unsigned count = 0;

@@ -6,11 +6,11 @@
 #include "base/cover.h"
 #include "dag/table.h"
 
-/* Per author: one vertex per round of the window, `extra` copies beyond (correct authors can each
- * reference another copy, for the two or three rounds until all know of the equivocation), and
- * the missing vertices that what it pays for has brought up: at least two rounds full. Two rounds
- * are enough: of the missing ones nearest to what we hold, each brings up no more than the round
- * below, which they share, and is itself paid for no longer. */
+/* For each author the pool holds one vertex per round of the window, `extra` further copies and
+ * `missing` placeholders. Copies are needed because correct authors can each reference a different
+ * one, for the two or three rounds until all know of the equivocation. Two full rounds of
+ * placeholders are enough: when the missing vertices of one round arrive, their placeholders are
+ * refunded, and together they add at most the round below. */
 void cr_dag_init(struct cr_dag *dag, struct cr_arena *arena, uint32_t validators_count,
                  uint32_t window, uint64_t key)
 {
@@ -86,7 +86,7 @@ static struct cr_dag_vertex *take(struct cr_dag *dag, uint32_t round, uint32_t a
     return v;
 }
 
-/* The next generation of the index: ids that still point here resolve to NULL. */
+/* Frees the entry and advances its generation, so that stale ids resolve to NULL. */
 static void give_back(struct cr_dag *dag, struct cr_dag_vertex *v)
 {
     cr_dag_table_remove(dag, v);
@@ -144,7 +144,7 @@ static void remove_missing(struct cr_dag *dag, struct cr_dag_vertex *v)
 
 /* ---- arrival ---- */
 
-/* The index-th reference of a header, parents first. */
+/* The header's parent from `author`; false if there is none. */
 static bool reference(const struct cr_header *header, uint32_t author, struct cr_ref *out)
 {
     if (!cr_authors_has(&header->parents, author)) return false;
@@ -170,9 +170,9 @@ static uint32_t new_missing(const struct cr_dag *dag, const struct cr_header *he
 
 struct claim {
     const struct cr_dag_vertex *missing; /* its entry, when something references it */
-    uint32_t brings_up;                  /* missing vertices */
+    uint32_t brings_up;                  /* missing vertices that it would add */
     bool copy;                           /* not the first of its slot */
-    bool many;                           /* the slot holds all the copies that come for free */
+    bool many;                           /* the slot already holds CR_VARIANTS_MAX copies */
     bool wanted;
 };
 
@@ -188,7 +188,7 @@ static bool can_pay(const struct cr_dag *dag, uint32_t author, const struct clai
     return dag->missing_by[author] + claim->brings_up - (refund ? 1 : 0) <= missing;
 }
 
-/* validators_count: nobody. */
+/* Returns validators_count if nobody can pay. */
 static uint32_t payer_of(const struct cr_dag *dag, const struct cr_dag_arrival *arrival,
                          const struct claim *claim)
 {
@@ -212,7 +212,7 @@ static uint32_t payer_of(const struct cr_dag *dag, const struct cr_dag_arrival *
     return n;
 }
 
-/* Counting what is missing costs a look-up for each reference, so it is tried without first. */
+/* Counting missing references costs a lookup each, so first try assuming that all are missing. */
 static uint32_t find_payer(const struct cr_dag *dag, const struct cr_dag_arrival *arrival)
 {
     const struct cr_header *header = arrival->header;
@@ -254,8 +254,8 @@ static void enter_slot(struct cr_dag *dag, struct cr_dag_vertex *v)
     cr_dag_round(dag, v->round)->variants = true;
 }
 
-/* Somebody else has built on what only its author was known to have, and its author may keep it
- * back for ever: now ask the other one. */
+/* If the only known source of a missing vertex was its author, which may withhold it for ever,
+ * switch to another peer that has sent a child of it. */
 static void retell(struct cr_dag_vertex *to, const struct cr_dag_arrival *arrival)
 {
     if (to->state != CR_DAG_MISSING) return;
@@ -318,7 +318,7 @@ struct cr_dag_vertex *cr_dag_insert(struct cr_dag *dag, const struct cr_dag_arri
     const struct cr_header *header = arrival->header;
     CR_ASSERT(arrival->wait_above >= dag->gc_round);
     const uint32_t payer = find_payer(dag, arrival);
-    CR_ASSERT(payer < dag->validators_count); /* cr_dag_has_room said so */
+    CR_ASSERT(payer < dag->validators_count); /* the caller has checked cr_dag_has_room */
     struct cr_dag_vertex *v = cr_dag_find(dag, header->round, header->author, arrival->digest);
     if (v == NULL) {
         v = take(dag, header->round, header->author, arrival->digest);
@@ -367,7 +367,7 @@ void cr_dag_unhold(struct cr_dag *dag, struct cr_dag_vertex *v)
     waited(dag, v);
 }
 
-/* Of a suspended one. */
+/* Refunds the memory of a suspended vertex to its author. */
 static void free_memory(struct cr_dag *dag, struct cr_dag_vertex *v)
 {
     CR_ASSERT(dag->memory_by[v->author] >= v->memory_bytes);
@@ -431,14 +431,14 @@ struct cr_dag_vertex *cr_dag_next_ready(struct cr_dag *dag)
 
 /* ---- acceptance ---- */
 
-/* A vertex that is accepted in this round already cannot have referenced `v`. */
+/* Vertices of the next round that were accepted before `v` count as not voting for it. */
 static void count_votes(struct cr_dag *dag, struct cr_dag_vertex *v)
 {
     if (cr_dag_in_window(dag, v->round + 1))
         v->nonvoters = cr_dag_round(dag, v->round + 1)->present;
     if (!cr_dag_in_window(dag, v->round - 1)) return;
 
-    CR_ASSERT(dag->pool != NULL); /* clang's analyzer cannot know it */
+    CR_ASSERT(dag->pool != NULL); /* for clang's analyzer */
     for (uint32_t a = 0; a < dag->validators_count; a++) {
         const struct cr_dag_vertex *choice =
             cr_authors_has(&v->parents, a) ? cr_dag_ref(dag, v, a) : NULL;

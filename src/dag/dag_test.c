@@ -84,8 +84,8 @@ static void acceptance_cascades(void **state)
     assert_int_equal(dag.highest, 3);
 }
 
-/* Goal: a vertex whose bytes were given up brings up what it refers to all the same, and is wanted
- * again exactly when all of that is here. */
+/* Goal: the references of a header-only vertex are still tracked as missing, and its bytes are
+ * requested again exactly when all of them are accepted. */
 static void headers_alone_find_their_ancestors(void **state)
 {
     (void)state;
@@ -118,7 +118,7 @@ static void headers_alone_find_their_ancestors(void **state)
     cr_dag_check(&dag, dag.gc_round);
 }
 
-/* What the horizon passes counts as present, whether it ever came or not. */
+/* Children stop waiting for a vertex once the horizon passes it, even if it never arrived. */
 static void horizon_releases_what_waits(void **state)
 {
     (void)state;
@@ -145,7 +145,7 @@ static void ids_of_dropped_vertices_resolve_to_nothing(void **state)
     assert_non_null(cr_dag_get(&dag, id));
     raise_horizon();
     assert_null(cr_dag_get(&dag, id));
-    feed(2, 1, 0); /* takes the place */
+    feed(2, 1, 0); /* reuses the pool entry */
     assert_null(cr_dag_get(&dag, id));
     assert_null(cr_dag_get(&dag, CR_DAG_NONE));
 }
@@ -165,7 +165,7 @@ static void lying_reference_is_another_vertex(void **state)
     cr_dag_check(&dag, 0);
 }
 
-/* Goal: an equivocator cannot fill the pool, and what others reference is taken all the same. */
+/* Goal: an equivocator cannot fill the pool, and a copy that others reference is still admitted. */
 static void copies_have_a_quota(void **state)
 {
     (void)state;
@@ -191,8 +191,9 @@ static void copies_have_a_quota(void **state)
     cr_dag_check(&dag, 0);
 }
 
-/* Goal: a copy too many is taken from a peer that answers for it: others may have decided by
- * it, and show it in a range (simulator scenario floods, 7 nodes, seed 0x2340). */
+/* Goal: a copy beyond the limit is admitted and charged to its sender, because other nodes may have
+ * based a decision on it and send it in a range (simulator scenario floods, 7 nodes, seed
+ * 0x2340). */
 static void a_copy_too_many_is_paid_by_its_sender(void **state)
 {
     (void)state;
@@ -226,7 +227,7 @@ static void missing_vertices_have_a_quota(void **state)
     cr_dag_check(&dag, 0);
 }
 
-/* Author 0 invents references until it may bring up nothing more, then builds on that itself. */
+/* Author 0 invents references until its quota admits no further unreferenced vertex. */
 static void use_up_account_of_0(void)
 {
     for (uint32_t i = 0; i < 200; i++) {
@@ -241,8 +242,8 @@ static void use_up_account_of_0(void)
     assert_true(before > dag.missing_max / 2 - N);
 }
 
-/* Goal: a liar that has used up its quotas cannot keep out a vertex of its own that a correct
- * author has built on: that author pays (found by simulator scenario floods, seed 0x3a). */
+/* Goal: a Byzantine author that has used up its quotas cannot keep out a vertex of its own that a
+ * correct author has built on: the latter pays (found by simulator scenario floods, seed 0x3a). */
 static void whoever_builds_on_it_pays(void **state)
 {
     (void)state;
@@ -258,8 +259,7 @@ static void whoever_builds_on_it_pays(void **state)
     cr_dag_check(&dag, 0);
 }
 
-/* A vertex of a line of author 0, which builds on the one of the round before; what else it builds
- * on is invented. */
+/* Adds a vertex to one of author 0's parallel chains (`line`). Its other parents are invented. */
 static bool add_to_line(uint32_t round, uint32_t line)
 {
     const struct cr_dag_arrival arrival = vertex(round, 0, line);
@@ -271,8 +271,9 @@ static bool add_to_line(uint32_t round, uint32_t line)
     return true;
 }
 
-/* Rounds 4 to 6 of line 1 are held; round 3 lacks. With other lines, each asked for from the second
- * on, author 0 uses up all that it may; then author 1 builds on line 1, and can pay for it. */
+/* Rounds 4 to 6 of line 1 are held and round 3 is missing. Author 0 exhausts its full quota with
+ * other lines, whose vertices after the first are already referenced. Then author 1 builds on line
+ * 1 and can pay for it. */
 static void build_on_line(bool accepted)
 {
     for (uint32_t round = 6; round > 3; round--)
@@ -298,24 +299,25 @@ static void build_on_line(bool accepted)
     cr_dag_check(&dag, accepted ? 6 : 0);
 }
 
-/* Goal: the same where only vertices of the liar lie between, which it has sent and pays for itself
- * (found by simulator scenario twins, 7 nodes, seed 0x238; sim/plans/twin-line.plan). */
+/* Goal: a correct author also pays for a distant ancestor when the Byzantine author has sent and
+ * paid for all vertices in between (found by simulator scenario twins, 7 nodes, seed 0x238;
+ * sim/plans/twin-line.plan). */
 static void whoever_builds_on_it_from_afar_pays(void **state)
 {
     (void)state;
     build_on_line(false);
 }
 
-/* Goal: the same where those between are accepted already, with a gap (scenario twins, 4 nodes,
- * seed 0x3d0e70; sim/plans/gap-unpaid.plan). */
+/* Goal: a correct author also pays when the vertices in between are accepted already, with a gap
+ * (scenario twins, 4 nodes, seed 0x3d0e70; sim/plans/gap-unpaid.plan). */
 static void whoever_builds_above_a_gap_pays(void **state)
 {
     (void)state;
     build_on_line(true);
 }
 
-/* Goal: a correct peer can send what is committed, whatever its author has done to its own account
- * (found by simulator scenario byz, 7 nodes, seed 0x2338). */
+/* Goal: a correct peer can send a committed vertex even if the vertex's author has exhausted its
+ * quota (found by simulator scenario byz, 7 nodes, seed 0x2338). */
 static void else_the_sender_pays(void **state)
 {
     (void)state;
@@ -331,7 +333,7 @@ static void else_the_sender_pays(void **state)
     cr_dag_check(&dag, 0);
 }
 
-/* Goal: what the author keeps back is asked for where somebody else has built on it. */
+/* Goal: a vertex that its author withholds is requested from a peer that has built on it. */
 static void a_second_teller_is_asked(void **state)
 {
     (void)state;
@@ -351,7 +353,7 @@ static void a_second_teller_is_asked(void **state)
     assert_int_equal(v->asks, 0);
     assert_int_equal(v->ask_at_us, 20);
     v->asks = 1;
-    arrival = vertex(2, 3, 0); /* once is enough: others are asked in turn */
+    arrival = vertex(2, 3, 0); /* the source changes only once; later requests rotate */
     arrival.source = 3;
     cr_dag_insert(&dag, &arrival);
     assert_int_equal(v->source, 2);
@@ -373,7 +375,7 @@ static void votes_are_counted_by_author(void **state)
     const struct cr_hash first = name(1, 0, 0), second = name(1, 0, 1);
     const struct cr_dag_vertex *v = cr_dag_find(&dag, 1, 0, &first);
     assert_int_equal(v->voters.words[0], 3);
-    assert_int_equal(v->nonvoters.words[0], 2); /* author 1 stands on both sides */
+    assert_int_equal(v->nonvoters.words[0], 2); /* author 1 is both voter and nonvoter */
     v = cr_dag_find(&dag, 1, 0, &second);
     assert_int_equal(v->voters.words[0], 2);
     assert_int_equal(v->nonvoters.words[0], 3);

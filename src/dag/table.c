@@ -21,7 +21,7 @@ static bool same(const struct cr_dag_vertex *v, uint32_t round, uint32_t author,
     return v->round == round && v->author == author && cr_hash_equal(&v->digest, digest);
 }
 
-/* The place where it is, or where it would be. */
+/* The table position of the vertex, or the empty position where it belongs. */
 static uint32_t place(const struct cr_dag *dag, uint32_t round, uint32_t author,
                       const struct cr_hash *digest)
 {
@@ -36,7 +36,7 @@ struct cr_dag_vertex *cr_dag_find(const struct cr_dag *dag, uint32_t round, uint
 {
     /* Round and author may be anything a peer has sent. */
     if (!cr_dag_in_window(dag, round) || author >= dag->validators_count) return NULL;
-    /* Mostly it is the only one of its slot, or not here and nothing of the round is missing. */
+    /* Fast path: the vertex is alone in its slot, or is not held and its round has none missing. */
     if (cr_dag_slot(dag, round, author)->held <= 1) {
         struct cr_dag_vertex *held = cr_dag_slot_first(dag, round, author);
         if (held != NULL && cr_hash_equal(&held->digest, digest)) return held;

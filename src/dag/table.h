@@ -8,7 +8,7 @@
 
 void cr_dag_table_add(struct cr_dag *dag, const struct cr_dag_vertex *v);
 void cr_dag_table_remove(struct cr_dag *dag, const struct cr_dag_vertex *v);
-/* Every vertex in use is found, and nothing else is in the table. */
+/* Asserts that the table holds exactly the vertices in use. */
 void cr_dag_table_check(const struct cr_dag *dag);
 
 #endif

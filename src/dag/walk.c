@@ -62,7 +62,7 @@ static bool has_gap(const struct cr_dag *dag, const struct cr_dag_vertex *v)
     return false;
 }
 
-/* Upward, so that references are marked before those who hold them. */
+/* In ascending rounds, so that parents are marked before their children. */
 void cr_dag_mark_gaps(struct cr_dag *dag)
 {
     for (uint32_t r = dag->gc_round + 1; r <= dag->highest; r++) {

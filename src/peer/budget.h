@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* budget.h: what one peer may cost this node: messages that are looked at, vertices that are sent
- * because of them, vertices of no use that it sends, and what it takes to answer from the log:
- * bytes read and processor time. Local.
+/* budget.h: local limits on what one peer may cost this node: messages processed, vertices sent in
+ * response, useless vertices received, and the bytes read and processor time spent to answer from
+ * the log.
  *
  * Each cost has a bucket that holds CR_BUDGET_BURST_MS of its rate and refills with time. The cost
  * of an answer is known only afterwards, so an answer may overdraw its bucket; nothing more is done
- * for the peer until the bucket has refilled. Correct peers stay far below the rates: how far is in
- * docs/limits.md.
+ * for the peer until the bucket has refilled. Correct peers stay far below the rates;
+ * docs/limits.md has the margins.
  */
 #ifndef CR_PEER_BUDGET_H
 #define CR_PEER_BUDGET_H
@@ -31,10 +31,10 @@ enum {
     CR_BUDGET_BURST_MS = 2000,
 };
 
-/* Zeroed, nothing is spent. */
+/* A zeroed budget has spent nothing. */
 struct cr_budget {
     uint64_t last_us;            /* time of the last charge */
-    uint64_t spent_ns[CR_COSTS]; /* time until each bucket is full again, then */
+    uint64_t spent_ns[CR_COSTS]; /* time from last_us until each bucket is full again */
 };
 
 /* Takes `amount` of one cost out of the budget. */

@@ -6,7 +6,7 @@
 
 enum { START_US = 5000, SECOND_US = 1000 * 1000 };
 
-/* Spends `amount` every `every_us` for ten seconds, as far as the budget allows: how much? */
+/* Tries to spend `amount` every `every_us` for ten seconds; returns the total that was allowed. */
 static uint64_t spend(enum cr_cost cost, uint64_t amount, uint64_t every_us)
 {
     struct cr_budget budget = {0};
@@ -24,7 +24,7 @@ static void assert_near(uint64_t got, uint64_t expected)
     assert_in_range(got, expected - expected / 100, expected + expected / 100);
 }
 
-/* Goal: whatever a peer requests, it gets the burst and then the rate, of each cost alone. */
+/* Goal: whatever a peer requests, it gets the burst and then the rate, separately for each cost. */
 static void costs_are_bounded(void **state)
 {
     (void)state;
@@ -73,9 +73,9 @@ struct need {
     uint64_t messages, vertices, bytes;
 };
 
-/* A line of a gigabit carries nothing but rounds with small vertices. The peer hears nothing of F
- * validators and everything else from us first, so it requests all that they sign here, and once
- * more. We have all of its own vertices. */
+/* Worst case: rounds of small vertices saturate a gigabit link. The peer receives nothing from F
+ * validators and hears everything else from us first, so it requests each of their vertices from
+ * us, twice. Its own vertices are all duplicates to us. */
 static struct need worst_of(uint32_t validators)
 {
     const uint64_t line_bytes = UINT64_C(125) * 1000 * 1000, fastest_rounds = 250;
@@ -90,12 +90,12 @@ static struct need worst_of(uint32_t validators)
                          .bytes = line_bytes * silent / validators};
 }
 
-/* Goal: no correct peer is refused anything, in no committee. What is too much to be sent at once
- * is read from the log as fast as the budget there allows. */
+/* Goal: a correct peer is never refused, at any committee size. Vertices beyond the send budget are
+ * served from the log, within the read budget. */
 static void correct_peers_need_less(void **state)
 {
     (void)state;
-    const uint64_t queued_bytes = UINT64_C(2) * 16 * 1024 * 1024; /* of it, when we were away */
+    const uint64_t queued_bytes = UINT64_C(2) * 16 * 1024 * 1024; /* while we were down */
     for (uint32_t validators = 4; validators <= CR_VALIDATORS_MAX; validators++) {
         const struct need need = worst_of(validators);
         struct cr_budget budget = {0};

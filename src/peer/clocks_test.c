@@ -19,7 +19,7 @@ static struct cr_authors first(uint32_t count)
     return set;
 }
 
-/* Goal: one clock that is ahead is named by everybody, by its own node, too. Method: four
+/* Goal: every node identifies a clock that is ahead, including the node that has it. Method: four
  * validators, seen from a right clock and from the wrong one. */
 static void one_wrong_clock_is_named_by_everybody(void **state)
 {
@@ -37,8 +37,8 @@ static void one_wrong_clock_is_named_by_everybody(void **state)
     assert_int_equal(from_wrong[3], MINUTE);
 }
 
-/* Goal: stake decides, not heads. A validator that has shown no time, or has no stake, does not
- * count. */
+/* Goal: the median is weighted by stake. A validator whose clock is unknown, or has no stake, does
+ * not count. */
 static void the_median_is_by_stake(void **state)
 {
     (void)state;

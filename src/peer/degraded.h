@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* degraded.h: how well this node can serve, as a level for people and gateways. Local opinion: no
- * validator believes another one's level, and only level 4 stops signing.
+/* degraded.h: how well this node can serve, as a level for operators and gateways. The level is
+ * local: no validator relies on another one's level, and only level 4 stops signing.
  */
 #ifndef CR_PEER_DEGRADED_H
 #define CR_PEER_DEGRADED_H
@@ -24,7 +24,7 @@ struct cr_degraded_signals {
     uint32_t queue_percent;
     bool syncing;
     bool disk_short; /* operators are warned each minute */
-    bool refusing;   /* clients, for lack of space */
+    bool refusing;   /* client writes are refused for lack of disk space */
     bool halted;
 };
 

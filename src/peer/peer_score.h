@@ -7,9 +7,9 @@
  * verifies a vertex before it passes it on.
  *
  * Two other reasons have a budget, and a peer is cut off only when it has used that up. An author
- * should not include a transaction whose client's signature it has not verified; but one mistake
- * could be ours. And requests are refused when a peer has cost this node too much, which rarely
- * happens to a correct peer.
+ * should not include a transaction whose client's signature it has not verified; but a single
+ * failure could be this node's error. And requests are refused when a peer has cost this node too
+ * much, which rarely happens to a correct peer.
  *
  * Everything else (too far ahead, over a quota, of another epoch) can come from correct peers that
  * are slow or fast, and is only counted. Conflicting vertices are not counted here: they are
@@ -28,7 +28,7 @@ enum {
     CR_BLAME_UNASKED,    /* a range that was not requested */
     CR_BLAME_FORGED,     /* old commits that are not on this chain */
     CR_BLAME_CLIENT,     /* invalid clients' signatures in its own vertices */
-    CR_BLAME_HELD,       /* no fault: it sends faster than we verify */
+    CR_BLAME_HELD,       /* not a fault: the peer sends faster than we verify */
     CR_BLAME_REQUESTS,   /* a request beyond its budget, which was refused */
     CR_BLAMES_COUNT,
 
@@ -40,16 +40,15 @@ enum {
     CR_BLAME_REQUESTS_BURST = 10000,
 };
 
-/* Of one peer. */
 struct cr_peer_score {
     uint64_t counts[CR_BLAMES_COUNT];
-    uint64_t cut_until_us; /* no connection with it, and nothing of it is looked at, before */
+    uint64_t cut_until_us; /* until then the peer is disconnected and its messages are ignored */
     uint64_t cut_us;       /* how long it was cut off the last time; 0: never */
     struct cr_bucket checks, clients, requests;
 };
 
 const char *cr_blame_text(uint32_t reason); /* from CR_BLAME_FRAME on */
-/* Counts `count` of them. Returns for how long the peer is cut off now, 0: not at all. */
+/* Records `count` faults. Returns the length of the cut-off that they start, or 0 if none. */
 uint64_t cr_blame(struct cr_peer_score *peer, uint32_t reason, uint32_t count, uint64_t now_us);
 bool cr_blame_is_cut(const struct cr_peer_score *peer, uint64_t now_us);
 /* Whether one more vertex of this peer may be verified now. If true, it is counted. */

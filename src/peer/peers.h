@@ -11,13 +11,13 @@
 
 struct cr_peer_record {
     uint64_t up_us;          /* when the connection came up; 0: there is none */
-    uint64_t dial_us;        /* it is not dialled before */
-    uint64_t dial_pause_us;  /* the last one between two attempts; 0: none */
-    struct cr_budget budget; /* messages, vertices of no use, and vertices sent because of it */
+    uint64_t dial_us;        /* earliest time to dial the peer */
+    uint64_t dial_pause_us;  /* the last pause between two attempts; 0: none */
+    struct cr_budget budget; /* its messages, its useless vertices, and our responses */
     struct cr_peer_score score;
 };
 
-/* Zeroed, nothing is known. */
+/* A zeroed table is the initial state. */
 struct cr_peers {
     struct cr_peer_record items[CR_VALIDATORS_MAX];
 };

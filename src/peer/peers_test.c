@@ -30,7 +30,7 @@ static void pauses_have_a_bound(void **state)
     assert_int_equal(longest_pause_us(&down, true), SECOND);
 }
 
-/* After a connection of five seconds, a peer is dialled again as soon as one that never failed. */
+/* After a connection has lasted five seconds, the backoff starts over. */
 static void a_stable_connection_ends_the_back_off(void **state)
 {
     (void)state;

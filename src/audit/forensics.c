@@ -36,8 +36,8 @@ struct known_commit {
 };
 
 struct commits {
-    struct known_commit *list; /* by index */
-    uint64_t count, count_max;
+    struct known_commit *list; /* by index, from `first` on */
+    uint64_t first, count, count_max;
 };
 
 struct search {
@@ -144,19 +144,24 @@ static bool note_signed(struct search *search, const struct slot *seen)
 static bool note_commit(struct commits *commits, const struct cr_commit_view *view)
 {
     const struct cr_commit *commit = &view->head;
-    /* A log has consecutive indices. A gap this wide is damage, and would need too much memory. */
-    if (commit->index > commits->count + (1u << 20)) return true;
-    if (commit->index >= commits->count_max) {
-        const uint64_t wanted = 2 * commit->index + 1024;
+    /* A log has consecutive indices, but for a state sync. After a wide gap, only what follows is
+     * kept: the gap would need too much memory. */
+    if (commit->index < commits->first) return true;
+    if (commits->count == 0 || commit->index - commits->first > commits->count + (1u << 20)) {
+        free(commits->list);
+        *commits = (struct commits){.first = commit->index};
+    }
+    const uint64_t at = commit->index - commits->first;
+    if (at >= commits->count_max) {
+        const uint64_t wanted = 2 * at + 1024;
         struct known_commit *more = realloc(commits->list, wanted * sizeof *more);
         if (!more) return false;
         memset(more + commits->count_max, 0, (wanted - commits->count_max) * sizeof *more);
         commits->list = more;
         commits->count_max = wanted;
     }
-    commits->list[commit->index] =
-        (struct known_commit){cr_commit_view_digest(view), commit->epoch};
-    if (commit->index >= commits->count) commits->count = commit->index + 1;
+    commits->list[at] = (struct known_commit){cr_commit_view_digest(view), commit->epoch};
+    if (at >= commits->count) commits->count = at + 1;
     return true;
 }
 
@@ -191,12 +196,15 @@ static bool note_votes(void *context, const struct cr_epoch_cert *cert)
 static void compare_commits(const struct search *search, struct cr_finding *out)
 {
     const struct commits *a = &search->commits[0], *b = &search->commits[1];
-    const uint64_t both = a->count < b->count ? a->count : b->count;
-    for (uint32_t side = 0; side < 2; side++)
-        out->tips[side] = search->commits[side].count > 0 ? search->commits[side].count - 1 : 0;
+    const uint64_t both = cr_min(a->first + a->count, b->first + b->count);
+    for (uint32_t side = 0; side < 2; side++) {
+        const struct commits *commits = &search->commits[side];
+        out->firsts[side] = commits->first;
+        out->tips[side] = commits->count > 0 ? commits->first + commits->count - 1 : 0;
+    }
     out->epoch = CR_GENESIS_EPOCH;
-    for (uint64_t i = 1; i < both; i++) {
-        const struct known_commit *in_a = &a->list[i], *in_b = &b->list[i];
+    for (uint64_t i = cr_max(a->first, b->first); i < both; i++) {
+        const struct known_commit *in_a = &a->list[i - a->first], *in_b = &b->list[i - b->first];
         if (cr_hash_is_zero(&in_a->digest) || cr_hash_is_zero(&in_b->digest)) continue;
         /* If only one of them has ended an epoch, the stakes of the last common epoch count. */
         if (in_a->epoch == in_b->epoch) out->epoch = in_a->epoch;

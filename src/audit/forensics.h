@@ -27,6 +27,7 @@ struct cr_culprit {
 };
 
 struct cr_finding {
+    uint64_t firsts[2];        /* lowest commit of each log */
     uint64_t tips[2];          /* highest commit of each log */
     uint64_t common;           /* highest commit that is the same in both logs */
     uint64_t conflict;         /* first commit that differs; 0: none differs */

@@ -390,6 +390,28 @@ static void folders_without_a_log_are_refused(void **state)
     assert_int_equal(compare(), CR_ERR_MISMATCH);
 }
 
+/* Two logs begin late, at different commits. */
+static void pruned_logs_are_compared(void **state)
+{
+    const uint64_t late = UINT64_C(1) << 34;
+    (void)state;
+    for (uint32_t side = 0; side < 2; side++) {
+        struct cr_log *log;
+        assert_int_equal(
+            cr_log_open(path_of(side ? "b" : "a").text, &genesis.id, 0, &log, &failure), CR_OK);
+        for (uint32_t round = 1 + side; round <= FORK; round++) {
+            const struct cr_ref ref = append_vertex(log, round, 1, round == FORK ? side : 0, 1);
+            append_commit(log, late + round, &(struct cr_hash){{1}}, &ref);
+        }
+        assert_int_equal(cr_log_sync(log, &failure), CR_OK);
+        cr_log_close(log);
+    }
+    assert_int_equal(compare(), CR_OK);
+    assert_int_equal(finding.firsts[1], late + 2);
+    assert_int_equal(finding.common, late + FORK - 1);
+    assert_int_equal(finding.conflict, late + FORK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -402,6 +424,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(forged_votes_prove_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(forged_vertices_accuse_nobody, setup, teardown),
         cmocka_unit_test_setup_teardown(folders_without_a_log_are_refused, setup, teardown),
+        cmocka_unit_test_setup_teardown(pruned_logs_are_compared, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -88,6 +88,9 @@ static json_t *json_finding(const struct cr_roster *roster, const struct cr_find
         (json_int_t)finding->tips[1], "guilty_stake", (json_int_t)finding->guilty_stake,
         "total_stake", (json_int_t)finding->total_stake, "unverified",
         (json_int_t)finding->unverified, "guilty", guilty);
+    json_object_set_new(
+        json, "first_commits",
+        json_pack("[I,I]", (json_int_t)finding->firsts[0], (json_int_t)finding->firsts[1]));
     if (finding->conflict > 0) {
         json_object_set_new(
             json, "digests",
@@ -99,6 +102,12 @@ static json_t *json_finding(const struct cr_roster *roster, const struct cr_find
 static bool is_a_third(const struct cr_finding *finding)
 {
     return finding->guilty_stake > (finding->total_stake - 1) / 3;
+}
+
+/* Whether a log is pruned, and the two have no equal commit. */
+static bool has_no_common_past(const struct cr_finding *finding)
+{
+    return finding->common == 0 && cr_max(finding->firsts[0], finding->firsts[1]) > 1;
 }
 
 static void print_guilty(const struct cr_roster *roster, const struct cr_finding *finding)
@@ -126,11 +135,18 @@ static void print_finding(const struct cr_roster *roster, const struct cr_findin
         printf("%s       %" PRIu64 " records, commits up to %" PRIu64 "%s\n", i == 0 ? "A" : "B",
                finding->surveys[i].records, finding->tips[i],
                finding->surveys[i].damaged > 0 ? ", damaged: what follows is not seen" : "");
+        if (finding->firsts[i] > 1)
+            printf("        begins with commit %" PRIu64 "\n", finding->firsts[i]);
         printf("        %" PRIu64 " certificates of epochs and votes%s\n",
                finding->epochs[i].records,
                finding->epochs[i].damaged_bytes > 0 ? ", others are damaged" : "");
     }
-    if (finding->conflict > 0) {
+    if (has_no_common_past(finding) && finding->conflict == 0) {
+        puts("no commit is in both logs: compare each with the log of an archive node");
+    } else if (has_no_common_past(finding)) {
+        printf("commit %" PRIu64 " is %s in A and %s in B; earlier ones are not in both logs\n",
+               finding->conflict, digests[0], digests[1]);
+    } else if (finding->conflict > 0) {
         printf("commit %" PRIu64 " is %s in A and %s in B; up to %" PRIu64 " they agree\n",
                finding->conflict, digests[0], digests[1], finding->common);
     } else {
@@ -147,7 +163,7 @@ static void print_finding(const struct cr_roster *roster, const struct cr_findin
              " of other nodes, or undamaged copies.");
 }
 
-/* Exit code 0: the nodes agree; 4: they do not. */
+/* Exit code 0: the nodes agree; 4: they do not; 5: their logs do not overlap. */
 static int compare(const struct wishes *wishes, const struct cr_roster *roster)
 {
     char logs[2][CR_PATH_BYTES_MAX], epochs[2][CR_PATH_BYTES_MAX];
@@ -177,6 +193,7 @@ static int compare(const struct wishes *wishes, const struct cr_roster *roster)
         else
             json_decref(json);
         if (code == CR_EXIT_OK && finding->conflict > 0) code = CR_EXIT_VERIFICATION;
+        if (code == CR_EXIT_OK && has_no_common_past(finding)) code = CR_EXIT_UNKNOWN;
     }
     cr_finding_free(finding);
     free(finding);

@@ -47,7 +47,8 @@ uint64_t cr_backup_bytes(const struct cr_backup *backup);
 /* Copies the data folder `data` into the backup folder `folder`, which exists. `older` is the
  * backup in that folder, or empty. `out` has the genesis id of the chain and no files.
  * CR_ERR_NOT_FOUND: there is no log. CR_ERR_MISMATCH: it is of another chain. CR_ERR_CORRUPT: it is
- * damaged. CR_ERR_EXISTS: `older` has later commits. */
+ * damaged. CR_ERR_EXISTS: `older` has later commits. If the log is pruned, also CR_ERR_NOT_FOUND:
+ * there is no saved state; CR_ERR_BUSY: the node changes its files too fast. */
 CR_MUST_CHECK enum cr_err cr_backup_create(const struct cr_files *io, const char *data,
                                            const char *folder, const struct cr_backup *older,
                                            struct cr_backup *out, uint64_t *new_bytes,

@@ -3,7 +3,8 @@
  * changes nothing.
  *
  * The state is copied before the log. So the log contains every commit that the state has executed,
- * and a start can use it. */
+ * and a start can use it. The floor of the log is copied between them: an earlier floor would
+ * promise rows that are pruned, and a later one may be above the saved state. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 #include "store/backup.h"
+#include "store/log_internal.h"
 #include "store/segment.h"
 #include "wire/commit_record.h"
 
@@ -22,7 +24,8 @@ struct copy {
     const char *path, *folder; /* of the data, of the backup */
     int data, chunks;
     const struct cr_backup *older;
-    const struct cr_backup *repeated; /* files of the state from an attempt before this one */
+    const struct cr_backup *repeated; /* files from the attempt before this one */
+    struct cr_log_floor floor;        /* of the copy */
     struct cr_backup *out;
     uint8_t *buffer; /* CR_LOG_SEGMENT_BYTES */
     uint64_t new_bytes;
@@ -257,6 +260,7 @@ static enum cr_err copy_segment(struct copy *copy, uint32_t index, uint64_t firs
         return CR_OK;
     const enum cr_err err = read_segment(copy, index, CR_LOG_SEGMENT_BYTES, &got, &status);
     if (err != CR_OK) return err;
+    if (got < CR_SEGMENT_HEADER_BYTES) return refuse_log(copy, index);
     const struct cr_hasher hasher = cr_record_hasher(&copy->out->genesis_id);
     const struct cr_segment_scan scan = cr_segment_scan(&hasher, copy->buffer, got, first);
     if (next != 0 && scan.sequence_next != next) return refuse_log(copy, index);
@@ -267,26 +271,61 @@ static enum cr_err copy_segment(struct copy *copy, uint32_t index, uint64_t firs
     return put_chunks(copy, copy->buffer, file);
 }
 
-/* Before anything is copied: it may be the wrong folder. *first: number of the first record. */
-static enum cr_err find_log(struct copy *copy, uint64_t *first)
+static enum cr_err read_floor(const struct copy *copy, struct cr_log_floor *out)
 {
-    const enum cr_err err = first_record(copy, 0, first);
-    if (err != CR_OK || *first != 0) return err;
+    *out = (struct cr_log_floor){.commit = 0};
+    const int folder = openat(copy->data, "log", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0 && errno == ENOENT) return CR_OK;
+    if (folder < 0) return cr_store_fail_errno(copy->failure, "read the log in", copy->path);
+    const enum cr_err err = cr_log_floor_read(copy->io, folder, &copy->out->genesis_id, out);
+    close(folder);
+    if (err == CR_OK) return err;
+    return cr_store_fail(copy->failure, err, "cannot use '%s/log/" CR_LOG_FLOOR_NAME "': %s",
+                         copy->path, cr_err_text(err));
+}
+
+/* CR_ERR_BUSY: it has risen meanwhile. */
+static enum cr_err copy_floor(struct copy *copy)
+{
+    struct cr_log_floor after;
+    enum cr_err err = read_floor(copy, &copy->floor);
+    if (err != CR_OK || copy->floor.commit == 0) return err;
+    err = copy_file(copy, "log/" CR_LOG_FLOOR_NAME, false);
+    if (err == CR_OK) err = read_floor(copy, &after);
+    if (err != CR_OK) return err;
+    copy->out->files[copy->out->files_count - 1].commit = after.commit;
+    return after.commit == copy->floor.commit ? CR_OK : CR_ERR_BUSY;
+}
+
+/* Before anything is copied: it may be the wrong folder. */
+static enum cr_err find_log(struct copy *copy)
+{
+    uint64_t first;
+    enum cr_err err = first_record(copy, 0, &first);
+    if (err == CR_OK) err = read_floor(copy, &copy->floor);
+    if (err != CR_OK || first != 0 || copy->floor.commit > 0) return err;
     return cr_store_fail(copy->failure, CR_ERR_NOT_FOUND,
                          "there is no log in '%s': this node has never run, or its disk is not "
                          "mounted",
                          copy->path);
 }
 
-static enum cr_err copy_log(struct copy *copy, uint64_t first)
+/* CR_ERR_BUSY: a segment was pruned before it was copied. That looks like damage or the end. */
+static enum cr_err copy_log(struct copy *copy)
 {
-    uint64_t next = 0;
-    enum cr_err err = CR_OK;
-    for (uint32_t index = 0; err == CR_OK && first != 0; index++, first = next) {
+    struct cr_log_floor after;
+    uint32_t index = copy->floor.position.segment;
+    uint64_t first, next = 0;
+    enum cr_err err = first_record(copy, index, &first);
+    if (err == CR_OK && first == 0) err = refuse_log(copy, index);
+    for (; err == CR_OK; index++, first = next) {
         err = first_record(copy, index + 1, &next);
         if (err == CR_OK) err = copy_segment(copy, index, first, next);
+        if (err != CR_OK || next == 0) break;
     }
-    return err;
+    const enum cr_err read = read_floor(copy, &after);
+    if (read != CR_OK) return read;
+    return after.position.segment > index ? CR_ERR_BUSY : err;
 }
 
 /* ---- the state ---- */
@@ -365,6 +404,7 @@ static enum cr_err try_state(struct copy *copy)
     if (err == CR_OK && !none) err = copy_entries(copy);
     for (uint32_t i = 0; err == CR_OK && !none && i < runs.files_count; i++)
         err = copy_file(copy, runs.files[i].name, true);
+    if (err == CR_OK && !none) err = copy_floor(copy);
     if (err == CR_OK && !none) err = list_index(copy, &saves_after, &runs_after);
     if (err == CR_ERR_NOT_FOUND ||
         (err == CR_OK && !none &&
@@ -377,9 +417,32 @@ static enum cr_err try_state(struct copy *copy)
     return none ? CR_ERR_NOT_FOUND : err;
 }
 
-/* Each attempt copies only what has changed since the one before. If the state changes faster than
- * that, the backup goes without it: it follows from the log. */
-static enum cr_err copy_state(struct copy *copy)
+/* ---- all of it ---- */
+
+/* A state follows from a whole log, but not from a pruned one. `why`: the error of try_state. */
+static enum cr_err omit_state(struct copy *copy, enum cr_err why)
+{
+    cr_backup_free(copy->out);
+    const enum cr_err err = read_floor(copy, &copy->floor);
+    if (err != CR_OK || copy->floor.commit == 0) return err;
+    return cr_store_fail(copy->failure, why,
+                         "the log in '%s' is pruned, and there is no usable state: try again "
+                         "when the node is ready; the backup before this one is unchanged",
+                         copy->path);
+}
+
+static enum cr_err try_files(struct copy *copy, bool is_last)
+{
+    enum cr_err err = try_state(copy);
+    if (err == CR_ERR_NOT_FOUND || (err == CR_ERR_BUSY && is_last)) err = omit_state(copy, err);
+    if (err != CR_OK) return err;
+    err = copy_file(copy, "epochs", false);
+    if (err == CR_ERR_NOT_FOUND) err = CR_OK; /* the first epoch goes on */
+    return err == CR_OK ? copy_log(copy) : err;
+}
+
+/* Each attempt copies only what has changed since the one before. */
+static enum cr_err copy_files(struct copy *copy)
 {
     enum { ATTEMPTS = 8 };
     struct cr_backup repeated = {0};
@@ -391,16 +454,16 @@ static enum cr_err copy_state(struct copy *copy)
         repeated = *copy->out;
         sort_files(&repeated);
         *copy->out = (struct cr_backup){.genesis_id = genesis_id};
-        err = try_state(copy);
+        err = try_files(copy, i + 1 == ATTEMPTS);
     }
     copy->repeated = NULL;
     cr_backup_free(&repeated);
-    if (err != CR_ERR_BUSY && err != CR_ERR_NOT_FOUND) return err;
-    cr_backup_free(copy->out);
-    return CR_OK;
+    if (err != CR_ERR_BUSY) return err;
+    return cr_store_fail(copy->failure, err,
+                         "the files in '%s' change faster than they are copied: try again, "
+                         "or stop the node first; the backup before this one is unchanged",
+                         copy->path);
 }
-
-/* ---- all of it ---- */
 
 static enum cr_err open_folders(struct copy *copy)
 {
@@ -431,13 +494,8 @@ static enum cr_err compare_commits(const struct copy *copy)
 
 static enum cr_err copy_all(struct copy *copy)
 {
-    uint64_t first;
-    enum cr_err err = find_log(copy, &first);
-    if (err != CR_OK) return err;
-    err = copy_state(copy);
-    if (err == CR_OK) err = copy_file(copy, "epochs", false);
-    if (err == CR_ERR_NOT_FOUND) err = CR_OK; /* the first epoch goes on */
-    if (err == CR_OK) err = copy_log(copy, first);
+    enum cr_err err = find_log(copy);
+    if (err == CR_OK) err = copy_files(copy);
     if (err == CR_OK) err = compare_commits(copy);
     if (err != CR_OK || cr_files_sync_folder(copy->io, copy->chunks)) return err;
     return cr_store_fail_errno(copy->failure, "write to the backup", copy->folder);

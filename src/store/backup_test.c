@@ -341,6 +341,48 @@ static void names_never_lead_out_of_the_folder(void **state)
     cr_backup_free(&backup);
 }
 
+static struct cr_log *pruned_log;
+static struct cr_log_floor next_floor;
+static uint32_t writes_left;
+
+static void prune_soon(void)
+{
+    if (writes_left-- > 0) return;
+    fault->after = NULL;
+    assert_int_equal(cr_log_prune(pruned_log, &next_floor, &failure), CR_OK);
+}
+
+/* Three segments vanish after any write of the backup. It has the newest record all the same, and
+ * never goes without the state. */
+static void a_log_is_pruned_during_its_backup(void **state)
+{
+    (void)state;
+    struct cr_backup backup;
+    uint64_t new_bytes;
+    pruned_log = make_node(1);
+    for (uint32_t turn = 0; turn < 9; turn++) {
+        for (uint32_t i = 0; i < 3; i++)
+            assert_int_equal(cr_log_begin_segment(pruned_log, &failure), CR_OK);
+        next_floor = (struct cr_log_floor){.commit = turn + 1, .position = cr_log_end(pruned_log)};
+        append(pruned_log, 1);
+        writes_left = turn;
+        fault->after = prune_soon;
+        assert_int_equal(create(&none, &backup, &new_bytes), CR_OK);
+        assert_null(fault->after);
+        assert_int_equal(restore(&backup), CR_OK);
+        assert_int_equal(count_records(path_of("new/log").text), turn + 2);
+        check_file("new/state/0000000000000009.tree", "index");
+        assert_in_range(cr_backup_commit(&backup), turn, turn + 1);
+        cr_backup_free(&backup);
+        remove_tree(path_of("new").text);
+        remove_tree(path_of("backup/chunks").text);
+    }
+    put_file("data/state/condemned", "");
+    assert_int_equal(create(&none, &backup, &new_bytes), CR_ERR_NOT_FOUND);
+    cr_backup_free(&backup);
+    cr_log_close(pruned_log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -352,6 +394,7 @@ int main(void)
         BACKUP_TEST(a_log_with_fewer_commits_replaces_no_backup),
         BACKUP_TEST(a_log_that_cannot_be_used_is_refused),
         BACKUP_TEST(names_never_lead_out_of_the_folder),
+        BACKUP_TEST(a_log_is_pruned_during_its_backup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

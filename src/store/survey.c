@@ -73,6 +73,40 @@ static enum cr_err visit_segment(struct survey *survey, int folder, uint32_t ind
     return CR_OK;
 }
 
+struct next_segment {
+    uint32_t after, found; /* found 0: none */
+};
+
+static bool note_segment(void *context, const char *name)
+{
+    struct next_segment *next = context;
+    uint32_t index;
+    if (cr_segment_parse_name(name, &index) && index > next->after &&
+        (next->found == 0 || index < next->found))
+        next->found = index;
+    return true;
+}
+
+/* Skips missing segments: they were pruned, perhaps a moment ago. The floor may be damaged, and
+ * records below it are evidence too, so it is not read. CR_ERR_NOT_FOUND: there is no segment. */
+static enum cr_err visit_segments(struct survey *survey, int folder)
+{
+    bool any = false;
+    for (uint32_t index = 0; !survey->ended && index < UINT32_MAX; index++) {
+        struct next_segment next = {.after = index};
+        const enum cr_err err = visit_segment(survey, folder, index);
+        any = any || err == CR_OK;
+        if (err == CR_OK) continue;
+        if (err != CR_ERR_NOT_FOUND) return err;
+        if (!cr_files_list(&cr_files_system, folder, note_segment, &next))
+            return cr_store_fail_errno(survey->failure, "list", survey->path);
+        if (next.found == 0) break;
+        survey->out->damaged += any;
+        index = next.found - 1;
+    }
+    return any ? CR_OK : CR_ERR_NOT_FOUND;
+}
+
 enum cr_err cr_log_survey(const char *path, const struct cr_hash *genesis_id, cr_log_visit *visit,
                           void *context, struct cr_log_survey *out,
                           struct cr_store_failure *failure)
@@ -94,14 +128,12 @@ enum cr_err cr_log_survey(const char *path, const struct cr_hash *genesis_id, cr
     survey.image = malloc(CR_LOG_SEGMENT_BYTES);
     enum cr_err err = CR_OK;
     if (!survey.image) err = cr_store_fail(failure, CR_ERR_FULL, "memory is out");
-    uint32_t index = 0;
-    while (err == CR_OK && !survey.ended)
-        err = visit_segment(&survey, folder, index++);
+    if (err == CR_OK) err = visit_segments(&survey, folder);
     free(survey.image);
     cr_files_close(io, folder);
-    if (err == CR_ERR_NOT_FOUND && index == 1)
+    if (err == CR_ERR_NOT_FOUND)
         return cr_store_fail(failure, CR_ERR_NOT_FOUND, "'%s' holds no log", path);
-    if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
+    if (err != CR_OK) return err;
     *out = seen;
     return CR_OK;
 }

@@ -9,7 +9,7 @@
 struct cr_log_survey {
     uint64_t records;  /* valid ones */
     uint32_t segments; /* that hold some */
-    uint32_t damaged;  /* segments whose records end in something else than zeros */
+    uint32_t damaged;  /* segments whose records end in something else than zeros; gaps */
 };
 
 /* A valid record; false ends the survey. `body` is valid during the call. */

@@ -63,6 +63,11 @@ static void a_survey_goes_on_behind_damage(void **state)
     assert_in_range(seen.records, 25, 35); /* ten of the first segment are behind the damage */
     assert_int_equal(look(path.text, &genesis), CR_OK);
 
+    assert_int_equal(unlink(first.text), 0); /* as pruning does */
+    assert_int_equal(look(path.text, &genesis), CR_OK);
+    assert_int_equal(seen.damaged, 0);
+    assert_int_equal(seen.segments, segments - 1);
+
     const struct cr_hash other = {{9}};
     assert_int_equal(look(path.text, &other), CR_ERR_MISMATCH);
     assert_int_equal(look(path_of("nothing").text, &genesis), CR_ERR_NOT_FOUND);

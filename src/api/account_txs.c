@@ -33,6 +33,7 @@ static enum MHD_Result answer_txs(struct cr_search *search, const struct cr_hash
         if (err == CR_OK)
             err = cr_history_account_tx(search->history, account, tx.commit - first,
                                         first ? CR_POSITION_MAX : tx.position - 1, &tx);
+        if (err == CR_OK && tx.commit <= search->floor) err = CR_ERR_NOT_FOUND;
         if (err != CR_OK) break;
         more = cr_search_add(
             search, list,
@@ -50,7 +51,7 @@ static enum MHD_Result answer_txs(struct cr_search *search, const struct cr_hash
         (void)snprintf(next, sizeof next, "%" PRIu64 ".%" PRIu32, tx.commit, tx.position);
         json_object_set_new(json, "next", json_string(next));
     }
-    return cr_answer_json(search->request, MHD_HTTP_OK, json);
+    return cr_search_answer(search, json);
 }
 
 enum MHD_Result cr_serve_account_txs(struct cr_request *request)
@@ -72,6 +73,8 @@ enum MHD_Result cr_serve_account_txs(struct cr_request *request)
     if (!search) return result;
     if (params[1].text != NULL && commit > search->newest)
         result = cr_search_too_early(search, commit); /* older ones may be missing here, too */
+    else if (search->floor > 0 && commit <= search->floor)
+        result = cr_answer_pruned(request, search->floor + 1);
     else
         result = answer_txs(search, &account, commit, position, limit);
     cr_search_close(search);

@@ -191,6 +191,41 @@ enum MHD_Result cr_answer_missing(struct cr_request *request, const char *label,
     return cr_answer_problem(request, &problem, "%s", what);
 }
 
+uint64_t cr_request_floor(const struct cr_request *request)
+{
+    struct cr_log *log = request->api->config.backend.log;
+    return log != NULL ? cr_log_floor(log).commit : 0;
+}
+
+static struct cr_problem pruned(uint64_t first_commit, const struct cr_hash *id)
+{
+    return (struct cr_problem){.status = MHD_HTTP_GONE,
+                               .label = "pruned",
+                               .title = "Not kept at this node",
+                               .outcome = "unknown",
+                               .id = id,
+                               .extra_name = "first_commit",
+                               .extra_number = first_commit};
+}
+
+enum MHD_Result cr_answer_pruned(struct cr_request *request, uint64_t first_commit)
+{
+    const struct cr_problem problem = pruned(first_commit, NULL);
+    return cr_answer_problem(request, &problem,
+                             "the history of this node begins with commit %" PRIu64
+                             "; ask an archive node",
+                             first_commit);
+}
+
+enum MHD_Result cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id)
+{
+    const struct cr_problem problem = pruned(cr_request_floor(request) + 1, id);
+    return cr_answer_problem(
+        request, &problem,
+        "the transaction may have been executed before the history of this node begins; "
+        "sign nothing new, and ask an archive node");
+}
+
 const char *cr_state_of_result(enum cr_result result)
 {
     if (result == CR_RESULT_OK) return "final";

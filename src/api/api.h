@@ -69,6 +69,7 @@ enum cr_submit {
     CR_SUBMIT_REJECTED,     /* `result` says why; nothing was changed */
     CR_SUBMIT_FULL,         /* mempool or the account's share is full: retry later */
     CR_SUBMIT_UNAVAILABLE, /* stopping, halted, not started, no member of this epoch, or no space */
+    CR_SUBMIT_PRUNED, /* it may have been executed, with a result that this node does not have */
 };
 
 enum { CR_SUBMISSIONS_MAX = 4096 }; /* in one request */

@@ -6,7 +6,7 @@
 
 #include "api/search.h"
 
-/* NULL: the log cannot be read there. */
+/* NULL: the version is pruned, or the log cannot be read there. */
 static json_t *version_json(struct cr_search *search, const struct cr_version *version)
 {
     struct cr_tx tx;
@@ -23,11 +23,23 @@ static json_t *version_json(struct cr_search *search, const struct cr_version *v
     return json;
 }
 
+/* A version that is not in the log is known while the state has it, but its transaction is not. */
+static void add_if_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                           const struct cr_version *version, json_t *list)
+{
+    struct cr_record record;
+    if (!cr_search_current(search, key, key_bytes, version, &record)) return;
+    json_array_append_new(list, json_pack("{s:I, s:o, s:o}", "version", (json_int_t)record.version,
+                                          "value", cr_json_bytes(record.value, record.value_bytes),
+                                          "owner", cr_json_hex(record.owner.bytes, CR_HASH_BYTES)));
+}
+
 /* ---- GET /v1/history/{key} ---- */
 
 static enum MHD_Result answer_versions(struct cr_search *search, const uint8_t *key,
                                        uint32_t key_bytes, uint64_t newest, uint64_t limit)
 {
+    if (newest < search->floor) return cr_answer_pruned(search->request, search->floor + 1);
     json_t *list = json_array();
     struct cr_version version = {.commit = newest + 1};
     bool more = true;
@@ -36,6 +48,11 @@ static enum MHD_Result answer_versions(struct cr_search *search, const uint8_t *
         err = cr_history_version(search->history, key, key_bytes, version.commit - 1, &version);
         if (err != CR_OK) break;
         json_t *item = version_json(search, &version);
+        if (!item && version.commit <= search->floor) {
+            add_if_current(search, key, key_bytes, &version, list);
+            err = CR_ERR_NOT_FOUND;
+            break;
+        }
         if (!item) {
             json_decref(list);
             return cr_search_unreadable(search);
@@ -48,6 +65,7 @@ static enum MHD_Result answer_versions(struct cr_search *search, const uint8_t *
     }
     if (json_array_size(list) == 0 && newest == search->newest) {
         json_decref(list);
+        if (search->floor > 0) return cr_answer_pruned(search->request, search->floor + 1);
         return cr_answer_missing(search->request, "no-such-key",
                                  "there was never a record under this key");
     }
@@ -57,7 +75,7 @@ static enum MHD_Result answer_versions(struct cr_search *search, const uint8_t *
         (void)snprintf(next, sizeof next, "%" PRIu64, version.commit);
         json_object_set_new(json, "next", json_string(next));
     }
-    return cr_answer_json(search->request, MHD_HTTP_OK, json);
+    return cr_search_answer(search, json);
 }
 
 enum MHD_Result cr_serve_history(struct cr_request *request)

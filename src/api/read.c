@@ -71,6 +71,15 @@ static enum MHD_Result answer_pending(struct cr_request *request, const struct c
                                        .id = id,
                                        .extra_name = "state",
                                        .extra_value = "unknown"};
+    const uint64_t floor = cr_request_floor(request);
+    if (floor > 0) {
+        return cr_answer_problem(
+            request, &problem,
+            "this node has not seen the transaction since commit %" PRIu64
+            ", where its history begins; it may be older, or at another validator: "
+            "sending the same one again is safe",
+            floor + 1);
+    }
     return cr_answer_problem(request, &problem,
                              "this node has not seen the transaction; it may be at another "
                              "validator: sending it again is safe");
@@ -88,12 +97,14 @@ enum MHD_Result cr_serve_tx(struct cr_request *request)
     }
     const bool found = cr_state_reader_tx(request->api->reader, &id, row);
     const bool good = cr_read_end(request);
-    json_t *json = found ? row_json(&id, row) : NULL;
+    const bool pruned = found && !cr_tx_row_is_outcome(row, cr_request_floor(request));
+    json_t *json = found && !pruned ? row_json(&id, row) : NULL;
     free(row);
     if (!good) {
         json_decref(json);
         return MHD_NO;
     }
+    if (pruned) return cr_answer_pruned_tx(request, &id);
     if (found) return cr_answer_json(request, MHD_HTTP_OK, json);
     return answer_pending(request, &id);
 }
@@ -116,7 +127,8 @@ enum MHD_Result cr_serve_query(struct cr_request *request)
         bool ordered;
         uint8_t *out = rows + i * QUERY_ROW_BYTES;
         memcpy(id.bytes, request->body + i * CR_HASH_BYTES, CR_HASH_BYTES);
-        if (cr_state_reader_tx(request->api->reader, &id, row)) {
+        if (cr_state_reader_tx(request->api->reader, &id, row) &&
+            cr_tx_row_is_outcome(row, cr_request_floor(request))) {
             out[0] = QUERY_EXECUTED;
             out[1] = (uint8_t)row->result;
             cr_store_le(out + 4, row->position, 4);
@@ -250,11 +262,11 @@ enum MHD_Result cr_serve_commits(struct cr_request *request)
 {
     uint64_t from, limit;
     struct cr_commit_row row;
-    if (!take_number(request, "from", 1, &from) || !take_number(request, "limit", 20, &limit) ||
+    if (!take_number(request, "from", 0, &from) || !take_number(request, "limit", 20, &limit) ||
         limit == 0 || limit > CR_COMMITS_PER_PAGE_MAX)
         return cr_answer_malformed(request,
                                    "'from' is a commit index, 'limit' a number from 1 to 1000");
-    if (from == 0) from = 1;
+    if (from == 0) from = cr_request_floor(request) + 1;
     uint8_t *buffer = malloc(CR_LOG_RECORD_BYTES_MAX);
     json_t *list = json_array();
     if (!buffer || !list || !cr_read_begin(request)) {
@@ -270,9 +282,10 @@ enum MHD_Result cr_serve_commits(struct cr_request *request)
     const bool more = cr_state_reader_commit(request->api->reader, index, &row);
     const bool good = cr_read_end(request);
     free(buffer);
-    if (!good) {
+    const uint64_t floor = cr_request_floor(request); /* it may have risen meanwhile */
+    if (!good || from <= floor) {
         json_decref(list);
-        return MHD_NO;
+        return good ? cr_answer_pruned(request, floor + 1) : MHD_NO;
     }
     json_t *json = json_pack("{s:o}", "commits", list);
     if (json && more) json_object_set_new(json, "next", json_integer((json_int_t)index));
@@ -368,10 +381,17 @@ static void add_commit_digest(struct cr_request *request, const struct cr_node_s
                               json_t *json)
 {
     struct cr_commit_row row = {.digest = status->genesis_id};
+    struct cr_state_reader *reader = request->api->reader;
+    struct cr_ledger_head head;
+    const uint64_t index = status->executed_index;
     if (!json || !cr_read_begin(request)) return;
-    if (status->executed_index > 0)
-        cr_state_reader_commit(request->api->reader, status->executed_index, &row);
-    if (!cr_read_end(request)) return;
+    bool found = index == 0 || cr_state_reader_commit(reader, index, &row);
+    /* The commit of a state sync has no row. An epoch begins after it. */
+    if (!found && cr_state_reader_head(reader, &head) && head.epoch.index == index) {
+        row.digest = head.epoch.digest;
+        found = true;
+    }
+    if (!cr_read_end(request) || !found) return;
     json_object_set_new(json, "commit_digest", cr_json_hex(row.digest.bytes, CR_HASH_BYTES));
 }
 
@@ -381,6 +401,8 @@ enum MHD_Result cr_serve_status(struct cr_request *request)
     cr_request_node_status(request, &status);
     json_t *json = status_json(&status, request->api->config.version);
     add_commit_digest(request, &status, json);
+    json_object_set_new(json, "first_commit",
+                        json_integer((json_int_t)cr_request_floor(request) + 1));
     return cr_answer_json(request, MHD_HTTP_OK, json);
 }
 

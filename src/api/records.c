@@ -83,17 +83,14 @@ static bool read_list(struct cr_request *request, struct list *out, uint64_t *li
     return owner->text == NULL || read_owner(owner->text, owner->count, out);
 }
 
-/* NULL: the log cannot be read there. */
+/* NULL: the version is pruned, or the log cannot be read there. */
 static json_t *record_json(struct cr_search *search, const struct cr_history_key *key,
                            const struct cr_version *version)
 {
     const uint32_t count = key->count;
     struct cr_record record;
     /* Mostly the state still has this version, and that is quicker. */
-    const bool is_current =
-        cr_ledger_find_record(cr_state_reader_state(search->reader), key->bytes, count, &record) &&
-        record.version == version->commit;
-    if (!is_current) {
+    if (!cr_search_current(search, key->bytes, count, version, &record)) {
         struct cr_tx tx;
         struct cr_op op;
         if (!cr_search_operation(search, version, &tx, &op)) return NULL;
@@ -127,6 +124,11 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
         more = !cr_search_is_late(search);
         if (version.commit > 0 && !version.deleted) {
             json_t *item = record_json(search, &list->key, &version);
+            /* Replaced since the first page. With a 410, a long list might never end. */
+            if (!item && version.commit <= search->floor)
+                item = json_pack("{s:o, s:I, s:b}", "key",
+                                 cr_json_bytes(list->key.bytes, list->key.count), "version",
+                                 (json_int_t)version.commit, "pruned", true);
             if (!item) return CR_ERR_UNAVAILABLE;
             more = cr_search_add(search, records, item);
         }
@@ -139,6 +141,8 @@ static enum MHD_Result answer_list(struct cr_search *search, struct list *list, 
 {
     if (list->commit == UINT64_MAX) list->commit = search->newest;
     if (list->commit > search->newest) return cr_search_too_early(search, list->commit);
+    if (list->commit < search->complete_from)
+        return cr_answer_pruned(search->request, search->complete_from + 1);
     json_t *records = json_array();
     const enum cr_err err = find_records(search, list, limit, records);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
@@ -175,13 +179,18 @@ static enum MHD_Result answer_record(struct cr_search *search, const struct cr_h
 {
     struct cr_version version = {0};
     if (commit > search->newest) return cr_search_too_early(search, commit);
+    if (commit < search->floor) return cr_answer_pruned(search->request, search->floor + 1);
     const enum cr_err err =
         cr_history_version(search->history, key->bytes, key->count, commit, &version);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) return MHD_NO;
+    if (err == CR_ERR_NOT_FOUND && commit < search->complete_from)
+        return cr_answer_pruned(search->request, search->complete_from + 1);
     if (err == CR_ERR_NOT_FOUND || version.deleted)
         return cr_answer_missing(search->request, "no-such-key",
                                  "there was no record under this key after that commit");
     json_t *json = record_json(search, key, &version);
+    if (!json && version.commit <= search->floor)
+        return cr_answer_pruned(search->request, search->floor + 1);
     if (!json) return cr_search_unreadable(search);
     json_object_set_new(json, "at", json_integer((json_int_t)commit));
     return cr_answer_json(search->request, MHD_HTTP_OK, json);

@@ -145,6 +145,12 @@ json_t *cr_json_bytes(const uint8_t *bytes, size_t count);
 enum MHD_Result cr_answer_malformed(struct cr_request *request, const char *why);
 /* 404; the outcome is "unknown" while this node may be behind. */
 enum MHD_Result cr_answer_missing(struct cr_request *request, const char *label, const char *what);
+/* The last commit that this node has pruned or skipped; 0: none. It may rise at any time. */
+uint64_t cr_request_floor(const struct cr_request *request);
+/* 410: the answer needs commits before `first_commit`. */
+enum MHD_Result cr_answer_pruned(struct cr_request *request, uint64_t first_commit);
+/* 410: the outcome of this transaction is not known here. */
+enum MHD_Result cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id);
 
 /* The state of a transaction for people: "final", "rejected" or "expired" of a result. */
 const char *cr_state_of_result(enum cr_result result);

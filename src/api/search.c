@@ -46,7 +46,11 @@ static enum cr_err begin(struct cr_search *search)
     if (err == CR_OK) err = cr_state_reader_begin(search->reader);
     if (err != CR_OK) return err;
     if (cr_state_reader_head(search->reader, &head)) search->newest = head.index;
-    return cr_history_begin(backend->history, search->newest, &search->history);
+    err = cr_history_begin(backend->history, search->newest, &search->history);
+    if (err != CR_OK) return err;
+    search->floor = cr_request_floor(search->request); /* from here on the search loses no rows */
+    search->complete_from = cr_max(search->floor, cr_history_complete_from(search->history));
+    return CR_OK;
 }
 
 struct cr_search *cr_search_open(struct cr_request *request, enum MHD_Result *result)
@@ -86,6 +90,20 @@ bool cr_search_add(struct cr_search *search, json_t *list, json_t *item)
     return search->bytes < ANSWER_BYTES && !cr_search_is_late(search);
 }
 
+enum MHD_Result cr_search_answer(struct cr_search *search, json_t *page)
+{
+    if (search->floor > 0)
+        json_object_set_new(page, "first_commit", json_integer((json_int_t)search->floor + 1));
+    return cr_answer_json(search->request, MHD_HTTP_OK, page);
+}
+
+bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                       const struct cr_version *version, struct cr_record *out)
+{
+    return cr_ledger_find_record(cr_state_reader_state(search->reader), key, key_bytes, out) &&
+           out->version == version->commit;
+}
+
 /* ---- the log ---- */
 
 static bool load_vertex(struct cr_search *search, const struct cr_log_position *position)
@@ -105,7 +123,11 @@ static bool load_vertex(struct cr_search *search, const struct cr_log_position *
 bool cr_search_operation(struct cr_search *search, const struct cr_version *version,
                          struct cr_tx *tx, struct cr_op *op)
 {
-    if (!load_vertex(search, &version->place.vertex)) return false;
+    if (version->commit <= search->floor) return false;
+    if (!load_vertex(search, &version->place.vertex)) {
+        search->floor = cr_request_floor(search->request);
+        return false;
+    }
     const struct cr_header *header = &search->vertex.header;
     struct cr_payload payload =
         cr_payload_begin(search->vertex.payload, header->payload_bytes, header->payload_count);

@@ -11,10 +11,12 @@ struct cr_search {
     struct cr_request *request;
     struct cr_state_reader *reader;
     struct cr_history_search *history;
-    uint64_t newest; /* last executed commit of the snapshot */
-    uint64_t end_us; /* when to answer with what was found so far */
-    size_t bytes;    /* of the items so far */
-    uint64_t loaded; /* the log record in `vertex`; 0: none */
+    uint64_t newest;        /* last executed commit of the snapshot */
+    uint64_t floor;         /* of the log: contents up to this commit are gone */
+    uint64_t complete_from; /* from this commit on it is known which records there were */
+    uint64_t end_us;        /* when to answer with what was found so far */
+    size_t bytes;           /* of the items so far */
+    uint64_t loaded;        /* the log record in `vertex`; 0: none */
     struct cr_vertex vertex;
     uint8_t record[CR_VERTEX_BYTES_MAX];
 };
@@ -28,9 +30,14 @@ bool cr_search_add(struct cr_search *search, json_t *list, json_t *item);
 bool cr_search_is_late(const struct cr_search *search);
 
 /* The write behind a version, as views of the search, valid until the next one. False: the log
- * cannot be read there. */
+ * cannot be read there, or the version is not above `floor`, which may have risen. */
 bool cr_search_operation(struct cr_search *search, const struct cr_version *version,
                          struct cr_tx *tx, struct cr_op *op);
+/* Whether the snapshot of the state has this version. */
+bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                       const struct cr_version *version, struct cr_record *out);
+/* Answers with a page of a history, and says where that begins if it is pruned. */
+enum MHD_Result cr_search_answer(struct cr_search *search, json_t *page);
 enum MHD_Result cr_search_unreadable(struct cr_search *search);
 /* A commit that was not executed here yet. */
 enum MHD_Result cr_search_too_early(struct cr_search *search, uint64_t commit);

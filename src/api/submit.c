@@ -96,6 +96,7 @@ static bool is_definite(const struct cr_submitted *submitted)
         return result == CR_RESULT_MALFORMED || result == CR_RESULT_WRONG_CHAIN ||
                result == CR_RESULT_EXPIRED;
     case CR_SUBMIT_FULL:
+    case CR_SUBMIT_PRUNED:
     case CR_SUBMIT_UNAVAILABLE: return false;
     }
     CR_UNREACHABLE();
@@ -114,7 +115,7 @@ static const char *state_of(const struct cr_submitted *submitted)
     return here ? "received" : "unknown";
 }
 
-static json_t *describe(const struct cr_submitted *submitted)
+static json_t *describe(const struct cr_request *request, const struct cr_submitted *submitted)
 {
     const struct cr_wait_entry *wait = submitted->wait;
     if (submitted->malformed)
@@ -126,6 +127,9 @@ static json_t *describe(const struct cr_submitted *submitted)
         json_object_set_new(json, "result", json_string("overloaded"));
     else if (submitted->answer == CR_SUBMIT_UNAVAILABLE)
         json_object_set_new(json, "result", json_string("unavailable"));
+    else if (submitted->answer == CR_SUBMIT_PRUNED)
+        json_object_update_new(json, json_pack("{s:s, s:I}", "result", "pruned", "first_commit",
+                                               (json_int_t)cr_request_floor(request) + 1));
     else if (wait->done)
         json_object_set_new(json, "result", json_string(cr_result_label(wait->result)));
     json_object_set_new(json, "outcome", json_string(outcome_of(submitted)));
@@ -148,6 +152,7 @@ static enum MHD_Result answer_single(struct cr_request *request)
     const struct cr_submitted *s = &request->submitted[0];
     const struct cr_api_backend *backend = &request->api->config.backend;
     struct cr_problem problem = {.outcome = outcome_of(s), .id = &s->wait->id};
+    if (s->answer == CR_SUBMIT_PRUNED) return cr_answer_pruned_tx(request, &s->wait->id);
     if (s->answer == CR_SUBMIT_FULL) {
         problem.status = MHD_HTTP_TOO_MANY_REQUESTS;
         problem.label = "overloaded";
@@ -174,7 +179,8 @@ static enum MHD_Result answer_single(struct cr_request *request)
         problem.title = "The transaction is rejected";
         return cr_answer_problem(request, &problem, "%s", cr_result_text(s->wait->result));
     }
-    return cr_answer_json(request, s->wait->done ? MHD_HTTP_OK : MHD_HTTP_ACCEPTED, describe(s));
+    return cr_answer_json(request, s->wait->done ? MHD_HTTP_OK : MHD_HTTP_ACCEPTED,
+                          describe(request, s));
 }
 
 static enum MHD_Result answer(struct cr_request *request)
@@ -184,7 +190,7 @@ static enum MHD_Result answer(struct cr_request *request)
     json_t *list = json_array();
     bool all = true;
     for (uint32_t i = 0; list && i < request->waiter.entries_count; i++) {
-        json_array_append_new(list, describe(&request->submitted[i]));
+        json_array_append_new(list, describe(request, &request->submitted[i]));
         all = all && (request->waiter.entries[i].done || request->submitted[i].malformed);
     }
     return cr_answer_json(request, all ? MHD_HTTP_OK : MHD_HTTP_ACCEPTED,

@@ -125,6 +125,10 @@ void cr_waiters_settle(struct cr_waiters *w, struct cr_wait_entry *entry,
                        const struct cr_api_result *result)
 {
     pthread_mutex_lock(&w->lock);
+    if (entry->done && entry->result == CR_RESULT_EXPIRED) {
+        entry->done = false;
+        entry->waiter->open++;
+    }
     settle(w, entry, result);
     pthread_mutex_unlock(&w->lock);
 }

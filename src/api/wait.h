@@ -44,7 +44,7 @@ void cr_waiters_free(struct cr_waiters *waiters);
  * cr_waiters_leave. */
 bool cr_waiters_join(struct cr_waiters *waiters, struct cr_waiter *waiter);
 /* An entry got its answer otherwise (rejected at once, or executed before). Nothing changes when
- * cr_waiters_final was faster. */
+ * cr_waiters_final was faster, unless it has reported a late copy of an executed transaction. */
 void cr_waiters_settle(struct cr_waiters *waiters, struct cr_wait_entry *entry,
                        const struct cr_api_result *result);
 /* Parks the request unless nothing is open any more or its time is up: calls `park` under the lock

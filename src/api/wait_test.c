@@ -164,11 +164,33 @@ static void ids_are_bounded(void **state)
     free(many);
 }
 
+/* A late copy of an executed transaction is ordered while the request looks up its result. */
+static void a_stored_result_replaces_the_expiry_of_a_copy(void **state)
+{
+    (void)state;
+    const struct cr_api_result stored = result_of(1);
+    const struct cr_api_result copy = {.id = stored.id, .result = CR_RESULT_EXPIRED};
+    struct cr_wait_entry entry = {.id = stored.id};
+    struct cr_waiter waiter = {.entries = &entry, .entries_count = 1};
+    struct cr_waiters *w = cr_waiters_new(wake, has_left);
+    assert_true(cr_waiters_join(w, &waiter));
+    cr_waiters_final(w, &copy, 1);
+    cr_waiters_settle(w, &entry, &stored);
+    cr_waiters_leave(w, &waiter);
+    assert_int_equal(waiter.open, 0);
+    assert_int_equal(entry.result, CR_RESULT_OK);
+    cr_waiters_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(last_result_wakes), cmocka_unit_test(first_answer_stays),
-        cmocka_unit_test(time_and_stop_wake), cmocka_unit_test(those_who_left_are_woken),
-        cmocka_unit_test(ids_are_bounded)};
+        cmocka_unit_test(last_result_wakes),
+        cmocka_unit_test(first_answer_stays),
+        cmocka_unit_test(time_and_stop_wake),
+        cmocka_unit_test(those_who_left_are_woken),
+        cmocka_unit_test(ids_are_bounded),
+        cmocka_unit_test(a_stored_result_replaces_the_expiry_of_a_copy),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

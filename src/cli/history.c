@@ -45,6 +45,12 @@ static int print_pages(struct cr_query *query, const char *path, const char *lis
                 print(item);
         }
         (void)snprintf(next, sizeof next, "%s", cr_client_text(answer, "next"));
+        const uint64_t first = cr_client_number(answer, "first_commit");
+        if (next[0] == 0 && first > 1)
+            fprintf(stderr,
+                    "creto: the history of this node begins with commit %" PRIu64
+                    "; an archive node may have more\n",
+                    first);
         json_decref(answer);
     } while (next[0] != 0 && left > 0);
     return CR_EXIT_OK;
@@ -67,7 +73,7 @@ static void print_text(const json_t *text)
 
 static void print_version(const json_t *version)
 {
-    printf("%10" PRIu64 "  %.16s  ", cr_client_number(version, "version"),
+    printf("%10" PRIu64 "  %-16.16s  ", cr_client_number(version, "version"),
            cr_client_text(version, "transaction"));
     if (json_is_true(json_object_get(version, "deleted")))
         printf("deleted");
@@ -94,7 +100,10 @@ static void print_record(const json_t *record)
 {
     print_text(json_object_get(record, "key"));
     printf("  ");
-    print_text(json_object_get(record, "value"));
+    if (json_is_true(json_object_get(record, "pruned")))
+        printf("(changed meanwhile; the earlier value is pruned)");
+    else
+        print_text(json_object_get(record, "value"));
     putchar('\n');
 }
 

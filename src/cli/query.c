@@ -175,6 +175,7 @@ int cr_cli_commits(const struct cr_command *command, int words, char **word)
         code = cr_cli_chain(&query.urls, &chain);
         if (code != CR_EXIT_OK) return code;
         query.from = chain.commit_index > query.limit ? chain.commit_index - query.limit + 1 : 1;
+        query.from = cr_max(query.from, chain.first_commit);
         /* The status is up to half a second old, so there may be newer commits. */
         asked = query.limit + NEWER_MAX < LIMIT_MAX ? query.limit + NEWER_MAX : LIMIT_MAX;
     }

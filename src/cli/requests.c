@@ -108,7 +108,7 @@ int cr_cli_problem(int status, json_t *problem)
     if (status == 401 || status == 403) code = CR_EXIT_AUTH;
     if (status == 404) code = CR_EXIT_NOT_FOUND;
     if (status == 409) code = CR_EXIT_CONFLICT;
-    if (status == 408 || status == 429 || status >= 500) code = CR_EXIT_UNKNOWN;
+    if (status == 408 || status == 410 || status == 429 || status >= 500) code = CR_EXIT_UNKNOWN;
     return cr_cli_fail(code, "the node answers %d%s%s%s%s", status,
                        title[0] || detail[0] ? ": " : "", title, both ? ": " : "", detail);
 }

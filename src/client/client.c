@@ -144,6 +144,7 @@ enum cr_err cr_client_chain(struct cr_urls *urls, struct cr_client_chain *out,
                     cr_hex_decode(hex, strlen(hex), id.bytes, sizeof id.bytes) == CR_OK &&
                     !cr_hash_is_zero(&id);
     out->commit_index = cr_client_number(answer, "commit_index");
+    out->first_commit = cr_client_number(answer, "first_commit");
     json_decref(answer);
     if (!ok) {
         return fail(failure, CR_ERR_UNAVAILABLE,

@@ -43,6 +43,7 @@ uint64_t cr_client_number(const json_t *object, const char *name);
 struct cr_client_chain {
     uint8_t chain[CR_TX_CHAIN_BYTES];
     uint64_t commit_index;
+    uint64_t first_commit; /* that the node keeps; 0: it does not say */
 };
 /* Errors as for cr_client_call. */
 CR_MUST_CHECK enum cr_err cr_client_chain(struct cr_urls *urls, struct cr_client_chain *out,

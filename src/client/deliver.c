@@ -60,7 +60,8 @@ struct node {
     uint64_t at_us, pause_us; /* when it may be tried again; the last pause */
     bool busy;                /* an attempt is running */
     bool refuses;
-    bool away; /* could not connect, so it has received nothing */
+    bool pruned; /* it cannot know the outcome, and never will */
+    bool away;   /* could not connect, so it has received nothing */
 };
 
 struct sending {
@@ -149,6 +150,11 @@ static void explain(const struct sending *s, const struct cr_attempt *attempt)
     text[0] = 0;
     if (attempt->status == 0) {
         (void)snprintf(text, sizeof s->end->text, "%s", attempt->text);
+    } else if (s->nodes[attempt->node].pruned) {
+        (void)snprintf(text, sizeof s->end->text,
+                       "it may have been executed before the history of %s begins; "
+                       "name an archive node with --api",
+                       url);
     } else if (attempt->status >= 300) {
         (void)snprintf(text, sizeof s->end->text, "%s answers %d%s%s", url, attempt->status,
                        detail[0] != 0 ? ": " : "", detail);
@@ -177,6 +183,8 @@ static bool take_answer(struct sending *s, struct cr_attempt *attempt)
     node->pause_us = cr_backoff_next(CR_BACKOFF_DELIVERY, node->pause_us, 0, NULL);
     node->at_us = cr_now_us() + cr_max(told_us, node->pause_us);
     node->refuses = delivery == CR_DELIVERY_REFUSED;
+    node->pruned = strcmp(result_of(item), "pruned") == 0;
+    if (node->pruned) s->may_be_somewhere = true;
     node->away = attempt->status == 0 && attempt->err == CR_ERR_UNAVAILABLE;
     /* The node may have it, too, if the connection broke or if a proxy answered. */
     if (delivery == CR_DELIVERY_RECEIVED || (!node->away && !is_of_node(item)))
@@ -203,6 +211,13 @@ static bool is_refused(const struct sending *s)
     return refusing > 0;
 }
 
+static bool is_pruned_everywhere(const struct sending *s)
+{
+    for (uint32_t n = 0; n < s->order->urls->count; n++)
+        if (!s->nodes[n].pruned) return false;
+    return true;
+}
+
 void cr_deliver(const struct cr_delivery_order *order, struct cr_delivery_end *out)
 {
     const struct cr_http_request request = {.method = "POST",
@@ -218,7 +233,7 @@ void cr_deliver(const struct cr_delivery_order *order, struct cr_delivery_end *o
     struct cr_attempt attempt;
     *out = (struct cr_delivery_end){.delivery = CR_DELIVERY_OPEN};
     bool known = s.attempts == NULL;
-    while (!known && cr_now_us() < order->deadline_us) {
+    while (!known && !is_pruned_everywhere(&s) && cr_now_us() < order->deadline_us) {
         const uint64_t until_us = begin_next_attempt(&s);
         if (cr_attempts_next(s.attempts, until_us, &attempt)) known = take_answer(&s, &attempt);
         known = known || is_refused(&s);

@@ -261,6 +261,23 @@ static void chain_comes_from_a_node_that_is_ready(void **state)
     stop_all();
 }
 
+/* Must hold: after "pruned" the next node is asked, and only a result closes the transaction. */
+static void pruned_outcome_stays_open(void **state)
+{
+    static const struct step pruned = {200,
+                                       LISTED("{\"state\":\"unknown\",\"result\":\"pruned\"}")};
+    (void)state;
+    write_script(0, pruned, none, none);
+    write_script(1, final, none, none);
+    assert_int_equal(deliver(2, 5000, false), CR_DELIVERY_FINAL);
+    write_script(0, expired, none, (struct step){410, "{\"type\":\"urn:creto:problem:pruned\"}"});
+    assert_int_equal(deliver(1, 5000, false), CR_DELIVERY_OPEN);
+    assert_int_equal(atomic_load(&scripts[0].posts), 1);
+    write_script(0, pruned, refused, none);
+    write_script(1, refused, none, none);
+    assert_int_equal(deliver(2, 500, false), CR_DELIVERY_OPEN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -270,6 +287,7 @@ int main(void)
         cmocka_unit_test(expiry_is_confirmed_by_a_query),
         cmocka_unit_test(refused_transaction_is_closed_if_no_node_has_it),
         cmocka_unit_test(chain_comes_from_a_node_that_is_ready),
+        cmocka_unit_test(pruned_outcome_stays_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

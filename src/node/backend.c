@@ -25,15 +25,19 @@ static enum cr_submit look_up(const struct cr_node *node, struct cr_submission *
 
 /* Looks up existing results. The caller holds the lock of the reader. False: the state cannot be
  * read, so there may be more. */
-static bool find_executed(struct cr_state_reader *reader, struct cr_submission *list,
-                          uint32_t count)
+static bool find_executed(const struct cr_node *node, struct cr_submission *list, uint32_t count)
 {
+    struct cr_state_reader *reader = node->submit_reader;
     struct cr_tx_row row;
     if (cr_state_reader_begin(reader) != CR_OK) return false;
     for (uint32_t i = 0; i < count; i++) {
         struct cr_submission *s = &list[i];
-        if (s->answer == CR_SUBMIT_REJECTED || !cr_state_reader_tx(reader, &s->tx->id, &row))
-            continue;
+        if (s->answer == CR_SUBMIT_REJECTED) continue;
+        const bool found = cr_state_reader_tx(reader, &s->tx->id, &row);
+        const uint64_t floor = cr_log_floor(node->log).commit; /* rows go after it has risen */
+        if (found ? !cr_tx_row_is_outcome(&row, floor) : s->tx->valid_until_commit < floor)
+            s->answer = CR_SUBMIT_PRUNED;
+        if (!found || s->answer == CR_SUBMIT_PRUNED) continue;
         s->answer = CR_SUBMIT_EXECUTED;
         s->result = row.result;
         s->commit_index = row.commit_index;
@@ -128,7 +132,7 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     for (uint32_t i = 0; i < count; i++)
         list[i].answer = look_up(node, &list[i]);
     pthread_mutex_lock(&node->submit_lock);
-    if (!find_executed(node->submit_reader, list, count)) {
+    if (!find_executed(node, list, count)) {
         may = CR_SUBMIT_UNAVAILABLE;
         index = 0;
     }

@@ -215,7 +215,7 @@ static void from_vertices_to_offence(void **state)
     (void)state;
     static uint8_t a[CR_HEADER_BYTES_MAX], b[CR_HEADER_BYTES_MAX];
     struct cr_mempool_stats stats;
-    struct cr_hash expired[4];
+    struct cr_mempool_expired expired[4];
     open_world();
     const size_t a_bytes = sign_vertex(ACCUSED, ROUND, 1, a);
     size_t b_bytes = sign_vertex(ACCUSED, ROUND, 1, b); /* the same vertex, another signature */

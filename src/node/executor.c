@@ -72,7 +72,7 @@ static bool room_for_result(struct cr_executor *e)
 
 /* Whether this result is final for the transaction with this id. An invalid signature is not: the
  * id does not cover the signature, so anybody can have a forged copy ordered first. Expiry is
- * final, because the id covers its time. */
+ * final, because the id covers its time, unless it was executed before (cr_tx_row_is_outcome). */
 static bool is_definite(const struct cr_ledger_tx_result *result)
 {
     return result->authentic || result->result == CR_RESULT_EXPIRED;
@@ -365,18 +365,19 @@ static bool execute_pending(struct cr_executor *e, struct pending *p)
 /* Reports the result "expired" for transactions in the mempool that can no longer execute. */
 static void expire(struct cr_executor *e)
 {
-    struct cr_hash ids[EXPIRED_PER_RUN];
+    struct cr_mempool_expired list[EXPIRED_PER_RUN];
     const uint64_t index = cr_ledger_head(e->ledger)->index;
-    const uint32_t count = cr_mempool_expire(e->config.mempool, index, ids, EXPIRED_PER_RUN);
+    const uint32_t count = cr_mempool_expire(e->config.mempool, index, list, EXPIRED_PER_RUN);
     for (uint32_t i = 0; i < count; i++) {
-        const struct cr_tx tx = {.id = ids[i]};
+        const struct cr_tx tx = {.id = list[i].id,
+                                 .valid_until_commit = list[i].valid_until_commit};
         const struct cr_ledger_tx_result result = {
             .tx = &tx, .commit_index = index, .result = CR_RESULT_EXPIRED};
         cr_state_db_put_tx(e->config.db, &result);
         e->stats.results[CR_RESULT_EXPIRED]++;
         if (!room_for_result(e)) continue;
-        e->results[e->results_count++] = (struct cr_api_result){
-            .id = ids[i], .commit_index = index, .result = CR_RESULT_EXPIRED};
+        e->results[e->results_count++] =
+            (struct cr_api_result){.id = tx.id, .commit_index = index, .result = CR_RESULT_EXPIRED};
     }
 }
 

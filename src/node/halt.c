@@ -127,6 +127,7 @@ static json_t *commits(struct cr_node *node)
     if (cr_state_reader_begin(node->reader) != CR_OK) return list;
     const uint64_t last = cr_state_reader_head(node->reader, &head) ? head.index : 0;
     uint64_t index = last > COMMITS_SHOWN ? last - COMMITS_SHOWN + 1 : 1;
+    index = cr_max(index, cr_log_floor(node->log).commit + 1);
     for (; index <= last && cr_state_reader_commit(node->reader, index, &row); index++) {
         enum cr_log_kind kind;
         size_t count = 0;

@@ -230,7 +230,8 @@ void cr_mempool_remove(struct cr_mempool *m, const struct cr_hash *id)
     pthread_mutex_unlock(&m->lock);
 }
 
-static uint32_t expire(struct cr_mempool *m, uint64_t index, struct cr_hash *ids, uint32_t max)
+static uint32_t expire(struct cr_mempool *m, uint64_t index, struct cr_mempool_expired *out,
+                       uint32_t max)
 {
     uint32_t count = 0;
     uint64_t oldest = UINT64_MAX;
@@ -239,7 +240,7 @@ static uint32_t expire(struct cr_mempool *m, uint64_t index, struct cr_hash *ids
         if (!m->entries[i].bytes) continue;
         const uint64_t until = m->entries[i].valid_until;
         if (until <= index && count < max) {
-            ids[count++] = m->entries[i].id;
+            out[count++] = (struct cr_mempool_expired){m->entries[i].id, until};
             discard(m, i);
         } else if (until < oldest) {
             oldest = until;
@@ -249,10 +250,11 @@ static uint32_t expire(struct cr_mempool *m, uint64_t index, struct cr_hash *ids
     return count;
 }
 
-uint32_t cr_mempool_expire(struct cr_mempool *m, uint64_t index, struct cr_hash *ids, uint32_t max)
+uint32_t cr_mempool_expire(struct cr_mempool *m, uint64_t index, struct cr_mempool_expired *out,
+                           uint32_t max)
 {
     pthread_mutex_lock(&m->lock);
-    const uint32_t count = expire(m, index, ids, max);
+    const uint32_t count = expire(m, index, out, max);
     pthread_mutex_unlock(&m->lock);
     return count;
 }

@@ -39,10 +39,15 @@ size_t cr_mempool_take(struct cr_mempool *mempool, uint32_t carrier, uint8_t *pa
 void cr_mempool_requeue(struct cr_mempool *mempool, uint32_t carrier);
 /* Removes a transaction that has a result. */
 void cr_mempool_remove(struct cr_mempool *mempool, const struct cr_hash *id);
+
+struct cr_mempool_expired {
+    struct cr_hash id;
+    uint64_t valid_until_commit;
+};
 /* Removes up to `max` transactions that can no longer execute after commit `index`, and returns
  * them. */
-uint32_t cr_mempool_expire(struct cr_mempool *mempool, uint64_t index, struct cr_hash *ids,
-                           uint32_t max);
+uint32_t cr_mempool_expire(struct cr_mempool *mempool, uint64_t index,
+                           struct cr_mempool_expired *out, uint32_t max);
 
 struct cr_mempool_stats {
     uint32_t txs, waiting;

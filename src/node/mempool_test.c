@@ -113,7 +113,7 @@ static void transactions_expire_once_they_cannot_execute(void **state)
 {
     (void)state;
     uint8_t payload[TX_BYTES + 4];
-    struct cr_hash ids[8];
+    struct cr_mempool_expired ids[8];
     uint32_t count;
     struct cr_mempool *m = cr_mempool_new(&limits);
     add(m, 1, 1, 5);
@@ -124,7 +124,8 @@ static void transactions_expire_once_they_cannot_execute(void **state)
     assert_int_equal(cr_mempool_expire(m, 6, ids, 8), 2);
     assert_int_equal(cr_mempool_expire(m, 6, ids, 8), 0);
     assert_int_equal(cr_mempool_expire(m, 7, ids, 8), 1);
-    assert_int_equal(ids[0].bytes[0], 3);
+    assert_int_equal(ids[0].id.bytes[0], 3);
+    assert_int_equal(ids[0].valid_until_commit, 7);
     assert_int_equal(waiting(m), 0);
     cr_mempool_free(m);
 }

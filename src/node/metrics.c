@@ -364,6 +364,8 @@ void cr_node_metrics(void *context, struct cr_text *out)
     one(out, "creto_degraded_level", "gauge",
         "0 normal, 1 strained, 2 impaired, 3 read-only, 4 halted.", f->status.degraded_level);
     one(out, "creto_ready", "gauge", "1 when /readyz answers 200.", f->status.ready);
+    one(out, "creto_first_commit", "gauge", "Oldest commit that the log contains.",
+        cr_log_floor(node->log).commit + 1);
     if (node->history) {
         struct cr_history_stats history;
         cr_history_stats(node->history, &history);

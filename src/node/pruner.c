@@ -98,6 +98,7 @@ static void *work(void *context)
         p->due = false;
         pthread_mutex_unlock(&p->lock);
         prune(p, &retention);
+        cr_state_db_prune(p->db, cr_log_floor(p->log).commit); /* the index follows by itself */
         pthread_mutex_lock(&p->lock);
     }
     pthread_mutex_unlock(&p->lock);

@@ -102,6 +102,21 @@ static void read_name(const struct cr_batch_record *row, uint32_t at, struct cr_
     }
 }
 
+/* Of the versions up to the floor, the newest one stays unless it is a deletion. */
+static enum cr_row_age age_of(const struct cr_batch_record *row,
+                              const struct cr_batch_record *previous, uint64_t floor)
+{
+    if (row->key[0] == ROWS_EXTENT) return CR_ROW_YOUNG;
+    if (row->key[0] == ROWS_ACCOUNTS)
+        return read_order(row) >> POSITION_BITS <= floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
+    if (read_order(row) > floor || row->value_bytes != VERSION_BYTES) return CR_ROW_YOUNG;
+    const bool is_replaced = previous->key_bytes == row->key_bytes &&
+                             memcmp(previous->key, row->key, row->key_bytes - ORDER_BYTES) == 0 &&
+                             read_order(previous) <= floor;
+    const bool deletes = row->value[VERSION_BYTES - 1] != 0;
+    return is_replaced || deletes ? CR_ROW_OBSOLETE : CR_ROW_OLD;
+}
+
 /* ---- writing ---- */
 
 static bool put_row(struct cr_history *history, const struct row_key *key, const uint8_t *bytes,
@@ -130,6 +145,16 @@ static bool put_version(struct cr_history *history, const struct cr_ledger_tx_re
     const struct row_key owned =
         record_key(&result->tx->account, op->key, op->key_bytes, result->commit_index);
     return put_row(history, &record, bytes, sizeof bytes) &&
+           put_row(history, &owned, bytes, sizeof bytes);
+}
+
+bool cr_history_put_record(struct cr_history *history, const struct cr_entry_record *record)
+{
+    static const uint8_t bytes[VERSION_BYTES];
+    const struct row_key key = record_key(NULL, record->key, record->key_bytes, record->version);
+    const struct row_key owned =
+        record_key(&record->owner, record->key, record->key_bytes, record->version);
+    return put_row(history, &key, bytes, sizeof bytes) &&
            put_row(history, &owned, bytes, sizeof bytes);
 }
 
@@ -163,9 +188,10 @@ bool cr_history_put_tx(struct cr_history *history, const struct cr_ledger_tx_res
 
 static bool put_extent(struct cr_history *history, uint64_t commit)
 {
-    uint8_t bytes[8];
+    uint8_t bytes[16];
     const struct row_key key = begin_key(ROWS_EXTENT, NULL);
-    cr_store_le(bytes, commit, sizeof bytes);
+    cr_store_le(bytes, commit, 8);
+    cr_store_le(bytes + 8, history->complete_from, 8);
     return put_row(history, &key, bytes, sizeof bytes);
 }
 
@@ -194,15 +220,15 @@ static enum cr_err read_extent(struct cr_history *history, uint64_t *commit)
     const struct row_key key = begin_key(ROWS_EXTENT, NULL);
     struct cr_rows_cursor *cursor;
     struct cr_batch_record row;
-    *commit = 0;
+    *commit = history->complete_from = 0;
     enum cr_err err = cr_rows_cursor_open(history->rows, &cursor);
     if (err != CR_OK) return err;
     err = cr_rows_cursor_seek(cursor, key.bytes, key.count, &row);
     if (err == CR_OK && row.key[0] == ROWS_EXTENT) {
-        if (row.value_bytes == 8)
-            *commit = cr_load_le(row.value, 8);
-        else
-            err = CR_ERR_CORRUPT;
+        struct cr_reader reader = cr_reader_of(row.value, row.value_bytes);
+        *commit = cr_read_le(&reader, 8);
+        if (row.value_bytes > 8) history->complete_from = cr_read_le(&reader, 8);
+        if (cr_reader_end(&reader) != CR_OK) err = CR_ERR_CORRUPT;
     }
     cr_rows_cursor_close(cursor);
     return err == CR_ERR_NOT_FOUND ? CR_OK : err;
@@ -212,8 +238,8 @@ static enum cr_err read_extent(struct cr_history *history, uint64_t *commit)
 static enum cr_err open_rows(struct cr_history *history, uint64_t newest,
                              struct cr_store_failure *failure)
 {
-    const struct cr_rows_options options = {.io = history->options.io,
-                                            .memory_bytes = history->options.memory_bytes};
+    const struct cr_rows_options options = {
+        .io = history->options.io, .memory_bytes = history->options.memory_bytes, .age = age_of};
     enum cr_err err =
         cr_rows_open(history->path, &history->genesis_id, &options, &history->rows, failure);
     if (err != CR_OK) {
@@ -304,6 +330,7 @@ enum cr_err cr_history_reopen(struct cr_history *history, struct cr_store_failur
     pthread_mutex_lock(&history->lock);
     history->rows = next.rows;
     history->newest = next.newest;
+    history->complete_from = next.complete_from;
     pthread_mutex_unlock(&history->lock);
     return CR_OK;
 }
@@ -345,6 +372,7 @@ void cr_history_condemn(struct cr_history *history)
 struct cr_history_search {
     struct cr_history *history;
     struct cr_rows_cursor *cursor;
+    uint64_t complete_from;
 };
 
 /* With the lock. */
@@ -373,6 +401,7 @@ enum cr_err cr_history_begin(struct cr_history *history, uint64_t commit,
     if (wait_for(history, commit) && history->rows != NULL && !history->damaged)
         err = cr_rows_cursor_open(history->rows, &search->cursor);
     history->searches += err == CR_OK;
+    search->complete_from = history->complete_from;
     pthread_mutex_unlock(&history->lock);
     if (err == CR_OK)
         *out = search;
@@ -391,6 +420,11 @@ void cr_history_end(struct cr_history_search *search)
     pthread_cond_broadcast(&history->changed);
     pthread_mutex_unlock(&history->lock);
     free(search);
+}
+
+uint64_t cr_history_complete_from(const struct cr_history_search *search)
+{
+    return search->complete_from;
 }
 
 /* The first row from `key` on, if it shares the first `shared` bytes and has such a value. */

@@ -54,6 +54,10 @@ struct cr_history_search;
 CR_MUST_CHECK enum cr_err cr_history_begin(struct cr_history *history, uint64_t commit,
                                            struct cr_history_search **out);
 void cr_history_end(struct cr_history_search *search); /* NULL is allowed */
+/* Of the versions up to the floor of the log, only the last one of each record is certain, and
+ * not its place. If the history was made from the state, even that one may be missing when it was
+ * replaced up to the commit that this returns. */
+uint64_t cr_history_complete_from(const struct cr_history_search *search);
 
 /* Where a transaction lies in the log. */
 struct cr_tx_place {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* history_builder.c: the thread that adds commits to the history. Their transactions are in the
- * log, and the results of these in the state. */
+ * log, and the results of these in the state. If the log does not have the next commit, it begins
+ * again with the records of the state. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,6 +35,11 @@ struct cr_history_builder {
     int use_fd;
     struct use use;    /* when it was last compared */
     uint64_t executed; /* the last commit of the state */
+    struct {
+        uint64_t floor;  /* versions up to this one are taken; 0: there is no scan */
+        uint32_t bucket; /* the next one */
+        bool out_of_memory;
+    } scan;
     uint64_t told_us;
     bool failed; /* it was reported */
     struct cr_vertex vertex;
@@ -109,26 +115,84 @@ static enum cr_err add_commit(struct cr_history_builder *b, uint64_t index)
     return err;
 }
 
+/* ---- records whose commits are not in the log ---- */
+
+static void add_entry(void *context, const struct cr_hash *key, const struct cr_state_value *value)
+{
+    struct cr_history_builder *b = context;
+    struct cr_entry_record record;
+    (void)key;
+    if (cr_entry_decode_record(value->bytes, value->count, &record) != CR_OK) return;
+    if (record.version <= b->scan.floor && !cr_history_put_record(b->history, &record))
+        b->scan.out_of_memory = true;
+}
+
+/* Each call sees a newer state. What was written meanwhile is in the log, and is added later. */
+static enum cr_err add_buckets(struct cr_history_builder *b, uint64_t end_us, uint64_t *newest)
+{
+    const struct cr_state *state = cr_state_reader_state(b->reader);
+    if (b->executed < b->scan.floor) return CR_ERR_BUSY;
+    for (; b->scan.bucket < CR_BUCKETS; b->scan.bucket++) {
+        if (cr_now_us() >= end_us) return CR_OK;
+        if (!cr_rows_has_room(b->history->rows)) return CR_ERR_BUSY;
+        state->scan(state->context, b->scan.bucket, add_entry, b);
+        if (b->scan.out_of_memory) return CR_ERR_FULL;
+    }
+    pthread_mutex_lock(&b->history->lock);
+    b->history->complete_from = b->executed;
+    pthread_mutex_unlock(&b->history->lock);
+    *newest = b->scan.floor;
+    b->scan.floor = 0;
+    return CR_OK;
+}
+
+/* Lets old rows go. If commits are missing, all rows go: their records may have been deleted. */
+static enum cr_err follow_floor(struct cr_history_builder *b)
+{
+    struct cr_store_failure failure;
+    const uint64_t floor = cr_log_floor(b->log).commit;
+    if (b->history->newest >= floor) {
+        cr_rows_prune(b->history->rows, floor);
+        return CR_OK;
+    }
+    if (b->scan.floor == floor) return CR_OK;
+    b->scan.floor = floor;
+    b->scan.bucket = 0;
+    b->scan.out_of_memory = false;
+    cr_history_condemn(b->history);
+    return cr_history_reopen(b->history, &failure);
+}
+
 /* ---- the thread ---- */
 
-/* Adds commits for a while. */
+static enum cr_err add_commits(struct cr_history_builder *b, uint64_t end_us, uint64_t *newest)
+{
+    enum cr_err err = CR_OK;
+    while (err == CR_OK && *newest < b->executed && cr_now_us() < end_us) {
+        err = cr_rows_has_room(b->history->rows) ? add_commit(b, *newest + 1) : CR_ERR_BUSY;
+        *newest += err == CR_OK;
+    }
+    if (cr_log_floor(b->log).commit <= b->history->newest) return err;
+    *newest = b->history->newest; /* they were pruned meanwhile, so results may have been missing */
+    return CR_OK;
+}
+
+/* Adds rows for a while. */
 static enum cr_err add_some(struct cr_history_builder *b)
 {
     struct cr_history *history = b->history;
     const uint64_t end_us = cr_now_us() + PART_US;
     struct cr_store_failure failure;
     struct cr_ledger_head head;
-    uint64_t newest = history->newest; /* only this thread changes it */
     if (history->rows == NULL) return CR_ERR_IO;
     enum cr_err err = cr_rows_failure(history->rows, &failure);
     if (err == CR_ERR_CORRUPT) cr_history_condemn(history);
+    if (err == CR_OK) err = follow_floor(b);
     if (err == CR_OK) err = cr_state_reader_begin(b->reader);
     if (err != CR_OK) return err;
+    uint64_t newest = history->newest; /* only this thread changes it */
     if (cr_state_reader_head(b->reader, &head)) b->executed = head.index;
-    while (err == CR_OK && newest < b->executed && cr_now_us() < end_us) {
-        err = cr_rows_has_room(history->rows) ? add_commit(b, newest + 1) : CR_ERR_BUSY;
-        newest += err == CR_OK;
-    }
+    err = b->scan.floor > 0 ? add_buckets(b, end_us, &newest) : add_commits(b, end_us, &newest);
     const enum cr_err read = cr_state_reader_end(b->reader);
     if (read != CR_OK) return read;
     if (newest > history->newest && !cr_history_put_commit(history, newest)) return CR_ERR_FULL;
@@ -193,6 +257,7 @@ static void recover(struct cr_history_builder *b, enum cr_err err)
                   "commit=%" PRIu64 " text=\"%s; history and lists of records are not available\"",
                   history->newest + 1, cr_err_text(err));
     }
+    b->scan.floor = 0; /* its rows are lost */
     pause_for(history, RETRY_US, false);
     if (history->stopping) return;
     pthread_mutex_unlock(&history->lock);

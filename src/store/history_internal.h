@@ -5,6 +5,7 @@
 
 #include <pthread.h>
 
+#include "ledger/entry.h"
 #include "store/history.h"
 #include "store/rows.h"
 
@@ -15,8 +16,9 @@ struct cr_history {
 
     pthread_mutex_t lock; /* protects the members below */
     pthread_cond_t changed;
-    struct cr_rows *rows; /* NULL: they could not be opened again */
-    uint64_t newest;      /* the last commit that was added */
+    struct cr_rows *rows;   /* NULL: they could not be opened again */
+    uint64_t newest;        /* the last commit that was added */
+    uint64_t complete_from; /* cr_history_complete_from */
     uint32_t searches;
     bool damaged;            /* a search has found it */
     bool executed, stopping; /* for the builder: there may be new commits; it must end */
@@ -28,6 +30,9 @@ struct cr_history {
 CR_MUST_CHECK bool cr_history_put_tx(struct cr_history *history,
                                      const struct cr_ledger_tx_result *result,
                                      const struct cr_tx_place *place);
+/* A record of the state whose version is not in the log. */
+CR_MUST_CHECK bool cr_history_put_record(struct cr_history *history,
+                                         const struct cr_entry_record *record);
 /* All transactions of this commit were put. The next one is commit + 1. */
 CR_MUST_CHECK bool cr_history_put_commit(struct cr_history *history, uint64_t commit);
 

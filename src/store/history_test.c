@@ -404,15 +404,86 @@ static void a_failing_disk_stops_only_the_index(void **state)
     put_commit(watched, 1);
     assert_int_equal(cr_rows_flush(watched->rows, &failure), CR_OK);
     cr_history_condemn(watched);
-    struct cr_history_builder *builder = cr_history_builder_start(watched, NULL, db);
+    struct cr_log *log;
+    assert_int_equal(cr_log_open(path_of("log").text, &genesis, 0, &log, &failure), CR_OK);
+    struct cr_history_builder *builder = cr_history_builder_start(watched, log, db);
     for (uint32_t i = 0; removals == 0 && i < 10000; i++)
         usleep(1000);
     usleep(50 * 1000);
     cr_history_builder_stop(builder);
+    cr_log_close(log);
     assert_int_equal(removals, 1);
     assert_int_equal(removals_with_lock, 0);
     cr_history_close(watched);
     cr_state_db_close(db);
+}
+
+/* The live records after commit `last` are those of the plain list. */
+static void compare_live(struct cr_history *history, uint32_t owner, uint64_t last)
+{
+    const struct cr_hash account = owner_of(owner);
+    for (uint32_t i = 0; i < KEYS; i++) {
+        const struct found expected = newest_write(i, owner, last);
+        const struct cr_history_key name = key_of(i);
+        struct cr_history_key key = name;
+        struct cr_history_search *search;
+        struct cr_version version;
+        assert_int_equal(cr_history_begin(history, last, &search), CR_OK);
+        const bool live = cr_history_next_record(search, owner < OWNERS ? &account : NULL, &key,
+                                                 last, &version) == CR_OK &&
+                          cr_row_compare(key.bytes, key.count, name.bytes, name.count) == 0 &&
+                          version.commit > 0 && !version.deleted;
+        cr_history_end(search);
+        assert_int_equal(live, expected.commit > 0 && !expected.deleted);
+        if (live) assert_version(&version, &expected);
+    }
+}
+
+/* The floor follows the commits, and the files stay small. */
+static void pruning_keeps_live_records(void **state)
+{
+    enum { KEPT = 20, BYTES_MAX = 100 * 1000 };
+    (void)state;
+    struct cr_history *history = open_in(test_files, "index", 0);
+    for (uint64_t commit = 1; commit <= COMMITS; commit++) {
+        put_commit(history, commit);
+        assert_int_equal(cr_rows_flush(history->rows, &failure), CR_OK);
+        if (commit <= KEPT) continue;
+        cr_rows_prune(history->rows, commit - KEPT);
+        if (commit % 25 == 0) compare_live(history, (uint32_t)commit % (OWNERS + 1), commit - KEPT);
+    }
+    for (uint32_t i = 0; i < 20000 && cr_rows_bytes(history->rows) > BYTES_MAX; i++)
+        usleep(1000);
+    assert_in_range(cr_rows_bytes(history->rows), 1, BYTES_MAX);
+    cr_history_close(history);
+    history = open_in(test_files, "index", COMMITS);
+    for (uint32_t owner = 0; owner <= OWNERS; owner++)
+        compare_live(history, owner, COMMITS - KEPT);
+    cr_history_close(history);
+}
+
+/* Eight small runs with old deletions are merged, but not the large one before them. */
+static void a_deletion_stays_while_it_hides_a_row(void **state)
+{
+    const struct cr_history_options options = {.io = test_files, .memory_bytes = 1 << 20};
+    struct cr_history *history;
+    (void)state;
+    assert_int_equal(cr_history_open("index", &genesis, &options, 0, &history, &failure), CR_OK);
+    for (uint32_t i = 0; i < 1000; i++) {
+        const struct cr_entry_record other = {
+            .version = 1, .key = (const uint8_t *)&i, .key_bytes = sizeof i};
+        assert_true(cr_history_put_record(history, &other));
+    }
+    for (uint64_t commit = 1; commit <= 48; commit++) {
+        put_commit(history, commit);
+        cr_rows_prune(history->rows, commit);
+        if (commit >= 40) assert_int_equal(cr_rows_flush(history->rows, &failure), CR_OK);
+    }
+    for (uint32_t i = 0; i < 20000 && names_with("index", ".run").count > 2; i++)
+        usleep(1000);
+    assert_int_equal(names_with("index", ".run").count, 2);
+    compare_live(history, OWNERS, newest);
+    cr_history_close(history);
 }
 
 int main(void)
@@ -426,6 +497,8 @@ int main(void)
         DISK_TEST(a_missing_file_is_damage),
         DISK_TEST(an_empty_state_has_an_empty_index),
         STORE_TEST(a_failing_disk_stops_only_the_index),
+        DISK_TEST(pruning_keeps_live_records),
+        DISK_TEST(a_deletion_stays_while_it_hides_a_row),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

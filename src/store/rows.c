@@ -10,7 +10,8 @@
 
 enum {
     RUNS_MAX = 256,
-    MERGED = 8, /* neighbouring runs that become one */
+    MERGED = 8,          /* neighbouring runs that become one */
+    SAMPLED_BLOCKS = 16, /* of a run, to estimate how much of it is old */
     NAME_BYTES = 32,
 };
 #define MERGED_BYTES_MAX (UINT64_C(4) << 30)
@@ -31,6 +32,7 @@ struct piece {
     struct cr_run *run;
     uint32_t users; /* searches and merges that read it */
     bool gone;      /* merged into another one: closed and deleted after its last user */
+    bool replaced;  /* that other one has taken the name of its file */
 };
 
 struct cr_rows {
@@ -48,6 +50,8 @@ struct cr_rows {
     uint64_t frozen_count, written_count; /* how many were frozen, and written */
     struct piece *pieces[RUNS_MAX];       /* the newest last */
     uint32_t pieces_count, next;          /* next: number of the next run */
+    uint64_t floor;                       /* 0: nothing is pruned */
+    bool may_prune;                       /* floor or runs have changed since the last estimate */
     struct cr_store_failure failure;      /* of the thread; err CR_OK: none */
 };
 
@@ -75,8 +79,8 @@ static void delete_piece(struct cr_rows *rows, struct piece *piece)
     char name[NAME_BYTES];
     name_of(piece->from, piece->to, name);
     cr_run_close(piece->run);
-    (void)cr_files_remove(rows->options.io, rows->folder,
-                          name); /* if it stays, the next start deletes it */
+    /* If it stays, the next start deletes it. */
+    if (!piece->replaced) (void)cr_files_remove(rows->options.io, rows->folder, name);
     free(piece);
 }
 
@@ -372,12 +376,19 @@ static struct cr_run_cursor *least(const struct cr_rows *rows, struct cr_run_cur
     return best;
 }
 
-static enum cr_err merge_into(struct cr_rows *rows, struct cr_run_cursor *cursors,
-                              struct cr_run_writer *writer)
+/* Neighbouring runs that become one. */
+struct merge {
+    uint32_t first, count;
+    uint64_t floor; /* 0: all rows stay */
+};
+
+static enum cr_err merge_into(struct cr_rows *rows, const struct merge *plan,
+                              struct cr_run_cursor *cursors, struct cr_run_writer *writer)
 {
-    bool open[MERGED];
+    bool open[MERGED] = {false};
     uint8_t key[CR_ROW_KEY_BYTES_MAX];
-    for (uint32_t i = 0; i < MERGED; i++) {
+    struct cr_batch_record previous = {.key = key};
+    for (uint32_t i = 0; i < plan->count; i++) {
         const enum cr_err err = cr_run_next(&cursors[i]);
         if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
         open[i] = err == CR_OK;
@@ -386,9 +397,11 @@ static enum cr_err merge_into(struct cr_rows *rows, struct cr_run_cursor *cursor
         const struct cr_run_cursor *best = least(rows, cursors, open);
         if (best == NULL) return CR_OK;
         if (atomic_load_explicit(&rows->merges_end, memory_order_relaxed)) return CR_ERR_BUSY;
-        const uint32_t key_bytes = best->row.key_bytes;
+        const bool stays = plan->floor == 0 ||
+                           rows->options.age(&best->row, &previous, plan->floor) != CR_ROW_OBSOLETE;
+        const uint32_t key_bytes = previous.key_bytes = best->row.key_bytes;
         memcpy(key, best->row.key, key_bytes);
-        if (!cr_run_add(writer, &best->row)) return CR_OK; /* cr_run_finish says why */
+        if (stays && !cr_run_add(writer, &best->row)) return CR_OK; /* cr_run_finish says why */
         for (uint32_t i = 0; i < MERGED; i++) {
             if (!open[i] ||
                 cr_row_compare(cursors[i].row.key, cursors[i].row.key_bytes, key, key_bytes) != 0)
@@ -400,15 +413,16 @@ static enum cr_err merge_into(struct cr_rows *rows, struct cr_run_cursor *cursor
     }
 }
 
-static enum cr_err merge(struct cr_rows *rows, struct piece *const *pieces, struct piece **out,
+static enum cr_err merge(struct cr_rows *rows, const struct merge *plan, struct piece **out,
                          struct cr_store_failure *failure)
 {
+    struct piece *const *pieces = &rows->pieces[plan->first]; /* only this thread changes them */
     struct cr_run_cursor cursors[MERGED] = {0};
     struct cr_run_writer *writer;
     struct cr_run_counts most = {0};
     uint8_t *buffers = malloc((size_t)MERGED * CR_RUN_BLOCK_BYTES_MAX);
     if (buffers == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    for (uint32_t i = 0; i < MERGED; i++) {
+    for (uint32_t i = 0; i < plan->count; i++) {
         cursors[i].run = pieces[i]->run;
         cursors[i].buffer = buffers + (size_t)i * CR_RUN_BLOCK_BYTES_MAX;
         const struct cr_run_counts counts = cr_run_counts(pieces[i]->run);
@@ -418,7 +432,7 @@ static enum cr_err merge(struct cr_rows *rows, struct piece *const *pieces, stru
     enum cr_err err = cr_run_create(rows->options.io, rows->folder, "new", &rows->genesis_id, &most,
                                     &writer, failure);
     if (err == CR_OK) {
-        err = merge_into(rows, cursors, writer);
+        err = merge_into(rows, plan, cursors, writer);
         if (err == CR_OK) {
             err = cr_run_finish(writer, failure);
         } else {
@@ -432,7 +446,7 @@ static enum cr_err merge(struct cr_rows *rows, struct piece *const *pieces, stru
         (void)cr_files_remove(rows->options.io, rows->folder, "new");
         return err;
     }
-    return name_run(rows, pieces[0]->from, pieces[MERGED - 1]->to, out, failure);
+    return name_run(rows, pieces[0]->from, pieces[plan->count - 1]->to, out, failure);
 }
 
 /* With the lock: the first of MERGED neighbours of which none is larger than the others together.
@@ -458,11 +472,11 @@ static uint32_t find_merge(const struct cr_rows *rows)
 
 /* With the lock. The merged file lies beside the old ones for a while, and the log needs space,
  * too. */
-static bool has_space(const struct cr_rows *rows, uint32_t first)
+static bool has_space(const struct cr_rows *rows, uint32_t first, uint32_t count)
 {
     const struct cr_files *io = rows->options.io;
     uint64_t bytes = 0;
-    for (uint32_t i = first; i < first + MERGED; i++)
+    for (uint32_t i = first; i < first + count; i++)
         bytes += cr_run_bytes(rows->pieces[i]->run);
     return io->free_bytes(io->context, rows->folder) / 2 > bytes;
 }
@@ -474,28 +488,76 @@ static void add_piece(struct cr_rows *rows, struct piece *piece)
 }
 
 /* With the lock, but releases it during the merge. */
-static enum cr_err merge_some(struct cr_rows *rows, uint32_t first,
+static enum cr_err merge_some(struct cr_rows *rows, uint32_t first, uint32_t count,
                               struct cr_store_failure *failure)
 {
     struct piece *old[MERGED];
     struct piece *merged = NULL;
-    memcpy(old, &rows->pieces[first], sizeof old);
+    /* A row that is deleted from a later run could uncover one in an earlier run. */
+    const struct merge plan = {first, count, first == 0 ? rows->floor : 0};
+    memcpy(old, &rows->pieces[first], count * sizeof(struct piece *));
     pthread_mutex_unlock(&rows->lock);
-    const enum cr_err err = merge(rows, old, &merged, failure);
+    const enum cr_err err = merge(rows, &plan, &merged, failure);
     pthread_mutex_lock(&rows->lock);
     if (rows->merges_end && err != CR_OK) return CR_OK; /* the next start merges them */
     if (err != CR_OK) return err;
     /* No other thread changes it. */
     rows->pieces[first] = merged;
-    rows->pieces_count -= MERGED - 1;
-    memmove(&rows->pieces[first + 1], &rows->pieces[first + MERGED],
+    rows->pieces_count -= count - 1;
+    rows->may_prune = true;
+    memmove(&rows->pieces[first + 1], &rows->pieces[first + count],
             (rows->pieces_count - first - 1) * sizeof(struct piece *));
-    for (uint32_t i = 0; i < MERGED; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         old[i]->gone = true;
+        old[i]->replaced = count == 1;
         old[i]->users++;
         leave_piece(rows, old[i]);
     }
     return CR_OK;
+}
+
+/* Estimates how many rows of a run have at least this age. Merges report damage. */
+static uint64_t estimate_rows(const struct cr_rows *rows, const struct cr_run *run, uint64_t floor,
+                              enum cr_row_age age)
+{
+    const uint64_t blocks = cr_run_blocks(run), samples = cr_min(blocks, SAMPLED_BLOCKS);
+    uint8_t *buffer = malloc(CR_RUN_BLOCK_BYTES_MAX);
+    uint8_t key[CR_ROW_KEY_BYTES_MAX];
+    uint64_t seen = 0, old = 0;
+    for (uint64_t i = 0; buffer != NULL && i < samples; i++) {
+        struct cr_run_cursor cursor = {
+            .run = run, .buffer = buffer, .block = (uint32_t)(i * blocks / samples)};
+        struct cr_batch_record previous = {.key = key};
+        while (cr_run_next(&cursor) == CR_OK) {
+            seen++;
+            old += rows->options.age(&cursor.row, &previous, floor) >= age;
+            previous.key_bytes = cursor.row.key_bytes;
+            memcpy(key, cursor.row.key, previous.key_bytes);
+            if (cursor.at == cursor.bytes) break;
+        }
+    }
+    free(buffer);
+    return seen == 0 ? 0 : cr_run_counts(run).rows * old / seen;
+}
+
+/* With the lock, but releases it. Rewrites the oldest runs if that can delete a third of their
+ * rows, so the work is proportional to what was put. Old rows of the first run do not count: there
+ * is nothing that they make obsolete. */
+static enum cr_err prune_some(struct cr_rows *rows, struct cr_store_failure *failure)
+{
+    const uint64_t floor = rows->floor;
+    uint64_t all = 0, old = 0;
+    uint32_t count = 0;
+    rows->may_prune = false;
+    pthread_mutex_unlock(&rows->lock);
+    while (3 * old <= all && count < cr_min(rows->pieces_count, MERGED)) {
+        const struct cr_run *run = rows->pieces[count]->run;
+        all += cr_run_counts(run).rows;
+        old += estimate_rows(rows, run, floor, count == 0 ? CR_ROW_OBSOLETE : CR_ROW_OLD);
+        count++;
+    }
+    pthread_mutex_lock(&rows->lock);
+    return 3 * old > all && has_space(rows, 0, count) ? merge_some(rows, 0, count, failure) : CR_OK;
 }
 
 static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *failure)
@@ -510,6 +572,7 @@ static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *fai
     rows->frozen = NULL;
     rows->next++;
     rows->written_count++;
+    rows->may_prune = true;
     pthread_cond_broadcast(&rows->changed);
     return CR_OK;
 }
@@ -525,8 +588,10 @@ static void *work(void *context)
         const uint32_t first = rows->merges_end ? RUNS_MAX : find_merge(rows);
         if (works && rows->frozen != NULL)
             err = write_some(rows, &failure);
-        else if (works && first < RUNS_MAX && has_space(rows, first))
-            err = merge_some(rows, first, &failure);
+        else if (works && first < RUNS_MAX && has_space(rows, first, MERGED))
+            err = merge_some(rows, first, MERGED, &failure);
+        else if (works && rows->floor > 0 && rows->may_prune && !rows->merges_end)
+            err = prune_some(rows, &failure);
         else
             pthread_cond_wait(&rows->changed, &rows->lock);
         if (err == CR_OK) continue;
@@ -544,6 +609,17 @@ bool cr_rows_has_room(struct cr_rows *rows)
         rows->frozen == NULL || cr_memtable_bytes(rows->newest->table) < rows->options.memory_bytes;
     pthread_mutex_unlock(&rows->lock);
     return has_room;
+}
+
+void cr_rows_prune(struct cr_rows *rows, uint64_t floor)
+{
+    pthread_mutex_lock(&rows->lock);
+    if (floor > rows->floor) {
+        rows->floor = floor;
+        rows->may_prune = true;
+        pthread_cond_broadcast(&rows->changed);
+    }
+    pthread_mutex_unlock(&rows->lock);
 }
 
 void cr_rows_end_merges(struct cr_rows *rows)

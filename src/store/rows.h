@@ -12,10 +12,20 @@
 
 struct cr_rows;
 
+enum cr_row_age {
+    CR_ROW_YOUNG,
+    CR_ROW_OLD,      /* below the floor, but still needed; it may make older rows obsolete */
+    CR_ROW_OBSOLETE, /* can be deleted, together with the obsolete rows that were put before it */
+};
+/* `previous` has only the key of the row before this one, or an empty key. */
+typedef enum cr_row_age cr_age_of_row(const struct cr_batch_record *row,
+                                      const struct cr_batch_record *previous, uint64_t floor);
+
 struct cr_rows_options {
     const struct cr_files *io;
     uint32_t memory_bytes; /* of new rows, before they become a run */
     cr_weigh_row *weigh;   /* NULL: they are ordered. All rows are plain, and cursors find them */
+    cr_age_of_row *age;    /* for cr_rows_prune */
 };
 
 CR_MUST_CHECK enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
@@ -50,6 +60,9 @@ bool cr_rows_has_room(struct cr_rows *rows);
 void cr_rows_end_merges(struct cr_rows *rows);
 /* Reads all runs. CR_ERR_CORRUPT: one is damaged. */
 CR_MUST_CHECK enum cr_err cr_rows_verify(struct cr_rows *rows);
+/* Lets the thread delete rows that are obsolete at this floor, when there are enough of them. From
+ * any thread; it does not wait. */
+void cr_rows_prune(struct cr_rows *rows, uint64_t floor);
 /* The error that stopped the thread. */
 enum cr_err cr_rows_failure(struct cr_rows *rows, struct cr_store_failure *failure);
 uint64_t cr_rows_bytes(struct cr_rows *rows); /* on the disk */

@@ -350,6 +350,11 @@ uint64_t cr_run_bytes(const struct cr_run *run)
     return run->bytes;
 }
 
+uint32_t cr_run_blocks(const struct cr_run *run)
+{
+    return run->blocks;
+}
+
 struct cr_run_counts cr_run_counts(const struct cr_run *run)
 {
     /* The file does not say how many rows are in the filter, but it has room for no more. */

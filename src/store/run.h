@@ -46,6 +46,7 @@ CR_MUST_CHECK enum cr_err cr_run_open(const struct cr_files *io, int folder, con
                                       struct cr_store_failure *failure);
 void cr_run_close(struct cr_run *run);
 uint64_t cr_run_bytes(const struct cr_run *run);
+uint32_t cr_run_blocks(const struct cr_run *run);
 struct cr_run_counts cr_run_counts(const struct cr_run *run);
 
 /* CR_ERR_NOT_FOUND; CR_ERR_CORRUPT: the block is damaged. `buffer` has CR_RUN_BLOCK_BYTES_MAX, and
@@ -54,7 +55,7 @@ CR_MUST_CHECK enum cr_err cr_run_find(const struct cr_run *run, const uint8_t *k
                                       uint32_t key_bytes, uint8_t *buffer,
                                       struct cr_batch_record *out);
 
-/* All rows, ascending. */
+/* All rows from `block` on, ascending. */
 struct cr_run_cursor {
     const struct cr_run *run;
     uint8_t *buffer; /* CR_RUN_BLOCK_BYTES_MAX */

@@ -41,7 +41,11 @@ struct cr_tx_row {
     uint32_t ops_count;
     uint32_t ops_results_count; /* stored per-operation results: ops_count, or 0 when none ran */
     uint8_t ops[CR_OPS_MAX];
+    uint64_t valid_until_commit; /* only if no operation ran; 0: not known */
 };
+/* False: the transaction was or may have been executed with a result that this node does not have.
+ * `floor`: of the log, read after the row. */
+bool cr_tx_row_is_outcome(const struct cr_tx_row *row, uint64_t floor);
 
 /* Opens or creates the state in folder `path`. *head: the last executed commit (index 0 and zero
  * digest: none, run genesis). *rebuilt: the old state was damaged. CR_ERR_BUSY, CR_ERR_MISMATCH
@@ -91,6 +95,10 @@ void cr_state_db_cancel(struct cr_state_db *db);
 /* About how many bytes the state takes on the disk, and how many more the next save of its index
  * will take. For the writer's thread, between two executions. */
 uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes);
+
+/* Deletes, in the background, rows of commits and vertices below `commit`, and of transactions that
+ * were valid only below it. `commit` is the floor of the log, and durable. From any thread. */
+void cr_state_db_prune(struct cr_state_db *db, uint64_t commit);
 
 /* ---- readers: any thread, one reader object per thread at a time ---- */
 struct cr_state_reader;

@@ -83,8 +83,10 @@ static void close_parts(struct cr_state_db *db)
 
 static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *failure)
 {
-    const struct cr_rows_options rows = {
-        .io = db->options.io, .memory_bytes = db->options.rows_bytes, .weigh = cr_row_weigh};
+    const struct cr_rows_options rows = {.io = db->options.io,
+                                         .memory_bytes = db->options.rows_bytes,
+                                         .weigh = cr_row_weigh,
+                                         .age = cr_row_age};
     char path[4096];
     if (snprintf(path, sizeof path, "%s/history", db->path) >= (int)sizeof path)
         return cr_store_fail(failure, CR_ERR_CONFIG, "the path '%s' is too long", db->path);

@@ -39,6 +39,7 @@ struct cr_row_key {
 struct cr_row_key cr_row_key_number(enum cr_row_table table, uint64_t number);
 struct cr_row_key cr_row_key_hash(enum cr_row_table table, const struct cr_hash *hash);
 enum cr_row_weight cr_row_weigh(const struct cr_batch_record *row);
+cr_age_of_row cr_row_age;
 
 /* CR_HEAD_ROW_BYTES; after a commit of protocol 2 more. */
 uint32_t cr_row_encode_head(const struct cr_ledger_head *head,

@@ -29,6 +29,30 @@ enum cr_row_weight cr_row_weigh(const struct cr_batch_record *row)
     return cr_row_decode_tx(&value, &tx) && tx.ops_results_count > 0 ? CR_ROW_FINAL : CR_ROW_WEAK;
 }
 
+/* Anybody can have an executed transaction ordered again after its last valid commit. The row
+ * "expired" of that copy remains when the row of the execution is pruned, or was never here. */
+bool cr_tx_row_is_outcome(const struct cr_tx_row *row, uint64_t floor)
+{
+    if (row->ops_results_count == 0) return row->valid_until_commit >= floor;
+    return row->result != CR_RESULT_DUPLICATE;
+}
+
+/* Each row begins with its commit. A transaction with commit 0 was executed at an unknown time
+ * under protocol 1, and may still be valid; there are few of these. */
+enum cr_row_age cr_row_age(const struct cr_batch_record *row,
+                           const struct cr_batch_record *previous, uint64_t floor)
+{
+    (void)previous;
+    const uint64_t commit = row->value_bytes >= 8 ? cr_load_le(row->value, 8) : 0;
+    if (row->key[0] != CR_ROWS_TXS) return commit < floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
+    return commit > 0 && commit + CR_TX_TTL_MAX < floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
+}
+
+void cr_state_db_prune(struct cr_state_db *db, uint64_t commit)
+{
+    cr_rows_prune(db->rows, commit);
+}
+
 uint32_t cr_row_encode_head(const struct cr_ledger_head *head, uint8_t bytes[CR_HEAD_ROW_BYTES_MAX])
 {
     struct cr_writer writer = cr_writer_of(bytes, CR_HEAD_ROW_BYTES_MAX);
@@ -170,6 +194,7 @@ size_t cr_row_encode_tx(const struct cr_ledger_tx_result *result,
     cr_write_le(&writer, result->ops_count, 2);
     cr_write_le(&writer, results_count, 2);
     if (results_count > 0) cr_write_bytes(&writer, result->ops, results_count);
+    if (results_count == 0) cr_write_le(&writer, result->tx->valid_until_commit, 8);
     return writer.position;
 }
 
@@ -183,6 +208,8 @@ bool cr_row_decode_tx(const struct cr_state_value *value, struct cr_tx_row *out)
     row.ops_results_count = (uint32_t)cr_read_le(&reader, 2);
     if (row.ops_results_count > CR_OPS_MAX || row.ops_count > CR_OPS_MAX) return false;
     const uint8_t *ops = cr_read_bytes(&reader, row.ops_results_count);
+    if (row.ops_results_count == 0 && value->count > CR_TX_ROW_HEAD_BYTES)
+        row.valid_until_commit = cr_read_le(&reader, 8);
     if (cr_reader_end(&reader) != CR_OK) return false;
     if (row.ops_results_count > 0) memcpy(row.ops, ops, row.ops_results_count);
     *out = row;

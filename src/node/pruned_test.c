@@ -1,0 +1,416 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Goal: a node whose log has a floor says what it does not know, and everything else is right.
+ * Method: the HTTP interface over a real ledger, state, index and log. Each commit has one
+ * transaction. Skipped commits leave entries but no rows and no records, as a state sync does. */
+#include "ledger/testing.h"
+#include "store/testing.h"
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include "api/request.h"
+#include "node/node_internal.h"
+#include "wire/commit_record.h"
+
+static struct world *world;
+static struct cr_node node;
+static struct cr_store_failure failure;
+static struct sockaddr_in address;
+static bool skipping;
+static char answer[8192]; /* with ' in place of " */
+
+/* ---- the node ---- */
+
+static void start(void)
+{
+    const struct cr_history_options options = {.io = &cr_files_system, .memory_bytes = 1 << 20};
+    struct cr_api_config config = {.listen = "127.0.0.1:0", .connections_max = 16, .version = ""};
+    socklen_t bytes = sizeof address;
+    assert_int_equal(cr_history_open(path_of("index").text, &world->genesis.id, &options,
+                                     world_head(world)->index, &node.history, &failure),
+                     CR_OK);
+    node.history_builder = cr_history_builder_start(node.history, node.log, node.db);
+    cr_node_backend(&node, &config.backend);
+    assert_int_equal(cr_api_open(&config, &node.api, &failure), CR_OK);
+    const int fd = MHD_get_daemon_info(node.api->daemon, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd;
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &bytes), 0);
+}
+
+static void stop(void)
+{
+    cr_api_close(node.api);
+    cr_history_builder_stop(node.history_builder);
+    cr_history_close(node.history);
+    node.history = NULL;
+}
+
+static void on_result(void *context, const struct cr_ledger_tx_result *result)
+{
+    (void)context;
+    if (!skipping) cr_state_db_put_tx(node.db, result);
+}
+
+static int begin(void **state)
+{
+    static struct cr_node_submitted submitted;
+    const struct cr_mempool_limits limits = {
+        .txs_max = 4, .txs_per_account_max = 4, .bytes_max = 1 << 20};
+    struct cr_ledger_head head;
+    bool rebuilt;
+    (void)state;
+    test_root_make();
+    world = world_new();
+    skipping = false;
+    const struct cr_hash *id = &world->genesis.id;
+    memset(&node, 0, sizeof node);
+    pthread_mutex_init(&node.status_lock, NULL);
+    pthread_mutex_init(&node.submit_lock, NULL);
+    node.genesis = &world->genesis;
+    node.status.started = true;
+    node.submitted = &submitted;
+    node.mempool = cr_mempool_new(&limits);
+    assert_int_equal(cr_log_open(path_of("log").text, id, 0, &node.log, &failure), CR_OK);
+    assert_int_equal(
+        cr_state_db_open(path_of("state").text, id, &node.db, &head, &rebuilt, &failure), CR_OK);
+    assert_int_equal(cr_state_reader_open(node.db, &node.submit_reader), CR_OK);
+    world->host.state = *cr_state_db_writer(node.db);
+    world->host.on_result = on_result;
+    assert_int_equal(cr_state_db_begin(node.db, &failure), CR_OK);
+    cr_ledger_start_genesis(world->ledger);
+    assert_int_equal(cr_state_db_end(node.db, world_head(world), &failure), CR_OK);
+    start();
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    stop();
+    cr_state_reader_close(node.submit_reader);
+    cr_state_db_close(node.db);
+    cr_log_close(node.log);
+    cr_mempool_free(node.mempool);
+    world_close(world);
+    remove_tree(test_root);
+    return 0;
+}
+
+static void log_commit(uint32_t index)
+{
+    static const uint8_t signature[CR_MLDSA44_SIG_BYTES];
+    static uint8_t bytes[CR_HEADER_BYTES_MAX + CR_SIG_BYTES_MAX];
+    static struct cr_header header = {.epoch = 1, .validators_count = 1, .parent_digests = {{{1}}}};
+    struct cr_commit_row row = {.index = index, .txs_count = world->txs_count};
+    header.round = index + 1;
+    header.payload_bytes = world->payload_bytes;
+    header.payload_count = world->txs_count;
+    header.payload_root = cr_hash_of(world->payload, world->payload_bytes);
+    cr_authors_add(&header.parents, 0);
+    size_t count = cr_vertex_encode_head(&header, CR_ALG_MLDSA44, signature, sizeof signature,
+                                         bytes, sizeof bytes);
+    const struct cr_ref ref = {header.round, 0, cr_header_digest(bytes, cr_header_bytes(&header))};
+    assert_int_equal(cr_log_append(node.log, CR_LOG_VERTEX, bytes, count, world->payload,
+                                   world->payload_bytes, &row.position, &failure),
+                     CR_OK);
+    cr_state_db_put_vertex(node.db, index, &ref.digest, &row.position);
+    const struct cr_commit commit = {.index = index,
+                                     .previous = {{index > 1}},
+                                     .epoch = 1,
+                                     .row = CR_ROW_CLASSIC,
+                                     .leader_round = ref.round,
+                                     .leaders_count = 1,
+                                     .leaders = &ref,
+                                     .vertices_count = 1,
+                                     .vertices = &ref};
+    count = cr_commit_record_encode(&(struct cr_commit_record){.scan.sequence = 1}, &commit, bytes,
+                                    sizeof bytes);
+    assert_int_equal(
+        cr_log_append(node.log, CR_LOG_COMMIT, bytes, count, NULL, 0, &row.position, &failure),
+        CR_OK);
+    assert_int_equal(cr_log_sync(node.log, &failure), CR_OK);
+    cr_state_db_put_commit(node.db, &row);
+}
+
+static void execute(void)
+{
+    assert_int_equal(cr_state_db_begin(node.db, &failure), CR_OK);
+    if (!skipping) log_commit((uint32_t)world_head(world)->index + 1);
+    world_commit(world);
+    assert_int_equal(cr_state_db_end(node.db, world_head(world), &failure), CR_OK);
+    pthread_mutex_lock(&node.status_lock);
+    node.status.executed_index = world_head(world)->index;
+    pthread_mutex_unlock(&node.status_lock);
+    if (node.history) cr_history_wake(node.history);
+}
+
+/* NULL deletes the record. */
+static void write_record(const char *key, const char *value)
+{
+    tx_begin(world, 0, 0);
+    if (value) tx_put(world, key, value);
+    if (!value) tx_delete(world, key);
+    tx_end(world);
+    execute();
+}
+
+static void wait_for_index(void)
+{
+    struct cr_history_stats stats = {0};
+    for (uint32_t i = 0; i < 30000 && stats.newest < world_head(world)->index; i++) {
+        usleep(1000);
+        cr_history_stats(node.history, &stats);
+    }
+    assert_int_equal(stats.newest, world_head(world)->index);
+}
+
+/* All commits so far. */
+static struct cr_log_floor next_floor(void)
+{
+    assert_int_equal(cr_log_begin_segment(node.log, &failure), CR_OK);
+    return (struct cr_log_floor){.commit = world_head(world)->index,
+                                 .position = cr_log_end(node.log)};
+}
+
+static void prune(void)
+{
+    const struct cr_log_floor floor = next_floor();
+    if (node.history) wait_for_index();
+    assert_int_equal(cr_log_prune(node.log, &floor, &failure), CR_OK);
+    skipping = false;
+}
+
+/* The floor rises to this one just before the next read of the log. */
+static const struct cr_log_floor *_Atomic rising;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of the linker */
+__typeof__(cr_log_read) __real_cr_log_read, __wrap_cr_log_read;
+enum cr_err __wrap_cr_log_read(struct cr_log *log, const struct cr_log_position *position,
+                               enum cr_log_kind *kind, uint8_t *buffer, size_t buffer_bytes,
+                               size_t *count)
+{
+    struct cr_store_failure why;
+    const struct cr_log_floor *floor = atomic_exchange(&rising, NULL);
+    if (floor) CR_ASSERT(cr_log_prune(log, floor, &why) == CR_OK);
+    return __real_cr_log_read(log, position, kind, buffer, buffer_bytes, count);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+/* ---- the client ---- */
+
+/* Returns the body of the answer. */
+static const char *call(const char *path, const void *body, size_t count)
+{
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    wait_for_index();
+    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
+    dprintf(
+        fd,
+        "%s %s HTTP/1.0\r\nContent-Type: application/octet-stream\r\nContent-Length: %zu\r\n\r\n",
+        body ? "POST" : "GET", path, count);
+    if (body) assert_int_equal(send(fd, body, count, MSG_NOSIGNAL), count);
+    memset(answer, 0, sizeof answer);
+    assert_true(recv(fd, answer, sizeof answer - 1, MSG_WAITALL) > 0);
+    close(fd);
+    for (char *at = answer; *at != 0; at++)
+        if (*at == '"') *at = '\'';
+    return strstr(answer, "\r\n\r\n") + 4;
+}
+
+static void has(const char *part)
+{
+    if (!strstr(answer, part)) fail_msg("no %s in %s", part, answer);
+}
+
+static void has_no(const char *part)
+{
+    if (strstr(answer, part)) fail_msg("%s in %s", part, answer);
+}
+
+static void get(const char *path, const char *part)
+{
+    call(path, NULL, 0);
+    has(part);
+}
+
+static const char *with_id(const char *before, struct cr_hash id, const char *after)
+{
+    static char path[256];
+    char hex[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(id.bytes, CR_HASH_BYTES, hex);
+    snprintf(path, sizeof path, "%s%s%s", before, hex, after);
+    return path;
+}
+
+#define PRUNED "'status':410"
+
+struct payment {
+    struct cr_hash id;
+    uint32_t count;
+    uint8_t framed[4096];
+};
+
+static struct payment sign_payment(uint64_t valid_until_commit)
+{
+    struct cr_tx fields = tx_fields(world, 0, 0);
+    fields.valid_until_commit = valid_until_commit;
+    tx_begin_with(world, test_key(0).alg, &fields);
+    tx_transfer(world, 1, 5);
+    struct payment payment = {.id = tx_end(world)};
+    payment.count = world->payload_bytes;
+    memcpy(payment.framed, world->payload, payment.count);
+    world_forget_commit(world);
+    return payment;
+}
+
+static void order(const struct payment *payment)
+{
+    tx_raw(world, payment->framed + 4, payment->count - 4);
+    execute();
+}
+
+static void submit(const struct payment *payment, const char *part)
+{
+    call("/v1/transactions", payment->framed, payment->count);
+    has(part);
+}
+
+/* ---- tests ---- */
+
+/* A payment is executed in a commit that the node skips, and a faulty validator orders it again. */
+static void a_forgotten_payment_is_never_expired(void **state)
+{
+    static const char unknown[] =
+        "'state':'unknown','result':'pruned','first_commit':4,'outcome':'unknown'";
+    const struct payment paid = sign_payment(2), unpaid = sign_payment(3), known = sign_payment(2);
+    (void)state;
+    order(&known);
+    stop();
+    skipping = true;
+    order(&paid);
+    execute();
+    prune();
+    start();
+    submit(&paid, unknown);
+    submit(&unpaid, "'result':'expired','outcome':'definite'");
+    submit(&known, "'state':'final'");
+    get(with_id("/v1/transactions/", paid.id, ""), "'outcome':'unknown'");
+    order(&paid);
+    order(&unpaid);
+    submit(&paid, unknown);
+    get(with_id("/v1/transactions/", paid.id, ""), PRUNED);
+    has("'outcome':'unknown'");
+    get(with_id("/v1/transactions/", unpaid.id, ""), "'state':'expired'");
+    assert_int_equal(call("/v1/transactions/query", &paid.id, CR_HASH_BYTES)[0], 0);
+    assert_int_equal(call("/v1/transactions/query", &unpaid.id, CR_HASH_BYTES)[0], 2);
+}
+
+static void write_old_records(void)
+{
+    write_record("deleted", "1");
+    write_record("kept", "2");
+    write_record("changed", "3");
+}
+
+/* The floor is 4, and "changed" was written again in commit 5. */
+static void check_records(void)
+{
+    const struct cr_hash account = test_account(0);
+    for (uint32_t i = 0; i < 2; i++) {
+        get(i == 0 ? "/v1/state" : with_id("/v1/state?owner=", account, ""), "'kept','value':'2'");
+        has("'changed','value':'5'");
+        has_no("deleted");
+    }
+    get("/v1/state?cursor=3...", PRUNED);
+    get("/v1/state/kept?at=4", "'value':'2'");
+    get("/v1/state/kept?at=3", PRUNED);
+    get("/v1/state/changed?at=4", PRUNED);
+    get("/v1/state/deleted?at=5", "no-such-key");
+    get("/v1/history/kept", "[{'version':2,'value':'2'");
+    get("/v1/history/changed", "[{'version':5,'value':'5'");
+    has("}],'first_commit':5}");
+    has_no("'version':3");
+    get("/v1/history/changed?cursor=3", PRUNED);
+    get("/v1/history/deleted", PRUNED);
+    get(with_id("/v1/accounts/", account, "/transactions"), "5,'position':0}],'first_commit':5}");
+    get(with_id("/v1/accounts/", account, "/transactions?cursor=4.0"), PRUNED);
+    get("/v1/commits", "[{'index':5,");
+    get("/v1/commits?from=4", PRUNED);
+    has("'first_commit':5");
+}
+
+static void records_outlive_their_commits(void **state)
+{
+    (void)state;
+    write_old_records();
+    write_record("deleted", NULL);
+    prune();
+    write_record("changed", "5");
+    check_records();
+    get("/v1/state?cursor=4...", "{'key':'changed','version':3,'pruned':true}");
+}
+
+/* The old index has a record that was deleted in a skipped commit. */
+static void the_index_is_made_from_the_state(void **state)
+{
+    (void)state;
+    write_old_records();
+    wait_for_index();
+    stop();
+    skipping = true;
+    write_record("deleted", NULL);
+    prune();
+    write_record("changed", "5");
+    for (uint32_t i = 0; i < 2; i++) {
+        start();
+        check_records();
+        get("/v1/state?cursor=4...", PRUNED); /* "changed" would be missing */
+        if (i == 0) stop();
+    }
+}
+
+static void the_floor_rises_during_a_read(void **state)
+{
+    static const char *const paths[] = {"/v1/commits?from=1", "/v1/state/a?at=3", "/v1/history/a"};
+    static struct cr_log_floor floor;
+    (void)state;
+    for (uint32_t i = 0; i < CR_COUNT_OF(paths); i++) {
+        write_record("a", "old");
+        write_record("a", NULL);
+        wait_for_index();
+        floor = next_floor();
+        rising = &floor;
+        get(paths[i], PRUNED);
+        assert_null(rising);
+    }
+    stop();
+    write_record("b", "pruned while the index reads it");
+    floor = next_floor();
+    rising = &floor;
+    start();
+    get("/v1/state", "[{'key':'b'");
+}
+
+static void the_status_needs_no_row(void **state)
+{
+    (void)state;
+    stop();
+    skipping = world->closing = true;
+    execute();
+    prune();
+    start();
+    get("/v1/node/status", with_id("'commit_digest':'", world_head(world)->commit_digest, "'"));
+    has("'first_commit':2");
+    get("/v1/commits", "{'commits':[]}");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_forgotten_payment_is_never_expired, begin, end),
+        cmocka_unit_test_setup_teardown(records_outlive_their_commits, begin, end),
+        cmocka_unit_test_setup_teardown(the_index_is_made_from_the_state, begin, end),
+        cmocka_unit_test_setup_teardown(the_floor_rises_during_a_read, begin, end),
+        cmocka_unit_test_setup_teardown(the_status_needs_no_row, begin, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -393,7 +393,13 @@ static enum cr_err copy_entries(struct copy *copy)
     return err;
 }
 
-/* CR_ERR_NOT_FOUND: there is no saved state. CR_ERR_BUSY: it has changed meanwhile. */
+static uint64_t newest_save(const struct cr_backup *saves)
+{
+    return strtoull(saves->files[saves->files_count - 1].name + strlen("state/"), NULL, 16);
+}
+
+/* CR_ERR_NOT_FOUND: there is no saved state that the log continues. CR_ERR_BUSY: it has changed
+ * meanwhile. */
 static enum cr_err try_state(struct copy *copy)
 {
     struct cr_backup saves = {0}, runs = {0}, saves_after = {0}, runs_after = {0};
@@ -410,6 +416,7 @@ static enum cr_err try_state(struct copy *copy)
         (err == CR_OK && !none &&
          (!are_equal(&saves, &saves_after) || !are_equal(&runs, &runs_after))))
         err = CR_ERR_BUSY;
+    if (err == CR_OK && !none && newest_save(&saves) < copy->floor.commit) err = CR_ERR_NOT_FOUND;
     cr_backup_free(&saves);
     cr_backup_free(&runs);
     cr_backup_free(&saves_after);

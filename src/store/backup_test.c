@@ -377,7 +377,8 @@ static void a_log_is_pruned_during_its_backup(void **state)
         remove_tree(path_of("new").text);
         remove_tree(path_of("backup/chunks").text);
     }
-    put_file("data/state/condemned", "");
+    next_floor.commit++; /* above the save: the node has lost its state, and fetches one */
+    assert_int_equal(cr_log_prune(pruned_log, &next_floor, &failure), CR_OK);
     assert_int_equal(create(&none, &backup, &new_bytes), CR_ERR_NOT_FOUND);
     cr_backup_free(&backup);
     cr_log_close(pruned_log);

@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: commands do the right thing at a node that has no old commits, and nobody is told to pay twice.
+# Method: three archives, and node 2, which begins again with a snapshot after a transaction has run out.
+. "$(dirname "$0")/lib.sh"
+idle_ms=20
+export CRETO_STORAGE_SNAPSHOT_SECONDS=1
+must 'four nodes come up' eval 'CRETO_STORAGE_ARCHIVE=true up 4 --protocol draft --epoch-rounds 60'
+last=$(($(commit_of 0) + 150))
+pay() { # pay FOLDER NODE...: always the same transaction
+    "$creto" tx submit - --key "$home/client.key" --id "$(printf %032d 1)" --valid-until $last \
+        --pending "$home/$1" --api "$(urls "${@:2}")" <<<'{"op":"put","key":"old","value":"paid"}' 2>&1
+    echo "code $?"
+}
+must 'a transaction is final' contains "$(pay first 0)" 'code 0'
+snapshots_after() { # only a state that changes gets them
+    put 0 new x >/dev/null
+    for file in "$home"/node{0,1,3}/data/state/*.snapshot; do
+        [ -e "$file" ] && [ $((16#$(basename "$file" .snapshot))) -gt "$1" ] || return
+    done
+}
+must 'all snapshots are later than its last commit' wait_until 60 snapshots_after $last
+localnet kill 2
+rm -r "$home/node2/data" "$home/node2/keys/guard"
+must 'a node with a new disk comes back' eval 'localnet restart 2; wait_until 40 is_ready 2'
+first=$(field 2 .first_commit)
+must 'its history begins later' test "$first" -gt $((last + 1))
+check 'the metric says so' equal "$(metric 2 creto_first_commit)" "$first"
+
+text=$(pay second 2)
+check 'there the outcome is unknown' contains "$text" 'code 5'
+check 'an archive would know it' contains "$text" 'name an archive node'
+check 'the transaction is kept' contains "$("$creto" tx pending --pending "$home/second")" '"old"'
+check 'the next node knows it' contains "$(pay second 2 0)" 'final'
+
+ask() { "$creto" "$@" --api "$(url 2)" 2>&1; echo "code $?"; }
+lists_it() { [[ $(ask list) = *'"old"  "paid"'* ]]; }
+check 'lists have the old record' wait_until 20 lists_it
+check 'a history says where it begins' contains "$(ask history old)" "begins with commit $first"
+check 'old commits are gone' contains "$(ask commits --from 1)" 'code 5'
+check 'but not at the next node' eval '"$creto" commits --from 1 --api "$(urls 2 0)" >/dev/null'
+check 'the newest commits are those that it has' contains "$(ask commits --limit 1000)" 'code 0'
+check 'it proves the old record' eval 'get 2 /v1/proofs/old | jq -e .entry >/dev/null'
+check 'its log is compared with a whole one' contains \
+    "$("$creto" forensics "$home/node0" "$home/node2" --genesis "$home/genesis.json")" 'no commit differs'
+
+must 'it is saved' "$creto" backup create "$home/backup" --home "$home/node2"
+check 'the backup is good' "$creto" backup verify "$home/backup"
+localnet kill 2
+rm -r "$home/node2/data" "$home/node2/keys/guard"
+must 'it is restored' "$creto" backup restore "$home/backup" --home "$home/node2"
+check 'and checked' eval '"$creto" config check --home "$home/node2" >/dev/null'
+must 'it comes back' eval 'localnet restart 2; wait_until 40 is_ready 2'
+check 'with the same history' equal "$(field 2 .first_commit)" "$first"
+check 'and the same list' wait_until 20 lists_it

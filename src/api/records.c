@@ -125,10 +125,11 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
         if (version.commit > 0 && !version.deleted) {
             json_t *item = record_json(search, &list->key, &version);
             /* Replaced since the first page. With a 410, a long list might never end. */
-            if (!item && version.commit <= search->floor)
+            if (!item && version.commit <= search->floor) {
                 item = json_pack("{s:o, s:I, s:b}", "key",
                                  cr_json_bytes(list->key.bytes, list->key.count), "version",
                                  (json_int_t)version.commit, "pruned", true);
+            }
             if (!item) return CR_ERR_UNAVAILABLE;
             more = cr_search_add(search, records, item);
         }

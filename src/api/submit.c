@@ -128,10 +128,13 @@ static json_t *describe(const struct cr_request *request, const struct cr_submit
     else if (submitted->answer == CR_SUBMIT_UNAVAILABLE)
         json_object_set_new(json, "result", json_string("unavailable"));
     else if (submitted->answer == CR_SUBMIT_PRUNED)
-        json_object_update_new(json, json_pack("{s:s, s:I}", "result", "pruned", "first_commit",
-                                               (json_int_t)cr_request_floor(request) + 1));
+        json_object_set_new(json, "result", json_string("pruned"));
     else if (wait->done)
         json_object_set_new(json, "result", json_string(cr_result_label(wait->result)));
+    if (submitted->answer == CR_SUBMIT_PRUNED) {
+        const uint64_t first = cr_request_floor(request) + 1;
+        json_object_set_new(json, "first_commit", json_integer((json_int_t)first));
+    }
     json_object_set_new(json, "outcome", json_string(outcome_of(submitted)));
     if (wait->done && wait->commit_index > 0) {
         json_object_set_new(json, "commit_index", json_integer((json_int_t)wait->commit_index));

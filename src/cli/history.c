@@ -46,11 +46,12 @@ static int print_pages(struct cr_query *query, const char *path, const char *lis
         }
         (void)snprintf(next, sizeof next, "%s", cr_client_text(answer, "next"));
         const uint64_t first = cr_client_number(answer, "first_commit");
-        if (next[0] == 0 && first > 1)
+        if (next[0] == 0 && first > 1) {
             fprintf(stderr,
                     "creto: the history of this node begins with commit %" PRIu64
                     "; an archive node may have more\n",
                     first);
+        }
         json_decref(answer);
     } while (next[0] != 0 && left > 0);
     return CR_EXIT_OK;

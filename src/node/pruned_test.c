@@ -182,7 +182,7 @@ static void prune(void)
 /* The floor rises to this one just before the next read of the log. */
 static const struct cr_log_floor *_Atomic rising;
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of the linker */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
 __typeof__(cr_log_read) __real_cr_log_read, __wrap_cr_log_read;
 enum cr_err __wrap_cr_log_read(struct cr_log *log, const struct cr_log_position *position,
                                enum cr_log_kind *kind, uint8_t *buffer, size_t buffer_bytes,
@@ -193,7 +193,7 @@ enum cr_err __wrap_cr_log_read(struct cr_log *log, const struct cr_log_position 
     if (floor) CR_ASSERT(cr_log_prune(log, floor, &why) == CR_OK);
     return __real_cr_log_read(log, position, kind, buffer, buffer_bytes, count);
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
 
 /* ---- the client ---- */
 

@@ -18,12 +18,12 @@ bool cr_epoch_vote_valid(const struct cr_hash *origin, const struct cr_public_ke
 struct cr_epoch_proof {
     struct cr_epoch_cert cert; /* votes: a view of the bytes below */
     uint32_t protocol;         /* of the epoch that the certificate begins */
-    uint32_t count;            /* of its seats */
+    uint32_t count;            /* number of seats */
     uint64_t stake[CR_VALIDATORS_MAX];
     struct cr_genesis_validator
         added[CR_VALIDATORS_MAX]; /* by seat; only validators that are not in the genesis */
     uint8_t bytes[CR_EPOCH_CERT_BYTES_MAX];
-    char text[160]; /* why it could not be read */
+    char text[160]; /* why the proof could not be read */
 };
 
 /* The validators of the last proven epoch. About 700 KiB. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Certificates as a light client gets them: files, verified from the genesis on, whole and forged.
- * Four validators of the genesis and one that is added with epoch 3; real keys. */
+/* Tests certificate files, intact and forged, verified from the genesis on as a light client does.
+ * Uses real keys: four genesis validators, and a fifth that joins in epoch 3. */
 #include "base/unit.h"
 
 #include <stdio.h>
@@ -18,8 +18,7 @@ static struct cr_epoch_chain chain;
 static struct cr_epoch_proof proof;
 static json_t *files[LAST_EPOCH + 1]; /* by epoch, from 2 on */
 
-/* Who has which stake in an epoch: the fifth comes with the third, the first has gone in the
- * fifth. */
+/* Seat 4 joins in epoch 3, and seat 0 is removed in epoch 5. */
 static uint64_t stake_in(uint64_t epoch, uint32_t seat)
 {
     if (seat == 4) return epoch >= 3 ? 1 : 0;
@@ -83,7 +82,7 @@ static struct cr_epoch epoch_of(uint64_t number)
     return epoch;
 }
 
-/* Signed by all of the epoch before but one. */
+/* A certificate signed by all but one of the previous epoch's validators. */
 static json_t *make_file(uint64_t number)
 {
     const struct cr_epoch epoch = epoch_of(number);
@@ -134,14 +133,13 @@ static int end(void **state)
     return 0;
 }
 
-/* What is wrong; NULL: it is proved. */
+/* Returns why the certificate was refused, or NULL if it was accepted. */
 static const char *add(const json_t *file)
 {
     if (!cr_epoch_proof_from_json(file, genesis.validators_count, &proof)) return proof.text;
     return cr_epoch_chain_add(&chain, &proof) ? NULL : chain.text;
 }
 
-/* Proved up to this epoch. */
 static void prove_up_to(uint64_t last)
 {
     cr_epoch_chain_begin(&chain, &genesis);
@@ -157,7 +155,7 @@ static void expect_refused(uint64_t after, json_t *file, const char *text)
     assert_non_null(why);
     if (!strstr(why, text)) fail_msg("'%s' does not say '%s'", why, text);
     assert_int_equal(chain.epoch, after);
-    assert_null(after < LAST_EPOCH ? add(files[after + 1]) : NULL); /* it is as it was */
+    assert_null(after < LAST_EPOCH ? add(files[after + 1]) : NULL); /* the chain is unchanged */
 }
 
 static json_t *copy_of(uint64_t epoch)
@@ -209,7 +207,7 @@ static void invalid_votes_are_refused(void **state)
     file = make_file(3);
     genesis.id.bytes[0] ^= 1;
     expect_refused(2, file, "it is of another chain, or forged");
-    /* Of somebody who comes with this epoch only, of somebody who has gone. */
+    /* Votes of a validator that only joins in this epoch, and of a removed validator. */
     file = copy_of(3);
     json_array_append_new(json_object_get(file, "votes"), vote_of(4, 4, &epoch));
     expect_refused(2, file, "seat 4 has signed it and has no voice in epoch 2");
@@ -219,7 +217,7 @@ static void invalid_votes_are_refused(void **state)
     json_array_insert_new(json_object_get(file, "votes"), 0, vote_of(0, 0, &next));
     assert_non_null(strstr(add(file), "seat 0 has signed it and has no voice"));
     json_decref(file);
-    /* What is said is not what was signed. */
+    /* Fields that were changed after signing. */
     file = copy_of(3);
     json_object_set_new(file, "commit_index", json_integer(31));
     expect_refused(2, file, "does not verify");
@@ -229,7 +227,7 @@ static void invalid_votes_are_refused(void **state)
 static void less_than_a_quorum_is_refused(void **state)
 {
     (void)state;
-    json_t *file = copy_of(3); /* 1 2 3 of four: a quorum */
+    json_t *file = copy_of(3); /* seats 1, 2 and 3 of four: a quorum */
     json_array_remove(json_object_get(file, "votes"), 1);
     expect_refused(2, file, "stake 2 of epoch 2 has signed it, a quorum is 3");
     file = copy_of(3);
@@ -239,7 +237,7 @@ static void less_than_a_quorum_is_refused(void **state)
     file = copy_of(3);
     json_array_clear(json_object_get(file, "votes"));
     expect_refused(2, file, "stake 0 of epoch 2");
-    file = copy_of(5); /* 4 of five, and then 3 */
+    file = copy_of(5); /* four votes of five, then three */
     json_array_remove(json_object_get(file, "votes"), 3);
     expect_refused(4, file, "a quorum is 4");
 }
@@ -267,7 +265,7 @@ static void changed_tables_of_validators_are_refused(void **state)
     file = copy_of(3);
     json_object_set_new(file, "validators_hash", hex(genesis.id.bytes, CR_HASH_BYTES));
     expect_refused(2, file, "does not verify");
-    file = copy_of(4); /* another key for a seat that is proved is nothing but a word */
+    file = copy_of(4); /* a different key for a proven seat is ignored */
     table = json_object_get(file, "validators");
     json_object_set_new(json_array_get(table, 4), "consensus_key",
                         hex(everybody[0].consensus_key.bytes, CR_MLDSA65_KEY_BYTES));

@@ -104,8 +104,7 @@ static bool take_table(const struct parse *parse, const json_t *json)
     return true;
 }
 
-/* Writes the votes in their encoded form. Its decoder then checks them, so the rules are written
- * once. */
+/* Encodes the votes so that the wire decoder checks them and its rules are not repeated here. */
 static bool take_votes(const struct parse *parse, const json_t *json, struct cr_writer *writer)
 {
     uint32_t count = 0;

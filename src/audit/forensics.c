@@ -8,7 +8,7 @@
 #include "wire/commit_record.h"
 
 enum {
-    PAIRS_OF_ONE = 32, /* checked for each author: some may have invalid signatures */
+    PAIRS_OF_ONE = 32, /* pairs checked per author: some may have invalid signatures */
     PAIRS_MAX = PAIRS_OF_ONE * CR_VALIDATORS_MAX,
     VOTE_ROUND = 0, /* marks a vote on an epoch: no vertex has this round */
     LONE_VOTE_BYTES = CR_EPOCH_CERT_HEAD_BYTES + CR_EPOCH_VOTE_BYTES,
@@ -18,9 +18,9 @@ enum {
 struct slot {
     uint64_t epoch;
     uint32_t round;
-    uint32_t author;       /* + 1; 0: free */
+    uint32_t author;       /* seat + 1; 0: the slot is free */
     struct cr_hash digest; /* of the vertex; of a vote: the origin */
-    uint32_t pair;         /* index + 1 of the pair, if there is a second one; else 0 */
+    uint32_t pair;         /* index + 1 of the conflicting pair; 0: no conflict */
 };
 
 struct pair {
@@ -206,7 +206,7 @@ static void compare_commits(const struct search *search, struct cr_finding *out)
     for (uint64_t i = cr_max(a->first, b->first); i < both; i++) {
         const struct known_commit *in_a = &a->list[i - a->first], *in_b = &b->list[i - b->first];
         if (cr_hash_is_zero(&in_a->digest) || cr_hash_is_zero(&in_b->digest)) continue;
-        /* If only one of them has ended an epoch, the stakes of the last common epoch count. */
+        /* If only one node has ended an epoch, the stakes of the last common epoch count. */
         if (in_a->epoch == in_b->epoch) out->epoch = in_a->epoch;
         if (!cr_hash_equal(&in_a->digest, &in_b->digest)) {
             out->conflict = i;

@@ -14,7 +14,7 @@ enum { N = 4, ADDED = 4, ROUNDS = 6, FORK = 3, NOBODY = 1000 };
 
 static struct cr_genesis genesis;
 static struct cr_roster roster;
-static struct cr_secret_key *keys[N + 1]; /* the last one is of who is added */
+static struct cr_secret_key *keys[N + 1]; /* the last key is the added validator's */
 static struct cr_epoch_proof proof;
 static struct cr_finding finding;
 static struct cr_store_failure failure;
@@ -48,7 +48,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* The vertex of an author in a round, as `copy`; signed by `signer`, or by nobody. */
+/* Appends variant `copy` of an author's vertex, signed by `signer` or left unsigned. */
 static struct cr_ref append_vertex(struct cr_log *log, uint32_t round, uint32_t author,
                                    uint32_t copy, uint32_t signer)
 {
@@ -105,7 +105,7 @@ static void append_commit(struct cr_log *log, uint64_t index, struct cr_hash *pr
     *previous = cr_commit_digest(&commit);
 }
 
-/* A log in which authors of `liars` show copy `copy` in round FORK; `signers` shifts who signs. */
+/* Writes a log in which the authors in the bit mask `liars` use variant `copy` in round FORK. */
 static void write_log(const char *name, uint32_t copy, uint32_t liars, uint32_t rounds)
 {
     struct cr_log *log;
@@ -185,8 +185,8 @@ static void sign_vote(const struct cr_hash *origin, uint32_t seat, uint32_t sign
     memcpy(out + 2, signature, CR_MLDSA65_SIG_BYTES);
 }
 
-/* The certificate of epoch 2, in which the added one has as much stake as the others; signed by
- * three of four. */
+/* The certificate of epoch 2, in which the added validator has as much stake as the others; signed
+ * by three of four. */
 static void prove_epoch_2(void)
 {
     struct cr_genesis_validator table[N + 1];
@@ -266,15 +266,15 @@ static void added_validators_are_named_once_a_certificate_proves_them(void **sta
     assert_int_equal(finding.culprits_count, 2);
     assert_int_equal(finding.unverified, 0);
     assert_int_equal(finding.culprits[1].author, ADDED);
-    assert_int_equal(finding.epoch, 1); /* of the commit that differs: there it had no stake yet */
+    assert_int_equal(finding.epoch, 1); /* the epoch of the fork, before it had stake */
     assert_int_equal(finding.guilty_stake, 10);
     assert_int_equal(finding.total_stake, 40);
 }
 
 /* ---- votes ---- */
 
-/* A file of epochs gets the votes of some seats for end `end` of epoch `number` - 1: a certificate,
- * or a single one that was kept. That of seat 3 may be somebody else's doing. */
+/* Writes the votes of `seats` for ending `end` of epoch `number` - 1 to an epochs file, as a
+ * certificate or as a single stored vote. With `forged`, seat 0 signs the vote of seat 3. */
 static void write_votes(const char *name, uint64_t number, uint8_t end, uint32_t seats, bool forged)
 {
     static uint8_t votes[(N + 1) * CR_EPOCH_VOTE_BYTES], bytes[CR_EPOCH_CERT_BYTES_MAX];
@@ -315,7 +315,7 @@ static void voters_for_two_ends_of_an_epoch_are_named(void **state)
     assert_int_equal(finding.culprits_count, 0);
     write_votes("b-epochs", 5, 2, 0xe, false);
     write_votes("a-epochs", 6, 3, 0x1, false);
-    write_votes("a-epochs", 5, 3, 0x4, false); /* a third end: guilty once */
+    write_votes("a-epochs", 5, 3, 0x4, false); /* a third ending: still named only once */
     assert_int_equal(compare(), CR_OK);
     assert_int_equal(finding.unverified, 0);
     assert_int_equal(finding.vertices, N * ROUNDS);
@@ -371,7 +371,7 @@ static void forged_vertices_accuse_nobody(void **state)
     write_log("a", 1, 0x2, ROUNDS);
     write_log("b", 2, 0x2, ROUNDS);
     assert_int_equal(cr_log_open(path_of("b").text, &genesis.id, 0, &log, &failure), CR_OK);
-    append_vertex(log, 4, 3, 7, 0); /* in the name of 3, signed by another */
+    append_vertex(log, 4, 3, 7, 0); /* author 3, but signed by validator 0 */
     assert_int_equal(cr_log_sync(log, &failure), CR_OK);
     cr_log_close(log);
     assert_int_equal(compare(), CR_OK);

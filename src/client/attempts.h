@@ -12,7 +12,7 @@ struct cr_attempts;
 struct cr_attempt {
     uint32_t node;          /* index in the list of URLs */
     enum cr_err err;        /* of cr_http_call */
-    int status;             /* of HTTP; 0: no answer */
+    int status;             /* HTTP status; 0: no answer */
     json_t *answer;         /* owned by the caller; NULL: no JSON */
     uint32_t retry_after_s; /* 0: the node gives none */
     char text[256];         /* why there is no answer */

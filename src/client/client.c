@@ -8,7 +8,7 @@
 #include "client/attempts.h"
 #include "os/clock.h"
 
-#define SLOW_US UINT64_C(1000000) /* without an answer for so long, the next node is asked, too */
+#define SLOW_US UINT64_C(1000000) /* after this long, the next node is asked too */
 
 __attribute__((format(printf, 3, 4))) static enum cr_err
 fail(struct cr_client_failure *failure, enum cr_err err, const char *format, ...)
@@ -16,7 +16,7 @@ fail(struct cr_client_failure *failure, enum cr_err err, const char *format, ...
     va_list list;
     va_start(list, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
-    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* a cut text still helps */
+    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
     va_end(list);
     return err;
 }
@@ -33,7 +33,7 @@ uint64_t cr_client_number(const json_t *object, const char *name)
     return number < 0 ? 0 : (uint64_t)number;
 }
 
-/* Whether an answer is useful. Another one is returned only if no node has a useful answer. */
+/* Whether an answer is useful. Any other answer is returned only if no node has a useful answer. */
 typedef bool is_useful(const json_t *answer);
 
 /* Whether another node may have a better answer: this one is overloaded, behind or starting, or

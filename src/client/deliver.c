@@ -9,8 +9,8 @@
 
 #define SECOND_US UINT64_C(1000000)
 enum {
-    SLOW_US = 2 * 1000 * 1000, /* without a result for so long, the next node gets it, too */
-    WAIT_SECONDS_MAX = 60,     /* as nodes do (docs/api.md) */
+    SLOW_US = 2 * 1000 * 1000, /* after this long, the next node is tried too */
+    WAIT_SECONDS_MAX = 60,     /* the limit that nodes apply (docs/api.md) */
 };
 
 /* ---- what an answer means ---- */
@@ -24,7 +24,7 @@ static json_t *item_of(json_t *answer)
 
 static const char problem[] = "urn:creto:problem:";
 
-/* The name of the result: the member of an item, or the end of the type of a problem. */
+/* The name of the result: an item's "result" member, or the suffix of a problem's "type". */
 static const char *result_of(const json_t *item)
 {
     const char *result = cr_client_text(item, "result"), *type = cr_client_text(item, "type");
@@ -70,12 +70,13 @@ struct sending {
     struct cr_attempts *attempts;
     uint32_t turn;     /* the node that was tried last */
     uint32_t busy;     /* number of running attempts */
-    uint64_t begun_us; /* the last attempt */
+    uint64_t begun_us; /* start of the last attempt */
     bool may_be_somewhere;
     struct node nodes[CR_VALIDATORS_MAX];
 };
 
-/* Finds the next node in turn that may be tried now. False: *wake_us is lowered to when one may. */
+/* Finds the next node, round robin, that may be tried now. False: there is none, and *wake_us is
+ * lowered to the earliest retry time. */
 static bool find_node(const struct sending *s, uint64_t now_us, uint32_t *chosen, uint64_t *wake_us)
 {
     const uint32_t count = s->order->urls->count;
@@ -186,7 +187,7 @@ static bool take_answer(struct sending *s, struct cr_attempt *attempt)
     node->pruned = strcmp(result_of(item), "pruned") == 0;
     if (node->pruned) s->may_be_somewhere = true;
     node->away = attempt->status == 0 && attempt->err == CR_ERR_UNAVAILABLE;
-    /* The node may have it, too, if the connection broke or if a proxy answered. */
+    /* The node may also have the transaction if the connection broke or if a proxy answered. */
     if (delivery == CR_DELIVERY_RECEIVED || (!node->away && !is_of_node(item)))
         s->may_be_somewhere = true;
     s->end->delivery = delivery;

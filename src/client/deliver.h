@@ -34,10 +34,9 @@ struct cr_delivery_order {
 };
 
 struct cr_delivery_end {
-    enum cr_delivery
-        delivery;   /* REFUSED: by every node, and nobody has it. OPEN: not known in time */
-    json_t *item;   /* owned by the caller: the last answer; NULL: none */
-    char text[256]; /* of OPEN: why the last attempt has failed; may be empty */
+    enum cr_delivery delivery; /* REFUSED: all nodes refuse it and none has it. OPEN: timed out */
+    json_t *item;              /* owned by the caller: the last answer; NULL: none */
+    char text[256];            /* of OPEN: why the last attempt has failed; may be empty */
 };
 void cr_deliver(const struct cr_delivery_order *order, struct cr_delivery_end *out);
 

@@ -29,12 +29,12 @@ static const struct meaning meanings[] = {
     {200, "{\"state\":\"unknown\",\"result\":\"unknown-account\"}", CR_DELIVERY_REFUSED},
     {401, "{\"type\":\"urn:creto:problem:bad-signature\"}", CR_DELIVERY_REFUSED},
     {200, "{\"state\":\"unknown\",\"result\":\"overloaded\"}", CR_DELIVERY_OPEN},
-    /* as version 0.1.0 says it */
+    /* answers of version 0.1.0 */
     {200, "{\"state\":\"rejected\",\"result\":\"overloaded\",\"outcome\":\"definite\"}",
      CR_DELIVERY_OPEN},
     {200, "{\"state\":\"rejected\",\"result\":\"unavailable\",\"outcome\":\"definite\"}",
      CR_DELIVERY_OPEN},
-    /* not from a node: proxies, and what stands on the wrong port */
+    /* not from a node: a proxy, or another service on that port */
     {503, "{\"state\":\"final\"}", CR_DELIVERY_OPEN},
     {404, "{}", CR_DELIVERY_OPEN},
     {200, "{}", CR_DELIVERY_OPEN},
@@ -54,7 +54,7 @@ static void only_final_answers_end_the_delivery(void **state)
     assert_int_equal(cr_delivery_judge(200, NULL), CR_DELIVERY_OPEN); /* no JSON */
 }
 
-/* ---- nodes that answer as they are told ---- */
+/* ---- scripted nodes ---- */
 
 enum { NODES = 3, STEPS = 4 };
 #define LISTED(item)    "{\"results\":[" item "]}"
@@ -66,15 +66,15 @@ enum { NODES = 3, STEPS = 4 };
 
 enum { SILENT = -1, GONE = -2 };
 
-/* Status 0: the connection is cut; SILENT: it stays open without an answer; GONE, of the first
- * step: nobody listens. */
+/* Special statuses: 0 closes the connection, SILENT keeps it open without answering, and GONE
+ * (first step only) means that nothing listens on the port. */
 struct step {
     int status;
     const char *body;
 };
 
 struct script {
-    struct step steps[STEPS]; /* answers to POST, in turn; the last one again and again */
+    struct step steps[STEPS]; /* answers to POST, in order; the last one repeats */
     struct step lookup;       /* answer to GET */
     int fd;
     uint16_t port;
@@ -98,7 +98,7 @@ static void answer(struct script *script, int fd)
         atomic_fetch_add(&script->lookups, 1);
         step = &script->lookup;
     }
-    if (step->status == SILENT) return; /* and the descriptor stays open */
+    if (step->status == SILENT) return; /* leaves the connection open */
     if (step->status > 0) {
         const int count = snprintf(
             head, sizeof head, "HTTP/1.1 %d X\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n",

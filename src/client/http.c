@@ -101,7 +101,7 @@ static bool header_is(const char *line, size_t count, const char *name, const ch
     return true;
 }
 
-/* A number of seconds, or a date, which no node sends. */
+/* Parses Retry-After as seconds. HTTP also allows a date, but nodes never send one. */
 static uint32_t parse_seconds(const char *value, size_t count)
 {
     uint32_t seconds = 0;
@@ -182,8 +182,7 @@ enum cr_err cr_http_parse(const uint8_t *bytes, size_t count, struct cr_http_ans
     return CR_OK;
 }
 
-/* Hexadecimal digits, perhaps an extension, and the end of the line. Returns what the line
- * takes. */
+/* Parses a chunk-size line: hexadecimal digits, an optional extension and CRLF. */
 static enum cr_err chunk_line(const uint8_t *at, size_t left, size_t *line_bytes, size_t *size)
 {
     const uint8_t *end = memmem(at, left, "\r\n", 2);
@@ -216,7 +215,7 @@ static enum cr_err walk_chunks(uint8_t *body, size_t count, bool joins, size_t *
         const enum cr_err err = chunk_line(body + at, count - at, &line_bytes, &size);
         if (err != CR_OK) return err;
         at += line_bytes;
-        if (at + size > CR_HTTP_BODY_BYTES_MAX) return CR_ERR_TOO_BIG; /* all of them together */
+        if (at + size > CR_HTTP_BODY_BYTES_MAX) return CR_ERR_TOO_BIG; /* total of all chunks */
         if (size == 0) break;
         if (count - at < size + 2) return CR_ERR_TRUNCATED;
         if (memcmp(body + at + size, "\r\n", 2) != 0) return CR_ERR_MALFORMED;
@@ -280,7 +279,7 @@ static bool wait_for(int fd, short events, uint64_t deadline_us)
     }
 }
 
-/* 0, or the errno of a connection that was begun. */
+/* Waits for a non-blocking connect. Returns 0 or an errno. */
 static int await_connection(int fd, uint64_t deadline_us)
 {
     int error = 0;
@@ -336,8 +335,7 @@ bool cr_http_open(struct cr_http *http, const char *url, uint32_t timeout_ms)
 
 static void disconnect(struct cr_http *http)
 {
-    if (http->fd >= 0)
-        (void)close(http->fd); /* the caller does not need what is still in its buffers */
+    if (http->fd >= 0) (void)close(http->fd); /* buffered data is no longer needed */
     http->fd = -1;
 }
 
@@ -354,7 +352,7 @@ __attribute__((format(printf, 3, 4))) static enum cr_err fail(struct cr_http *ht
     va_list list;
     va_start(list, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
-    (void)vsnprintf(http->text, sizeof http->text, format, list); /* a cut text still helps */
+    (void)vsnprintf(http->text, sizeof http->text, format, list); /* truncation is acceptable */
     va_end(list);
     disconnect(http);
     return err;

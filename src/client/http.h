@@ -29,7 +29,7 @@ struct cr_http_request {
     uint32_t wait_seconds; /* Prefer: wait=N; 0: none */
 };
 
-/* The head of a request with its empty line; its length, 0 when it does not fit. */
+/* Writes a request head, including the empty line. Returns its length, or 0 if it does not fit. */
 size_t cr_http_head(const struct cr_url *url, const struct cr_http_request *request, char *out,
                     size_t out_bytes);
 
@@ -66,10 +66,10 @@ struct cr_http {
 /* Does not connect yet. False: invalid URL. cr_http_close frees everything. */
 bool cr_http_open(struct cr_http *http, const char *url, uint32_t timeout_ms);
 void cr_http_close(struct cr_http *http);
-/* One exchange; *body is valid until the next one and ends with a zero byte that does not count.
- * CR_ERR_UNAVAILABLE: not connected, nothing was sent; CR_ERR_IO: it broke or took longer than
- * timeout_ms + wait, the outcome is unknown; CR_ERR_MALFORMED: not an answer of ours. http->text
- * says more. */
+/* Sends a request and reads the answer. *body is valid until the next call and ends with a zero
+ * byte that is not counted. CR_ERR_UNAVAILABLE: could not connect, nothing was sent. CR_ERR_IO: the
+ * connection broke or timeout_ms + wait has passed, so the outcome is unknown. CR_ERR_MALFORMED:
+ * the answer is invalid. http->text has the details. */
 CR_MUST_CHECK enum cr_err cr_http_call(struct cr_http *http, const struct cr_http_request *request,
                                        int *status, const uint8_t **body, size_t *body_bytes);
 

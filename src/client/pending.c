@@ -149,21 +149,21 @@ void cr_pending_sweep(const char *folder)
 {
     char path[CR_PATH_BYTES_MAX];
     DIR *list = opendir(folder);
-    if (list == NULL) return; /* the next write reports it */
+    if (list == NULL) return; /* the next write reports the error */
     const struct dirent *entry;
     while ((entry = readdir(list)) != NULL) {
         if (strncmp(entry->d_name, temporary_prefix, sizeof temporary_prefix - 1) != 0) continue;
         if (!cr_path_join(path, folder, entry->d_name)) continue;
         const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
         if (fd < 0) continue;
-        if (flock(fd, LOCK_EX | LOCK_NB) == 0) (void)unlink(path); /* or the next command does */
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0) (void)unlink(path); /* the next sweep retries */
         (void)close(fd);                                           /* nothing was written */
     }
     (void)closedir(list); /* it was only read */
 }
 
-/* Makes an empty, locked temporary file. Another command may remove it before it is locked; then it
- * makes a new one. */
+/* Makes an empty, locked temporary file. Another command may remove it before it is locked; in that
+ * case, try again. */
 static enum cr_err open_temporary(const char *folder, char path[CR_PATH_BYTES_MAX], int *fd)
 {
     for (;;) {
@@ -175,7 +175,7 @@ static enum cr_err open_temporary(const char *folder, char path[CR_PATH_BYTES_MA
         (void)close(*fd); /* nothing was written */
     }
     const enum cr_err err = cr_path_error(errno);
-    (void)unlink(path); /* or the next command does */
+    (void)unlink(path); /* on failure, the next sweep removes the file */
     (void)close(*fd);
     *fd = -1;
     return err;
@@ -214,7 +214,7 @@ enum cr_err cr_pending_create(const char *folder, const char *name, const struct
     enum cr_err err = write_temporary(out, aside, &out->fd);
     if (err != CR_OK) return err;
     if (link(aside, path) != 0) err = errno == EEXIST ? CR_ERR_BUSY : cr_path_error(errno);
-    (void)unlink(aside); /* or the next command does */
+    (void)unlink(aside); /* on failure, the next sweep removes the file */
     return err == CR_OK ? sync_folder(folder) : err;
 }
 

@@ -31,11 +31,12 @@ struct cr_pending {
 void cr_pending_name(const struct cr_tx *fields, const char *client_id, const json_t *operations,
                      char name[CR_PENDING_NAME_BYTES]);
 
-/* Opens and locks it. CR_ERR_NOT_FOUND; CR_ERR_BUSY: another process works on it; CR_ERR_CORRUPT:
- * damaged; CR_ERR_IO and others: the folder cannot be used. Close it in any case. */
+/* Opens and locks the file. CR_ERR_NOT_FOUND; CR_ERR_BUSY: another process works on it;
+ * CR_ERR_CORRUPT: damaged; CR_ERR_IO and others: the folder cannot be used. Close `out` even after
+ * an error. */
 CR_MUST_CHECK enum cr_err cr_pending_open(const char *folder, const char *name,
                                           struct cr_pending *out);
-/* The same without the lock, to read it only. */
+/* Like cr_pending_open, but only for reading: takes no lock. */
 CR_MUST_CHECK enum cr_err cr_pending_look(const char *folder, const char *name,
                                           struct cr_pending *out);
 /* Opens and locks the file with this transaction id, or with this name. */

@@ -76,7 +76,7 @@ static void later_process_continues_the_same_transaction(void **state)
     create(false);
     assert_int_equal(cr_pending_open(folder, pending.name, &other), CR_ERR_BUSY);
     cr_pending_close(&other);
-    cr_pending_close(&pending); /* as a crash does */
+    cr_pending_close(&pending); /* simulates a crash */
     cr_hex_encode(tx.id.bytes, CR_HASH_BYTES, id);
     assert_int_equal(cr_pending_find(folder, id, &other), CR_OK);
     assert_string_equal(other.name, pending.name);
@@ -181,7 +181,7 @@ static int make_folder(void **state)
 static int remove_folder(void **state)
 {
     (void)state;
-    return rmdir(folder); /* nothing is left in it */
+    return rmdir(folder); /* fails if a file was left behind */
 }
 
 int main(void)

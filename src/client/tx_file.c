@@ -15,7 +15,7 @@ __attribute__((format(printf, 2, 3))) static enum cr_err fail(struct cr_tx_file_
     va_list list;
     va_start(list, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
-    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* a cut text still helps */
+    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
     va_end(list);
     return CR_ERR_CONFIG;
 }

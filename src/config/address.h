@@ -12,7 +12,7 @@
 
 #include "base/base.h"
 
-enum { CR_ADDRESSES_MAX = 8 }; /* of one name; the rest is ignored */
+enum { CR_ADDRESSES_MAX = 8 }; /* per name; further addresses are ignored */
 
 struct cr_address {
     struct sockaddr_storage storage;
@@ -20,7 +20,7 @@ struct cr_address {
 };
 
 struct cr_addresses {
-    int error; /* 0, or an EAI_... of getaddrinfo; then there are none */
+    int error; /* 0, or a getaddrinfo EAI_ code and no addresses */
     uint32_t count;
     struct cr_address items[CR_ADDRESSES_MAX];
 };

@@ -120,7 +120,7 @@ __attribute__((format(printf, 2, 3))) static enum cr_err fail(struct cr_config_f
     va_list list;
     va_start(list, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
-    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* a cut text still helps */
+    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
     va_end(list);
     return CR_ERR_CONFIG;
 }
@@ -435,7 +435,7 @@ static bool is_set_twice(const struct file *file, const char *name)
     return false;
 }
 
-/* Text in quotation marks loses them. False: the last character is none. */
+/* Strips the surrounding quotes. False: the closing quote is missing. */
 static bool remove_quotes(char *text)
 {
     const size_t bytes = strlen(text);

@@ -52,7 +52,7 @@ fail(struct cr_config_failure *failure, enum cr_err err, const char *format, ...
     va_list list;
     va_start(list, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
-    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* a cut text still helps */
+    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
     va_end(list);
     return err;
 }
@@ -83,8 +83,8 @@ static enum cr_err check_params(const struct cr_params *p, struct cr_config_fail
     return CR_OK;
 }
 
-/* The name of a field that two validators share, though they must not. No key may have two roles.
- * */
+/* Returns the name of a field that must be unique but that both validators share. No key may have
+ * two roles. */
 static const char *find_shared_field(const struct cr_genesis_validator *a,
                                      const struct cr_genesis_validator *b)
 {

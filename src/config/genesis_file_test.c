@@ -65,7 +65,7 @@ static void make(uint32_t validators, uint32_t accounts)
 
 static enum cr_err save(void)
 {
-    (void)unlink(path); /* of the case before */
+    (void)unlink(path); /* left by the previous case */
     memset(&failure, 0, sizeof failure);
     return cr_genesis_save(made, path, &failure);
 }
@@ -226,7 +226,7 @@ static void only_canonical_json_is_accepted(void **state)
     memcpy(changed, text, count); /* no newline */
     write_file(changed, count - 1);
     assert_int_equal(load(), CR_ERR_CONFIG);
-    changed[count] = '\n'; /* two of them */
+    changed[count] = '\n'; /* two newlines */
     write_file(changed, count + 1);
     assert_int_equal(load(), CR_ERR_CONFIG);
     changed[0] = ' '; /* a space in front */
@@ -235,7 +235,7 @@ static void only_canonical_json_is_accepted(void **state)
     assert_int_equal(load(), CR_ERR_CONFIG);
     assert_non_null(strstr(failure.text, "not canonical"));
 
-    char *digit = strstr(text, "\"gc_depth\":64"); /* upper-case hexadecimal and 64 -> 6.4e1 */
+    char *digit = strstr(text, "\"gc_depth\":64"); /* 64 -> 6.4e1 */
     assert_non_null(digit);
     const size_t head = (size_t)(digit - text) + 11;
     memcpy(changed, text, head);
@@ -271,7 +271,7 @@ static void a_copy_in_another_encoding_is_explained(void **state)
     assert_int_equal(load(), CR_ERR_CONFIG);
     assert_non_null(strstr(failure.text, "has changed its encoding or line ends"));
 
-    for (size_t i = 0; i < count; i++) { /* UTF-16 without a mark */
+    for (size_t i = 0; i < count; i++) { /* UTF-16 without a byte order mark */
         changed[2 * i] = text[i];
         changed[2 * i + 1] = 0;
     }
@@ -390,7 +390,7 @@ static void missing_files_and_unknown_profiles_are_reported(void **state)
 {
     (void)state;
     struct cr_params params;
-    (void)unlink(path); /* of the test before */
+    (void)unlink(path); /* left by the previous test */
     assert_int_equal(load(), CR_ERR_NOT_FOUND);
     assert_true(cr_genesis_profile("wan", &params));
     assert_int_equal(params.round_delay_us, 25000);

@@ -80,7 +80,7 @@ bool cr_json_read_hex(const json_t *text, uint8_t *out, size_t count)
     static const char blanks[] = " \t\n";
     const char *hex = json_string_value(text);
     if (hex == NULL) return false;
-    const char *end = hex + json_string_length(text); /* a character may be zero */
+    const char *end = hex + json_string_length(text); /* the text may contain NUL */
     hex += strspn(hex, blanks);
     const size_t digits = strcspn(hex, blanks);
     return hex + digits + strspn(hex + digits, blanks) == end &&

@@ -28,10 +28,10 @@ struct cr_hash cr_hasher_end(const struct cr_hasher *hasher)
     return hash;
 }
 
-/* By the library's own state of 2 KB. */
+/* Uses the library's general hasher, whose state is 2 KB. */
 static struct cr_hash hash_long(const void *bytes, size_t count)
 {
-    struct cr_hasher hasher __attribute__((uninitialized)); /* by init */
+    struct cr_hasher hasher __attribute__((uninitialized)); /* initialized below */
     cr_hasher_init(&hasher);
     cr_hasher_add(&hasher, bytes, count);
     return cr_hasher_end(&hasher);
@@ -39,8 +39,8 @@ static struct cr_hash hash_long(const void *bytes, size_t count)
 
 #ifdef CR_BLAKE3_LANES
 
-/* Inner functions of the library (blake3_impl.h), the ones that choose the kernel. The build looks
- * whether they can be linked, and a test compares their results with the public interface. */
+/* Internal functions of the library (blake3_impl.h) that dispatch to a kernel. The build checks
+ * that they can be linked, and a test compares their results with the public interface. */
 void blake3_hash_many(const uint8_t *const *inputs, size_t num_inputs, size_t blocks,
                       const uint32_t key[8], uint64_t counter, bool increment_counter,
                       uint8_t flags, uint8_t flags_start, uint8_t flags_end, uint8_t *out);
@@ -51,13 +51,13 @@ size_t blake3_simd_degree(void);
 /* Flags of the BLAKE3 paper, table 3. */
 enum { CHUNK_START = 1, CHUNK_END = 2, ROOT = 8, KEYED_HASH = 16 };
 
-enum { WINDOW = 64 }; /* inputs looked at together; four times the widest kernel */
+enum { WINDOW = 64 }; /* inputs grouped at a time: four times the lanes of the widest kernel */
 
 static const uint32_t iv[8] = {0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a,
                                0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19};
 
-/* One chunk, block by block: half of the time that it takes through the library's state, for most
- * of what is hashed has one block or two. */
+/* Hashes a single chunk block by block. Most inputs have one or two blocks, and for those this
+ * takes half the time of the library's hasher. */
 static struct cr_hash hash_chunk(const uint8_t *bytes, size_t count)
 {
     struct cr_hash hash;
@@ -95,7 +95,8 @@ static void end_partly(const struct cr_hash_input *input, const uint8_t cv_bytes
         cr_store_le(out->bytes + 4 * (size_t)i, cv[i], 4);
 }
 
-/* Those of a window that have `blocks` whole blocks and a rest, or none: one call for all. */
+/* Hashes, in one call, all inputs of a window that have `blocks` whole blocks and, exactly if
+ * `rest` is set, a partial one. */
 static void hash_alike(const struct cr_hash_input *inputs, uint32_t count, size_t blocks, bool rest,
                        struct cr_hash *out)
 {
@@ -123,7 +124,8 @@ static void hash_window(const struct cr_hash_input *inputs, uint32_t count, stru
     enum { BLOCKS = BLAKE3_CHUNK_LEN / BLAKE3_BLOCK_LEN };
     bool met[BLOCKS + 1][2] = {0};
     for (uint32_t i = 0; i < count; i++) {
-        /* Shorter than a block there is nothing to share; longer than a chunk the library does. */
+        /* Inputs shorter than a block gain nothing from lanes. The library itself parallelizes
+         * inputs longer than a chunk. */
         if (inputs[i].count < BLAKE3_BLOCK_LEN || inputs[i].count > BLAKE3_CHUNK_LEN)
             out[i] = cr_hash_of(inputs[i].bytes, inputs[i].count);
         else
@@ -187,7 +189,7 @@ uint32_t cr_hash_lanes(void)
 
 #endif
 
-/* The library does not say; this is its own rule (blake3_dispatch.c). */
+/* The library does not report its kernel, so this repeats its choice (blake3_dispatch.c). */
 const char *cr_hash_kernel(void)
 {
 #if defined(__x86_64__)

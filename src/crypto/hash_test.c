@@ -9,7 +9,8 @@ static void assert_hash(struct cr_hash hash, const char *hex)
     assert_string_equal(text, hex);
 }
 
-/* Goal: it is BLAKE3. Method: official test vectors (input byte i is i mod 251), and "abc". */
+/* Goal: the hash is BLAKE3. Method: official test vectors (input byte i is i mod 251), and
+ * "abc". */
 static void known_answers(void **state)
 {
     (void)state;
@@ -62,7 +63,7 @@ static void parts_equal_the_whole(void **state)
     expect_assert_failure(cr_hasher_add_le(&hasher, 0, 0));
 }
 
-/* Goal: lanes give what the public interface gives, whatever lies beside an input. Method: every
+/* Goal: parallel hashing matches the public interface, whatever the other inputs are. Method: every
  * length around the block and chunk sizes in one call, in order and mixed; runs of equal lengths of
  * every count up to twice the window. */
 static void many_equal_single(void **state)
@@ -92,7 +93,7 @@ static void many_equal_single(void **state)
             const struct cr_hash alone = cr_hash_of(inputs[i].bytes, inputs[i].count);
             assert_true(cr_hash_equal(&out[i], &alone));
         }
-        assert_true(cr_hash_is_zero(&out[count])); /* nothing behind the last */
+        assert_true(cr_hash_is_zero(&out[count])); /* no write past the end */
     }
 }
 
@@ -124,7 +125,7 @@ static void blocks_equal_keyed_hashes(void **state)
     }
 }
 
-/* Goal: what is reported is what runs. Method: the library's own number of lanes. */
+/* Goal: the reported kernel is the one in use. Method: compare with the library's lane count. */
 static void kernel_is_named(void **state)
 {
     (void)state;

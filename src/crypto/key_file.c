@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Secret keys in files: PKCS#8 PEM, "PRIVATE KEY". There is no pass phrase: nothing may ask for
- * one. */
+/* Secret keys in files: PKCS#8 PEM, "PRIVATE KEY". Keys have no pass phrase, and loading must never
+ * prompt for one. */
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/bio.h>
@@ -44,7 +44,7 @@ static enum cr_err parse_der(const char *name, const char *header, const uint8_t
     if (!info) return CR_ERR_MALFORMED;
     EVP_PKEY *key = NULL;
     if (end == der + count) key = EVP_PKCS82PKEY_ex(info, cr_openssl_context(), NULL);
-    PKCS8_PRIV_KEY_INFO_free(info); /* cleanses */
+    PKCS8_PRIV_KEY_INFO_free(info); /* also wipes the secret */
     return key ? cr_openssl_secret_key(key, out) : CR_ERR_MALFORMED;
 }
 
@@ -92,7 +92,7 @@ static enum cr_err parse_pem(char *text, size_t text_count, struct cr_secret_key
     return err;
 }
 
-/* Whose file it is, and that nobody else may read or write it. */
+/* Checks the file's type and owner, and that no other user may read or write it. */
 static enum cr_err check_file(int fd)
 {
     struct stat status;
@@ -116,7 +116,7 @@ const char *cr_secret_key_other_user(const char *path, char out[CR_USER_NAME_BYT
     return out;
 }
 
-/* Until the end of the file or of the buffer. */
+/* Reads until the file ends or the buffer is full. */
 static enum cr_err read_all(int fd, uint8_t *bytes, size_t bytes_max, size_t *count)
 {
     *count = 0;
@@ -133,7 +133,7 @@ static enum cr_err read_all(int fd, uint8_t *bytes, size_t bytes_max, size_t *co
 
 enum cr_err cr_secret_key_load(const char *path, struct cr_secret_key **out)
 {
-    /* O_NONBLOCK: a fifo is refused by what it is, not waited for. */
+    /* With O_NONBLOCK a FIFO does not block here, so check_file can refuse it. */
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0) return err_of_errno();
     uint8_t bytes[FILE_BYTES_MAX];
@@ -161,7 +161,7 @@ static enum cr_err write_all(int fd, const char *bytes, size_t count)
     return fsync(fd) == 0 ? CR_OK : err_of_errno();
 }
 
-/* A new name is durable once its folder is. */
+/* A new file name is durable only after its folder is synced. */
 static enum cr_err sync_folder(const char *path)
 {
     char folder[PATH_BYTES_MAX];
@@ -190,13 +190,13 @@ static enum cr_err create(const char *path, const char *pem, size_t count)
     if (err == CR_OK) err = write_all(fd, pem, count);
     if (close(fd) != 0 && err == CR_OK) err = err_of_errno();
     if (err == CR_OK) err = sync_folder(path);
-    if (err != CR_OK) (void)unlink(path); /* half a key is worse than none; `err` tells already */
+    if (err != CR_OK) (void)unlink(path); /* leave no partial key; `err` reports the failure */
     return err;
 }
 
 enum cr_err cr_secret_key_save(const struct cr_secret_key *key, const char *path)
 {
-    BIO *bio = BIO_new(BIO_s_mem()); /* cleanses when it grows and when it is freed */
+    BIO *bio = BIO_new(BIO_s_mem()); /* wipes its buffer on growth and on free */
     if (!bio) return CR_ERR_CRYPTO;
     enum cr_err err = CR_ERR_CRYPTO;
     ERR_set_mark();

@@ -17,7 +17,7 @@ static char text[32 * 1024];
 static int enter_folder(void **state)
 {
     (void)state;
-    memset(strchr(folder, '.'), 'X', 6); /* what mkdtemp wants */
+    memset(strchr(folder, '.'), 'X', 6); /* restores the mkdtemp template */
     if (!mkdtemp(folder)) return -1;
     (void)snprintf(path, sizeof path, "%s/key.pem", folder);
     return 0;
@@ -69,7 +69,7 @@ static enum cr_err load(void)
     return err;
 }
 
-/* Goal: what is loaded is what was saved, in a file that nobody else reads, whatever the umask. */
+/* Goal: a saved key loads unchanged, and its file is private whatever the umask. */
 static void saved_keys_are_loaded(void **state)
 {
     (void)state;
@@ -241,7 +241,7 @@ static void write_pem(const struct cr_secret_key *key, const char *name, const c
     write_bio(bio);
 }
 
-/* Goal: a right key in a wrong wrapping is refused. */
+/* Goal: a valid key in an invalid PEM wrapper is refused. */
 static void strict_wrapping(void **state)
 {
     (void)state;

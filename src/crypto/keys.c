@@ -31,7 +31,7 @@ static void forget_signing(struct cr_secret_key *key)
     key->prepared = NULL;
 }
 
-/* Whatever fails here: OpenSSL signs. */
+/* If anything fails here, the key falls back to signing with OpenSSL. */
 static void prepare_signing(struct cr_secret_key *key)
 {
     const struct cr_mldsa_kernels *kernels = cr_verifier_secret_kernels();
@@ -129,7 +129,7 @@ void cr_secret_key_public(const struct cr_secret_key *key, struct cr_public_key 
 /* ---- signing ----
  *
  * A fault of processor or memory makes wrong signatures, and from some of these the key can be
- * computed. So each one is verified before it is given away, whoever made it. */
+ * computed. So every signature, ours or OpenSSL's, is verified before it is returned. */
 
 static _Atomic uint64_t wrong_signatures; /* relaxed: nothing else depends on it */
 
@@ -190,8 +190,8 @@ static bool make_by_openssl(const struct cr_secret_key *key, const struct cr_mld
     return made;
 }
 
-/* Verified by OpenSSL and with a key that is prepared anew: when our own signer has failed,
- * key->prepared may be what is damaged, and would refuse good signatures. */
+/* Verifies the result with OpenSSL and a freshly prepared key: after our own signer has failed,
+ * key->prepared may be corrupt and would refuse good signatures. */
 static bool sign_by_openssl(const struct cr_secret_key *key, const struct cr_mldsa_to_sign *what,
                             uint8_t *signature)
 {

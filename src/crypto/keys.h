@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* keys.h: secret keys: made and kept in files by OpenSSL (>= 3.5). Keys made after
- * cr_verifier_start sign by our own signer (mldsa/sign.h), where this processor has kernels that
- * are fit for secrets; else OpenSSL signs.
+ * cr_verifier_start use our own signer (mldsa/sign.h), where this processor has constant-time
+ * kernels; else OpenSSL signs.
  *
  * A key file is PKCS#8 PEM with mode 0600; any wider mode is refused on load. Signing is hedged
  * (FIPS 204, algorithm 2 with fresh randomness). A secret key may be used by one thread at a time.
@@ -26,7 +26,7 @@ CR_MUST_CHECK enum cr_err cr_secret_key_from_seed(enum cr_alg alg, const uint8_t
  * CR_ERR_MALFORMED (not an ML-DSA PKCS#8 PEM), CR_ERR_IO. */
 CR_MUST_CHECK enum cr_err cr_secret_key_load(const char *path, struct cr_secret_key **out);
 /* After CR_ERR_PERMISSION: the file's owner, as an argument for `sudo -u`, if it is not the user of
- * this process; else NULL. For one thread. */
+ * this process; else NULL. Not thread-safe. */
 enum { CR_USER_NAME_BYTES = 64 };
 const char *cr_secret_key_other_user(const char *path, char out[CR_USER_NAME_BYTES]);
 /* Creates the file with mode 0600 and syncs it. CR_ERR_EXISTS when there is one already. */
@@ -37,14 +37,14 @@ void cr_secret_key_public(const struct cr_secret_key *key, struct cr_public_key 
 
 /* Signs `message` under FIPS 204 context `context` (at most 255 bytes). `signature` holds
  * CR_SIG_BYTES_MAX bytes; *signature_bytes becomes the algorithm's length. The signature has been
- * verified. CR_ERR_CRYPTO: there is none, and `signature` is zeros. */
+ * verified. CR_ERR_CRYPTO: signing failed, and `signature` is zeros. */
 CR_MUST_CHECK enum cr_err cr_sign(const struct cr_secret_key *key, const uint8_t *context,
                                   size_t context_bytes, const uint8_t *message,
                                   size_t message_bytes, uint8_t *signature,
                                   size_t *signature_bytes);
 
-/* Signatures of this process that were wrong and were not given away. Each one means that processor
- * or memory may be faulty, or that there is a bug. Any thread. */
+/* The number of signatures that this process discarded because they did not verify. Each one means
+ * that processor or memory may be faulty, or that there is a bug. Any thread. */
 uint64_t cr_sign_failures(void);
 
 /* The EVP_PKEY behind the key, for TLS certificates; borrowed. It is a void * to keep OpenSSL out

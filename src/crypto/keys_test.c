@@ -12,7 +12,7 @@
 static const uint8_t context[] = "test";
 static const uint8_t message[32] = {1, 2, 3};
 
-/* A key of a level, prepared, and one signature of it. */
+/* A prepared key of one security level, and a signature made with it. */
 struct fixture {
     struct cr_secret_key *secret;
     struct cr_public_key public;
@@ -121,7 +121,7 @@ static void flipped_bits_are_invalid(void **state)
     }
 }
 
-/* Goal: lengths are strict. Method: every kind of wrong one, in a buffer that is long enough. */
+/* Goal: lengths are strict. Method: every kind of wrong length, in a buffer that is long enough. */
 static void lengths_are_strict(void **state)
 {
     (void)state;
@@ -166,7 +166,7 @@ static void contexts_and_empty_messages(void **state)
     }
 }
 
-/* Goal: the items of a batch are independent. Method: every third one is spoilt. */
+/* Goal: the items of a batch are independent. Method: every third item is corrupted. */
 static void one_verdict_for_each_item(void **state)
 {
     (void)state;
@@ -183,8 +183,8 @@ static void one_verdict_for_each_item(void **state)
     cr_verifier_openssl.verify(items, 0);
 }
 
-/* Goal: no bytes crash it, and OpenSSL's queue of errors stays empty. Method: noise as keys and
- * signatures; all ones; hints that are out of order. */
+/* Goal: no input crashes the verifier, and OpenSSL's queue of errors stays empty. Method: noise as
+ * keys and signatures; all ones; hints that are out of order. */
 static void noise_is_invalid(void **state)
 {
     (void)state;
@@ -211,7 +211,7 @@ static void noise_is_invalid(void **state)
     assert_int_equal(ERR_peek_error(), 0);
 }
 
-/* Goal: a seed gives one key, for ever; signing is hedged, and both signatures verify. */
+/* Goal: a seed always gives the same key; signing is hedged, and both signatures verify. */
 static void seeds_and_hedging(void **state)
 {
     (void)state;

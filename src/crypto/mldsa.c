@@ -47,7 +47,7 @@ static char lower(char c)
     return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
 }
 
-/* Does `text` spell `name`, all as it is or all in lower case? */
+/* Whether `text` equals `name`, either exactly or all in lower case. */
 static bool spells(const char *text, const char *name)
 {
     bool as_is = true;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* mldsa.h: verification of ML-DSA signatures (FIPS 204, algorithm 3, pure, with context string)
- * behind one table. Who verifies faster fills in another table; nothing above changes.
+ * behind a table of functions, so that verifiers can be swapped without changing callers.
  *
  * A public key is prepared once (decoded, expanded, cached) and used many times. A prepared key is
  * only ever built from encoded bytes by our own code; it is never received or stored.
@@ -27,7 +27,7 @@ enum cr_alg cr_alg_parse(const char *name);
 
 struct cr_public_key {
     enum cr_alg alg;
-    uint8_t bytes[CR_KEY_BYTES_MAX]; /* cr_alg_key_bytes(alg) of them count */
+    uint8_t bytes[CR_KEY_BYTES_MAX]; /* the first cr_alg_key_bytes(alg) are used */
 };
 
 /* An account is the BLAKE3 of {"CRACCT1\0", alg u8, key bytes}. */
@@ -49,10 +49,9 @@ struct cr_verify_item {
 
 struct cr_verifier {
     const char *name; /* "avx2", "openssl" */
-    /* Batches of so many signatures, or a multiple, are verified at full speed. */
+    /* Batches run at full speed if their size is a multiple of this. */
     uint32_t lanes;
-    /* NULL when there is no such algorithm. Like verify, it stops the process when memory is
-     * out. */
+    /* NULL for an unknown algorithm. Like verify, stops the process when out of memory. */
     struct cr_prepared_key *(*prepare)(const struct cr_public_key *key);
     void (*forget)(struct cr_prepared_key *key); /* NULL is allowed */
     /* Sets `valid` of every item; items are independent of each other. Any bytes are allowed. The

@@ -3,7 +3,7 @@
 #include "crypto/hash.h"
 #include "crypto/mldsa.h"
 
-/* Goal: sizes are those of FIPS 204, table 2; every other number is no algorithm. */
+/* Goal: sizes are those of FIPS 204, table 2; other algorithm numbers are refused. */
 static void sizes_and_names(void **state)
 {
     (void)state;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: memory that runs out never turns a valid signature into an invalid one: the process stops.
- * Method: OpenSSL's n-th request for memory while a key is prepared and a signature verified fails,
- * or that one and all after it, for every n, each in a process and a thread of its own. */
+/* Goal: running out of memory stops the process and never makes a valid signature invalid. Method:
+ * while preparing a key and verifying, fail OpenSSL's n-th allocation, alone or with all later
+ * ones. Each n runs in its own process and thread. */
 #include "base/base.h"
 
 #include <openssl/crypto.h>
@@ -16,7 +16,7 @@
 enum { VALID = 0, INVALID = 1, STOPPED = 2, REQUESTS_MAX = 1000 };
 
 static long left = -1; /* requests until one fails; negative: none does */
-static bool all_after; /* and so do all after it */
+static bool all_after; /* all later allocations fail too */
 static bool failed;
 
 static bool fails(void)
@@ -63,7 +63,7 @@ static void *verify(void *context)
     return NULL;
 }
 
-/* What a process says whose request number `at` fails; *reached: it came to that request. */
+/* The verdict of a process whose allocation number `at` fails. *reached: it got that far. */
 static int verdict(struct cr_verify_item item, long at, bool *reached)
 {
     const pid_t child = fork();

@@ -61,8 +61,8 @@ struct cr_prepared_key {
     size_t signature_bytes;
 };
 
-/* Every string of the right length is a key (FIPS 204, algorithm 23), so that failing means that
- * memory is out, and then the reason in is_valid applies. */
+/* Every string of the right length is a key (FIPS 204, algorithm 23), so a failure means out of
+ * memory. That stops the process, for the reason given at is_valid. */
 static struct cr_prepared_key *prepare(const struct cr_public_key *key)
 {
     EVP_SIGNATURE *scheme = cr_openssl_scheme(key->alg);
@@ -92,14 +92,15 @@ static bool memory_ran_out(void)
     return found;
 }
 
-/* Replicas must agree on every signature. So memory that runs out stops this one: "invalid" would
- * be a wrong answer. What remains depends on the bytes alone. */
+/* Replicas must agree on every signature, so running out of memory stops the process instead of
+ * answering "invalid". The verdict thus depends on the bytes alone. */
 static bool is_valid(const struct cr_verify_item *item)
 {
     const struct cr_prepared_key *key = item->key;
     if (!key || item->signature_bytes != key->signature_bytes) return false;
     if (item->context_bytes > CONTEXT_BYTES_MAX) return false;
-    /* A context per call costs 0.6 us of the 110..270 us; kept ones would have to be per thread. */
+    /* A context per call costs 0.6 us of the 110..270 us; cached ones would have to be per
+     * thread. */
     EVP_PKEY_CTX *call = EVP_PKEY_CTX_new_from_pkey(cr_openssl_context(), key->key, NULL);
     CR_ASSERT(call != NULL);
     OSSL_PARAM params[2];
@@ -114,8 +115,8 @@ static bool is_valid(const struct cr_verify_item *item)
     return valid;
 }
 
-/* OpenSSL's queue of errors, one per thread, is empty at the start, so that what is found in it is
- * ours, and at the end. */
+/* Clears OpenSSL's per-thread error queue first, so that any error in it comes from this call, and
+ * leaves it empty. */
 static void verify(struct cr_verify_item *items, uint32_t count)
 {
     ERR_clear_error();

@@ -16,11 +16,11 @@ struct cr_secret_key {
     struct cr_signing_key *signing;
 };
 
-/* Takes `key` over, also on failure: CR_ERR_MALFORMED when it is no ML-DSA key. */
+/* Takes ownership of `key`, even on failure. CR_ERR_MALFORMED: not an ML-DSA key. */
 CR_MUST_CHECK enum cr_err cr_openssl_secret_key(EVP_PKEY *key, struct cr_secret_key **out);
 
-/* A library context of our own, made on first use and kept: no openssl.cnf of the host can put
- * another provider under a consensus node. NULL when OpenSSL refuses (out of memory). */
+/* A private library context, created on first use and kept, so that the host's openssl.cnf cannot
+ * swap the provider of a consensus node. NULL if OpenSSL fails (out of memory). */
 OSSL_LIB_CTX *cr_openssl_context(void);
 
 /* The signature scheme, fetched once; NULL as above, or for an unknown algorithm. */

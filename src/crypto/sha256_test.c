@@ -25,7 +25,7 @@ static void known_answers(void **state)
                   "248d6a61d20638b8e5c026930c3e6039a33ce45964ff2167f6ecedd419db06c1");
 }
 
-/* All lengths around the borders of blocks. The digest of their digests is that of Python. */
+/* All lengths around block boundaries. The expected digest of their digests comes from Python. */
 static void every_length_is_padded(void **state)
 {
     (void)state;

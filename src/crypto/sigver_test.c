@@ -2,8 +2,9 @@
 /* Verification against files of cases in OpenSSL's evp_test form, by OpenSSL, by the reference, and
  * by every back end of this processor in every lane; all must say the same. Our own cases, beside
  * this file, always run. NIST's ACVP cases run when they are there: in $CRETO_VECTORS, or in
- * shared/vectors beside the project. Cases for the internal function (message-encoding:0) are not
- * for OpenSSL, whose interface here has none; cases that hand over no message (mu) are left out. */
+ * shared/vectors beside the project. Cases for the internal function (message-encoding:0) skip
+ * OpenSSL, whose verifier here does not offer it; cases that give mu instead of a message are left
+ * out. */
 #include "base/unit.h"
 
 #include <stdio.h>
@@ -23,8 +24,8 @@ struct sigver {
     size_t context_bytes;
     bool open;     /* a case has begun */
     bool internal; /* for algorithm 8 */
-    bool other;    /* not our interface */
-    bool fails;    /* as the file says */
+    bool other;    /* needs an interface that we do not offer */
+    bool fails;    /* the file expects a failure */
 };
 
 struct counts {
@@ -164,7 +165,7 @@ static bool run_file(const char *folder, const char *name, struct counts *counts
     return true;
 }
 
-/* Goal: our own cases: made by OpenSSL 3.5.7, one for each level, and every change of them. */
+/* Goal: our own cases (made by OpenSSL 3.5.7, one per level) verify, and fail after any change. */
 static void own_cases(void **state)
 {
     (void)state;

@@ -15,7 +15,7 @@ static bool fell_back;
 static _Atomic uint32_t cross_check_every;
 static _Atomic uint64_t seen, cross_checks, mismatches;
 
-/* NULL only for an unknown algorithm: memory that runs out stops the process (mldsa.h). */
+/* NULL only for an unknown algorithm: running out of memory stops the process (mldsa.h). */
 static struct cr_prepared_key *prepare(const struct cr_public_key *key)
 {
     const size_t bytes = cr_mldsa_key_bytes(key->alg);
@@ -35,7 +35,7 @@ static void cross_check(const struct cr_verify_item *item)
 {
     struct cr_verify_item again = *item;
     struct cr_prepared_key *key = cr_verifier_openssl.prepare(&item->key->public);
-    again.key = key; /* OpenSSL's, which has the same name and is another struct */
+    again.key = key; /* OpenSSL's prepared key: a different struct with the same name */
     cr_verifier_openssl.verify(&again, 1);
     cr_verifier_openssl.forget(key);
     atomic_fetch_add_explicit(&cross_checks, 1, memory_order_relaxed);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* verifier.h: the verifier of ML-DSA for cr_verifier_use: our own (crypto/mldsa/), on the fastest
- * kernels that this processor has. They are tested at start and, if wished, watched afterwards:
- * a sample of the signatures is verified by OpenSSL too.
- */
+/* verifier.h: our own ML-DSA verifier (crypto/mldsa/) for cr_verifier_use, on the fastest kernels
+ * that this processor supports. The kernels are tested at start-up. Optionally, OpenSSL
+ * cross-checks a sample of the signatures afterwards. */
 #ifndef CR_CRYPTO_VERIFIER_H
 #define CR_CRYPTO_VERIFIER_H
 
@@ -10,13 +9,14 @@
 
 /* Chooses the kernels, tests them with known answers and returns the verifier. `name` is "scalar",
  * "avx2", "avx512", "neon", or "openssl" for that library's verifier; NULL: $CR_MLDSA_BACKEND,
- * which is for tests and emergencies, and without that the fastest. NULL when there is none here.
- * Before threads run; a later call changes the verifier for all. */
+ * which is for tests and emergencies, and without that the fastest. Returns NULL if that back end
+ * is unavailable. Call it before threads start; a later call changes the verifier for the whole
+ * process. */
 const struct cr_verifier *cr_verifier_start(const char *name);
 
 struct cr_mldsa_kernels;
-/* Those that are fit for secrets, which the scalar ones are not; NULL: there are none, or
- * cr_verifier_start was not called or chose otherwise. */
+/* The kernels in use, if they are constant-time (the scalar ones are not). NULL otherwise, or
+ * before cr_verifier_start. */
 const struct cr_mldsa_kernels *cr_verifier_secret_kernels(void);
 
 /* From now on one of `every` signatures is verified by OpenSSL too; 0: none. Our verdict counts in

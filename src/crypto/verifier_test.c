@@ -7,7 +7,7 @@
 
 static struct cr_mldsa_spoilt known;
 
-/* Goal: by name, by environment, or the fastest; nothing for a name that means nothing here. */
+/* Goal: the back end is chosen by name, else by environment, else by speed; unknown names fail. */
 static void choice(void **state)
 {
     (void)state;
@@ -27,7 +27,7 @@ static void choice(void **state)
     assert_int_equal(unsetenv("CR_MLDSA_BACKEND"), 0);
 }
 
-/* Goal: verdicts for each level and each reason, through the table that the node has. */
+/* Goal: the verifier table that the node uses is right for each level and each kind of defect. */
 static void verdicts(void **state)
 {
     (void)state;
@@ -56,8 +56,8 @@ static uint64_t checks(uint64_t *mismatches)
     return stats.cross_checks;
 }
 
-/* Goal: one of so many signatures is checked again, whatever the batches; a difference is counted
- * and changes no verdict. Method: a key that says to OpenSSL that it is another one. */
+/* Goal: every n-th signature is cross-checked, whatever the batch sizes; a mismatch is counted and
+ * changes no verdict. Method: alter the encoded key that OpenSSL gets. */
 static void cross_check(void **state)
 {
     (void)state;
@@ -74,7 +74,7 @@ static void cross_check(void **state)
     assert_int_equal(checks(&mismatches), 0);
     cr_verifier_cross_check(5);
     for (uint32_t i = 0; i < 5; i++)
-        verifier->verify(items, 7); /* 35 of them: numbers 0, 5, ... 30, of which 10 has no key */
+        verifier->verify(items, 7); /* 35 items: 0, 5, ... 30 are sampled, but 10 has no key */
     assert_int_equal(checks(&mismatches), 6);
     assert_int_equal(mismatches, 0);
     key->public.bytes[40] ^= 1;

@@ -8,7 +8,7 @@
 #include "net/stream.h"
 
 enum {
-    WRITES_PER_TURN = 16, /* of CR_UDP_TX_BYTES at most, then the next connection has its turn */
+    WRITES_PER_TURN = 16, /* each up to CR_UDP_TX_BYTES; then the next connection writes */
     JUMBO_BYTES = 8952,   /* an MTU of 9000 less the IPv6 and UDP headers */
     FIRST_ID_BYTES = 18,
 };
@@ -259,7 +259,7 @@ bool cr_conn_judge(void *user_data, const uint8_t *key, size_t key_bytes)
     const struct cr_net_config *config = conn->shared->config;
     for (uint32_t i = 0; i < config->peers_count; i++) {
         if (memcmp(config->peers[i].key->bytes, key, key_bytes) != 0) continue;
-        /* The smaller index dials, so whoever dials us is smaller. */
+        /* The smaller index dials, so an incoming peer's index must be below ours. */
         const bool good = conn->dialled ? i == conn->peer : i < config->self;
         if (!good) continue;
         conn->peer = i;
@@ -351,8 +351,8 @@ static void judge_silence(struct cr_conn *conn, uint64_t now_us)
     cr_conn_stop(conn, CR_CONN_LOST, CR_CONN_CODE_BYE, "it does not answer");
 }
 
-/* QUIC lets packets grow and never shrink. When the path carries only smaller ones from now on,
- * acknowledgements still pass and frames do not: a new connection finds the new size. */
+/* QUIC raises its packet size but never lowers it. If the path MTU shrinks, acknowledgements still
+ * pass but frames do not. Reconnecting discovers the new size. */
 static void judge_progress(struct cr_conn *conn, uint64_t now_us)
 {
     if (conn->stuck_since_us == 0 || now_us < conn->stuck_since_us + CR_CONN_STUCK_US) return;
@@ -421,7 +421,8 @@ static void after_write(struct cr_conn *conn, uint64_t now_us)
     conn->shared->stats[conn->peer].rtt_us = info.smoothed_rtt / NGTCP2_MICROSECONDS;
 }
 
-/* Writes as much as QUIC's pacer lets go at once. False: nothing, or the connection is over. */
+/* Writes as much as QUIC's pacer lets go at once. False: nothing was written, or the connection is
+ * over. */
 static bool write_group(struct cr_conn *conn, uint64_t now_us)
 {
     struct cr_udp *udp = &conn->shared->udp;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* conn.h: one QUIC connection with one validator: handshake, hello, frames both ways.
  *
- * Knows ngtcp2 and nothing of dialling, limits or the other connections. It never ends itself: on
- * any failure it turns `over` and keeps the reason until the net buries it.
+ * Knows ngtcp2 and nothing of dialling, limits or the other connections. It never frees itself: on
+ * any failure it sets `over` and keeps the reason until the net removes it.
  *
  * Streams: each side opens one unidirectional stream per class, in the order of the classes, so a
  * stream's number says its class. The first frame of the consensus stream is the hello:
@@ -33,9 +33,9 @@ enum {
     CR_CONN_WINDOW = CR_NET_CLASSES * CR_CONN_STREAM_WINDOW,
     CR_CONN_HANDSHAKE_US = 5 * 1000 * 1000,
     CR_CONN_HELLO_US = 2 * CR_CONN_HANDSHAKE_US,
-    CR_CONN_UNANSWERED_US = 1000 * 1000, /* a dialled peer says nothing at all */
+    CR_CONN_UNANSWERED_US = 1000 * 1000, /* a dialled peer never answers */
     CR_CONN_SILENCE_US = 1500 * 1000,    /* a peer stops answering */
-    CR_CONN_STUCK_US = 3000 * 1000,      /* it answers, and none of our frames arrives */
+    CR_CONN_STUCK_US = 3000 * 1000,      /* a peer answers but acknowledges no frames */
 };
 
 _Static_assert(CR_CONN_STREAM_WINDOW > CR_FRAME_BYTES_MAX + CR_NET_PREFIX_BYTES,
@@ -53,7 +53,7 @@ enum cr_conn_end {
     CR_CONN_CLOSED,    /* by the peer */
     CR_CONN_FORGOTTEN, /* stateless reset: the peer was started again */
     CR_CONN_REPLACED,  /* by a newer connection of the same peer */
-    CR_CONN_REFUSED,   /* key, hello */
+    CR_CONN_REFUSED,   /* wrong key or hello */
     CR_CONN_FAULT,     /* the peer broke the protocol, or something of ours failed */
     CR_CONN_BYE,       /* the net is closed */
 };
@@ -79,7 +79,7 @@ struct cr_conn_shared {
     struct cr_udp udp;
     struct cr_tls tls;
     void *context;
-    void (*on_up)(void *context, struct cr_conn *conn); /* the hello is good */
+    void (*on_up)(void *context, struct cr_conn *conn); /* the peer's hello was accepted */
 };
 
 struct cr_conn {
@@ -89,7 +89,7 @@ struct cr_conn {
     ngtcp2_crypto_ossl_ctx *ossl;
     ngtcp2_crypto_conn_ref ref;
     struct cr_udp_address remote;
-    ngtcp2_cid first_id; /* accepted connections: what the dialler aimed its first packets at */
+    ngtcp2_cid first_id; /* accepted connections: the destination id of the first packets */
     uint16_t slot;
     uint8_t tag[CR_CONN_TAG_BYTES];
     bool dialled;
@@ -99,33 +99,33 @@ struct cr_conn {
     uint32_t peer;
     uint64_t opened_us, up_us;
     uint64_t expiry_us;         /* of ngtcp2 */
-    uint64_t silent_since_us;   /* 0, or nothing has come since then while something is in flight */
+    uint64_t silent_since_us;   /* since when packets in flight are unanswered; or 0 */
     uint64_t silent_packets_in; /* packets received until then */
-    uint64_t stuck_since_us;    /* 0, or frames are sent and none of their bytes acknowledged */
+    uint64_t stuck_since_us;    /* since when no byte of sent frames was acknowledged; or 0 */
     int64_t stream_ids[CR_NET_CLASSES]; /* ours */
     struct cr_outbox outbox[CR_NET_CLASSES];
     struct cr_inbox inbox[CR_NET_CLASSES];
     enum cr_conn_end over;
-    bool tell; /* the peer is still to be told that it is over */
+    bool tell; /* CONNECTION_CLOSE is still to be sent */
     enum cr_conn_code code;
-    int quic_error;   /* of ngtcp2, which has a code of its own for it; 0: `code` counts */
-    bool refused_key; /* by the judge */
+    int quic_error;   /* an ngtcp2 error, which has its own close code; 0: use `code` */
+    bool refused_key; /* cr_conn_judge refused the peer's key */
     bool refused_us;  /* the peer closed with an error */
     bool wants_retry; /* the first packet cannot be used before a Retry */
     char reason[CR_CONN_REASON_BYTES];
 };
 
-/* The slot is where an incoming packet finds the connection again. */
+/* The slot routes incoming packets to the connection. */
 struct cr_conn_place {
     uint16_t slot;
     const struct cr_udp_address *remote;
     uint64_t now_us;
 };
 
-/* NULL when memory is out. */
+/* NULL: out of memory. */
 struct cr_conn *cr_conn_dial(struct cr_conn_shared *shared, const struct cr_conn_place *place,
                              uint32_t peer);
-/* `retried_id` is what the client first aimed at when it comes back after a Retry, else NULL. */
+/* `retried_id` is the client's original destination id after a Retry, else NULL. */
 struct cr_conn *cr_conn_accept(struct cr_conn_shared *shared, const struct cr_conn_place *place,
                                const ngtcp2_pkt_hd *head, const ngtcp2_cid *retried_id);
 void cr_conn_free(struct cr_conn *conn);
@@ -141,13 +141,13 @@ void cr_conn_print_genesis(const struct cr_conn *conn, const uint8_t theirs[CR_H
 
 void cr_conn_tell(struct cr_conn *conn, uint64_t now_us);
 
-/* False when QUIC could make nothing of the datagram. */
+/* False if QUIC could not use the datagram. */
 bool cr_conn_read(struct cr_conn *conn, const struct cr_udp_address *from, const uint8_t *bytes,
                   size_t count, uint64_t now_us);
-/* Runs timers that are due. Unless the socket was emptied (`all_read`), silence is no proof. */
+/* Runs timers that are due. A peer counts as silent only if the socket was drained (`all_read`). */
 void cr_conn_tick(struct cr_conn *conn, uint64_t now_us, bool all_read);
 uint64_t cr_conn_deadline_us(const struct cr_conn *conn);
-/* Packets that QUIC threw away: not to be decrypted, and the like. */
+/* Packets that QUIC discarded, for example because they could not be decrypted. */
 uint64_t cr_conn_discarded(const struct cr_conn *conn);
 /* Offers held frames again. */
 void cr_conn_resume(struct cr_conn *conn);
@@ -161,7 +161,7 @@ CR_MUST_CHECK enum cr_err cr_conn_send(struct cr_conn *conn, enum cr_net_class c
 bool cr_conn_reset_token(const struct cr_tls *tls, const ngtcp2_cid *id,
                          ngtcp2_stateless_reset_token *out);
 
-/* The judge for cr_tls_open: `user_data` is a connection. */
+/* The key check for cr_tls_open: `user_data` is a connection. */
 bool cr_conn_judge(void *user_data, const uint8_t *key, size_t key_bytes);
 
 #endif

@@ -35,11 +35,11 @@ static const char *meaning_of(uint64_t code)
     case CR_CONN_CODE_FRAME: return "it says that we have broken the protocol";
     case CR_CONN_CODE_INTERNAL: return "it had a failure of its own";
     case CR_CONN_CODE_STUCK: return "what it sends does not arrive here";
-    default: return NULL; /* not an enum of ours: the peer's number */
+    default: return NULL; /* the peer may send any number */
     }
 }
 
-/* What the peer's CONNECTION_CLOSE says. Its text is not repeated, but for a genesis id. */
+/* Explains the peer's CONNECTION_CLOSE. Its reason phrase is not shown, except for a genesis id. */
 static void on_closed(struct cr_conn *conn)
 {
     const ngtcp2_ccerr *error = ngtcp2_conn_get_ccerr(conn->quic);
@@ -71,7 +71,7 @@ void cr_conn_fail(struct cr_conn *conn, int quic_error)
 {
     switch (quic_error) {
     case NGTCP2_ERR_DRAINING: on_closed(conn); return;
-    case NGTCP2_ERR_RETRY: /* only its first part came, say: let it begin again */
+    case NGTCP2_ERR_RETRY: /* e.g. only part of the first flight arrived: start again */
         conn->wants_retry = true;
         cr_conn_stop(conn, CR_CONN_CLOSED, CR_CONN_CODE_BYE, "it must retry");
         return;
@@ -85,7 +85,7 @@ void cr_conn_fail(struct cr_conn *conn, int quic_error)
     case NGTCP2_ERR_HANDSHAKE_TIMEOUT:
         cr_conn_stop(conn, CR_CONN_LOST, CR_CONN_CODE_BYE, "the handshake took more than 5 s");
         return;
-    default: break; /* not an enum of ours */
+    default: break; /* ngtcp2 has many more errors */
     }
     char text[CR_CONN_REASON_BYTES];
     if (conn->refused_key) {

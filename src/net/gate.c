@@ -60,7 +60,8 @@ void cr_gate_send_retry(struct cr_conn_shared *shared, const ngtcp2_pkt_hd *head
 void cr_gate_send_reset(struct cr_gate *gate, struct cr_conn_shared *shared, const ngtcp2_cid *id,
                         size_t packet_bytes, const struct cr_udp_address *to, uint64_t now_us)
 {
-    /* Shorter than what it answers, else two ends that know nothing would answer for ever. */
+    /* A reset must be shorter than the packet that it answers, or two endpoints without state would
+     * exchange resets for ever. */
     if (packet_bytes <= RESET_BYTES_MIN) return;
     if (!cr_bucket_take(&gate->resets, CR_GATE_RESETS_PER_S, CR_GATE_RESETS_PER_S, now_us)) return;
     const size_t bytes_max =

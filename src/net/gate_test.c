@@ -19,7 +19,7 @@ static void buckets_fill_with_time(void **state)
     assert_int_equal(taken, 5); /* never more than the burst */
 }
 
-/* Goal: what is kept for strangers is bounded, at every load. Method: all loads. */
+/* Goal: state for unauthenticated peers is bounded, at every load. Method: all loads. */
 static void half_open_handshakes_are_bounded(void **state)
 {
     (void)state;
@@ -38,8 +38,8 @@ static void half_open_handshakes_are_bounded(void **state)
     }
 }
 
-/* Goal: handshakes that end quickly are bounded too, by their rate; and who forges addresses, or
- * has an address of no validator, takes nothing from the validators. */
+/* Goal: a rate limit also bounds handshakes that end quickly. Spoofed and non-validator addresses
+ * cannot use up the validators' budget. */
 static void the_rate_is_bounded(void **state)
 {
     (void)state;

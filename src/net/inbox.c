@@ -22,7 +22,7 @@ static enum cr_err reserve(struct cr_inbox *inbox, size_t bytes_max)
     return CR_OK;
 }
 
-/* Removes what was handed on. A big buffer is not kept for a stream that is quiet. */
+/* Removes delivered bytes. An idle stream does not keep a large buffer. */
 static void drop_front(struct cr_inbox *inbox, size_t count)
 {
     inbox->bytes_count -= count;
@@ -51,7 +51,7 @@ static enum cr_err offer(struct cr_inbox *inbox, const uint8_t *data, size_t cou
     return CR_OK;
 }
 
-/* Copies to the end of the buffer, which grows to what the first frame needs at once. */
+/* Appends to the buffer, which grows in one step to the size of its first frame. */
 static enum cr_err append(struct cr_inbox *inbox, const uint8_t *data, size_t count)
 {
     const size_t wanted = inbox->bytes_count + count;
@@ -65,7 +65,7 @@ static enum cr_err append(struct cr_inbox *inbox, const uint8_t *data, size_t co
     return CR_OK;
 }
 
-/* Adds to the one incomplete frame in the buffer no more than it lacks. */
+/* Appends at most the bytes that the buffer's incomplete frame is missing. */
 static enum cr_err complete(struct cr_inbox *inbox, const uint8_t *data, size_t count, size_t *used)
 {
     size_t whole = PREFIX;

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* inbox.h: cuts the bytes of one incoming stream into frames and holds back what is refused.
  *
- * A frame that arrives whole is handed on where it lies; only the parts of a frame that is still
+ * A frame that arrives whole is delivered in place; only the parts of a frame that is still
  * incomplete, and what follows a refused frame, are copied. QUIC flow control bounds that: credit
- * is given back for handed-on frames only (*consumed). Pure: no I/O.
+ * is given back for delivered frames only (*consumed). Pure: no I/O.
  *
- * Invariant: `bytes` begins with the prefix of a frame; unless held, it has less than that frame.
+ * Invariant: `bytes` begins with the prefix of a frame; unless held, it has only part of that
+ * frame.
  */
 #ifndef CR_NET_INBOX_H
 #define CR_NET_INBOX_H
@@ -31,9 +32,9 @@ struct cr_inbox {
 
 void cr_inbox_deinit(struct cr_inbox *inbox);
 
-/* Bytes of the stream, in order. *consumed grows by prefix and length of every frame taken.
+/* Takes the next bytes of the stream. *consumed grows by prefix and length of every frame taken.
  * CR_ERR_TOO_BIG: a frame above CR_FRAME_BYTES_MAX, or more held bytes than `held_max`.
- * CR_ERR_MALFORMED: the sink found a fault. CR_ERR_UNAVAILABLE: memory is out. After an error the
+ * CR_ERR_MALFORMED: the sink found a fault. CR_ERR_UNAVAILABLE: out of memory. After an error the
  * inbox is only good for deinit. */
 CR_MUST_CHECK enum cr_err cr_inbox_put(struct cr_inbox *inbox, const uint8_t *data, size_t count,
                                        size_t held_max, const struct cr_inbox_sink *sink,

@@ -8,7 +8,7 @@ enum { HELD_MAX = 4096, FRAMES = 40, STREAM_BYTES = 64 * 1024 };
 
 struct reader {
     uint32_t frames;   /* taken so far; frame k has k bytes of value k */
-    uint32_t refusals; /* to come */
+    uint32_t refusals; /* refusals still to make */
     bool fault;
 };
 
@@ -38,8 +38,9 @@ static size_t make_stream(uint8_t *out)
     return at;
 }
 
-/* Goal: where the stream is cut, and which frames are refused first, changes nothing. Method: cut
- * it into equal pieces of every length, then at random with random refusals. */
+/* Goal: the same frames arrive however the stream is split and whichever are refused at first.
+ * Method: split the stream into equal pieces of every length, then at random with random
+ * refusals. */
 static void every_cut_gives_the_same_frames(void **state)
 {
     (void)state;

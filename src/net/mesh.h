@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* mesh.h: a few nets in one process, with virtual time and a line between two of them that can be
- * as bad as a test wants, for the tests of this folder. */
+/* mesh.h: test harness for this folder: several nets in one process, with virtual time and a link
+ * with configurable faults between two of them. */
 #ifndef CR_NET_MESH_H
 #define CR_NET_MESH_H
 
@@ -36,8 +36,8 @@ struct node {
     bool up[NODES_MAX];
     uint32_t ups[NODES_MAX], downs[NODES_MAX];
     uint64_t sent[NODES_MAX][CR_NET_CLASSES], received[NODES_MAX][CR_NET_CLASSES];
-    uint64_t refused; /* times on_frame said no */
-    bool closed;      /* on_frame says no */
+    uint64_t refused; /* times on_frame returned false */
+    bool closed;      /* on_frame returns false */
     const size_t *sizes;
     size_t sizes_count;
     uint64_t latency_us_max;
@@ -52,20 +52,20 @@ static struct {
     uint32_t nodes_count;
 } world;
 
-/* A bad line between nodes 0 and 1: loses, doubles and swaps datagrams. */
+/* A faulty link between nodes 0 and 1: drops, duplicates and reorders datagrams. */
 static struct {
     int fd;
     struct cr_prng prng;
     uint32_t lost_per_100, doubled_per_100, late_per_100;
     uint32_t lose;    /* the n-th datagram of each side */
     size_t bytes_max; /* larger ones are lost; 0: none */
-    size_t largest;   /* that came */
+    size_t largest;   /* largest datagram seen */
     bool bent;        /* each datagram comes after damaged copies of it */
     uint32_t passed[2];
     struct sockaddr_in late_to;
     uint8_t late[65536];
     size_t late_count;
-    uint64_t delay_us; /* each way; then it is also a narrow one, with a queue before it */
+    uint64_t delay_us; /* one-way; if set, the link also has limited bandwidth and a queue */
     uint64_t free_us[2];
     struct delayed *first[2], *last[2];
 } line;
@@ -94,9 +94,9 @@ static const size_t sizes_all[] = {0,    1,    2,    3,     4,       5,       10
                                    1199, 1200, 4096, 65535, 65536,   100000,  512000,
                                    0,    0,    7,    70000, 1 << 20, 1 << 20, 1};
 
-/* The time of these tests: TURN_US for each turn of the loop, and the waits that nothing ended, of
- * which only the first WAIT_US_MAX really pass. So no peer is late, or silent, because the machine
- * is busy or the build is slow. */
+/* Virtual time. It advances by TURN_US per loop turn and by each wait that times out, of which at
+ * most WAIT_US_MAX passes in real time. So a busy machine or a slow build cannot make a peer look
+ * late or silent. */
 static uint64_t now_us = 1;
 
 static inline void fill(uint8_t *bytes, size_t count, uint32_t from, enum cr_net_class class,
@@ -170,7 +170,7 @@ static inline void close_node(struct node *node)
     memset(&node->records, 0, sizeof node->records);
 }
 
-/* Ends all that a test has begun. */
+/* Releases everything that a test has opened. */
 static inline void stop(void)
 {
     for (uint32_t i = 0; i < world.nodes_count; i++)
@@ -188,7 +188,7 @@ static inline void stop(void)
 
 static inline void prepare(uint32_t count)
 {
-    stop(); /* a test that failed has not */
+    stop(); /* cleans up after a failed test */
     world.nodes_count = count;
     for (uint32_t i = 0; i < count; i++) {
         struct node *node = &world.nodes[i];
@@ -216,7 +216,7 @@ static inline void prepare(uint32_t count)
     }
 }
 
-/* The first open takes any free port and tells the others; a later one takes the same again. */
+/* The first open picks a free port and tells the other nodes; reopening reuses that port. */
 static inline void open_node(struct node *node)
 {
     struct cr_net_failure failure;
@@ -283,7 +283,7 @@ static inline void pass_later(const uint8_t *bytes, size_t count, const struct s
     line.last[way] = it;
 }
 
-/* Returns when the next one is due. */
+/* Delivers the datagrams that are due. Returns when the next one is due. */
 static inline uint64_t pass_due(void)
 {
     uint64_t due_us = UINT64_MAX;
@@ -334,7 +334,7 @@ static inline void relay(void)
     }
 }
 
-/* One turn of everybody's main loop. */
+/* One turn of every node's main loop. */
 static inline void turn(int wait_ms_max)
 {
     struct pollfd fds[NODES_MAX + 1];

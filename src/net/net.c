@@ -9,9 +9,9 @@
 #include "net/gate.h"
 
 enum {
-    CONNS_MAX = CR_GATE_HALF_OPEN_MAX + 2 * CR_VALIDATORS_MAX, /* and replaced ones, for one run */
+    CONNS_MAX = CR_GATE_HALF_OPEN_MAX + 2 * CR_VALIDATORS_MAX, /* replaced ones last one more run */
     RECEIVES_PER_RUN = 8,
-    LATE_US = 100 * 1000, /* less is the ordinary jitter of a loop */
+    LATE_US = 100 * 1000, /* shorter delays are normal loop jitter */
     REPORTS_PER_S = 3,
     REPORT_AGAIN_US = 10 * 1000 * 1000,
 };
@@ -29,9 +29,9 @@ struct cr_net {
     struct cr_bucket reports;
     struct cr_prng prng;
     uint64_t now_us;
-    bool running; /* callbacks may run: the net must not be entered again but to queue */
+    bool running; /* callbacks may be running: they may re-enter only to queue */
     uint32_t slots_used;
-    uint32_t turn; /* whose write comes first */
+    uint32_t turn; /* the connection that writes first */
     uint64_t datagrams_bad, handshakes_bad;
     struct peer peers[CR_VALIDATORS_MAX];
     struct cr_net_peer_stats stats[CR_VALIDATORS_MAX];
@@ -47,7 +47,7 @@ static void on_up(void *context, struct cr_conn *conn);
 static void report_end(struct cr_net *net, const struct cr_conn *conn)
 {
     const struct cr_net_callbacks *node = &net->config.callbacks;
-    /* Before TLS is complete a dialler has shown a key, and not that it owns it. */
+    /* Until TLS completes, a dialler has not proven that it owns the key that it presented. */
     const bool proven = conn->dialled || conn->phase != CR_CONN_HANDSHAKE;
     if (proven) {
         struct peer *peer = &net->peers[conn->peer];
@@ -119,7 +119,7 @@ static void set_down(struct cr_net *net, uint32_t index, const char *reason)
     node->on_peer(node->context, index, false, reason);
 }
 
-/* The hello of the other side is good. Called while a packet is read. */
+/* Called while a packet is read, once the peer's hello is accepted. */
 static void on_up(void *context, struct cr_conn *conn)
 {
     struct cr_net *net = context;
@@ -226,7 +226,7 @@ struct datagram {
     size_t count;
 };
 
-/* A packet of no known connection that could begin one. */
+/* Handles a packet that matches no connection but may start a new one. */
 static void on_first(struct cr_net *net, const struct datagram *datagram)
 {
     ngtcp2_pkt_hd head;
@@ -264,8 +264,9 @@ static void on_first(struct cr_net *net, const struct datagram *datagram)
     cr_conn_free(conn);
 }
 
-/* A packet of a connection that is not known: either the peer has forgotten one of ours and says so
- * (the end of the packet is a token that only ngtcp2 knows), or we have forgotten it and say so. */
+/* Handles a packet for an unknown connection. Either it is the peer's stateless reset of one of our
+ * connections (it ends in a token that only ngtcp2 can recognize), or we have forgotten the
+ * connection and send a reset ourselves. */
 static void on_orphan(struct cr_net *net, const struct datagram *datagram,
                       const ngtcp2_version_cid *ids)
 {
@@ -412,8 +413,8 @@ uint64_t cr_net_deadline_us(const struct cr_net *net)
     return deadline;
 }
 
-/* Time in which we were late ourselves (a busy machine, a stopped process) is not the peers'
- * silence: to drop all of them then would only make more work. */
+/* Our own pauses (a busy machine, a stopped process) do not count as silence of the peers: dropping
+ * all connections would only add work. */
 static void forgive(struct cr_net *net, uint64_t late_us)
 {
     for (uint32_t i = 0; i < net->slots_used; i++) {
@@ -425,7 +426,7 @@ static void forgive(struct cr_net *net, uint64_t late_us)
 
 static void advance(struct cr_net *net, uint64_t now_us)
 {
-    if (now_us <= net->now_us) return; /* QUIC aborts when time falls */
+    if (now_us <= net->now_us) return; /* QUIC aborts if time goes backwards */
     const uint64_t due_us = cr_net_deadline_us(net);
     const uint64_t since_us = due_us > net->now_us ? due_us : net->now_us;
     if (now_us > since_us && now_us - since_us > LATE_US) forgive(net, now_us - since_us);

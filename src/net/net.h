@@ -49,11 +49,11 @@ enum { CR_NET_QUEUE_BYTES_MAX = 16 * 1024 * 1024, CR_NET_PREFIX_BYTES = 4 };
 struct cr_net_block {
     uint32_t references;
     uint32_t bytes_count;
-    uint8_t prefix[CR_NET_PREFIX_BYTES]; /* the net's own */
+    uint8_t prefix[CR_NET_PREFIX_BYTES]; /* written by the net */
     uint8_t bytes[];
 };
 
-/* One reference, for the caller. NULL when memory is out. cr_net_block_give drops one. */
+/* The caller gets one reference; cr_net_block_give releases it. NULL: out of memory. */
 struct cr_net_block *cr_net_block_new(size_t bytes_count);
 struct cr_net_block *cr_net_block_copy(const uint8_t *bytes, size_t count);
 void cr_net_block_give(struct cr_net_block *block);
@@ -70,7 +70,7 @@ struct cr_net_callbacks {
     /* `bytes` are valid during the call. False: try again after cr_net_resume(peer). */
     bool (*on_frame)(void *context, uint32_t peer, enum cr_net_class class, const uint8_t *bytes,
                      size_t count);
-    /* up: handshake complete, both hellos checked. down: `reason` is a static or call-lived text */
+    /* Up: handshake complete, both hellos checked. Down: `reason` is valid during the call. */
     void (*on_peer)(void *context, uint32_t peer, bool up, const char *reason);
     /* A sentence for the operator's log, at most a few per second in all. */
     void (*report)(void *context, const char *text);
@@ -126,8 +126,8 @@ CR_MUST_CHECK enum cr_err cr_net_send(struct cr_net *net, uint32_t peer, enum cr
 /* Lets a peer whose frame was refused by on_frame go on. */
 void cr_net_resume(struct cr_net *net, uint32_t peer);
 
-/* Ends the connection with a peer that broke a rule of the layers above. None comes up again while
- * its record says that it is cut off. May be called from within callbacks; on_peer follows in the
+/* Ends the connection with a peer that broke a rule of the layers above. The peer cannot reconnect
+ * while its record marks it as cut off. May be called from within callbacks; on_peer follows in the
  * next run. */
 void cr_net_disconnect(struct cr_net *net, uint32_t peer, const char *reason);
 

@@ -24,7 +24,7 @@ static void frames_of_all_sizes_arrive(void **state)
     stop();
 }
 
-/* Goal: more dialers at once on one host than are let in without a Retry. */
+/* Goal: the mesh comes up when more nodes dial from one host than are admitted without a Retry. */
 static void many_dial_at_once(void **state)
 {
     (void)state;
@@ -41,7 +41,7 @@ static void many_dial_at_once(void **state)
     stop();
 }
 
-/* Goal: the same without UDP_SEGMENT. */
+/* Goal: frames also arrive without UDP_SEGMENT. */
 static void frames_arrive_without_gso(void **state)
 {
     (void)state;
@@ -65,7 +65,7 @@ static uint64_t queued(uint32_t from, uint32_t to)
     return stats.queued_bytes;
 }
 
-/* Goal: a reader that says no stops the sender, loses nothing and holds back no other class.
+/* Goal: a reader that refuses frames stops the sender, loses nothing and holds back no other class.
  * Method: fill the queue while the reader is closed; open it; all that was accepted arrives. */
 static void back_pressure_stops_the_sender(void **state)
 {
@@ -87,12 +87,12 @@ static void back_pressure_stops_the_sender(void **state)
     assert_int_equal(to->received[0][CR_NET_SYNC], 0);
     const uint64_t refused = to->refused;
     run_for(100);
-    assert_int_equal(to->refused, refused); /* it is not asked again before cr_net_resume */
+    assert_int_equal(to->refused, refused); /* no new offer before cr_net_resume */
     struct cr_net_peer_stats stats;
     cr_net_peer_stats(from->net, 1, &stats);
     assert_int_equal(stats.refused_full, full);
 
-    to->closed = false; /* now the consensus class passes, and the other one still waits */
+    to->closed = false; /* now the consensus class passes, while sync still waits */
     const uint64_t sent = from->sent[1][CR_NET_SYNC];
     assert_int_equal(send_next(from, 1, CR_NET_CONSENSUS), CR_OK);
     run_for(100);
@@ -158,7 +158,7 @@ static bool both_reported(void)
     return is_reported_by_0() && is_reported_by_1();
 }
 
-/* Goal: nodes of two networks part, and the operators of both read both ids. */
+/* Goal: nodes of different networks disconnect, and both report both genesis ids. */
 static void another_genesis_is_refused(void **state)
 {
     (void)state;
@@ -180,7 +180,7 @@ static void another_genesis_is_refused(void **state)
     stop();
 }
 
-/* Goal: a configuration that cannot work is refused with a sentence. */
+/* Goal: a configuration that cannot work is refused with a message. */
 static void bad_configurations_are_refused(void **state)
 {
     (void)state;
@@ -234,7 +234,7 @@ static void killed_peers_come_back(void **state)
     restart(1, true);
 }
 
-/* Goal: a peer that stops without a word is noticed. */
+/* Goal: a peer that stops without closing its connection is noticed. */
 static void silence_is_noticed(void **state)
 {
     (void)state;
@@ -250,8 +250,8 @@ static void silence_is_noticed(void **state)
     stop();
 }
 
-/* Goal: who was late himself does not take it for the peer's silence. Method: nobody runs for
- * longer than a silence may last, while a frame is on its way. */
+/* Goal: a node does not mistake its own pause for the peer's silence. Method: pause all nodes for
+ * longer than the silence timeout while a frame is in flight. */
 static void own_pause_is_no_silence(void **state)
 {
     (void)state;
@@ -278,8 +278,8 @@ static void goodbye_is_seen(void **state)
     stop();
 }
 
-/* Goal: a validator that breaks the protocol is cut off, and nothing else happens. Method: bend the
- * prefix of a frame that is already queued. */
+/* Goal: a validator that breaks the protocol is cut off, and nothing else happens. Method: corrupt
+ * the prefix of a frame that is already queued. */
 static void bent_frames_cut_the_peer_off(void **state)
 {
     (void)state;
@@ -301,8 +301,8 @@ static void bent_frames_cut_the_peer_off(void **state)
     stop();
 }
 
-/* Goal: datagrams of all kinds from nobody change nothing and are counted. Method: random bytes,
- * with first bytes that look like each type of packet, with versions and ids. */
+/* Goal: stray datagrams of all kinds change nothing and are counted. Method: random bytes, with
+ * first bytes that look like each type of packet, with versions and ids. */
 static void garbage_is_harmless(void **state)
 {
     (void)state;
@@ -371,8 +371,8 @@ static bool none_up(void)
     return !world.nodes[0].up[1] && !world.nodes[1].up[0];
 }
 
-/* Goal: who is cut off stays away for the pause and comes back after it, whoever of the two dials;
- * others are not touched. */
+/* Goal: a peer that is cut off stays disconnected for the pause and then reconnects, whichever side
+ * dials. Other peers are unaffected. */
 static void cut_off_and_back(void **state)
 {
     (void)state;

@@ -48,7 +48,8 @@ enum cr_err cr_outbox_put(struct cr_outbox *outbox, struct cr_net_block *block)
     }
     if (outbox->count == outbox->slots && !grow(outbox)) return CR_ERR_FULL;
 
-    /* What the caller cut down after cr_net_block_new; the same value for every peer. */
+    /* The caller may have lowered bytes_count since cr_net_block_new. Every peer's outbox writes
+     * the same prefix. */
     cr_store_le(block->prefix, block->bytes_count, CR_NET_PREFIX_BYTES);
     block->references++;
     outbox->ring[(outbox->first + outbox->count) & (outbox->slots - 1)] = block;
@@ -63,7 +64,7 @@ size_t cr_outbox_vectors(const struct cr_outbox *outbox, ngtcp2_vec *vectors, si
     size_t skip = outbox->next_offset;
     for (uint32_t i = outbox->next; i < outbox->count && count < vectors_max; i++) {
         struct cr_net_block *block = block_at(outbox, i);
-        /* Prefix and bytes are one run (block.c), addressed from the block itself. */
+        /* Prefix and bytes are contiguous (block.c), addressed from the block itself. */
         uint8_t *frame = (uint8_t *)block + offsetof(struct cr_net_block, prefix);
         vectors[count++] = (ngtcp2_vec){.base = frame + skip, .len = frame_bytes(block) - skip};
         skip = 0;

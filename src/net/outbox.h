@@ -25,18 +25,18 @@ struct cr_outbox {
     uint32_t next;      /* blocks from `first` on that are written whole */
     size_t next_offset; /* bytes written of block `next`, prefix included */
     uint64_t offset_first, offset_written, offset_end;
-    uint64_t offset_acked; /* the peer has everything before it; whole frames are given back */
+    uint64_t offset_acked; /* the peer has everything before it; whole frames are released */
 };
 
 void cr_outbox_deinit(struct cr_outbox *outbox);
 
 /* Takes a reference of its own. CR_ERR_FULL: CR_NET_QUEUE_BYTES_MAX or CR_OUTBOX_FRAMES_MAX would
- * be exceeded, or memory is out. An empty outbox takes any frame. */
+ * be exceeded, or allocation failed. An empty outbox takes any frame. */
 CR_MUST_CHECK enum cr_err cr_outbox_put(struct cr_outbox *outbox, struct cr_net_block *block);
 
 /* The next unwritten bytes, at most `vectors_max` frames. Returns the number of vectors. */
 size_t cr_outbox_vectors(const struct cr_outbox *outbox, ngtcp2_vec *vectors, size_t vectors_max);
-/* `bytes` of these have been given to QUIC. Returns how many frames that completed. */
+/* Records that QUIC has taken `bytes` more bytes. Returns the number of frames completed. */
 uint32_t cr_outbox_wrote(struct cr_outbox *outbox, size_t bytes);
 /* The peer has everything before stream position `offset`. */
 void cr_outbox_acked(struct cr_outbox *outbox, uint64_t offset);

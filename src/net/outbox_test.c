@@ -12,9 +12,8 @@ static struct cr_net_block *make(size_t count, uint8_t value)
     return block;
 }
 
-/* Goal: whatever is written and acknowledged in whatever pieces, the bytes come in order, and a
- * block lives exactly until its last byte is acknowledged. Method: random walks against a plain
- * copy. */
+/* Goal: however writes and acknowledgements are split, the bytes come in order, and a block lives
+ * exactly until its last byte is acknowledged. Method: random walks against a plain copy. */
 static void bytes_come_in_order_and_blocks_stay(void **state)
 {
     (void)state;
@@ -57,7 +56,7 @@ static void bytes_come_in_order_and_blocks_stay(void **state)
     }
 }
 
-/* Goal: bounded in bytes and in frames; what does not fit is not kept. */
+/* Goal: the outbox is bounded in bytes and in frames, and does not keep a refused block. */
 static void full_is_full(void **state)
 {
     (void)state;

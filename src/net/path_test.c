@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What can be between two nodes, and between a node and its network card. */
+/* Tests faults of the path between two nodes, and between a node and its network card. */
 #include "net/mesh.h"
 
 ssize_t real_sendmsg(int fd, const struct msghdr *message, int flags) __asm__("__real_sendmsg");
@@ -9,8 +9,8 @@ int real_sendmmsg(int fd, struct mmsghdr *messages, unsigned count,
 int wrap_sendmmsg(int fd, struct mmsghdr *messages, unsigned count,
                   int flags) __asm__("__wrap_sendmmsg");
 
-/* One call in eight. Of a connection whose window is down to two datagrams that is their loss rate:
- * with one in three it stays down for minutes. */
+/* Fails one call in eight. When a connection's window is down to two datagrams, this is its loss
+ * rate; at one in three the window would not recover for minutes. */
 static bool is_time_for_fault(void)
 {
     return fault.errno_now_and_then != 0 && cr_prng_below(&fault.prng, 8) == 0;
@@ -38,7 +38,7 @@ int wrap_sendmmsg(int fd, struct mmsghdr *messages, unsigned count, int flags)
     return real_sendmmsg(fd, messages, some, flags);
 }
 
-/* Goal: an IPv6 socket that serves both reaches, and is reached from, an IPv4 one. */
+/* Goal: a dual-stack IPv6 socket reaches, and is reached from, an IPv4 one. */
 static void both_families_meet(void **state)
 {
     (void)state;
@@ -78,7 +78,8 @@ static void all_addresses_answer(void **state)
         open_node(all);
         open_node(&world.nodes[0]);
         struct cr_net_peer *dialled = &world.nodes[0].peers[1];
-        const in_port_t port = ipv4(&all->config.listen)->sin_port; /* at the same place in both */
+        /* Same offset in IPv4 and IPv6. */
+        const in_port_t port = ipv4(&all->config.listen)->sin_port;
         set_loopback(&dialled->address, &dialled->address_bytes, port);
         ipv4(&dialled->address)->sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1);
         run_until(all_up, "pair is up");
@@ -136,7 +137,8 @@ static void frames_survive_a_bad_line(void **state)
     }
 }
 
-/* Goal: who can bend, cut and reflect datagrams on the way, but not hold them up, does no harm. */
+/* Goal: an attacker who corrupts, truncates and reflects datagrams, but cannot block them, does no
+ * harm. */
 static void bent_datagrams_are_harmless(void **state)
 {
     (void)state;
@@ -204,9 +206,8 @@ static void busy_sockets_do_not_spin(void **state)
     stop();
 }
 
-/* Goal: over a long and narrow way bytes arrive about as fast as it carries them. Method: 20 ms
- * each way, 50 MB/s, and room for 5 ms of packets where it narrows: a burst of a whole window is
- * lost there. */
+/* Goal: throughput nears the capacity of a high-latency path with a bottleneck. Method: 20 ms each
+ * way, 50 MB/s, and a 5 ms queue at the bottleneck, which a burst of a whole window overflows. */
 static void bursts_suit_a_long_way(void **state)
 {
     (void)state;
@@ -234,11 +235,11 @@ static void bursts_suit_a_long_way(void **state)
     printf("50 MB over a way of 50 MB/s and 40 ms: %llu ms, %llu datagrams in %llu sends\n",
            (unsigned long long)ms, (unsigned long long)stats.datagrams_out,
            (unsigned long long)stats.syscalls_out);
-    assert_in_range(ms, 1000, 2700); /* 3600 when all that the window allows leaves at once */
+    assert_in_range(ms, 1000, 2700); /* 3600 if the whole window is sent as one burst */
     stop();
 }
 
-/* Narrows the path of a pair that uses large packets: did the loss of these end the connection? */
+/* Lowers the MTU between nodes that use large packets. True if their loss ended the connection. */
 static bool narrower_path_is_the_reason(void)
 {
     start(2);
@@ -262,9 +263,9 @@ static bool narrower_path_is_the_reason(void)
     return found;
 }
 
-/* Goal: a path that suddenly loses all but small packets stops nobody for long. Method: the pair
- * uses larger ones before; acknowledgements and signs of life still pass. On a machine that stands
- * still for over a second, the signs of life are late and end the connection first: then again. */
+/* Goal: nodes recover quickly when the path MTU shrinks. Method: drop the large packets that the
+ * pair was using; acknowledgements and keep-alives still pass. If the machine stalls for over a
+ * second, late keep-alives end the connection first, so the test retries. */
 static void narrower_paths_are_noticed(void **state)
 {
     (void)state;

@@ -7,7 +7,7 @@
 #include "net/conn.h"
 
 void cr_stream_callbacks(ngtcp2_callbacks *callbacks);
-/* Opens our streams and queues the hello. False when the peer allows too few or memory is out. */
+/* Opens our streams and queues the hello. False: the peer allows too few, or out of memory. */
 bool cr_stream_open_all(struct cr_conn *conn);
 void cr_stream_resume_all(struct cr_conn *conn);
 /* ngtcp2's write callback: one packet, the classes in order. */

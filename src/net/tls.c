@@ -26,7 +26,7 @@ void cr_tls_random(uint8_t *bytes, size_t count)
 {
     CR_ASSERT(count <= INT32_MAX);
     const int made = RAND_bytes(bytes, (int)count);
-    CR_ASSERT(made == 1); /* without randomness there is no security to go on with */
+    CR_ASSERT(made == 1); /* it is unsafe to continue without randomness */
 }
 
 /* Runs in place of OpenSSL's chain building. */
@@ -90,7 +90,7 @@ static EVP_PKEY *import(struct cr_tls *tls, const struct cr_secret_key *key)
     return ours;
 }
 
-/* The least that parsers accept as X.509. */
+/* A minimal certificate that X.509 parsers accept. */
 static X509 *make_certificate(const struct cr_tls *tls, EVP_PKEY *key)
 {
     X509 *made = X509_new_ex(tls->library, NULL);

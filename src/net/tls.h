@@ -3,8 +3,8 @@
  * AES-256-GCM, ALPN "creto/1"; no tickets, no early data, no compression.
  *
  * A certificate only carries the key. Names, dates, issuers and the self-signature mean nothing:
- * the judge compares the key with the validator set, and TLS has the peer prove that it owns the
- * key.
+ * a callback (cr_tls_judge) compares the key with the validator set, and TLS has the peer prove
+ * that it owns the key.
  */
 #ifndef CR_NET_TLS_H
 #define CR_NET_TLS_H
@@ -20,7 +20,7 @@ typedef bool (*cr_tls_judge)(void *user_data, const uint8_t *key, size_t key_byt
 
 struct cr_tls {
     cr_tls_judge judge;
-    OSSL_LIB_CTX *library; /* our own: no openssl.cnf of the host reaches it */
+    OSSL_LIB_CTX *library; /* private, so the host's openssl.cnf has no effect */
     OSSL_PROVIDER *provider;
     SSL_CTX *dial, *accept;
     uint8_t reset_secret[CR_TLS_SECRET_BYTES]; /* the same after a restart: see tls.c */
@@ -32,7 +32,7 @@ CR_MUST_CHECK enum cr_err cr_tls_open(struct cr_tls *tls, const struct cr_secret
                                       cr_tls_judge judge, struct cr_net_failure *failure);
 void cr_tls_close(struct cr_tls *tls);
 
-/* NULL when memory is out. `ref` is a ngtcp2_crypto_conn_ref that outlives the session. */
+/* NULL: out of memory. `ref` is a ngtcp2_crypto_conn_ref that outlives the session. */
 SSL *cr_tls_session(struct cr_tls *tls, bool dial, void *ref);
 bool cr_tls_alpn_agreed(const SSL *session);
 void cr_tls_random(uint8_t *bytes, size_t count);

@@ -117,7 +117,7 @@ static void set_options(struct cr_udp *udp, bool gso)
         (void)(ipv6 ? set(udp->fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1)
                     : set(udp->fd, IPPROTO_IP, IP_PKTINFO, 1));
     }
-    /* "Do not fragment", and no belief in ICMP: QUIC probes the path itself. */
+    /* Set "do not fragment" and ignore ICMP: QUIC probes the path MTU itself. */
     if (ipv6) {
         (void)set(udp->fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_PROBE);
     }
@@ -185,7 +185,7 @@ static void add_control(struct msghdr *message, struct control *control, int lev
     message->msg_controllen = before + CMSG_SPACE(value_bytes);
 }
 
-/* Has the datagrams leave from the address that the peer knows. */
+/* Sets the source address to the one that the peer knows. */
 static void add_source(const struct cr_udp *udp, const struct cr_udp_address *to,
                        struct msghdr *message, struct control *control)
 {
@@ -200,7 +200,7 @@ static void add_source(const struct cr_udp *udp, const struct cr_udp_address *to
     }
 }
 
-/* Sends the rest in one call, cut by the kernel. 0 or an errno. */
+/* Sends the rest in one call, segmented by the kernel. Returns 0 or an errno. */
 static int send_segmented(struct cr_udp *udp)
 {
     struct iovec part = {.iov_base = udp->tx + udp->pending.offset,
@@ -313,8 +313,8 @@ void cr_udp_send_now(struct cr_udp *udp, const struct cr_udp_address *to, const 
     }
 }
 
-/* Reads what the kernel says beside the bytes. Returns the size of the datagrams that it has
- * joined, or 0 when it is a single one. */
+/* Reads the control messages. Returns the size of the datagrams that GRO has coalesced, or 0 for a
+ * single datagram. */
 static size_t read_control(struct msghdr *message, struct in6_addr *ours)
 {
     int bytes = 0;
@@ -336,7 +336,8 @@ static void split(struct cr_udp *udp, struct msghdr *message, size_t count,
                   const struct cr_udp_sink *sink, struct cr_udp_address *from)
 {
     const uint8_t *bytes = message->msg_iov->iov_base;
-    /* Nobody can be answered at port 0; and a send there fails as if GSO were at fault. */
+    /* Drop datagrams from port 0: a reply would fail with an error that looks like a GSO
+     * failure. */
     if ((message->msg_flags & MSG_TRUNC) || count == 0 || port_of(from) == 0) {
         udp->truncated++;
         return;

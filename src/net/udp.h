@@ -3,7 +3,7 @@
  * (UDP_GRO) where the kernel has them.
  *
  * There is one buffer to send from. What the kernel does not take stays there, and the socket is
- * busy until it has left: QUIC counts these packets as sent already.
+ * busy until that is sent: QUIC counts these packets as sent already.
  */
 #ifndef CR_NET_UDP_H
 #define CR_NET_UDP_H
@@ -22,11 +22,11 @@ enum {
     CR_UDP_TEXT_BYTES = 64,   /* "[2001:db8::1]:65535" */
 };
 
-/* Of another machine. */
+/* A remote address. */
 struct cr_udp_address {
     struct sockaddr_storage storage;
     socklen_t bytes;
-    struct in6_addr ours; /* which address of ours it sends to, or "::": the answer comes from it */
+    struct in6_addr ours; /* the local address that it sends to, or "::"; the source of replies */
 };
 
 bool cr_udp_address_equal(const struct cr_udp_address *a, const struct cr_udp_address *b);
@@ -66,7 +66,7 @@ void cr_udp_send(struct cr_udp *udp, const struct cr_udp_address *to, size_t cou
                  size_t segment_bytes);
 /* Sends what is pending. True when the socket is no longer busy. */
 bool cr_udp_send_pending(struct cr_udp *udp);
-/* One datagram past the buffer, lost when the kernel does not take it: closing and refusing. */
+/* Sends one datagram, best effort, bypassing the buffer. Used to close and refuse connections. */
 void cr_udp_send_now(struct cr_udp *udp, const struct cr_udp_address *to, const uint8_t *bytes,
                      size_t count);
 

@@ -13,7 +13,7 @@ static inline uint64_t cr_clock_us(clockid_t clock)
     return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
-/* The monotonic clock: it never falls, and only its differences mean something. */
+/* The monotonic clock: it never goes backwards, and only its differences mean something. */
 static inline uint64_t cr_now_us(void)
 {
     return cr_clock_us(CLOCK_MONOTONIC);

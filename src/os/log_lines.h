@@ -14,7 +14,7 @@ enum {
     CR_LOG_LINES_FLUSH_MS = 500,
 };
 
-/* Call it once in a process: the thread ends with that. False: no thread could be started. */
+/* Call it once per process; the thread runs until exit. False: no thread could be started. */
 CR_MUST_CHECK bool cr_log_lines_start(int fd);
 /* Any thread. A line ends with a newline. False: the line is dropped, because the queue is full.
  * Before cr_log_lines_start the calling thread writes to standard error itself. */

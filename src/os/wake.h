@@ -9,7 +9,7 @@
 static inline void cr_wake(int event_fd)
 {
     const uint64_t one = 1;
-    if (write(event_fd, &one, sizeof one) < 0) return; /* the counter is full: it wakes anyway */
+    if (write(event_fd, &one, sizeof one) < 0) return; /* counter full: the loop wakes anyway */
 }
 
 #endif

@@ -52,7 +52,7 @@ static struct cr_public_key key_of(uint8_t mark)
     return key;
 }
 
-/* Without operations: the key is in the cache already, or given. */
+/* A transaction without operations: its key is already cached, or is passed by the caller. */
 static struct cr_tx tx_of(uint8_t mark, const uint8_t *signature)
 {
     struct cr_tx tx = {
@@ -144,7 +144,7 @@ static void valid_transactions_are_verified_once(void **state)
     struct cr_tx txs[3] = {tx_of(1, signatures[1]), tx_of(2, signatures[3]), tx_of(9, NULL)};
     (void)state;
     assert_true(verify_with(1) && verify_with(2));
-    txs[2] = tx_of(9, signatures[9]); /* nobody knows its key */
+    txs[2] = tx_of(9, signatures[9]); /* its key is unknown */
     cr_keycache_verify(cache, NULL, txs, 3, verdicts);
     assert_int_equal(verdicts[0], CR_SIG_VALID);
     assert_int_equal(verdicts[1], CR_SIG_INVALID);
@@ -209,7 +209,7 @@ static void start(void)
 {
     memset(cache->entries, 0, SET_ENTRIES * sizeof cache->entries[0]);
     for (uint32_t i = 1; i < WAYS; i++)
-        atomic_store(&cache->entries[i].pins, 1); /* one free entry for everybody */
+        atomic_store(&cache->entries[i].pins, 1); /* all threads share one free entry */
     atomic_store(&pool_used, 0);
 }
 

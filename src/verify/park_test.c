@@ -10,7 +10,7 @@ enum { ITEMS = 2 };
 static struct cr_park shared;
 static uint32_t waiting, done; /* items */
 static uint32_t asleep, woken; /* as the kernel sees it */
-static uint32_t wakes;         /* calls of the kernel */
+static uint32_t wakes;         /* system calls */
 
 static bool is_woken(void)
 {
@@ -61,7 +61,7 @@ static void sleeper(void)
         else
             cr_park_sleep(&shared);
     }
-    cr_park_wake(&shared); /* the other one may sleep still */
+    cr_park_wake(&shared); /* the other thread may still be asleep */
 }
 
 static void waker(void)

@@ -17,7 +17,7 @@
 enum {
     AUTHORS = 4,
     VERTICES = 400,
-    TXS = 8, /* in a payload, fewer than */
+    TXS = 8, /* a payload has fewer transactions than this */
     KEYS = 32,
     PAYLOAD_BYTES = 64 * 1024,
 };
@@ -103,7 +103,7 @@ static void fill_payload(struct cr_prng *prng, struct cr_header *header, uint8_t
         cr_store_le(bytes + at - 4, count, 4);
         header->payload_bytes += 4 + (uint32_t)count;
     }
-    if (cr_prng_below(prng, 20) == 0) header->payload_count++; /* not what is there */
+    if (cr_prng_below(prng, 20) == 0) header->payload_count++; /* a wrong count */
     header->payload_root = cr_hash_of(bytes, header->payload_bytes);
     if (cr_prng_below(prng, 20) == 0) header->payload_root.bytes[3] ^= 1;
 }
@@ -179,7 +179,7 @@ static void wait_for_wake(void)
     enum { LONG_MS = 20000 };
     uint64_t ignored;
     struct pollfd wake = {.fd = wake_fd, .events = POLLIN};
-    assert_int_equal(poll(&wake, 1, LONG_MS), 1); /* else: a wake-up is missing */
+    assert_int_equal(poll(&wake, 1, LONG_MS), 1); /* a timeout means a lost wake-up */
     assert_int_equal(read(wake_fd, &ignored, sizeof ignored), sizeof ignored);
 }
 
@@ -195,7 +195,7 @@ static void give_clients(struct cr_verify *v, uint32_t body)
     cr_verify_clients(v, &clients);
 }
 
-/* Takes what is done; false when everything is. */
+/* Collects finished jobs. False once all jobs are done. */
 static bool pump(struct cr_verify *v)
 {
     struct cr_verify_job *job;
@@ -282,7 +282,7 @@ static void vertices_return_in_the_order_of_submission(void **state)
     for (uint32_t i = 0; i < 2; i++) {
         *cr_verify_new(v) = (struct cr_verify_job){.body = i, .vertex = vertices[i]};
         cr_verify_put(v);
-        wait_at_gate(CLOSED); /* the first is in somebody's hands */
+        wait_at_gate(CLOSED); /* a worker is verifying the first vertex */
     }
     wait_for_wake();
     assert_null(cr_verify_done(v));

@@ -37,7 +37,7 @@ static void full_set_replaces_its_oldest_entry(void **state)
         struct cr_hash digest = digest_of(i);
         assert_false(cr_recent_has(&recent, &digest));
         cr_recent_add(&recent, &digest);
-        cr_recent_add(&recent, &digest); /* twice is once */
+        cr_recent_add(&recent, &digest); /* adding it again changes nothing */
         for (uint32_t j = 0; j <= i; j++) {
             digest = digest_of(j);
             assert_int_equal(cr_recent_has(&recent, &digest), j + CR_RECENT_WAYS > i);
@@ -66,7 +66,7 @@ static void digests_that_were_not_added_are_never_found(void **state)
 
 /* ---- every order of steps ---- */
 
-static struct cr_hash mixed; /* first words of one, last of the other */
+static struct cr_hash mixed; /* the first words of one digest, the last of the other */
 
 static void start_one_slot(void)
 {

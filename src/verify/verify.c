@@ -15,7 +15,7 @@ enum { VERTICES_MAX = 64 }; /* in one batch */
 /* A vertex. `done` returns it to the main loop: the worker stores with release, the main loop loads
  * with acquire. */
 struct slot {
-    struct cr_task task; /* first: a task is its slot */
+    struct cr_task task; /* must be first: the task is cast to its slot */
     struct cr_verify *verify;
     struct cr_verify_job job;
     uint64_t put_us;
@@ -69,8 +69,8 @@ struct cr_verify {
     struct cr_park parts_park;
     _Atomic uint64_t clients_waiting;                    /* relaxed: statistics */
     uint64_t put, taken, clients_put, clients_taken;     /* main loop only */
-    struct slot slots[CR_VERIFY_JOBS_MAX];               /* modulo */
-    struct clients clients_slots[CR_VERIFY_CLIENTS_MAX]; /* modulo */
+    struct slot slots[CR_VERIFY_JOBS_MAX];               /* a ring */
+    struct clients clients_slots[CR_VERIFY_CLIENTS_MAX]; /* a ring */
 };
 
 static struct cr_verify_item item_of(const struct cr_vertex *vertex,

@@ -33,7 +33,7 @@ enum cr_verify_result {
 struct cr_verify_job {
     uint32_t body;
     uint32_t peer;
-    uint32_t lane, request;  /* of SYNC: which answer it is part of; CR_SYNC_LANES: none */
+    uint32_t lane, request;  /* SYNC only: the answer that it belongs to; CR_SYNC_LANES: none */
     struct cr_vertex vertex; /* views into the body, which must stay until the release */
     enum cr_verify_result result;
 };

@@ -29,15 +29,15 @@ enum cr_task_queue {
 
 struct cr_worker;
 
-/* A member of the object on which it works. The object must stay until `run` has returned or has
- * put the task again. A task is never in two deques. */
+/* A task is embedded in the object that it works on. The object must stay until `run` has returned
+ * or has put the task again. A task is never in two deques. */
 struct cr_task {
     void (*run)(struct cr_task *task, struct cr_worker *worker);
 };
 
 struct cr_workers;
 
-enum { CR_WORKERS_AUTO_MAX = 16 }; /* more help only if the machine does little else */
+enum { CR_WORKERS_AUTO_MAX = 16 }; /* more workers help only on an otherwise idle machine */
 
 /* How many workers to start. `configured`: node.workers, used as it is; 0 means automatic: all
  * cores but the one of the main loop. */
@@ -64,8 +64,8 @@ void cr_worker_put(struct cr_worker *worker, struct cr_task *task);
 bool cr_worker_must_stop(const struct cr_worker *worker);
 
 struct cr_workers_stats {
-    uint64_t tasks;  /* run */
-    uint64_t steals; /* of them, from another worker */
+    uint64_t tasks;  /* tasks run */
+    uint64_t steals; /* tasks stolen from another worker */
     uint64_t parks;
 };
 /* Any thread. */

@@ -11,7 +11,7 @@ enum { TASKS = 1000, PIECES = 100, WORKERS = 4 };
 struct piece_task {
     struct cr_task task;
     uint32_t pieces_left; /* changed only by the worker that has the task */
-    uint32_t order;       /* in which it was run first */
+    uint32_t order;       /* position of its first run among all tasks */
     _Atomic uint32_t runs;
 };
 

@@ -27,7 +27,7 @@ static enum kind kind_of(uint32_t turn)
     exit(EXIT_FAILURE);
 }
 
-/* The newest vertices that are here: the peers have them, too. */
+/* Requests our newest stored vertices, which the peers have too. */
 static void request_vertices(const struct cr_node *node, struct cr_message *out)
 {
     const uint32_t round = node->signed_header.round;
@@ -39,7 +39,7 @@ static void request_vertices(const struct cr_node *node, struct cr_message *out)
     }
 }
 
-/* One that everybody has. */
+/* Resends a vertex that every node already has. */
 static bool repeat_vertex(const struct cr_node *node, struct cr_message *out)
 {
     out->type = CR_MESSAGE_VERTEX;
@@ -63,7 +63,8 @@ static void claim_nothing(const struct cr_node *node, uint64_t epoch, struct cr_
                            .oldest_commit = 1};
 }
 
-/* It says of a commit what is so: a signature that nobody needs is not looked at. */
+/* The vote describes a real commit, because peers do not verify a signature that they cannot
+ * use. */
 static void vote(const struct cr_node *node, struct cr_message *out)
 {
     static uint8_t own[CR_EPOCH_VOTE_BYTES];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* hung_disk.c: preloaded, it holds every sync while the file named by HUNG_DISK is there. */
+/* hung_disk.c: a preload library that blocks every sync while the file $HUNG_DISK exists. */
 #include <dlfcn.h>
 #include <stdlib.h>
 #include <unistd.h>

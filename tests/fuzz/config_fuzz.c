@@ -3,7 +3,7 @@
 
 #include "config/config.h"
 
-/* creto.conf: refused with a sentence, or every value is one that could be set as it is shown. */
+/* A creto.conf is refused with a message, or each of its values can be set again as displayed. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static struct fuzz_file file;
@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     }
     uint32_t count = 0;
     const struct cr_config_key *keys = cr_config_keys(&count);
-    for (uint32_t i = 1; i < count; i++) { /* the first one is the folder */
+    for (uint32_t i = 1; i < count; i++) { /* key 0 is the home folder */
         char value[CR_PATH_BYTES_MAX];
         enum cr_config_source source;
         CR_ASSERT(cr_config_get(&config, keys[i].name, value, sizeof value, &source));

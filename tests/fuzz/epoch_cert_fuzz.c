@@ -5,7 +5,7 @@
 
 #include "wire/epoch_cert.h"
 
-/* What is read is written as the same bytes, and every seat in it is there once. */
+/* A decoded certificate encodes to the same bytes and has no seat twice. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static uint8_t again[CR_EPOCH_CERT_BYTES_MAX];

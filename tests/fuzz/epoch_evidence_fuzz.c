@@ -5,8 +5,8 @@
 
 #include "wire/epoch_cert.h"
 
-/* What is taken for evidence are two different ends of one epoch by one seat, and made of these two
- * votes, in any order, it is the same bytes. */
+/* Accepted evidence has votes by one seat for two different ends of one epoch. Encoding these votes
+ * in either order gives the same bytes. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static uint8_t again[CR_EPOCH_EVIDENCE_BYTES];

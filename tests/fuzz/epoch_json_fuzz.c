@@ -3,7 +3,7 @@
 
 #include "audit/epoch_json.h"
 
-/* Whatever JSON says, it is refused with a reason, or becomes a certificate within its bounds. */
+/* Any JSON is refused with a reason, or becomes a certificate within its bounds. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static struct cr_epoch_proof proof;

@@ -3,7 +3,8 @@
 
 #include "store/epochs.h"
 
-/* What a key has signed last about the end of an epoch: refused with a sentence, or binding. */
+/* The file with a key's last epoch vote is either refused with a message, or its vote is
+ * binding. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static struct fuzz_file certs, vote;

@@ -10,8 +10,7 @@ static bool count_visit(void *context, const struct cr_epoch_cert *cert)
     return ++*count < 1000;
 }
 
-/* A file of certificates with anything in it is surveyed, opened without what makes no sense, and
- * takes one more. */
+/* Any certificate file can be surveyed, opened (dropping invalid records) and appended to. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static uint8_t got[CR_EPOCH_CERT_BYTES_MAX];

@@ -18,7 +18,7 @@ struct fuzz_file {
     char path[32];
 };
 
-/* In memory, with mode 0600 and these bytes; returns its path. */
+/* Fills an in-memory file of mode 0600 with these bytes. Returns its path. */
 static inline const char *fuzz_file_set(struct fuzz_file *file, const uint8_t *bytes, size_t count)
 {
     if (file->fd == 0) {
@@ -44,11 +44,11 @@ static char fuzz_folder[64], fuzz_link[128];
 
 static inline void fuzz_folder_remove(void)
 {
-    (void)unlink(fuzz_link); /* it is there, or somebody else has tidied up */
+    (void)unlink(fuzz_link); /* may already have been removed */
     (void)rmdir(fuzz_folder);
 }
 
-/* A folder in which the file has this name; removed at the end. One for a target. */
+/* Returns a folder that holds the file as `name` and is removed at exit. One folder per target. */
 static inline const char *fuzz_folder_with(const struct fuzz_file *file, const char *name)
 {
     if (fuzz_folder[0] != 0) return fuzz_folder;

@@ -4,7 +4,8 @@
 #include "store/log_internal.h"
 #include "store/memory_disk.h"
 
-/* The file log/floor, without its check: that is added here. An empty log is opened with it. */
+/* The input is the file log/floor without its checksum, which is added here. An empty log is opened
+ * with that file. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static const struct cr_hash genesis_id;

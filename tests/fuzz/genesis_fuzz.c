@@ -4,7 +4,7 @@
 #include "config/genesis_file.h"
 #include "crypto/hash.h"
 
-/* A genesis is refused with a sentence, or its id is the BLAKE3 of exactly these bytes. */
+/* A genesis is refused with a message, or its id is the BLAKE3 of exactly these bytes. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static struct cr_genesis genesis;

@@ -3,7 +3,7 @@
 
 #include "store/guard.h"
 
-/* A guard with anything in it is refused with a sentence, or goes on where it says. */
+/* Any guard file is either refused with a message, or opens and stores the next record. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static struct fuzz_file file;

@@ -6,7 +6,7 @@
 
 #include "client/http.h"
 
-/* Joined chunks are no longer than what they came in, and are not there before their last byte. */
+/* A decoded body is no longer than its chunked form, and is incomplete until the last byte. */
 static void join_chunks(const uint8_t *bytes, size_t count)
 {
     size_t body_bytes = 0, part_bytes = 0;
@@ -21,8 +21,8 @@ static void join_chunks(const uint8_t *bytes, size_t count)
     free(body);
 }
 
-/* The head of an answer keeps to its bounds and is not there before its last byte. URLs become text
- * that ends. */
+/* An answer's head stays within its bounds and is incomplete until the last byte. Parsed URLs are
+ * zero-terminated. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     struct cr_http_answer answer, part;

@@ -11,7 +11,7 @@ static enum cr_inbox_verdict take(void *context, const uint8_t *bytes, size_t co
     return CR_INBOX_TAKEN;
 }
 
-/* The frames of a stream that comes in pieces of so many bytes. */
+/* Hashes the frames of a stream that arrives `piece` bytes at a time. */
 static struct cr_hash frames_of(const uint8_t *bytes, size_t count, size_t piece, enum cr_err *err)
 {
     struct cr_hasher hasher;
@@ -29,8 +29,8 @@ static struct cr_hash frames_of(const uint8_t *bytes, size_t count, size_t piece
     return cr_hasher_end(&hasher);
 }
 
-/* Where a peer's stream is cut changes neither its frames nor the verdict. The first byte says
- * where. */
+/* How a peer's stream is split changes neither its frames nor the verdict. The first byte sets the
+ * size of the pieces. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     if (bytes_count < 2) return 0;

@@ -3,8 +3,8 @@
 
 #include "cli/cli.h"
 
-/* Files that hold keys and come from people: secret keys, what `creto keys show --json` printed,
- * and a validator.json. Their messages go nowhere. */
+/* Key files that users supply: secret keys, what `creto keys show --json` printed, and a
+ * validator.json. Error messages are discarded. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static struct fuzz_file file;

@@ -5,8 +5,8 @@
 
 #include "store/segment.h"
 
-/* The headers of segments and records: what is valid encodes to the same bytes. And all of it as a
- * segment, whose records end within it. */
+/* Valid segment and record headers encode to the same bytes. The whole input is also read as a
+ * segment, whose records must end within it. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     if (bytes_count >= CR_SEGMENT_HEADER_BYTES) {

@@ -21,8 +21,8 @@ static void load(const uint8_t *bytes, size_t count)
     cr_backup_free(&backup);
 }
 
-/* The manifest of a backup, as it is and with a digest that matches. It names no file outside the
- * data folder. */
+/* Loads the input as a backup manifest, unchanged and with a corrected digest. An accepted manifest
+ * names no file outside the data folder. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     load(bytes, bytes_count);

@@ -6,7 +6,7 @@
 #include "wire/message.h"
 #include "wire/payload.h"
 
-/* Whoever gets a RANGE walks it without checking again. */
+/* The receiver of a decoded RANGE iterates over it without further checks. */
 static void walk(const struct cr_message *message)
 {
     struct cr_payload range =

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Every back end of this processor gives one answer, and now and then the reference is asked too.
- * The first byte is the level, two are an offset, the next one says how much of the signature there
- * is; the rest is laid over a known signature from there on by exclusive or, so that nothing but
- * zeros is a valid one. */
+/* All back ends of this processor must agree; some inputs also go to the reference. The input is
+ * the level (1 byte), an offset (2 bytes), a byte that sets the signature's length, and bytes that
+ * are XORed into a known signature at that offset. So only zeros leave it valid. */
 #include "fuzz.h"
 
 #include <stdlib.h>
@@ -34,7 +33,7 @@ static void begin(void)
     }
 }
 
-/* The case in the lane that `lane` says, valid ones in the others. */
+/* Verifies `item` in lane `lane`, with valid signatures in the other lanes. */
 static bool verify(uint32_t level, uint32_t which, uint32_t lane, const struct cr_verify_item *item)
 {
     struct cr_verify_item items[CR_MLDSA_LANES_MAX];

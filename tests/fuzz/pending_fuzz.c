@@ -3,7 +3,7 @@
 
 #include "client/pending.h"
 
-/* A stored transaction: damaged, or one that can be sent. */
+/* A stored transaction is either reported as damaged or can be sent. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static struct fuzz_file file;

@@ -5,7 +5,7 @@
 
 #include "wire/profile.h"
 
-/* What is read is written as the same bytes. */
+/* A decoded profile encodes to the same bytes. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     uint8_t again[CR_PROFILE_BYTES_MAX];

@@ -2,7 +2,7 @@
 #include "core/range.h"
 #include "fuzz.h"
 
-/* What is claimed stays within the answer, whatever is in it. */
+/* For any input, the claims read from a range stay within the answer. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static struct cr_message message;

@@ -21,7 +21,7 @@ struct seed {
 
 static struct seed seeds[SEEDS_MAX];
 static uint32_t seeds_count;
-static char where[512]; /* what runs now, for the handler */
+static char where[512]; /* the current input, for the failure handler */
 
 static void on_crash(int number)
 {
@@ -65,7 +65,7 @@ static void edit(struct cr_prng *prng, uint8_t *bytes, size_t *count)
         bytes[at] ^= (uint8_t)(1u << cr_prng_below(prng, 8));
     } else if (kind == 1 && left > 0) {
         bytes[at] = (uint8_t)cr_prng_next(prng);
-    } else if (kind == 2) { /* an integer of some width, at its limits or beside the old one */
+    } else if (kind == 2) { /* set an integer to a limit, or near its old value */
         const size_t width = (size_t)1 << cr_prng_below(prng, 4);
         if (width > left) return;
         const uint64_t mask = width == 8 ? UINT64_MAX : (UINT64_C(1) << (8 * width)) - 1;
@@ -74,7 +74,7 @@ static void edit(struct cr_prng *prng, uint8_t *bytes, size_t *count)
         cr_store_le(bytes + at, value & mask, width);
     } else if (kind == 3) {
         *count = at;
-    } else if (kind == 4) { /* something is inserted, or put in its place */
+    } else if (kind == 4) { /* insert or overwrite bytes */
         const struct seed *other = &seeds[cr_prng_below(prng, seeds_count)];
         const size_t from = (size_t)cr_prng_below(prng, other->count + 1);
         const size_t some = (size_t)cr_prng_below(prng, other->count - from + 1);
@@ -82,7 +82,7 @@ static void edit(struct cr_prng *prng, uint8_t *bytes, size_t *count)
         memmove(bytes + at + some, bytes + at, left);
         memcpy(bytes + at, other->bytes + from, some);
         *count += some;
-    } else if (left > 0) { /* something is cut out */
+    } else if (left > 0) { /* delete bytes */
         const size_t some = 1 + (size_t)cr_prng_below(prng, left);
         memmove(bytes + at, bytes + at + some, left - some);
         *count -= some;

@@ -96,7 +96,8 @@ static void write_request(FILE *out, uint8_t number, const uint8_t *bytes, size_
     (void)fflush(out);
 }
 
-/* number of a route | the rest of its path, or its body. No input causes a server error. */
+/* The input is a route number, then the rest of the path or the body. No input causes a server
+ * error. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     char answer[4096] = "";

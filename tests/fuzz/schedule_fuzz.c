@@ -7,7 +7,7 @@
 
 enum { VALIDATORS = 4, ROUNDS = 128, LEADER_ROUND = 70, GC_ROUND = 30 };
 
-/* A saved schedule is refused, or it is one that is saved as the same bytes ever after. */
+/* A saved schedule is either refused, or further loads and saves give identical bytes. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static _Alignas(64) uint8_t memory[256 * 1024];

@@ -148,7 +148,7 @@ static void put_evidence(struct cr_prng *prng)
     put("tx_fuzz", "evidence", make_tx(prng, CR_OP_EVIDENCE, 1, bytes));
 }
 
-/* Adds or sets the stake, by the stream: both are among so many. */
+/* The PRNG picks validator-add or validator-stake; three seeds cover both. */
 static void put_validators(struct cr_prng *prng)
 {
     static const char *const names[] = {"validator-a", "validator-b", "validator-c"};
@@ -252,7 +252,7 @@ static void put_epoch_json(void)
     put("epoch_json_fuzz", "one.json", put_text(at, "}]}\n"));
 }
 
-/* As a message, by itself, and in a file of them. */
+/* Writes a certificate as a message, by itself, and in an epochs file. */
 static void put_epochs(struct cr_prng *prng)
 {
     static uint8_t votes[2 * CR_EPOCH_VOTE_BYTES];
@@ -307,7 +307,7 @@ static void put_segment(void)
     put("log_fuzz", "record", CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEADER_BYTES + 3);
 }
 
-/* Of the owner that guard_fuzz.c has, after two writes. */
+/* A guard file after two writes, with the owner that guard_fuzz.c uses. */
 static void put_guard(void)
 {
     const struct cr_hash owner = {{1}};
@@ -412,7 +412,7 @@ static void put_state_files(void)
     if (rmdir(history) != 0 || rmdir(folder) != 0) exit(EXIT_FAILURE);
 }
 
-/* Of four validators that have committed nothing; the rest of the state is zero. */
+/* The schedule of four validators that have committed nothing; the rest of the state is zero. */
 static void put_schedule(void)
 {
     static _Alignas(64) uint8_t memory[256 * 1024];
@@ -442,7 +442,7 @@ static void put_profile(void)
     put("profile_fuzz", "bank", cr_profile_encode(&profile, bytes));
 }
 
-/* Valid, one bit of z, a hint, the number of hints, one byte less. */
+/* A valid signature, and variants that change a bit of z, a hint, the hint count or the length. */
 static void put_signatures(void)
 {
     static const struct {

@@ -40,8 +40,8 @@ static void use(struct cr_state_db *db, const struct cr_ledger_head *head)
     cr_state_db_cancel(db);
 }
 
-/* Each input as a file of the state: it is opened without what makes no sense, and can be used, or
- * is refused as that of another chain or of a later version. */
+/* Uses the input as a state file. Either the state opens, dropping invalid data, and is usable, or
+ * it is refused as belonging to another chain or a later version. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static const struct cr_hash genesis_id = {{1}};

@@ -37,8 +37,8 @@ static void make_state(void)
     }
 }
 
-/* number of a key | change of the length | changes of the bytes of its honest proof. Only that
- * proof itself may be accepted. */
+/* The input is a key number, then changes to the length and to the bytes of that key's valid proof.
+ * Only the unchanged proof may be accepted. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     uint8_t honest[CR_STATE_PROOF_BYTES_MAX], proof[CR_STATE_PROOF_BYTES_MAX + 128] = {0};

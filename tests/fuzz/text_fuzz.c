@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 
-/* The plain form of any bytes has room where the header says so, and no other line end. No
- * character goes on behind the end of its text. */
+/* The plain form of any input fits in CR_TEXT_PLAIN_BYTES and has only LF line ends. No character
+ * extends past the end of its text. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     char *out = malloc(CR_TEXT_PLAIN_BYTES(bytes_count));

@@ -3,8 +3,8 @@
 
 #include "client/tx_file.h"
 
-/* Operations as people write them: refused with a sentence, or a transaction that decodes, or one
- * that breaks a limit of the binary form. */
+/* Operations written by users are refused with a message, or give a transaction that either decodes
+ * or exceeds a limit of the binary form. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static const struct cr_public_key signer = {.alg = CR_ALG_MLDSA44};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* For tools/secrets, included before sign.c: from here on `object` has a value for valgrind. */
+/* For tools/secrets, included before sign.c: marks `object` as defined for valgrind. */
 #ifndef CR_TESTS_REVEAL_H
 #define CR_TESTS_REVEAL_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* For tools/secrets: signs under valgrind with a key and randomness that have no value for it. It
- * complains when a branch or an address depends on them. */
+/* For tools/secrets: signs under valgrind with the key and randomness marked as undefined, so that
+ * valgrind reports any branch or address that depends on them. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <valgrind/memcheck.h>
@@ -12,8 +12,8 @@ enum { SIGNATURES = 20 };
 
 static uint8_t secret[CR_MLDSA_SECRET_BYTES_MAX], signature[CR_SIG_BYTES_MAX];
 
-/* Any s1, s2 and t0 will do: what is made with them looks like a signature and is none. Only rho
- * and tr have to be those of the public key. */
+/* Any s1, s2 and t0 will do: the signature need not be valid. Only rho and tr have to be those of
+ * the public key. */
 static void make_secret(const struct cr_prepared_key *public)
 {
     uint8_t *at = secret;
@@ -25,13 +25,13 @@ static void make_secret(const struct cr_prepared_key *public)
     at += CR_MLDSA_K_BYTES;
     memcpy(at, public->tr, CR_MLDSA_TR_BYTES);
     at += CR_MLDSA_TR_BYTES;
-    /* Small ones: eta, eta - 1. */
+    /* Small coefficients: eta, eta - 1. */
     for (uint8_t *s = at; s < secret + public->params->secret_bytes; s++)
         *s = (s - at) % 3 == 0;
     (void)VALGRIND_MAKE_MEM_UNDEFINED(at, (size_t)(secret + public->params->secret_bytes - at));
 }
 
-/* Whether there is a result may be known. */
+/* Success or failure is not secret. */
 static void need(bool good)
 {
     (void)VALGRIND_MAKE_MEM_DEFINED(&good, sizeof good);

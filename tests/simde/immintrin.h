@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* immintrin.h: the instructions of AVX2 and AVX-512 in portable C, by SIMDe, for tools/neon: so the
- * kernels for them are tested where no processor has them. Two that the SIMDe of Debian 12 lacks
- * are written out. */
+/* immintrin.h: the instructions of AVX2 and AVX-512 in portable C, by SIMDe, for tools/neon: this
+ * tests the kernels on processors without those instructions. Two intrinsics missing from Debian
+ * 12's SIMDe are defined here. */
 #ifndef CR_TESTS_SIMDE_IMMINTRIN_H
 #define CR_TESTS_SIMDE_IMMINTRIN_H
 

@@ -4,7 +4,7 @@
  * a stride of 32 coefficients, then five on 64 neighbours. */
 #include "crypto/mldsa/kernels.h"
 
-#if defined(CR_SIMDE) || defined(__AVX2__) /* CR_SIMDE: by tools/neon */
+#if defined(CR_SIMDE) || defined(__AVX2__) /* tools/neon defines CR_SIMDE */
 
 #include <immintrin.h>
 
@@ -15,7 +15,7 @@ enum { WIDTH = 8, SHIFT = 32 };
 
 typedef __m256i vec;
 
-/* Quotients for even and odd lanes, as products of 32 x 32 bits take even lanes only. */
+/* Even and odd lanes have separate quotients: the 32 x 32-bit multiply reads only even lanes. */
 struct twiddle {
     vec z, even, odd;
 };
@@ -40,7 +40,7 @@ CR_INLINE vec v_sub(vec a, vec b)
     return _mm256_sub_epi32(a, b);
 }
 
-/* As a shuffle of floats it can take its operand from memory. */
+/* Uses a float shuffle because that instruction can take its operand from memory. */
 CR_INLINE vec v_odd(vec a)
 {
     return _mm256_castps_si256(_mm256_movehdup_ps(_mm256_castsi256_ps(a)));
@@ -71,7 +71,7 @@ CR_INLINE vec v_mul(vec a, struct twiddle z)
     return _mm256_sub_epi32(_mm256_mullo_epi32(a, z.z), tq);
 }
 
-/* From (-q, 2q) to [0, q): of two residues the smaller one as an unsigned number. */
+/* Maps (-q, 2q) to [0, q) by taking the unsigned minimum of two residues. */
 CR_INLINE vec v_canonical(vec a)
 {
     const vec q = _mm256_set1_epi32(CR_MLDSA_Q);
@@ -170,7 +170,7 @@ CR_INLINE void row_of(const int32_t *a, const int32_t *b, uint32_t count, int32_
 
 static void row(const int32_t *a, const int32_t *b, uint32_t count, int32_t w[CR_MLDSA_N])
 {
-    /* One unrolled text for each level, and one for signing. */
+    /* One unrolled copy for each level, and one for signing. */
     CR_ASSERT(count == 1 || count == 5 || count == 6 || count == 8);
     if (count == 1)
         row_of(a, b, 1, w);
@@ -182,8 +182,8 @@ static void row(const int32_t *a, const int32_t *b, uint32_t count, int32_t w[CR
         row_of(a, b, 8, w);
 }
 
-/* Four coefficients are nine or ten bytes. Each is cut from the four bytes where it begins, at a
- * bit below 8: 6 + 18 and 4 + 20 fit. */
+/* Four coefficients take nine or ten bytes. Each is extracted from the 32 bits that start at its
+ * first byte: bit offset plus width is at most 6 + 18 or 4 + 20. */
 static bool unpack_z(const struct cr_mldsa_params *p, const uint8_t *bytes, int32_t z[CR_MLDSA_N])
 {
     const bool wide = p->z_bits == 20;
@@ -234,7 +234,7 @@ static void high_bits(const struct cr_mldsa_params *p, const int32_t w[CR_MLDSA_
     }
 }
 
-/* For each set of lanes that stay, where they go. */
+/* For each mask of accepted lanes, the permutation that packs them together. */
 static _Alignas(64) uint8_t keep[256][WIDTH];
 
 static void make_keep(void)

@@ -16,7 +16,7 @@ enum { WIDTH = 16, SHIFT = 32 };
 
 typedef __m512i vec;
 
-/* Quotients for even and odd lanes, as products of 32 x 32 bits take even lanes only. */
+/* Even and odd lanes have separate quotients: the 32 x 32-bit multiply reads only even lanes. */
 struct twiddle {
     vec z, even, odd;
 };
@@ -71,7 +71,7 @@ CR_INLINE vec v_mul(vec a, struct twiddle z)
     return _mm512_sub_epi32(_mm512_mullo_epi32(a, z.z), tq);
 }
 
-/* From (-q, 2q) to [0, q): of two residues the smaller one as an unsigned number. */
+/* Maps (-q, 2q) to [0, q) by taking the unsigned minimum of two residues. */
 CR_INLINE vec v_canonical(vec a)
 {
     const vec q = _mm512_set1_epi32(CR_MLDSA_Q);
@@ -162,7 +162,7 @@ CR_INLINE void row_of(const int32_t *a, const int32_t *b, uint32_t count, int32_
 
 static void row(const int32_t *a, const int32_t *b, uint32_t count, int32_t w[CR_MLDSA_N])
 {
-    /* One unrolled text for each level, and one for signing. */
+    /* One unrolled copy for each level, and one for signing. */
     CR_ASSERT(count == 1 || count == 5 || count == 6 || count == 8);
     if (count == 1)
         row_of(a, b, 1, w);

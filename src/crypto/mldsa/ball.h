@@ -19,7 +19,7 @@ static inline void cr_mldsa_ball_begin(struct cr_mldsa_ball *ball, uint32_t tau,
     *ball = (struct cr_mldsa_ball){.c = c, .at = CR_MLDSA_N - tau};
 }
 
-/* From line 4 on, as far as this block of output goes. True: another one is wanted. */
+/* Runs the algorithm from line 4 on one block of output. True: another block is needed. */
 static inline bool cr_mldsa_ball_take(void *context, const uint8_t *block)
 {
     struct cr_mldsa_ball *ball = context;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Vector code adds without reducing: that no sum leaves its 32 or 64 bits is computed here, from
- * the twiddles that are in use, by intervals. A coefficient is an interval, and each step of a
- * kernel gives the interval of all its results. So it holds for all input within the contract of
- * kernels.h, for both widths of the quotient (x86: 32 bits; NEON: 31, rounded).
+/* Vector code adds without reducing. This test shows by interval arithmetic, with the actual
+ * twiddles, that no sum overflows its 32 or 64 bits. A coefficient is an interval, and each step of
+ * a kernel gives the interval of all its results. So the result holds for all input within the
+ * contract of kernels.h, for both widths of the quotient (x86: 32 bits; NEON: 31, rounded).
  *
  * A product by a constant z with quotient z' = round(z 2^s / q): the error e = z 2^s - z' q has
  * |e| <= q / 2, and
@@ -99,7 +99,7 @@ static int64_t forward(struct interval input, bool floors)
     return most;
 }
 
-/* Goal: ntt keeps its promise for |w| < q; z and c are smaller, and so is t1 2^d. */
+/* Goal: ntt stays within its output bound for |w| < q; z and c are smaller, and so is t1 2^d. */
 static void forward_is_bounded(void **state)
 {
     (void)state;
@@ -131,7 +131,8 @@ static int64_t row_bound(void)
     return worst;
 }
 
-/* Algorithm 42 on intervals, with the factor for `row` in the last layer. The largest sum. */
+/* Algorithm 42 on intervals, with the factor for `row` in the last layer. Returns the largest
+ * sum. */
 static int64_t inverse(struct interval w[N], bool floors)
 {
     int64_t most = 0;
@@ -175,7 +176,7 @@ static void inverse_fits(void **state)
     }
 }
 
-/* Goal: the bound of a product is true: at the edges of what it claims, with every twiddle. */
+/* Goal: the bound of a product holds at the edges of its input range, with every twiddle. */
 static void products_are_bounded(void **state)
 {
     (void)state;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* everybody_testing.h: one question to OpenSSL, to the reference and to every back end of this
- * processor, in each lane; all must give one answer. For tests that include base/unit.h. */
+/* everybody_testing.h: verifies one signature with OpenSSL, the reference and every lane of every
+ * back end of this processor; all must agree. For tests that include base/unit.h. */
 #ifndef CR_CRYPTO_MLDSA_EVERYBODY_TESTING_H
 #define CR_CRYPTO_MLDSA_EVERYBODY_TESTING_H
 
@@ -10,7 +10,7 @@
 
 enum { EVERYBODY_MAX = 8 };
 
-/* A key, prepared for everybody. */
+/* A key, prepared for every verifier. */
 struct everybody {
     struct cr_public_key public;
     struct cr_prepared_key *openssl;
@@ -46,7 +46,7 @@ static bool reference_verify(const struct cr_public_key *key, const struct cr_ve
                     : cr_mldsa_reference_verify(key, item);
 }
 
-/* The same item in every lane, and alone: n + 1 times. */
+/* Verifies the item once in every lane and once alone. */
 static void lanes_verify(const struct everybody *key, uint32_t which,
                          const struct cr_verify_item *item, bool internal, bool expected)
 {
@@ -66,7 +66,7 @@ static void lanes_verify(const struct everybody *key, uint32_t which,
     }
 }
 
-/* `item->key` is not looked at. OpenSSL is not asked about the internal function. */
+/* Ignores `item->key`. With `internal`, OpenSSL is skipped. */
 static bool everybody_verify(const struct everybody *key, const struct cr_verify_item *item,
                              bool internal)
 {

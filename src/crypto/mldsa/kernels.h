@@ -16,34 +16,34 @@ enum {
     CR_SHAKE256_RATE = 136,
     CR_SHAKE_CANDIDATES = CR_SHAKE128_RATE / 3, /* coefficients in a block of SHAKE128 */
     CR_MLDSA_NTT_BOUND = 10 * CR_MLDSA_Q,
-    CR_MLDSA_SLACK = 64, /* bytes that kernels may read beyond a block, coefficients they write */
-    CR_MLDSA_UNPACK_SLACK = 32, /* bytes that they may read beyond an encoded polynomial of z */
+    CR_MLDSA_SLACK = 64, /* kernels may overread this many bytes, or overrun as many coefficients */
+    CR_MLDSA_UNPACK_SLACK = 32, /* bytes that kernels may read beyond an encoded polynomial of z */
 };
 
 struct cr_mldsa_kernels {
     const char *name;
-    const char *compiler;  /* that made it */
+    const char *compiler;  /* the compiler that built these kernels */
     bool for_secrets;      /* no branch and no address depends on a coefficient or on a sponge */
     uint32_t lanes;        /* sponges that `keccak` permutes; at most CR_MLDSA_LANES_MAX */
-    uint32_t lanes_pay_at; /* as many sponges as make it cheaper than `keccak_one` for each */
+    uint32_t lanes_pay_at; /* from this many sponges on, `keccak` is faster than `keccak_one` */
     /* Word w of sponge i is state[w * lanes + i]; aligned to 64 bytes. */
     void (*keccak)(uint64_t *state);
     void (*keccak_one)(uint64_t state[25]);
 
-    /* ExpandA: writes those of a block's candidates that are below q, in their order, and returns
-     * their number. May read CR_MLDSA_SLACK bytes beyond the block, and write as many coefficients
-     * beyond those that count. */
+    /* ExpandA: writes the candidates of a block that are below q, in their order, and returns their
+     * number. May read CR_MLDSA_SLACK bytes beyond the block, and write as many coefficients beyond
+     * the returned number. */
     uint32_t (*reject)(const uint8_t block[CR_SHAKE128_RATE + CR_MLDSA_SLACK], int32_t *a);
     /* From the order of FIPS 204's NTT domain to the back end's. */
     void (*order)(int32_t w[CR_MLDSA_N]);
 
-    /* Coefficients of z; false when one is not below gamma1 - beta in absolute value. May read
-     * CR_MLDSA_UNPACK_SLACK bytes beyond: the hints follow there, at least 61 bytes. */
+    /* Unpacks the coefficients of z; false when one is not below gamma1 - beta in absolute value.
+     * May read CR_MLDSA_UNPACK_SLACK bytes beyond: the hints follow there, at least 61 bytes. */
     bool (*unpack_z)(const struct cr_mldsa_params *p, const uint8_t *bytes, int32_t z[CR_MLDSA_N]);
     /* In: |w| < q. Out: congruent, |w| < CR_MLDSA_NTT_BOUND (bounds_test.c). */
     void (*ntt)(int32_t w[CR_MLDSA_N]);
-    /* w = the sum of `count` products of polynomials in the NTT domain, by a factor that
-     * ntt_inverse takes back. |a| < q, |b| < CR_MLDSA_NTT_BOUND; count is 5, 6 or 8, the l + 1 of a
+    /* w = the sum of `count` products of polynomials in the NTT domain, scaled by a factor that
+     * ntt_inverse removes. |a| < q, |b| < CR_MLDSA_NTT_BOUND; count is 5, 6 or 8, the l + 1 of a
      * level, or 1. */
     void (*row)(const int32_t *a, const int32_t *b, uint32_t count, int32_t w[CR_MLDSA_N]);
     /* In: what `row` wrote. Out: in [0, q). */
@@ -57,17 +57,17 @@ struct cr_mldsa_kernels {
     void (*pack_w1)(const struct cr_mldsa_params *p, const uint8_t w1[CR_MLDSA_N], uint8_t *out);
 };
 
-/* A table by name; NULL when there is none or this processor cannot run it. Writes the tables'
- * constants: before threads run. */
+/* Finds a back end by name; NULL if it is unknown or this processor cannot run it. Initializes the
+ * back ends' constants, so call it before threads start. */
 const struct cr_mldsa_kernels *cr_mldsa_kernels(const char *name);
-/* The i-th of those that this processor can run, the fastest first; NULL after the last, which is
- * "scalar". As above. */
+/* The i-th back end that this processor can run, fastest first; NULL after the last, which is
+ * "scalar". Call it before threads start. */
 const struct cr_mldsa_kernels *cr_mldsa_kernels_at(uint32_t i);
 
 /* ---- for the back ends ---- */
 
 #if defined(__clang__)
-#define CR_COMPILER __VERSION__ /* begins with its name */
+#define CR_COMPILER __VERSION__ /* includes the compiler's name */
 #else
 #define CR_COMPILER "gcc " __VERSION__
 #endif
@@ -80,7 +80,7 @@ const struct cr_mldsa_kernels *cr_mldsa_kernels_at(uint32_t i);
 #endif
 #define CR_INLINE static inline __attribute__((always_inline))
 
-/* Each makes its constants; NULL when this processor, or this build, does not have it. */
+/* Each initializes a back end's constants. NULL: this processor or build does not support it. */
 const struct cr_mldsa_kernels *cr_mldsa_scalar(void);
 const struct cr_mldsa_kernels *cr_mldsa_avx2(void);
 const struct cr_mldsa_kernels *cr_mldsa_avx512(void);

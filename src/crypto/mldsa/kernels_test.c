@@ -29,7 +29,7 @@ static int32_t residue(int64_t a)
     return (int32_t)((a % Q + Q) % Q);
 }
 
-/* In [-bound, bound], the ends often. */
+/* A random value in [-bound, bound], biased towards the ends. */
 static int32_t draw(struct cr_prng *prng, int32_t bound)
 {
     const uint64_t kind = cr_prng_below(prng, 8);
@@ -68,7 +68,8 @@ static void keccak(void **state)
     for_all(keccak_of);
 }
 
-/* Goal: the reference's Keccak is the one of FIPS 202: SHAKE256 of nothing, first eight bytes. */
+/* Goal: the reference's Keccak is the one of FIPS 202: SHAKE256 of the empty string, first eight
+ * bytes. */
 static void keccak_known(void **state)
 {
     (void)state;
@@ -78,7 +79,8 @@ static void keccak_known(void **state)
     assert_true(a[0] == UINT64_C(0x138da80b2bddb946));
 }
 
-/* Goal: the transform, up to order and multiples of q, within the bound that `row` relies on. */
+/* Goal: the NTT matches the reference, up to order and multiples of q, and stays within the bound
+ * that `row` relies on. */
 static void ntt_of(const struct cr_mldsa_kernels *kernels, struct cr_prng *prng)
 {
     _Alignas(64) int32_t w[N], expected[N];
@@ -101,7 +103,7 @@ static void ntt(void **state)
     for_all(ntt_of);
 }
 
-/* Goal: `row` and the inverse transform together are what algorithm 8 wants, in [0, q). */
+/* Goal: `row` and the inverse transform together match algorithm 8, in [0, q). */
 static void row_of(const struct cr_mldsa_kernels *kernels, struct cr_prng *prng)
 {
     static const uint32_t counts[] = {5, 6, 8, 1};
@@ -112,7 +114,7 @@ static void row_of(const struct cr_mldsa_kernels *kernels, struct cr_prng *prng)
             a[i] = round < 4 ? Q - 1 : draw(prng, Q - 1);
             b[i] = round < 4 ? CR_MLDSA_NTT_BOUND - 1 : draw(prng, CR_MLDSA_NTT_BOUND - 1);
         }
-        /* What the products are to be, in the back end's order and then in FIPS 204's. */
+        /* The expected products, in the back end's order and then in FIPS 204's. */
         int32_t place[N], sum[N];
         for (uint32_t i = 0; i < N; i++) {
             int64_t value = 0;
@@ -121,7 +123,7 @@ static void row_of(const struct cr_mldsa_kernels *kernels, struct cr_prng *prng)
             sum[i] = residue(value);
             w[i] = (int32_t)i;
         }
-        kernels->order(w); /* w[i] is the place that place i comes from */
+        kernels->order(w); /* w[i] becomes the source index of position i */
         memcpy(place, w, sizeof place);
         for (uint32_t i = 0; i < N; i++)
             expected[place[i]] = sum[i];
@@ -206,8 +208,8 @@ static void pack_w1(void **state)
     for_all(pack_w1_of);
 }
 
-/* Goal: z as the reference unpacks it, and short exactly when it is; one long coefficient at each
- * place; no byte beyond the slack is read (under the address sanitizer). */
+/* Goal: unpacking z and checking its norm match the reference, with one oversized coefficient at
+ * each position. No byte beyond the slack is read (under the address sanitizer). */
 static void unpack_z_of(const struct cr_mldsa_kernels *kernels, struct cr_prng *prng)
 {
     _Alignas(64) int32_t z[N], expected[N];
@@ -240,7 +242,7 @@ static void unpack_z(void **state)
     for_all(unpack_z_of);
 }
 
-/* Goal: the candidates of a block, with many at and beside q. */
+/* Goal: rejection sampling matches the reference, with many candidates at or near q. */
 static void reject_of(const struct cr_mldsa_kernels *kernels, struct cr_prng *prng)
 {
     _Alignas(64) uint8_t block[CR_SHAKE128_RATE + CR_MLDSA_SLACK];
@@ -253,7 +255,7 @@ static void reject_of(const struct cr_mldsa_kernels *kernels, struct cr_prng *pr
             uint64_t value = cr_prng_next(prng) & 0xffffff;
             if (kind < 2) value = Q - 1 + kind;
             if (kind == 2) value |= 0x7fe000;
-            if (cr_prng_below(prng, 2) == 0) value ^= 0x800000; /* the bit that does not count */
+            if (cr_prng_below(prng, 2) == 0) value ^= 0x800000; /* this bit must be ignored */
             cr_store_le(block + i, value & 0xffffff, 3);
             if (cr_mldsa_three_bytes(block + i, &coefficients[expected])) expected++;
         }

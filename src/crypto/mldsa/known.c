@@ -39,7 +39,7 @@ static void find_row(const struct cr_mldsa_params *p, const uint8_t *y, uint32_t
     CR_UNREACHABLE(); /* the known signatures have such a row, which is not full */
 }
 
-/* One more hint, equal to the last of the row: the rest moves up. */
+/* Duplicates the last hint of the row and shifts the later hints up. */
 static void double_hint(const struct cr_mldsa_params *p, uint8_t *y, uint32_t row, uint32_t end)
 {
     const uint32_t all = y[p->omega + p->k - 1];
@@ -70,8 +70,8 @@ static void spoil_hints(const struct cr_mldsa_params *p, enum cr_mldsa_spoil how
     }
 }
 
-/* Makes the first coefficient of z gamma1 - beta: one too much. With t1 = 0 the right c~ is known,
- * so nothing else is wrong. */
+/* Sets the first coefficient of z to gamma1 - beta, one above the limit. With t1 = 0 the matching
+ * c~ is known, so only the norm check can refuse the signature. */
 static void spoil_norm(const struct cr_mldsa_params *p, struct cr_mldsa_spoilt *out)
 {
     uint8_t *z = out->signature + p->ctilde_bytes;
@@ -136,7 +136,7 @@ static void make_cases(const struct cr_mldsa_kernels *kernels, const struct cr_m
     other->item.key = prepare(kernels, &other->key, cases->other_key);
 }
 
-/* A full batch that begins with this case and goes on with the next ones; and the case alone. */
+/* Checks a full batch of consecutive cases starting at `first`, and that case alone. */
 static bool passes(const struct cr_mldsa_kernels *kernels, const struct cases *cases,
                    uint32_t first)
 {
@@ -169,6 +169,6 @@ const struct cr_mldsa_kernels *cr_mldsa_trusted(const struct cr_mldsa_kernels *w
 {
     if (cr_mldsa_known_answers(wanted)) return wanted;
     const struct cr_mldsa_kernels *scalar = cr_mldsa_scalar();
-    CR_ASSERT(cr_mldsa_known_answers(scalar)); /* else nothing here can be trusted */
+    CR_ASSERT(cr_mldsa_known_answers(scalar)); /* there is no further fallback */
     return scalar;
 }

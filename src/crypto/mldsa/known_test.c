@@ -6,8 +6,8 @@
 #include "crypto/mldsa/known.h"
 #include "crypto/mldsa/reference.h"
 
-/* Goal: the cases are what they are called. Where only the form is wrong, the reference, asked
- * without looking at the form, would find the same c~. */
+/* Goal: the reference accepts only the unchanged case, and the norm case fails for its norm
+ * alone. */
 static void cases_are_right(void **state)
 {
     (void)state;
@@ -41,7 +41,7 @@ static void all_kernels_pass(void **state)
     assert_null(cr_mldsa_kernels(""));
 }
 
-/* Kernels that are right but for one bit, or that forget one check. */
+/* Faulty kernels: each gets one bit wrong or omits one check. */
 static const struct cr_mldsa_kernels *good;
 
 static void bad_keccak(uint64_t *s)
@@ -114,7 +114,7 @@ static void bad_pack_w1(const struct cr_mldsa_params *p, const uint8_t *w1, uint
     out[1] ^= 0x80;
 }
 
-/* Goal: no kernel can be wrong and pass; who fails is replaced. */
+/* Goal: every faulty kernel fails the start-up test and is replaced. */
 static void broken_kernels_fail(void **state)
 {
     (void)state;

@@ -55,7 +55,7 @@ CR_INLINE vec v_mul(vec a, struct twiddle z)
     return vmlsq_s32(vmulq_s32(a, z.z), t, vdupq_n_s32(CR_MLDSA_Q));
 }
 
-/* From (-q, 2q) to [0, q): of two residues the smaller one as an unsigned number. */
+/* Maps (-q, 2q) to [0, q) by taking the unsigned minimum of two residues. */
 CR_INLINE vec v_canonical(vec a)
 {
     const uint32x4_t q = vdupq_n_u32(CR_MLDSA_Q);
@@ -151,8 +151,8 @@ static void row(const int32_t *a, const int32_t *b, uint32_t count, int32_t w[CR
     }
 }
 
-/* Four coefficients are nine or ten bytes. Each is cut from the four bytes where it begins, at a
- * bit below 8: 6 + 18 and 4 + 20 fit. */
+/* Four coefficients take nine or ten bytes. Each is extracted from the 32 bits that start at its
+ * first byte: bit offset plus width is at most 6 + 18 or 4 + 20. */
 static bool unpack_z(const struct cr_mldsa_params *p, const uint8_t *bytes, int32_t z[CR_MLDSA_N])
 {
     static const uint8_t place_18[16] = {0, 1, 2, 3, 2, 3, 4, 5, 4, 5, 6, 7, 6, 7, 8, 9};
@@ -213,7 +213,7 @@ static void pack_w1(const struct cr_mldsa_params *p, const uint8_t w1[CR_MLDSA_N
     }
 }
 
-/* Algorithm 14: without a branch, as there is no instruction that closes gaps. */
+/* Algorithm 14 in branch-free scalar code: NEON has no instruction that compresses lanes. */
 static uint32_t reject(const uint8_t block[CR_SHAKE128_RATE + CR_MLDSA_SLACK], int32_t *a)
 {
     uint32_t count = 0;

@@ -39,7 +39,7 @@ struct cr_mldsa_params {
     uint32_t ctilde_bytes; /* lambda / 4 */
     uint32_t key_bytes, sig_bytes;
     int32_t eta;       /* largest coefficient of s1 and s2 */
-    uint32_t eta_bits; /* of one of them */
+    uint32_t eta_bits; /* bits per coefficient of s1 and s2 */
     uint32_t secret_bytes;
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ExpandA, tr and the transform of t1. The matrix of a key of level 65 takes 30 jobs of SHAKE128,
- * tr one job of SHAKE256 that is as long as three of them: it begins first and fills a lane. */
+ * and tr takes one job of SHAKE256. That job is three times as long, so it starts first. */
 #include "crypto/mldsa/verify.h"
 #include "crypto/mldsa/xof.h"
 
@@ -42,8 +42,8 @@ struct source {
     const struct cr_mldsa_kernels *kernels;
     struct cr_prepared_key *const *keys;
     uint32_t keys_count;
-    uint32_t hashed; /* keys whose tr is given out */
-    uint32_t key;    /* whose matrix is next */
+    uint32_t hashed; /* keys whose tr job has started */
+    uint32_t key;    /* the key whose matrix is next */
     uint32_t row, column;
     struct entry lanes[CR_MLDSA_LANES_MAX];
 };
@@ -107,7 +107,7 @@ static void prepare_t1(struct cr_prepared_key *key)
         int32_t *t = key->rows + ((size_t)i * (p->l + 1) + p->l) * N;
         unpack_t1(key->public.bytes + CR_MLDSA_RHO_BYTES + (size_t)CR_MLDSA_T1_BYTES * i, t);
         key->kernels->ntt(t);
-        for (uint32_t j = 0; j < N; j++) /* `row` wants at most q; this is done once for a key */
+        for (uint32_t j = 0; j < N; j++) /* `row` needs |a| < q; done once per key */
             t[j] %= CR_MLDSA_Q;
     }
 }

@@ -13,7 +13,7 @@ static int32_t mod_q(int64_t a)
 
 /* ---- FIPS 202: Keccak-f[1600] and the sponge ---- */
 
-/* By 1 to 63: no offset of rho is 0 but that of lane (0, 0), which stays. */
+/* `by` is 1 to 63: only lane (0, 0) has the rho offset 0, and it is not rotated. */
 static uint64_t rotate(uint64_t lane, uint32_t by)
 {
     return lane << by | lane >> (64 - by);
@@ -433,8 +433,8 @@ static bool verify_internal(const struct cr_public_key *key, const struct cr_ver
     if (!p || item->signature_bytes != p->sig_bytes) return false; /* 3.6.2: lengths come first */
     pk_decode(p, key->bytes, w->t1);                               /* 1 */
     if (!sig_decode(p, item->signature, w)) return false;          /* 2..4 */
-    const int32_t norm = infinity_norm(p, w->z);                   /* of 13: 9 transforms z */
-    expand_a(p, key->bytes, w->a);                                 /* 5 */
+    const int32_t norm = infinity_norm(p, w->z); /* for 13, before 9 transforms z */
+    expand_a(p, key->bytes, w->a);               /* 5 */
     struct sponge h = h_init();
     absorb(&h, key->bytes, p->key_bytes); /* 6 */
     squeeze(&h, w->tr, sizeof w->tr);

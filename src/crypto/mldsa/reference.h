@@ -17,23 +17,24 @@ bool cr_mldsa_reference_verify(const struct cr_public_key *key, const struct cr_
 bool cr_mldsa_reference_verify_internal(const struct cr_public_key *key,
                                         const struct cr_verify_item *item);
 
-/* c~' of algorithm 8, line 12, whatever the norm of z; false when there is none. `ctilde` may be
- * the beginning of the signature: under a key with t1 = 0, c~' does not depend on c~, and put there
- * it makes the signature valid. So tests make signatures that are wrong in one thing only. */
+/* Computes c~' of algorithm 8, line 12, ignoring the norm of z; false if the input is malformed.
+ * `ctilde` may point to the start of the signature: under a key with t1 = 0, c~' does not depend on
+ * c~, so writing it there makes the signature valid. Tests use this to make signatures with exactly
+ * one defect. */
 bool cr_mldsa_reference_ctilde(const struct cr_public_key *key, const struct cr_verify_item *item,
                                uint8_t *ctilde);
 
-/* Parts of it, which the scalar kernels and the tests use. */
+/* Building blocks that the scalar kernels and the tests use. */
 
 /* FIPS 202, 3.3: Keccak-f[1600]; lane (x, y) is a[5 y + x]. */
 void cr_keccak_reference(uint64_t a[25]);
 /* Appendix B: zeta^BitRev8(m) mod q; the first is never used and 0. */
 extern const int32_t cr_mldsa_zetas[CR_MLDSA_N];
-/* Algorithm 14: false when the three bytes are no coefficient. */
+/* Algorithm 14: false when the three bytes are rejected. */
 bool cr_mldsa_three_bytes(const uint8_t bytes[3], int32_t *coefficient);
 /* Algorithm 19 with a = gamma1 - 1, b = gamma1: coefficients in (-gamma1, gamma1]. */
 void cr_mldsa_unpack_z(const struct cr_mldsa_params *p, const uint8_t *v, int32_t w[CR_MLDSA_N]);
-/* Algorithm 21; false is the standard's bottom. */
+/* Algorithm 21; false if the encoding is malformed (the standard returns "bottom"). */
 bool cr_mldsa_hint_bit_unpack(const struct cr_mldsa_params *p, const uint8_t *y,
                               bool h[CR_MLDSA_K_MAX][CR_MLDSA_N]);
 /* Algorithm 36. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The kernels of a processor without vectors, and what any other back end falls back to: the
- * functions of reference.c as they are. */
+/* Kernels for processors without SIMD, and the fallback for every other back end. They call the
+ * functions of reference.c. */
 #include "crypto/mldsa/keccak_one.h"
 #include "crypto/mldsa/reference.h"
 
@@ -17,7 +17,7 @@ static uint32_t reject(const uint8_t block[CR_SHAKE128_RATE + CR_MLDSA_SLACK], i
 
 static void order(int32_t w[N]) /* NOLINT(readability-non-const-parameter): others write */
 {
-    (void)w; /* that of FIPS 204 */
+    (void)w; /* already in FIPS 204 order */
 }
 
 static bool unpack_z(const struct cr_mldsa_params *p, const uint8_t *bytes, int32_t z[N])

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The lanes are those of Keccak, for ExpandMask; the arithmetic is that of verification, on the
- * same kernels. Numbers of lines are those of algorithm 7. */
+/* Lanes are used for Keccak in ExpandMask. The arithmetic uses the same kernels as verification.
+ * Line numbers refer to algorithm 7. */
 #include "crypto/mldsa/sign.h"
 #include "crypto/mldsa/ball.h"
 #include "crypto/mldsa/xof.h"
@@ -15,8 +15,9 @@ enum {
     STACK_BYTES = 16 * 1024, /* more than any function below needs */
 };
 
-/* What the standard itself shows. All else that comes from a secret has no value for valgrind in
- * tools/secrets (tests/secrets/reveal.h), which finds branches and addresses that depend on it. */
+/* Declassifies a value that the standard itself reveals. Under tools/secrets, valgrind treats
+ * everything else derived from a secret as undefined (tests/secrets/reveal.h), and so reports
+ * branches and addresses that depend on it. */
 #if !defined(REVEAL)
 #define REVEAL(object) (void)(object)
 #endif
@@ -35,7 +36,7 @@ struct work {
     _Alignas(64) int32_t w[CR_MLDSA_K_MAX * N];           /* then w - c s2 */
     _Alignas(64) uint8_t high[CR_MLDSA_K_MAX * N];        /* its high bits */
     uint8_t hints[CR_MLDSA_N];                            /* as they are encoded */
-    /* Here and not in the functions that use them: their frames may become part of cr_mldsa_sign's,
+    /* These are not local variables: inlining could move them into the frame of cr_mldsa_sign,
      * which wipe_stack does not reach. */
     _Alignas(64) int32_t product[N]; /* c times a polynomial of the key */
     _Alignas(64) uint8_t changed[N]; /* high bits that c t0 changes */
@@ -46,10 +47,10 @@ struct work {
 void cr_mldsa_wipe(void *bytes, size_t count)
 {
     memset(bytes, 0, count);
-    __asm__ volatile("" : : "r"(bytes) : "memory"); /* or the compiler leaves it out */
+    __asm__ volatile("" : : "r"(bytes) : "memory"); /* keeps the compiler from dropping the wipe */
 }
 
-/* What the functions that have returned left below us. */
+/* Wipes the stack frames of functions that have returned. */
 static __attribute__((noinline)) void wipe_stack(void)
 {
     CR_SCRATCH uint8_t below[STACK_BYTES];
@@ -65,7 +66,8 @@ size_t cr_mldsa_signing_key_bytes(enum cr_alg alg)
     return sizeof(struct cr_signing_key) + (size_t)(p->l + 2 * p->k) * N * sizeof(int32_t);
 }
 
-/* Algorithm 17 with a = b = `top`, for coefficients of `width` bits. False: one is too large. */
+/* Algorithm 19, BitUnpack with b = `top`, for coefficients of `width` bits. False: a coefficient is
+ * below -top. */
 static bool unpack(const uint8_t *bytes, int32_t top, uint32_t width, int32_t w[N])
 {
     uint32_t bits = 0, have = 0;
@@ -81,9 +83,9 @@ static bool unpack(const uint8_t *bytes, int32_t top, uint32_t width, int32_t w[
     return least >= 0;
 }
 
-/* To the NTT domain, where `row` wants it below q in absolute value. Not by w % q: some compilers
- * make a division of it, whose time depends on w. With t = round(w / 2^23), w - t q is
- * (w - t 2^23) + t (2^23 - q): at most 2^22 + 10 (2^13 - 1) for |w| < CR_MLDSA_NTT_BOUND. */
+/* Applies the NTT and reduces to |w| < q, as `row` requires. Avoids w % q: some compilers emit a
+ * division, whose time depends on w. With t = round(w / 2^23), w - t q is (w - t 2^23) + t (2^23 -
+ * q): at most 2^22 + 10 (2^13 - 1) for |w| < CR_MLDSA_NTT_BOUND. */
 static void transform(const struct cr_mldsa_kernels *kernels, int32_t w[N])
 {
     kernels->ntt(w);
@@ -142,7 +144,7 @@ static bool next_only(void *source, uint32_t lane, struct cr_xof_job *job)
     return true;
 }
 
-/* H of what `job` has as parts; a block of it at most. */
+/* Computes H of the parts of `job`, with at most one block of output. */
 static void hash(const struct work *w, struct cr_xof_job *job, struct output output)
 {
     job->rate = CR_SHAKE256_RATE;
@@ -217,7 +219,8 @@ static void expand_mask(struct work *w, uint32_t first)
     masks.given = 0;
     cr_xof_run(w->kernels, p->l, next_mask, &masks);
     for (uint32_t i = 0; i < p->l; i++)
-        (void)w->kernels->unpack_z(p, masks.of[i].bytes, w->y + (size_t)i * N); /* any is short */
+        /* Y needs no norm check. */
+        (void)w->kernels->unpack_z(p, masks.of[i].bytes, w->y + (size_t)i * N);
     memcpy(w->y_ntt, w->y, (size_t)p->l * N * sizeof(int32_t));
     for (uint32_t i = 0; i < p->l; i++)
         w->kernels->ntt(w->y_ntt + (size_t)i * N);
@@ -251,7 +254,7 @@ static void commit(struct work *w)
     w->kernels->ntt(w->c);
 }
 
-/* ---- lines 18 to 28: is it to be given away? ---- */
+/* ---- lines 18 to 28: the rejection checks ---- */
 
 /* w->product = c times a polynomial of the key, in [0, q). */
 static void multiply_by_c(struct work *w, uint32_t polynomial)
@@ -277,7 +280,7 @@ static inline int32_t beyond(int32_t a, int32_t bound)
     return (bound - 1 - a) | (bound - 1 + a);
 }
 
-/* z = y + c s1. Which coefficient is too long may be seen; its sign not. */
+/* z = y + c s1. Timing may reveal which coefficient is too large, but must not reveal its sign. */
 static bool z_is_short(struct work *w)
 {
     for (uint32_t i = 0; i < w->p->l; i++) {
@@ -293,7 +296,7 @@ static bool z_is_short(struct work *w)
     return true;
 }
 
-/* w - c s2 and its high bits; the low ones are short. */
+/* Computes w - c s2 and its high bits. True if the low bits are within their bound. */
 static bool low_is_short(struct work *w)
 {
     const struct cr_mldsa_params *p = w->p;

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sign.h: signing with ML-DSA (FIPS 204, algorithms 2 and 7) with a prepared key, on the kernels of
- * a back end. Byte for byte what the standard and OpenSSL make of the same key, message and
- * randomness.
+ * a back end. For the same key, message and randomness, the signature is byte for byte that of the
+ * standard and OpenSSL.
  *
- * Here are secrets. No branch and no address depends on the key or on what would give it away, but
- * for what the standard itself shows by rejecting; kernels of vectors are so, the scalar ones are
- * not. What is left on the stack is wiped. The result is not checked here: whoever gives it away
- * verifies it first, for a wrong signature can show the key.
- */
+ * This code handles secrets. No branch or address depends on the key or on values that would reveal
+ * it, except for the standard's own rejections. The vector kernels follow this rule; the scalar
+ * ones do not. The stack is wiped afterwards. The caller must verify the signature before releasing
+ * it, because a faulty signature can reveal the key. */
 #ifndef CR_CRYPTO_MLDSA_SIGN_H
 #define CR_CRYPTO_MLDSA_SIGN_H
 
@@ -16,10 +15,10 @@
 /* s1, s2 and t0 in the NTT domain, in the order of one back end. A secret: the owner wipes it. */
 struct cr_signing_key {
     const struct cr_prepared_key *public; /* borrowed; it has the kernels and the matrix */
-    bool is_suspect;                      /* the owner's: a signature made with it was wrong */
+    bool is_suspect;                      /* set by the owner after a wrong signature */
     uint8_t k[CR_MLDSA_K_BYTES];
-    /* A copy of its own: one bit that is wrong in the copy of `public` must not be in the signature
-     * and in its verification alike. */
+    /* A separate copy, so that a flipped bit in public->tr cannot affect both the signature and its
+     * verification. */
     uint8_t tr[CR_MLDSA_TR_BYTES];
     _Alignas(64) int32_t polynomials[]; /* l + k + k of them */
 };
@@ -28,8 +27,8 @@ struct cr_signing_key {
 size_t cr_mldsa_signing_key_bytes(enum cr_alg alg);
 
 /* `secret` is what skEncode (algorithm 24) made, params.h's secret_bytes long. `out` is memory of
- * cr_mldsa_signing_key_bytes, aligned to 64 bytes. False when it does not belong to `public`, or is
- * no key at all. */
+ * cr_mldsa_signing_key_bytes, aligned to 64 bytes. False when `secret` does not belong to `public`,
+ * or is malformed. */
 CR_MUST_CHECK bool cr_mldsa_prepare_secret(const struct cr_prepared_key *public,
                                            const uint8_t *secret, struct cr_signing_key *out);
 
@@ -41,8 +40,8 @@ struct cr_mldsa_to_sign {
     const uint8_t *rnd; /* CR_MLDSA_RND_BYTES, fresh; zeros: the deterministic variant */
 };
 
-/* `signature` has room for sig_bytes. False, which nobody will see: after so many rejections
- * as one key meets once in 2^256 signatures: the standard's bound. */
+/* `signature` has room for sig_bytes. False: the standard's limit on rejected attempts was reached,
+ * which happens once in 2^256 signatures. */
 CR_MUST_CHECK bool cr_mldsa_sign(const struct cr_signing_key *key,
                                  const struct cr_mldsa_to_sign *what, uint8_t *signature);
 

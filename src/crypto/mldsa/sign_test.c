@@ -14,7 +14,7 @@
 
 enum { MESSAGES = 60, BYTES_MAX = 300 };
 
-/* A key, for everybody. */
+/* A key, prepared for every signer. */
 struct subject {
     struct cr_secret_key *openssl; /* without our signer */
     const struct cr_mldsa_params *p;
@@ -29,7 +29,7 @@ static void make_subject(enum cr_alg alg, const struct cr_mldsa_kernels *kernels
 {
     const uint8_t seed[32] = {(uint8_t)alg, 7};
     size_t count = 0;
-    (void)cr_verifier_start("openssl"); /* so that it signs */
+    (void)cr_verifier_start("openssl"); /* so that OpenSSL signs */
     assert_int_equal(cr_secret_key_from_seed(alg, seed, &out->openssl), CR_OK);
     assert_null(out->openssl->signing);
     out->p = cr_mldsa_params(alg);
@@ -80,8 +80,8 @@ static void fill(struct cr_prng *prng, uint8_t *bytes, size_t count)
         bytes[i] = (uint8_t)cr_prng_next(prng);
 }
 
-/* Goal: one signature, whoever makes it. Method: messages and contexts of all lengths, random
- * randomness; each signature takes about four attempts, so all reasons to reject are met. */
+/* Goal: all signers produce the same signature. Method: messages and contexts of all lengths,
+ * random randomness; each signature takes about four attempts, so all reasons to reject are met. */
 static void same_bytes_of(const struct subject *subject)
 {
     struct cr_prng prng = cr_prng_stream(204, 2, (uint64_t)subject->p->alg);
@@ -117,7 +117,7 @@ static void same_bytes(void **state)
     }
 }
 
-/* Goal: no key is made of what is none. Method: a secret of another public key, another tr, and
+/* Goal: invalid secret keys are refused. Method: a secret of another public key, another tr, and
  * coefficients beyond eta. */
 static void no_key(void **state)
 {
@@ -159,8 +159,8 @@ static bool can_sign(void)
     return can;
 }
 
-/* Goal: keys sign by our own signer, and hedged. Method: two signatures of one message differ; the
- * longest context, and one more byte. */
+/* Goal: keys use our own signer, and signing is hedged. Method: two signatures of one message
+ * differ; the longest context, and one more byte. */
 static void own_keys(void **state)
 {
     const uint8_t message[32] = {4};
@@ -199,9 +199,9 @@ static void spoil(struct cr_secret_key *key, enum copy copy)
     }
 }
 
-/* Goal: a bit that is wrong in memory is in no signature that is given away. Method: one bit of
- * each part of the prepared key. The first signature counts as a failure, and OpenSSL makes it and
- * all further ones, so that the count stays. */
+/* Goal: a bit flip in memory never reaches a returned signature. Method: flip one bit in each part
+ * of the prepared key. The first attempt counts as a failure; OpenSSL then makes this and all later
+ * signatures, so the count does not grow. */
 static void our_wrong_signatures_are_refused(void **state)
 {
     const uint8_t message[32] = {5};
@@ -227,8 +227,8 @@ static void our_wrong_signatures_are_refused(void **state)
     }
 }
 
-/* Goal: what OpenSSL signs is verified as well. Method: its secret does not fit the public key, so
- * that each signature is wrong: there is none, and the buffer does not have it either. */
+/* Goal: OpenSSL's signatures are verified too. Method: a secret that does not match the public key
+ * makes every signature wrong. Signing must fail and leave no signature in the buffer. */
 static void wrong_signatures_of_openssl_are_refused(void **state)
 {
     const uint8_t message[32] = {6}, zeros[CR_SIG_BYTES_MAX] = {0};
@@ -248,7 +248,7 @@ static void wrong_signatures_of_openssl_are_refused(void **state)
     cr_secret_key_free(key);
 }
 
-/* Goal: kernels that are not fit for secrets see none. */
+/* Goal: kernels that are not constant-time are never used for signing. */
 static void scalar_signs_not(void **state)
 {
     struct cr_secret_key *key;

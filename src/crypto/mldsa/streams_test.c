@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What no message is known to cause: SampleInBall that needs a second block of output, and a
- * polynomial of the matrix that needs a sixth. Method: kernels whose Keccak is replaced by one that
- * hands out what the test wants; what comes out is compared with the loops of FIPS 204's algorithms
- * 29 and 30 on the same bytes. */
+/* Tests cases that no known message triggers: SampleInBall that needs a second block of output, and
+ * a polynomial of the matrix that needs a sixth. Method: kernels whose Keccak is replaced by one
+ * that returns bytes chosen by the test; the result is compared with the loops of FIPS 204's
+ * algorithms 29 and 30 on the same bytes. */
 #include "base/unit.h"
 
 #include "base/prng.h"
@@ -79,8 +79,8 @@ static void sixth_block(void **state)
             const uint32_t blocks = expected_entry(expected);
             if (blocks > longest) longest = blocks;
             good->order(expected);
-            /* tr is the first job; of the others, the first begins with permutation 0 as well,
-             * where there are lanes, and after the ten of tr, where there is one. */
+            /* tr is the first job. With several lanes, the first matrix job also starts at
+             * permutation 0; with one lane, it starts after the ten permutations of tr. */
             permutations = good->lanes == 1 ? BLOCKS - 10 : 0;
             cr_mldsa_prepare(&faked, 1, &view, &key);
             assert_memory_equal(key->rows, expected, sizeof expected);
@@ -123,8 +123,8 @@ static void spy_ntt(int32_t w[N])
     good->ntt(w);
 }
 
-/* Goal: c of a signature whose hash gives the stream, alone and as the first of a full batch; also
- * when no byte of the first block is an index. */
+/* Goal: c is sampled correctly from the stream, for a signature alone and for the first of a full
+ * batch, even if the first block has no usable index. */
 static void second_squeeze(void **state)
 {
     (void)state;

@@ -6,8 +6,8 @@
  *
  * Multiplication by a constant z is Shoup's (NTL, 1995; also known as Barrett's with a precomputed
  * quotient): with z' = round(z 2^SHIFT / q), the product is a z - t q for t = a z' / 2^SHIFT, and
- * both of those products are needed in their low 32 bits only. Layers add without reducing; that
- * nothing overflows is computed in bounds_test.c.
+ * both of those products are needed in their low 32 bits only. Layers add without reducing;
+ * bounds_test.c shows that nothing overflows.
  *
  * Layers whose distance is at least WIDTH take whole vectors ("across"). For the others a square of
  * WIDTH vectors is transposed first, so that they too take whole vectors ("within"), each lane with
@@ -21,7 +21,7 @@
 enum {
     SQUARE = WIDTH * WIDTH,
     SQUARES = CR_MLDSA_N / SQUARE,
-    ROWS = WIDTH - 1, /* of twiddles for one square: 1 + 2 + ... + WIDTH / 2 */
+    ROWS = WIDTH - 1, /* rows of twiddles per square: 1 + 2 + ... + WIDTH / 2 */
     QINV = 58728449,  /* q^-1 mod 2^32 */
 };
 
@@ -60,7 +60,7 @@ static void make_rows(struct twiddles *t)
     for (uint32_t square = 0; square < SQUARES; square++) {
         uint32_t row = square * ROWS;
         for (uint32_t len = WIDTH / 2; len >= 1; len /= 2) {
-            const uint32_t blocks = WIDTH / (2 * len); /* in what was one vector */
+            const uint32_t blocks = WIDTH / (2 * len); /* per vector before transposing */
             for (uint32_t b = 0; b < blocks; b++, row++) {
                 for (uint32_t i = 0; i < WIDTH; i++) {
                     const uint32_t m = CR_MLDSA_N / 2 / len + (WIDTH * square + i) * blocks + b;

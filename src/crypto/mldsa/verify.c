@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The lanes are those of Keccak: mu, SampleInBall and the last hash of up to eight signatures at
- * once. The arithmetic between them takes one signature after the other, in vectors. */
+/* Keccak runs in lanes: mu, SampleInBall and the final hash of up to eight signatures at once. The
+ * arithmetic in between is vectorized within one signature at a time. */
 #include "crypto/mldsa/verify.h"
 #include "crypto/mldsa/ball.h"
 #include "crypto/mldsa/xof.h"
 
 enum { N = CR_MLDSA_N };
 
-/* A signature on its way. */
+/* The state of one verification. */
 struct work {
     struct cr_verify_item *item;
     const struct cr_mldsa_params *p;
     struct cr_mldsa_ball ball;
     uint8_t prefix[2];
     bool internal; /* algorithm 8 */
-    bool is_short; /* z is */
+    bool is_short; /* z is within the norm bound */
     _Alignas(64) int32_t c[N];
-    /* mu and then w1: what is hashed at the end. Packing may write beyond. */
+    /* mu followed by w1: the input of the final hash, with slack for pack_w1. */
     _Alignas(64) uint8_t last[CR_MLDSA_MU_BYTES + CR_MLDSA_K_MAX * (N / 2) + CR_MLDSA_SLACK];
 };
 
@@ -41,7 +41,7 @@ static const uint8_t *hints_of(const struct cr_mldsa_params *p, const uint8_t *s
     return signature + p->ctilde_bytes + (size_t)p->l * cr_mldsa_z_bytes(p);
 }
 
-/* What can be refused without arithmetic. */
+/* The checks that need no arithmetic. */
 static bool form_is_good(const struct cr_verify_item *item, bool internal)
 {
     if (!item->key) return false;
@@ -68,7 +68,7 @@ static bool take_ctilde(void *context, const uint8_t *block)
 struct source {
     struct work *works;
     uint32_t count;
-    uint32_t given; /* jobs */
+    uint32_t given; /* jobs handed out */
 };
 
 /* mu = H(tr | M') */
@@ -98,7 +98,7 @@ static void ball_job(struct work *w, struct cr_xof_job *job)
                                .context = &w->ball};
 }
 
-/* The jobs of the beginning: mu and c of each signature. */
+/* The first hash jobs: mu and c of each signature. */
 static bool next_of_first(void *context, uint32_t lane, struct cr_xof_job *job)
 {
     struct source *source = context;
@@ -112,7 +112,7 @@ static bool next_of_first(void *context, uint32_t lane, struct cr_xof_job *job)
     return true;
 }
 
-/* The jobs of the end: c~' = H(mu | w1). Whoever's z is too long stays invalid. */
+/* The final hash jobs: c~' = H(mu | w1). A signature that failed the norm check stays invalid. */
 static bool next_of_last(void *context, uint32_t lane, struct cr_xof_job *job)
 {
     struct source *source = context;
@@ -150,7 +150,7 @@ static void commitment(const struct cr_mldsa_kernels *kernels, struct work *w, c
     }
 }
 
-/* Between the hashes. */
+/* The arithmetic between the first and the final hashes. */
 static void compute(const struct cr_mldsa_kernels *kernels, struct work *w)
 {
     const struct cr_mldsa_params *p = w->p;

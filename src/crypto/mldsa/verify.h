@@ -10,10 +10,10 @@
 
 #include "crypto/mldsa/kernels.h"
 
-/* A public key as verification wants it: the matrix A and -t1 2^d, both in the NTT domain in the
- * order of one back end, row by row, and tr. Whoever could hand over such a thing could forge
- * signatures under it (A = 0, t1 = 0): it is made by cr_mldsa_prepare alone, from the encoded key,
- * and never stored or received. */
+/* A public key expanded for verification: the matrix A and -t1 2^d, both in the NTT domain in the
+ * order of one back end, row by row, and tr. An attacker who could supply this struct could forge
+ * signatures under it (A = 0, t1 = 0), so it is made by cr_mldsa_prepare alone, from the encoded
+ * key, and never stored or received. */
 struct cr_prepared_key {
     const struct cr_mldsa_kernels *kernels;
     const struct cr_mldsa_params *params;
@@ -26,8 +26,8 @@ struct cr_prepared_key {
 /* Bytes of a prepared key, a multiple of 64; 0 for an unknown algorithm. */
 size_t cr_mldsa_key_bytes(enum cr_alg alg);
 
-/* Prepares `count` keys of known algorithms, in lanes. out[i] is memory of cr_mldsa_key_bytes,
- * aligned to 64 bytes, of the caller. */
+/* Prepares `count` keys of known algorithms, in lanes. The caller provides each out[i]:
+ * cr_mldsa_key_bytes, aligned to 64 bytes. */
 void cr_mldsa_prepare(const struct cr_mldsa_kernels *kernels, uint32_t count,
                       const struct cr_public_key *const *encoded,
                       struct cr_prepared_key *const *out);
@@ -40,7 +40,7 @@ void cr_mldsa_verify(const struct cr_mldsa_kernels *kernels, struct cr_verify_it
 void cr_mldsa_verify_internal(const struct cr_mldsa_kernels *kernels, struct cr_verify_item *items,
                               uint32_t count);
 
-/* FIPS 204, algorithm 21, without building h: is it anything but bottom? */
+/* Whether the hints are well-formed: FIPS 204, algorithm 21, without building h. */
 bool cr_mldsa_hints_are_good(const struct cr_mldsa_params *p, const uint8_t *y);
 
 /* Algorithm 40 for one hinted coefficient r whose high bits are known: r0 > 0 decides, and r0 is

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whole verifications: everybody must agree, and where the answer is known, be right. Signatures
- * that are wrong in nothing but one thing are made under keys with t1 = 0 (reference.h). */
+/* Tests whole verifications: all verifiers must agree, and match the expected result where it is
+ * known. Signatures with exactly one defect are made under keys with t1 = 0 (reference.h). */
 #include "base/unit.h"
 
 #include <stdio.h>
@@ -65,7 +65,7 @@ static void set_z(struct claim *claim, uint32_t i, int32_t value)
     }
 }
 
-/* The right c~ for what stands there, under a key with t1 = 0. */
+/* Writes the c~ that matches the rest of the signature, under a key with t1 = 0. */
 static void seal(const struct cr_public_key *zero, struct claim *claim)
 {
     const struct cr_verify_item item = item_of(claim);
@@ -109,7 +109,7 @@ static void expect(const struct everybody *key, struct claim *claim, bool valid)
     assert_int_equal(verify(key, claim), valid);
 }
 
-/* Goal: z is short exactly when all of it is below gamma1 - beta, at any place. */
+/* Goal: the norm check passes exactly if every coefficient of z is below gamma1 - beta. */
 static void norm_boundary(void **state)
 {
     (void)state;
@@ -137,7 +137,7 @@ static void norm_boundary(void **state)
     }
 }
 
-/* Goal: the form of hints, each rule at its edge. What is refused here is refused for its form. */
+/* Goal: each rule of the hint encoding holds at its boundary. Only the encoding is wrong here. */
 static void hint_form(void **state)
 {
     (void)state;
@@ -169,7 +169,7 @@ static void hint_form(void **state)
                 assert_false(verify(&key, &bad));
             }
         }
-        uint8_t *y = hints_of(&claim); /* omega of them: rows have several */
+        uint8_t *y = hints_of(&claim); /* omega hints, so rows have several */
         for (uint32_t at = 1; at < y[p->omega]; at++) {
             bad = claim;
             hints_of(&bad)[at] = y[at - 1]; /* twice */
@@ -181,7 +181,8 @@ static void hint_form(void **state)
     }
 }
 
-/* The hints of each row become 0, 1, 2: so small that an end of a row may pass for one more. */
+/* Sets each row's hints to 0, 1, 2, ..., so that a row's end offset could be mistaken for a
+ * hint. */
 static void make_small(const struct cr_mldsa_params *p, uint8_t *y)
 {
     uint32_t at = 0;
@@ -191,8 +192,8 @@ static void make_small(const struct cr_mldsa_params *p, uint8_t *y)
     }
 }
 
-/* Goal: the form alone, apart from what a signature would come to: the driver's check is algorithm
- * 21. Method: good strings, changed in up to three bytes to what is beside a rule. */
+/* Goal: the check of the hint encoding, by itself, matches algorithm 21. Method: valid encodings
+ * with up to three bytes changed to boundary values. */
 static void hint_form_alone(void **state)
 {
     (void)state;
@@ -226,8 +227,8 @@ static void hint_form_alone(void **state)
     assert_true(good > 10000 && bad > 10000);
 }
 
-/* Goal: every length of message over several blocks of SHAKE256, and contexts up to 255 bytes, and
- * not more; the internal function of M' says the same as the external one. */
+/* Goal: messages of every length over several SHAKE256 blocks verify, as do contexts up to 255
+ * bytes but no longer. The internal function on M' agrees with the external one. */
 static void lengths(void **state)
 {
     (void)state;
@@ -267,7 +268,7 @@ static void lengths(void **state)
     everybody_forget(&key);
 }
 
-/* Goal: the reasons of the test at start-up, for everybody. */
+/* Goal: all verifiers agree on the cases of the start-up test. */
 static void spoilt(void **state)
 {
     (void)state;
@@ -283,7 +284,7 @@ static void spoilt(void **state)
     }
 }
 
-/* Goal: an item without a key is invalid, and so is nothing else because of it; no items. */
+/* Goal: an item without a key is invalid and does not affect the others; an empty batch works. */
 static void no_key(void **state)
 {
     (void)state;
@@ -302,7 +303,7 @@ static void no_key(void **state)
     everybody_forget(&key);
 }
 
-/* Goal: several keys prepared at once, of all levels, are what they are when prepared alone. */
+/* Goal: several keys prepared at once, of all levels, equal the same keys prepared alone. */
 static void prepared_together(void **state)
 {
     (void)state;
@@ -343,7 +344,7 @@ static struct seed {
     struct claim claim;
 } seeds[SEEDS];
 
-/* Half of them signed by OpenSSL, half made under keys with t1 = 0. */
+/* Half of the seeds are signed by OpenSSL, half are made under keys with t1 = 0. */
 static void make_seeds(void)
 {
     struct cr_prng prng = cr_prng_stream(204, 6, 0);
@@ -396,7 +397,7 @@ static void mutate_z(struct cr_prng *prng, struct claim *claim)
     set_z(claim, at, edges[cr_prng_below(prng, CR_COUNT_OF(edges))]);
 }
 
-/* One change, or none; *key may become another one. */
+/* Applies at most one mutation, which may replace *key. */
 static void mutate(struct cr_prng *prng, struct claim *claim, const struct everybody **key,
                    struct everybody *made)
 {
@@ -415,7 +416,7 @@ static void mutate(struct cr_prng *prng, struct claim *claim, const struct every
     case 9: claim->signature_bytes += cr_prng_below(prng, 9) - 4; break;
     case 10: *key = &other->key; break;
     default:
-        if (bit % 8 != 0) break; /* a flipped bit of the key has to be prepared: seldom */
+        if (bit % 8 != 0) break; /* rarely: a changed key must be prepared again */
         struct cr_public_key public = (*key)->public;
         public.bytes[bit / 8 % cr_alg_key_bytes(public.alg)] ^= 1;
         everybody_prepare(&public, made);
@@ -464,8 +465,8 @@ static uint32_t run_batch(uint64_t number)
     return accepted;
 }
 
-/* Goal: on mutated triples everybody agrees. $CR_MUTATIONS is how many (make fuzz-crypto);
- * $CR_FIRST_BATCH begins later, which replays a failure. */
+/* Goal: all verifiers agree on mutated triples. $CR_MUTATIONS sets their number (make fuzz-crypto);
+ * $CR_FIRST_BATCH skips ahead, to replay a failure. */
 static void mutations(void **state)
 {
     (void)state;

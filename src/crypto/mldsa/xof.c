@@ -29,8 +29,8 @@ static void add(struct sponges *s, uint32_t lane, const uint8_t *bytes, uint32_t
     }
 }
 
-/* The next block of a message that has less than one left in its present part: pieced together,
- * with FIPS 202's padding for SHAKE when it is the last one. */
+/* Assembles the next block when the current part of the message has less than a block left. The
+ * last block gets the SHAKE padding of FIPS 202. */
 static void piece_together(struct lane *lane, uint8_t *block)
 {
     struct cr_xof_job *job = &lane->job;
@@ -65,7 +65,7 @@ static void absorb(struct sponges *s, uint32_t i)
     add(s, i, s->block, job->rate);
 }
 
-/* After a permutation: a block of output, if all is absorbed. */
+/* After a permutation, delivers a block of output if the whole message is absorbed. */
 static void squeeze(struct sponges *s, uint32_t i)
 {
     struct lane *lane = &s->lanes[i];

@@ -12,23 +12,23 @@
 enum { CR_XOF_PARTS_MAX = 4 };
 
 struct cr_xof_job {
-    uint32_t rate; /* bytes: which SHAKE */
+    uint32_t rate; /* in bytes; selects SHAKE128 or SHAKE256 */
     uint32_t parts_count;
     struct {
         const uint8_t *bytes; /* borrowed until the job is done */
         size_t count;
-    } parts[CR_XOF_PARTS_MAX]; /* the message is all of them, one after the other */
+    } parts[CR_XOF_PARTS_MAX]; /* the message is their concatenation */
     /* Takes a block of output (of `rate` bytes, CR_MLDSA_SLACK more may be read) and returns
      * whether another one is wanted. */
     bool (*take)(void *context, const uint8_t *block);
     void *context;
 };
 
-/* Gives the job for a lane that has none, false when there are no more. What a job points to may be
- * kept by lane: a lane has one job at a time. */
+/* Supplies the next job for an idle lane; false if none is left. A lane runs one job at a time, so
+ * the job's data may be stored per lane. */
 typedef bool cr_xof_next(void *source, uint32_t lane, struct cr_xof_job *job);
 
-/* `count` is how many jobs there are: it decides whether lanes pay. */
+/* `count`, the number of jobs, decides whether parallel lanes are worth using. */
 void cr_xof_run(const struct cr_mldsa_kernels *kernels, uint32_t count, cr_xof_next *next,
                 void *source);
 

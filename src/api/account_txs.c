@@ -6,7 +6,7 @@
 
 #include "api/search.h"
 
-/* Behind this place in the order, the newest first. */
+/* Parses a cursor "COMMIT.POSITION". The list is newest first and continues after that position. */
 static bool read_place(const struct cr_param *param, uint64_t *commit, uint64_t *position)
 {
     const char *text = param->text, *number;
@@ -28,7 +28,7 @@ static enum MHD_Result answer_txs(struct cr_search *search, const struct cr_hash
     enum cr_err err = CR_OK;
     bool more = true;
     while (err == CR_OK && more && json_array_size(list) < limit) {
-        const bool first = tx.position == 0; /* of its commit */
+        const bool first = tx.position == 0; /* first in its commit */
         if (first && tx.commit == 0) err = CR_ERR_NOT_FOUND;
         if (err == CR_OK)
             err = cr_history_account_tx(search->history, account, tx.commit - first,
@@ -72,7 +72,7 @@ enum MHD_Result cr_serve_account_txs(struct cr_request *request)
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
     if (params[1].text != NULL && commit > search->newest)
-        result = cr_search_too_early(search, commit); /* older ones may be missing here, too */
+        result = cr_search_too_early(search, commit); /* this node may miss older ones too */
     else if (search->floor > 0 && commit <= search->floor)
         result = cr_answer_pruned(request, search->floor + 1);
     else

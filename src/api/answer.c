@@ -78,7 +78,7 @@ enum MHD_Result cr_answer_json(struct cr_request *request, unsigned status, json
 enum MHD_Result cr_answer_text(struct cr_request *request, unsigned status, const char *type,
                                const char *text, size_t count)
 {
-    /* The library copies the text; its parameter is not const for other modes' sake. */
+    /* The library copies the text; its parameter is not const because other modes need that. */
     union {
         const char *text;
         void *bytes;
@@ -87,7 +87,7 @@ enum MHD_Result cr_answer_text(struct cr_request *request, unsigned status, cons
                   MHD_create_response_from_buffer(count, copied.bytes, MHD_RESPMEM_MUST_COPY));
 }
 
-/* Part of it may be a client's: bytes that are no UTF-8 cannot stand in JSON. */
+/* The text may contain client input, and JSON cannot hold bytes that are not UTF-8. */
 static json_t *detail_json(char *text)
 {
     json_t *json = json_string(text);
@@ -97,7 +97,7 @@ static json_t *detail_json(char *text)
     return json ? json : json_string(text);
 }
 
-/* Headers that the standard wants with some codes (RFC 9110). */
+/* Adds the headers that RFC 9110 calls for with some status codes. */
 static void add_headers(struct MHD_Response *response, const struct cr_problem *problem)
 {
     char seconds[16];

@@ -14,10 +14,10 @@
 #include "api/request.h"
 
 enum {
-    CONNECTION_MEMORY = 32 * 1024, /* header lines of a request, and its cookies once more */
+    CONNECTION_MEMORY = 32 * 1024, /* a request's header lines, plus a copy of its cookies */
     CONNECTION_TIMEOUT_S = 15,
     LISTEN_QUEUE = 1024,
-    /* Above the limit, until those that are in excess have gone. The server takes 10 at a time. */
+    /* Headroom above the limit while excess connections close. The server accepts 10 at a time. */
     CONNECTIONS_SPARE = 32,
 };
 
@@ -27,7 +27,7 @@ static void wake(void *context)
     MHD_resume_connection(request->connection);
 }
 
-/* The server does not watch a connection that is suspended. */
+/* Polls the socket, because the server does not watch suspended connections. */
 static bool has_left(void *context)
 {
     const struct cr_request *request = context;
@@ -37,7 +37,7 @@ static bool has_left(void *context)
 
 static void on_log(void *context, const char *format, va_list args)
 {
-    (void)context; /* what clients do wrong is counted, not logged line by line */
+    (void)context; /* client errors are counted, not logged */
     (void)format;
     (void)args;
 }

@@ -16,13 +16,13 @@
 #include "store/state.h"
 #include "wire/tx.h"
 
-/* How catching up goes. */
+/* Progress of catch-up. */
 struct cr_node_sync {
     uint64_t behind;        /* commits that more than F stake claims and we have not ordered */
-    uint64_t commits_per_s; /* since it began */
+    uint64_t commits_per_s; /* since catch-up began */
     uint64_t forged;        /* ranges proven wrong, of all peers, since the start */
     uint32_t from_count;
-    const char *from[CR_SYNC_LANES]; /* validators that are asked now; names stay for ever */
+    const char *from[CR_SYNC_LANES]; /* validators being asked; the names stay valid */
 };
 
 /* What a node says about itself; a copy, taken under the node's lock. */
@@ -34,7 +34,7 @@ struct cr_node_status {
     uint32_t validators_count;
     uint64_t epoch;
     uint32_t round;
-    /* The next epoch begins after so many rounds or seconds; UINT32_MAX: not by this. */
+    /* Rounds and seconds until the next epoch begins; UINT32_MAX: that limit does not apply. */
     uint32_t next_epoch_rounds, next_epoch_s;
     uint64_t commit_index; /* ordered */
     struct cr_hash commit_digest;
@@ -49,14 +49,14 @@ struct cr_node_status {
     bool ready;                                   /* caught up, connected to a quorum, signing */
     bool syncing;
     struct cr_node_sync sync; /* while syncing */
-    bool probing; /* asks what its key has signed before it signs (docs/protocol.md 4.8) */
+    bool probing;             /* in signing recovery (docs/protocol.md 4.8) */
     bool halted;
     uint32_t leaders_absent, leaders_bad; /* validators that may not lead now, and why */
     uint32_t contradicted_by; /* validators whose newest attestation differs from ours */
-    char wrong_clocks[128];   /* whose clock differs from the others', empty: nobody's */
+    char wrong_clocks[128];   /* validators with a skewed clock; empty: none */
     bool live;                /* the main loop turned less than 2 s ago and storage is writable */
     char not_ready_because[128]; /* empty when ready */
-    char advice[200]; /* what the operator should do soon, though it is ready; mostly empty */
+    char advice[200]; /* what the operator of a ready node should do soon; usually empty */
     uint32_t mempool_txs;
     uint64_t mempool_bytes;
 };
@@ -64,7 +64,7 @@ struct cr_node_status {
 /* Answer of the node to one submitted transaction. */
 enum cr_submit {
     CR_SUBMIT_RECEIVED = 1, /* in the mempool now: it will be final, or expire */
-    CR_SUBMIT_PENDING,      /* the same id waits already */
+    CR_SUBMIT_PENDING,      /* the same id is already pending */
     CR_SUBMIT_EXECUTED,     /* the same id has a result already */
     CR_SUBMIT_REJECTED,     /* `result` says why; nothing was changed */
     CR_SUBMIT_FULL,         /* mempool or the account's share is full: retry later */
@@ -76,7 +76,7 @@ enum { CR_SUBMISSIONS_MAX = 4096 }; /* in one request */
 
 /* A transaction on its way into the node. */
 struct cr_submission {
-    const struct cr_tx *tx; /* borrowed, as its bytes */
+    const struct cr_tx *tx; /* borrowed, like `bytes` */
     const uint8_t *bytes;
     enum cr_submit answer; /* out */
     enum cr_result result; /* out, when REJECTED or EXECUTED */
@@ -106,14 +106,14 @@ struct cr_api_backend {
     /* Whether a transaction is known but not final: received (false: unknown) or ordered. */
     bool (*pending)(void *context, const struct cr_hash *id, bool *ordered);
     void (*metrics)(void *context, struct cr_text *out);
-    /* Fills in up to CR_VALIDATORS_MAX of them, ascending author; returns how many. */
+    /* Fills in up to CR_VALIDATORS_MAX offences, sorted by author; returns how many. */
     uint32_t (*offences)(void *context, struct cr_api_offence *out);
     const struct cr_genesis *genesis; /* borrowed, outlives the API */
     struct cr_state_db *state;        /* NULL until started */
     struct cr_history *history;       /* NULL: storage.index = none */
     struct cr_log *log;               /* commit records for /v1/commits */
     struct cr_epochs *epochs;         /* certificates for /v1/epochs */
-    uint32_t newest_protocol;         /* that the node knows */
+    uint32_t newest_protocol;         /* the newest that this node supports */
 };
 
 struct cr_api_config {
@@ -125,8 +125,9 @@ struct cr_api_config {
 
 struct cr_api;
 
-/* With a sentence: "cannot listen on 127.0.0.1:7080: Address already in use ...". What passes by
- * itself is CR_ERR_BUSY (the port is taken) or CR_ERR_UNAVAILABLE (no such address yet). */
+/* On error, *failure has a message such as "cannot listen on 127.0.0.1:7080: Address already in use
+ * ...". Transient errors are CR_ERR_BUSY (the port is taken) and CR_ERR_UNAVAILABLE (no such
+ * address yet). */
 CR_MUST_CHECK enum cr_err cr_api_open(const struct cr_api_config *config, struct cr_api **out,
                                       struct cr_store_failure *failure);
 /* Refuses new requests with 503, answers waiting ones ("outcome unknown"), closes. NULL allowed. */
@@ -138,7 +139,7 @@ struct cr_api_result {
     uint32_t position;
     enum cr_result result;
 };
-/* Tells that these transactions have results and are visible to readers. Executor thread. */
+/* Reports that these transactions have results and are visible to readers. Executor thread. */
 void cr_api_final(struct cr_api *api, const struct cr_api_result *results, uint32_t count);
 
 #endif

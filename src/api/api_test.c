@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What clients are told by a node that cannot know yet. Method: the server on a free port, with an
- * empty state and a node that says what a test wants. */
+/* Tests the answers of a node that is starting or behind. Method: the server on a free port, with
+ * an empty state and a mock node. */
 #include "store/testing.h"
 
 #include <arpa/inet.h>
@@ -14,7 +14,7 @@ static struct cr_state_db *db;
 static struct cr_api *api;
 static in_port_t port;
 
-static _Atomic int allocations_left; /* of jansson: the one that makes it 0 fails */
+static _Atomic int allocations_left; /* the jansson allocation that reaches 0 fails */
 
 static void *allocate(size_t bytes)
 {
@@ -52,7 +52,7 @@ static int set_up(void **state)
     assert_int_equal(
         cr_state_db_open(path.text, &(struct cr_hash){{1}}, &db, &head, &rebuilt, &failure), CR_OK);
     enum cr_err err = CR_ERR_BUSY;
-    while (err == CR_ERR_BUSY) { /* another program may be faster */
+    while (err == CR_ERR_BUSY) { /* another program may take the port first */
         const int fd = open_socket(bind, 0);
         assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &bytes), 0);
         close(fd);
@@ -94,7 +94,7 @@ static void get(const char *path, char text[ANSWER_BYTES])
     text[count] = 0;
 }
 
-/* The answer begins with this status, and says this `outcome`. */
+/* Expects an answer with this status and this `outcome`. */
 static void expect(const char *path, const char *status, const char *outcome)
 {
     char text[ANSWER_BYTES], wanted[64];
@@ -104,7 +104,7 @@ static void expect(const char *path, const char *status, const char *outcome)
         fail_msg("%s: expected %s %s, got %s", path, status, outcome, text);
 }
 
-/* Goal: a node that still reads its log says of no record that there is none. */
+/* Goal: a node that is still replaying its log never reports a record as absent. */
 static void starting_node_knows_nothing(void **state)
 {
     (void)state;
@@ -116,7 +116,7 @@ static void starting_node_knows_nothing(void **state)
         expect(paths[i], "503", "unknown");
 }
 
-/* Goal: "there is none" is final only when the node knows all that was committed. */
+/* Goal: "not found" is definite only when the node knows all commits. */
 static void absence_is_definite_when_the_node_is_up_to_date(void **state)
 {
     (void)state;

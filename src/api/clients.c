@@ -31,14 +31,14 @@ static void take_out(struct cr_clients *clients, struct cr_client *client)
     if (state == CR_CLIENT_WAITING) clients->waiting--;
 }
 
-/* Whether the server is about to read from it. */
+/* Whether the client has sent bytes that the server has not read yet. */
 static bool has_sent(const struct cr_client *client)
 {
     int bytes = 0;
     return ioctl(client->fd, FIONREAD, &bytes) == 0 && bytes > 0;
 }
 
-/* The server finds it closed, and removes it. */
+/* Shuts down one idle connection. The server then sees it closed and removes it. */
 static void close_one(struct cr_clients *clients)
 {
     for (uint32_t state = 0; state < CR_CLIENT_WAITING; state++) {
@@ -47,7 +47,8 @@ static void close_one(struct cr_clients *clients)
             client = client->newer;
         if (!client) continue;
         shutdown(client->fd, SHUT_RDWR);
-        cr_clients_move(clients, client, CR_CLIENT_SENDING); /* the next one is another */
+        /* So that the next call picks another. */
+        cr_clients_move(clients, client, CR_CLIENT_SENDING);
         return;
     }
 }

@@ -1,22 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* clients.h: the open connections, and which of them has to go when there are too many.
+/* clients.h: tracks open connections and evicts one when there are too many.
  *
- * When one more comes than fits, the one that has done nothing for longest is closed, those first
- * that had an answer before. A connection whose request waits for its answer stays; three quarters
- * of the places at most are for such ones. So a thousand clients that send nothing, or that ask for
- * much, cannot keep a health check out. Only the thread of the server calls these.
- */
+ * At the limit, a new connection evicts the longest-idle one, preferring those that were already
+ * answered. Connections that wait for an answer are never evicted, and may fill at most three
+ * quarters of the slots. So a thousand idle or demanding clients cannot lock out a health check.
+ * Only the server thread calls these functions. */
 #ifndef CR_API_CLIENTS_H
 #define CR_API_CLIENTS_H
 
 #include "base/base.h"
 
-/* In the order in which they have to go. */
+/* In eviction order. */
 enum cr_client_state {
     CR_CLIENT_ANSWERED = 0,
     CR_CLIENT_NEW,     /* has sent no whole request yet */
-    CR_CLIENT_SENDING, /* is given its answer */
-    CR_CLIENT_WAITING, /* for its answer: stays */
+    CR_CLIENT_SENDING, /* its answer is being sent */
+    CR_CLIENT_WAITING, /* waits for its answer: never evicted */
     CR_CLIENT_STATES,
 };
 

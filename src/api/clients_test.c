@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which connection goes when there are too many. Method: socket pairs; the test is the client. */
+/* Which connection is evicted when there are too many. Method: socket pairs; the test is the
+ * client. */
 #include "base/unit.h"
 
 #include <sys/socket.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* epochs.c: the certificate of an epoch, with the table of validators that it stands for: all that
- * it takes to prove the next one. */
+/* epochs.c: the certificate of an epoch, with the table of validators that it signs. That is all a
+ * client needs to verify the next certificate. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,7 +32,7 @@ static json_t *seat_json(const struct cr_genesis *genesis, uint32_t seat,
     return json;
 }
 
-/* What the hash of the table covers: the rules of the epoch, and who its validators are. */
+/* Adds what the table's hash covers: the rules of the epoch, and its validators. */
 static bool add_table(struct cr_request *request, uint64_t epoch, json_t *json)
 {
     const struct cr_genesis *genesis = request->api->config.backend.genesis;
@@ -90,7 +90,7 @@ static enum MHD_Result answer(struct cr_request *request, const struct cr_epoch_
     return cr_answer_json(request, MHD_HTTP_OK, json);
 }
 
-/* The newest one that has a certificate here; 0: none has. */
+/* The newest epoch for which this node has a certificate; 0: none. */
 static uint64_t find_latest(struct cr_request *request)
 {
     struct cr_ledger_head head;

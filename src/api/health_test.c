@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Health checks, by the whole server with a node that answers when it is told to. */
+/* Tests health checks against the whole server, with a mock node that blocks until released. */
 #include "store/testing.h"
 
 #include <netinet/in.h>
@@ -19,7 +19,7 @@ static void status(void *context, struct cr_node_status *out)
     *out = (struct cr_node_status){.started = true, .live = true};
 }
 
-/* Each lets the next one go on. */
+/* Blocks until released; each call then releases the next. */
 static uint32_t offences(void *context, struct cr_api_offence *out)
 {
     (void)context;
@@ -66,9 +66,8 @@ static uint32_t count_waiting(const int clients[CLIENTS])
     return waiting;
 }
 
-/* Goal: a health check is answered however many requests wait. Method: the first one that reads the
- * node is served until the health check has its answer; the others wait behind it or are refused.
- */
+/* Goal: a health check is answered however many requests wait. Method: the first request blocks in
+ * the node until the health check has its answer; the others wait behind it or are refused. */
 static void health_checks_wait_for_nobody(void **state)
 {
     const struct cr_hash genesis = {{1}};

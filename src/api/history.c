@@ -98,7 +98,7 @@ enum MHD_Result cr_serve_history(struct cr_request *request)
     if (!search) return result;
     const uint64_t newest = params[1].text != NULL ? cursor - 1 : search->newest;
     if (params[1].text != NULL && cursor > search->newest)
-        result = cr_search_too_early(search, cursor); /* versions before it may be missing here */
+        result = cr_search_too_early(search, cursor); /* this node may miss earlier versions */
     else
         result = answer_versions(search, (const uint8_t *)request->path + at, (uint32_t)key_bytes,
                                  newest, limit);

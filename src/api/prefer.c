@@ -27,7 +27,7 @@ static const char *read_word(const char *at, char out[WORD_BYTES])
     return quoted && *at == '"' ? at + 1 : at;
 }
 
-/* The comma behind a preference and its parameters, whose quoted strings may contain others. */
+/* Skips to the comma after a preference and its parameters, ignoring commas in quoted strings. */
 static const char *skip_rest(const char *at)
 {
     char ignored[WORD_BYTES];

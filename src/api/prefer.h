@@ -6,7 +6,7 @@
 #include "base/base.h"
 
 /* Looks for `wait` in the value of one header, such as `respond-async, Wait="10"; x=y`. False: it
- * is not there. A `wait` that is no whole number counts as 0 seconds. */
+ * is not there. A `wait` that is not a whole number counts as 0 seconds. */
 bool cr_prefer_find_wait(const char *value, uint32_t *seconds);
 
 #endif

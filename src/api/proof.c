@@ -12,7 +12,7 @@ struct proven {
     size_t proof_bytes; /* 0: there is no proof */
     uint8_t proof[CR_STATE_PROOF_BYTES_MAX];
     bool has_entry;
-    struct cr_state_value entry; /* of the reader */
+    struct cr_state_value entry; /* points into the reader */
 };
 
 static enum MHD_Result refuse(struct cr_request *request, unsigned status, const char *label,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* protocol.c: which protocol the running epoch has, and who is ready for the next one. */
+/* protocol.c: which protocol the running epoch has, and which validators are ready for the next
+ * one. */
 #include "ledger/protocol.h"
 
 #include "api/request.h"
@@ -18,7 +19,7 @@ static json_t *names_json(const struct cr_genesis *genesis, const struct cr_stat
     return names;
 }
 
-/* Nothing follows a draft: then `next` is null. */
+/* A draft protocol has no successor: `next` is then null. */
 static json_t *next_json(const struct cr_protocol_outlook *outlook, json_t *names)
 {
     if (outlook->next == outlook->running) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* read.c: everything that is asked and changes nothing. */
+/* read.c: the read-only routes. */
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@ enum {
     QUERY_EXECUTED = 2,
 };
 
-/* What follows in the path. */
+/* Parses the hexadecimal id that follows `prefix` in the path. */
 static bool take_id(const struct cr_request *request, const char *prefix, struct cr_hash *out)
 {
     const size_t at = strlen(prefix);
@@ -376,7 +376,7 @@ static json_t *status_json(const struct cr_node_status *s, const char *version)
     return json;
 }
 
-/* The digest of exactly the commit that is shown: status and state are read one after the other. */
+/* Looks up the digest of the commit shown: the state may have advanced since status was read. */
 static void add_commit_digest(struct cr_request *request, const struct cr_node_status *status,
                               json_t *json)
 {

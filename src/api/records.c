@@ -8,8 +8,8 @@
 
 /* ---- GET /v1/state ---- */
 
-/* What the cursor of a list says, as text "COMMIT.KEY.PREFIX.OWNER" with hexadecimal bytes: all
- * pages show the state after one commit. */
+/* A list cursor, encoded as "COMMIT.KEY.PREFIX.OWNER" with hexadecimal bytes. It holds the commit
+ * so that all pages show the same state. */
 struct list {
     uint64_t commit;
     struct cr_history_key key, prefix; /* the next key; what all keys begin with */
@@ -89,7 +89,7 @@ static json_t *record_json(struct cr_search *search, const struct cr_history_key
 {
     const uint32_t count = key->count;
     struct cr_record record;
-    /* Mostly the state still has this version, and that is quicker. */
+    /* The state usually still has this version, and is faster to read than the log. */
     if (!cr_search_current(search, key->bytes, count, version, &record)) {
         struct cr_tx tx;
         struct cr_op op;

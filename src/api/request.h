@@ -34,12 +34,12 @@ typedef enum MHD_Result cr_serve(struct cr_request *request);
 struct cr_request {
     struct cr_api *api;
     struct MHD_Connection *connection;
-    int fd;             /* of the connection, for threads that may not ask the server */
+    int fd;             /* the connection's socket, for threads that may not call the server */
     const char *method; /* NULL until its headers are there */
     uint8_t *body;      /* upload.c; owned */
     size_t body_count, body_max;
     bool too_big, no_room; /* the rest of the body is read and thrown away */
-    bool counted;          /* among those that wait */
+    bool counted;          /* counted as a waiting request */
     /* POST /v1/transactions */
     bool parked_once;
     bool single; /* a JSON transaction: answered by an object, not a list */
@@ -47,30 +47,30 @@ struct cr_request {
     struct cr_submitted *submitted; /* waiter.entries_count of them */
     /* serve.c and work.c */
     cr_serve *serve;
-    bool is_long; /* it must not hold up the others */
+    bool is_long; /* goes to the queue for long requests */
     bool at_work; /* its connection is suspended until it has an answer */
-    bool failed;  /* memory is out: the connection closes */
+    bool failed;  /* out of memory: the connection closes */
     unsigned status;
-    struct MHD_Response *response; /* found at work, not sent yet; owned */
-    struct cr_request *next;       /* at work */
+    struct MHD_Response *response; /* made by the worker, not sent yet; owned */
+    struct cr_request *next;       /* in the work queue */
     size_t path_count;
-    char path[]; /* decoded, without the query; zero bytes are possible, and one follows */
+    char path[]; /* decoded, without the query; zero-terminated, but may contain zero bytes */
 };
 
 struct cr_api {
     struct cr_api_config config;
     struct MHD_Daemon *daemon;
-    struct cr_clients clients; /* of the thread of the server */
+    struct cr_clients clients; /* server thread only */
     _Atomic size_t bodies_bytes;
     struct cr_work *work;
     struct cr_waiters *waiters;
-    pthread_mutex_t lock; /* reader */
+    pthread_mutex_t lock; /* protects `reader` */
     struct cr_state_reader *reader;
     _Atomic uint64_t requests[6]; /* by class of status: [2] counts 2xx */
-    _Atomic bool stopping;        /* only those that have waited still get what they asked for */
+    _Atomic bool stopping;        /* only requests that were parked are still served */
 };
 
-/* NULL: memory was out when it came. */
+/* NULL: allocation failed when the connection was accepted. */
 static inline struct cr_client *cr_client_of(const struct cr_request *request)
 {
     return MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
@@ -86,12 +86,12 @@ void cr_on_completed(void *context, struct MHD_Connection *connection, void **st
                      enum MHD_RequestTerminationCode code);
 void cr_on_connection(void *context, struct MHD_Connection *connection, void **socket_context,
                       enum MHD_ConnectionNotificationCode code);
-/* At work: serves one request, or refuses it because the node stops. */
+/* On the worker thread: serves one request, or refuses it because the node is stopping. */
 void cr_request_work(struct cr_request *request);
 
 /* ---- what the node says of itself (answer.c) ---- */
 void cr_request_node_status(struct cr_request *request, struct cr_node_status *out);
-/* Of what is not in the state here: "unknown" when the others may have committed more. */
+/* The outcome for something absent from our state: "unknown" if this node may be behind. */
 const char *cr_outcome_of_absence(struct cr_request *request);
 
 /* ---- parameters (params.c) ---- */
@@ -100,13 +100,13 @@ struct cr_param {
     const char *text; /* NULL: it was not given */
     size_t count;
 };
-/* Fills in the list. False: there is another parameter, or one of them twice. */
+/* Fills in the list. False: a parameter is unknown or repeated. */
 bool cr_request_params(struct cr_request *request, struct cr_param *list, uint32_t count);
-/* Digits for a number up to `most`, which is below 2^63. */
+/* Parses a decimal number up to `most`, which is below 2^63. */
 bool cr_param_number(const char *text, size_t count, uint64_t most, uint64_t *out);
 /* How many items an answer has at most: 1 to 1,000; 100 if it was not given. */
 bool cr_param_limit(const struct cr_param *param, uint64_t *out);
-/* Takes the text up to the next dot. False: there is none, and it is all of the text. */
+/* Takes the text up to the next dot. False: there is no dot, and the part is the whole text. */
 bool cr_param_part(const char **text, size_t *count, const char **part, size_t *part_count);
 
 /* ---- bodies (upload.c) ---- */
@@ -118,8 +118,8 @@ void cr_upload_free(struct cr_request *request);
 /* Call it before other threads use jansson. From then on no answer is sent that is incomplete
  * because an allocation has failed. */
 void cr_answers_init(void);
-/* Takes the response. Afterwards the request may be gone; while it is at work it keeps the response
- * until the server has its connection again. */
+/* Takes ownership of the response. The request may be freed afterwards. On the worker thread, the
+ * request holds the response until the server resumes the connection. */
 enum MHD_Result cr_request_send(struct cr_request *request, unsigned status,
                                 struct MHD_Response *response);
 enum MHD_Result cr_answer_json(struct cr_request *request, unsigned status, json_t *json);
@@ -152,7 +152,7 @@ enum MHD_Result cr_answer_pruned(struct cr_request *request, uint64_t first_comm
 /* 410: the outcome of this transaction is not known here. */
 enum MHD_Result cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id);
 
-/* The state of a transaction for people: "final", "rejected" or "expired" of a result. */
+/* Maps a result to the state shown to users: "final", "rejected" or "expired". */
 const char *cr_state_of_result(enum cr_result result);
 
 /* ---- what each path serves ---- */

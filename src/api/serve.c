@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* serve.c: the life of a request, from its first line to its answer.
+/* serve.c: the lifecycle of a request, from its first line to its answer.
  *
- * Quick ones are answered by the thread of the server. For the others the connection is suspended
- * while the request is at work (work.h); its answer is kept in the request and sent when the server
- * has the connection again. */
+ * The server thread answers quick requests itself. For the others it suspends the connection while
+ * the worker (work.h) runs. The request holds the answer until the connection resumes. */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -13,7 +12,7 @@
 static const struct route {
     const char *method, *path; /* '*' stands for anything; only with `prefix` */
     bool prefix;               /* something follows the path */
-    bool state; /* says what the chain has written: the log must have been read for that */
+    bool state;                /* serves chain data, so it needs log recovery to be complete */
     enum {
         QUICK, /* reads neither the state nor the log, and checks no signature */
         SHORT,
@@ -92,7 +91,8 @@ static enum MHD_Result refuse_crowd(struct cr_request *request, const char *why)
     const struct cr_problem problem = {.status = MHD_HTTP_TOO_MANY_REQUESTS,
                                        .label = "overloaded",
                                        .title = "Too many requests",
-                                       .outcome = "unknown", /* of a transaction sent before */
+                                       /* The transaction may have been sent before. */
+                                       .outcome = "unknown",
                                        .retry_after = 1};
     return cr_answer_problem(request, &problem, "%s; try again later", why);
 }
@@ -149,12 +149,13 @@ static enum MHD_Result dispatch(struct cr_request *request)
         MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, "at") != NULL;
     request->at_work = true;
     if (cr_work_put(api->work, request)) return MHD_YES;
-    request->at_work = false; /* the node stops since just now: this request comes here again */
+    request->at_work = false; /* the node just began to stop: the server retries this request */
     MHD_resume_connection(request->connection);
     return MHD_YES;
 }
 
-/* A request that was answered or parked is no longer ours. Only a failed one may be touched. */
+/* A request that was answered or parked no longer belongs to this thread. Only a failed one may be
+ * touched. */
 void cr_request_work(struct cr_request *request)
 {
     if (serve(request, request->serve) == MHD_YES) return;
@@ -175,8 +176,8 @@ static enum MHD_Result refuse_size(struct cr_request *request)
                              CR_BODY_BYTES_MAX);
 }
 
-/* The server's own path ends at the first zero byte; this one does not. A proxy may send the whole
- * URL (RFC 9112, 3.2.2). */
+/* Decodes the path here, because the server's copy ends at the first zero byte. A proxy may send
+ * the whole URL (RFC 9112, 3.2.2). */
 void *cr_on_uri(void *context, const char *uri, struct MHD_Connection *connection)
 {
     if (!uri) return NULL; /* the line has one word: that is not HTTP */
@@ -210,7 +211,7 @@ enum MHD_Result cr_on_access(void *context, struct MHD_Connection *connection, c
         /* A declared length above the limit is refused before a byte of it is read. */
         const char *length =
             MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
-        if (!cr_client_of(request)) return MHD_NO; /* memory is out */
+        if (!cr_client_of(request)) return MHD_NO; /* out of memory */
         request->method = method;
         request->fd = cr_client_of(request)->fd;
         request->too_big = length && strtoull(length, NULL, 10) > CR_BODY_BYTES_MAX;

@@ -25,7 +25,7 @@ static enum MHD_Result on_header(void *context, enum MHD_ValueKind kind, const c
     (void)kind;
     if (value && strcasecmp(name, "Prefer") == 0)
         wish->found = cr_prefer_find_wait(value, &wish->seconds);
-    return wish->found ? MHD_NO : MHD_YES; /* NO: that was the last one */
+    return wish->found ? MHD_NO : MHD_YES; /* MHD_NO stops the iteration */
 }
 
 static uint64_t wait_us(struct cr_request *request)
@@ -46,7 +46,7 @@ static bool make_room(struct cr_request *request, uint32_t count)
     return request->submitted && request->waiter.entries;
 }
 
-/* What has an answer already. */
+/* Records the node's answer, and ends the wait unless the transaction is pending. */
 static void settle(struct cr_request *request, struct cr_submitted *submitted,
                    const struct cr_submission *submission)
 {
@@ -58,7 +58,7 @@ static void settle(struct cr_request *request, struct cr_submitted *submitted,
     cr_waiters_settle(request->api->waiters, submitted->wait, &found);
 }
 
-/* All transactions of a request that joined. `list` has room for them. */
+/* Submits all transactions of a request that has joined the waiters. `list` has room for them. */
 static void hand_over(struct cr_request *request, const struct cr_tx *txs,
                       const struct cr_hash_input *views, struct cr_submission *list)
 {
@@ -82,8 +82,8 @@ static void hand_over(struct cr_request *request, const struct cr_tx *txs,
     }
 }
 
-/* Whether what this node says of a transaction holds at every node and for ever. One that is behind
- * may refuse what another one takes, and a full or a stopping one says nothing about it at all. */
+/* Whether this node's answer holds at every node and for ever. A node that is behind may refuse a
+ * transaction that another accepts, and a full or stopping node has not judged it at all. */
 static bool is_definite(const struct cr_submitted *submitted)
 {
     const enum cr_result result = submitted->wait->result;
@@ -207,7 +207,7 @@ void cr_request_leave(struct cr_request *request)
     request->counted = false;
 }
 
-/* Its connection is suspended already, and whoever wakes it brings it to the server's thread. */
+/* The connection is already suspended. Waking the request returns it to the server thread. */
 void cr_request_park(void *context)
 {
     struct cr_request *request = context;

@@ -26,7 +26,7 @@ static enum cr_err complain(char why[160], const char *format, ...)
     return CR_ERR_MALFORMED;
 }
 
-/* NULL: missing, no string, or one with a zero byte, which no word of ours has. */
+/* NULL: the member is missing, is not a string, or contains a zero byte, which no keyword does. */
 static const char *take_word(const json_t *json, const char *name)
 {
     const json_t *field = json_object_get(json, name);

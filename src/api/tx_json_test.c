@@ -7,7 +7,7 @@
 
 enum { TEXT_BYTES = 16 * 1024 };
 
-/* A transaction with one of each operation; `edit` replaces the first "@" in it. */
+/* A transaction with the given operations and mode, and a signature of zeros. */
 static json_t *sample(const char *ops, const char *mode)
 {
     char *text = calloc(1, TEXT_BYTES + 2 * CR_MLDSA44_SIG_BYTES);
@@ -68,7 +68,7 @@ static void fields_arrive(void **state)
     free(bytes);
 }
 
-/* Goal: a zero byte ends nothing. */
+/* Goal: a zero byte does not truncate a key. */
 static void zero_bytes_belong_to_a_key(void **state)
 {
     (void)state;

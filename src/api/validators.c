@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* validators.c: who the validators are, in this epoch and, as far as is decided, in the next. */
+/* validators.c: the validators of this epoch and, as far as decided, of the next. */
 #include "ledger/validators.h"
 
 #include "api/request.h"

@@ -8,15 +8,15 @@
 
 enum {
     BUCKETS = 1 << 14,
-    TICK_US = 50 * 1000, /* how exact a deadline is */
+    TICK_US = 50 * 1000, /* resolution of deadlines */
 };
 
 struct cr_waiters {
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    pthread_t clock; /* wakes those whose time is up; sleeps while nobody waits */
+    pthread_t clock; /* wakes requests that time out; sleeps while none waits */
     bool stopping, closing;
-    bool shedding; /* at the next tick */
+    bool shedding; /* the next tick wakes requests whose clients have left */
     uint32_t ids_count;
     void (*wake)(void *);
     bool (*has_left)(void *);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wait.h: who waits for the results of which transactions.
+/* wait.h: requests that wait for the results of transactions.
  *
  * A request that waits registers its ids before it submits them, so that no result can slip by.
  * When the last of its ids has a result, or its time is up, `wake` is called once, under the lock,
@@ -37,7 +37,7 @@ struct cr_waiters;
 /* `has_left` says whether the client of a parked request has closed its side of the connection. */
 struct cr_waiters *cr_waiters_new(void (*wake)(void *wake_context),
                                   bool (*has_left)(void *wake_context));
-/* Nobody may be registered any more. */
+/* All waiters must have left. */
 void cr_waiters_free(struct cr_waiters *waiters);
 
 /* False: too many wait already. The entries' ids are set by the caller and stay in place until
@@ -47,7 +47,7 @@ bool cr_waiters_join(struct cr_waiters *waiters, struct cr_waiter *waiter);
  * cr_waiters_final was faster, unless it has reported a late copy of an executed transaction. */
 void cr_waiters_settle(struct cr_waiters *waiters, struct cr_wait_entry *entry,
                        const struct cr_api_result *result);
-/* Parks the request unless nothing is open any more or its time is up: calls `park` under the lock
+/* Parks the request unless it has all its results or its time is up: calls `park` under the lock
  * and returns true. */
 bool cr_waiters_park(struct cr_waiters *waiters, struct cr_waiter *waiter,
                      void (*park)(void *wake_context));
@@ -55,10 +55,10 @@ bool cr_waiters_park(struct cr_waiters *waiters, struct cr_waiter *waiter,
 void cr_waiters_leave(struct cr_waiters *waiters, struct cr_waiter *waiter);
 void cr_waiters_final(struct cr_waiters *waiters, const struct cr_api_result *results,
                       uint32_t count);
-/* Room is short: soon wakes the requests whose clients have left. Those that have only closed their
- * side are told earlier than they wanted that there is no result yet. */
+/* Call it when slots are scarce: the next tick wakes the requests whose clients have left. A client
+ * that has only half-closed its connection gets an early "no result yet". */
 void cr_waiters_shed(struct cr_waiters *waiters);
-/* Wakes everybody, now and from now on: the node stops. */
+/* For shutdown: wakes all requests and lets no more park. */
 void cr_waiters_stop(struct cr_waiters *waiters);
 
 #endif

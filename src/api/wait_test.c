@@ -92,8 +92,8 @@ static void first_answer_stays(void **state)
     cr_waiters_free(w);
 }
 
-/* Goal: time wakes a request whose result does not come; stopping wakes all and lets none sleep.
- * Method: a deadline 100 ms ahead, then stop. */
+/* Goal: a timeout wakes a request whose result does not come; stopping wakes all and lets none
+ * sleep. Method: a deadline 100 ms ahead, then stop. */
 static void time_and_stop_wake(void **state)
 {
     (void)state;
@@ -137,7 +137,7 @@ static void those_who_left_are_woken(void **state)
     for (int i = 0; i < 500 && __atomic_load_n(&woken, __ATOMIC_SEQ_CST) == 0; i++)
         usleep(10000);
     assert_int_equal(__atomic_load_n(&woken, __ATOMIC_SEQ_CST), 1);
-    cr_waiters_leave(w, &left); /* takes the lock: what follows is settled */
+    cr_waiters_leave(w, &left); /* takes the lock, so the reads below do not race */
     assert_false(left.parked);
     assert_true(stays.parked);
     cr_waiters_leave(w, &stays);

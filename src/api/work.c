@@ -6,7 +6,7 @@
 
 #include "api/request.h"
 
-enum { TURNS = 8 }; /* one of them is for a long request */
+enum { TURNS = 8 }; /* one turn in TURNS goes to a long request */
 
 struct cr_work {
     void (*serve)(struct cr_request *request);
@@ -14,13 +14,13 @@ struct cr_work {
     pthread_cond_t changed;
     pthread_t thread;
     bool stopping;
-    uint32_t turn; /* 0: of the long ones */
+    uint32_t turn; /* 0: the long queue's turn */
     struct queue {
         struct cr_request *first, *last;
     } queues[2]; /* [1]: long ones */
 };
 
-/* NULL: nothing waits, and nothing will. */
+/* NULL: the queues are empty and the worker is stopping. */
 static struct cr_request *take(struct cr_work *work)
 {
     pthread_mutex_lock(&work->lock);

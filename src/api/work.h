@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* work.h: serves requests that take longer, one after the other, on a thread of its own: they read
  * the state or the log, or check signatures. The thread of the server stays free to answer health
- * checks, however much is asked of the node. Long ones have a queue of their own and only one turn
- * of eight, so that payments do not wait for all who read the history. */
+ * checks, however much is asked of the node. Long requests have a queue of their own and only one
+ * turn of eight, so that payments do not wait behind history queries. */
 #ifndef CR_API_WORK_H
 #define CR_API_WORK_H
 
@@ -11,12 +11,12 @@
 struct cr_request;
 struct cr_work;
 
-/* NULL: no thread. */
+/* NULL: the thread could not be started. */
 struct cr_work *cr_work_start(void (*serve)(struct cr_request *request));
 /* False: it is stopping. */
 CR_MUST_CHECK bool cr_work_put(struct cr_work *work, struct cr_request *request);
-/* Waits until all that were put before are served. NULL is allowed. Its owner frees it when nobody
- * puts any more. */
+/* Waits until all queued requests are served. NULL is allowed. Call cr_work_free once no thread can
+ * call cr_work_put any more. */
 void cr_work_stop(struct cr_work *work);
 void cr_work_free(struct cr_work *work);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* backup.c: the list of a backup, and everything that reads its chunks. */
+/* backup.c: the file list of a backup, and everything that reads its chunks. */
 #include "store/backup.h"
 
 #include <dirent.h>
@@ -12,7 +12,7 @@
 
 /* ---- the list ---- */
 
-/* Names come from a file that anybody can have written: none may lead out of the folder. */
+/* Names come from an untrusted file, so they must not escape the folder. */
 static bool is_name(const char *name)
 {
     static const char *const folders[] = {"log/", "state/history/", "state/"};
@@ -178,7 +178,7 @@ void cr_backup_clean(const char *folder, const struct cr_backup *backup)
 
 /* ---- restoring ---- */
 
-#define RESTORING "restoring" /* in the data folder, until everything is there */
+#define RESTORING "restoring" /* staging folder inside the data folder */
 
 static const char *const parts[] = {"log", "state", "epochs"};
 
@@ -191,7 +191,7 @@ struct restore {
     struct cr_store_failure *failure;
 };
 
-/* Deletes what a restore has left that failed or was interrupted. `depth`: of folders below. */
+/* Deletes the remains of a failed or interrupted restore. `depth`: levels of subfolders. */
 static bool remove_folder(int parent, const char *name, int depth)
 {
     const int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -252,7 +252,7 @@ static bool sync_folder_at(const struct restore *restore, const char *name)
     return done;
 }
 
-/* Gives everything its name. The log comes first: a node can start with it alone. */
+/* Moves the restored files into place. The log comes first: a node can start with it alone. */
 static enum cr_err name_parts(const struct restore *restore)
 {
     bool done = sync_folder_at(restore, "log") && sync_folder_at(restore, "state/history") &&
@@ -275,7 +275,7 @@ static enum cr_err restore_all(struct restore *restore)
                              "data; move it away first",
                              restore->path, parts[i]);
     }
-    /* An index that is left has positions in another log. */
+    /* A leftover index would hold positions in a different log. */
     bool done =
         remove_folder(restore->data, "index", 0) && remove_folder(restore->data, RESTORING, 2);
     for (uint32_t i = 0; done && i < CR_COUNT_OF(folders); i++)

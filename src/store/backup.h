@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* backup.h: backups of a data folder, also of a node that runs. The log, the certificates of epochs
+/* backup.h: backups of a data folder, even while the node runs. The log, the certificates of epochs
  * and the newest saved state are cut into chunks. Each chunk is a file named by its digest, so the
  * next backup into the same folder writes only chunks that are missing.
  *
@@ -37,8 +37,8 @@ struct cr_backup {
     uint32_t files_count, files_max;
 };
 
-/* Appends a file without chunks, which has memory for those of `bytes`. NULL: out of memory, or
- * `name` is none that a backup can have. */
+/* Appends a file entry with room for the chunk digests of `bytes` bytes. NULL: out of memory, or
+ * `name` is not allowed in a backup. */
 struct cr_backup_file *cr_backup_add(struct cr_backup *backup, const char *name, uint64_t bytes);
 void cr_backup_free(struct cr_backup *backup);
 uint64_t cr_backup_commit(const struct cr_backup *backup); /* the newest one; 0: none */

@@ -104,7 +104,7 @@ static const struct cr_backup_file *find_file(const struct cr_backup *backup, co
     return bsearch(&wanted, backup->files, backup->files_count, sizeof wanted, compare_names);
 }
 
-/* Takes over a file that was copied before and has not changed since. False: copy it. */
+/* Reuses a file that was copied before and has not changed since. False: copy it. */
 static bool take_over(struct copy *copy, const char *name, const struct stat *status)
 {
     const struct cr_backup_file *old = find_file(copy->repeated, name);
@@ -330,14 +330,14 @@ static enum cr_err copy_log(struct copy *copy)
 
 /* ---- the state ---- */
 
-/* Whether a name is numbers and then this end. The node has no others. */
+/* Whether a name is hexadecimal numbers plus the suffix `end`, like all of the node's files. */
 static bool has_end(const char *name, const char *end)
 {
     const size_t count = strspn(name, "0123456789abcdef-");
     return count > 0 && strcmp(name + count, end) == 0;
 }
 
-/* Lists the files of the node in `folder` whose names have this end. */
+/* Lists the files of the node in `folder` whose names have the suffix `end`. */
 static enum cr_err list_files(const struct copy *copy, const char *folder, const char *end,
                               struct cr_backup *list)
 {
@@ -362,8 +362,8 @@ static enum cr_err list_files(const struct copy *copy, const char *folder, const
     return err;
 }
 
-/* What a start reads of the state, besides the entries. It changes when the node saves its index,
- * or writes or merges runs. */
+/* Lists the state files that start-up reads besides the entries. The list changes when the node
+ * saves its index, or writes or merges runs. */
 static enum cr_err list_index(const struct copy *copy, struct cr_backup *saves,
                               struct cr_backup *runs)
 {
@@ -379,8 +379,8 @@ static bool are_equal(const struct cr_backup *a, const struct cr_backup *b)
     return true;
 }
 
-/* The files of entries, of which the newest can still grow. One that is deleted meanwhile has no
- * entry that the newest save refers to. */
+/* Copies the entry files; the newest may still grow. A file that is deleted meanwhile has no entry
+ * that the newest save refers to. */
 static enum cr_err copy_entries(struct copy *copy)
 {
     struct cr_backup entries = {0};

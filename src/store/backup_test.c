@@ -328,7 +328,7 @@ static void a_log_that_cannot_be_used_is_refused(void **state)
     cr_backup_free(&backup);
 }
 
-/* A manifest is a file that anybody can have written. */
+/* A manifest is untrusted input. */
 static void names_never_lead_out_of_the_folder(void **state)
 {
     (void)state;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* batch.h: the format of the files of the state (docs/storage.md): a header, then batches of
- * records, one or more for each execution. The check of a batch covers that of the batch before it,
- * so old bytes behind the end never continue newer ones. Pure. Internal to store/. */
+ * records, one or more for each execution. The checksum of a batch covers that of the batch before
+ * it, so old bytes past the end are never mistaken for the next batch. Pure. Internal to store/. */
 #ifndef CR_STORE_BATCH_H
 #define CR_STORE_BATCH_H
 
@@ -47,13 +47,13 @@ uint32_t cr_batch_record_read(const uint8_t *bytes, size_t count, struct cr_batc
 /* ---- the chain of batches ---- */
 
 struct cr_batch_chain {
-    struct cr_hasher hasher;              /* after the genesis id */
+    struct cr_hasher hasher;              /* has absorbed the genesis id */
     uint8_t newest[CR_BATCH_CHECK_BYTES]; /* the check of the newest batch; zeros: there is none */
 };
 
 struct cr_batch_header {
     uint32_t bytes;  /* of the batch, with this header */
-    bool last;       /* of an execution */
+    bool last;       /* the last batch of its execution */
     uint64_t commit; /* the last commit of the execution */
 };
 

@@ -59,7 +59,7 @@ static enum cr_err fail_at(const struct cr_batch_files *files, uint32_t number, 
     char name[NAME_BYTES];
     char path[4096];
     name_of(number, name);
-    (void)snprintf(path, sizeof path, "%s/%s", files->path, name); /* a cut path still helps */
+    (void)snprintf(path, sizeof path, "%s/%s", files->path, name); /* truncation is harmless */
     errno = error;
     return cr_store_fail_errno(failure, what, path);
 }
@@ -267,7 +267,7 @@ void cr_batch_files_cancel(struct cr_batch_files *files)
 
 /* ---- writing ---- */
 
-/* Begins a file. It may exist, from an execution that does not count. */
+/* Starts a file, which may be left over from a discarded execution. */
 static enum cr_err begin_file(struct cr_batch_files *files, uint32_t number,
                               struct cr_store_failure *failure)
 {
@@ -407,7 +407,7 @@ static bool read_batch_at(struct walk *walk, uint32_t file, uint32_t offset)
     return true;
 }
 
-/* The next batch lies behind this one, or at the beginning of the next file. */
+/* The next batch follows this one, or is at the beginning of the next file. */
 static bool read_next_batch(struct walk *walk, uint32_t file, uint32_t offset)
 {
     return read_batch_at(walk, file, offset) ||
@@ -443,8 +443,8 @@ static struct cr_batch_point point_behind(const struct walk *walk)
     return point;
 }
 
-/* Moves *point behind the next execution. Returns its number of batches; 0: no complete one
- * counts. */
+/* Advances *point past the next execution. Returns its number of batches; 0: there is no complete
+ * execution up to commit `newest`. */
 static uint32_t find_execution(struct walk *walk, uint64_t newest, struct cr_batch_point *point)
 {
     uint32_t file = point->file, offset = point->offset, batches = 0;
@@ -474,8 +474,8 @@ static bool give_batches(struct walk *walk, const struct cr_batch_point *point, 
     return true;
 }
 
-/* Deletes the executions behind the end, which do not count. Otherwise, if the first of them were
- * executed again, the others would continue it. */
+/* Deletes the discarded executions past the end. Otherwise, re-executing the first of them would
+ * make the others valid again. */
 static enum cr_err remove_rest(struct cr_batch_files *files, struct cr_store_failure *failure)
 {
     char name[NAME_BYTES];

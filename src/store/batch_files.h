@@ -2,8 +2,8 @@
 /* batch_files.h: the files with the entries of the state, "00000007.dat". One thread appends and
  * removes; any thread reads records by their places.
  *
- * What an execution adds stays in memory until cr_batch_files_write. That writes all of it, or
- * nothing that counts, and does not sync: the log can produce it again. Internal to store/. */
+ * What an execution adds stays in memory until cr_batch_files_write. That writes it atomically and
+ * does not sync: the log can produce it again. Internal to store/. */
 #ifndef CR_STORE_BATCH_FILES_H
 #define CR_STORE_BATCH_FILES_H
 
@@ -62,7 +62,7 @@ uint64_t cr_batch_files_added_bytes(const struct cr_batch_files *files);
 bool cr_batch_files_is_added(const struct cr_batch_files *files, uint64_t place);
 /* A view of a record that was added and not written yet. */
 struct cr_batch_record cr_batch_files_added(const struct cr_batch_files *files, uint64_t place);
-/* Writes all added records as one execution. On an error none counts. */
+/* Writes all added records as one execution. On an error none takes effect. */
 CR_MUST_CHECK enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
                                                struct cr_store_failure *failure);
 void cr_batch_files_cancel(struct cr_batch_files *files); /* forgets what was added */
@@ -96,7 +96,7 @@ struct cr_batch_cursor {
     uint32_t buffer_at, buffered;
 };
 enum { CR_BATCH_CURSOR_BYTES = 256 * 1024 };
-/* CR_ERR_NOT_FOUND: the end. `out` has views of the buffer. */
+/* CR_ERR_NOT_FOUND: the end. `out` points into the buffer. */
 CR_MUST_CHECK enum cr_err cr_batch_cursor_next(struct cr_batch_cursor *cursor, uint64_t *place,
                                                struct cr_batch_record *out);
 

@@ -113,7 +113,8 @@ static void example_of_the_docs(void **state)
 }
 
 /* Set up: three executions of equal size, of which the second is damaged. Must hold: only the first
- * one counts, and the third does not come back when a new one has taken the place of the second. */
+ * one is replayed, and the third does not come back when a new one has taken the place of the
+ * second. */
 static void old_bytes_continue_nothing(void **state)
 {
     (void)state;
@@ -136,7 +137,8 @@ static void old_bytes_continue_nothing(void **state)
     cr_batch_files_close(files);
 }
 
-/* Set up: an execution that spans two files. Must hold: without its end nothing of it counts. */
+/* Set up: an execution that spans two files. Must hold: none of it is replayed if its end is
+ * missing. */
 static void half_an_execution_does_not_count(void **state)
 {
     (void)state;
@@ -170,7 +172,7 @@ static void foreign_files_are_refused(void **state)
     write_one(files, 'a');
     cr_batch_files_close(files);
     assert_int_equal(try_open(&other, &files), CR_ERR_MISMATCH);
-    flip("state/00000001.dat", 9); /* the version, but not its check: damage */
+    flip("state/00000001.dat", 9); /* changes the version but not its checksum: damage */
     files = open_files(NULL);
     expect_found("a");
     cr_batch_files_close(files);

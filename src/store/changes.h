@@ -25,7 +25,7 @@ struct cr_changes {
     struct cr_changes_chunk *chunks, *unused;
 };
 
-/* NULL: out of memory. `found`: false if the item is new; then it has only its key. */
+/* NULL: out of memory. *found is false for a new item, of which only the key is set. */
 struct cr_change *cr_changes_at(struct cr_changes *changes, const struct cr_hash *key, bool *found);
 bool cr_changes_has(const struct cr_changes *changes, const struct cr_hash *key);
 /* Notes that the item has a new value. */

@@ -22,7 +22,7 @@ static inline void use_disk(struct cr_memory_disk *disk)
     fault = cr_memory_disk_faults(disk);
 }
 
-/* Goes on with a copy of the disk, until end_copy. */
+/* Switches to a copy of the disk, until end_copy. */
 static inline struct cr_memory_disk *begin_copy(void)
 {
     struct cr_memory_disk *original = test_disk;
@@ -73,7 +73,7 @@ static inline int64_t file_bytes(const char *path) /* -1: there is none */
     return bytes;
 }
 
-/* The names in a folder that contain `part`, in the order of making. */
+/* The names in a folder that contain `part`, in creation order. */
 struct test_names {
     uint32_t count;
     char names[256][32];

@@ -14,13 +14,13 @@ enum {
     HEAD_BYTES = 4 + 4 + 8 + 8 + 8,
     SEARCH_BYTES = 4096, /* read at a time in search of the next record */
     VOTE_BYTES = 8 + 8 + CR_HASH_BYTES + 8,
-    TAIL_BYTES = 16 << 20, /* of the file, in which bodies are checked at the start: no power loss
-                              reaches back so far */
-    EPOCHS_MAX = 1 << 24,  /* three hundred years of ten minutes: what is above is damage */
+    /* Start-up checks the bodies in this last part of the file; a power loss cannot tear more. */
+    TAIL_BYTES = 16 << 20,
+    EPOCHS_MAX = 1 << 24, /* 300 years of ten-minute epochs; a higher number is damage */
 };
 
 static const char cert_magic[4] = {'C', 'E', 'C', '1'};
-static const char kept_magic[4] = {'C', 'E', 'X', '1'}; /* a vote for another end than ours */
+static const char kept_magic[4] = {'C', 'E', 'X', '1'}; /* a vote for a conflicting epoch end */
 static const char vote_magic[8] = {'C', 'R', 'E', 'T', 'O', 'E', 'P', 'V'};
 
 struct place {
@@ -36,7 +36,7 @@ struct cr_epochs {
     bool dirty;           /* certificates were written since the last sync */
     uint64_t voted_epoch; /* 0: never */
     struct cr_hash voted_origin;
-    pthread_mutex_t lock; /* places */
+    pthread_mutex_t lock; /* protects `places` */
     uint64_t places_count;
     struct place *places; /* by epoch */
 };
@@ -53,7 +53,7 @@ static uint64_t check_of(const uint8_t *a, size_t a_bytes, const uint8_t *b, siz
 
 /* ---- certificates ---- */
 
-/* False: memory is out. */
+/* False: out of memory. */
 static bool note(struct cr_epochs *e, uint64_t epoch, const struct place *place)
 {
     if (epoch >= e->places_count) {
@@ -71,12 +71,12 @@ static bool note(struct cr_epochs *e, uint64_t epoch, const struct place *place)
 /* ---- the records of a file ---- */
 
 struct record {
-    bool kept; /* a vote for another end */
+    bool kept; /* a vote for a conflicting epoch end */
     uint64_t epoch;
     struct place place;
 };
 
-/* A head vouches for itself: whatever is damaged, the next one that is whole begins a record. */
+/* Each head has its own checksum, so after any damage the next valid head starts a record. */
 static bool decode_head(const uint8_t head[HEAD_BYTES], struct record *out)
 {
     out->kept = memcmp(head, kept_magic, sizeof kept_magic) == 0;
@@ -94,8 +94,8 @@ struct walk {
     int fd;
     uint64_t size;
     uint64_t at;     /* where the next record is looked for */
-    uint64_t passed; /* bytes that belong to none */
-    bool failed;     /* to read; errno says why */
+    uint64_t passed; /* skipped bytes that belong to no record */
+    bool failed;     /* a read failed; errno says why */
 };
 
 static bool begin_walk(struct walk *walk, const struct cr_files *io, int fd)
@@ -107,12 +107,13 @@ static bool begin_walk(struct walk *walk, const struct cr_files *io, int fd)
     return true;
 }
 
-/* The next record that is as long as it says; false: there is none. */
+/* Finds the next record whose full length is in the file. False: there is none. */
 static bool find_record(struct walk *walk, struct record *out)
 {
     uint8_t bytes[SEARCH_BYTES];
     for (;;) {
-        const uint64_t left = walk->size - walk->at; /* what is appended meanwhile is not ours */
+        /* Ignore bytes appended since the walk began. */
+        const uint64_t left = walk->size - walk->at;
         const ssize_t count = cr_files_read(walk->io, walk->fd, bytes,
                                             left < sizeof bytes ? left : sizeof bytes, walk->at);
         walk->failed = count < 0;
@@ -134,7 +135,7 @@ static bool find_record(struct walk *walk, struct record *out)
     }
 }
 
-/* Head and body; false: they cannot be read, or are not what was written. */
+/* Reads a record's head and body. False: a read or the checksum failed. */
 static bool read_body(const struct cr_files *io, int fd, const struct place *place, uint8_t *out)
 {
     uint8_t head[HEAD_BYTES];
@@ -144,8 +145,8 @@ static bool read_body(const struct cr_files *io, int fd, const struct place *pla
            check_of(head, 16, out, place->bytes) == cr_load_le(head + 16, 8);
 }
 
-/* What is torn is at the end: there bodies are read as well. What is damaged stays where it is if
- * something whole follows. */
+/* Torn writes are at the end, so bodies are checked only there. A damaged record is left in place
+ * if a valid one follows. */
 static enum cr_err scan(struct cr_epochs *e, const char *path, struct cr_store_failure *failure)
 {
     struct walk walk;
@@ -182,7 +183,7 @@ bool cr_epochs_has(struct cr_epochs *e, uint64_t epoch)
     return find(e, epoch).bytes > 0;
 }
 
-/* It is not what was put: it can be had from others, as soon as it is known to be missing. */
+/* Marks a damaged certificate as missing, so that it can be fetched from peers. */
 static void lose(struct cr_epochs *e, uint64_t epoch, const struct place *place)
 {
     pthread_mutex_lock(&e->lock);
@@ -258,11 +259,12 @@ static enum cr_err read_vote(struct cr_epochs *e, struct cr_store_failure *failu
 enum cr_err cr_epochs_check_vote(const char *vote_path, struct cr_store_failure *failure)
 {
     struct cr_epochs e = {.io = &cr_files_system};
-    (void)snprintf(e.vote_path, sizeof e.vote_path, "%s", vote_path); /* opening measures it */
+    /* Opening checks the length. */
+    (void)snprintf(e.vote_path, sizeof e.vote_path, "%s", vote_path);
     return read_vote(&e, failure);
 }
 
-/* Under another name first: at any time the old record or the new one is whole. */
+/* Writes a temporary file and renames it, so the old or the new record is always intact. */
 static bool write_vote(struct cr_epochs *e, uint64_t epoch, const struct cr_hash *origin)
 {
     uint8_t bytes[VOTE_BYTES];
@@ -299,7 +301,7 @@ bool cr_epochs_may_sign(struct cr_epochs *e, uint64_t epoch, const struct cr_has
     return true;
 }
 
-/* ---- for others ---- */
+/* ---- surveys ---- */
 
 static bool visit_record(const struct walk *walk, const struct record *record, uint8_t *body,
                          cr_epochs_visit *visit, void *context, bool *go_on)

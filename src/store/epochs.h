@@ -6,8 +6,8 @@
  *   "CEC1" | bytes u32 | epoch u64 | check u64 | check of the head u64
  *          | certificate (wire/epoch_cert.h)
  *   "CEX1" | the same: a certificate with one vote, for another end of the epoch than ours or by
- *            somebody who has voted for both; evidence, for cr_epochs_survey
- * `epoch` beside the key, synced before a vote is shown, replaced as a whole:
+ *            a validator that has voted for both; evidence, for cr_epochs_survey
+ * `epoch` beside the key, synced before a vote is sent, replaced as a whole:
  *   "CRETOEPV" | epoch u64 | origin[32] | check u64
  * check: the first 8 bytes of the BLAKE3 of the record's other bytes, except the check of the
  * head, which covers the 24 bytes before it. */
@@ -29,13 +29,13 @@ CR_MUST_CHECK enum cr_err cr_epochs_check_vote(const char *vote_path,
 void cr_epochs_close(struct cr_epochs *epochs); /* NULL is allowed */
 
 /* Whether our key may sign this origin of an epoch: nothing else was signed for it or for a later
- * one. Remembered before it returns true. Main loop only. */
+ * one. The vote is durable before this returns true. Main loop only. */
 bool cr_epochs_may_sign(struct cr_epochs *epochs, uint64_t epoch, const struct cr_hash *origin);
 
 /* Any thread. `out` holds CR_EPOCH_CERT_BYTES_MAX; returns the count of bytes, 0: not here. */
 size_t cr_epochs_get(struct cr_epochs *epochs, uint64_t epoch, uint8_t *out);
 bool cr_epochs_has(struct cr_epochs *epochs, uint64_t epoch);
-/* Main loop only. False: the disk or memory is full; it can be had again. */
+/* Main loop only. False: the disk or memory is full; the certificate can be fetched again. */
 bool cr_epochs_put(struct cr_epochs *epochs, uint64_t epoch, const uint8_t *bytes, size_t count);
 /* Keeps a vote as evidence. Main loop only; false as above. */
 bool cr_epochs_keep(struct cr_epochs *epochs, uint64_t epoch, const uint8_t *bytes, size_t count);

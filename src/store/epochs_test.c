@@ -39,8 +39,8 @@ static void expect(struct cr_epochs *epochs, uint64_t epoch, uint32_t n)
     assert_memory_equal(got, body, count);
 }
 
-/* Goal: what is put is there, also after the next start, in whatever order it came; votes that are
- * kept as evidence lie between and are nobody's certificate. */
+/* Goal: certificates stored in any order are found, also after a restart. Evidence votes stored
+ * between them are never returned as certificates. */
 static void certificates(void **state)
 {
     (void)state;
@@ -62,9 +62,9 @@ static void certificates(void **state)
     cr_epochs_close(epochs);
 }
 
-/* Goal: a torn end is cut off wherever it tears, damage takes no record but the one it lies in, and
- * what is put afterwards is found. Method: every length of a file of three; then every byte of it
- * damaged. */
+/* Goal: a torn end is cut off wherever it tears, damage loses only the record that it hits, and
+ * what is put afterwards is found. Method: every length of a file of three records; then every byte
+ * of it damaged. */
 static void torn_tail(void **state)
 {
     (void)state;
@@ -99,8 +99,8 @@ static void torn_tail(void **state)
     }
 }
 
-/* Goal: damage far before the end, which no start looks for, is found by who needs the certificate,
- * and then it can be put again. Method: as many of the largest as it takes. */
+/* Goal: damage far before the end, which start-up does not check, is found on reading, and the
+ * certificate can then be stored again. Method: append enough certificates of the largest size. */
 static void old_damage(void **state)
 {
     (void)state;
@@ -200,7 +200,7 @@ static void surveys(void **state)
     assert_int_equal(other.count, 2 * bytes + 100); /* a survey changes nothing */
 }
 
-/* Goal: one origin for an epoch, none for an earlier one, whatever starts lie between. */
+/* Goal: the key signs one origin per epoch and none for an earlier epoch, across restarts. */
 static void one_vote(void **state)
 {
     (void)state;
@@ -219,7 +219,7 @@ static void one_vote(void **state)
     cr_epochs_close(epochs);
 }
 
-/* Goal: what cannot be written down is not signed, and a damaged vote is not guessed. */
+/* Goal: a vote that cannot be stored is not signed, and a damaged vote file is refused. */
 static void vote_that_cannot_be_kept(void **state)
 {
     (void)state;
@@ -251,8 +251,9 @@ static void vote_that_cannot_be_kept(void **state)
     }
 }
 
-/* Goal: before a vote that rules out those on earlier epochs, their certificates are synced; once.
- * Method: the first system call of a vote fails, and nothing of the vote has been written. */
+/* Goal: before a vote that rules out those on earlier epochs, their certificates are synced, and
+ * only once. Method: the first system call of a vote fails, and nothing of the vote has been
+ * written. */
 static void certificates_before_the_next_vote(void **state)
 {
     (void)state;

@@ -13,7 +13,7 @@ struct list {
     uint32_t count, max, taken;
     bool sorted;
     bool changed;                        /* since the last cr_expiries_keep: it is in `changes` */
-    uint32_t count_before, taken_before; /* as they were then */
+    uint32_t count_before, taken_before; /* their values at the last cr_expiries_keep */
     struct cr_hash *before;              /* the keys as they were, if they were sorted since */
 };
 
@@ -68,7 +68,7 @@ void cr_expiries_free(struct cr_expiries *expiries)
 static uint32_t slot_of(const struct cr_expiries *expiries, uint64_t commit)
 {
     const uint32_t mask = expiries->lists_max - 1;
-    /* Commits follow each other. In neighbouring slots, each removal would move all of them. */
+    /* Scatter consecutive commits: in adjacent slots, each removal would shift all of them. */
     uint32_t at = (uint32_t)(commit * UINT64_C(0x9e3779b97f4a7c15) >> 32) & mask;
     while (expiries->lists[at] != NULL && expiries->lists[at]->commit != commit)
         at = (at + 1) & mask;

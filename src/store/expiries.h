@@ -18,7 +18,8 @@ CR_MUST_CHECK bool cr_expiries_put(struct cr_expiries *expiries, uint64_t commit
 /* Takes out up to `max` keys of this commit, ascending. False: out of memory. */
 CR_MUST_CHECK bool cr_expiries_take(struct cr_expiries *expiries, uint64_t commit,
                                     struct cr_hash *keys, uint32_t max, uint32_t *count);
-/* Forgets the keys of all commits before this one, for good. Nothing is changed or being saved. */
+/* Forgets the keys of all commits before this one, for good. No change or save may be in
+ * progress. */
 void cr_expiries_drop(struct cr_expiries *expiries, uint64_t commit);
 uint64_t cr_expiries_count(const struct cr_expiries *expiries);
 
@@ -30,7 +31,8 @@ void cr_expiries_undo(struct cr_expiries *expiries);
 CR_MUST_CHECK bool cr_expiries_begin_save(struct cr_expiries *expiries); /* false: no memory */
 void cr_expiries_end_save(struct cr_expiries *expiries);
 typedef bool cr_expiries_each(void *context, uint64_t commit, const struct cr_hash *key);
-/* All that existed when the save began, perhaps newer ones too. False: `each` failed. */
+/* Visits all keys that existed when the save began, perhaps newer ones too. False: `each`
+ * failed. */
 CR_MUST_CHECK bool cr_expiries_save(struct cr_expiries *expiries, cr_expiries_each *each,
                                     void *context);
 

@@ -45,8 +45,8 @@ static int64_t system_size(void *context, int file)
     return S_ISREG(stat.st_mode) ? stat.st_size : 0;
 }
 
-/* What tells a file from a copy of it: its inode and, where the file system knows it, the time of
- * its birth, which nothing can set. Not the device: its number may change with a reboot. */
+/* Distinguishes a file from its copies by its inode and, if the file system has it, its birth time,
+ * which cannot be set. The device number is left out: it may change on reboot. */
 static int system_identify(void *context, int file, uint64_t *id)
 {
     struct statx stat;
@@ -127,7 +127,7 @@ static int system_list(void *context, int folder, cr_files_each *each, void *arg
     }
     bool more = true, failed = false;
     while (more) {
-        errno = 0; /* only this tells a failure from the end */
+        errno = 0; /* only errno tells a failure from the end of the list */
         const struct dirent *entry = readdir(names);
         failed = entry == NULL && errno != 0;
         if (entry == NULL) break;
@@ -136,7 +136,7 @@ static int system_list(void *context, int folder, cr_files_each *each, void *arg
     }
     const int error = errno;
     closedir(names);
-    errno = error; /* also that of `each` */
+    errno = error; /* also keeps the errno of `each` */
     return failed ? -1 : 0;
 }
 
@@ -219,7 +219,7 @@ bool cr_files_write(const struct cr_files *files, int file, const void *bytes, s
         const ssize_t written = files->write(files->context, file, at, count, offset);
         if (written < 0 && errno == EINTR) continue;
         if (written < 0) return false;
-        if (written == 0) { /* no file system says this; it would loop for ever */
+        if (written == 0) { /* should never happen, but would loop for ever */
             errno = EIO;
             return false;
         }
@@ -269,7 +269,7 @@ bool cr_files_allocate(const struct cr_files *files, int file, uint64_t bytes)
 bool cr_files_settle(const struct cr_files *files, int file)
 {
     if (!cr_files_sync(files, file)) return false;
-    /* Advice: where the file system ignores it, we read the cache, as everybody does. */
+    /* Only a hint: if the file system ignores it, reads come from the page cache. */
     files->forget(files->context, file);
     return true;
 }
@@ -366,7 +366,7 @@ enum cr_err cr_store_fail(struct cr_store_failure *failure, enum cr_err err, con
     va_list list;
     va_start(list, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
-    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* cut off is good enough */
+    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
     va_end(list);
     failure->err = err;
     return err;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* files.h: every call of a node's store to a disk, as one table. The node uses the calls of the
- * system; tests and the simulator use a disk in memory (memory_disk.h). Only backups (backup.h),
- * which go to any folder of an operator, also call the system directly. Below the table are the
- * sentences that an operator reads when a call fails. */
+/* files.h: all disk I/O of the store, as one table of functions. The node uses system calls; tests
+ * and the simulator use a disk in memory (memory_disk.h). Only backups (backup.h), which go to any
+ * folder of an operator, also call the system directly. Below the table are the messages that an
+ * operator reads when a call fails. */
 #ifndef CR_STORE_FILES_H
 #define CR_STORE_FILES_H
 
@@ -17,8 +17,8 @@ enum { CR_NO_FOLDER = AT_FDCWD };
 /* For each name in a folder. False ends the list. */
 typedef bool cr_files_each(void *argument, const char *name);
 
-/* Each call returns what its page in the manual says: -1 and errno, if nothing else is noted. A
- * folder is open like a file. A name belongs to the folder before it. */
+/* Each call returns what its man page says: -1 and errno on failure, unless noted otherwise.
+ * Folders are opened like files. A name is relative to the folder argument before it. */
 struct cr_files {
     void *context; /* first argument of every call */
     /* openat: O_CLOEXEC is added, and a new file has mode 0600 */
@@ -35,8 +35,8 @@ struct cr_files {
     int (*allocate)(void *, int file, uint64_t bytes); /* posix_fallocate: returns the error */
     int (*sync)(void *, int file);                     /* fdatasync */
     int (*sync_folder)(void *, int folder);            /* names that were added or removed */
-    /* Advice, so nobody looks at failures: to begin writing a part of a file to the device, and to
-     * drop the pages of a file that are in memory. */
+    /* Hints whose failures are ignored: `push` starts writeback of part of a file, and `forget`
+     * drops its cached pages. */
     void (*push)(void *, int file, uint64_t offset, uint64_t bytes);
     void (*forget)(void *, int file);
 
@@ -84,7 +84,7 @@ CR_MUST_CHECK ssize_t cr_files_read(const struct cr_files *files, int file, void
  * call would succeed without having written them. */
 CR_MUST_CHECK bool cr_files_sync(const struct cr_files *files, int file);
 CR_MUST_CHECK bool cr_files_sync_folder(const struct cr_files *files, int folder);
-/* Makes the file at least `bytes` long with blocks behind all of it. */
+/* Makes the file at least `bytes` long with all its blocks allocated. */
 CR_MUST_CHECK bool cr_files_allocate(const struct cr_files *files, int file, uint64_t bytes);
 /* Makes what a reader sees the same as what the device holds: writes what is dirty, then drops the
  * cached pages. Without it, pages whose write had failed before a restart would be taken for
@@ -108,7 +108,7 @@ bool cr_is_zero(const uint8_t *bytes, size_t count);
 /* Fills in the failure and returns its error. */
 __attribute__((format(printf, 3, 4))) enum cr_err
 cr_store_fail(struct cr_store_failure *failure, enum cr_err err, const char *format, ...);
-/* "cannot <what> '<path>': <errno in words>", with the way out where there is one. */
+/* "cannot <what> '<path>': <errno in words>", with a remedy where there is one. */
 enum cr_err cr_store_fail_errno(struct cr_store_failure *failure, const char *what,
                                 const char *path);
 

@@ -16,10 +16,10 @@ struct cr_guard {
     const struct cr_files *io;
     char *path;
     int fd;        /* holds the lock */
-    uint32_t slot; /* of the record that counts */
+    uint32_t slot; /* slot of the current record */
     uint64_t counter;
-    uint64_t file; /* which one it is */
-    bool blind;    /* made in place of one that was gone; nothing was written since */
+    uint64_t file; /* identity of this file (cr_files.identify) */
+    bool blind;    /* replaces a missing guard; nothing was written since */
     struct cr_hash owner;
     struct cr_guard_record record;
     struct cr_store_failure failed; /* err != CR_OK: final */
@@ -35,7 +35,7 @@ enum slot_form {
 
 struct slot {
     uint64_t counter;
-    uint64_t file; /* that it was written to; 0: in place of one that was gone */
+    uint64_t file; /* id of the file written to; 0: replaces a missing guard */
     struct cr_hash owner;
     struct cr_guard_record record;
 };
@@ -168,8 +168,8 @@ static enum cr_err fill_and_name(struct cr_guard *guard, const char *unnamed,
     return CR_OK;
 }
 
-/* A guard that exists is whole: it is written under another name first. A crash before the link
- * leaves only that other file, which is locked and begun anew the next time. */
+/* Creation is atomic: the guard is written under another name first. A crash before the link leaves
+ * only that other file, which is locked and begun anew the next time. */
 static enum cr_err create(struct cr_guard *guard, struct cr_store_failure *failure)
 {
     char unnamed[4096];
@@ -184,7 +184,7 @@ static enum cr_err create(struct cr_guard *guard, struct cr_store_failure *failu
     if (err != CR_OK) return err;
     if (!identify(guard, failure)) return failure->err;
     err = fill_and_name(guard, unnamed, failure);
-    /* A second name of the same file, or of one that is good for nothing. */
+    /* The temporary name is now a second link to the guard, or a useless leftover. */
     (void)cr_files_remove(guard->io, CR_NO_FOLDER, unnamed);
     if (err == CR_OK && !cr_files_sync_parent(guard->io, guard->path)) {
         err = cr_store_fail_errno(failure, "sync the folder of", guard->path);
@@ -285,7 +285,7 @@ enum cr_err cr_guard_make_with(const char *path, const struct cr_hash *owner,
 void cr_guard_close(struct cr_guard *guard)
 {
     if (guard == NULL) return;
-    if (guard->fd >= 0) cr_files_close(guard->io, guard->fd); /* gives the lock back */
+    if (guard->fd >= 0) cr_files_close(guard->io, guard->fd); /* releases the lock */
     free(guard->path);
     free(guard);
 }

@@ -8,10 +8,10 @@
  * is preallocated, appears under its name only when it is whole, is never replaced, and is locked
  * while open.
  * Each record names the file that it was written to (inode and time of birth). A record in another
- * file was copied there: how old it is, nobody knows. Nor is anything known when there was no file.
- * It is written after the log that holds the vertex is synced, and before the next vertex of ours
- * is: it is at most one vertex behind what peers may have seen, and that one is of the next round
- * (docs/storage.md, Order of writes).
+ * file was copied there: its age is unknown. Nor is anything known when there was no file.
+ * The guard is written after the log that holds the vertex is synced, and before the next vertex of
+ * ours is synced. So it is at most one vertex behind what peers may have seen, and that vertex is
+ * of the next round (docs/storage.md, Order of writes).
  *
  * Thread rule: one thread. A failed write is final: every later one returns its error.
  */
@@ -23,8 +23,8 @@
 
 struct cr_guard;
 
-/* Makes `path` for a key that was made just now and has signed nothing. CR_ERR_EXISTS: there is one
- * already, which stays. */
+/* Makes `path` for a key that was made just now and has signed nothing. CR_ERR_EXISTS: the file
+ * exists and is left unchanged. */
 CR_MUST_CHECK enum cr_err cr_guard_make(const char *path, const struct cr_hash *owner,
                                         struct cr_store_failure *failure);
 /* Opens or creates `path` (mode 0600). *found tells whether the file existed. CR_ERR_BUSY: another
@@ -33,26 +33,26 @@ CR_MUST_CHECK enum cr_err cr_guard_make(const char *path, const struct cr_hash *
 CR_MUST_CHECK enum cr_err cr_guard_open(const char *path, const struct cr_hash *owner,
                                         struct cr_guard **out, struct cr_guard_record *record,
                                         bool *found, struct cr_store_failure *failure);
-/* What the key has signed is more than this guard knows. Durable when it returns CR_OK; stays so
- * until the next cr_guard_write. */
+/* Records that the key has signed more than this guard knows. The mark is durable on CR_OK and
+ * stays until the next cr_guard_write. */
 CR_MUST_CHECK enum cr_err cr_guard_mark_lost(struct cr_guard *guard,
                                              struct cr_store_failure *failure);
-/* The log that the last record tells of was moved away, and a new one begins. What was signed stays
- * known. */
+/* Call it when the log that the last record refers to was moved away and a new log begins. What was
+ * signed stays known. */
 CR_MUST_CHECK enum cr_err cr_guard_forget_log(struct cr_guard *guard,
                                               struct cr_store_failure *failure);
-/* Somebody vouches that this copy is the newest and that its original will never be used again.
- * CR_ERR_NOT_FOUND: it is no copy, but was made in place of one that was gone. */
+/* Accepts a copied guard: the operator vouches that it is the newest copy and that the original
+ * will never be used again. CR_ERR_NOT_FOUND: it is not a copy but replaces a missing guard. */
 CR_MUST_CHECK enum cr_err cr_guard_adopt(struct cr_guard *guard, struct cr_store_failure *failure);
-/* Durable when it returns CR_OK. From then on nothing is lost: whoever writes knows that nothing
- * above this record was signed. (epoch, round) never falls; the same round with another digest is
- * a bug of ours. */
+/* Durable when it returns CR_OK. Clears the lost mark, so the caller must know that nothing above
+ * this record was signed. (epoch, round) never decreases; the same round with another digest is a
+ * bug in the caller. */
 CR_MUST_CHECK enum cr_err cr_guard_write(struct cr_guard *guard,
                                          const struct cr_guard_record *record,
                                          struct cr_store_failure *failure);
-/* Whether `record` may be written after its vertex is sent: it is of the next round, and the guard
- * names the vertex before. Otherwise a guard that has not got there would name a round from which
- * one more is not enough, or that was counted already. */
+/* Whether `record` may be written after its vertex is sent: true if the guard names a vertex of the
+ * same epoch, at most one round earlier. Recovery allows for one round beyond the guard. In any
+ * other case that round would not be enough, or would already have been counted. */
 bool cr_guard_may_follow(const struct cr_guard *guard, const struct cr_guard_record *record);
 void cr_guard_close(struct cr_guard *guard); /* NULL is allowed */
 

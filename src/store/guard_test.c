@@ -35,7 +35,7 @@ static enum cr_err open_guard(const char *path, struct cr_guard **guard,
     return err;
 }
 
-/* Goal: it opens and holds this round. */
+/* Expects the guard to open and hold this round. */
 static void expect_round(const char *path, uint32_t round)
 {
     struct cr_guard *guard;
@@ -234,10 +234,11 @@ static void every_failing_call(void **state)
         assert_true(CR_IMPLIES(acknowledged > 0, found));
         cr_guard_close(guard);
     }
-    assert_int_equal(unnoticed, 1); /* the file keeps its second name */
+    assert_int_equal(unnoticed, 1); /* only removing the temporary name may fail */
 }
 
-/* Goal: a record is on the disk when it is told so. Method: the power fails after each call. */
+/* Goal: a record is on the disk once its write is acknowledged. Method: the power fails after each
+ * call. */
 static void durable_when_told(void **state)
 {
     (void)state;
@@ -267,8 +268,8 @@ static void choppy_calls(void **state)
     expect_round(path, 5);
 }
 
-/* Goal: a file knows itself again, and neither a copy nor one that was made in place of one gone is
- * taken for it, until the next record. Method: renamed, copied, put back, deleted, adopted. */
+/* Goal: a guard recognizes its own file. A copy, or a replacement for a missing file, counts as
+ * lost until the next record. Method: rename, copy, put back, delete and adopt it. */
 static void copies_are_recognised(void **state)
 {
     (void)state;
@@ -292,12 +293,12 @@ static void copies_are_recognised(void **state)
 
     file_load(moved, &file);
     file_save(copy, &file);
-    for (uint32_t time = 0; time < 2; time++) { /* looking at it changes nothing */
+    for (uint32_t time = 0; time < 2; time++) { /* opening changes nothing */
         assert_int_equal(open_guard(copy, &guard, &record, &found), CR_OK);
         assert_true(found && record.lost && record.round == 5);
         cr_guard_close(guard);
     }
-    write_rounds(copy, 6, 6); /* whoever writes knows */
+    write_rounds(copy, 6, 6); /* a write clears the lost mark */
     assert_int_equal(open_guard(copy, &guard, &record, &found), CR_OK);
     assert_true(!record.lost && record.round == 6);
     cr_guard_close(guard);
@@ -320,7 +321,7 @@ static void copies_are_recognised(void **state)
         cr_guard_close(guard);
     }
     write_rounds(copy, 9, 9);
-    for (uint32_t time = 0; time < 2; time++) { /* marked, once, and for the next opening */
+    for (uint32_t time = 0; time < 2; time++) { /* the mark is written once and persists */
         assert_int_equal(open_guard(copy, &guard, &record, &found), CR_OK);
         assert_true(record.round == 9 && record.lost == (time > 0));
         assert_int_equal(cr_guard_mark_lost(guard, &failure), CR_OK);
@@ -332,7 +333,7 @@ static void copies_are_recognised(void **state)
     cr_guard_close(guard);
 }
 
-/* Goal: a new log is not measured by what the old one held; what was signed stays known. */
+/* Goal: a new log need not be as long as the old one; what was signed stays known. */
 static void a_new_log_has_no_floor(void **state)
 {
     (void)state;

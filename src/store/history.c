@@ -21,8 +21,8 @@ enum {
     ACCOUNT_TX_BYTES = CR_HASH_BYTES + 1,
     POSITION_BITS = 28,
     ORDER_BYTES = 8,
-    WAIT_US = 300 * 1000,       /* of a search for new commits */
-    IMPATIENT_US = 2000 * 1000, /* after one has waited in vain, others do not wait */
+    WAIT_US = 300 * 1000,       /* how long a search waits for new commits */
+    IMPATIENT_US = 2000 * 1000, /* after a wait times out, searches do not wait for this long */
 };
 
 struct row_key {
@@ -39,8 +39,8 @@ static void add_bytes(struct row_key *key, const uint8_t *bytes, uint32_t count)
     key->count += count;
 }
 
-/* So that keys are sorted by their bytes, although something follows: a zero byte becomes 00 ff,
- * and the end is 00 00. */
+/* Escapes a name so that keys sort by it even though more fields follow: a zero byte becomes 00 ff,
+ * and the terminator is 00 00. */
 static void add_name(struct row_key *key, const uint8_t *name, uint32_t count)
 {
     static const uint8_t zero[2] = {0, 0xff}, end[2] = {0, 0};
@@ -56,7 +56,7 @@ static void add_name(struct row_key *key, const uint8_t *name, uint32_t count)
     add_bytes(key, end, sizeof end);
 }
 
-/* The newest first. */
+/* Encodes `order` so that the newest row sorts first. */
 static void add_order(struct row_key *key, uint64_t order)
 {
     uint8_t bytes[ORDER_BYTES];
@@ -91,7 +91,7 @@ static uint64_t read_order(const struct cr_batch_record *row)
     return ~order;
 }
 
-/* What add_name has added behind the first `at` bytes. */
+/* Decodes the name that add_name wrote at offset `at` of the key. */
 static void read_name(const struct cr_batch_record *row, uint32_t at, struct cr_history_key *out)
 {
     out->count = 0;
@@ -234,7 +234,7 @@ static enum cr_err read_extent(struct cr_history *history, uint64_t *commit)
     return err == CR_ERR_NOT_FOUND ? CR_OK : err;
 }
 
-/* Opens the rows, and forgets commits behind `newest`. */
+/* Opens the rows, and forgets commits after `newest`. */
 static enum cr_err open_rows(struct cr_history *history, uint64_t newest,
                              struct cr_store_failure *failure)
 {

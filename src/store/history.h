@@ -2,7 +2,7 @@
 /* history.h: versions of records, records by prefix and owner, transactions by account. The rows
  * name places in the log; the contents are there (docs/storage.md).
  *
- * All of it follows from log and state. A thread adds each commit soon after its execution
+ * The history is derived from log and state. A thread adds each commit soon after its execution
  * (history_builder.c), so that only searches wait for it, and transactions do not. */
 #ifndef CR_STORE_HISTORY_H
 #define CR_STORE_HISTORY_H
@@ -18,7 +18,7 @@ struct cr_history_options {
 };
 
 /* Opens or creates the folder `path`. `newest`: the last commit of the state. Later ones are added
- * again, since their places in the log may differ. What is damaged is deleted, and made again. */
+ * again, since their places in the log may differ. A damaged history is deleted and rebuilt. */
 CR_MUST_CHECK enum cr_err cr_history_open(const char *path, const struct cr_hash *genesis_id,
                                           const struct cr_history_options *options, uint64_t newest,
                                           struct cr_history **out,
@@ -26,7 +26,7 @@ CR_MUST_CHECK enum cr_err cr_history_open(const char *path, const struct cr_hash
 /* Deletes a history that is not open. Its rows would be wrong once the log is replaced. */
 CR_MUST_CHECK enum cr_err cr_history_delete(const struct cr_files *io, const char *path,
                                             struct cr_store_failure *failure);
-/* NULL is allowed. There are no searches and no builder any more. */
+/* NULL is allowed. All searches and the builder must have ended. */
 void cr_history_close(struct cr_history *history);
 
 /* ---- the thread that adds commits ---- */
@@ -36,7 +36,7 @@ struct cr_history_builder;
 struct cr_history_builder *cr_history_builder_start(struct cr_history *history, struct cr_log *log,
                                                     struct cr_state_db *db);
 void cr_history_builder_stop(struct cr_history_builder *builder); /* NULL is allowed */
-/* Tells it that commits were executed. */
+/* Tells the builder that commits were executed. */
 void cr_history_wake(struct cr_history *history);
 
 struct cr_history_stats {
@@ -46,8 +46,8 @@ struct cr_history_stats {
 void cr_history_stats(struct cr_history *history, struct cr_history_stats *out);
 
 /* ---- searches ----
- * Each one goes forward only. CR_ERR_NOT_FOUND: nothing follows. CR_ERR_CORRUPT: it is damaged, and
- * is made again. */
+ * A search moves forward only. CR_ERR_NOT_FOUND: nothing follows.
+ * CR_ERR_CORRUPT: the history is damaged and will be rebuilt. */
 
 struct cr_history_search;
 /* Waits a moment until `commit` was added. CR_ERR_BUSY: it will take longer. */
@@ -88,7 +88,7 @@ CR_MUST_CHECK enum cr_err cr_history_next_record(struct cr_history_search *searc
                                                  const struct cr_hash *owner,
                                                  struct cr_history_key *key, uint64_t newest,
                                                  struct cr_version *out);
-/* The least key that is greater. */
+/* Advances `key` to the smallest greater key. */
 void cr_history_key_succeed(struct cr_history_key *key);
 
 enum { CR_POSITION_MAX = (1 << 28) - 1 }; /* of a transaction in its commit */

@@ -15,16 +15,16 @@
 #include "wire/payload.h"
 
 enum {
-    PART_US = 5 * 1000,      /* between two looks at the processors */
-    RESTS = 200,             /* times as long as it has worked */
-    WANTED_US = 1000 * 1000, /* after a search that had to wait */
+    PART_US = 5 * 1000,      /* work between two checks for CPU contention */
+    RESTS = 200,             /* under contention, pause this many times the work time */
+    WANTED_US = 1000 * 1000, /* no such pauses for this long after a search had to wait */
     RETRY_US = 10 * 1000 * 1000,
     PROGRESS_US = 10 * 1000 * 1000,
 };
 
-/* What the kernel says of this thread, in nanoseconds. */
+/* The kernel's scheduler statistics for this thread, in nanoseconds. */
 struct use {
-    uint64_t worked, waited; /* on a processor; for one */
+    uint64_t worked, waited; /* time running; time waiting for a processor */
 };
 
 struct cr_history_builder {
@@ -33,7 +33,7 @@ struct cr_history_builder {
     struct cr_state_reader *reader;
     pthread_t thread;
     int use_fd;
-    struct use use;    /* when it was last compared */
+    struct use use;    /* at the last check for contention */
     uint64_t executed; /* the last commit of the state */
     struct {
         uint64_t floor;  /* versions up to this one are taken; 0: there is no scan */
@@ -41,7 +41,7 @@ struct cr_history_builder {
         bool out_of_memory;
     } scan;
     uint64_t told_us;
-    bool failed; /* it was reported */
+    bool failed; /* a failure has been reported */
     struct cr_vertex vertex;
     struct cr_tx_row row;
     uint8_t commit_bytes[CR_LOG_RECORD_BYTES_MAX], vertex_bytes[CR_VERTEX_BYTES_MAX];
@@ -217,13 +217,13 @@ static void pause_for(struct cr_history *history, uint64_t us, bool unless_wante
 static struct use read_use(const struct cr_history_builder *b)
 {
     char text[64] = "", *behind = text;
-    (void)!pread(b->use_fd, text, sizeof text - 1, 0); /* without it both stay 0 */
+    (void)!pread(b->use_fd, text, sizeof text - 1, 0); /* on failure both stay 0 */
     const uint64_t worked = strtoull(behind, &behind, 10);
     return (struct use){.worked = worked, .waited = strtoull(behind, NULL, 10)};
 }
 
-/* Payments come first: while threads wait for processors, this one takes only 0.5 % of one,
- * unless somebody searches. With the lock. */
+/* Payments come first: under CPU contention this thread uses only 0.5 % of a processor,
+ * unless a search is waiting for it. With the lock. */
 static void make_way(struct cr_history_builder *b)
 {
     const struct use use = read_use(b);

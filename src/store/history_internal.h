@@ -20,13 +20,13 @@ struct cr_history {
     uint64_t newest;        /* the last commit that was added */
     uint64_t complete_from; /* cr_history_complete_from */
     uint32_t searches;
-    bool damaged;            /* a search has found it */
+    bool damaged;            /* a search has found damage */
     bool executed, stopping; /* for the builder: there may be new commits; it must end */
     uint64_t asked_us;       /* when a search last had to wait */
     uint64_t given_up_us;    /* when such a wait last timed out */
 };
 
-/* False: out of memory. Only transactions whose operations were executed; by one thread. */
+/* Adds a transaction whose operations were executed. One thread only. False: out of memory. */
 CR_MUST_CHECK bool cr_history_put_tx(struct cr_history *history,
                                      const struct cr_ledger_tx_result *result,
                                      const struct cr_tx_place *place);
@@ -41,7 +41,7 @@ CR_MUST_CHECK bool cr_history_put_commit(struct cr_history *history, uint64_t co
 CR_MUST_CHECK enum cr_err cr_history_reopen(struct cr_history *history,
                                             struct cr_store_failure *failure);
 
-/* Rows are damaged: they must be made again. */
+/* Marks the rows as damaged, so that they are rebuilt. */
 void cr_history_condemn(struct cr_history *history);
 
 #endif

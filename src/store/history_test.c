@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Searches in the history against a plain list of all writes. Each commit writes what follows from
- * its number, so a process that was killed can be compared, too. */
+/* Compares history searches with a plain list of all writes. A commit's writes depend only on its
+ * number, so the history of a killed process can be checked too. */
 #include "store/disk_testing.h"
 
 #include <signal.h>
@@ -28,7 +28,7 @@ static struct cr_history *open_in(const struct cr_files *files, const char *path
 
 /* ---- what a commit writes: one transaction ---- */
 
-/* Keys that begin like others, and zero bytes at the end; half of them differ behind 200 bytes. */
+/* Keys that are prefixes of others or end in zero bytes; half differ only after 200 bytes. */
 static struct cr_history_key key_of(uint32_t number)
 {
     static const uint8_t alphabet[] = {0, 1, 'a', 0xff};
@@ -315,7 +315,7 @@ static void commits_that_the_log_lost_are_added_again(void **state)
     cr_history_close(history);
 }
 
-/* A search that meets damage says so, and then everything is made again. */
+/* A search reports the damage that it finds, and the history is then rebuilt. */
 static void damage_is_made_good(void **state)
 {
     (void)state;

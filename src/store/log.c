@@ -11,8 +11,8 @@ enum {
     /* Zeros written into the next segment per sync. Overwriting written blocks makes fdatasync a
      * quarter faster for groups up to 64 KiB and does nothing for large ones (docs/bench.md,
      * "Storage"). One slice per sync suits both: with small groups there are thousands of syncs
-     * until the segment is needed, with large groups few, and little is written in vain. A disk
-     * that is busy gets no more to do: there the queue decides, not the kind of blocks. */
+     * until the segment is needed, with large groups few, and little is written in vain. A busy
+     * disk is skipped: its latency comes from queueing, not from unwritten blocks. */
     SPARE_SLICE_BYTES = 64 * 1024,
     SPARE_BUSY_US = 1000,    /* the last sync took at least this long */
     SPARE_RETRY_SYNCS = 256, /* after the next segment could not be made */
@@ -23,7 +23,7 @@ void cr_log_segment_path(const struct cr_log *log, uint32_t index, char *out, si
 {
     char name[CR_SEGMENT_NAME_BYTES];
     cr_segment_name(index, name);
-    const size_t most = out_bytes - sizeof name - 1; /* for people: a long path may be cut */
+    const size_t most = out_bytes - sizeof name - 1; /* only for messages: may truncate */
     (void)snprintf(out, out_bytes, "%.*s/%s", (int)most, log->path, name);
 }
 
@@ -59,7 +59,7 @@ void cr_log_close(struct cr_log *log)
     cr_segment_files_deinit(&log->files);
     if (log->fd >= 0) cr_files_close(log->options.io, log->fd);
     if (log->spare.fd >= 0) cr_files_close(log->options.io, log->spare.fd);
-    if (log->folder >= 0) cr_files_close(log->options.io, log->folder); /* gives the lock back */
+    if (log->folder >= 0) cr_files_close(log->options.io, log->folder); /* releases the lock */
     pthread_mutex_destroy(&log->floor_lock);
     free(log->buffer);
     free(log->path);
@@ -74,12 +74,12 @@ static enum cr_err write_buffer(struct cr_log *log, struct cr_store_failure *fai
     }
     log->offset += log->buffer_count;
     log->buffer_count = 0;
-    /* Partner: the acquire in cr_log_read. */
+    /* Pairs with the acquire in cr_log_read. */
     atomic_store_explicit(&log->written, log->sequence_next - 1, memory_order_release);
     return CR_OK;
 }
 
-/* Figures have one writer, so a load and a store do. */
+/* Statistics have a single writer, so a load and a store suffice. */
 static void store_relaxed(_Atomic uint64_t *figure, uint64_t value)
 {
     atomic_store_explicit(figure, value, memory_order_relaxed);
@@ -100,7 +100,7 @@ static enum cr_err sync_written(struct cr_log *log, struct cr_store_failure *fai
         return cr_log_fail(log, "sync", log->index, failure);
     }
     const uint64_t took = io->now_us(io->context) - start;
-    /* Partner: the acquire in cr_log_durable. */
+    /* Pairs with the acquire in cr_log_durable. */
     atomic_store_explicit(&log->durable, written, memory_order_release);
     store_relaxed(&log->syncs, load_relaxed(&log->syncs) + 1);
     store_relaxed(&log->sync_us_last, took);
@@ -120,8 +120,8 @@ static void forget_old_segment(const struct cr_log *log)
     cr_files_close(io, fd);
 }
 
-/* Goes on in the next segment. The old one is synced before the new one gets its header: a header
- * vouches for everything before it. */
+/* Switches to the next segment. The old one is synced before the new one gets its header: a header
+ * proves that everything before it is durable. */
 static enum cr_err rotate(struct cr_log *log, struct cr_store_failure *failure)
 {
     enum cr_err err = write_buffer(log, failure);
@@ -216,9 +216,9 @@ static void give_up_spare(struct cr_log *log)
     log->spare.retry_sync = load_relaxed(&log->syncs) + SPARE_RETRY_SYNCS;
 }
 
-/* One slice of zeros; the kernel starts to write it now, so that the first sync of the new segment
- * finds little left to do. Unwritten blocks read as zeros too: whatever is missing costs only time,
- * so a failure here ends the zeroing and nothing else. */
+/* Writes one slice of zeros; the kernel starts to write it now, so that the first sync of the new
+ * segment finds little left to do. Unwritten blocks read as zeros too: whatever is missing costs
+ * only time, so a failure here ends the zeroing and nothing else. */
 static void zero_spare(struct cr_log *log)
 {
     static const uint8_t zeros[SPARE_SLICE_BYTES];
@@ -236,8 +236,9 @@ static void zero_spare(struct cr_log *log)
     spare->zeroed += count;
 }
 
-/* Keeps the next segment ready from half of the current one on. When there is no space for it, the
- * current segment can still be filled: the figure prepare_failures rises, and it is tried again. */
+/* Keeps the next segment ready once the current one is half full. When there is no space for it,
+ * the current segment can still be filled: the counter prepare_failures rises, and it is tried
+ * again. */
 static void prepare_spare(struct cr_log *log)
 {
     if (log->offset < log->options.segment_bytes / 2) return;
@@ -270,7 +271,7 @@ struct cr_log_position cr_log_end(const struct cr_log *log)
 
 uint64_t cr_log_durable(const struct cr_log *log)
 {
-    /* Partner: the release in sync_written. */
+    /* Pairs with the release in sync_written. */
     return atomic_load_explicit(&log->durable, memory_order_acquire);
 }
 

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* log.h: the append-only segment log: the truth of a node. Everything else is derived from it.
+/* log.h: the append-only segment log: a node's source of truth. Everything else is derived from it.
  *
  * A log is a folder of preallocated segment files of CR_LOG_SEGMENT_BYTES, numbered from 0 without
- * gaps ("00000007.seg"): a file can so be made before the sequence number of its first record is
+ * gaps ("00000007.seg"): so a file can be made before the sequence number of its first record is
  * known. Every segment begins with {magic, version, genesis id, first sequence}; every record is
  * {checksum, sequence, length, kind} + body, and never spans two segments. The checksum (BLAKE3, 16
  * bytes) covers kind, length, sequence, the genesis id and the body, so that a record of another
  * place or another chain is not taken for ours. Every byte: docs/storage.md.
  *
- * Recovery: the log ends with the valid records of the last segment that has a header. What lies
- * behind them is a torn tail and is cut off, unless the guard knows that it was durable:
- * CR_ERR_CORRUPT. Older segments are not read; every read checks its record.
+ * Recovery: the log ends with the valid records of the last segment that has a header. What follows
+ * them is a torn tail and is cut off, unless the guard knows that it was durable: CR_ERR_CORRUPT.
+ * Older segments are not read; every read checks its record.
  *
  * Thread rule: one thread appends and syncs; any thread may read (pread), and ask for
  * cr_log_durable and cr_log_stats.
@@ -33,16 +33,16 @@ struct cr_store_failure {
 
 /* Opens or creates the log in folder `path` (created with mode 0700), takes a lock on it
  * (CR_ERR_BUSY), finds its end, cuts a torn tail; what it then holds is durable.
- * `durable_sequence`: what the guard says was durable (0: nothing). When there is no such folder
- * and it is not 0: CR_ERR_NOT_FOUND, and none is made; a node that starts anew, because somebody
- * moved the folder away, calls again with 0. CR_ERR_CORRUPT: shorter than that, or damaged.
- * CR_ERR_MISMATCH: it belongs to another genesis. CR_ERR_VERSION: written by a newer program. After
- * any error but a failed write nothing has been changed. */
+ * `durable_sequence`: what the guard says was durable (0: nothing). If that is not 0 and the folder
+ * is missing, returns CR_ERR_NOT_FOUND and creates nothing; a node that starts anew, because
+ * somebody moved the folder away, calls again with 0. CR_ERR_CORRUPT: the log ends before
+ * `durable_sequence`, or damaged. CR_ERR_MISMATCH: it belongs to another genesis. CR_ERR_VERSION:
+ * written by a newer program. After any error but a failed write nothing has been changed. */
 CR_MUST_CHECK enum cr_err cr_log_open(const char *path, const struct cr_hash *genesis_id,
                                       uint64_t durable_sequence, struct cr_log **out,
                                       struct cr_store_failure *failure);
-/* For a durable record that cannot be read, or does not say what it must: appends to the sentence
- * `what` how an operator gets a log again. Returns CR_ERR_CORRUPT. */
+/* Reports a durable record that is unreadable or has the wrong content: appends recovery advice for
+ * the operator to the message `what`. Returns CR_ERR_CORRUPT. */
 enum cr_err cr_log_refuse(const struct cr_log *log, const char *what,
                           struct cr_store_failure *failure);
 /* Does not sync: what was appended since the last cr_log_sync may be gone. NULL is allowed. */
@@ -55,7 +55,7 @@ CR_MUST_CHECK enum cr_err cr_log_append(struct cr_log *log, enum cr_log_kind kin
                                         const uint8_t *body, size_t body_bytes, const uint8_t *more,
                                         size_t more_bytes, struct cr_log_position *position,
                                         struct cr_store_failure *failure);
-/* Writes what was appended (no sync): it survives the process, not the machine. */
+/* Writes what was appended (no sync): it survives a process crash, but not a power loss. */
 CR_MUST_CHECK enum cr_err cr_log_write(struct cr_log *log, struct cr_store_failure *failure);
 /* cr_log_write and one fdatasync: everything appended is durable. Also prepares the next segment, a
  * slice at a time, once the current one is half full. */
@@ -86,14 +86,14 @@ CR_MUST_CHECK enum cr_err cr_log_peek(struct cr_log *log, struct cr_log_position
                                       enum cr_log_kind *kind, uint8_t *buffer, size_t buffer_bytes,
                                       size_t *count);
 
-/* From any thread. It never falls. */
+/* From any thread. The floor never decreases. */
 struct cr_log_floor cr_log_floor(struct cr_log *log);
 /* Raises the floor durably, and then deletes the segments below it. Their records are
  * CR_ERR_NOT_FOUND. All records before the position must be durable. One thread at a time, beside
  * the one that appends. A failure leaves the log usable. */
 CR_MUST_CHECK enum cr_err cr_log_prune(struct cr_log *log, const struct cr_log_floor *floor,
                                        struct cr_store_failure *failure);
-/* Goes on in a new segment, so that all records so far can be pruned. */
+/* Starts a new segment, so that all records so far can be pruned. */
 CR_MUST_CHECK enum cr_err cr_log_begin_segment(struct cr_log *log,
                                                struct cr_store_failure *failure);
 
@@ -102,7 +102,7 @@ struct cr_log_stats {
     uint64_t bytes, segments; /* pruned ones included */
     uint64_t syncs, torn_bytes_cut;
     uint64_t sync_us_last, sync_us_max;
-    uint64_t unreadable; /* reads of records that are damaged, or that the disk does not give */
+    uint64_t unreadable;       /* reads that failed with a checksum or I/O error */
     uint64_t prepare_failures; /* rises when there is no space for the next segment: a warning while
                                   the current one can still be filled */
 };

@@ -74,7 +74,7 @@ struct cr_log_floor cr_log_floor(struct cr_log *log)
 void cr_log_delete_pruned(struct cr_log *log)
 {
     if (log->first_file >= log->floor.position.segment) return;
-    if (!cr_files_sync_folder(log->options.io, log->folder)) return; /* the name of the floor */
+    if (!cr_files_sync_folder(log->options.io, log->folder)) return; /* the floor must be durable */
     for (; log->first_file < log->floor.position.segment; log->first_file++)
         if (!cr_segment_files_remove(&log->files, log->first_file)) return; /* until next time */
 }

@@ -36,7 +36,7 @@ struct cr_log {
     struct cr_hash genesis_id;
     struct cr_hasher hasher; /* cr_record_hasher(genesis_id) */
 
-    /* The appending thread's. The buffer's bytes belong at `offset` of segment `index`. */
+    /* Owned by the appending thread. The buffer's bytes belong at `offset` of segment `index`. */
     int fd;
     uint32_t index;
     uint32_t offset;
@@ -47,10 +47,10 @@ struct cr_log {
     struct cr_store_failure failed; /* err != CR_OK: final */
 
     /* The last record that was handed to the kernel, and the last one that is durable. Stored with
-     * release by the appending thread, loaded with acquire by any thread: whoever sees a number may
-     * pread every record up to it. */
+     * release by the appending thread, loaded with acquire by any thread: a thread that sees a
+     * number may pread every record up to it. */
     _Atomic uint64_t written, durable;
-    /* Relaxed: figures for people. Written by the appending thread only. */
+    /* Relaxed: statistics. Written by the appending thread only. */
     _Atomic uint64_t bytes, syncs, segments, prepare_failures, sync_us_last, sync_us_max;
     uint64_t torn_bytes_cut;     /* fixed after open */
     _Atomic uint64_t unreadable; /* relaxed, from any thread */
@@ -59,7 +59,7 @@ struct cr_log {
 
     pthread_mutex_t floor_lock;
     struct cr_log_floor floor;
-    uint32_t first_file; /* older segments are deleted; of the thread that prunes */
+    uint32_t first_file; /* older segments are deleted; owned by the pruning thread */
 };
 
 /* log_floor.c */

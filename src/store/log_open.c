@@ -30,7 +30,7 @@ struct recovery {
     uint64_t durable;     /* the guard knows that every record up to here was durable */
     uint64_t sequence;    /* of the next record */
     uint8_t *image;       /* of one segment */
-    size_t image_bytes;   /* what the file had of it; the rest is zero */
+    size_t image_bytes;   /* bytes read from the file; the rest of the image is zero */
     struct cr_store_failure *failure;
 };
 
@@ -43,7 +43,7 @@ static enum cr_err fail_file(const struct recovery *recovery, const char *what, 
     return cr_store_fail_errno(recovery->failure, what, path);
 }
 
-/* cr_node_open begins anew when the folder is gone. */
+/* The advice works because cr_node_open starts a new log when the folder is missing. */
 enum cr_err cr_log_refuse(const struct cr_log *log, const char *what,
                           struct cr_store_failure *failure)
 {
@@ -218,8 +218,8 @@ static enum cr_err scan_last(struct recovery *recovery)
                          log->path, recovery->durable);
 }
 
-/* Files behind the end hold nothing, or what a lost machine left of a write that was not synced. A
- * header is never torn, so a bad one with records behind it was damaged later. */
+/* Files past the end are empty, or hold the remains of an unsynced write after a power loss. A
+ * header is never torn, so a bad header followed by records means later damage. */
 static enum cr_err check_unused(struct recovery *recovery)
 {
     const size_t count = recovery->log->options.segment_bytes;
@@ -298,12 +298,11 @@ static enum cr_err take_over(struct recovery *recovery)
     if (recovery->files_count > log->index + 1) {
         log->spare.fd = cr_segment_open(io, log->folder, log->index + 1, O_RDWR);
         if (log->spare.fd < 0) return fail_file(recovery, "open", log->index + 1);
-        log->spare.zeroed = log->options.segment_bytes; /* as good as it gets */
+        log->spare.zeroed = log->options.segment_bytes; /* skip zeroing */
     }
     log->segments = log->index + 1;
     log->sequence_next = recovery->sequence;
-    log->written = log->durable =
-        recovery->sequence - 1; /* cr_files_settle has synced what had not been */
+    log->written = log->durable = recovery->sequence - 1; /* cr_files_settle has synced the rest */
     return CR_OK;
 }
 

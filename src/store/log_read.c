@@ -42,9 +42,9 @@ static enum cr_err find_first(struct cr_log *log, struct cr_log_position *at)
     return CR_OK;
 }
 
-/* Finds the record, unless it comes after `last`. The place behind the last record of a segment is
- * also that of the first record of the next one: whoever walks learns only there that the segment
- * is over. */
+/* Finds the record, unless it comes after `last`. The position after the last record of a segment
+ * is also that of the first record of the next one: a sequential reader learns only there that the
+ * segment is over. */
 static enum cr_err locate(struct cr_log *log, uint64_t last, struct cr_log_position *at,
                           struct cr_record_header *header)
 {
@@ -78,7 +78,7 @@ static enum cr_err read_at(struct cr_log *log, uint64_t last, struct cr_log_posi
     return CR_OK;
 }
 
-/* A start does not read old records: only this figure tells that one of them is damaged. */
+/* Counts failed reads. Start-up skips old records, so only this counter reveals damage in them. */
 static enum cr_err noted(struct cr_log *log, enum cr_err err)
 {
     if (err == CR_ERR_CHECKSUM || err == CR_ERR_IO)
@@ -90,7 +90,7 @@ enum cr_err cr_log_read(struct cr_log *log, const struct cr_log_position *positi
                         enum cr_log_kind *kind, uint8_t *buffer, size_t buffer_bytes, size_t *count)
 {
     struct cr_log_position at = *position;
-    /* Partner: the release in write_buffer. */
+    /* Pairs with the release in write_buffer. */
     const uint64_t written = atomic_load_explicit(&log->written, memory_order_acquire);
     return noted(log, read_at(log, written, &at, kind, buffer, buffer_bytes, count));
 }
@@ -110,8 +110,8 @@ enum cr_err cr_log_next(struct cr_log *log, struct cr_log_position *position,
     struct cr_log_position at = *position;
     const uint64_t durable = cr_log_durable(log); /* before reading: it may rise meanwhile */
     const enum cr_err err = read_at(log, durable, &at, kind, buffer, buffer_bytes, count);
-    /* A disk that reads or writes at a wrong place must not pass for the end of the log: a start
-     * would go on without what is behind it. */
+    /* A misdirected read or write must not look like the end of the log: the node would start
+     * without the records after it. */
     if (err == CR_ERR_NOT_FOUND && at.sequence <= durable) return noted(log, CR_ERR_CHECKSUM);
     if (err == CR_OK) *position = behind(&at, *count);
     return noted(log, err);

@@ -21,7 +21,7 @@ static struct cr_log_options small(void)
         .segment_bytes = SEGMENT, .buffer_bytes = 2048, .io = test_files};
 }
 
-/* As the product opens it. */
+/* Opens the log with the production sizes. */
 static enum cr_err open_real(const char *path, uint64_t durable, struct cr_log **log)
 {
     struct cr_log_options options = cr_log_options_default;
@@ -102,7 +102,7 @@ static uint64_t check_log(struct cr_log *log)
     return cr_log_durable(log);
 }
 
-/* Goal: the folder holds exactly the first records, at least `least`, and can be gone on with. */
+/* Goal: the folder holds exactly the first records, at least `least`, and accepts more. */
 static uint64_t check_folder(const char *path, uint64_t durable, uint64_t least)
 {
     struct cr_log *log;
@@ -128,7 +128,7 @@ static void make_log(const char *path, uint64_t count, struct cr_log_position *p
     cr_log_close(log);
 }
 
-/* A log that has just gone on in its second segment; returns its length. */
+/* Makes a log that has just started its second segment; returns its length. */
 static uint64_t make_short_log(const char *path, struct cr_log_position *positions,
                                struct cr_log_position *end)
 {
@@ -178,7 +178,7 @@ static void round_trip(void **state)
     cr_log_close(log);
 }
 
-/* Goal: the bytes are those of docs/storage.md, whatever the program becomes. */
+/* Goal: the bytes are those of docs/storage.md, in every version of the program. */
 static void documented_bytes(void **state)
 {
     (void)state;
@@ -325,7 +325,8 @@ static void apply(enum damage damage, struct test_file *file, uint32_t from)
 }
 
 /* Goal: whatever the tail lost, the log is exactly the whole records before it, unless the guard
- * knows better. Method: the last segment cut, zeroed and overwritten from every byte on. */
+ * knows that more was durable. Method: the last segment cut, zeroed and overwritten from every byte
+ * on. */
 static void torn_at_every_byte(void **state)
 {
     (void)state;
@@ -376,8 +377,8 @@ static enum cr_err walk_log(struct cr_log *log)
     return err;
 }
 
-/* Goal: no flipped byte of a header or a record goes unnoticed. Method: every one of them. In the
- * last segment the start finds it, in an older one whoever reads the record. */
+/* Goal: no flipped byte of a header or a record goes unnoticed. Method: flip each byte. Start-up
+ * finds it in the last segment; in an older one, reading the record does. */
 static void every_flipped_byte_is_found(void **state)
 {
     (void)state;
@@ -462,7 +463,7 @@ static void foreign_records(void **state)
     cr_log_close(log);
     file_load(other_segment, &theirs);
 
-    const uint32_t our_end = positions[3].offset; /* of equal records, so at equal places */
+    const uint32_t our_end = positions[3].offset; /* the records have equal sizes and offsets */
     file_load(segment, &ours);
     memcpy(ours.bytes + our_end, theirs.bytes + our_end, end.offset - our_end);
     file_save(segment, &ours);
@@ -483,9 +484,9 @@ static void foreign_records(void **state)
     assert_true(check_folder(path, 3, 3) == 3);
 }
 
-/* Goal: a disk that reads or writes at a wrong place is noticed by whoever reads, walks or starts,
- * and no walk takes it for the end of the log. Method: in the place of each of many records of
- * equal length lies each other one, whole, or nothing. */
+/* Goal: reading, walking and start-up all detect a misdirected read or write, and no walk takes it
+ * for the end of the log. Method: replace each of many equally long records with each of the
+ * others, and with nothing. */
 static void misplaced_records(void **state)
 {
     (void)state;
@@ -562,8 +563,8 @@ static void old_tail_does_not_return(void **state)
     cr_log_close(log);
 }
 
-/* Goal: a start does not read old segments, so that it takes the same time for every log; whoever
- * reads them finds what is wrong. Method: the files of all old segments are emptied. */
+/* Goal: a start does not read old segments, so that it takes the same time for every log; reading
+ * them later finds the damage. Method: the files of all old segments are emptied. */
 static void old_segments_are_not_read(void **state)
 {
     (void)state;
@@ -593,7 +594,7 @@ static void old_segments_are_not_read(void **state)
     cr_log_close(log);
 }
 
-/* Goal: what is not ours, or not all there, is refused by name, and not changed. */
+/* Goal: a foreign or incomplete log is refused with a specific error, and left unchanged. */
 static void refusals(void **state)
 {
     (void)state;
@@ -619,7 +620,7 @@ static void refusals(void **state)
 
     after = before;
     after.bytes[8] = CR_LOG_VERSION + 1;
-    after.bytes[SEGMENT / 2] ^= 1; /* would be damage, were it ours */
+    after.bytes[SEGMENT / 2] ^= 1; /* would count as damage in our own log */
     file_save(first, &after);
     before = after;
     assert_int_equal(open_log(path, 0, &log), CR_ERR_VERSION);
@@ -658,7 +659,7 @@ static uint64_t run_until_failure(const char *path, enum cr_err expected)
         if (err == CR_OK && i % 5 == 4) err = cr_log_write(log, &failure);
         if (err == CR_OK && i % 7 == 6) err = cr_log_sync(log, &failure);
     }
-    if (err != CR_OK) { /* sticky, with the same words, and without touching the disk */
+    if (err != CR_OK) { /* the error and its message repeat, without any disk access */
         const struct cr_store_failure first = failure;
         const uint64_t calls = fault->calls;
         assert_int_equal(err, expected);
@@ -690,8 +691,8 @@ static void fail_every_call(int error, enum cr_err expected)
     }
 }
 
-/* Goal: every single failure is told, final, and loses nothing acknowledged. Method: fail the n-th
- * call that changes something, for every n, a write after half of its bytes. */
+/* Goal: every single failure is reported, is final, and loses nothing acknowledged. Method: fail
+ * the n-th call that changes something, for every n, a write after half of its bytes. */
 static void every_failing_call(void **state)
 {
     (void)state;
@@ -699,8 +700,8 @@ static void every_failing_call(void **state)
     fail_every_call(ENOSPC, CR_ERR_NO_SPACE);
 }
 
-/* Goal: the operator is told the path and the way out; no space for the next segment is no failure
- * as long as the current one has room. */
+/* Goal: the operator is told the path and the remedy. Having no space for the next segment is not a
+ * failure as long as the current one has room. */
 static void no_space(void **state)
 {
     (void)state;
@@ -739,7 +740,7 @@ static void choppy_calls(void **state)
 /* ---- the process dies, the machine dies ---- */
 
 static struct {
-    uint64_t durable; /* the last number that was told to somebody */
+    uint64_t durable; /* the last sequence number acknowledged as durable */
     uint64_t checks;
     uint64_t seed;
 } crash;
@@ -792,7 +793,7 @@ static void killed_after_every_call(void **state)
     run_with_crashes(check_killed);
 }
 
-/* Goal: so does a power loss, which keeps any part of what was not synced. */
+/* Goal: a power loss, which keeps any part of the unsynced data, loses nothing that was durable. */
 static void power_lost_after_every_call(void **state)
 {
     (void)state;
@@ -889,7 +890,7 @@ static void check_pruned_copy(void)
     }
 }
 
-/* First half of the records go, then in another log all of them. */
+/* Prunes half of the records of one log, then all records of another. */
 static void pruning_survives_a_crash_after_each_call(void **state)
 {
     struct cr_log_position positions[200];

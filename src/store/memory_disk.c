@@ -9,7 +9,7 @@
 
 enum {
     PATH_BYTES = 1024,
-    FIRST_FILE = 1 << 20, /* no number of a file of the system: confusing them fails at once */
+    FIRST_FILE = 1 << 20, /* above real descriptors, so mixing them up fails at once */
 };
 
 enum sector_state {
@@ -63,7 +63,7 @@ struct cr_memory_disk {
     uint64_t bytes, inodes_total, now_us;
     struct names names;   /* as readers see them */
     struct names device;  /* as the device has them */
-    struct names changes; /* that lie between, oldest first */
+    struct names changes; /* not yet on the device, oldest first */
     struct open_file *opened;
     uint32_t opened_count;
 };
@@ -260,7 +260,7 @@ static bool set_count(struct cr_memory_disk *disk, struct inode *inode, uint64_t
     return true;
 }
 
-/* Keeps what the device has of a part that is about to change. */
+/* Saves the device's contents of a range that is about to change. */
 static void keep_old(struct inode *inode, uint64_t offset, uint64_t count)
 {
     if (count == 0) return;
@@ -286,7 +286,7 @@ static void overwrite(struct inode *inode, uint64_t offset, const void *bytes, u
         memset(inode->bytes + offset, 0, count);
 }
 
-/* Of the sectors that the device has never had, those that `is_there` refuses become zeros. */
+/* Settles the sectors that were never synced: those for which `is_there` is false become zeros. */
 static void settle_fresh(struct inode *inode, bool (*is_there)(const void *), const void *argument)
 {
     for (uint64_t i = inode->zero_from; is_there != NULL && i < inode->fresh_to; i++)
@@ -334,7 +334,7 @@ static struct cr_memory_disk *enter(void *context)
     return disk;
 }
 
-/* Returns `result`, after a call that has changed something if it is not negative. */
+/* Ends a call and returns `result`. A result that is not negative means that the disk changed. */
 static int leave(struct cr_memory_disk *disk, int result)
 {
     const int error = errno;
@@ -382,14 +382,14 @@ static int memory_open(void *context, int folder, const char *name, int flags)
         return leave_unchanged(disk, refuse(EISDIR));
     if ((flags & O_TRUNC) == 0) return leave_unchanged(disk, open_inode(disk, inode));
     if (fails(disk)) return leave(disk, -1);
-    (void)resize_inode(disk, inode, 0); /* there is always room for less */
+    (void)resize_inode(disk, inode, 0); /* shrinking cannot fail */
     return leave(disk, open_inode(disk, inode));
 }
 
 static void memory_close(void *context, int file)
 {
     struct cr_memory_disk *disk = enter(context);
-    (void)inode_of(disk, file); /* it is open */
+    (void)inode_of(disk, file); /* asserts that the file is open */
     close_file(disk, (uint32_t)(file - FIRST_FILE));
     (void)leave_unchanged(disk, 0);
 }
@@ -637,7 +637,7 @@ static const struct cr_files table = {
 static struct cr_memory_disk *new_disk(void)
 {
     struct cr_memory_disk *disk = take(sizeof *disk);
-    pthread_mutexattr_t kind; /* recursive, so that a failed assertion cannot block the end */
+    pthread_mutexattr_t kind; /* recursive, so that a failed assertion cannot block teardown */
     pthread_mutexattr_init(&kind);
     pthread_mutexattr_settype(&kind, PTHREAD_MUTEX_RECURSIVE);
     pthread_mutex_init(&disk->lock, &kind);
@@ -768,7 +768,7 @@ void cr_memory_disk_flip(struct cr_memory_disk *disk, const char *path, uint64_t
     inode->bytes[bit / 8] ^= mask;
 }
 
-/* ---- the end of a process, and of the power ---- */
+/* ---- process kills and power loss ---- */
 
 void cr_memory_disk_kill(struct cr_memory_disk *disk)
 {
@@ -776,7 +776,7 @@ void cr_memory_disk_kill(struct cr_memory_disk *disk)
         if (disk->opened[i].inode != NULL) close_file(disk, i);
 }
 
-/* How much of what is not durable the device has. */
+/* The share of unsynced data that reaches the device in a crash. */
 struct luck {
     struct cr_prng *prng;
     uint64_t written_per_16;
@@ -805,7 +805,7 @@ static void crash_inode(struct cr_memory_disk *disk, struct inode *inode, const 
 
 void cr_memory_disk_crash(struct cr_memory_disk *disk, struct cr_prng *prng)
 {
-    /* All and nothing find most bugs. */
+    /* Favour keeping everything or nothing: these cases find the most bugs. */
     const uint64_t lot = cr_prng_below(prng, 3);
     const struct luck luck = {prng, lot == 0 ? 0 : lot == 1 ? 16 : 1 + cr_prng_below(prng, 15)};
     cr_memory_disk_kill(disk);

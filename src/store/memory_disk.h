@@ -4,8 +4,8 @@
  * It tells apart what a reader sees from what the device holds. A write changes only the first,
  * sector by sector, until a sync. A failed sync loses some sectors for good, although readers still
  * see them, until cr_files_settle. Names are durable after a sync of their folder. In a crash every
- * unsynced sector has reached the device or not, and of the unsynced changes of names the first
- * ones have.
+ * unsynced sector has reached the device or not, and a prefix of the unsynced name changes
+ * survives.
  *
  * Thread rule: any thread may use the table. The other functions need a disk that nobody uses.
  * Running out of memory ends the program: the product does not use this disk. */
@@ -23,20 +23,20 @@ struct cr_memory_disk;
 
 /* Set by tests. Zero: no fault. */
 struct cr_disk_faults {
-    _Atomic uint64_t calls; /* so far, of those that change something */
-    uint64_t fail_at;       /* this call fails with `error`; of a write, half is done */
+    _Atomic uint64_t calls; /* modifying calls so far */
+    uint64_t fail_at;       /* this call fails with `error`; a write is left half done */
     int error;
-    _Atomic bool hit;    /* it has failed */
+    _Atomic bool hit;    /* that failure has happened */
     bool is_choppy;      /* reads and writes are short and interrupted */
     bool ignores_syncs;  /* syncs succeed without an effect */
     uint64_t bytes_max;  /* size of the disk; 0: no limit */
-    uint64_t call_us;    /* between two looks at the clock of the table */
+    uint64_t call_us;    /* the clock advances by this much on each reading */
     void (*after)(void); /* called after each call that has changed something, or NULL */
 };
 
 /* An empty working directory: no path begins with '/'. */
 struct cr_memory_disk *cr_memory_disk_new(void);
-/* The same files, of which none is open, and no faults. */
+/* Copies the files. The copy has no open files and no faults. */
 struct cr_memory_disk *cr_memory_disk_copy(struct cr_memory_disk *disk);
 void cr_memory_disk_free(struct cr_memory_disk *disk); /* NULL is allowed */
 const struct cr_files *cr_memory_disk_files(struct cr_memory_disk *disk);

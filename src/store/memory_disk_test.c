@@ -141,8 +141,7 @@ static void each_sector_is_old_or_new(void **state)
     assert_int_equal(seen, 0xf);
 }
 
-/* Must hold: a name is certain after a sync of its folder, and no file has both names of a rename
- * or none. */
+/* Must hold: a name is durable after a sync of its folder, and a rename is atomic. */
 static void names_need_a_sync_of_their_folder(void **state)
 {
     (void)state;

@@ -14,7 +14,7 @@ enum {
     PART_ROWS = 32 * 1024, /* larger parts are not merged: that would take many milliseconds */
 };
 
-/* Ordered rows: sorted parts, one behind the other. Each new row is a part of its own, and the last
+/* Ordered rows: sorted parts, stored back to back. Each new row is a part of its own, and the last
  * two are merged while they have about the same size. */
 struct ordered {
     const uint8_t **rows;
@@ -29,7 +29,7 @@ struct cr_memtable {
         uint32_t bytes;
         _Alignas(8) uint8_t data[CHUNK_BYTES];
     } * chunks;
-    cr_weigh_row *weigh;   /* NULL: it is ordered */
+    cr_weigh_row *weigh;   /* NULL: the memtable is ordered */
     const uint8_t **slots; /* rows by the hash of their key; NULL: free */
     uint32_t slots_max, hashed;
     struct ordered ordered;
@@ -64,7 +64,7 @@ struct cr_batch_record cr_memtable_row(const uint8_t *bytes)
     return record;
 }
 
-/* The same for the key alone: rows are compared so often that checking each again takes long. */
+/* Returns a row's key without validating the row, which would make comparisons too slow. */
 static const uint8_t *key_of(const uint8_t *row, uint32_t *key_bytes)
 {
     *key_bytes = row[2] | (uint32_t)row[3] << 8;
@@ -176,8 +176,8 @@ __attribute__((always_inline)) static inline void fetch_key(const uint8_t *row)
     __builtin_prefetch(row + 64);
 }
 
-/* Merges two neighbouring parts into `out`, and returns how many rows that are. Of rows with the
- * same key the newer one stays. */
+/* Merges two neighbouring parts into `out`, and returns the number of rows. Of rows with the same
+ * key the newer one stays. */
 static uint32_t merge_two(const uint8_t *const *rows, uint32_t older, uint32_t newer,
                           const uint8_t **out)
 {
@@ -263,7 +263,7 @@ static bool put_ordered(struct cr_memtable *memory, const struct cr_batch_record
     return true;
 }
 
-/* The first row of a part whose key is not less; `count`: none. */
+/* The first row of a part whose key is >= `key`; `count`: none. */
 static uint32_t find_in_part(const uint8_t *const *rows, uint32_t count, const uint8_t *key,
                              uint32_t key_bytes)
 {
@@ -322,7 +322,7 @@ uint32_t cr_memtable_sort(struct cr_memtable *memory, const uint8_t **out)
 {
     uint32_t count = 0;
     if (memory->weigh == NULL) {
-        struct ordered copy = memory->ordered; /* searches go on in `memory` */
+        struct ordered copy = memory->ordered; /* `memory` is still being searched */
         copy.rows = out;
         memcpy(copy.rows, memory->ordered.rows, copy.count * sizeof *copy.rows);
         merge_all(&copy);

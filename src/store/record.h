@@ -50,7 +50,7 @@ struct cr_hasher cr_record_hasher(const struct cr_hash *genesis_id);
 void cr_record_encode(const struct cr_hasher *hasher, const struct cr_record_header *fields,
                       const uint8_t *body, const uint8_t *more, size_t more_bytes,
                       uint8_t bytes[CR_RECORD_HEADER_BYTES]);
-/* False when no record begins so; zeros begin none. The checksum is not looked at. */
+/* False if the bytes are not a record header; zeros never are. Does not verify the checksum. */
 bool cr_record_decode(const uint8_t bytes[CR_RECORD_HEADER_BYTES], struct cr_record_header *out);
 bool cr_record_is_valid(const struct cr_hasher *hasher, const struct cr_record_header *header,
                         const uint8_t *body);

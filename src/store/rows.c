@@ -89,7 +89,7 @@ static void leave_piece(struct cr_rows *rows, struct piece *piece)
 {
     if (--piece->users > 0 || !piece->gone) return;
     pthread_mutex_unlock(&rows->lock);
-    delete_piece(rows, piece); /* nobody else knows it */
+    delete_piece(rows, piece); /* no other thread can reach it */
     pthread_mutex_lock(&rows->lock);
 }
 
@@ -138,7 +138,7 @@ bool cr_rows_put(struct cr_rows *rows, const struct cr_batch_record *row)
     return done;
 }
 
-/* True: found, and no older row can count instead. */
+/* True: found, and no older row can override it. */
 static bool find_in_memory(const struct cr_rows *rows, const struct memory *memory,
                            const uint8_t *key, uint32_t key_bytes, uint8_t *buffer,
                            struct cr_batch_record *out)
@@ -292,7 +292,7 @@ enum cr_err cr_rows_cursor_seek(struct cr_rows_cursor *cursor, const uint8_t *ke
         const struct cr_batch_record row = cr_memtable_row(found);
         if (is_before(&row, out)) *out = row;
     }
-    /* From the newest on: of rows with the same key the first one counts. */
+    /* Newest run first: among rows with the same key, the first one found wins. */
     for (uint32_t i = cursor->count; i > 0; i--) {
         const enum cr_err err = cr_run_seek(&cursor->runs[i - 1], key, key_bytes);
         if (err == CR_ERR_NOT_FOUND) continue;
@@ -358,7 +358,7 @@ static enum cr_row_weight weigh(const struct cr_rows *rows, const struct cr_batc
     return rows->options.weigh != NULL ? rows->options.weigh(row) : CR_ROW_PLAIN;
 }
 
-/* The least key of all; of equal ones the newest final row, else the newest. */
+/* The cursor with the smallest key. On a tie the newest final row wins, else the newest row. */
 static struct cr_run_cursor *least(const struct cr_rows *rows, struct cr_run_cursor *cursors,
                                    const bool *open)
 {
@@ -449,8 +449,9 @@ static enum cr_err merge(struct cr_rows *rows, const struct merge *plan, struct 
     return name_run(rows, pieces[0]->from, pieces[plan->count - 1]->to, out, failure);
 }
 
-/* With the lock: the first of MERGED neighbours of which none is larger than the others together.
- * If there are none, but many files: that of the smallest ones. */
+/* With the lock: finds MERGED adjacent runs of which none is larger than the others together, and
+ * returns the index of the first. Failing that, if there are many files, picks the smallest
+ * group. */
 static uint32_t find_merge(const struct cr_rows *rows)
 {
     uint64_t least = UINT64_MAX;
@@ -501,7 +502,7 @@ static enum cr_err merge_some(struct cr_rows *rows, uint32_t first, uint32_t cou
     pthread_mutex_lock(&rows->lock);
     if (rows->merges_end && err != CR_OK) return CR_OK; /* the next start merges them */
     if (err != CR_OK) return err;
-    /* No other thread changes it. */
+    /* No other thread changes the list of runs, so `first` is still valid. */
     rows->pieces[first] = merged;
     rows->pieces_count -= count - 1;
     rows->may_prune = true;
@@ -711,7 +712,8 @@ static enum cr_err list_runs(struct cr_rows *rows, struct cr_store_failure *fail
     return cr_store_fail(failure, CR_ERR_FULL, "'%s' has too many files", rows->path);
 }
 
-/* Deletes merged runs that a crash has left behind. The others have all numbers from 1 on. */
+/* Deletes merged runs that a crash has left behind. The remaining runs must cover all numbers from
+ * 1 on. */
 static enum cr_err open_runs(struct cr_rows *rows, struct cr_store_failure *failure)
 {
     uint32_t kept = 0;

@@ -24,7 +24,7 @@ typedef enum cr_row_age cr_age_of_row(const struct cr_batch_record *row,
 struct cr_rows_options {
     const struct cr_files *io;
     uint32_t memory_bytes; /* of new rows, before they become a run */
-    cr_weigh_row *weigh;   /* NULL: they are ordered. All rows are plain, and cursors find them */
+    cr_weigh_row *weigh;   /* NULL: rows are ordered, all plain, and found with cursors */
     cr_age_of_row *age;    /* for cr_rows_prune */
 };
 
@@ -36,8 +36,8 @@ void cr_rows_close(struct cr_rows *rows);
 
 /* False: out of memory. */
 CR_MUST_CHECK bool cr_rows_put(struct cr_rows *rows, const struct cr_batch_record *row);
-/* Not in ordered ones. `buffer` has CR_RUN_BLOCK_BYTES_MAX, and `out` has views of it.
- * CR_ERR_NOT_FOUND. */
+/* Unordered rows only. `buffer` has CR_RUN_BLOCK_BYTES_MAX bytes, and `out` points into it.
+ * CR_ERR_NOT_FOUND: no such row. */
 CR_MUST_CHECK enum cr_err cr_rows_find(struct cr_rows *rows, const uint8_t *key, uint32_t key_bytes,
                                        uint8_t *buffer, struct cr_batch_record *out);
 
@@ -54,7 +54,7 @@ CR_MUST_CHECK enum cr_err cr_rows_cursor_seek(struct cr_rows_cursor *cursor, con
 
 /* Waits until all rows that were put before are durable; from any thread. */
 CR_MUST_CHECK enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_failure *failure);
-/* False: the thread still writes older ones, and new ones only take memory. */
+/* False: the thread is still writing older rows, so new rows would pile up in memory. */
 bool cr_rows_has_room(struct cr_rows *rows);
 /* Ends a merge that is under way, and begins no other one: a flush is quick then. */
 void cr_rows_end_merges(struct cr_rows *rows);

@@ -12,7 +12,7 @@ enum {
     VERSION = 1,
     HEADER_BYTES = 64,
     END_BYTES = 64,
-    INDEX_KEY_BYTES = 40,                      /* what the index has of the first key of a block */
+    INDEX_KEY_BYTES = 40, /* the index keeps this prefix of each block's first key */
     ENTRY_BYTES = 8 + 4 + 4 + INDEX_KEY_BYTES, /* offset, bytes, key bytes, first key */
     FILTER_BITS_PER_ROW = 10,                  /* about 1 % false positives */
     FILTER_PROBES = 6,
@@ -71,7 +71,7 @@ static bool filter_may_have(const uint8_t *filter, uint64_t bytes, uint64_t hash
 
 /* ---- checks ---- */
 
-/* Of the genesis id, the place in the file, and the bytes. */
+/* The checksum of the genesis id, the offset in the file, and the bytes. */
 static void check_of(const struct cr_hash *genesis_id, uint64_t offset, const uint8_t *bytes,
                      size_t count, uint8_t out[CR_BATCH_CHECK_BYTES])
 {
@@ -102,7 +102,7 @@ struct cr_run_writer {
     uint8_t *filter;
     uint64_t filter_bytes, rows;
     struct cr_run_counts most;
-    int error; /* the first one: errno */
+    int error; /* errno of the first failure */
 };
 
 static void flush(struct cr_run_writer *writer)
@@ -357,7 +357,7 @@ uint32_t cr_run_blocks(const struct cr_run *run)
 
 struct cr_run_counts cr_run_counts(const struct cr_run *run)
 {
-    /* The file does not say how many rows are in the filter, but it has room for no more. */
+    /* The file does not record how many rows are in the filter, but its size bounds that. */
     return (struct cr_run_counts){
         .rows = run->rows,
         .filtered = cr_min(run->rows, run->filter_bytes * 8 / FILTER_BITS_PER_ROW)};
@@ -384,8 +384,8 @@ static enum cr_err read_block(const struct cr_run *run, uint32_t block, uint8_t 
     return memcmp(check, found, sizeof check) == 0 ? CR_OK : CR_ERR_CORRUPT;
 }
 
-/* Whether the first key of a block is not greater. The index has only the beginning of a long key:
- * if that does not decide, the block is read. */
+/* Whether the first key of a block is <= `key`. The index has only the beginning of a long key: if
+ * that does not decide, the block is read. */
 static enum cr_err begins_up_to(const struct cr_run *run, uint32_t block, const uint8_t *key,
                                 uint32_t key_bytes, uint8_t *buffer, bool *out)
 {
@@ -407,11 +407,12 @@ static enum cr_err begins_up_to(const struct cr_run *run, uint32_t block, const 
     return CR_OK;
 }
 
-/* The last block whose first key is not greater; `blocks`: none. */
+/* The last block whose first key is <= `key`; `blocks`: none. */
 static enum cr_err find_block(const struct cr_run *run, const uint8_t *key, uint32_t key_bytes,
                               uint8_t *buffer, uint32_t *out)
 {
-    uint32_t before = 0, behind = run->blocks; /* blocks that begin up to the key; after it */
+    /* Blocks that begin at or before the key; after it. */
+    uint32_t before = 0, behind = run->blocks;
     while (before < behind) {
         const uint32_t middle = before + (behind - before) / 2;
         bool up_to;
@@ -474,12 +475,12 @@ enum cr_err cr_run_seek(struct cr_run_cursor *cursor, const uint8_t *key, uint32
 {
     enum cr_err err = CR_OK;
     if (cursor->row.kind != 0 && !is_before(cursor, key, key_bytes)) return CR_OK;
-    while (cursor->at < cursor->bytes) { /* mostly it is in the same block */
+    while (cursor->at < cursor->bytes) { /* the row is usually in the same block */
         err = cr_run_next(cursor);
         if (err != CR_OK || !is_before(cursor, key, key_bytes)) return err;
     }
     if (cursor->block == cursor->run->blocks) return CR_ERR_NOT_FOUND;
-    bool up_to = false; /* mostly the next block begins after the key, and has the row */
+    bool up_to = false; /* usually the next block begins after the key and has the row */
     cursor->row.kind = (enum cr_batch_kind)0; /* the buffer changes */
     err = begins_up_to(cursor->run, cursor->block, key, key_bytes, cursor->buffer, &up_to);
     if (err == CR_OK && up_to)

@@ -19,7 +19,7 @@ struct cr_run_writer;
 
 struct cr_run_counts {
     uint64_t rows;
-    uint64_t filtered; /* the first ones. cr_run_find finds only these; the filter takes memory */
+    uint64_t filtered; /* cr_run_find finds only this many leading rows: the filter costs memory */
 };
 
 /* `name`: in this folder, a new file. `most`: how many rows there will be at most. */
@@ -33,7 +33,7 @@ CR_MUST_CHECK bool cr_run_add(struct cr_run_writer *writer, const struct cr_batc
 CR_MUST_CHECK enum cr_err cr_run_finish(struct cr_run_writer *writer,
                                         struct cr_store_failure *failure);
 
-/* What was written is good for nothing. Frees the writer. */
+/* Abandons the run and frees the writer. */
 void cr_run_give_up(struct cr_run_writer *writer);
 
 /* ---- reading ---- */
@@ -50,7 +50,7 @@ uint32_t cr_run_blocks(const struct cr_run *run);
 struct cr_run_counts cr_run_counts(const struct cr_run *run);
 
 /* CR_ERR_NOT_FOUND; CR_ERR_CORRUPT: the block is damaged. `buffer` has CR_RUN_BLOCK_BYTES_MAX, and
- * `out` has views of it. */
+ * `out` points into it. */
 CR_MUST_CHECK enum cr_err cr_run_find(const struct cr_run *run, const uint8_t *key,
                                       uint32_t key_bytes, uint8_t *buffer,
                                       struct cr_batch_record *out);
@@ -63,7 +63,7 @@ struct cr_run_cursor {
     struct cr_batch_record row; /* after cr_run_next has returned CR_OK */
 };
 CR_MUST_CHECK enum cr_err cr_run_next(struct cr_run_cursor *cursor); /* CR_ERR_NOT_FOUND: the end */
-/* Moves forward to the first row whose key is not less. Not together with cr_run_next. */
+/* Moves forward to the first row whose key is >= `key`. Do not mix with cr_run_next. */
 CR_MUST_CHECK enum cr_err cr_run_seek(struct cr_run_cursor *cursor, const uint8_t *key,
                                       uint32_t key_bytes);
 

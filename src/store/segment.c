@@ -43,7 +43,7 @@ int cr_segment_create(const struct cr_files *io, int folder, uint32_t index, uin
     cr_files_close(io, fd);
     char name[CR_SEGMENT_NAME_BYTES];
     cr_segment_name(index, name);
-    (void)cr_files_remove(io, folder, name); /* if it stays, the next attempt takes it */
+    (void)cr_files_remove(io, folder, name); /* if it stays, the next attempt reuses it */
     errno = error;
     return -1;
 }

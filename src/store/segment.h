@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* segment.h: segment files: names, creation, the scan that recovery is made of, and a small cache
- * of open files for readers. Internal to store/. */
+/* segment.h: segment files: names, creation, the recovery scan, and a small cache of open files for
+ * readers. Internal to store/. */
 #ifndef CR_STORE_SEGMENT_H
 #define CR_STORE_SEGMENT_H
 
@@ -17,16 +17,16 @@ enum {
 void cr_segment_name(uint32_t index, char name[CR_SEGMENT_NAME_BYTES]);
 /* False when `name` is not the name of a segment. */
 bool cr_segment_parse_name(const char *name, uint32_t *index);
-/* -1 and errno. */
+/* Returns a descriptor, or -1 and errno. */
 int cr_segment_open(const struct cr_files *io, int folder, uint32_t index, int flags);
-/* Makes an empty segment of `bytes` bytes, its name and size durable. An empty one that is left
- * over is taken. -1 and errno; then the file is gone again. */
+/* Makes an empty segment of `bytes` bytes, its name and size durable. Reuses a leftover empty
+ * segment. On failure, removes the file and returns -1 and errno. */
 int cr_segment_create(const struct cr_files *io, int folder, uint32_t index, uint32_t bytes);
 
-/* What lies in the image of a segment behind its header. */
+/* The result of scanning the records of a segment. */
 struct cr_segment_scan {
     uint32_t end;           /* offset behind the last valid record */
-    uint64_t sequence_next; /* number of the record that is not there */
+    uint64_t sequence_next; /* sequence number after the last valid record */
     bool is_clean;          /* nothing but zeros from `end` on */
 };
 /* Finds the longest run of valid records that starts with number `sequence`. */

@@ -9,11 +9,12 @@
 
 enum {
     DAY_MS = 24 * 60 * 60 * 1000,
-    /* Fewer transactions cannot have written all entries, and are not worth saving the index. */
+    /* Fewer than entries / ENTRIES_PER_TX transactions cannot have rewritten all entries, so they
+     * do not justify saving the index. */
     ENTRIES_PER_TX = CR_OPS_MAX,
 };
 
-/* ---- which ones there are ---- */
+/* ---- the list of snapshots ---- */
 
 void cr_snapshots_schedule(struct cr_state_db *db, uint64_t genesis_ms, uint64_t period_ms)
 {
@@ -51,7 +52,7 @@ bool cr_snapshot_make(const struct cr_state_db *db, uint64_t commit, struct cr_s
     }
     const struct cr_saves all = cr_saves_list(db, CR_STATE_SNAPSHOT);
     (void)!cr_saves_delete(db, &all, CR_SNAPSHOTS, all.count,
-                           &failure); /* else the next one does */
+                           &failure); /* the next snapshot retries */
     return true;
 }
 

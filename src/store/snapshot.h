@@ -16,7 +16,7 @@ void cr_snapshots_schedule(struct cr_state_db *db, uint64_t genesis_ms, uint64_t
 /* Completes a save whose thread is done. Executions do that too, but an idle node has none. For the
  * writer's thread. */
 void cr_snapshots_poll(struct cr_state_db *db);
-/* Their heads, the newest first; returns how many. From any thread. */
+/* Lists the snapshots' heads, the newest first; returns how many. From any thread. */
 uint32_t cr_snapshots_list(struct cr_state_db *db, struct cr_ledger_head out[CR_SNAPSHOTS]);
 /* Writes the subtrees of the first `paths`, while `out` has room for another one. False: there is
  * no snapshot of this commit, it is damaged, or a path is wrong. One thread at a time. */
@@ -31,9 +31,9 @@ struct cr_hash cr_import_digest(struct cr_state_db *db, const struct cr_subtree_
 /* Replaces all entries below this path. The digests follow with cr_import_flush. */
 void cr_import_subtree(struct cr_state_db *db, const struct cr_subtree_path *path,
                        const struct cr_subtree *subtree);
-/* Errors: as of cr_state_db_end. */
+/* Errors as for cr_state_db_end. */
 CR_MUST_CHECK enum cr_err cr_import_flush(struct cr_state_db *db, struct cr_store_failure *failure);
-/* The state has the root of `head`. Waits until it is durable, as a snapshot. */
+/* The state must have the root of `head`. Waits until it is durable, as a snapshot. */
 CR_MUST_CHECK enum cr_err cr_import_end(struct cr_state_db *db, const struct cr_ledger_head *head,
                                         struct cr_store_failure *failure);
 

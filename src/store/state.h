@@ -4,9 +4,9 @@
  *
  * One writer (the executor): begin, execute commits, end, all on one thread. Readers (the API) take
  * short snapshots of the last completed execution. Neither side blocks the other.
- * Everything that is read is checked. If anything is damaged, the whole state is condemned: every
- * begin returns CR_ERR_CORRUPT, and the next open goes back to a snapshot (snapshot.h) or to
- * nothing.
+ * Everything that is read is checked. If anything is damaged, the whole state is condemned (marked
+ * as untrusted): every begin returns CR_ERR_CORRUPT, and the next open goes back to a snapshot
+ * (snapshot.h) or to nothing.
  *
  * Durability: the end of an execution is written, not synced. A killed process loses nothing. After
  * a power loss the state may be behind the log, or ahead of it (cr_state_db_go_back). */
@@ -58,7 +58,7 @@ CR_MUST_CHECK enum cr_err cr_state_db_open(const char *path, const struct cr_has
 CR_MUST_CHECK enum cr_err cr_state_db_go_back(struct cr_state_db *db, uint64_t commit,
                                               struct cr_ledger_head *head,
                                               struct cr_store_failure *failure);
-/* Saves and closes it; all readers must be closed. NULL is allowed. */
+/* Saves and closes the state; all readers must be closed. NULL is allowed. */
 void cr_state_db_close(struct cr_state_db *db);
 /* Marks the state as untrusted: the next open does not use it. From any thread. */
 void cr_state_db_condemn(struct cr_state_db *db);
@@ -109,7 +109,7 @@ void cr_state_reader_close(struct cr_state_reader *reader);
 /* begin takes a snapshot, end releases it. Be quick: until then, no replaced memory or file is
  * freed. CR_ERR_FULL: more than 127 at a time. */
 CR_MUST_CHECK enum cr_err cr_state_reader_begin(struct cr_state_reader *reader);
-/* On an error, something could not be read since begin. Then it looked absent, so nothing that was
+/* An error means that a read since begin has failed. Its data looked absent, so nothing that was
  * read may be used: CR_ERR_CORRUPT (condemned), CR_ERR_FULL (out of memory). */
 CR_MUST_CHECK enum cr_err cr_state_reader_end(struct cr_state_reader *reader);
 /* A state backend for the snapshot with get, scan, bucket_get and top; the others are NULL. Values

@@ -133,7 +133,8 @@ static enum cr_err convert_table(struct conversion *c, MDB_txn *txn, enum table 
 
 static enum cr_err convert_all(struct conversion *c, MDB_txn *txn)
 {
-    /* First the head: each execution ends with it. Bucket digests last: entries drop them. */
+    /* Convert the head first, because each execution ends by writing it. Convert bucket digests
+     * last, because writing an entry invalidates them. */
     static const enum table order[TABLES] = {META, STATE, EXPIRY, COMMITS, TXS, VERTICES, BUCKETS};
     enum cr_err err = cr_state_db_begin(c->db, c->failure);
     for (uint32_t i = 0; err == CR_OK && i < TABLES; i++)
@@ -143,7 +144,7 @@ static enum cr_err convert_all(struct conversion *c, MDB_txn *txn)
     return err;
 }
 
-/* ---- may it be read? ---- */
+/* ---- whether the old state can be trusted ---- */
 
 /* The file "mark" records a clean stop, and the size at that time. */
 static bool was_closed(const struct cr_state_db *db)

@@ -162,7 +162,7 @@ static void expect_recovery(bool reads_first)
         assert_true(starts < STARTS_MAX);
 }
 
-/* A byte of an entry, which is read, or moved by compaction. */
+/* Damages a byte of an entry that is then read, or moved by compaction. */
 static void damaged_entries(void **state)
 {
     (void)state;
@@ -176,7 +176,7 @@ static void damaged_entries(void **state)
     }
 }
 
-/* A byte anywhere. */
+/* Damages a byte anywhere in the files. */
 static void damaged_files(void **state)
 {
     (void)state;

@@ -8,7 +8,7 @@
 
 #include "store/state_internal.h"
 
-/* Unused memory costs only address space. If the system refuses, half of it is tried. */
+/* Unused memory costs only address space. If the system refuses, half the size is tried. */
 #define TREE_BYTES_MAX (UINT64_C(1) << 38)
 #define TREE_BYTES_MIN (UINT64_C(1) << 28)
 /* Beyond this it has huge pages: a put touches ten nodes at random places. */
@@ -141,7 +141,8 @@ static enum cr_err drop_damaged_rows(struct cr_state_db *db, uint64_t commit,
     return cr_files_empty_folder(db->options.io, db->folder, "history", NULL, failure);
 }
 
-/* CR_ERR_CORRUPT: this snapshot is damaged, too. The mark stays until all of it was read. */
+/* CR_ERR_CORRUPT: this snapshot is damaged, too. The state stays condemned until the whole snapshot
+ * was read. */
 static enum cr_err open_snapshot(struct cr_state_db *db, uint64_t commit,
                                  struct cr_store_failure *failure)
 {
@@ -261,7 +262,7 @@ void cr_state_db_close(struct cr_state_db *db)
     if (db == NULL) return;
     CR_ASSERT(db->readers == 0);
     if (db->executing) cr_state_db_cancel(db);
-    /* Without a save the next start reads more. */
+    /* A failed save only makes the next start replay more. */
     if (db->files != NULL && !db->importing &&
         !atomic_load_explicit(&db->condemned, memory_order_relaxed)) {
         cr_rows_end_merges(db->rows);

@@ -101,7 +101,7 @@ enum cr_err cr_import_end(struct cr_state_db *db, const struct cr_ledger_head *h
     return err;
 }
 
-/* ---- an own snapshot ---- */
+/* ---- this node's own snapshots ---- */
 
 static void put_missing_result(void *context, const struct cr_hash *key,
                                const struct cr_state_value *entry)

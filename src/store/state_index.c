@@ -147,7 +147,7 @@ static void delete_old_saves(const struct cr_state_db *db)
 {
     const struct cr_saves saves = cr_saves_list(db, CR_STATE_SAVE);
     struct cr_store_failure failure;
-    (void)!cr_saves_delete(db, &saves, KEPT, saves.count, &failure); /* else the next save does */
+    (void)!cr_saves_delete(db, &saves, KEPT, saves.count, &failure); /* the next save retries */
 }
 
 enum cr_err cr_state_index_write(struct cr_state_db *db, const struct cr_state_capture *capture,
@@ -299,7 +299,7 @@ static enum cr_err load_save(struct cr_state_db *db, uint64_t commit, struct cr_
     if (good) {
         cr_tree_load_end(db->tree, end.records_at, end.root, end.entries);
         const bool applied = apply_saved(db, rest, file_bytes - end.records_at - END_BYTES);
-        err = applied ? CR_OK : CR_ERR_FULL; /* it has the right hash */
+        err = applied ? CR_OK : CR_ERR_FULL; /* the hash matched, so only allocation can fail */
         atomic_store_explicit(&db->index_bytes, file_bytes, memory_order_relaxed);
         *point = end.point;
     } else {
@@ -387,8 +387,8 @@ static bool describe_records(const uint8_t *bytes, size_t count, struct cr_snaps
     return record.kind == CR_BATCH_HEAD && cr_row_decode_head(&head, &out->head);
 }
 
-/* The hash of the file is not checked, which would triple the time of a start. Whoever uses the
- * snapshot checks it. */
+/* The hash of the file is not checked, which would triple the time of a start. The snapshot is
+ * checked when it is used. */
 bool cr_state_index_describe(const struct cr_state_db *db, uint64_t commit, struct cr_snapshot *out)
 {
     const struct cr_files *io = db->options.io;

@@ -41,7 +41,7 @@ struct cr_row_key cr_row_key_hash(enum cr_row_table table, const struct cr_hash 
 enum cr_row_weight cr_row_weigh(const struct cr_batch_record *row);
 cr_age_of_row cr_row_age;
 
-/* CR_HEAD_ROW_BYTES; after a commit of protocol 2 more. */
+/* Returns the length: CR_HEAD_ROW_BYTES, or more after a commit of protocol 2. */
 uint32_t cr_row_encode_head(const struct cr_ledger_head *head,
                             uint8_t bytes[CR_HEAD_ROW_BYTES_MAX]);
 void cr_row_encode_commit(const struct cr_commit_row *row, uint8_t bytes[CR_COMMIT_ROW_BYTES]);
@@ -55,12 +55,12 @@ bool cr_row_decode_commit(const struct cr_state_value *value, struct cr_commit_r
 bool cr_row_decode_tx(const struct cr_state_value *value, struct cr_tx_row *out);
 bool cr_row_decode_vertex(const struct cr_state_value *value, uint64_t *commit,
                           struct cr_log_position *out);
-/* As version 0.1 has it. */
+/* The format of version 0.1. */
 bool cr_row_decode_position(const struct cr_state_value *value, struct cr_log_position *out);
 
 /* ---- bucket digests of protocol 1 ---- */
 
-/* A digest is valid from execution `since` on, which has put it, until an entry of the bucket
+/* A digest is valid from the execution that stored it (`since`) until an entry of the bucket
  * changes. */
 struct cr_state_buckets {
     pthread_mutex_t lock;
@@ -83,12 +83,12 @@ static inline struct cr_hash cr_state_bucket_first(uint32_t bucket)
 
 enum { CR_STATE_FILES_MAX = 1 << 16 };
 
-/* By file number modulo the size. */
+/* The arrays are indexed by file number modulo CR_STATE_FILES_MAX. */
 struct cr_state_space {
     uint64_t live_total, live[CR_STATE_FILES_MAX]; /* bytes of the newest versions of entries */
     uint64_t changed[CR_STATE_FILES_MAX];          /* last execution to change it */
     bool skipped[CR_STATE_FILES_MAX];              /* compaction has been through it */
-    /* Of the execution under way. */
+    /* Changes made by the current execution. */
     int64_t delta[CR_STATE_FILES_MAX];
     bool touched[CR_STATE_FILES_MAX];
     uint32_t touched_slots[CR_STATE_FILES_MAX], touched_count;
@@ -101,7 +101,7 @@ struct cr_state_space {
 /* An entry as it was read. */
 struct cr_state_entry {
     uint64_t place;  /* 0: none was read */
-    bool is_checked; /* its digest is that in the tree */
+    bool is_checked; /* its digest matches the tree */
     struct cr_hash key;
     struct cr_state_value value; /* in `buffer` */
     uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX];
@@ -115,7 +115,7 @@ struct cr_state_scan {
     const struct cr_state_db *db;
     cr_state_each *each;
     void *each_context;
-    enum cr_err err; /* the first one */
+    enum cr_err err; /* the first error */
     uint32_t count;
     struct cr_tree_change replayed[CR_STATE_SCANNED];
     struct cr_hash wanted[CR_STATE_SCANNED];
@@ -129,7 +129,7 @@ struct cr_state_options {
     uint32_t file_bytes;  /* of the files with entries */
     uint32_t rows_bytes;  /* in memory */
     uint64_t saved_bytes; /* written between two saves */
-    uint32_t files_max;   /* from the oldest to the newest number; 0: the default */
+    uint32_t files_max;   /* limit on the span of file numbers; 0: the default */
 };
 
 struct cr_state_saved {
@@ -151,10 +151,11 @@ struct cr_snapshots {
     /* The writer changes these under `publishing`. */
     uint32_t count;
     struct cr_snapshot items[CR_SNAPSHOTS]; /* the newest first */
-    _Atomic uint64_t reading;               /* the commit of the one that a peer reads; 0: none */
+    _Atomic uint64_t reading;               /* commit of the snapshot that a peer reads; 0: none */
 };
 
-/* The commit in the batches of an import. No start applies them: only a save makes them count. */
+/* The commit number in the batches of an import. Replay never applies them: they take effect only
+ * through a save. */
 #define CR_STATE_IMPORTED UINT64_MAX
 
 struct cr_state_db {
@@ -172,13 +173,13 @@ struct cr_state_db {
     _Atomic bool condemned; /* relaxed: it orders no other data */
     _Atomic uint32_t readers;
 
-    pthread_mutex_t publishing; /* of the three below, and of the tree */
+    pthread_mutex_t publishing; /* protects the next three members and the tree */
     struct cr_ledger_head head;
     bool has_head; /* something was executed: the genesis at least */
     uint64_t executions;
     struct cr_snapshots snapshots;
 
-    /* The writer's. */
+    /* Owned by the writer. */
     bool executing, importing;
     bool rows_dropped; /* a snapshot is being loaded without the rows of its past */
     struct cr_state keeper;
@@ -190,9 +191,9 @@ struct cr_state_db {
     struct cr_state_scan scan;
     struct cr_state_space space;
     struct cr_state_saved saved[2]; /* the newest first */
-    uint64_t unsaved_bytes;         /* written since the newest one */
+    uint64_t unsaved_bytes;         /* written since the newest save */
     struct cr_state_saver *saver;   /* NULL: no save is under way */
-    _Atomic uint64_t index_bytes;   /* of the newest save; relaxed: a figure */
+    _Atomic uint64_t index_bytes;   /* of the newest save; relaxed: a statistic */
 };
 
 CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesis_id,
@@ -201,16 +202,16 @@ CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct c
                                                 struct cr_ledger_head *head, bool *rebuilt,
                                                 struct cr_store_failure *failure);
 
-#define CR_STATE_CONDEMNED "condemned" /* this file in the folder is the mark */
+#define CR_STATE_CONDEMNED "condemned" /* this file marks the state as untrusted */
 
 void cr_state_writer_init(struct cr_state_db *db);
 
-/* Reads an entry, unless `entry` has it already, and compares it with `digest` from the tree.
- * Zeros: not known. */
+/* Reads an entry, unless `entry` has it already, and compares it with `digest` from the tree. A
+ * digest of zeros is unknown. */
 CR_MUST_CHECK enum cr_err cr_state_read(const struct cr_state_db *db, uint64_t place,
                                         const struct cr_hash *digest, struct cr_state_entry *entry);
 
-/* The same into db->read, for the writer: also an entry of the execution under way. */
+/* Like cr_state_read, for the writer: reads into db->read and also sees the current execution. */
 CR_MUST_CHECK enum cr_err cr_state_read_newest(struct cr_state_db *db, uint64_t place,
                                                const struct cr_hash *digest);
 
@@ -240,7 +241,8 @@ void cr_state_put_row(struct cr_state_db *db, const struct cr_row_key *key, cons
 /* ---- state_convert.c: files of version 0.1 ---- */
 
 bool cr_state_has_old(const struct cr_state_db *db);
-/* Moves them to an empty state and deletes them. CR_ERR_CORRUPT: they are not trusted. */
+/* Imports the old files into an empty state and deletes them. CR_ERR_CORRUPT: they are not
+ * trusted. */
 CR_MUST_CHECK enum cr_err cr_state_convert(struct cr_state_db *db,
                                            struct cr_store_failure *failure);
 
@@ -262,7 +264,7 @@ CR_MUST_CHECK enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest,
 CR_MUST_CHECK bool cr_state_index_describe(const struct cr_state_db *db, uint64_t commit,
                                            struct cr_snapshot *out);
 
-/* ---- state_names.c: saved indexes in the folder. A snapshot is a second name of one ---- */
+/* ---- state_names.c: saved indexes in the folder; a snapshot is a hard link to one ---- */
 
 #define CR_STATE_SAVE     ".tree"
 #define CR_STATE_SNAPSHOT ".snapshot"
@@ -278,17 +280,17 @@ struct cr_saves {
     uint32_t count;
 };
 struct cr_saves cr_saves_list(const struct cr_state_db *db, const char *kind);
-/* Deletes the saves from place `first` up to before `end`, durably. */
+/* Durably deletes the saves at positions [first, end). */
 CR_MUST_CHECK enum cr_err cr_saves_delete(const struct cr_state_db *db,
                                           const struct cr_saves *saves, uint32_t first,
                                           uint32_t end, struct cr_store_failure *failure);
-/* Gives a saved index the other name too, durably. False: errno says why. */
+/* Durably hard-links a saved index under the suffix `to`. False: errno says why. */
 CR_MUST_CHECK bool cr_save_link(const struct cr_state_db *db, uint64_t commit, const char *from,
                                 const char *to);
 
 /* ---- snapshot.c ---- */
 
-/* After cr_state_load. Deletes those that are damaged, or newer than the state. */
+/* After cr_state_load. Deletes snapshots that are damaged, or newer than the state. */
 CR_MUST_CHECK enum cr_err cr_snapshots_load(struct cr_state_db *db,
                                             struct cr_store_failure *failure);
 bool cr_snapshot_is_due(const struct cr_state_db *db);

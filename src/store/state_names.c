@@ -30,7 +30,8 @@ static bool add_save(void *argument, const char *name)
 struct cr_saves cr_saves_list(const struct cr_state_db *db, const char *kind)
 {
     struct cr_saves saves = {.kind = kind};
-    (void)cr_files_list(db->options.io, db->folder, add_save, &saves); /* as if there were none */
+    /* A failure looks like no saves. */
+    (void)cr_files_list(db->options.io, db->folder, add_save, &saves);
     return saves;
 }
 

@@ -8,7 +8,7 @@
 struct cr_state_reader {
     struct cr_state_db *db; /* borrowed */
     bool is_active;
-    enum cr_err err; /* the first one since begin */
+    enum cr_err err; /* the first error since begin */
     struct cr_state keeper;
     struct cr_tree_view view;
     struct cr_ledger_head head;
@@ -56,7 +56,7 @@ static void fail(struct cr_state_reader *reader, enum cr_err err)
     if (err != CR_ERR_FULL) cr_state_db_condemn(reader->db);
 }
 
-/* Reads an entry to compare its key. `read` keeps it: mostly it is the wanted one. */
+/* Reads an entry to compare its key. `read` caches it, since it is usually the one wanted. */
 static struct cr_tree_entry read_for_tree(void *context, uint64_t place,
                                           const struct cr_hash *digest)
 {

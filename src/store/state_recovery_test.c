@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Starts after damage, with foreign files, and after the log has lost its end. */
+/* Tests start-up after damage, with foreign files, and after the log has lost its end. */
 #include "store/disk_testing.h"
 
 #include "store/state_internal.h"
@@ -124,8 +124,8 @@ static void make_state(const char *path)
 
 /* ---- the log has lost its end ---- */
 
-/* Goal: the state goes back to any commit, and on from there, also after another start. Method: the
- * executions that follow write other values. */
+/* Goal: the state goes back to any commit, and continues from there, also after a restart. Method:
+ * the executions that follow write other values. */
 static void goes_back(void **state)
 {
     (void)state;
@@ -137,7 +137,7 @@ static void goes_back(void **state)
         struct cr_state_db *db = open_db(path);
         assert_true(head.index == COMMITS && !rebuilt);
         assert_int_equal(cr_state_db_go_back(db, target, &head, &failure), CR_OK);
-        /* Below the older save there is nothing to begin with. */
+        /* A target before the older save leaves an empty state. */
         assert_true(head.index == target || (head.index == 0 && target < 24));
         kept += head.index > 0;
         const uint64_t split = head.index;

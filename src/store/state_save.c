@@ -19,7 +19,8 @@ static void *work(void *context)
     struct cr_state_saver *saver = context;
     struct cr_state_db *db = saver->db;
     const struct cr_state_capture *capture = &saver->capture;
-    /* First what the index refers to. Rows before it are not read again by a start. */
+    /* First make everything that the index refers to durable: start-up does not replay rows from
+     * before the save. */
     enum cr_err err = cr_rows_flush(db->rows, &saver->failure);
     if (err == CR_OK)
         err = cr_batch_files_sync(db->files, capture->first_unsynced, &capture->point,
@@ -78,7 +79,7 @@ static enum cr_err end_save(struct cr_state_db *db, struct cr_store_failure *fai
     if (saver->is_snapshot) cr_snapshots_add(db, &saver->snapshot);
     const enum cr_err err = saver->failure.err;
     if (err == CR_OK) {
-        /* A save of the same commit was replaced. */
+        /* A save of the same commit replaces the newest save and keeps the older one. */
         if (db->saved[0].commit != saver->capture.head.index) db->saved[1] = db->saved[0];
         db->saved[0] = (struct cr_state_saved){.execution = saver->capture.execution,
                                                .commit = saver->capture.head.index,

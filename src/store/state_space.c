@@ -53,8 +53,8 @@ void cr_state_space_end(struct cr_state_db *db, bool keep)
 
 /* ---- compaction ---- */
 
-/* `dead_too`: also of files without live entries. They only wait for their deletion, so compaction
- * does not help with them. */
+/* `dead_too`: also counts files without live entries. They only wait for their deletion, so
+ * compaction does not help with them. */
 static uint64_t bytes_of_files(const struct cr_state_db *db, bool dead_too)
 {
     const struct cr_batch_point end = cr_batch_files_point(db->files);
@@ -204,7 +204,7 @@ enum cr_err cr_state_compact(struct cr_state_db *db)
 static bool is_in_snapshot(const struct cr_snapshots *snapshots, uint32_t slot)
 {
     const uint64_t reading = atomic_load(&snapshots->reading);
-    bool reads_older = reading != 0; /* one that was replaced a moment ago */
+    bool reads_older = reading != 0; /* a peer may be reading a snapshot that was just replaced */
     for (uint32_t i = 0; i < snapshots->count; i++) {
         if (snapshots->items[i].needs[slot / 8] >> slot % 8 & 1) return true;
         if (snapshots->items[i].head.index == reading) reads_older = false;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Starts after kills, and with files that the disk cannot read: each one recovers, and no files
- * pile up. */
+/* Tests start-up after kills, and with files that the disk cannot read: the state always recovers,
+ * and no files pile up. */
 #include "store/disk_testing.h"
 
 #include "store/state_internal.h"
@@ -130,7 +130,7 @@ static void killed_before_each_save(void **state)
         struct cr_state_db *db = open_db();
         assert_true(!rebuilt && head.index == 6 * (start - 1)); /* half of a save each */
         execute_up_to(db, 6 * start - 1);
-        cr_state_save_cancel(db); /* waits for one that is under way */
+        cr_state_save_cancel(db); /* waits for a running save */
         assert_int_equal(execute(db, 6 * start), CR_OK);
         assert_true(is_whole(db, 6 * start));
         kill_db(db);

@@ -192,7 +192,8 @@ static void put_result(struct cr_state_db *db, const struct cr_hash *id, uint64_
     end(db, commit_index);
 }
 
-/* Goal: the row of an execution stays, that of a refusal gives way, a duplicate leaves no row. */
+/* Goal: an executed transaction's row is final, a refusal's row can be replaced, and a duplicate
+ * leaves no row. */
 static void transaction_rows(void **state)
 {
     (void)state;
@@ -321,8 +322,8 @@ static void expect_same_top(const struct cr_state *a, const struct cr_state *b)
     assert_memory_equal(&top_a, &top_b, sizeof top_a);
 }
 
-/* Goal: it behaves like the state in memory. Method: the same random calls to both, over many
- * executions and some restarts. */
+/* Goal: the state on disk behaves like the state in memory. Method: the same random calls to both,
+ * over many executions and some restarts. */
 static void same_as_in_memory(void **state)
 {
     (void)state;
@@ -487,7 +488,7 @@ static void expect_bytes(struct cr_state_db *db, const char *path)
 }
 
 /* Goal: old versions do not fill the disk. Method: the same entries are written again and again, a
- * hundred times as much as they have, and others only once; saves, restarts and readers come in
+ * hundred times their size in all, and others only once; saves, restarts and readers come in
  * between. */
 static void old_versions_make_room(void **state)
 {
@@ -510,7 +511,7 @@ static void old_versions_make_room(void **state)
             versions[key] = index;
         }
         end(db, index);
-        /* However slow the disk is. */
+        /* Save explicitly, so that the result does not depend on disk speed. */
         if (index % 20 == 0) assert_int_equal(cr_state_save(db, &failure), CR_OK);
         if (index % 20 == 0 && index > 20) expect_bytes(db, path.text); /* with two saves */
         const uint32_t files = count_files(path.text, ".dat");

@@ -28,7 +28,7 @@ enum cr_err cr_state_read_newest(struct cr_state_db *db, uint64_t place,
     const struct cr_batch_record record = cr_batch_files_added(db->files, place);
     memcpy(read->key.bytes, record.key, sizeof read->key.bytes);
     read->value = (struct cr_state_value){.bytes = record.value, .count = record.value_bytes};
-    read->place = 0; /* its bytes do not stay there */
+    read->place = 0; /* do not cache it: the bytes of an unwritten record are temporary */
     return CR_OK;
 }
 
@@ -362,7 +362,7 @@ void cr_state_db_put_root(struct cr_state_db *db, uint64_t index, const struct c
 void cr_state_db_put_tx(struct cr_state_db *db, const struct cr_ledger_tx_result *result)
 {
     uint8_t bytes[CR_TX_ROW_BYTES_MAX];
-    if (result->result == CR_RESULT_DUPLICATE) return; /* there is a row of the execution */
+    if (result->result == CR_RESULT_DUPLICATE) return; /* its execution already has a row */
     const struct cr_row_key key = cr_row_key_hash(CR_ROWS_TXS, &result->tx->id);
     cr_state_put_row(db, &key, bytes, cr_row_encode_tx(result, bytes));
 }
@@ -392,7 +392,7 @@ enum cr_err cr_state_db_begin(struct cr_state_db *db, struct cr_store_failure *f
                              db->path);
     }
     const enum cr_err err = cr_rows_failure(db->rows, failure);
-    if (err == CR_ERR_CORRUPT) cr_state_db_condemn(db); /* the next start would find it again */
+    if (err == CR_ERR_CORRUPT) cr_state_db_condemn(db); /* or the next start would hit it again */
     if (err != CR_OK) return err;
     db->failed = (struct cr_store_failure){.err = CR_OK};
     db->executing = true;
@@ -419,7 +419,8 @@ void cr_state_db_cancel(struct cr_state_db *db)
 
 static void publish(struct cr_state_db *db, const struct cr_ledger_head *head)
 {
-    /* First the rows: a reader that sees the new head needs them. Others ignore them. */
+    /* First the rows: a reader that sees the new head needs them. Readers of older states ignore
+     * them. */
     for (uint32_t i = 0; i < db->new_rows_count; i++)
         if (!cr_rows_put(db->rows, &db->new_rows[i])) cr_state_db_condemn(db);
     pthread_mutex_lock(&db->publishing);
@@ -458,7 +459,7 @@ enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head 
     const uint64_t bytes_added = cr_batch_files_added_bytes(db->files);
     const uint64_t commit = db->importing ? CR_STATE_IMPORTED : head->index;
     if (db->failed.err == CR_OK)
-        (void)!cr_batch_files_write(db->files, commit, &db->failed); /* it is in `failed` */
+        (void)!cr_batch_files_write(db->files, commit, &db->failed); /* the error is in `failed` */
     if (db->failed.err == CR_OK) {
         publish(db, head);
         db->unsaved_bytes += bytes_added;

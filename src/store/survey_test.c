@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: a survey sees what is there, changes nothing, and goes on behind damage. */
+/* Goal: a survey sees what is there, changes nothing, and continues past damage. */
 #include "store/survey.h"
 
 #include "store/testing.h"
@@ -60,7 +60,7 @@ static void a_survey_goes_on_behind_damage(void **state)
     assert_int_equal(look(path.text, &genesis), CR_OK);
     assert_int_equal(seen.damaged, 1);
     assert_int_equal(seen.segments, segments);
-    assert_in_range(seen.records, 25, 35); /* ten of the first segment are behind the damage */
+    assert_in_range(seen.records, 25, 35); /* ten records of the first segment follow the damage */
     assert_int_equal(look(path.text, &genesis), CR_OK);
 
     assert_int_equal(unlink(first.text), 0); /* as pruning does */

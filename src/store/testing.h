@@ -39,7 +39,7 @@ static inline struct test_path path_in(const char *folder, const char *name)
     return path;
 }
 
-/* Every copy of these bytes in a file becomes another. */
+/* Corrupts every occurrence of these bytes in a file. */
 static inline void change_bytes(const char *path, const uint8_t *bytes, size_t count)
 {
     static uint8_t page[4096];

@@ -32,7 +32,7 @@ struct cr_state_sync_config {
 
 struct cr_state_sync_view {
     struct cr_ledger_head target; /* the chosen snapshot; index 0: none yet */
-    uint64_t offered_us; /* when the first offer came */
+    uint64_t offered_us;          /* when the first offer came */
     bool done;                    /* the own state has its root */
     uint64_t entries, bytes;      /* received and verified */
     uint64_t progress_us;         /* when the last of them came */

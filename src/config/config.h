@@ -40,6 +40,7 @@ struct cr_config {
     uint64_t keep_bytes;                   /* [storage] keep_bytes  = 64GiB */
     bool archive;                          /* [storage] archive     = false */
     uint32_t snapshot_seconds;             /* [storage] snapshot_seconds = 300 */
+    uint32_t scrub_days;                   /* [storage] scrub_days  = 7 */
     uint64_t recorder_bytes;               /* [recorder] bytes      = 64MiB; 0: off */
     uint64_t mempool_bytes;                /* [mempool] bytes       = 32MiB */
     uint32_t mempool_txs;                  /* [mempool] transactions = 16384 */

@@ -22,6 +22,7 @@
 #include "node/node.h"
 #include "node/pruner.h"
 #include "node/recorder.h"
+#include "node/scrubber.h"
 #include "node/signaller.h"
 #include "node/space.h"
 #include "node/vertex_signer.h"
@@ -123,6 +124,7 @@ struct cr_node {
     struct cr_disk *disk;
     struct cr_log_server *log_server;
     struct cr_pruner *pruner;
+    struct cr_scrubber *scrubber;
     struct cr_net *net;
     struct cr_net_peer *net_peers; /* borrowed by the net */
     struct cr_node_peer peers[CR_VALIDATORS_MAX];

@@ -19,6 +19,8 @@
 #include "node/node_internal.h"
 #include "os/clock.h"
 
+#define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
+
 enum {
     KEYS_CACHED_MAX = 2048,
     TXS_REMEMBERED_MAX = 64 * 1024, /* some seconds at full load; 3 MiB */
@@ -321,6 +323,7 @@ static int open_threads(struct cr_node *node)
                                             .db = node->db};
     node->verify = cr_verify_start(&config);
     node->signer = cr_signer_start(node->consensus_key, &node->genesis->id, node->wake_fd);
+    node->scrubber = cr_scrubber_start(node->log, node->db, node->config->scrub_days * DAY_US);
     node->disk = cr_disk_start(node->log, node->guard, node->wake_fd);
     const struct cr_snapshot_server state = {
         .genesis = node->genesis, .db = node->db, .epochs = node->epochs};
@@ -328,8 +331,8 @@ static int open_threads(struct cr_node *node)
     node->pruner = cr_pruner_start(node->log, node->db, node->epochs);
     if (node->history)
         node->history_builder = cr_history_builder_start(node->history, node->log, node->db);
-    if (node->verify && node->signer && node->disk && node->log_server && node->pruner &&
-        (node->history_builder || !node->history))
+    if (node->verify && node->signer && node->scrubber && node->disk && node->log_server &&
+        node->pruner && (node->history_builder || !node->history))
         return CR_EXIT_OK;
     return cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start the threads of the node");
 }
@@ -394,6 +397,7 @@ void cr_node_close(struct cr_node *node)
     while (node->executor && node->exit_code == CR_EXIT_OK && executed) {
         if (cr_executor_run(node->executor, &executed, &failure) != CR_OK) break;
     }
+    cr_scrubber_stop(node->scrubber);
     cr_disk_stop(node->disk);
     cr_log_server_stop(node->log_server);
     cr_pruner_stop(node->pruner);

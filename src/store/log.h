@@ -86,6 +86,10 @@ CR_MUST_CHECK enum cr_err cr_log_peek(struct cr_log *log, struct cr_log_position
                                       enum cr_log_kind *kind, uint8_t *buffer, size_t buffer_bytes,
                                       size_t *count);
 
+/* Reads and checks all records of a full segment. True for a pruned one and for the newest, which
+ * each start checks. `buffer` holds CR_LOG_RECORD_BYTES_MAX. */
+bool cr_log_segment_is_intact(struct cr_log *log, uint32_t segment, uint8_t *buffer);
+
 /* From any thread. The floor never decreases. */
 struct cr_log_floor cr_log_floor(struct cr_log *log);
 /* Raises the floor durably, and then deletes the segments below it. Their records are

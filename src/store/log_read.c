@@ -21,13 +21,12 @@ static enum cr_err read_header(struct cr_log *log, const struct cr_log_position 
     return CR_OK;
 }
 
-/* Does segment `at->segment` begin with record `at->sequence`? Then sets the offset. */
-static enum cr_err find_first(struct cr_log *log, struct cr_log_position *at)
+static enum cr_err read_first_sequence(struct cr_log *log, uint32_t segment, uint64_t *out)
 {
     uint8_t bytes[CR_SEGMENT_HEADER_BYTES];
     size_t got = 0;
     const enum cr_err err =
-        cr_segment_files_read(&log->files, at->segment, 0, bytes, sizeof bytes, &got);
+        cr_segment_files_read(&log->files, segment, 0, bytes, sizeof bytes, &got);
     if (err != CR_OK) return err;
     if (got < sizeof bytes) return CR_ERR_NOT_FOUND;
     struct cr_segment_header header;
@@ -37,7 +36,17 @@ static enum cr_err find_first(struct cr_log *log, struct cr_log_position *at)
     case CR_SEGMENT_BAD: return CR_ERR_CHECKSUM;
     case CR_SEGMENT_VALID: break;
     }
-    if (header.first_sequence != at->sequence) return CR_ERR_NOT_FOUND;
+    *out = header.first_sequence;
+    return CR_OK;
+}
+
+/* Does segment `at->segment` begin with record `at->sequence`? Then sets the offset. */
+static enum cr_err find_first(struct cr_log *log, struct cr_log_position *at)
+{
+    uint64_t first = 0;
+    const enum cr_err err = read_first_sequence(log, at->segment, &first);
+    if (err != CR_OK) return err;
+    if (first != at->sequence) return CR_ERR_NOT_FOUND;
     at->offset = CR_SEGMENT_HEADER_BYTES;
     return CR_OK;
 }
@@ -134,4 +143,21 @@ enum cr_err cr_log_peek(struct cr_log *log, struct cr_log_position *position,
     *count = header.bytes;
     *position = behind(&at, header.bytes);
     return CR_OK;
+}
+
+bool cr_log_segment_is_intact(struct cr_log *log, uint32_t segment, uint8_t *buffer)
+{
+    struct cr_log_position at = {.segment = segment};
+    uint64_t end = 0;
+    if (read_first_sequence(log, segment + 1, &end) != CR_OK) return true;
+    enum cr_err err = read_first_sequence(log, segment, &at.sequence);
+    while (err == CR_OK && at.sequence < end) {
+        enum cr_log_kind kind;
+        size_t count = 0;
+        err = read_at(log, end - 1, &at, &kind, buffer, CR_LOG_RECORD_BYTES_MAX, &count);
+        at = behind(&at, count);
+    }
+    if (err == CR_OK || segment < cr_log_floor(log).position.segment) return true;
+    (void)noted(log, CR_ERR_CHECKSUM);
+    return false;
 }

@@ -172,8 +172,8 @@ static void undecided_anchor_blocks(void **state)
     assert_int_equal(cr_decider_run(&scene.decider), 0);
 }
 
-/* Without an anchor in round 4 the one of round 5 decides. */
-static void skipped_anchor_round_is_passed_over(void **state)
+/* Leader d of round 4 is skipped, so another leader of that round decides d of round 1. */
+static void a_skipped_leader_is_no_anchor(void **state)
 {
     (void)state;
     play("r1: a b c d; r2: a(abcd) b(abc) c(abc) d; r3: a b c d; r4: a b c;"
@@ -371,7 +371,7 @@ int main(void)
         cmocka_unit_test(anchor_commits_what_is_certified),
         cmocka_unit_test(anchor_skips_what_is_not_certified),
         cmocka_unit_test(undecided_anchor_blocks),
-        cmocka_unit_test(skipped_anchor_round_is_passed_over),
+        cmocka_unit_test(a_skipped_leader_is_no_anchor),
         cmocka_unit_test(certified_copy_wins),
         cmocka_unit_test(split_copies_are_skipped_by_the_anchor),
         cmocka_unit_test(copies_are_counted_by_author),

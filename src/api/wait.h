@@ -43,7 +43,7 @@ void cr_waiters_free(struct cr_waiters *waiters);
 /* False: too many wait already. The entries' ids are set by the caller and stay in place until
  * cr_waiters_leave. */
 bool cr_waiters_join(struct cr_waiters *waiters, struct cr_waiter *waiter);
-/* An entry got its answer otherwise (rejected at once, or executed before). Nothing changes when
+/* Sets a result known at submission (rejected at once, or executed before). Nothing changes when
  * cr_waiters_final was faster, unless it has reported a late copy of an executed transaction. */
 void cr_waiters_settle(struct cr_waiters *waiters, struct cr_wait_entry *entry,
                        const struct cr_api_result *result);

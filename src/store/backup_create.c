@@ -444,7 +444,7 @@ static enum cr_err try_files(struct copy *copy, bool is_last)
     if (err == CR_ERR_NOT_FOUND || (err == CR_ERR_BUSY && is_last)) err = omit_state(copy, err);
     if (err != CR_OK) return err;
     err = copy_file(copy, "epochs", false);
-    if (err == CR_ERR_NOT_FOUND) err = CR_OK; /* the first epoch goes on */
+    if (err == CR_ERR_NOT_FOUND) err = CR_OK; /* still in the first epoch */
     return err == CR_OK ? copy_log(copy) : err;
 }
 

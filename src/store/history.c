@@ -427,7 +427,8 @@ uint64_t cr_history_complete_from(const struct cr_history_search *search)
     return search->complete_from;
 }
 
-/* The first row from `key` on, if it shares the first `shared` bytes and has such a value. */
+/* The first row from `key` on, if it shares the first `shared` bytes and its value has
+ * `value_bytes` bytes. */
 static enum cr_err seek(struct cr_history_search *search, const struct row_key *key,
                         uint32_t shared, uint32_t value_bytes, struct cr_batch_record *out)
 {

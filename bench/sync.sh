@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # bench/sync.sh [RUNS]: state sync between five real nodes with a million records of 128 bytes. Node 4 is creto-byz and
-# forges what it serves. Node 3 comes back with an empty disk (full), and after 10,000 records have changed (delta).
+# forges what it serves. Node 3 comes back with an empty disk (full), and after 10,000 entries have changed (delta).
 # One JSON line for each: fetch_ms from the first offer to the last verified entry, save_ms until the state is durable,
 # ready_ms from the start of the process until it signs.
 export CRETO_BIN_DIR=$(dirname "$0")/../build/bin E2E_API_PORT=7380 E2E_P2P_PORT=7540
@@ -40,7 +40,7 @@ for ((run = 0; run < ${1:-3}; run++)); do
     rm -r "$home/node3/data" "$home/node3/keys/guard"
     must 'an empty node comes back' measure full
     localnet kill 3
-    must '10,000 records are written without it' eval 'snapshot 4 && snapshot 4'
+    must '10,000 entries are written without it' eval 'snapshot 3 && snapshot 3'
     must 'it comes back' measure delta
 done
 check 'the liar was found' equal "$(last 3 forged-snapshot validator)" node4

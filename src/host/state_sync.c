@@ -84,10 +84,12 @@ static void compare(struct cr_state_sync *s, const struct cr_subtree_ref *theirs
     static const struct cr_subtree empty;
     const struct cr_hash ours = s->config.digest(s->config.context, &theirs->path);
     if (cr_hash_equal(&ours, &theirs->digest)) return;
+    struct cr_subtree_ref wanted = *theirs;
+    wanted.path.divide = !cr_hash_is_zero(&ours);
     if (cr_hash_is_zero(&theirs->digest))
         s->config.replace(s->config.context, &theirs->path, &empty);
     else
-        push(s, theirs);
+        push(s, &wanted);
 }
 
 /* The subtrees after the first `answered` are requested again. */

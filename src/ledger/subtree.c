@@ -19,20 +19,22 @@ bool cr_subtree_has(const struct cr_subtree_path *path, const struct cr_hash *ke
 
 void cr_subtree_path_write(struct cr_writer *writer, const struct cr_subtree_path *path)
 {
+    cr_write_le(writer, path->divide, 1);
     cr_write_le(writer, path->depth, 1);
     cr_write_bytes(writer, path->key.bytes, bytes_of(path));
 }
 
 bool cr_subtree_path_read(struct cr_reader *reader, struct cr_subtree_path *out)
 {
-    *out = (struct cr_subtree_path){.depth = (uint8_t)cr_read_le(reader, 1)};
+    const uint64_t divide = cr_read_le(reader, 1);
+    *out = (struct cr_subtree_path){.depth = (uint8_t)cr_read_le(reader, 1), .divide = divide == 1};
     const uint8_t *bytes = cr_read_bytes(reader, bytes_of(out));
-    if (reader->bad) return false;
+    if (reader->bad || divide > 1) return false;
     memcpy(out->key.bytes, bytes, bytes_of(out));
     return cr_subtree_has(out, &out->key); /* false if other bits are set */
 }
 
-static struct cr_subtree_path half_of(struct cr_subtree_path path, uint32_t right)
+struct cr_subtree_path cr_subtree_half(struct cr_subtree_path path, uint32_t right)
 {
     path.key.bytes[path.depth / 8] |= (uint8_t)(right << (7 - path.depth % 8));
     path.depth++;
@@ -105,7 +107,7 @@ static void add_parts(const struct cr_hash *digests, uint32_t i, struct cr_subtr
         return;
     }
     for (uint32_t right = 0; right < 2; right++)
-        add_parts(digests, 2 * i + right, half_of(path, right), out);
+        add_parts(digests, 2 * i + right, cr_subtree_half(path, right), out);
 }
 
 static bool read_parts(struct cr_reader *reader, const struct cr_subtree_ref *wanted,

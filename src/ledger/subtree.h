@@ -2,7 +2,7 @@
 /* subtree.h: parts of the state tree as they travel in a state sync (docs/wire.md), and their check
  * against a digest that the receiver already trusts.
  *
- *   path     depth u8 | the first `depth` bits of a key, filled up with zeros to whole bytes
+ *   path     divide u8 | depth u8 | `depth` bits of a key, filled up with zeros to whole bytes
  *   subtree  count u8 (0 to 16) | count x {key[32] | bytes u16 | entry}, ascending by key
  *            or 255 u8 | 8 x digest[32], of the subtrees three levels below
  *
@@ -18,7 +18,7 @@ enum {
     CR_SUBTREE_LEVELS = 3,
     CR_SUBTREE_PARTS = 1 << CR_SUBTREE_LEVELS,
     CR_SUBTREE_DIVIDED = 255,
-    CR_SUBTREE_PATH_BYTES_MAX = 1 + CR_HASH_BYTES,
+    CR_SUBTREE_PATH_BYTES_MAX = 2 + CR_HASH_BYTES,
     CR_SUBTREE_BYTES_MAX = 1 + CR_SUBTREE_ENTRIES_MAX * (CR_HASH_BYTES + 2 + CR_ENTRY_BYTES_MAX),
 };
 
@@ -26,8 +26,11 @@ enum {
 struct cr_subtree_path {
     struct cr_hash key; /* the other bits are 0 */
     uint8_t depth;
+    bool
+        divide; /* the receiver has entries there too, so digests may spare it most of the others */
 };
 
+struct cr_subtree_path cr_subtree_half(struct cr_subtree_path path, uint32_t right);
 bool cr_subtree_has(const struct cr_subtree_path *path, const struct cr_hash *key);
 void cr_subtree_path_write(struct cr_writer *writer, const struct cr_subtree_path *path);
 CR_MUST_CHECK bool cr_subtree_path_read(struct cr_reader *reader, struct cr_subtree_path *out);

@@ -101,7 +101,8 @@ static void subtrees_lead_to_every_entry(void **state)
     for (uint32_t seed = 0; seed < 200; seed++) {
         struct cr_prng prng = cr_prng_stream(seed, 1, 0);
         const uint32_t count = 2 + (uint32_t)cr_prng_below(&prng, KEYS_MAX - 1);
-        const struct cr_subtree_ref top = make_tree(&prng, count, seed % 31);
+        struct cr_subtree_ref top = make_tree(&prng, count, seed % 31);
+        top.path.divide = seed % 2 == 1;
         assert_int_equal(count_entries(&top, &prng), count);
     }
 }

@@ -186,6 +186,13 @@ static inline uint32_t cr_tree_left_half(const struct cr_tree_source *source,
 uint64_t cr_tree_take(struct cr_tree *tree, uint32_t count);
 void cr_tree_give(struct cr_tree *tree, uint64_t reference);
 
+/* ---- tree_proof.c ---- */
+
+/* cr_tree_digest inside of a group that lies at `depth`. */
+struct cr_hash cr_tree_group_digest(const struct cr_tree_source *source,
+                                    const struct cr_tree_leaf *leaves, uint32_t count,
+                                    uint32_t depth, const struct cr_hash *key, uint32_t bits);
+
 /* ---- tree_readers.c ---- */
 
 /* Frees a published node after its last reader has ended. It was made `age` versions ago. */

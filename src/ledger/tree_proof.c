@@ -25,6 +25,19 @@ static struct cr_hash digest_group(const struct cr_tree_source *source,
     return digest;
 }
 
+struct cr_hash cr_tree_group_digest(const struct cr_tree_source *source,
+                                    const struct cr_tree_leaf *leaves, uint32_t count,
+                                    uint32_t depth, const struct cr_hash *key, uint32_t bits)
+{
+    for (; depth < bits && count > 0; depth++) {
+        const uint32_t left = cr_tree_left_half(source, leaves, count, depth);
+        const bool right = cr_state_key_bit(key, depth) != 0;
+        if (right) leaves += left;
+        count = right ? count - left : left;
+    }
+    return digest_group(source, leaves, count, depth);
+}
+
 struct cr_hash cr_tree_digest(const struct cr_tree_view *view, const struct cr_hash *key,
                               uint32_t bits)
 {
@@ -37,15 +50,8 @@ struct cr_hash cr_tree_digest(const struct cr_tree_view *view, const struct cr_h
             return node->digests[(CR_TREE_FANOUT + child) >> (depth + CR_TREE_LEVELS - bits)];
         reference = node->children[child];
     }
-    const struct cr_tree_leaf *leaves = cr_tree_at(view->tree, reference);
-    uint32_t count = cr_tree_count(reference);
-    for (; depth < bits && count > 0; depth++) {
-        const uint32_t left = cr_tree_left_half(&view->source, leaves, count, depth);
-        const bool right = cr_state_key_bit(key, depth) != 0;
-        if (right) leaves += left;
-        count = right ? count - left : left;
-    }
-    return digest_group(&view->source, leaves, count, depth);
+    return cr_tree_group_digest(&view->source, cr_tree_at(view->tree, reference),
+                                cr_tree_count(reference), depth, key, bits);
 }
 
 /* Follows the key through a group; returns the entry where the path ends, NULL if there is none. */

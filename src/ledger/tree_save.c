@@ -58,13 +58,37 @@ static const void *read_node(const struct cr_tree_file *file, uint64_t reference
                       cr_tree_node_bytes(reference));
 }
 
-static bool write_group(const struct cr_tree_file *file, uint64_t reference, uint32_t depth,
-                        const struct cr_subtree_path *path, struct cr_writer *out)
+/* Whether the first `bits` bits of two keys can be equal, judged by their prefixes. */
+static bool may_share(uint64_t a, uint64_t b, uint32_t bits)
 {
-    const struct cr_tree_leaf *leaves = read_node(file, reference, depth);
+    return bits == 0 || (a ^ b) >> (64 - cr_min(bits, 64)) == 0;
+}
+
+/* False: it is not worth it, or the prefixes alone do not order these entries. */
+static bool divide_group(const struct cr_tree_file *file, const struct cr_tree_leaf *leaves,
+                         uint32_t count, const struct cr_subtree_path *path, struct cr_writer *out)
+{
+    if (count <= 2 || path->depth + CR_SUBTREE_LEVELS > 64) return false;
+    for (uint32_t i = 1; i < count; i++)
+        if (leaves[i - 1].prefix >= leaves[i].prefix) return false;
+    cr_write_le(out, CR_SUBTREE_DIVIDED, 1);
+    for (uint32_t part = 0; part < CR_SUBTREE_PARTS; part++) {
+        const struct cr_subtree_path below = cr_subtree_half(
+            cr_subtree_half(cr_subtree_half(*path, part >> 2), part >> 1 & 1), part & 1);
+        const struct cr_hash digest = cr_tree_group_digest(&file->source, leaves, count,
+                                                           path->depth, &below.key, below.depth);
+        cr_write_hash(out, &digest);
+    }
+    return true;
+}
+
+static bool write_entries(const struct cr_tree_file *file, const struct cr_tree_leaf *leaves,
+                          uint32_t leaves_count, const struct cr_subtree_path *path,
+                          struct cr_writer *out)
+{
     uint8_t *count = out->bytes + out->position;
     cr_write_le(out, 0, 1);
-    for (uint32_t i = 0; leaves && i < cr_tree_count(reference); i++) {
+    for (uint32_t i = 0; i < leaves_count; i++) {
         const struct cr_tree_entry entry = cr_tree_read(&file->source, &leaves[i]);
         if (!entry.key || entry.value.count > CR_ENTRY_BYTES_MAX) return false;
         if (!cr_subtree_has(path, entry.key)) continue;
@@ -74,6 +98,19 @@ static bool write_group(const struct cr_tree_file *file, uint64_t reference, uin
         ++*count;
     }
     return *count > 0;
+}
+
+static bool write_group(const struct cr_tree_file *file, uint64_t reference, uint32_t depth,
+                        const struct cr_subtree_path *path, struct cr_writer *out)
+{
+    const struct cr_tree_leaf *group = read_node(file, reference, depth);
+    struct cr_tree_leaf leaves[CR_TREE_GROUP_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; group && i < cr_tree_count(reference); i++)
+        if (may_share(group[i].prefix, cr_tree_prefix(&path->key), path->depth))
+            leaves[count++] = group[i];
+    return (path->divide && divide_group(file, leaves, count, path, out)) ||
+           write_entries(file, leaves, count, path, out);
 }
 
 bool cr_tree_file_subtree(const struct cr_tree_file *file, const struct cr_subtree_path *path,

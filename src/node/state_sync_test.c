@@ -387,7 +387,7 @@ static void only_differences_travel_and_stragglers_are_passed(void **state)
     net.manners[0] = SLOW;
     net.manners[2] = SILENT;
     assert_int_equal(sync_state(), CR_OK);
-    assert_in_range(net.view.entries, 1, cr_tree_entries(provider.db->tree) / 2);
+    assert_in_range(net.view.entries, 1, 2 * 42 /* twice what a commit writes */);
     assert_in_range(net.now_us, 0, 2 * SECOND_US);
     restart(&receiver);
     expect_result(&receiver, &provider.id, 9);

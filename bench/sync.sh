@@ -40,6 +40,9 @@ for ((run = 0; run < ${1:-3}; run++)); do
     rm -r "$home/node3/data" "$home/node3/keys/guard"
     must 'an empty node comes back' measure full
     localnet kill 3
+    # The others prune whole segments, and until they do, node 3 would fetch commits.
+    bytes=$(metric 0 creto_log_bytes_total)
+    wait_until 120 eval '[ "$(metric 0 creto_log_bytes_total)" -gt $(((bytes >> 24) + 1 << 24)) ]'
     must '10,000 entries are written without it' eval 'snapshot 3 && snapshot 3'
     must 'it comes back' measure delta
 done

@@ -39,6 +39,7 @@ struct cr_state_sync {
     struct cr_state_sync_config config;
     struct cr_state_sync_view view;
     struct provider *providers; /* by seat */
+    uint64_t proven_max; /* the newest epoch that any peer has proven */
     uint32_t last_id;
     uint32_t requested; /* subtrees in open requests */
     struct request requests[REQUESTS_MAX];
@@ -106,6 +107,7 @@ static void close_request(struct cr_state_sync *s, struct request *request, uint
 static void drop_provider(struct cr_state_sync *s, uint32_t peer, uint64_t proof_us)
 {
     struct provider *p = &s->providers[peer];
+    if (p->requests > 0) p->answer_us = TIMEOUT_US; /* so it makes no other peer a straggler */
     for (uint32_t i = 0; i < REQUESTS_MAX; i++)
         if (s->requests[i].id != 0 && s->requests[i].peer == peer)
             close_request(s, &s->requests[i], 0);
@@ -148,8 +150,18 @@ static void on_proof(struct cr_state_sync *s, uint32_t peer, struct cr_reader bo
     p->proof_id = 0;
     p->stepped = step == CR_PROOF_GOES_ON;
     p->proof_us = p->stepped ? now_us : now_us + OFFER_US;
-    if (step == CR_PROOF_COMPLETE && s->view.offered_us == 0) s->view.offered_us = now_us;
-    if (step >= CR_PROOF_FORGED) refuse_provider(s, peer, step == CR_PROOF_UNTRUSTED);
+    if (step >= CR_PROOF_FORGED) {
+        refuse_provider(s, peer, step == CR_PROOF_UNTRUSTED);
+        return;
+    }
+    if (s->view.target.index == 0 && p->proven->number > s->proven_max) {
+        s->proven_max = p->proven->number;
+        s->view.progress_us = now_us;
+    }
+    if (p->stepped) return;
+    if (s->view.offered_us == 0) s->view.offered_us = now_us;
+    /* It has the snapshot but could not read it. Its next offer counts again. */
+    if (p->offer.index == p->missing) p->offer.index = p->missing = 0;
 }
 
 static bool take_subtree(struct cr_state_sync *s, const struct cr_subtree_ref *wanted,
@@ -349,7 +361,6 @@ static void drop_stragglers(struct cr_state_sync *s, uint64_t now_us)
         struct provider *p = &s->providers[peer];
         const uint64_t waited_us = now_us - p->since_us;
         if (p->requests == 0 || waited_us < cr_min(patience_us, timeout_us(p))) continue;
-        p->answer_us = waited_us;
         p->timeouts += waited_us >= timeout_us(p);
         drop_provider(s, peer, now_us + OFFER_US);
     }

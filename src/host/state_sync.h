@@ -35,7 +35,7 @@ struct cr_state_sync_view {
     uint64_t offered_us;          /* when the first offer came */
     bool done;                    /* the own state has its root */
     uint64_t entries, bytes;      /* received and verified */
-    uint64_t progress_us;         /* when the last of them came */
+    uint64_t progress_us;         /* when the last of them came, or a new step of a proof */
 };
 
 struct cr_state_sync;

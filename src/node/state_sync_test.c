@@ -211,7 +211,7 @@ static size_t answer(const struct replica *r, const uint8_t *request, size_t cou
 
 /* ---- the network ---- */
 
-enum manner { HONEST, SILENT, SLOW, VANISHES, DENIES, FLIPS, SHORTENS, EMPTIES, MANNERS };
+enum manner { HONEST, SILENT, SLOW, FLAPS, VANISHES, DENIES, FLIPS, SHORTENS, EMPTIES, MANNERS };
 
 struct network {
     struct replica *providers[PEERS], *receiver;
@@ -220,7 +220,7 @@ struct network {
     uint32_t subtrees_max;
     uint32_t moves_at; /* after so many answers, provider 0 replaces both of its snapshots */
     struct cr_prng prng;
-    uint64_t now_us;
+    uint64_t now_us, end_us;
     struct flight {
         uint32_t peer, count;
         uint64_t due_us;
@@ -237,6 +237,7 @@ static void connect_to(struct replica *provider, struct replica *receiver, uint6
     net = (struct network){.providers = {provider, provider, provider, provider},
                            .receiver = receiver,
                            .subtrees_max = 4096,
+.end_us = UINT64_C(20) * SECOND_US,
                            .prng = cr_prng_stream(seed, 2, 0)};
 }
 
@@ -290,6 +291,11 @@ static void deliver(struct cr_state_sync *sync, const struct flight *flight)
     const enum manner manner = net.manners[flight->peer];
     if (++net.answers == net.moves_at)
         execute_to(net.providers[0], world_head(net.providers[0]->world)->index + 6);
+    if (manner == FLAPS && flight->bytes[1] == CR_STATE_SUBTREES) {
+        cr_state_sync_on_peer(sync, flight->peer, false);
+        cr_state_sync_on_peer(sync, flight->peer, true);
+        return;
+    }
     if (manner == VANISHES && cr_prng_below(&net.prng, 3) == 0) {
         cr_state_sync_on_peer(sync, flight->peer, false);
         if (cr_prng_below(&net.prng, 2) == 0) cr_state_sync_on_peer(sync, flight->peer, true);
@@ -306,7 +312,7 @@ static enum cr_err exchange(struct cr_state_sync *sync)
     enum cr_err err = CR_OK;
     while (err == CR_OK && !cr_state_sync_view(sync)->done) {
         net.now_us += 2000;
-        if (net.now_us > UINT64_C(20) * SECOND_US) return CR_ERR_UNAVAILABLE;
+        if (net.now_us > net.end_us) return CR_ERR_UNAVAILABLE;
         for (uint32_t i = net.flights_count; i-- > 0;) {
             if (net.flights[i].due_us > net.now_us) continue;
             deliver(sync, &net.flights[i]);
@@ -393,6 +399,94 @@ static void only_differences_travel_and_stragglers_are_passed(void **state)
     expect_result(&receiver, &provider.id, 9);
     close_replica(&provider);
     close_replica(&receiver);
+}
+
+static void expect_sync_with(enum manner first, enum manner others)
+{
+    struct replica provider = replica_at(2, 9), receiver = replica_at(2, 0);
+    connect_to(&provider, &receiver, 0);
+    for (uint32_t peer = 0; peer < PEERS; peer++)
+        net.manners[peer] = peer == 0 ? first : others;
+    net.subtrees_max = 64;
+    net.end_us = UINT64_C(600) * SECOND_US;
+    assert_int_equal(sync_state(), CR_OK);
+    close_replica(&provider);
+    close_replica(&receiver);
+}
+
+/* It always looks idle, so the others would always look like stragglers. */
+static void a_peer_that_reconnects_does_not_displace_slow_ones(void **state)
+{
+    (void)state;
+    expect_sync_with(FLAPS, SLOW);
+}
+
+/* A read can fail for a moment, and a quiet network has its next snapshot a day later. */
+static void a_peer_that_offers_a_denied_snapshot_is_asked_again(void **state)
+{
+    (void)state;
+    expect_sync_with(DENIES, DENIES);
+}
+
+/* A node gives up without progress, and a proof over many changes of validators takes long. */
+static void only_new_steps_of_a_proof_are_progress(void **state)
+{
+    struct replica provider = replica_at(1, 21), receiver = replica_at(1, 0);
+    (void)state;
+    connect_to(&provider, &receiver, 0);
+    for (uint32_t peer = 0; peer < PEERS; peer++)
+        net.manners[peer] = SILENT;
+    assert_int_equal(sync_state(), CR_ERR_UNAVAILABLE);
+    assert_in_range(net.view.progress_us, 1, SECOND_US);
+    close_replica(&provider);
+    close_replica(&receiver);
+}
+
+/* Peers with different snapshots come and go, so the choice changes in both directions. */
+static void changes_of_the_choice_leave_no_trace(void **state)
+{
+    const char *seeds = getenv("CR_SEEDS");
+    struct replica providers[PEERS], ahead = replica_at(2, 24 + WORLD_TTL);
+    (void)state;
+    for (uint32_t peer = 0; peer < PEERS; peer++)
+        providers[peer] = replica_at(2, 3 + 6 * peer);
+    for (uint64_t seed = 0; seed < (seeds ? strtoull(seeds, NULL, 10) : 4); seed++) {
+        struct replica receiver = replica_at(2, seed % 3);
+        connect_to(NULL, &receiver, seed);
+        for (uint32_t peer = 0; peer < PEERS; peer++) {
+            net.providers[peer] = &providers[peer];
+            net.manners[peer] = peer == seed % PEERS ? HONEST : VANISHES;
+        }
+        assert_int_equal(sync_state(), CR_OK);
+        restart(&receiver);
+        execute_to(&receiver, ahead.db->head.index);
+        expect_same_head(&receiver.db->head, &ahead.db->head);
+        close_replica(&receiver);
+    }
+    for (uint32_t peer = 0; peer < PEERS; peer++)
+        close_replica(&providers[peer]);
+    close_replica(&ahead);
+}
+
+static void any_request_gets_an_answer(void **state)
+{
+    struct replica provider = replica_at(1, 21);
+    struct cr_prng prng = cr_prng_stream(1, 4, 0);
+    uint32_t served[2] = {0};
+    (void)state;
+    for (uint32_t i = 0; i < 4000; i++) {
+        uint8_t request[CR_STATE_GET_BYTES_MAX] = {CR_STATE_GET, i % 2};
+        const uint64_t count = cr_prng_below(&prng, i % 7 == 0 ? 4083 : 12);
+        cr_store_le(request + 6, i % 4 == 1 ? 21 : cr_prng_below(&prng, 24) - 2, 8);
+        for (uint64_t left = cr_prng_below(&prng, 3); left > 0 && count > 0; left--)
+            request[CR_STATE_HEAD_BYTES + cr_prng_below(&prng, count)] =
+                (uint8_t)cr_prng_below(&prng, i % 3 == 0 ? 256 : 16);
+        const size_t bytes = answer(&provider, request, CR_STATE_HEAD_BYTES + count);
+        assert_in_range(bytes, CR_STATE_HEAD_BYTES, CR_FRAME_BYTES_MAX);
+        served[i % 2] += bytes > CR_STATE_HEAD_BYTES;
+    }
+    assert_true(served[0] > 0 && served[1] > 0 && !provider.db->condemned);
+    close_replica(&provider);
 }
 
 /* Three peers have the keys of the first validators, and have signed a longer history with them. */
@@ -570,6 +664,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_older_state_reaches_the_snapshot),
         cmocka_unit_test(only_differences_travel_and_stragglers_are_passed),
+        cmocka_unit_test(a_peer_that_reconnects_does_not_displace_slow_ones),
+        cmocka_unit_test(a_peer_that_offers_a_denied_snapshot_is_asked_again),
+        cmocka_unit_test(only_new_steps_of_a_proof_are_progress),
+        cmocka_unit_test(changes_of_the_choice_leave_no_trace),
+        cmocka_unit_test(any_request_gets_an_answer),
         cmocka_unit_test(the_trusted_epoch_tells_histories_apart),
         cmocka_unit_test(a_changed_proof_is_refused),
         cmocka_unit_test(an_interrupted_sync_leaves_the_old_state_or_the_new),

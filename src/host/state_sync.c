@@ -39,7 +39,7 @@ struct cr_state_sync {
     struct cr_state_sync_config config;
     struct cr_state_sync_view view;
     struct provider *providers; /* by seat */
-    uint64_t proven_max; /* the newest epoch that any peer has proven */
+    uint64_t proven_max;        /* the newest epoch that any peer has proven */
     uint32_t last_id;
     uint32_t requested; /* subtrees in open requests */
     struct request requests[REQUESTS_MAX];

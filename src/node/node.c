@@ -213,12 +213,13 @@ static void set_signals(void)
 }
 
 /* Runs one phase, and sets the next. */
-static int run_phase(const struct cr_config *config, enum cr_phase *phase)
+static int run_phase(const struct cr_config *config, uint32_t before, enum cr_phase *phase)
 {
     struct cr_node *node = calloc(1, sizeof *node);
     if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     node->config = config;
     node->phase = *phase;
+    node->phases_before = before;
     node->wake_fd = node->signal_fd = -1;
     snprintf(node->status.not_ready_because, sizeof node->status.not_ready_because,
              "recovering the log"); /* until the first cr_node_update_status */
@@ -253,8 +254,9 @@ static int run_phase(const struct cr_config *config, enum cr_phase *phase)
 static int run(const struct cr_config *config)
 {
     int code = CR_EXIT_OK;
-    for (enum cr_phase phase = CR_PHASE_FIRST; code == CR_EXIT_OK && phase != CR_PHASE_NONE;)
-        code = run_phase(config, &phase);
+    enum cr_phase phase = CR_PHASE_FIRST;
+    for (uint32_t i = 0; code == CR_EXIT_OK && phase != CR_PHASE_NONE; i++)
+        code = run_phase(config, i, &phase);
     if (code == CR_EXIT_OK) cr_report(CR_LOG_LEVEL_INFO, "node", "stopped", "code=0");
     return code;
 }

@@ -92,6 +92,7 @@ struct cr_node_state_sync {
 struct cr_node {
     const struct cr_config *config;
     enum cr_phase phase, next_phase; /* the next one begins when `stopping` is set */
+    uint32_t phases_before;          /* in this process */
     struct cr_node_state_sync state_sync;
     struct cr_genesis *genesis;
     struct cr_genesis_validator *validators; /* by seat; written by the host */
@@ -220,7 +221,11 @@ CR_MUST_CHECK enum cr_err cr_node_open_state(struct cr_node *node, bool *rebuilt
 
 /* Whether the state of this start is older than the first commit of the log. */
 bool cr_node_is_below_floor(const struct cr_node *node);
-/* state_sync_phase.c: ends a phase with a core if the node needs a snapshot. */
+/* Whether the configuration lets the node delete or skip old commits. */
+bool cr_node_may_drop_history(const struct cr_node *node);
+/* state_sync_phase.c: whether the node fetches a snapshot when its peers have pruned. */
+bool cr_node_may_skip_commits(const struct cr_node *node);
+/* Ends a phase with a core if the node needs a snapshot. */
 void cr_node_watch_peers(struct cr_node *node);
 CR_MUST_CHECK int cr_node_open_state_sync(struct cr_node *node); /* returns an exit code */
 void cr_node_run_state_sync(struct cr_node *node);               /* in each turn of the loop */

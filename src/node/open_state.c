@@ -46,6 +46,26 @@ bool cr_node_is_below_floor(const struct cr_node *node)
     return node->recovered_head.index < cr_log_floor(node->log).commit;
 }
 
+bool cr_node_may_drop_history(const struct cr_node *node)
+{
+    const struct cr_config *config = node->config;
+    /* An upgrade deletes nothing that the operator has not asked for. */
+    return !config->archive && (node->genesis->protocol >= CR_PROTOCOL_2 ||
+                                cr_config_is_set(config, "storage.keep_days") ||
+                                cr_config_is_set(config, "storage.keep_bytes"));
+}
+
+/* The newest snapshot, if going back to commit `index` would delete all of them and the log could
+ * not make them again: they may be the last copy of the state. Otherwise 0. */
+static uint64_t snapshot_to_keep(const struct cr_node *node, uint64_t index)
+{
+    struct cr_ledger_head heads[CR_SNAPSHOTS];
+    const uint32_t count = cr_snapshots_list(node->db, heads);
+    const bool was_moved = cr_log_end(node->log).sequence == 1 && cr_node_may_drop_history(node);
+    if (count == 0 || index >= heads[count - 1].index) return 0;
+    return was_moved || cr_log_floor(node->log).commit > 0 ? heads[0].index : 0;
+}
+
 /* One step towards a state that the log continues. *fits: it needs none. */
 static enum cr_err fit_to_log(struct cr_node *node, bool *fits, bool *rebuilt,
                               struct cr_store_failure *failure)
@@ -63,6 +83,8 @@ static enum cr_err fit_to_log(struct cr_node *node, bool *fits, bool *rebuilt,
         if (head->epoch.index == head->index) return cr_log_prune(node->log, &floor, failure);
         return cr_state_db_go_back(node->db, head->epoch.index, &node->recovered_head, failure);
     }
+    floor.commit = snapshot_to_keep(node, index);
+    if (floor.commit > 0) return cr_log_prune(node->log, &floor, failure);
     *rebuilt = *rebuilt || index == 0;
     if (index > 0) {
         cr_report(CR_LOG_LEVEL_WARN, "store", "state-goes-back",

@@ -13,7 +13,8 @@
 enum {
     SECOND_US = 1000 * 1000,
     UNSERVED_US = 10 * SECOND_US, /* for other peers to connect, if only little stake has pruned */
-    NO_OFFER_US = 5 * SECOND_US,  /* after these a node goes back to its log, if it can */
+    UNSERVED_DOUBLINGS_MAX = 8,
+    NO_OFFER_US = 5 * SECOND_US, /* after these a node goes back to its log, if it can */
     NO_PROGRESS_US = 60 * SECOND_US,
     REPORT_US = 10 * SECOND_US,
     SUBTREES_MAX = 256 * 1024,
@@ -43,17 +44,38 @@ static bool prefers_snapshot(const struct cr_node *node)
            cr_wall_ms() > first_ms && has_correct_member(node->view, &node->view->ahead);
 }
 
+bool cr_node_may_skip_commits(const struct cr_node *node)
+{
+    const bool has_whole_log =
+        cr_executor_head(node->executor)->index > 0 && cr_log_floor(node->log).commit == 0;
+    return has_whole_log ? cr_node_may_drop_history(node) : !node->config->archive;
+}
+
+/* When to believe peers with little stake that the next commit is pruned. If other peers are not
+ * ahead, these may have lost their data, too, or the claim is a lie. So only a node that is stalled
+ * acts on it, and later each time. */
+static uint64_t unserved_until_us(const struct cr_node *node)
+{
+    uint64_t since_us = node->state_sync.served_us;
+    if (cr_authors_count(&node->view->pruned) == cr_authors_count(&node->view->up))
+        return since_us + UNSERVED_US;
+    /* A node that may not sign yet cannot tell a stall from an idle pause. */
+    if (!node->status.probing) since_us = cr_max(since_us, node->commit_us);
+    return since_us +
+           ((uint64_t)UNSERVED_US << cr_min(node->phases_before / 2, UNSERVED_DOUBLINGS_MAX));
+}
+
 void cr_node_watch_peers(struct cr_node *node)
 {
     const struct cr_host_view *view = node->view;
     struct cr_node_state_sync *s = &node->state_sync;
     const uint32_t pruned = cr_authors_count(&view->pruned);
     if (s->began_us == 0) s->began_us = s->served_us = node->now_us;
-    if (pruned == 0 || pruned < cr_authors_count(&view->up)) s->served_us = node->now_us;
-    if (node->config->archive || view->halted || view->twin) return;
+    if (pruned == 0 || pruned < cr_authors_count(&view->ahead)) s->served_us = node->now_us;
+    if (!cr_node_may_skip_commits(node) || view->halted || view->twin) return;
     /* The last attempt may have found no snapshot, while some peer still has the commits. */
     if (node->phase == CR_PHASE_AFTER_SYNC && node->now_us < s->began_us + UNSERVED_US) return;
-    if (has_correct_member(view, &view->pruned) || node->now_us >= s->served_us + UNSERVED_US ||
+    if (has_correct_member(view, &view->pruned) || node->now_us >= unserved_until_us(node) ||
         prefers_snapshot(node))
         end_phase(node, CR_PHASE_STATE_SYNC);
 }

@@ -237,7 +237,7 @@ static void connect_to(struct replica *provider, struct replica *receiver, uint6
     net = (struct network){.providers = {provider, provider, provider, provider},
                            .receiver = receiver,
                            .subtrees_max = 4096,
-.end_us = UINT64_C(20) * SECOND_US,
+                           .end_us = UINT64_C(20) * SECOND_US,
                            .prng = cr_prng_stream(seed, 2, 0)};
 }
 

@@ -68,10 +68,12 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
         because = "its key was seen signing elsewhere: see the log";
     else if (node->space >= CR_SPACE_REFUSES)
         because = "its disk is nearly full";
-    else if (node->config->archive && s->peers_up > 0 &&
+    else if (!cr_node_may_skip_commits(node) && s->peers_up > 0 &&
              cr_authors_count(&node->view->pruned) == s->peers_up)
         because =
-            "all peers have pruned the next commit: restore a backup, or unset storage.archive";
+            node->config->archive
+                ? "all peers have pruned the next commit: restore a backup, or unset storage.archive"
+                : "all peers have pruned the next commit: set storage.keep_days to drop the log";
     else if (!cr_host_is_member(node->view))
         because = "no member of the running epoch: it follows and serves";
     else if (cr_host_awaits_trusted(node->host))

@@ -14,16 +14,11 @@
 
 static bool may_prune(const struct cr_node *node)
 {
-    const struct cr_config *config = node->config;
     const struct cr_committee *committee = &node->view->committee;
-    if (config->archive || committee->protocol < CR_PROTOCOL_2) return false;
+    if (!cr_node_may_drop_history(node) || committee->protocol < CR_PROTOCOL_2) return false;
     if (node->view->halted) return false; /* the log is evidence */
     /* A lone validator has only its log to repair its state from. */
-    if (cr_authors_count(&committee->members) == 1) return false;
-    /* An upgrade deletes nothing that the operator has not asked for. */
-    return node->genesis->protocol >= CR_PROTOCOL_2 ||
-           cr_config_is_set(config, "storage.keep_days") ||
-           cr_config_is_set(config, "storage.keep_bytes");
+    return cr_authors_count(&committee->members) > 1;
 }
 
 static void prune(struct cr_node *node)

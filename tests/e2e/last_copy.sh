@@ -1,0 +1,58 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: in a network that prunes, no node deletes the last copy of the history or of the state, and one copy is enough.
+# Method: four nodes upgrade from protocol 1 to the draft. Three keep as few commits as they can; node 3 has no limit.
+. "$(dirname "$0")/lib.sh"
+idle_ms=40
+export CRETO_STORAGE_SNAPSHOT_SECONDS=1
+start() {
+    for n; do
+        "$creto" start --home "$home/node$n" 2>>"$home/node$n/node.log" &
+        started[n]=$!
+    done
+}
+stop() { for n; do kill "${started[n]}" && wait "${started[n]}"; done; }
+are_ready() { for n; do is_ready "$n" || return; done; }
+has_record() { "$creto" get first --api "$(url "$1")" 2>&1 | grep -q 'from the beginning'; }
+have_pruned() { # under load, because only whole segments go
+    "$creto" bench --api "$(url 0)" --clients 2 --ops-per-tx 16 --op-bytes 4000 --rate 100 --seconds 1 &>/dev/null
+    for n; do [ ! -e "$home/node$n/data/log/00000000.seg" ] || return; done
+}
+
+must 'four nodes come up' up 4 --epoch-rounds 30
+put 0 first 'from the beginning' --wait final >/dev/null
+must 'node 3 has a history' wait_until 10 has_record 3
+CRETO_NODE_ACCEPT_PROTOCOL=$(get 0 /v1/protocol | jq .draft)
+export CRETO_NODE_ACCEPT_PROTOCOL
+localnet down
+CRETO_STORAGE_KEEP_BYTES=0 start 0 1 2
+must 'the others upgrade' wait_until 30 eval 'get 0 /v1/protocol | jq -r ".protocol > 1" | grep -q true'
+must 'and prune' wait_until 60 have_pruned 0 1 2
+start 3
+check 'node 3 says what to do' wait_until 10 eval 'field 3 .not_ready_because | grep -q storage.keep_days'
+check 'and keeps its log' test -e "$home/node3/data/log/00000000.seg"
+stop 3
+export CRETO_STORAGE_KEEP_DAYS=1
+start 3
+must 'the advice works' wait_until 30 is_ready 3
+
+stop 1 2 3
+rm -r "$home"/node[12]/data/{log,state/*}
+start 1 2
+check 'two empty nodes get the state from a single peer' wait_until 30 eval 'has_record 1 && has_record 2'
+start 3
+must 'all go on' wait_until 40 are_ready 0 1 2 3
+
+put 0 last x --wait final >/dev/null
+stop 0 1 2 3
+for n in 0 1 2 3; do
+    mv "$home/node$n/data/log" "$home/log"
+    start $n
+    wait_until 10 eval '[ "$(field $n .epoch)" -ge 1 ] 2>/dev/null'
+    stop $n
+    rm -r "$home/node$n/data/log"
+    mv "$home/log" "$home/node$n/data/log"
+done
+start 0 1 2 3
+must 'all have started without their logs, and go on with them' wait_until 30 are_ready 0 1 2 3
+check 'with all records' eval 'has_record 0 && "$creto" get last --api "$(url 0)" >/dev/null'

@@ -94,7 +94,9 @@ enum cr_err cr_host_start_state_sync(struct cr_host *host, struct cr_state_sync 
 {
     host->state_sync = sync;
     host->view.epoch = host->io.head(host->io.context)->epoch;
-    return begin_committee(host, 0, failure);
+    /* The last core may have ended before it began this epoch. */
+    const enum cr_err err = cr_host_check_trusted(host, &host->view.epoch, failure);
+    return err == CR_OK ? begin_committee(host, 0, failure) : err;
 }
 
 static bool make_core(struct cr_host *host, const struct cr_core_config *config)

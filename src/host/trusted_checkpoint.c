@@ -74,7 +74,8 @@ enum cr_err cr_host_check_trusted(struct cr_host *host, const struct cr_epoch *r
     /* In later epochs only a start compares: a running process has done so before. */
     if (running->number > trusted->number && !host->log_record) return CR_OK;
     const struct cr_trusted_epoch passed = cr_log_reader_floor(&host->io.log).trusted;
-    if (passed.number == trusted->number && cr_hash_equal(&passed.origin, &trusted->origin))
+    if (running->number > trusted->number && passed.number == trusted->number &&
+        cr_hash_equal(&passed.origin, &trusted->origin))
         return CR_OK;
     const enum cr_err err = find(host, running, trusted->number, &began, failure);
     if (err != CR_OK) return err;

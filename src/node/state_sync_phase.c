@@ -160,19 +160,29 @@ int cr_node_open_state_sync(struct cr_node *node)
 
 /* ---- progress and end ---- */
 
+/* Before the snapshot counts: after a crash, nothing else shows which checkpoint it has passed. */
+static enum cr_err record_trusted(struct cr_node *node, const struct cr_ledger_head *snapshot,
+                                  struct cr_store_failure *failure)
+{
+    const struct cr_trusted_epoch *trusted = &node->config->trusted_epoch;
+    const uint64_t own = node->state_sync.own->number;
+    struct cr_log_floor floor = cr_log_floor(node->log);
+    if (floor.trusted.number > own)
+        floor.trusted = (struct cr_trusted_epoch){0}; /* of a lost state */
+    /* The proof has passed the trusted epoch, or the phase before this one has. */
+    if (trusted->number > (cr_node_is_below_floor(node) ? own : 0) &&
+        trusted->number <= snapshot->epoch.number)
+        floor.trusted = *trusted;
+    return cr_log_prune(node->log, &floor, failure);
+}
+
 /* If only the state was lost, the log may have commits after the snapshot, so all of it stays. */
 static enum cr_err raise_floor(struct cr_node *node, const struct cr_ledger_head *snapshot,
                                struct cr_store_failure *failure)
 {
-    const struct cr_trusted_epoch *trusted = &node->config->trusted_epoch;
-    const bool was_behind = !cr_node_is_below_floor(node);
     struct cr_log_floor floor = cr_log_floor(node->log);
     floor.commit = snapshot->index;
-    /* The proof has passed the trusted epoch, or the phase before this one has. */
-    if (trusted->number > (was_behind ? 0 : node->state_sync.own->number) &&
-        trusted->number <= snapshot->epoch.number)
-        floor.trusted = *trusted;
-    if (was_behind) {
+    if (!cr_node_is_below_floor(node)) {
         const enum cr_err err = cr_log_begin_segment(node->log, failure);
         if (err != CR_OK) return err;
         floor.position = cr_log_end(node->log);
@@ -184,7 +194,8 @@ static enum cr_err finish(struct cr_node *node, const struct cr_state_sync_view 
                           struct cr_store_failure *failure)
 {
     const uint64_t fetched_us = cr_now_us();
-    enum cr_err err = cr_import_end(node->db, &view->target, failure);
+    enum cr_err err = record_trusted(node, &view->target, failure);
+    if (err == CR_OK) err = cr_import_end(node->db, &view->target, failure);
     if (err == CR_OK) err = raise_floor(node, &view->target, failure);
     if (err != CR_OK) return err;
     cr_report(CR_LOG_LEVEL_INFO, "store", "state-synced",

@@ -659,6 +659,33 @@ static void a_damaged_state_goes_back_only_as_far_as_it_must(void **state)
     close_replica(&other);
 }
 
+static int open_no_index(void *disk, int folder, const char *name, int flags)
+{
+    errno = EACCES;
+    if (strstr(name, CR_STATE_SAVE) || strstr(name, CR_STATE_SNAPSHOT)) return -1;
+    return cr_files_open(cr_memory_disk_files(disk), folder, name, flags);
+}
+
+/* As after a run by another user. */
+static void indexes_that_may_not_be_read_are_not_deleted(void **state)
+{
+    struct replica r = replica_at(8, 7);
+    struct cr_files files = *cr_memory_disk_files(r.disk);
+    struct cr_state_options options = r.db->options;
+    struct cr_ledger_head head;
+    bool rebuilt;
+    (void)state;
+    files.open = open_no_index;
+    options.io = &files;
+    cr_state_db_close(r.db);
+    assert_int_not_equal(cr_state_db_open_with("state", &r.world->genesis.id, &options, &r.db,
+                                               &head, &rebuilt, &failure),
+                         CR_OK);
+    open_state(&r);
+    assert_true(r.db->head.index == 7 && r.db->snapshots.count == CR_SNAPSHOTS);
+    close_replica(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -675,6 +702,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_ends_the_sync_and_keeps_the_state),
         cmocka_unit_test(a_snapshot_outlives_compaction),
         cmocka_unit_test(a_damaged_state_goes_back_only_as_far_as_it_must),
+        cmocka_unit_test(indexes_that_may_not_be_read_are_not_deleted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -72,7 +72,7 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
              cr_authors_count(&node->view->pruned) == s->peers_up)
         because =
             node->config->archive
-                ? "all peers have pruned the next commit: restore a backup, or unset storage.archive"
+                ? "all peers have pruned the next commit: restore a backup or unset storage.archive"
                 : "all peers have pruned the next commit: set storage.keep_days to drop the log";
     else if (!cr_host_is_member(node->view))
         because = "no member of the running epoch: it follows and serves";

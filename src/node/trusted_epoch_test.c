@@ -189,6 +189,36 @@ static void a_damaged_state_is_no_answer(void **state)
     assert_int_equal(why.problem, CR_HOST_STATE_DAMAGED);
 }
 
+/* The state was lost, and the snapshot in its place is older than the trusted epoch. It may be of
+ * another history than the one that the log has passed. */
+static void the_floor_does_not_vouch_for_the_running_epoch(void **state)
+{
+    (void)state;
+    const struct cr_log_floor floor = {.commit = 1, .position.sequence = 1, .trusted = {3, {{9}}}};
+    assert_int_equal(cr_log_prune(source.log, &floor, &failure), CR_OK);
+    assert_int_equal(check(3, 3, &floor.trusted.origin), CR_ERR_UNTRUSTED);
+}
+
+static const struct cr_ledger_head *head_of_epoch_3(void *context)
+{
+    static struct cr_ledger_head head;
+    (void)context;
+    head.epoch = began(3);
+    return &head;
+}
+
+/* The core has ended just after the closing commit, so no core has begun the trusted epoch. */
+static void a_state_sync_does_not_begin_from_another_origin(void **state)
+{
+    static struct cr_genesis_validator validators[SEATS];
+    (void)state;
+    host.config.validators = validators;
+    host.config.key = &validators[0].consensus_key;
+    host.config.trusted = (struct cr_trusted_epoch){3, {{9}}};
+    host.io.head = head_of_epoch_3;
+    assert_int_equal(cr_host_start_state_sync(&host, NULL, &why), CR_ERR_UNTRUSTED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -196,6 +226,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(before_it_nothing_is_known, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_unreadable_log_is_no_answer, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_damaged_state_is_no_answer, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_floor_does_not_vouch_for_the_running_epoch, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_state_sync_does_not_begin_from_another_origin, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -221,6 +221,7 @@ enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesi
     cr_state_writer_init(db);
     bool was_rebuilt = false;
     enum cr_err err = cr_files_open_folder(options->io, path, &db->folder, failure);
+    if (err == CR_OK) err = cr_saves_check_access(db, CR_STATE_SNAPSHOT, failure);
     if (err == CR_OK) err = open_all(db, &was_rebuilt, failure);
     if (err != CR_OK) {
         free_db(db);

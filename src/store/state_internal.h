@@ -280,6 +280,9 @@ struct cr_saves {
     uint32_t count;
 };
 struct cr_saves cr_saves_list(const struct cr_state_db *db, const char *kind);
+/* Fails if one cannot be opened, unless the disk is at fault. It would be deleted as damaged. */
+CR_MUST_CHECK enum cr_err cr_saves_check_access(const struct cr_state_db *db, const char *kind,
+                                                struct cr_store_failure *failure);
 /* Durably deletes the saves at positions [first, end). */
 CR_MUST_CHECK enum cr_err cr_saves_delete(const struct cr_state_db *db,
                                           const struct cr_saves *saves, uint32_t first,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_names.c: finds, links and deletes the saved indexes of a state. */
+#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -33,6 +34,20 @@ struct cr_saves cr_saves_list(const struct cr_state_db *db, const char *kind)
     /* A failure looks like no saves. */
     (void)cr_files_list(db->options.io, db->folder, add_save, &saves);
     return saves;
+}
+
+enum cr_err cr_saves_check_access(const struct cr_state_db *db, const char *kind,
+                                  struct cr_store_failure *failure)
+{
+    const struct cr_files *io = db->options.io;
+    const struct cr_saves saves = cr_saves_list(db, kind);
+    for (uint32_t i = 0; i < saves.count; i++) {
+        const int fd =
+            cr_files_open(io, db->folder, cr_save_name(saves.commits[i], kind).text, O_RDONLY);
+        if (fd < 0 && errno != EIO) return cr_store_fail_errno(failure, "open files in", db->path);
+        if (fd >= 0) cr_files_close(io, fd);
+    }
+    return CR_OK;
 }
 
 enum cr_err cr_saves_delete(const struct cr_state_db *db, const struct cr_saves *saves,

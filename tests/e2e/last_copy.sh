@@ -36,6 +36,17 @@ export CRETO_STORAGE_KEEP_DAYS=1
 start 3
 must 'the advice works' wait_until 30 is_ready 3
 
+# A floor that cannot be written ends the sync just before its end.
+trusted=$(get 0 /v1/epochs/2 | jq -r '"2:" + .origin')
+stop 1
+rm -r "$home/node1/data/state"
+mkdir "$home/node1/data/log/floor.new"
+check 'a sync is interrupted' contains \
+    "$(CRETO_NODE_TRUSTED_EPOCH=$trusted timeout 30 "$creto" start --home "$home/node1" 2>&1)" 'cannot write the floor'
+rmdir "$home/node1/data/log/floor.new"
+CRETO_NODE_TRUSTED_EPOCH=$trusted start 1
+must 'the node still passes its trusted epoch' wait_until 30 is_ready 1
+
 stop 1 2 3
 rm -r "$home"/node[12]/data/{log,state/*}
 start 1 2

@@ -263,40 +263,43 @@ static bool read_end(const struct cr_files *io, int fd, struct end *out)
 }
 
 /* Reads the tree into its memory, and the rest into `rest`, and checks all of it. */
-static bool read_save(struct cr_state_db *db, int fd, uint64_t file_bytes, uint8_t *rest,
-                      const struct end *end)
+static enum cr_err read_save(struct cr_state_db *db, int fd, uint64_t file_bytes, uint8_t *rest,
+                             const struct end *end)
 {
     uint8_t *nodes = cr_tree_load_begin(db->tree, end->records_at);
     const size_t rest_bytes = file_bytes - end->records_at;
     struct cr_hasher hasher;
-    if (nodes == NULL) return false;
+    if (nodes == NULL) return CR_ERR_FULL;
     if (cr_files_read(db->options.io, fd, nodes, end->records_at, 0) != (ssize_t)end->records_at ||
         cr_files_read(db->options.io, fd, rest, rest_bytes, end->records_at) != (ssize_t)rest_bytes)
-        return false;
+        return CR_ERR_NOT_FOUND;
     cr_hasher_init(&hasher);
     cr_hasher_add(&hasher, nodes, end->records_at);
     cr_hasher_add(&hasher, rest, rest_bytes - CR_HASH_BYTES);
     const struct cr_hash check = cr_hasher_end(&hasher);
-    return memcmp(check.bytes, rest + rest_bytes - CR_HASH_BYTES, CR_HASH_BYTES) == 0 &&
-           memcmp(nodes, magic, sizeof magic) == 0 &&
-           cr_load_le(nodes + sizeof magic, 8) == VERSION &&
-           memcmp(nodes + 16, db->genesis_id.bytes, CR_HASH_BYTES) == 0;
+    if (memcmp(check.bytes, rest + rest_bytes - CR_HASH_BYTES, CR_HASH_BYTES) != 0 ||
+        memcmp(nodes, magic, sizeof magic) != 0 ||
+        memcmp(nodes + 16, db->genesis_id.bytes, CR_HASH_BYTES) != 0)
+        return CR_ERR_NOT_FOUND;
+    const uint64_t version = cr_load_le(nodes + sizeof magic, 8);
+    if (version > VERSION) return CR_ERR_VERSION;
+    return version == VERSION ? CR_OK : CR_ERR_NOT_FOUND;
 }
 
-/* CR_ERR_NOT_FOUND: this save cannot be used. CR_ERR_FULL: out of memory. */
+/* CR_ERR_NOT_FOUND: this save cannot be used. CR_ERR_FULL: out of memory. CR_ERR_VERSION. */
 static enum cr_err load_save(struct cr_state_db *db, uint64_t commit, struct cr_batch_point *point)
 {
     struct end end = {0};
     const struct cr_files *io = db->options.io;
     const int fd =
         cr_files_open(io, db->folder, cr_save_name(commit, CR_STATE_SAVE).text, O_RDONLY);
-    bool good = read_end(io, fd, &end);
+    const bool good = read_end(io, fd, &end);
     const uint64_t file_bytes = end.file_bytes;
     uint8_t *rest = good ? malloc(file_bytes - end.records_at) : NULL;
     enum cr_err err = good && rest == NULL ? CR_ERR_FULL : CR_ERR_NOT_FOUND;
-    good = rest != NULL && cr_batch_files_has(db->files, end.point.file) &&
-           read_save(db, fd, file_bytes, rest, &end);
-    if (good) {
+    if (rest != NULL && cr_batch_files_has(db->files, end.point.file))
+        err = read_save(db, fd, file_bytes, rest, &end);
+    if (err == CR_OK) {
         cr_tree_load_end(db->tree, end.records_at, end.root, end.entries);
         const bool applied = apply_saved(db, rest, file_bytes - end.records_at - END_BYTES);
         err = applied ? CR_OK : CR_ERR_FULL; /* the hash matched, so only allocation can fail */
@@ -339,6 +342,11 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
     for (; i < saves.count && err == CR_ERR_NOT_FOUND; i++)
         if (saves.commits[i] <= newest) err = load_save(db, saves.commits[i], &point);
     if (err == CR_ERR_FULL) return cr_store_fail(failure, err, "out of memory");
+    if (err == CR_ERR_VERSION) {
+        return cr_store_fail(failure, err,
+                             "the state in '%s' was written by a newer program; run that one",
+                             db->path);
+    }
     const bool loaded = err == CR_OK;
     /* Without a save, the replay may cut off the entries of that snapshot. */
     if (!loaded && has_snapshot(db, newest))

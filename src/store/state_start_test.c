@@ -261,7 +261,7 @@ static void make_state(void)
     assert_int_equal(names_with("state", ".tree").count, 2);
 }
 
-/* Goal: a saved index of another version is not read. */
+/* Goal: a saved index of a newer version is refused and kept: the log may be pruned. */
 static void other_versions(void **state)
 {
     (void)state;
@@ -276,8 +276,12 @@ static void other_versions(void **state)
         memcpy(file.bytes + file.count - CR_HASH_BYTES, check.bytes, CR_HASH_BYTES);
         file_save(path.text, &file);
     }
-    cr_state_db_close(open_db());
-    assert_int_equal(head.index, 0); /* the log is executed again */
+    const struct cr_state_options options = {.io = test_files, .file_bytes = 32 * 1024};
+    struct cr_state_db *db;
+    assert_int_equal(
+        cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure),
+        CR_ERR_VERSION);
+    assert_int_equal(names_with("state", ".tree").count, saves.count);
 }
 
 /* Goal: after a few starts the node executes again, and no start shows a wrong entry. */

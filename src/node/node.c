@@ -117,12 +117,12 @@ static void turn(struct cr_node *node)
     on_waiting(node);
     run_commits(node);
     if (!node->stopping) run_host(node);
+    cr_node_watch_peers(node);
     cr_byz_turn(node);
     cr_net_flush(node->net, cr_now_us()); /* not node->now_us: the turn would count as delay */
     if (node->now_us - node->status_us < STATUS_PERIOD_US) return;
     cr_node_look_up_peers(node);
     cr_node_update_status(node);
-    cr_node_watch_peers(node);
 }
 
 static void turn_without_core(struct cr_node *node)

@@ -72,6 +72,7 @@ void cr_node_watch_peers(struct cr_node *node)
     const uint32_t pruned = cr_authors_count(&view->pruned);
     if (s->began_us == 0) s->began_us = s->served_us = node->now_us;
     if (pruned == 0 || pruned < cr_authors_count(&view->ahead)) s->served_us = node->now_us;
+    if (cr_authors_is_empty(&view->ahead)) return;
     if (!cr_node_may_skip_commits(node) || view->halted || view->twin) return;
     /* The last attempt may have found no snapshot, while some peer still has the commits. */
     if (node->phase == CR_PHASE_AFTER_SYNC && node->now_us < s->began_us + UNSERVED_US) return;

@@ -191,7 +191,7 @@ void cr_core_halt(struct cr_core *core, const char *reason);
 void cr_core_twin(struct cr_core *core, uint32_t round);
 bool cr_core_quorum(const struct cr_core *core, const struct cr_authors *set);
 bool cr_core_is_idle(const struct cr_core *core); /* no transaction waits to be ordered */
-/* Catching up with old commits: nothing is proposed or fetched meanwhile. */
+/* Catching up with old commits: nothing is proposed meanwhile. */
 bool cr_sync_is_behind(const struct cr_core *core);
 
 /* arrival.c: how a vertex gets into the DAG. */

@@ -105,7 +105,8 @@ void cr_fetch_run(struct cr_core *core)
 {
     const struct cr_dag *dag = &core->dag;
     const bool idle = dag->missing == 0 && dag->refetch == 0;
-    if (idle || cr_sync_is_behind(core) || core->halted || core->chain.closed) {
+    const bool far = cr_sync_is_behind(core) && core->sync.far;
+    if (idle || far || core->halted || core->chain.closed) {
         core->fetch_us = CR_NEVER;
         return;
     }

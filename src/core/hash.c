@@ -143,7 +143,7 @@ static void hash_sync(struct cr_hasher *hasher, const struct cr_core *core)
          core->sync_peers.timeout_us, requests->parts_us, requests->delivered_us,
          requests->needs_uncommitted, core->sync_peers.turn, sync->index, sync->moved_us,
          sync->behind_us, sync->not_before_us, sync->skipped_round, sync->wake_us,
-         core->sync_claims.oldest);
+         core->sync_claims.oldest, sync->far);
     for (uint32_t i = 0; i < CR_SYNC_LANES; i++) {
         const struct cr_sync_request *request = &requests->items[i];
         HASH(hasher, request->state, request->peer, request->from, request->to, request->skip,

@@ -36,11 +36,16 @@ static uint64_t stake_in_later_epoch(const struct cr_core *core)
     return stake;
 }
 
-static bool behind_by(const struct cr_core *core, uint64_t commits)
+/* Whether a correct peer has made this commit, or all of this epoch. */
+static bool is_claimed(const struct cr_core *core, uint64_t index)
 {
     const uint64_t faulty = core->committee->faulty;
-    return cr_sync_claimed_stake(core, core->chain.index + commits) > faulty ||
-           stake_in_later_epoch(core) > faulty;
+    return cr_sync_claimed_stake(core, index) > faulty || stake_in_later_epoch(core) > faulty;
+}
+
+static bool behind_by(const struct cr_core *core, uint64_t commits)
+{
+    return is_claimed(core, core->chain.index + commits);
 }
 
 /* A peer has had more commits for a while, and none is made here: what decided them may be in its
@@ -118,6 +123,9 @@ void cr_sync_run(struct cr_core *core)
         stop_sync(core, PAUSE_US); /* what is left is new enough to be fetched */
         return;
     }
+    /* The newest commits are decided by vertices that no range contains yet. With ranges alone a
+     * node would follow the others at a distance for ever (sim/plans/trailing.plan). */
+    sync->far = is_claimed(core, core->sync_requests.next_commit - 1 + CR_SYNC_LAG);
     sync->wake_us = cr_min(cr_sync_requests_wake_us(core), sync->moved_us + STUCK_US);
 }
 

@@ -20,6 +20,7 @@ enum {
 struct cr_sync {
     bool active;
     bool rescue;          /* not behind, but stuck: the node goes on proposing (protocol 8.4) */
+    bool far;             /* the delivered ranges are far from the newest commit: no fetching */
     uint64_t start_index; /* last commit when it began */
     uint64_t index;       /* last commit seen ... */
     uint64_t moved_us;    /* ... and when it was made */

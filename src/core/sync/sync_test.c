@@ -15,19 +15,20 @@ enum {
 };
 
 static struct cr_effect asked[ASKED_MAX]; /* for ranges, oldest first */
-static uint32_t asked_count, given, accused /* bit mask */;
+static uint32_t asked_count, given, fetches, accused /* bit mask */;
 
 static void watch(const struct cr_effect *effect)
 {
     if (effect->kind == CR_EFFECT_SYNC && asked_count < ASKED_MAX) asked[asked_count++] = *effect;
     if (effect->kind == CR_EFFECT_GIVE) given++;
+    if (effect->kind == CR_EFFECT_FETCH) fetches++;
     if (effect->kind == CR_EFFECT_FORGED) accused |= 1u << effect->peer;
 }
 
 static void start_behind(uint64_t commits_of_others)
 {
     on_effect = watch;
-    asked_count = given = accused = 0;
+    asked_count = given = fetches = accused = 0;
     start_core(0, commits_of_others);
     send_status(1, commits_of_others);
 }
@@ -149,6 +150,24 @@ static void uncommitted_vertices_are_requested_in_turn(void **state)
     free_core();
 }
 
+/* A vertex references a missing one. While ranges may bring that, it is not fetched. When they have
+ * reached the newest commits it is, although a liar claims more. */
+static void missing_vertices_are_fetched_near_the_end(void **state)
+{
+    (void)state;
+    start_behind(20);
+    send_status(3, UINT64_MAX);
+    deliver_round(1, OTHERS, ALL);
+    digests[1][3].bytes[0] ^= 1;
+    deliver(write_header(2, 1, OTHERS));
+    wait_us(SECOND / 10);
+    assert_int_equal(fetches, 0);
+    answer(&asked[0], TRUE_CHAIN);
+    assert_true(core_stats().syncing);
+    assert_int_equal(fetches, 1);
+    free_core();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +176,7 @@ int main(void)
         cmocka_unit_test(conflicting_ranges_accuse_nobody),
         cmocka_unit_test(forged_chains_are_detected),
         cmocka_unit_test(uncommitted_vertices_are_requested_in_turn),
+        cmocka_unit_test(missing_vertices_are_fetched_near_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@ static struct cr_frame *frame_of(uint32_t bytes_count)
 {
     struct cr_frame *frame = cr_run_take_raw(sizeof *frame + bytes_count);
     frame->refs = 1;
+    frame->arrival = 0;
     frame->bytes_count = bytes_count;
     return frame;
 }
@@ -140,15 +141,18 @@ bool cr_stub_vertex_is_signed(const struct cr_vertex *vertex)
                           vertex->signature_bytes);
 }
 
-const struct cr_arrival *cr_arrival_look(struct cr_arrival *arrivals, struct cr_frame *frame,
-                                         const uint8_t *bytes, uint32_t bytes_count)
+struct cr_arrival *cr_arrival_look(struct cr_arrival *arrivals, struct cr_frame *frame,
+                                   const uint8_t *bytes, uint32_t bytes_count)
 {
-    /* Frames lie at multiples of 16; those of a range hold several vertices. */
-    const uintptr_t place = ((uintptr_t)bytes >> 4) * UINT64_C(0x9e3779b97f4a7c15) >> 56;
-    struct cr_arrival *arrival = &arrivals[place % CR_ARRIVALS];
+    static uint32_t oldest;
+    struct cr_arrival *arrival = &arrivals[frame->arrival];
     if (arrival->frame == frame && arrival->bytes == bytes && arrival->bytes_count == bytes_count)
         return arrival;
+    frame->arrival = oldest++ % CR_ARRIVALS;
+    arrival = &arrivals[frame->arrival];
     cr_frame_give(arrival->frame);
+    if (arrival->body) cr_sim_body_give(arrival->body);
+    arrival->body = NULL;
     arrival->frame = cr_frame_share(frame); /* as long as we hold it, no other has its address */
     arrival->bytes = bytes;
     arrival->bytes_count = bytes_count;
@@ -158,11 +162,21 @@ const struct cr_arrival *cr_arrival_look(struct cr_arrival *arrivals, struct cr_
     return arrival;
 }
 
+struct cr_sim_body *cr_arrival_take_body(struct cr_arrival *arrival, uint32_t receiver)
+{
+    const bool shared = receiver != arrival->vertex.header.author;
+    if (shared && arrival->body) return cr_sim_body_share(arrival->body);
+    struct cr_sim_body *body =
+        cr_sim_body_take(arrival->frame, &arrival->vertex, arrival->bytes, arrival->bytes_count);
+    if (shared) arrival->body = cr_sim_body_share(body);
+    return body;
+}
+
 static void stub_seed(const struct cr_hash *digest, const void *signer, size_t signer_bytes,
                       uint8_t seed[CR_HASH_BYTES])
 {
     static const uint8_t key[BLAKE3_KEY_LEN] = "signatures of the simulation";
-    blake3_hasher hasher;
+    blake3_hasher hasher __attribute__((uninitialized)); /* by init */
     blake3_hasher_init_keyed(&hasher, key);
     blake3_hasher_update(&hasher, digest->bytes, sizeof digest->bytes);
     blake3_hasher_update(&hasher, signer, signer_bytes);
@@ -174,10 +188,8 @@ void cr_stub_sign(const struct cr_hash *digest, const void *signer, size_t signe
 {
     CR_ASSERT(signature_bytes >= CR_HASH_BYTES);
     stub_seed(digest, signer, signer_bytes, signature);
-    for (size_t at = CR_HASH_BYTES; at < signature_bytes; at += CR_HASH_BYTES) {
-        const size_t left = signature_bytes - at;
-        memcpy(signature + at, signature, left < CR_HASH_BYTES ? left : CR_HASH_BYTES);
-    }
+    for (size_t at = CR_HASH_BYTES; at < signature_bytes; at *= 2)
+        memcpy(signature + at, signature, cr_min(at, signature_bytes - at));
 }
 
 bool cr_stub_verify(const struct cr_hash *digest, const void *signer, size_t signer_bytes,

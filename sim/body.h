@@ -10,6 +10,7 @@
 struct cr_frame {
     uint32_t refs;
     uint32_t bytes_count;
+    uint32_t arrival; /* where it was last decoded (cr_arrival_look) */
     uint8_t bytes[];
 };
 
@@ -49,15 +50,18 @@ struct cr_arrival {
     const uint8_t *bytes;
     uint32_t bytes_count;
     bool decoded;
-    bool valid; /* payload and signature */
+    bool valid;               /* payload and signature */
+    struct cr_sim_body *body; /* one reference; NULL until a receiver takes it */
     struct cr_vertex vertex;
 };
 
 enum { CR_ARRIVALS = 256 };
 
 /* `arrivals` has CR_ARRIVALS places, zeroed before the first call. Valid until the next call. */
-const struct cr_arrival *cr_arrival_look(struct cr_arrival *arrivals, struct cr_frame *frame,
-                                         const uint8_t *bytes, uint32_t bytes_count);
+struct cr_arrival *cr_arrival_look(struct cr_arrival *arrivals, struct cr_frame *frame,
+                                   const uint8_t *bytes, uint32_t bytes_count);
+/* A reference to its body. All receivers share one, except the author (`checked_for_wire`). */
+struct cr_sim_body *cr_arrival_take_body(struct cr_arrival *arrival, uint32_t receiver);
 
 /* The same for the vertex of a body. */
 const struct cr_vertex *cr_sim_body_look(struct cr_arrival *arrivals,

@@ -75,11 +75,13 @@ static void note_places(struct cr_sim_executor *executor, const struct cr_pendin
         .position = commit->position,
         .digest = commit->digest,
         .effects_digest = cr_ledger_head(executor->ledger)->effects_digest};
+    executor->executed =
+        cr_run_grow(executor->executed, &executor->executed_max, disk->count, sizeof(bool));
     for (uint32_t i = 0; i < commit->bodies_count; i++) {
         const struct cr_hash *digest = &commit->bodies[i]->digest;
         const struct cr_sim_disk_record *record = cr_sim_disk_vertex(disk, digest);
         CR_ASSERT(record); /* what is committed was stored before */
-        cr_map_put(&executor->vertices, digest, (uint32_t)(record - disk->records) + 1);
+        executor->executed[record - disk->records] = true;
     }
 }
 
@@ -95,9 +97,9 @@ bool cr_sim_executor_commit(const struct cr_sim_executor *executor, uint64_t ind
 bool cr_sim_executor_vertex(const struct cr_sim_executor *executor, const struct cr_hash *digest,
                             struct cr_log_position *out)
 {
-    const uint32_t record = cr_map_find(&executor->vertices, digest);
-    if (record == CR_MAP_NONE) return false;
-    *out = cr_sim_disk_place(executor->disk, record);
+    const uint32_t record = cr_map_find(&executor->disk->vertices, digest);
+    if (record >= executor->executed_max || !executor->executed[record]) return false;
+    *out = cr_sim_disk_place(executor->disk, record + 1);
     return true;
 }
 
@@ -112,6 +114,7 @@ static void execute(struct cr_sim_executor *executor, const struct cr_pending_co
     uint32_t verdicts_used = 0;
     for (uint32_t i = 0; i < commit->bodies_count; i++) {
         const struct cr_sim_body *body = commit->bodies[i];
+        cr_map_prefetch(&executor->disk->vertices, &body->digest); /* for note_places */
         payloads[i] = (struct cr_ledger_payload){.bytes = body->payload,
                                                  .bytes_count = body->payload_bytes,
                                                  .txs_count = body->payload_count};
@@ -161,7 +164,7 @@ void cr_sim_executor_rebuild(struct cr_sim_executor *executor, uint64_t persiste
 {
     const struct cr_sim_disk *disk = executor->disk;
     CR_ASSERT(executor->queue_count == 0);
-    cr_map_clear(&executor->vertices);
+    if (executor->executed) memset(executor->executed, 0, executor->executed_max * sizeof(bool));
     cr_arena_init(&executor->arena, executor->memory, executor->memory_bytes);
     executor->ledger = build(executor, &executor->arena);
     cr_ledger_start_genesis(executor->ledger);

@@ -43,9 +43,7 @@ struct cr_happening cr_heap_take(struct cr_heap *heap)
     for (;;) {
         uint32_t child = at * 2 + 1;
         if (child >= heap->count) break;
-        if (child + 1 < heap->count && earlier(&heap->items[child + 1], &heap->items[child])) {
-            child++;
-        }
+        if (child + 1 < heap->count) child += earlier(&heap->items[child + 1], &heap->items[child]);
         if (!earlier(&heap->items[child], &last)) break;
         heap->items[at] = heap->items[child];
         at = child;

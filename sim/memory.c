@@ -91,8 +91,10 @@ void *cr_run_grow(void *list, uint32_t *count_max, uint32_t wanted, size_t bytes
     uint32_t larger = *count_max ? *count_max : 16;
     while (larger < wanted)
         larger *= 2;
-    void *copy = cr_run_take(larger * bytes_each);
-    if (list) memcpy(copy, list, *count_max * bytes_each);
+    const size_t kept = list ? *count_max * bytes_each : 0;
+    uint8_t *copy = cr_run_take_raw(larger * bytes_each);
+    if (list) memcpy(copy, list, kept);
+    memset(copy + kept, 0, larger * bytes_each - kept);
     cr_run_give(list);
     *count_max = larger;
     return copy;
@@ -155,6 +157,12 @@ uint32_t cr_map_find(const struct cr_map *map, const struct cr_hash *key)
     if (map->count_max == 0) return CR_MAP_NONE;
     const struct cr_map_entry *entry = slot_of(map, cr_load_le(key->bytes, 8));
     return entry->used ? entry->value : CR_MAP_NONE;
+}
+
+void cr_map_prefetch(const struct cr_map *map, const struct cr_hash *key)
+{
+    if (map->count_max > 0)
+        __builtin_prefetch(&map->entries[cr_load_le(key->bytes, 8) & (map->count_max - 1)]);
 }
 
 void cr_map_clear(struct cr_map *map)

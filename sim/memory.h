@@ -44,6 +44,7 @@ void cr_map_put(struct cr_map *map, const struct cr_hash *key, uint32_t value); 
 /* The first one wins: returns the value that the key has now. */
 uint32_t cr_map_add(struct cr_map *map, const struct cr_hash *key, uint32_t value);
 uint32_t cr_map_find(const struct cr_map *map, const struct cr_hash *key); /* or CR_MAP_NONE */
+void cr_map_prefetch(const struct cr_map *map, const struct cr_hash *key);
 void cr_map_clear(struct cr_map *map);
 
 #endif

@@ -109,8 +109,8 @@ struct cr_sim_node {
     struct cr_sim_body **bodies; /* by handle; NULL: free */
     uint32_t *handles_free;
     uint32_t bodies_count, bodies_max, handles_free_count, handles_free_max;
-    struct cr_frame *frame;           /* that the host is handling */
-    const struct cr_arrival *decoded; /* the last decoded vertex */
+    struct cr_frame *frame;     /* that the host is handling */
+    struct cr_arrival *decoded; /* the last decoded vertex */
     struct cr_sim_jobs jobs;
     bool waited; /* the last verified vertex did not reach the core at once */
     struct cr_sim_held held[CR_SIM_NODES_MAX];

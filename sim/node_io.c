@@ -333,7 +333,7 @@ static bool verify(void *context, uint32_t peer, uint32_t lane, uint32_t request
 {
     struct cr_sim_node *node = context;
     struct cr_sim_jobs *jobs = &node->jobs;
-    const struct cr_arrival *arrival = node->decoded;
+    struct cr_arrival *arrival = node->decoded;
     struct cr_sim_job job = {.since_us = node->sim->now_us,
                              .due_us = node->sim->now_us,
                              .peer = peer,
@@ -343,9 +343,8 @@ static bool verify(void *context, uint32_t peer, uint32_t lane, uint32_t request
     const bool room = has_room_for(node, lane);
     if (lane < CR_SYNC_LANES) cr_ranges_verify(node, lane, request, room);
     if (!room) return false;
-    job.body =
-        cr_sim_node_handle_take(node, cr_sim_body_take(arrival->frame, &arrival->vertex,
-                                                       arrival->bytes, arrival->bytes_count));
+    job.body = cr_sim_node_handle_take(node, cr_arrival_take_body(arrival, node->self));
+    cr_map_prefetch(&node->disk.vertices, &arrival->vertex.digest); /* it is stored next */
     if (jobs->count > 0) {
         const uint64_t last_us = jobs->items[jobs->first + jobs->count - 1].due_us;
         if (last_us > job.due_us) job.due_us = last_us;

@@ -93,8 +93,8 @@ void cr_core_stats(const struct cr_core *core, struct cr_core_stats *out)
     cr_signing_recovery_stats(core, &out->probe);
     memcpy(out->contradicting, core->attest.differing, sizeof out->contradicting);
     memcpy(out->verdicts, core->verdicts, sizeof out->verdicts);
-    memcpy(out->last_round, core->dag.last_round, sizeof out->last_round);
     for (uint32_t p = 0; p < core->validators_count; p++) {
+        out->last_round[p] = core->dag.last_round[p];
         out->ahead_ms[p] = core->peers[p].ahead_ms;
         if (core->peers[p].shows_time) cr_authors_add(&out->timed, p);
     }

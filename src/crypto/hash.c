@@ -8,6 +8,16 @@ void cr_hasher_init(struct cr_hasher *hasher)
     blake3_hasher_init(&hasher->state);
 }
 
+void cr_hasher_copy(struct cr_hasher *hasher, const struct cr_hasher *from)
+{
+    enum { STACK_AT = offsetof(blake3_hasher, cv_stack) };
+    _Static_assert(sizeof from->state - STACK_AT - sizeof from->state.cv_stack < 8, "it is last");
+    if (from->state.cv_stack_len == 0)
+        memcpy(hasher, from, STACK_AT);
+    else
+        *hasher = *from;
+}
+
 void cr_hasher_add(struct cr_hasher *hasher, const void *bytes, size_t count)
 {
     if (count > 0) blake3_hasher_update(&hasher->state, bytes, count);

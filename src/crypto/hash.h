@@ -13,6 +13,8 @@ struct cr_hasher {
 };
 
 void cr_hasher_init(struct cr_hasher *hasher);
+/* Like an assignment, but copies a tenth of the bytes while less than 1 KiB was added. */
+void cr_hasher_copy(struct cr_hasher *hasher, const struct cr_hasher *from);
 void cr_hasher_add(struct cr_hasher *hasher, const void *bytes, size_t count);
 /* Little-endian integer of `count` (1..8) bytes. */
 void cr_hasher_add_le(struct cr_hasher *hasher, uint64_t value, size_t count);

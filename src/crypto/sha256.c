@@ -51,9 +51,8 @@ static void compress(uint32_t state[8], const uint8_t *block)
                             ((e & v[5]) ^ (~e & v[6])) + constants[i] + words[i];
         const uint32_t t2 = (rotate(a, 2) ^ rotate(a, 13) ^ rotate(a, 22)) +
                             ((a & v[1]) ^ (a & v[2]) ^ (v[1] & v[2]));
-        memmove(v + 1, v, 7 * sizeof v[0]);
-        v[4] += t1;
-        v[0] = t1 + t2;
+        v[7] = v[6], v[6] = v[5], v[5] = e, v[4] = v[3] + t1;
+        v[3] = v[2], v[2] = v[1], v[1] = a, v[0] = t1 + t2;
     }
     for (uint32_t i = 0; i < 8; i++)
         state[i] += v[i];

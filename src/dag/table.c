@@ -70,13 +70,18 @@ void cr_dag_table_remove(struct cr_dag *dag, const struct cr_dag_vertex *v)
 
 void cr_dag_table_check(const struct cr_dag *dag)
 {
-    uint32_t entries = 0;
-    for (uint32_t at = 0; at <= dag->table_mask; at++) {
-        if (dag->table[at] == 0) continue;
-        entries++;
-        const struct cr_dag_vertex *v = &dag->pool[dag->table[at]];
-        CR_ASSERT(v->state != CR_DAG_FREE);
-        CR_ASSERT(place(dag, v->round, v->author, &v->digest) == at);
+    enum { STEP = 16 }; /* divides the size; a loop of fixed length is vectorized */
+    uint32_t entries = 0, found = 0;
+    for (size_t at = 0; at <= dag->table_mask; at += STEP) {
+        for (size_t i = 0; i < STEP; i++)
+            entries += dag->table[at + i] != 0;
     }
+    for (uint32_t i = 1; i < dag->pool_end; i++) {
+        const struct cr_dag_vertex *v = &dag->pool[i];
+        if (v->state == CR_DAG_FREE) continue;
+        CR_ASSERT(dag->table[place(dag, v->round, v->author, &v->digest)] == i);
+        found++;
+    }
+    CR_ASSERT(entries == found);
     CR_ASSERT(entries == dag->accepted + dag->suspended + dag->missing);
 }

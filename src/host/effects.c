@@ -68,14 +68,22 @@ static struct cr_log_position scan_from(const struct cr_host *host, uint32_t gc_
     return scan;
 }
 
+static uint32_t count_without_last_zeros(const uint8_t *bytes, uint32_t count)
+{
+    static const uint8_t zeros[32];
+    while (count >= sizeof zeros && memcmp(bytes + count - sizeof zeros, zeros, sizeof zeros) == 0)
+        count -= (uint32_t)sizeof zeros;
+    while (count > 0 && bytes[count - 1] == 0)
+        count--;
+    return count;
+}
+
 static void commit(struct cr_host *host, const struct cr_effect *effect)
 {
     const uint8_t *schedule = effect->commit.schedule->bytes;
     struct cr_commit_record record = {.schedule = schedule,
-                                      .schedule_bytes = CR_SCHEDULE_STATE_BYTES,
                                       .scan = scan_from(host, effect->commit.record.gc_round)};
-    while (record.schedule_bytes > 0 && schedule[record.schedule_bytes - 1] == 0)
-        record.schedule_bytes--;
+    record.schedule_bytes = count_without_last_zeros(schedule, CR_SCHEDULE_STATE_BYTES);
     host->io.commit(host->io.context, effect, &record);
 }
 

@@ -15,6 +15,7 @@ enum {
 };
 
 struct accused {
+    struct cr_hash account;
     uint8_t *evidence;     /* [CR_EVIDENCE_BYTES_MAX] */
     size_t evidence_bytes; /* 0: there is no evidence left to report */
     struct cr_hash report; /* id of its newest transaction */
@@ -60,6 +61,8 @@ void cr_evidence_begin_epoch(struct cr_evidence_reporter *r, uint64_t epoch, uin
 {
     r->epoch = epoch;
     r->seats = seats;
+    for (uint32_t seat = 0; seat < seats; seat++)
+        r->accused[seat].account = cr_public_key_account(&r->validators[seat].consensus_key);
 }
 
 /* The chain records one offence of a validator in each epoch. */
@@ -119,9 +122,9 @@ static void look_up(struct cr_evidence_reporter *r, uint32_t author, uint64_t ep
 {
     struct accused *accused = &r->accused[author];
     const struct cr_log_reader *log = &r->io.log;
-    const struct cr_hash account = cr_public_key_account(&r->validators[author].consensus_key);
     struct cr_entry_offence offence;
-    if (!cr_ledger_find_offence(log->state(log->context), &account, epoch, &offence)) return;
+    if (!cr_ledger_find_offence(log->state(log->context), &accused->account, epoch, &offence))
+        return;
     if (accused->epoch == epoch) accused->evidence_bytes = 0;
     /* The offence of an earlier epoch may be recorded after one of a later epoch. */
     if (accused->recorded && accused->offence.epoch >= epoch) return;

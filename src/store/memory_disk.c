@@ -277,8 +277,13 @@ static void keep_old(struct inode *inode, uint64_t offset, uint64_t count)
     }
 }
 
-static void overwrite(struct inode *inode, uint64_t offset, const void *bytes, uint64_t count)
+static void overwrite(struct inode *inode, uint64_t offset, const uint8_t *bytes, uint64_t count)
 {
+    /* Only the first sector of a guard's slot changes, and the simulator writes many. */
+    const size_t first = CR_SECTOR_BYTES;
+    if (bytes != NULL && count > first && inode->old_count == 0 &&
+        memcmp(inode->bytes + offset + first, bytes + first, count - first) == 0)
+        count = first;
     keep_old(inode, offset, count);
     if (bytes != NULL)
         memcpy(inode->bytes + offset, bytes, count);
@@ -301,7 +306,7 @@ static void settle_sector(struct inode *inode, uint32_t at, bool back)
     const uint64_t offset = (uint64_t)old->number * CR_SECTOR_BYTES;
     if (back) memcpy(inode->bytes + offset, old->bytes, CR_SECTOR_BYTES);
     inode->states[old->number] = SYNCED;
-    inode->old[at] = inode->old[--inode->old_count];
+    if (at < --inode->old_count) inode->old[at] = inode->old[inode->old_count];
 }
 
 static bool resize_inode(struct cr_memory_disk *disk, struct inode *inode, uint64_t count)

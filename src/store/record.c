@@ -65,10 +65,13 @@ static struct cr_hash record_hash(const struct cr_hasher *start,
                                   const struct cr_record_header *header, const uint8_t *body,
                                   const uint8_t *more, size_t more_bytes)
 {
-    struct cr_hasher hasher = *start;
-    cr_hasher_add_le(&hasher, header->sequence, 8);
-    cr_hasher_add_le(&hasher, header->bytes, 4);
-    cr_hasher_add_le(&hasher, (uint64_t)header->kind, 4);
+    struct cr_hasher hasher __attribute__((uninitialized)); /* by copy */
+    uint8_t fields[16];
+    cr_store_le(fields, header->sequence, 8);
+    cr_store_le(fields + 8, header->bytes, 4);
+    cr_store_le(fields + 12, (uint64_t)header->kind, 4);
+    cr_hasher_copy(&hasher, start);
+    cr_hasher_add(&hasher, fields, sizeof fields);
     cr_hasher_add(&hasher, body, header->bytes - more_bytes);
     if (more_bytes > 0) cr_hasher_add(&hasher, more, more_bytes);
     return cr_hasher_end(&hasher);

@@ -5,6 +5,7 @@
 
 #include "cluster.h"
 #include "faults/programs.h"
+#include "stored_state.h"
 
 /* ---- memory ---- */
 
@@ -74,6 +75,7 @@ void cr_sim_node_init(struct cr_sim_node *node, struct cr_sim *sim, uint32_t sel
         cr_public_key_account(&sim->genesis->validators[self].consensus_key);
     cr_sim_disk_init(&node->disk, &sim->genesis->id, &owner);
     cr_sim_executor_init(&node->executor, sim, self, &node->disk);
+    node->executor.stored = cr_stored_state_new(node);
     make_host(node);
 }
 
@@ -128,6 +130,7 @@ void cr_sim_node_crash(struct cr_sim_node *node, bool power_lost)
     node->tick_at_us = UINT64_MAX;
     node->stored_last = node->stored_durable = 0;
     cr_sim_disk_crash(&node->disk, &prng, !power_lost);
+    if (node->executor.stored) cr_stored_state_crash(node->executor.stored, power_lost);
 }
 
 /* ---- start ---- */
@@ -177,10 +180,12 @@ void cr_sim_node_start(struct cr_sim_node *node)
     const bool strayed = cr_programs_start(node);
     cr_served_start(node);
     node->votes = (struct cr_sim_votes){.started_us = node->sim->now_us};
-    const uint64_t lot = choose_persisted(node, &prng);
+    struct cr_stored_state *stored = node->executor.stored;
+    const uint64_t lot = stored ? cr_stored_state_open(stored) : choose_persisted(node, &prng);
     cr_sim_executor_rebuild(&node->executor,
                             strayed ? cr_sim_disk_commits_durable(&node->disk) : lot);
-    if (cr_programs_is_over(node)) return;
+    if (stored) cr_stored_state_start(stored);
+    if (cr_programs_is_over(node) || node->pending_crash != CR_CRASH_NONE) return;
     node->random = prng;
     make_host(node);
     node->commit_index = cr_sim_disk_commits_durable(&node->disk);

@@ -67,6 +67,12 @@ static const struct {
     {"replace 1", "scenario replace"},
     {"replace 2", "scenario replace"},
     {"replace 3", "scenario replace"},
+    {"state 0", "scenario states"},
+    {"state 1", "scenario states"},
+    {"state 2", "scenario states"},
+    {"state 3", "scenario states"},
+    {"state 4", "scenario states"},
+    {"state 5", "scenario states"},
     {"sync_stuck", "needs ten seconds in sync without a commit"},
 };
 

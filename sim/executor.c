@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "stored_state.h"
 #include "wire/payload.h"
 
 enum {
@@ -123,14 +124,15 @@ static void execute(struct cr_sim_executor *executor, const struct cr_pending_co
         cr_sim_clients_verdicts(executor->sim, body, verdicts + verdicts_used);
         verdicts_used += body->payload_count;
     }
-    cr_ledger_execute(executor->ledger,
-                      &(struct cr_ledger_commit){.index = commit->index,
-                                                 .digest = commit->digest,
-                                                 .timestamp_ms = commit->timestamp_ms,
-                                                 .closing = commit->closing,
-                                                 .payloads_count = commit->bodies_count,
-                                                 .payloads = payloads});
+    const struct cr_ledger_commit run = {.index = commit->index,
+                                         .digest = commit->digest,
+                                         .timestamp_ms = commit->timestamp_ms,
+                                         .closing = commit->closing,
+                                         .payloads_count = commit->bodies_count,
+                                         .payloads = payloads};
+    cr_ledger_execute(executor->ledger, &run);
     note_places(executor, commit);
+    if (executor->stored) cr_stored_state_execute(executor->stored, &run);
     cr_check_executed(executor->sim, executor->node, cr_ledger_head(executor->ledger));
 }
 

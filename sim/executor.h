@@ -40,6 +40,7 @@ struct cr_sim_executor {
     uint32_t commits_max;
     bool *executed;
     uint32_t executed_max;
+    struct cr_stored_state *stored; /* NULL: the plan has no faults for it */
 };
 
 void cr_sim_executor_init(struct cr_sim_executor *executor, struct cr_sim *sim, uint32_t node,

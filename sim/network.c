@@ -116,6 +116,7 @@ static void apply_entry(const struct cr_sim *sim, struct cr_link *link,
     case CR_FAULT_LIE_TIME:
     case CR_FAULT_ORPHAN:
     case CR_FAULT_REPLACE:
+    case CR_FAULT_STATE:
     case CR_FAULT_GREED:
     case CR_FAULT_SLEEP: CR_LIES(CASE)
     case CR_FAULT_NONE:

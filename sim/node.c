@@ -193,7 +193,7 @@ void cr_sim_node_on_execute(struct cr_sim_node *node)
     const uint64_t evidence = node->sim->accusations.executed_total;
     node->executing = false;
     cr_sim_executor_run(&node->executor);
-    if (cr_programs_is_over(node)) return;
+    if (cr_programs_is_over(node) || node->pending_crash != CR_CRASH_NONE) return;
     node->executed_index = cr_ledger_head(node->executor.ledger)->index;
     cr_sim_node_execute_later(node);
     if (node->sim->accusations.executed_total > evidence) cr_host_on_evidence(node->host);

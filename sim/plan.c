@@ -28,12 +28,12 @@ enum {
     FULL_TXS = 400,
 };
 
-_Static_assert(CR_FAULTS_END < 64, "a set of kinds is one word");
+_Static_assert(CR_FAULTS_END <= 64, "a set of kinds is one word");
 
 #define BIT(kind) (UINT64_C(1) << CR_FAULT_##kind)
 /* These are in scenarios of their own. */
-#define SPECIAL (BIT(SLEEP) | BIT(DOUBLE) | BIT(OLD_PROGRAM) | BIT(REPLACE))
-#define ALL     (((UINT64_C(1) << CR_FAULTS_END) - 2) & ~SPECIAL)
+#define SPECIAL (BIT(SLEEP) | BIT(DOUBLE) | BIT(OLD_PROGRAM) | BIT(REPLACE) | BIT(STATE))
+#define ALL     (((UINT64_MAX >> (64 - CR_FAULTS_END)) - 1) & ~SPECIAL)
 #define SPLITS  (BIT(BRIDGE) | BIT(RING) | BIT(FLAP))
 #define CUTS    (BIT(PARTITION) | BIT(ISOLATE) | BIT(ONE_WAY) | SPLITS)
 #define NOISE                                                                             \
@@ -80,6 +80,9 @@ static const struct cr_scenario scenarios[] = {
     {"stalls", "nodes and disks that stand still", STALLS, false, false, false, CR_EXPECT_HELD},
     {"disks", "disks that fail, fill up, rot, go back in time, with killed processes",
      DISKS | DEATHS | BIT(DISK), false, false, false, CR_EXPECT_HELD},
+    {"states", "the stored state of the product, on disks that tear, forget, rot and fill up",
+     BIT(STATE) | BIT(CRASH) | BIT(POWER) | BIT(BACKUP) | BIT(DISK), true, false, false,
+     CR_EXPECT_HELD},
     {"clocks", "clocks that jump, race, stand, with killed processes", CLOCKS | DEATHS, false,
      false, false, CR_EXPECT_HELD},
     {"times", "liars about the time, while correct nodes hear each other late", TIMES, false, false,
@@ -465,7 +468,7 @@ void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uin
     struct cr_prng coin = cr_prng_stream(seed, CR_PURPOSE_SWARM, 0);
     for (uint32_t kind = 1; kind < CR_FAULTS_END; kind++) {
         const bool heads = cr_prng_next(&coin) & 1;
-        const bool left_out = scenario->swarm && !heads && kind != CR_FAULT_OLD_PROGRAM;
+        const bool left_out = scenario->swarm && !heads && !(SPECIAL >> kind & 1);
         if (!(scenario->faults & (UINT64_C(1) << kind)) || left_out) continue;
         if (cr_fault_is_lie((enum cr_fault)kind) && plan->setup.liars == 0) continue;
         struct cr_prng prng = cr_prng_stream(seed, CR_PURPOSE_FAULTS, kind);

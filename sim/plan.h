@@ -37,6 +37,7 @@ enum cr_purpose {
     CR_PURPOSE_TWINS,          /* by plan entry and number of the change */
     CR_PURPOSE_PACKET,         /* + link, by frame: takes as many numbers as there are links */
     CR_PURPOSE_REORDER = 4096, /* after the run */
+    CR_PURPOSE_STATE,          /* by node */
 };
 
 /* kind, name, entries at most, interval in ms (least, most), value (least, most), what it is */
@@ -119,7 +120,8 @@ enum cr_purpose {
       "number of full vertices with each whose parents nobody has (a lie)")                        \
     X(REPLACE, "replace", 1, 20000, 20000, 10, 200,                                                \
       "ms between looks: one node after the other gets a new disk, when all are ready")            \
-    X(GREED, "greed", 2, 500, 2000, 1, 20, "number of expensive requests with each (a lie)")
+    X(GREED, "greed", 2, 500, 2000, 1, 20, "number of expensive requests with each (a lie)")       \
+    X(STATE, "state", 12, 500, 5000, 0, 5, "the disk under the state of one node fails in this way")
 
 #define CR_FAULTS_ENUM(name, ...) CR_FAULT_##name,
 enum cr_fault { CR_FAULT_NONE = 0, CR_FAULTS(CR_FAULTS_ENUM) CR_FAULTS_END };

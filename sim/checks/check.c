@@ -9,6 +9,7 @@
 #include "cluster.h"
 #include "crypto/hash.h"
 #include "faults/programs.h"
+#include "stored_state.h"
 #include "wire/evidence.h"
 
 enum {
@@ -465,5 +466,6 @@ void cr_check_end(struct cr_sim *sim)
         cr_check_sum(&sim->nodes[i]);
         cr_core_check(sim->nodes[i].view->core);
         cr_ledger_check(sim->nodes[i].executor.ledger);
+        if (sim->nodes[i].executor.stored) cr_stored_state_compare(sim->nodes[i].executor.stored);
     }
 }

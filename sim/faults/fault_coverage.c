@@ -8,6 +8,7 @@ static const uint32_t ways[CR_FAULTS_END] = {
     [CR_FAULT_LIE_EPOCH] = 13,      [CR_FAULT_LIE_RANGE] = 18, [CR_FAULT_JUNK] = 3,
     [CR_FAULT_FALSE_EVIDENCE] = 10, [CR_FAULT_RELAPSE] = 3,    [CR_FAULT_FOREIGN] = 4,
     [CR_FAULT_OLD_PROGRAM] = 2,     [CR_FAULT_LIE_TIME] = 6,   [CR_FAULT_REPLACE] = 4,
+    [CR_FAULT_STATE] = 6,
 };
 
 static uint64_t counts[CR_FAULTS_END][CR_ACT_WAYS_MAX];

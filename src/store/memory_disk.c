@@ -773,6 +773,14 @@ void cr_memory_disk_flip(struct cr_memory_disk *disk, const char *path, uint64_t
     inode->bytes[bit / 8] ^= mask;
 }
 
+bool cr_memory_disk_flip_any(struct cr_memory_disk *disk, struct cr_prng *prng)
+{
+    const struct name *name = &disk->names.items[cr_prng_below(prng, disk->names.count)];
+    if (name->inode->count == 0) return false;
+    cr_memory_disk_flip(disk, name->path, cr_prng_below(prng, 8 * name->inode->count));
+    return true;
+}
+
 /* ---- process kills and power loss ---- */
 
 void cr_memory_disk_kill(struct cr_memory_disk *disk)

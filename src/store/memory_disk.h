@@ -47,6 +47,8 @@ uint64_t cr_memory_disk_bytes(const struct cr_memory_disk *disk); /* of all file
 void cr_memory_disk_remove_folder(struct cr_memory_disk *disk, const char *path);
 /* Changes one bit of a file, as readers see it. */
 void cr_memory_disk_flip(struct cr_memory_disk *disk, const char *path, uint64_t bit);
+/* The same in a random file. False: it has drawn an empty one. */
+bool cr_memory_disk_flip_any(struct cr_memory_disk *disk, struct cr_prng *prng);
 
 /* The process ends: its files are closed, and keep what was written. */
 void cr_memory_disk_kill(struct cr_memory_disk *disk);

@@ -578,29 +578,52 @@ static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *fai
     return CR_OK;
 }
 
+/* With the lock. False: there is nothing to do. */
+static bool work_once(struct cr_rows *rows)
+{
+    struct cr_store_failure failure = {.err = CR_OK};
+    enum cr_err err;
+    if (rows->failure.err != CR_OK) return false;
+    const uint32_t first = rows->merges_end ? RUNS_MAX : find_merge(rows);
+    if (rows->frozen != NULL)
+        err = write_some(rows, &failure);
+    else if (first < RUNS_MAX && has_space(rows, first, MERGED))
+        err = merge_some(rows, first, MERGED, &failure);
+    else if (rows->floor > 0 && rows->may_prune && !rows->merges_end)
+        err = prune_some(rows, &failure);
+    else
+        return false;
+    if (err == CR_OK) return true;
+    rows->failure = failure;
+    pthread_cond_broadcast(&rows->changed);
+    return true;
+}
+
 static void *work(void *context)
 {
     struct cr_rows *rows = context;
     pthread_mutex_lock(&rows->lock);
-    while (!rows->stopping) {
-        struct cr_store_failure failure = {.err = CR_OK};
-        enum cr_err err = CR_OK;
-        const bool works = rows->failure.err == CR_OK;
-        const uint32_t first = rows->merges_end ? RUNS_MAX : find_merge(rows);
-        if (works && rows->frozen != NULL)
-            err = write_some(rows, &failure);
-        else if (works && first < RUNS_MAX && has_space(rows, first, MERGED))
-            err = merge_some(rows, first, MERGED, &failure);
-        else if (works && rows->floor > 0 && rows->may_prune && !rows->merges_end)
-            err = prune_some(rows, &failure);
-        else
-            pthread_cond_wait(&rows->changed, &rows->lock);
-        if (err == CR_OK) continue;
-        rows->failure = failure;
-        pthread_cond_broadcast(&rows->changed);
-    }
+    while (!rows->stopping)
+        if (!work_once(rows)) pthread_cond_wait(&rows->changed, &rows->lock);
     pthread_mutex_unlock(&rows->lock);
     return NULL;
+}
+
+void cr_rows_work(struct cr_rows *rows)
+{
+    CR_ASSERT(rows->options.no_thread);
+    pthread_mutex_lock(&rows->lock);
+    (void)work_once(rows);
+    pthread_mutex_unlock(&rows->lock);
+}
+
+/* With the lock. */
+static void await_work(struct cr_rows *rows)
+{
+    if (rows->options.no_thread)
+        (void)work_once(rows);
+    else
+        pthread_cond_wait(&rows->changed, &rows->lock);
 }
 
 bool cr_rows_has_room(struct cr_rows *rows)
@@ -641,11 +664,11 @@ enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_failure *failure
 {
     pthread_mutex_lock(&rows->lock);
     while (rows->frozen != NULL && rows->failure.err == CR_OK)
-        pthread_cond_wait(&rows->changed, &rows->lock);
+        await_work(rows);
     const bool frozen = freeze(rows);
     const uint64_t wanted = rows->frozen_count;
     while (rows->written_count < wanted && rows->failure.err == CR_OK)
-        pthread_cond_wait(&rows->changed, &rows->lock);
+        await_work(rows);
     if (rows->failure.err != CR_OK) *failure = rows->failure;
     enum cr_err err = rows->failure.err;
     if (err == CR_OK && !frozen) err = cr_store_fail(failure, CR_ERR_FULL, "out of memory");
@@ -775,7 +798,7 @@ enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
     if (err == CR_OK) err = cr_files_open_folder(options->io, path, &rows->folder, failure);
     if (err == CR_OK) err = list_runs(rows, failure);
     if (err == CR_OK) err = open_runs(rows, failure);
-    if (err == CR_OK && pthread_create(&rows->thread, NULL, work, rows) != 0)
+    if (err == CR_OK && !options->no_thread && pthread_create(&rows->thread, NULL, work, rows) != 0)
         err = cr_store_fail(failure, CR_ERR_FULL, "cannot start a thread");
     if (err == CR_OK)
         *out = rows;
@@ -792,6 +815,6 @@ void cr_rows_close(struct cr_rows *rows)
     rows->stopping = true;
     pthread_cond_broadcast(&rows->changed);
     pthread_mutex_unlock(&rows->lock);
-    pthread_join(rows->thread, NULL);
+    if (!rows->options.no_thread) pthread_join(rows->thread, NULL);
     free_rows(rows);
 }

@@ -26,6 +26,7 @@ struct cr_rows_options {
     uint32_t memory_bytes; /* of new rows, before they become a run */
     cr_weigh_row *weigh;   /* NULL: rows are ordered, all plain, and found with cursors */
     cr_age_of_row *age;    /* for cr_rows_prune */
+    bool no_thread;        /* a simulation calls cr_rows_work instead */
 };
 
 CR_MUST_CHECK enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
@@ -54,6 +55,8 @@ CR_MUST_CHECK enum cr_err cr_rows_cursor_seek(struct cr_rows_cursor *cursor, con
 
 /* Waits until all rows that were put before are durable; from any thread. */
 CR_MUST_CHECK enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_failure *failure);
+/* With `no_thread`: writes or merges one run, if that is due. */
+void cr_rows_work(struct cr_rows *rows);
 /* False: the thread is still writing older rows, so new rows would pile up in memory. */
 bool cr_rows_has_room(struct cr_rows *rows);
 /* Ends a merge that is under way, and begins no other one: a flush is quick then. */

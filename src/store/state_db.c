@@ -86,7 +86,8 @@ static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *fa
     const struct cr_rows_options rows = {.io = db->options.io,
                                          .memory_bytes = db->options.rows_bytes,
                                          .weigh = cr_row_weigh,
-                                         .age = cr_row_age};
+                                         .age = cr_row_age,
+                                         .no_thread = db->options.no_threads};
     char path[4096];
     if (snprintf(path, sizeof path, "%s/history", db->path) >= (int)sizeof path)
         return cr_store_fail(failure, CR_ERR_CONFIG, "the path '%s' is too long", db->path);

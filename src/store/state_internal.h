@@ -130,6 +130,7 @@ struct cr_state_options {
     uint32_t rows_bytes;  /* in memory */
     uint64_t saved_bytes; /* written between two saves */
     uint32_t files_max;   /* limit on the span of file numbers; 0: the default */
+    bool no_threads;      /* a simulation calls cr_rows_work and cr_state_save_work instead */
 };
 
 struct cr_state_saved {
@@ -312,6 +313,8 @@ CR_MUST_CHECK enum cr_err cr_state_verify(struct cr_state_db *db, struct cr_stor
 /* Ends a save that is done, deletes the files that nothing needs any more, and begins a save if it
  * is time. One that fails is tried again later. */
 void cr_state_save_now_and_then(struct cr_state_db *db);
+/* With `no_threads`: writes the save that is under way, if there is one. */
+void cr_state_save_work(struct cr_state_db *db);
 /* Saves the current state, and waits. */
 CR_MUST_CHECK enum cr_err cr_state_save(struct cr_state_db *db, struct cr_store_failure *failure);
 void cr_state_save_cancel(struct cr_state_db *db); /* waits for a save that is under way */

@@ -33,6 +33,12 @@ static void *work(void *context)
     return NULL;
 }
 
+void cr_state_save_work(struct cr_state_db *db)
+{
+    CR_ASSERT(db->options.no_threads);
+    if (db->saver != NULL && !db->saver->done) (void)work(db->saver);
+}
+
 static void capture_state(struct cr_state_db *db, struct cr_state_capture *out)
 {
     out->entries = cr_tree_entries(db->tree);
@@ -58,7 +64,8 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
     saver->is_snapshot = db->importing || cr_snapshot_is_due(db);
     capture_state(db, &saver->capture);
     const bool begun = cr_expiries_begin_save(db->expiries);
-    if (begun && pthread_create(&saver->thread, NULL, work, saver) == 0) {
+    if (begun &&
+        (db->options.no_threads || pthread_create(&saver->thread, NULL, work, saver) == 0)) {
         db->saver = saver;
         db->unsaved_bytes = 0;
         return CR_OK;
@@ -73,7 +80,10 @@ static enum cr_err end_save(struct cr_state_db *db, struct cr_store_failure *fai
 {
     struct cr_state_saver *saver = db->saver;
     CR_ASSERT(saver != NULL);
-    pthread_join(saver->thread, NULL);
+    if (db->options.no_threads)
+        cr_state_save_work(db);
+    else
+        pthread_join(saver->thread, NULL);
     cr_expiries_end_save(db->expiries);
     cr_tree_reader_end(db->tree, &saver->capture.view);
     if (saver->is_snapshot) cr_snapshots_add(db, &saver->snapshot);

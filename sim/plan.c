@@ -26,6 +26,7 @@ enum {
     FULL_PAYLOAD_BYTES = 16 * 1024,
     FULL_ROUND_US = 50 * 1000,
     FULL_TXS = 400,
+    FULL_US = 10 * 1000 * 1000, /* a shorter run has fewer, at the same rate */
 };
 
 _Static_assert(CR_FAULTS_END <= 64, "a set of kinds is one word");
@@ -252,7 +253,8 @@ static void draw_setup(struct cr_plan *plan)
         setup->network_kind %= 2; /* near: what waits has to become final later */
         setup->round_delay_us = setup->idle_delay_us = FULL_ROUND_US;
         setup->payload_bytes_max = FULL_PAYLOAD_BYTES;
-        setup->txs_count = FULL_TXS * plan->nodes_count;
+        setup->txs_count = (uint32_t)(cr_min(plan->faults_until_us, FULL_US) * FULL_TXS *
+                                      plan->nodes_count / FULL_US);
     }
     if (cr_prng_below(&prng, 3) > 0) return;
     /* Small, with room for some rounds without a commit: a liar whose slots stay undecided, and who

@@ -475,7 +475,8 @@ static bool give_batches(struct walk *walk, const struct cr_batch_point *point, 
 }
 
 /* Deletes the discarded executions past the end. Otherwise, re-executing the first of them would
- * make the others valid again. */
+ * make the others valid again. This must be durable before the log grows: their rows name places
+ * in the log that other records will take (sim/plans/state-comes-back.plan). */
 static enum cr_err remove_rest(struct cr_batch_files *files, struct cr_store_failure *failure)
 {
     char name[NAME_BYTES];
@@ -486,12 +487,13 @@ static enum cr_err remove_rest(struct cr_batch_files *files, struct cr_store_fai
         const uint32_t number = files->first + files->count - 1;
         const int fd = fd_of(files, number);
         name_of(number, name);
-        (void)cr_files_remove(files->io, files->folder, name); /* if it stays, it is overwritten */
+        if (fd >= 0 && !cr_files_remove(files->io, files->folder, name))
+            return fail_at(files, number, "delete", failure);
         if (fd >= 0) cr_files_close(files->io, fd);
         set_fd(files, number, -1);
         files->count--;
     }
-    return CR_OK;
+    return cr_batch_files_sync(files, files->end.file, &files->end, failure);
 }
 
 enum cr_err cr_batch_files_replay(struct cr_batch_files *files, const struct cr_batch_point *point,

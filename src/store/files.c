@@ -348,7 +348,7 @@ enum cr_err cr_files_empty_folder(const struct cr_files *files, int folder, cons
     enum cr_err err = CR_OK;
     if (!cr_files_list(files, emptying.folder, empty_out, &emptying))
         err = cr_store_fail_errno(failure, "list", name);
-    else if (emptying.failed)
+    else if (emptying.failed || !cr_files_sync_folder(files, emptying.folder))
         err = cr_store_fail_errno(failure, "delete files in", name);
     cr_files_close(files, emptying.folder);
     return err;

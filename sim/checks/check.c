@@ -438,7 +438,8 @@ void cr_check_price(struct cr_sim *sim)
     }
     /* Liars make others ask, and answer, for nothing. */
     const uint64_t idle = sim->liars != 0 ? 2000 : 1000;
-    const uint64_t decoded_max = n * n * (CR_SIM_VERTICES_FAULTY * rounds + idle);
+    const uint64_t decoded_max =
+        n * n * (CR_SIM_VERTICES_FAULTY * rounds + idle) + sim->check.flooded;
     if (decoded > decoded_max) {
         cr_run_fail("STORM: %" PRIu64 " vertices received for %" PRIu64
                     " rounds, more than %" PRIu64,

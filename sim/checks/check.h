@@ -31,6 +31,7 @@ struct cr_check_commit {
 };
 
 struct cr_check {
+    uint64_t flooded;                /* vertices of the lies flood, repeat and orphan */
     struct cr_map ordered;           /* vertices in commits -> commit index */
     struct cr_check_commit *commits; /* by index; set by the first node that makes the commit */
     uint32_t commits_count, commits_max;

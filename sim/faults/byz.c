@@ -223,6 +223,13 @@ void cr_sim_byz_release(struct cr_sim_node *node, uint32_t peer, struct cr_frame
     send(node, peer, frame);
 }
 
+/* No receiver can prevent these vertices, so they are not its cost (cr_check_price). */
+static void send_unasked(struct cr_sim_node *node, uint32_t peer, struct cr_frame *frame)
+{
+    if (!cr_sim_byz_is_liar(node->sim, peer)) node->sim->check.flooded++;
+    send(node, peer, frame);
+}
+
 static void flood(struct cr_sim_node *node, uint32_t peer, const struct cr_vertex *own)
 {
     const struct cr_plan_entry *entry = lie_to(node, CR_FAULT_FLOOD, peer);
@@ -231,9 +238,9 @@ static void flood(struct cr_sim_node *node, uint32_t peer, const struct cr_verte
     for (uint32_t i = 0; entry != NULL && i < entry->value; i++) {
         const bool copy = cr_prng_next(&prng) & 1;
         const uint32_t kind = copy ? 0 : (uint32_t)cr_prng_below(&prng, CR_FORGERIES);
-        send(node, peer,
-             copy ? cr_forge_copy(own, 100 + i)
-                  : cr_forge_broken(own, kind, &node->view->committee, &prng));
+        send_unasked(node, peer,
+                     copy ? cr_forge_copy(own, 100 + i)
+                          : cr_forge_broken(own, kind, &node->view->committee, &prng));
     }
 }
 
@@ -247,7 +254,7 @@ static void repeat(struct cr_sim_node *node, uint32_t peer)
             &node->disk.records[cr_prng_below(&prng, node->disk.count)];
         if (record->kind != CR_RECORD_VERTEX) continue;
         cr_act(CR_FAULT_REPEAT, 0);
-        send(node, peer, cr_sim_body_push(record->body));
+        send_unasked(node, peer, cr_sim_body_push(record->body));
     }
 }
 
@@ -262,7 +269,8 @@ static void send_orphans(struct cr_sim_node *node, uint32_t peer, const struct c
     if (tx->of_process) return; /* it may be none */
     cr_act(CR_FAULT_ORPHAN, 0);
     for (uint32_t i = 0; i < entry->value; i++)
-        send(node, peer, cr_forge_orphan(own, 1 + i, tx, node->config.payload_bytes_max, &prng));
+        send_unasked(node, peer,
+                     cr_forge_orphan(own, 1 + i, tx, node->config.payload_bytes_max, &prng));
 }
 
 static void request(struct cr_sim_node *node, uint32_t peer)

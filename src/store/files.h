@@ -97,7 +97,7 @@ CR_MUST_CHECK bool cr_files_sync_parent(const struct cr_files *files, const char
 CR_MUST_CHECK enum cr_err cr_files_open_folder(const struct cr_files *files, const char *path,
                                                int *folder, struct cr_store_failure *failure);
 
-/* Deletes all files in `name`, but no folders; nothing if there is no such folder. `keeps`: names
+/* Durably deletes all files in `name`, but no folders; nothing if there is no such folder. `keeps`: names
  * that stay; NULL: none. */
 CR_MUST_CHECK enum cr_err cr_files_empty_folder(const struct cr_files *files, int folder,
                                                 const char *name, bool (*keeps)(const char *name),

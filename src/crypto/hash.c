@@ -31,7 +31,7 @@ void cr_hasher_add_le(struct cr_hasher *hasher, uint64_t value, size_t count)
     blake3_hasher_update(&hasher->state, bytes, count);
 }
 
-struct cr_hash cr_hasher_end(const struct cr_hasher *hasher)
+static struct cr_hash end_long(const struct cr_hasher *hasher)
 {
     struct cr_hash hash;
     blake3_hasher_finalize(&hasher->state, hash.bytes, sizeof hash.bytes);
@@ -44,7 +44,7 @@ static struct cr_hash hash_long(const void *bytes, size_t count)
     struct cr_hasher hasher __attribute__((uninitialized)); /* initialized below */
     cr_hasher_init(&hasher);
     cr_hasher_add(&hasher, bytes, count);
-    return cr_hasher_end(&hasher);
+    return end_long(&hasher);
 }
 
 #ifdef CR_BLAKE3_LANES
@@ -89,6 +89,22 @@ static struct cr_hash hash_chunk(const uint8_t *bytes, size_t count)
 struct cr_hash cr_hash_of(const void *bytes, size_t count)
 {
     return count <= BLAKE3_CHUNK_LEN ? hash_chunk(bytes, count) : hash_long(bytes, count);
+}
+
+/* Within the first chunk only its last block is left, which the library has padded with zeros. */
+struct cr_hash cr_hasher_end(const struct cr_hasher *hasher)
+{
+    const blake3_chunk_state *chunk = &hasher->state.chunk;
+    const uint8_t start = chunk->blocks_compressed == 0 ? CHUNK_START : 0;
+    struct cr_hash hash;
+    uint32_t cv[8];
+    if (hasher->state.cv_stack_len > 0) return end_long(hasher);
+    memcpy(cv, chunk->cv, sizeof cv);
+    blake3_compress_in_place(cv, chunk->buf, chunk->buf_len, 0,
+                             (uint8_t)(chunk->flags | start | CHUNK_END | ROOT));
+    for (uint32_t i = 0; i < 8; i++)
+        cr_store_le(hash.bytes + 4 * (size_t)i, cv[i], 4);
+    return hash;
 }
 
 static void end_partly(const struct cr_hash_input *input, const uint8_t cv_bytes[CR_HASH_BYTES],
@@ -169,6 +185,11 @@ uint32_t cr_hash_lanes(void)
 }
 
 #else
+
+struct cr_hash cr_hasher_end(const struct cr_hasher *hasher)
+{
+    return end_long(hasher);
+}
 
 struct cr_hash cr_hash_of(const void *bytes, size_t count)
 {

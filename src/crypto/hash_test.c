@@ -137,9 +137,32 @@ static void kernel_is_named(void **state)
     assert_true(lanes >= 1);
 }
 
+/* A hasher is copied halfway through inputs of every length up to three chunks. The copy must end
+ * with the digest that the library's public interface gives. */
+static void a_copied_hasher_continues(void **state)
+{
+    (void)state;
+    uint8_t bytes[3 * BLAKE3_CHUNK_LEN], right[CR_HASH_BYTES];
+    for (size_t i = 0; i < sizeof bytes; i++)
+        bytes[i] = (uint8_t)(i % 251);
+    for (size_t count = 0; count <= sizeof bytes; count++) {
+        struct cr_hasher hasher, copy;
+        memset(&copy, 0xff, sizeof copy);
+        cr_hasher_init(&hasher);
+        cr_hasher_add(&hasher, bytes, count / 2);
+        cr_hasher_copy(&copy, &hasher);
+        cr_hasher_add(&copy, bytes + count / 2, count - count / 2);
+        cr_hasher_add(&hasher, bytes + count / 2, count - count / 2);
+        blake3_hasher_finalize(&hasher.state, right, sizeof right);
+        const struct cr_hash hash = cr_hasher_end(&copy);
+        assert_memory_equal(hash.bytes, right, sizeof right);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_copied_hasher_continues),
         cmocka_unit_test(known_answers),     cmocka_unit_test(parts_equal_the_whole),
         cmocka_unit_test(many_equal_single), cmocka_unit_test(blocks_equal_keyed_hashes),
         cmocka_unit_test(kernel_is_named),

@@ -57,11 +57,39 @@ static void nodes_that_receive_late_remain_leaders(void **state)
     cr_testing_end(sim);
 }
 
+/* Commits in the fifth second, while the clocks of two of four nodes are ahead. */
+static uint64_t commits_with_clocks_ahead(int64_t ms, uint32_t started)
+{
+    static const struct cr_sim_hooks hooks = {0};
+    struct cr_sim *sim = cr_testing_begin(4, 1, &cr_testing_lan, &hooks);
+    sim->nodes[2].wall_offset_ms = sim->nodes[3].wall_offset_ms = ms;
+    for (uint32_t i = 0; i < started; i++)
+        cr_testing_start(sim, i);
+    cr_cluster_run_until(sim, 4000000); /* round 1 may wait for two seconds */
+    const uint64_t before = sim->nodes[0].commit_index;
+    cr_cluster_run_until(sim, 5000000);
+    const uint64_t commits = sim->nodes[0].commit_index - before;
+    assert_int_equal(sim->nodes[2].wall_offset_ms, ms);
+    cr_testing_end(sim);
+    return commits;
+}
+
+/* Every quorum has a clock that is 600 ms or a day ahead. The chain keeps 90 % of its 250 commits
+ * a second. */
+static void clocks_that_are_ahead_cost_no_speed(void **state)
+{
+    (void)state;
+    assert_in_range(commits_with_clocks_ahead(600, 4), 225, 251);
+    assert_in_range(commits_with_clocks_ahead(600, 3), 225, 251);
+    assert_in_range(commits_with_clocks_ahead(86400000, 4), 225, 251);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(late_validators_cost_less_than_half),
         cmocka_unit_test(nodes_that_receive_late_remain_leaders),
+        cmocka_unit_test(clocks_that_are_ahead_cost_no_speed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

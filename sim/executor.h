@@ -35,7 +35,8 @@ struct cr_sim_executor {
     uint32_t left_by;         /* newest protocol of the program that wrote the state */
     struct cr_pending_commit *queue;
     uint32_t queue_count, queue_max;
-    /* What the state knows of the log: executed commits by index, and for each record whether it is a vertex of one. */
+    /* What the state knows of the log: executed commits by index, and for each record
+     * whether it is a vertex of one. */
     struct cr_commit_place *commits;
     uint32_t commits_max;
     bool *executed;

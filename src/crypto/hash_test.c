@@ -162,10 +162,9 @@ static void a_copied_hasher_continues(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_copied_hasher_continues),
-        cmocka_unit_test(known_answers),     cmocka_unit_test(parts_equal_the_whole),
-        cmocka_unit_test(many_equal_single), cmocka_unit_test(blocks_equal_keyed_hashes),
-        cmocka_unit_test(kernel_is_named),
+        cmocka_unit_test(a_copied_hasher_continues), cmocka_unit_test(known_answers),
+        cmocka_unit_test(parts_equal_the_whole),     cmocka_unit_test(many_equal_single),
+        cmocka_unit_test(blocks_equal_keyed_hashes), cmocka_unit_test(kernel_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

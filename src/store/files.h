@@ -97,8 +97,8 @@ CR_MUST_CHECK bool cr_files_sync_parent(const struct cr_files *files, const char
 CR_MUST_CHECK enum cr_err cr_files_open_folder(const struct cr_files *files, const char *path,
                                                int *folder, struct cr_store_failure *failure);
 
-/* Durably deletes all files in `name`, but no folders; nothing if there is no such folder. `keeps`: names
- * that stay; NULL: none. */
+/* Deletes all files in `name`, but no folders; nothing if there is no such folder. `keeps`: names
+ * that stay; NULL: none. It syncs the folder. */
 CR_MUST_CHECK enum cr_err cr_files_empty_folder(const struct cr_files *files, int folder,
                                                 const char *name, bool (*keeps)(const char *name),
                                                 struct cr_store_failure *failure);

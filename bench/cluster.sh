@@ -42,8 +42,8 @@ ask_batch() { load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --secon
 ask_sustained() {
     local seconds=${1:-600} before now begin i
     local step=$((seconds / 10))
-    load --clients 8 --ops-per-tx 64 --op-bytes 64 --keys 10M --rate "${RATE:-max}" \
-        --seconds $((seconds + 2)) --txs $((seconds * 8000)) --sign-live >"$home/load" &
+    "$creto" bench --api "$urls" --json --clients 8 --ops-per-tx 64 --op-bytes 64 --keys 10M --rate "${RATE:-max}" \
+        --in-flight 128 --seconds $((seconds + 2)) --txs $((seconds * 8000)) --sign-live >"$home/load" &
     local bench=$!
     until [ "$(operations)" -gt 300 ]; do kill -0 $bench; sleep 0.1; done # more than the accounts of the load
     before=$(operations) begin=$EPOCHREALTIME

@@ -60,6 +60,7 @@ static bool is_empty(const struct cr_hash *digest)
 /* A subtree with one entry has the digest of that entry, and an empty subtree has zeros. */
 static const struct cr_hash *only_leaf(const struct cr_hash pair[2])
 {
+    if (cr_load_le(pair[0].bytes, 8) != 0 && cr_load_le(pair[1].bytes, 8) != 0) return NULL;
     if (is_empty(&pair[0]) && (cr_state_digest_is_leaf(&pair[1]) || is_empty(&pair[1])))
         return &pair[1];
     if (is_empty(&pair[1]) && cr_state_digest_is_leaf(&pair[0])) return &pair[0];
@@ -140,8 +141,10 @@ static void note_inner(struct cr_tree *tree, struct cr_tree_inner *node, uint32_
     struct cr_tree_hashing *hashing = tree->hashing;
     uint32_t changed = (uint32_t)node->changed << CR_TREE_FANOUT; /* bit i: subtree i */
     node->changed = 0;
-    for (uint32_t i = CR_TREE_FANOUT; i < 2 * CR_TREE_FANOUT; i++) {
-        if (!(changed >> i & 1)) continue;
+    uint32_t above = 0; /* the same for the subtrees 1 to 7 */
+    for (; changed != 0; changed &= changed - 1) {
+        const uint32_t i = (uint32_t)__builtin_ctz(changed);
+        above |= 1u << i / 2 | 1u << i / 4 | 1u << i / 8;
         const uint64_t child = node->children[i - CR_TREE_FANOUT];
         if (cr_tree_is_inner(child)) {
             note_inner(tree, cr_tree_at(tree, child), depth + CR_TREE_LEVELS, &node->digests[i]);
@@ -152,9 +155,8 @@ static void note_inner(struct cr_tree *tree, struct cr_tree_inner *node, uint32_
                    depth + CR_TREE_LEVELS, &node->digests[i]);
     }
     if (hashing->jobs_count > CR_TREE_JOBS_MAX - CR_TREE_FANOUT) hash_jobs(hashing);
-    for (uint32_t i = CR_TREE_FANOUT - 1; i > 0; i--) {
-        if (!(changed >> (2 * i) & 3)) continue;
-        changed |= 1u << i;
+    for (; above != 0; above &= above - 1) {
+        const uint32_t i = (uint32_t)__builtin_ctz(above);
         const uint32_t level = i >= 4 ? 2 : i >= 2 ? 1 : 0;
         note_job(hashing, &node->digests[2 * (size_t)i], i == 1 ? out : &node->digests[i],
                  depth + level);

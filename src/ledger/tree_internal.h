@@ -88,7 +88,7 @@ struct cr_tree {
     struct cr_tree_source source;
     uint8_t *memory; /* the first unit is unused, so that no node has reference 0 */
     uint64_t bytes_max, bytes_used;
-    uint64_t free[CR_TREE_GROUP_MAX + 1]; /* by units; the first bytes of a block name the next */
+    uint64_t free[CR_TREE_GROUP_MAX + 1]; /* by units: the first list of free blocks */
     uint64_t root;                        /* an inner node, also if there are few entries */
     uint64_t version;                     /* the next to be published; from 1 on */
     uint64_t entries, published_entries;

@@ -21,6 +21,9 @@ bool cr_tree_save(const struct cr_tree_view *view, struct cr_tree_sink *sink, ui
 
     struct cr_tree_inner copy = *(const struct cr_tree_inner *)node;
     copy.digests[0] = (struct cr_hash){{0}}; /* version 0: older than all new nodes */
+    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
+        cr_tree_fetch(cr_tree_at(view->tree, copy.children[child]),
+                      cr_tree_node_bytes(copy.children[child]));
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         struct cr_tree_view below = *view;
         below.root = copy.children[child];

@@ -15,7 +15,8 @@ struct cr_changes_chunk {
 static uint32_t slot_of(const struct cr_changes *changes, const struct cr_hash *key)
 {
     const uint32_t mask = changes->slots_max - 1;
-    uint32_t at = (uint32_t)cr_load_le(key->bytes, 4) & mask; /* keys are hashes */
+    /* Keys are hashes, but those of an import or of a compaction share their first bytes. */
+    uint32_t at = (uint32_t)cr_load_le(key->bytes + 8, 8) & mask;
     while (changes->slots[at] != 0 &&
            !cr_hash_equal(&changes->items[changes->slots[at] - 1].key, key))
         at = (at + 1) & mask;

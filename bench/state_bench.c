@@ -128,7 +128,8 @@ static void load(void)
     sync();
 }
 
-/* The updates include one save. The kill comes shortly before the next one: the slowest start. */
+/* Creto's updates are measured from shortly before a save to shortly before the next one. A kill
+ * then gives the slowest start. */
 static void work_until_killed(void)
 {
     const uint64_t inserts = cr_min(loaded / 4, MILLION);
@@ -140,7 +141,10 @@ static void work_until_killed(void)
     get_some(GETS);
     print("get", begin, GETS);
     bench_puts(false, inserts);
-    bench_puts(true, 2 * (uint64_t)SAVE_PUTS - inserts - MILLION / 10);
+    for (uint64_t i = inserts + MILLION / 10; store == cr_bench_stores && i < SAVE_PUTS;
+         i += CR_BENCH_COMMIT_PUTS)
+        commit(true);
+    bench_puts(true, SAVE_PUTS);
     (void)raise(SIGKILL);
 }
 

@@ -170,15 +170,10 @@ static uint64_t bytes_of_changes(const struct cr_state_db *db)
     return bytes;
 }
 
-/* Files without live entries do not count: they only wait for the next saves. */
 static bool is_sparse(const struct cr_state_db *db)
 {
-    const uint32_t end = cr_batch_files_point(db->files).file;
-    const uint64_t file_bytes = db->options.file_bytes;
-    uint64_t bytes = 0;
-    for (uint32_t file = cr_batch_files_first(db->files); file <= end; file++)
-        if (db->space.live[slot_of(file)] > 0) bytes += file_bytes;
-    return bytes > 2 * db->space.live_total + 4 * file_bytes;
+    return bytes_of_files(db, false) >
+           2 * db->space.live_total + 4 * (uint64_t)db->options.file_bytes;
 }
 
 enum cr_err cr_state_compact(struct cr_state_db *db)

@@ -5,6 +5,14 @@
 . "$(dirname "$0")/lib.sh"
 must 'four nodes come up' up 4
 check 'every node is ready' eval 'is_ready 0 && is_ready 1 && is_ready 2 && is_ready 3'
+live=$("$creto" bench --api "$(urls 0 1 2 3)" --clients 2 --ops-per-tx 8 --keys 6 --rate max --in-flight 4 --txs 100 \
+    --seconds 60 --sign-live --json)
+check 'live signers go on while transactions become final' equal "$(jq .final <<<"$live")" 100
+check '--keys limits the records' \
+    wait_until 20 eval '[ "$(get 0 /v1/state?prefix=bench/ | jq ".records | length")" = 6 ]'
+for keys in 1 10G 1001M -5 M; do
+    check "--keys $keys is refused" contains "$("$creto" bench --api "$(url 0)" --keys=$keys 2>&1)" 'is not a number'
+done
 bench=$("$creto" bench --api "$(urls 0 1 2 3)" --clients 4 --ops-per-tx 4 --op-bytes 64 --rate 100 --seconds 5 --json)
 check 'the benchmark finds every transaction at every node' equal $? 0
 check 'all submitted transactions are final' equal "$(jq '.submitted - .final' <<<"$bench")" 0

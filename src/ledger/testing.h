@@ -55,7 +55,8 @@ struct world {
     uint8_t verdicts[WORLD_TXS_MAX];
     bool closing; /* it ends the epoch */
     bool no_checkpoint;
-    bool later; /* for all commits: checkpoints are only opened */
+    bool unchecked; /* commits skip cr_ledger_check, which reads the whole state */
+    bool later;     /* for all commits: checkpoints are only opened */
     /* The transaction being built, at the end of `payload`. */
     struct cr_tx_builder builder;
     enum cr_alg alg;
@@ -394,7 +395,7 @@ static inline void world_commit_payloads(struct world *world, uint32_t payloads_
     world->results_count = 0;
     world->ops_kept_count = 0;
     cr_ledger_execute(world->ledger, &commit);
-    cr_ledger_check(world->ledger);
+    if (!world->unchecked) cr_ledger_check(world->ledger);
     world_forget_commit(world);
 }
 

@@ -84,6 +84,7 @@ static void restart(struct replica *r)
 static struct replica open_replica(uint64_t seed, struct cr_memory_disk *disk)
 {
     struct replica r = {.disk = disk, .world = world_new(), .seed = seed};
+    r.world->unchecked = true; /* the tests compare state roots */
     world_set_validators(r.world, PEERS, 1);
     r.world->genesis.protocol = r.world->host.newest_protocol = CR_PROTOCOL_2;
     r.world->genesis.operator_account = test_account(0);

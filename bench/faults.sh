@@ -17,6 +17,7 @@
 #                    started again on its data. Operations/s of each minute, and how long node 3 needs until it has
 #                    what the others have committed by then. Fails if a transaction is lost or rejected, a minute has no
 #                    operation, a node reports an error or rebuilds its state, or effects digests differ at the end.
+#                    After the load, node 2 starts with an empty disk, and node 1 from its backup.
 #                    KEYS: the records of the load (1M). Without pruning it takes about 4 GB of disk a minute
 #
 # PROTOCOL=draft and EPOCH_ROUNDS=N change the network (not of heal). Nodes read CRETO_STORAGE_* and their other
@@ -269,8 +270,20 @@ soak_minute() { # soak_minute END: prints operations/s, ms until node 3 is back,
     [ $count -gt 0 ] || complain 'a minute without operations' || return
     echo "$((count * 1000 / ($(now_ms) - begin))) $at $(mib_in "$net/node3/data/state") $(mib_in "$net/node3/data/log")"
 }
+replace_disk() { # replace_disk NODE [BACKUP]: prints ms until it signs again
+    local at
+    "$creto" localnet kill "$1" --home "$net" >/dev/null && rm -r "$net/node$1"/{data,keys/guard} || return
+    at=$(now_ms)
+    [ $# = 1 ] || "$creto" backup restore "$2" --home "$net/node$1" >/dev/null || return
+    "$creto" localnet restart "$1" --home "$net" >/dev/null 2>&1 || true
+    until get "$1" /readyz >/dev/null; do
+        [ $(($(now_ms) - at)) -lt 600000 ] || complain "node $1 does not come back with a new disk" || return
+        sleep 0.1
+    done
+    echo $(($(now_ms) - at))
+}
 soak() { # soak MINUTES
-    local minute begin=$SECONDS top i
+    local minute begin=$SECONDS top i emptied restored
     "$creto" bench --api "$(urls 3)" --json --clients 8 --ops-per-tx 64 --op-bytes 64 --keys "${KEYS:-1M}" --rate max \
         --sign-live --seconds $((60 * $1)) --txs $((300000 * $1)) >"$home/load" &
     started+=($!)
@@ -279,10 +292,14 @@ soak() { # soak MINUTES
     unset 'started[-1]'
     jq -e ".rejected == 0 and .seconds > 60 * $1 - 1" "$home/load" >/dev/null ||
         complain "the load was rejected, or ended early: $(cat "$home/load")" || return
+    emptied=$(replace_disk 2) || return
+    "$creto" backup create "$net/backup" --home "$net/node1" >/dev/null || return
+    restored=$(replace_disk 1 "$net/backup") || return
     top=$(executed_by 0)
     for i in 0 1 2 3; do effects_at $i "$top" || return; done >"$home/digests"
-    jq -Rcn --argjson c "$top" --slurpfile l "$home/load" '
+    jq -Rcn --argjson c "$top" --argjson e "$emptied" --argjson r "$restored" --slurpfile l "$home/load" '
         [inputs | split(" ") | map(tonumber)] | transpose | {n: 4, commits: $c, transactions: $l[0].final,
+         emptied_back_ms: $e, restored_back_ms: $r,
          operations_per_second: .[0], back_after_ms: .[1], state_mib: .[2], log_mib: .[3]}' "$home/minutes"
     [ "$(sort -u "$home/digests" | wc -l)" = 1 ] || complain "effects digests of commit $top differ" || return
     ! grep -iE 'level=error|event=state-rebuilt' "$net"/node?/node.log >&2

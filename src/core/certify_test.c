@@ -471,9 +471,8 @@ static void forks_are_detected_far_behind(void **state)
     expect_halts((const uint32_t[NODES]){1, 1, 1, 1});
 }
 
-/* Others vote for the end of an epoch that has not ended here. When its commit is decided here
- * as another one, the votes of more than F halt the node; F votes do not, however often they are
- * sent. */
+/* Peers vote that the epoch ended at a commit where it did not end for this node. Once the node has
+ * decided that commit, votes of more than F stake halt it. Votes of F do not, even if repeated. */
 static void votes_on_another_end_halt_the_node(void **state)
 {
     (void)state;

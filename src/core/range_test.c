@@ -121,7 +121,7 @@ static void vertices_must_be_those_in_the_records(void **state)
     assert_false(agrees());
 }
 
-/* A part has vertices of a single commit, and never all that are left of it. */
+/* A partial range answer has vertices of one commit only, and must not complete that commit. */
 static void parts_have_some_vertices_of_one_commit(void **state)
 {
     (void)state;

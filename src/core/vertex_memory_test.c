@@ -40,7 +40,7 @@ static void payloads_shrink_while_nothing_is_committed(void **state)
     }
     assert_true(open <= share && last <= 1);
     assert_int_equal(cr_vertex_memory_payload(share, 2 * share, 512 * KIB),
-                     0); /* of an earlier run */
+                     0); /* payloads from before a restart can exceed the share */
     assert_int_equal(cr_vertex_memory_payload(0, open, 512 * KIB), 512 * KIB);
 }
 

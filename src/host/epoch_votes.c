@@ -6,8 +6,8 @@
 
 /* ---- the executed state ---- */
 
-/* The commit digest covers all commits so far, and the effects digest their results. The table of
- * validators determines the next quorum. */
+/* Whether `epoch` matches what this node executed: the commit and effects digests at its start
+ * (unless that commit is pruned), and the hash of its table of validators. */
 static bool is_known(const struct cr_genesis *genesis, const struct cr_log_reader *log,
                      const struct cr_epoch *epoch)
 {

@@ -87,7 +87,7 @@ static struct cr_hash log_root(const struct cr_hash *leaves, uint32_t count)
     return cr_sha256(bytes, sizeof bytes);
 }
 
-/* The effects digest after a commit: of 196 bytes. */
+/* The expected effects digest: the hash of the commit's 196-byte summary, encoded by hand. */
 static struct cr_hash expected_digest(const struct world *world, const struct cr_hash *previous,
                                       const struct cr_hash *top)
 {

@@ -21,9 +21,9 @@ void cr_checkpoint_free(struct cr_checkpoint *checkpoint);
 CR_MUST_CHECK enum cr_err cr_checkpoint_begin(struct cr_checkpoint *checkpoint,
                                               struct cr_ledger *ledger,
                                               struct cr_store_failure *failure);
-/* Whether the node hashes the checkpoint of commit `index`, for which it must read so many entries.
- * With many it hashes every second one, every fourth, and so on, so all validators still have some
- * in common. `blocks`: execution would wait for it. */
+/* Whether to hash the checkpoint of commit `index`, which takes reading `entries` entries. With
+ * many entries only every second, fourth, ... checkpoint is hashed, so validators still share some.
+ * `blocks`: hashing would stall execution, so it is done only if the entries are few. */
 bool cr_checkpoint_is_due(uint64_t index, uint64_t checkpoint_commits, uint64_t entries,
                           bool blocks);
 bool cr_checkpoint_is_under_way(const struct cr_checkpoint *checkpoint); /* begun and not ended */

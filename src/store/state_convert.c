@@ -22,7 +22,7 @@ struct conversion {
     struct cr_state_db *db;
     const struct cr_state *to;
     struct cr_ledger_head head;
-    uint32_t rows; /* since the last execution ended */
+    uint32_t rows; /* imported in the current batch, up to ROWS_AT_ONCE */
     struct cr_store_failure *failure;
 };
 

@@ -53,7 +53,7 @@ static bool end_use(struct cr_stored_state *stored, enum cr_err err, const char 
     stored->ledger = NULL;
     if (err == CR_OK) return false;
     if (!(err == CR_ERR_CORRUPT ? disk->may_be_damaged : disk->may_refuse)) fail_run(stored, text);
-    cr_trace_note(stored->node->sim, stored->node->self, "state fails with error", err);
+    cr_trace_note(stored->node->sim, stored->node->self, "state fails with error", (uint64_t)err);
     if (sim->now_us < sim->plan.faults_until_us)
         cr_sim_node_crash_soon(stored->node, CR_CRASH_KILLED, sim->now_us + CR_SIM_TRAP_DOWN_US);
     return false;

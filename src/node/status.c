@@ -58,6 +58,19 @@ static void explain_recovery(const struct cr_node *node, const struct cr_probe_s
     }
 }
 
+static bool is_left_behind(const struct cr_node *node)
+{
+    const uint32_t up = cr_authors_count(&node->view->up);
+    return !cr_node_may_skip_commits(node) && up > 0 && cr_authors_count(&node->view->pruned) == up;
+}
+
+static const char *explain_left_behind(const struct cr_node *node)
+{
+    if (node->config->archive)
+        return "all peers have pruned the next commit: restore a backup or unset storage.archive";
+    return "all peers have pruned the next commit: set storage.keep_days to drop the log";
+}
+
 static void explain(const struct cr_node *node, const struct cr_core_stats *core,
                     struct cr_node_status *s)
 {
@@ -68,12 +81,8 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
         because = "its key was seen signing elsewhere: see the log";
     else if (node->space >= CR_SPACE_REFUSES)
         because = "its disk is nearly full";
-    else if (!cr_node_may_skip_commits(node) && s->peers_up > 0 &&
-             cr_authors_count(&node->view->pruned) == s->peers_up)
-        because =
-            node->config->archive
-                ? "all peers have pruned the next commit: restore a backup or unset storage.archive"
-                : "all peers have pruned the next commit: set storage.keep_days to drop the log";
+    else if (is_left_behind(node))
+        because = explain_left_behind(node);
     else if (!cr_host_is_member(node->view))
         because = "no member of the running epoch: it follows and serves";
     else if (cr_host_awaits_trusted(node->host))

@@ -247,7 +247,7 @@ bool cr_state_has_old(const struct cr_state_db *db);
 CR_MUST_CHECK enum cr_err cr_state_convert(struct cr_state_db *db,
                                            struct cr_store_failure *failure);
 
-/* ---- state_space.c ---- */
+/* ---- state_live.c, state_space.c ---- */
 
 /* Counts a new version of an entry as live and the old one as dead. Place 0: none. */
 void cr_state_space_replace(struct cr_state_db *db, uint64_t old_place, uint64_t new_place);

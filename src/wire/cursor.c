@@ -11,12 +11,6 @@ struct cr_hash cr_read_hash(struct cr_reader *reader)
     return hash;
 }
 
-enum cr_err cr_reader_end(const struct cr_reader *reader)
-{
-    if (reader->bad) return CR_ERR_TRUNCATED;
-    return reader->position == reader->count ? CR_OK : CR_ERR_TRAILING;
-}
-
 void cr_write_bytes(struct cr_writer *writer, const void *bytes, size_t count)
 {
     CR_ASSERT(writer->position <= writer->count_max);

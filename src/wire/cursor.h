@@ -39,7 +39,11 @@ static inline uint64_t cr_read_le(struct cr_reader *reader, size_t count)
 }
 struct cr_hash cr_read_hash(struct cr_reader *reader);
 /* CR_ERR_TRUNCATED when something was missing, CR_ERR_TRAILING when something is left. */
-CR_MUST_CHECK enum cr_err cr_reader_end(const struct cr_reader *reader);
+CR_MUST_CHECK static inline enum cr_err cr_reader_end(const struct cr_reader *reader)
+{
+    if (reader->bad) return CR_ERR_TRUNCATED;
+    return reader->position == reader->count ? CR_OK : CR_ERR_TRAILING;
+}
 
 /* Writes into a buffer whose size the caller has computed; running over is a bug. */
 struct cr_writer {

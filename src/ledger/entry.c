@@ -309,6 +309,7 @@ static enum cr_err key_of_account(const uint8_t *bytes, size_t count, struct cr_
     const enum cr_err err = cr_entry_decode_account(bytes, count, &account);
     if (err != CR_OK) return err;
     struct cr_public_key public_key = {.alg = account.alg};
+    CR_ASSERT(account.key != NULL);
     memcpy(public_key.bytes, account.key, cr_alg_key_bytes(account.alg));
     const struct cr_hash name = cr_public_key_account(&public_key);
     *key = cr_entry_key(CR_ENTRY_ACCOUNT, name.bytes, sizeof name.bytes);

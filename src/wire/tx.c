@@ -218,6 +218,7 @@ static void fill_op(const struct op_view *op, struct cr_op *out)
         memset(&out->to, 0, sizeof out->to);
     if (!registers) return;
     out->register_key = (struct cr_public_key){.alg = op->alg};
+    CR_ASSERT(op->key != NULL);
     memcpy(out->register_key.bytes, op->key, op->key_bytes);
 }
 

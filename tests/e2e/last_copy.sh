@@ -12,7 +12,6 @@ start() {
     done
 }
 stop() { for n; do kill "${started[n]}" && wait "${started[n]}"; done; }
-are_ready() { for n; do is_ready "$n" || return; done; }
 has_record() { "$creto" get first --api "$(url "$1")" 2>&1 | grep -q 'from the beginning'; }
 have_pruned() { # under load, because only whole segments go
     "$creto" bench --api "$(url 0)" --clients 2 --ops-per-tx 16 --op-bytes 4000 --rate 100 --seconds 1 &>/dev/null
@@ -47,13 +46,8 @@ rmdir "$home/node1/data/log/floor.new"
 CRETO_NODE_TRUSTED_EPOCH=$trusted start 1
 must 'the node still passes its trusted epoch' wait_until 30 is_ready 1
 
-stop 1 2 3
-rm -r "$home"/node[12]/data/{log,state/*}
-start 1 2
-check 'two empty nodes get the state from a single peer' wait_until 30 eval 'has_record 1 && has_record 2'
-start 3
-must 'all go on' wait_until 40 are_ready 0 1 2 3
-
+# From here on more than F stake is without its log. Each such node retires a round (docs/protocol.md 4.5), so the chain
+# may stand still. The ledger has to survive all the same.
 put 0 last x --wait final >/dev/null
 stop 0 1 2 3
 for n in 0 1 2 3; do
@@ -65,5 +59,10 @@ for n in 0 1 2 3; do
     mv "$home/log" "$home/node$n/data/log"
 done
 start 0 1 2 3
-must 'all have started without their logs, and go on with them' wait_until 30 are_ready 0 1 2 3
-check 'with all records' eval 'has_record 0 && "$creto" get last --api "$(url 0)" >/dev/null'
+must 'all have started without their logs, and have their records with them' wait_until 30 eval \
+    'has_record 0 && has_record 1 && has_record 2 && has_record 3 && get 0 /v1/state/last >/dev/null'
+
+stop 1 2 3
+rm -r "$home"/node[12]/data/{log,state/*}
+start 1 2
+check 'two empty nodes get the state from a single peer' wait_until 30 eval 'has_record 1 && has_record 2'

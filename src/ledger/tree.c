@@ -250,48 +250,70 @@ static void change_entry(struct cr_tree *tree, struct cr_tree_change *change)
 }
 
 /* Prefetches the paths of all keys level by level, so that cache misses overlap. One by one, most
- * of the time would be spent waiting. `digests`: also those of the inner nodes. */
-static void fetch_paths(const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count,
-                        bool digests)
+ * of the time would be spent waiting. `digests`: also those of the inner nodes. `nodes` receives
+ * the groups in which the paths end. */
+static void fetch_paths(const struct cr_tree *tree, const struct cr_hash *keys, uint32_t count,
+                        bool digests, uint64_t nodes[AHEAD])
 {
-    uint64_t nodes[AHEAD];
     uint32_t inner = count;
     for (uint32_t i = 0; i < count; i++)
-        nodes[i] = view->root;
+        nodes[i] = tree->root;
     for (uint32_t depth = 0; inner > 0; depth += CR_TREE_LEVELS) {
         inner = 0;
         for (uint32_t i = 0; i < count; i++) {
             if (!cr_tree_is_inner(nodes[i])) continue;
-            const struct cr_tree_inner *node = cr_tree_at(view->tree, nodes[i]);
+            const struct cr_tree_inner *node = cr_tree_at(tree, nodes[i]);
             nodes[i] = node->children[cr_tree_child(&keys[i], depth)];
             if (nodes[i] == 0 || (i > 0 && nodes[i] == nodes[i - 1])) continue;
             const bool is_inner = cr_tree_is_inner(nodes[i]);
             const size_t from = is_inner && !digests ? sizeof node->digests : 0;
-            cr_tree_fetch((const uint8_t *)cr_tree_at(view->tree, nodes[i]) + from,
+            cr_tree_fetch((const uint8_t *)cr_tree_at(tree, nodes[i]) + from,
                           cr_tree_node_bytes(nodes[i]) - from);
             inner += is_inner;
         }
     }
 }
 
-void cr_tree_prefetch(const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count)
-{
-    for (uint32_t at = 0; at < count; at += AHEAD)
-        fetch_paths(view, keys + at, count - at < AHEAD ? count - at : AHEAD, false);
-}
-
 void cr_tree_apply(struct cr_tree *tree, struct cr_tree_change *changes, uint32_t count)
 {
     struct cr_hash keys[AHEAD] __attribute__((uninitialized)); /* `together` of them are in use */
+    uint64_t groups[AHEAD] __attribute__((uninitialized));
     for (uint32_t at = 0; at < count; at += AHEAD) {
         const uint32_t together = count - at < AHEAD ? count - at : AHEAD;
-        const struct cr_tree_view now = cr_tree_now(tree);
         for (uint32_t i = 0; i < together; i++)
             keys[i] = changes[at + i].key;
-        if (together > 1) fetch_paths(&now, keys, together, true);
+        if (together > 1) fetch_paths(tree, keys, together, true, groups);
         for (uint32_t i = 0; i < together; i++)
             change_entry(tree, &changes[at + i]);
     }
+}
+
+static struct cr_tree_match match_in_group(struct cr_tree *tree, uint64_t group, uint64_t prefix,
+                                           uint64_t place)
+{
+    struct cr_tree_leaf *leaves = cr_tree_at(tree, group);
+    for (uint32_t i = 0; i < cr_tree_count(group); i++)
+        if (leaves[i].prefix == prefix && (place == 0 || leaves[i].place == place))
+            return (struct cr_tree_match){leaves[i].place, leaves[i].digest, &leaves[i]};
+    return (struct cr_tree_match){.place = 0};
+}
+
+void cr_tree_match(struct cr_tree *tree, const struct cr_hash *keys, uint32_t count,
+                   struct cr_tree_match *matches)
+{
+    uint64_t groups[AHEAD] __attribute__((uninitialized)); /* `together` of them are in use */
+    for (uint32_t at = 0; at < count; at += AHEAD) {
+        const uint32_t together = count - at < AHEAD ? count - at : AHEAD;
+        fetch_paths(tree, keys + at, together, false, groups);
+        for (uint32_t i = at; i < at + together; i++)
+            matches[i] =
+                match_in_group(tree, groups[i - at], cr_tree_prefix(&keys[i]), matches[i].place);
+    }
+}
+
+void cr_tree_move(struct cr_tree_leaf *leaf, uint64_t place)
+{
+    atomic_store_explicit(&leaf->place, place, memory_order_release);
 }
 
 /* ---- reading ---- */

@@ -62,6 +62,21 @@ void cr_tree_publish(struct cr_tree *tree);
 /* Undoes all changes since the last cr_tree_publish, which must have been called before. */
 void cr_tree_discard(struct cr_tree *tree);
 
+struct cr_tree_leaf; /* opaque; valid until the next cr_tree_apply or cr_tree_discard */
+
+struct cr_tree_match {
+    uint64_t place; /* in: only the entry at this place matches; 0: any. Out: 0 if none does */
+    struct cr_hash digest;
+    struct cr_tree_leaf *leaf;
+};
+/* Looks many keys up together, so that their cache misses overlap. It reads no entry, so a match
+ * may be that of another key with the same first 64 bits. */
+void cr_tree_match(struct cr_tree *tree, const struct cr_hash *keys, uint32_t count,
+                   struct cr_tree_match *matches);
+/* Points a leaf at a copy of its entry. No node is replaced and no digest changes, so this cannot
+ * be discarded. Readers of older states may get either place; none of them may be saving. */
+void cr_tree_move(struct cr_tree_leaf *leaf, uint64_t place);
+
 /* The oldest published version that has readers or can still get one. Versions start at 1. */
 uint64_t cr_tree_oldest_read(struct cr_tree *tree);
 
@@ -87,8 +102,6 @@ struct cr_hash cr_tree_view_top(const struct cr_tree_view *view); /* of a publis
  * zeros if the entry has changed since the tree was hashed. */
 uint64_t cr_tree_find(const struct cr_tree_view *view, const struct cr_hash *key,
                       struct cr_hash *digest);
-/* Advice: these keys are looked up soon. Their cache misses overlap. */
-void cr_tree_prefetch(const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count);
 /* Every entry whose key begins with the first `bits` (at most 64) bits of `key`, ascending. */
 typedef void cr_tree_each(void *each_context, uint64_t place, const struct cr_hash *digest);
 void cr_tree_scan(const struct cr_tree_view *view, const struct cr_hash *key, uint32_t bits,

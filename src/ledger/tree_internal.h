@@ -28,9 +28,9 @@ enum {
 
 /* An entry in a group: ascending by key. */
 struct cr_tree_leaf {
-    struct cr_hash digest; /* its highest bit is set; all zero: not computed yet */
-    uint64_t prefix;       /* the first 8 bytes of the key as a big-endian number */
-    uint64_t place;
+    struct cr_hash digest;  /* its highest bit is set; all zero: not computed yet */
+    uint64_t prefix;        /* the first 8 bytes of the key as a big-endian number */
+    _Atomic uint64_t place; /* all that changes in a published node: cr_tree_move */
 };
 
 /* Three levels of the tree. Subtree i has the halves 2i and 2i + 1; 8 to 15 are the children. */

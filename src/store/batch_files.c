@@ -12,6 +12,7 @@ enum {
     FILES_MAX = 1 << 16, /* 4 TiB */
     NAME_BYTES = 16,     /* "00000007.dat" and up to 10 digits */
     PART_BYTES_MIN = 64 * 1024,
+    PUSH_BYTES = 8 * 1024 * 1024,
 };
 
 /* What an execution adds to one file: one batch. */
@@ -286,6 +287,15 @@ static enum cr_err begin_file(struct cr_batch_files *files, uint32_t number,
     return fail_at(files, number, "write", failure);
 }
 
+/* Hands each full piece of a file to the disk. If a save had to write them all, the syncs of the
+ * log would wait behind it. */
+static void push_full_pieces(const struct cr_batch_files *files, const struct part *part)
+{
+    const uint64_t from = part->offset / PUSH_BYTES * (uint64_t)PUSH_BYTES;
+    const uint64_t to = (part->offset + part->count) / PUSH_BYTES * PUSH_BYTES;
+    if (to > from) files->io->push(files->io->context, fd_of(files, part->file), from, to - from);
+}
+
 enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
                                  struct cr_store_failure *failure)
 {
@@ -304,6 +314,7 @@ enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
         if (!cr_files_write(files->io, fd_of(files, part->file), part->bytes, part->count,
                             part->offset))
             return fail_at(files, part->file, "write", failure);
+        push_full_pieces(files, part);
         end.file = part->file;
         end.offset = part->offset + (uint32_t)part->count;
     }
@@ -371,6 +382,20 @@ enum cr_err cr_batch_files_read(struct cr_batch_files *files, uint64_t place,
     if (got < 0) return CR_ERR_IO;
     const bool whole = cr_batch_record_read(buffer, (size_t)got, out) == bytes;
     return whole ? CR_OK : CR_ERR_CORRUPT;
+}
+
+enum cr_err cr_batch_files_try_read(struct cr_batch_files *files, uint64_t place,
+                                    uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX],
+                                    struct cr_batch_record *out)
+{
+    const struct cr_files *io = files->io;
+    const int fd = fd_of(files, cr_place_file(place));
+    const uint32_t bytes = cr_place_bytes(place);
+    if (fd < 0) return CR_ERR_CORRUPT;
+    const ssize_t got = io->try_read(io->context, fd, buffer, bytes, cr_place_offset(place));
+    if (got < 0 && errno != EAGAIN && errno != EINTR) return CR_ERR_IO;
+    if (got != (ssize_t)bytes) return CR_ERR_BUSY;
+    return cr_batch_record_read(buffer, bytes, out) == bytes ? CR_OK : CR_ERR_CORRUPT;
 }
 
 /* ---- replay ---- */

@@ -87,6 +87,11 @@ CR_MUST_CHECK enum cr_err cr_batch_files_read(struct cr_batch_files *files, uint
                                               uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX],
                                               struct cr_batch_record *out);
 
+/* The same without waiting for the disk. CR_ERR_BUSY: call cr_batch_files_read later. */
+CR_MUST_CHECK enum cr_err cr_batch_files_try_read(struct cr_batch_files *files, uint64_t place,
+                                                  uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX],
+                                                  struct cr_batch_record *out);
+
 /* All records of a file that is no longer written, in order. */
 struct cr_batch_cursor {
     struct cr_batch_files *files;

@@ -4,7 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CHUNK_BYTES = 1024 * 1024, ITEMS_MIN = 1024 };
+enum {
+    CHUNK_BYTES = 1024 * 1024,
+    ITEMS_MIN = 1024,
+    SLOTS_PER_ITEM = 8, /* a collision costs a cache miss, to compare the key of the other item */
+};
 
 struct cr_changes_chunk {
     struct cr_changes_chunk *next;
@@ -12,11 +16,21 @@ struct cr_changes_chunk {
     uint8_t data[CHUNK_BYTES];
 };
 
+/* Keys are hashes, but those of an import share their first bytes. */
+static uint32_t first_slot(const struct cr_changes *changes, const struct cr_hash *key)
+{
+    return (uint32_t)cr_load_le(key->bytes + 8, 8) & (changes->slots_max - 1);
+}
+
+void cr_changes_prefetch(const struct cr_changes *changes, const struct cr_hash *key)
+{
+    if (changes->slots != NULL) __builtin_prefetch(&changes->slots[first_slot(changes, key)]);
+}
+
 static uint32_t slot_of(const struct cr_changes *changes, const struct cr_hash *key)
 {
     const uint32_t mask = changes->slots_max - 1;
-    /* Keys are hashes, but those of an import or of a compaction share their first bytes. */
-    uint32_t at = (uint32_t)cr_load_le(key->bytes + 8, 8) & mask;
+    uint32_t at = first_slot(changes, key);
     while (changes->slots[at] != 0 &&
            !cr_hash_equal(&changes->items[changes->slots[at] - 1].key, key))
         at = (at + 1) & mask;
@@ -32,11 +46,11 @@ static bool grow(struct cr_changes *changes)
     uint32_t *written = realloc(changes->written, 2 * sizeof *written * max); /* and sorted */
     if (written == NULL) return false;
     changes->written = written;
-    uint32_t *slots = calloc(2 * (size_t)max, sizeof *slots);
+    uint32_t *slots = calloc(SLOTS_PER_ITEM * (size_t)max, sizeof *slots);
     if (slots == NULL) return false;
     free(changes->slots);
     changes->slots = slots;
-    changes->slots_max = 2 * max;
+    changes->slots_max = SLOTS_PER_ITEM * max;
     changes->max = max;
     for (uint32_t i = 0; i < changes->count; i++) {
         changes->items[i].slot = slot_of(changes, &changes->items[i].key);

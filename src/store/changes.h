@@ -28,6 +28,8 @@ struct cr_changes {
 /* NULL: out of memory. *found is false for a new item, of which only the key is set. */
 struct cr_change *cr_changes_at(struct cr_changes *changes, const struct cr_hash *key, bool *found);
 bool cr_changes_has(const struct cr_changes *changes, const struct cr_hash *key);
+/* Advice: this key is looked up soon. */
+void cr_changes_prefetch(const struct cr_changes *changes, const struct cr_hash *key);
 /* Notes that the item has a new value. */
 void cr_changes_write(struct cr_changes *changes, struct cr_change *change);
 /* The items of `written`, by the first byte of their keys; valid until an item is added. */

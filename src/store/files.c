@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "crypto/hash.h"
@@ -65,6 +66,18 @@ static ssize_t system_read(void *context, int file, void *bytes, size_t count, u
 {
     (void)context;
     return pread(file, bytes, count, (off_t)offset);
+}
+
+static ssize_t system_try_read(void *context, int file, void *bytes, size_t count, uint64_t offset)
+{
+    const struct iovec vector = {.iov_base = bytes, .iov_len = count};
+    const ssize_t got = preadv2(file, &vector, 1, (off_t)offset, RWF_NOWAIT);
+    if (got == (ssize_t)count) return got;
+    if (got < 0 && errno != EAGAIN) /* tmpfs and some others do not know the flag */
+        return system_read(context, file, bytes, count, offset);
+    (void)posix_fadvise(file, (off_t)offset, (off_t)count, POSIX_FADV_WILLNEED);
+    errno = EAGAIN;
+    return -1;
 }
 
 static ssize_t system_write(void *context, int file, const void *bytes, size_t count,
@@ -178,6 +191,7 @@ const struct cr_files cr_files_system = {
     .size = system_size,
     .identify = system_identify,
     .read = system_read,
+    .try_read = system_try_read,
     .write = system_write,
     .resize = system_resize,
     .allocate = system_allocate,

@@ -30,6 +30,9 @@ struct cr_files {
      * restart. */
     int (*identify)(void *, int file, uint64_t *id);
     ssize_t (*read)(void *, int file, void *bytes, size_t count, uint64_t offset);
+    /* Like `read`, but it does not wait for the device. What is not in memory gives EAGAIN, and is
+     * fetched in the background. */
+    ssize_t (*try_read)(void *, int file, void *bytes, size_t count, uint64_t offset);
     ssize_t (*write)(void *, int file, const void *bytes, size_t count, uint64_t offset);
     int (*resize)(void *, int file, uint64_t bytes);
     int (*allocate)(void *, int file, uint64_t bytes); /* posix_fallocate: returns the error */

@@ -497,6 +497,13 @@ static int memory_sync(void *context, int file)
     return leave(disk, 0);
 }
 
+/* A part of each file counts as not cached, so that callers take both paths. */
+static ssize_t memory_try_read(void *context, int file, void *bytes, size_t count, uint64_t offset)
+{
+    return offset / 4096 % 4 == 3 ? refuse(EAGAIN)
+                                  : memory_read(context, file, bytes, count, offset);
+}
+
 static void memory_push(void *context, int file, uint64_t offset, uint64_t bytes)
 {
     (void)context, (void)file, (void)offset, (void)bytes; /* a crash decides what was written */
@@ -621,6 +628,7 @@ static const struct cr_files table = {
     .size = memory_size,
     .identify = memory_identify,
     .read = memory_read,
+    .try_read = memory_try_read,
     .write = memory_write,
     .resize = memory_resize,
     .allocate = memory_allocate,

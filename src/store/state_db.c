@@ -199,6 +199,7 @@ static void free_db(struct cr_state_db *db)
     pthread_mutex_destroy(&db->publishing);
     cr_changes_free(&db->changes);
     free(db->new_rows);
+    free(db->moves);
     free(db->path);
     free(db);
 }

@@ -22,22 +22,19 @@ static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'T', 'R', 'E'};
 
 /* ---- saving ---- */
 
-struct save {
+struct cr_index_file {
     const struct cr_files *io;
     int fd;
     uint64_t at; /* offset of `buffer` in the file */
     uint32_t buffered;
-    uint8_t *buffer;
+    uint64_t records_at, root; /* once the tree is written */
     struct cr_hasher hasher;
-    int error;
+    uint8_t buffer[BUFFER_BYTES];
 };
 
-static bool flush(struct save *save)
+static bool flush(struct cr_index_file *save)
 {
-    if (!cr_files_write(save->io, save->fd, save->buffer, save->buffered, save->at)) {
-        save->error = errno;
-        return false;
-    }
+    if (!cr_files_write(save->io, save->fd, save->buffer, save->buffered, save->at)) return false;
     cr_hasher_add(&save->hasher, save->buffer, save->buffered);
     save->at += save->buffered;
     save->buffered = 0;
@@ -46,7 +43,7 @@ static bool flush(struct save *save)
 
 static bool write_bytes(void *context, const void *bytes, size_t count)
 {
-    struct save *save = context;
+    struct cr_index_file *save = context;
     const uint8_t *from = bytes;
     while (count > 0) {
         const size_t room = BUFFER_BYTES - save->buffered;
@@ -60,7 +57,7 @@ static bool write_bytes(void *context, const void *bytes, size_t count)
     return true;
 }
 
-static bool write_record(struct save *save, enum cr_batch_kind kind, const uint8_t *key,
+static bool write_record(struct cr_index_file *save, enum cr_batch_kind kind, const uint8_t *key,
                          uint32_t key_bytes, const uint8_t *value, uint32_t value_bytes)
 {
     uint8_t bytes[64 + CR_HEAD_ROW_BYTES_MAX];
@@ -83,7 +80,7 @@ static bool write_expiry(void *context, uint64_t commit, const struct cr_hash *k
                         sizeof bytes);
 }
 
-static bool write_buckets(struct save *save, const struct cr_state_capture *capture)
+static bool write_buckets(struct cr_index_file *save, const struct cr_state_capture *capture)
 {
     for (uint32_t bucket = 0; bucket < CR_BUCKETS; bucket++) {
         const uint8_t key[2] = {(uint8_t)(bucket >> 8), (uint8_t)bucket};
@@ -95,7 +92,7 @@ static bool write_buckets(struct save *save, const struct cr_state_capture *capt
     return true;
 }
 
-static bool write_live(struct save *save, const struct cr_state_capture *capture)
+static bool write_live(struct cr_index_file *save, const struct cr_state_capture *capture)
 {
     for (uint32_t file = capture->first_file; file <= capture->point.file; file++) {
         const uint64_t live = capture->live[file % CR_STATE_FILES_MAX];
@@ -108,32 +105,39 @@ static bool write_live(struct save *save, const struct cr_state_capture *capture
     return true;
 }
 
-static bool write_newest_run(struct save *save, struct cr_rows *rows)
+static bool write_newest_run(struct cr_index_file *save, struct cr_rows *rows)
 {
     uint8_t key[1] = {0}, value[4];
     cr_store_le(value, cr_rows_newest_run(rows), sizeof value);
     return write_record(save, CR_BATCH_ROW, key, sizeof key, value, sizeof value);
 }
 
-static bool write_all(struct cr_state_db *db, const struct cr_state_capture *capture,
-                      struct save *save)
+static bool write_tree(const struct cr_state_db *db, const struct cr_tree_view *view,
+                       struct cr_index_file *save)
 {
-    uint8_t header[HEADER_BYTES] = {0}, head[CR_HEAD_ROW_BYTES_MAX], end[END_BYTES];
+    uint8_t header[HEADER_BYTES] = {0};
     struct cr_tree_sink sink = {.context = save, .write = write_bytes, .at = HEADER_BYTES};
-    uint64_t root;
     struct cr_writer cursor = cr_writer_of(header, sizeof header);
     cr_write_bytes(&cursor, magic, sizeof magic);
     cr_write_le(&cursor, VERSION, 8);
     cr_write_hash(&cursor, &db->genesis_id);
-    if (!write_bytes(save, header, sizeof header)) return false;
-    if (!cr_tree_save(&capture->view, &sink, &root) ||
-        !cr_expiries_save(db->expiries, write_expiry, save) || !write_buckets(save, capture) ||
+    if (!write_bytes(save, header, sizeof header) || !cr_tree_save(view, &sink, &save->root))
+        return false;
+    save->records_at = sink.at;
+    return true;
+}
+
+static bool write_rest(struct cr_state_db *db, const struct cr_state_capture *capture,
+                       struct cr_index_file *save)
+{
+    uint8_t head[CR_HEAD_ROW_BYTES_MAX], end[END_BYTES];
+    if (!cr_expiries_save(db->expiries, write_expiry, save) || !write_buckets(save, capture) ||
         !write_live(save, capture) || !write_newest_run(save, db->rows) ||
         !write_record(save, CR_BATCH_HEAD, head, 0, head, cr_row_encode_head(&capture->head, head)))
         return false;
-    cursor = cr_writer_of(end, sizeof end);
-    cr_write_le(&cursor, sink.at, 8);
-    cr_write_le(&cursor, root, 8);
+    struct cr_writer cursor = cr_writer_of(end, sizeof end);
+    cr_write_le(&cursor, save->records_at, 8);
+    cr_write_le(&cursor, save->root, 8);
     cr_write_le(&cursor, capture->entries, 8);
     cr_write_le(&cursor, capture->point.file, 4);
     cr_write_le(&cursor, capture->point.offset, 4);
@@ -150,24 +154,45 @@ static void delete_old_saves(const struct cr_state_db *db)
     (void)!cr_saves_delete(db, &saves, KEPT, saves.count, &failure); /* the next save retries */
 }
 
-enum cr_err cr_state_index_write(struct cr_state_db *db, const struct cr_state_capture *capture,
-                                 struct cr_store_failure *failure)
+static enum cr_err cannot_save(const struct cr_state_db *db, struct cr_store_failure *failure)
 {
-    const struct cr_files *io = db->options.io;
-    struct save save = {.io = io, .buffer = malloc(BUFFER_BYTES)};
+    return cr_store_fail_errno(failure, "save the index of the state in", db->path);
+}
+
+void cr_state_index_close(struct cr_index_file *file)
+{
+    if (file != NULL && file->fd >= 0) cr_files_close(file->io, file->fd);
+    free(file);
+}
+
+struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
+                                           const struct cr_state_capture *capture,
+                                           struct cr_store_failure *failure)
+{
+    struct cr_index_file *file = calloc(1, sizeof *file);
+    if (file == NULL) {
+        (void)cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+        return NULL;
+    }
+    file->io = db->options.io;
+    cr_hasher_init(&file->hasher);
+    file->fd = cr_files_open(file->io, db->folder, "saving", O_RDWR | O_CREAT | O_TRUNC);
+    if (file->fd >= 0 && write_tree(db, &capture->view, file)) return file;
+    (void)cannot_save(db, failure);
+    cr_state_index_close(file);
+    return NULL;
+}
+
+enum cr_err cr_state_index_end(struct cr_state_db *db, const struct cr_state_capture *capture,
+                               struct cr_index_file *file, struct cr_store_failure *failure)
+{
+    const struct cr_files *io = file->io;
     const struct cr_save_name name = cr_save_name(capture->head.index, CR_STATE_SAVE);
-    if (save.buffer == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    cr_hasher_init(&save.hasher);
-    save.fd = cr_files_open(io, db->folder, "saving", O_RDWR | O_CREAT | O_TRUNC);
-    bool done = save.fd >= 0 && write_all(db, capture, &save) && cr_files_sync(io, save.fd);
-    const int error = save.error != 0 ? save.error : errno;
-    if (save.fd >= 0) cr_files_close(io, save.fd);
-    free(save.buffer);
-    errno = error;
-    done = done && io->rename(io->context, db->folder, "saving", name.text) == 0 &&
-           cr_files_sync_folder(io, db->folder);
-    if (!done) return cr_store_fail_errno(failure, "save the index of the state in", db->path);
-    atomic_store_explicit(&db->index_bytes, save.at, memory_order_relaxed);
+    if (!write_rest(db, capture, file) || !cr_files_sync(io, file->fd) ||
+        io->rename(io->context, db->folder, "saving", name.text) != 0 ||
+        !cr_files_sync_folder(io, db->folder))
+        return cannot_save(db, failure);
+    atomic_store_explicit(&db->index_bytes, file->at, memory_order_relaxed);
     delete_old_saves(db);
     return CR_OK;
 }

@@ -83,6 +83,12 @@ static inline struct cr_hash cr_state_bucket_first(uint32_t bucket)
 
 enum { CR_STATE_FILES_MAX = 1 << 16 };
 
+/* A live entry that compaction has written again. */
+struct cr_state_move {
+    struct cr_tree_leaf *leaf;
+    uint64_t place;
+};
+
 /* The arrays are indexed by file number modulo CR_STATE_FILES_MAX. */
 struct cr_state_space {
     uint64_t live_total, live[CR_STATE_FILES_MAX]; /* bytes of the newest versions of entries */
@@ -121,7 +127,8 @@ struct cr_state_scan {
     struct cr_hash wanted[CR_STATE_SCANNED];
     struct cr_hash pairs[CR_STATE_SCANNED][2]; /* parts of a leaf: key, digest of the value */
     struct cr_state_value values[CR_STATE_SCANNED];
-    uint8_t buffers[CR_STATE_SCANNED][CR_BATCH_RECORD_BYTES_MAX];
+    /* Without the padding all of them would begin in the same set of the cache. */
+    uint8_t buffers[CR_STATE_SCANNED][CR_BATCH_RECORD_BYTES_MAX + 256];
 };
 
 struct cr_state_options {
@@ -191,9 +198,12 @@ struct cr_state_db {
     struct cr_state_entry read;
     struct cr_state_scan scan;
     struct cr_state_space space;
+    struct cr_state_move *moves; /* of the execution */
+    uint32_t moves_count, moves_max;
     struct cr_state_saved saved[2]; /* the newest first */
     uint64_t unsaved_bytes;         /* written since the newest save */
     struct cr_state_saver *saver;   /* NULL: no save is under way */
+    _Atomic bool saving_tree;       /* that save still reads the tree */
     _Atomic uint64_t index_bytes;   /* of the newest save; relaxed: a statistic */
 };
 
@@ -224,9 +234,15 @@ CR_MUST_CHECK enum cr_err cr_state_scan_bucket(struct cr_state_scan *scan,
                                                const struct cr_tree_view *view, uint32_t bucket,
                                                cr_state_each *each, void *each_context);
 
-/* Adds to db->changes those of these entries that exist. CR_ERR_FULL: out of memory. */
+/* Adds these entries to db->changes. CR_ERR_FULL: out of memory. */
 CR_MUST_CHECK enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys,
                                               uint32_t count);
+
+/* Compares the records that have a match with its digest. An error is damage. */
+CR_MUST_CHECK enum cr_err cr_state_check_records(struct cr_state_db *db,
+                                                 const struct cr_batch_record *records,
+                                                 const struct cr_tree_match *matches,
+                                                 uint32_t count);
 
 /* At a start: collects entries and erasures of the files, and puts them into the tree. */
 void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
@@ -252,8 +268,11 @@ CR_MUST_CHECK enum cr_err cr_state_convert(struct cr_state_db *db,
 /* Counts a new version of an entry as live and the old one as dead. Place 0: none. */
 void cr_state_space_replace(struct cr_state_db *db, uint64_t old_place, uint64_t new_place);
 void cr_state_space_end(struct cr_state_db *db, bool keep);
-/* If too much space is dead, writes old live entries again. */
+/* If too much space is dead, adds copies of old live entries to the execution. Call it after the
+ * last change of the tree. */
 CR_MUST_CHECK enum cr_err cr_state_compact(struct cr_state_db *db);
+/* Points the tree at these copies, once they are written. */
+void cr_state_use_copies(struct cr_state_db *db);
 void cr_state_remove_files(struct cr_state_db *db);
 
 /* ---- state_index.c: the index as a file ---- */
@@ -330,8 +349,18 @@ struct cr_state_capture {
     struct cr_bucket_set has_digest;
     uint64_t live[CR_STATE_FILES_MAX];
 };
-CR_MUST_CHECK enum cr_err cr_state_index_write(struct cr_state_db *db,
-                                               const struct cr_state_capture *capture,
-                                               struct cr_store_failure *failure);
+
+/* A save has two steps, so that it holds its state of the tree only during the first one. */
+struct cr_index_file;
+/* Writes the tree. NULL: `failure` says why. */
+struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
+                                           const struct cr_state_capture *capture,
+                                           struct cr_store_failure *failure);
+/* Writes the rest, and makes the file durable under its name. */
+CR_MUST_CHECK enum cr_err cr_state_index_end(struct cr_state_db *db,
+                                             const struct cr_state_capture *capture,
+                                             struct cr_index_file *file,
+                                             struct cr_store_failure *failure);
+void cr_state_index_close(struct cr_index_file *file); /* NULL is allowed */
 
 #endif

@@ -19,13 +19,18 @@ static void *work(void *context)
     struct cr_state_saver *saver = context;
     struct cr_state_db *db = saver->db;
     const struct cr_state_capture *capture = &saver->capture;
-    /* First make everything that the index refers to durable: start-up does not replay rows from
-     * before the save. */
-    enum cr_err err = cr_rows_flush(db->rows, &saver->failure);
+    /* First the tree: the nodes that executions replace meanwhile take memory. */
+    struct cr_index_file *file = cr_state_index_begin(db, capture, &saver->failure);
+    cr_tree_reader_end(db->tree, &capture->view);
+    atomic_store_explicit(&db->saving_tree, false, memory_order_release);
+    /* Everything that the index refers to must be durable before it: start-up does not replay rows
+     * from before the save. */
+    enum cr_err err = file == NULL ? saver->failure.err : cr_rows_flush(db->rows, &saver->failure);
     if (err == CR_OK)
         err = cr_batch_files_sync(db->files, capture->first_unsynced, &capture->point,
                                   &saver->failure);
-    if (err == CR_OK) err = cr_state_index_write(db, capture, &saver->failure);
+    if (err == CR_OK) err = cr_state_index_end(db, capture, file, &saver->failure);
+    cr_state_index_close(file);
     saver->is_snapshot = saver->is_snapshot && err == CR_OK &&
                          cr_snapshot_make(db, capture->head.index, &saver->snapshot);
     saver->failure.err = err;
@@ -63,6 +68,7 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
     saver->db = db;
     saver->is_snapshot = db->importing || cr_snapshot_is_due(db);
     capture_state(db, &saver->capture);
+    atomic_store_explicit(&db->saving_tree, true, memory_order_relaxed);
     const bool begun = cr_expiries_begin_save(db->expiries);
     if (begun &&
         (db->options.no_threads || pthread_create(&saver->thread, NULL, work, saver) == 0)) {
@@ -71,6 +77,7 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
         return CR_OK;
     }
     if (begun) cr_expiries_end_save(db->expiries);
+    atomic_store_explicit(&db->saving_tree, false, memory_order_relaxed);
     cr_tree_reader_end(db->tree, &saver->capture.view);
     free(saver);
     return cr_store_fail(failure, CR_ERR_FULL, "cannot save the state: out of memory");
@@ -85,7 +92,6 @@ static enum cr_err end_save(struct cr_state_db *db, struct cr_store_failure *fai
     else
         pthread_join(saver->thread, NULL);
     cr_expiries_end_save(db->expiries);
-    cr_tree_reader_end(db->tree, &saver->capture.view);
     if (saver->is_snapshot) cr_snapshots_add(db, &saver->snapshot);
     const enum cr_err err = saver->failure.err;
     if (err == CR_OK) {

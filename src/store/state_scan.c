@@ -5,6 +5,8 @@
 
 #include "store/state_internal.h"
 
+enum { READS_MAX = 256 }; /* that the disk works on together */
+
 /* The tag is written over the end of the key, which lies before the value and was copied. */
 static struct cr_hash_input tagged(struct cr_state_scan *scan, uint32_t i)
 {
@@ -41,20 +43,28 @@ static void give(struct cr_state_scan *scan)
     scan->count = 0;
 }
 
+/* The record lies in the next buffer of the scan. */
+static void add_entry(struct cr_state_scan *scan, const struct cr_batch_record *record,
+                      const struct cr_hash *digest)
+{
+    const uint32_t i = scan->count;
+    if (record->kind != CR_BATCH_ENTRY || record->key_bytes != CR_HASH_BYTES) {
+        scan->err = CR_ERR_CORRUPT;
+        return;
+    }
+    scan->wanted[i] = *digest;
+    memcpy(scan->pairs[i][0].bytes, record->key, CR_HASH_BYTES);
+    scan->values[i] = (struct cr_state_value){.bytes = record->value, .count = record->value_bytes};
+    if (++scan->count == CR_STATE_SCANNED) give(scan);
+}
+
 static void read_entry(void *context, uint64_t place, const struct cr_hash *digest)
 {
     struct cr_state_scan *scan = context;
-    const uint32_t i = scan->count;
     struct cr_batch_record record;
     if (scan->err != CR_OK) return;
-    scan->err = cr_batch_files_read(scan->db->files, place, scan->buffers[i], &record);
-    if (scan->err == CR_OK && (record.kind != CR_BATCH_ENTRY || record.key_bytes != CR_HASH_BYTES))
-        scan->err = CR_ERR_CORRUPT;
-    if (scan->err != CR_OK) return;
-    scan->wanted[i] = *digest;
-    memcpy(scan->pairs[i][0].bytes, record.key, CR_HASH_BYTES);
-    scan->values[i] = (struct cr_state_value){.bytes = record.value, .count = record.value_bytes};
-    if (++scan->count == CR_STATE_SCANNED) give(scan);
+    scan->err = cr_batch_files_read(scan->db->files, place, scan->buffers[scan->count], &record);
+    if (scan->err == CR_OK) add_entry(scan, &record, digest);
 }
 
 static void begin_scan(struct cr_state_scan *scan, const struct cr_state_db *db,
@@ -99,23 +109,72 @@ static void keep_entry(void *context, const struct cr_hash *key, const struct cr
     change->exists = true;
 }
 
-/* An entry that this execution has written is not in the files yet, but among its changes. */
-static void read_old_entry(void *context, uint64_t place, const struct cr_hash *digest)
+/* False: the disk has begun to fetch it. */
+static bool try_entry(struct cr_state_scan *scan, const struct cr_tree_match *match)
 {
-    struct cr_state_db *db = context;
-    if (!cr_batch_files_is_added(db->files, place)) read_entry(&db->scan, place, digest);
+    struct cr_batch_record record;
+    const enum cr_err err =
+        cr_batch_files_try_read(scan->db->files, match->place, scan->buffers[scan->count], &record);
+    if (err == CR_ERR_BUSY) return false;
+    scan->err = err;
+    if (err == CR_OK) add_entry(scan, &record, &match->digest);
+    return true;
 }
 
-/* The tree has 64 bits of each key, so this may read another entry too. */
+/* The disk gets all requests before the first one is waited for. An entry that this execution has
+ * written is not in the files yet, but among its changes. */
+static void read_together(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count)
+{
+    struct cr_tree_match matches[READS_MAX] __attribute__((uninitialized)); /* `count` of them */
+    struct cr_state_scan *scan = &db->scan;
+    uint32_t waiting = 0;
+    bool found;
+    for (uint32_t i = 0; i < count; i++) {
+        matches[i].place = 0;
+        cr_changes_prefetch(&db->changes, &keys[i]);
+    }
+    cr_tree_match(db->tree, keys, count, matches);
+    for (uint32_t i = 0; i < count && scan->err == CR_OK; i++) {
+        const uint64_t place = matches[i].place;
+        if (place == 0 && cr_changes_at(&db->changes, &keys[i], &found) == NULL)
+            scan->err = CR_ERR_FULL;
+        if (place == 0 || cr_batch_files_is_added(db->files, place)) continue;
+        if (!cr_changes_has(&db->changes, &keys[i]) && !try_entry(scan, &matches[i]))
+            matches[waiting++] = matches[i];
+    }
+    for (uint32_t i = 0; i < waiting; i++)
+        read_entry(scan, matches[i].place, &matches[i].digest);
+}
+
 enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count)
 {
-    const struct cr_tree_view now = cr_tree_now(db->tree);
-    cr_tree_prefetch(&now, keys, count);
     begin_scan(&db->scan, db, keep_entry, db);
-    for (uint32_t i = 0; i < count; i++)
-        if (!cr_changes_has(&db->changes, &keys[i]))
-            cr_tree_scan(&now, &keys[i], 64, read_old_entry, db);
+    for (uint32_t at = 0; at < count; at += READS_MAX)
+        read_together(db, keys + at, (uint32_t)cr_min(count - at, READS_MAX));
     return end_scan(&db->scan);
+}
+
+/* ---- for compaction ---- */
+
+static void ignore_entry(void *context, const struct cr_hash *key,
+                         const struct cr_state_value *value)
+{
+    (void)context, (void)key, (void)value;
+}
+
+enum cr_err cr_state_check_records(struct cr_state_db *db, const struct cr_batch_record *records,
+                                   const struct cr_tree_match *matches, uint32_t count)
+{
+    struct cr_state_scan *scan = &db->scan;
+    begin_scan(scan, db, ignore_entry, NULL);
+    for (uint32_t i = 0; i < count && scan->err == CR_OK; i++) {
+        struct cr_batch_record copy = records[i];
+        if (matches[i].place == 0) continue;
+        copy.value =
+            memcpy(scan->buffers[scan->count] + CR_STATE_TAG_BYTES, copy.value, copy.value_bytes);
+        add_entry(scan, &copy, &matches[i].digest);
+    }
+    return end_scan(scan);
 }
 
 /* ---- for a start ---- */

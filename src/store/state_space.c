@@ -2,6 +2,7 @@
 /* state_space.c: reclaims the space of old versions. While more than half of all bytes are dead,
  * each execution also copies live entries of the emptiest file, about as many bytes as it writes
  * itself. A file without live entries is deleted when no save, snapshot or reader needs it. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "store/state_internal.h"
@@ -68,7 +69,9 @@ static bool choose_file(struct cr_state_db *db)
 struct candidates {
     uint32_t count;
     struct cr_hash keys[TOGETHER];
-    uint64_t places[TOGETHER];
+    struct cr_batch_record records[TOGETHER];
+    struct cr_tree_match matches[TOGETHER];
+    uint8_t values[2 * CR_BATCH_RECORD_BYTES_MAX];
 };
 
 /* Returns the bytes that it has read. */
@@ -77,62 +80,61 @@ static uint64_t read_candidates(struct cr_state_space *space, struct candidates 
     uint64_t bytes = 0;
     out->count = 0;
     while (out->count < TOGETHER && bytes < CR_BATCH_RECORD_BYTES_MAX) {
-        struct cr_batch_record record;
-        uint64_t place;
-        if (cr_batch_cursor_next(&space->cursor, &place, &record) != CR_OK) {
+        const uint32_t i = out->count;
+        struct cr_batch_record *record = &out->records[i];
+        uint8_t *value = out->values + bytes;
+        if (cr_batch_cursor_next(&space->cursor, &out->matches[i].place, record) != CR_OK) {
             /* The end, or damage. In both cases another file comes next. */
             space->skipped[slot_of(space->cursor.file)] = true;
             space->compacting = false;
             break;
         }
-        bytes += cr_place_bytes(place);
-        if (record.kind != CR_BATCH_ENTRY || record.key_bytes != CR_HASH_BYTES) continue;
-        memcpy(out->keys[out->count].bytes, record.key, CR_HASH_BYTES);
-        out->places[out->count++] = place;
+        bytes += cr_place_bytes(out->matches[i].place);
+        if (record->kind != CR_BATCH_ENTRY || record->key_bytes != CR_HASH_BYTES) continue;
+        record->key = memcpy(out->keys[i].bytes, record->key, CR_HASH_BYTES);
+        record->value = memcpy(value, record->value, record->value_bytes);
+        record->replaces = true;
+        out->count++;
     }
     return bytes;
 }
 
-static void clear_place(void *context, uint64_t place, const struct cr_hash *digest)
+static bool make_room_for_moves(struct cr_state_db *db)
 {
-    uint64_t *missing = context;
-    (void)digest;
-    if (*missing == place) *missing = 0;
+    if (db->moves_max - db->moves_count >= TOGETHER) return true;
+    const uint32_t max = 2 * db->moves_max + TOGETHER;
+    struct cr_state_move *moves = realloc(db->moves, max * sizeof *moves);
+    if (moves == NULL) return false;
+    db->moves = moves;
+    db->moves_max = max;
+    return true;
 }
 
-/* Makes the execution write those entries again whose place is in the tree. */
-static enum cr_err move_live(struct cr_state_db *db, struct candidates *some, uint64_t *moved)
+/* Adds copies of those entries whose place is in the tree. They are checked first, because a start
+ * takes the digest of a copy from its bytes. */
+static enum cr_err copy_live(struct cr_state_db *db, struct candidates *some, uint64_t *moved)
 {
-    const struct cr_tree_view now = cr_tree_now(db->tree);
-    uint32_t live = 0;
-    cr_tree_prefetch(&now, some->keys, some->count);
+    cr_tree_match(db->tree, some->keys, some->count, some->matches);
+    const enum cr_err err = cr_state_check_records(db, some->records, some->matches, some->count);
+    if (err != CR_OK) return err;
+    if (!make_room_for_moves(db)) return CR_ERR_FULL;
     for (uint32_t i = 0; i < some->count; i++) {
-        uint64_t missing = some->places[i];
-        cr_tree_scan(&now, &some->keys[i], 64, clear_place, &missing);
-        if (missing != 0) continue;
-        some->keys[live++] = some->keys[i];
-        *moved += cr_place_bytes(some->places[i]);
+        const struct cr_tree_match *match = &some->matches[i];
+        if (match->place == 0) continue;
+        const uint64_t place = cr_batch_files_add(db->files, &some->records[i]);
+        if (place == 0) return CR_ERR_FULL;
+        db->moves[db->moves_count++] = (struct cr_state_move){match->leaf, place};
+        cr_state_space_replace(db, match->place, place);
+        *moved += cr_place_bytes(place);
     }
-    const enum cr_err err = cr_state_read_ahead(db, some->keys, live);
-    for (uint32_t i = 0; err == CR_OK && i < live; i++) {
-        bool found;
-        struct cr_change *change = cr_changes_at(&db->changes, &some->keys[i], &found);
-        if (change == NULL) return CR_ERR_FULL;
-        if (!found) return CR_ERR_CORRUPT; /* two reads of its key differ */
-        cr_changes_write(&db->changes, change);
-    }
-    return err;
+    return CR_OK;
 }
 
-/* What the execution is going to write. */
-static uint64_t bytes_of_changes(const struct cr_state_db *db)
+void cr_state_use_copies(struct cr_state_db *db)
 {
-    uint64_t bytes = cr_batch_files_added_bytes(db->files);
-    for (uint32_t i = 0; i < db->changes.written_count; i++) {
-        const struct cr_change *change = &db->changes.items[db->changes.written[i]];
-        if (change->bytes != NULL) bytes += cr_batch_record_bytes(CR_HASH_BYTES, change->count);
-    }
-    return bytes;
+    for (uint32_t i = 0; i < db->moves_count; i++)
+        cr_tree_move(db->moves[i].leaf, db->moves[i].place);
+    db->moves_count = 0;
 }
 
 static bool is_sparse(const struct cr_state_db *db)
@@ -144,16 +146,18 @@ static bool is_sparse(const struct cr_state_db *db)
 enum cr_err cr_state_compact(struct cr_state_db *db)
 {
     struct cr_state_space *space = &db->space;
+    /* The save would get the places of copies that lie behind its end of the files. */
+    if (atomic_load_explicit(&db->saving_tree, memory_order_acquire)) return CR_OK;
     if (!is_sparse(db) && !is_oldest_due(db)) return CR_OK;
     if (!space->compacting && !choose_file(db)) return CR_OK;
-    const uint64_t budget = bytes_of_changes(db) + CR_BATCH_RECORD_BYTES_MAX;
+    const uint64_t budget = cr_batch_files_added_bytes(db->files) + CR_BATCH_RECORD_BYTES_MAX;
     uint64_t read = 0, moved = 0;
     enum cr_err err = CR_OK;
     space->cursor.files = db->files;
     while (err == CR_OK && space->compacting && moved < budget && read < READ_FACTOR * budget) {
-        struct candidates some;
+        struct candidates some __attribute__((uninitialized)); /* as far as it is counted */
         read += read_candidates(space, &some);
-        err = move_live(db, &some, &moved);
+        err = copy_live(db, &some, &moved);
     }
     if (!space->compacting) cr_batch_files_forget(db->files, space->cursor.file);
     return err;

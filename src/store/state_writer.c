@@ -402,6 +402,7 @@ enum cr_err cr_state_db_begin(struct cr_state_db *db, struct cr_store_failure *f
 static void throw_away(struct cr_state_db *db)
 {
     cr_tree_discard(db->tree);
+    db->moves_count = 0;
     cr_state_space_end(db, false);
     cr_batch_files_cancel(db->files);
     cr_expiries_undo(db->expiries);
@@ -423,6 +424,7 @@ static void publish(struct cr_state_db *db, const struct cr_ledger_head *head)
      * them. */
     for (uint32_t i = 0; i < db->new_rows_count; i++)
         if (!cr_rows_put(db->rows, &db->new_rows[i])) cr_state_db_condemn(db);
+    cr_state_use_copies(db);
     pthread_mutex_lock(&db->publishing);
     cr_tree_publish(db->tree);
     db->head = *head;
@@ -443,9 +445,9 @@ enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head 
     uint8_t bytes[CR_HEAD_ROW_BYTES_MAX];
     uint64_t place;
     CR_ASSERT(db->executing);
+    apply_changes(db);
     const enum cr_err err = db->failed.err == CR_OK ? cr_state_compact(db) : CR_OK;
     if (err != CR_OK) fail(db, err, "cannot compact");
-    apply_changes(db);
     for (uint32_t i = 0; db->failed.err == CR_OK && i < db->new_rows_count; i++)
         add_record(db, &db->new_rows[i], &place);
     const struct cr_batch_record record = {.kind = CR_BATCH_HEAD,

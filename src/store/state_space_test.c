@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Compaction changes places in nodes that readers and saves share. */
+#include "store/disk_testing.h"
+
+#include "store/state_internal.h"
+
+enum { KEYS = 200, WRITES = 20, VALUE_BYTES = 150, SETTLED = 20, EXECUTIONS_MAX = 400 };
+
+static const struct cr_hash genesis = {{1, 2, 3}};
+static struct cr_store_failure failure;
+static struct cr_ledger_head head;
+static bool rebuilt;
+
+static struct cr_state_db *open_db(void)
+{
+    const struct cr_state_options options = {.io = test_files,
+                                             .file_bytes = 16 * 1024,
+                                             .rows_bytes = 1 << 20,
+                                             .saved_bytes = UINT64_MAX,
+                                             .no_threads = true};
+    struct cr_state_db *db;
+    assert_int_equal(
+        cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure), CR_OK);
+    return db;
+}
+
+static struct cr_hash key_of(uint64_t number)
+{
+    return cr_hash_of(&number, sizeof number);
+}
+
+/* Writes the same few entries again. Each of the first executions also writes some that stay, so
+ * that these are spread over files which are mostly dead. */
+static enum cr_err execute(struct cr_state_db *db)
+{
+    const struct cr_ledger_head next = {.index = db->head.index + 1};
+    const struct cr_state *writer = cr_state_db_writer(db);
+    const uint64_t staying = next.index <= SETTLED ? KEYS / SETTLED : 0;
+    const enum cr_err err = cr_state_db_begin(db, &failure);
+    if (err != CR_OK) return err;
+    for (uint64_t i = 0; i < WRITES + staying; i++) {
+        const uint64_t number = i < WRITES ? KEYS + i : db->head.index * staying + i - WRITES;
+        const struct cr_hash key = key_of(number);
+        uint8_t value[VALUE_BYTES];
+        memset(value, (int)number, sizeof value);
+        writer->put(writer->context, &key, value, sizeof value);
+    }
+    return cr_state_db_end(db, &next, &failure);
+}
+
+static struct cr_state_db *make_state(void)
+{
+    struct cr_state_db *db = open_db();
+    while (db->head.index < SETTLED)
+        assert_int_equal(execute(db), CR_OK);
+    return db;
+}
+
+static uint64_t place_of(struct cr_state_db *db, uint64_t number)
+{
+    const struct cr_hash key = key_of(number);
+    const struct cr_tree_view now = cr_tree_now(db->tree);
+    return cr_tree_find(&now, &key, NULL);
+}
+
+static uint64_t sum_of_places(struct cr_state_db *db)
+{
+    uint64_t sum = 0;
+    for (uint64_t number = 0; number < KEYS; number++)
+        sum += place_of(db, number);
+    return sum;
+}
+
+static void execute_until_moved(struct cr_state_db *db)
+{
+    for (const uint64_t before = sum_of_places(db); sum_of_places(db) == before;) {
+        assert_true(db->head.index < EXECUTIONS_MAX);
+        assert_int_equal(execute(db), CR_OK);
+    }
+}
+
+/* Must hold: the entries that stay are there and right. Ends the snapshot and closes the reader. */
+static void expect_entries(struct cr_state_reader *reader)
+{
+    const struct cr_state *view = cr_state_reader_state(reader);
+    for (uint64_t number = 0; number < KEYS; number++) {
+        const struct cr_hash key = key_of(number);
+        struct cr_state_value value;
+        assert_true(view->get(view->context, &key, &value));
+        assert_true(value.count == VALUE_BYTES && value.bytes[VALUE_BYTES - 1] == number);
+    }
+    assert_int_equal(cr_state_reader_end(reader), CR_OK);
+    cr_state_reader_close(reader);
+}
+
+static struct cr_state_reader *begin_reading(struct cr_state_db *db)
+{
+    struct cr_state_reader *reader;
+    assert_int_equal(cr_state_reader_open(db, &reader), CR_OK);
+    assert_int_equal(cr_state_reader_begin(reader), CR_OK);
+    return reader;
+}
+
+/* From here on the oldest file is always due. */
+static void begin_compaction(struct cr_state_db *db)
+{
+    db->options.files_max = 1;
+}
+
+static void old_readers_find_moved_entries(void **state)
+{
+    (void)state;
+    struct cr_state_db *db = make_state();
+    struct cr_state_reader *reader = begin_reading(db);
+    begin_compaction(db);
+    for (uint32_t i = 0; i < 10; i++) {
+        execute_until_moved(db);
+        assert_int_equal(cr_state_save(db, &failure), CR_OK); /* lets files be deleted */
+    }
+    expect_entries(reader);
+    cr_state_db_close(db);
+}
+
+/* A save that has begun is written after more executions. Going back to it cuts these off. */
+static void a_save_has_no_later_places(void **state)
+{
+    (void)state;
+    struct cr_state_db *db = make_state();
+    db->unsaved_bytes = UINT64_MAX;
+    cr_state_save_now_and_then(db);
+    begin_compaction(db);
+    for (uint32_t i = 0; i < 10; i++)
+        assert_int_equal(execute(db), CR_OK);
+    cr_state_save_work(db);
+    execute_until_moved(db);
+    assert_int_equal(cr_state_db_go_back(db, SETTLED, &head, &failure), CR_OK);
+    assert_int_equal(head.index, SETTLED);
+    expect_entries(begin_reading(db));
+    cr_state_db_close(db);
+}
+
+static void a_failed_execution_moves_nothing(void **state)
+{
+    (void)state;
+    struct cr_state_db *db = make_state();
+    const uint64_t before = sum_of_places(db);
+    begin_compaction(db);
+    fault->fail_at = fault->calls + 1;
+    fault->error = ENOSPC;
+    assert_int_equal(execute(db), CR_ERR_NO_SPACE);
+    fault_reset();
+    assert_int_equal(sum_of_places(db), before);
+    db->options.files_max = 0;
+    db->saving_tree = true; /* so this one copies nothing itself */
+    assert_int_equal(execute(db), CR_OK);
+    db->saving_tree = false;
+    assert_int_equal(sum_of_places(db), before);
+    expect_entries(begin_reading(db));
+    cr_state_db_close(db);
+}
+
+/* A start would take the damaged copy for the entry, because its batch has a valid check. */
+static void damage_is_not_copied(void **state)
+{
+    (void)state;
+    char name[32];
+    struct cr_state_db *db = make_state();
+    const uint64_t place = place_of(db, 0);
+    snprintf(name, sizeof name, "state/%08u.dat", cr_place_file(place));
+    cr_memory_disk_flip(test_disk, name, 8 * ((uint64_t)cr_place_offset(place) + 100));
+    begin_compaction(db);
+    enum cr_err err = CR_OK;
+    while (err == CR_OK && db->head.index < EXECUTIONS_MAX)
+        err = execute(db);
+    assert_int_equal(err, CR_ERR_CORRUPT);
+    assert_int_equal(place_of(db, 0), place);
+    cr_state_db_close(db);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        DISK_TEST(old_readers_find_moved_entries),
+        DISK_TEST(a_save_has_no_later_places),
+        DISK_TEST(a_failed_execution_moves_nothing),
+        DISK_TEST(damage_is_not_copied),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

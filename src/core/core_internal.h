@@ -50,6 +50,8 @@ struct cr_pacemaker {
     uint64_t committed_us;  /* when the last commit was made, or the core started */
     uint32_t idle_rounds;   /* own rounds since there was something to order, or a peer came */
     bool stalled;
+    bool pausing;          /* the next round is put off because there is nothing to order */
+    uint8_t prompt_rounds; /* own rounds that need not wait for the round delay */
     uint64_t wake_us;
 };
 

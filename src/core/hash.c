@@ -171,6 +171,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
          own->sequence, own->proposed_us);
     HASH(hasher, pace->waiting_round, pace->since_us, pace->timeout_us, pace->grown_round,
          pace->wake_us, pace->quorum_us, pace->committed_us, pace->idle_rounds, pace->stalled);
+    HASH(hasher, pace->pausing, pace->prompt_rounds);
     const struct cr_signing_recovery *recovery = &core->recovery;
     HASH(hasher, recovery->memory, recovery->may_be_copy, recovery->is_copy, recovery->bound,
          recovery->twin_asked, recovery->nonce, recovery->highest_seen, recovery->start_horizon,

@@ -112,6 +112,34 @@ static void transactions_end_the_pause(void **state)
     }
 }
 
+/* The three rounds that commit a lone transaction follow each other at once, if the pause before
+ * them was as long as their round delays. Further rounds take the delay. */
+static void a_pause_saves_up_round_delays(void **state)
+{
+    (void)state;
+    const struct cr_core_config config = idle_config();
+    for (uint32_t is_long = 0; is_long <= 1; is_long++) {
+        idle_until(&config, LONG);
+        struct cr_event waiting = {.kind = CR_EVENT_WAITING, .waiting = 1};
+        step(&waiting);
+        for (uint32_t round = LONG; round < LONG + 3; round++)
+            (void)pause_after(round); /* uses up what the idle rounds have saved */
+        waiting = (struct cr_event){.kind = CR_EVENT_WAITING, .waiting = 0};
+        step(&waiting);
+        sign_own();
+        deliver_others(LONG + 3);
+        wait_us(is_long ? 3 * DELAY_US : 2 * DELAY_US);
+        waiting = (struct cr_event){.kind = CR_EVENT_WAITING, .waiting = 1};
+        step(&waiting);
+        assert_int_equal(proposal.round, LONG + 4);
+        for (uint32_t i = 0; i < 4; i++) {
+            const uint64_t expected_us = is_long && i < 2 ? 0 : DELAY_US;
+            assert_in_range(pause_after(LONG + 4 + i), expected_us, expected_us + 1000);
+        }
+        free_core();
+    }
+}
+
 /* After a validator has proposed, it needs a quorum of that round before it can propose again. A
  * transaction that reaches it meanwhile must not wait for the others: neither for a long pause nor,
  * in the first idle rounds, for the idle delay. So the first vertex of a round ends both. */
@@ -204,7 +232,7 @@ static void dead_leaders_are_not_waited_for(void **state)
         deliver_round(LONG + 1, OTHERS & ~(1 << DEAD), ALL);
         const uint64_t took_us = wait_for_round(LONG + 2, now_us + SECOND) - began_us;
         if (away_s > 3)
-            assert_in_range(took_us, DELAY_US, DELAY_US + 1000);
+            assert_in_range(took_us, 0, 1000);
         else
             assert_in_range(took_us, TIMEOUT_US, 3 * TIMEOUT_US);
         free_core();
@@ -236,6 +264,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pauses_grow),
         cmocka_unit_test(transactions_end_the_pause),
+        cmocka_unit_test(a_pause_saves_up_round_delays),
         cmocka_unit_test(the_first_vertex_ends_the_pause),
         cmocka_unit_test(peers_that_start_make_rounds_quick),
         cmocka_unit_test(epochs_do_not_last_longer),

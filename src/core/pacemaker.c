@@ -9,7 +9,8 @@ enum {
     GAPS_US = 10 * 1000, /* until the next look whether gaps have closed */
     QUIET_ROUNDS = 8,    /* rounds without a commit before the timeout grows */
     STALL_US = 10 * 1000 * 1000,
-    IDLE_ROUNDS = 4, /* that take the idle delay, before the pauses between them grow */
+    IDLE_ROUNDS = 4,   /* that take the idle delay, before the pauses between them grow */
+    PROMPT_ROUNDS = 3, /* that commit a transaction; after a pause they follow without a delay */
     PAUSE_US_MAX = 30 * 1000 * 1000,
     AWAY_US = 3 * 1000 * 1000, /* without a connection: no vertex of this peer is waited for */
 };
@@ -176,7 +177,8 @@ static uint64_t earliest_us(const struct cr_core *core, uint32_t round)
     const uint64_t proposed_us = core->own.proposed_us;
     const uint32_t idle_rounds = core->pacemaker.idle_rounds;
     if (proposed_us == 0) return 0;
-    if (!cr_core_is_idle(core)) return proposed_us + config->round_delay_us;
+    if (!cr_core_is_idle(core))
+        return proposed_us + (core->pacemaker.prompt_rounds > 0 ? 0 : config->round_delay_us);
     if (!cr_authors_is_empty(&cr_dag_round(&core->dag, round)->present)) {
         CR_COVER(pause_ended_by_a_vertex);
         return proposed_us + config->round_delay_us;
@@ -205,6 +207,18 @@ static uint32_t payload_max(const struct cr_core *core, uint32_t round)
     }
     return cr_vertex_memory_payload(core->config.open_bytes_max, open_bytes,
                                     core->config.payload_bytes_max);
+}
+
+/* A pause saves up round delays, which the rounds after it need not wait. So on average there is
+ * still at most one round in each delay. Call it for each proposal. */
+static void count_prompt_rounds(struct cr_core *core)
+{
+    struct cr_pacemaker *pacemaker = &core->pacemaker;
+    const uint64_t saved_us = PROMPT_ROUNDS * (uint64_t)core->config.round_delay_us;
+    const bool has_saved = pacemaker->pausing && core->now_us - core->own.proposed_us >= saved_us;
+    if (has_saved) pacemaker->prompt_rounds = PROMPT_ROUNDS;
+    if (pacemaker->prompt_rounds > 0) pacemaker->prompt_rounds--;
+    pacemaker->pausing = false;
 }
 
 static void propose(struct cr_core *core, uint32_t round)
@@ -241,6 +255,7 @@ static void propose(struct cr_core *core, uint32_t round)
     }
     if (round > 1) cr_waits_forgive(core, round);
     pacemaker->idle_rounds = cr_core_is_idle(core) ? pacemaker->idle_rounds + 1 : 0;
+    count_prompt_rounds(core);
     core->own.proposal = CR_PROPOSAL_SEALING;
     core->own.proposed = round;
     core->own.proposed_us = core->now_us;
@@ -321,6 +336,7 @@ void cr_pacemaker_run(struct cr_core *core)
     }
     const uint64_t begin_us = earliest_us(core, round);
     if (core->now_us < begin_us) {
+        pacemaker->pausing = cr_core_is_idle(core);
         pacemaker->wake_us = begin_us;
         return;
     }

@@ -3,7 +3,7 @@
 # bench/cluster.sh [RUNS [QUESTION...]]: what four validators on this machine do, everything on: QUIC, the
 # validators' and clients' signatures, fdatasync. Each run is a fresh network; `creto bench` checks every
 # transaction at every node. One JSON line per question: the median of RUNS (default 5), minimum, maximum.
-# Questions: batch single steady idle catchup; only when asked for: lone (a transaction after 40 s without any),
+# Questions: batch single steady idle catchup; only when asked for: lone[:SECONDS] (one transaction every 40 s),
 # sustained[:SECONDS] (operations/s in each tenth of 600 s, with 10 million records: takes 50 GB of disk; RATE=N offers
 # so many transactions/s) and
 # full[:SECONDS[:VALIDATORS]] (full payloads, by default for 600 s and 16 validators: fails when nothing is committed
@@ -71,14 +71,7 @@ ask_idle() { # CPU of one node over 20 s without load, and its memory after load
     jq -cn --argjson t $(($(ticks_of 0) - before)) --argjson hz "$(getconf CLK_TCK)" --argjson rss "$rss" \
         '{cpu_percent: ($t / $hz / 20 * 100), rss_bytes_max: $rss}'
 }
-ask_lone() {
-    local pause
-    for pause in 0 40; do
-        sleep $pause
-        echo "{\"op\":\"put\",\"key\":\"lone\",\"value\":\"$pause\"}" |
-            "$creto" tx submit - --key "$home/net/client.key" --pending "$home/net/pending" --api "$urls" --json
-    done | jq -cs 'last | {latency_ms}'
-}
+ask_lone() { load --clients 1 --pause 40 --seconds "${1:-280}"; }
 ask_catchup() { # seconds until a node that was away for 2,000 commits has them
     "$creto" localnet kill 3 --home "$home/net" >/dev/null
     local goal start

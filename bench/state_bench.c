@@ -8,6 +8,8 @@
  * more measure the start after that, and the start after a stop. */
 #include "state_bench.h"
 
+#include <dirent.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -128,15 +130,28 @@ static void load(void)
     sync();
 }
 
+/* Reads the folder into the page cache, from which some machines drop what is not in use. */
+static void warm_up(void)
+{
+    static uint8_t bytes[1 << 20];
+    DIR *names = opendir(folder);
+    CR_ASSERT(names != NULL);
+    for (const struct dirent *entry; (entry = readdir(names)) != NULL;) {
+        const int file = openat(dirfd(names), entry->d_name, O_RDONLY | O_CLOEXEC);
+        while (file >= 0 && !strstr(entry->d_name, ".tree") && read(file, bytes, sizeof bytes) > 0)
+            ;
+        if (file >= 0) close(file);
+    }
+    closedir(names);
+}
+
 /* Creto's updates are measured from shortly before a save to shortly before the next one. A kill
  * then gives the slowest start. */
 static void work_until_killed(void)
 {
     const uint64_t inserts = cr_min(loaded / 4, MILLION);
     store->open(folder);
-    const struct cr_prng same = prng;
-    get_some(GETS); /* brings them into the page cache */
-    prng = same;
+    warm_up();
     const struct use begin = read_use();
     get_some(GETS);
     print("get", begin, GETS);
@@ -144,6 +159,7 @@ static void work_until_killed(void)
     for (uint64_t i = inserts + MILLION / 10; store == cr_bench_stores && i < SAVE_PUTS;
          i += CR_BENCH_COMMIT_PUTS)
         commit(true);
+    warm_up();
     bench_puts(true, SAVE_PUTS);
     (void)raise(SIGKILL);
 }

@@ -61,7 +61,11 @@ static int size_plan(struct cr_bench_plan *plan)
     }
     /* Those that are signed live have their bytes only until they are settled. */
     if (plan->sign_live) each = sizeof(struct cr_bench_tx);
-    if (plan->rate > 0) {
+    if (plan->pause_s > 0) {
+        plan->rate = 1;
+        plan->txs_count = cr_max(plan->seconds / plan->pause_s, 1);
+        plan->clients = cr_min(plan->clients, plan->txs_count);
+    } else if (plan->rate > 0) {
         plan->txs_count = plan->rate * plan->seconds;
     } else if (plan->txs_count == 0) {
         const uint64_t fits = MEMORY_MAX / 2 / each;
@@ -91,6 +95,13 @@ static const struct cr_option list[] = {
      .value = "N|max",
      .out = &rate,
      .meaning = "transactions per second, or max; default 100"},
+    {.name = "pause",
+     .kind = CR_OPTION_NUMBER,
+     .value = "S",
+     .out = &bench.plan.pause_s,
+     .meaning = "instead of a rate: one transaction after every S seconds",
+     .least = 1,
+     .most = 86400},
     {.name = "seconds",
      .kind = CR_OPTION_NUMBER,
      .value = "S",

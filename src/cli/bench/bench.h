@@ -21,6 +21,7 @@ enum {
 
 struct cr_bench_plan {
     uint64_t clients, ops_per_tx, op_bytes;
+    uint64_t pause_s;     /* seconds before each transaction; 0: `rate` decides */
     uint64_t rate;        /* transactions per second; 0: closed loop, as fast as answers arrive */
     uint64_t seconds;     /* of submission */
     uint64_t in_flight;   /* closed loop: open transactions of a client */

@@ -6,6 +6,7 @@
  * one is settled. Due transactions of a node share requests, gathered for TICK_US. A transaction
  * whose request breaks goes to another node: the same bytes may arrive twice and count once. */
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -122,13 +123,21 @@ static bool is_made(const struct load *load, uint64_t index)
     return atomic_load_explicit(&load->bench->txs[index].ready, memory_order_acquire);
 }
 
+/* Lone transactions all follow a pause, the first one too. */
+static uint64_t due_us_of(const struct load *load, uint64_t index)
+{
+    const struct cr_bench_plan *plan = &load->bench->plan;
+    if (plan->pause_s > 0) return load->begin_us + (index + 1) * plan->pause_s * 1000000;
+    return load->begin_us + index * 1000000 / plan->rate;
+}
+
 /* Open loop: queues every transaction that is due. If one is not signed in time, the delay counts
  * as latency. */
 static void issue_due(struct load *load)
 {
     const struct cr_bench_plan *plan = &load->bench->plan;
     while (load->next < plan->txs_count) {
-        const uint64_t due_us = load->begin_us + load->next * 1000000 / plan->rate;
+        const uint64_t due_us = due_us_of(load, load->next);
         if (due_us > load->now_us || !is_made(load, load->next)) return;
         issue(load, load->next++, due_us);
     }
@@ -402,17 +411,17 @@ static bool is_over(const struct load *load)
     return all_issued || (!open_loop && load->now_us >= load->end_us);
 }
 
-static int pause_ms(const struct load *load)
+/* ppoll, because the whole milliseconds of epoll_wait would count as latency. */
+static void sleep_until_work(const struct load *load)
 {
     const struct cr_bench_plan *plan = &load->bench->plan;
+    struct pollfd events = {.fd = load->epoll, .events = POLLIN};
     uint64_t until_us = load->now_us + 10000;
-    if (plan->rate > 0 && load->next < plan->txs_count) {
-        const uint64_t due_us = load->begin_us + load->next * 1000000 / plan->rate;
-        until_us = due_us > load->next_tick_us ? due_us : load->next_tick_us;
-    }
-    if (until_us <= load->now_us) return 1;
-    const uint64_t ms = (until_us - load->now_us + 999) / 1000;
-    return ms > 10 ? 10 : (int)ms;
+    if (plan->rate > 0 && load->next < plan->txs_count)
+        until_us = cr_min(until_us, cr_max(due_us_of(load, load->next), load->next_tick_us));
+    const uint64_t now_us = cr_now_us();
+    const struct timespec timeout = cr_timespec_of_us(until_us > now_us ? until_us - now_us : 0);
+    (void)ppoll(&events, 1, &timeout, NULL); /* after an error the loop only looks sooner */
 }
 
 static void run(struct load *load)
@@ -429,7 +438,8 @@ static void run(struct load *load)
         if (load->now_us >= load->next_tick_us) load->next_tick_us = load->now_us + TICK_US;
         for (uint32_t i = 0; i < load->nodes_count; i++)
             flush_node(load, &load->nodes[i]);
-        const int count = epoll_wait(load->epoll, events, EVENTS_MAX, pause_ms(load));
+        sleep_until_work(load);
+        const int count = epoll_wait(load->epoll, events, EVENTS_MAX, 0);
         load->now_us = cr_now_us();
         for (int i = 0; i < count; i++)
             on_event(load, events[i].data.ptr);

@@ -12,6 +12,10 @@ static json_t *report_json(const struct cr_bench *bench, double seconds, double 
 {
     const struct cr_bench_plan *plan = &bench->plan;
     json_t *rate = plan->rate > 0 ? json_integer((json_int_t)plan->rate) : json_string("max");
+    if (plan->pause_s > 0) {
+        json_decref(rate);
+        rate = json_real(1.0 / (double)plan->pause_s);
+    }
     json_t *latency = json_pack("{s:f,s:f,s:f,s:f,s:f}", "p50", ms(bench, 50000), "p90",
                                 ms(bench, 90000), "p99", ms(bench, 99000), "p999", ms(bench, 99900),
                                 "max", (double)bench->latency_us.max / 1000.0);
@@ -44,7 +48,9 @@ void cr_bench_report(const struct cr_bench *bench, bool json)
            "\n",
            bench->submitted, bench->final, bench->rejected, bench->unknown);
     printf("took            %.2f s, %" PRIu64 " clients, ", seconds, plan->clients);
-    if (plan->rate > 0)
+    if (plan->pause_s > 0)
+        printf("one transaction every %" PRIu64 " s\n", plan->pause_s);
+    else if (plan->rate > 0)
         printf("%" PRIu64 " transactions/s offered\n", plan->rate);
     else
         printf("closed loop, %" PRIu64 " in flight per client\n", plan->in_flight);

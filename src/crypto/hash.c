@@ -127,6 +127,7 @@ static void hash_alike(const struct cr_hash_input *inputs, uint32_t count, size_
                        struct cr_hash *out)
 {
     const uint8_t *views[WINDOW];
+    views[0] = NULL; /* at least one input matches, which gcc -O1 does not see */
     uint32_t from[WINDOW], alike = 0;
     uint8_t digests[WINDOW][CR_HASH_BYTES];
     for (uint32_t i = 0; i < count; i++) {

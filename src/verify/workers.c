@@ -99,7 +99,7 @@ static bool start_one(struct cr_workers *all, uint32_t index)
     char name[16];
     struct cr_worker *worker = &all->workers[index];
     if (pthread_create(&worker->thread, NULL, run_tasks, worker) != 0) return false;
-    snprintf(name, sizeof name, "cr-run_tasks-%u", index);
+    snprintf(name, sizeof name, "cr-worker-%u", index % 1000);
     (void)pthread_setname_np(worker->thread, name);
     return true;
 }

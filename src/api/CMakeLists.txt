@@ -3,7 +3,7 @@ cr_layer(api SOURCES account_txs.c api.c answer.c clients.c epochs.c history.c p
         serve.c submit.c text.c tx_json.c
         upload.c validators.c wait.c work.c
     TESTS api_test.c clients_test.c health_test.c prefer_test.c tx_json_test.c wait_test.c work_test.c
-    USES base crypto wire consensus ledger os store
+    USES base crypto wire consensus ledger os store config
     LIBS cr_dep_mhd cr_dep_jansson)
 cr_test_libs(tx_json_test cr_dep_jansson)
 cr_test_libs(health_test cr_dep_mhd cr_dep_jansson)

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "api/request.h"
+#include "config/op_json.h"
 
 static enum cr_err complain(char why[160], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -94,11 +95,15 @@ static enum cr_err add_op(struct cr_tx_builder *builder, const json_t *json, cha
     const char *name = take_word(json, "op");
     uint8_t *owned_key = NULL;
     uint8_t *owned_value = NULL;
-    struct cr_op *op = calloc(1, sizeof *op);
+    const struct cr_op_form *form = cr_op_json_form(json);
+    struct cr_json_op *read = malloc(sizeof *read);
     enum cr_err err = CR_OK;
-    if (!op) return CR_ERR_FULL;
+    if (!read) return CR_ERR_FULL;
+    struct cr_op *op = memset(&read->op, 0, sizeof read->op);
     if (!name) {
         err = complain(why, "'op' is missing");
+    } else if (form) {
+        err = cr_op_json_read(form, json, read, why) ? CR_OK : CR_ERR_MALFORMED;
     } else if (strcmp(name, "register") == 0) {
         err = register_op(json, op, why);
     } else if (strcmp(name, "transfer") == 0) {
@@ -113,12 +118,12 @@ static enum cr_err add_op(struct cr_tx_builder *builder, const json_t *json, cha
         if (err == CR_OK && op->value_bytes > CR_STATE_VALUE_BYTES_MAX)
             err = complain(why, "'value' is longer than %d bytes", CR_STATE_VALUE_BYTES_MAX);
     } else {
-        err = complain(why, "'op' must be put, delete, transfer or register");
+        err = complain(why, "'op' must be put, delete, transfer or register, or one of protocol 2");
     }
     if (err == CR_OK) cr_tx_add(builder, op);
     free(owned_key);
     free(owned_value);
-    free(op);
+    free(read);
     return err;
 }
 

@@ -21,8 +21,9 @@ static void print_operations(const json_t *item)
 static void explain(const char *label)
 {
     if (strcmp(label, "ok") == 0) return;
-    for (uint32_t result = 0; result < CR_RESULTS_COUNT; result++) {
-        if (strcmp(cr_result_label((enum cr_result)result), label) != 0) continue;
+    for (uint32_t result = 0; result < CR_RESULTS_END; result++) {
+        const char *known = cr_result_label((enum cr_result)result);
+        if (known == NULL || strcmp(known, label) != 0) continue;
         fprintf(stderr, "creto: %s%s\n", cr_result_text((enum cr_result)result),
                 result == CR_RESULT_UNKNOWN_ACCOUNT ? " (--register)" : "");
     }

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/name.h"
-#include "config/json_members.h"
+#include "config/op_json.h"
 #include "wire/profile.h"
 
 __attribute__((format(printf, 2, 3))) static enum cr_err fail(struct cr_tx_file_failure *failure,
@@ -171,7 +171,8 @@ static enum cr_err read_op(const json_t *json, const struct cr_public_key *signe
                  {"put", CR_OP_PUT, 3},
                  {"delete", CR_OP_DELETE, 2},
                  {"validator-add", CR_OP_VALIDATOR, 6},
-                 {"validator-stake", CR_OP_VALIDATOR, 3}};
+                 {"validator-stake", CR_OP_VALIDATOR, 3},
+                 {"validator-standby", CR_OP_VALIDATOR, 3}};
 
     const char *name = json_string_value(json_object_get(json, "op"));
     uint32_t kind = 0;
@@ -179,7 +180,7 @@ static enum cr_err read_op(const json_t *json, const struct cr_public_key *signe
         kind++;
     if (name == NULL || kind == CR_COUNT_OF(kinds)) {
         return fail(failure, "\"op\" is none of register, transfer, put, delete, validator-add, "
-                             "validator-stake");
+                             "validator-stake, nor an operation of protocol 2");
     }
     *op = (struct cr_op){.type = kinds[kind].type};
     enum cr_err err = CR_OK;
@@ -189,10 +190,12 @@ static enum cr_err read_op(const json_t *json, const struct cr_public_key *signe
     case CR_OP_PUT:
     case CR_OP_DELETE: err = read_record(json, buffers, op, failure); break;
     case CR_OP_VALIDATOR:
+        op->flags[0] = strcmp(name, "validator-standby") == 0;
         err = kinds[kind].members == 6 ? read_validator(json, buffers, op, failure)
                                        : read_validator_stake(json, op, failure);
         break;
-    case CR_OP_EVIDENCE: CR_UNREACHABLE(); /* not in the table above: only nodes create evidence */
+    case CR_OP_EVIDENCE: /* not in the table above: only nodes create evidence */
+    case CR_OPS_OF_PROTOCOL_2: CR_UNREACHABLE();
     }
     if (err == CR_OK && json_object_size(json) != kinds[kind].members) {
         return fail(failure, "a member that \"%s\" does not have", name);
@@ -207,13 +210,14 @@ enum cr_err cr_tx_file_add(const struct cr_tx_file *file, const struct cr_public
     const uint32_t count = count_operations(file);
     for (uint32_t i = 0; i < count; i++) {
         const bool many = json_is_array(file->operations);
-        struct cr_op op;
+        const json_t *json = many ? json_array_get(file->operations, i) : file->operations;
+        const struct cr_op_form *form = cr_op_json_form(json);
+        struct cr_json_op read;
         struct cr_tx_file_failure inner;
-        if (read_op(many ? json_array_get(file->operations, i) : file->operations, signer, &buffers,
-                    &op, &inner) != CR_OK) {
+        if (form != NULL ? !cr_op_json_read(form, json, &read, inner.text)
+                         : read_op(json, signer, &buffers, &read.op, &inner) != CR_OK)
             return fail(failure, "operation %u: %.200s", i, inner.text);
-        }
-        cr_tx_add(builder, &op);
+        cr_tx_add(builder, &read.op);
     }
     return CR_OK;
 }

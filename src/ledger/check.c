@@ -102,7 +102,6 @@ static void check_entry(void *context, const struct cr_hash *key,
     case CR_ENTRY_VALIDATOR: check_validator(walk, value); return;
     case CR_ENTRY_COMMITTEE: check_committee(walk, value); return;
     }
-    CR_UNREACHABLE();
 }
 
 void cr_ledger_check_state(const struct cr_state *state, const struct cr_genesis *genesis,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "ledger/named_entry.h"
 #include "wire/cursor.h"
 
 enum { NO_STANDBY = UINT16_MAX };
@@ -33,12 +34,14 @@ static struct cr_writer begin(enum cr_entry_kind kind, uint8_t *out)
 uint32_t cr_entry_encode_account(const struct cr_entry_account *account, uint8_t *out)
 {
     CR_ASSERT(account->balance <= CR_BALANCE_MAX);
-    CR_ASSERT(cr_alg_key_bytes(account->alg) > 0);
-    struct cr_writer writer = begin(CR_ENTRY_ACCOUNT, out);
+    const bool has_id = !cr_hash_is_zero(&account->id);
+    CR_ASSERT(cr_alg_key_bytes(account->alg) > 0 || (has_id && account->alg == 0));
+    struct cr_writer writer = begin_version(CR_ENTRY_ACCOUNT, has_id ? 2 : 1, out);
     cr_write_le(&writer, (uint64_t)account->alg, 1);
     cr_write_le(&writer, account->registered_at, 8);
     cr_write_le(&writer, account->balance, 8);
     CR_ASSERT(writer.position == CR_ENTRY_ACCOUNT_HEAD_BYTES);
+    if (has_id) cr_write_hash(&writer, &account->id);
     cr_write_bytes(&writer, account->key, cr_alg_key_bytes(account->alg));
     return (uint32_t)writer.position;
 }
@@ -167,14 +170,18 @@ enum cr_err cr_entry_decode_account(const uint8_t *bytes, size_t count,
                                     struct cr_entry_account *out)
 {
     struct cr_reader reader = cr_reader_of(bytes, count);
-    enum cr_err err = open_entry(&reader, CR_ENTRY_ACCOUNT);
+    uint64_t version;
+    enum cr_err err = open_version(&reader, CR_ENTRY_ACCOUNT, 2, &version);
     if (err != CR_OK) return err;
 
     struct cr_entry_account account = {.alg = (enum cr_alg)cr_read_le(&reader, 1)};
     account.registered_at = cr_read_le(&reader, 8);
     account.balance = cr_read_le(&reader, 8);
+    if (version == 2) account.id = cr_read_hash(&reader);
     if (reader.bad) return CR_ERR_TRUNCATED;
-    if (cr_alg_key_bytes(account.alg) == 0) return CR_ERR_MALFORMED;
+    if (version == 2 && cr_hash_is_zero(&account.id)) return CR_ERR_MALFORMED;
+    const bool is_group = version == 2 && account.alg == 0;
+    if (cr_alg_key_bytes(account.alg) == 0 && !is_group) return CR_ERR_MALFORMED;
     if (account.balance > CR_BALANCE_MAX) return CR_ERR_MALFORMED;
     account.key = cr_read_bytes(&reader, cr_alg_key_bytes(account.alg));
     err = cr_reader_end(&reader);
@@ -311,7 +318,8 @@ static enum cr_err key_of_account(const uint8_t *bytes, size_t count, struct cr_
     struct cr_public_key public_key = {.alg = account.alg};
     CR_ASSERT(account.key != NULL);
     memcpy(public_key.bytes, account.key, cr_alg_key_bytes(account.alg));
-    const struct cr_hash name = cr_public_key_account(&public_key);
+    const struct cr_hash name =
+        cr_hash_is_zero(&account.id) ? cr_public_key_account(&public_key) : account.id;
     *key = cr_entry_key(CR_ENTRY_ACCOUNT, name.bytes, sizeof name.bytes);
     return CR_OK;
 }
@@ -372,5 +380,9 @@ enum cr_err cr_entry_key_of(const uint8_t *bytes, size_t count, struct cr_hash *
     case CR_ENTRY_VALIDATOR: return key_of_validator(bytes, count, key);
     case CR_ENTRY_COMMITTEE: return key_of_committee(bytes, count, key);
     }
-    return CR_ERR_MALFORMED; /* the kind is untrusted input, so do not assert */
+    struct cr_entry_name name;
+    struct cr_reader body;
+    const enum cr_err err = cr_named_open(bytes, count, &name, &body);
+    if (err == CR_OK) *key = cr_named_key(name);
+    return err;
 }

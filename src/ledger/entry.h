@@ -7,6 +7,8 @@
  *
  *   ACCOUNT 1   name: the account, BLAKE3 of the key (crypto/mldsa.h)
  *     kind u8 | version u8 | alg u8 | registered_at u64 | balance u64 | key (length by alg)
+ *     kind u8 | 2 u8 | alg u8 | registered_at u64 | balance u64 | id[32] | key
+ *     from protocol 2 on, for an account whose key has changed, and with alg 0 for a group
  *   RECORD 2    name: the key of the record
  *     kind u8 | version u8 | owner[32] | version u64 | key_bytes u16 | key | value (the remainder)
  *   RECENT 3    name: the id of a transaction that was executed and might be sent again
@@ -28,6 +30,8 @@
  *     kind u8 | 2 u8 | epoch u64 | protocol u32 | settings[32] | standby u16 | early u8 | count u16
  *     | count x stake u64
  *     from protocol 2 on; settings are zeros, standby is 65535 and early 0 so far
+ *
+ * Kinds from 16 on: ledger/named_entry.h.
  *
  * Pure. Decoders check form only, write `out` only on CR_OK, and give views into `bytes`. */
 #ifndef CR_LEDGER_ENTRY_H
@@ -78,6 +82,7 @@ struct cr_entry_account {
     const uint8_t *key;     /* cr_alg_key_bytes(alg) bytes */
     uint64_t registered_at; /* commit index; 0: genesis */
     uint64_t balance;       /* <= CR_BALANCE_MAX */
+    struct cr_hash id;      /* zero: the hash of the key */
 };
 
 struct cr_entry_record {

@@ -159,7 +159,8 @@ static void change_size_and_version(uint8_t *entry, uint32_t bytes)
         free(copy);
     }
     const uint8_t version = entry[1];
-    const bool has_two = entry[0] == CR_ENTRY_RECENT || entry[0] == CR_ENTRY_COMMITTEE;
+    const bool has_two = entry[0] == CR_ENTRY_ACCOUNT || entry[0] == CR_ENTRY_RECENT ||
+                         entry[0] == CR_ENTRY_COMMITTEE;
     entry[1] = has_two ? 3 : 2;
     assert_int_equal(decode(entry, bytes), CR_ERR_VERSION);
     entry[1] = version;

@@ -8,6 +8,7 @@
 
 enum {
     CR_GENESIS_ACCOUNTS_MAX = 1024,
+    CR_GENESIS_SETTINGS_MAX = 32,
     CR_GENESIS_EPOCH = 1, /* the epoch of the genesis validators */
 };
 
@@ -41,6 +42,11 @@ struct cr_genesis_account {
     uint64_t balance;         /* <= CR_BALANCE_MAX */
 };
 
+struct cr_genesis_setting {
+    uint32_t id; /* ledger/governance/settings.h */
+    uint64_t value;
+};
+
 struct cr_genesis {
     struct cr_hash id; /* BLAKE3 of the canonical JSON */
     char chain[CR_NAME_BYTES_MAX + 1];
@@ -52,6 +58,10 @@ struct cr_genesis {
     struct cr_hash operator_account; /* may change the validators; zero: nobody may */
     uint32_t accounts_count;
     struct cr_genesis_account accounts[CR_GENESIS_ACCOUNTS_MAX];
+    /* Only with protocol 2. */
+    struct cr_hash registrar; /* zero: the operator */
+    uint32_t settings_count;  /* of those beyond `params` that differ from their defaults */
+    struct cr_genesis_setting settings[CR_GENESIS_SETTINGS_MAX];
 };
 
 #endif

@@ -9,6 +9,7 @@
 #include "ledger/ops.h"
 #include "ledger/protocol.h"
 #include "ledger/root.h"
+#include "ledger/rules.h"
 #include "ledger/summary.h"
 #include "ledger/validators.h"
 #include "wire/payload.h"
@@ -29,6 +30,8 @@ struct cr_ledger {
     const struct cr_ledger_host *host; /* borrowed */
     struct cr_ledger_head head;
     uint32_t protocol;                     /* of the current epoch */
+    struct cr_settings settings;           /* the same */
+    struct cr_context context;             /* of the commit, for the rules of protocol 2 */
     const struct cr_ledger_commit *commit; /* being executed */
     uint32_t position;                     /* of the next transaction in it */
     struct cr_public_key signer;           /* of the transaction in execution, once needed */
@@ -46,6 +49,8 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
                                  const struct cr_ledger_host *host)
 {
     struct cr_ledger *ledger = cr_arena_take(arena, 1, sizeof *ledger);
+    cr_journal_init(ledger ? &ledger->ops.journal : NULL, arena,
+                    (size_t)CR_RULE_OPS_MAX * CR_RULE_UNDO_BYTES);
     if (!ledger) return NULL; /* the arena only measures */
     CR_ASSERT(genesis->params.checkpoint_commits > 0);
     CR_ASSERT(genesis->params.tx_ttl_max <= CR_TX_TTL_MAX);
@@ -54,6 +59,12 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
     ledger->host = host;
     ledger->ops.genesis = genesis;
     ledger->ops.host = host;
+    ledger->settings = cr_settings_of_genesis(genesis);
+    ledger->context = (struct cr_context){.genesis = genesis,
+                                          .host = host,
+                                          .state = &host->state,
+                                          .settings = &ledger->settings,
+                                          .epoch = &ledger->head.epoch};
     return ledger;
 }
 
@@ -188,6 +199,7 @@ static void begin_epoch(struct cr_ledger *ledger, uint64_t number, struct protoc
 {
     struct cr_ledger_head *head = &ledger->head;
     ledger->protocol = protocols.next;
+    ledger->settings = cr_settings_running(ledger->genesis, &ledger->host->state);
     if (leaves_protocol_1(protocols))
         fix_committee(ledger, number, protocols.next, cr_ledger_effects_put_unhashed);
     head->epoch = (struct cr_epoch){.number = number,
@@ -247,6 +259,8 @@ void cr_ledger_start_genesis(struct cr_ledger *ledger)
     for (uint32_t i = 0; i < genesis->accounts_count; i++)
         put_genesis_account(ledger, &genesis->accounts[i]);
     put_genesis_stakes(ledger);
+    ledger->context.commit_index = 0;
+    if (ledger->protocol >= CR_PROTOCOL_2) cr_rules_write_genesis(&ledger->context);
     end_effects(ledger);
     if (cr_ledger_is_checkpoint(ledger, 0)) {
         open_checkpoint(ledger);
@@ -264,6 +278,7 @@ static void begin_epoch_again(struct cr_ledger *ledger)
     ledger->effects.state = state;
     if (cr_validators_stakes(ledger->genesis, state, epoch->number, &running))
         ledger->protocol = running.protocol;
+    ledger->settings = cr_settings_running(ledger->genesis, state);
     if (epoch->number > CR_GENESIS_EPOCH && epoch->index == ledger->head.index)
         begin_epoch(ledger, epoch->number, find_protocols(ledger, epoch->number - 1, epoch->index));
 }
@@ -348,11 +363,15 @@ static enum cr_result admit(struct cr_ledger *ledger, const struct cr_tx *tx,
         return CR_RESULT_WRONG_CHAIN;
     }
     if (tx->valid_until_commit < index) return CR_RESULT_EXPIRED;
-    if (tx->valid_until_commit - index > ledger->genesis->params.tx_ttl_max) {
+    if (tx->valid_until_commit - index > ledger->settings.tx_ttl_max) {
         return CR_RESULT_TTL_TOO_LONG;
     }
     if (state->get(state->context, recent_key, &value)) return CR_RESULT_DUPLICATE;
-    return check_signature(ledger, tx, verdict);
+    const enum cr_result result = check_signature(ledger, tx, verdict);
+    if (result != CR_RESULT_OK || ledger->protocol < CR_PROTOCOL_2) return result;
+    struct cr_context context = ledger->context;
+    context.tx = tx;
+    return cr_rules_admit(&context);
 }
 
 /* ---- execution ---- */
@@ -421,7 +440,7 @@ static void execute_tx(struct cr_ledger *ledger, const struct cr_tx *tx,
     }
 
     struct cr_ops *ops = &ledger->ops;
-    const enum cr_result result = cr_ops_run(ops, &ledger->host->state, tx, ledger->commit);
+    const enum cr_result result = cr_ops_run(ops, &ledger->effects, tx, ledger->commit);
     count(ledger, &tx->id, result, ops->results, tx->ops_count);
     report_result(ledger, tx, result, true, ops->results);
     if (ledger->protocol >= CR_PROTOCOL_2) add_to_log(ledger, tx, result);
@@ -438,7 +457,7 @@ static void execute_some(struct cr_ledger *ledger, const struct cr_hash_input *v
     cr_tx_decode_many(views, count_of_views, txs, good);
     for (uint32_t i = 0; i < count_of_views; i++, ledger->position++) {
         const uint8_t verdict = verdicts ? verdicts[i] : CR_SIG_UNKNOWN;
-        if (good[i])
+        if (good[i] && (!txs[i].needs_protocol_2 || ledger->protocol >= CR_PROTOCOL_2))
             execute_tx(ledger, &txs[i], (enum cr_sig_verdict)verdict);
         else
             count(ledger, &no_id, CR_RESULT_MALFORMED, NULL, 0);
@@ -475,6 +494,19 @@ static void expire(struct cr_ledger *ledger, uint64_t commit_index)
     }
 }
 
+static struct protocols close_epoch(struct cr_ledger *ledger, const struct cr_ledger_commit *commit)
+{
+    static const struct cr_epoch_counts no_counts;
+    const uint64_t epoch = ledger->head.epoch.number;
+    const struct protocols protocols = find_protocols(ledger, epoch, commit->index);
+    if (ledger->protocol >= CR_PROTOCOL_2)
+        cr_rules_close_epoch(&ledger->context, commit->counts ? commit->counts : &no_counts);
+    fix_committee(ledger, epoch + 1,
+                  leaves_protocol_1(protocols) ? protocols.running : protocols.next,
+                  cr_ledger_effects_put);
+    return protocols;
+}
+
 void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *commit)
 {
     struct cr_ledger_head *head = &ledger->head;
@@ -482,6 +514,8 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     ledger->commit = commit;
     ledger->position = 0;
     ledger->ops.epoch = head->epoch.number;
+    ledger->context.commit_index = commit->index;
+    ledger->ops.context = ledger->protocol >= CR_PROTOCOL_2 ? &ledger->context : NULL;
 
     begin_effects(ledger, commit);
     expire(ledger, commit->index - 1);
@@ -495,12 +529,7 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     }
 
     struct protocols protocols = {0};
-    if (commit->closing) {
-        protocols = find_protocols(ledger, head->epoch.number, commit->index);
-        fix_committee(ledger, head->epoch.number + 1,
-                      leaves_protocol_1(protocols) ? protocols.running : protocols.next,
-                      cr_ledger_effects_put);
-    }
+    if (commit->closing) protocols = close_epoch(ledger, commit);
     head->index = commit->index;
     head->commit_digest = commit->digest;
     head->timestamp_ms = commit->timestamp_ms;

@@ -27,6 +27,7 @@
 #include "ledger/state.h"
 #include "ledger/tlog.h"
 #include "wire/commit.h"
+#include "wire/epoch_counts.h"
 #include "wire/evidence.h"
 #include "wire/tx.h"
 
@@ -72,11 +73,58 @@
     X(CR_RESULT_VALIDATORS_LIMIT, 23, "validators-limit",                                         \
       "fewer than four validators with stake would be left, or more than 128 known in all")       \
     X(CR_RESULT_CHANGE_TOO_LARGE, 24, "change-too-large",                                         \
-      "too much stake would come or go within one epoch; wait for the next")
+      "too much stake would come or go within one epoch; wait for the next")                      \
+    X(CR_RESULT_NEEDS_PROTOCOL, 32, "needs-protocol",                                             \
+      "an operation needs protocol 2, which this chain does not have yet")                        \
+    X(CR_RESULT_BAD_SETTING, 33, "bad-setting",                                                   \
+      "a setting is unknown, repeated, or outside its bounds")                                    \
+    X(CR_RESULT_BAD_GROUP, 34, "bad-group",                                                       \
+      "the threshold is 0 or above the weights, or a member is repeated, unknown or the group"    \
+      " itself")                                                                                  \
+    X(CR_RESULT_NOT_MEMBER, 35, "not-member", "the sender is not a member of the group")          \
+    X(CR_RESULT_TOO_MANY, 36, "too-many",                                                         \
+      "a limit is reached: of open proposals, accounts, key changes, or 32 operations of this"    \
+      " kind")                                                                                    \
+    X(CR_RESULT_BAD_PROPOSAL, 37, "bad-proposal",                                                 \
+      "the proposal is malformed, too long, expired, or for another chain")                       \
+    X(CR_RESULT_NO_SUCH_PROPOSAL, 38, "no-such-proposal",                                         \
+      "there is no open proposal with this id")                                                   \
+    X(CR_RESULT_KNOWN_KEY, 39, "known-key", "this key has been used before; make a new one")      \
+    X(CR_RESULT_BAD_PROOF, 40, "bad-proof",                                                       \
+      "the proof of possession of the new key does not verify")                                   \
+    X(CR_RESULT_ACCOUNT_LOCKED, 41, "account-locked",                                             \
+      "the key of this account is locked; sign with its next key from the next epoch on")         \
+    X(CR_RESULT_NOT_ADMITTED, 42, "not-admitted",                                                 \
+      "this chain admits only accounts that an organisation enrols")                              \
+    X(CR_RESULT_OVER_QUOTA, 43, "over-quota",                                                     \
+      "the organisation has used up its quota; send the transaction again later")                 \
+    X(CR_RESULT_RESERVED, 44, "reserved",                                                         \
+      "the key begins with a prefix that belongs to another account")                             \
+    X(CR_RESULT_BAD_PREFIX, 45, "bad-prefix",                                                     \
+      "a prefix ends with a slash and has at most four of them")                                  \
+    X(CR_RESULT_NO_ECONOMY, 64, "no-economy",                                                     \
+      "this chain has no money at stake; the setting economy starts it")                          \
+    X(CR_RESULT_ECONOMY_ON, 65, "economy-on",                                                     \
+      "votes follow bonded money on this chain; use join, bond and unbond")                       \
+    X(CR_RESULT_FEE_UNPAID, 66, "fee-unpaid", "the balance is smaller than the fee")              \
+    X(CR_RESULT_BELOW_MINIMUM, 67, "below-minimum",                                               \
+      "the amount is smaller than the setting min_stake")                                         \
+    X(CR_RESULT_ZERO_AMOUNT, 68, "zero-amount", "the amount is 0")                                \
+    X(CR_RESULT_TOMBSTONED, 69, "tombstoned",                                                     \
+      "the validator has equivocated, and only a pardon brings it back")                          \
+    X(CR_RESULT_NOT_BONDED, 70, "not-bonded",                                                     \
+      "the amount is greater than what is bonded and not leaving yet")                            \
+    X(CR_RESULT_TOO_EARLY, 71, "too-early", "the time of jail or of unbonding is not over")       \
+    X(CR_RESULT_NOT_JAILED, 72, "not-jailed",                                                     \
+      "the validator is not jailed, or for a pardon: not tombstoned")                             \
+    X(CR_RESULT_NOTHING_TO_CLAIM, 73, "nothing-to-claim", "the validator has no pending rewards")
 
 #define CR_RESULTS_ENUM(name, code, label, text) name = (code),
 enum cr_result { CR_RESULTS(CR_RESULTS_ENUM) };
-enum { CR_RESULTS_COUNT = 25 };
+enum {
+    CR_RESULTS_COUNT = 25, /* those of protocol 1, which have no gaps */
+    CR_RESULTS_END = 96,   /* above all codes */
+};
 
 /* "overdraft"; "the balance is smaller than the amount". NULL for an unknown code. */
 const char *cr_result_label(enum cr_result result);
@@ -106,6 +154,7 @@ struct cr_ledger_commit {
     bool no_checkpoint; /* local choice: skip a due checkpoint */
     uint32_t payloads_count;
     const struct cr_ledger_payload *payloads; /* in linear order; NULL: use read_payload */
+    const struct cr_epoch_counts *counts; /* of a closing commit of protocol 2; NULL: all zero */
 };
 
 /* Progress of execution: all that the ledger must remember besides the state. */
@@ -157,11 +206,15 @@ struct cr_ledger_host {
      * the next call, so a commit need not fit into memory. False: the read failed, and the host
      * must discard the ledger and all changes of this commit. */
     bool (*read_payload)(void *context, uint32_t place, struct cr_ledger_payload *out);
+    /* Protocol 2: verifies a signature of a digest with this FIPS 204 context, for proofs of
+     * possession and votes on epochs. NULL: none is valid. */
+    bool (*verify_digest)(void *context, const struct cr_public_key *key, const char *fips_context,
+                          const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes);
 };
 
 struct cr_ledger; /* opaque, in the arena */
 
-/* Takes its scratch memory from the arena (about 400 KiB); NULL when the arena only measures.
+/* Takes its scratch memory from the arena (about 1.5 MiB); NULL when the arena only measures.
  * `genesis` and `host` are borrowed and must outlive the ledger. */
 struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis *genesis,
                                  const struct cr_ledger_host *host);

@@ -532,10 +532,12 @@ static void results_have_names(void **unused)
     for (int code = 0; code < 256; code++) {
         const char *label = cr_result_label((enum cr_result)code);
         const char *text = cr_result_text((enum cr_result)code);
-        assert_int_equal(label != NULL, code < CR_RESULTS_COUNT);
-        assert_int_equal(text != NULL, code < CR_RESULTS_COUNT);
-        for (int other = 0; label && other < code && other < CR_RESULTS_COUNT; other++)
-            assert_string_not_equal(label, cr_result_label((enum cr_result)other));
+        assert_true(label != NULL ? code < CR_RESULTS_END : code >= CR_RESULTS_COUNT);
+        assert_int_equal(text != NULL, label != NULL);
+        for (int other = 0; label && other < code; other++) {
+            const char *before = cr_result_label((enum cr_result)other);
+            assert_true(before == NULL || strcmp(label, before) != 0);
+        }
     }
 }
 

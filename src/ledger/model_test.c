@@ -203,7 +203,8 @@ static enum cr_result model_op(struct model *model, const struct model_tx *tx,
         record->exists = false;
         return CR_RESULT_OK;
     case CR_OP_VALIDATOR: return model_validator(model, tx->signer, op);
-    case CR_OP_EVIDENCE: break; /* not drawn: offence_test.c */
+    case CR_OP_EVIDENCE: /* not drawn: offence_test.c */
+    case CR_OPS_OF_PROTOCOL_2: break;
     }
     return CR_RESULT_MALFORMED;
 }
@@ -354,7 +355,8 @@ static void encode(struct world *world, const struct model_tx *tx)
         case CR_OP_PUT: tx_put(world, key_names[op->key], op->value); break;
         case CR_OP_DELETE: tx_delete(world, key_names[op->key]); break;
         case CR_OP_VALIDATOR: encode_validator(world, op); break;
-        case CR_OP_EVIDENCE: assert_true(false); break;
+        case CR_OP_EVIDENCE:
+        case CR_OPS_OF_PROTOCOL_2: assert_true(false); break;
         }
     }
     world->forged = tx->forged;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cover.h"
+#include "ledger/rules.h"
 #include "ledger/validators.h"
 
 static void load(struct cr_ops *ops, struct cr_ops_slot *slot)
@@ -294,6 +295,7 @@ static enum cr_result run(struct cr_ops *ops, const struct cr_op *op)
     case CR_OP_DELETE: return run_delete(ops, op);
     case CR_OP_EVIDENCE: return run_evidence(ops, op);
     case CR_OP_VALIDATOR: return run_validator(ops, op);
+    case CR_OPS_OF_PROTOCOL_2: return CR_RESULT_MALFORMED; /* it has no rule */
     }
     CR_UNREACHABLE(); /* cr_tx_decode has checked the type */
 }
@@ -307,19 +309,31 @@ static void forget(struct cr_ops *ops)
     ops->has_signer = false;
 }
 
-/* The state reads many entries together faster than one by one. */
-static void list_records(struct cr_ops *ops)
+/* The state reads many entries together faster than one by one. Returns whether an operation has a
+ * rule. */
+static bool list_records(struct cr_ops *ops)
 {
     struct cr_op op;
+    bool has_rule = false;
     uint32_t count = 0;
     for (size_t position = 0; cr_tx_op_next(ops->tx, &position, &op);) {
         CR_ASSERT(count < CR_OPS_MAX);
         if (op.type == CR_OP_PUT || op.type == CR_OP_DELETE)
             ops->records[count++] = cr_entry_key(CR_ENTRY_RECORD, op.key, op.key_bytes);
+        else if (ops->context && cr_rules_find(op.type))
+            has_rule = true;
     }
     ops->records_done = 0;
     if (count > 1 && ops->state->read_ahead)
         ops->state->read_ahead(ops->state->context, ops->records, count);
+    return has_rule;
+}
+
+static void begin_slots(struct cr_ops *ops)
+{
+    CR_ASSERT(ops->slots_count == 0);
+    ops->slots[0] = (struct cr_ops_slot){.kind = CR_ENTRY_ACCOUNT};
+    ops->slots_count = 1;
 }
 
 static void begin(struct cr_ops *ops, const struct cr_state *state, const struct cr_tx *tx,
@@ -329,34 +343,7 @@ static void begin(struct cr_ops *ops, const struct cr_state *state, const struct
     ops->tx = tx;
     ops->commit_index = commit->index;
     ops->seed = cr_load_le(commit->digest.bytes, 8) | 1;
-    CR_ASSERT(ops->slots_count == 0);
-    ops->slots[0] = (struct cr_ops_slot){.kind = CR_ENTRY_ACCOUNT};
-    ops->slots_count = 1;
-    list_records(ops);
-}
-
-enum cr_result cr_ops_run(struct cr_ops *ops, const struct cr_state *state, const struct cr_tx *tx,
-                          const struct cr_ledger_commit *commit)
-{
-    begin(ops, state, tx, commit);
-    const bool independent = (tx->flags & CR_TX_INDEPENDENT) != 0;
-    struct cr_op op;
-    size_t position = 0;
-    uint32_t ops_count = 0;
-    while (cr_tx_op_next(tx, &position, &op)) {
-        CR_ASSERT(ops_count < tx->ops_count);
-        const enum cr_result result = run(ops, &op);
-        ops->results[ops_count] = (uint8_t)result;
-        if (result != CR_RESULT_OK && !independent) {
-            memset(ops->results, CR_RESULT_ABORTED, tx->ops_count);
-            ops->results[ops_count] = (uint8_t)result;
-            forget(ops); /* nothing is left to write */
-            return result;
-        }
-        ops_count++;
-    }
-    CR_ASSERT(ops_count == tx->ops_count);
-    return CR_RESULT_OK;
+    begin_slots(ops);
 }
 
 /* Encodes into ops->scratch. False: the state backend failed to return the account again. */
@@ -442,10 +429,68 @@ static void write_slot(struct cr_ops *ops, const struct cr_ops_slot *slot,
     cr_ledger_effects_put(effects, &slot->key, ops->scratch, count);
 }
 
-void cr_ops_write(struct cr_ops *ops, struct cr_ledger_effects *effects)
+static void write_slots(struct cr_ops *ops, struct cr_ledger_effects *effects)
 {
     for (uint32_t i = 0; i < ops->slots_count; i++)
         write_slot(ops, &ops->slots[i], effects);
     forget(ops);
+}
+
+/* ---- a whole transaction ---- */
+
+/* Afterwards the state has all that the operation has changed. */
+static enum cr_result run_journaled(struct cr_ops *ops, const struct cr_op *op,
+                                    struct cr_ledger_effects *effects)
+{
+    struct cr_context context = *ops->context;
+    const struct cr_state *const below = effects->state;
+    const size_t mark = ops->journal.count;
+    cr_rule *const rule = cr_rules_find(op->type);
+    context.tx = ops->tx;
+    context.state = effects->state = ops->state = &ops->journal.state;
+    const enum cr_result result = rule ? rule(&context, op) : run(ops, op);
+    write_slots(ops, effects);
+    begin_slots(ops);
+    effects->state = below;
+    CR_ASSERT(ops->journal.count - mark <= CR_RULE_UNDO_BYTES);
+    if (result != CR_RESULT_OK) cr_journal_undo(&ops->journal, mark);
+    return result;
+}
+
+static enum cr_result abort_at(struct cr_ops *ops, uint32_t failed, enum cr_result result)
+{
+    memset(ops->results, CR_RESULT_ABORTED, ops->tx->ops_count);
+    ops->results[failed] = (uint8_t)result;
+    cr_journal_undo(&ops->journal, 0);
+    forget(ops); /* nothing is left to write */
+    return result;
+}
+
+enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
+                          const struct cr_tx *tx, const struct cr_ledger_commit *commit)
+{
+    begin(ops, effects->state, tx, commit);
+    cr_journal_begin(&ops->journal, effects->state);
+    const bool has_rule = list_records(ops);
+    if (has_rule && tx->ops_count > CR_RULE_OPS_MAX)
+        return abort_at(ops, CR_RULE_OPS_MAX, CR_RESULT_TOO_MANY);
+    const bool independent = (tx->flags & CR_TX_INDEPENDENT) != 0;
+    struct cr_op op;
+    size_t position = 0;
+    uint32_t ops_count = 0;
+    while (cr_tx_op_next(tx, &position, &op)) {
+        CR_ASSERT(ops_count < tx->ops_count);
+        const enum cr_result result = has_rule ? run_journaled(ops, &op, effects) : run(ops, &op);
+        ops->results[ops_count] = (uint8_t)result;
+        if (result != CR_RESULT_OK && !independent) return abort_at(ops, ops_count, result);
+        ops_count++;
+    }
+    CR_ASSERT(ops_count == tx->ops_count);
+    return CR_RESULT_OK;
+}
+
+void cr_ops_write(struct cr_ops *ops, struct cr_ledger_effects *effects)
+{
+    write_slots(ops, effects);
     ops->tx = NULL;
 }

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ops.h: runs the operations of one transaction over an overlay, so that they see each other's
- * effects and can be discarded together. The state itself changes only in cr_ops_write. */
+ * effects and can be discarded together. The state itself changes only in cr_ops_write.
+ *
+ * Rules of protocol 2 (rules.h) write to the state instead. A transaction with one of them writes
+ * each operation through a journal, which undoes what fails. */
 #ifndef CR_LEDGER_OPS_H
 #define CR_LEDGER_OPS_H
 
+#include "ledger/context.h"
 #include "ledger/effects.h"
 #include "ledger/entry.h"
+#include "ledger/journal.h"
 
 enum {
     /* The signer's account, the next committee, and at most one further entry per operation. */
@@ -55,13 +60,15 @@ struct cr_ops {
     uint8_t scratch[CR_ENTRY_BYTES_MAX];
     struct cr_evidence evidence; /* decoded */
     struct cr_genesis_validator accused;
-    struct cr_entry_committee next; /* of the next epoch, once touched */
+    struct cr_entry_committee next;   /* of the next epoch, once touched */
+    const struct cr_context *context; /* borrowed; NULL in protocol 1. Set before each commit */
+    struct cr_journal journal;
 };
 
 /* Fills ops->results (tx->ops_count of them) and the overlay; returns the transaction's result.
  * `tx` is borrowed until cr_ops_write. */
-enum cr_result cr_ops_run(struct cr_ops *ops, const struct cr_state *state, const struct cr_tx *tx,
-                          const struct cr_ledger_commit *commit);
+enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
+                          const struct cr_tx *tx, const struct cr_ledger_commit *commit);
 /* Writes what the last run has changed: nothing when it failed. */
 void cr_ops_write(struct cr_ops *ops, struct cr_ledger_effects *effects);
 

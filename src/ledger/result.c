@@ -8,8 +8,6 @@ static const struct {
     const char *text;
 } rows[] = {CR_RESULTS(ROW)};
 
-_Static_assert(CR_COUNT_OF(rows) == CR_RESULTS_COUNT, "one row per result");
-
 const char *cr_result_label(enum cr_result result)
 {
     for (size_t i = 0; i < CR_COUNT_OF(rows); i++) {

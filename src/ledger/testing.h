@@ -53,7 +53,8 @@ struct world {
     uint32_t payload_bytes;
     uint32_t txs_count;
     uint8_t verdicts[WORLD_TXS_MAX];
-    bool closing; /* it ends the epoch */
+    bool closing;                  /* it ends the epoch */
+    struct cr_epoch_counts counts; /* for all closing commits */
     bool no_checkpoint;
     bool unchecked; /* commits skip cr_ledger_check, which reads the whole state */
     bool later;     /* for all commits: checkpoints are only opened */
@@ -106,6 +107,16 @@ static inline bool world_verify_vertex(void *context, const struct cr_public_key
                         CR_MLDSA65_KEY_BYTES);
     world->verify_vertex_calls++;
     return vertex->signature[0] == 'V';
+}
+
+/* A signature is valid if it is the digest itself, then the first byte of the key. */
+static inline bool world_verify_digest(void *context, const struct cr_public_key *key,
+                                       const char *fips_context, const struct cr_hash *digest,
+                                       const uint8_t *signature, uint32_t bytes)
+{
+    (void)context, (void)fips_context;
+    return bytes > CR_HASH_BYTES && memcmp(signature, digest, CR_HASH_BYTES) == 0 &&
+           signature[CR_HASH_BYTES] == key->bytes[0];
 }
 
 static inline void world_on_result(void *context, const struct cr_ledger_tx_result *result)
@@ -167,6 +178,7 @@ static inline struct world *world_new(void)
     world->host.context = world;
     world->host.verify = world_verify;
     world->host.verify_vertex = world_verify_vertex;
+    world->host.verify_digest = world_verify_digest;
     world->host.on_result = world_on_result;
     world_fill_genesis(&world->genesis);
 
@@ -197,7 +209,7 @@ static inline void *world_restart(struct world *world, const struct cr_ledger_he
     cr_arena_init_measure(&arena);
     cr_ledger_init(&arena, &world->genesis, &world->host);
     const size_t bytes = arena.bytes_used;
-    assert_true(bytes <= (1 << 20));
+    assert_true(bytes <= (2 << 20));
     void *raw = aligned_alloc(64, bytes);
     assert_non_null(raw);
     cr_arena_init(&arena, raw, bytes);
@@ -391,7 +403,8 @@ static inline void world_commit_payloads(struct world *world, uint32_t payloads_
                                             .no_checkpoint = world->no_checkpoint,
                                             .later = world->later,
                                             .payloads_count = payloads_count,
-                                            .payloads = payloads};
+                                            .payloads = payloads,
+                                            .counts = &world->counts};
     world->results_count = 0;
     world->ops_kept_count = 0;
     cr_ledger_execute(world->ledger, &commit);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "ledger/protocol.h"
 #include "node/checkpoint.h"
@@ -88,6 +89,24 @@ static bool verify_vertex(void *context, const struct cr_public_key *key,
     cr_verifier()->forget(prepared);
     e->stats.evidence++;
     return valid;
+}
+
+/* As rarely: for new keys, and for evidence about the end of an epoch. */
+static bool verify_digest(void *context, const struct cr_public_key *key, const char *fips_context,
+                          const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes)
+{
+    (void)context;
+    struct cr_prepared_key *prepared = cr_verifier()->prepare(key);
+    struct cr_verify_item item = {.key = prepared,
+                                  .context = (const uint8_t *)fips_context,
+                                  .context_bytes = strlen(fips_context),
+                                  .message = digest->bytes,
+                                  .message_bytes = sizeof digest->bytes,
+                                  .signature = signature,
+                                  .signature_bytes = bytes};
+    cr_verifier()->verify(&item, 1);
+    cr_verifier()->forget(prepared);
+    return item.valid;
 }
 
 static void on_result(void *context, const struct cr_ledger_tx_result *result)
@@ -206,7 +225,8 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
                                       .verify_vertex = verify_vertex,
                                       .on_result = on_result,
                                       .newest_protocol = config->newest_protocol,
-                                      .read_payload = read_payload};
+                                      .read_payload = read_payload,
+                                      .verify_digest = verify_digest};
     e->host.state = *cr_state_db_writer(config->db);
     e->ledger = make_ledger(e);
     e->checkpoint = cr_checkpoint_new(config->db, config->wake_fd);

@@ -70,7 +70,7 @@ cr_executor_replay(struct cr_executor *executor, const struct cr_commit_view *co
 const struct cr_ledger_head *cr_executor_head(const struct cr_executor *executor);
 
 struct cr_executor_stats {
-    uint64_t results[CR_RESULTS_COUNT];
+    uint64_t results[CR_RESULTS_END];
     uint64_t operations;
     uint64_t evidence;             /* vertices verified for evidence */
     struct cr_histogram commit_us; /* duration of runs */

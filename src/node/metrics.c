@@ -65,9 +65,11 @@ static void consensus(struct cr_text *out, const struct cr_core_stats *core)
 static void ledger(struct cr_text *out, const struct cr_executor_stats *executor)
 {
     head(out, "creto_transactions_total", "counter", "Executed transactions by result.");
-    for (uint32_t i = 0; i < CR_RESULTS_COUNT; i++)
+    for (uint32_t i = 0; i < CR_RESULTS_END; i++) {
+        if (i >= CR_RESULTS_COUNT && executor->results[i] == 0) continue;
         cr_text_print(out, "creto_transactions_total{result=\"%s\"} %" PRIu64 "\n",
                       cr_result_label((enum cr_result)i), executor->results[i]);
+    }
     one(out, "creto_operations_total", "counter", "Executed operations.", executor->operations);
 }
 

@@ -26,7 +26,7 @@ enum cr_row {
  * supported. */
 enum cr_protocol {
     CR_PROTOCOL_1 = 1,
-    CR_PROTOCOL_2 = 1002,
+    CR_PROTOCOL_2 = 1003,
 };
 
 /* The start of an epoch: the closing commit of the previous epoch. The first epoch starts at the

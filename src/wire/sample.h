@@ -176,6 +176,7 @@ static inline void cr_sample_op(struct cr_prng *prng, enum cr_op_type type, uint
         out->value = space;
         out->value_bytes = cr_sample_profile(prng, space + CR_PROFILE_BYTES_MAX, space);
         return;
+    case CR_OPS_OF_PROTOCOL_2: break;
     }
     CR_UNREACHABLE();
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "wire/op_form.h"
 #include "wire/profile.h"
 
 enum {
@@ -23,6 +24,7 @@ struct op_view {
     const uint8_t *key; /* of the record, or to be registered */
     const uint8_t *value;
     const uint8_t *to;
+    bool is_standby;
 };
 
 static enum cr_err read_register(struct cr_reader *reader, struct op_view *op)
@@ -72,7 +74,8 @@ static enum cr_err read_validator(struct cr_reader *reader, struct op_view *op)
     op->amount = cr_read_le(reader, 8);
     if (reader->bad) return CR_ERR_TRUNCATED;
     if (op->amount > CR_STAKE_MAX) return CR_ERR_MALFORMED;
-    if (action == CR_VALIDATOR_STAKE) {
+    op->is_standby = action == CR_VALIDATOR_STANDBY;
+    if (action == CR_VALIDATOR_STAKE || op->is_standby) {
         op->to = cr_read_bytes(reader, CR_HASH_BYTES);
         return CR_OK;
     }
@@ -83,6 +86,14 @@ static enum cr_err read_validator(struct cr_reader *reader, struct op_view *op)
     op->value = reader->bytes + begin;
     op->value_bytes = (uint32_t)(reader->position - begin);
     return CR_OK;
+}
+
+/* Not inlined, so that other operations do not pay for its stack. */
+__attribute__((noinline)) static enum cr_err check_form(struct cr_reader *reader,
+                                                        enum cr_op_type type)
+{
+    struct cr_op unused;
+    return cr_op_form_read(cr_op_form_find(type), reader, &unused);
 }
 
 /* On CR_OK the caller must still check the reader for truncation. */
@@ -98,6 +109,7 @@ static enum cr_err read_body(struct cr_reader *reader, struct op_view *op)
     case CR_OP_DELETE: return read_key(reader, op);
     case CR_OP_EVIDENCE: return read_evidence(reader, op);
     case CR_OP_VALIDATOR: return read_validator(reader, op);
+    case CR_OPS_OF_PROTOCOL_2: return check_form(reader, op->type);
     }
     return CR_ERR_MALFORMED; /* a type we do not know */
 }
@@ -139,10 +151,12 @@ static enum cr_err read_fixed(struct cr_reader *reader, struct cr_tx *tx)
 static enum cr_err read_ops(struct cr_reader *reader, struct cr_tx *tx)
 {
     tx->ops = reader->bytes + reader->position;
+    tx->needs_protocol_2 = false;
     for (uint32_t i = 0; i < tx->ops_count; i++) {
         struct op_view op;
         const enum cr_err err = read_op(reader, &op);
         if (err != CR_OK) return err;
+        if (op.type >= CR_OP_GROUP || op.is_standby) tx->needs_protocol_2 = true;
     }
     tx->ops_bytes = (uint32_t)(reader->position - FIXED_BYTES);
     return CR_OK;
@@ -187,6 +201,20 @@ enum cr_err cr_tx_decode(const uint8_t *bytes, size_t count, struct cr_tx *out)
     return CR_OK;
 }
 
+enum cr_err cr_tx_decode_unsigned(const uint8_t *bytes, size_t count, struct cr_tx *out)
+{
+    if (count > CR_TX_BYTES_MAX) return CR_ERR_TOO_BIG;
+    struct cr_reader reader = cr_reader_of(bytes, count);
+    struct cr_tx tx = {.bytes_count = (uint32_t)count};
+    enum cr_err err = read_fixed(&reader, &tx);
+    if (err == CR_OK) err = read_ops(&reader, &tx);
+    if (err == CR_OK) err = cr_reader_end(&reader);
+    if (err != CR_OK) return err;
+    tx.id = cr_hash_of(bytes, count);
+    *out = tx;
+    return CR_OK;
+}
+
 void cr_tx_decode_many(const struct cr_hash_input *views, uint32_t count, struct cr_tx *out,
                        bool *good)
 {
@@ -212,6 +240,8 @@ static void fill_op(const struct op_view *op, struct cr_op *out)
     out->key_bytes = registers ? 0 : op->key_bytes;
     out->value = op->value;
     out->value_bytes = op->value_bytes;
+    memset(&out->other, 0, sizeof *out - offsetof(struct cr_op, other));
+    out->flags[0] = op->is_standby;
     if (op->to)
         memcpy(&out->to, op->to, sizeof out->to);
     else
@@ -229,10 +259,14 @@ bool cr_tx_op_next(const struct cr_tx *tx, size_t *position, struct cr_op *out)
     struct cr_reader reader = cr_reader_of(tx->ops, tx->ops_bytes);
     reader.position = *position;
     struct op_view op;
-    const enum cr_err err = read_op(&reader, &op);
+    enum cr_err err = read_op(&reader, &op);
+    fill_op(&op, out);
+    if (op.type >= CR_OP_GROUP) {
+        reader.position = *position + 1;
+        err = cr_op_form_read(cr_op_form_find(op.type), &reader, out);
+    }
     CR_ASSERT(err == CR_OK); /* cr_tx_decode has checked every operation */
     *position = reader.position;
-    fill_op(&op, out);
     return true;
 }
 
@@ -291,6 +325,10 @@ static size_t op_bytes(const struct cr_op *op)
         if (op->amount > CR_STAKE_MAX) return 0;
         if (!op->value) return 1 + 1 + 8 + CR_HASH_BYTES;
         return is_profile(op) ? 1 + 1 + 8 + (size_t)op->value_bytes : 0;
+    case CR_OPS_OF_PROTOCOL_2: {
+        const size_t body = cr_op_form_bytes(cr_op_form_find(op->type), op);
+        return body > 0 ? 1 + body : 0;
+    }
     }
     return 0;
 }
@@ -322,13 +360,18 @@ static void write_op(struct cr_writer *writer, const struct cr_op *op)
         cr_write_bytes(writer, op->value, op->value_bytes);
         return;
     case CR_OP_VALIDATOR:
-        cr_write_le(writer, op->value ? CR_VALIDATOR_ADD : CR_VALIDATOR_STAKE, 1);
+        cr_write_le(writer,
+                    op->value      ? CR_VALIDATOR_ADD
+                    : op->flags[0] ? CR_VALIDATOR_STANDBY
+                                   : CR_VALIDATOR_STAKE,
+                    1);
         cr_write_le(writer, op->amount, 8);
         if (op->value)
             cr_write_bytes(writer, op->value, op->value_bytes);
         else
             cr_write_hash(writer, &op->to);
         return;
+    case CR_OPS_OF_PROTOCOL_2: cr_op_form_write(cr_op_form_find(op->type), op, writer); return;
     }
     CR_UNREACHABLE(); /* op_bytes rejects unknown types */
 }

@@ -12,7 +12,8 @@
  *   DELETE   4  key_bytes u16 | key
  *   EVIDENCE 5  bytes u32, 1..CR_EVIDENCE_BYTES_MAX | evidence (wire/evidence.h, not looked into)
  *   VALIDATOR 6 action u8 | stake u64, below 2^63 | ADD 1: profile (wire/profile.h)
- *               | STAKE 2: validator[32], the account of its consensus key
+ *               | STAKE 2, and in protocol 2 STANDBY 3: validator[32], its id
+ *   32 and up    protocol 2: wire/op_form.h
  * The id is BLAKE3 of the signed part: resending is harmless. `chain` is the first 8 bytes of the
  * genesis id. The signature is over the 32 bytes of the id, FIPS 204 context "creto/tx/1".
  */
@@ -43,11 +44,42 @@ enum cr_op_type {
     CR_OP_DELETE = 4,    /* deletes a record owned by the signer */
     CR_OP_EVIDENCE = 5,  /* proves that a validator has signed two conflicting vertices */
     CR_OP_VALIDATOR = 6, /* the operator adds a validator or sets the stake of one */
+    /* Protocol 2: docs/governance.md and docs/economy.md. */
+    CR_OP_GROUP = 32,
+    CR_OP_PROPOSE,
+    CR_OP_APPROVE,
+    CR_OP_KEY,
+    CR_OP_PROFILE,
+    CR_OP_SETTINGS,
+    CR_OP_DECIDER,
+    CR_OP_QUOTA,
+    CR_OP_ENROL,
+    CR_OP_PREFIX,
+    CR_OP_GIVE,
+    CR_OP_JOIN = 48,
+    CR_OP_BOND,
+    CR_OP_UNBOND,
+    CR_OP_WITHDRAW,
+    CR_OP_UNJAIL,
+    CR_OP_CLAIM,
+    CR_OP_COMMISSION,
+    CR_OP_PARDON,
 };
+
+/* For a switch that treats all operations of protocol 2 alike: `case CR_OPS_OF_PROTOCOL_2:`. */
+/* clang-format off */
+#define CR_OPS_OF_PROTOCOL_2                                                                    \
+    CR_OP_GROUP: case CR_OP_PROPOSE: case CR_OP_APPROVE: case CR_OP_KEY: case CR_OP_PROFILE:    \
+    case CR_OP_SETTINGS: case CR_OP_DECIDER: case CR_OP_QUOTA: case CR_OP_ENROL:                \
+    case CR_OP_PREFIX: case CR_OP_GIVE: case CR_OP_JOIN: case CR_OP_BOND: case CR_OP_UNBOND:    \
+    case CR_OP_WITHDRAW: case CR_OP_UNJAIL: case CR_OP_CLAIM: case CR_OP_COMMISSION:            \
+    case CR_OP_PARDON
+/* clang-format on */
 
 enum cr_validator_action {
     CR_VALIDATOR_ADD = 1,
-    CR_VALIDATOR_STAKE = 2, /* stake 0 removes the validator from the next committee */
+    CR_VALIDATOR_STAKE = 2,   /* stake 0 removes the validator from the next committee */
+    CR_VALIDATOR_STANDBY = 3, /* the votes that it gets while it replaces a jailed member */
 };
 #define CR_STAKE_MAX UINT64_C(0x7fffffffffffffff)
 
@@ -61,6 +93,12 @@ struct cr_op {
     const uint8_t *value; /* PUT: 0..CR_STATE_VALUE_BYTES_MAX bytes; EVIDENCE: the evidence;
                              VALIDATOR: the profile to be added, NULL: set the stake of `to` */
     uint32_t value_bytes;
+    /* Protocol 2: wire/op_form.h says what these and the members above stand for. */
+    struct cr_hash other;
+    uint64_t numbers[2];
+    bool flags[2]; /* VALIDATOR: flags[0] is the action STANDBY */
+    const uint8_t *proof;
+    uint32_t proof_bytes;
 };
 
 /* A decoded transaction: views into the bytes given to cr_tx_decode. */
@@ -77,12 +115,16 @@ struct cr_tx {
     enum cr_alg sig_alg;
     const uint8_t *signature;
     uint32_t signature_bytes;
-    uint32_t bytes_count; /* of the whole encoded transaction */
+    uint32_t bytes_count;  /* of the whole encoded transaction */
+    bool needs_protocol_2; /* it is malformed in an epoch of protocol 1 */
 };
 
 /* Decodes one transaction that fills `bytes` exactly and checks the form of every operation. `out`
  * is written only on CR_OK. Computes the id; does not verify the signature. */
 CR_MUST_CHECK enum cr_err cr_tx_decode(const uint8_t *bytes, size_t count, struct cr_tx *out);
+/* The same for a signed part alone, as in a proposal. It has no signature. */
+CR_MUST_CHECK enum cr_err cr_tx_decode_unsigned(const uint8_t *bytes, size_t count,
+                                                struct cr_tx *out);
 /* The checks of cr_tx_decode, without the cost of computing the id. */
 CR_MUST_CHECK enum cr_err cr_tx_check(const uint8_t *bytes, size_t count);
 

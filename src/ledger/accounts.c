@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ledger/accounts.h"
+
+#include "ledger/entry.h"
+
+static struct cr_hash key_of(const struct cr_hash *id)
+{
+    return cr_entry_key(CR_ENTRY_ACCOUNT, id->bytes, sizeof id->bytes);
+}
+
+bool cr_accounts_has(const struct cr_state *state, const struct cr_hash *id)
+{
+    const struct cr_hash key = key_of(id);
+    struct cr_state_value value;
+    return state->get(state->context, &key, &value);
+}
+
+static void put_entry(const struct cr_state *state, const struct cr_hash *key,
+                      const struct cr_entry_account *entry)
+{
+    uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
+    state->put(state->context, key, bytes, cr_entry_encode_account(entry, bytes));
+}
+
+void cr_accounts_put(const struct cr_state *state, const struct cr_hash *id,
+                     const struct cr_account *account)
+{
+    const struct cr_hash key = key_of(id);
+    struct cr_entry_account entry = {.alg = account->key.alg,
+                                     .key = account->key.bytes,
+                                     .registered_at = account->registered_at,
+                                     .balance = account->balance,
+                                     .id = *id};
+    if (entry.alg != 0) {
+        const struct cr_hash own = cr_public_key_account(&account->key);
+        if (cr_hash_equal(&own, id)) entry.id = (struct cr_hash){{0}};
+    }
+    put_entry(state, &key, &entry);
+}
+
+static bool find_entry(const struct cr_state *state, const struct cr_hash *key,
+                       struct cr_entry_account *out)
+{
+    struct cr_state_value value;
+    return state->get(state->context, key, &value) &&
+           cr_entry_decode_account(value.bytes, value.count, out) == CR_OK;
+}
+
+enum cr_result cr_accounts_credit(const struct cr_state *state, const struct cr_hash *id,
+                                  uint64_t amount)
+{
+    const struct cr_hash key = key_of(id);
+    struct cr_entry_account entry;
+    if (!find_entry(state, &key, &entry)) return CR_RESULT_UNKNOWN_RECEIVER;
+    if (amount > CR_BALANCE_MAX - entry.balance) return CR_RESULT_OVERFLOW;
+    entry.balance += amount;
+    if (amount > 0) put_entry(state, &key, &entry);
+    return CR_RESULT_OK;
+}
+
+enum cr_result cr_accounts_debit(const struct cr_state *state, const struct cr_hash *id,
+                                 uint64_t amount)
+{
+    const struct cr_hash key = key_of(id);
+    struct cr_entry_account entry;
+    if (!find_entry(state, &key, &entry) || entry.balance < amount) return CR_RESULT_OVERDRAFT;
+    entry.balance -= amount;
+    if (amount > 0) put_entry(state, &key, &entry);
+    return CR_RESULT_OK;
+}

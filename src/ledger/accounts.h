@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* accounts.h: accounts and their balances, for the rules of protocol 2. Pure. */
+#ifndef CR_LEDGER_ACCOUNTS_H
+#define CR_LEDGER_ACCOUNTS_H
+
+#include "ledger/ledger.h"
+
+bool cr_accounts_has(const struct cr_state *state, const struct cr_hash *id);
+/* Creates or replaces an account. Its key need not hash to `id`; a group has the algorithm 0. */
+void cr_accounts_put(const struct cr_state *state, const struct cr_hash *id,
+                     const struct cr_account *account);
+/* CR_RESULT_UNKNOWN_RECEIVER, CR_RESULT_OVERFLOW. */
+enum cr_result cr_accounts_credit(const struct cr_state *state, const struct cr_hash *id,
+                                  uint64_t amount);
+/* CR_RESULT_OVERDRAFT, also if there is no such account. */
+enum cr_result cr_accounts_debit(const struct cr_state *state, const struct cr_hash *id,
+                                 uint64_t amount);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* context.h: what a rule of protocol 2 works with. */
+#ifndef CR_LEDGER_CONTEXT_H
+#define CR_LEDGER_CONTEXT_H
+
+#include "ledger/governance/settings.h"
+#include "ledger/ledger.h"
+
+enum {
+    CR_RULE_OPS_MAX = 32, /* operations of a transaction that has one with a rule (rules.h) */
+    /* Of old entries that one operation may replace or erase, counted for each write. */
+    CR_RULE_UNDO_BYTES = 32 * 1024,
+};
+
+struct cr_context {
+    const struct cr_genesis *genesis;
+    const struct cr_ledger_host *host;
+    const struct cr_state *state;       /* a write invalidates the views of earlier reads */
+    const struct cr_settings *settings; /* of the running epoch */
+    const struct cr_epoch *epoch;       /* the running one */
+    uint64_t commit_index;
+    const struct cr_tx *tx; /* being executed; NULL outside of a transaction */
+};
+
+/* If it does not return CR_RESULT_OK, the caller undoes its writes. */
+typedef enum cr_result cr_rule(const struct cr_context *context, const struct cr_op *op);
+
+#endif

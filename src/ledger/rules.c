@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ledger/rules.h"
+
+static cr_rule *const rules[CR_OP_PARDON + 1] = {
+    [CR_OP_REGISTER] = NULL,
+};
+
+cr_rule *cr_rules_find(enum cr_op_type type)
+{
+    return rules[type];
+}
+
+void cr_rules_write_genesis(const struct cr_context *context)
+{
+    (void)context;
+}
+
+enum cr_result cr_rules_admit(const struct cr_context *context)
+{
+    (void)context;
+    return CR_RESULT_OK;
+}
+
+void cr_rules_close_epoch(const struct cr_context *context, const struct cr_epoch_counts *counts)
+{
+    (void)counts;
+    cr_settings_advance(context->state);
+}

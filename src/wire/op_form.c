@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "wire/op_form.h"
+
+#include <string.h>
+
+#include "wire/profile.h"
+
+/* clang-format off */
+#define NEEDS(name, kind) {name, CR_FIELD_##kind, false}
+#define MAY(name, kind)   {name, CR_FIELD_##kind, true}
+static const struct cr_op_form forms[] = {
+    /* Without a salt it changes the rule of the sender. */
+    {CR_OP_GROUP, "group", {MAY("salt", SALT), NEEDS("threshold", AMOUNT),
+                            NEEDS("members", MEMBERS)}},
+    {CR_OP_PROPOSE, "propose", {NEEDS("transaction", PROPOSAL)}},
+    {CR_OP_APPROVE, "approve", {NEEDS("proposal", TO), MAY("withdraw", FLAG_0)}},
+    {CR_OP_KEY, "key", {NEEDS("account", TO), MAY("key", PUBLIC_KEY), MAY("proof", PROOF),
+                        MAY("recovery", OTHER), MAY("lock", FLAG_0), MAY("cancel", FLAG_1)}},
+    {CR_OP_PROFILE, "profile", {NEEDS("validator", TO), MAY("profile", PROFILE),
+                                MAY("proof", PROOF), MAY("owner", OTHER)}},
+    {CR_OP_SETTINGS, "settings", {NEEDS("settings", SETTINGS)}},
+    {CR_OP_DECIDER, "decider", {NEEDS("account", TO), MAY("registrar", OTHER)}},
+    {CR_OP_QUOTA, "quota", {NEEDS("account", TO), NEEDS("transactions", AMOUNT),
+                            NEEDS("bytes", NUMBER_0), NEEDS("accounts", NUMBER_1)}},
+    {CR_OP_ENROL, "enrol", {NEEDS("key", PUBLIC_KEY)}},
+    {CR_OP_PREFIX, "prefix", {NEEDS("prefix", NAME), NEEDS("account", TO)}},
+    {CR_OP_GIVE, "give", {NEEDS("key", NAME), NEEDS("account", TO)}},
+    {CR_OP_JOIN, "join", {NEEDS("profile", PROFILE), NEEDS("proof", PROOF),
+                          NEEDS("amount", AMOUNT)}},
+    {CR_OP_BOND, "bond", {NEEDS("validator", TO), NEEDS("amount", AMOUNT)}},
+    {CR_OP_UNBOND, "unbond", {NEEDS("validator", TO), MAY("amount", AMOUNT), MAY("all", FLAG_0)}},
+    {CR_OP_WITHDRAW, "withdraw", {NEEDS("validator", TO)}},
+    {CR_OP_UNJAIL, "unjail", {NEEDS("validator", TO)}},
+    {CR_OP_CLAIM, "claim", {NEEDS("validator", TO)}},
+    {CR_OP_COMMISSION, "commission", {NEEDS("validator", TO), NEEDS("account", OTHER),
+                                      NEEDS("share_bps", AMOUNT)}},
+    {CR_OP_PARDON, "pardon", {NEEDS("validator", TO)}},
+};
+/* clang-format on */
+
+const struct cr_op_form *cr_op_form_find(enum cr_op_type type)
+{
+    for (size_t i = 0; type >= CR_OP_GROUP && i < CR_COUNT_OF(forms); i++)
+        if (forms[i].type == type) return &forms[i];
+    return NULL;
+}
+
+const struct cr_op_form *cr_op_form_named(const char *name)
+{
+    for (size_t i = 0; i < CR_COUNT_OF(forms); i++)
+        if (strcmp(forms[i].name, name) == 0) return &forms[i];
+    return NULL;
+}
+
+/* ---- fields ---- */
+
+struct cr_field_value cr_op_field(const struct cr_op *op, enum cr_field_kind kind)
+{
+    switch (kind) {
+    case CR_FIELD_TO: return (struct cr_field_value){0, op->to.bytes, CR_HASH_BYTES};
+    case CR_FIELD_OTHER: return (struct cr_field_value){0, op->other.bytes, CR_HASH_BYTES};
+    case CR_FIELD_AMOUNT: return (struct cr_field_value){.number = op->amount};
+    case CR_FIELD_NUMBER_0: return (struct cr_field_value){.number = op->numbers[0]};
+    case CR_FIELD_NUMBER_1: return (struct cr_field_value){.number = op->numbers[1]};
+    case CR_FIELD_FLAG_0: return (struct cr_field_value){.number = op->flags[0]};
+    case CR_FIELD_FLAG_1: return (struct cr_field_value){.number = op->flags[1]};
+    case CR_FIELD_NAME:
+    case CR_FIELD_SALT: return (struct cr_field_value){0, op->key, op->key_bytes};
+    case CR_FIELD_PUBLIC_KEY:
+    case CR_FIELD_PROFILE:
+    case CR_FIELD_MEMBERS:
+    case CR_FIELD_SETTINGS:
+    case CR_FIELD_PROPOSAL: return (struct cr_field_value){0, op->value, op->value_bytes};
+    case CR_FIELD_PROOF: return (struct cr_field_value){0, op->proof, op->proof_bytes};
+    }
+    CR_UNREACHABLE();
+}
+
+void cr_op_set_field(struct cr_op *op, enum cr_field_kind kind, const struct cr_field_value *value)
+{
+    const uint8_t *bytes = value->count > 0 ? value->bytes : NULL;
+    switch (kind) {
+    case CR_FIELD_TO:
+    case CR_FIELD_OTHER:
+        CR_ASSERT(bytes != NULL && value->count == CR_HASH_BYTES);
+        memcpy(kind == CR_FIELD_TO ? &op->to : &op->other, bytes, CR_HASH_BYTES);
+        return;
+    case CR_FIELD_AMOUNT: op->amount = value->number; return;
+    case CR_FIELD_NUMBER_0: op->numbers[0] = value->number; return;
+    case CR_FIELD_NUMBER_1: op->numbers[1] = value->number; return;
+    case CR_FIELD_FLAG_0: op->flags[0] = value->number != 0; return;
+    case CR_FIELD_FLAG_1: op->flags[1] = value->number != 0; return;
+    case CR_FIELD_NAME:
+    case CR_FIELD_SALT:
+        op->key = bytes;
+        op->key_bytes = value->count;
+        return;
+    case CR_FIELD_PUBLIC_KEY:
+    case CR_FIELD_PROFILE:
+    case CR_FIELD_MEMBERS:
+    case CR_FIELD_SETTINGS:
+    case CR_FIELD_PROPOSAL:
+        op->value = bytes;
+        op->value_bytes = value->count;
+        return;
+    case CR_FIELD_PROOF:
+        op->proof = bytes;
+        op->proof_bytes = value->count;
+        return;
+    }
+}
+
+static bool is_id(enum cr_field_kind kind)
+{
+    return kind <= CR_FIELD_OTHER;
+}
+
+/* The bytes of a number or flag, or of the length before any other field but an id. */
+static size_t number_bytes(enum cr_field_kind kind)
+{
+    return kind <= CR_FIELD_NUMBER_1 ? 8 : kind <= CR_FIELD_FLAG_1 ? 1 : 2;
+}
+
+static bool has_length(enum cr_field_kind kind)
+{
+    return kind > CR_FIELD_FLAG_1;
+}
+
+static bool is_profile(const struct cr_field_value *value)
+{
+    struct cr_profile profile;
+    struct cr_reader reader = cr_reader_of(value->bytes, value->count);
+    return cr_profile_read(&reader, &profile) == CR_OK && cr_reader_end(&reader) == CR_OK;
+}
+
+static bool is_valid(const struct cr_field *field, const struct cr_field_value *value)
+{
+    const uint32_t count = value->count;
+    if (has_length(field->kind) && count == 0) return field->is_optional;
+    switch (field->kind) {
+    case CR_FIELD_TO:
+    case CR_FIELD_OTHER: return true;
+    case CR_FIELD_AMOUNT:
+    case CR_FIELD_NUMBER_0:
+    case CR_FIELD_NUMBER_1: return value->number <= INT64_MAX;
+    case CR_FIELD_FLAG_0:
+    case CR_FIELD_FLAG_1: return value->number <= 1;
+    case CR_FIELD_NAME: return count <= CR_STATE_KEY_BYTES_MAX;
+    case CR_FIELD_SALT: return count == CR_GROUP_SALT_BYTES;
+    case CR_FIELD_PUBLIC_KEY:
+        return count > 1 && count == 1 + cr_alg_key_bytes((enum cr_alg)value->bytes[0]);
+    case CR_FIELD_PROFILE: return is_profile(value);
+    case CR_FIELD_MEMBERS:
+        return count % CR_MEMBER_BYTES == 0 && count / CR_MEMBER_BYTES <= CR_GROUP_MEMBERS_MAX;
+    case CR_FIELD_SETTINGS:
+        return count % CR_SETTING_BYTES == 0 && count / CR_SETTING_BYTES <= CR_OP_SETTINGS_MAX;
+    case CR_FIELD_PROPOSAL: return count <= UINT16_MAX; /* the ledger refuses a long one */
+    case CR_FIELD_PROOF: return count <= CR_SIG_BYTES_MAX;
+    }
+    CR_UNREACHABLE();
+}
+
+/* ---- bodies ---- */
+
+enum cr_err cr_op_form_read(const struct cr_op_form *form, struct cr_reader *reader,
+                            struct cr_op *op)
+{
+    for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
+        struct cr_field_value value = {.count = is_id(field->kind) ? CR_HASH_BYTES : 0};
+        if (!is_id(field->kind)) value.number = cr_read_le(reader, number_bytes(field->kind));
+        if (has_length(field->kind)) value.count = (uint32_t)value.number;
+        value.bytes = cr_read_bytes(reader, value.count);
+        if (value.bytes == NULL) return CR_ERR_TRUNCATED;
+        if (!is_valid(field, &value)) return CR_ERR_MALFORMED;
+        cr_op_set_field(op, field->kind, &value);
+    }
+    return CR_OK;
+}
+
+size_t cr_op_form_bytes(const struct cr_op_form *form, const struct cr_op *op)
+{
+    size_t bytes = 0;
+    for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
+        const struct cr_field_value value = cr_op_field(op, field->kind);
+        if (!is_valid(field, &value)) return 0;
+        bytes += value.count + (is_id(field->kind) ? 0 : number_bytes(field->kind));
+    }
+    return bytes;
+}
+
+void cr_op_form_write(const struct cr_op_form *form, const struct cr_op *op,
+                      struct cr_writer *writer)
+{
+    for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
+        const struct cr_field_value value = cr_op_field(op, field->kind);
+        if (!is_id(field->kind)) {
+            cr_write_le(writer, has_length(field->kind) ? value.count : value.number,
+                        number_bytes(field->kind));
+        }
+        if (value.count > 0) cr_write_bytes(writer, value.bytes, value.count);
+    }
+}
+
+void cr_op_public_key(const struct cr_op *op, struct cr_public_key *out)
+{
+    CR_ASSERT(op->value != NULL && op->value_bytes - 1 <= sizeof out->bytes);
+    *out = (struct cr_public_key){.alg = (enum cr_alg)op->value[0]};
+    memcpy(out->bytes, op->value + 1, op->value_bytes - 1);
+}
+
+struct cr_hash cr_possession_digest(const struct cr_hash *genesis_id, const struct cr_hash *holder)
+{
+    const struct cr_hash both[2] = {*genesis_id, *holder};
+    return cr_hash_of(both, sizeof both);
+}

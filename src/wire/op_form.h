@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* op_form.h: the operations of protocol 2 as one table, which decoder, encoder and JSON follow.
+ *
+ * The body of such an operation is its fields in order: an id has 32 bytes, a number is a u64 below
+ * 2^63, a flag is a u8 of 0 or 1, and any other field is `bytes u16 | bytes`. An optional field
+ * that is absent is zeros, or has no bytes. Pure. */
+#ifndef CR_WIRE_OP_FORM_H
+#define CR_WIRE_OP_FORM_H
+
+#include "wire/tx.h"
+
+enum {
+    CR_GROUP_SALT_BYTES = 16,
+    CR_GROUP_MEMBERS_MAX = 64,
+    CR_MEMBER_BYTES = CR_HASH_BYTES + 4,
+    CR_SETTING_BYTES = 2 + 8,
+    CR_OP_SETTINGS_MAX = 64,
+    CR_PROPOSAL_BYTES_MAX = 8192,
+    CR_OP_FIELDS_MAX = 6,
+};
+
+/* The comments name the member of struct cr_op that has the field. */
+enum cr_field_kind {
+    CR_FIELD_TO = 1,     /* to: an id */
+    CR_FIELD_OTHER,      /* other: an id */
+    CR_FIELD_AMOUNT,     /* amount */
+    CR_FIELD_NUMBER_0,   /* numbers[0] */
+    CR_FIELD_NUMBER_1,   /* numbers[1] */
+    CR_FIELD_FLAG_0,     /* flags[0] */
+    CR_FIELD_FLAG_1,     /* flags[1] */
+    CR_FIELD_NAME,       /* key: the key of a record, or a prefix */
+    CR_FIELD_SALT,       /* key: CR_GROUP_SALT_BYTES */
+    CR_FIELD_PUBLIC_KEY, /* value: alg u8 | key */
+    CR_FIELD_PROFILE,    /* value: wire/profile.h */
+    CR_FIELD_MEMBERS,    /* value: {account[32] | weight u32} each */
+    CR_FIELD_SETTINGS,   /* value: {id u16 | value u64} each */
+    CR_FIELD_PROPOSAL,   /* value: the signed part of a transaction, not looked into */
+    CR_FIELD_PROOF,      /* proof: a signature that shows possession of a key */
+};
+
+struct cr_field {
+    const char *name; /* in JSON; NULL: no more fields */
+    enum cr_field_kind kind;
+    bool is_optional;
+};
+
+struct cr_op_form {
+    enum cr_op_type type;
+    const char *name; /* in JSON */
+    struct cr_field fields[CR_OP_FIELDS_MAX + 1];
+};
+
+/* NULL: not an operation of this table. */
+const struct cr_op_form *cr_op_form_find(enum cr_op_type type);
+const struct cr_op_form *cr_op_form_named(const char *name);
+
+/* Reads the body into the members of `op` that the form names; views point into the reader. */
+CR_MUST_CHECK enum cr_err cr_op_form_read(const struct cr_op_form *form, struct cr_reader *reader,
+                                          struct cr_op *op);
+/* The length of the body; 0: a field is outside its limits. */
+size_t cr_op_form_bytes(const struct cr_op_form *form, const struct cr_op *op);
+void cr_op_form_write(const struct cr_op_form *form, const struct cr_op *op,
+                      struct cr_writer *writer);
+
+/* A field of any kind. Ids are in `bytes`, flags in `number`. */
+struct cr_field_value {
+    uint64_t number;
+    const uint8_t *bytes;
+    uint32_t count;
+};
+struct cr_field_value cr_op_field(const struct cr_op *op, enum cr_field_kind kind);
+void cr_op_set_field(struct cr_op *op, enum cr_field_kind kind, const struct cr_field_value *value);
+
+/* The key of a field CR_FIELD_PUBLIC_KEY that is present. */
+void cr_op_public_key(const struct cr_op *op, struct cr_public_key *out);
+
+/* A proof of possession is the key's signature of this digest, with this context. `holder`: the
+ * account or validator that is to have the key; for JOIN the owner. */
+#define CR_POSSESSION_CONTEXT       "creto/possession/1"
+#define CR_POSSESSION_CONTEXT_BYTES (sizeof CR_POSSESSION_CONTEXT - 1)
+struct cr_hash cr_possession_digest(const struct cr_hash *genesis_id, const struct cr_hash *holder);
+
+#endif

@@ -7,13 +7,13 @@
 #include "ledger/validators.h"
 
 static json_t *names_json(const struct cr_genesis *genesis, const struct cr_state *state,
-                          const struct cr_authors *seats)
+                          uint64_t epoch, const struct cr_authors *seats)
 {
     json_t *names = json_array();
     for (uint32_t seat = cr_authors_next(seats, 0); seat < CR_VALIDATORS_MAX;
          seat = cr_authors_next(seats, seat + 1)) {
         struct cr_profile profile;
-        if (cr_validators_profile(genesis, state, seat, &profile))
+        if (cr_validators_profile(genesis, state, epoch, seat, &profile))
             json_array_append_new(names, json_string(profile.name));
     }
     return names;
@@ -41,7 +41,7 @@ enum MHD_Result cr_serve_protocol(struct cr_request *request)
     const struct cr_state *state = cr_state_reader_state(request->api->reader);
     if (cr_state_reader_head(request->api->reader, &head)) {
         outlook = cr_protocol_look(backend->genesis, state, &head, backend->newest_protocol);
-        names = names_json(backend->genesis, state, &outlook.signals.seats);
+        names = names_json(backend->genesis, state, outlook.epoch, &outlook.signals.seats);
     }
     if (!cr_read_end(request) || outlook.epoch == 0) {
         json_decref(names);

@@ -59,7 +59,8 @@ static bool write_table(const struct cr_snapshot_prover *prover, uint64_t epoch,
     cr_write_le(out, committee.count, 2);
     for (uint32_t seat = 0; seat < committee.count; seat++) {
         struct cr_profile profile;
-        if (!cr_validators_profile(prover->genesis, prover->state, seat, &profile)) return false;
+        if (!cr_validators_profile(prover->genesis, prover->state, epoch, seat, &profile))
+            return false;
         cr_write_le(out, committee.stake[seat], 8);
         out->position += cr_profile_encode(&profile, out->bytes + out->position);
     }

@@ -388,7 +388,8 @@ static uint32_t compare_validators(const struct world *world, const struct model
     for (uint32_t i = 0; i < model->next.count; i++) {
         struct cr_profile found;
         char name[CR_NAME_BYTES_MAX + 1];
-        assert_true(cr_validators_profile(&world->genesis, &world->host.state, i, &found));
+        assert_true(cr_validators_profile(&world->genesis, &world->host.state, model->epoch + 1, i,
+                                          &found));
         snprintf(name, sizeof name, "v%u", model->seats[i].name);
         assert_string_equal(found.name, name);
     }

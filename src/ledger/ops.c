@@ -198,7 +198,7 @@ static bool find_profile(const struct cr_ops *ops, uint32_t seat, struct cr_prof
         struct cr_reader reader = cr_reader_of(slot->value, slot->value_bytes);
         return cr_profile_read(&reader, out) == CR_OK;
     }
-    return cr_validators_profile(ops->genesis, ops->state, seat, out);
+    return cr_validators_profile(ops->genesis, ops->state, ops->epoch + 1, seat, out);
 }
 
 static bool same_key(const uint8_t *a, const uint8_t *b)
@@ -382,7 +382,8 @@ static uint32_t encode_offence(struct cr_ops *ops, const struct cr_ops_slot *slo
     const struct cr_header *header = &vertices[0].header;
     struct cr_profile profile;
     struct cr_public_key key = {.alg = CR_ALG_MLDSA65};
-    const bool found = cr_validators_profile(ops->genesis, ops->state, header->author, &profile);
+    const bool found =
+        cr_validators_profile(ops->genesis, ops->state, header->epoch, header->author, &profile);
     CR_ASSERT(found);
     memcpy(key.bytes, profile.consensus_key, CR_MLDSA65_KEY_BYTES);
     const struct cr_entry_offence offence = {.conflict =

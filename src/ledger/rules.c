@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/rules.h"
 
+#include "ledger/governance/seats.h"
+
 static cr_rule *const rules[CR_OP_PARDON + 1] = {
-    [CR_OP_REGISTER] = NULL,
+    [CR_OP_PROFILE] = cr_rule_profile,
 };
 
 cr_rule *cr_rules_find(enum cr_op_type type)

@@ -70,7 +70,8 @@ struct cr_signals cr_signals_find(const struct cr_genesis *genesis, const struct
         struct cr_profile profile;
         struct cr_public_key key = {.alg = CR_ALG_MLDSA65};
         if (members->stake[seat] == 0) continue;
-        if (!cr_validators_profile(genesis, state, seat, &profile)) continue; /* backend failure */
+        if (!cr_validators_profile(genesis, state, members->epoch, seat, &profile))
+            continue; /* backend failure */
         memcpy(key.bytes, profile.consensus_key, CR_MLDSA65_KEY_BYTES);
         if (!is_in_force(genesis, state, &key, index, protocol)) continue;
         cr_authors_add(&signals.seats, seat);

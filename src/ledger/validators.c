@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "ledger/governance/seats.h"
 
 static bool read_stakes(const struct cr_state *state, uint64_t epoch,
                         struct cr_entry_committee *out)
@@ -36,22 +37,11 @@ bool cr_validators_stakes(const struct cr_genesis *genesis, const struct cr_stat
 }
 
 bool cr_validators_profile(const struct cr_genesis *genesis, const struct cr_state *state,
-                           uint32_t seat, struct cr_profile *out)
+                           uint64_t epoch, uint32_t seat, struct cr_profile *out)
 {
-    if (seat < genesis->validators_count) {
-        const struct cr_genesis_validator *v = &genesis->validators[seat];
-        memcpy(out->name, v->name, sizeof out->name);
-        memcpy(out->address, v->address, sizeof out->address);
-        out->consensus_key = v->consensus_key.bytes;
-        out->transport_key = v->transport_key.bytes;
-        return true;
-    }
-    const struct cr_hash key = cr_entry_validator_key(seat);
-    struct cr_entry_validator entry;
-    struct cr_state_value value;
-    if (!state->get(state->context, &key, &value)) return false;
-    if (cr_entry_decode_validator(value.bytes, value.count, &entry) != CR_OK) return false;
-    *out = entry.profile;
+    struct cr_seat holder;
+    if (!cr_seats_find(genesis, state, epoch, seat, &holder)) return false;
+    *out = holder.profile;
     return true;
 }
 
@@ -66,11 +56,11 @@ void cr_validator_of(const struct cr_profile *profile, uint64_t stake,
     memcpy(out->transport_key.bytes, profile->transport_key, CR_MLDSA65_KEY_BYTES);
 }
 
-static bool fill(const struct cr_genesis *genesis, const struct cr_state *state, uint32_t seat,
-                 uint64_t stake, struct cr_genesis_validator *out)
+static bool fill(const struct cr_genesis *genesis, const struct cr_state *state, uint64_t epoch,
+                 uint32_t seat, uint64_t stake, struct cr_genesis_validator *out)
 {
     struct cr_profile profile;
-    if (!cr_validators_profile(genesis, state, seat, &profile)) return false;
+    if (!cr_validators_profile(genesis, state, epoch, seat, &profile)) return false;
     cr_validator_of(&profile, stake, out);
     return true;
 }
@@ -80,7 +70,7 @@ bool cr_validators_find(const struct cr_genesis *genesis, const struct cr_state 
 {
     struct cr_entry_committee committee;
     return cr_validators_stakes(genesis, state, epoch, &committee) && seat < committee.count &&
-           fill(genesis, state, seat, committee.stake[seat], out);
+           fill(genesis, state, epoch, seat, committee.stake[seat], out);
 }
 
 uint32_t cr_validators_list(const struct cr_genesis *genesis, const struct cr_state *state,
@@ -89,7 +79,7 @@ uint32_t cr_validators_list(const struct cr_genesis *genesis, const struct cr_st
     struct cr_entry_committee committee;
     if (!cr_validators_stakes(genesis, state, epoch, &committee)) return 0;
     for (uint32_t seat = 0; seat < committee.count; seat++)
-        if (!fill(genesis, state, seat, committee.stake[seat], &out[seat])) return 0;
+        if (!fill(genesis, state, epoch, seat, committee.stake[seat], &out[seat])) return 0;
     return committee.count;
 }
 
@@ -143,7 +133,7 @@ bool cr_validators_hash_of(const struct cr_genesis *genesis, const struct cr_sta
     begin_hash(&hasher, committee.protocol, committee.count);
     for (uint32_t seat = 0; seat < committee.count; seat++) {
         struct cr_genesis_validator validator;
-        if (!fill(genesis, state, seat, committee.stake[seat], &validator)) return false;
+        if (!fill(genesis, state, epoch, seat, committee.stake[seat], &validator)) return false;
         add_validator(&hasher, &validator);
     }
     *out = cr_hasher_end(&hasher);

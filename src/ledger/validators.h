@@ -2,10 +2,10 @@
 /* validators.h: the validator set of each epoch (docs/protocol.md 6.7).
  *
  * A validator's *seat* is its permanent index: genesis validators first, then the others in the
- * order they were added. Only stakes change; a validator without stake has no vote. The COMMITTEE
- * entry of an epoch holds its stakes. The next epoch's entry is written at the first stake change,
- * or at the latest by the closing commit. In protocol 1 neither is written on a chain without an
- * operator: its epochs all have the stakes of the genesis.
+ * order they were added; governance/seats.h says who holds it. A validator without stake has no
+ * vote. The COMMITTEE entry of an epoch holds its stakes. The next epoch's entry is written at the
+ * first stake change, or at the latest by the closing commit. In protocol 1 neither is written on a
+ * chain without an operator: its epochs all have the stakes of the genesis.
  *
  * Hash of the validator table, in seat order:
  *   protocol 1  BLAKE3("CVT1" | count u16 | count x {name_bytes u8 | name | address_bytes u8
@@ -25,9 +25,9 @@ bool cr_validators_are_written(const struct cr_genesis *genesis, uint32_t protoc
  * values it would have if it began now. */
 bool cr_validators_stakes(const struct cr_genesis *genesis, const struct cr_state *state,
                           uint64_t epoch, struct cr_entry_committee *out);
-/* Name, address and keys of a seat; the next write invalidates the views. */
+/* Name, address and keys of a seat in an epoch; the next write invalidates the views. */
 bool cr_validators_profile(const struct cr_genesis *genesis, const struct cr_state *state,
-                           uint32_t seat, struct cr_profile *out);
+                           uint64_t epoch, uint32_t seat, struct cr_profile *out);
 void cr_validator_of(const struct cr_profile *profile, uint64_t stake,
                      struct cr_genesis_validator *out);
 /* A validator as it was in an epoch. */

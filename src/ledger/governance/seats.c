@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ledger/governance/seats.h"
+
+#include <string.h>
+
+#include "ledger/entry.h"
+#include "ledger/named_entry.h"
+
+enum { SEAT_NAME_BYTES = 2, PROFILE_NAME_BYTES = 2 + 4 };
+
+struct cr_hash cr_seats_key_account(const uint8_t *key)
+{
+    struct cr_public_key public_key = {.alg = CR_ALG_MLDSA65};
+    memcpy(public_key.bytes, key, CR_MLDSA65_KEY_BYTES);
+    return cr_public_key_account(&public_key);
+}
+
+/* ---- entries ---- */
+
+static struct cr_entry_name seat_name(uint32_t seat, uint8_t *bytes)
+{
+    cr_store_le(bytes, seat, SEAT_NAME_BYTES);
+    return (struct cr_entry_name){CR_ENTRY_SEAT, bytes, SEAT_NAME_BYTES};
+}
+
+static struct cr_entry_name profile_name(uint32_t seat, uint32_t number, uint8_t *bytes)
+{
+    cr_store_le(bytes, seat, SEAT_NAME_BYTES);
+    cr_store_le(bytes + SEAT_NAME_BYTES, number, PROFILE_NAME_BYTES - SEAT_NAME_BYTES);
+    return (struct cr_entry_name){CR_ENTRY_PROFILE, bytes, PROFILE_NAME_BYTES};
+}
+
+static uint32_t count_profiles(const struct cr_state *state, uint32_t seat)
+{
+    uint8_t name[SEAT_NAME_BYTES];
+    struct cr_reader body;
+    return cr_named_find(state, seat_name(seat, name), &body) ? (uint32_t)cr_read_le(&body, 4) : 0;
+}
+
+static bool read_profile(const struct cr_state *state, uint32_t seat, uint32_t number,
+                         struct cr_seat *out)
+{
+    uint8_t name[PROFILE_NAME_BYTES];
+    struct cr_reader body;
+    if (!cr_named_find(state, profile_name(seat, number, name), &body)) return false;
+    out->since_epoch = cr_read_le(&body, 8);
+    out->id = cr_read_hash(&body);
+    out->owner = cr_read_hash(&body);
+    return cr_profile_read(&body, &out->profile) == CR_OK;
+}
+
+void cr_seats_put(const struct cr_state *state, uint32_t seat, const struct cr_seat *holder)
+{
+    uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
+    uint8_t name[PROFILE_NAME_BYTES];
+    struct cr_seat last;
+    uint32_t number = count_profiles(state, seat);
+    if (number > 0 && read_profile(state, seat, number - 1, &last) &&
+        last.since_epoch == holder->since_epoch)
+        number--;
+
+    struct cr_writer entry = cr_named_begin(profile_name(seat, number, name), bytes);
+    cr_write_le(&entry, holder->since_epoch, 8);
+    cr_write_hash(&entry, &holder->id);
+    cr_write_hash(&entry, &holder->owner);
+    entry.position += cr_profile_encode(&holder->profile, bytes + entry.position);
+    cr_named_put(state, &entry);
+
+    entry = cr_named_begin(seat_name(seat, name), bytes);
+    cr_write_le(&entry, (uint64_t)number + 1, 4);
+    cr_named_put(state, &entry);
+}
+
+/* ---- a seat in an epoch ---- */
+
+/* The holder before any PROFILE entry. Leaves id and owner alone. */
+static bool read_first(const struct cr_genesis *genesis, const struct cr_state *state,
+                       uint32_t seat, struct cr_seat *out)
+{
+    if (seat < genesis->validators_count) {
+        const struct cr_genesis_validator *v = &genesis->validators[seat];
+        memcpy(out->profile.name, v->name, sizeof v->name);
+        memcpy(out->profile.address, v->address, sizeof v->address);
+        out->profile.consensus_key = v->consensus_key.bytes;
+        out->profile.transport_key = v->transport_key.bytes;
+        out->since_epoch = CR_GENESIS_EPOCH;
+        return true;
+    }
+    const struct cr_hash key = cr_entry_validator_key(seat);
+    struct cr_entry_validator entry;
+    struct cr_state_value value;
+    if (!state->get(state->context, &key, &value)) return false;
+    if (cr_entry_decode_validator(value.bytes, value.count, &entry) != CR_OK) return false;
+    out->profile = entry.profile;
+    out->since_epoch = entry.since_epoch;
+    return true;
+}
+
+bool cr_seats_find(const struct cr_genesis *genesis, const struct cr_state *state, uint64_t epoch,
+                   uint32_t seat, struct cr_seat *out)
+{
+    struct cr_seat found, probe;
+    /* Binary search for the number of profiles that begin by `epoch`. The newest is tried first. */
+    uint32_t low = 0, high = count_profiles(state, seat);
+    for (uint32_t at = high - 1; low < high; at = low + (high - low) / 2) {
+        if (!read_profile(state, seat, at, &probe)) return false;
+        if (probe.since_epoch > epoch) {
+            high = at;
+        } else {
+            low = at + 1;
+            found = probe;
+        }
+    }
+    if (low == 0) {
+        if (!read_first(genesis, state, seat, &found) || found.since_epoch > epoch) return false;
+        found.id = found.owner = cr_seats_key_account(found.profile.consensus_key);
+    }
+    *out = found;
+    return true;
+}
+
+static bool find_account(const struct cr_genesis *genesis, const struct cr_state *state,
+                         uint64_t epoch, const struct cr_hash *account, bool is_id, uint32_t *out)
+{
+    struct cr_seat holder;
+    for (uint32_t seat = 0;
+         seat < CR_VALIDATORS_MAX && cr_seats_find(genesis, state, epoch, seat, &holder); seat++) {
+        const struct cr_hash own =
+            is_id ? holder.id : cr_seats_key_account(holder.profile.consensus_key);
+        if (!cr_hash_equal(&own, account)) continue;
+        *out = seat;
+        return true;
+    }
+    return false;
+}
+
+bool cr_seats_find_id(const struct cr_genesis *genesis, const struct cr_state *state,
+                      uint64_t epoch, const struct cr_hash *id, uint32_t *seat)
+{
+    return find_account(genesis, state, epoch, id, true, seat);
+}
+
+bool cr_seats_find_signer(const struct cr_genesis *genesis, const struct cr_state *state,
+                          uint64_t epoch, const struct cr_hash *account, uint32_t *seat)
+{
+    return find_account(genesis, state, epoch, account, false, seat);
+}
+
+struct cr_hash cr_seats_owner(const struct cr_genesis *genesis, const struct cr_state *state,
+                              uint64_t epoch, uint32_t seat)
+{
+    struct cr_seat now, next;
+    if (!cr_seats_find(genesis, state, epoch + 1, seat, &next)) return (struct cr_hash){{0}};
+    const bool stays =
+        cr_seats_find(genesis, state, epoch, seat, &now) && cr_hash_equal(&now.id, &next.id);
+    return stays ? now.owner : next.owner;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* used_keys.h: the public keys that no validator or account can be given again.
+ *
+ *   USED_KEY 24   name: the account of the key (crypto/mldsa.h)   no body
+ *
+ * The keys of the genesis validators and of VALIDATOR entries are used without such an entry. The
+ * first key of an account is not: a validator may be its own owner. So a rule that gives a key to
+ * an account also asks cr_accounts_has, and adds the key that it replaces. Pure. */
+#ifndef CR_LEDGER_GOVERNANCE_USED_KEYS_H
+#define CR_LEDGER_GOVERNANCE_USED_KEYS_H
+
+#include "ledger/genesis.h"
+#include "ledger/state.h"
+
+bool cr_used_keys_has(const struct cr_genesis *genesis, const struct cr_state *state,
+                      const struct cr_public_key *key);
+void cr_used_keys_add(const struct cr_state *state, const struct cr_public_key *key);
+
+#endif

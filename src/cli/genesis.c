@@ -4,10 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/cli.h"
+#include "cli/assignments.h"
 #include "cli/shell.h"
 #include "config/genesis_file.h"
 #include "config/json_members.h"
+#include "ledger/governance/settings.h"
 #include "os/clock.h"
 #include "wire/commit.h"
 
@@ -168,18 +169,37 @@ static int save(struct cr_genesis *genesis, const char *path, bool json)
 
 /* The options of 'genesis new'. */
 struct new_genesis {
-    const char *chain, *profile, *protocol, *operator_key;
+    const char *chain, *profile, *protocol, *operator_key, *registrar;
     bool json;
     uint64_t timestamp_ms, epoch_rounds, epoch_ms;
-    struct cr_words out, validators, accounts;
+    struct cr_words out, validators, accounts, settings;
 };
 
-static int set_operator(const char *path, struct cr_genesis *genesis)
+/* A key file, `validators`, or the id of a group. */
+static int read_account(const char *word, uint32_t protocol, struct cr_hash *out)
 {
     struct cr_public_key key;
-    if (path == NULL) return CR_EXIT_OK;
-    const int code = cr_cli_public_key_load(path, &key);
-    if (code == CR_EXIT_OK) genesis->operator_account = cr_public_key_account(&key);
+    if (protocol >= CR_PROTOCOL_2) {
+        if (cr_hex_decode(word, strlen(word), out->bytes, CR_HASH_BYTES) == CR_OK)
+            return CR_EXIT_OK;
+        *out = cr_validators_group();
+        if (strcmp(word, CR_VALIDATORS_GROUP_NAME) == 0) return CR_EXIT_OK;
+    }
+    const int code = cr_cli_public_key_load(word, &key);
+    if (code == CR_EXIT_OK) *out = cr_public_key_account(&key);
+    return code;
+}
+
+static int set_deciders(const struct new_genesis *new, struct cr_genesis *genesis)
+{
+    const uint32_t protocol = genesis->protocol;
+    const char *preset = protocol >= CR_PROTOCOL_2 ? CR_VALIDATORS_GROUP_NAME : "none";
+    const char *decider = new->operator_key != NULL ? new->operator_key : preset;
+    int code = CR_EXIT_OK;
+    if (strcmp(decider, "none") != 0)
+        code = read_account(decider, protocol, &genesis->operator_account);
+    if (code == CR_EXIT_OK && new->registrar != NULL)
+        code = read_account(new->registrar, protocol, &genesis->registrar);
     return code;
 }
 
@@ -217,83 +237,109 @@ static int make_genesis(const struct new_genesis *new)
     } else {
         memcpy(genesis->chain, new->chain, strlen(new->chain) + 1);
         code = set_epochs(new, genesis);
+        if (code == CR_EXIT_OK) code = cr_assignments_apply(&new->settings, genesis);
         if (code == CR_EXIT_OK) code = gather(&new->validators, &new->accounts, genesis);
-        if (code == CR_EXIT_OK) code = set_operator(new->operator_key, genesis);
+        if (code == CR_EXIT_OK) code = set_deciders(new, genesis);
     }
     if (code < 0 || code == CR_EXIT_OK) code = save(genesis, new->out.list[0], new->json);
     free(genesis);
     return code;
 }
 
+static struct new_genesis given = {
+    .profile = "wan", .protocol = "1", .epoch_rounds = UINT64_MAX, .epoch_ms = UINT64_MAX};
+
+static const struct cr_option new_options[] = {
+    {.name = "chain",
+     .kind = CR_OPTION_TEXT,
+     .value = "NAME",
+     .out = &given.chain,
+     .meaning = "name of the chain (required)"},
+    {.name = "profile",
+     .kind = CR_OPTION_TEXT,
+     .value = "lan|wan",
+     .out = &given.profile,
+     .meaning = "rhythm: one site, or many (default wan)"},
+    {.name = "protocol",
+     .kind = CR_OPTION_TEXT,
+     .value = "1|draft",
+     .out = &given.protocol,
+     .meaning = "draft: try the next rules; such a network ends after 7 days (default 1)"},
+    {.name = "validator",
+     .kind = CR_OPTION_LIST,
+     .value = "FILE",
+     .out = &given.validators,
+     .meaning = "validator.json of a member; again for each"},
+    {.name = "account",
+     .kind = CR_OPTION_LIST,
+     .value = "FILE=N",
+     .out = &given.accounts,
+     .meaning = "key and first balance of an account; again for each"},
+    {.name = "operator",
+     .kind = CR_OPTION_TEXT,
+     .value = "FILE",
+     .out = &given.operator_key,
+     .meaning = "key of the deciding account, or none; default: validators in a draft, else none"},
+    {.name = "registrar",
+     .kind = CR_OPTION_TEXT,
+     .value = "FILE",
+     .out = &given.registrar,
+     .meaning = "key of the account that gives quotas and prefixes; default: the operator"},
+    {.name = "timestamp-ms",
+     .kind = CR_OPTION_NUMBER,
+     .value = "N",
+     .out = &given.timestamp_ms,
+     .meaning = "birth of the chain; default now",
+     .least = 1,
+     .most = INT64_MAX},
+    {.name = "epoch-rounds",
+     .kind = CR_OPTION_NUMBER,
+     .value = "N",
+     .out = &given.epoch_rounds,
+     .meaning = "rounds of an epoch; default: as many as fit into its time",
+     .least = 0,
+     .most = 1u << 30},
+    {.name = "epoch-ms",
+     .kind = CR_OPTION_NUMBER,
+     .value = "N",
+     .out = &given.epoch_ms,
+     .meaning = "milliseconds of an epoch, 0: not by this; default of the profile",
+     .least = 0,
+     .most = UINT32_MAX},
+};
+
 int cr_cli_genesis_new(const struct cr_command *command, int words, char **word)
 {
-    static struct new_genesis new = {
-        .profile = "wan", .protocol = "1", .epoch_rounds = UINT64_MAX, .epoch_ms = UINT64_MAX};
-    const struct cr_option list[] = {
-        {.name = "chain",
-         .kind = CR_OPTION_TEXT,
-         .value = "NAME",
-         .out = &new.chain,
-         .meaning = "name of the chain (required)"},
-        {.name = "profile",
-         .kind = CR_OPTION_TEXT,
-         .value = "lan|wan",
-         .out = &new.profile,
-         .meaning = "rhythm: one site, or many (default wan)"},
-        {.name = "protocol",
-         .kind = CR_OPTION_TEXT,
-         .value = "1|draft",
-         .out = &new.protocol,
-         .meaning = "draft: try the next rules; such a network ends after 7 days (default 1)"},
-        {.name = "validator",
-         .kind = CR_OPTION_LIST,
-         .value = "FILE",
-         .out = &new.validators,
-         .meaning = "validator.json of a member; again for each"},
-        {.name = "account",
-         .kind = CR_OPTION_LIST,
-         .value = "FILE=N",
-         .out = &new.accounts,
-         .meaning = "key and first balance of an account; again for each"},
-        {.name = "operator",
-         .kind = CR_OPTION_TEXT,
-         .value = "FILE",
-         .out = &new.operator_key,
-         .meaning = "key of the account that may change the validators; default: nobody may"},
-        {.name = "timestamp-ms",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &new.timestamp_ms,
-         .meaning = "birth of the chain; default now",
-         .least = 1,
-         .most = INT64_MAX},
-        {.name = "epoch-rounds",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &new.epoch_rounds,
-         .meaning = "rounds of an epoch; default: as many as fit into its time",
-         .least = 0,
-         .most = 1u << 30},
-        {.name = "epoch-ms",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &new.epoch_ms,
-         .meaning = "milliseconds of an epoch, 0: not by this; default of the profile",
-         .least = 0,
-         .most = UINT32_MAX},
-        cr_cli_json_option(&new.json),
-    };
+    struct cr_option list[CR_COUNT_OF(new_options) + 2];
+    memcpy(list, new_options, sizeof new_options);
+    list[CR_COUNT_OF(new_options)] = cr_assignments_option(&given.settings);
+    list[CR_COUNT_OF(new_options) + 1] = cr_cli_json_option(&given.json);
     const struct cr_options options = {.command = command,
                                        .list = list,
                                        .count = CR_COUNT_OF(list),
                                        .words_least = 1,
                                        .words_most = 1,
-                                       .words = &new.out};
+                                       .words = &given.out};
     const int code = cr_options_read(&options, words, word);
-    return code >= 0 ? code : make_genesis(&new);
+    return code >= 0 ? code : make_genesis(&given);
 }
 
 /* ---- show, id ---- */
+
+/* What only format 2 has. */
+static void add_settings(const struct cr_genesis *genesis, json_t *json)
+{
+    const struct cr_settings settings = cr_settings_of_genesis(genesis);
+    const struct cr_setting *setting;
+    char id[2 * CR_HASH_BYTES + 1];
+    for (uint32_t i = CR_SETTINGS_OF_PARAMS; (setting = cr_setting_at(i)) != NULL; i++) {
+        json_object_set_new(json_object_get(json, "parameters"), setting->name,
+                            json_integer((json_int_t)cr_setting_get(&settings, setting)));
+    }
+    cr_hex_encode(settings.registrar.bytes, CR_HASH_BYTES, id);
+    json_object_set_new(json, "registrar",
+                        cr_hash_is_zero(&settings.registrar) ? json_null() : json_string(id));
+}
 
 static json_t *genesis_json(const struct cr_genesis *genesis)
 {
@@ -317,16 +363,35 @@ static json_t *genesis_json(const struct cr_genesis *genesis)
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
     cr_hex_encode(genesis->operator_account.bytes, CR_HASH_BYTES, account);
     const bool has_operator = !cr_hash_is_zero(&genesis->operator_account);
-    return json_pack("{s:s,s:s,s:I,s:I,s:{s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I},s:s?,s:o,s:o}", "id",
-                     id, "chain", genesis->chain, "timestamp_ms", (json_int_t)genesis->timestamp_ms,
-                     "protocol", (json_int_t)genesis->protocol, "parameters", "gc_depth",
-                     (json_int_t)p->gc_depth, "round_delay_us", (json_int_t)p->round_delay_us,
-                     "idle_delay_us", (json_int_t)p->idle_delay_us, "checkpoint_commits",
-                     (json_int_t)p->checkpoint_commits, "epoch_rounds", (json_int_t)p->epoch_rounds,
-                     "epoch_ms", (json_int_t)p->epoch_ms, "score_window",
-                     (json_int_t)p->score_window, "tx_ttl_max", (json_int_t)p->tx_ttl_max,
-                     "payload_bytes_max", (json_int_t)p->payload_bytes_max, "operator",
-                     has_operator ? account : NULL, "validators", validators, "accounts", accounts);
+    json_t *json = json_pack(
+        "{s:s,s:s,s:I,s:I,s:{s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I},s:s?,s:o,s:o}", "id", id, "chain",
+        genesis->chain, "timestamp_ms", (json_int_t)genesis->timestamp_ms, "protocol",
+        (json_int_t)genesis->protocol, "parameters", "gc_depth", (json_int_t)p->gc_depth,
+        "round_delay_us", (json_int_t)p->round_delay_us, "idle_delay_us",
+        (json_int_t)p->idle_delay_us, "checkpoint_commits", (json_int_t)p->checkpoint_commits,
+        "epoch_rounds", (json_int_t)p->epoch_rounds, "epoch_ms", (json_int_t)p->epoch_ms,
+        "score_window", (json_int_t)p->score_window, "tx_ttl_max", (json_int_t)p->tx_ttl_max,
+        "payload_bytes_max", (json_int_t)p->payload_bytes_max, "operator",
+        has_operator ? account : NULL, "validators", validators, "accounts", accounts);
+    if (genesis->protocol >= CR_PROTOCOL_2) add_settings(genesis, json);
+    return json;
+}
+
+static void print_governance(const struct cr_genesis *genesis)
+{
+    const struct cr_hash validators = cr_validators_group();
+    char id[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(genesis->operator_account.bytes, CR_HASH_BYTES, id);
+    printf("\noperator  %s%s\n",
+           cr_hash_is_zero(&genesis->operator_account) ? "none: the validators can never change"
+                                                       : id,
+           cr_hash_equal(&genesis->operator_account, &validators) ? " (the validators)" : "");
+    cr_hex_encode(genesis->registrar.bytes, CR_HASH_BYTES, id);
+    if (!cr_hash_is_zero(&genesis->registrar)) printf("registrar %s\n", id);
+    for (uint32_t i = 0; i < genesis->settings_count; i++) {
+        printf("setting   %s=%" PRIu64 "\n", cr_setting_find(genesis->settings[i].id)->name,
+               genesis->settings[i].value);
+    }
 }
 
 static void print_genesis(const struct cr_genesis *genesis)
@@ -349,10 +414,7 @@ static void print_genesis(const struct cr_genesis *genesis)
         const struct cr_genesis_validator *v = &genesis->validators[i];
         printf("%-6u %-20s %-28s %" PRIu64 "\n", i, v->name, v->address, v->stake);
     }
-    cr_hex_encode(genesis->operator_account.bytes, CR_HASH_BYTES, account);
-    printf("\noperator  %s\n", cr_hash_is_zero(&genesis->operator_account)
-                                   ? "none: the validators can never change"
-                                   : account);
+    print_governance(genesis);
     if (genesis->accounts_count > 0) printf("\n%-64s  %s\n", "account", "balance");
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_hash hash = cr_public_key_account(&genesis->accounts[i].key);

@@ -5,13 +5,13 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "config/genesis_internal.h"
 #include "config/json_members.h"
 #include "config/text_file.h"
 #include "crypto/hash.h"
@@ -26,62 +26,7 @@ enum {
 /* Sums of stakes and of balances stay below 2^63: JSON integers are signed here. */
 static const uint64_t sum_max = INT64_MAX;
 
-struct param {
-    const char *name;
-    size_t offset;
-    uint32_t least, most;
-};
-#define FIELD(member) offsetof(struct cr_params, member)
-
-/* In the order of the file: sorted by name. */
-static const struct param params[] = {
-    {"checkpoint_commits", FIELD(checkpoint_commits), 1, 1u << 20},
-    {"epoch_ms", FIELD(epoch_ms), 0, UINT32_MAX},
-    {"epoch_rounds", FIELD(epoch_rounds), 0, 1u << 30},
-    {"gc_depth", FIELD(gc_depth), 8, CR_GC_DEPTH},
-    {"idle_delay_us", FIELD(idle_delay_us), 1000, 60000000},
-    {"payload_bytes_max", FIELD(payload_bytes_max), CR_TX_BYTES_MAX, CR_PAYLOAD_BYTES_MAX},
-    {"round_delay_us", FIELD(round_delay_us), 500, 10000000},
-    {"score_window", FIELD(score_window), 4, 10000},
-    {"tx_ttl_max", FIELD(tx_ttl_max), 16, CR_TX_TTL_MAX},
-};
-
-__attribute__((format(printf, 3, 4))) static enum cr_err
-fail(struct cr_config_failure *failure, enum cr_err err, const char *format, ...)
-{
-    va_list list;
-    va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
-    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
-    va_end(list);
-    return err;
-}
-
-static uint32_t param_get(const struct cr_params *from, const struct param *param)
-{
-    uint32_t value = 0;
-    memcpy(&value, (const char *)from + param->offset, sizeof value);
-    return value;
-}
-
 /* ---- checks, before writing and after reading ---- */
-
-static enum cr_err check_params(const struct cr_params *p, struct cr_config_failure *failure)
-{
-    for (uint32_t i = 0; i < CR_COUNT_OF(params); i++) {
-        const uint32_t value = param_get(p, &params[i]);
-        if (value >= params[i].least && value <= params[i].most) continue;
-        return fail(failure, CR_ERR_CONFIG,
-                    "parameters.%s: %u is out of range; it must be %u to %u", params[i].name, value,
-                    params[i].least, params[i].most);
-    }
-    if (p->idle_delay_us < p->round_delay_us) {
-        return fail(failure, CR_ERR_CONFIG,
-                    "parameters.idle_delay_us: %u is smaller than round_delay_us, %u",
-                    p->idle_delay_us, p->round_delay_us);
-    }
-    return CR_OK;
-}
 
 /* Returns the name of a field that must be unique but that both validators share. No key may have
  * two roles. */
@@ -108,29 +53,34 @@ static enum cr_err check_validator(const struct cr_genesis *genesis, uint32_t in
 {
     const struct cr_genesis_validator *v = &genesis->validators[index];
     if (!cr_name_ok(v->name)) {
-        return fail(failure, CR_ERR_CONFIG,
-                    "validators[%u]: '%s' is no name: 1 to %d letters, digits, '-', '_', '.'",
-                    index, v->name, CR_NAME_BYTES_MAX);
+        return cr_genesis_fail(
+            failure, CR_ERR_CONFIG,
+            "validators[%u]: '%s' is no name: 1 to %d letters, digits, '-', '_', '.'", index,
+            v->name, CR_NAME_BYTES_MAX);
     }
     if (!cr_address_ok(v->address)) {
-        return fail(failure, CR_ERR_CONFIG, "validator '%s': '%s' is no host:port", v->name,
-                    v->address);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': '%s' is no host:port",
+                               v->name, v->address);
     }
-    if (v->stake == 0) return fail(failure, CR_ERR_CONFIG, "validator '%s': no stake", v->name);
+    if (v->stake == 0)
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': no stake", v->name);
     if (v->consensus_key.alg != CR_ALG_MLDSA65 || v->transport_key.alg != CR_ALG_MLDSA65) {
-        return fail(failure, CR_ERR_CONFIG, "validator '%s': keys must be ML-DSA-65", v->name);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': keys must be ML-DSA-65",
+                               v->name);
     }
     if (cr_public_key_equal(&v->consensus_key, &v->transport_key)) {
-        return fail(failure, CR_ERR_CONFIG, "validator '%s': one key in two roles", v->name);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': one key in two roles",
+                               v->name);
     }
     for (uint32_t i = 0; i < index; i++) {
         const char *what = find_shared_field(v, &genesis->validators[i]);
         if (what == NULL) continue;
-        return fail(failure, CR_ERR_CONFIG, "validators '%s' and '%s' share their %s",
-                    genesis->validators[i].name, v->name, what);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "validators '%s' and '%s' share their %s",
+                               genesis->validators[i].name, v->name, what);
     }
     if (index > 0 && by_consensus_key(v - 1, v) > 0) {
-        return fail(failure, CR_ERR_CONFIG, "validators are not sorted by consensus_key");
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "validators are not sorted by consensus_key");
     }
     return CR_OK;
 }
@@ -140,8 +90,9 @@ static enum cr_err check_validators(const struct cr_genesis *genesis,
 {
     const uint32_t count = genesis->validators_count;
     if (count == 0 || count > CR_VALIDATORS_MAX) {
-        return fail(failure, CR_ERR_CONFIG, "validators: %u of them; there must be 1 to %d", count,
-                    CR_VALIDATORS_MAX);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "validators: %u of them; there must be 1 to %d", count,
+                               CR_VALIDATORS_MAX);
     }
     uint64_t total = 0, largest = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -149,16 +100,18 @@ static enum cr_err check_validators(const struct cr_genesis *genesis,
         if (err != CR_OK) return err;
         const uint64_t stake = genesis->validators[i].stake;
         if (stake > sum_max - total) {
-            return fail(failure, CR_ERR_CONFIG, "the sum of the stakes exceeds 2^63 - 1");
+            return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                                   "the sum of the stakes exceeds 2^63 - 1");
         }
         total += stake;
         if (stake > largest) largest = stake;
     }
     if (count > 3 && largest > (total - 1) / 3) {
-        return fail(failure, CR_ERR_CONFIG,
-                    "one validator has a stake of %" PRIu64 " of %" PRIu64
-                    ": alone it could stop the chain; keep every stake at a third or less",
-                    largest, total);
+        return cr_genesis_fail(
+            failure, CR_ERR_CONFIG,
+            "one validator has a stake of %" PRIu64 " of %" PRIu64
+            ": alone it could stop the chain; keep every stake at a third or less",
+            largest, total);
     }
     return CR_OK;
 }
@@ -178,22 +131,26 @@ static enum cr_err check_accounts(const struct cr_genesis *genesis,
                                   struct cr_config_failure *failure)
 {
     if (genesis->accounts_count > CR_GENESIS_ACCOUNTS_MAX) {
-        return fail(failure, CR_ERR_CONFIG, "accounts: more than %d", CR_GENESIS_ACCOUNTS_MAX);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "accounts: more than %d",
+                               CR_GENESIS_ACCOUNTS_MAX);
     }
     uint64_t total = 0;
     struct cr_hash before = {{0}};
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_genesis_account *account = &genesis->accounts[i];
         if (cr_alg_key_bytes(account->key.alg) == 0) {
-            return fail(failure, CR_ERR_CONFIG, "accounts[%u].key: unknown algorithm", i);
+            return cr_genesis_fail(failure, CR_ERR_CONFIG, "accounts[%u].key: unknown algorithm",
+                                   i);
         }
         if (account->balance > sum_max - total) {
-            return fail(failure, CR_ERR_CONFIG, "the sum of the balances exceeds 2^63 - 1");
+            return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                                   "the sum of the balances exceeds 2^63 - 1");
         }
         total += account->balance;
         const struct cr_hash id = cr_public_key_account(&account->key);
         if (i > 0 && cr_hash_compare(&before, &id) >= 0) {
-            return fail(failure, CR_ERR_CONFIG, "accounts[%u]: repeated, or not sorted by id", i);
+            return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                                   "accounts[%u]: repeated, or not sorted by id", i);
         }
         before = id;
     }
@@ -204,26 +161,28 @@ static enum cr_err check_protocol(const struct cr_genesis *genesis,
                                   struct cr_config_failure *failure)
 {
     if (genesis->protocol <= CR_PROTOCOL_1 || genesis->protocol == CR_PROTOCOL_2) return CR_OK;
-    return fail(failure, CR_ERR_CONFIG,
-                "the network begins with protocol %" PRIu32 ", and this program knows 1 and %d: "
-                "use the program that has made it",
-                genesis->protocol, CR_PROTOCOL_2);
+    return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                           "the network begins with protocol %" PRIu32
+                           ", and this program knows 1 and %d: "
+                           "use the program that has made it",
+                           genesis->protocol, CR_PROTOCOL_2);
 }
 
 static enum cr_err check(const struct cr_genesis *genesis, struct cr_config_failure *failure)
 {
     if (!cr_name_ok(genesis->chain)) {
-        return fail(failure, CR_ERR_CONFIG,
-                    "chain: '%s' is no name: 1 to %d letters, digits, '-', '_', '.'",
-                    genesis->chain, CR_NAME_BYTES_MAX);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "chain: '%s' is no name: 1 to %d letters, digits, '-', '_', '.'",
+                               genesis->chain, CR_NAME_BYTES_MAX);
     }
     if (genesis->timestamp_ms == 0 || genesis->timestamp_ms > sum_max) {
-        return fail(failure, CR_ERR_CONFIG, "timestamp_ms: out of range");
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "timestamp_ms: out of range");
     }
     enum cr_err err = check_protocol(genesis, failure);
-    if (err == CR_OK) err = check_params(&genesis->params, failure);
+    if (err == CR_OK) err = cr_genesis_check_parameters(genesis, failure);
     if (err == CR_OK) err = check_validators(genesis, failure);
     if (err == CR_OK) err = check_accounts(genesis, failure);
+    if (err == CR_OK) err = cr_genesis_check_governance(genesis, failure);
     return err;
 }
 
@@ -252,29 +211,21 @@ static json_t *account_json(const struct cr_genesis_account *account)
 /* The canonical bytes with the newline; the caller frees them. NULL: out of memory. */
 static char *encode(const struct cr_genesis *genesis, size_t *count)
 {
-    json_t *validators = json_array(), *accounts = json_array(), *parameters = json_object();
+    json_t *validators = json_array(), *accounts = json_array();
     bool ok = true;
     for (uint32_t i = 0; i < genesis->validators_count; i++)
         ok &= json_array_append_new(validators, validator_json(&genesis->validators[i])) == 0;
     for (uint32_t i = 0; i < genesis->accounts_count; i++)
         ok &= json_array_append_new(accounts, account_json(&genesis->accounts[i])) == 0;
-    for (uint32_t i = 0; i < CR_COUNT_OF(params); i++) {
-        json_t *value = json_integer(param_get(&genesis->params, &params[i]));
-        ok &= json_object_set_new(parameters, params[i].name, value) == 0;
-    }
     const bool has_protocol = genesis->protocol > CR_PROTOCOL_1;
-    json_t *root =
-        json_pack("{s:i,s:s,s:I,s:o,s:o,s:o}", "format", has_protocol ? FORMAT_2 : FORMAT_1,
-                  "chain", genesis->chain, "timestamp_ms", (json_int_t)genesis->timestamp_ms,
-                  "parameters", parameters, "validators", validators, "accounts", accounts);
+    json_t *root = json_pack(
+        "{s:i,s:s,s:I,s:o,s:o,s:o}", "format", has_protocol ? FORMAT_2 : FORMAT_1, "chain",
+        genesis->chain, "timestamp_ms", (json_int_t)genesis->timestamp_ms, "parameters",
+        cr_genesis_encode_parameters(genesis), "validators", validators, "accounts", accounts);
     if (has_protocol)
         ok &= json_object_set_new(root, "protocol", json_integer(genesis->protocol)) == 0;
-    if (ok && !cr_hash_is_zero(&genesis->operator_account)) {
-        char text[2 * CR_HASH_BYTES + 1];
-        cr_hex_encode(genesis->operator_account.bytes, CR_HASH_BYTES, text);
-        ok = json_object_set_new(root, "operator", json_string(text)) == 0;
-    }
-    char *text = ok && root != NULL ? json_dumps(root, JSON_SORT_KEYS | JSON_COMPACT) : NULL;
+    ok = ok && root != NULL && cr_genesis_encode_governance(genesis, root);
+    char *text = ok ? json_dumps(root, JSON_SORT_KEYS | JSON_COMPACT) : NULL;
     json_decref(root);
     if (text == NULL) return NULL;
     const size_t bytes = strlen(text);
@@ -295,8 +246,8 @@ static enum cr_err decode_key(const char *hex, enum cr_alg alg, const char *whos
 {
     out->alg = alg;
     if (cr_hex_decode(hex, strlen(hex), out->bytes, cr_alg_key_bytes(alg)) != CR_OK) {
-        return fail(failure, CR_ERR_CONFIG, "%s: not %u bytes of %s key in hexadecimal", whose,
-                    cr_alg_key_bytes(alg), cr_alg_name(alg));
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "%s: not %u bytes of %s key in hexadecimal",
+                               whose, cr_alg_key_bytes(alg), cr_alg_name(alg));
     }
     return CR_OK;
 }
@@ -305,7 +256,8 @@ static enum cr_err copy_text(char *out, size_t out_bytes, const char *text, cons
                              struct cr_config_failure *failure)
 {
     const size_t bytes = strlen(text);
-    if (bytes >= out_bytes) return fail(failure, CR_ERR_CONFIG, "%s: the text is too long", whose);
+    if (bytes >= out_bytes)
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "%s: the text is too long", whose);
     memcpy(out, text, bytes + 1);
     return CR_OK;
 }
@@ -317,7 +269,7 @@ static enum cr_err check_members(json_t *json, const char *where,
 {
     char why[CR_JSON_WHY_BYTES];
     if (cr_json_has_only(json, where, members, count, why)) return CR_OK;
-    return fail(failure, CR_ERR_CONFIG, "%s", why);
+    return cr_genesis_fail(failure, CR_ERR_CONFIG, "%s", why);
 }
 
 static const char *text_of(const json_t *json, const char *name)
@@ -344,7 +296,8 @@ static enum cr_err decode_validator(json_t *json, uint32_t index, struct cr_gene
     if (err != CR_OK) return err;
     const char *name = text_of(json, "name");
     const json_int_t stake = number_of(json, "stake");
-    if (stake <= 0) return fail(failure, CR_ERR_CONFIG, "validator '%s': no stake", name);
+    if (stake <= 0)
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': no stake", name);
     out->stake = (uint64_t)stake;
     err = copy_text(out->name, sizeof out->name, name, "name", failure);
     if (err == CR_OK) {
@@ -376,31 +329,12 @@ static enum cr_err decode_account(json_t *json, uint32_t index, struct cr_genesi
     const json_int_t balance = number_of(json, "balance");
     const enum cr_alg alg = cr_alg_parse(algorithm);
     if (alg == 0) {
-        return fail(failure, CR_ERR_CONFIG, "accounts: unknown algorithm '%s'", algorithm);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "accounts: unknown algorithm '%s'",
+                               algorithm);
     }
-    if (balance < 0) return fail(failure, CR_ERR_CONFIG, "accounts: a balance below 0");
+    if (balance < 0) return cr_genesis_fail(failure, CR_ERR_CONFIG, "accounts: a balance below 0");
     out->balance = (uint64_t)balance;
     return decode_key(text_of(json, "key"), alg, "accounts: key", &out->key, failure);
-}
-
-static enum cr_err decode_params(json_t *json, struct cr_params *out,
-                                 struct cr_config_failure *failure)
-{
-    struct cr_json_member members[CR_COUNT_OF(params)];
-    for (uint32_t i = 0; i < CR_COUNT_OF(params); i++)
-        members[i] = (struct cr_json_member){params[i].name, JSON_INTEGER, false};
-    const enum cr_err err =
-        check_members(json, "parameters", members, CR_COUNT_OF(members), failure);
-    if (err != CR_OK) return err;
-    for (uint32_t i = 0; i < CR_COUNT_OF(params); i++) {
-        const json_int_t number = number_of(json, params[i].name);
-        if (number < 0 || number > UINT32_MAX) {
-            return fail(failure, CR_ERR_CONFIG, "parameters.%s: out of range", params[i].name);
-        }
-        const uint32_t small = (uint32_t)number;
-        memcpy((char *)out + params[i].offset, &small, sizeof small);
-    }
-    return CR_OK;
 }
 
 static enum cr_err decode_lists(json_t *validators, json_t *accounts, struct cr_genesis *out,
@@ -409,9 +343,11 @@ static enum cr_err decode_lists(json_t *validators, json_t *accounts, struct cr_
     const size_t validators_count = json_array_size(validators);
     const size_t accounts_count = json_array_size(accounts);
     if (validators_count > CR_VALIDATORS_MAX)
-        return fail(failure, CR_ERR_CONFIG, "validators: more than %d", CR_VALIDATORS_MAX);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "validators: more than %d",
+                               CR_VALIDATORS_MAX);
     if (accounts_count > CR_GENESIS_ACCOUNTS_MAX)
-        return fail(failure, CR_ERR_CONFIG, "accounts: more than %d", CR_GENESIS_ACCOUNTS_MAX);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "accounts: more than %d",
+                               CR_GENESIS_ACCOUNTS_MAX);
     out->validators_count = (uint32_t)validators_count;
     out->accounts_count = (uint32_t)accounts_count;
     enum cr_err err = CR_OK;
@@ -429,16 +365,17 @@ static enum cr_err decode_protocol(const json_t *root, struct cr_genesis *out,
     const json_int_t format = number_of(root, "format");
     const json_int_t protocol = member == NULL ? CR_PROTOCOL_1 : json_integer_value(member);
     if (format != FORMAT_1 && format != FORMAT_2) {
-        return fail(failure, CR_ERR_CONFIG,
-                    "format %" JSON_INTEGER_FORMAT " is not known here, only %d and %d", format,
-                    FORMAT_1, FORMAT_2);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "format %" JSON_INTEGER_FORMAT " is not known here, only %d and %d",
+                               format, FORMAT_1, FORMAT_2);
     }
     if ((format == FORMAT_2) != (protocol > CR_PROTOCOL_1) || protocol > UINT32_MAX) {
-        return fail(failure, CR_ERR_CONFIG,
-                    "protocol: it stands in format 2, is above 1 there, and in no other");
+        return cr_genesis_fail(
+            failure, CR_ERR_CONFIG,
+            "protocol: it stands in format 2, is above 1 there, and in no other");
     }
     out->protocol = (uint32_t)protocol;
-    return CR_OK;
+    return check_protocol(out, failure);
 }
 
 static enum cr_err decode(json_t *root, struct cr_genesis *out, struct cr_config_failure *failure)
@@ -447,23 +384,19 @@ static enum cr_err decode(json_t *root, struct cr_genesis *out, struct cr_config
         {"format", JSON_INTEGER, false},       {"chain", JSON_STRING, false},
         {"timestamp_ms", JSON_INTEGER, false}, {"parameters", JSON_OBJECT, false},
         {"validators", JSON_ARRAY, false},     {"accounts", JSON_ARRAY, false},
-        {"operator", JSON_STRING, true},       {"protocol", JSON_INTEGER, true}};
+        {"operator", JSON_STRING, true},       {"protocol", JSON_INTEGER, true},
+        {"registrar", JSON_STRING, true}};
     enum cr_err err = check_members(root, "", members, CR_COUNT_OF(members), failure);
     if (err == CR_OK) err = decode_protocol(root, out, failure);
     if (err != CR_OK) return err;
     const json_int_t timestamp = number_of(root, "timestamp_ms");
-    if (timestamp <= 0) return fail(failure, CR_ERR_CONFIG, "timestamp_ms: out of range");
+    if (timestamp <= 0)
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "timestamp_ms: out of range");
     out->timestamp_ms = (uint64_t)timestamp;
-    const char *operator_account = text_of(root, "operator");
-    if (operator_account != NULL &&
-        cr_hex_decode(operator_account, strlen(operator_account), out->operator_account.bytes,
-                      CR_HASH_BYTES) != CR_OK) {
-        return fail(failure, CR_ERR_CONFIG, "operator: no account id of %d hexadecimal digits",
-                    2 * CR_HASH_BYTES);
-    }
     err = copy_text(out->chain, sizeof out->chain, text_of(root, "chain"), "chain", failure);
     if (err == CR_OK)
-        err = decode_params(json_object_get(root, "parameters"), &out->params, failure);
+        err = cr_genesis_decode_parameters(json_object_get(root, "parameters"), out, failure);
+    if (err == CR_OK) err = cr_genesis_decode_governance(root, out, failure);
     if (err != CR_OK) return err;
     return decode_lists(json_object_get(root, "validators"), json_object_get(root, "accounts"), out,
                         failure);
@@ -477,28 +410,29 @@ static enum cr_err check_form(const struct cr_text_file *file, const struct cr_g
 {
     size_t count = 0;
     char *canonical = encode(genesis, &count);
-    if (canonical == NULL) return fail(failure, CR_ERR_IO, "memory is out");
+    if (canonical == NULL) return cr_genesis_fail(failure, CR_ERR_IO, "memory is out");
     const bool same = count == file->count && memcmp(canonical, file->text, count) == 0;
     free(canonical);
     if (same && !file->is_edited) return CR_OK;
     if (same) {
-        return fail(failure, CR_ERR_CONFIG,
-                    "an edited copy: an editor or a transfer has changed its encoding or line ends "
-                    "(UTF-16, byte order mark, CR LF); fetch the original");
+        return cr_genesis_fail(
+            failure, CR_ERR_CONFIG,
+            "an edited copy: an editor or a transfer has changed its encoding or line ends "
+            "(UTF-16, byte order mark, CR LF); fetch the original");
     }
-    return fail(failure, CR_ERR_CONFIG,
-                "not canonical JSON (sorted keys, no spaces, one newline at the end); "
-                "was it edited? fetch the original");
+    return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                           "not canonical JSON (sorted keys, no spaces, one newline at the end); "
+                           "was it edited? fetch the original");
 }
 
 static enum cr_err load(const struct cr_text_file *file, struct cr_genesis *out,
                         struct cr_config_failure *failure)
 {
     json_error_t error;
-    if (file->count == 0) return fail(failure, CR_ERR_CONFIG, "the file is empty");
+    if (file->count == 0) return cr_genesis_fail(failure, CR_ERR_CONFIG, "the file is empty");
     json_t *root = json_loadb(file->text, file->count, JSON_REJECT_DUPLICATES, &error);
     if (root == NULL) {
-        return fail(failure, CR_ERR_CONFIG, "line %d: %s", error.line, error.text);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "line %d: %s", error.line, error.text);
     }
     enum cr_err err = decode(root, out, failure);
     json_decref(root);
@@ -514,7 +448,7 @@ static enum cr_err with_path(enum cr_err err, const char *path, struct cr_config
     if (err == CR_OK) return CR_OK;
     char reason[sizeof failure->text];
     memcpy(reason, failure->text, sizeof reason);
-    return fail(failure, err, "%s: %s", path, reason);
+    return cr_genesis_fail(failure, err, "%s: %s", path, reason);
 }
 
 enum cr_err cr_genesis_load(const char *path, struct cr_genesis *out,
@@ -525,11 +459,12 @@ enum cr_err cr_genesis_load(const char *path, struct cr_genesis *out,
         const enum cr_err err = errno == ENOENT  ? CR_ERR_NOT_FOUND
                                 : errno == EFBIG ? CR_ERR_CONFIG
                                                  : CR_ERR_IO;
-        return with_path(fail(failure, err, "cannot read: %s", strerror(errno)), path, failure);
+        return with_path(cr_genesis_fail(failure, err, "cannot read: %s", strerror(errno)), path,
+                         failure);
     }
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
-    const enum cr_err err =
-        genesis == NULL ? fail(failure, CR_ERR_IO, "memory is out") : load(&file, genesis, failure);
+    const enum cr_err err = genesis == NULL ? cr_genesis_fail(failure, CR_ERR_IO, "memory is out")
+                                            : load(&file, genesis, failure);
     if (genesis != NULL && err == CR_OK) *out = *genesis;
     free(genesis);
     cr_text_file_free(&file);
@@ -540,8 +475,8 @@ static enum cr_err sort(struct cr_genesis *genesis, struct cr_config_failure *fa
 {
     if (genesis->validators_count > CR_VALIDATORS_MAX ||
         genesis->accounts_count > CR_GENESIS_ACCOUNTS_MAX) {
-        return fail(failure, CR_ERR_CONFIG, "more than %d validators or %d accounts",
-                    CR_VALIDATORS_MAX, CR_GENESIS_ACCOUNTS_MAX);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "more than %d validators or %d accounts",
+                               CR_VALIDATORS_MAX, CR_GENESIS_ACCOUNTS_MAX);
     }
     const uint32_t count = genesis->accounts_count;
     qsort(genesis->validators, genesis->validators_count, sizeof genesis->validators[0],
@@ -561,7 +496,7 @@ static enum cr_err sort(struct cr_genesis *genesis, struct cr_config_failure *fa
     }
     free(sorted);
     free(ranks);
-    return ok ? CR_OK : fail(failure, CR_ERR_IO, "memory is out");
+    return ok ? CR_OK : cr_genesis_fail(failure, CR_ERR_IO, "memory is out");
 }
 
 /* Writes a temporary file and links it to its path: a link never replaces a file. */
@@ -571,10 +506,10 @@ static enum cr_err publish(const char *path, const char *bytes, size_t count,
     char temporary[CR_PATH_BYTES_MAX + 32];
     const int length = snprintf(temporary, sizeof temporary, "%s.%ld.tmp", path, (long)getpid());
     if (length < 0 || (size_t)length >= sizeof temporary) {
-        return fail(failure, CR_ERR_CONFIG, "the path is too long");
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "the path is too long");
     }
     const int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0) return fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
+    if (fd < 0) return cr_genesis_fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
 
     enum cr_err err = CR_OK;
     size_t done = 0;
@@ -585,10 +520,11 @@ static enum cr_err publish(const char *path, const char *bytes, size_t count,
         done += (size_t)wrote;
     }
     if (done < count || fsync(fd) != 0) {
-        err = fail(failure, CR_ERR_IO, "cannot write: %s", strerror(errno));
+        err = cr_genesis_fail(failure, CR_ERR_IO, "cannot write: %s", strerror(errno));
     } else if (link(temporary, path) != 0) {
-        err = errno == EEXIST ? fail(failure, CR_ERR_EXISTS, "it exists already; remove it first")
-                              : fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
+        err = errno == EEXIST
+                  ? cr_genesis_fail(failure, CR_ERR_EXISTS, "it exists already; remove it first")
+                  : cr_genesis_fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
     }
     (void)close(fd);         /* synced, or removed below */
     (void)unlink(temporary); /* at worst a stray .tmp stays */
@@ -603,7 +539,7 @@ enum cr_err cr_genesis_save(struct cr_genesis *genesis, const char *path,
     if (err != CR_OK) return with_path(err, path, failure);
     size_t count = 0;
     char *bytes = encode(genesis, &count);
-    if (bytes == NULL) return fail(failure, CR_ERR_IO, "memory is out");
+    if (bytes == NULL) return cr_genesis_fail(failure, CR_ERR_IO, "memory is out");
     err = publish(path, bytes, count, failure);
     if (err == CR_OK) genesis->id = cr_hash_of(bytes, count);
     free(bytes);

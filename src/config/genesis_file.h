@@ -19,6 +19,13 @@ CR_MUST_CHECK enum cr_err cr_genesis_load(const char *path, struct cr_genesis *o
  * genesis->id. After a failure there is no partial file. CR_ERR_EXISTS: never overwrites a file. */
 CR_MUST_CHECK enum cr_err cr_genesis_save(struct cr_genesis *genesis, const char *path,
                                           struct cr_config_failure *failure);
+/* Sets a parameter or a setting by its name; cr_genesis_save checks the bounds. The protocol of the
+ * genesis must be set. CR_ERR_CONFIG: that protocol has no such name, or the value does not fit. */
+CR_MUST_CHECK enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name,
+                                         uint64_t value, struct cr_config_failure *failure);
+/* The part of the checks of cr_genesis_save that is about parameters and settings. */
+CR_MUST_CHECK enum cr_err cr_genesis_check_parameters(const struct cr_genesis *genesis,
+                                                      struct cr_config_failure *failure);
 /* Parameters of a profile: "lan" or "wan". False: no such profile. */
 bool cr_genesis_profile(const char *name, struct cr_params *out);
 /* The number of a protocol: "1" or "draft". False: no such protocol. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto localnet up|down|status|kill|pause|resume|restart */
 #include "cli/localnet/localnet.h"
+#include "cli/assignments.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -207,6 +208,7 @@ static void print_next(const struct cr_localnet *net)
 struct up_flags {
     const char *home, *protocol;
     uint64_t nodes, api_port, p2p_port, epoch_rounds, timeout_s; /* 0: not given */
+    struct cr_words settings;
     bool json;
 };
 
@@ -241,6 +243,7 @@ static int plan_network(const struct up_flags *flags, struct cr_localnet *net)
         return cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor draft",
                            flags->protocol);
     }
+    net->settings = &flags->settings;
     net->epoch_rounds = (uint32_t)flags->epoch_rounds;
     net->nodes = flags->nodes > 0 ? (uint32_t)flags->nodes : 4;
     net->api_port = flags->api_port > 0 ? (uint32_t)flags->api_port : 7080;
@@ -368,6 +371,7 @@ int cr_cli_localnet_up(const struct cr_command *command, int words, char **word)
          .value = "1|draft",
          .out = &flags.protocol,
          .meaning = "of a new network: draft tries the next rules, for 7 days; default 1"},
+        cr_assignments_option(&flags.settings),
         {.name = "timeout",
          .kind = CR_OPTION_NUMBER,
          .value = "S",

@@ -13,9 +13,10 @@ struct cr_localnet {
     char home[CR_PATH_BYTES_MAX];
     bool standard_home; /* no --home was needed */
     uint32_t nodes;
-    uint32_t epoch_rounds;       /* of a new network; 0: from the profile */
-    uint32_t protocol;           /* likewise; 0: protocol 1 */
-    uint32_t api_port, p2p_port; /* of node 0; node i adds i */
+    uint32_t epoch_rounds;           /* of a new network; 0: from the profile */
+    uint32_t protocol;               /* likewise; 0: protocol 1 */
+    const struct cr_words *settings; /* likewise: of --set; may be NULL */
+    uint32_t api_port, p2p_port;     /* of node 0; node i adds i */
 };
 
 enum { CR_LOCALNET_COMMAND_BYTES = 2 * CR_SHELL_WORD_BYTES + 64 };

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/assignments.h"
 #include "cli/localnet/localnet.h"
 #include "config/genesis_file.h"
 #include "os/clock.h"
@@ -80,14 +81,22 @@ static int make_nodes(const struct cr_localnet *net, struct cr_genesis *genesis)
     return CR_EXIT_OK;
 }
 
-static int make_genesis(const struct cr_localnet *net, struct cr_genesis *genesis)
+static int choose_rules(const struct cr_localnet *net, struct cr_genesis *genesis)
 {
-    char path[CR_PATH_BYTES_MAX];
     genesis->timestamp_ms = cr_wall_ms();
     (void)snprintf(genesis->chain, sizeof genesis->chain, "localnet");
     CR_ASSERT(cr_genesis_profile("lan", &genesis->params));
     if (net->epoch_rounds > 0) genesis->params.epoch_rounds = net->epoch_rounds;
     genesis->protocol = net->protocol;
+    const int code = net->settings ? cr_assignments_apply(net->settings, genesis) : CR_EXIT_OK;
+    struct cr_config_failure failure;
+    if (code != CR_EXIT_OK || cr_genesis_check_parameters(genesis, &failure) == CR_OK) return code;
+    return cr_cli_fail(CR_EXIT_USAGE, "--set: %s", failure.text);
+}
+
+static int make_genesis(const struct cr_localnet *net, struct cr_genesis *genesis)
+{
+    char path[CR_PATH_BYTES_MAX];
     genesis->accounts_count = 1;
     genesis->accounts[0].balance = CR_LOCALNET_BALANCE;
     int code = cr_cli_make_key(net->home, "client.key", CR_ALG_MLDSA44, &genesis->accounts[0].key);
@@ -117,11 +126,11 @@ static int make_list(const struct cr_localnet *net)
 
 int cr_localnet_make(const struct cr_localnet *net)
 {
-    int code = make_list(net);
-    if (code != CR_EXIT_OK) return code;
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
     if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
-    code = make_genesis(net, genesis);
+    int code = choose_rules(net, genesis);
+    if (code == CR_EXIT_OK) code = make_list(net);
+    if (code == CR_EXIT_OK) code = make_genesis(net, genesis);
     free(genesis);
     return code;
 }

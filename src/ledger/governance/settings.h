@@ -41,6 +41,15 @@
     X(fee_kib, 45, 0, UINT64_C(1) << 32, 0)                           \
     X(token_decimals, 46, 0, 9, 0)
 
+enum {
+    CR_SETTINGS_OF_PARAMS = 8, /* the first rows: `protocol`, and those of struct cr_params */
+    CR_EPOCH_ROUNDS_LEAST = 8, /* of `epoch_rounds`, unless it is 0 */
+};
+
+/* The built-in group of the validators' owners: its name in files and commands, and its id. */
+#define CR_VALIDATORS_GROUP_NAME "validators"
+struct cr_hash cr_validators_group(void);
+
 #define CR_SETTINGS_MEMBER(name, id, least, most, preset) uint64_t name;
 struct cr_settings {
     struct cr_hash decider;   /* zero: nobody decides */
@@ -62,11 +71,19 @@ const struct cr_setting *cr_setting_named(const char *name);
 uint64_t cr_setting_get(const struct cr_settings *settings, const struct cr_setting *setting);
 void cr_setting_set(struct cr_settings *settings, const struct cr_setting *setting, uint64_t value);
 
+bool cr_setting_allows(const struct cr_setting *setting, uint64_t value);
+/* Says why `next` cannot follow `running`, though each value is within its bounds; NULL: it can. */
+const char *cr_settings_conflict(const struct cr_settings *running, const struct cr_settings *next);
+
+/* A length of epochs that is outside its bounds counts as the nearest bound. */
 struct cr_settings cr_settings_of_genesis(const struct cr_genesis *genesis);
 /* In an epoch of protocol 1 these are the settings of the genesis. */
 struct cr_settings cr_settings_running(const struct cr_genesis *genesis,
                                        const struct cr_state *state);
-/* Those of the next epoch, if it began now. */
+/* The parameters of the running epoch, which has this protocol. */
+struct cr_params cr_settings_params(const struct cr_genesis *genesis, const struct cr_state *state,
+                                    uint32_t protocol);
+/* The settings of the next epoch, if it began now. */
 struct cr_settings cr_settings_next(const struct cr_genesis *genesis, const struct cr_state *state);
 void cr_settings_put_next(const struct cr_state *state, const struct cr_settings *settings);
 /* At the end of an epoch: those of the next one become the running ones. */

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/assignments.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/genesis_file.h"
+
+/* Reads one assignment of `count` bytes. */
+static int read_one(const char *text, size_t count, json_t *out)
+{
+    char name[64], *end = NULL;
+    const size_t name_bytes = strspn(text, "abcdefghijklmnopqrstuvwxyz_");
+    if (name_bytes == 0 || name_bytes >= sizeof name || text[name_bytes] != '=')
+        return cr_cli_fail(CR_EXIT_USAGE, "'%.*s' is not NAME=VALUE", (int)count, text);
+    const char *digits = text + name_bytes + 1;
+    memcpy(name, text, name_bytes);
+    name[name_bytes] = 0;
+    errno = 0;
+    const long long value = strtoll(digits, &end, 10);
+    if (*digits < '0' || *digits > '9' || end != text + count || errno != 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: the value is not a whole number from 0 to 2^63 - 1",
+                           name);
+    if (json_object_get(out, name) != NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s is given twice", name);
+    if (json_object_set_new(out, name, json_integer(value)) != 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "out of memory");
+    return CR_EXIT_OK;
+}
+
+static int read_word(const char *text, json_t *out)
+{
+    for (;;) {
+        const size_t count = strcspn(text, ",");
+        const int code = read_one(text, count, out);
+        if (code != CR_EXIT_OK || text[count] == 0) return code;
+        text += count + 1;
+    }
+}
+
+json_t *cr_assignments_read(const struct cr_words *words)
+{
+    json_t *values = json_object();
+    for (uint32_t i = 0; i < words->count; i++) {
+        if (read_word(words->list[i], values) == CR_EXIT_OK) continue;
+        json_decref(values);
+        return NULL;
+    }
+    return values;
+}
+
+struct cr_option cr_assignments_option(struct cr_words *out)
+{
+    return (struct cr_option){.name = "set",
+                              .kind = CR_OPTION_LIST,
+                              .value = "NAME=N",
+                              .out = out,
+                              .meaning =
+                                  "a setting of the new network; again for each, or with commas"};
+}
+
+int cr_assignments_apply(const struct cr_words *words, struct cr_genesis *genesis)
+{
+    struct cr_config_failure failure;
+    json_t *values = cr_assignments_read(words), *value;
+    const char *name;
+    int code = values != NULL ? CR_EXIT_OK : CR_EXIT_USAGE;
+    json_object_foreach(values, name, value)
+    {
+        if (cr_genesis_set(genesis, name, (uint64_t)json_integer_value(value), &failure) == CR_OK)
+            continue;
+        code = cr_cli_fail(CR_EXIT_USAGE, "--set: %s", failure.text);
+        break;
+    }
+    json_decref(values);
+    return code;
+}

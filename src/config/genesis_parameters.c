@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* genesis_parameters.c: the member `parameters` of a genesis. Format 2 has all settings there. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "config/genesis_internal.h"
+#include "config/json_members.h"
+#include "ledger/governance/settings.h"
+#include "wire/commit.h"
+
+struct param {
+    const char *name;
+    size_t offset;
+    uint32_t least, most;
+};
+#define FIELD(member) offsetof(struct cr_params, member)
+
+/* In the order of the file: sorted by name. */
+static const struct param params[] = {
+    {"checkpoint_commits", FIELD(checkpoint_commits), 1, 1u << 20},
+    {"epoch_ms", FIELD(epoch_ms), 0, UINT32_MAX},
+    {"epoch_rounds", FIELD(epoch_rounds), 0, 1u << 30},
+    {"gc_depth", FIELD(gc_depth), 8, CR_GC_DEPTH},
+    {"idle_delay_us", FIELD(idle_delay_us), 1000, 60000000},
+    {"payload_bytes_max", FIELD(payload_bytes_max), CR_TX_BYTES_MAX, CR_PAYLOAD_BYTES_MAX},
+    {"round_delay_us", FIELD(round_delay_us), 500, 10000000},
+    {"score_window", FIELD(score_window), 4, 10000},
+    {"tx_ttl_max", FIELD(tx_ttl_max), 16, CR_TX_TTL_MAX},
+};
+
+enum cr_err cr_genesis_fail(struct cr_config_failure *failure, enum cr_err err, const char *format,
+                            ...)
+{
+    va_list list;
+    va_start(list, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
+    (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
+    va_end(list);
+    return err;
+}
+
+static uint32_t param_get(const struct cr_params *from, const struct param *param)
+{
+    uint32_t value = 0;
+    memcpy(&value, (const char *)from + param->offset, sizeof value);
+    return value;
+}
+
+static const struct param *find_param(const char *name)
+{
+    for (uint32_t i = 0; i < CR_COUNT_OF(params); i++)
+        if (strcmp(params[i].name, name) == 0) return &params[i];
+    return NULL;
+}
+
+/* Setting number `i` of those that only format 2 has; NULL behind the last one. */
+static const struct cr_setting *extra_at(const struct cr_genesis *genesis, uint32_t i)
+{
+    return genesis->protocol > CR_PROTOCOL_1 ? cr_setting_at(CR_SETTINGS_OF_PARAMS + i) : NULL;
+}
+
+/* ---- setting a value ---- */
+
+/* The list has only what differs from the default, by ascending id. */
+static void set_extra(struct cr_genesis *genesis, const struct cr_setting *changed, uint64_t value)
+{
+    struct cr_settings settings = cr_settings_of_genesis(genesis);
+    const struct cr_setting *setting;
+    cr_setting_set(&settings, changed, value);
+    genesis->settings_count = 0;
+    for (uint32_t i = 0; (setting = extra_at(genesis, i)) != NULL; i++) {
+        const struct cr_genesis_setting item = {setting->id, cr_setting_get(&settings, setting)};
+        if (item.value != setting->preset) genesis->settings[genesis->settings_count++] = item;
+    }
+}
+
+enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name, uint64_t value,
+                           struct cr_config_failure *failure)
+{
+    const struct param *param = find_param(name);
+    const struct cr_setting *setting = cr_setting_named(name);
+    if (param != NULL) {
+        const uint32_t small = (uint32_t)value;
+        if (small != value)
+            return cr_genesis_fail(failure, CR_ERR_CONFIG, "parameters.%s: out of range", name);
+        memcpy((char *)&genesis->params + param->offset, &small, sizeof small);
+        return CR_OK;
+    }
+    if (setting == NULL || setting < cr_setting_at(CR_SETTINGS_OF_PARAMS))
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "'%s' is not a parameter of a genesis",
+                               name);
+    if (genesis->protocol <= CR_PROTOCOL_1)
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "%s is a setting of protocol 2; add --protocol draft", name);
+    set_extra(genesis, setting, value);
+    return CR_OK;
+}
+
+/* ---- checks ---- */
+
+static enum cr_err check_params(const struct cr_params *p, struct cr_config_failure *failure)
+{
+    for (uint32_t i = 0; i < CR_COUNT_OF(params); i++) {
+        const uint32_t value = param_get(p, &params[i]);
+        if (value >= params[i].least && value <= params[i].most) continue;
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "parameters.%s: %u is out of range; it must be %u to %u",
+                               params[i].name, value, params[i].least, params[i].most);
+    }
+    if (p->idle_delay_us < p->round_delay_us) {
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "parameters.idle_delay_us: %u is smaller than round_delay_us, %u",
+                               p->idle_delay_us, p->round_delay_us);
+    }
+    return CR_OK;
+}
+
+enum cr_err cr_genesis_check_parameters(const struct cr_genesis *genesis,
+                                        struct cr_config_failure *failure)
+{
+    const enum cr_err err = check_params(&genesis->params, failure);
+    if (err != CR_OK || genesis->protocol <= CR_PROTOCOL_1) return err;
+    const struct cr_settings settings = cr_settings_of_genesis(genesis);
+    const struct cr_setting *setting;
+    for (uint32_t i = 0; (setting = extra_at(genesis, i)) != NULL; i++) {
+        const uint64_t value = cr_setting_get(&settings, setting);
+        if (cr_setting_allows(setting, value)) continue;
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "parameters.%s: %" PRIu64 " is out of range; it must be %" PRIu64
+                               " to %" PRIu64,
+                               setting->name, value, setting->least, setting->most);
+    }
+    const char *conflict = cr_settings_conflict(&settings, &settings);
+    return conflict ? cr_genesis_fail(failure, CR_ERR_CONFIG, "parameters: %s", conflict) : CR_OK;
+}
+
+/* ---- JSON ---- */
+
+json_t *cr_genesis_encode_parameters(const struct cr_genesis *genesis)
+{
+    const struct cr_settings settings = cr_settings_of_genesis(genesis);
+    const struct cr_setting *setting;
+    json_t *json = json_object();
+    bool ok = true;
+    for (uint32_t i = 0; i < CR_COUNT_OF(params); i++) {
+        json_t *value = json_integer(param_get(&genesis->params, &params[i]));
+        ok &= json_object_set_new(json, params[i].name, value) == 0;
+    }
+    for (uint32_t i = 0; (setting = extra_at(genesis, i)) != NULL; i++) {
+        json_t *value = json_integer((json_int_t)cr_setting_get(&settings, setting));
+        ok &= json_object_set_new(json, setting->name, value) == 0;
+    }
+    if (ok) return json;
+    json_decref(json);
+    return NULL;
+}
+
+enum cr_err cr_genesis_decode_parameters(json_t *json, struct cr_genesis *out,
+                                         struct cr_config_failure *failure)
+{
+    struct cr_json_member members[CR_COUNT_OF(params) + CR_GENESIS_SETTINGS_MAX];
+    const struct cr_setting *setting;
+    char why[CR_JSON_WHY_BYTES];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < CR_COUNT_OF(params); i++)
+        members[count++] = (struct cr_json_member){params[i].name, JSON_INTEGER, false};
+    for (uint32_t i = 0; (setting = extra_at(out, i)) != NULL; i++)
+        members[count++] = (struct cr_json_member){setting->name, JSON_INTEGER, false};
+    if (!cr_json_has_only(json, "parameters", members, count, why))
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "%s", why);
+    for (uint32_t i = 0; i < count; i++) {
+        const char *name = members[i].name;
+        const json_int_t number = json_integer_value(json_object_get(json, name));
+        if (number < 0)
+            return cr_genesis_fail(failure, CR_ERR_CONFIG, "parameters.%s: out of range", name);
+        const enum cr_err err = cr_genesis_set(out, name, (uint64_t)number, failure);
+        if (err != CR_OK) return err;
+    }
+    return CR_OK;
+}

@@ -9,6 +9,7 @@
 enum {
     CR_GENESIS_ACCOUNTS_MAX = 1024,
     CR_GENESIS_SETTINGS_MAX = 32,
+    CR_GENESIS_GROUPS_MAX = 64,
     CR_GENESIS_EPOCH = 1, /* the epoch of the genesis validators */
 };
 
@@ -47,6 +48,14 @@ struct cr_genesis_setting {
     uint64_t value;
 };
 
+/* The fields of a GROUP operation (wire/op_form.h). */
+struct cr_genesis_group {
+    uint8_t salt[16];
+    uint64_t threshold;
+    uint32_t count;
+    uint8_t members[64 * (CR_HASH_BYTES + 4)];
+};
+
 struct cr_genesis {
     struct cr_hash id; /* BLAKE3 of the canonical JSON */
     char chain[CR_NAME_BYTES_MAX + 1];
@@ -62,6 +71,8 @@ struct cr_genesis {
     struct cr_hash registrar; /* zero: the operator */
     uint32_t settings_count;  /* of those beyond `params` that differ from their defaults */
     struct cr_genesis_setting settings[CR_GENESIS_SETTINGS_MAX];
+    uint32_t groups_count;
+    struct cr_genesis_group groups[CR_GENESIS_GROUPS_MAX];
 };
 
 #endif

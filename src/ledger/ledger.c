@@ -6,6 +6,7 @@
 #include "ledger/check.h"
 #include "ledger/effects.h"
 #include "ledger/entry.h"
+#include "ledger/governance/approvals.h"
 #include "ledger/ops.h"
 #include "ledger/protocol.h"
 #include "ledger/root.h"
@@ -200,8 +201,11 @@ static void begin_epoch(struct cr_ledger *ledger, uint64_t number, struct protoc
     struct cr_ledger_head *head = &ledger->head;
     ledger->protocol = protocols.next;
     ledger->settings = cr_settings_running(ledger->genesis, &ledger->host->state);
-    if (leaves_protocol_1(protocols))
+    if (leaves_protocol_1(protocols)) {
         fix_committee(ledger, number, protocols.next, cr_ledger_effects_put_unhashed);
+        ledger->context.commit_index = head->index; /* not set yet after a restart */
+        cr_groups_begin(&ledger->context);
+    }
     head->epoch = (struct cr_epoch){.number = number,
                                     .index = head->index,
                                     .effects_digest = head->effects_digest,
@@ -427,6 +431,44 @@ static void add_to_log(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr
     cr_tlog_add(&ledger->head.log, bytes, sizeof bytes);
 }
 
+/* After the operations have run: publishes the result, and writes what they have changed. */
+static void conclude(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_result result,
+                     const struct cr_hash *recent_key)
+{
+    struct cr_ops *ops = &ledger->ops;
+    count(ledger, &tx->id, result, ops->results, tx->ops_count);
+    report_result(ledger, tx, result, true, ops->results);
+    if (ledger->protocol >= CR_PROTOCOL_2) add_to_log(ledger, tx, result);
+    remember(ledger, tx, result, recent_key);
+    cr_ops_write(ops, &ledger->effects);
+}
+
+/* Executes the proposals that `tx` has brought to their thresholds, and those that these approve.
+ * Each one that succeeds takes the next position. */
+static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
+{
+    const uint64_t remembered_until = ledger->commit->index + ledger->settings.tx_ttl_max;
+    uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
+    struct cr_approved approved = {0};
+    struct cr_tx proposal;
+    cr_approved_add(&approved, tx, ledger->ops.results);
+    for (uint32_t i = 0; i < CR_EXECUTIONS_MAX; i++) {
+        if (!cr_approved_take_due(&approved, &ledger->context, bytes, &proposal)) return;
+        const enum cr_result result =
+            cr_ops_run(&ledger->ops, &ledger->effects, &proposal, ledger->commit);
+        if (result == CR_RESULT_OK) {
+            const struct cr_hash recent_key =
+                cr_entry_key(CR_ENTRY_RECENT, proposal.id.bytes, sizeof proposal.id.bytes);
+            /* Its APPROVALS entry prevents a second execution, so RECENT need not last longer. */
+            proposal.valid_until_commit = cr_min(proposal.valid_until_commit, remembered_until);
+            ledger->position++;
+            conclude(ledger, &proposal, result, &recent_key);
+            cr_approved_add(&approved, &proposal, ledger->ops.results);
+        }
+        cr_approvals_settle(&ledger->context, &proposal.id, result, ledger->position);
+    }
+}
+
 static void execute_tx(struct cr_ledger *ledger, const struct cr_tx *tx,
                        enum cr_sig_verdict verdict)
 {
@@ -439,13 +481,9 @@ static void execute_tx(struct cr_ledger *ledger, const struct cr_tx *tx,
         return;
     }
 
-    struct cr_ops *ops = &ledger->ops;
-    const enum cr_result result = cr_ops_run(ops, &ledger->effects, tx, ledger->commit);
-    count(ledger, &tx->id, result, ops->results, tx->ops_count);
-    report_result(ledger, tx, result, true, ops->results);
-    if (ledger->protocol >= CR_PROTOCOL_2) add_to_log(ledger, tx, result);
-    remember(ledger, tx, result, &recent_key);
-    cr_ops_write(ops, &ledger->effects);
+    conclude(ledger, tx, cr_ops_run(&ledger->ops, &ledger->effects, tx, ledger->commit),
+             &recent_key);
+    if (tx->needs_protocol_2) execute_proposals(ledger, tx);
 }
 
 static void execute_some(struct cr_ledger *ledger, const struct cr_hash_input *views,
@@ -519,6 +557,8 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
 
     begin_effects(ledger, commit);
     expire(ledger, commit->index - 1);
+    if (ledger->protocol >= CR_PROTOCOL_2)
+        cr_proposals_expire(&ledger->host->state, commit->index - 1);
     for (uint32_t i = 0; i < commit->payloads_count; i++) {
         struct cr_ledger_payload payload = {0};
         if (commit->payloads)

@@ -25,6 +25,7 @@ enum cr_named_kind {
     CR_ENTRY_PREFIX = 27,
     CR_ENTRY_SEAT = 28,
     CR_ENTRY_PROFILE = 29,
+    CR_ENTRY_APPROVALS = 30,
     CR_ENTRY_STAKE = 32,
     CR_ENTRY_SERVICE = 33,
     CR_ENTRY_ECONOMY = 34,

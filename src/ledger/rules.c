@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/rules.h"
 
+#include "ledger/governance/approvals.h"
 #include "ledger/governance/seats.h"
 
 static cr_rule *const rules[CR_OP_PARDON + 1] = {
+    [CR_OP_GROUP] = cr_rule_group,
+    [CR_OP_PROPOSE] = cr_rule_propose,
+    [CR_OP_APPROVE] = cr_rule_approve,
     [CR_OP_PROFILE] = cr_rule_profile,
 };
 
@@ -14,7 +18,7 @@ cr_rule *cr_rules_find(enum cr_op_type type)
 
 void cr_rules_write_genesis(const struct cr_context *context)
 {
-    (void)context;
+    cr_groups_begin(context);
 }
 
 enum cr_result cr_rules_admit(const struct cr_context *context)

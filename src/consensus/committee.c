@@ -8,7 +8,6 @@
 /* Domain separation tags. All have the same length, so different inputs never encode alike. */
 enum { TAG_BYTES = 20 };
 static const char seed_tag[TAG_BYTES + 1] = "creto/epoch-seed/1..";
-static const char origin_tag[TAG_BYTES + 1] = "creto/epoch-origin/1";
 static const char genesis_tag[TAG_BYTES + 1] = "creto/genesis-vtx/1.";
 
 static struct cr_hash derive(const char *tag, const struct cr_hash *origin, uint64_t epoch,
@@ -20,21 +19,6 @@ static struct cr_hash derive(const char *tag, const struct cr_hash *origin, uint
     cr_hasher_add(&hasher, origin->bytes, CR_HASH_BYTES);
     cr_hasher_add_le(&hasher, epoch, 8);
     cr_hasher_add_le(&hasher, author, 8);
-    return cr_hasher_end(&hasher);
-}
-
-struct cr_hash cr_epoch_origin(const struct cr_hash *genesis_id, const struct cr_epoch *epoch)
-{
-    if (epoch->index == 0) return *genesis_id;
-    struct cr_hasher hasher;
-    cr_hasher_init(&hasher);
-    cr_hasher_add(&hasher, origin_tag, TAG_BYTES);
-    cr_hasher_add(&hasher, genesis_id->bytes, CR_HASH_BYTES);
-    cr_hasher_add_le(&hasher, epoch->number, 8);
-    cr_hasher_add_le(&hasher, epoch->index, 8);
-    cr_hasher_add(&hasher, epoch->digest.bytes, CR_HASH_BYTES);
-    cr_hasher_add(&hasher, epoch->effects_digest.bytes, CR_HASH_BYTES);
-    cr_hasher_add(&hasher, epoch->committee.bytes, CR_HASH_BYTES);
     return cr_hasher_end(&hasher);
 }
 

@@ -35,9 +35,6 @@ struct cr_committee {
 CR_MUST_CHECK enum cr_err cr_committee_init(struct cr_committee *committee,
                                             const struct cr_hash *origin, uint64_t epoch,
                                             const uint64_t *stake, uint32_t validators_count);
-/* The hash that ties an epoch to its past: the genesis id for the first epoch, then a hash of that
- * id and all of `epoch` but the time. Nodes with different pasts share no vertex. */
-struct cr_hash cr_epoch_origin(const struct cr_hash *genesis_id, const struct cr_epoch *epoch);
 /* The same validators with the same weights. */
 bool cr_committee_same_stakes(const struct cr_committee *a, const struct cr_committee *b);
 /* Sum of the stakes of a set. */

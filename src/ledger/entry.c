@@ -79,7 +79,7 @@ uint32_t cr_entry_encode_recent(const struct cr_entry_recent *recent, uint8_t *o
 
 uint32_t cr_entry_encode_offence(const struct cr_entry_offence *offence, uint8_t *out)
 {
-    struct cr_writer writer = begin(CR_ENTRY_OFFENCE, out);
+    struct cr_writer writer = begin_version(CR_ENTRY_OFFENCE, offence->is_by_kind ? 2 : 1, out);
     cr_write_le(&writer, offence->conflict, 1);
     cr_write_hash(&writer, &offence->validator);
     cr_write_le(&writer, offence->epoch, 8);
@@ -90,6 +90,7 @@ uint32_t cr_entry_encode_offence(const struct cr_entry_offence *offence, uint8_t
     cr_write_le(&writer, offence->commit_index, 8);
     cr_write_hash(&writer, &offence->reporter);
     CR_ASSERT(writer.position == CR_ENTRY_OFFENCE_BYTES);
+    if (offence->is_by_kind) cr_write_le(&writer, offence->charged, 8);
     return (uint32_t)writer.position;
 }
 
@@ -145,6 +146,17 @@ struct cr_hash cr_entry_offence_key(const struct cr_hash *validator, uint64_t ep
     struct cr_writer writer = cr_writer_of(name, sizeof name);
     cr_write_hash(&writer, validator);
     cr_write_le(&writer, epoch, 8);
+    return cr_entry_key(CR_ENTRY_OFFENCE, name, sizeof name);
+}
+
+struct cr_hash cr_entry_offence_kind_key(const struct cr_hash *validator, uint64_t epoch,
+                                         enum cr_conflict conflict)
+{
+    uint8_t name[CR_HASH_BYTES + 8 + 1];
+    struct cr_writer writer = cr_writer_of(name, sizeof name);
+    cr_write_hash(&writer, validator);
+    cr_write_le(&writer, epoch, 8);
+    cr_write_le(&writer, conflict, 1);
     return cr_entry_key(CR_ENTRY_OFFENCE, name, sizeof name);
 }
 
@@ -240,7 +252,8 @@ enum cr_err cr_entry_decode_offence(const uint8_t *bytes, size_t count,
                                     struct cr_entry_offence *out)
 {
     struct cr_reader reader = cr_reader_of(bytes, count);
-    enum cr_err err = open_entry(&reader, CR_ENTRY_OFFENCE);
+    uint64_t version;
+    enum cr_err err = open_version(&reader, CR_ENTRY_OFFENCE, 2, &version);
     if (err != CR_OK) return err;
 
     struct cr_entry_offence offence = {.conflict = (enum cr_conflict)cr_read_le(&reader, 1)};
@@ -252,11 +265,14 @@ enum cr_err cr_entry_decode_offence(const uint8_t *bytes, size_t count,
     offence.second = cr_read_hash(&reader);
     offence.commit_index = cr_read_le(&reader, 8);
     offence.reporter = cr_read_hash(&reader);
+    offence.is_by_kind = version == 2;
+    if (offence.is_by_kind) offence.charged = cr_read_le(&reader, 8);
     err = cr_reader_end(&reader);
     if (err != CR_OK) return err;
-    if (offence.conflict != CR_CONFLICT_EQUIVOCATION && offence.conflict != CR_CONFLICT_STATEMENT)
-        return CR_ERR_MALFORMED;
-    if (offence.author >= CR_VALIDATORS_MAX || offence.round == 0) return CR_ERR_MALFORMED;
+    const enum cr_conflict last = offence.is_by_kind ? CR_CONFLICT_EPOCH : CR_CONFLICT_STATEMENT;
+    if (offence.conflict == CR_CONFLICT_NONE || offence.conflict > last) return CR_ERR_MALFORMED;
+    if (offence.author >= CR_VALIDATORS_MAX) return CR_ERR_MALFORMED;
+    if ((offence.round == 0) != (offence.conflict == CR_CONFLICT_EPOCH)) return CR_ERR_MALFORMED;
     if (cr_hash_compare(&offence.first, &offence.second) >= 0) return CR_ERR_MALFORMED;
     *out = offence;
     return CR_OK;
@@ -347,7 +363,9 @@ static enum cr_err key_of_offence(const uint8_t *bytes, size_t count, struct cr_
     struct cr_entry_offence offence;
     const enum cr_err err = cr_entry_decode_offence(bytes, count, &offence);
     if (err != CR_OK) return err;
-    *key = cr_entry_offence_key(&offence.validator, offence.epoch);
+    *key = offence.is_by_kind
+               ? cr_entry_offence_kind_key(&offence.validator, offence.epoch, offence.conflict)
+               : cr_entry_offence_key(&offence.validator, offence.epoch);
     return CR_OK;
 }
 

@@ -21,6 +21,8 @@
  *     kind u8 | version u8 | conflict u8 | validator[32] | epoch u64 | author u16 | round u32
  *     | first[32] | second[32] | commit_index u64 | reporter[32]
  *     records that the validator signed two conflicting vertices; only the first proof is kept
+ *     from protocol 2 on the name is: the validator's id, epoch u64, conflict u8
+ *     kind u8 | 2 u8 | the same fields | charged u64
  *   VALIDATOR 5 name: seat u16
  *     kind u8 | version u8 | seat u16 | since_epoch u64 | profile (wire/profile.h)
  *     a validator added after the genesis; the entry is permanent
@@ -114,6 +116,9 @@ struct cr_entry_offence {
     struct cr_hash first, second; /* the two vertices, lower digest first */
     uint64_t commit_index;        /* at which it was proved */
     struct cr_hash reporter;      /* account that submitted the proof */
+    /* Version 2. For conflicting epoch votes the round is 0, and the digests are origins. */
+    bool is_by_kind;  /* false: version 1 */
+    uint64_t charged; /* the stake that it has cost so far */
 };
 
 struct cr_entry_validator {
@@ -140,8 +145,10 @@ uint32_t cr_entry_encode_validator(const struct cr_entry_validator *validator, u
 uint32_t cr_entry_encode_committee(const struct cr_entry_committee *committee, uint8_t *out);
 struct cr_hash cr_entry_validator_key(uint32_t seat);
 struct cr_hash cr_entry_committee_key(uint64_t epoch);
-/* A validator has at most one OFFENCE entry per epoch. */
+/* A validator has at most one OFFENCE entry per epoch, and from protocol 2 on one per kind. */
 struct cr_hash cr_entry_offence_key(const struct cr_hash *validator, uint64_t epoch);
+struct cr_hash cr_entry_offence_kind_key(const struct cr_hash *validator, uint64_t epoch,
+                                         enum cr_conflict conflict);
 
 CR_MUST_CHECK enum cr_err cr_entry_decode_account(const uint8_t *bytes, size_t count,
                                                   struct cr_entry_account *out);

@@ -160,7 +160,7 @@ static void change_size_and_version(uint8_t *entry, uint32_t bytes)
     }
     const uint8_t version = entry[1];
     const bool has_two = entry[0] == CR_ENTRY_ACCOUNT || entry[0] == CR_ENTRY_RECENT ||
-                         entry[0] == CR_ENTRY_COMMITTEE;
+                         entry[0] == CR_ENTRY_COMMITTEE || entry[0] == CR_ENTRY_OFFENCE;
     entry[1] = has_two ? 3 : 2;
     assert_int_equal(decode(entry, bytes), CR_ERR_VERSION);
     entry[1] = version;

@@ -3,6 +3,7 @@
 
 #include "ledger/entry.h"
 #include "ledger/ledger.h"
+#include "ledger/staking/offences.h"
 
 bool cr_ledger_find_account(const struct cr_state *state, const struct cr_hash *account,
                             struct cr_account *out)
@@ -39,8 +40,7 @@ bool cr_ledger_find_record(const struct cr_state *state, const uint8_t *key, uin
 bool cr_ledger_find_offence(const struct cr_state *state, const struct cr_hash *validator,
                             uint64_t epoch, struct cr_entry_offence *out)
 {
-    const struct cr_hash key = cr_entry_offence_key(validator, epoch);
-    struct cr_state_value value;
-    if (!state->get(state->context, &key, &value)) return false;
-    return cr_entry_decode_offence(value.bytes, value.count, out) == CR_OK;
+    return cr_offences_find(state, validator, epoch, CR_CONFLICT_EPOCH, out) ||
+           cr_offences_find(state, validator, epoch, CR_CONFLICT_EQUIVOCATION, out) ||
+           cr_offences_find(state, validator, epoch, CR_CONFLICT_STATEMENT, out);
 }

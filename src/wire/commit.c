@@ -170,3 +170,19 @@ enum cr_err cr_commit_decode(const uint8_t *bytes, size_t count, struct cr_ref *
     *out = *head;
     return CR_OK;
 }
+
+struct cr_hash cr_epoch_origin(const struct cr_hash *genesis_id, const struct cr_epoch *epoch)
+{
+    static const char origin_tag[] = "creto/epoch-origin/1";
+    if (epoch->index == 0) return *genesis_id;
+    struct cr_hasher hasher;
+    cr_hasher_init(&hasher);
+    cr_hasher_add(&hasher, origin_tag, sizeof origin_tag - 1);
+    cr_hasher_add(&hasher, genesis_id->bytes, CR_HASH_BYTES);
+    cr_hasher_add_le(&hasher, epoch->number, 8);
+    cr_hasher_add_le(&hasher, epoch->index, 8);
+    cr_hasher_add(&hasher, epoch->digest.bytes, CR_HASH_BYTES);
+    cr_hasher_add(&hasher, epoch->effects_digest.bytes, CR_HASH_BYTES);
+    cr_hasher_add(&hasher, epoch->committee.bytes, CR_HASH_BYTES);
+    return cr_hasher_end(&hasher);
+}

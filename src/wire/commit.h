@@ -40,6 +40,10 @@ struct cr_epoch {
     uint64_t timestamp_ms;
 };
 
+/* The hash that ties an epoch to its past: the genesis id for the first epoch, then a hash of that
+ * id and all of `epoch` but the time. Nodes with different pasts share no vertex. */
+struct cr_hash cr_epoch_origin(const struct cr_hash *genesis_id, const struct cr_epoch *epoch);
+
 /* Trusted checkpoint: an epoch that a trusted party gave the operator (docs/protocol.md 6.8). */
 struct cr_trusted_epoch {
     uint64_t number; /* 0: none. Never 1: the genesis defines that epoch */

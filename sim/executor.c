@@ -31,6 +31,19 @@ static bool verify_vertex(void *context, const struct cr_public_key *key,
     return cr_stub_vertex_is_signed(vertex);
 }
 
+/* A vote on an epoch is signed by the seat, which is the first byte of a consensus key
+ * (checks/accuse.c). Anything else is signed by the account of the key. */
+static bool verify_digest(void *context, const struct cr_public_key *key, const char *fips_context,
+                          const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes)
+{
+    (void)context;
+    if (strcmp(fips_context, CR_EPOCH_CONTEXT) == 0)
+        return bytes == CR_MLDSA65_SIG_BYTES &&
+               cr_certs_is_signed(digest, key->bytes[0], signature);
+    const struct cr_hash account = cr_public_key_account(key);
+    return cr_stub_verify(digest, account.bytes, sizeof account.bytes, signature, bytes);
+}
+
 static void on_result(void *context, const struct cr_ledger_tx_result *result)
 {
     const struct cr_sim_executor *executor = context;
@@ -48,7 +61,8 @@ static struct cr_ledger *build(struct cr_sim_executor *executor, struct cr_arena
                                              .verify = verify,
                                              .verify_vertex = verify_vertex,
                                              .on_result = on_result,
-                                             .newest_protocol = executor->left_by};
+                                             .newest_protocol = executor->left_by,
+                                             .verify_digest = verify_digest};
     if (executor->keeper) executor->host.state = cr_state_memory_keeper(executor->keeper);
     return cr_ledger_init(arena, executor->sim->genesis, &executor->host);
 }
@@ -104,6 +118,21 @@ bool cr_sim_executor_vertex(const struct cr_sim_executor *executor, const struct
     return true;
 }
 
+/* Reads the counts of an epoch from the record of its closing commit, as the product does. */
+static const struct cr_epoch_counts *read_counts(const struct cr_sim_executor *executor,
+                                                 const struct cr_pending_commit *commit,
+                                                 struct cr_epoch_counts *out)
+{
+    const struct cr_sim_disk_record *logged =
+        &executor->disk->records[commit->position.sequence - 1];
+    struct cr_commit_record record;
+    struct cr_commit_view view;
+    if (!commit->closing) return NULL;
+    CR_ASSERT(cr_commit_record_open(logged->commit, logged->commit_bytes, &record, &view) == CR_OK);
+    CR_ASSERT(view.head.index == commit->index);
+    return cr_schedule_counts(&view.head, record.schedule, record.schedule_bytes, out);
+}
+
 static void execute(struct cr_sim_executor *executor, const struct cr_pending_commit *commit)
 {
     static struct cr_ledger_payload payloads[PAYLOADS_MAX];
@@ -124,12 +153,14 @@ static void execute(struct cr_sim_executor *executor, const struct cr_pending_co
         cr_sim_clients_verdicts(executor->sim, body, verdicts + verdicts_used);
         verdicts_used += body->payload_count;
     }
+    struct cr_epoch_counts counts;
     const struct cr_ledger_commit run = {.index = commit->index,
                                          .digest = commit->digest,
                                          .timestamp_ms = commit->timestamp_ms,
                                          .closing = commit->closing,
                                          .payloads_count = commit->bodies_count,
-                                         .payloads = payloads};
+                                         .payloads = payloads,
+                                         .counts = read_counts(executor, commit, &counts)};
     cr_ledger_execute(executor->ledger, &run);
     note_places(executor, commit);
     if (executor->stored) cr_stored_state_execute(executor->stored, &run);

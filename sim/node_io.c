@@ -562,13 +562,12 @@ static const struct cr_ledger_head *head(void *context)
     return cr_ledger_head(node->executor.ledger);
 }
 
-static enum cr_err replay(void *context, const struct cr_commit_view *commit,
-                          const struct cr_hash *digest, const struct cr_log_position *position,
+static enum cr_err replay(void *context, const struct cr_logged_commit *logged,
                           const struct cr_log_position *vertices)
 {
     struct cr_sim_node *node = context;
-    (void)commit, (void)digest, (void)vertices;
-    cr_sim_executor_replay(&node->executor, position);
+    (void)vertices;
+    cr_sim_executor_replay(&node->executor, &logged->position);
     return cr_programs_is_over(node) ? CR_ERR_PROTOCOL : CR_OK;
 }
 

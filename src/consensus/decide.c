@@ -301,8 +301,12 @@ void cr_decider_deliver(struct cr_decider *decider, uint32_t round)
         for (uint32_t i = 0; i < leaders->count; i++) {
             const struct cr_leader_slot *slot = &leaders->slots[i];
             CR_ASSERT(slot->decision != CR_DECISION_NONE);
-            if (slot->decision == CR_DECISION_SKIP) decider->skipped++;
-            if (slot->decision != CR_DECISION_COMMIT) continue;
+            if (slot->decision == CR_DECISION_SKIP) {
+                decider->skipped++;
+                decider->skipped_by[leaders->order[i]]++;
+                continue;
+            }
+            decider->committed_by[leaders->order[i]]++;
             if (slot->direct)
                 decider->direct++;
             else

@@ -44,6 +44,7 @@ struct cr_decider {
     uint32_t delivered;                   /* leader round of the last commit */
     const char *conflict;                 /* describes the safety violation; NULL: none */
     uint64_t direct, indirect, skipped;   /* delivered slots */
+    uint32_t committed_by[CR_VALIDATORS_MAX], skipped_by[CR_VALIDATORS_MAX]; /* by their leader */
 };
 
 void cr_decider_init(struct cr_decider *decider, struct cr_arena *arena, struct cr_dag *dag,

@@ -162,7 +162,16 @@ bool cr_schedule_judge(struct cr_schedule *schedule, const uint64_t scores[CR_VA
         }
     }
     schedule->bad = bad;
+    schedule->median = middle;
+    if (memcmp(&bad, &before, sizeof bad) != 0) schedule->bad_changes_total++;
     return settle(schedule);
+}
+
+void cr_schedule_begin(struct cr_schedule *schedule, const uint64_t reputation[CR_VALIDATORS_MAX])
+{
+    CR_ASSERT(schedule->number == 1);
+    cr_schedule_judge(schedule, reputation);
+    schedule->median = schedule->bad_changes_total = 0; /* they are about windows */
 }
 
 /* ---- the order of a round ---- */

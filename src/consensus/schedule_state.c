@@ -2,7 +2,9 @@
 /* schedule_state.c: what a restart needs to know of the schedule (docs/storage.md). Little-endian,
  * masks of ceil(n / 8) bytes:
  *
- *   version u16 | number u64 | commits u32 | began_round u32 | slots u32
+ *   version u16
+ *   | only in version 3, of protocol 2: n u16 | windows u32 | n x {score sum u64, seen u32}
+ *   | number u64 | commits u32 | began_round u32 | slots u32
  *   | absent | bad | copied
  *   | n x {present u8, stay u8, stays u8, since u8, votes u32, support 12 bytes}
  *   | committed leaders of every round from the last leader round down to gc_round + 1
@@ -12,9 +14,10 @@
 #include "consensus/schedule.h"
 
 enum {
-    STATE_VERSION = 2,
-    AUTHOR_BYTES = 20,
-    FIXED_BYTES = 2 + 8 + 3 * 4,
+    VERSION_PLAIN = 2,
+    VERSION_WITH_COUNTS = 3,
+    AUTHOR_BYTES = 12 + 20,
+    FIXED_BYTES = 2 + 6 + 8 + 3 * 4,
     MASK_BYTES = CR_VALIDATORS_MAX / 8,
 };
 _Static_assert(FIXED_BYTES + (3 + CR_GC_DEPTH) * MASK_BYTES + CR_VALIDATORS_MAX * AUTHOR_BYTES <=
@@ -54,13 +57,58 @@ static struct cr_authors *leaders_at(const struct cr_score *score, uint32_t roun
     return &score->rounds[round & (score->rounds_max - 1)].leaders;
 }
 
+static uint32_t version_of(const struct cr_committee *committee)
+{
+    return committee->protocol >= CR_PROTOCOL_2 ? VERSION_WITH_COUNTS : VERSION_PLAIN;
+}
+
+static uint8_t *put_counts(uint8_t *at, const struct cr_epoch_counts *counts, uint32_t validators)
+{
+    at = put(at, validators, 2);
+    at = put(at, counts->windows, 4);
+    for (uint32_t a = 0; a < validators; a++) {
+        at = put(at, counts->score_sums[a], 8);
+        at = put(at, counts->seen[a], 4);
+    }
+    return at;
+}
+
+/* Returns the number of validators; 0: no core has counted this. */
+static uint32_t take_counts(const uint8_t **at, struct cr_epoch_counts *out)
+{
+    const uint32_t validators = (uint32_t)take(at, 2);
+    *out = (struct cr_epoch_counts){.windows = (uint32_t)take(at, 4)};
+    if (validators > CR_VALIDATORS_MAX) return 0;
+    for (uint32_t a = 0; a < validators; a++) {
+        out->score_sums[a] = take(at, 8);
+        out->seen[a] = (uint32_t)take(at, 4);
+        if (out->score_sums[a] > out->windows * CR_SCORE_ONE) return 0;
+    }
+    return validators;
+}
+
+const struct cr_epoch_counts *cr_schedule_counts(const struct cr_commit *commit,
+                                                 const uint8_t *state, size_t state_bytes,
+                                                 struct cr_epoch_counts *out)
+{
+    if (!commit->closing || state_bytes == 0) return NULL;
+    struct cr_schedule_state whole = {{0}};
+    memcpy(whole.bytes, state, cr_min(state_bytes, sizeof whole.bytes));
+    const uint8_t *at = whole.bytes;
+    if (take(&at, 2) != VERSION_WITH_COUNTS || take_counts(&at, out) == 0) return NULL;
+    out->rounds = commit->leader_round - 1;
+    return out;
+}
+
 void cr_schedule_save(const struct cr_schedule *schedule, const struct cr_score *score,
                       struct cr_schedule_state *out)
 {
     const uint32_t n = schedule->committee->validators_count;
     CR_ASSERT(score->leader_round - score->gc_round <= CR_GC_DEPTH);
     memset(out, 0, sizeof *out);
-    uint8_t *at = put(out->bytes, STATE_VERSION, 2);
+    const uint32_t version = version_of(schedule->committee);
+    uint8_t *at = put(out->bytes, version, 2);
+    if (version == VERSION_WITH_COUNTS) at = put_counts(at, &score->counts, n);
     at = put(at, schedule->number, 8);
     at = put(at, score->commits, 4);
     at = put(at, score->began_round, 4);
@@ -111,12 +159,13 @@ enum cr_err cr_schedule_load(struct cr_schedule *schedule, struct cr_score *scor
     cr_schedule_init(&loaded, committee);
     const struct cr_authors all = loaded.allowed;
     const uint64_t version = take(&at, 2);
-    if (version == 0) { /* all zero: before the first commit */
-        *schedule = loaded;
-        return CR_OK;
-    }
-    if (version != STATE_VERSION || leader_round < gc_round ||
+    if (version == 0) return CR_OK; /* all zero: before the first commit */
+    if (version != version_of(committee) || leader_round < gc_round ||
         leader_round - gc_round > CR_GC_DEPTH)
+        return CR_ERR_CORRUPT;
+    if (version == VERSION_PLAIN)
+        counts.counted_from = leader_round;
+    else if (take_counts(&at, &counts.counts) != n)
         return CR_ERR_CORRUPT;
     loaded.number = take(&at, 8);
     counts.commits = (uint32_t)take(&at, 4);

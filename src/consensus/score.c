@@ -54,7 +54,10 @@ static uint64_t support(const struct cr_committee *committee, struct cr_score_sl
 void cr_score_vertex(struct cr_score *score, uint32_t round, uint32_t author,
                      const struct cr_authors *parents)
 {
-    if (enter(score, round, author)) cr_authors_add(&score->copied, author);
+    if (enter(score, round, author))
+        cr_authors_add(&score->copied, author);
+    else
+        score->counts.seen[author]++;
     if (round - 1 <= score->gc_round) return; /* its parents are not above the horizon */
     const struct cr_score_round *before = round_at(score, round - 1);
     struct cr_score_slot *slots = slots_at(score, round - 1);
@@ -78,18 +81,24 @@ void cr_score_restore(struct cr_score *score, uint32_t round, uint32_t author,
         support(score->committee, &slots[a], author);
 }
 
-/* The minimum, not the mean: good support must not hide that an author votes only for allies. */
-static uint64_t score_of(const struct cr_score *score, uint32_t author, uint32_t rounds)
+static struct cr_score_parts parts_of(const struct cr_score *score, uint32_t author,
+                                      uint32_t rounds)
 {
     const struct cr_score_author *of = &score->authors[author];
-    if (cr_authors_has(&score->copied, author)) return 0;
     const cr_u128 due = (cr_u128)rounds * score->committee->quorum; /* < 2^95 */
     const uint64_t timely =
         of->support >= due ? CR_SCORE_ONE : (uint64_t)(of->support * CR_SCORE_ONE / due);
     const uint64_t voted = of->votes >= score->slots
                                ? CR_SCORE_ONE
                                : (uint64_t)of->votes * CR_SCORE_ONE / score->slots;
-    return cr_min(timely, voted);
+    return (struct cr_score_parts){timely, voted};
+}
+
+/* The minimum, not the mean: good support must not hide that an author votes only for allies. */
+static uint64_t score_of(const struct cr_score *score, uint32_t author, struct cr_score_parts parts)
+{
+    if (cr_authors_has(&score->copied, author)) return 0;
+    return cr_min(parts.timely, parts.voted);
 }
 
 static void raise_horizon(struct cr_score *score, uint32_t gc_round)
@@ -113,8 +122,13 @@ bool cr_score_commit(struct cr_score *score, const struct cr_authors *leaders,
     if (++score->commits < score->window) return false;
 
     const uint32_t rounds = leader_round - score->began_round;
-    for (uint32_t a = 0; a < score->committee->validators_count; a++)
-        scores[a] = score_of(score, a, rounds);
+    for (uint32_t a = 0; a < score->committee->validators_count; a++) {
+        score->last_parts[a] = parts_of(score, a, rounds);
+        scores[a] = score->last_scores[a] = score_of(score, a, score->last_parts[a]);
+        score->counts.score_sums[a] += scores[a]; /* fewer than 2^32 windows */
+    }
+    score->counts.windows++;
+    score->windows_total++;
     memset(score->authors, 0, sizeof score->authors);
     score->copied = (struct cr_authors){0};
     score->commits = score->slots = 0;

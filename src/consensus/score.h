@@ -16,6 +16,7 @@
 
 #include "base/arena.h"
 #include "consensus/committee.h"
+#include "wire/epoch_counts.h"
 
 #define CR_SCORE_ONE (UINT64_C(1) << 32) /* a perfect score */
 
@@ -35,6 +36,11 @@ struct cr_score_author {
     uint32_t votes;  /* V: references to committed leaders of the round before */
 };
 
+/* The two parts of a score, each 0 to CR_SCORE_ONE. */
+struct cr_score_parts {
+    uint64_t timely, voted;
+};
+
 struct cr_score {
     const struct cr_committee *committee; /* borrowed */
     uint32_t window;                      /* commits after which the scores are taken */
@@ -46,6 +52,14 @@ struct cr_score {
     uint32_t slots;       /* L: committed leaders */
     struct cr_authors copied;
     struct cr_score_author authors[CR_VALIDATORS_MAX];
+    /* Since the epoch began. Protocol 1 does not save them: a restart counts from `counted_from`
+     * on. `rounds` is not kept up to date. */
+    struct cr_epoch_counts counts;
+    uint32_t counted_from;
+    /* For statistics, not saved: the windows that this object has scored, and the last of them. */
+    uint32_t windows_total;
+    uint64_t last_scores[CR_VALIDATORS_MAX];
+    struct cr_score_parts last_parts[CR_VALIDATORS_MAX];
     /* Rounds above the horizon, by round & (rounds_max - 1). */
     struct cr_score_round *rounds; /* [rounds_max] */
     struct cr_score_slot *slot;    /* [rounds_max][validators_count] */

@@ -55,6 +55,8 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
     core->decider.dag = &core->dag;
     core->decider.schedule = &core->schedule;
     cr_schedule_init(&core->schedule, core->committee);
+    if (core->committee->protocol >= CR_PROTOCOL_2)
+        cr_schedule_begin(&core->schedule, config->reputation);
     cr_chain_init(&core->chain, core->committee, config->gc_depth);
     cr_chain_begin(&core->chain, &config->epoch,
                    cr_chain_rounds(core->committee, config->epoch_rounds, config->epoch_ms,
@@ -183,6 +185,7 @@ static void announce(struct cr_core *core, const struct cr_chain_commit *commit,
     effect->commit.digest = commit->digest;
     effect->commit.bodies = commit->bodies;
     effect->commit.schedule = schedule;
+    effect->commit.ends_window = core->score.commits == 0;
     for (uint32_t i = 0; i < commit->record.vertices_count; i++) {
         if (committed(core, &commit->record.vertices[i])->payload) core->payload_pending--;
     }

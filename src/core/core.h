@@ -76,6 +76,9 @@ struct cr_core_config {
     bool twin_expected;      /* for tests that equivocate on purpose: reports no TWIN */
     uint64_t table_key;      /* a secret of this process (0 in tests): the key of a hash table, so
                               that an attacker cannot cause collisions; no effect depends on it */
+    /* Protocol 2: by seat, 0 to 2^32, as the epoch began. It decides who leads first
+     * (docs/protocol.md 6.3), so all nodes must have the same. Zeros: all members lead. */
+    uint64_t reputation[CR_VALIDATORS_MAX];
 };
 
 /* ---- events: facts ---- */
@@ -226,6 +229,7 @@ struct cr_effect {
             struct cr_hash digest;
             const uint32_t *bodies; /* record.vertices_count of them, in linear order */
             const struct cr_schedule_state *schedule; /* after this commit; for cr_core_head */
+            bool ends_window;                         /* this step has scored all validators */
         } commit;
         enum cr_verdict verdict;
         uint32_t round; /* TWIN */
@@ -348,6 +352,24 @@ struct cr_core_stats {
     int32_t ahead_ms[CR_VALIDATORS_MAX];    /* ... and how far it was ahead */
 };
 void cr_core_stats(const struct cr_core *core, struct cr_core_stats *out);
+
+/* How the validators serve (docs/protocol.md 6.3). Ratios are fractions of 2^32. Totals count what
+ * this core has seen, so they begin at 0 with each epoch and each start. */
+struct cr_reputation_stats {
+    uint32_t validators_count;
+    bool scored;     /* this core has scored a window; else all values of the last window are 0 */
+    uint64_t median; /* of the scores of the last window, weighted by stake */
+    struct cr_authors bad;
+    uint64_t bad_stake; /* ratio */
+    uint64_t windows_total, bad_changes_total;
+    struct cr_reputation_seat {
+        uint64_t score, timely, voted; /* ratios, of the last window */
+        uint64_t uptime;               /* ratio: rounds of this epoch with a committed vertex */
+        uint32_t slots_committed, slots_skipped; /* totals of its leader slots */
+    } seats[CR_VALIDATORS_MAX];
+};
+void cr_core_reputation_stats(const struct cr_core *core, struct cr_reputation_stats *out);
+
 /* How `author` contradicts us now; false when it does not. For the report of a halt. */
 bool cr_core_contradiction(const struct cr_core *core, enum cr_attested kind, uint32_t author,
                            struct cr_contradiction *out);

@@ -76,7 +76,7 @@ static void hash_decisions(struct cr_hasher *hasher, const struct cr_core *core)
     cr_schedule_save(&core->schedule, &core->score, &schedule);
     cr_hasher_add(hasher, schedule.bytes, sizeof schedule.bytes);
     const struct cr_decider *decider = &core->decider;
-    WHOLE(struct cr_decider, 72);
+    WHOLE(struct cr_decider, 1096);
     WHOLE(struct cr_leader_round, 1688);
     HASH(hasher, decider->delivered, decider->conflict != NULL, decider->direct, decider->indirect,
          decider->skipped);
@@ -201,7 +201,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 156896);
+    WHOLE(struct cr_core, 163584);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

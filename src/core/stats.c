@@ -100,6 +100,40 @@ void cr_core_stats(const struct cr_core *core, struct cr_core_stats *out)
     }
 }
 
+/* The last leader round is left out, because only its leaders are committed yet. */
+static uint64_t uptime_of(const struct cr_score *score, uint32_t seat)
+{
+    const uint64_t seen = score->counts.seen[seat];
+    const uint32_t rounds = score->leader_round - score->counted_from;
+    if (rounds <= 1) return seen > 0 ? CR_SCORE_ONE : 0;
+    return cr_min(CR_SCORE_ONE, seen * CR_SCORE_ONE / (rounds - 1));
+}
+
+void cr_core_reputation_stats(const struct cr_core *core, struct cr_reputation_stats *out)
+{
+    const struct cr_score *score = &core->score;
+    const cr_u128 bad_stake = cr_committee_stake_of(core->committee, &core->schedule.bad);
+    *out = (struct cr_reputation_stats){
+        .validators_count = core->validators_count,
+        .scored = score->windows_total > 0,
+        .median = core->schedule.median,
+        .bad = core->schedule.bad,
+        .bad_stake = (uint64_t)(bad_stake * CR_SCORE_ONE / core->committee->total),
+        .windows_total = score->windows_total,
+        .bad_changes_total = core->schedule.bad_changes_total,
+    };
+    for (uint32_t a = 0; a < core->validators_count; a++) {
+        out->seats[a] = (struct cr_reputation_seat){
+            .score = score->last_scores[a],
+            .timely = score->last_parts[a].timely,
+            .voted = score->last_parts[a].voted,
+            .uptime = uptime_of(score, a),
+            .slots_committed = core->decider.committed_by[a],
+            .slots_skipped = core->decider.skipped_by[a],
+        };
+    }
+}
+
 void cr_core_check(const struct cr_core *core)
 {
     const struct cr_dag *dag = &core->dag;

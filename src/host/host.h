@@ -129,8 +129,7 @@ struct cr_host_io {
                    const struct cr_commit_record *record);
     const struct cr_ledger_head *(*head)(void *context); /* of the executed state */
     /* Executes the commit after the head, from the log. `vertices`: their positions in the log. */
-    enum cr_err (*replay)(void *context, const struct cr_commit_view *commit,
-                          const struct cr_hash *digest, const struct cr_log_position *position,
+    enum cr_err (*replay)(void *context, const struct cr_logged_commit *logged,
                           const struct cr_log_position *vertices);
     /* Called after each replayed commit, with its position in the log. False: end the recovery
      * here, with CR_OK. */

@@ -117,10 +117,11 @@ static enum cr_err damaged(struct cr_host_failure *failure, enum cr_err err, con
 }
 
 /* Executes a logged commit, unless the state already contains it. */
-static enum cr_err replay(struct cr_host *host, const struct cr_log_position *position,
-                          const struct cr_commit_view *commit, const struct cr_hash *digest,
+static enum cr_err replay(struct cr_host *host, const struct cr_logged_commit *logged,
                           struct cr_host_failure *failure)
 {
+    const struct cr_log_position *position = &logged->position;
+    const struct cr_commit_view *commit = &logged->commit;
     struct cr_recovery *r = host->recovery;
     const struct cr_ledger_head *head = host->io.head(host->io.context);
     const struct cr_commit *record = &commit->head;
@@ -139,8 +140,7 @@ static enum cr_err replay(struct cr_host *host, const struct cr_log_position *po
                            position);
     }
     r->replayed++;
-    const enum cr_err err =
-        host->io.replay(host->io.context, commit, digest, position, r->vertices);
+    const enum cr_err err = host->io.replay(host->io.context, logged, r->vertices);
     return err == CR_OK ? CR_OK : cr_host_fail(failure, err, CR_HOST_OUTSIDE);
 }
 
@@ -163,15 +163,15 @@ static enum cr_err on_commit(struct cr_host *host, const struct cr_log_position 
                              size_t count, struct cr_host_failure *failure)
 {
     struct cr_recovery *r = host->recovery;
-    struct cr_commit_record record;
-    struct cr_commit_view commit;
-    enum cr_err err = cr_commit_record_open(host->log_record, count, &record, &commit);
-    if (err != CR_OK || record.schedule_bytes > CR_SCHEDULE_STATE_BYTES)
+    struct cr_logged_commit logged = {.position = *position};
+    enum cr_err err =
+        cr_commit_record_open(host->log_record, count, &logged.record, &logged.commit);
+    if (err != CR_OK || logged.record.schedule_bytes > CR_SCHEDULE_STATE_BYTES)
         return damaged(failure, CR_ERR_CORRUPT, "not a commit record", position);
-    const struct cr_hash digest = cr_commit_view_digest(&commit);
-    err = replay(host, position, &commit, &digest, failure);
-    if (err == CR_OK && commit.head.index > r->head.commit_index)
-        note_head(r, &commit.head, &digest, &record);
+    logged.digest = cr_commit_view_digest(&logged.commit);
+    err = replay(host, &logged, failure);
+    if (err == CR_OK && logged.commit.head.index > r->head.commit_index)
+        note_head(r, &logged.commit.head, &logged.digest, &logged.record);
     return err;
 }
 

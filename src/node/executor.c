@@ -46,6 +46,8 @@ struct cr_executor {
     struct cr_checkpoint *checkpoint;
     uint64_t first, end; /* pending commits, modulo CR_EXECUTOR_COMMITS_MAX */
     struct pending pending[CR_EXECUTOR_COMMITS_MAX];
+    struct cr_epoch_counts
+        counts; /* of the closing commit that waits or is replayed: at most one */
     uint32_t results_count, results_max;
     struct cr_api_result *results;
     uint32_t txs_in_commit;
@@ -281,6 +283,8 @@ static bool hold(struct cr_executor *e, struct pending *p, const struct cr_effec
                                           .digest = effect->commit.digest,
                                           .timestamp_ms = commit->timestamp_ms,
                                           .closing = commit->closing};
+    p->commit.counts =
+        cr_schedule_counts(commit, record->schedule, record->schedule_bytes, &e->counts);
     p->leader_round = commit->leader_round;
     p->gc_round = commit->gc_round;
     for (uint32_t i = 0; i < commit->vertices_count; i++) {
@@ -502,19 +506,23 @@ enum cr_err cr_executor_run(struct cr_executor *e, bool *executed, struct cr_sto
 
 /* ---- recovery ---- */
 
-enum cr_err cr_executor_replay(struct cr_executor *e, const struct cr_commit_view *commit,
-                               const struct cr_hash *digest, const struct cr_log_position *position,
+enum cr_err cr_executor_replay(struct cr_executor *e, const struct cr_logged_commit *logged,
                                const struct cr_log_position *vertices,
                                struct cr_store_failure *failure)
 {
+    const struct cr_log_position *position = &logged->position;
+    const struct cr_commit_view *commit = &logged->commit;
     const struct cr_commit *record = &commit->head;
+    const struct cr_epoch_counts *counts = cr_schedule_counts(
+        record, logged->record.schedule, logged->record.schedule_bytes, &e->counts);
     const struct cr_ledger_commit run = {.index = record->index,
-                                         .digest = *digest,
+                                         .digest = logged->digest,
                                          .timestamp_ms = record->timestamp_ms,
                                          .closing = record->closing,
                                          .no_checkpoint =
                                              !is_checkpoint_due(e, record->index, true),
-                                         .payloads_count = record->vertices_count};
+                                         .payloads_count = record->vertices_count,
+                                         .counts = counts};
     const enum cr_err err = cr_state_db_begin(e->config.db, failure);
     if (err != CR_OK) return err;
     for (uint32_t i = 0; i < record->vertices_count; i++) {

@@ -60,12 +60,11 @@ bool cr_executor_is_ready(const struct cr_executor *executor);
 /* How many more commits fit into the queue. */
 uint32_t cr_executor_room(const struct cr_executor *executor);
 
-/* Recovery: executes a commit from the log. `position` is that of its COMMIT record; `vertices` has
- * the position of each of its vertices. */
-CR_MUST_CHECK enum cr_err
-cr_executor_replay(struct cr_executor *executor, const struct cr_commit_view *commit,
-                   const struct cr_hash *digest, const struct cr_log_position *position,
-                   const struct cr_log_position *vertices, struct cr_store_failure *failure);
+/* Recovery: executes a commit from the log. `vertices` has the position of each of its vertices. */
+CR_MUST_CHECK enum cr_err cr_executor_replay(struct cr_executor *executor,
+                                             const struct cr_logged_commit *logged,
+                                             const struct cr_log_position *vertices,
+                                             struct cr_store_failure *failure);
 
 const struct cr_ledger_head *cr_executor_head(const struct cr_executor *executor);
 

@@ -271,12 +271,11 @@ static const struct cr_ledger_head *head(void *context)
     return cr_executor_head(node->executor);
 }
 
-static enum cr_err replay(void *context, const struct cr_commit_view *commit,
-                          const struct cr_hash *digest, const struct cr_log_position *position,
+static enum cr_err replay(void *context, const struct cr_logged_commit *logged,
                           const struct cr_log_position *vertices)
 {
     struct cr_node *node = context;
-    return cr_executor_replay(node->executor, commit, digest, position, vertices, &node->failure);
+    return cr_executor_replay(node->executor, logged, vertices, &node->failure);
 }
 
 static uint32_t restore(void *context, const struct cr_vertex *vertex, uint32_t vertex_bytes,

@@ -19,6 +19,14 @@ struct cr_commit_record {
     struct cr_log_position scan;
 };
 
+/* A COMMIT record that was read from the log. It points into the bytes of that record. */
+struct cr_logged_commit {
+    struct cr_log_position position;
+    struct cr_commit_record record;
+    struct cr_commit_view commit;
+    struct cr_hash digest; /* of the commit */
+};
+
 size_t cr_commit_record_bytes(const struct cr_commit_record *record,
                               const struct cr_commit *commit);
 size_t cr_commit_record_encode(const struct cr_commit_record *record,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "host/host_internal.h"
+#include "ledger/staking/service.h"
 #include "ledger/validators.h"
 
 /* The memory for vertices depends on the committee, which may have grown. */
@@ -99,6 +100,24 @@ enum cr_err cr_host_start_state_sync(struct cr_host *host, struct cr_state_sync 
     return err == CR_OK ? begin_committee(host, 0, failure) : err;
 }
 
+/* Reads the reputation with which the epoch before has ended. That entry never changes, so a
+ * restart finds the same first leaders. Without it all validators are new, and equal. */
+static enum cr_err read_reputation(const struct cr_host *host, struct cr_core_config *config,
+                                   struct cr_host_failure *failure)
+{
+    const struct cr_log_reader *log = &host->io.log;
+    struct cr_service service;
+    enum cr_err err = log->begin(log->context);
+    if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_OUTSIDE);
+    const bool found =
+        cr_service_find(log->state(log->context), config->epoch.number - 1, &service);
+    err = log->end(log->context);
+    if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
+    for (uint32_t seat = 0; found && seat < service.count; seat++)
+        config->reputation[seat] = service.seats[seat].reputation;
+    return CR_OK;
+}
+
 static bool make_core(struct cr_host *host, const struct cr_core_config *config)
 {
     struct cr_arena arena;
@@ -130,6 +149,8 @@ enum cr_err cr_host_begin_epoch(struct cr_host *host, struct cr_host_failure *fa
     view->memory = divide_memory(host);
     cr_evidence_begin_epoch(host->evidence, view->epoch.number, view->committee.validators_count);
     struct cr_core_config config = configure(host);
+    if (view->committee.protocol >= CR_PROTOCOL_2) err = read_reputation(host, &config, failure);
+    if (err != CR_OK) return err;
     if (!io->random(io->context, &config.table_key, sizeof config.table_key) ||
         !make_core(host, &config) || !io->begin_epoch(io->context, known, &config))
         return cr_host_fail(failure, CR_ERR_FULL, CR_HOST_MEMORY);

@@ -53,8 +53,7 @@ static bool add_table(struct cr_request *request, uint64_t epoch, json_t *json)
     json_object_set_new(json, "validators", table);
     json_object_set_new(json, "protocol", json_integer(committee.protocol));
     if (committee.protocol < CR_PROTOCOL_2) return true;
-    static const struct cr_hash no_settings;
-    json_object_set_new(json, "settings", cr_json_hex(no_settings.bytes, CR_HASH_BYTES));
+    json_object_set_new(json, "settings", cr_json_hex(committee.settings.bytes, CR_HASH_BYTES));
     return true;
 }
 

@@ -66,7 +66,7 @@ static bool table_fits(struct cr_epoch_chain *chain, const struct cr_epoch_proof
         chain->validators[seat].stake = proof->stake[seat];
     }
     const struct cr_hash table =
-        cr_validators_hash(proof->protocol, chain->validators, proof->count);
+        cr_validators_hash(proof->protocol, &proof->settings, chain->validators, proof->count);
     if (cr_hash_equal(&table, &proof->cert.epoch.committee)) return true;
     return refuse(chain, "its validators are not those whose table was signed");
 }

@@ -18,6 +18,7 @@ bool cr_epoch_vote_valid(const struct cr_hash *origin, const struct cr_public_ke
 struct cr_epoch_proof {
     struct cr_epoch_cert cert; /* votes: a view of the bytes below */
     uint32_t protocol;         /* of the epoch that the certificate begins */
+    struct cr_hash settings;   /* their hash, from protocol 2 on */
     uint32_t count;            /* number of seats */
     uint64_t stake[CR_VALIDATORS_MAX];
     struct cr_genesis_validator

@@ -78,7 +78,7 @@ static struct cr_epoch epoch_of(uint64_t number)
     memcpy(table, everybody, sizeof table);
     for (uint32_t seat = 0; seat < seats_in(number); seat++)
         table[seat].stake = stake_in(number, seat);
-    epoch.committee = cr_validators_hash(CR_PROTOCOL_1, table, seats_in(number));
+    epoch.committee = cr_validators_hash(CR_PROTOCOL_1, NULL, table, seats_in(number));
     return epoch;
 }
 

@@ -63,7 +63,7 @@ static bool take_list(const struct parse *parse, const json_t *object, const cha
     return true;
 }
 
-/* Without this member it is protocol 1. */
+/* Without this member it is protocol 1, which has no settings. */
 static bool take_protocol(const struct parse *parse, const json_t *json)
 {
     uint64_t protocol = CR_PROTOCOL_1;
@@ -71,7 +71,8 @@ static bool take_protocol(const struct parse *parse, const json_t *json)
         return false;
     if (protocol > UINT32_MAX) return refuse(parse, "'protocol' is above %u", UINT32_MAX);
     parse->out->protocol = (uint32_t)protocol;
-    return true;
+    return protocol < CR_PROTOCOL_2 ||
+           take_bytes(parse, json, "settings", parse->out->settings.bytes, CR_HASH_BYTES);
 }
 
 /* The list must have every seat, in order. */

@@ -199,7 +199,7 @@ static void prove_epoch_2(void)
     proof = (struct cr_epoch_proof){
         .cert = {.epoch = {.number = 2,
                            .index = 1,
-                           .committee = cr_validators_hash(CR_PROTOCOL_1, table, N + 1)},
+                           .committee = cr_validators_hash(CR_PROTOCOL_1, NULL, table, N + 1)},
                  .votes_count = 3,
                  .votes = votes},
         .count = N + 1};

@@ -4,22 +4,10 @@
 
 #include "config/genesis_internal.h"
 #include "ledger/governance/settings.h"
+#include "ledger/staking/economy.h"
 #include "wire/commit.h"
 
 /* ---- checks ---- */
-
-/* With the economy on, each vote of the genesis becomes `vote_value` bonded units. */
-static bool money_fits(const struct cr_genesis *genesis)
-{
-    const struct cr_settings settings = cr_settings_of_genesis(genesis);
-    uint64_t balances = 0, votes = 0; /* both sums were checked */
-    if (!settings.economy) return true;
-    for (uint32_t i = 0; i < genesis->accounts_count; i++)
-        balances += genesis->accounts[i].balance;
-    for (uint32_t i = 0; i < genesis->validators_count; i++)
-        votes += genesis->validators[i].stake;
-    return votes <= (CR_BALANCE_MAX - balances) / settings.vote_value;
-}
 
 enum cr_err cr_genesis_check_governance(const struct cr_genesis *genesis,
                                         struct cr_config_failure *failure)
@@ -28,7 +16,8 @@ enum cr_err cr_genesis_check_governance(const struct cr_genesis *genesis,
         if (cr_hash_is_zero(&genesis->registrar)) return CR_OK;
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "registrar: it needs protocol 2");
     }
-    if (money_fits(genesis)) return CR_OK;
+    const struct cr_settings settings = cr_settings_of_genesis(genesis);
+    if (!settings.economy || cr_economy_can_start(genesis, NULL, settings.vote_value)) return CR_OK;
     return cr_genesis_fail(failure, CR_ERR_CONFIG,
                            "the balances and the stakes times vote_value exceed 2^63 - 1");
 }

@@ -7,7 +7,7 @@
 #include "ledger/summary.h"
 #include "ledger/validators.h"
 
-_Static_assert(64 + CR_EPOCH_CERT_BYTES_MAX + CR_VALIDATORS_MAX * (8 + CR_PROFILE_BYTES_MAX) +
+_Static_assert(96 + CR_EPOCH_CERT_BYTES_MAX + CR_VALIDATORS_MAX * (8 + CR_PROFILE_BYTES_MAX) +
                        CR_SUMMARY_BYTES + CR_TLOG_ROOTS_MAX * CR_HASH_BYTES <=
                    CR_FRAME_BYTES_MAX,
                "a step fits one frame");
@@ -56,6 +56,7 @@ static bool write_table(const struct cr_snapshot_prover *prover, uint64_t epoch,
     struct cr_entry_committee committee;
     if (!cr_validators_stakes(prover->genesis, prover->state, epoch, &committee)) return false;
     cr_write_le(out, committee.protocol, 4);
+    cr_write_hash(out, &committee.settings);
     cr_write_le(out, committee.count, 2);
     for (uint32_t seat = 0; seat < committee.count; seat++) {
         struct cr_profile profile;
@@ -116,6 +117,7 @@ static bool read_table(struct cr_reader *reader, const struct cr_epoch *epoch,
                        struct cr_proven_epoch *out)
 {
     const uint32_t protocol = (uint32_t)cr_read_le(reader, 4);
+    const struct cr_hash settings = cr_read_hash(reader);
     out->number = epoch->number;
     out->count = (uint32_t)cr_read_le(reader, 2);
     if (out->count > CR_VALIDATORS_MAX) return false;
@@ -125,7 +127,8 @@ static bool read_table(struct cr_reader *reader, const struct cr_epoch *epoch,
         if (cr_profile_read(reader, &profile) != CR_OK) return false;
         cr_validator_of(&profile, stake, &out->validators[seat]);
     }
-    const struct cr_hash table = cr_validators_hash(protocol, out->validators, out->count);
+    const struct cr_hash table =
+        cr_validators_hash(protocol, &settings, out->validators, out->count);
     return cr_hash_equal(&table, &epoch->committee);
 }
 

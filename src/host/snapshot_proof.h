@@ -3,7 +3,7 @@
  * (docs/protocol.md 8.6). The proof has steps. Each is the certificate of a later epoch, signed by
  * a quorum of the epoch proven so far, so only changes of the validators cost further steps.
  *
- *   step  certificate | protocol u32 | count u16 | count x {stake u64 | profile}
+ *   step  certificate | protocol u32 | settings[32] | count u16 | count x {stake u64 | profile}
  *         | only in the last step: summary | roots of the transparency log */
 #ifndef CR_HOST_SNAPSHOT_PROOF_H
 #define CR_HOST_SNAPSHOT_PROOF_H

@@ -49,8 +49,11 @@ static void check_recent(const struct walk *walk, const struct cr_state_value *v
     struct cr_entry_recent recent;
     const enum cr_err err = cr_entry_decode_recent(value->bytes, value->count, &recent);
     CR_ASSERT(err == CR_OK);
+    /* Protocol 2 can lower the limit, and earlier entries stay until they expire. */
+    const uint64_t ttl_max =
+        recent.commit_index > 0 ? CR_TX_TTL_MAX : walk->genesis->params.tx_ttl_max;
     CR_ASSERT(recent.valid_until_commit >= walk->head->index);
-    CR_ASSERT(recent.valid_until_commit <= walk->head->index + walk->genesis->params.tx_ttl_max);
+    CR_ASSERT(recent.valid_until_commit <= walk->head->index + ttl_max);
 }
 
 static void check_offence(const struct walk *walk, const struct cr_state_value *value)

@@ -8,7 +8,6 @@
 #include "wire/cursor.h"
 
 enum { NO_STANDBY = UINT16_MAX };
-static const struct cr_hash no_settings;
 
 struct cr_hash cr_entry_key(enum cr_entry_kind kind, const uint8_t *name, size_t name_bytes)
 {
@@ -113,7 +112,7 @@ uint32_t cr_entry_encode_committee(const struct cr_entry_committee *committee, u
     cr_write_le(&writer, committee->epoch, 8);
     if (has_protocol) {
         cr_write_le(&writer, committee->protocol, 4);
-        cr_write_hash(&writer, &no_settings);
+        cr_write_hash(&writer, &committee->settings);
         cr_write_le(&writer, NO_STANDBY, 2);
         cr_write_le(&writer, 0, 1);
     }
@@ -296,13 +295,12 @@ enum cr_err cr_entry_decode_validator(const uint8_t *bytes, size_t count,
 }
 
 /* Reads the fields that version 2 adds to a COMMITTEE entry. False: unsupported values. */
-static bool read_rules(struct cr_reader *reader, uint32_t *protocol)
+static bool read_rules(struct cr_reader *reader, struct cr_entry_committee *out)
 {
-    *protocol = (uint32_t)cr_read_le(reader, 4);
-    const struct cr_hash settings = cr_read_hash(reader);
+    out->protocol = (uint32_t)cr_read_le(reader, 4);
+    out->settings = cr_read_hash(reader);
     const uint64_t standby = cr_read_le(reader, 2), early = cr_read_le(reader, 1);
-    return reader->bad || (*protocol >= CR_PROTOCOL_2 && cr_hash_is_zero(&settings) &&
-                           standby == NO_STANDBY && early == 0);
+    return reader->bad || (out->protocol >= CR_PROTOCOL_2 && standby == NO_STANDBY && early == 0);
 }
 
 enum cr_err cr_entry_decode_committee(const uint8_t *bytes, size_t count,
@@ -315,7 +313,7 @@ enum cr_err cr_entry_decode_committee(const uint8_t *bytes, size_t count,
 
     struct cr_entry_committee committee = {.epoch = cr_read_le(&reader, 8),
                                            .protocol = CR_PROTOCOL_1};
-    if (version == 2 && !read_rules(&reader, &committee.protocol)) return CR_ERR_MALFORMED;
+    if (version == 2 && !read_rules(&reader, &committee)) return CR_ERR_MALFORMED;
     committee.count = (uint32_t)cr_read_le(&reader, 2);
     if (reader.bad) return CR_ERR_TRUNCATED;
     if (committee.count < 1 || committee.count > CR_VALIDATORS_MAX) return CR_ERR_MALFORMED;

@@ -244,7 +244,7 @@ static void malformed_entries_are_refused(void **unused)
     assert_int_equal(decode(entries[4], counts[4]), CR_ERR_MALFORMED);
     entries[5][10] = 0; /* empty committee */
     assert_int_equal(decode(entries[5], counts[5]), CR_ERR_MALFORMED);
-    for (uint32_t at = 14; at < 49; at++) { /* settings, standby, early: one value each so far */
+    for (uint32_t at = 46; at < 49; at++) { /* standby, early: one value each so far */
         entries[6][at] ^= 1;
         assert_int_equal(decode(entries[6], counts[6]), CR_ERR_MALFORMED);
         entries[6][at] ^= 1;

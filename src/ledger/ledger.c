@@ -162,7 +162,9 @@ static void fix_committee(struct cr_ledger *ledger, uint64_t epoch, uint32_t pro
     if (!cr_validators_are_written(ledger->genesis, protocol)) return;
     /* Fails only if the state backend has failed. */
     if (!cr_validators_stakes(ledger->genesis, state, epoch, &committee)) return;
+    const struct cr_settings settings = cr_settings_running(ledger->genesis, state);
     committee.protocol = protocol;
+    committee.settings = cr_settings_hash(&settings);
     const uint32_t count = cr_entry_encode_committee(&committee, bytes);
     if (state->get(state->context, &key, &value) && value.count == count &&
         memcmp(value.bytes, bytes, count) == 0)
@@ -231,9 +233,11 @@ static void put_genesis_stakes(struct cr_ledger *ledger)
 {
     const struct cr_genesis *genesis = ledger->genesis;
     const struct cr_hash key = cr_entry_committee_key(CR_GENESIS_EPOCH);
+    const struct cr_settings settings = cr_settings_of_genesis(genesis);
     struct cr_entry_committee stakes = {.epoch = CR_GENESIS_EPOCH,
                                         .protocol = genesis->protocol,
-                                        .count = genesis->validators_count};
+                                        .count = genesis->validators_count,
+                                        .settings = cr_settings_hash(&settings)};
     uint8_t bytes[CR_ENTRY_BYTES_MAX];
     if (!cr_validators_are_written(genesis, genesis->protocol)) return;
     for (uint32_t i = 0; i < stakes.count; i++)
@@ -282,9 +286,12 @@ static void begin_epoch_again(struct cr_ledger *ledger)
     ledger->effects.state = state;
     if (cr_validators_stakes(ledger->genesis, state, epoch->number, &running))
         ledger->protocol = running.protocol;
-    ledger->settings = cr_settings_running(ledger->genesis, state);
-    if (epoch->number > CR_GENESIS_EPOCH && epoch->index == ledger->head.index)
-        begin_epoch(ledger, epoch->number, find_protocols(ledger, epoch->number - 1, epoch->index));
+    if (epoch->number == CR_GENESIS_EPOCH || epoch->index != ledger->head.index) return;
+    /* After protocol 1 the signals cannot be counted again: the settings have moved on. */
+    struct protocols protocols = {ledger->protocol, ledger->protocol};
+    if (ledger->protocol < CR_PROTOCOL_2)
+        protocols = find_protocols(ledger, epoch->number - 1, epoch->index);
+    begin_epoch(ledger, epoch->number, protocols);
 }
 
 void cr_ledger_start_at(struct cr_ledger *ledger, const struct cr_ledger_head *head)
@@ -294,6 +301,9 @@ void cr_ledger_start_at(struct cr_ledger *ledger, const struct cr_ledger_head *h
     ledger->head = *head;
     ledger->protocol = ledger->genesis->protocol; /* unless the state records an upgrade */
     if (ledger->host->newest_protocol > 0) begin_epoch_again(ledger);
+    ledger->settings = ledger->protocol < CR_PROTOCOL_2
+                           ? cr_settings_of_genesis(ledger->genesis)
+                           : cr_settings_running(ledger->genesis, &ledger->host->state);
 }
 
 uint32_t cr_ledger_unknown_protocol(const struct cr_ledger *ledger)

@@ -92,15 +92,15 @@ static void add_text(struct cr_hasher *hasher, const char *text)
     cr_hasher_add(hasher, text, bytes);
 }
 
-static void begin_hash(struct cr_hasher *hasher, uint32_t protocol, uint32_t count)
+static void begin_hash(struct cr_hasher *hasher, uint32_t protocol, const struct cr_hash *settings,
+                       uint32_t count)
 {
-    static const struct cr_hash no_settings;
     const bool has_protocol = protocol >= CR_PROTOCOL_2;
     cr_hasher_init(hasher);
     cr_hasher_add(hasher, has_protocol ? "CVT2" : "CVT1", 4);
     if (has_protocol) {
         cr_hasher_add_le(hasher, protocol, 4);
-        cr_hasher_add(hasher, no_settings.bytes, sizeof no_settings.bytes);
+        cr_hasher_add(hasher, settings->bytes, sizeof settings->bytes);
     }
     cr_hasher_add_le(hasher, count, 2);
 }
@@ -114,11 +114,11 @@ static void add_validator(struct cr_hasher *hasher, const struct cr_genesis_vali
     cr_hasher_add(hasher, v->transport_key.bytes, CR_MLDSA65_KEY_BYTES);
 }
 
-struct cr_hash cr_validators_hash(uint32_t protocol, const struct cr_genesis_validator *validators,
-                                  uint32_t count)
+struct cr_hash cr_validators_hash(uint32_t protocol, const struct cr_hash *settings,
+                                  const struct cr_genesis_validator *validators, uint32_t count)
 {
     struct cr_hasher hasher;
-    begin_hash(&hasher, protocol, count);
+    begin_hash(&hasher, protocol, settings, count);
     for (uint32_t i = 0; i < count; i++)
         add_validator(&hasher, &validators[i]);
     return cr_hasher_end(&hasher);
@@ -130,7 +130,7 @@ bool cr_validators_hash_of(const struct cr_genesis *genesis, const struct cr_sta
     struct cr_entry_committee committee;
     struct cr_hasher hasher;
     if (!cr_validators_stakes(genesis, state, epoch, &committee)) return false;
-    begin_hash(&hasher, committee.protocol, committee.count);
+    begin_hash(&hasher, committee.protocol, &committee.settings, committee.count);
     for (uint32_t seat = 0; seat < committee.count; seat++) {
         struct cr_genesis_validator validator;
         if (!fill(genesis, state, epoch, seat, committee.stake[seat], &validator)) return false;

@@ -10,7 +10,7 @@
  * Hash of the validator table, in seat order:
  *   protocol 1  BLAKE3("CVT1" | count u16 | count x {name_bytes u8 | name | address_bytes u8
  *                      | address | stake u64 | consensus key[1952] | transport key[1952]})
- *   protocol 2  BLAKE3("CVT2" | protocol u32 | settings[32], zeros so far | count u16 and so on) */
+ *   protocol 2  BLAKE3("CVT2" | protocol u32 | settings[32] | count u16 and so on) */
 #ifndef CR_LEDGER_VALIDATORS_H
 #define CR_LEDGER_VALIDATORS_H
 
@@ -37,8 +37,9 @@ bool cr_validators_find(const struct cr_genesis *genesis, const struct cr_state 
 uint32_t cr_validators_list(const struct cr_genesis *genesis, const struct cr_state *state,
                             uint64_t epoch, struct cr_genesis_validator *out);
 
-struct cr_hash cr_validators_hash(uint32_t protocol, const struct cr_genesis_validator *validators,
-                                  uint32_t count);
+/* `settings` is not read in protocol 1. */
+struct cr_hash cr_validators_hash(uint32_t protocol, const struct cr_hash *settings,
+                                  const struct cr_genesis_validator *validators, uint32_t count);
 /* cr_validators_hash of an epoch's table in the state; false if unknown. */
 bool cr_validators_hash_of(const struct cr_genesis *genesis, const struct cr_state *state,
                            uint64_t epoch, struct cr_hash *out);

@@ -2,6 +2,7 @@
 /* The operator's changes of the validators: when they take effect, and which are refused. */
 #include "ledger/validators.h"
 
+#include "ledger/governance/settings.h"
 #include "ledger/testing.h"
 
 enum { OPERATOR = 0, MEMBERS = 4 };
@@ -93,7 +94,7 @@ static void changes_count_from_the_next_epoch(void **state)
     const struct cr_hash id = cr_public_key_account(&all[4].consensus_key),
                          expected = test_validator_id(4);
     assert_true(cr_hash_equal(&id, &expected));
-    const struct cr_hash table = cr_validators_hash(CR_PROTOCOL_1, all, 5);
+    const struct cr_hash table = cr_validators_hash(CR_PROTOCOL_1, NULL, all, 5);
     assert_true(cr_hash_equal(&table, &world_head(world)->epoch.committee));
     struct cr_entry_committee unknown;
     assert_false(cr_validators_stakes(&world->genesis, &world->host.state, 9, &unknown));
@@ -107,17 +108,18 @@ static void the_table_covers_the_protocol(void **state)
     (void)state;
     struct world *world = world_new();
     static struct cr_genesis_validator all[CR_VALIDATORS_MAX];
-    static const uint8_t settings[CR_HASH_BYTES];
     struct cr_hasher hasher;
     world_set_validators(world, 1, 10);
     world->genesis.protocol = CR_PROTOCOL_2;
     cr_ledger_start_genesis(world->ledger);
     close_epoch(world);
     const struct cr_genesis_validator *v = &world->genesis.validators[0];
+    const struct cr_settings values = cr_settings_of_genesis(&world->genesis);
+    const struct cr_hash settings = cr_settings_hash(&values);
     cr_hasher_init(&hasher);
     cr_hasher_add(&hasher, "CVT2", 4);
     cr_hasher_add_le(&hasher, CR_PROTOCOL_2, 4);
-    cr_hasher_add(&hasher, settings, sizeof settings);
+    cr_hasher_add(&hasher, &settings, sizeof settings);
     cr_hasher_add(&hasher, "\x01\0\x02v0\x0bhost-0:7000", 2 + 3 + 12);
     cr_hasher_add_le(&hasher, 10, 8);
     cr_hasher_add(&hasher, v->consensus_key.bytes, CR_MLDSA65_KEY_BYTES);
@@ -125,7 +127,7 @@ static void the_table_covers_the_protocol(void **state)
     const struct cr_hash expected = cr_hasher_end(&hasher);
     assert_true(cr_hash_equal(&world_head(world)->epoch.committee, &expected));
     assert_int_equal(cr_validators_list(&world->genesis, &world->host.state, 2, all), 1);
-    const struct cr_hash other = cr_validators_hash(CR_PROTOCOL_2 + 1, all, 1);
+    const struct cr_hash other = cr_validators_hash(CR_PROTOCOL_2 + 1, &settings, all, 1);
     assert_false(cr_hash_equal(&other, &expected));
     struct cr_entry_committee committee;
     assert_true(cr_validators_stakes(&world->genesis, &world->host.state, 2, &committee));

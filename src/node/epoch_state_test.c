@@ -70,12 +70,12 @@ static void what_the_state_says(void **state)
     struct cr_log_source source = {0};
     assert_int_equal(cr_state_reader_open(db, &source.reader), CR_OK);
     const struct cr_log_reader reader = cr_log_source_reader(&source);
-    const struct cr_epoch ours = {.number = 2,
-                                  .index = 40,
-                                  .digest = hash_of_byte(40),
-                                  .effects_digest = hash_of_byte(140),
-                                  .committee =
-                                      cr_validators_hash(CR_PROTOCOL_1, genesis.validators, NODES)};
+    const struct cr_epoch ours = {
+        .number = 2,
+        .index = 40,
+        .digest = hash_of_byte(40),
+        .effects_digest = hash_of_byte(140),
+        .committee = cr_validators_hash(CR_PROTOCOL_1, NULL, genesis.validators, NODES)};
     assert_true(cr_host_began_here(&genesis, &reader, &ours));
 
     struct cr_epoch other = ours;

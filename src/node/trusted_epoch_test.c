@@ -105,12 +105,12 @@ static int tear_down(void **state)
 static struct cr_epoch began(uint64_t number)
 {
     const uint64_t index = closing_commit[number - 1];
-    return (struct cr_epoch){
-        .number = number,
-        .index = index,
-        .digest = digest_of(index, 1),
-        .effects_digest = digest_of(index, 2),
-        .committee = cr_validators_hash(CR_PROTOCOL_1, host.config.genesis->validators, SEATS)};
+    return (struct cr_epoch){.number = number,
+                             .index = index,
+                             .digest = digest_of(index, 1),
+                             .effects_digest = digest_of(index, 2),
+                             .committee = cr_validators_hash(
+                                 CR_PROTOCOL_1, NULL, host.config.genesis->validators, SEATS)};
 }
 
 /* What a node says that begins `running` and trusts `number` as it is in `origin`. */

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ledger/governance/decider.h"
+
+#include "ledger/accounts.h"
+#include "ledger/entry.h"
+#include "ledger/named_entry.h"
+#include "ledger/protocol.h"
+#include "ledger/staking/economy.h"
+#include "ledger/validators.h"
+
+static const struct cr_entry_name takeover_name = {CR_ENTRY_DECIDER, "", 0};
+
+bool cr_decider_is_sender(const struct cr_context *context)
+{
+    const struct cr_hash *decider = &context->settings->decider;
+    return !cr_hash_is_zero(decider) && cr_hash_equal(decider, &context->tx->account);
+}
+
+/* ---- SETTINGS ---- */
+
+/* False: an id is unknown or repeated, or a value is outside its bounds. */
+static bool read_values(const struct cr_op *op, struct cr_settings *settings)
+{
+    struct cr_reader reader = cr_reader_of(op->value, op->value_bytes);
+    uint64_t seen = 0;
+    while (reader.position < reader.count) {
+        const struct cr_setting *setting = cr_setting_find((uint32_t)cr_read_le(&reader, 2));
+        const uint64_t value = cr_read_le(&reader, 8);
+        if (reader.bad || setting == NULL || !cr_setting_allows(setting, value)) return false;
+        const uint64_t bit = UINT64_C(1) << (setting - cr_setting_at(0));
+        if (seen & bit) return false;
+        seen |= bit;
+        cr_setting_set(settings, setting, value);
+    }
+    return true;
+}
+
+/* These rules are those of protocol 2, so that is the running one. */
+static bool is_possible_protocol(uint64_t protocol)
+{
+    return protocol == CR_PROTOCOL_2 || cr_protocol_may_follow(CR_PROTOCOL_2, (uint32_t)protocol);
+}
+
+/* The start of the economy turns the running votes into money. */
+static bool money_fits(const struct cr_context *context, const struct cr_settings *next)
+{
+    struct cr_entry_committee votes;
+    if (context->settings->economy || !next->economy) return true;
+    return cr_validators_stakes(context->genesis, context->state, context->epoch->number, &votes) &&
+           cr_economy_can_start(context->genesis, &votes, next->vote_value);
+}
+
+enum cr_result cr_decider_change_settings(const struct cr_context *context, const struct cr_op *op)
+{
+    if (!cr_decider_is_sender(context)) return CR_RESULT_NOT_OPERATOR;
+    struct cr_settings next = cr_settings_next(context->genesis, context->state);
+    if (!read_values(op, &next) || cr_settings_conflict(context->settings, &next) != NULL ||
+        !is_possible_protocol(next.protocol) || !money_fits(context, &next))
+        return CR_RESULT_BAD_SETTING;
+    cr_settings_put_next(context->state, &next);
+    return CR_RESULT_OK;
+}
+
+/* ---- DECIDER ---- */
+
+bool cr_decider_find_takeover(const struct cr_state *state, struct cr_takeover *out)
+{
+    struct cr_reader body;
+    if (!cr_named_find(state, takeover_name, &body)) return false;
+    out->decider = cr_read_hash(&body);
+    out->registrar = cr_read_hash(&body);
+    out->epoch = cr_read_le(&body, 8);
+    return cr_reader_end(&body) == CR_OK;
+}
+
+static void put_takeover(const struct cr_state *state, const struct cr_takeover *takeover)
+{
+    uint8_t bytes[CR_ENTRY_BYTES_MAX];
+    struct cr_writer entry = cr_named_begin(takeover_name, bytes);
+    cr_write_hash(&entry, &takeover->decider);
+    cr_write_hash(&entry, &takeover->registrar);
+    cr_write_le(&entry, takeover->epoch, 8);
+    cr_named_put(state, &entry);
+}
+
+/* Names the accounts of the next epoch. That ends a pending takeover. */
+static void appoint(const struct cr_context *context, const struct cr_takeover *accounts)
+{
+    struct cr_takeover pending;
+    struct cr_settings next = cr_settings_next(context->genesis, context->state);
+    next.decider = accounts->decider;
+    next.registrar = accounts->registrar;
+    cr_settings_put_next(context->state, &next);
+    if (cr_decider_find_takeover(context->state, &pending))
+        cr_named_erase(context->state, takeover_name);
+}
+
+static bool is_validators(const struct cr_hash *account)
+{
+    const struct cr_hash validators = cr_validators_group();
+    return cr_hash_equal(account, &validators);
+}
+
+static bool exists(const struct cr_state *state, const struct cr_hash *account)
+{
+    return is_validators(account) || cr_accounts_has(state, account);
+}
+
+enum cr_result cr_decider_hand_over(const struct cr_context *context, const struct cr_op *op)
+{
+    const struct cr_takeover named = {.decider = op->to,
+                                      .registrar = cr_hash_is_zero(&op->other) ? op->to : op->other,
+                                      .epoch = context->epoch->number + 1 + CR_TAKEOVER_EPOCHS};
+    const bool decides = cr_decider_is_sender(context);
+    if (!decides &&
+        (cr_hash_is_zero(&context->settings->decider) || !is_validators(&context->tx->account)))
+        return CR_RESULT_NOT_OPERATOR;
+    if (!exists(context->state, &named.decider) || !exists(context->state, &named.registrar))
+        return CR_RESULT_UNKNOWN_RECEIVER;
+    if (decides)
+        appoint(context, &named);
+    else
+        put_takeover(context->state, &named);
+    return CR_RESULT_OK;
+}
+
+void cr_decider_close_epoch(const struct cr_context *context)
+{
+    struct cr_takeover takeover;
+    if (!cr_decider_find_takeover(context->state, &takeover)) return;
+    if (takeover.epoch <= context->epoch->number + 1) appoint(context, &takeover);
+}

@@ -482,6 +482,14 @@ const struct cr_ballot *cr_certify_ballot(const struct cr_certify *c, uint64_t e
     return ballot->epoch.number == epoch ? ballot : NULL;
 }
 
+const uint8_t *cr_certify_signature(const struct cr_certify *c, uint64_t epoch, uint32_t seat)
+{
+    const struct tally *tally = &c->tallies[epoch % CR_CERTIFY_OPEN];
+    if (tally->ballot.epoch.number != epoch || !cr_authors_has(&tally->ballot.voted, seat))
+        return NULL;
+    return signature_of(tally, seat);
+}
+
 bool cr_certify_is_due(const struct cr_certify *c, uint64_t now_us)
 {
     return c->refuted || (c->epoch > 0 && (now_us >= c->show_us || now_us >= c->ask_us));

@@ -112,5 +112,9 @@ struct cr_certify_stats cr_certify_stats(const struct cr_certify *certify);
 /* The votes on an epoch for which they are still collected; else NULL. Our seat is in `voted` if we
  * have signed it. */
 const struct cr_ballot *cr_certify_ballot(const struct cr_certify *certify, uint64_t epoch);
+/* The signature of `seat` on how such an epoch began here; NULL: it has not signed that. Valid
+ * until the next call of cr_certify_begin. */
+const uint8_t *cr_certify_signature(const struct cr_certify *certify, uint64_t epoch,
+                                    uint32_t seat);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* epoch_votes.c: the callbacks of core/certify.h, for votes on the ends of epochs and their
  * certificates. */
+#include <string.h>
+
 #include "host/host_internal.h"
 #include "ledger/validators.h"
 
@@ -108,6 +110,7 @@ static void keep(void *context, const struct cr_epoch_cert *vote)
     const struct cr_host *host = context;
     const size_t count = encode(host, vote);
     host->io.keep_vote(host->io.context, vote->epoch.number, host->cert_written, count);
+    cr_evidence_add_vote(host->evidence, vote);
 }
 
 /* ---- messages and reports ---- */
@@ -123,6 +126,20 @@ static void on_refuted(void *context)
     cr_host_step(context, &(struct cr_event){.kind = CR_EVENT_REFUTED});
 }
 
+/* The vote for the other end has gone through `keep`; that for our end only if it was not part of
+ * a certificate. */
+static void add_vote_for_ours(const struct cr_host *host, uint32_t seat, uint64_t epoch)
+{
+    const struct cr_certify *certify = host->view.certify;
+    const uint8_t *signature = cr_certify_signature(certify, epoch, seat);
+    uint8_t vote[CR_EPOCH_VOTE_BYTES];
+    if (!signature) return;
+    cr_store_le(vote, seat, 2);
+    memcpy(vote + 2, signature, CR_MLDSA65_SIG_BYTES);
+    cr_evidence_add_vote(
+        host->evidence, &(struct cr_epoch_cert){cr_certify_ballot(certify, epoch)->epoch, 1, vote});
+}
+
 static void tell(void *context, enum cr_certify_news news, uint32_t seat, uint64_t number)
 {
     static const enum cr_host_news_kind kinds[] = {
@@ -132,6 +149,7 @@ static void tell(void *context, enum cr_certify_news news, uint32_t seat, uint64
         [CR_CERTIFY_NOT_SIGNED] = CR_HOST_EPOCH_NOT_SIGNED,
         [CR_CERTIFY_OTHER_COMMIT] = CR_HOST_COMMIT_DIFFERS,
     };
+    if (news == CR_CERTIFY_TWO_VOTES) add_vote_for_ours(context, seat, number);
     cr_host_tell(context,
                  &(struct cr_host_news){.kind = kinds[news], .seat = seat, .number = number});
 }

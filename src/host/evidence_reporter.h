@@ -1,28 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* evidence_reporter.h: sends evidence against other validators to the chain until it is recorded
- * there, and remembers the newest recorded offence of each. It keeps at most one proof and one
- * offence per validator, whatever peers send. */
+ * there, and remembers the newest recorded offence of each. For each validator it keeps at most one
+ * proof of each kind, one vote and one offence, whatever peers send. */
 #ifndef CR_HOST_EVIDENCE_REPORTER_H
 #define CR_HOST_EVIDENCE_REPORTER_H
 
-#include "host/host.h"
+#include "host/own_tx.h"
 #include "ledger/entry.h"
 
 struct cr_evidence_reporter;
 
-/* Returns NULL if `arena` only measures. What the configuration points to must outlive the
- * reporter. Of the callbacks it uses `log`, `head`, `sign_tx`, `submit`, `is_pending` and
- * `report`. */
-struct cr_evidence_reporter *cr_evidence_init(struct cr_arena *arena,
-                                              const struct cr_host_config *config,
-                                              const struct cr_host_io *io);
+/* Returns NULL if `arena` only measures. `sender` must outlive the reporter. */
+struct cr_evidence_reporter *cr_evidence_init(struct cr_arena *arena, struct cr_own_sender *sender);
 
 /* An epoch with so many seats begins. Evidence that is added from then on belongs to it. */
 void cr_evidence_begin_epoch(struct cr_evidence_reporter *reporter, uint64_t epoch, uint32_t seats);
-/* Adds two encoded vertices of `author` that prove an offence. Ignored if the reporter has a proof
- * against `author`, or the chain has recorded an offence of it in this epoch. */
-void cr_evidence_add(struct cr_evidence_reporter *reporter, uint32_t author, const uint8_t *a,
-                     size_t a_bytes, const uint8_t *b, size_t b_bytes);
+/* Adds two vertices that prove an offence. Ignored while such a proof against their author is
+ * being reported. */
+void cr_evidence_add(struct cr_evidence_reporter *reporter,
+                     const struct cr_host_conflict *conflict);
+/* Adds a verified vote on the end of an epoch. In protocol 2, a second and different one of its
+ * signer proves an offence. */
+void cr_evidence_add_vote(struct cr_evidence_reporter *reporter, const struct cr_epoch_cert *vote);
 /* Looks up which offences the chain has recorded, and sends the other evidence again unless its
  * transaction is pending. Cheap enough for ten calls per second. `may_send`: false while halted. */
 void cr_evidence_run(struct cr_evidence_reporter *reporter, bool may_send);

@@ -126,6 +126,11 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
         return true;
     }
     if (host->state_sync) return true;
+    if (cr_tx_message_check(bytes, count)) {
+        cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
+        cr_host_take_peer_tx(host, peer, bytes, count);
+        return true;
+    }
     if (cr_message_decode(bytes, count, &message) != CR_OK) {
         cr_host_blame(host, peer, CR_BLAME_FRAME, 1);
         return true;

@@ -5,6 +5,7 @@
 enum {
     RETRY_US = 1000, /* between two checks for room, while frames are held back */
     EVIDENCE_PERIOD_US = 100 * 1000,
+    LAG_COMMITS_MAX = 16, /* of a node that has caught up */
 };
 
 const struct cr_host_view *cr_host_view(const struct cr_host *host)
@@ -17,17 +18,17 @@ struct cr_peers *cr_host_peers(struct cr_host *host)
     return &host->view.peers;
 }
 
-/* ---- evidence ---- */
+/* ---- evidence and jail ---- */
 
 void cr_host_on_evidence(struct cr_host *host)
 {
     cr_evidence_search(host->evidence);
+    host->jail.has_evidence = true;
 }
 
 void cr_host_on_conflict(struct cr_host *host, const struct cr_host_conflict *conflict)
 {
-    cr_evidence_add(host->evidence, conflict->author, conflict->vertices[0], conflict->bytes[0],
-                    conflict->vertices[1], conflict->bytes[1]);
+    cr_evidence_add(host->evidence, conflict);
     cr_host_tell(host,
                  &(struct cr_host_news){.kind = CR_HOST_CONFLICT,
                                         .seat = conflict->author,
@@ -38,6 +39,26 @@ void cr_host_on_conflict(struct cr_host *host, const struct cr_host_conflict *co
 const struct cr_entry_offence *cr_host_offence(const struct cr_host *host, uint32_t seat)
 {
     return cr_evidence_recorded(host->evidence, seat);
+}
+
+/* Whether this node could sign in time if it had votes. A node without peers cannot know. */
+static bool has_caught_up(const struct cr_host *host)
+{
+    const struct cr_host_view *view = &host->view;
+    struct cr_core_stats core;
+    cr_core_stats(view->core, &core);
+    return !view->halted && !view->twin && !cr_host_awaits_trusted(host) && !core.syncing &&
+           cr_committee_stake_of(&view->committee, &view->ahead) <= view->committee.faulty &&
+           cr_committee_stake_of(&view->committee, &view->up) > view->committee.faulty &&
+           core.commit_index_quorum <= host->io.head(host->io.context)->index + LAG_COMMITS_MAX;
+}
+
+static void send_own_txs(struct cr_host *host)
+{
+    cr_evidence_run(host->evidence, !host->view.halted);
+    cr_jail_watch_run(&host->jail, &host->sender);
+    if (host->jail.may_unjail && has_caught_up(host))
+        cr_jail_watch_unjail(&host->jail, &host->sender);
 }
 
 /* ---- timers ---- */
@@ -76,7 +97,7 @@ enum cr_err cr_host_run(struct cr_host *host, struct cr_host_failure *failure)
         cr_certify_run(host->view.certify, &host->view.up, now_us);
     if (now_us >= host->evidence_us + EVIDENCE_PERIOD_US) {
         host->evidence_us = now_us;
-        cr_evidence_run(host->evidence, !host->view.halted);
+        send_own_txs(host);
     }
     return CR_OK;
 }
@@ -102,6 +123,7 @@ struct cr_host *cr_host_init(struct cr_arena *arena, const struct cr_host_config
         host->config = *config;
         host->guard_lost = config->guard.lost;
         host->io = *io;
+        cr_own_sender_init(&host->sender, &host->config, &host->io, &host->view);
         host->cert_read = cert_read;
         host->cert_written = cert_written;
         host->view.self = CR_VALIDATORS_MAX;
@@ -113,7 +135,7 @@ struct cr_host *cr_host_init(struct cr_arena *arena, const struct cr_host_config
         CR_ASSERT(err == CR_OK); /* the genesis was validated */
     }
     struct cr_certify *certify = cr_host_init_votes(arena, host);
-    struct cr_evidence_reporter *evidence = cr_evidence_init(arena, config, io);
+    struct cr_evidence_reporter *evidence = cr_evidence_init(arena, host ? &host->sender : NULL);
     if (!host) return NULL;
     host->view.certify = certify;
     host->evidence = evidence;

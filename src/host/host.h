@@ -66,6 +66,10 @@ enum cr_host_news_kind {
     CR_HOST_COMMIT_DIFFERS, /* seat, number: index of the commit */
     CR_HOST_CONFLICT,       /* seat, number: round; reason: 1 if both are of this round */
     CR_HOST_OFFENCE,        /* seat, offence: recorded on the chain */
+    CR_HOST_SLASHED,        /* seat, number: units that it has lost */
+    CR_HOST_JAILED,         /* seat, reason: enum cr_conflict, none for an absence */
+    CR_HOST_TOMBSTONED,     /* seat */
+    CR_HOST_RETURNED,       /* seat: it is not jailed any more */
 };
 struct cr_host_news {
     enum cr_host_news_kind kind;
@@ -122,6 +126,10 @@ struct cr_host_io {
     bool (*sign_tx)(void *context, const struct cr_hash *id, uint8_t *signature, size_t *count);
     bool (*submit)(void *context, const struct cr_tx *tx, const uint8_t *bytes, size_t count);
     bool (*is_pending)(void *context, const struct cr_hash *id); /* submitted, without a result */
+    /* The message TRANSACTION (wire/tx_message.h); both may be NULL. `send_tx` sends a whole frame.
+     * `take_tx` verifies the signature of a peer's transaction, and then submits it. */
+    void (*send_tx)(void *context, uint32_t peer, const uint8_t *frame, size_t count);
+    void (*take_tx)(void *context, const struct cr_tx *tx, const uint8_t *bytes);
 
     /* ---- commits ---- */
     /* Logs and executes a commit. -> cr_host_on_executed */

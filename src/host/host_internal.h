@@ -5,6 +5,7 @@
 
 #include "host/evidence_reporter.h"
 #include "host/host.h"
+#include "host/jail_watch.h"
 #include "host/wall_clock.h"
 #include "wire/payload.h"
 
@@ -56,8 +57,11 @@ struct cr_host {
     struct cr_log_position newest; /* position of the vertex logged last */
     struct cr_authors paused;      /* peers whose frame was refused for want of room */
     struct cr_range_requests ranges;
+    struct cr_own_sender sender;
+    struct cr_bucket peer_txs[CR_VALIDATORS_MAX]; /* limits the messages TRANSACTION */
     struct cr_evidence_reporter *evidence;
-    uint64_t evidence_us;             /* last run of `evidence` */
+    struct cr_jail_watch jail;
+    uint64_t evidence_us;             /* last run of `evidence` and `jail` */
     struct cr_state_sync *state_sync; /* NULL: the host runs a core */
     struct cr_recovery *recovery;
     uint8_t *log_record;               /* room for a record while the host recovers, else NULL */
@@ -83,6 +87,9 @@ void cr_host_note_position(struct cr_host *host, uint32_t round,
 /* blame.c */
 /* Counts faults of a peer, and cuts it off if a correct peer would not have made them. */
 void cr_host_blame(struct cr_host *host, uint32_t peer, uint32_t reason, uint32_t count);
+
+/* peer_tx.c: the frame has passed cr_tx_message_check. */
+void cr_host_take_peer_tx(struct cr_host *host, uint32_t peer, const uint8_t *frame, size_t count);
 
 /* vertices.c */
 enum cr_host_taken { CR_HOST_TAKEN, CR_HOST_NO_ROOM, CR_HOST_REFUSED };

@@ -98,22 +98,26 @@ static void on_news(void *context, const struct cr_host_news *news)
 
 static void start(uint64_t epoch)
 {
-    const struct cr_host_config config = {
+    static const struct cr_host_config config = {
         .genesis = &genesis, .validators = genesis.validators, .key = &own_key};
-    const struct cr_host_io io = {.log = cr_log_source_reader(&source),
-                                  .head = head,
-                                  .sign_tx = sign_tx,
-                                  .submit = submit,
-                                  .is_pending = is_pending,
-                                  .report = on_news};
+    static const struct cr_host_view view = {.committee.protocol = CR_PROTOCOL_1};
+    static struct cr_own_sender sender;
+    static struct cr_host_io io;
+    io = (struct cr_host_io){.log = cr_log_source_reader(&source),
+                             .head = head,
+                             .sign_tx = sign_tx,
+                             .submit = submit,
+                             .is_pending = is_pending,
+                             .report = on_news};
     struct cr_arena arena;
     cr_secret_key_public(keys[0], &own_key);
+    cr_own_sender_init(&sender, &config, &io, &view);
     cr_arena_init_measure(&arena);
-    assert_null(cr_evidence_init(&arena, &config, &io));
+    assert_null(cr_evidence_init(&arena, &sender));
     if (!reporter_memory) reporter_memory = aligned_alloc(64, arena.bytes_used);
     assert_non_null(reporter_memory);
     cr_arena_init(&arena, reporter_memory, arena.bytes_used);
-    reporter = cr_evidence_init(&arena, &config, &io);
+    reporter = cr_evidence_init(&arena, &sender);
     cr_evidence_begin_epoch(reporter, epoch, VALIDATORS);
 }
 
@@ -189,6 +193,13 @@ static size_t sign_vertex(uint32_t author, uint32_t round, uint64_t timestamp, u
                                  CR_HEADER_BYTES_MAX);
 }
 
+static void add(uint32_t author, const uint8_t *a, size_t a_bytes, const uint8_t *b, size_t b_bytes)
+{
+    cr_evidence_add(reporter, &(struct cr_host_conflict){.author = author,
+                                                         .vertices = {a, b},
+                                                         .bytes = {a_bytes, b_bytes}});
+}
+
 /* Orders and executes what waits in the mempool; returns how many transactions that was. */
 static uint32_t commit(void)
 {
@@ -219,13 +230,13 @@ static void from_vertices_to_offence(void **state)
     open_world();
     const size_t a_bytes = sign_vertex(ACCUSED, ROUND, 1, a);
     size_t b_bytes = sign_vertex(ACCUSED, ROUND, 1, b); /* the same vertex, another signature */
-    cr_evidence_add(reporter, ACCUSED, a, a_bytes, b, b_bytes);
+    add(ACCUSED, a, a_bytes, b, b_bytes);
     cr_evidence_run(reporter, true);
     cr_mempool_stats(mempool, &stats);
     assert_int_equal(stats.txs, 0);
 
     b_bytes = sign_vertex(ACCUSED, ROUND, 2, b);
-    cr_evidence_add(reporter, ACCUSED, a, a_bytes, b, b_bytes);
+    add(ACCUSED, a, a_bytes, b, b_bytes);
     cr_evidence_run(reporter, false); /* halted */
     cr_mempool_stats(mempool, &stats);
     assert_int_equal(stats.txs, 0);
@@ -251,12 +262,12 @@ static void from_vertices_to_offence(void **state)
     assert_int_equal(offence->commit_index, 1);
     assert_null(cr_evidence_recorded(reporter, 0));
 
-    cr_evidence_add(reporter, ACCUSED, a, a_bytes, b, b_bytes);
+    add(ACCUSED, a, a_bytes, b, b_bytes);
     cr_evidence_run(reporter, true);
     assert_int_equal(commit(), 0);
 
     const size_t own = sign_vertex(0, 3, 1, a); /* registered by now: the report counts still */
-    cr_evidence_add(reporter, 0, a, own, b, sign_vertex(0, 3, 2, b));
+    add(0, a, own, b, sign_vertex(0, 3, 2, b));
     cr_evidence_run(reporter, true);
     assert_int_equal(commit(), 1);
     assert_int_equal(last_ops[0], CR_RESULT_ALREADY_REGISTERED);
@@ -280,16 +291,16 @@ static void each_epoch_has_its_offence(void **state)
     open_world();
     const size_t a_bytes = sign_vertex(ACCUSED, ROUND, 1, a);
     const size_t b_bytes = sign_vertex(ACCUSED, ROUND, 2, b);
-    cr_evidence_add(reporter, ACCUSED, a, a_bytes, b, b_bytes);
+    add(ACCUSED, a, a_bytes, b, b_bytes);
     assert_int_equal(reports(), 1);
     assert_int_equal(commit(), 1);
     assert_int_equal(reports(), 0);
-    cr_evidence_add(reporter, ACCUSED, a, a_bytes, b, b_bytes);
+    add(ACCUSED, a, a_bytes, b, b_bytes);
     assert_int_equal(reports(), 0);
 
     cr_evidence_begin_epoch(reporter, CR_GENESIS_EPOCH + 1, VALIDATORS);
     assert_int_equal(reports(), 0);
-    cr_evidence_add(reporter, ACCUSED, a, a_bytes, b, b_bytes);
+    add(ACCUSED, a, a_bytes, b, b_bytes);
     assert_int_equal(reports(), 1);
     assert_non_null(cr_evidence_recorded(reporter, ACCUSED)); /* the first one */
     close_world();
@@ -304,7 +315,7 @@ static void a_restart_finds_old_offences(void **state)
     open_world();
     const size_t a_bytes = sign_vertex(ACCUSED, ROUND, 1, a);
     const size_t b_bytes = sign_vertex(ACCUSED, ROUND, 2, b);
-    cr_evidence_add(reporter, ACCUSED, a, a_bytes, b, b_bytes);
+    add(ACCUSED, a, a_bytes, b, b_bytes);
     assert_int_equal(reports(), 1);
     assert_int_equal(commit(), 1);
     start(CR_GENESIS_EPOCH + 1000);
@@ -326,7 +337,7 @@ static void late_reports_are_found(void **state)
     open_world();
     const size_t a_bytes = sign_vertex(ACCUSED, ROUND, 1, a);
     const size_t b_bytes = sign_vertex(ACCUSED, ROUND, 2, b);
-    cr_evidence_add(reporter, ACCUSED, a, a_bytes, b, b_bytes);
+    add(ACCUSED, a, a_bytes, b, b_bytes);
     assert_int_equal(reports(), 1);
     start(CR_GENESIS_EPOCH);
     assert_int_equal(reports(), 1);

@@ -433,6 +433,8 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .sign_tx = sign_tx,
                             .submit = submit,
                             .is_pending = is_pending,
+                            .send_tx = cr_node_send_tx,
+                            .take_tx = cr_node_take_tx,
                             .commit = commit,
                             .head = head,
                             .replay = replay,

@@ -2,6 +2,7 @@
 /* host_report.c: what the host has to say, as lines in the node's log and as texts of failures. */
 #include <inttypes.h>
 
+#include "ledger/staking/stake.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
 
@@ -22,9 +23,19 @@ static void report_offence(const char *name, const struct cr_entry_offence *offe
 {
     cr_report(CR_LOG_LEVEL_WARN, "ledger", "offence",
               "validator=%s conflict=%s epoch=%" PRIu64 " round=%u commit=%" PRIu64
-              " text=\"proved on the chain: it has signed two vertices that conflict\"",
+              " text=\"proved on the chain: it has signed two %s that conflict\"",
               name, cr_conflict_name(offence->conflict), offence->epoch, offence->round,
-              offence->commit_index);
+              offence->commit_index, offence->conflict == CR_CONFLICT_EPOCH ? "votes" : "vertices");
+}
+
+static void report_jailed(const char *name, uint32_t violation)
+{
+    cr_report(CR_LOG_LEVEL_WARN, "ledger", "jailed", "validator=%s reason=%s text=\"%s\"", name,
+              cr_violation_name(violation),
+              violation == CR_VIOLATION_ABSENT
+                  ? "it loses its votes; its node asks for them again when it has caught up"
+                  : "it loses its votes; its owner must find the cause, and then send "
+                    "'creto validator unjail'");
 }
 
 /* The twin may be a copy of this node, or a life of it that the guard does not know. */
@@ -125,6 +136,18 @@ void cr_node_on_news(void *context, const struct cr_host_news *news)
         return;
     case CR_HOST_CONFLICT: report_conflict(node, name, news); return;
     case CR_HOST_OFFENCE: report_offence(name, news->offence); return;
+    case CR_HOST_SLASHED:
+        cr_report(CR_LOG_LEVEL_WARN, "ledger", "slashed", "validator=%s amount=%" PRIu64, name,
+                  news->number);
+        return;
+    case CR_HOST_JAILED: report_jailed(name, news->reason); return;
+    case CR_HOST_TOMBSTONED:
+        cr_report(CR_LOG_LEVEL_WARN, "ledger", "tombstoned",
+                  "validator=%s text=\"it loses its votes until it is pardoned\"", name);
+        return;
+    case CR_HOST_RETURNED:
+        cr_report(CR_LOG_LEVEL_INFO, "ledger", "unjailed", "validator=%s", name);
+        return;
     }
     CR_UNREACHABLE();
 }

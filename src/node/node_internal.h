@@ -199,6 +199,9 @@ int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *fail
 /* host_io.c: the callbacks of the host. */
 struct cr_host_io cr_node_host_io(struct cr_node *node);
 bool cr_node_has_room(const struct cr_node *node); /* for all effects of one step */
+/* tx_message_io.c: those for the message TRANSACTION. */
+void cr_node_send_tx(void *context, uint32_t peer, const uint8_t *frame, size_t count);
+void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes);
 /* host_report.c: the reports of the host. */
 void cr_node_on_twin(void *context, uint32_t round);
 bool cr_node_on_replayed(void *context, uint64_t replayed, const struct cr_log_position *position);

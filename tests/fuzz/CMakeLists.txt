@@ -27,6 +27,7 @@ cr_fuzz(evidence_fuzz wire)
 cr_fuzz(epoch_cert_fuzz wire)
 cr_fuzz(epoch_evidence_fuzz wire)
 cr_fuzz(tx_fuzz wire)
+cr_fuzz(tx_message_fuzz wire)
 cr_fuzz(commit_fuzz wire)
 cr_fuzz(message_fuzz wire)
 cr_fuzz(mldsa_fuzz crypto RUNS 2000) # unit.crypto_ossl.verify has 20,000 of its own

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "host/jail_watch.h"
+
+#include "ledger/governance/seats.h"
+#include "ledger/staking/amounts.h"
+#include "ledger/staking/stake.h"
+
+/* What one snapshot of the state shows. It is used only if all of it could be read. */
+struct reading {
+    struct cr_watched_seat seats[CR_VALIDATORS_MAX];
+    uint8_t jailed_for[CR_VALIDATORS_MAX];
+    bool may_unjail;
+    struct cr_hash id;
+};
+
+static void read_seats(const struct cr_own_sender *s, const struct cr_state *state,
+                       struct reading *out)
+{
+    for (uint32_t seat = 0; seat < s->view->committee.validators_count; seat++) {
+        const struct cr_stake stake =
+            cr_stake_get(s->config->genesis, state, s->view->epoch.number, seat);
+        out->seats[seat] = (struct cr_watched_seat){.is_jailed = cr_stake_is_barred(&stake),
+                                                    .is_tombstoned = stake.is_tombstoned};
+        out->jailed_for[seat] = (uint8_t)stake.jailed_for;
+        for (uint32_t violation = 0; violation < CR_VIOLATIONS; violation++)
+            cr_total_add(&out->seats[seat].slashed, stake.totals.slashed[violation]);
+    }
+}
+
+static void read_own_seat(const struct cr_own_sender *s, const struct cr_state *state,
+                          struct reading *out)
+{
+    const uint64_t epoch = s->view->epoch.number;
+    struct cr_seat seat;
+    if (s->view->self == CR_VALIDATORS_MAX) return;
+    const struct cr_stake stake = cr_stake_get(s->config->genesis, state, epoch, s->view->self);
+    out->may_unjail = stake.jailed_until > 0 && stake.jailed_until <= epoch &&
+                      stake.jailed_for == CR_VIOLATION_ABSENT && !stake.is_tombstoned &&
+                      cr_seats_find(s->config->genesis, state, epoch, s->view->self, &seat);
+    if (out->may_unjail) out->id = seat.id;
+}
+
+static void report_changes(const struct cr_host_io *io, uint32_t seat,
+                           const struct cr_watched_seat *before, const struct reading *reading)
+{
+    const struct cr_watched_seat *now = &reading->seats[seat];
+    struct cr_host_news news = {.seat = seat, .reason = reading->jailed_for[seat]};
+    if (now->slashed > before->slashed) {
+        io->report(io->context, &(struct cr_host_news){.kind = CR_HOST_SLASHED,
+                                                       .seat = seat,
+                                                       .number = now->slashed - before->slashed});
+    }
+    if (now->is_tombstoned && !before->is_tombstoned)
+        news.kind = CR_HOST_TOMBSTONED;
+    else if (now->is_jailed != before->is_jailed)
+        news.kind = now->is_jailed ? CR_HOST_JAILED : CR_HOST_RETURNED;
+    else
+        return;
+    io->report(io->context, &news);
+}
+
+static void take_seats(struct cr_jail_watch *watch, const struct cr_own_sender *s,
+                       const struct reading *reading)
+{
+    for (uint32_t seat = 0; seat < s->view->committee.validators_count; seat++) {
+        /* After a start, the log names who is jailed, but does not repeat old charges. */
+        if (watch->epoch == 0) watch->seats[seat].slashed = reading->seats[seat].slashed;
+        report_changes(s->io, seat, &watch->seats[seat], reading);
+        watch->seats[seat] = reading->seats[seat];
+    }
+    if (watch->epoch != s->view->epoch.number) watch->unjail = (struct cr_own_tx){0};
+    watch->epoch = s->view->epoch.number;
+    watch->has_evidence = false;
+}
+
+/* Only the end of an epoch and evidence jail a validator, so there is usually nothing to read. */
+void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *s)
+{
+    const struct cr_log_reader *log = &s->io->log;
+    const bool reads_all = watch->epoch != s->view->epoch.number || watch->has_evidence;
+    if (s->view->committee.protocol == CR_PROTOCOL_1 || (!reads_all && !watch->may_unjail)) return;
+    struct reading reading = {0};
+    if (log->begin(log->context) != CR_OK) return;
+    if (reads_all) read_seats(s, log->state(log->context), &reading);
+    read_own_seat(s, log->state(log->context), &reading);
+    if (log->end(log->context) != CR_OK) return;
+    if (reads_all) take_seats(watch, s, &reading);
+    watch->may_unjail = reading.may_unjail;
+    watch->id = reading.id;
+}
+
+void cr_jail_watch_unjail(struct cr_jail_watch *watch, struct cr_own_sender *sender)
+{
+    cr_own_tx_send(sender, &watch->unjail, &(struct cr_op){.type = CR_OP_UNJAIL, .to = watch->id});
+}

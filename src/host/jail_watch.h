@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* jail_watch.h: follows the STAKE entries of protocol 2. It reports who is slashed, jailed and
+ * back, and sends UNJAIL if this node was jailed for an absence. After an offence it sends nothing:
+ * an operator has to find the cause first. */
+#ifndef CR_HOST_JAIL_WATCH_H
+#define CR_HOST_JAIL_WATCH_H
+
+#include "host/own_tx.h"
+
+struct cr_watched_seat {
+    uint64_t slashed;
+    bool is_jailed, is_tombstoned;
+};
+
+/* Zeros are the initial state. */
+struct cr_jail_watch {
+    uint64_t epoch;    /* in which the entries were last read; 0: never */
+    bool has_evidence; /* evidence was executed since then */
+    bool may_unjail;   /* the ledger would accept our UNJAIL */
+    struct cr_hash id; /* of our validator, while `may_unjail` */
+    struct cr_own_tx unjail;
+    struct cr_watched_seat seats[CR_VALIDATORS_MAX];
+};
+
+/* Cheap enough for ten calls per second. Afterwards `may_unjail` is up to date. */
+void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *sender);
+/* Call it after each run while `may_unjail` is set and the node has caught up. */
+void cr_jail_watch_unjail(struct cr_jail_watch *watch, struct cr_own_sender *sender);
+
+#endif

@@ -52,7 +52,7 @@ struct cr_state_sync {
 struct cr_state_sync *cr_state_sync_init(struct cr_arena *arena,
                                          const struct cr_state_sync_config *config)
 {
-    const uint32_t count = config->own->count;
+    const uint32_t count = (uint32_t)cr_max(config->peers_count, config->own->count);
     struct cr_state_sync *s = cr_arena_take(arena, 1, sizeof *s);
     struct provider *providers = cr_arena_take(arena, count, sizeof *providers);
     struct cr_proven_epoch *proven = cr_arena_take_raw(arena, count, sizeof *proven);
@@ -60,6 +60,7 @@ struct cr_state_sync *cr_state_sync_init(struct cr_arena *arena,
         cr_arena_take_raw(arena, (size_t)config->subtrees_max + RESERVE, sizeof *stack);
     if (!s) return NULL;
     s->config = *config;
+    s->config.peers_count = count;
     s->providers = providers;
     s->stack = stack;
     for (uint32_t peer = 0; peer < count; peer++)
@@ -228,10 +229,11 @@ static bool may_have(const struct provider *p, uint64_t commit)
 static uint64_t weight_of(const struct cr_state_sync *s, uint64_t commit, bool newest_only)
 {
     uint64_t weight = 0;
-    for (uint32_t peer = 0; peer < s->config.own->count; peer++) {
+    for (uint32_t peer = 0; peer < s->config.peers_count; peer++) {
         const struct provider *p = &s->providers[peer];
-        if (may_have(p, commit) && (!newest_only || p->offer.index == commit))
-            weight += s->config.own->validators[peer].stake + 1; /* observers serve, too */
+        const struct cr_proven_epoch *own = s->config.own;
+        if (!may_have(p, commit) || (newest_only && p->offer.index != commit)) continue;
+        weight += 1 + (peer < own->count ? own->validators[peer].stake : 0); /* observers serve */
     }
     return weight;
 }
@@ -239,7 +241,7 @@ static uint64_t weight_of(const struct cr_state_sync *s, uint64_t commit, bool n
 static bool awaits_offers(const struct cr_state_sync *s, uint64_t now_us)
 {
     if (s->view.target.index > 0 || now_us >= s->view.offered_us + CHOICE_US) return false;
-    for (uint32_t peer = 0; peer < s->config.own->count; peer++)
+    for (uint32_t peer = 0; peer < s->config.peers_count; peer++)
         if (s->providers[peer].proof_id != 0) return true;
     return false;
 }
@@ -250,7 +252,7 @@ static void choose_snapshot(struct cr_state_sync *s)
 {
     const struct cr_ledger_head *best = NULL;
     uint64_t most = weight_of(s, s->view.target.index, false);
-    for (uint32_t peer = 0; peer < s->config.own->count; peer++) {
+    for (uint32_t peer = 0; peer < s->config.peers_count; peer++) {
         const struct cr_ledger_head *offer = &s->providers[peer].offer;
         if (offer->index < s->config.commit_min || offer->index == s->view.target.index) continue;
         const uint64_t weight = weight_of(s, offer->index, true);
@@ -329,7 +331,7 @@ static void request_subtrees(struct cr_state_sync *s, uint32_t peer, struct requ
 static const struct provider *choose_provider(const struct cr_state_sync *s)
 {
     const struct provider *best = NULL;
-    for (uint32_t peer = 0; peer < s->config.own->count; peer++) {
+    for (uint32_t peer = 0; peer < s->config.peers_count; peer++) {
         const struct provider *p = &s->providers[peer];
         if (!may_have(p, s->view.target.index) || p->requests == CR_STATE_SYNC_WINDOW) continue;
         if (!best || p->requests < best->requests ||
@@ -357,7 +359,7 @@ static void drop_stragglers(struct cr_state_sync *s, uint64_t now_us)
                           ? CHOICE_US
                           : cr_max(STRAGGLER_US_MIN, STRAGGLER_FACTOR * idle->answer_us);
     }
-    for (uint32_t peer = 0; peer < s->config.own->count; peer++) {
+    for (uint32_t peer = 0; peer < s->config.peers_count; peer++) {
         struct provider *p = &s->providers[peer];
         const uint64_t waited_us = now_us - p->since_us;
         if (p->requests == 0 || waited_us < cr_min(patience_us, timeout_us(p))) continue;
@@ -370,7 +372,7 @@ void cr_state_sync_run(struct cr_state_sync *s, uint64_t now_us)
 {
     s->view.done = s->view.target.index > 0 && s->stack_count == 0 && s->requested == 0;
     if (s->view.done) return;
-    for (uint32_t peer = 0; peer < s->config.own->count; peer++)
+    for (uint32_t peer = 0; peer < s->config.peers_count; peer++)
         request_proof(s, peer, now_us);
     if (awaits_offers(s, now_us)) return;
     choose_snapshot(s);

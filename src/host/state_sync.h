@@ -17,6 +17,7 @@ enum { CR_STATE_SYNC_WINDOW = 4 }; /* open requests for subtrees at one peer */
 struct cr_state_sync_config {
     struct cr_snapshot_checker checker;
     const struct cr_proven_epoch *own; /* of the own state; its seats are the peers. Borrowed */
+    uint32_t peers_count;              /* if there are more peers than seats in that epoch */
     uint64_t commit_min;               /* older snapshots are of no use */
     uint32_t subtrees_max;             /* that are known to differ at a time; 72 bytes each */
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "crypto/hash.h"
 #include "net/stream.h"
 
 enum {
@@ -253,16 +254,28 @@ void cr_conn_free(struct cr_conn *conn)
 
 /* --- who the peer is -------------------------------------------------------------------------- */
 
+static bool is_key(const struct cr_public_key *key, const struct cr_hash *shown)
+{
+    const struct cr_hash hash = cr_hash_of(key->bytes, CR_MLDSA65_KEY_BYTES);
+    return cr_hash_equal(&hash, shown);
+}
+
+bool cr_conn_is_key_of(const struct cr_net_peer *peer, const struct cr_hash *shown)
+{
+    return is_key(peer->key, shown) || (peer->later_key && is_key(peer->later_key, shown));
+}
+
 bool cr_conn_judge(void *user_data, const uint8_t *key, size_t key_bytes)
 {
     struct cr_conn *conn = user_data;
     const struct cr_net_config *config = conn->shared->config;
+    const struct cr_hash shown = cr_hash_of(key, key_bytes);
     for (uint32_t i = 0; i < config->peers_count; i++) {
-        if (memcmp(config->peers[i].key->bytes, key, key_bytes) != 0) continue;
         /* The smaller index dials, so an incoming peer's index must be below ours. */
         const bool good = conn->dialled ? i == conn->peer : i < config->self;
-        if (!good) continue;
+        if (!good || !cr_conn_is_key_of(&config->peers[i], &shown)) continue;
         conn->peer = i;
+        conn->shown = shown;
         return true;
     }
     conn->refused_key = true;

@@ -68,6 +68,7 @@ enum cr_conn_code {
     CR_CONN_CODE_FRAME = 5,
     CR_CONN_CODE_INTERNAL = 6,
     CR_CONN_CODE_STUCK = 7,
+    CR_CONN_CODE_KEY = 8, /* the key that the receiver has shown was replaced since */
 };
 
 struct cr_conn;
@@ -97,6 +98,7 @@ struct cr_conn {
     bool resume; /* held frames are to be offered again */
     enum cr_conn_phase phase;
     uint32_t peer;
+    struct cr_hash shown; /* hash of the key that the peer has shown; zero: none yet */
     uint64_t opened_us, up_us;
     uint64_t expiry_us;         /* of ngtcp2 */
     uint64_t silent_since_us;   /* since when packets in flight are unanswered; or 0 */
@@ -161,6 +163,8 @@ CR_MUST_CHECK enum cr_err cr_conn_send(struct cr_conn *conn, enum cr_net_class c
 bool cr_conn_reset_token(const struct cr_tls *tls, const ngtcp2_cid *id,
                          ngtcp2_stateless_reset_token *out);
 
+/* Whether the key with this hash is one of the peer's. */
+bool cr_conn_is_key_of(const struct cr_net_peer *peer, const struct cr_hash *shown);
 /* The key check for cr_tls_open: `user_data` is a connection. */
 bool cr_conn_judge(void *user_data, const uint8_t *key, size_t key_bytes);
 

@@ -35,6 +35,7 @@ static const char *meaning_of(uint64_t code)
     case CR_CONN_CODE_FRAME: return "it says that we have broken the protocol";
     case CR_CONN_CODE_INTERNAL: return "it had a failure of its own";
     case CR_CONN_CODE_STUCK: return "what it sends does not arrive here";
+    case CR_CONN_CODE_KEY: return "our transport key was replaced";
     default: return NULL; /* the peer may send any number */
     }
 }
@@ -59,6 +60,7 @@ static void on_closed(struct cr_conn *conn)
                  (unsigned)(error->error_code & 0xff),
                  conn->phase < CR_CONN_UP ? "; does it know our transport key?" : "");
     } else if (meaning) {
+        if (error->error_code == CR_CONN_CODE_KEY) code = CR_CONN_CODE_KEY;
         snprintf(text, sizeof text, "%s", meaning);
     } else {
         snprintf(text, sizeof text, "it closed the connection with %s code %llu",

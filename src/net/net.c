@@ -6,12 +6,14 @@
 #include <string.h>
 
 #include "base/prng.h"
+#include "crypto/hash.h"
 #include "net/gate.h"
 
 enum {
     CONNS_MAX = CR_GATE_HALF_OPEN_MAX + 2 * CR_VALIDATORS_MAX, /* replaced ones last one more run */
     RECEIVES_PER_RUN = 8,
-    LATE_US = 100 * 1000, /* shorter delays are normal loop jitter */
+    LATE_US = 100 * 1000,         /* shorter delays are normal loop jitter */
+    RENEWAL_US_MIN = 1000 * 1000, /* between two connections that are dialled without a pause */
     REPORTS_PER_S = 3,
     REPORT_AGAIN_US = 10 * 1000 * 1000,
 };
@@ -141,6 +143,13 @@ static void on_up(void *context, struct cr_conn *conn)
     node->on_peer(node->context, conn->peer, true, "");
 }
 
+/* Whether a working connection ends only because a key was replaced. */
+static bool is_renewed(const struct cr_net *net, const struct cr_conn *conn)
+{
+    return conn->code == CR_CONN_CODE_KEY && is_up(net, conn->peer) &&
+           net->now_us >= record_of(net, conn->peer)->up_us + RENEWAL_US_MIN;
+}
+
 static void bury(struct cr_net *net, struct cr_conn *conn)
 {
     cr_conn_tell(conn, net->now_us);
@@ -154,6 +163,7 @@ static void bury(struct cr_net *net, struct cr_conn *conn)
     if (peer && peer->conn == conn) {
         const bool silent = conn->over == CR_CONN_LOST && conn->phase == CR_CONN_HANDSHAKE;
         cr_peer_plan_dial(record_of(net, conn->peer), silent, &net->prng, net->now_us);
+        if (is_renewed(net, conn)) record_of(net, conn->peer)->dial_us = net->now_us;
         peer->conn = NULL;
         if (is_up(net, conn->peer)) set_down(net, conn->peer, conn->reason);
     }
@@ -324,8 +334,8 @@ static enum cr_err check_config(const struct cr_net_config *config, struct cr_ne
     }
     if (!seated) return CR_OK;
     const struct cr_net_peer *self = &config->peers[config->self];
-    const bool same = memcmp(own.bytes, self->key->bytes, CR_MLDSA65_KEY_BYTES) == 0;
-    if (own.alg != CR_ALG_MLDSA65 || !same) {
+    const struct cr_hash shown = cr_hash_of(own.bytes, CR_MLDSA65_KEY_BYTES);
+    if (own.alg != CR_ALG_MLDSA65 || !cr_conn_is_key_of(self, &shown)) {
         snprintf(failure->text, sizeof failure->text,
                  "our transport key is not the one of validator '%s'", self->name);
         return CR_ERR_CONFIG;
@@ -365,9 +375,25 @@ void cr_net_extend(struct cr_net *net, uint32_t peers_count, uint32_t self)
     CR_ASSERT(!net->running);
     CR_ASSERT(peers_count >= net->config.peers_count && peers_count <= CR_VALIDATORS_MAX);
     CR_ASSERT(self < peers_count || self == CR_NET_NOBODY);
-    CR_ASSERT(net->config.self == CR_NET_NOBODY || net->config.self == self);
     net->config.peers_count = peers_count;
     net->config.self = self;
+}
+
+enum cr_err cr_net_use_key(struct cr_net *net, const struct cr_secret_key *key,
+                           struct cr_net_failure *failure)
+{
+    return cr_tls_use_key(&net->shared.tls, key, failure);
+}
+
+void cr_net_drop_replaced_keys(struct cr_net *net)
+{
+    for (uint32_t i = 0; i < net->slots_used; i++) {
+        struct cr_conn *conn = net->slots[i];
+        if (!conn || cr_hash_is_zero(&conn->shown)) continue;
+        if (cr_conn_is_key_of(&net->config.peers[conn->peer], &conn->shown)) continue;
+        cr_conn_stop(conn, CR_CONN_REPLACED, CR_CONN_CODE_KEY, "its transport key was replaced");
+        conn->dirty = true; /* the next run is due at once */
+    }
 }
 
 void cr_net_close(struct cr_net *net)

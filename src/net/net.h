@@ -61,6 +61,8 @@ void cr_net_block_give(struct cr_net_block *block);
 struct cr_net_peer {
     const char *name;                /* for messages; borrowed */
     const struct cr_public_key *key; /* transport key, ML-DSA-65; borrowed */
+    /* The key of a later epoch, accepted as well; NULL: none. Both may change between calls. */
+    const struct cr_public_key *later_key;
     struct sockaddr_storage address; /* where to dial next; may change between calls */
     socklen_t address_bytes;         /* 0: not known, is not dialled */
 };
@@ -84,7 +86,7 @@ struct cr_net_config {
     uint32_t peers_count;            /* validators, self included */
     const struct cr_net_peer *peers; /* by validator index; borrowed, outlives the net */
     struct cr_peers *records;        /* shared with the host; borrowed */
-    const struct cr_secret_key *key; /* own transport key; borrowed */
+    const struct cr_secret_key *key; /* own transport key; copied */
     struct cr_hash genesis_id;
     uint64_t seed; /* jitter */
     bool gso;      /* false: never use UDP_SEGMENT */
@@ -103,8 +105,14 @@ struct cr_net_failure {
 CR_MUST_CHECK enum cr_err cr_net_open(const struct cr_net_config *config, struct cr_net **out,
                                       struct cr_net_failure *failure);
 /* More validators are known: `peers` of the configuration has been filled up to this count. This
- * node may have gained a seat. Not from within callbacks. */
+ * node may have another seat. Not from within callbacks. */
 void cr_net_extend(struct cr_net *net, uint32_t peers_count, uint32_t self);
+/* Shows this key in all later handshakes; connections stay. CR_ERR_CRYPTO: the old one stays. */
+CR_MUST_CHECK enum cr_err cr_net_use_key(struct cr_net *net, const struct cr_secret_key *key,
+                                         struct cr_net_failure *failure);
+/* Ends the connections on which a peer has shown a key that `peers` does not have any more.
+ * They are dialled again at once. */
+void cr_net_drop_replaced_keys(struct cr_net *net);
 /* Sends CONNECTION_CLOSE to everybody and frees everything. NULL is allowed. */
 void cr_net_close(struct cr_net *net);
 

@@ -153,6 +153,43 @@ static void wrong_keys_are_refused(void **state)
     try_wrong_key(1);
 }
 
+/* Goal: a connection outlives a rotation until the other side drops it, and is back sooner than any
+ * pause between two dials; the replaced key is refused from then on. */
+static void try_rotation(uint32_t rotating)
+{
+    struct node *own = &world.nodes[rotating], *other = &world.nodes[1 - rotating];
+    struct cr_net_failure failure;
+    start(2);
+    run_until(all_up, "they connect");
+    other->peers[rotating].later_key = &world.publics[NODES_MAX];
+    assert_int_equal(cr_net_use_key(own->net, world.keys[NODES_MAX], &failure), CR_OK);
+    cr_net_drop_replaced_keys(other->net);
+    run_for(1100);
+    assert_int_equal(other->downs[rotating], 0);
+
+    other->peers[rotating].key = other->peers[rotating].later_key;
+    other->peers[rotating].later_key = NULL;
+    cr_net_drop_replaced_keys(other->net);
+    run_for(40);
+    assert_int_equal(other->ups[rotating], 2);
+    assert_true(all_up());
+
+    assert_int_equal(cr_net_use_key(own->net, world.keys[rotating], &failure), CR_OK);
+    cr_net_disconnect(other->net, rotating, "for a new handshake");
+    run_until(rotating == 1 ? is_reported_by_0 : is_reported_by_1, "the end is reported");
+    run_for(500);
+    assert_int_equal(other->ups[rotating], 2);
+    assert_true(handshakes_bad(1 - rotating) > 0);
+    stop();
+}
+
+static void replaced_keys_are_dropped(void **state)
+{
+    (void)state;
+    try_rotation(0);
+    try_rotation(1);
+}
+
 static bool both_reported(void)
 {
     return is_reported_by_0() && is_reported_by_1();
@@ -404,6 +441,7 @@ int main(void)
         cmocka_unit_test(many_dial_at_once),
         cmocka_unit_test(back_pressure_stops_the_sender),
         cmocka_unit_test(wrong_keys_are_refused),
+        cmocka_unit_test(replaced_keys_are_dropped),
         cmocka_unit_test(another_genesis_is_refused),
         cmocka_unit_test(bad_configurations_are_refused),
         cmocka_unit_test(killed_peers_come_back),

@@ -147,6 +147,28 @@ static enum cr_err fail(struct cr_net_failure *failure, const char *what)
     return CR_ERR_CRYPTO;
 }
 
+/* Each session has a reference to its context, so it outlives the replacement. */
+enum cr_err cr_tls_use_key(struct cr_tls *tls, const struct cr_secret_key *key,
+                           struct cr_net_failure *failure)
+{
+    EVP_PKEY *ours = import(tls, key);
+    if (!ours) return fail(failure, "use the transport key");
+    X509 *certificate = make_certificate(tls, ours);
+    SSL_CTX *dial = certificate ? make_role(tls, TLS_client_method(), ours, certificate) : NULL;
+    SSL_CTX *accept = dial ? make_role(tls, TLS_server_method(), ours, certificate) : NULL;
+    X509_free(certificate);
+    EVP_PKEY_free(ours);
+    if (!accept) {
+        SSL_CTX_free(dial);
+        return fail(failure, "set up TLS");
+    }
+    SSL_CTX_free(tls->dial);
+    SSL_CTX_free(tls->accept);
+    tls->dial = dial;
+    tls->accept = accept;
+    return CR_OK;
+}
+
 enum cr_err cr_tls_open(struct cr_tls *tls, const struct cr_secret_key *key, cr_tls_judge judge,
                         struct cr_net_failure *failure)
 {
@@ -158,17 +180,7 @@ enum cr_err cr_tls_open(struct cr_tls *tls, const struct cr_secret_key *key, cr_
     if (tls->library) tls->provider = OSSL_PROVIDER_load(tls->library, "default");
     if (!tls->provider || ngtcp2_crypto_ossl_init() != 0) return fail(failure, "start OpenSSL");
     cr_tls_random(tls->retry_secret, sizeof tls->retry_secret);
-    EVP_PKEY *ours = import(tls, key);
-    if (!ours) return fail(failure, "use the transport key");
-    X509 *certificate = make_certificate(tls, ours);
-    if (certificate) {
-        tls->dial = make_role(tls, TLS_client_method(), ours, certificate);
-        tls->accept = make_role(tls, TLS_server_method(), ours, certificate);
-    }
-    X509_free(certificate);
-    EVP_PKEY_free(ours);
-    if (!tls->dial || !tls->accept) return fail(failure, "set up TLS");
-    return CR_OK;
+    return cr_tls_use_key(tls, key, failure);
 }
 
 void cr_tls_close(struct cr_tls *tls)

@@ -30,6 +30,9 @@ struct cr_tls {
 /* *tls must stay where it is until cr_tls_close. */
 CR_MUST_CHECK enum cr_err cr_tls_open(struct cr_tls *tls, const struct cr_secret_key *key,
                                       cr_tls_judge judge, struct cr_net_failure *failure);
+/* Later sessions show this key. After a failure the last one stays. */
+CR_MUST_CHECK enum cr_err cr_tls_use_key(struct cr_tls *tls, const struct cr_secret_key *key,
+                                         struct cr_net_failure *failure);
 void cr_tls_close(struct cr_tls *tls);
 
 /* NULL: out of memory. `ref` is a ngtcp2_crypto_conn_ref that outlives the session. */

@@ -14,6 +14,8 @@
 
 struct cr_disk {
     struct cr_log *log;
+    pthread_mutex_t
+        guard_lock; /* held by the thread from before `durable` until the guard has it */
     struct cr_guard *guard;
     int wake_fd;
     int kick_fd;
@@ -149,7 +151,9 @@ static void *work(void *context)
         unsynced = unsynced || !idle;
         if (unsynced && (own || idle || stopping) &&
             !atomic_load_explicit(&d->failed, memory_order_relaxed)) {
+            pthread_mutex_lock(&d->guard_lock);
             make_durable(d, sequence, guard.round > 0 ? &guard : NULL);
+            pthread_mutex_unlock(&d->guard_lock);
             unsynced = false;
         }
         if (stopping && cr_ring_count(&d->in) == 0) return NULL;
@@ -167,6 +171,7 @@ struct cr_disk *cr_disk_start(struct cr_log *log, struct cr_guard *guard, int wa
     d->wake_fd = wake_fd;
     cr_ring_init(&d->in, CR_DISK_ITEMS_MAX);
     cr_ring_init(&d->out, CR_DISK_ITEMS_MAX);
+    pthread_mutex_init(&d->guard_lock, NULL);
     pthread_mutex_init(&d->stats_lock, NULL);
     d->kick_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (d->kick_fd >= 0 && pthread_create(&d->thread, NULL, work, d) == 0) return d;
@@ -182,8 +187,16 @@ void cr_disk_stop(struct cr_disk *d)
     cr_wake(d->kick_fd);
     pthread_join(d->thread, NULL);
     close(d->kick_fd);
+    pthread_mutex_destroy(&d->guard_lock);
     pthread_mutex_destroy(&d->stats_lock);
     free(d);
+}
+
+void cr_disk_use_guard(struct cr_disk *d, struct cr_guard *guard)
+{
+    pthread_mutex_lock(&d->guard_lock);
+    d->guard = guard;
+    pthread_mutex_unlock(&d->guard_lock);
 }
 
 bool cr_disk_put(struct cr_disk *d, const struct cr_disk_item *item)

@@ -38,6 +38,10 @@ struct cr_disk *cr_disk_start(struct cr_log *log, struct cr_guard *guard, int wa
 /* Makes everything durable, unless the disk has failed. NULL is allowed. */
 void cr_disk_stop(struct cr_disk *disk);
 
+/* Main loop, when all own vertices are durable: later ones go to this guard. Waits for a write of
+ * the last one, which can be closed afterwards. */
+void cr_disk_use_guard(struct cr_disk *disk, struct cr_guard *guard);
+
 /* Main loop. False: the queue is full (CR_DISK_ITEMS_MAX). */
 bool cr_disk_put(struct cr_disk *disk, const struct cr_disk_item *item);
 void cr_disk_kick(struct cr_disk *disk); /* after a batch of puts */

@@ -111,6 +111,12 @@ static void set_phase(struct cr_signer *s, enum phase phase)
     pthread_mutex_unlock(&s->lock);
 }
 
+void cr_signer_use_key(struct cr_signer *s, const struct cr_secret_key *key)
+{
+    CR_ASSERT(is_in_phase(s, FREE));
+    s->key = key;
+}
+
 struct cr_signer_job *cr_signer_new(struct cr_signer *s)
 {
     CR_ASSERT(is_in_phase(s, FREE));

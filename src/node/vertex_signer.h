@@ -24,6 +24,9 @@ struct cr_signer *cr_signer_start(const struct cr_secret_key *key, const struct 
                                   int wake_fd);
 void cr_signer_stop(struct cr_signer *signer); /* waits for a running job; NULL is allowed */
 
+/* Main loop, while there is no job: later ones are signed with this key, of the same algorithm. */
+void cr_signer_use_key(struct cr_signer *signer, const struct cr_secret_key *key);
+
 /* Size of the encoded vertex with this header. */
 size_t cr_signer_vertex_bytes(const struct cr_header *header, enum cr_alg alg);
 /* Main loop: returns the job to fill in; then call cr_signer_submit. Fails an assertion if the last

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "verify/verify.h"
 
+#include <sched.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -312,6 +313,22 @@ bool cr_verify_know(struct cr_verify *v, const struct cr_public_key *key)
     v->algs[index] = key->alg;
     if (!v->keys[index]) return false;
     atomic_store_explicit(&v->keys_count, index + 1, memory_order_release);
+    return true;
+}
+
+bool cr_verify_replace(struct cr_verify *v, uint32_t author, const struct cr_public_key *key)
+{
+    CR_ASSERT(author < cr_verify_known(v));
+    struct cr_prepared_key *prepared = cr_verifier()->prepare(key);
+    if (!prepared) return false;
+    /* Workers use these keys only for vertices, and the queue orders later ones after this. */
+    for (uint64_t i = v->taken; i < v->put; i++) {
+        while (!atomic_load_explicit(&v->slots[i % CR_VERIFY_JOBS_MAX].done, memory_order_acquire))
+            (void)sched_yield();
+    }
+    cr_verifier()->forget(v->keys[author]);
+    v->keys[author] = prepared;
+    v->algs[author] = key->alg;
     return true;
 }
 

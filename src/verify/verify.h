@@ -50,9 +50,12 @@ struct cr_verify_config {
 
 /* NULL: out of memory, or no thread could be started. Add the authors with cr_verify_know. */
 struct cr_verify *cr_verify_start(const struct cr_verify_config *config);
-/* Main loop only: copies the consensus key of the next author, in the order of their numbers. Keys
- * are never removed, so jobs may run meanwhile. False: out of memory. */
+/* Main loop only: copies the consensus key of the next author, in the order of their numbers. Jobs
+ * may run meanwhile. False: out of memory. */
 bool cr_verify_know(struct cr_verify *verify, const struct cr_public_key *key);
+/* Main loop only: gives a known author another key. Waits until the vertices that were submitted
+ * are verified, with the old key. False: out of memory. */
+bool cr_verify_replace(struct cr_verify *verify, uint32_t author, const struct cr_public_key *key);
 uint32_t cr_verify_known(const struct cr_verify *verify);
 void cr_verify_stop(struct cr_verify *verify); /* NULL is allowed */
 

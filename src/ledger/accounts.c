@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/accounts.h"
 
+#include <string.h>
+
 #include "ledger/entry.h"
 
 static struct cr_hash key_of(const struct cr_hash *id)
@@ -44,6 +46,18 @@ static bool find_entry(const struct cr_state *state, const struct cr_hash *key,
     struct cr_state_value value;
     return state->get(state->context, key, &value) &&
            cr_entry_decode_account(value.bytes, value.count, out) == CR_OK;
+}
+
+bool cr_accounts_find_key(const struct cr_state *state, const struct cr_hash *id,
+                          struct cr_public_key *key, bool *is_first)
+{
+    const struct cr_hash entry_key = key_of(id);
+    struct cr_entry_account entry;
+    if (!find_entry(state, &entry_key, &entry)) return false;
+    *key = (struct cr_public_key){.alg = entry.alg};
+    memcpy(key->bytes, entry.key, cr_alg_key_bytes(entry.alg));
+    *is_first = cr_hash_is_zero(&entry.id);
+    return true;
 }
 
 enum cr_result cr_accounts_credit(const struct cr_state *state, const struct cr_hash *id,

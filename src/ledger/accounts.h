@@ -6,6 +6,9 @@
 #include "ledger/ledger.h"
 
 bool cr_accounts_has(const struct cr_state *state, const struct cr_hash *id);
+/* *is_first: the key hashes to `id`. A group has the algorithm 0. */
+bool cr_accounts_find_key(const struct cr_state *state, const struct cr_hash *id,
+                          struct cr_public_key *key, bool *is_first);
 /* Creates or replaces an account. Its key need not hash to `id`; a group has the algorithm 0. */
 void cr_accounts_put(const struct cr_state *state, const struct cr_hash *id,
                      const struct cr_account *account);

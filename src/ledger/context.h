@@ -19,7 +19,8 @@ struct cr_context {
     const struct cr_settings *settings; /* of the running epoch */
     const struct cr_epoch *epoch;       /* the running one */
     uint64_t commit_index;
-    const struct cr_tx *tx; /* being executed; NULL outside of a transaction */
+    const struct cr_tx *tx;      /* being executed; NULL outside of a transaction */
+    struct cr_rule_cache *cache; /* governance/rule_cache.h */
 };
 
 /* If it does not return CR_RESULT_OK, the caller undoes its writes. */

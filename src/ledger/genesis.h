@@ -10,6 +10,8 @@ enum {
     CR_GENESIS_ACCOUNTS_MAX = 1024,
     CR_GENESIS_SETTINGS_MAX = 32,
     CR_GENESIS_GROUPS_MAX = 64,
+    CR_GENESIS_ORGANISATIONS_MAX = 64,
+    CR_GENESIS_PREFIXES_MAX = 64,
     CR_GENESIS_EPOCH = 1, /* the epoch of the genesis validators */
 };
 
@@ -56,6 +58,21 @@ struct cr_genesis_group {
     uint8_t members[64 * (CR_HASH_BYTES + 4)];
 };
 
+/* Of an organisation: transactions and bytes in one window of commits, and enrolled accounts. */
+struct cr_quota {
+    uint64_t transactions, bytes, accounts;
+};
+
+struct cr_genesis_organisation {
+    struct cr_hash account;
+    struct cr_quota quota;
+};
+
+struct cr_genesis_prefix {
+    char text[CR_STATE_KEY_BYTES_MAX + 1]; /* its only slash is at its end */
+    struct cr_hash account;
+};
+
 struct cr_genesis {
     struct cr_hash id; /* BLAKE3 of the canonical JSON */
     char chain[CR_NAME_BYTES_MAX + 1];
@@ -73,6 +90,9 @@ struct cr_genesis {
     struct cr_genesis_setting settings[CR_GENESIS_SETTINGS_MAX];
     uint32_t groups_count;
     struct cr_genesis_group groups[CR_GENESIS_GROUPS_MAX];
+    uint32_t organisations_count, prefixes_count;
+    struct cr_genesis_organisation organisations[CR_GENESIS_ORGANISATIONS_MAX];
+    struct cr_genesis_prefix prefixes[CR_GENESIS_PREFIXES_MAX];
 };
 
 #endif

@@ -3,10 +3,13 @@
 
 #include <string.h>
 
+#include "ledger/accounts.h"
 #include "ledger/check.h"
 #include "ledger/effects.h"
 #include "ledger/entry.h"
+#include "ledger/governance/admission.h"
 #include "ledger/governance/approvals.h"
+#include "ledger/governance/rule_cache.h"
 #include "ledger/ops.h"
 #include "ledger/protocol.h"
 #include "ledger/root.h"
@@ -20,7 +23,7 @@ enum {
     KNOWN_MAX = 256, /* one slot per value of a byte */
 };
 
-/* A cached account. Never stale: accounts are not deleted and their keys do not change. */
+/* A cached account that has its first key. Keys change only between epochs. */
 struct known {
     struct cr_hash account;
     enum cr_alg alg; /* 0: none */
@@ -37,6 +40,7 @@ struct cr_ledger {
     uint32_t position;                     /* of the next transaction in it */
     struct cr_public_key signer;           /* of the transaction in execution, once needed */
     struct known known[KNOWN_MAX];         /* by the first byte of the account */
+    struct cr_rule_cache cache;
     struct cr_hash expired[EXPIRIES_AT_ONCE];
     struct cr_ledger_effects effects;
     struct cr_ops ops;
@@ -65,7 +69,8 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
                                           .host = host,
                                           .state = &host->state,
                                           .settings = &ledger->settings,
-                                          .epoch = &ledger->head.epoch};
+                                          .epoch = &ledger->head.epoch,
+                                          .cache = &ledger->cache};
     return ledger;
 }
 
@@ -202,6 +207,8 @@ static void begin_epoch(struct cr_ledger *ledger, uint64_t number, struct protoc
 {
     struct cr_ledger_head *head = &ledger->head;
     ledger->protocol = protocols.next;
+    memset(ledger->known, 0, sizeof ledger->known);
+    cr_rule_cache_expire(&ledger->cache);
     ledger->settings = cr_settings_running(ledger->genesis, &ledger->host->state);
     if (leaves_protocol_1(protocols)) {
         fix_committee(ledger, number, protocols.next, cr_ledger_effects_put_unhashed);
@@ -249,6 +256,8 @@ static void put_genesis_stakes(struct cr_ledger *ledger)
 static void forget_state(struct cr_ledger *ledger)
 {
     memset(ledger->known, 0, sizeof ledger->known);
+    memset(&ledger->cache, 0, sizeof ledger->cache);
+    cr_rule_cache_expire(&ledger->cache);
     ledger->root.complete = false;
 }
 
@@ -333,12 +342,11 @@ static enum cr_alg recall(struct cr_ledger *ledger, const struct cr_hash *accoun
 
 /* Finds the key under which the transaction must be signed: the registered one, or the one that its
  * first operation registers. */
-static bool find_signer(struct cr_ledger *ledger, const struct cr_tx *tx)
+static bool find_signer(struct cr_ledger *ledger, const struct cr_tx *tx, bool *is_first)
 {
-    struct cr_account account;
-    if (cr_ledger_find_account(&ledger->host->state, &tx->account, &account)) {
-        ledger->signer = account.key;
-        *known_of(ledger, &tx->account) = (struct known){tx->account, account.key.alg};
+    if (cr_accounts_find_key(&ledger->host->state, &tx->account, &ledger->signer, is_first)) {
+        if (*is_first)
+            *known_of(ledger, &tx->account) = (struct known){tx->account, ledger->signer.alg};
         return true;
     }
     struct cr_op op;
@@ -347,16 +355,20 @@ static bool find_signer(struct cr_ledger *ledger, const struct cr_tx *tx)
     const struct cr_hash own = cr_public_key_account(&op.register_key);
     if (!cr_hash_equal(&own, &tx->account)) return false;
     ledger->signer = op.register_key;
+    *is_first = true;
     return true;
 }
 
-/* With a verdict at hand, the key is not needed. */
+/* With a verdict at hand, the key is not needed. After a change of the key the verdict may be about
+ * the old one, depending on how far this node had executed when it was found. */
 static enum cr_result check_signature(struct cr_ledger *ledger, const struct cr_tx *tx,
                                       enum cr_sig_verdict verdict)
 {
     enum cr_alg alg = verdict == CR_SIG_UNKNOWN ? (enum cr_alg)0 : recall(ledger, &tx->account);
     if (alg == 0) {
-        if (!find_signer(ledger, tx)) return CR_RESULT_UNKNOWN_ACCOUNT;
+        bool is_first;
+        if (!find_signer(ledger, tx, &is_first)) return CR_RESULT_UNKNOWN_ACCOUNT;
+        if (!is_first) verdict = CR_SIG_UNKNOWN;
         alg = ledger->signer.alg;
     }
     bool valid = tx->sig_alg == alg && verdict != CR_SIG_INVALID;
@@ -578,6 +590,7 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
         if (payload.txs_count > 0) execute_payload(ledger, &payload);
     }
 
+    if (ledger->protocol >= CR_PROTOCOL_2) cr_admission_end_commit(&ledger->context);
     struct protocols protocols = {0};
     if (commit->closing) protocols = close_epoch(ledger, commit);
     head->index = commit->index;

@@ -49,7 +49,8 @@
     X(CR_RESULT_UNKNOWN_RECEIVER, 9, "unknown-receiver",                                          \
       "the receiving account is not registered")                                                  \
     X(CR_RESULT_OVERFLOW, 10, "overflow", "the receiving balance would exceed 2^63 - 1")          \
-    X(CR_RESULT_NOT_OWNER, 11, "not-owner", "the record belongs to another account")              \
+    X(CR_RESULT_NOT_OWNER, 11, "not-owner",                                                       \
+      "the record, prefix, key or seat belongs to another account")                               \
     X(CR_RESULT_NO_SUCH_KEY, 12, "no-such-key", "there is no record under this key")              \
     X(CR_RESULT_ALREADY_REGISTERED, 13, "already-registered", "the account is registered")        \
     X(CR_RESULT_KEY_MISMATCH, 14, "key-mismatch",                                                 \
@@ -64,7 +65,7 @@
     X(CR_RESULT_UNKNOWN_VALIDATOR, 19, "unknown-validator",                                       \
       "there is no such validator in that epoch")                                                 \
     X(CR_RESULT_NOT_OPERATOR, 20, "not-operator",                                                 \
-      "only the operator that the genesis names may change the validators")                       \
+      "only the operator, or for a quota the registrar, may do this")                             \
     X(CR_RESULT_KNOWN_VALIDATOR, 21, "known-validator",                                           \
       "a validator, perhaps a former one, has this name, address or key; a former one comes "     \
       "back by a stake")                                                                          \
@@ -130,8 +131,9 @@ enum {
 const char *cr_result_label(enum cr_result result);
 const char *cr_result_text(enum cr_result result);
 
-/* What is known of a transaction's signature before execution. An account is the hash of its key,
- * so a verdict does not depend on the state and may be found early, by any thread. */
+/* What is known of a transaction's signature before execution. Any thread may find a verdict
+ * early, with a key that the account has or had. The ledger uses it only while the account has its
+ * first key, whose hash the account is: until then no other key can have been used. */
 enum cr_sig_verdict {
     CR_SIG_UNKNOWN = 0, /* the key was not known yet: the ledger calls `verify` */
     CR_SIG_VALID = 1,
@@ -210,6 +212,8 @@ struct cr_ledger_host {
      * possession and votes on epochs. NULL: none is valid. */
     bool (*verify_digest)(void *context, const struct cr_public_key *key, const char *fips_context,
                           const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes);
+    /* Protocol 2: the account has another key after this closing commit. May be NULL. */
+    void (*on_key_change)(void *context, const struct cr_hash *account);
 };
 
 struct cr_ledger; /* opaque, in the arena */

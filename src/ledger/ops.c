@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/cover.h"
+#include "ledger/governance/prefixes.h"
+#include "ledger/governance/rule_cache.h"
 #include "ledger/rules.h"
 #include "ledger/validators.h"
 
@@ -121,6 +123,9 @@ static enum cr_result run_put(struct cr_ops *ops, const struct cr_op *op)
 {
     struct cr_ops_slot *record = touch_record(ops, op);
     if (record->exists && !record->own) return CR_RESULT_NOT_OWNER;
+    if (!record->exists && ops->context &&
+        !cr_prefixes_may_create(ops->context, &ops->tx->account, op->key, op->key_bytes))
+        return CR_RESULT_RESERVED;
 
     record->exists = true;
     record->own = true;
@@ -455,6 +460,7 @@ static enum cr_result run_journaled(struct cr_ops *ops, const struct cr_op *op,
     effects->state = below;
     CR_ASSERT(ops->journal.count - mark <= CR_RULE_UNDO_BYTES);
     if (result != CR_RESULT_OK) cr_journal_undo(&ops->journal, mark);
+    cr_rule_cache_expire(context.cache);
     return result;
 }
 

@@ -22,7 +22,7 @@ static const struct cr_op_form forms[] = {
     {CR_OP_DECIDER, "decider", {NEEDS("account", TO), MAY("registrar", OTHER)}},
     {CR_OP_QUOTA, "quota", {NEEDS("account", TO), NEEDS("transactions", AMOUNT),
                             NEEDS("bytes", NUMBER_0), NEEDS("accounts", NUMBER_1)}},
-    {CR_OP_ENROL, "enrol", {NEEDS("key", PUBLIC_KEY)}},
+    {CR_OP_ENROL, "enrol", {NEEDS("key", PUBLIC_KEY), MAY("proof", PROOF)}},
     {CR_OP_PREFIX, "prefix", {NEEDS("prefix", NAME), NEEDS("account", TO)}},
     {CR_OP_GIVE, "give", {NEEDS("key", NAME), NEEDS("account", TO)}},
     {CR_OP_JOIN, "join", {NEEDS("profile", PROFILE), NEEDS("proof", PROOF),

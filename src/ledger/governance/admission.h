@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admission.h: whether the account of a correctly signed transaction may send it: new accounts,
+ * locks and quotas (docs/accounts.md). All functions use context->cache. Pure. */
+#ifndef CR_LEDGER_GOVERNANCE_ADMISSION_H
+#define CR_LEDGER_GOVERNANCE_ADMISSION_H
+
+#include "ledger/context.h"
+
+/* CR_RESULT_NOT_ADMITTED, CR_RESULT_KNOWN_KEY, CR_RESULT_ACCOUNT_LOCKED, CR_RESULT_OVER_QUOTA. A
+ * caller that never counts may pass a state that cannot be written, and no host. */
+enum cr_result cr_admission_check(const struct cr_context *context);
+/* Counts a transaction that will be executed, in the cache. */
+void cr_admission_count(const struct cr_context *context);
+/* Writes the counts of the commit to the state. */
+void cr_admission_end_commit(const struct cr_context *context);
+
+/* Whether a transaction that was refused with this result may still be executed later. */
+bool cr_result_leaves_id_usable(enum cr_result result);
+
+#endif

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* rule_cache.h: the entries that admission.c and prefixes.c would read for every transaction. No
+ * result depends on what is cached.
+ *
+ * Only rules and the ends of epochs change these entries. Each of them begins a new generation, and
+ * an item of an earlier one is read again. Pure. */
+#ifndef CR_LEDGER_GOVERNANCE_RULE_CACHE_H
+#define CR_LEDGER_GOVERNANCE_RULE_CACHE_H
+
+#include "ledger/governance/marker.h"
+#include "ledger/governance/organisations.h"
+
+enum {
+    CR_CACHED_ACCOUNTS = 1024,
+    CR_CACHED_ORGANISATIONS = 64,
+    CR_CACHED_PREFIXES = 256,
+    CR_CACHED_PREFIX_BYTES = 48,
+};
+
+/* Whether the state has any entry of a kind. Most chains have none, and skip all lookups. */
+struct cr_cached_kind {
+    uint64_t generation;
+    bool is_used;
+};
+
+struct cr_cached_account {
+    uint64_t generation;
+    struct cr_hash id;
+    struct cr_hash organisation; /* whose quota it uses; zero: none */
+    bool is_locked;
+};
+
+struct cr_cached_organisation {
+    uint64_t generation;
+    struct cr_hash id;
+    struct cr_organisation entry;
+    bool is_dirty; /* entry.usage is newer than the state, whatever the generation */
+};
+
+struct cr_cached_prefix {
+    uint64_t generation;
+    uint8_t bytes[CR_CACHED_PREFIX_BYTES];
+    uint32_t count;
+    uint32_t depth; /* 0: the prefix is not reserved */
+    struct cr_hash owner;
+};
+
+/* The account that was last allowed to create a record under a prefix of this owner. */
+struct cr_cached_right {
+    uint64_t generation;
+    struct cr_hash owner, account;
+};
+
+struct cr_rule_cache {
+    uint64_t generation; /* above 0 in use */
+    struct cr_cached_kind locks, enrolments, any_prefix;
+    struct cr_cached_right right;
+    struct cr_cached_account accounts[CR_CACHED_ACCOUNTS];
+    struct cr_cached_organisation organisations[CR_CACHED_ORGANISATIONS];
+    struct cr_cached_prefix prefixes[CR_CACHED_PREFIXES];
+};
+
+/* The state may have changed. Call it before the first use of a zeroed cache, too. */
+static inline void cr_rule_cache_expire(struct cr_rule_cache *cache)
+{
+    cache->generation++;
+}
+
+static inline bool cr_rule_cache_is_used(const struct cr_context *context,
+                                         struct cr_cached_kind *cached, enum cr_named_kind kind)
+{
+    const uint64_t generation = context->cache->generation;
+    if (cached->generation != generation)
+        *cached = (struct cr_cached_kind){generation, cr_marker_is_set(context->state, kind)};
+    return cached->is_used;
+}
+
+#endif

@@ -100,8 +100,9 @@ void cr_programs_signal(struct cr_sim_node *node)
     if (!cr_sim_node_is_member(node)) return;
     node->signalled = true; /* the window of a signal is longer than any run */
     tx.bytes = cr_run_take_raw(CR_SIGNAL_BYTES_MAX);
-    tx.id = cr_signal_build(sim->genesis, key, NEW, cr_signal_valid_until(sim->genesis, 0),
-                            &builder, tx.bytes);
+    tx.id = cr_signal_build(sim->genesis, key, NEW,
+                            cr_signal_valid_until(sim->genesis->params.tx_ttl_max, 0), &builder,
+                            tx.bytes);
     if (cr_signal_is_executed(&node->executor.host.state, &tx.id)) return;
     const struct cr_hash account = cr_public_key_account(key);
     cr_stub_sign(&tx.id, account.bytes, CR_HASH_BYTES, signature, sizeof signature);

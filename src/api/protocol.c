@@ -26,9 +26,12 @@ static json_t *next_json(const struct cr_protocol_outlook *outlook, json_t *name
         json_decref(names);
         return json_null();
     }
-    return json_pack("{s:I, s:I, s:I, s:o}", "protocol", (json_int_t)outlook->next, "stake",
-                     (json_int_t)outlook->signals.stake, "quorum", (json_int_t)outlook->quorum,
-                     "validators", names);
+    json_t *json = json_pack("{s:I, s:I, s:I, s:o}", "protocol", (json_int_t)outlook->next, "stake",
+                             (json_int_t)outlook->signals.stake, "quorum",
+                             (json_int_t)outlook->quorum, "validators", names);
+    if (outlook->decision != 0)
+        json_object_set_new(json, "decided", json_boolean(outlook->decision == outlook->next));
+    return json;
 }
 
 enum MHD_Result cr_serve_protocol(struct cr_request *request)

@@ -160,7 +160,7 @@ enum MHD_Result cr_serve_submit(struct cr_request *request); /* also after it wa
 cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve_commits,
     cr_serve_history, cr_serve_offences, cr_serve_epoch, cr_serve_validators, cr_serve_status,
     cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics, cr_serve_protocol,
-    cr_serve_proof, cr_serve_list, cr_serve_account_txs;
+    cr_serve_settings, cr_serve_proof, cr_serve_list, cr_serve_account_txs;
 /* A record as it was after a commit. */
 enum MHD_Result cr_serve_record_at(struct cr_request *request, const uint8_t *key,
                                    uint32_t key_bytes, uint64_t commit);

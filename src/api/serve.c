@@ -33,6 +33,7 @@ static const struct route {
     {"GET", "/v1/offences", false, true, SHORT, cr_serve_offences},
     {"GET", "/v1/epochs/", true, true, SHORT, cr_serve_epoch},
     {"GET", "/v1/validators", false, true, SHORT, cr_serve_validators},
+    {"GET", "/v1/settings", false, true, SHORT, cr_serve_settings},
     {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},
     {"GET", "/v1/node/status", false, false, SHORT, cr_serve_status},
     {"GET", "/startupz", false, false, QUICK, cr_serve_startupz},

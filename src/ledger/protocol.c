@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/protocol.h"
 
+#include "ledger/governance/settings.h"
 #include "ledger/validators.h"
 
 bool cr_protocol_is_known(uint32_t protocol, uint32_t newest)
@@ -38,6 +39,29 @@ bool cr_protocol_may_follow(uint32_t running, uint32_t next)
     return false;
 }
 
+/* ---- the deciding account ---- */
+
+/* The protocol that the deciding account wants in the next epoch; 0: it is not asked. */
+static uint32_t find_decision(const struct cr_genesis *genesis, const struct cr_state *state,
+                              uint32_t running)
+{
+    if (running <= CR_PROTOCOL_1) return 0;
+    const struct cr_settings settings = cr_settings_running(genesis, state);
+    if (cr_hash_is_zero(&settings.decider)) return 0;
+    return (uint32_t)cr_settings_next(genesis, state).protocol;
+}
+
+uint32_t cr_protocol_to_signal(const struct cr_protocol_outlook *outlook, uint32_t accepted,
+                               uint32_t newest)
+{
+    if (outlook->decision == 0)
+        return cr_protocol_may_follow(outlook->running, accepted) ? accepted : 0;
+    const uint32_t next = outlook->running + 1;
+    return cr_protocol_may_follow(outlook->running, next) && next <= cr_protocol_frozen(newest)
+               ? next
+               : 0;
+}
+
 /* ---- counting signals ---- */
 
 static uint64_t total_of(const struct cr_entry_committee *members)
@@ -53,7 +77,9 @@ uint32_t cr_protocol_next(const struct cr_genesis *genesis, const struct cr_stat
 {
     const struct followers f = followers_of(running->protocol);
     const uint64_t total = total_of(running), quorum = total - (total - 1) / 3;
+    const uint32_t decision = find_decision(genesis, state, running->protocol);
     for (uint32_t i = 0; i < f.count; i++) {
+        if (decision != 0 && decision != f.protocol[i]) continue;
         const struct cr_signals signals =
             cr_signals_find(genesis, state, running, index, f.protocol[i]);
         if (signals.stake >= quorum) return f.protocol[i];
@@ -73,6 +99,7 @@ struct cr_protocol_outlook cr_protocol_look(const struct cr_genesis *genesis,
     outlook.epoch = head->epoch.number;
     outlook.running = outlook.next = members.protocol;
     outlook.quorum = total - faulty;
+    outlook.decision = find_decision(genesis, state, members.protocol);
     for (uint32_t i = 0; i < f.count; i++) {
         const struct cr_signals signals =
             cr_signals_find(genesis, state, &members, head->index, f.protocol[i]);

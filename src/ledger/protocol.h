@@ -23,7 +23,8 @@ uint32_t cr_protocol_frozen(uint32_t newest);
 /* Whether an epoch of protocol `next` can come after one of `running`. */
 bool cr_protocol_may_follow(uint32_t running, uint32_t next);
 
-/* The protocol of the epoch after `running`, which ends with commit `index`. */
+/* The protocol of the epoch after `running`, which ends with commit `index`. It changes if a
+ * quorum of stake signals the next one and, after protocol 1, the deciding account has set it. */
 uint32_t cr_protocol_next(const struct cr_genesis *genesis, const struct cr_state *state,
                           const struct cr_entry_committee *running, uint64_t index);
 
@@ -35,9 +36,15 @@ struct cr_protocol_outlook {
     struct cr_signals signals; /* for `next` */
     uint64_t quorum;           /* stake needed for the upgrade */
     bool too_old; /* more than F stake signals `next`, which this program does not support */
+    uint32_t
+        decision; /* the setting `protocol` of the next epoch; 0: the validators decide alone */
 };
 struct cr_protocol_outlook cr_protocol_look(const struct cr_genesis *genesis,
                                             const struct cr_state *state,
                                             const struct cr_ledger_head *head, uint32_t newest);
+/* The protocol that a validator signals; 0: none. Where the validators decide alone, it is the one
+ * that its operator has `accepted`; elsewhere the next one, as soon as its program knows that. */
+uint32_t cr_protocol_to_signal(const struct cr_protocol_outlook *outlook, uint32_t accepted,
+                               uint32_t newest);
 
 #endif

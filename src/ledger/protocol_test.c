@@ -27,8 +27,8 @@ static void tx_signal(struct world *world, uint32_t seat, uint32_t protocol)
     const uint8_t signature[CR_SIG_BYTES_MAX] = {'V'};
     struct cr_tx_builder builder;
     (void)cr_signal_build(&world->genesis, &world->genesis.validators[seat].consensus_key, protocol,
-                          cr_signal_valid_until(&world->genesis, world_head(world)->index),
-                          &builder, bytes);
+                          cr_signal_valid_until(WORLD_TTL, world_head(world)->index), &builder,
+                          bytes);
     const size_t count = cr_tx_sign_with(&builder, CR_ALG_MLDSA65, signature, CR_MLDSA65_SIG_BYTES);
     tx_raw(world, bytes, (uint32_t)count);
 }

@@ -3,20 +3,21 @@
 
 #include <string.h>
 
+#include "ledger/governance/settings.h"
 #include "ledger/validators.h"
 
 static const char client_name[] = "creto/protocol";
 _Static_assert(sizeof client_name - 1 + 2 == CR_TX_CLIENT_ID_BYTES, "name and number fill it");
 
 /* A validator renews its signal once per window of this many commits. */
-static uint64_t window_of(const struct cr_genesis *genesis)
+static uint64_t window_of(uint64_t tx_ttl_max)
 {
-    return genesis->params.tx_ttl_max / 2;
+    return tx_ttl_max / 2;
 }
 
-uint64_t cr_signal_valid_until(const struct cr_genesis *genesis, uint64_t index)
+uint64_t cr_signal_valid_until(uint64_t tx_ttl_max, uint64_t index)
 {
-    const uint64_t window = window_of(genesis);
+    const uint64_t window = window_of(tx_ttl_max);
     return (index / window + 2) * window;
 }
 
@@ -48,13 +49,14 @@ bool cr_signal_is_executed(const struct cr_state *state, const struct cr_hash *i
 
 /* Whether the signal of the current or the previous window was executed. */
 static bool is_in_force(const struct cr_genesis *genesis, const struct cr_state *state,
-                        const struct cr_public_key *key, uint64_t index, uint32_t protocol)
+                        const struct cr_public_key *key, uint64_t tx_ttl_max, uint64_t index,
+                        uint32_t protocol)
 {
-    const uint64_t newest = cr_signal_valid_until(genesis, index);
+    const uint64_t newest = cr_signal_valid_until(tx_ttl_max, index);
     uint8_t bytes[CR_SIGNAL_BYTES_MAX] __attribute__((uninitialized));
     struct cr_tx_builder builder;
     for (uint64_t windows_ago = 0; windows_ago <= 1; windows_ago++) {
-        const uint64_t until = newest - windows_ago * window_of(genesis);
+        const uint64_t until = newest - windows_ago * window_of(tx_ttl_max);
         const struct cr_hash id = cr_signal_build(genesis, key, protocol, until, &builder, bytes);
         if (cr_signal_is_executed(state, &id)) return true;
     }
@@ -65,6 +67,7 @@ struct cr_signals cr_signals_find(const struct cr_genesis *genesis, const struct
                                   const struct cr_entry_committee *members, uint64_t index,
                                   uint32_t protocol)
 {
+    const uint64_t ttl = cr_settings_params(genesis, state, members->protocol).tx_ttl_max;
     struct cr_signals signals = {0};
     for (uint32_t seat = 0; seat < members->count; seat++) {
         struct cr_profile profile;
@@ -73,7 +76,7 @@ struct cr_signals cr_signals_find(const struct cr_genesis *genesis, const struct
         if (!cr_validators_profile(genesis, state, members->epoch, seat, &profile))
             continue; /* backend failure */
         memcpy(key.bytes, profile.consensus_key, CR_MLDSA65_KEY_BYTES);
-        if (!is_in_force(genesis, state, &key, index, protocol)) continue;
+        if (!is_in_force(genesis, state, &key, ttl, index, protocol)) continue;
         cr_authors_add(&signals.seats, seat);
         signals.stake += members->stake[seat];
     }

@@ -31,8 +31,9 @@ struct cr_signals {
     uint64_t stake;
 };
 
-/* The valid_until_commit of a signal that is sent after commit `index`. */
-uint64_t cr_signal_valid_until(const struct cr_genesis *genesis, uint64_t index);
+/* The valid_until_commit of a signal that is sent after commit `index`, with the limit of the
+ * running epoch. */
+uint64_t cr_signal_valid_until(uint64_t tx_ttl_max, uint64_t index);
 /* Builds the signed part in `builder` over `bytes`, of CR_SIGNAL_BYTES_MAX, and returns its id;
  * cr_tx_sign_with completes it. */
 struct cr_hash cr_signal_build(const struct cr_genesis *genesis, const struct cr_public_key *key,

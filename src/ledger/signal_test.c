@@ -25,7 +25,7 @@ static void tx_signal(struct world *world, uint32_t seat, uint32_t protocol, boo
     uint8_t bytes[CR_SIGNAL_BYTES_MAX];
     const uint8_t signature[CR_SIG_BYTES_MAX] = {forged ? 'X' : 'V'};
     const struct cr_public_key *key = &world->genesis.validators[seat].consensus_key;
-    const uint64_t until = cr_signal_valid_until(&world->genesis, world_head(world)->index);
+    const uint64_t until = cr_signal_valid_until(WORLD_TTL, world_head(world)->index);
     struct cr_tx_builder builder;
     (void)cr_signal_build(&world->genesis, key, protocol, until, &builder, bytes);
     const size_t count = cr_tx_sign_with(&builder, CR_ALG_MLDSA65, signature, CR_MLDSA65_SIG_BYTES);
@@ -91,7 +91,7 @@ static void lifetime_fits_the_rules_of_transactions(void **state)
     for (uint32_t i = 0; i < CR_COUNT_OF(ttls); i++) {
         genesis->params.tx_ttl_max = ttls[i];
         for (uint64_t index = 0; index < UINT64_C(3) * ttls[i]; index++) {
-            const uint64_t until = cr_signal_valid_until(genesis, index);
+            const uint64_t until = cr_signal_valid_until(genesis->params.tx_ttl_max, index);
             assert_true(until > index + ttls[i] / 2);
             assert_true(until <= index + ttls[i]);
         }

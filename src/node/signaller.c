@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "ledger/governance/settings.h"
 #include "os/report.h"
 
 enum {
@@ -40,15 +41,18 @@ static void send(const struct cr_signaller *s, struct cr_tx_builder *builder,
 
 /* Sends the signal for this window of commits, unless it was sent. The caller has opened a
  * snapshot. */
-static void renew(const struct cr_signaller *s, const struct cr_ledger_head *head)
+static void renew(const struct cr_signaller *s, const struct cr_ledger_head *head,
+                  uint32_t protocol)
 {
+    const struct cr_params params = cr_settings_params(
+        s->config.genesis, cr_state_reader_state(s->config.reader), s->outlook.running);
     uint8_t bytes[CR_SIGNAL_BYTES_MAX];
     struct cr_tx_builder builder;
     struct cr_public_key key;
     cr_secret_key_public(s->config.key, &key);
     const struct cr_hash id =
-        cr_signal_build(s->config.genesis, &key, s->config.accept,
-                        cr_signal_valid_until(s->config.genesis, head->index), &builder, bytes);
+        cr_signal_build(s->config.genesis, &key, protocol,
+                        cr_signal_valid_until(params.tx_ttl_max, head->index), &builder, bytes);
     if (!is_known(s, &id)) send(s, &builder, &id);
 }
 
@@ -77,8 +81,9 @@ void cr_signaller_run(struct cr_signaller *s, uint64_t now_us, bool may_send)
             s->outlook = cr_protocol_look(s->config.genesis, state, &head, s->config.newest);
             s->looked_us = now_us;
         }
-        if (may_send && cr_protocol_may_follow(s->outlook.running, s->config.accept))
-            renew(s, &head);
+        const uint32_t protocol =
+            cr_protocol_to_signal(&s->outlook, s->config.accept, s->config.newest);
+        if (may_send && protocol != 0) renew(s, &head, protocol);
     }
     if (cr_state_reader_end(s->config.reader) != CR_OK) return;
     warn(s, now_us);

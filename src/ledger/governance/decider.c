@@ -124,9 +124,25 @@ enum cr_result cr_decider_hand_over(const struct cr_context *context, const stru
     return CR_RESULT_OK;
 }
 
+static bool find_due_takeover(const struct cr_state *state, uint64_t epoch, struct cr_takeover *out)
+{
+    return cr_decider_find_takeover(state, out) && out->epoch <= epoch + 1;
+}
+
+struct cr_settings cr_decider_next_settings(const struct cr_genesis *genesis,
+                                            const struct cr_state *state, uint64_t epoch)
+{
+    struct cr_takeover takeover;
+    struct cr_settings next = cr_settings_next(genesis, state);
+    if (!find_due_takeover(state, epoch, &takeover)) return next;
+    next.decider = takeover.decider;
+    next.registrar = takeover.registrar;
+    return next;
+}
+
 void cr_decider_close_epoch(const struct cr_context *context)
 {
     struct cr_takeover takeover;
-    if (!cr_decider_find_takeover(context->state, &takeover)) return;
-    if (takeover.epoch <= context->epoch->number + 1) appoint(context, &takeover);
+    if (find_due_takeover(context->state, context->epoch->number, &takeover))
+        appoint(context, &takeover);
 }

@@ -69,6 +69,8 @@ static enum cr_err discard(struct cr_state_db *db, bool all, struct cr_store_fai
 static void close_parts(struct cr_state_db *db)
 {
     cr_state_save_cancel(db);
+    for (uint32_t slot = 0; slot < CR_STATE_FILES_MAX; slot++)
+        cr_state_forget_dead(&db->space, slot);
     free(db->space.cursor.buffer);
     db->space.cursor.buffer = NULL;
     cr_rows_close(db->rows);

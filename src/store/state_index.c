@@ -147,11 +147,21 @@ static bool write_rest(struct cr_state_db *db, const struct cr_state_capture *ca
     return write_bytes(save, check.bytes, sizeof check.bytes) && flush(save);
 }
 
-static void delete_old_saves(const struct cr_state_db *db)
+static void retire_old_saves(const struct cr_state_db *db)
 {
     const struct cr_saves saves = cr_saves_list(db, CR_STATE_SAVE);
     struct cr_store_failure failure;
     (void)!cr_saves_delete(db, &saves, KEPT, saves.count, &failure); /* the next save retries */
+    if (saves.count < KEPT) return;
+    /* Only damage makes a start read the older one, so entries get its place in the page cache. */
+    const struct cr_files *io = db->options.io;
+    if (cr_files_has(io, db->folder, cr_save_name(saves.commits[1], CR_STATE_SNAPSHOT).text))
+        return;
+    const int fd =
+        cr_files_open(io, db->folder, cr_save_name(saves.commits[1], CR_STATE_SAVE).text, O_RDONLY);
+    if (fd < 0) return;
+    io->forget(io->context, fd);
+    cr_files_close(io, fd);
 }
 
 static enum cr_err cannot_save(const struct cr_state_db *db, struct cr_store_failure *failure)
@@ -193,7 +203,7 @@ enum cr_err cr_state_index_end(struct cr_state_db *db, const struct cr_state_cap
         !cr_files_sync_folder(io, db->folder))
         return cannot_save(db, failure);
     atomic_store_explicit(&db->index_bytes, file->at, memory_order_relaxed);
-    delete_old_saves(db);
+    retire_old_saves(db);
     return CR_OK;
 }
 

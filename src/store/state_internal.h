@@ -94,6 +94,9 @@ struct cr_state_space {
     uint64_t live_total, live[CR_STATE_FILES_MAX]; /* bytes of the newest versions of entries */
     uint64_t changed[CR_STATE_FILES_MAX];          /* last execution to change it */
     bool skipped[CR_STATE_FILES_MAX];              /* compaction has been through it */
+    /* Records that are known to be dead, so that compaction need not look them up: a bit for each
+     * 32 bytes of the file, which no two entries share. NULL: none is known. Owned. */
+    uint8_t *dead[CR_STATE_FILES_MAX];
     /* Changes made by the current execution. */
     int64_t delta[CR_STATE_FILES_MAX];
     bool touched[CR_STATE_FILES_MAX];
@@ -268,6 +271,9 @@ CR_MUST_CHECK enum cr_err cr_state_convert(struct cr_state_db *db,
 /* Counts a new version of an entry as live and the old one as dead. Place 0: none. */
 void cr_state_space_replace(struct cr_state_db *db, uint64_t old_place, uint64_t new_place);
 void cr_state_space_end(struct cr_state_db *db, bool keep);
+/* False: the record is live, or it died before this start. */
+bool cr_state_is_known_dead(const struct cr_state_space *space, uint64_t place);
+void cr_state_forget_dead(struct cr_state_space *space, uint32_t slot);
 /* If too much space is dead, adds copies of old live entries to the execution. Call it after the
  * last change of the tree. */
 CR_MUST_CHECK enum cr_err cr_state_compact(struct cr_state_db *db);

@@ -1,6 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state_live.c: counts the bytes of live entries in each file. */
+/* state_live.c: counts the bytes of live entries in each file, and notes which ones have died. */
+#include <stdlib.h>
+
 #include "store/state_internal.h"
+
+enum { BYTES_PER_BIT = 32 };
+
+static void note_dead(struct cr_state_space *space, uint64_t place)
+{
+    uint8_t **bits = &space->dead[cr_place_file(place) % CR_STATE_FILES_MAX];
+    const uint32_t bit = cr_place_offset(place) / BYTES_PER_BIT;
+    if (*bits == NULL) *bits = calloc(CR_BATCH_FILE_BYTES / BYTES_PER_BIT / 8, 1);
+    if (*bits != NULL) (*bits)[bit / 8] |= (uint8_t)(1u << bit % 8);
+}
+
+bool cr_state_is_known_dead(const struct cr_state_space *space, uint64_t place)
+{
+    const uint8_t *bits = space->dead[cr_place_file(place) % CR_STATE_FILES_MAX];
+    const uint32_t bit = cr_place_offset(place) / BYTES_PER_BIT;
+    return bits != NULL && (bits[bit / 8] >> bit % 8 & 1) != 0;
+}
+
+void cr_state_forget_dead(struct cr_state_space *space, uint32_t slot)
+{
+    if (space->dead[slot] == NULL) return; /* leaves untouched pages of the array so */
+    free(space->dead[slot]);
+    space->dead[slot] = NULL;
+}
 
 static void add_bytes(struct cr_state_space *space, uint64_t place, int64_t sign)
 {
@@ -17,6 +43,7 @@ void cr_state_space_replace(struct cr_state_db *db, uint64_t old_place, uint64_t
 {
     add_bytes(&db->space, old_place, -1);
     add_bytes(&db->space, new_place, 1);
+    if (old_place != 0) note_dead(&db->space, old_place);
 }
 
 void cr_state_space_end(struct cr_state_db *db, bool keep)
@@ -29,6 +56,7 @@ void cr_state_space_end(struct cr_state_db *db, bool keep)
             space->live_total += (uint64_t)space->delta[slot];
             space->changed[slot] = db->executions;
         }
+        if (!keep || space->live[slot] == 0) cr_state_forget_dead(space, slot);
         space->delta[slot] = 0;
         space->touched[slot] = false;
     }

@@ -91,6 +91,7 @@ static uint64_t read_candidates(struct cr_state_space *space, struct candidates 
         }
         bytes += cr_place_bytes(out->matches[i].place);
         if (record->kind != CR_BATCH_ENTRY || record->key_bytes != CR_HASH_BYTES) continue;
+        if (cr_state_is_known_dead(space, out->matches[i].place)) continue;
         record->key = memcpy(out->keys[i].bytes, record->key, CR_HASH_BYTES);
         record->value = memcpy(value, record->value, record->value_bytes);
         record->replaces = true;

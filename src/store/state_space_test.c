@@ -155,6 +155,8 @@ static void a_failed_execution_moves_nothing(void **state)
     assert_int_equal(execute(db), CR_OK);
     db->saving_tree = false;
     assert_int_equal(sum_of_places(db), before);
+    for (uint64_t number = 0; number < KEYS; number++)
+        assert_false(cr_state_is_known_dead(&db->space, place_of(db, number)));
     expect_entries(begin_reading(db));
     cr_state_db_close(db);
 }

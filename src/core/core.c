@@ -75,7 +75,7 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
  * two more SYNCs. */
 static uint32_t effects_max(uint32_t n, uint32_t window, uint32_t pool)
 {
-    return 2 * pool + 2 * window + pool / n + 5 * n + CR_STATUS_PUSH_MAX + CR_HELP_MAX +
+    return 2 * pool + 2 * window + pool / n + 6 * n + CR_STATUS_PUSH_MAX + CR_HELP_MAX +
            CR_FETCH_REFS_MAX + CR_SYNC_CLAIMS_KEPT + 5 * CR_SYNC_LANES + 18;
 }
 

@@ -42,13 +42,14 @@ struct cr_own {
 };
 
 struct cr_pacemaker {
-    uint32_t waiting_round; /* the round that we could propose ... */
-    uint64_t since_us;      /* ... since this time, when its parents had a quorum */
-    uint64_t quorum_us;     /* how soon after our own vertex a quorum of its round can be here */
-    uint64_t timeout_us;    /* for leaders; grows while nothing is committed */
-    uint32_t grown_round;   /* the round in which it grew last */
-    uint64_t committed_us;  /* when the last commit was made, or the core started */
-    uint32_t idle_rounds;   /* own rounds since there was something to order, or a peer came */
+    uint32_t waiting_round;   /* the round that we could propose ... */
+    uint64_t since_us;        /* ... since this time, when its parents had a quorum */
+    uint64_t quorum_us;       /* how soon after our own vertex a quorum of its round can be here */
+    uint64_t timeout_us;      /* for leaders; grows while nothing is committed */
+    uint32_t grown_round;     /* the round in which it grew last */
+    uint64_t committed_us;    /* when the last commit was made, or the core started */
+    uint32_t idle_rounds;     /* own rounds since there was something to order, or a peer came */
+    uint32_t announced_round; /* a member has said that it proposes this one */
     bool stalled;
     bool pausing;          /* the next round is put off because there is nothing to order */
     uint8_t prompt_rounds; /* own rounds that need not wait for the round delay */

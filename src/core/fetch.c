@@ -196,7 +196,7 @@ void cr_status_send(struct cr_core *core, uint32_t peer)
     effect->peer = peer;
     effect->status = (struct cr_status){
         .epoch = core->committee->epoch,
-        .round = core->own.round,
+        .round = core->own.proposal != CR_PROPOSAL_NONE ? core->own.proposed : core->own.round,
         .round_of_receiver = core->dag.last_round[peer],
         .gc_round = core->dag.gc_round,
         .commit_index = core->chain.index,
@@ -248,7 +248,11 @@ void cr_status_receive(struct cr_core *core, uint32_t peer, const struct cr_stat
     if (status->commit_index > core->chain.index && core->sync.behind_us == 0)
         core->sync.behind_us = core->now_us;
     if (!core->started) return;
-    if (status->epoch == core->committee->epoch) push_own(core, peer, status->round_of_receiver);
+    if (status->epoch == core->committee->epoch) {
+        push_own(core, peer, status->round_of_receiver);
+        if (status->round == core->own.proposed + 1 && core->committee->stake[peer] > 0)
+            core->pacemaker.announced_round = status->round;
+    }
     answer_late_peer(core, peer, status);
 }
 

@@ -140,6 +140,25 @@ static void a_pause_saves_up_round_delays(void **state)
     }
 }
 
+/* A STATUS ends the pause if it names the next round, and no other one does. */
+static void an_announced_round_ends_the_pause(void **state)
+{
+    (void)state;
+    const struct cr_core_config config = idle_config();
+    for (uint32_t round = LONG; round <= LONG + 2; round++) {
+        idle_until(&config, LONG);
+        sign_own();
+        deliver_round(LONG, OTHERS, ALL);
+        wait_us(SECOND);
+        struct cr_event status = {.kind = CR_EVENT_STATUS, .peer = 1};
+        status.status = (struct cr_status){
+            .epoch = config.committee->epoch, .round = round, .round_of_receiver = LONG};
+        step(&status);
+        assert_int_equal(proposal.round, round == LONG + 1 ? LONG + 1 : LONG);
+        free_core();
+    }
+}
+
 /* After a validator has proposed, it needs a quorum of that round before it can propose again. A
  * transaction that reaches it meanwhile must not wait for the others: neither for a long pause nor,
  * in the first idle rounds, for the idle delay. So the first vertex of a round ends both. */
@@ -265,6 +284,7 @@ int main(void)
         cmocka_unit_test(pauses_grow),
         cmocka_unit_test(transactions_end_the_pause),
         cmocka_unit_test(a_pause_saves_up_round_delays),
+        cmocka_unit_test(an_announced_round_ends_the_pause),
         cmocka_unit_test(the_first_vertex_ends_the_pause),
         cmocka_unit_test(peers_that_start_make_rounds_quick),
         cmocka_unit_test(epochs_do_not_last_longer),

@@ -179,7 +179,8 @@ static uint64_t earliest_us(const struct cr_core *core, uint32_t round)
     if (proposed_us == 0) return 0;
     if (!cr_core_is_idle(core))
         return proposed_us + (core->pacemaker.prompt_rounds > 0 ? 0 : config->round_delay_us);
-    if (!cr_authors_is_empty(&cr_dag_round(&core->dag, round)->present)) {
+    if (core->pacemaker.announced_round == round ||
+        !cr_authors_is_empty(&cr_dag_round(&core->dag, round)->present)) {
         CR_COVER(pause_ended_by_a_vertex);
         return proposed_us + config->round_delay_us;
     }
@@ -255,12 +256,15 @@ static void propose(struct cr_core *core, uint32_t round)
     }
     if (round > 1) cr_waits_forgive(core, round);
     pacemaker->idle_rounds = cr_core_is_idle(core) ? pacemaker->idle_rounds + 1 : 0;
+    const bool ends_pause = pacemaker->pausing && !cr_core_is_idle(core);
     count_prompt_rounds(core);
     core->own.proposal = CR_PROPOSAL_SEALING;
     core->own.proposed = round;
     core->own.proposed_us = core->now_us;
     core->proposed_total++;
     cr_core_emit(core, CR_EFFECT_PROPOSE)->header = header;
+    /* The others then sign and sync their vertices while we do, and not after ours has come. */
+    if (ends_pause && core->waiting > 0) cr_status_send_all(core);
 }
 
 /* The parents of this round have a quorum now. */

@@ -14,6 +14,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -130,16 +131,24 @@ static void load(void)
     sync();
 }
 
-/* Reads the folder into the page cache, from which some machines drop what is not in use. */
-static void warm_up(void)
+/* LMDB's file is as long as its map, so only the allocated part is read. */
+static void read_file(int file)
 {
     static uint8_t bytes[1 << 20];
+    struct stat stat;
+    if (fstat(file, &stat) != 0) return;
+    for (off_t at = 0; at < stat.st_blocks * 512 && pread(file, bytes, sizeof bytes, at) > 0;)
+        at += (off_t)sizeof bytes;
+}
+
+/* Reads the entries into the page cache, from which some machines drop what is not in use. */
+static void warm_up(void)
+{
     DIR *names = opendir(folder);
     CR_ASSERT(names != NULL);
     for (const struct dirent *entry; (entry = readdir(names)) != NULL;) {
         const int file = openat(dirfd(names), entry->d_name, O_RDONLY | O_CLOEXEC);
-        while (file >= 0 && !strstr(entry->d_name, ".tree") && read(file, bytes, sizeof bytes) > 0)
-            ;
+        if (file >= 0 && strstr(entry->d_name, ".tree") == NULL) read_file(file);
         if (file >= 0) close(file);
     }
     closedir(names);
@@ -152,6 +161,9 @@ static void work_until_killed(void)
     const uint64_t inserts = cr_min(loaded / 4, MILLION);
     store->open(folder);
     warm_up();
+    const struct cr_prng same = prng;
+    get_some(GETS); /* so that LMDB has mapped their pages */
+    prng = same;
     const struct use begin = read_use();
     get_some(GETS);
     print("get", begin, GETS);

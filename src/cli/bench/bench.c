@@ -63,7 +63,8 @@ static int size_plan(struct cr_bench_plan *plan)
     if (plan->sign_live) each = sizeof(struct cr_bench_tx);
     if (plan->pause_s > 0) {
         plan->rate = 1;
-        plan->txs_count = cr_max(plan->seconds / plan->pause_s, 1);
+        plan->seconds = cr_max(plan->seconds, plan->pause_s);
+        plan->txs_count = plan->seconds / plan->pause_s;
         plan->clients = cr_min(plan->clients, plan->txs_count);
     } else if (plan->rate > 0) {
         plan->txs_count = plan->rate * plan->seconds;

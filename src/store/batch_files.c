@@ -287,13 +287,15 @@ static enum cr_err begin_file(struct cr_batch_files *files, uint32_t number,
     return fail_at(files, number, "write", failure);
 }
 
-/* Hands each full piece of a file to the disk. If a save had to write them all, the syncs of the
- * log would wait behind it. */
-static void push_full_pieces(const struct cr_batch_files *files, const struct part *part)
+/* Hands a piece of a file to the disk when the end has left it. If a save had to write them all,
+ * the syncs of the log would wait behind it. */
+static void push_piece(const struct cr_batch_files *files, const struct cr_batch_point *before,
+                       const struct cr_batch_point *end)
 {
-    const uint64_t from = part->offset / PUSH_BYTES * (uint64_t)PUSH_BYTES;
-    const uint64_t to = (part->offset + part->count) / PUSH_BYTES * PUSH_BYTES;
-    if (to > from) files->io->push(files->io->context, fd_of(files, part->file), from, to - from);
+    const uint32_t from = before->offset / PUSH_BYTES * PUSH_BYTES;
+    const uint32_t to =
+        end->file == before->file ? end->offset / PUSH_BYTES * PUSH_BYTES : before->offset;
+    if (to > from) files->io->push(files->io->context, fd_of(files, before->file), from, to - from);
 }
 
 enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
@@ -314,9 +316,10 @@ enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
         if (!cr_files_write(files->io, fd_of(files, part->file), part->bytes, part->count,
                             part->offset))
             return fail_at(files, part->file, "write", failure);
-        push_full_pieces(files, part);
+        const struct cr_batch_point before = end;
         end.file = part->file;
         end.offset = part->offset + (uint32_t)part->count;
+        push_piece(files, &before, &end);
     }
     memcpy(end.check, chain.newest, sizeof end.check);
     files->chain = chain;

@@ -163,7 +163,8 @@ static enum cr_err open_snapshot(struct cr_state_db *db, uint64_t commit,
     if (err == CR_OK) err = cr_state_verify(db, failure);
     if (atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_ERR_CORRUPT;
     if (err == CR_OK) err = cr_state_save(db, failure);
-    if (err == CR_OK) (void)cr_files_remove(db->options.io, db->folder, CR_STATE_CONDEMNED);
+    if (err == CR_OK && cr_files_remove(db->options.io, db->folder, CR_STATE_CONDEMNED))
+        (void)!cr_files_sync_folder(db->options.io, db->folder); /* else a start goes back again */
     return err;
 }
 

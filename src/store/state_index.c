@@ -24,8 +24,9 @@ static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'T', 'R', 'E'};
 
 struct cr_index_file {
     const struct cr_files *io;
-    int fd;
-    uint64_t at; /* offset of `buffer` in the file */
+    int folder, fd;
+    bool has_name; /* it is complete, and renamed */
+    uint64_t at;   /* offset of `buffer` in the file */
     uint32_t buffered;
     uint64_t records_at, root; /* once the tree is written */
     struct cr_hasher hasher;
@@ -172,6 +173,7 @@ static enum cr_err cannot_save(const struct cr_state_db *db, struct cr_store_fai
 void cr_state_index_close(struct cr_index_file *file)
 {
     if (file != NULL && file->fd >= 0) cr_files_close(file->io, file->fd);
+    if (file != NULL && !file->has_name) (void)cr_files_remove(file->io, file->folder, "saving");
     free(file);
 }
 
@@ -185,6 +187,7 @@ struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
         return NULL;
     }
     file->io = db->options.io;
+    file->folder = db->folder;
     cr_hasher_init(&file->hasher);
     file->fd = cr_files_open(file->io, db->folder, "saving", O_RDWR | O_CREAT | O_TRUNC);
     if (file->fd >= 0 && write_tree(db, &capture->view, file)) return file;
@@ -202,6 +205,7 @@ enum cr_err cr_state_index_end(struct cr_state_db *db, const struct cr_state_cap
         io->rename(io->context, db->folder, "saving", name.text) != 0 ||
         !cr_files_sync_folder(io, db->folder))
         return cannot_save(db, failure);
+    file->has_name = true;
     atomic_store_explicit(&db->index_bytes, file->at, memory_order_relaxed);
     retire_old_saves(db);
     return CR_OK;

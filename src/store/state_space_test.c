@@ -139,6 +139,39 @@ static void a_save_has_no_later_places(void **state)
     cr_state_db_close(db);
 }
 
+/* Each save takes longer than the executions need to make the next one due. */
+static void slow_saves_leave_time_for_compaction(void **state)
+{
+    (void)state;
+    struct cr_state_db *db = make_state();
+    const uint64_t before = sum_of_places(db);
+    db->unsaved_bytes = db->options.saved_bytes = 2 * (uint64_t)db->options.file_bytes;
+    cr_state_save_now_and_then(db);
+    begin_compaction(db);
+    for (uint32_t i = 1; i <= 100; i++) {
+        assert_int_equal(execute(db), CR_OK);
+        if (i % 20 != 0) continue;
+        cr_state_save_work(db);
+        cr_state_save_now_and_then(db);
+    }
+    assert_true(sum_of_places(db) != before);
+    cr_state_db_close(db);
+}
+
+static void a_failed_save_leaves_no_file(void **state)
+{
+    (void)state;
+    struct cr_state_db *db = make_state();
+    for (uint64_t call = 1; fault->hit || call == 1; call++) {
+        fault_reset();
+        fault->fail_at = call;
+        fault->error = ENOSPC;
+        (void)!cr_state_save(db, &failure);
+        assert_int_equal(file_bytes("state/saving"), -1);
+    }
+    cr_state_db_close(db);
+}
+
 static void a_failed_execution_moves_nothing(void **state)
 {
     (void)state;
@@ -182,10 +215,9 @@ static void damage_is_not_copied(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DISK_TEST(old_readers_find_moved_entries),
-        DISK_TEST(a_save_has_no_later_places),
-        DISK_TEST(a_failed_execution_moves_nothing),
-        DISK_TEST(damage_is_not_copied),
+        DISK_TEST(old_readers_find_moved_entries),       DISK_TEST(a_save_has_no_later_places),
+        DISK_TEST(slow_saves_leave_time_for_compaction), DISK_TEST(a_failed_save_leaves_no_file),
+        DISK_TEST(a_failed_execution_moves_nothing),     DISK_TEST(damage_is_not_copied),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -464,7 +464,9 @@ enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head 
         (void)!cr_batch_files_write(db->files, commit, &db->failed); /* the error is in `failed` */
     if (db->failed.err == CR_OK) {
         publish(db, head);
-        db->unsaved_bytes += bytes_added;
+        /* Compaction pauses while a save reads the tree, so it needs the time between two. */
+        if (!atomic_load_explicit(&db->saving_tree, memory_order_relaxed))
+            db->unsaved_bytes += bytes_added;
         if (!db->importing) cr_state_save_now_and_then(db);
         return CR_OK;
     }

@@ -4,13 +4,11 @@
 #include <string.h>
 
 #include "ledger/entry.h"
+#include "ledger/named_entry.h"
 #include "ledger/root.h"
+#include "ledger/staking/invariants.h"
+#include "ledger/staking/stake.h"
 #include "ledger/validators.h"
-
-/* A sum of up to 2^64 balances. */
-struct sum {
-    uint64_t high, low;
-};
 
 struct walk {
     const struct cr_genesis *genesis;
@@ -18,14 +16,8 @@ struct walk {
     uint32_t bucket;
     uint32_t entries_count; /* in this bucket so far */
     struct cr_hash last;
-    struct sum balances;
+    cr_u128 balances;
 };
-
-static void add(struct sum *sum, uint64_t value)
-{
-    sum->low += value;
-    if (sum->low < value) sum->high++;
-}
 
 static void check_account(struct walk *walk, const struct cr_state_value *value)
 {
@@ -33,7 +25,7 @@ static void check_account(struct walk *walk, const struct cr_state_value *value)
     const enum cr_err err = cr_entry_decode_account(value->bytes, value->count, &account);
     CR_ASSERT(err == CR_OK);
     CR_ASSERT(account.registered_at <= walk->head->index);
-    add(&walk->balances, account.balance);
+    walk->balances += account.balance;
 }
 
 static void check_record(const struct walk *walk, const struct cr_state_value *value)
@@ -84,6 +76,20 @@ static void check_committee(const struct walk *walk, const struct cr_state_value
     CR_ASSERT(committee.count >= walk->genesis->validators_count);
 }
 
+static void check_named(const struct cr_state_value *value)
+{
+    struct cr_entry_name name;
+    struct cr_reader body;
+    struct cr_stake stake;
+    struct cr_service service;
+    struct cr_economy economy;
+    const enum cr_err err = cr_named_open(value->bytes, value->count, &name, &body);
+    CR_ASSERT(err == CR_OK);
+    CR_ASSERT(name.kind != CR_ENTRY_STAKE || cr_stake_read(&body, &stake));
+    CR_ASSERT(name.kind != CR_ENTRY_SERVICE || cr_service_read(&body, &service));
+    CR_ASSERT(name.kind != CR_ENTRY_ECONOMY || cr_economy_read(&body, &economy));
+}
+
 static void check_entry(void *context, const struct cr_hash *key,
                         const struct cr_state_value *value)
 {
@@ -105,6 +111,20 @@ static void check_entry(void *context, const struct cr_hash *key,
     case CR_ENTRY_VALIDATOR: check_validator(walk, value); return;
     case CR_ENTRY_COMMITTEE: check_committee(walk, value); return;
     }
+    check_named(value);
+}
+
+/* Fails with the name of the invariant. */
+static void check_invariants(const struct cr_state *state, const struct cr_genesis *genesis,
+                             const struct cr_economy *economy, uint64_t epoch)
+{
+    struct cr_entry_committee running;
+    if (!cr_validators_stakes(genesis, state, epoch, &running) || running.protocol < CR_PROTOCOL_2)
+        return;
+    const uint32_t broken = cr_invariants_broken(genesis, state, epoch);
+    for (uint32_t i = 0; i < CR_INVARIANTS; i++)
+        if ((broken >> i & 1) != 0 || economy->failures[i] > 0)
+            cr_assert_failed(cr_invariant_name((enum cr_invariant)i), __FILE__, __LINE__);
 }
 
 void cr_ledger_check_state(const struct cr_state *state, const struct cr_genesis *genesis,
@@ -121,9 +141,8 @@ void cr_ledger_check_state(const struct cr_state *state, const struct cr_genesis
             CR_ASSERT(cr_hash_equal(&cached, &now));
         }
     }
-    struct sum expected = {0};
-    for (uint32_t i = 0; i < genesis->accounts_count; i++)
-        add(&expected, genesis->accounts[i].balance);
-    CR_ASSERT(walk.balances.high == expected.high);
-    CR_ASSERT(walk.balances.low == expected.low);
+    const struct cr_economy economy = cr_economy_get(genesis, state);
+    CR_ASSERT(walk.balances ==
+              (economy.since > 0 ? economy.liquid : cr_economy_genesis_money(genesis)));
+    check_invariants(state, genesis, &economy, head->epoch.number);
 }

@@ -8,8 +8,12 @@
 #include "ledger/governance/organisations.h"
 #include "ledger/governance/prefixes.h"
 #include "ledger/governance/seats.h"
+#include "ledger/staking/fees.h"
+#include "ledger/staking/staking.h"
 
 static cr_rule *const rules[CR_OP_PARDON + 1] = {
+    [CR_OP_EVIDENCE] = cr_rule_evidence,
+    [CR_OP_VALIDATOR] = cr_rule_validator,
     [CR_OP_GROUP] = cr_rule_group,
     [CR_OP_PROPOSE] = cr_rule_propose,
     [CR_OP_APPROVE] = cr_rule_approve,
@@ -21,6 +25,14 @@ static cr_rule *const rules[CR_OP_PARDON + 1] = {
     [CR_OP_ENROL] = cr_rule_enrol,
     [CR_OP_PREFIX] = cr_rule_prefix,
     [CR_OP_GIVE] = cr_rule_give,
+    [CR_OP_JOIN] = cr_rule_join,
+    [CR_OP_BOND] = cr_rule_bond,
+    [CR_OP_UNBOND] = cr_rule_unbond,
+    [CR_OP_WITHDRAW] = cr_rule_withdraw,
+    [CR_OP_UNJAIL] = cr_rule_unjail,
+    [CR_OP_CLAIM] = cr_rule_claim,
+    [CR_OP_COMMISSION] = cr_rule_commission,
+    [CR_OP_PARDON] = cr_rule_pardon,
 };
 
 cr_rule *cr_rules_find(enum cr_op_type type)
@@ -37,7 +49,9 @@ void cr_rules_write_genesis(const struct cr_context *context)
 
 enum cr_result cr_rules_admit(const struct cr_context *context)
 {
-    const enum cr_result result = cr_admission_check(context);
+    enum cr_result result = cr_admission_check(context);
+    if (result == CR_RESULT_OK)
+        result = cr_fees_take(context, &context->tx->account, cr_fees_due(context));
     if (result == CR_RESULT_OK) cr_admission_count(context);
     return result;
 }
@@ -46,6 +60,6 @@ void cr_rules_close_epoch(const struct cr_context *context, const struct cr_epoc
 {
     cr_decider_close_epoch(context);
     cr_account_keys_close_epoch(context);
-    (void)counts;
+    cr_staking_close_epoch(context, counts);
     cr_settings_advance(context->state);
 }

@@ -32,7 +32,7 @@ static const size_t numbers[] = {
     AT(gravest.epoch),
     AT(gravest.votes),
     AT(gravest.total),
-    AT(gravest.base_bps),
+    AT(gravest.conflict),
     BY_VIOLATION(totals.penalties),
     BY_VIOLATION(totals.slashed),
     AT(totals.rewards),
@@ -65,7 +65,8 @@ bool cr_stake_read(struct cr_reader *body, struct cr_stake *out)
         out->unbondings[i].amount = cr_read_le(body, 8);
     }
     return flags <= (STANDBY | TOMBSTONED) && out->commission_bps <= CR_BPS_ALL &&
-           out->jailed_for < CR_VIOLATIONS && cr_reader_end(body) == CR_OK;
+           cr_max(out->jailed_for, out->gravest.conflict) < CR_VIOLATIONS &&
+           cr_reader_end(body) == CR_OK;
 }
 
 void cr_stake_put(const struct cr_state *state, uint32_t seat, const struct cr_stake *stake)

@@ -22,11 +22,11 @@ struct cr_unbonding {
     uint64_t amount;     /* above 0 */
 };
 
-/* An offence of the kind equivocation or epoch. */
-struct cr_grave_offence {
+/* What the charge for an offence depends on. */
+struct cr_violation {
     uint64_t epoch;        /* 0: none */
     uint64_t votes, total; /* of the validator and of all, in that epoch */
-    uint64_t base_bps;
+    uint64_t conflict;     /* enum cr_conflict */
 };
 
 /* Since the validator took its seat. They stop at 2^63 - 1. */
@@ -58,10 +58,10 @@ struct cr_stake {
     struct cr_reputation reputation;
     uint64_t new_penalty; /* of the running epoch: its end adds it to the reputation */
 
-    uint64_t last_offence;    /* the epoch in which evidence was last accepted; 0: never */
-    uint64_t charged;         /* for the offences that count together */
-    uint64_t highest_cap_bps; /* slash_cap_bps, over all charges */
-    struct cr_grave_offence gravest;
+    uint64_t last_offence;       /* the epoch in which evidence was last accepted; 0: never */
+    uint64_t charged;            /* for the offences that count together */
+    uint64_t highest_cap_bps;    /* slash_cap_bps, over all charges */
+    struct cr_violation gravest; /* of its equivocations and epoch offences */
 
     struct cr_stake_totals totals;
     uint32_t unbondings_count;

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ledger/staking/target.h"
+
+#include "ledger/governance/seats.h"
+#include "ledger/staking/votes.h"
+
+bool cr_target_find(const struct cr_context *context, const struct cr_hash *id,
+                    struct cr_target *out)
+{
+    const uint64_t epoch = context->epoch->number;
+    if (!cr_seats_find_id(context->genesis, context->state, epoch + 1, id, &out->seat))
+        return false;
+    out->stake = cr_stake_get(context->genesis, context->state, epoch, out->seat);
+    return true;
+}
+
+bool cr_target_is_owned_by_sender(const struct cr_context *context, const struct cr_target *target)
+{
+    const struct cr_hash owner =
+        cr_seats_owner(context->genesis, context->state, context->epoch->number, target->seat);
+    return cr_hash_equal(&owner, &context->tx->account);
+}
+
+void cr_target_save(const struct cr_context *context, const struct cr_target *target)
+{
+    cr_stake_put(context->state, target->seat, &target->stake);
+    cr_votes_update(context->genesis, context->state, context->epoch->number);
+}

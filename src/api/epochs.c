@@ -17,13 +17,22 @@ static enum MHD_Result missing(struct cr_request *request, const char *what)
     return cr_answer_problem(request, &problem, "%s", what);
 }
 
-/* A validator that is not in the genesis is shown with its address and keys. */
+static bool is_as_in_genesis(const struct cr_genesis *genesis, uint32_t seat,
+                             const struct cr_genesis_validator *v)
+{
+    const struct cr_genesis_validator *first = &genesis->validators[seat];
+    return seat < genesis->validators_count && strcmp(v->address, first->address) == 0 &&
+           cr_public_key_equal(&v->consensus_key, &first->consensus_key) &&
+           cr_public_key_equal(&v->transport_key, &first->transport_key);
+}
+
+/* Address and keys are shown unless the genesis has them. */
 static json_t *seat_json(const struct cr_genesis *genesis, uint32_t seat,
                          const struct cr_genesis_validator *v)
 {
     json_t *json = json_pack("{s:i, s:s, s:I}", "seat", (int)seat, "name", v->name, "stake",
                              (json_int_t)v->stake);
-    if (!json || seat < genesis->validators_count) return json;
+    if (!json || is_as_in_genesis(genesis, seat, v)) return json;
     json_object_set_new(json, "address", json_string(v->address));
     json_object_set_new(json, "consensus_key",
                         cr_json_hex(v->consensus_key.bytes, CR_MLDSA65_KEY_BYTES));

@@ -52,8 +52,18 @@ __attribute__((format(printf, 2, 3))) static bool refuse(struct cr_epoch_chain *
     return false;
 }
 
-/* The signed epoch contains the hash of this table. A proven seat keeps its validator; only its
- * stake can change. */
+/* In protocol 1 a proven seat keeps its validator; only its stake can change. */
+static const struct cr_genesis_validator *
+holder_of(const struct cr_epoch_chain *chain, const struct cr_epoch_proof *proof, uint32_t seat)
+{
+    if (proof->protocol < CR_PROTOCOL_2 && seat < chain->committee.validators_count)
+        return &chain->validators[seat];
+    if (seat < chain->genesis->validators_count && proof->added[seat].name[0] == 0)
+        return &chain->genesis->validators[seat];
+    return &proof->added[seat];
+}
+
+/* The signed epoch contains the hash of the table, which is put together in chain->scratch. */
 static bool table_fits(struct cr_epoch_chain *chain, const struct cr_epoch_proof *proof)
 {
     const uint32_t known = chain->committee.validators_count;
@@ -62,11 +72,11 @@ static bool table_fits(struct cr_epoch_chain *chain, const struct cr_epoch_proof
                       proof->count, known);
     }
     for (uint32_t seat = 0; seat < proof->count; seat++) {
-        if (seat >= known) chain->validators[seat] = proof->added[seat];
-        chain->validators[seat].stake = proof->stake[seat];
+        chain->scratch[seat] = *holder_of(chain, proof, seat);
+        chain->scratch[seat].stake = proof->stake[seat];
     }
     const struct cr_hash table =
-        cr_validators_hash(proof->protocol, &proof->settings, chain->validators, proof->count);
+        cr_validators_hash(proof->protocol, &proof->settings, chain->scratch, proof->count);
     if (cr_hash_equal(&table, &proof->cert.epoch.committee)) return true;
     return refuse(chain, "its validators are not those whose table was signed");
 }
@@ -102,22 +112,49 @@ static bool is_signed(struct cr_epoch_chain *chain, const struct cr_epoch_cert *
     CR_UNREACHABLE();
 }
 
+/* Votes of other keys do not count: they may belong to the epochs that are skipped. */
+static bool is_signed_later(struct cr_epoch_chain *chain, const struct cr_epoch_cert *cert)
+{
+    const struct cr_hash origin = cr_epoch_origin(&chain->genesis->id, &cert->epoch);
+    struct cr_authors signers = {0};
+    if (chain->epoch < chain->trusted.number && chain->trusted.number < cert->epoch.number) {
+        return refuse(chain, "it skips the trusted epoch; fetch the proof with --via %" PRIu64,
+                      chain->trusted.number);
+    }
+    for (uint32_t i = 0; i < cert->votes_count; i++) {
+        const uint8_t *signature;
+        const uint32_t seat = cr_epoch_cert_vote(cert, i, &signature);
+        if (cr_authors_has(&chain->committee.members, seat) &&
+            verify(chain->validators, seat, &origin, signature))
+            cr_authors_add(&signers, seat);
+    }
+    const uint64_t stake = cr_committee_stake_of(&chain->committee, &signers);
+    if (stake >= chain->committee.quorum) return true;
+    return refuse(chain,
+                  "stake %" PRIu64 " of epoch %" PRIu64 " has signed it, a quorum is %" PRIu64
+                  ": a certificate between them is missing",
+                  stake, chain->epoch, chain->committee.quorum);
+}
+
 bool cr_epoch_chain_add(struct cr_epoch_chain *chain, const struct cr_epoch_proof *proof)
 {
     const struct cr_epoch *epoch = &proof->cert.epoch;
     struct cr_committee next;
-    if (epoch->number != chain->epoch + 1) {
+    const bool skips = epoch->number > chain->epoch + 1 && proof->protocol >= CR_PROTOCOL_2;
+    if (epoch->number != chain->epoch + 1 && !skips) {
         return refuse(chain,
                       "it is of epoch %" PRIu64 ", and the next one to be proved is %" PRIu64,
                       epoch->number, chain->epoch + 1);
     }
-    if (!is_signed(chain, &proof->cert) || !table_fits(chain, proof)) return false;
+    if (!(skips ? is_signed_later : is_signed)(chain, &proof->cert)) return false;
+    if (!table_fits(chain, proof)) return false;
     const struct cr_hash origin = cr_epoch_origin(&chain->genesis->id, epoch);
     if (cr_committee_init(&next, &origin, epoch->number, proof->stake, proof->count) != CR_OK)
         return refuse(chain, "its stakes are not those of a committee");
     if (epoch->number == chain->trusted.number && !cr_hash_equal(&origin, &chain->trusted.origin))
         return refuse(chain, "its origin is not the trusted one: this is another history");
     next.protocol = proof->protocol;
+    memcpy(chain->validators, chain->scratch, proof->count * sizeof chain->validators[0]);
     chain->committee = next;
     chain->epoch = epoch->number;
     chain->began = *epoch;

@@ -21,13 +21,13 @@ struct cr_epoch_proof {
     struct cr_hash settings;   /* their hash, from protocol 2 on */
     uint32_t count;            /* number of seats */
     uint64_t stake[CR_VALIDATORS_MAX];
-    struct cr_genesis_validator
-        added[CR_VALIDATORS_MAX]; /* by seat; only validators that are not in the genesis */
+    /* By seat. An empty name: the validator is as in the genesis. */
+    struct cr_genesis_validator added[CR_VALIDATORS_MAX];
     uint8_t bytes[CR_EPOCH_CERT_BYTES_MAX];
     char text[160]; /* why the proof could not be read */
 };
 
-/* The validators of the last proven epoch. About 700 KiB. */
+/* The validators of the last proven epoch. About 1.4 MiB. */
 struct cr_epoch_chain {
     const struct cr_genesis *genesis; /* borrowed */
     uint64_t epoch;
@@ -37,13 +37,15 @@ struct cr_epoch_chain {
      * former validators can sign another history, but not with this origin. */
     struct cr_trusted_epoch trusted;
     struct cr_genesis_validator validators[CR_VALIDATORS_MAX];
+    struct cr_genesis_validator scratch[CR_VALIDATORS_MAX];
     char text[200]; /* why a certificate was refused */
 };
 
 /* The genesis must be valid, as after cr_genesis_load. */
 void cr_epoch_chain_begin(struct cr_epoch_chain *chain, const struct cr_genesis *genesis);
-/* Adds the certificate of the next epoch. False: chain->text explains it, and the chain is
- * unchanged. */
+/* Adds the certificate of the next epoch. From protocol 2 on it may be of any later one, if its
+ * signers are a quorum by the stakes and keys of the last proven epoch. False: chain->text explains
+ * it, and the chain is unchanged. */
 bool cr_epoch_chain_add(struct cr_epoch_chain *chain, const struct cr_epoch_proof *proof);
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "audit/epoch_json.h"
+#include "audit/roster.h"
 #include "crypto/keys.h"
 #include "ledger/validators.h"
 
@@ -186,6 +187,88 @@ static void missing_epochs_are_refused(void **state)
     expect_refused(3, copy_of(3), "it is of epoch 3");
 }
 
+/* A certificate of the draft protocol in which seat 1 has the key of the fifth validator. `signers`
+ * has for each seat the number of the key that signs, or '-'. */
+static json_t *make_rotated(uint64_t number, const char *signers)
+{
+    static const struct cr_hash settings;
+    struct cr_genesis_validator table[FIRST];
+    struct cr_epoch epoch = epoch_of(number);
+    json_t *file = make_file(2), *votes = json_array();
+    json_t *entry = json_array_get(json_object_get(file, "validators"), 1);
+    memcpy(table, everybody, sizeof table);
+    table[1].consensus_key = everybody[4].consensus_key;
+    epoch.committee = cr_validators_hash(CR_PROTOCOL_2, &settings, table, FIRST);
+    for (uint32_t seat = 0; seat < FIRST; seat++) {
+        if (signers[seat] == '-') continue;
+        json_array_append_new(votes, vote_of(seat, (uint32_t)(signers[seat] - '0'), &epoch));
+    }
+    json_object_update_new(
+        entry, json_pack("{s:s, s:o, s:o}", "address", table[1].address, "consensus_key",
+                         hex(table[1].consensus_key.bytes, CR_MLDSA65_KEY_BYTES), "transport_key",
+                         hex(table[1].transport_key.bytes, CR_MLDSA65_KEY_BYTES)));
+    json_object_update_new(
+        file, json_pack("{s:I, s:I, s:o, s:o, s:o, s:i, s:o, s:o}", "epoch", (json_int_t)number,
+                        "commit_index", (json_int_t)epoch.index, "commit_digest",
+                        hex(epoch.digest.bytes, CR_HASH_BYTES), "effects_digest",
+                        hex(epoch.effects_digest.bytes, CR_HASH_BYTES), "validators_hash",
+                        hex(epoch.committee.bytes, CR_HASH_BYTES), "protocol", CR_PROTOCOL_2,
+                        "settings", hex(settings.bytes, CR_HASH_BYTES), "votes", votes));
+    return file;
+}
+
+static bool add_rotated(uint64_t number, const char *signers)
+{
+    json_t *file = make_rotated(number, signers);
+    const bool added = add(file) == NULL;
+    json_decref(file);
+    return added;
+}
+
+static void votes_count_by_the_keys_of_the_proven_epoch(void **state)
+{
+    (void)state;
+    expect_refused(1, make_rotated(2, "042-"), "signature of node1");
+    expect_refused(1, make_rotated(9, "042-"), "stake 2 of epoch 1 has signed it");
+    prove_up_to(1);
+    assert_true(add_rotated(2, "012-"));
+    assert_false(add_rotated(3, "012-"));
+    assert_false(add_rotated(9, "012-"));
+    assert_true(add_rotated(3, "042-"));
+    assert_true(add_rotated(INT32_MAX, "042-"));
+    assert_false(add_rotated(9, "042-"));
+    prove_up_to(1);
+    assert_true(add_rotated(9, "0423"));
+    assert_true(
+        cr_public_key_equal(&chain.validators[1].consensus_key, &everybody[4].consensus_key));
+}
+
+static void the_trusted_epoch_is_not_skipped(void **state)
+{
+    (void)state;
+    prove_up_to(1);
+    chain.trusted = (struct cr_trusted_epoch){.number = 8};
+    assert_false(add_rotated(9, "0123"));
+    assert_non_null(strstr(chain.text, "--via 8"));
+    assert_true(add_rotated(7, "0123"));
+}
+
+static void the_roster_has_the_key_of_each_epoch(void **state)
+{
+    (void)state;
+    static struct cr_roster roster;
+    json_t *file = make_rotated(9, "0123");
+    assert_true(cr_roster_init(&roster, &genesis));
+    assert_true(cr_epoch_proof_from_json(file, FIRST, &proof) && cr_roster_add(&roster, &proof));
+    for (uint64_t epoch = 1; epoch <= 10; epoch++) {
+        assert_true(cr_public_key_equal(&cr_roster_find(&roster, epoch, 1)->consensus_key,
+                                        &everybody[epoch < 9 ? 1 : 4].consensus_key));
+        assert_int_equal(cr_roster_total(&roster, epoch), FIRST);
+    }
+    cr_roster_deinit(&roster);
+    json_decref(file);
+}
+
 static json_t *vote_at(json_t *file, size_t i)
 {
     return json_array_get(json_object_get(file, "votes"), i);
@@ -328,6 +411,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(validators_are_proven_through_additions_and_removals),
         cmocka_unit_test(missing_epochs_are_refused),
+        cmocka_unit_test(votes_count_by_the_keys_of_the_proven_epoch),
+        cmocka_unit_test(the_trusted_epoch_is_not_skipped),
+        cmocka_unit_test(the_roster_has_the_key_of_each_epoch),
         cmocka_unit_test(invalid_votes_are_refused),
         cmocka_unit_test(less_than_a_quorum_is_refused),
         cmocka_unit_test(changed_tables_of_validators_are_refused),

@@ -85,7 +85,8 @@ static bool take_seat(const struct parse *parse, const json_t *entry, uint32_t s
         !take_number(parse, entry, "stake", 0, &out->stake[seat]))
         return false;
     if (listed != seat) return refuse(parse, "entry %u of 'validators' is of another seat", seat);
-    if (seat < parse->genesis_seats) return true;
+    v->name[0] = 0;
+    if (seat < parse->genesis_seats && !json_object_get(entry, "consensus_key")) return true;
     v->consensus_key.alg = v->transport_key.alg = CR_ALG_MLDSA65;
     return take_text(parse, entry, "name", v->name, sizeof v->name) &&
            take_text(parse, entry, "address", v->address, sizeof v->address) &&

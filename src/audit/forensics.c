@@ -320,7 +320,8 @@ static bool verify_votes(const struct cr_roster *roster, const struct cr_epoch_e
         const struct cr_hash origin = cr_epoch_origin(&roster->chain.genesis->id, &vote->epoch);
         const uint8_t *signature;
         const uint32_t seat = cr_epoch_cert_vote(vote, 0, &signature);
-        const struct cr_genesis_validator *validator = cr_roster_find(roster, seat);
+        const struct cr_genesis_validator *validator =
+            cr_roster_find(roster, vote->epoch.number - 1, seat);
         if (!validator || !cr_epoch_vote_valid(&origin, &validator->consensus_key, signature))
             return false;
         *out = (struct cr_culprit){
@@ -339,7 +340,8 @@ bool cr_forensics_verify(const struct cr_roster *roster, const uint8_t *evidence
     bool proved = false;
     if (decoded && cr_evidence_decode(evidence, bytes, decoded) == CR_OK) {
         const struct cr_header *header = &decoded->vertices[0].header;
-        const struct cr_genesis_validator *validator = cr_roster_find(roster, header->author);
+        const struct cr_genesis_validator *validator =
+            cr_roster_find(roster, header->epoch, header->author);
         if (header->epoch >= CR_GENESIS_EPOCH && validator) {
             const struct cr_hash *id = &roster->chain.genesis->id;
             struct cr_prepared_key *key = cr_verifier()->prepare(&validator->consensus_key);

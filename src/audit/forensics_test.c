@@ -253,7 +253,7 @@ static void added_validators_are_named_once_a_certificate_proves_them(void **sta
     assert_int_equal(compare(), CR_OK);
     assert_int_equal(finding.culprits_count, 1);
     assert_int_equal(finding.unverified, 1);
-    assert_null(cr_roster_find(&roster, ADDED));
+    assert_null(cr_roster_find(&roster, 2, ADDED));
     prove_epoch_2();
     proof.cert.epoch.index++;
     assert_false(cr_roster_add(&roster, &proof));

@@ -4,55 +4,82 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* False: out of memory. */
-static bool append_stakes(struct cr_roster *roster, uint64_t epoch, const uint64_t *stake,
-                          uint32_t count)
+/* Makes room for one more epoch, so that nothing fails after it is proven. */
+static bool reserve(struct cr_roster *roster)
 {
-    void *grown = realloc(roster->stakes, epoch * sizeof *roster->stakes);
-    if (!grown) return false;
-    roster->stakes = grown;
-    memset(roster->stakes[epoch - 1], 0, sizeof *roster->stakes);
-    memcpy(roster->stakes[epoch - 1], stake, count * sizeof *stake);
-    return true;
+    void *stakes = realloc(roster->stakes, (roster->stakes_count + 1) * sizeof *roster->stakes);
+    if (!stakes) return false;
+    roster->stakes = stakes;
+    void *holders = realloc(roster->holders,
+                            (roster->holders_count + CR_VALIDATORS_MAX) * sizeof *roster->holders);
+    if (holders) roster->holders = holders;
+    return holders != NULL;
+}
+
+static void append_epoch(struct cr_roster *roster)
+{
+    const struct cr_epoch_chain *chain = &roster->chain;
+    struct cr_roster_stakes *stakes = &roster->stakes[roster->stakes_count++];
+    *stakes = (struct cr_roster_stakes){.epoch = chain->epoch};
+    for (uint32_t seat = 0; seat < chain->committee.validators_count; seat++) {
+        const struct cr_genesis_validator *now = &chain->validators[seat];
+        const struct cr_genesis_validator *before = cr_roster_find(roster, chain->epoch, seat);
+        stakes->stake[seat] = chain->committee.stake[seat];
+        if (before && cr_public_key_equal(&before->consensus_key, &now->consensus_key)) continue;
+        roster->holders[roster->holders_count++] =
+            (struct cr_roster_holder){chain->epoch, seat, *now};
+    }
 }
 
 bool cr_roster_init(struct cr_roster *roster, const struct cr_genesis *genesis)
 {
     roster->stakes = NULL;
+    roster->holders = NULL;
+    roster->stakes_count = roster->holders_count = 0;
     cr_epoch_chain_begin(&roster->chain, genesis);
-    const struct cr_committee *first = &roster->chain.committee;
-    return append_stakes(roster, roster->chain.epoch, first->stake, first->validators_count);
+    if (!reserve(roster)) return false;
+    append_epoch(roster);
+    return true;
 }
 
 void cr_roster_deinit(struct cr_roster *roster)
 {
     free(roster->stakes);
+    free(roster->holders);
     roster->stakes = NULL;
+    roster->holders = NULL;
 }
 
 bool cr_roster_add(struct cr_roster *roster, const struct cr_epoch_proof *proof)
 {
-    struct cr_epoch_chain *chain = &roster->chain;
     static const char memory[] = "memory is out";
-    /* Allocate before adding, so that every proven epoch has its stakes. */
-    if (proof->count <= CR_VALIDATORS_MAX &&
-        !append_stakes(roster, chain->epoch + 1, proof->stake, proof->count)) {
-        memcpy(chain->text, memory, sizeof memory);
+    if (!reserve(roster)) {
+        memcpy(roster->chain.text, memory, sizeof memory);
         return false;
     }
-    return cr_epoch_chain_add(chain, proof);
+    if (!cr_epoch_chain_add(&roster->chain, proof)) return false;
+    append_epoch(roster);
+    return true;
 }
 
-const struct cr_genesis_validator *cr_roster_find(const struct cr_roster *roster, uint32_t seat)
+const struct cr_genesis_validator *cr_roster_find(const struct cr_roster *roster, uint64_t epoch,
+                                                  uint32_t seat)
 {
-    if (seat >= roster->chain.committee.validators_count) return NULL;
-    return &roster->chain.validators[seat];
+    const struct cr_genesis_validator *found = NULL;
+    for (size_t i = 0; i < roster->holders_count; i++) {
+        const struct cr_roster_holder *holder = &roster->holders[i];
+        if (holder->seat == seat && (!found || holder->since_epoch <= epoch))
+            found = &holder->validator;
+    }
+    return found;
 }
 
 uint64_t cr_roster_stake(const struct cr_roster *roster, uint64_t epoch, uint32_t seat)
 {
-    if (epoch == 0 || seat >= CR_VALIDATORS_MAX) return 0;
-    return roster->stakes[(epoch < roster->chain.epoch ? epoch : roster->chain.epoch) - 1][seat];
+    size_t count = roster->stakes_count;
+    while (count > 0 && roster->stakes[count - 1].epoch > epoch)
+        count--;
+    return count > 0 && seat < CR_VALIDATORS_MAX ? roster->stakes[count - 1].stake[seat] : 0;
 }
 
 uint64_t cr_roster_total(const struct cr_roster *roster, uint64_t epoch)

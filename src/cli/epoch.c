@@ -18,7 +18,8 @@ struct show {
     struct cr_words words;
     struct cr_urls urls;
     const char *api, *out;
-    bool json, chain;
+    uint64_t via;
+    bool json, chain, proof;
 };
 
 static int fetch(struct show *show, const char *which, json_t **out)
@@ -28,6 +29,13 @@ static int fetch(struct show *show, const char *which, json_t **out)
     return cr_cli_get_json(&show->urls, path, out);
 }
 
+static int fetch_number(struct show *show, uint64_t epoch, json_t **out)
+{
+    char which[24];
+    (void)snprintf(which, sizeof which, "%" PRIu64, epoch);
+    return fetch(show, which, out);
+}
+
 /* Fetches all certificates up to `last` as a list. */
 static int fetch_chain(struct show *show, const json_t *last, json_t **out)
 {
@@ -35,14 +43,73 @@ static int fetch_chain(struct show *show, const json_t *last, json_t **out)
     json_t *list = json_array();
     int code = CR_EXIT_OK;
     for (uint64_t epoch = 2; epoch < end && code == CR_EXIT_OK; epoch++) {
-        char which[24];
         json_t *one = NULL;
-        (void)snprintf(which, sizeof which, "%" PRIu64, epoch);
-        code = fetch(show, which, &one);
+        code = fetch_number(show, epoch, &one);
         if (code == CR_EXIT_OK) json_array_append_new(list, one);
     }
     json_array_append_new(list, json_deep_copy(last));
     *out = list;
+    return code;
+}
+
+static const json_t *seat_of(const json_t *certificate, uint64_t seat)
+{
+    return json_array_get(json_object_get(certificate, "validators"), seat);
+}
+
+/* Whether the signers of `certificate` are a quorum of the epoch `proven`. They have the keys of
+ * the epoch `before` it. A key that is not shown is that of the genesis. */
+static bool is_quorum(const json_t *proven, const json_t *before, const json_t *certificate)
+{
+    const json_t *votes = json_object_get(certificate, "votes");
+    uint64_t stake[CR_VALIDATORS_MAX];
+    uint32_t count = 0;
+    struct cr_authors signers = {0};
+    struct cr_committee committee;
+    for (; count < CR_VALIDATORS_MAX && seat_of(proven, count); count++)
+        stake[count] = cr_client_number(seat_of(proven, count), "stake");
+    for (size_t i = 0; i < json_array_size(votes); i++) {
+        const uint64_t seat = cr_client_number(json_array_get(votes, i), "seat");
+        if (seat < count && strcmp(cr_client_text(seat_of(proven, seat), "consensus_key"),
+                                   cr_client_text(seat_of(before, seat), "consensus_key")) == 0)
+            cr_authors_add(&signers, (uint32_t)seat);
+    }
+    return cr_committee_init(&committee, &(struct cr_hash){{0}}, 1, stake, count) == CR_OK &&
+           cr_committee_stake_of(&committee, &signers) >= committee.quorum;
+}
+
+/* Appends the certificate of epoch *to if the last one of `list`, of epoch `from`, proves it; else
+ * that of the epoch halfway, and so on. Sets *to to its epoch. */
+static int append_step(struct show *show, json_t *list, uint64_t from, uint64_t *to)
+{
+    const json_t *proven = json_array_get(list, json_array_size(list) - 1);
+    for (;; *to = from + (*to - from) / 2) {
+        json_t *certificate = NULL, *before = NULL;
+        int code = fetch_number(show, *to, &certificate);
+        const bool may_skip = *to > from + 1 && cr_client_number(certificate, "protocol") > 1;
+        if (code == CR_EXIT_OK && may_skip) code = fetch_number(show, *to - 1, &before);
+        const bool fits = *to == from + 1 || (may_skip && is_quorum(proven, before, certificate));
+        if (code == CR_EXIT_OK && fits) json_array_append(list, certificate);
+        json_decref(certificate);
+        json_decref(before);
+        if (code != CR_EXIT_OK || fits) return code;
+    }
+}
+
+/* Fetches few certificates that prove `last`. The first is that of epoch 2, because the command
+ * does not know the stakes of the genesis. */
+static int fetch_proof(struct show *show, const json_t *last, json_t **out)
+{
+    const uint64_t end = cr_client_number(last, "epoch");
+    int code = CR_EXIT_OK;
+    if (cr_client_number(last, "protocol") <= CR_PROTOCOL_1) return fetch_chain(show, last, out);
+    *out = json_array();
+    for (uint64_t from = CR_GENESIS_EPOCH; from < end && code == CR_EXIT_OK;) {
+        uint64_t to = from < show->via ? cr_min(show->via, end) : end;
+        if (from == CR_GENESIS_EPOCH) to = from + 1;
+        code = append_step(show, *out, from, &to);
+        from = to;
+    }
     return code;
 }
 
@@ -83,6 +150,17 @@ int cr_cli_epoch_show(const struct cr_command *command, int words, char **word)
          .kind = CR_OPTION_SWITCH,
          .out = &show.chain,
          .meaning = "with all certificates before it, so that the genesis proves it"},
+        {.name = "proof",
+         .kind = CR_OPTION_SWITCH,
+         .out = &show.proof,
+         .meaning = "the same, but skip the certificates that are not needed"},
+        {.name = "via",
+         .kind = CR_OPTION_NUMBER,
+         .value = "EPOCH",
+         .out = &show.via,
+         .meaning = "with --proof: do not skip this epoch, for 'epoch verify --trusted'",
+         .least = 1,
+         .most = INT64_MAX},
         {.name = "json", .kind = CR_OPTION_SWITCH, .out = &show.json, .meaning = "as JSON"},
     };
     const struct cr_options options = {.command = command,
@@ -97,6 +175,7 @@ int cr_cli_epoch_show(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK)
         code = fetch(&show, show.words.count > 0 ? show.words.list[0] : "latest", &certificate);
     if (code == CR_EXIT_OK && show.chain) code = fetch_chain(&show, certificate, &chain);
+    if (code == CR_EXIT_OK && show.proof && !chain) code = fetch_proof(&show, certificate, &chain);
     if (code == CR_EXIT_OK && show.out)
         code = cr_cli_save_proof(show.out, chain ? chain : certificate, "epoch verify",
                                  "--genesis FILE");

@@ -62,7 +62,7 @@ static json_t *json_hash(const struct cr_hash *hash)
 static json_t *json_culprit(const struct cr_roster *roster, uint64_t epoch,
                             const struct cr_culprit *culprit)
 {
-    const struct cr_genesis_validator *v = cr_roster_find(roster, culprit->author);
+    const struct cr_genesis_validator *v = cr_roster_find(roster, culprit->epoch, culprit->author);
     char *hex = malloc(2 * culprit->evidence_bytes + 1);
     if (!hex) return NULL;
     cr_hex_encode(culprit->evidence, culprit->evidence_bytes, hex);
@@ -114,7 +114,8 @@ static void print_guilty(const struct cr_roster *roster, const struct cr_finding
 {
     for (uint32_t i = 0; i < finding->culprits_count; i++) {
         const struct cr_culprit *culprit = &finding->culprits[i];
-        const struct cr_genesis_validator *v = cr_roster_find(roster, culprit->author);
+        const struct cr_genesis_validator *v =
+            cr_roster_find(roster, culprit->epoch, culprit->author);
         printf("guilty  %-20s validator %" PRIu32 ", stake %" PRIu64 ", ", v->name, culprit->author,
                cr_roster_stake(roster, finding->epoch, culprit->author));
         if (culprit->conflict == CR_CONFLICT_EPOCH)
@@ -292,7 +293,7 @@ int cr_cli_forensics(const struct cr_command *command, int words, char **word)
         {.name = "epochs",
          .kind = CR_OPTION_LIST,
          .value = "FILE",
-         .meaning = "certificates of epochs, for validators that were added later",
+         .meaning = "certificates of epochs, for validators and keys that came later",
          .out = &wishes.epochs},
         {.name = "out",
          .kind = CR_OPTION_TEXT,

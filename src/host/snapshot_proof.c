@@ -30,6 +30,37 @@ static bool has_quorum(const struct cr_epoch_cert *cert, const uint64_t *stake, 
 
 /* ---- the provider ---- */
 
+static bool has_same_key(const struct cr_snapshot_prover *prover, uint32_t seat, uint64_t epoch,
+                         uint64_t later)
+{
+    struct cr_profile before, after;
+    return cr_validators_profile(prover->genesis, prover->state, epoch, seat, &before) &&
+           cr_validators_profile(prover->genesis, prover->state, later, seat, &after) &&
+           memcmp(before.consensus_key, after.consensus_key, CR_MLDSA65_KEY_BYTES) == 0;
+}
+
+/* The receiver would take a vote by a replaced key for a forgery. `bytes` hold the certificate,
+ * which ends with its count of votes and the votes. Returns their new length. */
+static size_t drop_other_keys(const struct cr_snapshot_prover *prover,
+                              const struct cr_entry_committee *known, struct cr_epoch_cert *cert,
+                              uint8_t *bytes)
+{
+    const size_t head = (size_t)(cert->votes - bytes);
+    size_t kept = 0;
+    for (uint32_t i = 0; i < cert->votes_count; i++) {
+        const uint8_t *signature;
+        const uint32_t seat = cr_epoch_cert_vote(cert, i, &signature);
+        if (seat < known->count &&
+            !has_same_key(prover, seat, known->epoch, cert->epoch.number - 1))
+            continue;
+        memmove(bytes + head + kept++ * CR_EPOCH_VOTE_BYTES,
+                cert->votes + (size_t)i * CR_EPOCH_VOTE_BYTES, CR_EPOCH_VOTE_BYTES);
+    }
+    cert->votes_count = (uint32_t)kept;
+    cr_store_le(bytes + head - 2, kept, 2);
+    return head + kept * CR_EPOCH_VOTE_BYTES;
+}
+
 /* Writes the certificate of epoch `last` if it convinces the receiver, else of the epoch halfway,
  * and so on. Returns its epoch; 0: none does. */
 static uint64_t write_cert(const struct cr_snapshot_prover *prover, uint64_t proven, uint64_t last,
@@ -43,8 +74,10 @@ static uint64_t write_cert(const struct cr_snapshot_prover *prover, uint64_t pro
             cr_reader_of(bytes, prover->get_cert(prover->context, epoch, bytes));
         struct cr_epoch_cert cert;
         if (cr_epoch_cert_read(&reader, &cert) != CR_OK) continue;
+        const size_t count =
+            epoch == trusted ? reader.position : drop_other_keys(prover, &known, &cert, bytes);
         if (epoch != trusted && !has_quorum(&cert, known.stake, known.count)) continue;
-        out->position += reader.position;
+        out->position += count;
         return epoch;
     }
     return 0;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/groups.h"
 #include "api/request.h"
 #include "wire/commit_record.h"
 
@@ -146,6 +147,17 @@ enum MHD_Result cr_serve_query(struct cr_request *request)
     return result;
 }
 
+/* A group has no key. */
+static json_t *account_json(const struct cr_hash *id, const struct cr_account *account)
+{
+    const struct cr_public_key *key = &account->key;
+    return json_pack("{s:o, s:s*, s:o*, s:I, s:I}", "id", cr_json_hex(id->bytes, CR_HASH_BYTES),
+                     "algorithm", cr_alg_name(key->alg), "key",
+                     key->alg != 0 ? cr_json_hex(key->bytes, cr_alg_key_bytes(key->alg)) : NULL,
+                     "balance", (json_int_t)account->balance, "registered_at",
+                     (json_int_t)account->registered_at);
+}
+
 enum MHD_Result cr_serve_account(struct cr_request *request)
 {
     struct cr_hash id;
@@ -155,18 +167,15 @@ enum MHD_Result cr_serve_account(struct cr_request *request)
     if (!cr_read_begin(request)) return MHD_NO;
     const bool found =
         cr_ledger_find_account(cr_state_reader_state(request->api->reader), &id, &account);
-    if (!cr_read_end(request)) return MHD_NO;
-    if (!found) {
-        return cr_answer_missing(
-            request, "unknown-account",
-            "no such account is registered; a register operation makes it known");
+    json_t *json = found ? account_json(&id, &account) : NULL;
+    if (found && account.key.alg == 0) cr_json_add_group(request, &id, json);
+    if (!cr_read_end(request)) {
+        json_decref(json);
+        return MHD_NO;
     }
-    return cr_answer_json(
-        request, MHD_HTTP_OK,
-        json_pack("{s:o, s:s, s:o, s:I, s:I}", "id", cr_json_hex(id.bytes, CR_HASH_BYTES),
-                  "algorithm", cr_alg_name(account.key.alg), "key",
-                  cr_json_hex(account.key.bytes, cr_alg_key_bytes(account.key.alg)), "balance",
-                  (json_int_t)account.balance, "registered_at", (json_int_t)account.registered_at));
+    if (found) return cr_answer_json(request, MHD_HTTP_OK, json);
+    return cr_answer_missing(request, "unknown-account",
+                             "no such account is registered; a register operation makes it known");
 }
 
 static bool take_number(struct cr_request *request, const char *name, uint64_t preset,

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/groups.h"
 #include "api/request.h"
 
 static const struct route {
@@ -34,6 +35,8 @@ static const struct route {
     {"GET", "/v1/epochs/", true, true, SHORT, cr_serve_epoch},
     {"GET", "/v1/validators", false, true, SHORT, cr_serve_validators},
     {"GET", "/v1/settings", false, true, SHORT, cr_serve_settings},
+    {"GET", "/v1/proposals", false, true, LONG, cr_serve_proposals},
+    {"GET", "/v1/proposals/", true, true, SHORT, cr_serve_proposal},
     {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},
     {"GET", "/v1/node/status", false, false, SHORT, cr_serve_status},
     {"GET", "/startupz", false, false, QUICK, cr_serve_startupz},

@@ -9,7 +9,7 @@
 
 enum { PAGE_MAX = 1000, PATH_MAX_BYTES = 8192 };
 
-static struct cr_option limit_option(struct cr_query *query)
+struct cr_option cr_cli_limit_option(struct cr_query *query)
 {
     return (struct cr_option){.name = "limit",
                               .kind = CR_OPTION_NUMBER,
@@ -20,8 +20,7 @@ static struct cr_option limit_option(struct cr_query *query)
                               .most = INT64_MAX};
 }
 
-/* Prints items of a list, page by page. */
-static int print_pages(struct cr_query *query, const char *path, const char *list,
+int cr_cli_print_pages(struct cr_query *query, const char *path, const char *list,
                        void (*print)(const json_t *item))
 {
     static char page[PATH_MAX_BYTES];
@@ -87,12 +86,12 @@ int cr_cli_history(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = INT64_MAX;
-    const struct cr_option more[] = {limit_option(&query)};
+    const struct cr_option more[] = {cr_cli_limit_option(&query)};
     const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 1);
     if (code >= 0) return code;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/";
     if (!cr_cli_add_key(query.words.list[0], path, sizeof path)) return CR_EXIT_USAGE;
-    return print_pages(&query, path, "versions", print_version);
+    return cr_cli_print_pages(&query, path, "versions", print_version);
 }
 
 /* ---- list ---- */
@@ -112,7 +111,7 @@ int cr_cli_list(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = INT64_MAX;
-    const struct cr_option more[] = {limit_option(&query),
+    const struct cr_option more[] = {cr_cli_limit_option(&query),
                                      {.name = "owner",
                                       .kind = CR_OPTION_TEXT,
                                       .value = "ID",
@@ -130,7 +129,7 @@ int cr_cli_list(const struct cr_command *command, int words, char **word)
     const size_t end = strlen(path);
     if (query.owner != NULL)
         (void)snprintf(path + end, sizeof path - end, "&owner=%.64s", query.owner);
-    return print_pages(&query, path, "records", print_record);
+    return cr_cli_print_pages(&query, path, "records", print_record);
 }
 
 /* ---- tx list ---- */
@@ -146,7 +145,7 @@ int cr_cli_tx_list(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = INT64_MAX;
-    const struct cr_option more[] = {limit_option(&query)};
+    const struct cr_option more[] = {cr_cli_limit_option(&query)};
     const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 1);
     if (code >= 0) return code;
     char path[2 * CR_HASH_BYTES + 64];
@@ -155,5 +154,5 @@ int cr_cli_tx_list(const struct cr_command *command, int words, char **word)
         return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not an account id of 64 hexadecimal digits",
                            account);
     (void)snprintf(path, sizeof path, "/v1/accounts/%.64s/transactions", account);
-    return print_pages(&query, path, "transactions", print_tx);
+    return cr_cli_print_pages(&query, path, "transactions", print_tx);
 }

@@ -101,6 +101,23 @@ static const struct cr_command commands[] = {
      "  $ creto validator remove bank-b --key operator.key\n\n"
      "Its node goes on as an observer; 'creto validator stake' brings it back.\n",
      cr_cli_validator_remove},
+    {"group new", "", "Create an account that acts when enough of its members approve",
+     "  $ creto group new --threshold 2 --member a.json --member b.json --member c.json\n",
+     cr_cli_group_new},
+    {"group change", "GROUP", "Propose other members or another threshold for a group",
+     "  $ creto group change 77a0... --threshold 2 --member a.json=2 --member d.json --key a.key\n"
+     "\nName all members that the group is to have.\n",
+     cr_cli_group_change},
+    {"group id", "", "Print the id that a group with this first rule has, offline",
+     "  $ creto group id --threshold 2 --member a.json --member b.json --json > board.json\n"
+     "\nThe file names the group in other commands, and in 'creto genesis new --group'.\n",
+     cr_cli_group_id},
+    {"proposals", "", "List the open proposals of all groups", "  $ creto proposals\n",
+     cr_cli_proposals},
+    {"proposal show", "ID", "Show the operations of a proposal, and who has approved it",
+     "  $ creto proposal show 9d02...\n", cr_cli_proposal_show},
+    {"approve", "ID", "Approve a proposal; at its threshold it is executed",
+     "  $ creto approve 9d02... --key b.key\n", cr_cli_approve},
     {"epoch show", "[N]", "Show the certificate of an epoch, the newest without N",
      "  $ creto epoch show 12\n"
      "  $ creto epoch show --chain --out epochs.json\n",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/query.h"
+#include "ledger/governance/settings.h"
 
 int cr_cli_open_query(const struct cr_command *command, int words, char **word,
                       struct cr_query *query, const struct cr_option *more, uint32_t more_count,
@@ -103,11 +104,26 @@ int cr_cli_get(const struct cr_command *command, int words, char **word)
 
 /* ---- account ---- */
 
+static void print_rule(const json_t *group)
+{
+    const json_t *members = json_object_get(group, "members");
+    printf("threshold   %" PRIu64 "\n", cr_client_number(group, "threshold"));
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        printf("member      %s  weight %" PRIu64 "%s\n", cr_client_text(member, "account"),
+               cr_client_number(member, "weight"),
+               json_is_true(json_object_get(member, "is_group")) ? ", a group" : "");
+    }
+}
+
 static void print_account(const json_t *account)
 {
-    printf("account     %s\nalgorithm   %s\nbalance     %" PRIu64 "\nregistered  commit %" PRIu64
-           "\n",
-           cr_client_text(account, "id"), cr_client_text(account, "algorithm"),
+    printf("account     %s\n", cr_client_text(account, "id"));
+    if (json_object_get(account, "members") != NULL)
+        print_rule(account);
+    else
+        printf("algorithm   %s\n", cr_client_text(account, "algorithm"));
+    printf("balance     %" PRIu64 "\nregistered  commit %" PRIu64 "\n",
            cr_client_number(account, "balance"), cr_client_number(account, "registered_at"));
 }
 
@@ -133,6 +149,9 @@ int cr_cli_account(const struct cr_command *command, int words, char **word)
         code = cr_cli_public_key_load(query.key, &key);
         if (code != CR_EXIT_OK) return code;
         const struct cr_hash id = cr_public_key_account(&key);
+        cr_hex_encode(id.bytes, sizeof id.bytes, hex);
+    } else if (strcmp(query.words.list[0], CR_VALIDATORS_GROUP_NAME) == 0) {
+        const struct cr_hash id = cr_validators_group();
         cr_hex_encode(id.bytes, sizeof id.bytes, hex);
     } else if (cr_cli_is_id(query.words.list[0])) {
         memcpy(hex, query.words.list[0], 2 * CR_HASH_BYTES + 1);

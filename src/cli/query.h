@@ -22,4 +22,10 @@ bool cr_cli_is_id(const char *text);
 /* Adds a key to a path, percent-encoded. False: it has no valid length; printed a failure. */
 bool cr_cli_add_key(const char *key, char *path, size_t path_bytes);
 
+/* ---- lists (history.c) ---- */
+struct cr_option cr_cli_limit_option(struct cr_query *query);
+/* Prints up to query->limit items of the member `list`, page by page. Returns the exit code. */
+int cr_cli_print_pages(struct cr_query *query, const char *path, const char *list,
+                       void (*print)(const json_t *item));
+
 #endif

@@ -7,7 +7,9 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "cli/account_word.h"
 #include "cli/interrupt.h"
+#include "cli/proposing.h"
 #include "cli/shell.h"
 #include "cli/tx.h"
 #include "cli/tx_report.h"
@@ -23,7 +25,8 @@ enum {
 };
 
 struct submit {
-    const char *api, *key_path, *wait, *client_id, *folder;
+    const char *api, *key_path, *wait, *client_id, *folder, *as;
+    const char *subject;                  /* of messages: the first word, or the command */
     uint64_t ttl, valid_until, timeout_s; /* 0: not given */
     bool registers, again, json;
     bool keeps; /* saved in a file until the outcome is known */
@@ -34,6 +37,7 @@ struct submit {
 
     struct cr_secret_key *key;
     struct cr_public_key public;
+    struct cr_path_query sender;
     struct cr_client_chain chain;
     uint64_t begin_us;
     struct cr_tx fields;
@@ -42,7 +46,7 @@ struct submit {
     uint8_t bytes[CR_TX_BYTES_MAX];
 };
 
-enum { OPTIONS = 11 };
+enum { OPTIONS = 12, OWN_OPTIONS_MAX = 8 };
 
 static void list_options(struct submit *s, struct cr_option out[OPTIONS])
 {
@@ -52,6 +56,11 @@ static void list_options(struct submit *s, struct cr_option out[OPTIONS])
          .value = "FILE",
          .out = &s->key_path,
          .meaning = "secret key of the account; default: client.key of the local network"},
+        {.name = "as",
+         .kind = CR_OPTION_TEXT,
+         .value = "GROUP",
+         .out = &s->as,
+         .meaning = "propose it for this group; default: the group that must send it, if any"},
         cr_cli_api_option(&s->api),
         {.name = "wait",
          .kind = CR_OPTION_TEXT,
@@ -103,16 +112,19 @@ static void list_options(struct submit *s, struct cr_option out[OPTIONS])
     memcpy(out, list, sizeof list);
 }
 
-static int read_options(const struct cr_command *command, int words, char **word, uint32_t count,
-                        struct submit *s)
+static int read_options(const struct cr_command *command, int words, char **word,
+                        const struct cr_tx_command *own, struct submit *s)
 {
-    struct cr_option list[OPTIONS];
-    list_options(s, list);
+    struct cr_option list[OWN_OPTIONS_MAX + OPTIONS];
+    CR_ASSERT(own->options_count <= OWN_OPTIONS_MAX);
+    for (uint32_t i = 0; i < own->options_count; i++)
+        list[i] = own->options[i];
+    list_options(s, list + own->options_count);
     const struct cr_options options = {.command = command,
                                        .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = count,
-                                       .words_most = count,
+                                       .count = own->options_count + OPTIONS,
+                                       .words_least = own->words_least,
+                                       .words_most = own->words_most,
                                        .words = &s->words};
     int code = cr_options_read(&options, words, word);
     if (code >= 0) return code;
@@ -120,7 +132,9 @@ static int read_options(const struct cr_command *command, int words, char **word
         strcmp(s->wait, "none") != 0) {
         return cr_cli_fail(CR_EXIT_USAGE, "--wait: '%s' is none of final, accepted, none", s->wait);
     }
-    code = cr_cli_urls(s->api, &s->urls);
+    s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
+    code = s->as != NULL ? cr_cli_account_of(s->as, &s->sender.as) : CR_EXIT_OK;
+    if (code == CR_EXIT_OK) code = cr_cli_urls(s->api, &s->urls);
     return code == CR_EXIT_OK ? -1 : code;
 }
 
@@ -169,7 +183,7 @@ static int sign(struct submit *s, struct cr_tx_builder *builder)
     struct cr_hash id;
     const enum cr_err err = cr_tx_end(builder, &id);
     if (err != CR_OK) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: the transaction is too large: %s", s->words.list[0],
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: the transaction is too large: %s", s->subject,
                            cr_err_text(err));
     }
     if (cr_sign(s->key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, id.bytes,
@@ -183,20 +197,23 @@ static int sign(struct submit *s, struct cr_tx_builder *builder)
     return CR_EXIT_OK;
 }
 
-static int build(struct submit *s, const json_t *root)
+static int build(struct submit *s)
 {
     struct cr_tx_builder builder;
-    struct cr_tx_file file;
     struct cr_tx_file_failure failure;
+    struct cr_group_path path;
     s->fields.valid_until_commit =
         s->valid_until > 0 ? s->valid_until : s->chain.commit_index + s->ttl;
-    if (cr_tx_file_read(root, &file, &failure) == CR_OK) {
-        s->fields.flags = file.independent ? CR_TX_INDEPENDENT : 0;
-        cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &s->fields);
-        if (cr_tx_file_add(&file, &s->public, &builder, &failure) == CR_OK)
-            return sign(s, &builder);
-    }
-    return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->words.list[0], failure.text);
+    s->fields.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0;
+    s->sender.signer = s->fields.account;
+    int code = cr_proposing_find_path(&s->urls, &s->sender, &path);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
+    if (cr_tx_file_add(&s->sender.file, &s->public, &builder, &failure) != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
+    code = cr_proposing_wrap(&path, &s->fields, &builder);
+    return code == CR_EXIT_OK ? sign(s, &builder) : code;
 }
 
 /* ---- sending ---- */
@@ -220,10 +237,11 @@ static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *byt
     cr_deliver(&order, end);
 }
 
-static int report(const struct submit *s, const struct cr_tx *tx, const struct cr_delivery_end *end)
+static int report(struct submit *s, const struct cr_tx *tx, const struct cr_delivery_end *end)
 {
     return cr_tx_report(&(struct cr_tx_report){.tx = tx,
                                                .end = end,
+                                               .urls = &s->urls,
                                                .latency_us = cr_now_us() - s->begin_us,
                                                .json = s->json,
                                                .received_ok = strcmp(s->wait, "final") != 0,
@@ -274,15 +292,31 @@ static int register_account(struct submit *s)
 
 /* ---- the file of an earlier run ---- */
 
+static bool is_payment(const json_t *op)
+{
+    const char *name = cr_client_text(op, "op");
+    return strcmp(name, "transfer") == 0 || strcmp(name, "bond") == 0 ||
+           strcmp(name, "unbond") == 0;
+}
+
 static bool moves_money(const json_t *root)
 {
     const json_t *operations = json_object_get(root, "operations");
     const json_t *list = operations != NULL ? operations : root;
-    if (!json_is_array(list)) return strcmp(cr_client_text(list, "op"), "transfer") == 0;
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        if (strcmp(cr_client_text(json_array_get(list, i), "op"), "transfer") == 0) return true;
-    }
-    return false;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (is_payment(json_array_get(list, i))) return true;
+    return is_payment(list);
+}
+
+/* The same operations for another group are another command. */
+static void name_file(const struct submit *s, const char *client_id, const json_t *root,
+                      char name[CR_PENDING_NAME_BYTES])
+{
+    struct cr_tx fields = s->fields;
+    const struct cr_hash senders[] = {fields.account, s->sender.as, s->sender.from};
+    if (s->as != NULL || !cr_hash_is_zero(&s->sender.from))
+        fields.account = cr_hash_of(senders, sizeof senders);
+    cr_pending_name(&fields, client_id, root, name);
 }
 
 static void finish(struct submit *s, const struct cr_delivery_end *end)
@@ -337,7 +371,7 @@ static int cannot_keep(struct submit *s, const char *why)
 static int sign_and_send(struct submit *s, const json_t *root)
 {
     struct cr_tx tx;
-    int code = build(s, root);
+    int code = build(s);
     if (code != CR_EXIT_OK) return code;
     CR_ASSERT(cr_tx_decode(s->bytes, s->bytes_count, &tx) == CR_OK); /* made by this command */
     if (s->keeps) {
@@ -380,16 +414,18 @@ static int resume(struct submit *s, const json_t *root)
     cr_interrupt_end();
     const bool final = end.delivery == CR_DELIVERY_FINAL;
     const bool late = final && passed && s->client_id == NULL; /* a retry, or a second payment? */
+    const bool proposes = tx.ops[0] == CR_OP_PROPOSE;
     int code;
     if (end.delivery == CR_DELIVERY_EXPIRED || (end.delivery == CR_DELIVERY_REJECTED && passed) ||
-        (final && s->again && s->client_id == NULL) || (late && !moves_money(root))) {
+        (final && s->again && s->client_id == NULL) || (late && !moves_money(root) && !proposes)) {
         code = start_anew(s, root);
     } else {
         code = report(s, &tx, &end);
         if (late) {
             code = cr_cli_fail(CR_EXIT_CONFLICT,
-                               "an earlier run of this command has made this payment, and nothing "
-                               "was sent now; to pay once more, run it with --new");
+                               "an earlier run of this command has made this %s, and nothing "
+                               "was sent now; to %s once more, run it with --new",
+                               proposes ? "proposal" : "payment", proposes ? "propose" : "pay");
         } else if (code != CR_EXIT_UNKNOWN) {
             if (outcome == NULL) finish(s, &end);
             fputs("creto: this is the outcome of an earlier run of the same command; nothing new "
@@ -407,7 +443,7 @@ static enum cr_err take_over(struct submit *s, const json_t *root)
 {
     static struct cr_pending left;
     char name[CR_PENDING_NAME_BYTES];
-    cr_pending_name(&s->fields, NULL, root, name);
+    name_file(s, NULL, root, name);
     enum cr_err err = cr_pending_open(s->folder, name, &left);
     const bool same = err == CR_OK &&
                       memcmp(left.tx.client_id, s->fields.client_id, sizeof left.tx.client_id) == 0;
@@ -443,7 +479,7 @@ static int go_on(struct submit *s, const json_t *root)
     int code = find_folder(s, folder);
     if (code != CR_EXIT_OK) return code;
     if (!s->keeps) return sign_and_send(s, root);
-    cr_pending_name(&s->fields, s->client_id, root, s->name);
+    name_file(s, s->client_id, root, s->name);
     enum cr_err err = cr_pending_open(s->folder, s->name, &s->pending);
     if (err == CR_ERR_NOT_FOUND && s->client_id != NULL) err = take_over(s, root);
     if (err == CR_OK) return resume(s, root);
@@ -470,10 +506,9 @@ static json_t *read_file(const struct cr_words *words, struct cr_urls *urls, int
 
 static int run(struct submit *s, const json_t *root)
 {
-    struct cr_tx_file file;
     struct cr_tx_file_failure failure;
-    if (cr_tx_file_read(root, &file, &failure) != CR_OK) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->words.list[0], failure.text);
+    if (cr_tx_file_read(root, &s->sender.file, &failure) != CR_OK) {
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
     }
     int code = load_key(s);
     if (code == CR_EXIT_OK) code = set_client_id(s);
@@ -485,24 +520,32 @@ static int run(struct submit *s, const json_t *root)
     return code == CR_EXIT_OK ? go_on(s, root) : code;
 }
 
-int cr_tx_submit(const struct cr_command *command, int words, char **word, uint32_t count,
-                 cr_tx_make *make)
+int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
+                      const struct cr_tx_command *own)
 {
     static struct submit s;
     s.wait = "final";
     s.ttl = TTL_PRESET;
     s.timeout_s = TIMEOUT_PRESET_S;
     s.pending.fd = -1;
-    int code = read_options(command, words, word, count, &s);
+    int code = read_options(command, words, word, own, &s);
     if (code >= 0) return code;
-    json_t *root = make(&s.words, &s.urls, &code);
+    json_t *root = own->make(&s.words, &s.urls, &code);
     if (root == NULL) return code;
+    if (own->from != NULL) s.sender.from = *own->from;
     s.begin_us = cr_now_us();
     code = run(&s, root);
     cr_pending_close(&s.pending);
     json_decref(root);
     cr_secret_key_free(s.key);
     return code;
+}
+
+int cr_tx_submit(const struct cr_command *command, int words, char **word, uint32_t count,
+                 cr_tx_make *make)
+{
+    const struct cr_tx_command own = {.words_least = count, .words_most = count, .make = make};
+    return cr_tx_submit_with(command, words, word, &own);
 }
 
 int cr_cli_tx_submit(const struct cr_command *command, int words, char **word)

@@ -13,4 +13,17 @@ typedef json_t *cr_tx_make(const struct cr_words *words, struct cr_urls *urls, i
 int cr_tx_submit(const struct cr_command *command, int words, char **word, uint32_t count,
                  cr_tx_make *make);
 
+/* A command with options of its own. */
+struct cr_tx_command {
+    uint32_t words_least, words_most;
+    const struct cr_option *options; /* besides those of `tx submit`; at most 8 */
+    uint32_t options_count;
+    cr_tx_make *make;
+    /* May be NULL. `make` sets it to the account from which the operations must come, or leaves it
+     * zero. If that is a group of the signer, the command makes a proposal (cli/proposing.h). */
+    const struct cr_hash *from;
+};
+int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
+                      const struct cr_tx_command *own);
+
 #endif

@@ -188,6 +188,7 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     cr_deliver(&order, &end);
     const int code = cr_tx_report(&(struct cr_tx_report){.tx = tx,
                                                          .end = &end,
+                                                         .urls = urls,
                                                          .latency_us = cr_now_us() - begin_us,
                                                          .json = kept->json,
                                                          .kept = true});

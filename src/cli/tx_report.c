@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
+#include "cli/proposing.h"
 #include "cli/shell.h"
 #include "ledger/ledger.h"
 
@@ -83,12 +84,72 @@ static const char *state_of(const struct cr_delivery_end *end)
     return strcmp(state, "received") == 0 ? state : "unknown";
 }
 
-static void print_json(const struct cr_tx_report *r, const char *id, const char *client_id)
+/* ---- groups ---- */
+
+/* {"group": ID} for a new group, {"proposal": ...} for a proposal or an approval. */
+static json_t *describe_effect(const struct cr_tx_report *r)
+{
+    struct cr_op op;
+    size_t position = 0;
+    char hex[2 * CR_HASH_BYTES + 1];
+    if (exit_of(r) != CR_EXIT_OK || !cr_tx_op_next(r->tx, &position, &op)) return NULL;
+    if (op.type != CR_OP_GROUP || op.key == NULL)
+        return json_pack("{s:o*}", "proposal", cr_proposing_follow(r->urls, r->tx));
+    const struct cr_hash group = cr_groups_id(&op);
+    cr_hex_encode(group.bytes, CR_HASH_BYTES, hex);
+    return json_pack("{s:s}", "group", hex);
+}
+
+static uint64_t missing_weight(const json_t *proposal)
+{
+    const uint64_t threshold = cr_client_number(proposal, "threshold");
+    return threshold - cr_min(threshold, cr_client_number(proposal, "weight"));
+}
+
+static void print_effect(const json_t *effect)
+{
+    const json_t *proposal = json_object_get(effect, "proposal");
+    const char *state = cr_client_text(proposal, "state");
+    if (json_object_get(effect, "group") != NULL)
+        printf("group  %s\n", cr_client_text(effect, "group"));
+    if (proposal == NULL) return;
+    printf("proposal  %s%s%s", cr_client_text(proposal, "id"), state[0] != 0 ? "  " : "", state);
+    if (strcmp(state, "open") == 0) {
+        printf("  weight=%" PRIu64 "/%" PRIu64 " missing=%" PRIu64,
+               cr_client_number(proposal, "weight"), cr_client_number(proposal, "threshold"),
+               missing_weight(proposal));
+    }
+    putchar('\n');
+}
+
+/* Says what an open proposal needs. Returns the exit code: its execution may have failed. */
+static int advise_on_proposal(const json_t *proposal)
+{
+    const char *id = cr_client_text(proposal, "id");
+    const char *failure = cr_client_text(proposal, "last_result");
+    if (strcmp(cr_client_text(proposal, "state"), "open") != 0) return CR_EXIT_OK;
+    if (missing_weight(proposal) > 0 || failure[0] == 0) {
+        fprintf(stderr, "creto: not executed yet; members approve it by: %s approve %s\n",
+                cr_shell_program(), id);
+        return CR_EXIT_OK;
+    }
+    explain(failure);
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "the execution has failed (%s) and the proposal stays open; this executes "
+                       "it again: %s approve %s",
+                       failure, cr_shell_program(), id);
+}
+
+/* ---- the report ---- */
+
+static void print_json(const struct cr_tx_report *r, const char *id, const char *client_id,
+                       json_t *effect)
 {
     json_t *json = json_pack("{s:s, s:s}", "id", id, "state", state_of(r->end));
     const char *outcome = exit_of(r) == CR_EXIT_UNKNOWN ? "unknown" : "definite";
     if (r->end->delivery == CR_DELIVERY_RECEIVED) outcome = "unknown";
     if (r->end->item != NULL) json_object_update_missing(json, r->end->item);
+    json_object_update(json, effect);
     json_object_set_new(json, "outcome", json_string(outcome));
     json_object_set_new(json, "client_id", json_string(client_id));
     json_object_set_new(json, "valid_until_commit",
@@ -104,8 +165,9 @@ int cr_tx_report(const struct cr_tx_report *r)
     char id[2 * CR_HASH_BYTES + 1], client_id[2 * CR_TX_CLIENT_ID_BYTES + 1];
     cr_hex_encode(r->tx->id.bytes, CR_HASH_BYTES, id);
     cr_hex_encode(r->tx->client_id, CR_TX_CLIENT_ID_BYTES, client_id);
+    json_t *effect = describe_effect(r);
     if (r->json) {
-        print_json(r, id, client_id);
+        print_json(r, id, client_id, effect);
     } else {
         printf("%s  tx=%s", state_of(r->end), id);
         if (json_object_get(item, "commit_index") != NULL) {
@@ -115,15 +177,19 @@ int cr_tx_report(const struct cr_tx_report *r)
         if (result[0] != 0 && strcmp(result, "ok") != 0) printf("  result=%s", result);
         printf("  latency=%" PRIu64 "ms\n", r->latency_us / 1000);
         print_operations(item);
+        print_effect(effect);
     }
     /* Flush before messages on stderr, and before the file of the transaction is removed. */
     const bool printed = cr_cli_printed();
-    const int code = printed ? exit_of(r) : CR_EXIT_UNKNOWN;
+    int code = printed ? exit_of(r) : CR_EXIT_UNKNOWN;
     if (code == CR_EXIT_UNKNOWN)
         print_next_step(r, id, client_id, printed);
     else if (result[0] != 0)
         explain(result);
     else if (code != CR_EXIT_OK)
         fprintf(stderr, "creto: %s\n", r->end->text);
+    if (code == CR_EXIT_OK && r->end->delivery == CR_DELIVERY_FINAL)
+        code = advise_on_proposal(json_object_get(effect, "proposal"));
+    json_decref(effect);
     return code;
 }

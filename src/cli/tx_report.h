@@ -14,6 +14,7 @@ const char *cr_tx_ask(const struct cr_hash *id, const char *api, char out[CR_TX_
 struct cr_tx_report {
     const struct cr_tx *tx;
     const struct cr_delivery_end *end;
+    struct cr_urls *urls; /* are asked what became of a proposal */
     uint64_t latency_us;
     bool json;        /* print one object instead of a line */
     bool received_ok; /* the user only waits until a node has it */

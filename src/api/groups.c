@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "api/groups.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ledger/governance/approvals.h"
+
+enum { PAGE_MAX = 100 }; /* proposals: each may have 8 KiB of operations and 128 approvals */
+
+/* The state of the API's reader, as the rules of the ledger read it. */
+struct view {
+    struct cr_ledger_head head;
+    struct cr_context context;
+};
+
+static bool open_view(struct cr_request *request, struct view *out)
+{
+    out->context = (struct cr_context){.genesis = request->api->config.backend.genesis,
+                                       .state = cr_state_reader_state(request->api->reader),
+                                       .epoch = &out->head.epoch};
+    return cr_state_reader_head(request->api->reader, &out->head);
+}
+
+static json_t *id_json(const struct cr_hash *id)
+{
+    return cr_json_hex(id->bytes, CR_HASH_BYTES);
+}
+
+/* ---- groups ---- */
+
+static json_t *member_json(const struct cr_state *state, const struct cr_member *member)
+{
+    struct cr_account account;
+    const bool is_group =
+        cr_ledger_find_account(state, &member->account, &account) && account.key.alg == 0;
+    return json_pack("{s:o, s:I, s:b}", "account", id_json(&member->account), "weight",
+                     (json_int_t)member->weight, "is_group", is_group);
+}
+
+void cr_json_add_group(struct cr_request *request, const struct cr_hash *id, json_t *account)
+{
+    struct view view;
+    struct cr_group group;
+    if (!open_view(request, &view) || !cr_groups_find(&view.context, id, &group)) return;
+    const struct cr_settings settings =
+        cr_settings_running(view.context.genesis, view.context.state);
+    json_t *members = json_array();
+    for (uint32_t i = 0; i < group.count; i++)
+        json_array_append_new(members, member_json(view.context.state, &group.members[i]));
+    json_object_set_new(account, "threshold", json_integer((json_int_t)group.threshold));
+    json_object_set_new(account, "members", members);
+    json_object_set_new(account, "proposal_ttl_max",
+                        json_integer((json_int_t)settings.proposal_ttl_max));
+}
+
+/* ---- proposals ---- */
+
+static json_t *approvals_json(const struct cr_proposal *proposal)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < proposal->approvals_count; i++) {
+        const struct cr_approval *approval = &proposal->approvals[i];
+        json_array_append_new(list, json_pack("{s:o, s:I}", "account", id_json(&approval->account),
+                                              "commit_index", (json_int_t)approval->commit_index));
+    }
+    return list;
+}
+
+/* Weight and threshold follow the present members, so an executed proposal has neither. */
+static json_t *progress_json(const struct view *view, const struct cr_proposal *proposal)
+{
+    struct cr_group group;
+    if (proposal->executed_at > 0) {
+        return json_pack("{s:s, s:I, s:I, s:s}", "state", "executed", "commit_index",
+                         (json_int_t)proposal->executed_at, "position",
+                         (json_int_t)proposal->position, "last_result", "ok");
+    }
+    if (!cr_groups_find(&view->context, &proposal->group, &group)) return NULL;
+    const bool failed = proposal->last_result != CR_RESULT_OK;
+    return json_pack("{s:s, s:I, s:I, s:s?}", "state", "open", "weight",
+                     (json_int_t)cr_approvals_weight(proposal, &group), "threshold",
+                     (json_int_t)group.threshold, "last_result",
+                     failed ? cr_result_label(proposal->last_result) : NULL);
+}
+
+/* NULL: out of memory, or the state is damaged. */
+static json_t *proposal_json(const struct view *view, const struct cr_proposal *proposal)
+{
+    uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
+    struct cr_tx tx;
+    if (!cr_proposals_find_tx(view->context.state, &proposal->id, bytes, &tx)) return NULL;
+    json_t *json =
+        json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:I}", "id", id_json(&proposal->id), "group",
+                  id_json(&proposal->group), "proposer", id_json(&proposal->proposer), "mode",
+                  (tx.flags & CR_TX_INDEPENDENT) != 0 ? "independent" : "atomic", "operations",
+                  cr_json_operations(&tx), "approvals", approvals_json(proposal),
+                  "valid_until_commit", (json_int_t)proposal->valid_until_commit);
+    if (json_object_update_new(json, progress_json(view, proposal)) == 0) return json;
+    json_decref(json);
+    return NULL;
+}
+
+static enum MHD_Result answer_read(struct cr_request *request, json_t *json)
+{
+    if (cr_read_end(request) && json != NULL) return cr_answer_json(request, MHD_HTTP_OK, json);
+    json_decref(json);
+    return MHD_NO;
+}
+
+enum MHD_Result cr_serve_proposal(struct cr_request *request)
+{
+    const size_t at = strlen("/v1/proposals/");
+    struct cr_proposal proposal;
+    struct cr_hash id;
+    struct view view;
+    if (cr_hex_decode(request->path + at, request->path_count - at, id.bytes, CR_HASH_BYTES) !=
+        CR_OK)
+        return cr_answer_malformed(request, "a proposal id is 64 hexadecimal digits");
+    if (!cr_read_begin(request)) return MHD_NO;
+    if (open_view(request, &view) && cr_proposals_find(view.context.state, &id, &proposal))
+        return answer_read(request, proposal_json(&view, &proposal));
+    if (!cr_read_end(request)) return MHD_NO;
+    return cr_answer_missing(request, "no-such-proposal",
+                             "there is no such proposal; it may have expired or been withdrawn");
+}
+
+/* The open proposals in the slots below `cursor`, downwards. */
+static json_t *page_json(const struct view *view, uint64_t cursor, uint64_t limit)
+{
+    const uint64_t count = cr_proposals_count_open(view->context.state);
+    uint64_t slot = cr_min(cursor, count);
+    json_t *list = json_array();
+    while (slot > 0 && json_array_size(list) < limit) {
+        struct cr_proposal proposal;
+        if (cr_proposals_find_open(view->context.state, --slot, &proposal) &&
+            json_array_append_new(list, proposal_json(view, &proposal)) == 0)
+            continue;
+        json_decref(list);
+        return NULL;
+    }
+    char next[24];
+    (void)snprintf(next, sizeof next, "%" PRIu64, slot);
+    return json_pack("{s:I, s:o, s:s*}", "open", (json_int_t)count, "proposals", list, "next",
+                     slot > 0 ? next : NULL);
+}
+
+static bool is_open_or_absent(const struct cr_param *state)
+{
+    return state->text == NULL || (state->count == 4 && memcmp(state->text, "open", 4) == 0);
+}
+
+enum MHD_Result cr_serve_proposals(struct cr_request *request)
+{
+    struct cr_param params[] = {{.name = "state"}, {.name = "limit"}, {.name = "cursor"}};
+    uint64_t limit, cursor = INT64_MAX;
+    struct view view;
+    if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
+        !is_open_or_absent(&params[0]) || !cr_param_limit(&params[1], &limit) ||
+        (params[2].text != NULL &&
+         !cr_param_number(params[2].text, params[2].count, INT64_MAX, &cursor)))
+        return cr_answer_malformed(request,
+                                   "the parameters are 'state', which is 'open', 'limit', from 1 "
+                                   "to 1000, and 'cursor', which is the 'next' of an answer");
+    if (!cr_read_begin(request)) return MHD_NO;
+    return answer_read(request, open_view(request, &view)
+                                    ? page_json(&view, cursor, cr_min(limit, PAGE_MAX))
+                                    : NULL);
+}

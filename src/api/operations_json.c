@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* operations_json.c: writes operations as JSON, so that a member can read what it approves. */
+#include <string.h>
+
+#include "api/groups.h"
+#include "ledger/governance/settings.h"
+#include "wire/op_form.h"
+#include "wire/profile.h"
+
+static json_t *id_json(const struct cr_hash *id)
+{
+    return cr_json_hex(id->bytes, CR_HASH_BYTES);
+}
+
+/* ---- the fields of protocol 2 ---- */
+
+static json_t *profile_json(struct cr_reader reader)
+{
+    struct cr_profile profile;
+    if (cr_profile_read(&reader, &profile) != CR_OK) return json_null();
+    return json_pack("{s:s, s:s, s:o, s:o}", "name", profile.name, "address", profile.address,
+                     "consensus_key", cr_json_hex(profile.consensus_key, CR_MLDSA65_KEY_BYTES),
+                     "transport_key", cr_json_hex(profile.transport_key, CR_MLDSA65_KEY_BYTES));
+}
+
+static json_t *members_json(struct cr_reader reader)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < reader.count / CR_MEMBER_BYTES; i++) {
+        const struct cr_hash account = cr_read_hash(&reader);
+        json_array_append_new(list, json_pack("{s:o, s:I}", "account", id_json(&account), "weight",
+                                              (json_int_t)cr_read_le(&reader, 4)));
+    }
+    return list;
+}
+
+/* An unknown or repeated setting cannot be written by name; then all are {"hex": ...}. */
+static json_t *settings_json(struct cr_reader reader)
+{
+    json_t *object = json_object();
+    for (size_t i = 0; i < reader.count / CR_SETTING_BYTES; i++) {
+        const struct cr_setting *setting = cr_setting_find((uint32_t)cr_read_le(&reader, 2));
+        const uint64_t value = cr_read_le(&reader, 8);
+        if (setting != NULL && value <= INT64_MAX)
+            json_object_set_new(object, setting->name, json_integer((json_int_t)value));
+    }
+    if (json_object_size(object) * CR_SETTING_BYTES == reader.count) return object;
+    json_decref(object);
+    return json_pack("{s:o}", "hex", cr_json_hex(reader.bytes, reader.count));
+}
+
+static json_t *field_json(enum cr_field_kind kind, const struct cr_field_value *value)
+{
+    const struct cr_reader reader = cr_reader_of(value->bytes, value->count);
+    switch (kind) {
+    case CR_FIELD_AMOUNT:
+    case CR_FIELD_NUMBER_0:
+    case CR_FIELD_NUMBER_1: return json_integer((json_int_t)value->number);
+    case CR_FIELD_FLAG_0:
+    case CR_FIELD_FLAG_1: return json_boolean(value->number);
+    case CR_FIELD_NAME: return cr_json_bytes(value->bytes, value->count);
+    case CR_FIELD_PUBLIC_KEY:
+        return json_pack("{s:s, s:o}", "algorithm", cr_alg_name((enum cr_alg)value->bytes[0]),
+                         "hex", cr_json_hex(value->bytes + 1, value->count - 1));
+    case CR_FIELD_PROFILE: return profile_json(reader);
+    case CR_FIELD_MEMBERS: return members_json(reader);
+    case CR_FIELD_SETTINGS: return settings_json(reader);
+    case CR_FIELD_TO:
+    case CR_FIELD_OTHER:
+    case CR_FIELD_SALT:
+    case CR_FIELD_PROPOSAL:
+    case CR_FIELD_PROOF: break;
+    }
+    return cr_json_hex(value->bytes, value->count);
+}
+
+static json_t *form_json(const struct cr_op_form *form, const struct cr_op *op)
+{
+    json_t *json = json_pack("{s:s}", "op", form->name);
+    for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
+        const struct cr_field_value value = cr_op_field(op, field->kind);
+        const bool is_zero = field->kind == CR_FIELD_OTHER ? cr_hash_is_zero(&op->other)
+                                                           : value.number == 0 && value.count == 0;
+        if (!field->is_optional || !is_zero)
+            json_object_set_new(json, field->name, field_json(field->kind, &value));
+    }
+    return json;
+}
+
+/* ---- operations ---- */
+
+static json_t *validator_json(const struct cr_op *op)
+{
+    const char *name = op->flags[0] ? "validator-standby" : "validator-stake";
+    json_t *json = json_pack("{s:s, s:I}", "op", op->value != NULL ? "validator-add" : name,
+                             "stake", (json_int_t)op->amount);
+    if (op->value != NULL)
+        json_object_update_new(json, profile_json(cr_reader_of(op->value, op->value_bytes)));
+    else
+        json_object_set_new(json, "validator", id_json(&op->to));
+    return json;
+}
+
+static json_t *operation_json(const struct cr_op *op)
+{
+    const struct cr_public_key *key = &op->register_key;
+    switch (op->type) {
+    case CR_OP_REGISTER:
+        return json_pack("{s:s, s:s, s:o}", "op", "register", "algorithm", cr_alg_name(key->alg),
+                         "key", cr_json_hex(key->bytes, cr_alg_key_bytes(key->alg)));
+    case CR_OP_TRANSFER:
+        /* No balance reaches 2^63, and a JSON integer cannot hold more. */
+        return json_pack("{s:s, s:o, s:o}", "op", "transfer", "to", id_json(&op->to), "amount",
+                         op->amount <= INT64_MAX ? json_integer((json_int_t)op->amount)
+                                                 : json_real((double)op->amount));
+    case CR_OP_PUT:
+        return json_pack("{s:s, s:o, s:o}", "op", "put", "key",
+                         cr_json_bytes(op->key, op->key_bytes), "value",
+                         cr_json_bytes(op->value, op->value_bytes));
+    case CR_OP_DELETE:
+        return json_pack("{s:s, s:o}", "op", "delete", "key",
+                         cr_json_bytes(op->key, op->key_bytes));
+    case CR_OP_EVIDENCE:
+        return json_pack("{s:s, s:o}", "op", "evidence", "hex",
+                         cr_json_hex(op->value, op->value_bytes));
+    case CR_OP_VALIDATOR: return validator_json(op);
+    case CR_OPS_OF_PROTOCOL_2: break;
+    }
+    return form_json(cr_op_form_find(op->type), op);
+}
+
+static json_t *list_operations(const struct cr_tx *tx)
+{
+    json_t *list = json_array();
+    struct cr_op op;
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
+        json_array_append_new(list, operation_json(&op));
+    return list;
+}
+
+/* One level only: the proposals within a nested proposal stay hexadecimal. */
+static void add_proposal(const struct cr_op *op, json_t *json)
+{
+    struct cr_tx tx;
+    if (cr_tx_decode_unsigned(op->value, op->value_bytes, &tx) != CR_OK) return;
+    json_object_set_new(json, "proposal", id_json(&tx.id));
+    json_object_set_new(json, "group", id_json(&tx.account));
+    json_object_set_new(json, "operations", list_operations(&tx));
+}
+
+json_t *cr_json_operations(const struct cr_tx *tx)
+{
+    json_t *list = list_operations(tx);
+    struct cr_op op;
+    for (size_t i = 0, position = 0; cr_tx_op_next(tx, &position, &op); i++)
+        if (op.type == CR_OP_PROPOSE) add_proposal(&op, json_array_get(list, i));
+    return list;
+}

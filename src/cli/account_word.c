@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/account_word.h"
+
+#include <string.h>
+
+#include "config/group_json.h"
+#include "ledger/governance/groups.h"
+
+static int read_group(const char *path, json_t *json, struct cr_genesis_group *out)
+{
+    char why[CR_JSON_WHY_BYTES];
+    json_object_del(json, "id"); /* it follows from the rest */
+    if (cr_group_json_read(json, out, why)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto group id --json'?", path, why);
+}
+
+int cr_cli_group_load(const char *path, struct cr_genesis_group *out)
+{
+    int code;
+    json_t *json = cr_cli_load_json(path, &code);
+    if (json != NULL) code = read_group(path, json, out);
+    json_decref(json);
+    return code;
+}
+
+static int account_of_group(const char *path, json_t *json, struct cr_hash *out)
+{
+    struct cr_genesis_group group = {0};
+    const int code = read_group(path, json, &group);
+    const struct cr_op op = cr_groups_op_of(&group);
+    if (code == CR_EXIT_OK) *out = cr_groups_id(&op);
+    return code;
+}
+
+static int account_of_key(const char *path, struct cr_hash *out)
+{
+    struct cr_public_key key;
+    const int code = cr_cli_public_key_load(path, &key);
+    if (code == CR_EXIT_OK) *out = cr_public_key_account(&key);
+    return code;
+}
+
+int cr_cli_account_of(const char *word, struct cr_hash *out)
+{
+    bool is_key;
+    int code = CR_EXIT_OK;
+    if (cr_hex_decode(word, strlen(word), out->bytes, CR_HASH_BYTES) == CR_OK) return code;
+    if (strcmp(word, CR_VALIDATORS_GROUP_NAME) == 0) {
+        *out = cr_validators_group();
+        return code;
+    }
+    json_t *json = cr_cli_json_or_key(word, &is_key, &code);
+    if (json_object_get(json, "threshold") != NULL)
+        code = account_of_group(word, json, out);
+    else if (json != NULL || is_key)
+        code = account_of_key(word, out);
+    json_decref(json);
+    return code;
+}

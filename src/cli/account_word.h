@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* account_word.h: the ways in which users name an account. The functions print a failure and
+ * return the exit code. */
+#ifndef CR_CLI_ACCOUNT_WORD_H
+#define CR_CLI_ACCOUNT_WORD_H
+
+#include "cli/cli.h"
+
+/* An id, the text `validators`, a key file, or what `creto keys show --json` or `creto group id
+ * --json` has printed. */
+int cr_cli_account_of(const char *word, struct cr_hash *out);
+/* A file that `creto group id --json` has printed. */
+int cr_cli_group_load(const char *path, struct cr_genesis_group *out);
+
+#endif

@@ -301,33 +301,6 @@ enum MHD_Result cr_serve_commits(struct cr_request *request)
     return cr_answer_json(request, MHD_HTTP_OK, json);
 }
 
-/* ---- offences ---- */
-
-static json_t *offence_json(const struct cr_api_offence *known)
-{
-    const struct cr_entry_offence *o = &known->offence;
-    return json_pack(
-        "{s:s, s:i, s:s, s:o, s:I, s:i, s:[o, o], s:I, s:o}", "validator", known->validator,
-        "validator_index", (int)o->author, "conflict", cr_conflict_name(o->conflict), "account",
-        cr_json_hex(o->validator.bytes, CR_HASH_BYTES), "epoch", (json_int_t)o->epoch, "round",
-        (int)o->round, "vertices", cr_json_hex(o->first.bytes, CR_HASH_BYTES),
-        cr_json_hex(o->second.bytes, CR_HASH_BYTES), "commit_index", (json_int_t)o->commit_index,
-        "reporter", cr_json_hex(o->reporter.bytes, CR_HASH_BYTES));
-}
-
-enum MHD_Result cr_serve_offences(struct cr_request *request)
-{
-    const struct cr_api_backend *backend = &request->api->config.backend;
-    struct cr_api_offence *known = calloc(CR_VALIDATORS_MAX, sizeof *known);
-    if (!known) return MHD_NO;
-    const uint32_t count = backend->offences(backend->context, known);
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < count; i++)
-        json_array_append_new(list, offence_json(&known[i]));
-    free(known);
-    return cr_answer_json(request, MHD_HTTP_OK, json_pack("{s:o}", "offences", list));
-}
-
 /* ---- the node itself ---- */
 
 static json_t *sync_json(const struct cr_node_sync *sync)

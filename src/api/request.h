@@ -140,6 +140,11 @@ struct cr_problem {
 enum MHD_Result cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,
                                   const char *detail, ...) __attribute__((format(printf, 3, 4)));
 json_t *cr_json_hex(const uint8_t *bytes, size_t count);
+/* A fraction of 2^32, as a number from 0 to 1. */
+static inline json_t *cr_json_ratio(uint64_t fraction)
+{
+    return json_real((double)fraction / (double)(UINT64_C(1) << 32));
+}
 /* A string where the bytes are UTF-8, {"hex"} otherwise. */
 json_t *cr_json_bytes(const uint8_t *bytes, size_t count);
 enum MHD_Result cr_answer_malformed(struct cr_request *request, const char *why);
@@ -161,6 +166,7 @@ cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve
     cr_serve_history, cr_serve_offences, cr_serve_epoch, cr_serve_validators, cr_serve_status,
     cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics, cr_serve_protocol,
     cr_serve_settings, cr_serve_proof, cr_serve_list, cr_serve_account_txs;
+cr_serve cr_serve_rewards, cr_serve_service;
 /* A record as it was after a commit. */
 enum MHD_Result cr_serve_record_at(struct cr_request *request, const uint8_t *key,
                                    uint32_t key_bytes, uint64_t commit);

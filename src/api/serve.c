@@ -37,6 +37,8 @@ static const struct route {
     {"GET", "/v1/settings", false, true, SHORT, cr_serve_settings},
     {"GET", "/v1/proposals", false, true, LONG, cr_serve_proposals},
     {"GET", "/v1/proposals/", true, true, SHORT, cr_serve_proposal},
+    {"GET", "/v1/rewards/", true, true, SHORT, cr_serve_rewards},
+    {"GET", "/v1/service/", true, true, SHORT, cr_serve_service},
     {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},
     {"GET", "/v1/node/status", false, false, SHORT, cr_serve_status},
     {"GET", "/startupz", false, false, QUICK, cr_serve_startupz},

@@ -1,53 +1,149 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* validators.c: the validators of this epoch and, as far as decided, of the next. */
+/* validators.c: the validators of this epoch and, as far as decided, of the next. In protocol 2
+ * also their state, reputation and money. */
 #include "ledger/validators.h"
 
 #include "api/request.h"
+#include "ledger/governance/seats.h"
+#include "ledger/staking/amounts.h"
+#include "ledger/staking/economy.h"
+#include "ledger/staking/stake.h"
+#include "ledger/staking/votes.h"
 
-static json_t *validator_json(uint32_t seat, const struct cr_genesis_validator *v, uint64_t stake,
-                              uint64_t next_stake)
+struct listing {
+    const struct cr_genesis *genesis;
+    const struct cr_state *state;
+    uint64_t epoch;
+    struct cr_entry_committee now, next;
+    struct cr_settings settings;
+    struct cr_economy economy;
+    uint64_t bonded, unbonding, pending; /* sums over the seats that were described */
+};
+
+static void set_number(json_t *json, const char *name, uint64_t number)
 {
-    const struct cr_hash id = cr_public_key_account(&v->consensus_key);
-    return json_pack("{s:i, s:s, s:s, s:o, s:I, s:I}", "seat", (int)seat, "name", v->name,
-                     "address", v->address, "validator", cr_json_hex(id.bytes, CR_HASH_BYTES),
-                     "stake", (json_int_t)stake, "next_stake", (json_int_t)next_stake);
+    json_object_set_new(json, name, json_integer((json_int_t)number));
 }
 
-static json_t *list(const struct cr_genesis *genesis, const struct cr_state *state, uint64_t epoch)
+static void set_id(json_t *json, const char *name, const struct cr_hash *id)
 {
-    struct cr_entry_committee now, next;
-    if (!cr_validators_stakes(genesis, state, epoch, &now) ||
-        !cr_validators_stakes(genesis, state, epoch + 1, &next))
-        return NULL;
-    json_t *validators = json_array();
-    for (uint32_t seat = 0; seat < next.count; seat++) {
-        struct cr_genesis_validator validator;
-        if (!cr_validators_find(genesis, state, epoch + 1, seat, &validator)) continue;
-        const uint64_t stake = seat < now.count ? now.stake[seat] : 0;
-        json_array_append_new(validators,
-                              validator_json(seat, &validator, stake, next.stake[seat]));
+    json_object_set_new(json, name, cr_json_hex(id->bytes, CR_HASH_BYTES));
+}
+
+static json_t *describe_unbondings(const struct listing *l, const struct cr_stake *stake)
+{
+    const uint64_t punishable = cr_economy_first_punishable(&l->economy, &l->settings, l->epoch);
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < stake->unbondings_count; i++) {
+        const struct cr_unbonding *u = &stake->unbondings[i];
+        uint64_t free_in = u->last_epoch + l->settings.unbonding_epochs + 1;
+        if (u->last_epoch < punishable) free_in = cr_min(free_in, l->epoch);
+        json_array_append_new(list, json_pack("{s:I, s:I}", "amount", (json_int_t)u->amount,
+                                              "withdraw_epoch", (json_int_t)free_in));
     }
-    return validators;
+    return list;
+}
+
+static void add_money(struct listing *l, const struct cr_stake *stake, json_t *json)
+{
+    const uint64_t unbonding = cr_stake_unbonding(stake, 0);
+    uint64_t slashed = 0;
+    for (uint32_t violation = 0; violation < CR_VIOLATIONS; violation++)
+        cr_total_add(&slashed, stake->totals.slashed[violation]);
+    set_number(json, "bonded", stake->bonded);
+    set_number(json, "leaving", stake->leaving);
+    set_number(json, "unbonding", unbonding);
+    json_object_set_new(json, "unbondings", describe_unbondings(l, stake));
+    set_number(json, "pending", stake->pending);
+    set_number(json, "slashed", slashed);
+    l->bonded += stake->bonded;
+    l->unbonding += unbonding;
+    l->pending += stake->pending + stake->pending_commission;
+    if (stake->commission_bps == 0 && stake->pending_commission == 0) return;
+    json_t *commission = json_object();
+    set_id(commission, "account", &stake->commission_account);
+    set_number(commission, "share_bps", stake->commission_bps);
+    set_number(commission, "pending", stake->pending_commission);
+    json_object_set_new(json, "commission", commission);
+}
+
+static void add_standing(struct listing *l, uint32_t seat, uint64_t votes, json_t *json)
+{
+    const struct cr_stake stake = cr_stake_get(l->genesis, l->state, l->epoch, seat);
+    const struct cr_hash owner = cr_seats_owner(l->genesis, l->state, l->epoch, seat);
+    set_id(json, "owner", &owner);
+    json_object_set_new(json, "state",
+                        json_string(cr_seat_state_name(cr_seat_state_of(&stake, votes))));
+    json_object_set_new(json, "reputation", cr_json_ratio(cr_reputation_value(&stake.reputation)));
+    if (stake.jailed_until > 0 && !stake.is_tombstoned) {
+        json_object_set_new(json, "jailed_for",
+                            json_string(cr_violation_name((uint32_t)stake.jailed_for)));
+        set_number(json, "unjail_epoch", stake.jailed_until);
+    }
+    if (l->economy.since > 0)
+        add_money(l, &stake, json);
+    else
+        set_number(json, "granted", stake.granted);
+}
+
+static json_t *describe_seats(struct listing *l)
+{
+    json_t *list = json_array();
+    for (uint32_t seat = 0; seat < l->next.count; seat++) {
+        struct cr_seat holder;
+        if (!cr_seats_find(l->genesis, l->state, l->epoch + 1, seat, &holder)) continue;
+        const uint64_t votes = seat < l->now.count ? l->now.stake[seat] : 0;
+        json_t *json = json_pack("{s:i, s:s, s:s}", "seat", (int)seat, "name", holder.profile.name,
+                                 "address", holder.profile.address);
+        set_id(json, "validator", &holder.id);
+        set_number(json, "stake", votes);
+        set_number(json, "next_stake", l->next.stake[seat]);
+        if (l->now.protocol != CR_PROTOCOL_1) add_standing(l, seat, votes, json);
+        json_array_append_new(list, json);
+    }
+    return list;
+}
+
+/* The first two members add up to the same as the others. */
+static json_t *describe_supply(const struct listing *l)
+{
+    json_t *json = json_object();
+    set_number(json, "genesis", (uint64_t)cr_economy_genesis_money(l->genesis));
+    set_number(json, "minted", l->economy.minted);
+    set_number(json, "liquid", l->economy.liquid);
+    set_number(json, "bonded", l->bonded);
+    set_number(json, "unbonding", l->unbonding);
+    set_number(json, "pending", l->pending);
+    set_number(json, "pool", l->economy.pool);
+    set_number(json, "burned", l->economy.burned_fees + l->economy.burned_slashes);
+    return json;
+}
+
+static json_t *describe(const struct cr_genesis *genesis, const struct cr_state *state,
+                        uint64_t epoch)
+{
+    struct listing l = {.genesis = genesis, .state = state, .epoch = epoch};
+    if (!cr_validators_stakes(genesis, state, epoch, &l.now) ||
+        !cr_votes_next(genesis, state, epoch, &l.next, NULL))
+        return NULL;
+    l.settings = cr_settings_running(genesis, state);
+    l.economy = cr_economy_get(genesis, state);
+    json_t *json =
+        json_pack("{s:I, s:o}", "epoch", (json_int_t)epoch, "validators", describe_seats(&l));
+    if (!cr_hash_is_zero(&l.settings.decider)) set_id(json, "operator", &l.settings.decider);
+    if (l.economy.since > 0) json_object_set_new(json, "supply", describe_supply(&l));
+    return json;
 }
 
 enum MHD_Result cr_serve_validators(struct cr_request *request)
 {
     const struct cr_genesis *genesis = request->api->config.backend.genesis;
     struct cr_ledger_head head;
-    json_t *validators = NULL;
+    json_t *json = NULL;
     if (!cr_read_begin(request)) return MHD_NO;
-    const bool known = cr_state_reader_head(request->api->reader, &head);
-    if (known)
-        validators = list(genesis, cr_state_reader_state(request->api->reader), head.epoch.number);
-    if (!cr_read_end(request) || !validators) {
-        json_decref(validators);
-        return MHD_NO;
-    }
-    json_t *json =
-        json_pack("{s:I, s:o}", "epoch", (json_int_t)head.epoch.number, "validators", validators);
-    if (json && !cr_hash_is_zero(&genesis->operator_account)) {
-        json_object_set_new(json, "operator",
-                            cr_json_hex(genesis->operator_account.bytes, CR_HASH_BYTES));
-    }
-    return cr_answer_json(request, MHD_HTTP_OK, json);
+    if (cr_state_reader_head(request->api->reader, &head))
+        json = describe(genesis, cr_state_reader_state(request->api->reader), head.epoch.number);
+    if (cr_read_end(request) && json) return cr_answer_json(request, MHD_HTTP_OK, json);
+    json_decref(json);
+    return MHD_NO;
 }

@@ -33,6 +33,7 @@ struct cr_node_status {
     uint32_t validator_index;
     uint32_t validators_count;
     uint64_t epoch;
+    uint32_t protocol, tx_ttl_max; /* of that epoch; 0 until the node has started */
     uint32_t round;
     /* Rounds and seconds until the next epoch begins; UINT32_MAX: that limit does not apply. */
     uint32_t next_epoch_rounds, next_epoch_s;

@@ -144,6 +144,7 @@ enum cr_err cr_client_chain(struct cr_urls *urls, struct cr_client_chain *out,
                     cr_hex_decode(hex, strlen(hex), id.bytes, sizeof id.bytes) == CR_OK &&
                     !cr_hash_is_zero(&id);
     out->commit_index = cr_client_number(answer, "commit_index");
+    out->tx_ttl_max = cr_client_number(answer, "tx_ttl_max");
     out->first_commit = cr_client_number(answer, "first_commit");
     json_decref(answer);
     if (!ok) {
@@ -152,4 +153,10 @@ enum cr_err cr_client_chain(struct cr_urls *urls, struct cr_client_chain *out,
     }
     memcpy(out->chain, id.bytes, sizeof out->chain);
     return CR_OK;
+}
+
+uint64_t cr_client_fit_ttl(const struct cr_client_chain *chain, uint64_t ttl)
+{
+    const uint64_t most = chain->tx_ttl_max;
+    return most == 0 ? ttl : cr_min(ttl, most - most / 16);
 }

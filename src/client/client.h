@@ -44,9 +44,13 @@ struct cr_client_chain {
     uint8_t chain[CR_TX_CHAIN_BYTES];
     uint64_t commit_index;
     uint64_t first_commit; /* that the node keeps; 0: it does not say */
+    uint64_t tx_ttl_max;   /* of the running epoch; the same */
 };
 /* Errors as for cr_client_call. */
 CR_MUST_CHECK enum cr_err cr_client_chain(struct cr_urls *urls, struct cr_client_chain *out,
                                           struct cr_client_failure *failure);
+/* Lowers a default lifetime of transactions, in commits, to what the chain allows. It leaves some
+ * room, because the node that gets the transaction may be behind. */
+uint64_t cr_client_fit_ttl(const struct cr_client_chain *chain, uint64_t ttl);
 
 #endif

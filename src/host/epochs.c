@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "host/host_internal.h"
+#include "ledger/governance/settings.h"
 #include "ledger/staking/service.h"
 #include "ledger/validators.h"
 
@@ -12,35 +13,36 @@ static struct cr_vertex_memory divide_memory(const struct cr_host *host)
 {
     const uint32_t count = host->view.committee.validators_count;
     return cr_vertex_memory_divide(
-        count, cr_vertex_memory_plan(count, host->config.genesis->params.payload_bytes_max,
+        count, cr_vertex_memory_plan(count, host->view.params.payload_bytes_max,
                                      host->config.vertex_bytes_min, host->config.vertex_bytes_max));
 }
 
 static struct cr_core_config configure(const struct cr_host *host)
 {
     const struct cr_host_view *view = &host->view;
-    const struct cr_params *params = &host->config.genesis->params;
-    const uint32_t timeout_us = host->config.round_timeout_us;
-    return (struct cr_core_config){
-        .committee = &view->committee,
-        .self = view->self,
-        .gc_depth = params->gc_depth,
-        .round_delay_us = params->round_delay_us,
-        .idle_delay_us = params->idle_delay_us,
-        .round_timeout_us = timeout_us > 0 ? timeout_us : params->round_delay_us * 2 + 30000,
-        .round_timeout_us_max = 2000000,
-        .payload_bytes_max = params->payload_bytes_max,
-        .score_window = params->score_window,
-        .round_window = host->config.round_window,
-        .epoch = view->epoch,
-        .epoch_rounds = params->epoch_rounds,
-        .epoch_ms = params->epoch_ms,
-        .sequence = host->stored,
-        .waiting_bytes_max = view->memory.waiting_bytes,
-        .open_bytes_max = view->memory.open_bytes,
-        .observer = view->twin || !cr_host_is_member(view) || cr_host_awaits_trusted(host) ||
-                    host->config.guard.epoch > view->epoch.number,
-        .twin_expected = host->config.twin_expected};
+    const struct cr_params *params = &view->params;
+    const uint32_t chosen_us = host->config.round_timeout_us;
+    const uint32_t timeout_us = chosen_us > 0 ? chosen_us : params->round_delay_us * 2 + 30000;
+    return (struct cr_core_config){.committee = &view->committee,
+                                   .self = view->self,
+                                   .gc_depth = params->gc_depth,
+                                   .round_delay_us = params->round_delay_us,
+                                   .idle_delay_us = params->idle_delay_us,
+                                   .round_timeout_us = timeout_us,
+                                   .round_timeout_us_max = cr_max32(timeout_us, 2000000),
+                                   .payload_bytes_max = params->payload_bytes_max,
+                                   .score_window = params->score_window,
+                                   .round_window = host->config.round_window,
+                                   .epoch = view->epoch,
+                                   .epoch_rounds = params->epoch_rounds,
+                                   .epoch_ms = params->epoch_ms,
+                                   .sequence = host->stored,
+                                   .waiting_bytes_max = view->memory.waiting_bytes,
+                                   .open_bytes_max = view->memory.open_bytes,
+                                   .observer = view->twin || !cr_host_is_member(view) ||
+                                               cr_host_awaits_trusted(host) ||
+                                               host->config.guard.epoch > view->epoch.number,
+                                   .twin_expected = host->config.twin_expected};
 }
 
 static uint32_t find_seat(const struct cr_host *host, uint32_t count)
@@ -52,7 +54,7 @@ static uint32_t find_seat(const struct cr_host *host, uint32_t count)
     return CR_VALIDATORS_MAX;
 }
 
-/* Reads the stakes and the new validators of this epoch from the state. Entries of known seats are
+/* Reads the limits, the stakes and the new validators of this epoch from the state. Entries of known seats are
  * not written again, because other threads may read them. */
 static bool read_seats(struct cr_host *host, uint32_t known, struct cr_entry_committee *out)
 {
@@ -60,6 +62,7 @@ static bool read_seats(struct cr_host *host, uint32_t known, struct cr_entry_com
     const struct cr_genesis *genesis = host->config.genesis;
     const uint64_t epoch = host->view.epoch.number;
     if (!cr_validators_stakes(genesis, state, epoch, out)) return false;
+    host->view.params = cr_settings_params(genesis, state, out->protocol);
     for (uint32_t seat = known; seat < out->count; seat++) {
         if (!cr_validators_find(genesis, state, epoch, seat, &host->config.validators[seat]))
             return false;
@@ -86,7 +89,7 @@ static enum cr_err begin_committee(struct cr_host *host, uint32_t known,
         cr_committee_init(committee, &origin, host->view.epoch.number, stakes.stake, stakes.count);
     CR_ASSERT(err == CR_OK); /* the genesis and all later changes were validated */
     committee->protocol = stakes.protocol;
-    committee->payload_bytes_max = genesis->params.payload_bytes_max;
+    committee->payload_bytes_max = host->view.params.payload_bytes_max;
     return CR_OK;
 }
 

@@ -127,6 +127,7 @@ struct cr_host *cr_host_init(struct cr_arena *arena, const struct cr_host_config
         host->cert_read = cert_read;
         host->cert_written = cert_written;
         host->view.self = CR_VALIDATORS_MAX;
+        host->view.params = genesis->params;
         for (uint32_t seat = 0; seat < genesis->validators_count; seat++)
             stake[seat] = genesis->validators[seat].stake;
         const enum cr_err err =

@@ -210,6 +210,7 @@ struct cr_host_view {
     struct cr_certify *certify;
     struct cr_epoch epoch;
     struct cr_committee committee; /* that of the genesis until the recovery begins an epoch */
+    struct cr_params params;       /* the same */
     uint32_t self;                 /* our seat; CR_VALIDATORS_MAX: none in this epoch */
     struct cr_authors up;          /* peers that are connected */
     /* Of these, by their last STATUS: those in a later epoch, and those that have pruned the commit

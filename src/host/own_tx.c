@@ -20,7 +20,7 @@ void cr_own_sender_init(struct cr_own_sender *s, const struct cr_host_config *co
 
 static struct cr_own_tx plan_next(struct cr_own_sender *s, uint64_t index)
 {
-    const uint64_t ttl = cr_min(s->config->genesis->params.tx_ttl_max, TTL_COMMITS);
+    const uint64_t ttl = cr_min(s->view->params.tx_ttl_max, TTL_COMMITS);
     return (struct cr_own_tx){.number = ++s->made, .valid_until_commit = index + ttl};
 }
 

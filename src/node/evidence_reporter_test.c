@@ -100,7 +100,8 @@ static void start(uint64_t epoch)
 {
     static const struct cr_host_config config = {
         .genesis = &genesis, .validators = genesis.validators, .key = &own_key};
-    static const struct cr_host_view view = {.committee.protocol = CR_PROTOCOL_1};
+    static const struct cr_host_view view = {.committee.protocol = CR_PROTOCOL_1,
+                                             .params.tx_ttl_max = 20};
     static struct cr_own_sender sender;
     static struct cr_host_io io;
     io = (struct cr_host_io){.log = cr_log_source_reader(&source),

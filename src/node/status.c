@@ -153,7 +153,7 @@ static void fill_sync(struct cr_node *node, const struct cr_core_stats *core,
 static void fill_next_epoch(const struct cr_node *node, const struct cr_core_stats *core,
                             struct cr_node_status *s)
 {
-    const struct cr_params *params = &node->genesis->params;
+    const struct cr_params *params = &node->view->params;
     const uint32_t end_round = cr_chain_rounds(&node->view->committee, params->epoch_rounds,
                                                params->epoch_ms, params->round_delay_us);
     const uint64_t end_ms = node->view->epoch.timestamp_ms + params->epoch_ms,
@@ -176,6 +176,8 @@ static void fill(struct cr_node *node, const struct cr_core_stats *core, struct 
     s->validator_index = node->view->self;
     s->validators_count = node->view->committee.validators_count;
     s->epoch = node->view->committee.epoch;
+    s->protocol = node->view->committee.protocol;
+    s->tx_ttl_max = node->view->params.tx_ttl_max;
     s->round = core->round;
     fill_next_epoch(node, core, s);
     s->commit_index = core->commit_index;

@@ -9,6 +9,7 @@
 
 #include "api/prefer.h"
 #include "api/request.h"
+#include "ledger/governance/admission.h"
 #include "os/clock.h"
 #include "wire/payload.h"
 
@@ -82,12 +83,19 @@ static void hand_over(struct cr_request *request, const struct cr_tx *txs,
     }
 }
 
+/* The node or the ledger has refused it without a trace, and the node does not have it. */
+static bool is_turned_away(const struct cr_submitted *submitted)
+{
+    return submitted->wait->done && cr_result_leaves_id_usable(submitted->wait->result);
+}
+
 /* Whether this node's answer holds at every node and for ever. A node that is behind may refuse a
  * transaction that another accepts, and a full or stopping node has not judged it at all. */
 static bool is_definite(const struct cr_submitted *submitted)
 {
     const enum cr_result result = submitted->wait->result;
     if (submitted->malformed) return true;
+    if (is_turned_away(submitted)) return false;
     switch (submitted->answer) {
     case CR_SUBMIT_RECEIVED:
     case CR_SUBMIT_PENDING:
@@ -112,7 +120,7 @@ static const char *state_of(const struct cr_submitted *submitted)
     if (is_definite(submitted)) return cr_state_of_result(submitted->wait->result);
     const bool here =
         submitted->answer == CR_SUBMIT_RECEIVED || submitted->answer == CR_SUBMIT_PENDING;
-    return here ? "received" : "unknown";
+    return here && !is_turned_away(submitted) ? "received" : "unknown";
 }
 
 static json_t *describe(const struct cr_request *request, const struct cr_submitted *submitted)
@@ -136,7 +144,10 @@ static json_t *describe(const struct cr_request *request, const struct cr_submit
         json_object_set_new(json, "first_commit", json_integer((json_int_t)first));
     }
     json_object_set_new(json, "outcome", json_string(outcome_of(submitted)));
-    if (wait->done && wait->commit_index > 0) {
+    if (wait->done && wait->commit_index > 0 && is_turned_away(submitted)) {
+        /* All validators have seen it, and any of them can propose it again. */
+        json_object_set_new(json, "published", json_true());
+    } else if (wait->done && wait->commit_index > 0) {
         json_object_set_new(json, "commit_index", json_integer((json_int_t)wait->commit_index));
         json_object_set_new(json, "position", json_integer((json_int_t)wait->position));
     }
@@ -147,6 +158,7 @@ static unsigned status_of_rejection(enum cr_result result)
 {
     if (result == CR_RESULT_BAD_SIGNATURE) return MHD_HTTP_UNAUTHORIZED;
     if (result == CR_RESULT_MALFORMED) return MHD_HTTP_BAD_REQUEST;
+    if (result == CR_RESULT_OVER_QUOTA) return MHD_HTTP_TOO_MANY_REQUESTS;
     return 422;
 }
 
@@ -176,7 +188,8 @@ static enum MHD_Result answer_single(struct cr_request *request)
                                  status.not_ready_because[0] ? status.not_ready_because
                                                              : "the node is starting or stopping");
     }
-    if (s->answer == CR_SUBMIT_REJECTED) {
+    if (s->answer == CR_SUBMIT_REJECTED || is_turned_away(s)) {
+        problem.retry_after = s->wait->result == CR_RESULT_OVER_QUOTA ? 1 : 0;
         problem.status = status_of_rejection(s->wait->result);
         problem.label = cr_result_label(s->wait->result);
         problem.title = "The transaction is rejected";

@@ -26,7 +26,9 @@ static void explain(const char *label)
         const char *known = cr_result_label((enum cr_result)result);
         if (known == NULL || strcmp(known, label) != 0) continue;
         fprintf(stderr, "creto: %s%s\n", cr_result_text((enum cr_result)result),
-                result == CR_RESULT_UNKNOWN_ACCOUNT ? " (--register)" : "");
+                result == CR_RESULT_UNKNOWN_ACCOUNT
+                    ? " (--register), or after a change of its key name it with --account"
+                    : "");
     }
 }
 
@@ -182,11 +184,10 @@ int cr_tx_report(const struct cr_tx_report *r)
     /* Flush before messages on stderr, and before the file of the transaction is removed. */
     const bool printed = cr_cli_printed();
     int code = printed ? exit_of(r) : CR_EXIT_UNKNOWN;
+    explain(result);
     if (code == CR_EXIT_UNKNOWN)
         print_next_step(r, id, client_id, printed);
-    else if (result[0] != 0)
-        explain(result);
-    else if (code != CR_EXIT_OK)
+    else if (result[0] == 0 && code != CR_EXIT_OK)
         fprintf(stderr, "creto: %s\n", r->end->text);
     if (code == CR_EXIT_OK && r->end->delivery == CR_DELIVERY_FINAL)
         code = advise_on_proposal(json_object_get(effect, "proposal"));

@@ -32,6 +32,17 @@ static const char *result_of(const json_t *item)
     return type + sizeof problem - 1;
 }
 
+/* Results that are not stored for the id. `over-quota` is one too, but it passes by waiting. */
+static bool is_refusal(const char *result)
+{
+    static const char *const labels[] = {"unknown-account", "ttl-too-long", "bad-signature",
+                                         "account-locked",  "not-admitted", "known-key",
+                                         "fee-unpaid"};
+    for (size_t i = 0; i < CR_COUNT_OF(labels); i++)
+        if (strcmp(result, labels[i]) == 0) return true;
+    return false;
+}
+
 enum cr_delivery cr_delivery_judge(int status, const json_t *answer)
 {
     const char *state = cr_client_text(answer, "state"), *result = result_of(answer);
@@ -43,10 +54,7 @@ enum cr_delivery cr_delivery_judge(int status, const json_t *answer)
     if (strcmp(state, "rejected") == 0 && ordered) return CR_DELIVERY_REJECTED;
     if (strcmp(result, "malformed") == 0 || strcmp(result, "wrong-chain") == 0)
         return CR_DELIVERY_INVALID;
-    if (strcmp(result, "unknown-account") == 0 || strcmp(result, "ttl-too-long") == 0 ||
-        strcmp(result, "bad-signature") == 0)
-        return CR_DELIVERY_REFUSED;
-    return CR_DELIVERY_OPEN;
+    return is_refusal(result) ? CR_DELIVERY_REFUSED : CR_DELIVERY_OPEN;
 }
 
 static bool is_end(enum cr_delivery delivery)
@@ -185,7 +193,8 @@ static bool take_answer(struct sending *s, struct cr_attempt *attempt)
     node->at_us = cr_now_us() + cr_max(told_us, node->pause_us);
     node->refuses = delivery == CR_DELIVERY_REFUSED;
     node->pruned = strcmp(result_of(item), "pruned") == 0;
-    if (node->pruned) s->may_be_somewhere = true;
+    if (node->pruned || json_is_true(json_object_get(item, "published")))
+        s->may_be_somewhere = true;
     node->away = attempt->status == 0 && attempt->err == CR_ERR_UNAVAILABLE;
     /* The node may also have the transaction if the connection broke or if a proxy answered. */
     if (delivery == CR_DELIVERY_RECEIVED || (!node->away && !is_of_node(item)))

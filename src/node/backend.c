@@ -3,6 +3,8 @@
  * state of the node. */
 #include <string.h>
 
+#include "ledger/governance/admission.h"
+#include "ledger/staking/fees.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
 #include "os/wake.h"
@@ -98,6 +100,47 @@ static void check_signatures(struct cr_node *node, struct cr_submission *list, u
     }
 }
 
+static enum cr_result check_account(const struct cr_context *context)
+{
+    struct cr_account account;
+    const enum cr_result result = cr_admission_check(context);
+    const uint64_t fee = result == CR_RESULT_OK ? cr_fees_due(context) : 0;
+    if (fee == 0) return result;
+    const bool found = cr_ledger_find_account(context->state, &context->tx->account, &account);
+    return found && account.balance >= fee ? CR_RESULT_OK : CR_RESULT_FEE_UNPAID;
+}
+
+/* Refuses what the next commit would refuse for its account. The caller holds the lock of the
+ * reader. */
+static void check_accounts(struct cr_node *node, struct cr_submission *list, uint32_t count)
+{
+    struct cr_state_reader *reader = node->submit_reader;
+    struct cr_ledger_head head;
+    if (cr_state_reader_begin(reader) != CR_OK) return; /* the ledger checks them anyway */
+    const struct cr_state *state = cr_state_reader_state(reader);
+    const bool has_rules = cr_state_reader_head(reader, &head) && !cr_hash_is_zero(&head.results);
+    const struct cr_settings settings =
+        has_rules ? cr_settings_running(node->genesis, state) : (struct cr_settings){0};
+    struct cr_context context = {.genesis = node->genesis,
+                                 .state = state,
+                                 .settings = &settings,
+                                 .epoch = &head.epoch,
+                                 .commit_index = has_rules ? head.index + 1 : 0,
+                                 .cache = &node->submitted->cache};
+    cr_rule_cache_expire(context.cache);
+    for (uint32_t i = 0; has_rules && i < count; i++) {
+        if (list[i].answer != CR_SUBMIT_RECEIVED) continue;
+        context.tx = list[i].tx;
+        const enum cr_result result = check_account(&context);
+        if (result == CR_RESULT_OK) continue;
+        list[i].answer = CR_SUBMIT_REJECTED;
+        list[i].result = result;
+        if (result == CR_RESULT_OVER_QUOTA)
+            atomic_fetch_add_explicit(&node->quota_refused, 1, memory_order_relaxed);
+    }
+    (void)!cr_state_reader_end(reader); /* none of these refusals is definite */
+}
+
 /* Refuses transactions before the workers fall far behind, because all other validators must verify
  * them, too. */
 static enum cr_submit may_submit(const struct cr_node *node)
@@ -141,6 +184,7 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
             list[i].answer = judge_new(node, index, may, &list[i]);
     }
     check_signatures(node, list, count);
+    check_accounts(node, list, count);
     pthread_mutex_unlock(&node->submit_lock);
     for (uint32_t i = 0; i < count; i++) {
         if (list[i].answer != CR_SUBMIT_RECEIVED) continue;

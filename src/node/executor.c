@@ -59,7 +59,16 @@ struct cr_executor {
 static bool verify(void *context, const struct cr_public_key *key, const struct cr_tx *tx)
 {
     struct cr_executor *e = context;
-    return cr_keycache_verify_with(e->config.keycache, key, tx);
+    const struct cr_hash account = cr_public_key_account(key);
+    if (cr_hash_equal(&account, &tx->account))
+        return cr_keycache_verify_with(e->config.keycache, key, tx);
+    return cr_keycache_verify_with_changed(e->config.keycache, key, tx);
+}
+
+static void on_key_change(void *context, const struct cr_hash *account)
+{
+    const struct cr_executor *e = context;
+    cr_keycache_on_key_change(e->config.keycache, account);
 }
 
 static bool room_for_result(struct cr_executor *e)
@@ -118,8 +127,10 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
     e->stats.operations += result->ops_count;
     if (result->result == CR_RESULT_DUPLICATE) return;
     e->txs_in_commit++;
-    if (!is_definite(result)) return;
-    cr_state_db_put_tx(e->config.db, result);
+    if (is_definite(result))
+        cr_state_db_put_tx(e->config.db, result);
+    else if (!cr_mempool_has_copy(e->config.mempool, result->tx))
+        return; /* else it leaves the mempool, and its client can sign or send it again */
     if (!room_for_result(e)) return;
     e->results[e->results_count++] = (struct cr_api_result){.id = result->tx->id,
                                                             .commit_index = result->commit_index,
@@ -228,7 +239,8 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
                                       .on_result = on_result,
                                       .newest_protocol = config->newest_protocol,
                                       .read_payload = read_payload,
-                                      .verify_digest = verify_digest};
+                                      .verify_digest = verify_digest,
+                                      .on_key_change = on_key_change};
     e->host.state = *cr_state_db_writer(config->db);
     e->ledger = make_ledger(e);
     e->checkpoint = cr_checkpoint_new(config->db, config->wake_fd);

@@ -191,6 +191,17 @@ bool cr_mempool_find(struct cr_mempool *m, const struct cr_hash *id, bool *carri
     return i != NONE;
 }
 
+bool cr_mempool_has_copy(struct cr_mempool *m, const struct cr_tx *tx)
+{
+    pthread_mutex_lock(&m->lock);
+    const uint32_t i = find(m, &tx->id);
+    const bool has = i != NONE && m->entries[i].bytes_count == tx->bytes_count &&
+                     memcmp(m->entries[i].bytes + tx->bytes_count - tx->signature_bytes,
+                            tx->signature, tx->signature_bytes) == 0;
+    pthread_mutex_unlock(&m->lock);
+    return has;
+}
+
 size_t cr_mempool_take(struct cr_mempool *m, uint32_t carrier, uint8_t *payload, size_t bytes_max,
                        uint32_t *txs_count)
 {

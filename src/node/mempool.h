@@ -29,6 +29,8 @@ void cr_mempool_free(struct cr_mempool *mempool);
 CR_MUST_CHECK enum cr_err cr_mempool_add(struct cr_mempool *mempool, const struct cr_tx *tx,
                                          const uint8_t *bytes);
 bool cr_mempool_find(struct cr_mempool *mempool, const struct cr_hash *id, bool *carried);
+/* Whether the mempool has this transaction with the same signature. */
+bool cr_mempool_has_copy(struct cr_mempool *mempool, const struct cr_tx *tx);
 
 /* Fills a payload (wire/payload.h) with waiting transactions in the order of arrival, at most
  * bytes_max bytes and CR_PAYLOAD_TXS_MAX transactions. Marks them as carried by `carrier`. Returns
@@ -37,7 +39,7 @@ size_t cr_mempool_take(struct cr_mempool *mempool, uint32_t carrier, uint8_t *pa
                        size_t bytes_max, uint32_t *txs_count);
 /* The carrier was dropped without a commit: its transactions wait again, before all others. */
 void cr_mempool_requeue(struct cr_mempool *mempool, uint32_t carrier);
-/* Removes a transaction that has a result. */
+/* Removes a transaction that has a result, or was refused by the ledger. */
 void cr_mempool_remove(struct cr_mempool *mempool, const struct cr_hash *id);
 
 struct cr_mempool_expired {

@@ -382,6 +382,9 @@ void cr_node_metrics(void *context, struct cr_text *out)
     one(out, "creto_mempool_transactions", "gauge", "Transactions without a result.",
         f->status.mempool_txs);
     one(out, "creto_mempool_bytes", "gauge", "Their bytes.", f->status.mempool_bytes);
+    one(out, "creto_quota_refused_total", "counter",
+        "Transactions of clients refused as over-quota.",
+        atomic_load_explicit(&node->quota_refused, memory_order_relaxed));
     const uint32_t count = f->status.validators_count;
     peers(out, node, count, f->peers, &f->core, &f->records);
     leaders(out, node, count, &f->core);

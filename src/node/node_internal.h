@@ -12,6 +12,7 @@
 #include "config/address.h"
 #include "config/config.h"
 #include "host/host.h"
+#include "ledger/governance/rule_cache.h"
 #include "net/net.h"
 #include "node/body.h"
 #include "node/disk.h"
@@ -59,6 +60,7 @@ struct cr_node_submitted {
     const struct cr_tx *txs[CR_SUBMISSIONS_MAX];
     struct cr_submission *of[CR_SUBMISSIONS_MAX];
     enum cr_sig_verdict verdicts[CR_SUBMISSIONS_MAX];
+    struct cr_rule_cache cache; /* for the checks of their accounts */
 };
 _Static_assert((int)CR_SUBMISSIONS_MAX <= (int)CR_VERIFY_SUBMITTED_MAX,
                "the verifier takes all transactions of a request");
@@ -177,6 +179,7 @@ struct cr_node {
     uint64_t status_us;                                  /* when the status was made */
     uint64_t commit_us;         /* when the last commit came, or the first transaction after it */
     _Atomic uint64_t turned_us; /* last turn of the loop: shows that it runs */
+    _Atomic uint64_t quota_refused; /* transactions of clients; relaxed */
     _Atomic bool accepting;
     _Atomic bool refusing; /* the disk is nearly full */
     _Atomic bool member;   /* of the running epoch, so it can propose clients' transactions */

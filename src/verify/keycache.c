@@ -6,10 +6,12 @@
 
 #include "base/steps.h"
 #include "crypto/hash.h"
+#include "ledger/accounts.h"
 #include "verify/recent.h"
 
 enum {
     WAYS = 8,
+    HINTS = 1 << 18,
     PIECE_BYTES = 1024, /* the longest input that cr_hash_many hashes in parallel */
     PIECES_MAX = (CR_SIG_BYTES_MAX + PIECE_BYTES - 1) / PIECE_BYTES,
     JOINED_BYTES = (CR_HASH_BYTES * (2 + PIECES_MAX) + 63) / 64 * 64,
@@ -20,9 +22,9 @@ enum {
  * BUSY may read them; a thread that has changed it from 0 to BUSY may write them. */
 struct entry {
     _Alignas(64) _Atomic uint32_t pins;
-    _Atomic uint32_t used; /* `clock` at its last use. Relaxed like the tag: both are hints */
-    _Atomic uint64_t tag;  /* the beginning of the account; 0: empty */
-    struct cr_hash account;
+    _Atomic uint32_t used;  /* `clock` at its last use. Relaxed like the tag: both are hints */
+    _Atomic uint64_t tag;   /* the beginning of the account; 0: empty */
+    struct cr_hash account; /* or the name of a changed key */
     struct cr_prepared_key *key;
     enum cr_alg alg;
 };
@@ -45,6 +47,9 @@ struct cr_keycache {
     struct cr_recent_set *recent_sets;
     _Alignas(64) _Atomic uint32_t clock; /* replacements so far; relaxed */
     _Alignas(64) struct figures figures;
+    /* By account: its key may have changed. Relaxed: a late hint only makes a verdict about the old
+     * key, which the ledger does not use. */
+    _Alignas(64) _Atomic uint8_t changed[HINTS];
 };
 
 static void add(_Atomic uint64_t *figure, uint64_t count)
@@ -237,31 +242,93 @@ static bool find_key_in_transaction(const struct cr_tx *tx, struct cr_public_key
 }
 
 static bool find_registered_key(struct cr_state_reader *reader, const struct cr_hash *account,
-                                struct cr_public_key *out)
+                                struct cr_public_key *out, bool *is_first)
 {
-    struct cr_account found;
     if (!reader || cr_state_reader_begin(reader) != CR_OK) return false;
-    const bool known = cr_ledger_find_account(cr_state_reader_state(reader), account, &found);
-    if (known) *out = found.key;
+    const bool known = cr_accounts_find_key(cr_state_reader_state(reader), account, out, is_first);
     return cr_state_reader_end(reader) == CR_OK && known;
 }
 
-/* CR_SIG_VALID: there is a key to verify with. */
-static enum cr_sig_verdict begin_use(struct cr_keycache *c, struct cr_state_reader *reader,
-                                     const struct cr_tx *tx, struct use *use)
+static bool find_counted(struct cr_keycache *c, const struct cr_hash *name, struct use *use)
 {
-    struct cr_public_key key;
-    const bool found = find(c, &tx->account, use);
+    const bool found = find(c, name, use);
     add(found ? &c->figures.hits : &c->figures.misses, 1);
-    if (found) return CR_SIG_VALID;
-    bool good;
-    if (find_registered_key(reader, &tx->account, &key))
-        good = prepare(c, &tx->account, &key, use);
-    else if (find_key_in_transaction(tx, &key))
-        good = prepare_alone(c, &key, use);
-    else
-        return CR_SIG_UNKNOWN;
-    return good ? CR_SIG_VALID : CR_SIG_INVALID;
+    return found;
+}
+
+/* ---- accounts whose key has changed ---- */
+
+static _Atomic uint8_t *hint_of(struct cr_keycache *c, const struct cr_hash *account)
+{
+    return &c->changed[cr_load_le(account->bytes + 8, 4) % HINTS];
+}
+
+void cr_keycache_on_key_change(struct cr_keycache *c, const struct cr_hash *account)
+{
+    atomic_store_explicit(hint_of(c, account), 1, memory_order_relaxed);
+}
+
+static bool may_have_changed(struct cr_keycache *c, const struct cr_hash *account)
+{
+    return atomic_load_explicit(hint_of(c, account), memory_order_relaxed) != 0;
+}
+
+/* The tag keeps the result apart from accounts and fingerprints. */
+static struct cr_hash join(char tag, const struct cr_hash *a, const struct cr_hash *b)
+{
+    uint8_t bytes[4 + 2 * CR_HASH_BYTES] = {'C', 'K', 'C', (uint8_t)tag};
+    memcpy(bytes + 4, a, CR_HASH_BYTES);
+    memcpy(bytes + 4 + CR_HASH_BYTES, b, CR_HASH_BYTES);
+    return cr_hash_of(bytes, sizeof bytes);
+}
+
+/* A transaction that is being verified. */
+struct check {
+    struct use use;
+    bool is_changed;              /* the key is not the account's first one */
+    struct cr_hash valid_print;   /* is remembered if the signature is valid */
+    struct cr_hash invalid_print; /* only if `is_changed`: is remembered otherwise */
+    enum cr_sig_verdict verdict;
+};
+
+/* `valid_print` is the fingerprint before the call. False: `verdict` is known without verifying. */
+static bool begin_changed(struct cr_keycache *c, const struct cr_tx *tx,
+                          const struct cr_public_key *key, struct check *check)
+{
+    const struct cr_hash key_id = cr_public_key_account(key);
+    const struct cr_hash name = join('k', &tx->account, &key_id);
+    check->is_changed = true;
+    check->invalid_print = join('i', &check->valid_print, &key_id);
+    check->valid_print = join('v', &check->valid_print, &key_id);
+    check->verdict = cr_recent_has(&c->recent, &check->valid_print) ? CR_SIG_VALID : CR_SIG_INVALID;
+    if (check->verdict == CR_SIG_VALID || cr_recent_has(&c->recent, &check->invalid_print)) {
+        add(&c->figures.repeated, 1);
+        return false;
+    }
+    return find_counted(c, &name, &check->use) || prepare(c, &name, key, &check->use);
+}
+
+/* False: there is no key to verify with, or no need to; `verdict` says which. */
+static bool begin_check(struct cr_keycache *c, struct cr_state_reader *reader,
+                        const struct cr_tx *tx, struct check *check)
+{
+    const bool is_suspect = may_have_changed(c, &tx->account);
+    struct cr_public_key key;
+    bool is_first;
+    if (!is_suspect && find_counted(c, &tx->account, &check->use)) return true;
+    check->verdict = CR_SIG_INVALID;
+    if (!find_registered_key(reader, &tx->account, &key, &is_first)) {
+        if (find_key_in_transaction(tx, &key)) return prepare_alone(c, &key, &check->use);
+        check->verdict = CR_SIG_UNKNOWN;
+        return false;
+    }
+    if (key.alg == 0) return false; /* a group */
+    if (!is_first) {
+        cr_keycache_on_key_change(c, &tx->account);
+        return begin_changed(c, tx, &key, check);
+    }
+    return (is_suspect && find_counted(c, &tx->account, &check->use)) ||
+           prepare(c, &tx->account, &key, &check->use);
 }
 
 /* ---- recent valid transactions ---- */
@@ -309,63 +376,84 @@ static struct cr_verify_item item_of(const struct cr_tx *tx, const struct use *u
                                    .signature_bytes = tx->signature_bytes};
 }
 
+static void end_check(struct cr_keycache *c, struct check *check, bool valid)
+{
+    check->verdict = valid ? CR_SIG_VALID : CR_SIG_INVALID;
+    end_use(&check->use);
+    if (valid || check->is_changed)
+        cr_recent_add(&c->recent, valid ? &check->valid_print : &check->invalid_print);
+}
+
 /* Verifies all transactions that are not remembered as valid, in one call. */
 static void verify_rest(struct cr_keycache *c, struct cr_state_reader *reader,
-                        const struct cr_tx *txs, uint32_t count, enum cr_sig_verdict *verdicts)
+                        const struct cr_tx *txs, uint32_t count, struct check *checks)
 {
     struct cr_verify_item items[CR_TX_MANY];
-    struct use uses[CR_TX_MANY];
-    uint32_t item_of_tx[CR_TX_MANY], items_count = 0, valid = 0;
+    uint32_t tx_of_item[CR_TX_MANY], items_count = 0, valid = 0;
     for (uint32_t i = 0; i < count; i++) {
-        if (verdicts[i] != CR_SIG_UNKNOWN) continue;
-        verdicts[i] = begin_use(c, reader, &txs[i], &uses[items_count]);
-        if (verdicts[i] != CR_SIG_VALID) continue;
-        item_of_tx[items_count] = i;
-        items[items_count] = item_of(&txs[i], &uses[items_count]);
-        items_count++;
+        if (checks[i].verdict != CR_SIG_UNKNOWN || !begin_check(c, reader, &txs[i], &checks[i]))
+            continue;
+        tx_of_item[items_count] = i;
+        items[items_count++] = item_of(&txs[i], &checks[i].use);
     }
     cr_verifier()->verify(items, items_count);
     for (uint32_t i = 0; i < items_count; i++) {
-        verdicts[item_of_tx[i]] = items[i].valid ? CR_SIG_VALID : CR_SIG_INVALID;
+        end_check(c, &checks[tx_of_item[i]], items[i].valid);
         valid += items[i].valid;
-        end_use(&uses[i]);
     }
     add(&c->figures.valid, valid);
     add(&c->figures.invalid, items_count - valid);
 }
 
-void cr_keycache_verify(struct cr_keycache *c, struct cr_state_reader *reader,
-                        const struct cr_tx *txs, uint32_t count, enum cr_sig_verdict *verdicts)
+uint32_t cr_keycache_verify(struct cr_keycache *c, struct cr_state_reader *reader,
+                            const struct cr_tx *txs, uint32_t count, enum cr_sig_verdict *verdicts)
 {
     struct cr_hash prints[CR_TX_MANY];
-    uint32_t repeated = 0;
+    struct check checks[CR_TX_MANY] __attribute__((uninitialized)); /* written next */
+    uint32_t repeated = 0, forged = 0;
     CR_ASSERT(count <= CR_TX_MANY);
     fingerprint(txs, count, prints);
     for (uint32_t i = 0; i < count; i++) {
-        const bool known = cr_recent_has(&c->recent, &prints[i]);
-        verdicts[i] = known ? CR_SIG_VALID : CR_SIG_UNKNOWN;
+        const bool known =
+            cr_recent_has(&c->recent, &prints[i]) && !may_have_changed(c, &txs[i].account);
+        checks[i] = (struct check){.valid_print = prints[i],
+                                   .verdict = known ? CR_SIG_VALID : CR_SIG_UNKNOWN};
         repeated += known;
     }
     add(&c->figures.repeated, repeated);
-    if (repeated == count) return;
-    verify_rest(c, reader, txs, count, verdicts);
+    if (repeated < count) verify_rest(c, reader, txs, count, checks);
     for (uint32_t i = 0; i < count; i++) {
-        if (verdicts[i] == CR_SIG_VALID) cr_recent_add(&c->recent, &prints[i]);
+        verdicts[i] = checks[i].verdict;
+        forged += checks[i].verdict == CR_SIG_INVALID && !checks[i].is_changed;
     }
+    return forged;
+}
+
+static bool verify_one(struct cr_keycache *c, const struct cr_tx *tx, const struct use *use)
+{
+    struct cr_verify_item item = item_of(tx, use);
+    cr_verifier()->verify(&item, 1);
+    add(item.valid ? &c->figures.valid : &c->figures.invalid, 1);
+    return item.valid;
 }
 
 bool cr_keycache_verify_with(struct cr_keycache *c, const struct cr_public_key *key,
                              const struct cr_tx *tx)
 {
     struct use use;
-    const bool found = find(c, &tx->account, &use);
-    add(found ? &c->figures.hits : &c->figures.misses, 1);
-    if (!found && !prepare(c, &tx->account, key, &use)) return false;
-    struct cr_verify_item item = item_of(tx, &use);
-    cr_verifier()->verify(&item, 1);
+    if (!find_counted(c, &tx->account, &use) && !prepare(c, &tx->account, key, &use)) return false;
+    const bool valid = verify_one(c, tx, &use);
     end_use(&use);
-    add(item.valid ? &c->figures.valid : &c->figures.invalid, 1);
-    return item.valid;
+    return valid;
+}
+
+bool cr_keycache_verify_with_changed(struct cr_keycache *c, const struct cr_public_key *key,
+                                     const struct cr_tx *tx)
+{
+    struct check check = {0};
+    fingerprint(tx, 1, &check.valid_print);
+    if (begin_changed(c, tx, key, &check)) end_check(c, &check, verify_one(c, tx, &check.use));
+    return check.verdict == CR_SIG_VALID;
 }
 
 void cr_keycache_stats(struct cr_keycache *c, struct cr_keycache_stats *out)

@@ -166,7 +166,7 @@ static uint32_t take_transactions(struct clients *clients, struct cr_hash_input 
     return count;
 }
 
-/* Returns the number of invalid signatures. They do not make the vertex invalid: all validators
+/* Returns the number of forged signatures. They do not make the vertex invalid: all validators
  * reject such a transaction when they execute it. */
 static uint32_t verify_transactions(const struct cr_verify *v, struct cr_state_reader *reader,
                                     const struct cr_hash_input *views, uint32_t count,
@@ -175,16 +175,13 @@ static uint32_t verify_transactions(const struct cr_verify *v, struct cr_state_r
     struct cr_tx txs[CR_TX_MANY];
     bool good[CR_TX_MANY];
     enum cr_sig_verdict found[CR_TX_MANY];
-    uint32_t invalid = 0;
     cr_tx_decode_many(views, count, txs, good);
     for (uint32_t i = 0; i < count; i++)
         CR_ASSERT(good[i]); /* the payload was checked with its vertex */
-    cr_keycache_verify(v->config.keycache, reader, txs, count, found);
-    for (uint32_t i = 0; i < count; i++) {
+    const uint32_t forged = cr_keycache_verify(v->config.keycache, reader, txs, count, found);
+    for (uint32_t i = 0; i < count; i++)
         verdicts[i] = (uint8_t)found[i];
-        invalid += found[i] == CR_SIG_INVALID;
-    }
-    return invalid;
+    return forged;
 }
 
 static void run_clients(struct cr_task *task, struct cr_worker *worker)

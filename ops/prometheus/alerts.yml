@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: Apache-2.0
+# Alerts for the nodes of one chain, scraped as the job "creto". Each has a section in docs/runbooks.md.
+#
+# A series with labels appears when it first differs from 0, and increase() does not see that first step. So a
+# rule about such a counter also asks whether the series is new: "x unless x offset 1h".
+groups:
+  - name: creto-node
+    rules:
+      - alert: CretoNodeDown
+        expr: up{job="creto"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} does not answer'
+          runbook: docs/runbooks.md#cretonodedown
+
+      - alert: CretoSafetyHalt
+        expr: creto_degraded_level == 4
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has halted'
+          runbook: docs/runbooks.md#cretosafetyhalt
+
+      - alert: CretoChainStalled
+        expr: creto_stalled == 1 or (changes(creto_commit_index[5m]) == 0 and creto_commit_index offset 5m)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} commits nothing'
+          runbook: docs/runbooks.md#cretochainstalled
+
+      # The votes that are not connected, plus those of the largest validator that is, are a third or more.
+      - alert: CretoQuorumAtRisk
+        expr: >-
+          sum without (validator) (creto_stake_power_ratio > 0 and creto_peer_up == 0)
+          + max without (validator) (creto_stake_power_ratio unless creto_peer_up == 0) > 0.3333
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has no quorum after one more failure'
+          runbook: docs/runbooks.md#cretoquorumatrisk
+
+      - alert: CretoDiskNearlyFull
+        expr: creto_disk_used_ratio > 0.9 and creto_disk_free_bytes < 16 * 2^30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the disk of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
+          runbook: docs/runbooks.md#cretodisknearlyfull
+
+      - alert: CretoMachineFaulty
+        expr: >-
+          creto_sign_failures_total > 0 or creto_cross_check_mismatches_total > 0
+          or creto_log_unreadable_total > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'memory, processor or disk of {{ $labels.instance }} gives wrong results'
+          runbook: docs/runbooks.md#cretomachinefaulty
+
+      - alert: CretoProgramTooOld
+        expr: creto_protocol_too_old == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} does not know the next protocol'
+          runbook: docs/runbooks.md#cretoprogramtooold
+
+  # All nodes report the same state, so these alerts do not name a node.
+  - name: creto-chain
+    rules:
+      - alert: CretoInvariantBroken
+        expr: max without (instance) (creto_stake_invariant_failures_total) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'an epoch has ended with invariant {{ $labels.invariant }} broken'
+          runbook: docs/runbooks.md#cretoinvariantbroken
+
+      - alert: CretoValidatorSlashed
+        expr: >-
+          max without (instance) (
+            increase(creto_stake_slashed_tokens_total[1h]) > 0
+            or (creto_stake_slashed_tokens_total unless creto_stake_slashed_tokens_total offset 1h))
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.validator }} has lost stake for an offence: {{ $labels.kind }}'
+          runbook: docs/runbooks.md#cretovalidatorslashed
+
+      - alert: CretoValidatorTombstoned
+        expr: >-
+          max without (instance) (
+            increase(creto_reputation_penalties_total{kind=~"equivocation|epoch"}[1h]) > 0
+            or (creto_reputation_penalties_total{kind=~"equivocation|epoch"}
+              unless creto_reputation_penalties_total offset 1h))
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.validator }} is tombstoned: {{ $labels.kind }}'
+          runbook: docs/runbooks.md#cretovalidatortombstoned
+
+      - alert: CretoValidatorJailed
+        expr: max without (instance, state) (creto_stake_validators{state="jailed"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'validators in jail: {{ $value }}'
+          runbook: docs/runbooks.md#cretovalidatorjailed
+
+      # A new validator begins at 0.25, and one without votes stays there.
+      - alert: CretoReputationLow
+        expr: max without (instance) (creto_reputation_ratio < 0.2 and creto_stake_power_ratio > 0)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.validator }} has a reputation of {{ $value }}'
+          runbook: docs/runbooks.md#cretoreputationlow

@@ -329,6 +329,7 @@ static json_t *status_json(const struct cr_node_status *s, const char *version)
         json_object_set_new(json, "next_epoch_rounds", json_integer(s->next_epoch_rounds));
     if (s->next_epoch_s != UINT32_MAX)
         json_object_set_new(json, "next_epoch_s", json_integer(s->next_epoch_s));
+    if (s->tx_ttl_max > 0) json_object_set_new(json, "tx_ttl_max", json_integer(s->tx_ttl_max));
     /* commit_index is what clients can see: ordered and executed. */
     json_object_set_new(json, "commit_index", json_integer((json_int_t)s->executed_index));
     json_object_set_new(json, "ordered_index", json_integer((json_int_t)s->commit_index));

@@ -87,7 +87,7 @@ static void list_options(struct submit *s, struct cr_option out[OPTIONS])
          .kind = CR_OPTION_NUMBER,
          .value = "N",
          .out = &s->ttl,
-         .meaning = "the same, as commits from now; default 20000",
+         .meaning = "the same, as commits from now; default 20000, or what the chain allows",
          .least = 1,
          .most = CR_TX_TTL_MAX},
         {.name = "timeout",
@@ -268,7 +268,7 @@ static int register_account(struct submit *s)
     if (code != CR_EXIT_OK || status == 200) return code;
 
     s->fields.flags = 0;
-    s->fields.valid_until_commit = s->chain.commit_index + TTL_PRESET;
+    s->fields.valid_until_commit = s->chain.commit_index + cr_client_fit_ttl(&s->chain, TTL_PRESET);
     cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &s->fields);
     cr_tx_add(&builder, &op);
     code = sign(s, &builder);
@@ -515,6 +515,7 @@ static int run(struct submit *s, const json_t *root)
     if (code != CR_EXIT_OK) return code;
     /* Unknown, not failed: the transaction of an earlier run may have been executed. */
     if (cr_cli_chain(&s->urls, &s->chain) != CR_EXIT_OK) return CR_EXIT_UNKNOWN;
+    if (s->ttl == 0) s->ttl = cr_client_fit_ttl(&s->chain, TTL_PRESET);
     memcpy(s->fields.chain, s->chain.chain, sizeof s->fields.chain);
     if (s->registers) code = register_account(s);
     return code == CR_EXIT_OK ? go_on(s, root) : code;
@@ -525,7 +526,6 @@ int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
 {
     static struct submit s;
     s.wait = "final";
-    s.ttl = TTL_PRESET;
     s.timeout_s = TIMEOUT_PRESET_S;
     s.pending.fd = -1;
     int code = read_options(command, words, word, own, &s);

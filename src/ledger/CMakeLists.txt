@@ -5,7 +5,8 @@ cr_layer(ledger
     TESTS bulk_test.c check_test.c digest_test.c entry_test.c ledger_test.c model_test.c ops_test.c offence_test.c
         protocol_test.c signal_test.c validators_test.c state_memory_test.c subtree_test.c summary_test.c tlog_test.c tree_test.c
     USES base crypto wire)
-foreach(test digest_test summary_test)
+cr_test_libs(economy_oracle_test cr_dep_jansson)
+foreach(test digest_test summary_test economy_oracle_test)
     if(TARGET ${test})
         target_compile_definitions(${test} PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     endif()

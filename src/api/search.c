@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "ledger/governance/proposals.h"
 #include "os/clock.h"
 #include "wire/payload.h"
 
@@ -120,11 +121,12 @@ static bool load_vertex(struct cr_search *search, const struct cr_log_position *
     return true;
 }
 
-bool cr_search_operation(struct cr_search *search, const struct cr_version *version,
-                         struct cr_tx *tx, struct cr_op *op)
+static bool load_tx(struct cr_search *search, const struct cr_tx_place *place, struct cr_tx *tx)
 {
-    if (version->commit <= search->floor) return false;
-    if (!load_vertex(search, &version->place.vertex)) {
+    if (!cr_hash_is_zero(&place->proposal))
+        return cr_proposals_find_tx(cr_state_reader_state(search->reader), &place->proposal,
+                                    search->proposal, tx);
+    if (!load_vertex(search, &place->vertex)) {
         search->floor = cr_request_floor(search->request);
         return false;
     }
@@ -133,10 +135,16 @@ bool cr_search_operation(struct cr_search *search, const struct cr_version *vers
         cr_payload_begin(search->vertex.payload, header->payload_bytes, header->payload_count);
     const uint8_t *bytes;
     uint32_t count;
-    for (uint32_t i = 0; i <= version->place.number; i++)
+    for (uint32_t i = 0; i <= place->number; i++)
         if (!cr_payload_next(&payload, &bytes, &count)) return false;
+    return cr_tx_decode(bytes, count, tx) == CR_OK;
+}
+
+bool cr_search_operation(struct cr_search *search, const struct cr_version *version,
+                         struct cr_tx *tx, struct cr_op *op)
+{
     size_t position = 0;
-    if (cr_tx_decode(bytes, count, tx) != CR_OK) return false;
+    if (version->commit <= search->floor || !load_tx(search, &version->place, tx)) return false;
     for (uint32_t i = 0; i <= version->operation; i++)
         if (!cr_tx_op_next(tx, &position, op)) return false;
     return true;

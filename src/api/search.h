@@ -6,6 +6,7 @@
 
 #include "api/request.h"
 #include "store/history.h"
+#include "wire/op_form.h"
 
 struct cr_search {
     struct cr_request *request;
@@ -19,6 +20,7 @@ struct cr_search {
     uint64_t loaded;        /* the log record in `vertex`; 0: none */
     struct cr_vertex vertex;
     uint8_t record[CR_VERTEX_BYTES_MAX];
+    uint8_t proposal[CR_PROPOSAL_BYTES_MAX];
 };
 
 /* NULL: the request was answered, with *result. */

@@ -17,7 +17,7 @@ enum table {
 };
 
 enum {
-    VERSION_BYTES = 16 + 4 + 2 + 1,
+    VERSION_BYTES = 16 + 4 + 2 + 1, /* the id follows if a proposal has written it */
     ACCOUNT_TX_BYTES = CR_HASH_BYTES + 1,
     POSITION_BITS = 28,
     ORDER_BYTES = 8,
@@ -109,7 +109,7 @@ static enum cr_row_age age_of(const struct cr_batch_record *row,
     if (row->key[0] == ROWS_EXTENT) return CR_ROW_YOUNG;
     if (row->key[0] == ROWS_ACCOUNTS)
         return read_order(row) >> POSITION_BITS <= floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
-    if (read_order(row) > floor || row->value_bytes != VERSION_BYTES) return CR_ROW_YOUNG;
+    if (read_order(row) > floor || row->value_bytes < VERSION_BYTES) return CR_ROW_YOUNG;
     const bool is_replaced = previous->key_bytes == row->key_bytes &&
                              memcmp(previous->key, row->key, row->key_bytes - ORDER_BYTES) == 0 &&
                              read_order(previous) <= floor;
@@ -133,7 +133,7 @@ static bool put_row(struct cr_history *history, const struct row_key *key, const
 static bool put_version(struct cr_history *history, const struct cr_ledger_tx_result *result,
                         const struct cr_tx_place *place, uint32_t number, const struct cr_op *op)
 {
-    uint8_t bytes[VERSION_BYTES];
+    uint8_t bytes[VERSION_BYTES + CR_HASH_BYTES];
     struct cr_writer writer = cr_writer_of(bytes, sizeof bytes);
     cr_write_le(&writer, place->vertex.sequence, 8);
     cr_write_le(&writer, place->vertex.segment, 4);
@@ -141,11 +141,12 @@ static bool put_version(struct cr_history *history, const struct cr_ledger_tx_re
     cr_write_le(&writer, place->number, 4);
     cr_write_le(&writer, number, 2);
     cr_write_le(&writer, op->type == CR_OP_DELETE, 1);
+    if (!cr_hash_is_zero(&place->proposal)) cr_write_hash(&writer, &place->proposal);
     const struct row_key record = record_key(NULL, op->key, op->key_bytes, result->commit_index);
     const struct row_key owned =
         record_key(&result->tx->account, op->key, op->key_bytes, result->commit_index);
-    return put_row(history, &record, bytes, sizeof bytes) &&
-           put_row(history, &owned, bytes, sizeof bytes);
+    return put_row(history, &record, bytes, (uint32_t)writer.position) &&
+           put_row(history, &owned, bytes, (uint32_t)writer.position);
 }
 
 bool cr_history_put_record(struct cr_history *history, const struct cr_entry_record *record)
@@ -428,14 +429,14 @@ uint64_t cr_history_complete_from(const struct cr_history_search *search)
 }
 
 /* The first row from `key` on, if it shares the first `shared` bytes and its value has
- * `value_bytes` bytes. */
+ * at least `value_bytes` bytes. */
 static enum cr_err seek(struct cr_history_search *search, const struct row_key *key,
                         uint32_t shared, uint32_t value_bytes, struct cr_batch_record *out)
 {
     enum cr_err err = cr_rows_cursor_seek(search->cursor, key->bytes, key->count, out);
     if (err == CR_OK && (out->key_bytes < shared || memcmp(out->key, key->bytes, shared) != 0))
         return CR_ERR_NOT_FOUND;
-    if (err == CR_OK && out->value_bytes != value_bytes) err = CR_ERR_CORRUPT;
+    if (err == CR_OK && out->value_bytes < value_bytes) err = CR_ERR_CORRUPT;
     if (err == CR_ERR_CORRUPT) cr_history_condemn(search->history);
     return err;
 }
@@ -450,6 +451,7 @@ static struct cr_version read_version(const struct cr_batch_record *row)
     version.place.number = (uint32_t)cr_read_le(&reader, 4);
     version.operation = (uint32_t)cr_read_le(&reader, 2);
     version.deleted = cr_read_le(&reader, 1) != 0;
+    if (reader.position < reader.count) version.place.proposal = cr_read_hash(&reader);
     return version;
 }
 

@@ -59,10 +59,11 @@ void cr_history_end(struct cr_history_search *search); /* NULL is allowed */
  * replaced up to the commit that this returns. */
 uint64_t cr_history_complete_from(const struct cr_history_search *search);
 
-/* Where a transaction lies in the log. */
+/* Where a transaction lies: in the log, or in the state if it is a proposal. */
 struct cr_tx_place {
     struct cr_log_position vertex;
-    uint32_t number; /* in the payload, from 0 */
+    uint32_t number;         /* in the payload, from 0 */
+    struct cr_hash proposal; /* its id; zero: it is not one */
 };
 
 /* The last write of a record in a commit. */

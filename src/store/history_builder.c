@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "ledger/governance/approvals.h"
 #include "os/cond.h"
 #include "os/report.h"
 #include "store/history_internal.h"
@@ -44,29 +45,59 @@ struct cr_history_builder {
     bool failed; /* a failure has been reported */
     struct cr_vertex vertex;
     struct cr_tx_row row;
+    struct cr_approved approved;
+    uint8_t proposal_bytes[CR_PROPOSAL_BYTES_MAX];
     uint8_t commit_bytes[CR_LOG_RECORD_BYTES_MAX], vertex_bytes[CR_VERTEX_BYTES_MAX];
 };
 
 /* ---- one commit ---- */
 
-/* False: out of memory. */
-static bool add_tx(struct cr_history_builder *b, const uint8_t *bytes, uint32_t count,
-                   const struct cr_tx_place *place, uint64_t commit, uint32_t position)
+/* Loads the results into b->row. False: the transaction had no effect at this position. */
+static bool was_executed_at(struct cr_history_builder *b, const struct cr_hash *id, uint64_t commit,
+                            uint32_t position)
 {
-    struct cr_tx tx;
     const struct cr_tx_row *row = &b->row;
-    if (cr_tx_decode(bytes, count, &tx) != CR_OK ||
-        !cr_state_reader_tx(b->reader, &tx.id, &b->row) || row->ops_results_count == 0 ||
-        row->commit_index != commit || row->position != position)
-        return true; /* it had no effect here */
-    const struct cr_ledger_tx_result result = {.tx = &tx,
-                                               .commit_index = commit,
-                                               .position = position,
+    return cr_state_reader_tx(b->reader, id, &b->row) && row->ops_results_count > 0 &&
+           row->commit_index == commit && row->position == position;
+}
+
+/* With the results in b->row. False: out of memory. */
+static bool put_tx(struct cr_history_builder *b, const struct cr_tx *tx,
+                   const struct cr_tx_place *place)
+{
+    const struct cr_tx_row *row = &b->row;
+    const struct cr_ledger_tx_result result = {.tx = tx,
+                                               .commit_index = row->commit_index,
+                                               .position = row->position,
                                                .result = row->result,
                                                .authentic = true,
                                                .ops_count = row->ops_count,
                                                .ops = row->ops};
+    if (tx->needs_protocol_2) cr_approved_add(&b->approved, tx, row->ops);
     return cr_history_put_tx(b->history, &result, place);
+}
+
+/* Also adds the proposals that were executed after it: they are not in the log, but have the next
+ * positions. *position ends at the last of them. */
+static enum cr_err add_tx(struct cr_history_builder *b, const uint8_t *bytes, uint32_t count,
+                          struct cr_tx_place place, uint64_t commit, uint32_t *position)
+{
+    struct cr_approved *approved = &b->approved;
+    struct cr_tx tx;
+    if (cr_tx_decode(bytes, count, &tx) != CR_OK || !was_executed_at(b, &tx.id, commit, *position))
+        return CR_OK;
+    approved->first = approved->end = 0;
+    if (!put_tx(b, &tx, &place)) return CR_ERR_FULL;
+    while (approved->first < approved->end) {
+        place.proposal = approved->ids[approved->first++];
+        if (!was_executed_at(b, &place.proposal, commit, *position + 1)) continue;
+        ++*position;
+        if (!cr_proposals_find_tx(cr_state_reader_state(b->reader), &place.proposal,
+                                  b->proposal_bytes, &tx))
+            return CR_ERR_CORRUPT;
+        if (!put_tx(b, &tx, &place)) return CR_ERR_FULL;
+    }
+    return CR_OK;
 }
 
 /* *position: of the next transaction in the commit. */
@@ -77,7 +108,7 @@ static enum cr_err add_vertex(struct cr_history_builder *b, const struct cr_hash
     enum cr_log_kind kind;
     size_t count;
     if (!cr_state_reader_vertex(b->reader, digest, &place.vertex)) return CR_ERR_CORRUPT;
-    const enum cr_err err =
+    enum cr_err err =
         cr_log_read(b->log, &place.vertex, &kind, b->vertex_bytes, sizeof b->vertex_bytes, &count);
     if (err != CR_OK) return err;
     if (kind != CR_LOG_VERTEX || cr_vertex_decode(b->vertex_bytes, count, &b->vertex) != CR_OK)
@@ -87,9 +118,9 @@ static enum cr_err add_vertex(struct cr_history_builder *b, const struct cr_hash
         cr_payload_begin(b->vertex.payload, header->payload_bytes, header->payload_count);
     const uint8_t *tx;
     uint32_t tx_bytes;
-    for (; cr_payload_next(&payload, &tx, &tx_bytes); place.number++, ++*position)
-        if (!add_tx(b, tx, tx_bytes, &place, commit, *position)) return CR_ERR_FULL;
-    return CR_OK;
+    for (; err == CR_OK && cr_payload_next(&payload, &tx, &tx_bytes); place.number++, ++*position)
+        err = add_tx(b, tx, tx_bytes, place, commit, position);
+    return err;
 }
 
 static enum cr_err add_commit(struct cr_history_builder *b, uint64_t index)

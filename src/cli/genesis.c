@@ -4,10 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/account_word.h"
 #include "cli/assignments.h"
 #include "cli/shell.h"
 #include "config/genesis_file.h"
+#include "config/group_json.h"
 #include "config/json_members.h"
+#include "ledger/governance/groups.h"
 #include "ledger/governance/settings.h"
 #include "os/clock.h"
 #include "wire/commit.h"
@@ -172,21 +175,26 @@ struct new_genesis {
     const char *chain, *profile, *protocol, *operator_key, *registrar;
     bool json;
     uint64_t timestamp_ms, epoch_rounds, epoch_ms;
-    struct cr_words out, validators, accounts, settings;
+    struct cr_words out, validators, accounts, settings, groups;
 };
 
-/* A key file, `validators`, or the id of a group. */
+/* Protocol 1 has only accounts with keys. */
 static int read_account(const char *word, uint32_t protocol, struct cr_hash *out)
 {
     struct cr_public_key key;
-    if (protocol >= CR_PROTOCOL_2) {
-        if (cr_hex_decode(word, strlen(word), out->bytes, CR_HASH_BYTES) == CR_OK)
-            return CR_EXIT_OK;
-        *out = cr_validators_group();
-        if (strcmp(word, CR_VALIDATORS_GROUP_NAME) == 0) return CR_EXIT_OK;
-    }
+    if (protocol >= CR_PROTOCOL_2) return cr_cli_account_of(word, out);
     const int code = cr_cli_public_key_load(word, &key);
     if (code == CR_EXIT_OK) *out = cr_public_key_account(&key);
+    return code;
+}
+
+static int add_groups(const struct cr_words *files, struct cr_genesis *genesis)
+{
+    int code = CR_EXIT_OK;
+    if (files->count > CR_GENESIS_GROUPS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "--group: more than %d", CR_GENESIS_GROUPS_MAX);
+    for (uint32_t i = 0; i < files->count && code == CR_EXIT_OK; i++)
+        code = cr_cli_group_load(files->list[i], &genesis->groups[genesis->groups_count++]);
     return code;
 }
 
@@ -239,6 +247,7 @@ static int make_genesis(const struct new_genesis *new)
         code = set_epochs(new, genesis);
         if (code == CR_EXIT_OK) code = cr_assignments_apply(&new->settings, genesis);
         if (code == CR_EXIT_OK) code = gather(&new->validators, &new->accounts, genesis);
+        if (code == CR_EXIT_OK) code = add_groups(&new->groups, genesis);
         if (code == CR_EXIT_OK) code = set_deciders(new, genesis);
     }
     if (code < 0 || code == CR_EXIT_OK) code = save(genesis, new->out.list[0], new->json);
@@ -280,6 +289,11 @@ static const struct cr_option new_options[] = {
      .value = "FILE",
      .out = &given.operator_key,
      .meaning = "key of the deciding account, or none; default: validators in a draft, else none"},
+    {.name = "group",
+     .kind = CR_OPTION_LIST,
+     .value = "FILE",
+     .out = &given.groups,
+     .meaning = "a group, as 'creto group id --json' prints it; again for each"},
     {.name = "registrar",
      .kind = CR_OPTION_TEXT,
      .value = "FILE",
@@ -341,6 +355,26 @@ static void add_settings(const struct cr_genesis *genesis, json_t *json)
                         cr_hash_is_zero(&settings.registrar) ? json_null() : json_string(id));
 }
 
+static const char *group_id(const struct cr_genesis_group *group, char hex[2 * CR_HASH_BYTES + 1])
+{
+    const struct cr_op op = cr_groups_op_of(group);
+    const struct cr_hash id = cr_groups_id(&op);
+    cr_hex_encode(id.bytes, CR_HASH_BYTES, hex);
+    return hex;
+}
+
+static json_t *groups_json(const struct cr_genesis *genesis)
+{
+    char id[2 * CR_HASH_BYTES + 1];
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < genesis->groups_count; i++) {
+        json_t *group = cr_group_json(&genesis->groups[i]);
+        json_object_set_new(group, "id", json_string(group_id(&genesis->groups[i], id)));
+        json_array_append_new(list, group);
+    }
+    return list;
+}
+
 static json_t *genesis_json(const struct cr_genesis *genesis)
 {
     char id[2 * CR_HASH_BYTES + 1], account[2 * CR_HASH_BYTES + 1];
@@ -374,6 +408,7 @@ static json_t *genesis_json(const struct cr_genesis *genesis)
         "payload_bytes_max", (json_int_t)p->payload_bytes_max, "operator",
         has_operator ? account : NULL, "validators", validators, "accounts", accounts);
     if (genesis->protocol >= CR_PROTOCOL_2) add_settings(genesis, json);
+    if (genesis->groups_count > 0) json_object_set_new(json, "groups", groups_json(genesis));
     return json;
 }
 
@@ -388,6 +423,11 @@ static void print_governance(const struct cr_genesis *genesis)
            cr_hash_equal(&genesis->operator_account, &validators) ? " (the validators)" : "");
     cr_hex_encode(genesis->registrar.bytes, CR_HASH_BYTES, id);
     if (!cr_hash_is_zero(&genesis->registrar)) printf("registrar %s\n", id);
+    for (uint32_t i = 0; i < genesis->groups_count; i++) {
+        printf("group     %s  threshold %" PRIu64 ", %u members\n",
+               group_id(&genesis->groups[i], id), genesis->groups[i].threshold,
+               genesis->groups[i].count);
+    }
     for (uint32_t i = 0; i < genesis->settings_count; i++) {
         printf("setting   %s=%" PRIu64 "\n", cr_setting_find(genesis->settings[i].id)->name,
                genesis->settings[i].value);

@@ -12,6 +12,8 @@
 enum cr_err cr_genesis_check_governance(const struct cr_genesis *genesis,
                                         struct cr_config_failure *failure)
 {
+    const enum cr_err err = cr_genesis_check_groups(genesis, failure);
+    if (err != CR_OK) return err;
     if (genesis->protocol <= CR_PROTOCOL_1) {
         if (cr_hash_is_zero(&genesis->registrar)) return CR_OK;
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "registrar: it needs protocol 2");
@@ -38,7 +40,8 @@ static bool encode_account(const struct cr_genesis *genesis, json_t *root, const
 bool cr_genesis_encode_governance(const struct cr_genesis *genesis, json_t *root)
 {
     return encode_account(genesis, root, "operator", &genesis->operator_account) &&
-           encode_account(genesis, root, "registrar", &genesis->registrar);
+           encode_account(genesis, root, "registrar", &genesis->registrar) &&
+           cr_genesis_encode_groups(genesis, root);
 }
 
 static enum cr_err decode_account(const json_t *root, const char *name, uint32_t protocol,
@@ -62,5 +65,6 @@ enum cr_err cr_genesis_decode_governance(json_t *root, struct cr_genesis *out,
         decode_account(root, "operator", out->protocol, &out->operator_account, failure);
     if (err == CR_OK)
         err = decode_account(root, "registrar", out->protocol, &out->registrar, failure);
+    if (err == CR_OK) err = cr_genesis_decode_groups(root, out, failure);
     return err;
 }

@@ -27,4 +27,11 @@ bool cr_genesis_encode_governance(const struct cr_genesis *genesis, json_t *root
 enum cr_err cr_genesis_decode_governance(json_t *root, struct cr_genesis *out,
                                          struct cr_config_failure *failure);
 
+/* ---- the member `groups` (genesis_groups.c): the same three steps ---- */
+enum cr_err cr_genesis_check_groups(const struct cr_genesis *genesis,
+                                    struct cr_config_failure *failure);
+bool cr_genesis_encode_groups(const struct cr_genesis *genesis, json_t *root);
+enum cr_err cr_genesis_decode_groups(json_t *root, struct cr_genesis *out,
+                                     struct cr_config_failure *failure);
+
 #endif

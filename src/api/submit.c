@@ -157,7 +157,8 @@ static json_t *describe(const struct cr_request *request, const struct cr_submit
 static unsigned status_of_rejection(enum cr_result result)
 {
     if (result == CR_RESULT_BAD_SIGNATURE) return MHD_HTTP_UNAUTHORIZED;
-    if (result == CR_RESULT_MALFORMED) return MHD_HTTP_BAD_REQUEST;
+    if (result == CR_RESULT_MALFORMED || result == CR_RESULT_NEEDS_PROTOCOL)
+        return MHD_HTTP_BAD_REQUEST;
     if (result == CR_RESULT_OVER_QUOTA) return MHD_HTTP_TOO_MANY_REQUESTS;
     return 422;
 }

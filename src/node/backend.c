@@ -57,16 +57,23 @@ static bool is_unregistered(struct cr_state_reader *reader, const struct cr_hash
     return cr_state_reader_end(reader) == CR_OK && !found;
 }
 
-/* Takes a transaction without a result. `index`: all results up to this commit were looked up, so a
- * transaction that was valid only until then has expired. */
-static enum cr_submit judge_new(const struct cr_node *node, uint64_t index, enum cr_submit may,
+/* The part of the node's status by which it judges new transactions. */
+struct progress {
+    uint64_t index; /* all results up to this commit were looked up */
+    uint32_t protocol, tx_ttl_max;
+};
+
+/* Takes a transaction without a result. If it was valid only until `now->index`, it has expired. */
+static enum cr_submit judge_new(const struct progress *now, enum cr_submit may,
                                 struct cr_submission *s)
 {
-    if (s->tx->valid_until_commit <= index)
+    if (s->tx->valid_until_commit <= now->index)
         s->result = CR_RESULT_EXPIRED;
     else if (may != CR_SUBMIT_RECEIVED)
         return may;
-    else if (s->tx->valid_until_commit > index + node->genesis->params.tx_ttl_max)
+    else if (!cr_tx_fits_protocol(s->tx, now->protocol))
+        s->result = CR_RESULT_NEEDS_PROTOCOL;
+    else if (s->tx->valid_until_commit > now->index + now->tx_ttl_max)
         s->result = CR_RESULT_TTL_TOO_LONG;
     else
         return CR_SUBMIT_RECEIVED;
@@ -169,7 +176,8 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     enum cr_submit may = may_submit(node);
     bool any = false;
     pthread_mutex_lock(&node->status_lock);
-    uint64_t index = node->status.executed_index;
+    struct progress now = {node->status.executed_index, node->status.protocol,
+                           node->status.tx_ttl_max};
     pthread_mutex_unlock(&node->status_lock);
     CR_ASSERT(count <= CR_SUBMISSIONS_MAX);
     for (uint32_t i = 0; i < count; i++)
@@ -177,11 +185,10 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     pthread_mutex_lock(&node->submit_lock);
     if (!find_executed(node, list, count)) {
         may = CR_SUBMIT_UNAVAILABLE;
-        index = 0;
+        now.index = 0;
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (list[i].answer == CR_SUBMIT_RECEIVED)
-            list[i].answer = judge_new(node, index, may, &list[i]);
+        if (list[i].answer == CR_SUBMIT_RECEIVED) list[i].answer = judge_new(&now, may, &list[i]);
     }
     check_signatures(node, list, count);
     check_accounts(node, list, count);

@@ -156,6 +156,7 @@ static bool verify(void *context, uint32_t peer, uint32_t lane, uint32_t request
     job->vertex.payload = body->block->bytes + 1 + (job->vertex.payload - bytes);
     cr_body_describe(body, &job->vertex);
     job->peer = peer;
+    job->protocol = node->view->committee.protocol; /* the core admits no other epoch */
     job->lane = lane;
     job->request = request;
     cr_verify_put(node->verify);
@@ -371,6 +372,7 @@ static bool begin_epoch(void *context, uint32_t known, const struct cr_core_conf
                           cr_host_is_member(view) && !cr_host_awaits_trusted(node->host),
                           memory_order_release);
     node->bodies.bytes_max = view->memory.bytes;
+    cr_mempool_begin_epoch(node->mempool, view->committee.protocol, view->params.payload_bytes_max);
     cr_recorder_begin(node->recorder, view->core, config);
     return true;
 }

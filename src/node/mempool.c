@@ -127,6 +127,7 @@ static size_t framed_bytes(uint32_t tx_bytes)
 static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8_t *bytes)
 {
     if (framed_bytes(tx->bytes_count) > m->limits.payload_bytes_max) return CR_ERR_TOO_BIG;
+    if (!cr_tx_fits_protocol(tx, m->limits.protocol)) return CR_ERR_VERSION;
     if (find(m, &tx->id) != NONE) return CR_ERR_EXISTS;
     if (m->free_first == NONE || m->count == m->limits.txs_max) return CR_ERR_FULL;
     if (tx->bytes_count > m->limits.bytes_max - m->bytes) return CR_ERR_FULL;
@@ -172,6 +173,19 @@ static void discard(struct cr_mempool *m, uint32_t i)
     free(e->bytes);
     *e = (struct entry){.next = m->free_first};
     m->free_first = i;
+}
+
+void cr_mempool_begin_epoch(struct cr_mempool *m, uint32_t protocol, uint32_t payload_bytes_max)
+{
+    pthread_mutex_lock(&m->lock);
+    const bool is_lower = payload_bytes_max < m->limits.payload_bytes_max;
+    m->limits.protocol = protocol;
+    m->limits.payload_bytes_max = payload_bytes_max;
+    for (uint32_t i = 0; is_lower && i < m->limits.txs_max; i++) {
+        const struct entry *e = &m->entries[i];
+        if (e->bytes && framed_bytes(e->bytes_count) > payload_bytes_max) discard(m, i);
+    }
+    pthread_mutex_unlock(&m->lock);
 }
 
 enum cr_err cr_mempool_add(struct cr_mempool *m, const struct cr_tx *tx, const uint8_t *bytes)

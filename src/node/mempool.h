@@ -18,14 +18,20 @@ struct cr_mempool_limits {
     uint32_t txs_per_account_max;
     uint64_t bytes_max;
     uint32_t payload_bytes_max; /* a transaction that fits into no payload would block all others */
+    uint32_t protocol;          /* a vertex with an operation of a later one would be invalid */
 };
 
 /* NULL: out of memory. */
 struct cr_mempool *cr_mempool_new(const struct cr_mempool_limits *limits);
 void cr_mempool_free(struct cr_mempool *mempool);
 
+/* Sets the limits that depend on the epoch, and drops the transactions that fit into no payload any
+ * more. The protocol never falls. */
+void cr_mempool_begin_epoch(struct cr_mempool *mempool, uint32_t protocol,
+                            uint32_t payload_bytes_max);
+
 /* Copies the transaction. CR_ERR_EXISTS: the mempool has it; CR_ERR_FULL: a limit is reached;
- * CR_ERR_TOO_BIG: it fits into no payload. */
+ * CR_ERR_TOO_BIG: it fits into no payload; CR_ERR_VERSION: it needs a later protocol. */
 CR_MUST_CHECK enum cr_err cr_mempool_add(struct cr_mempool *mempool, const struct cr_tx *tx,
                                          const uint8_t *bytes);
 bool cr_mempool_find(struct cr_mempool *mempool, const struct cr_hash *id, bool *carried);

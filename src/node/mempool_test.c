@@ -3,6 +3,7 @@
 
 #include "base/prng.h"
 #include "node/mempool.h"
+#include "wire/commit.h"
 
 enum { TX_BYTES = 100 };
 
@@ -168,10 +169,53 @@ static void counts_agree_after_random_calls(void **state)
     cr_mempool_free(m);
 }
 
+/* Set up: a transaction with an operation of protocol 2, in epochs of both protocols. Must hold: it
+ * is refused in protocol 1, where it would make this node's vertex invalid. */
+static void new_operations_wait_for_their_protocol(void **state)
+{
+    (void)state;
+    static const uint8_t bytes[TX_BYTES];
+    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_tx tx = tx_of(1, 1, 10);
+    tx.needs_protocol_2 = true;
+    assert_int_equal(cr_mempool_add(m, &tx, bytes), CR_ERR_VERSION);
+    cr_mempool_begin_epoch(m, CR_PROTOCOL_1, limits.payload_bytes_max);
+    assert_int_equal(cr_mempool_add(m, &tx, bytes), CR_ERR_VERSION);
+    cr_mempool_begin_epoch(m, CR_PROTOCOL_2, limits.payload_bytes_max);
+    assert_int_equal(cr_mempool_add(m, &tx, bytes), CR_OK);
+    cr_mempool_free(m);
+}
+
+/* Set up: an epoch lowers the size of payloads below that of a carried and a waiting transaction.
+ * Must hold: both are dropped, so they do not block the smaller one behind them. */
+static void a_lower_payload_limit_drops_what_does_not_fit(void **state)
+{
+    (void)state;
+    uint8_t bytes[4 + TX_BYTES] = {0};
+    uint32_t count;
+    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_tx small = tx_of(3, 1, 10);
+    small.bytes_count--;
+    assert_int_equal(add(m, 1, 1, 10), CR_OK);
+    assert_int_equal(cr_mempool_take(m, 7, bytes, sizeof bytes, &count), sizeof bytes);
+    assert_int_equal(add(m, 2, 1, 10), CR_OK);
+    assert_int_equal(cr_mempool_add(m, &small, bytes), CR_OK);
+    cr_mempool_begin_epoch(m, CR_PROTOCOL_2, sizeof bytes - 1);
+    cr_mempool_requeue(m, 7);
+    assert_int_equal(waiting(m), 1);
+    assert_int_equal(cr_mempool_take(m, 1, bytes, sizeof bytes - 1, &count), sizeof bytes - 1);
+    assert_int_equal(add(m, 1, 1, 10), CR_ERR_TOO_BIG);
+    cr_mempool_begin_epoch(m, CR_PROTOCOL_2, sizeof bytes);
+    assert_int_equal(add(m, 1, 1, 10), CR_OK);
+    cr_mempool_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(full_mempool_refuses_transactions),
+        cmocka_unit_test(new_operations_wait_for_their_protocol),
+        cmocka_unit_test(a_lower_payload_limit_drops_what_does_not_fit),
         cmocka_unit_test(what_fits_no_payload_is_refused),
         cmocka_unit_test(dropped_vertices_return_their_transactions_first),
         cmocka_unit_test(transactions_expire_once_they_cannot_execute),

@@ -12,6 +12,7 @@
 #include "base/prng.h"
 #include "base/unit.h"
 #include "crypto/hash.h"
+#include "wire/commit.h"
 #include "wire/payload.h"
 
 enum {
@@ -402,9 +403,54 @@ static void full_queue_is_reported(void **state)
     slowness_us = 0;
 }
 
+static enum cr_verify_result verify_in(struct cr_verify *v, const struct cr_vertex *vertex,
+                                       uint32_t protocol)
+{
+    const struct cr_verify_job *job;
+    *cr_verify_new(v) = (struct cr_verify_job){.vertex = *vertex, .protocol = protocol};
+    cr_verify_put(v);
+    while ((job = cr_verify_done(v)) == NULL)
+        wait_for_wake();
+    const enum cr_verify_result result = job->result;
+    cr_verify_release(v);
+    return result;
+}
+
+/* Set up: a signed vertex whose transaction has an operation that version 0.1.0 cannot decode. Must
+ * hold: its payload is invalid in protocol 1, as it is for that version, and good in protocol 2. */
+static void new_operations_make_a_vertex_of_protocol_1_invalid(void **state)
+{
+    (void)state;
+    static const struct cr_op ops[] = {{.type = CR_OP_DECIDER, .to = {{1}}},
+                                       {.type = CR_OP_VALIDATOR, .to = {{1}}, .flags = {true}}};
+    make_vertices();
+    struct cr_verify *v = open_verify(1);
+    uint32_t good = 0;
+    while (verify_in(v, &vertices[good], CR_PROTOCOL_1) != CR_VERIFY_GOOD)
+        good++;
+    for (uint32_t i = 0; i < CR_COUNT_OF(ops); i++) {
+        struct cr_vertex *vertex = &vertices[good];
+        struct cr_tx_builder builder;
+        struct cr_hash id;
+        cr_tx_begin(&builder, payloads[good] + 4, PAYLOAD_BYTES - 4, &(struct cr_tx){0});
+        cr_tx_add(&builder, &ops[i]);
+        assert_int_equal(cr_tx_end(&builder, &id), CR_OK);
+        const size_t count =
+            cr_tx_sign_with(&builder, CR_ALG_MLDSA44, signatures[1], CR_MLDSA44_SIG_BYTES);
+        cr_store_le(payloads[good], count, 4);
+        vertex->header.payload_count = 1;
+        vertex->header.payload_bytes = 4 + (uint32_t)count;
+        vertex->header.payload_root = cr_hash_of(payloads[good], 4 + count);
+        assert_int_equal(verify_in(v, vertex, CR_PROTOCOL_1), CR_VERIFY_BAD_PAYLOAD);
+        assert_int_equal(verify_in(v, vertex, CR_PROTOCOL_2), CR_VERIFY_GOOD);
+    }
+    close_verify(v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(new_operations_make_a_vertex_of_protocol_1_invalid),
         cmocka_unit_test(results_do_not_depend_on_the_number_of_workers),
         cmocka_unit_test(vertices_return_in_the_order_of_submission),
         cmocka_unit_test(submitted_transactions_get_their_own_verdicts),

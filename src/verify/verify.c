@@ -110,12 +110,13 @@ static const struct cr_prepared_key *key_of(const struct cr_verify *v,
     return v->keys[author];
 }
 
-static bool payload_is_good(const struct cr_vertex *vertex)
+static bool payload_is_good(const struct cr_vertex *vertex, uint32_t protocol)
 {
     const struct cr_header *header = &vertex->header;
     const struct cr_hash root = cr_hash_of(vertex->payload, header->payload_bytes);
     if (!cr_hash_equal(&root, &header->payload_root)) return false;
-    return cr_payload_check(vertex->payload, header->payload_bytes, header->payload_count) == CR_OK;
+    return cr_payload_check_in(protocol, vertex->payload, header->payload_bytes,
+                               header->payload_count) == CR_OK;
 }
 
 static void check_vertices(const struct cr_verify *v, struct slot *const *slots, uint32_t count)
@@ -130,7 +131,8 @@ static void check_vertices(const struct cr_verify *v, struct slot *const *slots,
         struct cr_verify_job *job = &slots[i]->job;
         job->result = CR_VERIFY_BAD_SIGNATURE;
         if (!items[i].valid) continue;
-        job->result = payload_is_good(&job->vertex) ? CR_VERIFY_GOOD : CR_VERIFY_BAD_PAYLOAD;
+        job->result =
+            payload_is_good(&job->vertex, job->protocol) ? CR_VERIFY_GOOD : CR_VERIFY_BAD_PAYLOAD;
     }
 }
 

@@ -35,6 +35,7 @@ struct cr_verify_job {
     uint32_t peer;
     uint32_t lane, request;  /* SYNC only: the answer that it belongs to; CR_SYNC_LANES: none */
     struct cr_vertex vertex; /* views into the body, which must stay until the release */
+    uint32_t protocol;       /* of the vertex's epoch */
     enum cr_verify_result result;
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "wire/payload.h"
 
+#include "wire/commit.h"
 #include "wire/tx.h"
 
 struct cr_payload cr_payload_begin(const uint8_t *bytes, size_t bytes_count, uint32_t count)
@@ -26,15 +27,21 @@ bool cr_payload_next(struct cr_payload *payload, const uint8_t **tx, uint32_t *t
     return true;
 }
 
-enum cr_err cr_payload_check(const uint8_t *bytes, size_t bytes_count, uint32_t count)
+enum cr_err cr_payload_check_in(uint32_t protocol, const uint8_t *bytes, size_t bytes_count,
+                                uint32_t count)
 {
     if (bytes_count > CR_PAYLOAD_BYTES_MAX || count > CR_PAYLOAD_TXS_MAX) return CR_ERR_TOO_BIG;
     struct cr_payload payload = cr_payload_begin(bytes, bytes_count, count);
     const uint8_t *tx;
     uint32_t tx_bytes;
     while (cr_payload_next(&payload, &tx, &tx_bytes)) {
-        const enum cr_err err = cr_tx_check(tx, tx_bytes);
+        const enum cr_err err = cr_tx_check_in(protocol, tx, tx_bytes);
         if (err != CR_OK) return err;
     }
     return payload.reader.bad ? CR_ERR_MALFORMED : CR_OK;
+}
+
+enum cr_err cr_payload_check(const uint8_t *bytes, size_t bytes_count, uint32_t count)
+{
+    return cr_payload_check_in(CR_PROTOCOL_1, bytes, bytes_count, count);
 }

@@ -16,8 +16,11 @@ struct cr_payload {
 struct cr_payload cr_payload_begin(const uint8_t *bytes, size_t bytes_count, uint32_t count);
 bool cr_payload_next(struct cr_payload *payload, const uint8_t **tx, uint32_t *tx_bytes);
 
-/* Checks the whole payload: every transaction decodes (wire/tx.h), counts and lengths agree and are
- * within the limits, nothing is left. */
+/* Checks the whole payload of a vertex in an epoch of this protocol: every transaction decodes
+ * there (wire/tx.h), counts and lengths agree and are within the limits, nothing is left. */
+CR_MUST_CHECK enum cr_err cr_payload_check_in(uint32_t protocol, const uint8_t *bytes,
+                                              size_t bytes_count, uint32_t count);
+/* The same in protocol 1. */
 CR_MUST_CHECK enum cr_err cr_payload_check(const uint8_t *bytes, size_t bytes_count,
                                            uint32_t count);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "wire/commit.h"
 #include "wire/op_form.h"
 #include "wire/profile.h"
 
@@ -189,6 +190,18 @@ enum cr_err cr_tx_check(const uint8_t *bytes, size_t count)
 {
     struct cr_tx tx;
     return read_tx(bytes, count, &tx);
+}
+
+enum cr_err cr_tx_check_in(uint32_t protocol, const uint8_t *bytes, size_t count)
+{
+    struct cr_tx tx;
+    const enum cr_err err = read_tx(bytes, count, &tx);
+    return err == CR_OK && !cr_tx_fits_protocol(&tx, protocol) ? CR_ERR_MALFORMED : err;
+}
+
+bool cr_tx_fits_protocol(const struct cr_tx *tx, uint32_t protocol)
+{
+    return !tx->needs_protocol_2 || protocol >= CR_PROTOCOL_2;
 }
 
 enum cr_err cr_tx_decode(const uint8_t *bytes, size_t count, struct cr_tx *out)

@@ -112,6 +112,42 @@ static const struct cr_command commands[] = {
      "  $ creto validator remove bank-b --key operator.key\n\n"
      "Its node goes on as an observer; 'creto validator stake' brings it back.\n",
      cr_cli_validator_remove},
+    {"validator standby", "NAME N", "As the operator, give N votes while a member is jailed",
+     "  $ creto validator standby bank-e 10 --key operator.key\n", cr_cli_validator_standby},
+    {"validator show", "NAME", "Show the state, reputation and money of a validator",
+     "  $ creto validator show bank-b\n", cr_cli_validator_show},
+    {"validator join", "FILE", "Take a seat and bond money; the sender becomes the owner",
+     "  $ creto validator join /var/lib/creto/validator.json --amount 5000 --key owner.key\n"
+     "\nFILE: the validator.json in the folder of the node, or what 'validator offer' printed.\n",
+     cr_cli_validator_join},
+    {"validator offer", "", "Print the file with which an owner on another machine can join",
+     "  $ creto validator offer --home /var/lib/creto --owner fc6a... > offer.json\n",
+     cr_cli_validator_offer},
+    {"validator bond", "NAME", "As its owner, put more money behind a validator",
+     "  $ creto validator bond bank-e --amount 1000 --key owner.key\n", cr_cli_validator_bond},
+    {"validator unbond", "NAME", "As its owner, begin to take money out",
+     "  $ creto validator unbond bank-e --amount 1000 --key owner.key\n", cr_cli_validator_unbond},
+    {"validator exit", "NAME", "As its owner, unbond everything",
+     "  $ creto validator exit bank-e --key owner.key\n"
+     "\nLet the node run until 'creto validator show' says that its stake is 0.\n",
+     cr_cli_validator_exit},
+    {"validator withdraw", "NAME", "As its owner, take the money whose unbonding time is over",
+     "  $ creto validator withdraw bank-e --key owner.key\n", cr_cli_validator_withdraw},
+    {"validator claim", "NAME", "Move the rewards of a validator to the balance",
+     "  $ creto validator claim bank-e --key owner.key\n", cr_cli_validator_claim},
+    {"validator commission", "NAME ACCOUNT", "As its owner, give an account a share of the rewards",
+     "  $ creto validator commission bank-e host.json --share-bps 500 --key owner.key\n",
+     cr_cli_validator_commission},
+    {"validator unjail", "NAME", "As its owner, end the jail of a validator",
+     "  $ creto validator unjail bank-e --key owner.key\n"
+     "\nAfter an absence the node does this by itself.\n",
+     cr_cli_validator_unjail},
+    {"validator pardon", "NAME", "As the operator, let a tombstoned validator be unjailed",
+     "  $ creto validator pardon bank-e --key operator.key\n", cr_cli_validator_pardon},
+    {"service", "", "Show who took part in an epoch, and how well",
+     "  $ creto service --epoch 12\n", cr_cli_service},
+    {"rewards", "", "Show how the rewards of an epoch were divided",
+     "  $ creto rewards --epoch 12\n", cr_cli_rewards},
     {"group new", "", "Create an account that acts when enough of its members approve",
      "  $ creto group new --threshold 2 --member a.json --member b.json --member c.json\n",
      cr_cli_group_new},
@@ -229,7 +265,7 @@ static void print_help(FILE *out)
           "A post-quantum, Byzantine fault tolerant, replicated ledger.\n\n",
           out);
     for (uint32_t i = 0; i < CR_COUNT_OF(commands); i++)
-        fprintf(out, "  %-18s %s\n", commands[i].name, commands[i].meaning);
+        fprintf(out, "  %-20s %s\n", commands[i].name, commands[i].meaning);
     fprintf(out, "\nCOMMAND --help explains one. To begin: %s localnet up -n 4\n",
             cr_shell_program());
     fputs("Exit: 0 ok, 1 failed, 2 usage or configuration, 3 not found, 4 verification failed,\n"
@@ -248,7 +284,7 @@ static bool print_group(const char *noun, FILE *out)
         if (strncmp(name, noun, count) != 0 || name[count] != ' ') continue;
         if (!found) fprintf(out, "usage: creto %s COMMAND [options]\n\n", noun);
         found = true;
-        fprintf(out, "  %-18s %s\n", name, commands[i].meaning);
+        fprintf(out, "  %-20s %s\n", name, commands[i].meaning);
     }
     return found;
 }

@@ -227,17 +227,18 @@ int cr_cli_commits(const struct cr_command *command, int words, char **word)
 static void print_offences(const json_t *answer)
 {
     const json_t *offences = json_object_get(answer, "offences");
-    printf("%-12s %-12s %6s %10s %10s  %s\n", "validator", "conflict", "epoch", "round", "commit",
-           "vertices");
+    printf("%-12s %-12s %6s %10s %10s  %-33s %12s\n", "validator", "conflict", "epoch", "round",
+           "commit", "vertices", "charged");
     for (size_t i = 0; i < json_array_size(offences); i++) {
         const json_t *offence = json_array_get(offences, i);
         const json_t *vertices = json_object_get(offence, "vertices");
-        printf("%-12s %-12s %6" PRIu64 " %10" PRIu64 " %10" PRIu64 "  %.16s %.16s\n",
+        printf("%-12s %-12s %6" PRIu64 " %10" PRIu64 " %10" PRIu64 "  %.16s %.16s %12" PRIu64 "\n",
                cr_client_text(offence, "validator"), cr_client_text(offence, "conflict"),
                cr_client_number(offence, "epoch"), cr_client_number(offence, "round"),
                cr_client_number(offence, "commit_index"),
                json_string_value(json_array_get(vertices, 0)),
-               json_string_value(json_array_get(vertices, 1)));
+               json_string_value(json_array_get(vertices, 1)),
+               cr_client_number(offence, "charged"));
     }
 }
 

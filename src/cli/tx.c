@@ -504,7 +504,7 @@ static json_t *read_file(const struct cr_words *words, struct cr_urls *urls, int
     return cr_cli_load_json(words->list[0], code);
 }
 
-static int run(struct submit *s, const json_t *root)
+static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
 {
     struct cr_tx_file_failure failure;
     if (cr_tx_file_read(root, &s->sender.file, &failure) != CR_OK) {
@@ -512,6 +512,8 @@ static int run(struct submit *s, const json_t *root)
     }
     int code = load_key(s);
     if (code == CR_EXIT_OK) code = set_client_id(s);
+    if (code == CR_EXIT_OK && own->complete != NULL)
+        code = own->complete(root, &s->urls, s->as != NULL ? &s->sender.as : &s->fields.account);
     if (code != CR_EXIT_OK) return code;
     /* Unknown, not failed: the transaction of an earlier run may have been executed. */
     if (cr_cli_chain(&s->urls, &s->chain) != CR_EXIT_OK) return CR_EXIT_UNKNOWN;
@@ -534,7 +536,7 @@ int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
     if (root == NULL) return code;
     if (own->from != NULL) s.sender.from = *own->from;
     s.begin_us = cr_now_us();
-    code = run(&s, root);
+    code = run(&s, own, root);
     cr_pending_close(&s.pending);
     json_decref(root);
     cr_secret_key_free(s.key);

@@ -22,6 +22,9 @@ struct cr_tx_command {
     /* May be NULL. `make` sets it to the account from which the operations must come, or leaves it
      * zero. If that is a group of the signer, the command makes a proposal (cli/proposing.h). */
     const struct cr_hash *from;
+    /* May be NULL. Adds to the operations what depends on their sender: the signer's account, or
+     * the group of --as. Prints a failure and returns the exit code. */
+    int (*complete)(json_t *root, struct cr_urls *urls, const struct cr_hash *sender);
 };
 int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
                       const struct cr_tx_command *own);

@@ -733,10 +733,10 @@ static bool sign_epoch(void *context, uint64_t epoch, const struct cr_hash *orig
     return true;
 }
 
-static bool verify_epoch(void *context, uint32_t seat, const struct cr_hash *origin,
+static bool verify_epoch(void *context, uint64_t epoch, uint32_t seat, const struct cr_hash *origin,
                          const uint8_t *signature)
 {
-    (void)context;
+    (void)context, (void)epoch;
     return cr_certs_is_signed(origin, seat, signature);
 }
 

@@ -225,12 +225,23 @@ static enum cr_certify_verdict refuse(struct cr_certify *c, enum cr_certify_refu
     return why == CR_CERTIFY_FORGED ? CR_CERTIFY_BAD : CR_CERTIFY_FINE;
 }
 
-static bool verify(void *context, uint32_t seat, const struct cr_hash *origin,
-                   const uint8_t *signature)
+static bool verify(struct cr_certify *c, uint64_t epoch, uint32_t seat,
+                   const struct cr_hash *origin, const uint8_t *signature)
 {
-    struct cr_certify *c = context;
     c->stats.verified++;
-    return c->host.verify(c->host.context, seat, origin, signature);
+    return c->host.verify(c->host.context, epoch, seat, origin, signature);
+}
+
+struct judged {
+    struct cr_certify *certify;
+    uint64_t epoch;
+};
+
+static bool verify_judged(void *context, uint32_t seat, const struct cr_hash *origin,
+                          const uint8_t *signature)
+{
+    const struct judged *judged = context;
+    return verify(judged->certify, judged->epoch, seat, origin, signature);
 }
 
 static bool has_signed(const struct cr_certify *c, const struct tally *tally)
@@ -308,7 +319,7 @@ static enum cr_certify_verdict on_early_vote(struct cr_certify *c, uint32_t peer
     if (c->old_votes[peer]++ >= CR_CERTIFY_OLD_VOTES_MAX) return refuse(c, CR_CERTIFY_TOO_MANY);
     if (!is_other(c, peer, epoch->index, &epoch->digest, &members)) return CR_CERTIFY_FINE;
     const struct cr_hash origin = cr_epoch_origin(&c->genesis_id, epoch);
-    if (!verify(c, peer, &origin, signature)) return refuse(c, CR_CERTIFY_FORGED);
+    if (!verify(c, epoch->number, peer, &origin, signature)) return refuse(c, CR_CERTIFY_FORGED);
     note_differs(c, epoch, peer, signature);
     add_other(c, peer, &members);
     return CR_CERTIFY_FINE;
@@ -330,7 +341,8 @@ static enum cr_certify_verdict on_vote(struct cr_certify *c, uint32_t peer,
     if (!says_ours(c, &cert->epoch)) c->doubted[peer] = cert->epoch.number;
     const struct cr_hash origin = cr_epoch_origin(&c->genesis_id, &cert->epoch);
     if (!tally || !cr_ballot_wants(&tally->ballot, peer, &origin)) return CR_CERTIFY_FINE;
-    if (!verify(c, peer, &origin, signature)) return refuse(c, CR_CERTIFY_FORGED);
+    if (!verify(c, cert->epoch.number, peer, &origin, signature))
+        return refuse(c, CR_CERTIFY_FORGED);
     add_vote(c, tally, &cert->epoch, peer, signature);
     /* Our vote may have reached it before the epoch had begun there. */
     if (has_signed(c, tally)) show_vote(c, tally, peer);
@@ -372,8 +384,8 @@ static enum cr_certify_verdict on_cert(struct cr_certify *c, uint32_t peer,
     const uint32_t seats = c->host.stakes(c->host.context, number - 1, before);
     if (cr_committee_init(&signers, &origin, number - 1, before, seats) != CR_OK)
         return CR_CERTIFY_FINE;
-    const struct cr_cert_verdict verdict =
-        cr_epoch_cert_judge(&c->genesis_id, cert, &signers, verify, c);
+    const struct cr_cert_verdict verdict = cr_epoch_cert_judge(
+        &c->genesis_id, cert, &signers, verify_judged, &(struct judged){c, number});
     if (verdict.fault != CR_CERT_GOOD) return refuse(c, CR_CERTIFY_FORGED);
     add_certificate(c, cert);
     return CR_CERTIFY_FINE;

@@ -47,7 +47,9 @@ struct cr_certify_host {
     /* Signs our vote, and records it durably before it returns. False: another origin was signed
      * for this epoch, or a later epoch. */
     bool (*sign)(void *context, uint64_t epoch, const struct cr_hash *origin, uint8_t *signature);
-    cr_ballot_verify *verify;
+    /* Whether `seat` has signed this origin of `epoch`, with its key of the epoch before. */
+    bool (*verify)(void *context, uint64_t epoch, uint32_t seat, const struct cr_hash *origin,
+                   const uint8_t *signature);
     bool (*has)(void *context, uint64_t epoch);
     /* The certificate of an epoch; its votes are valid until the next call of `get`. */
     bool (*get)(void *context, uint64_t epoch, struct cr_epoch_cert *out);

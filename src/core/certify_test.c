@@ -104,6 +104,13 @@ static bool verify(void *context, uint32_t seat, const struct cr_hash *origin,
     return memcmp(good, signature, sizeof good) == 0;
 }
 
+static bool verify_of_epoch(void *context, uint64_t epoch, uint32_t seat,
+                            const struct cr_hash *origin, const uint8_t *signature)
+{
+    (void)epoch;
+    return verify(context, seat, origin, signature);
+}
+
 static bool has(void *context, uint64_t epoch)
 {
     const struct node *node = context;
@@ -174,7 +181,7 @@ static void start(struct node *node)
                                          .is_ours = is_ours,
                                          .is_other = is_other,
                                          .sign = sign,
-                                         .verify = verify,
+                                         .verify = verify_of_epoch,
                                          .has = has,
                                          .get = get,
                                          .put = put,

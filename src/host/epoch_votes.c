@@ -70,11 +70,11 @@ static bool sign(void *context, uint64_t epoch, const struct cr_hash *origin, ui
     return host->io.sign_epoch(host->io.context, epoch, origin, signature);
 }
 
-static bool verify(void *context, uint32_t seat, const struct cr_hash *origin,
+static bool verify(void *context, uint64_t epoch, uint32_t seat, const struct cr_hash *origin,
                    const uint8_t *signature)
 {
     const struct cr_host *host = context;
-    return host->io.verify_epoch(host->io.context, seat, origin, signature);
+    return host->io.verify_epoch(host->io.context, epoch, seat, origin, signature);
 }
 
 static bool has(void *context, uint64_t epoch)

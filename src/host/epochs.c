@@ -54,20 +54,51 @@ static uint32_t find_seat(const struct cr_host *host, uint32_t count)
     return CR_VALIDATORS_MAX;
 }
 
-/* Reads the limits, the stakes and the new validators of this epoch from the state. Entries of known seats are
- * not written again, because other threads may read them. */
+/* Reads the limits, stakes and profiles of this epoch from the state. In protocol 1 a profile never
+ * changes. */
 static bool read_seats(struct cr_host *host, uint32_t known, struct cr_entry_committee *out)
 {
     const struct cr_state *state = host->io.log.state(host->io.log.context);
     const struct cr_genesis *genesis = host->config.genesis;
     const uint64_t epoch = host->view.epoch.number;
+    host->view.replaced = (struct cr_authors){0};
     if (!cr_validators_stakes(genesis, state, epoch, out)) return false;
     host->view.params = cr_settings_params(genesis, state, out->protocol);
-    for (uint32_t seat = known; seat < out->count; seat++) {
-        if (!cr_validators_find(genesis, state, epoch, seat, &host->config.validators[seat]))
-            return false;
+    for (uint32_t seat = out->protocol < CR_PROTOCOL_2 ? known : 0; seat < out->count; seat++) {
+        struct cr_genesis_validator *before = &host->config.validators[seat], now;
+        if (!cr_validators_find(genesis, state, epoch, seat, &now)) return false;
+        if (seat < known && (!cr_public_key_equal(&before->consensus_key, &now.consensus_key) ||
+                             !cr_public_key_equal(&before->transport_key, &now.transport_key)))
+            cr_authors_add(&host->view.replaced, seat);
+        *before = now;
     }
     return true;
+}
+
+/* Finds our seat, if need be with our next key. */
+static enum cr_err take_seat(struct cr_host *host, const struct cr_entry_committee *stakes)
+{
+    const struct cr_host_io *io = &host->io;
+    host->view.self = find_seat(host, stakes->count);
+    if (host->view.self != CR_VALIDATORS_MAX || stakes->protocol < CR_PROTOCOL_2 ||
+        !io->rotate_keys)
+        return CR_OK;
+    const enum cr_err err = io->rotate_keys(io->context, stakes->count, &host->config.guard);
+    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    host->guard_lost = host->config.guard.lost;
+    host->has_new_key = true;
+    host->view.self = find_seat(host, stakes->count);
+    return CR_OK;
+}
+
+static void sort_peers(struct cr_host *host)
+{
+    struct cr_host_view *view = &host->view;
+    const struct cr_authors connected = cr_authors_or(view->up, &view->seatless);
+    view->up = view->seatless = (struct cr_authors){0};
+    for (uint32_t peer = cr_authors_next(&connected, 0); peer < CR_VALIDATORS_MAX;
+         peer = cr_authors_next(&connected, peer + 1))
+        cr_authors_add(cr_host_is_peer(host, peer) ? &view->up : &view->seatless, peer);
 }
 
 static enum cr_err begin_committee(struct cr_host *host, uint32_t known,
@@ -84,7 +115,8 @@ static enum cr_err begin_committee(struct cr_host *host, uint32_t known,
     err = log->end(log->context);
     if (err == CR_OK && !read) err = CR_ERR_CORRUPT;
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
-    host->view.self = find_seat(host, stakes.count);
+    err = take_seat(host, &stakes);
+    if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_OUTSIDE);
     err =
         cr_committee_init(committee, &origin, host->view.epoch.number, stakes.stake, stakes.count);
     CR_ASSERT(err == CR_OK); /* the genesis and all later changes were validated */
@@ -149,6 +181,7 @@ enum cr_err cr_host_begin_epoch(struct cr_host *host, struct cr_host_failure *fa
     view->epoch = *epoch;
     err = begin_committee(host, known, failure);
     if (err != CR_OK) return err;
+    sort_peers(host);
     view->memory = divide_memory(host);
     cr_evidence_begin_epoch(host->evidence, view->epoch.number, view->committee.validators_count);
     struct cr_core_config config = configure(host);
@@ -224,6 +257,7 @@ enum cr_err cr_host_end_epoch(struct cr_host *host, struct cr_host_failure *fail
     cr_host_step(host, &close);
     cr_ranges_void(host);
     host->waiting_told = 0;
+    host->has_new_key = false;
     const uint64_t core_bytes = view->core_bytes, vertex_bytes = view->memory.bytes;
     enum cr_err err = cr_host_begin_epoch(host, failure);
     if (err != CR_OK) return err;
@@ -232,7 +266,8 @@ enum cr_err cr_host_end_epoch(struct cr_host *host, struct cr_host_failure *fail
     uint32_t signed_round;
     err = find_signed_round(host, &signed_round, failure);
     if (err != CR_OK) return err;
-    if (!cr_host_start_core(host, signed_round, before.probe.memory))
+    const bool is_lost = host->has_new_key && host->config.guard.lost;
+    if (!cr_host_start_core(host, signed_round, is_lost ? CR_MEMORY_LOST : before.probe.memory))
         return cr_host_fail(failure, CR_ERR_IO, CR_HOST_MEMORY);
     tell_peers(host);
     cr_host_tell(host, &(struct cr_host_news){.kind = CR_HOST_EPOCH_BEGINS});

@@ -119,7 +119,7 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
     const uint64_t now_us = cr_host_now_us(host);
     if (cr_blame_is_cut(&record->score, now_us))
         return true; /* it was in flight when the peer was cut off */
-    if (!is_within_budget(host, peer, now_us)) return true;
+    if (!cr_host_is_peer(host, peer) || !is_within_budget(host, peer, now_us)) return true;
     if (cr_state_message_decode(bytes, count, &state)) {
         cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
         on_state_message(host, peer, &state, bytes, count);
@@ -156,14 +156,15 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
 void cr_host_on_peer(struct cr_host *host, uint32_t peer, bool up)
 {
     struct cr_event event = {.kind = CR_EVENT_PEER, .peer = peer, .up = up};
+    struct cr_authors *set = cr_host_is_peer(host, peer) ? &host->view.up : &host->view.seatless;
     if (up)
-        cr_authors_add(&host->view.up, peer);
+        cr_authors_add(set, peer);
     else
-        cr_authors_remove(&host->view.up, peer);
+        cr_authors_remove(set, peer);
     host->ranges.owed[peer] = 0;
     note_status(host, peer, NULL);
     if (host->state_sync)
         cr_state_sync_on_peer(host->state_sync, peer, up);
-    else
+    else if (cr_host_is_peer(host, peer))
         cr_host_step(host, &event);
 }

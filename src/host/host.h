@@ -165,15 +165,19 @@ struct cr_host_io {
     void (*resume)(void *context, uint32_t peer); /* repeats the frame that had no room */
 
     /* ---- epochs ---- */
-    /* A new epoch begins, with a new core. Seats from `known` on are new; their entries in
-     * `validators` are filled in. False: out of memory. */
+    /* A new epoch begins, with a new core. Seats from `known` on are new; they and those in
+     * view.replaced are filled in in `validators`. False: out of memory. */
     bool (*begin_epoch)(void *context, uint32_t known, const struct cr_core_config *config);
     /* Waits. Signs our vote on how an epoch began. False: another vote was signed, or this one
      * cannot be stored. */
     bool (*sign_epoch)(void *context, uint64_t epoch, const struct cr_hash *origin,
                        uint8_t *signature);
-    bool (*verify_epoch)(void *context, uint32_t seat, const struct cr_hash *origin,
+    /* Both use the keys of the epoch before. */
+    bool (*verify_epoch)(void *context, uint64_t epoch, uint32_t seat, const struct cr_hash *origin,
                          const uint8_t *signature);
+    /* Waits. None of the `seats` of the epoch that begins has our key. If one has our next key,
+     * this puts it into config.key and reads its guard. CR_ERR_NOT_FOUND: none has. May be NULL. */
+    enum cr_err (*rotate_keys)(void *context, uint32_t seats, struct cr_guard_record *guard);
 
     /* ---- reports ---- */
     void (*halt)(void *context, const char *reason);
@@ -189,10 +193,10 @@ struct cr_host_io {
 struct cr_host_config {
     const struct cr_genesis *genesis;
     const struct cr_public_key *key; /* our consensus key */
-    /* The validators by seat, [CR_VALIDATORS_MAX], written by the host. Entries are added and never
-     * change, so a stake in here may be old: the stakes of the epoch are in the committee. */
+    /* The validators by seat, [CR_VALIDATORS_MAX], written by the host. Profiles are those of
+     * the running epoch. A stake in here may be old: those of the epoch are in the committee. */
     struct cr_genesis_validator *validators;
-    struct cr_guard_record guard; /* as read at the start */
+    struct cr_guard_record guard; /* as read at the start, or with a new key */
     struct cr_trusted_epoch trusted;
     uint64_t vertex_bytes_min, vertex_bytes_max; /* memory for vertices (core/vertex_memory.h) */
     uint32_t record_bytes_max;                   /* of commit records in answers to SYNC */
@@ -212,7 +216,9 @@ struct cr_host_view {
     struct cr_committee committee; /* that of the genesis until the recovery begins an epoch */
     struct cr_params params;       /* the same */
     uint32_t self;                 /* our seat; CR_VALIDATORS_MAX: none in this epoch */
-    struct cr_authors up;          /* peers that are connected */
+    struct cr_authors replaced;    /* seats that had other keys in the last epoch of this process */
+    struct cr_authors seatless;    /* connected, but ignored: this epoch has no such other seat */
+    struct cr_authors up;          /* all other peers that are connected */
     /* Of these, by their last STATUS: those in a later epoch, and those that have pruned the commit
      * that this node needs next. */
     struct cr_authors ahead, pruned;

@@ -51,6 +51,7 @@ struct cr_host {
     uint32_t waiting_told;
     uint32_t start_round; /* highest round that an earlier process may have signed */
     bool guard_lost;      /* the guard is marked as lost, until a vertex is signed */
+    bool has_new_key;     /* since the beginning of this epoch */
     /* Position of the first vertex of each round above the horizon; sequence 0: none. */
     struct cr_log_position first_of_round[CR_ROUND_WINDOW];
     uint32_t round_of_first[CR_ROUND_WINDOW];
@@ -71,6 +72,13 @@ struct cr_host {
 static inline uint64_t cr_host_now_us(const struct cr_host *host)
 {
     return host->io.now_us(host->io.context);
+}
+
+/* The net may know seats of a later epoch, and a seat may have become ours. */
+static inline bool cr_host_is_peer(const struct cr_host *host, uint32_t peer)
+{
+    return host->state_sync ||
+           (peer < host->view.committee.validators_count && peer != host->view.self);
 }
 
 static inline void cr_host_tell(const struct cr_host *host, const struct cr_host_news *news)

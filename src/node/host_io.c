@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "audit/epoch_chain.h"
 #include "node/byz.h"
 #include "node/halt.h"
 #include "node/node_internal.h"
@@ -356,18 +355,12 @@ static void resume(void *context, uint32_t peer)
 
 /* ---- epochs ---- */
 
-/* Adds the new validators as peers. It closes no connection, not even to a validator that was
- * removed (docs/protocol.md 6.7). */
+/* A validator that was removed stays connected (docs/protocol.md 6.7). */
 static bool begin_epoch(void *context, uint32_t known, const struct cr_core_config *config)
 {
     struct cr_node *node = context;
     const struct cr_host_view *view = node->view;
-    const uint32_t count = view->committee.validators_count;
-    for (uint32_t seat = known; seat < count; seat++) {
-        if (!cr_verify_know(node->verify, &node->validators[seat].consensus_key)) return false;
-        if (node->net) cr_node_add_peer(node, seat);
-    }
-    if (node->net) cr_net_extend(node->net, count, view->self);
+    if (!cr_node_follow_validators(node, known)) return false;
     atomic_store_explicit(&node->member,
                           cr_host_is_member(view) && !cr_host_awaits_trusted(node->host),
                           memory_order_release);
@@ -375,27 +368,6 @@ static bool begin_epoch(void *context, uint32_t known, const struct cr_core_conf
     cr_mempool_begin_epoch(node->mempool, view->committee.protocol, view->params.payload_bytes_max);
     cr_recorder_begin(node->recorder, view->core, config);
     return true;
-}
-
-static bool sign_epoch(void *context, uint64_t epoch, const struct cr_hash *origin,
-                       uint8_t *signature)
-{
-    const struct cr_node *node = context;
-    uint8_t signed_bytes[CR_SIG_BYTES_MAX];
-    size_t count = 0;
-    if (!cr_epochs_may_sign(node->epochs, epoch, origin)) return false;
-    if (cr_sign(node->report_key, (const uint8_t *)CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES,
-                origin->bytes, CR_HASH_BYTES, signed_bytes, &count) != CR_OK)
-        return false;
-    memcpy(signature, signed_bytes, CR_MLDSA65_SIG_BYTES);
-    return true;
-}
-
-static bool verify_epoch(void *context, uint32_t seat, const struct cr_hash *origin,
-                         const uint8_t *signature)
-{
-    const struct cr_node *node = context;
-    return cr_epoch_vote_valid(origin, &node->validators[seat].consensus_key, signature);
 }
 
 static void halt(void *context, const char *reason)
@@ -451,8 +423,9 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .cut = cut,
                             .resume = resume,
                             .begin_epoch = begin_epoch,
-                            .sign_epoch = sign_epoch,
-                            .verify_epoch = verify_epoch,
+                            .sign_epoch = cr_node_sign_epoch,
+                            .verify_epoch = cr_node_verify_epoch,
+                            .rotate_keys = cr_node_rotate_keys,
                             .halt = halt,
                             .twin = cr_node_on_twin,
                             .report = cr_node_on_news,

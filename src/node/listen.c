@@ -13,12 +13,16 @@ static int find_places(struct cr_node *node, struct cr_addresses *places)
 {
     char text[300];
     const char *listen = node->config->p2p_listen;
-    if (!listen[0] && node->view->self == CR_NET_NOBODY) {
+    const uint32_t seat = node->rotation.seat;
+    if (!listen[0] && seat == CR_NET_NOBODY) {
         return cr_node_refuse(CR_EXIT_USAGE, "p2p",
                               "this node is not a validator yet: set p2p.listen to the UDP "
                               "address where the validators will reach it");
     }
-    cr_address_listen(listen, listen[0] ? "" : node->validators[node->view->self].address, places);
+    if (!listen[0])
+        memcpy(node->rotation.address, cr_node_peer_profile(node, seat)->address,
+               CR_ADDRESS_BYTES_MAX);
+    cr_address_listen(listen, node->rotation.address, places);
     if (places->error == 0) return CR_EXIT_OK;
     snprintf(text, sizeof text, "cannot resolve p2p.listen '%.100s': %s", listen,
              gai_strerror(places->error));
@@ -40,8 +44,8 @@ static enum cr_err open_at(struct cr_node *node, const struct cr_address *place,
 {
     const struct cr_net_config config = {.listen = place->storage,
                                          .listen_bytes = place->bytes,
-                                         .self = node->view->self,
-                                         .peers_count = node->view->committee.validators_count,
+                                         .self = node->rotation.seat,
+                                         .peers_count = cr_node_peers_count(node),
                                          .peers = node->net_peers,
                                          .records = cr_host_peers(node->host),
                                          .key = node->transport_key,
@@ -53,8 +57,7 @@ static enum cr_err open_at(struct cr_node *node, const struct cr_address *place,
                                                        .on_peer = cr_node_on_peer,
                                                        .report = cr_node_on_net_report}};
     node->peers_family = family_reached(place);
-    for (uint32_t i = 0; i < config.peers_count; i++)
-        cr_node_add_peer(node, i);
+    cr_node_set_peers(node);
     return cr_net_open(&config, &node->net, failure);
 }
 
@@ -62,6 +65,7 @@ int cr_node_open_net(struct cr_node *node)
 {
     struct cr_addresses places = {0};
     struct cr_net_failure failure = {0};
+    cr_node_find_own_seat(node);
     const int code = find_places(node, &places);
     if (code != CR_EXIT_OK) return code;
     node->net_peers = calloc(CR_VALIDATORS_MAX, sizeof *node->net_peers);

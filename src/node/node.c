@@ -122,6 +122,7 @@ static void turn(struct cr_node *node)
     cr_net_flush(node->net, cr_now_us()); /* not node->now_us: the turn would count as delay */
     if (node->now_us - node->status_us < STATUS_PERIOD_US) return;
     cr_node_look_up_peers(node);
+    cr_node_watch_keys(node);
     cr_node_update_status(node);
 }
 
@@ -132,6 +133,7 @@ static void turn_without_core(struct cr_node *node)
     cr_node_run_state_sync(node);
     cr_net_flush(node->net, cr_now_us());
     cr_node_look_up_peers(node);
+    cr_node_watch_keys(node);
 }
 
 static uint64_t find_deadline(struct cr_node *node)

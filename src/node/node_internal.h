@@ -51,6 +51,7 @@ struct cr_node_counters {
 struct cr_node_peer {
     struct cr_lookup *lookup; /* running lookup of its host name; NULL: none */
     uint64_t lookup_due_us;   /* next lookup; UINT64_MAX: never, it is an IP address */
+    struct cr_hash address;   /* hash of the address as text, to notice a change */
     bool was_up;              /* connected since the last successful lookup */
     bool unresolved;          /* its name has no address, and the log has reported that */
 };
@@ -87,8 +88,32 @@ struct cr_node_state_sync {
     void *memory;
     struct cr_proven_epoch *own;
     uint64_t began_us, told_us;
+    uint64_t ahead_us; /* with a core: when a peer was last in a later epoch */
     uint64_t
         served_us; /* with a core: when a peer last had the next commit, or none was connected */
+};
+
+/* The name of a seat, for other threads. A seat changes hands epochs apart. */
+struct cr_node_seat_name {
+    _Atomic uint32_t current; /* release, after the text is written */
+    char texts[2][CR_NAME_BYTES_MAX + 1];
+};
+
+/* What follows from keys and addresses that change (own_keys.c, peer_keys.c). */
+struct cr_node_rotation {
+    struct cr_public_key transport;     /* of transport_key */
+    uint32_t seat;                      /* ours in the net; it may have other keys in this epoch */
+    char address[CR_ADDRESS_BYTES_MAX]; /* of that seat when the socket was bound */
+    uint64_t file_epoch;                /* that epochs.json proves; 0: there is no file */
+    /* The validators of that epoch until it begins, afterwards those of the next one. */
+    struct cr_genesis_validator later[CR_VALIDATORS_MAX];
+    uint32_t later_count;
+    uint64_t watched_us, turn_us;
+    uint64_t grace_us;                     /* until then connections may have replaced keys */
+    uint64_t connected_us, handshakes_bad; /* when a quorum was last connected; the count then */
+    bool shows_next;                       /* the net shows keys/next/transport.key */
+    bool is_stranded;                      /* it seems not to know the keys of its peers */
+    struct cr_node_seat_name names[CR_VALIDATORS_MAX];
 };
 
 struct cr_node {
@@ -97,7 +122,7 @@ struct cr_node {
     uint32_t phases_before;          /* in this process */
     struct cr_node_state_sync state_sync;
     struct cr_genesis *genesis;
-    struct cr_genesis_validator *validators; /* by seat; written by the host */
+    struct cr_genesis_validator *validators; /* by seat; written by the host; main loop only */
     struct cr_host *host;
     const struct cr_host_view *view; /* of the host */
     void *host_memory;
@@ -105,6 +130,7 @@ struct cr_node {
     struct cr_secret_key *consensus_key, *transport_key;
     struct cr_public_key own_key;     /* of consensus_key */
     struct cr_secret_key *report_key; /* consensus.key again: each thread has its own */
+    struct cr_node_rotation rotation;
     struct cr_guard *guard;
     struct cr_guard_record guard_record; /* as read at the start */
     struct cr_probe_stats probe;         /* as last reported in the log */
@@ -214,9 +240,52 @@ static inline const char *cr_node_name(const struct cr_node *node)
 {
     return node->view->self != CR_NET_NOBODY ? node->validators[node->view->self].name : "";
 }
+/* Any thread. */
+static inline const char *cr_node_seat_name(const struct cr_node *node, uint32_t seat)
+{
+    const struct cr_node_seat_name *name = &node->rotation.names[seat];
+    return name->texts[atomic_load_explicit(&name->current, memory_order_acquire)];
+}
+/* Whether the peers are those of epochs.json instead of those of the running epoch. */
+static inline bool cr_node_is_behind_file(const struct cr_node *node)
+{
+    return node->rotation.file_epoch > node->view->epoch.number;
+}
+static inline uint32_t cr_node_peers_count(const struct cr_node *node)
+{
+    const uint32_t seats = node->view->committee.validators_count;
+    return cr_node_is_behind_file(node) ? (uint32_t)cr_max(seats, node->rotation.later_count)
+                                        : seats;
+}
+static inline const struct cr_genesis_validator *cr_node_peer_profile(const struct cr_node *node,
+                                                                      uint32_t peer)
+{
+    const bool is_later = cr_node_is_behind_file(node) && peer < node->rotation.later_count;
+    return is_later ? &node->rotation.later[peer] : &node->validators[peer];
+}
+/* own_keys.c. The functions with a context are callbacks of the host. */
+CR_MUST_CHECK int cr_node_open_keys(struct cr_node *node); /* returns an exit code */
+/* Whether the chain may have protocol 2, as far as that is known before the state is open. */
+bool cr_node_keys_may_change(const struct cr_node *node);
+bool cr_node_had_key(const struct cr_node *node, const struct cr_public_key *key); /* in keys/old */
+enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_record *guard);
+/* The others may have begun the epoch of keys/next without this node. So while it is cut off, each
+ * call shows them the other transport key. */
+void cr_node_choose_transport_key(struct cr_node *node, bool is_cut_off);
+bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *origin,
+                        uint8_t *signature);
+bool cr_node_verify_epoch(void *context, uint64_t epoch, uint32_t seat,
+                          const struct cr_hash *origin, const uint8_t *signature);
+/* peer_keys.c */
+CR_MUST_CHECK int cr_node_read_epochs_file(struct cr_node *node); /* returns an exit code */
+void cr_node_find_own_seat(struct cr_node *node);                 /* sets rotation.seat */
+void cr_node_set_peers(struct cr_node *node);                     /* fills in `net_peers` */
+/* An epoch begins; seats from `known` on are new. False: out of memory. */
+bool cr_node_follow_validators(struct cr_node *node, uint32_t known);
+void cr_node_watch_keys(struct cr_node *node); /* in any turn of the loop */
 /* peer_address.c: the addresses of the peers, from the configuration or else from the chain. None
  * of these functions waits for name resolution. */
-void cr_node_add_peer(struct cr_node *node, uint32_t peer);
+void cr_node_add_peer(struct cr_node *node, uint32_t peer); /* again if its address may differ */
 /* Resolves the host names of peers that are not connected, repeatedly, because their addresses may
  * change. */
 void cr_node_look_up_peers(struct cr_node *node);

@@ -68,56 +68,6 @@ static int open_genesis(struct cr_node *node)
     return CR_EXIT_OK;
 }
 
-static int load_key(const struct cr_node *node, const char *name, struct cr_secret_key **out)
-{
-    char path[CR_PATH_BYTES_MAX + 32];
-    char text[CR_PATH_BYTES_MAX + 200];
-    snprintf(path, sizeof path, "%s/%s", node->config->keys, name);
-    const enum cr_err err = cr_secret_key_load(path, out);
-    if (err == CR_OK) return CR_EXIT_OK;
-    char name_of_user[CR_USER_NAME_BYTES];
-    const char *user =
-        err == CR_ERR_PERMISSION ? cr_secret_key_other_user(path, name_of_user) : NULL;
-    const char *advice = "";
-    if (err == CR_ERR_PERMISSION) advice = "; it must be a regular file with mode 0600";
-    if (err == CR_ERR_NOT_FOUND)
-        advice = "; put it back from its backup, or make another validator by 'creto init'";
-    if (err == CR_ERR_MALFORMED) advice = "; it is damaged: put your backup of it in its place";
-    if (user != NULL) {
-        snprintf(text, sizeof text,
-                 "'%s' belongs to user '%s', who alone may use this key: start the node as that "
-                 "user, or change the owner (chown)",
-                 path, user);
-    } else {
-        snprintf(text, sizeof text, "cannot use key '%s': %s%s", path, cr_err_text(err), advice);
-    }
-    return cr_node_refuse(CR_EXIT_USAGE, "key", text);
-}
-
-static int open_keys(struct cr_node *node)
-{
-    struct cr_public_key transport;
-    int code = load_key(node, "consensus.key", &node->consensus_key);
-    if (code == CR_EXIT_OK) code = load_key(node, "consensus.key", &node->report_key);
-    if (code == CR_EXIT_OK) code = load_key(node, "transport.key", &node->transport_key);
-    if (code != CR_EXIT_OK) return code;
-    cr_secret_key_public(node->consensus_key, &node->own_key);
-    cr_secret_key_public(node->transport_key, &transport);
-    for (uint32_t seat = 0; seat < node->genesis->validators_count; seat++) {
-        const struct cr_genesis_validator *v = &node->genesis->validators[seat];
-        if (!cr_public_key_equal(&v->consensus_key, &node->own_key)) continue;
-        if (cr_public_key_equal(&v->transport_key, &transport)) return CR_EXIT_OK;
-        return cr_node_refuse(
-            CR_EXIT_USAGE, "key",
-            "transport.key is not the transport key that the genesis gives this validator");
-    }
-    if (!cr_hash_is_zero(&node->genesis->operator_account)) return CR_EXIT_OK; /* it may join */
-    return cr_node_refuse(
-        CR_EXIT_USAGE, "key",
-        "consensus.key is not the key of any validator in the genesis; is this the right key "
-        "folder, and the right genesis?");
-}
-
 /* The cause of a halt may still exist. So the node starts only after an operator has moved
  * halted.json away. */
 static int refuse_halted(const struct cr_node *node)
@@ -368,7 +318,8 @@ int cr_node_open(struct cr_node *node)
 {
     int code = open_loop(node);
     if (code == CR_EXIT_OK) code = open_genesis(node);
-    if (code == CR_EXIT_OK) code = open_keys(node);
+    if (code == CR_EXIT_OK) code = cr_node_open_keys(node);
+    if (code == CR_EXIT_OK) code = cr_node_read_epochs_file(node);
     if (code == CR_EXIT_OK) code = refuse_halted(node);
     if (code == CR_EXIT_OK) code = open_storage(node);
     if (code == CR_EXIT_OK) code = open_parts(node);

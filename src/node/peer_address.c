@@ -10,7 +10,7 @@ enum { LOOKUP_PERIOD_US = 3 * 1000 * 1000 };
 
 static const char *address_of_peer(const struct cr_node *node, uint32_t peer)
 {
-    const struct cr_genesis_validator *validator = &node->validators[peer];
+    const struct cr_genesis_validator *validator = cr_node_peer_profile(node, peer);
     for (uint32_t i = 0; i < node->config->peers_count; i++) {
         if (strcmp(node->config->peers[i].name, validator->name) == 0)
             return node->config->peers[i].address;
@@ -28,9 +28,15 @@ void cr_node_add_peer(struct cr_node *node, uint32_t peer)
 {
     struct cr_net_peer *out = &node->net_peers[peer];
     struct cr_addresses addresses;
-    out->name = node->validators[peer].name;
-    out->key = &node->validators[peer].transport_key;
-    cr_address_parse(address_of_peer(node, peer), node->peers_family, &addresses);
+    const char *text = address_of_peer(node, peer);
+    const struct cr_hash address = cr_hash_of(text, strlen(text));
+    out->name = cr_node_peer_profile(node, peer)->name;
+    if (!cr_hash_equal(&address, &node->peers[peer].address)) {
+        cr_lookup_end(node->peers[peer].lookup);
+        node->peers[peer] = (struct cr_node_peer){.address = address};
+        out->address_bytes = 0;
+    }
+    cr_address_parse(text, node->peers_family, &addresses);
     if (addresses.error != 0) return; /* a host name */
     set_address(out, &addresses.items[0]);
     node->peers[peer].lookup_due_us = UINT64_MAX;
@@ -39,7 +45,7 @@ void cr_node_add_peer(struct cr_node *node, uint32_t peer)
 static void report_unresolved(struct cr_node *node, uint32_t peer, int error)
 {
     char quoted[CR_ADDRESS_BYTES_MAX + 4];
-    const char *name = node->validators[peer].name;
+    const char *name = node->net_peers[peer].name;
     const char *kind = node->peers_family == AF_INET    ? "IPv4 address"
                        : node->peers_family == AF_INET6 ? "IPv6 address"
                                                         : "address";
@@ -70,7 +76,7 @@ static void take_answer(struct cr_node *node, uint32_t peer, const struct cr_add
 
 void cr_node_look_up_peers(struct cr_node *node)
 {
-    for (uint32_t peer = 0; peer < node->view->committee.validators_count; peer++) {
+    for (uint32_t peer = 0; peer < cr_node_peers_count(node); peer++) {
         struct cr_node_peer *state = &node->peers[peer];
         const struct cr_addresses *answer = state->lookup ? cr_lookup_answer(state->lookup) : NULL;
         if (answer) {

@@ -65,19 +65,28 @@ static uint64_t unserved_until_us(const struct cr_node *node)
            ((uint64_t)UNSERVED_US << cr_min(node->phases_before / 2, UNSERVED_DOUBLINGS_MAX));
 }
 
+/* Whether only peers of epochs.json are ahead whose seats this epoch does not have. A core cannot
+ * talk to them. */
+static bool has_only_later_peers(const struct cr_node *node)
+{
+    return cr_node_is_behind_file(node) && !cr_authors_is_empty(&node->view->seatless) &&
+           node->now_us >= node->state_sync.ahead_us + NO_OFFER_US;
+}
+
 void cr_node_watch_peers(struct cr_node *node)
 {
     const struct cr_host_view *view = node->view;
     struct cr_node_state_sync *s = &node->state_sync;
     const uint32_t pruned = cr_authors_count(&view->pruned);
-    if (s->began_us == 0) s->began_us = s->served_us = node->now_us;
+    if (s->began_us == 0) s->began_us = s->served_us = s->ahead_us = node->now_us;
     if (pruned == 0 || pruned < cr_authors_count(&view->ahead)) s->served_us = node->now_us;
-    if (cr_authors_is_empty(&view->ahead)) return;
+    if (!cr_authors_is_empty(&view->ahead)) s->ahead_us = node->now_us;
+    if (cr_authors_is_empty(&view->ahead) && !has_only_later_peers(node)) return;
     if (!cr_node_may_skip_commits(node) || view->halted || view->twin) return;
     /* The last attempt may have found no snapshot, while some peer still has the commits. */
     if (node->phase == CR_PHASE_AFTER_SYNC && node->now_us < s->began_us + UNSERVED_US) return;
     if (has_correct_member(view, &view->pruned) || node->now_us >= unserved_until_us(node) ||
-        prefers_snapshot(node))
+        prefers_snapshot(node) || has_only_later_peers(node))
         end_phase(node, CR_PHASE_STATE_SYNC);
 }
 
@@ -109,7 +118,7 @@ static void refuse(void *context, uint32_t peer, bool untrusted)
 {
     const struct cr_node *node = context;
     cr_report(CR_LOG_LEVEL_WARN, "store", "forged-snapshot", "validator=%s text=\"%s\"",
-              node->validators[peer].name,
+              node->net_peers[peer].name,
               untrusted
                   ? "its history is not that of node.trusted_epoch; if none is, correct that key"
                   : "what it sent as its snapshot is proven wrong");
@@ -135,6 +144,7 @@ int cr_node_open_state_sync(struct cr_node *node)
     const struct cr_state_sync_config config = {
         .checker = {node->genesis->id, node->config->trusted_epoch, cr_epoch_vote_valid},
         .own = s->own,
+        .peers_count = node->rotation.later_count,
         .commit_min = cr_max(node->recovered_head.index + 1, cr_log_floor(node->log).commit),
         .subtrees_max = SUBTREES_MAX,
         .context = node,

@@ -110,6 +110,10 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
                        "install a newer version: validators are ready for protocol %u, which this "
                        "one does not know",
                        outlook->next);
+    } else if (node->rotation.is_stranded) {
+        (void)snprintf(s->advice, sizeof s->advice,
+                       "handshakes fail: if validators have replaced their keys, see 'creto init "
+                       "--epochs' in docs/validator-keys.md");
     } else if (node->space >= CR_SPACE_SHORT) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "make space on the disk of storage.path: %" PRIu64

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* own_keys.c: loads the keys of this validator, and replaces them by those in keys/next when an
+ * epoch begins with these (docs/validator-keys.md). */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "audit/epoch_chain.h"
+#include "ledger/validators.h"
+#include "node/node_internal.h"
+#include "store/key_folder.h"
+
+enum { PATH_BYTES = CR_PATH_BYTES_MAX + 32 };
+
+static struct cr_key_folder folder_of(const struct cr_node *node)
+{
+    return (struct cr_key_folder){&cr_files_system, node->config->keys};
+}
+
+static const char *path_of(const struct cr_node *node, const char *name, char path[PATH_BYTES])
+{
+    (void)snprintf(path, PATH_BYTES, "%s/%s", node->config->keys, name);
+    return path;
+}
+
+static bool has_file(const struct cr_node *node, const char *name)
+{
+    char path[PATH_BYTES];
+    return access(path_of(node, name, path), F_OK) == 0;
+}
+
+/* ---- start ---- */
+
+static int load_key(const struct cr_node *node, const char *name, struct cr_secret_key **out)
+{
+    char path[PATH_BYTES];
+    char text[CR_PATH_BYTES_MAX + 200];
+    const enum cr_err err = cr_secret_key_load(path_of(node, name, path), out);
+    if (err == CR_OK) return CR_EXIT_OK;
+    char name_of_user[CR_USER_NAME_BYTES];
+    const char *user =
+        err == CR_ERR_PERMISSION ? cr_secret_key_other_user(path, name_of_user) : NULL;
+    const char *advice = "";
+    if (err == CR_ERR_PERMISSION) advice = "; it must be a regular file with mode 0600";
+    if (err == CR_ERR_NOT_FOUND)
+        advice = "; put it back from its backup, or make another validator by 'creto init'";
+    if (err == CR_ERR_MALFORMED) advice = "; it is damaged: put your backup of it in its place";
+    if (user != NULL) {
+        snprintf(text, sizeof text,
+                 "'%s' belongs to user '%s', who alone may use this key: start the node as that "
+                 "user, or change the owner (chown)",
+                 path, user);
+    } else {
+        snprintf(text, sizeof text, "cannot use key '%s': %s%s", path, cr_err_text(err), advice);
+    }
+    return cr_node_refuse(CR_EXIT_USAGE, "key", text);
+}
+
+bool cr_node_keys_may_change(const struct cr_node *node)
+{
+    return node->genesis->protocol >= CR_PROTOCOL_2 ||
+           node->config->accept_protocol >= CR_PROTOCOL_2 || has_file(node, "old");
+}
+
+static int compare_with_genesis(const struct cr_node *node)
+{
+    for (uint32_t seat = 0; seat < node->genesis->validators_count; seat++) {
+        const struct cr_genesis_validator *v = &node->genesis->validators[seat];
+        if (!cr_public_key_equal(&v->consensus_key, &node->own_key)) continue;
+        if (cr_public_key_equal(&v->transport_key, &node->rotation.transport)) return CR_EXIT_OK;
+        return cr_node_refuse(
+            CR_EXIT_USAGE, "key",
+            "transport.key is not the transport key that the genesis gives this validator");
+    }
+    if (!cr_hash_is_zero(&node->genesis->operator_account)) return CR_EXIT_OK; /* it may join */
+    return cr_node_refuse(
+        CR_EXIT_USAGE, "key",
+        "consensus.key is not the key of any validator in the genesis; is this the right key "
+        "folder, and the right genesis?");
+}
+
+int cr_node_open_keys(struct cr_node *node)
+{
+    const struct cr_key_folder folder = folder_of(node);
+    int code = load_key(node, "consensus.key", &node->consensus_key);
+    if (code == CR_EXIT_OK) code = load_key(node, "consensus.key", &node->report_key);
+    if (code != CR_EXIT_OK) return code;
+    cr_secret_key_public(node->consensus_key, &node->own_key);
+    const struct cr_hash account = cr_public_key_account(&node->own_key);
+    if (cr_key_folder_recover(&folder, &account, &node->failure) != CR_OK)
+        return cr_node_refuse_store(&node->failure);
+    code = load_key(node, "transport.key", &node->transport_key);
+    if (code != CR_EXIT_OK) return code;
+    cr_secret_key_public(node->transport_key, &node->rotation.transport);
+    return cr_node_keys_may_change(node) ? CR_EXIT_OK : compare_with_genesis(node);
+}
+
+bool cr_node_had_key(const struct cr_node *node, const struct cr_public_key *key)
+{
+    const struct cr_key_folder folder = folder_of(node);
+    const struct cr_hash account = cr_public_key_account(key);
+    char path[CR_KEY_PATH_BYTES];
+    return cr_key_folder_find_old(&folder, &account, path);
+}
+
+/* ---- rotation ---- */
+
+/* Everything in keys/next, opened. After the rotation: what it has replaced. */
+struct next_keys {
+    struct cr_secret_key *consensus, *report, *transport;
+    struct cr_public_key own;
+    struct cr_guard *guard;
+    struct cr_guard_record record;
+};
+
+static void close_next(struct next_keys *next)
+{
+    cr_secret_key_free(next->consensus);
+    cr_secret_key_free(next->report);
+    cr_secret_key_free(next->transport);
+    cr_guard_close(next->guard);
+}
+
+/* False: the epoch does not have these keys, or they cannot be loaded; the log says which file. */
+static bool load_next(const struct cr_node *node, uint32_t seats, struct next_keys *next)
+{
+    bool is_named = false;
+    if (!has_file(node, "next/consensus.key")) return false;
+    if (load_key(node, "next/consensus.key", &next->consensus) != CR_EXIT_OK) return false;
+    cr_secret_key_public(next->consensus, &next->own);
+    for (uint32_t seat = 0; seat < seats; seat++)
+        is_named |= cr_public_key_equal(&node->validators[seat].consensus_key, &next->own);
+    return is_named && load_key(node, "next/consensus.key", &next->report) == CR_EXIT_OK &&
+           load_key(node, "next/transport.key", &next->transport) == CR_EXIT_OK;
+}
+
+static enum cr_err move_files(struct cr_node *node, struct next_keys *next)
+{
+    const struct cr_key_folder folder = folder_of(node);
+    const struct cr_hash old = cr_public_key_account(&node->own_key);
+    const struct cr_hash owner = cr_public_key_account(&next->own);
+    char path[PATH_BYTES];
+    bool found;
+    enum cr_err err = cr_guard_open(path_of(node, "next/guard", path), &owner, &next->guard,
+                                    &next->record, &found, &node->failure);
+    if (err == CR_OK) err = cr_key_folder_rotate(&folder, &old, &node->failure);
+    if (err == CR_OK) (void)rmdir(path_of(node, "next", path)); /* unless it has other files */
+    return err;
+}
+
+static void show_key(struct cr_node *node, const struct cr_secret_key *key)
+{
+    struct cr_net_failure failure;
+    if (!node->net) return;
+    if (cr_net_use_key(node->net, key, &failure) == CR_OK)
+        node->rotation.shows_next = key != node->transport_key;
+    else
+        cr_report(CR_LOG_LEVEL_ERROR, "net", "key-not-used", "text=\"%s\"", failure.text);
+}
+
+static void use_next(struct cr_node *node, struct next_keys *next)
+{
+    const struct next_keys old = {.consensus = node->consensus_key,
+                                  .report = node->report_key,
+                                  .transport = node->transport_key,
+                                  .guard = node->guard};
+    node->consensus_key = next->consensus;
+    node->signaller.config.key = node->report_key = next->report;
+    node->transport_key = next->transport;
+    node->own_key = next->own;
+    node->guard = next->guard;
+    cr_secret_key_public(node->transport_key, &node->rotation.transport);
+    cr_signer_use_key(node->signer, node->consensus_key);
+    cr_disk_use_guard(node->disk, node->guard);
+    show_key(node, node->transport_key);
+    *next = old;
+}
+
+enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_record *guard)
+{
+    struct cr_node *node = context;
+    struct next_keys next = {0};
+    const enum cr_err err =
+        load_next(node, seats, &next) ? move_files(node, &next) : CR_ERR_NOT_FOUND;
+    if (err == CR_OK) {
+        *guard = next.record;
+        use_next(node, &next);
+        cr_report(CR_LOG_LEVEL_INFO, "node", "keys-rotated",
+                  "epoch=%" PRIu64 " text=\"the keys of keys/next are in use; back them up\"",
+                  node->view->epoch.number);
+    }
+    close_next(&next);
+    return err;
+}
+
+void cr_node_choose_transport_key(struct cr_node *node, bool is_cut_off)
+{
+    struct cr_secret_key *next = NULL;
+    char path[PATH_BYTES];
+    if (node->rotation.shows_next) {
+        show_key(node, node->transport_key);
+    } else if (is_cut_off &&
+               cr_secret_key_load(path_of(node, "next/transport.key", path), &next) == CR_OK) {
+        show_key(node, next);
+        cr_secret_key_free(next);
+    }
+}
+
+/* ---- votes on how an epoch began: signed with the keys of the epoch before ---- */
+
+/* If the state cannot be read, the key of the running epoch is the best guess. */
+static struct cr_public_key find_voter(const struct cr_node *node, uint64_t epoch, uint32_t seat)
+{
+    struct cr_genesis_validator voter = node->validators[seat];
+    if (node->view->committee.protocol >= CR_PROTOCOL_2 &&
+        cr_state_reader_begin(node->reader) == CR_OK) {
+        (void)cr_validators_find(node->genesis, cr_state_reader_state(node->reader), epoch - 1,
+                                 seat, &voter);
+        (void)!cr_state_reader_end(node->reader);
+    }
+    return voter.consensus_key;
+}
+
+bool cr_node_verify_epoch(void *context, uint64_t epoch, uint32_t seat,
+                          const struct cr_hash *origin, const uint8_t *signature)
+{
+    const struct cr_public_key key = find_voter(context, epoch, seat);
+    return cr_epoch_vote_valid(origin, &key, signature);
+}
+
+/* NULL: keys/old does not have it. */
+static struct cr_secret_key *load_old(const struct cr_node *node, const struct cr_public_key *key)
+{
+    const struct cr_key_folder folder = folder_of(node);
+    const struct cr_hash account = cr_public_key_account(key);
+    struct cr_secret_key *old = NULL;
+    struct cr_public_key loaded;
+    char path[CR_KEY_PATH_BYTES];
+    if (!cr_key_folder_find_old(&folder, &account, path)) return NULL;
+    if (cr_secret_key_load(path, &old) != CR_OK) return NULL;
+    cr_secret_key_public(old, &loaded);
+    if (cr_public_key_equal(&loaded, key)) return old;
+    cr_secret_key_free(old);
+    return NULL;
+}
+
+/* The replaced key is read from keys/old, so a restart in the new epoch can vote, too. */
+bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *origin,
+                        uint8_t *signature)
+{
+    const struct cr_node *node = context;
+    const struct cr_public_key voter = find_voter(node, epoch, node->view->self);
+    const bool is_replaced = !cr_public_key_equal(&voter, &node->own_key);
+    struct cr_secret_key *old = is_replaced ? load_old(node, &voter) : NULL;
+    const struct cr_secret_key *key = is_replaced ? old : node->report_key;
+    uint8_t bytes[CR_SIG_BYTES_MAX];
+    size_t count = 0;
+    const bool done = key != NULL && cr_epochs_may_sign(node->epochs, epoch, origin) &&
+                      cr_sign(key, (const uint8_t *)CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES,
+                              origin->bytes, CR_HASH_BYTES, bytes, &count) == CR_OK;
+    if (done) memcpy(signature, bytes, CR_MLDSA65_SIG_BYTES);
+    cr_secret_key_free(old);
+    return done;
+}

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/accounts.h"
 #include "api/groups.h"
 #include "api/request.h"
 #include "wire/commit_record.h"
@@ -169,6 +170,7 @@ enum MHD_Result cr_serve_account(struct cr_request *request)
         cr_ledger_find_account(cr_state_reader_state(request->api->reader), &id, &account);
     json_t *json = found ? account_json(&id, &account) : NULL;
     if (found && account.key.alg == 0) cr_json_add_group(request, &id, json);
+    if (found) cr_json_add_keys(request, &id, json);
     if (!cr_read_end(request)) {
         json_decref(json);
         return MHD_NO;

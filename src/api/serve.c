@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/accounts.h"
 #include "api/groups.h"
 #include "api/request.h"
 
@@ -26,6 +27,8 @@ static const struct route {
     {"GET", "/v1/transactions/", true, false, SHORT, cr_serve_tx},
     {"GET", "/v1/accounts/*/transactions", true, true, LONG, cr_serve_account_txs},
     {"GET", "/v1/accounts/", true, true, SHORT, cr_serve_account},
+    {"GET", "/v1/organisations/", true, true, SHORT, cr_serve_organisation},
+    {"GET", "/v1/prefixes/", true, true, SHORT, cr_serve_prefix},
     {"GET", "/v1/state", false, true, LONG, cr_serve_list},
     {"GET", "/v1/state/", true, true, SHORT, cr_serve_state},
     {"GET", "/v1/proofs/", true, true, SHORT, cr_serve_proof},

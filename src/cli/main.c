@@ -75,8 +75,42 @@ static const struct cr_command commands[] = {
      "  $ creto list invoice/ --owner fc6a...\n", cr_cli_list},
     {"history", "KEY", "List the versions of a record, the newest first",
      "  $ creto history invoice/42 --limit 10\n", cr_cli_history},
+    /* Before "account", which would take their second word for an id. */
+    {"account key", "FILE", "Give an account a new key from the next epoch on; its id stays",
+     "  $ creto account key new.key --key old.key\n"
+     "  $ creto account key proof.json --for fc6a... --lock --key recovery.key\n"
+     "\nFILE: the new secret key, or what 'creto account prove' has printed. With --for it takes\n"
+     "two ends of epochs. Afterwards sign with --key new.key --account ID.\n",
+     cr_cli_account_key},
+    {"account lock", "", "Refuse the key of an account at once, until it has a new one",
+     "  $ creto account lock --for fc6a... --key recovery.key\n", cr_cli_account_lock},
+    {"account cancel", "", "Cancel a change of key or recovery account; with --for also a lock",
+     "  $ creto account cancel --key client.key\n", cr_cli_account_cancel},
+    {"account recovery", "ACCOUNT|none", "Name the account that may replace a lost or stolen key",
+     "  $ creto account recovery safe.json --key client.key\n", cr_cli_account_recovery},
+    {"account enrol", "FILE", "As an organisation, create an account that belongs to it",
+     "  $ creto account enrol proof.json --as bank-a.json --key admin.key\n"
+     "\nFILE: the secret key of the new account, or what 'creto account prove' has printed.\n",
+     cr_cli_account_enrol},
+    {"account prove", "KEY ACCOUNT", "Let an account take a key, or an organisation enrol it",
+     "  $ creto account prove new.key fc6a... > proof.json\n"
+     "\nThe proof has no secret. It is for 'creto account key' and 'creto account enrol'.\n",
+     cr_cli_account_prove},
     {"account", "[ID]", "Show an account, by id or by key file",
      "  $ creto account --key client.key\n", cr_cli_account},
+    {"organisation set", "ACCOUNT", "As the registrar, give an account a quota or change it",
+     "  $ creto organisation set bank-a.json --transactions 5000 --bytes 50000000 --accounts 200\n",
+     cr_cli_organisation_set},
+    {"organisation show", "ACCOUNT", "Show the quota of an organisation, and how much is used",
+     "  $ creto organisation show bank-a.json\n", cr_cli_organisation_show},
+    {"prefix set", "PREFIX ACCOUNT", "Reserve the keys that begin with PREFIX for an account",
+     "  $ creto prefix set bank-a/ bank-a.json --key registrar.key\n"
+     "  $ creto prefix set bank-a/loans/ loans.json --as bank-a.json --key admin.key\n",
+     cr_cli_prefix_set},
+    {"prefix show", "KEY", "Show the longest reserved prefix of a key, and its owner",
+     "  $ creto prefix show bank-a/loans/42\n", cr_cli_prefix_show},
+    {"record give", "KEY ACCOUNT", "Pass a record to another account, as its or its prefix's owner",
+     "  $ creto record give invoice/42 fc6a...\n", cr_cli_record_give},
     {"commits", "", "List commits, the newest last", "  $ creto commits --limit 5\n",
      cr_cli_commits},
     {"offences", "", "List the validators that are proven to have equivocated",

@@ -116,6 +116,26 @@ static void print_rule(const json_t *group)
     }
 }
 
+static void print_keys(const json_t *account)
+{
+    const json_t *change = json_object_get(account, "change");
+    const char *organisation = cr_client_text(account, "organisation");
+    const char *recovery = cr_client_text(account, "recovery");
+    const char *next = cr_client_text(change, "recovery");
+    const uint64_t epoch = cr_client_number(change, "from_epoch");
+    const char *by = json_is_true(json_object_get(change, "by_guardian")) ? ", by a guardian" : "";
+    if (organisation[0] != 0) printf("enrolled by %s\n", organisation);
+    if (recovery[0] != 0) printf("recovery    %s\n", recovery);
+    if (json_is_true(json_object_get(account, "locked")))
+        printf("locked      until it has a new key\n");
+    if (json_object_get(change, "key") != NULL)
+        printf("change      a new key from epoch %" PRIu64 "%s\n", epoch, by);
+    if (next[0] != 0) {
+        printf("change      recovery %s from epoch %" PRIu64 "%s\n",
+               strcmp(next, cr_client_text(account, "id")) == 0 ? "none" : next, epoch, by);
+    }
+}
+
 static void print_account(const json_t *account)
 {
     printf("account     %s\n", cr_client_text(account, "id"));
@@ -125,6 +145,7 @@ static void print_account(const json_t *account)
         printf("algorithm   %s\n", cr_client_text(account, "algorithm"));
     printf("balance     %" PRIu64 "\nregistered  commit %" PRIu64 "\n",
            cr_client_number(account, "balance"), cr_client_number(account, "registered_at"));
+    print_keys(account);
 }
 
 int cr_cli_account(const struct cr_command *command, int words, char **word)

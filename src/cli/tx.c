@@ -25,7 +25,7 @@ enum {
 };
 
 struct submit {
-    const char *api, *key_path, *wait, *client_id, *folder, *as;
+    const char *api, *key_path, *wait, *client_id, *folder, *as, *account;
     const char *subject;                  /* of messages: the first word, or the command */
     uint64_t ttl, valid_until, timeout_s; /* 0: not given */
     bool registers, again, json;
@@ -46,7 +46,7 @@ struct submit {
     uint8_t bytes[CR_TX_BYTES_MAX];
 };
 
-enum { OPTIONS = 12, OWN_OPTIONS_MAX = 8 };
+enum { OPTIONS = 13, OWN_OPTIONS_MAX = 8 };
 
 static void list_options(struct submit *s, struct cr_option out[OPTIONS])
 {
@@ -56,6 +56,11 @@ static void list_options(struct submit *s, struct cr_option out[OPTIONS])
          .value = "FILE",
          .out = &s->key_path,
          .meaning = "secret key of the account; default: client.key of the local network"},
+        {.name = "account",
+         .kind = CR_OPTION_TEXT,
+         .value = "ID",
+         .out = &s->account,
+         .meaning = "the account, if its key has changed; default: the hash of the key"},
         {.name = "as",
          .kind = CR_OPTION_TEXT,
          .value = "GROUP",
@@ -157,7 +162,7 @@ static int load_key(struct submit *s)
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(s->key, &s->public);
     s->fields.account = cr_public_key_account(&s->public);
-    return CR_EXIT_OK;
+    return s->account != NULL ? cr_cli_account_of(s->account, &s->fields.account) : CR_EXIT_OK;
 }
 
 static int set_client_id(struct submit *s)
@@ -195,6 +200,24 @@ static int sign(struct submit *s, struct cr_tx_builder *builder)
         return cr_cli_fail(CR_EXIT_USAGE, "the transaction is larger than %d bytes",
                            CR_TX_BYTES_MAX);
     return CR_EXIT_OK;
+}
+
+/* The key of the account may have changed since the pending transaction was signed. The id stays.
+ * Returns the bytes of *tx, the old ones if signing fails. */
+static const uint8_t *sign_again(struct submit *s, struct cr_tx *tx)
+{
+    struct cr_tx_builder builder;
+    struct cr_op op;
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, tx);
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
+        cr_tx_add(&builder, &op);
+    struct cr_tx again;
+    if (sign(s, &builder) != CR_EXIT_OK ||
+        cr_tx_decode(s->bytes, s->bytes_count, &again) != CR_OK ||
+        !cr_hash_equal(&again.id, &tx->id))
+        return s->pending.bytes;
+    *tx = again;
+    return s->bytes;
 }
 
 static int build(struct submit *s)
@@ -316,7 +339,10 @@ static void name_file(const struct submit *s, const char *client_id, const json_
     const struct cr_hash senders[] = {fields.account, s->sender.as, s->sender.from};
     if (s->as != NULL || !cr_hash_is_zero(&s->sender.from))
         fields.account = cr_hash_of(senders, sizeof senders);
-    cr_pending_name(&fields, client_id, root, name);
+    json_t *without_proof = json_object_get(root, "proof") != NULL ? json_deep_copy(root) : NULL;
+    json_object_del(without_proof, "proof"); /* a signature differs in each run */
+    cr_pending_name(&fields, client_id, without_proof != NULL ? without_proof : root, name);
+    json_decref(without_proof);
 }
 
 static void finish(struct submit *s, const struct cr_delivery_end *end)
@@ -409,7 +435,8 @@ static int resume(struct submit *s, const json_t *root)
         end = (struct cr_delivery_end){.delivery = cr_delivery_judge(200, outcome),
                                        .item = json_incref(outcome)};
     } else {
-        deliver(s, &tx, s->pending.bytes, true, &end);
+        const uint8_t *bytes = s->account != NULL ? sign_again(s, &tx) : s->pending.bytes;
+        deliver(s, &tx, bytes, true, &end);
     }
     cr_interrupt_end();
     const bool final = end.delivery == CR_DELIVERY_FINAL;

@@ -152,6 +152,7 @@ enum cr_err cr_client_chain(struct cr_urls *urls, struct cr_client_chain *out,
                     "no node says which chain it serves; try again when one has started");
     }
     memcpy(out->chain, id.bytes, sizeof out->chain);
+    out->genesis_id = id;
     return CR_OK;
 }
 

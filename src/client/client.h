@@ -45,6 +45,7 @@ struct cr_client_chain {
     uint64_t commit_index;
     uint64_t first_commit; /* that the node keeps; 0: it does not say */
     uint64_t tx_ttl_max;   /* of the running epoch; the same */
+    struct cr_hash genesis_id;
 };
 /* Errors as for cr_client_call. */
 CR_MUST_CHECK enum cr_err cr_client_chain(struct cr_urls *urls, struct cr_client_chain *out,

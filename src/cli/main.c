@@ -125,12 +125,12 @@ static const struct cr_command commands[] = {
      cr_cli_proof_verify},
     {"protocol", "", "Show the protocol number, and which validators are ready for the next",
      "  $ creto protocol --api http://127.0.0.1:7080\n", cr_cli_protocol},
-    {"settings", "", "Show who decides, and the settings now and in the next epoch",
-     "  $ creto settings --api http://127.0.0.1:7080\n", cr_cli_settings},
     {"settings set", "NAME=VALUE...",
      "As the deciding account, change settings from the next epoch on",
      "  $ creto settings set epoch_ms=600000 tx_ttl_max=30000 --key operator.key\n",
      cr_cli_settings_set},
+    {"settings", "", "Show who decides, and the settings now and in the next epoch",
+     "  $ creto settings --api http://127.0.0.1:7080\n", cr_cli_settings},
     {"decider set", "ACCOUNT", "Name the deciding account of the next epoch",
      "  $ creto decider set validators --key operator.key\n\n"
      "If the deciding account is lost, the validators name another with --as validators.\n"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cli/account_word.h"
-#include "cli/join_proof.h"
+#include "cli/possession.h"
 #include "cli/query.h"
 #include "cli/shell.h"
 #include "cli/tx.h"
@@ -19,21 +19,11 @@ static struct {
     struct cr_hash owner; /* that an offer names; else zero */
 } join;
 
-static bool is_key_of(const struct cr_secret_key *key, const json_t *profile)
-{
-    char hex[2 * CR_MLDSA65_KEY_BYTES + 1];
-    struct cr_public_key public;
-    cr_secret_key_public(key, &public);
-    cr_hex_encode(public.bytes, CR_MLDSA65_KEY_BYTES, hex);
-    return strcmp(hex, cr_client_text(profile, "consensus_key")) == 0;
-}
-
 /* Adds the proof to an object with the member "profile". */
 static int prove(json_t *json, const struct cr_config *config, struct cr_urls *urls,
                  const struct cr_hash *owner)
 {
     char path[CR_PATH_BYTES_MAX];
-    struct cr_secret_key *key = NULL;
     if (!cr_path_join(path, config->keys, "consensus.key") || access(path, F_OK) != 0) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "there is no consensus.key in %s. Name the validator's folder with "
@@ -41,11 +31,15 @@ static int prove(json_t *json, const struct cr_config *config, struct cr_urls *u
                            "--owner ACCOUNT",
                            config->keys, cr_shell_program());
     }
-    int code = cr_cli_secret_key_load(path, &key);
-    if (code == CR_EXIT_OK && !is_key_of(key, json_object_get(json, "profile")))
+    int code = CR_EXIT_OK;
+    json_t *proven = cr_cli_prove_possession(urls, path, owner, &code);
+    if (proven == NULL) return code;
+    if (strcmp(cr_client_text(json_object_get(proven, "key"), "hex"),
+               cr_client_text(json_object_get(json, "profile"), "consensus_key")) == 0)
+        json_object_set(json, "proof", json_object_get(proven, "proof"));
+    else
         code = cr_cli_fail(CR_EXIT_USAGE, "%s is not the key that the validator.json names", path);
-    if (code == CR_EXIT_OK) code = cr_cli_add_proof(json, urls, key, owner);
-    cr_secret_key_free(key);
+    json_decref(proven);
     return code;
 }
 

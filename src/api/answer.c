@@ -120,6 +120,7 @@ enum MHD_Result cr_answer_problem(struct cr_request *request, const struct cr_pr
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     vsnprintf(text, sizeof text, detail, args);
     va_end(args);
+    cr_refusals_count(&request->api->refusals, problem->label);
     snprintf(type, sizeof type, "urn:creto:problem:%s", problem->label);
     json_t *json =
         json_pack("{s:s, s:s, s:i, s:o, s:s}", "type", type, "title", problem->title, "status",

@@ -429,6 +429,7 @@ enum MHD_Result cr_serve_metrics(struct cr_request *request)
     for (int i = 2; i < 6; i++)
         cr_text_print(&text, "creto_api_requests_total{code=\"%dxx\"} %" PRIu64 "\n", i,
                       atomic_load_explicit(&request->api->requests[i], memory_order_relaxed));
+    cr_refusals_print(&request->api->refusals, &text);
     cr_text_print(&text,
                   "# HELP creto_build_info The running program.\n"
                   "# TYPE creto_build_info gauge\ncreto_build_info{version=\"%s\"} 1\n",

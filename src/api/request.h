@@ -11,6 +11,7 @@
 
 #include "api/api.h"
 #include "api/clients.h"
+#include "api/refusals.h"
 #include "api/wait.h"
 #include "api/work.h"
 
@@ -67,7 +68,8 @@ struct cr_api {
     pthread_mutex_t lock; /* protects `reader` */
     struct cr_state_reader *reader;
     _Atomic uint64_t requests[6]; /* by class of status: [2] counts 2xx */
-    _Atomic bool stopping;        /* only requests that were parked are still served */
+    struct cr_refusals refusals;
+    _Atomic bool stopping; /* only requests that were parked are still served */
 };
 
 /* NULL: allocation failed when the connection was accepted. */

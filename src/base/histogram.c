@@ -43,3 +43,12 @@ uint64_t cr_histogram_quantile(const struct cr_histogram *histogram, uint32_t pe
     const uint64_t bound = upper_bound(bucket);
     return bound < histogram->max ? bound : histogram->max;
 }
+
+uint64_t cr_histogram_count_below(const struct cr_histogram *histogram, uint64_t limit)
+{
+    const uint32_t end = bucket_of(limit);
+    uint64_t count = 0;
+    for (uint32_t bucket = 0; bucket < end; bucket++)
+        count += histogram->buckets[bucket];
+    return count;
+}

@@ -25,5 +25,7 @@ void cr_histogram_add(struct cr_histogram *histogram, uint64_t value);
 /* The upper bound of the bucket that holds the quantile, never above the true maximum: 50000 is the
  * median, 99900 is p99.9. 0 when empty. */
 uint64_t cr_histogram_quantile(const struct cr_histogram *histogram, uint32_t per_100000);
+/* How many values are below `limit`. Exact if that is a power of two. */
+uint64_t cr_histogram_count_below(const struct cr_histogram *histogram, uint64_t limit);
 
 #endif

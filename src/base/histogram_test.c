@@ -76,6 +76,16 @@ static void every_small_value_and_every_power(void **state)
     }
 }
 
+static void counts_below_powers_of_two_are_exact(void **state)
+{
+    (void)state;
+    static struct cr_histogram all;
+    for (uint64_t value = 0; value <= 4096; value++)
+        cr_histogram_add(&all, value);
+    for (uint64_t limit = 1; limit <= 4096; limit *= 2)
+        assert_true(cr_histogram_count_below(&all, limit) == limit);
+}
+
 static void empty_has_no_quantiles(void **state)
 {
     (void)state;
@@ -90,6 +100,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(quantiles_against_sorted_values),
         cmocka_unit_test(every_small_value_and_every_power),
+        cmocka_unit_test(counts_below_powers_of_two_are_exact),
         cmocka_unit_test(empty_has_no_quantiles),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -77,6 +77,7 @@ struct cr_conn;
 struct cr_conn_shared {
     const struct cr_net_config *config;
     struct cr_net_peer_stats *stats; /* by validator index */
+    struct cr_net_class_stats classes[CR_NET_CLASSES];
     struct cr_udp udp;
     struct cr_tls tls;
     void *context;

@@ -506,10 +506,14 @@ enum cr_err cr_net_send(struct cr_net *net, uint32_t peer, enum cr_net_class cla
     CR_ASSERT(class < CR_NET_CLASSES);
     if (block->bytes_count > CR_FRAME_BYTES_MAX) return CR_ERR_TOO_BIG;
     if (!is_up(net, peer) || net->peers[peer].conn->over != CR_CONN_ENDS_NOT) {
+        net->shared.classes[class].dropped_down++;
         return CR_ERR_UNAVAILABLE;
     }
     const enum cr_err err = cr_conn_send(net->peers[peer].conn, class, block);
-    if (err == CR_ERR_FULL) net->stats[peer].refused_full++;
+    if (err == CR_ERR_FULL) {
+        net->stats[peer].refused_full++;
+        net->shared.classes[class].dropped_full++;
+    }
     return err;
 }
 
@@ -550,6 +554,7 @@ void cr_net_stats(const struct cr_net *net, struct cr_net_stats *out)
         .gso = udp->gso,
         .gro = udp->gro,
     };
+    memcpy(out->classes, net->shared.classes, sizeof out->classes);
     for (uint32_t i = 0; i < net->slots_used; i++) {
         if (net->slots[i]) out->datagrams_bad += cr_conn_discarded(net->slots[i]);
     }

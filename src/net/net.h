@@ -146,11 +146,16 @@ struct cr_net_peer_stats {
     uint64_t connects, refused_full; /* refused_full: frames dropped by a full queue */
     uint64_t queued_bytes;           /* not yet acknowledged */
 };
+struct cr_net_class_stats {
+    uint64_t bytes_in, bytes_out;        /* prefixes and hellos included */
+    uint64_t dropped_full, dropped_down; /* frames: the queue was full; there was no connection */
+};
 struct cr_net_stats {
     uint64_t datagrams_in, datagrams_out, syscalls_in, syscalls_out;
     uint64_t datagrams_bad;  /* not QUIC, unknown connection, failed to decrypt */
     uint64_t handshakes_bad; /* wrong key, wrong genesis, not a validator, timed out */
     bool gso, gro;
+    struct cr_net_class_stats classes[CR_NET_CLASSES];
 };
 void cr_net_peer_stats(const struct cr_net *net, uint32_t peer, struct cr_net_peer_stats *out);
 void cr_net_stats(const struct cr_net *net, struct cr_net_stats *out);

@@ -85,6 +85,7 @@ static enum cr_inbox_verdict take_frame(void *context, const uint8_t *bytes, siz
     struct cr_net_peer_stats *stats = &conn->shared->stats[conn->peer];
     stats->frames_in++;
     stats->bytes_in += CR_NET_PREFIX_BYTES + count;
+    conn->shared->classes[stream->class].bytes_in += CR_NET_PREFIX_BYTES + count;
     return CR_INBOX_TAKEN;
 }
 
@@ -197,6 +198,7 @@ static void wrote(struct cr_conn *conn, uint32_t class, size_t bytes)
     struct cr_net_peer_stats *stats = &conn->shared->stats[conn->peer];
     stats->frames_out += frames;
     stats->bytes_out += bytes;
+    conn->shared->classes[class].bytes_out += bytes;
 }
 
 static bool can_write(struct cr_conn *conn, uint32_t class)

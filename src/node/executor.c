@@ -40,6 +40,7 @@ struct cr_executor {
     struct cr_executor_config config;
     struct running running;
     struct cr_api *api;
+    struct cr_meter *meter;
     void *arena_memory;
     struct cr_ledger *ledger;
     struct cr_ledger_host host;
@@ -125,6 +126,7 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
     struct cr_executor *e = context;
     e->stats.results[result->result]++;
     e->stats.operations += result->ops_count;
+    if (e->meter) cr_meter_add_result(e->meter, result);
     if (result->result == CR_RESULT_DUPLICATE) return;
     e->txs_in_commit++;
     if (is_definite(result))
@@ -276,6 +278,11 @@ void cr_executor_set_api(struct cr_executor *e, struct cr_api *api)
     e->api = api;
 }
 
+void cr_executor_set_meter(struct cr_executor *e, struct cr_meter *meter)
+{
+    e->meter = meter;
+}
+
 /* ---- commits of the core ---- */
 
 uint32_t cr_executor_room(const struct cr_executor *e)
@@ -370,7 +377,9 @@ static bool execute(struct cr_executor *e, const struct cr_ledger_commit *commit
     e->running.vertices = vertices;
     e->running.failed = false;
     e->txs_in_commit = 0;
+    const uint64_t start_us = cr_now_us();
     cr_ledger_execute(e->ledger, commit);
+    if (commit->closing && e->meter) cr_meter_add_closing(e->meter, cr_now_us() - start_us);
     end_reading(e);
     return !e->running.failed;
 }

@@ -16,6 +16,7 @@
 #include "core/core.h"
 #include "node/body.h"
 #include "node/disk.h"
+#include "node/economy/meter.h"
 #include "node/mempool.h"
 #include "verify/keycache.h"
 #include "wire/commit_record.h"
@@ -44,6 +45,8 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
 void cr_executor_free(struct cr_executor *executor);
 /* Sets the API that receives results. NULL: none. */
 void cr_executor_set_api(struct cr_executor *executor, struct cr_api *api);
+/* Sets the meter that counts operations and ends of epochs. NULL: none. */
+void cr_executor_set_meter(struct cr_executor *executor, struct cr_meter *meter);
 
 /* Queues a commit of the core and passes its record to the disk thread. False: this queue or the
  * disk's is full, or memory is out; then nothing was queued. */

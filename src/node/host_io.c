@@ -377,8 +377,9 @@ static void halt(void *context, const char *reason)
 
 static void before_step(void *context, const struct cr_event *event)
 {
-    const struct cr_node *node = context;
+    struct cr_node *node = context;
     cr_recorder_add(node->recorder, event);
+    cr_monitor_before_step(node);
 }
 
 struct cr_host_io cr_node_host_io(struct cr_node *node)
@@ -429,7 +430,8 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .halt = halt,
                             .twin = cr_node_on_twin,
                             .report = cr_node_on_news,
-                            .before_step = before_step};
+                            .before_step = before_step,
+                            .after_step = cr_monitor_after_step};
     cr_byz_wrap(node, &io);
     return io;
 }

@@ -5,12 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "os/clock.h"
+
 #define NONE UINT32_MAX
 
 struct entry {
     struct cr_hash id;
     struct cr_hash account;
     uint64_t valid_until;
+    uint64_t arrived_us;
     uint8_t *bytes; /* owned; NULL: the entry is unused */
     uint32_t bytes_count;
     uint32_t carrier;        /* the vertex that carries it; NONE: it is waiting */
@@ -30,6 +33,7 @@ struct cr_mempool {
     uint32_t *id_buckets;
     uint32_t *account_buckets;
     struct entry *entries;
+    struct cr_mempool_delays delays;
 };
 
 /* A sender can search for ids or accounts that share a bucket, to make it long. A bucket has at
@@ -144,6 +148,7 @@ static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8
     *e = (struct entry){.id = tx->id,
                         .account = tx->account,
                         .valid_until = tx->valid_until_commit,
+                        .arrived_us = cr_now_us(),
                         .bytes = copy,
                         .bytes_count = tx->bytes_count,
                         .id_next = *id_bucket,
@@ -223,12 +228,14 @@ size_t cr_mempool_take(struct cr_mempool *m, uint32_t carrier, uint8_t *payload,
     *txs_count = 0;
     CR_ASSERT(carrier != NONE);
     pthread_mutex_lock(&m->lock);
+    const uint64_t now_us = cr_now_us();
     while (m->first != NONE && *txs_count < CR_PAYLOAD_TXS_MAX) {
         const uint32_t i = m->first;
         struct entry *e = &m->entries[i];
         if (framed_bytes(e->bytes_count) > bytes_max - filled) break;
         unlink_waiting(m, i);
         e->carrier = carrier;
+        cr_histogram_add(&m->delays.proposed_us, now_us - e->arrived_us);
         cr_store_le(payload + filled, e->bytes_count, 4);
         memcpy(payload + filled + 4, e->bytes, e->bytes_count);
         filled += framed_bytes(e->bytes_count);
@@ -251,7 +258,10 @@ void cr_mempool_remove(struct cr_mempool *m, const struct cr_hash *id)
 {
     pthread_mutex_lock(&m->lock);
     const uint32_t i = find(m, id);
-    if (i != NONE) discard(m, i);
+    if (i != NONE) {
+        cr_histogram_add(&m->delays.final_us, cr_now_us() - m->entries[i].arrived_us);
+        discard(m, i);
+    }
     pthread_mutex_unlock(&m->lock);
 }
 
@@ -288,5 +298,12 @@ void cr_mempool_stats(struct cr_mempool *m, struct cr_mempool_stats *out)
 {
     pthread_mutex_lock(&m->lock);
     *out = (struct cr_mempool_stats){.txs = m->count, .waiting = m->waiting, .bytes = m->bytes};
+    pthread_mutex_unlock(&m->lock);
+}
+
+void cr_mempool_delays(struct cr_mempool *m, struct cr_mempool_delays *out)
+{
+    pthread_mutex_lock(&m->lock);
+    *out = m->delays;
     pthread_mutex_unlock(&m->lock);
 }

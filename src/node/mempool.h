@@ -9,6 +9,7 @@
 #ifndef CR_NODE_MEMPOOL_H
 #define CR_NODE_MEMPOOL_H
 
+#include "base/histogram.h"
 #include "wire/tx.h"
 
 struct cr_mempool;
@@ -62,5 +63,12 @@ struct cr_mempool_stats {
     uint64_t bytes;
 };
 void cr_mempool_stats(struct cr_mempool *mempool, struct cr_mempool_stats *out);
+
+/* The times since the arrival of transactions. */
+struct cr_mempool_delays {
+    struct cr_histogram proposed_us; /* until a vertex took them */
+    struct cr_histogram final_us;    /* until they had a result; expired ones do not count */
+};
+void cr_mempool_delays(struct cr_mempool *mempool, struct cr_mempool_delays *out);
 
 #endif

@@ -20,6 +20,7 @@
 #include "node/log_server.h"
 #include "node/log_source.h"
 #include "node/mempool.h"
+#include "node/monitor.h"
 #include "node/node.h"
 #include "node/pruner.h"
 #include "node/recorder.h"
@@ -178,6 +179,7 @@ struct cr_node {
     bool stopping, signalled;
     uint32_t workers; /* threads that check signatures */
     struct cr_node_counters counters;
+    struct cr_monitor monitor;
     uint64_t sign_failures_told;
     struct cr_report_limit report_limit, equivocation_limit, forgery_limit;
     uint64_t space_us; /* last check of the free space */
@@ -194,6 +196,7 @@ struct cr_node {
     struct cr_core_stats core_stats;
     struct cr_executor_stats executor_stats;
     struct cr_node_counters counters_shown;
+    struct cr_measures measures_shown;
     struct cr_peers peers_shown;
     struct cr_certify_stats certify_shown;
     struct cr_net_stats net_stats;

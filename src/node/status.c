@@ -267,6 +267,7 @@ void cr_node_update_status(struct cr_node *node)
     report_recovery(node, &core.probe);
     report_wrong_signatures(node);
     cr_node_watch_space(node);
+    cr_monitor_update(node);
     fill(node, &core, &status);
     cr_node_compare_clocks(node, &core, ahead_ms, status.wrong_clocks, sizeof status.wrong_clocks);
     if (executor.evidence != node->executor_stats.evidence) cr_host_on_evidence(node->host);
@@ -283,6 +284,7 @@ void cr_node_update_status(struct cr_node *node)
     node->counters_shown.body_bytes = node->bodies.bytes_used;
     node->counters_shown.body_bytes_max = node->bodies.bytes_max;
     node->counters_shown.bodies_read = node->bodies.reads_total;
+    node->measures_shown = node->monitor.measures;
     node->peers_shown = node->view->peers;
     node->certify_shown = cr_certify_stats(node->view->certify);
     node->outlook_shown = node->signaller.outlook;

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <string.h>
+
+#include "ledger/governance/proposals.h"
+#include "node/node_internal.h"
+#include "os/clock.h"
+
+enum { SAMPLE_PERIOD_US = 1000 * 1000 };
+
+/* ---- the core ---- */
+
+static void read_core(struct cr_node *node)
+{
+    struct cr_reputation_stats stats;
+    cr_core_reputation_stats(node->view->core, &stats);
+    cr_meter_add_core(&node->monitor.measures.meter, &stats);
+}
+
+static void time_own_vertices(struct cr_node *node, const struct cr_commit *commit)
+{
+    struct cr_monitor *monitor = &node->monitor;
+    for (uint32_t i = 0; i < commit->vertices_count; i++) {
+        const struct cr_ref *vertex = &commit->vertices[i];
+        const struct cr_proposed *proposed = &monitor->proposed[vertex->round % CR_ROUND_WINDOW];
+        if (vertex->author == node->view->self && proposed->round == vertex->round)
+            cr_histogram_add(&monitor->measures.commit_us, monitor->step_began_us - proposed->us);
+    }
+}
+
+void cr_monitor_before_step(struct cr_node *node)
+{
+    node->monitor.step_began_us = cr_now_us();
+}
+
+void cr_monitor_after_step(void *context, const struct cr_event *event,
+                           const struct cr_effects *effects)
+{
+    struct cr_node *node = context;
+    struct cr_monitor *monitor = &node->monitor;
+    bool has_scored = false;
+    for (uint32_t i = 0; i < effects->count; i++) {
+        const struct cr_effect *effect = &effects->items[i];
+        if (effect->kind == CR_EFFECT_PROPOSE) {
+            monitor->proposed[effect->header->round % CR_ROUND_WINDOW] =
+                (struct cr_proposed){effect->header->round, monitor->step_began_us};
+        } else if (effect->kind == CR_EFFECT_COMMIT) {
+            time_own_vertices(node, &effect->commit.record);
+            has_scored |= effect->commit.ends_window;
+        }
+    }
+    if (has_scored)
+        cr_histogram_add(&monitor->measures.meter.scoring_us, cr_now_us() - monitor->step_began_us);
+    if (event->kind != CR_EVENT_CLOSE) return;
+    read_core(node);
+    cr_meter_end_core(&monitor->measures.meter);
+    memset(monitor->proposed, 0, sizeof monitor->proposed);
+}
+
+/* ---- the state ---- */
+
+/* Fees and transfers change the state with every commit; a sample in each second follows them. */
+static bool is_sample_due(const struct cr_node *node, const struct cr_ledger_head *head)
+{
+    const struct cr_monitor *monitor = &node->monitor;
+    const struct cr_meter *meter = &monitor->measures.meter;
+    if (head->epoch.number != node->view->committee.epoch) return false; /* between two cores */
+    if (meter->is_stale || meter->epoch.value != head->epoch.number) return true;
+    return head->index != monitor->sampled_index &&
+           node->now_us - monitor->sampled_us >= SAMPLE_PERIOD_US;
+}
+
+/* After a failed read the old values stay; the executor reports a damaged state. */
+static void sample_state(struct cr_node *node, uint64_t index)
+{
+    struct cr_monitor *monitor = &node->monitor;
+    if (cr_state_reader_begin(node->reader) != CR_OK) return;
+    const struct cr_state *state = cr_state_reader_state(node->reader);
+    const uint64_t proposals_open = cr_proposals_count_open(state);
+    const bool is_read =
+        cr_economy_sample_read(node->genesis, state, &node->view->committee, &monitor->sample);
+    if (cr_state_reader_end(node->reader) != CR_OK || !is_read) return;
+    cr_meter_add_sample(&monitor->measures.meter, &monitor->sample);
+    monitor->measures.proposals_open = proposals_open;
+    monitor->sampled_index = index;
+    monitor->sampled_us = node->now_us;
+}
+
+void cr_monitor_update(struct cr_node *node)
+{
+    const struct cr_ledger_head *head = cr_executor_head(node->executor);
+    cr_executor_set_meter(node->executor, &node->monitor.measures.meter);
+    if (is_sample_due(node, head)) sample_state(node, head->index);
+    read_core(node);
+}

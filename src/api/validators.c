@@ -86,6 +86,21 @@ static void add_standing(struct listing *l, uint32_t seat, uint64_t votes, json_
         set_number(json, "granted", stake.granted);
 }
 
+/* `next`: the holder in the next epoch. A signer is the account of a consensus key. */
+static void add_keys(const struct listing *l, uint32_t seat, const struct cr_seat *next,
+                     json_t *json)
+{
+    const struct cr_hash next_signer = cr_seats_key_account(next->profile.consensus_key);
+    struct cr_seat now;
+    if (cr_seats_find(l->genesis, l->state, l->epoch, seat, &now) &&
+        cr_hash_equal(&now.id, &next->id)) {
+        const struct cr_hash signer = cr_seats_key_account(now.profile.consensus_key);
+        set_id(json, "signer", &signer);
+    }
+    set_id(json, "next_signer", &next_signer);
+    set_id(json, "next_owner", &next->owner);
+}
+
 static json_t *describe_seats(struct listing *l)
 {
     json_t *list = json_array();
@@ -98,6 +113,7 @@ static json_t *describe_seats(struct listing *l)
         set_id(json, "validator", &holder.id);
         set_number(json, "stake", votes);
         set_number(json, "next_stake", l->next.stake[seat]);
+        if (l->now.protocol != CR_PROTOCOL_1) add_keys(l, seat, &holder, json);
         if (l->now.protocol != CR_PROTOCOL_1) add_standing(l, seat, votes, json);
         json_array_append_new(list, json);
     }

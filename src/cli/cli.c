@@ -159,6 +159,16 @@ enum cr_err cr_cli_write_new(const char *path, const char *text)
     return cr_path_error(number);
 }
 
+enum cr_err cr_cli_replace_file(const char *path, const char *text)
+{
+    char unnamed[CR_PATH_BYTES_MAX + 8];
+    (void)snprintf(unnamed, sizeof unnamed, "%s.new", path);
+    (void)unlink(unnamed); /* of a command that was killed */
+    const enum cr_err err = cr_cli_write_new(unnamed, text);
+    if (err != CR_OK) return err;
+    return rename(unnamed, path) == 0 ? CR_OK : cr_path_error(errno);
+}
+
 int cr_cli_save_proof(const char *path, const json_t *json, const char *checker, const char *option)
 {
     char *text = json_dumps(json, JSON_INDENT(1));

@@ -96,6 +96,8 @@ int cr_cli_group_id(const struct cr_command *command, int words, char **word);
 int cr_cli_proposals(const struct cr_command *command, int words, char **word);
 int cr_cli_proposal_show(const struct cr_command *command, int words, char **word);
 int cr_cli_approve(const struct cr_command *command, int words, char **word);
+int cr_cli_validator_rotate(const struct cr_command *command, int words, char **word);
+int cr_cli_validator_profile(const struct cr_command *command, int words, char **word);
 int cr_cli_config_check(const struct cr_command *command, int words, char **word);
 int cr_cli_config_show(const struct cr_command *command, int words, char **word);
 int cr_cli_config_explain(const struct cr_command *command, int words, char **word);
@@ -139,6 +141,8 @@ CR_MUST_CHECK enum cr_err cr_cli_make_folder(const char *path);
 int cr_cli_lock(const char *folder);
 /* Writes a new file. CR_ERR_EXISTS: never overwrites one. */
 CR_MUST_CHECK enum cr_err cr_cli_write_new(const char *path, const char *text);
+/* Writes a file, or replaces it as a whole. */
+CR_MUST_CHECK enum cr_err cr_cli_replace_file(const char *path, const char *text);
 /* Reads a JSON file, or standard input if `path` is "-". NULL: printed the failure and set the exit
  * code. */
 json_t *cr_cli_load_json(const char *path, int *code);

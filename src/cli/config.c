@@ -10,6 +10,7 @@
 #include "cli/shell.h"
 #include "config/genesis_file.h"
 #include "node/start_check.h"
+#include "store/key_folder.h"
 
 struct home_flags {
     const char *home;
@@ -66,6 +67,19 @@ int cr_cli_start(const struct cr_command *command, int words, char **word)
 
 /* ---- check ---- */
 
+/* The validator of the genesis whose key was rotated in this folder; NULL: none. */
+static const struct cr_genesis_validator *find_rotated(const struct cr_config *config,
+                                                       const struct cr_genesis *genesis)
+{
+    const struct cr_key_folder keys = {&cr_files_system, config->keys};
+    char path[CR_KEY_PATH_BYTES];
+    for (uint32_t i = 0; i < genesis->validators_count; i++) {
+        const struct cr_hash account = cr_public_key_account(&genesis->validators[i].consensus_key);
+        if (cr_key_folder_find_old(&keys, &account, path)) return &genesis->validators[i];
+    }
+    return NULL;
+}
+
 /* Finds this validator in the genesis by its key, and its address there ("": none). Every peer.NAME
  * must be the name of another validator. */
 static int check_genesis(const struct cr_config *config, const struct cr_public_key *consensus,
@@ -77,8 +91,11 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
         if (cr_public_key_equal(&genesis->validators[i].consensus_key, consensus))
             own = &genesis->validators[i];
     }
-    *address = own != NULL ? own->address : "";
-    const bool may_join = !cr_hash_is_zero(&genesis->operator_account);
+    const struct cr_genesis_validator *first = own != NULL ? own : find_rotated(config, genesis);
+    *address = first != NULL ? first->address : "";
+    if (own == NULL && first != NULL) return CR_EXIT_OK;
+    const bool may_change = genesis->protocol >= CR_PROTOCOL_2;
+    const bool may_join = may_change || !cr_hash_is_zero(&genesis->operator_account);
     if (own == NULL && may_join && config->p2p_listen[0] == 0) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "this validator joins a chain that runs: set p2p.listen to the UDP "
@@ -89,7 +106,7 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
         return cr_cli_fail(CR_EXIT_USAGE, "%s/consensus.key is not a validator of %s", config->keys,
                            config->genesis);
     }
-    if (!cr_public_key_equal(&own->transport_key, transport)) {
+    if (!may_change && !cr_public_key_equal(&own->transport_key, transport)) {
         return cr_cli_fail(CR_EXIT_USAGE, "%s/transport.key is not that of validator '%s' in %s",
                            config->keys, own->name, config->genesis);
     }

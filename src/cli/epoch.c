@@ -207,14 +207,21 @@ static int read_one(struct cr_roster *roster, struct cr_epoch_proof *proof, cons
                        proof->cert.epoch.number, roster->chain.text);
 }
 
+static int read_all(struct cr_roster *roster, struct cr_epoch_proof *proof, const char *path,
+                    const json_t *json)
+{
+    int code = json_is_array(json) ? CR_EXIT_OK : read_one(roster, proof, path, json);
+    for (size_t i = 0; code == CR_EXIT_OK && i < json_array_size(json); i++)
+        code = read_one(roster, proof, path, json_array_get(json, i));
+    return code;
+}
+
 static int read_file(struct cr_roster *roster, struct cr_epoch_proof *proof, const char *path)
 {
     int code;
     json_t *json = cr_cli_load_json(path, &code);
     if (!json) return code;
-    if (!json_is_array(json)) code = read_one(roster, proof, path, json);
-    for (size_t i = 0; code == CR_EXIT_OK && i < json_array_size(json); i++)
-        code = read_one(roster, proof, path, json_array_get(json, i));
+    code = read_all(roster, proof, path, json);
     json_decref(json);
     return code;
 }
@@ -322,5 +329,46 @@ int cr_cli_epoch_verify(const struct cr_command *command, int words, char **word
     code = prove(&check);
     if (code == CR_EXIT_OK) print_proved(&check);
     cr_roster_deinit(&check.roster);
+    return code;
+}
+
+/* ---- init --epochs ---- */
+
+static int check_for_node(const struct cr_config *config, const char *path, const json_t *json)
+{
+    static struct cr_genesis genesis;
+    static struct cr_roster roster;
+    static struct cr_epoch_proof proof;
+    struct cr_config_failure failure;
+    const json_t *first = json_is_array(json) ? json_array_get(json, 0) : json;
+    if (!cr_epoch_proof_from_json(first, CR_VALIDATORS_MAX, &proof))
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is not a certificate: %s", path, proof.text);
+    const enum cr_err err = cr_genesis_load(config->genesis, &genesis, &failure);
+    if (err == CR_ERR_NOT_FOUND) return CR_EXIT_OK; /* the node verifies them at each start */
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    const int code = cr_roster_init(&roster, &genesis)
+                         ? read_all(&roster, &proof, path, json)
+                         : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    cr_roster_deinit(&roster);
+    return code;
+}
+
+int cr_cli_install_epochs(const char *home, const char *path)
+{
+    static struct cr_config config;
+    char target[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(target, home, "epochs.json"))
+        return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
+    int code = cr_cli_config_load(home, &config);
+    json_t *json = code == CR_EXIT_OK ? cr_cli_load_json(path, &code) : NULL;
+    if (!json) return code;
+    code = check_for_node(&config, path, json);
+    char *text = code == CR_EXIT_OK ? json_dumps(json, JSON_COMPACT) : NULL;
+    json_decref(json);
+    if (code != CR_EXIT_OK) return code;
+    const enum cr_err err = text ? cr_cli_replace_file(target, text) : CR_ERR_FULL;
+    if (err != CR_OK)
+        code = cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", target, cr_cli_reason(err));
+    free(text);
     return code;
 }

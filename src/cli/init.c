@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/cli.h"
+#include "cli/epoch.h"
 #include "cli/shell.h"
 #include "store/guard.h"
 
@@ -182,11 +182,40 @@ static int make_locked(const struct cr_validator_plan *plan, const char *validat
     return code;
 }
 
+static void print_made(const char *home, const char *path, const struct cr_genesis_validator *made,
+                       bool json)
+{
+    char home_word[CR_SHELL_WORD_BYTES];
+    if (json) {
+        cr_cli_print_json(
+            json_pack("{s:s,s:s,s:s}", "home", home, "name", made->name, "validator", path));
+        return;
+    }
+    printf("made %s for validator '%s' at %s, stake %" PRIu64 "\n"
+           "next: send %s to whoever runs 'creto genesis new',\n"
+           "      or 'creto validator add' when the chain runs already,\n"
+           "      put the genesis.json you get into %s, then:\n"
+           "      %s start --home %s\n",
+           home, made->name, made->address, made->stake, path, home, cr_shell_program(),
+           cr_shell_word(home, home_word));
+}
+
+/* For a folder that has its validator already. */
+static int renew_epochs(const char *home, const char *file, bool json)
+{
+    const int code = cr_cli_install_epochs(home, file);
+    if (code == CR_EXIT_OK && json)
+        cr_cli_print_json(json_pack("{s:s}", "home", home));
+    else if (code == CR_EXIT_OK)
+        printf("wrote %s/epochs.json; the node reads it when it starts\n", home);
+    return code;
+}
+
 int cr_cli_init(const struct cr_command *command, int words, char **word)
 {
     char host[CR_NAME_BYTES_MAX + 1], home[CR_PATH_BYTES_MAX], path[CR_PATH_BYTES_MAX];
     host_name(host);
-    const char *flag = NULL;
+    const char *flag = NULL, *epochs = NULL;
     bool json = false;
     struct cr_validator_plan plan = {.name = host, .address = "127.0.0.1:7000", .stake = 1};
     const struct cr_option list[] = {
@@ -208,6 +237,11 @@ int cr_cli_init(const struct cr_command *command, int words, char **word)
          .meaning = "its weight; default 1",
          .least = 1,
          .most = INT64_MAX},
+        {.name = "epochs",
+         .kind = CR_OPTION_TEXT,
+         .value = "FILE",
+         .out = &epochs,
+         .meaning = "the newest keys of the peers, from 'epoch show --proof'"},
         cr_cli_json_option(&json),
     };
     const struct cr_options options = {
@@ -217,22 +251,12 @@ int cr_cli_init(const struct cr_command *command, int words, char **word)
     if (!cr_cli_home(flag, home) || !cr_path_join(path, home, "validator.json")) {
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
     }
+    if (epochs != NULL && access(path, F_OK) == 0) return renew_epochs(home, epochs, json);
     plan.home = home;
     struct cr_genesis_validator made = {0};
     code = make_locked(&plan, path, &made);
     if (code != CR_EXIT_OK) return code;
-    if (json) {
-        cr_cli_print_json(
-            json_pack("{s:s,s:s,s:s}", "home", home, "name", made.name, "validator", path));
-        return CR_EXIT_OK;
-    }
-    char home_word[CR_SHELL_WORD_BYTES];
-    printf("made %s for validator '%s' at %s, stake %" PRIu64 "\n"
-           "next: send %s to whoever runs 'creto genesis new',\n"
-           "      or 'creto validator add' when the chain runs already,\n"
-           "      put the genesis.json you get into %s, then:\n"
-           "      %s start --home %s\n",
-           home, made.name, made.address, made.stake, path, home, cr_shell_program(),
-           cr_shell_word(home, home_word));
-    return CR_EXIT_OK;
+    if (epochs != NULL) code = cr_cli_install_epochs(home, epochs);
+    if (code == CR_EXIT_OK) print_made(home, path, &made, json);
+    return code;
 }

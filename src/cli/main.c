@@ -146,6 +146,15 @@ static const struct cr_command commands[] = {
      "  $ creto validator remove bank-b --key operator.key\n\n"
      "Its node goes on as an observer; 'creto validator stake' brings it back.\n",
      cr_cli_validator_remove},
+    {"validator rotate", "", "Replace both keys of a running validator with the next epoch",
+     "  $ creto validator rotate --home /var/lib/creto\n"
+     "\nIts consensus key signs. If another account owns the validator, give --key.\n",
+     cr_cli_validator_rotate},
+    {"validator profile", "NAME [FILE]", "Change the address, keys or owner of a validator",
+     "  $ creto validator profile bank-b /var/lib/creto/validator.json --key owner.key\n"
+     "  $ creto validator profile bank-b --owner board.json --key owner.key\n"
+     "\nThe operator can do it, too: for keys that are lost.\n",
+     cr_cli_validator_profile},
     {"validator standby", "NAME N", "As the operator, give N votes while a member is jailed",
      "  $ creto validator standby bank-e 10 --key operator.key\n", cr_cli_validator_standby},
     {"validator show", "NAME", "Show the state, reputation and money of a validator",
@@ -201,7 +210,8 @@ static const struct cr_command commands[] = {
      "  $ creto approve 9d02... --key b.key\n", cr_cli_approve},
     {"epoch show", "[N]", "Show the certificate of an epoch, the newest without N",
      "  $ creto epoch show 12\n"
-     "  $ creto epoch show --chain --out epochs.json\n",
+     "  $ creto epoch show --chain --out epochs.json\n"
+     "  $ creto epoch show --proof --out epochs.json\n",
      cr_cli_epoch_show},
     {"epoch verify", "FILE...", "Check certificates of epochs, from the genesis on and offline",
      "  $ creto epoch verify epochs.json --genesis genesis.json\n"

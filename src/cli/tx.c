@@ -139,7 +139,9 @@ static int read_options(const struct cr_command *command, int words, char **word
     }
     s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
     code = s->as != NULL ? cr_cli_account_of(s->as, &s->sender.as) : CR_EXIT_OK;
-    if (code == CR_EXIT_OK) code = cr_cli_urls(s->api, &s->urls);
+    const bool asks_home = s->api == NULL && own->home != NULL && *own->home != NULL;
+    if (code == CR_EXIT_OK)
+        code = asks_home ? cr_cli_url_of_home(*own->home, &s->urls) : cr_cli_urls(s->api, &s->urls);
     return code == CR_EXIT_OK ? -1 : code;
 }
 
@@ -562,6 +564,10 @@ int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
     json_t *root = own->make(&s.words, &s.urls, &code);
     if (root == NULL) return code;
     if (own->from != NULL) s.sender.from = *own->from;
+    if (s.key_path == NULL && own->key != NULL && own->key[0] != 0) {
+        s.key_path = own->key;
+        s.registers = true;
+    }
     s.begin_us = cr_now_us();
     code = run(&s, own, root);
     cr_pending_close(&s.pending);

@@ -25,6 +25,11 @@ struct cr_tx_command {
     /* May be NULL. Adds to the operations what depends on their sender: the signer's account, or
      * the group of --as. Prints a failure and returns the exit code. */
     int (*complete)(json_t *root, struct cr_urls *urls, const struct cr_hash *sender);
+    /* May be NULL. The value of an option --home: without --api the command asks that node. */
+    const char *const *home;
+    /* May be NULL. `make` can put here the path of the key that signs without --key. Its account is
+     * registered if need be. */
+    const char *key;
 };
 int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
                       const struct cr_tx_command *own);

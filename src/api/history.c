@@ -6,11 +6,26 @@
 
 #include "api/search.h"
 
+/* A GIVE keeps the value, which may be older than the log. */
+static json_t *given_json(struct cr_search *search, const struct cr_version *version)
+{
+    struct cr_tx tx;
+    struct cr_op op;
+    const bool has_value = cr_search_operation(search, version, &tx, &op);
+    if (!has_value && version->value_commit > search->floor) return NULL;
+    return json_pack("{s:I, s:o*, s:o, s:b, s:o}", "version", (json_int_t)version->commit, "value",
+                     has_value ? cr_json_bytes(op.value, op.value_bytes) : NULL, "owner",
+                     cr_json_hex(version->given_to.bytes, CR_HASH_BYTES), "given", true,
+                     "transaction", cr_json_hex(version->given_by_tx.bytes, CR_HASH_BYTES));
+}
+
 /* NULL: the version is pruned, or the log cannot be read there. */
 static json_t *version_json(struct cr_search *search, const struct cr_version *version)
 {
     struct cr_tx tx;
     struct cr_op op;
+    if (!cr_hash_is_zero(&version->given_to) && version->commit > search->floor)
+        return given_json(search, version);
     if (!cr_search_operation(search, version, &tx, &op)) return NULL;
     json_t *json = json_pack("{s:I}", "version", (json_int_t)version->commit);
     if (version->deleted) {

@@ -96,6 +96,7 @@ static json_t *record_json(struct cr_search *search, const struct cr_history_key
         if (!cr_search_operation(search, version, &tx, &op)) return NULL;
         record = (struct cr_record){
             .owner = tx.account, .value = op.value, .value_bytes = op.value_bytes};
+        if (!cr_hash_is_zero(&version->given_to)) record.owner = version->given_to;
     }
     return json_pack("{s:o, s:o, s:o, s:I}", "key", cr_json_bytes(key->bytes, count), "value",
                      cr_json_bytes(record.value, record.value_bytes), "owner",
@@ -125,7 +126,7 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
         if (version.commit > 0 && !version.deleted) {
             json_t *item = record_json(search, &list->key, &version);
             /* Replaced since the first page. With a 410, a long list might never end. */
-            if (!item && version.commit <= search->floor) {
+            if (!item && version.value_commit <= search->floor) {
                 item = json_pack("{s:o, s:I, s:b}", "key",
                                  cr_json_bytes(list->key.bytes, list->key.count), "version",
                                  (json_int_t)version.commit, "pruned", true);
@@ -190,7 +191,7 @@ static enum MHD_Result answer_record(struct cr_search *search, const struct cr_h
         return cr_answer_missing(search->request, "no-such-key",
                                  "there was no record under this key after that commit");
     json_t *json = record_json(search, key, &version);
-    if (!json && version.commit <= search->floor)
+    if (!json && version.value_commit <= search->floor)
         return cr_answer_pruned(search->request, search->floor + 1);
     if (!json) return cr_search_unreadable(search);
     json_object_set_new(json, "at", json_integer((json_int_t)commit));

@@ -144,7 +144,8 @@ bool cr_search_operation(struct cr_search *search, const struct cr_version *vers
                          struct cr_tx *tx, struct cr_op *op)
 {
     size_t position = 0;
-    if (version->commit <= search->floor || !load_tx(search, &version->place, tx)) return false;
+    if (version->value_commit <= search->floor || !load_tx(search, &version->place, tx))
+        return false;
     for (uint32_t i = 0; i <= version->operation; i++)
         if (!cr_tx_op_next(tx, &position, op)) return false;
     return true;

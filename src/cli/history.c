@@ -77,6 +77,8 @@ static void print_version(const json_t *version)
            cr_client_text(version, "transaction"));
     if (json_is_true(json_object_get(version, "deleted")))
         printf("deleted");
+    else if (json_is_true(json_object_get(version, "given")))
+        printf("given to %s", cr_client_text(version, "owner"));
     else
         print_text(json_object_get(version, "value"));
     putchar('\n');

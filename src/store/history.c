@@ -7,100 +7,19 @@
 #include <string.h>
 
 #include "os/cond.h"
+#include "store/history_keys.h"
 #include "wire/cursor.h"
-
-enum table {
-    ROWS_EXTENT = 1, /* one row: the last commit that was added */
-    ROWS_RECORDS,    /* by key and commit */
-    ROWS_OWNERS,     /* by owner, key and commit */
-    ROWS_ACCOUNTS,   /* by account, commit and position */
-};
 
 enum {
     VERSION_BYTES = 16 + 4 + 2 + 1, /* the id follows if a proposal has written it */
+    /* A GIVE: those of a PUT in the same commit, or zeros; then the commit of the value, the new
+     * owner and the id of the transaction. */
+    GIVEN_BYTES = VERSION_BYTES + CR_HASH_BYTES + 8 + 2 * CR_HASH_BYTES,
     ACCOUNT_TX_BYTES = CR_HASH_BYTES + 1,
     POSITION_BITS = 28,
-    ORDER_BYTES = 8,
     WAIT_US = 300 * 1000,       /* how long a search waits for new commits */
     IMPATIENT_US = 2000 * 1000, /* after a wait times out, searches do not wait for this long */
 };
-
-struct row_key {
-    uint8_t bytes[CR_ROW_KEY_BYTES_MAX];
-    uint32_t count;
-};
-
-/* ---- keys ---- */
-
-static void add_bytes(struct row_key *key, const uint8_t *bytes, uint32_t count)
-{
-    CR_ASSERT(key->count + count <= sizeof key->bytes);
-    memcpy(key->bytes + key->count, bytes, count);
-    key->count += count;
-}
-
-/* Escapes a name so that keys sort by it even though more fields follow: a zero byte becomes 00 ff,
- * and the terminator is 00 00. */
-static void add_name(struct row_key *key, const uint8_t *name, uint32_t count)
-{
-    static const uint8_t zero[2] = {0, 0xff}, end[2] = {0, 0};
-    const uint8_t *at;
-    while ((at = memchr(name, 0, count)) != NULL) {
-        const uint32_t before = (uint32_t)(at - name);
-        add_bytes(key, name, before);
-        add_bytes(key, zero, sizeof zero);
-        name += before + 1;
-        count -= before + 1;
-    }
-    add_bytes(key, name, count);
-    add_bytes(key, end, sizeof end);
-}
-
-/* Encodes `order` so that the newest row sorts first. */
-static void add_order(struct row_key *key, uint64_t order)
-{
-    uint8_t bytes[ORDER_BYTES];
-    for (uint32_t i = 0; i < ORDER_BYTES; i++)
-        bytes[i] = (uint8_t)(~order >> (56 - 8 * i));
-    add_bytes(key, bytes, sizeof bytes);
-}
-
-static struct row_key begin_key(enum table table, const struct cr_hash *account)
-{
-    struct row_key key;
-    key.bytes[0] = (uint8_t)table;
-    key.count = 1;
-    if (account != NULL) add_bytes(&key, account->bytes, sizeof account->bytes);
-    return key;
-}
-
-static struct row_key record_key(const struct cr_hash *owner, const uint8_t *name, uint32_t count,
-                                 uint64_t commit)
-{
-    struct row_key key = begin_key(owner != NULL ? ROWS_OWNERS : ROWS_RECORDS, owner);
-    add_name(&key, name, count);
-    add_order(&key, commit);
-    return key;
-}
-
-static uint64_t read_order(const struct cr_batch_record *row)
-{
-    uint64_t order = 0;
-    for (uint32_t i = row->key_bytes - ORDER_BYTES; i < row->key_bytes; i++)
-        order = order << 8 | row->key[i];
-    return ~order;
-}
-
-/* Decodes the name that add_name wrote at offset `at` of the key. */
-static void read_name(const struct cr_batch_record *row, uint32_t at, struct cr_history_key *out)
-{
-    out->count = 0;
-    while (at + 2 + ORDER_BYTES <= row->key_bytes && out->count < CR_STATE_KEY_BYTES_MAX) {
-        const uint8_t byte = row->key[at++];
-        if (byte == 0 && row->key[at++] == 0) break;
-        out->bytes[out->count++] = byte;
-    }
-}
 
 /* Of the versions up to the floor, the newest one stays unless it is a deletion. */
 static enum cr_row_age age_of(const struct cr_batch_record *row,
@@ -117,6 +36,68 @@ static enum cr_row_age age_of(const struct cr_batch_record *row,
     return is_replaced || deletes ? CR_ROW_OBSOLETE : CR_ROW_OLD;
 }
 
+/* ---- reading ---- */
+
+struct cr_history_search {
+    struct cr_history *history;
+    struct cr_rows_cursor *cursor;
+    struct cr_rows_cursor *records; /* beside a list by owner; NULL: not opened yet */
+    uint64_t complete_from;
+    struct cr_rows *rows; /* they stay open until the search ends */
+};
+
+/* The first row from `key` on, if it shares the first `shared` bytes and its value has
+ * at least `value_bytes` bytes. */
+static enum cr_err seek(struct cr_history_search *search, const struct row_key *key,
+                        uint32_t shared, uint32_t value_bytes, struct cr_batch_record *out)
+{
+    enum cr_err err = cr_rows_cursor_seek(search->cursor, key->bytes, key->count, out);
+    if (err == CR_OK && (out->key_bytes < shared || memcmp(out->key, key->bytes, shared) != 0))
+        return CR_ERR_NOT_FOUND;
+    if (err == CR_OK && out->value_bytes < value_bytes) err = CR_ERR_CORRUPT;
+    if (err == CR_ERR_CORRUPT) cr_history_condemn(search->history);
+    return err;
+}
+
+static struct cr_version read_version(const struct cr_batch_record *row)
+{
+    struct cr_reader reader = cr_reader_of(row->value, row->value_bytes);
+    struct cr_version version = {.commit = read_order(row)};
+    version.place.vertex.sequence = cr_read_le(&reader, 8);
+    version.place.vertex.segment = (uint32_t)cr_read_le(&reader, 4);
+    version.place.vertex.offset = (uint32_t)cr_read_le(&reader, 4);
+    version.place.number = (uint32_t)cr_read_le(&reader, 4);
+    version.operation = (uint32_t)cr_read_le(&reader, 2);
+    version.deleted = cr_read_le(&reader, 1) != 0;
+    version.value_commit = version.commit;
+    if (reader.position < reader.count) version.place.proposal = cr_read_hash(&reader);
+    if (reader.count != GIVEN_BYTES) return version;
+    version.value_commit = cr_read_le(&reader, 8);
+    version.given_to = cr_read_hash(&reader);
+    version.given_by_tx = cr_read_hash(&reader);
+    return version;
+}
+
+static enum cr_err find_version(struct cr_history_search *search, const struct row_key *key,
+                                struct cr_version *out)
+{
+    struct cr_batch_record row;
+    const enum cr_err err = seek(search, key, key->count - ORDER_BYTES, VERSION_BYTES, &row);
+    if (err == CR_OK) *out = read_version(&row);
+    return err;
+}
+
+/* With a cursor of its own, so it need not move forward. */
+static enum cr_err find_version_aside(struct cr_history *history, struct cr_rows *rows,
+                                      const struct row_key *key, struct cr_version *out)
+{
+    struct cr_history_search aside = {.history = history};
+    enum cr_err err = cr_rows_cursor_open(rows, &aside.cursor);
+    if (err == CR_OK) err = find_version(&aside, key, out);
+    cr_rows_cursor_close(aside.cursor);
+    return err;
+}
+
 /* ---- writing ---- */
 
 static bool put_row(struct cr_history *history, const struct row_key *key, const uint8_t *bytes,
@@ -130,23 +111,46 @@ static bool put_row(struct cr_history *history, const struct row_key *key, const
     return cr_rows_put(history->rows, &row);
 }
 
-static bool put_version(struct cr_history *history, const struct cr_ledger_tx_result *result,
-                        const struct cr_tx_place *place, uint32_t number, const struct cr_op *op)
+static bool put_version(struct cr_history *history, const struct cr_hash *owner,
+                        const struct cr_op *op, const struct cr_version *version)
 {
-    uint8_t bytes[VERSION_BYTES + CR_HASH_BYTES];
+    const struct cr_tx_place *place = &version->place;
+    const bool is_given = !cr_hash_is_zero(&version->given_to);
+    uint8_t bytes[GIVEN_BYTES];
     struct cr_writer writer = cr_writer_of(bytes, sizeof bytes);
     cr_write_le(&writer, place->vertex.sequence, 8);
     cr_write_le(&writer, place->vertex.segment, 4);
     cr_write_le(&writer, place->vertex.offset, 4);
     cr_write_le(&writer, place->number, 4);
-    cr_write_le(&writer, number, 2);
-    cr_write_le(&writer, op->type == CR_OP_DELETE, 1);
-    if (!cr_hash_is_zero(&place->proposal)) cr_write_hash(&writer, &place->proposal);
-    const struct row_key record = record_key(NULL, op->key, op->key_bytes, result->commit_index);
-    const struct row_key owned =
-        record_key(&result->tx->account, op->key, op->key_bytes, result->commit_index);
+    cr_write_le(&writer, version->operation, 2);
+    cr_write_le(&writer, version->deleted, 1);
+    if (is_given || !cr_hash_is_zero(&place->proposal)) cr_write_hash(&writer, &place->proposal);
+    if (is_given) {
+        cr_write_le(&writer, version->value_commit, 8);
+        cr_write_hash(&writer, &version->given_to);
+        cr_write_hash(&writer, &version->given_by_tx);
+    }
+    const struct row_key record = record_key(NULL, op->key, op->key_bytes, version->commit);
+    const struct row_key owned = record_key(owner, op->key, op->key_bytes, version->commit);
     return put_row(history, &record, bytes, (uint32_t)writer.position) &&
            put_row(history, &owned, bytes, (uint32_t)writer.position);
+}
+
+/* The operation does not name the former owner, so its row stays; lists skip it (drop_if_given). The
+ * row has no place of an earlier commit, because places change when commits are added again. */
+static bool put_given(struct cr_history *history, const struct cr_ledger_tx_result *result,
+                      const struct cr_op *op)
+{
+    const struct row_key key = record_key(NULL, op->key, op->key_bytes, result->commit_index);
+    struct cr_version version = {0};
+    const enum cr_err err = find_version_aside(history, history->rows, &key, &version);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) return false;
+    if (version.value_commit != result->commit_index)
+        version = (struct cr_version){.value_commit = version.value_commit};
+    version.commit = result->commit_index;
+    version.given_to = op->to;
+    version.given_by_tx = result->tx->id;
+    return put_version(history, &op->to, op, &version);
 }
 
 bool cr_history_put_record(struct cr_history *history, const struct cr_entry_record *record)
@@ -179,10 +183,16 @@ bool cr_history_put_tx(struct cr_history *history, const struct cr_ledger_tx_res
     bool done = put_account(history, result, &result->tx->account);
     for (uint32_t i = 0; done && cr_tx_op_next(result->tx, &position, &op); i++) {
         if (result->ops[i] != CR_RESULT_OK) continue;
+        const struct cr_version version = {.commit = result->commit_index,
+                                           .deleted = op.type == CR_OP_DELETE,
+                                           .place = *place,
+                                           .operation = i};
         if (op.type == CR_OP_PUT || op.type == CR_OP_DELETE)
-            done = put_version(history, result, place, i, &op);
+            done = put_version(history, &result->tx->account, &op, &version);
         else if (op.type == CR_OP_TRANSFER)
             done = put_account(history, result, &op.to);
+        else if (op.type == CR_OP_GIVE)
+            done = put_given(history, result, &op) && put_account(history, result, &op.to);
     }
     return done;
 }
@@ -370,12 +380,6 @@ void cr_history_condemn(struct cr_history *history)
 
 /* ---- searches ---- */
 
-struct cr_history_search {
-    struct cr_history *history;
-    struct cr_rows_cursor *cursor;
-    uint64_t complete_from;
-};
-
 /* With the lock. */
 static bool wait_for(struct cr_history *history, uint64_t commit)
 {
@@ -403,6 +407,7 @@ enum cr_err cr_history_begin(struct cr_history *history, uint64_t commit,
         err = cr_rows_cursor_open(history->rows, &search->cursor);
     history->searches += err == CR_OK;
     search->complete_from = history->complete_from;
+    search->rows = history->rows;
     pthread_mutex_unlock(&history->lock);
     if (err == CR_OK)
         *out = search;
@@ -416,6 +421,7 @@ void cr_history_end(struct cr_history_search *search)
     if (search == NULL) return;
     struct cr_history *history = search->history;
     cr_rows_cursor_close(search->cursor);
+    cr_rows_cursor_close(search->records);
     pthread_mutex_lock(&history->lock);
     history->searches--;
     pthread_cond_broadcast(&history->changed);
@@ -428,47 +434,48 @@ uint64_t cr_history_complete_from(const struct cr_history_search *search)
     return search->complete_from;
 }
 
-/* The first row from `key` on, if it shares the first `shared` bytes and its value has
- * at least `value_bytes` bytes. */
-static enum cr_err seek(struct cr_history_search *search, const struct row_key *key,
-                        uint32_t shared, uint32_t value_bytes, struct cr_batch_record *out)
+/* Sets the place of a version that a GIVE has made to that of its value. */
+static enum cr_err find_value(struct cr_history_search *search, const uint8_t *key,
+                              uint32_t key_bytes, struct cr_version *version)
 {
-    enum cr_err err = cr_rows_cursor_seek(search->cursor, key->bytes, key->count, out);
-    if (err == CR_OK && (out->key_bytes < shared || memcmp(out->key, key->bytes, shared) != 0))
-        return CR_ERR_NOT_FOUND;
-    if (err == CR_OK && out->value_bytes < value_bytes) err = CR_ERR_CORRUPT;
-    if (err == CR_ERR_CORRUPT) cr_history_condemn(search->history);
-    return err;
+    if (version->value_commit == version->commit) return CR_OK;
+    const struct row_key wanted = record_key(NULL, key, key_bytes, version->value_commit);
+    struct cr_version value = {0};
+    const enum cr_err err = find_version_aside(search->history, search->rows, &wanted, &value);
+    if (value.commit != version->value_commit) version->value_commit = 0; /* pruned */
+    version->place = value.place;
+    version->operation = value.operation;
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
 }
 
-static struct cr_version read_version(const struct cr_batch_record *row)
+static bool is_same_write(const struct cr_version *a, const struct cr_version *b)
 {
-    struct cr_reader reader = cr_reader_of(row->value, row->value_bytes);
-    struct cr_version version = {.commit = read_order(row)};
-    version.place.vertex.sequence = cr_read_le(&reader, 8);
-    version.place.vertex.segment = (uint32_t)cr_read_le(&reader, 4);
-    version.place.vertex.offset = (uint32_t)cr_read_le(&reader, 4);
-    version.place.number = (uint32_t)cr_read_le(&reader, 4);
-    version.operation = (uint32_t)cr_read_le(&reader, 2);
-    version.deleted = cr_read_le(&reader, 1) != 0;
-    if (reader.position < reader.count) version.place.proposal = cr_read_hash(&reader);
-    return version;
+    return a->commit == b->commit && a->operation == b->operation &&
+           a->place.vertex.sequence == b->place.vertex.sequence &&
+           a->place.number == b->place.number &&
+           cr_hash_equal(&a->place.proposal, &b->place.proposal) &&
+           cr_hash_equal(&a->given_to, &b->given_to);
 }
 
-static enum cr_err find_version(struct cr_history_search *search, const struct row_key *key,
-                                struct cr_version *out)
+/* Clears the last version of an owner if the record was given away after it. */
+static enum cr_err drop_if_given(struct cr_history_search *search, const struct cr_history_key *key,
+                                 uint64_t newest, struct cr_version *version)
 {
-    struct cr_batch_record row;
-    const enum cr_err err = seek(search, key, key->count - ORDER_BYTES, VERSION_BYTES, &row);
-    if (err == CR_OK) *out = read_version(&row);
-    return err;
+    const struct row_key wanted = record_key(NULL, key->bytes, key->count, newest);
+    struct cr_version current = {0};
+    enum cr_err err = search->records ? CR_OK : cr_rows_cursor_open(search->rows, &search->records);
+    struct cr_history_search beside = {.history = search->history, .cursor = search->records};
+    if (err == CR_OK) err = find_version(&beside, &wanted, &current);
+    if (!is_same_write(&current, version)) *version = (struct cr_version){.commit = 0};
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
 }
 
 enum cr_err cr_history_version(struct cr_history_search *search, const uint8_t *key,
                                uint32_t key_bytes, uint64_t newest, struct cr_version *out)
 {
     const struct row_key wanted = record_key(NULL, key, key_bytes, newest);
-    return find_version(search, &wanted, out);
+    const enum cr_err err = find_version(search, &wanted, out);
+    return err == CR_OK ? find_value(search, key, key_bytes, out) : err;
 }
 
 enum cr_err cr_history_next_record(struct cr_history_search *search, const struct cr_hash *owner,
@@ -482,11 +489,14 @@ enum cr_err cr_history_next_record(struct cr_history_search *search, const struc
     if (err != CR_OK) return err;
     read_name(&row, shared, key);
     *out = read_version(&row);
-    if (out->commit <= newest) return CR_OK;
-    wanted = record_key(owner, key->bytes, key->count, newest);
-    err = find_version(search, &wanted, out);
+    if (out->commit > newest) {
+        wanted = record_key(owner, key->bytes, key->count, newest);
+        err = find_version(search, &wanted, out);
+    }
     if (err == CR_ERR_NOT_FOUND) *out = (struct cr_version){.commit = 0};
-    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    if (owner != NULL && !out->deleted) err = drop_if_given(search, key, newest, out);
+    return err == CR_OK ? find_value(search, key->bytes, key->count, out) : err;
 }
 
 void cr_history_key_succeed(struct cr_history_key *key)

@@ -174,7 +174,8 @@ static void compare_list(struct cr_history *history, uint32_t owner, uint32_t fr
         const struct cr_history_key name = key_of(sorted[i]);
         assert_int_equal(key.count, name.count);
         assert_memory_equal(key.bytes, name.bytes, name.count);
-        if (expected.commit > 0)
+        const bool is_lost = newest_write(sorted[i], OWNERS, last).commit != expected.commit;
+        if (expected.commit > 0 && (expected.deleted || !is_lost))
             assert_version(&version, &expected);
         else
             assert_int_equal(version.commit, 0);
@@ -434,7 +435,8 @@ static void compare_live(struct cr_history *history, uint32_t owner, uint64_t la
                           cr_row_compare(key.bytes, key.count, name.bytes, name.count) == 0 &&
                           version.commit > 0 && !version.deleted;
         cr_history_end(search);
-        assert_int_equal(live, expected.commit > 0 && !expected.deleted);
+        assert_int_equal(live, expected.commit > 0 && !expected.deleted &&
+                                   expected.commit == newest_write(i, OWNERS, last).commit);
         if (live) assert_version(&version, &expected);
     }
 }

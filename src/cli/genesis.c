@@ -6,6 +6,7 @@
 
 #include "cli/account_word.h"
 #include "cli/assignments.h"
+#include "cli/genesis_quotas.h"
 #include "cli/shell.h"
 #include "config/genesis_file.h"
 #include "config/group_json.h"
@@ -175,7 +176,7 @@ struct new_genesis {
     const char *chain, *profile, *protocol, *operator_key, *registrar;
     bool json;
     uint64_t timestamp_ms, epoch_rounds, epoch_ms;
-    struct cr_words out, validators, accounts, settings, groups;
+    struct cr_words out, validators, accounts, settings, groups, organisations, prefixes;
 };
 
 /* Protocol 1 has only accounts with keys. */
@@ -248,6 +249,8 @@ static int make_genesis(const struct new_genesis *new)
         if (code == CR_EXIT_OK) code = cr_assignments_apply(&new->settings, genesis);
         if (code == CR_EXIT_OK) code = gather(&new->validators, &new->accounts, genesis);
         if (code == CR_EXIT_OK) code = add_groups(&new->groups, genesis);
+        if (code == CR_EXIT_OK)
+            code = cr_cli_add_quotas(&new->organisations, &new->prefixes, genesis);
         if (code == CR_EXIT_OK) code = set_deciders(new, genesis);
     }
     if (code < 0 || code == CR_EXIT_OK) code = save(genesis, new->out.list[0], new->json);
@@ -299,6 +302,16 @@ static const struct cr_option new_options[] = {
      .value = "FILE",
      .out = &given.registrar,
      .meaning = "key of the account that gives quotas and prefixes; default: the operator"},
+    {.name = "organisation",
+     .kind = CR_OPTION_LIST,
+     .value = "FILE=T,B,A",
+     .out = &given.organisations,
+     .meaning = "an account or group with a quota of transactions, bytes and accounts"},
+    {.name = "prefix",
+     .kind = CR_OPTION_LIST,
+     .value = "PREFIX/=FILE",
+     .out = &given.prefixes,
+     .meaning = "reserve keys of records for an account or group; again for each"},
     {.name = "timestamp-ms",
      .kind = CR_OPTION_NUMBER,
      .value = "N",
@@ -409,6 +422,7 @@ static json_t *genesis_json(const struct cr_genesis *genesis)
         has_operator ? account : NULL, "validators", validators, "accounts", accounts);
     if (genesis->protocol >= CR_PROTOCOL_2) add_settings(genesis, json);
     if (genesis->groups_count > 0) json_object_set_new(json, "groups", groups_json(genesis));
+    (void)cr_genesis_encode_organisations(genesis, json);
     return json;
 }
 
@@ -428,6 +442,7 @@ static void print_governance(const struct cr_genesis *genesis)
                group_id(&genesis->groups[i], id), genesis->groups[i].threshold,
                genesis->groups[i].count);
     }
+    cr_cli_print_quotas(genesis);
     for (uint32_t i = 0; i < genesis->settings_count; i++) {
         printf("setting   %s=%" PRIu64 "\n", cr_setting_find(genesis->settings[i].id)->name,
                genesis->settings[i].value);

@@ -385,7 +385,8 @@ static enum cr_err decode(json_t *root, struct cr_genesis *out, struct cr_config
         {"timestamp_ms", JSON_INTEGER, false}, {"parameters", JSON_OBJECT, false},
         {"validators", JSON_ARRAY, false},     {"accounts", JSON_ARRAY, false},
         {"operator", JSON_STRING, true},       {"protocol", JSON_INTEGER, true},
-        {"registrar", JSON_STRING, true},      {"groups", JSON_ARRAY, true}};
+        {"registrar", JSON_STRING, true},      {"groups", JSON_ARRAY, true},
+        {"organisations", JSON_ARRAY, true},   {"prefixes", JSON_ARRAY, true}};
     enum cr_err err = check_members(root, "", members, CR_COUNT_OF(members), failure);
     if (err == CR_OK) err = decode_protocol(root, out, failure);
     if (err != CR_OK) return err;

@@ -5,6 +5,8 @@
 #ifndef CR_CONFIG_GENESIS_FILE_H
 #define CR_CONFIG_GENESIS_FILE_H
 
+#include <jansson.h>
+
 #include "config/config.h"
 #include "ledger/genesis.h"
 
@@ -26,6 +28,8 @@ CR_MUST_CHECK enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char 
 /* The part of the checks of cr_genesis_save that is about parameters and settings. */
 CR_MUST_CHECK enum cr_err cr_genesis_check_parameters(const struct cr_genesis *genesis,
                                                       struct cr_config_failure *failure);
+/* Adds the members `organisations` and `prefixes`, unless they are empty. False: out of memory. */
+bool cr_genesis_encode_organisations(const struct cr_genesis *genesis, json_t *root);
 /* Parameters of a profile: "lan" or "wan". False: no such profile. */
 bool cr_genesis_profile(const char *name, struct cr_params *out);
 /* The number of a protocol: "1" or "draft". False: no such protocol. */

@@ -6,6 +6,8 @@
 #include "config/group_json.h"
 #include "ledger/governance/groups.h"
 
+enum { ACCOUNTS_MAX = CR_GENESIS_GROUPS_MAX + 1 + CR_GENESIS_ACCOUNTS_MAX + CR_VALIDATORS_MAX };
+
 /* ---- checks ---- */
 
 static bool is_among(const struct cr_hash *ids, uint32_t count, const uint8_t *account)
@@ -31,10 +33,16 @@ static uint32_t list_accounts(const struct cr_genesis *genesis, struct cr_hash *
     return count;
 }
 
+bool cr_genesis_has_account(const struct cr_genesis *genesis, const struct cr_hash *id)
+{
+    struct cr_hash ids[ACCOUNTS_MAX];
+    return is_among(ids, list_accounts(genesis, ids), id->bytes);
+}
+
 enum cr_err cr_genesis_check_groups(const struct cr_genesis *genesis,
                                     struct cr_config_failure *failure)
 {
-    struct cr_hash ids[CR_GENESIS_GROUPS_MAX + 1 + CR_GENESIS_ACCOUNTS_MAX + CR_VALIDATORS_MAX];
+    struct cr_hash ids[ACCOUNTS_MAX];
     char hex[2 * CR_HASH_BYTES + 1];
     if (genesis->groups_count == 0) return CR_OK;
     if (genesis->protocol <= CR_PROTOCOL_1)

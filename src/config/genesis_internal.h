@@ -33,5 +33,13 @@ enum cr_err cr_genesis_check_groups(const struct cr_genesis *genesis,
 bool cr_genesis_encode_groups(const struct cr_genesis *genesis, json_t *root);
 enum cr_err cr_genesis_decode_groups(json_t *root, struct cr_genesis *out,
                                      struct cr_config_failure *failure);
+/* Whether it is an account, a group, or the account of a consensus key. */
+bool cr_genesis_has_account(const struct cr_genesis *genesis, const struct cr_hash *id);
+
+/* ---- the members `organisations` and `prefixes` (genesis_organisations.c) ---- */
+enum cr_err cr_genesis_check_organisations(const struct cr_genesis *genesis,
+                                           struct cr_config_failure *failure);
+enum cr_err cr_genesis_decode_organisations(json_t *root, struct cr_genesis *out,
+                                            struct cr_config_failure *failure);
 
 #endif

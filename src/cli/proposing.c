@@ -7,6 +7,7 @@
 #include "config/json_members.h"
 
 enum {
+    ROLES_MAX = 3,    /* that may send one operation */
     GROUPS_MAX = 256, /* that one search asks for */
     PATH_BYTES = 32 + 2 * CR_HASH_BYTES,
 };
@@ -46,13 +47,16 @@ enum role {
     DECIDER,
     REGISTRAR,
     VALIDATORS,
-    OWNER,    /* of the validator that the operation names */
-    APPROVER, /* a member of the group of the proposal that it names */
+    OWNER,        /* of the validator that the operation names */
+    ACCOUNT,      /* that it names */
+    RECOVERY,     /* of that account */
+    ORGANISATION, /* the same */
+    APPROVER,     /* a member of the group of the proposal that it names */
 };
 
 static const struct right {
     const char *op;
-    enum role roles[2]; /* the preferred one first */
+    enum role roles[ROLES_MAX]; /* the preferred one first */
 } rights[] = {
     {"validator-add", {DECIDER}},
     {"validator-stake", {DECIDER}},
@@ -62,6 +66,7 @@ static const struct right {
     {"decider", {DECIDER, VALIDATORS}},
     {"quota", {REGISTRAR}},
     {"prefix", {REGISTRAR}},
+    {"key", {ACCOUNT, RECOVERY, ORGANISATION}},
     {"profile", {OWNER, DECIDER}},
     {"bond", {OWNER}},
     {"unbond", {OWNER}},
@@ -105,7 +110,7 @@ static struct cr_hash owner_in(const json_t *answer, const json_t *op)
 /* The account that has a role; for APPROVER its group. Zero: there is none. */
 static int find_holder(struct cr_urls *urls, enum role role, const json_t *op, struct cr_hash *out)
 {
-    const struct cr_hash proposal = id_of(op, "proposal");
+    const struct cr_hash proposal = id_of(op, "proposal"), account = id_of(op, "account");
     char path[PATH_BYTES];
     json_t *answer = NULL;
     int code = CR_EXIT_OK;
@@ -120,6 +125,12 @@ static int find_holder(struct cr_urls *urls, enum role role, const json_t *op, s
     case REGISTRAR:
         code = look_up(urls, "/v1/settings", &answer);
         *out = id_of(answer, "registrar");
+        break;
+    case ACCOUNT: *out = account; break;
+    case RECOVERY:
+    case ORGANISATION:
+        code = look_up(urls, path_of("accounts", &account, path), &answer);
+        *out = id_of(answer, role == RECOVERY ? "recovery" : "organisation");
         break;
     case APPROVER:
         code = look_up(urls, path_of("proposals", &proposal, path), &answer);
@@ -194,14 +205,14 @@ static int find_upper_path(struct cr_urls *urls, const struct cr_path_query *que
     const json_t *op = NULL;
     const struct right *right =
         cr_hash_is_zero(&query->from) ? find_right(&query->file, &op) : NULL;
-    struct cr_hash holders[2] = {query->from};
+    struct cr_hash holders[ROLES_MAX] = {query->from};
     int code = CR_EXIT_OK;
     *out = (struct cr_group_path){0};
-    for (uint32_t i = 0; i < 2 && code == CR_EXIT_OK; i++) {
+    for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK; i++) {
         if (right != NULL) code = find_holder(urls, right->roles[i], op, &holders[i]);
         if (cr_hash_equal(&holders[i], actor)) return code;
     }
-    for (uint32_t i = 0; i < 2 && code == CR_EXIT_OK && out->count == 0; i++)
+    for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK && out->count == 0; i++)
         code = search_groups(urls, &holders[i], actor, out);
     if (out->count > 0 && right != NULL && right->roles[0] == APPROVER)
         memmove(out->groups, out->groups + 1, --out->count * sizeof out->groups[0]);

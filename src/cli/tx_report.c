@@ -95,6 +95,7 @@ static json_t *describe_effect(const struct cr_tx_report *r)
     size_t position = 0;
     char hex[2 * CR_HASH_BYTES + 1];
     if (exit_of(r) != CR_EXIT_OK || !cr_tx_op_next(r->tx, &position, &op)) return NULL;
+    if (op.type == CR_OP_APPROVE && op.flags[0]) return NULL; /* a withdrawal executes nothing */
     if (op.type != CR_OP_GROUP || op.key == NULL)
         return json_pack("{s:o*}", "proposal", cr_proposing_follow(r->urls, r->tx));
     const struct cr_hash group = cr_groups_id(&op);

@@ -47,6 +47,7 @@ cr_fuzz(state_fuzz store)
 cr_fuzz(state_open_fuzz store RUNS 500) # each opens a state
 cr_fuzz(inbox_fuzz net)
 cr_fuzz(tx_json_fuzz api)
+cr_fuzz(proposal_fuzz api)
 cr_fuzz(prefer_fuzz api)
 cr_fuzz(request_fuzz api RUNS 4000) # each opens a connection
 cr_fuzz(genesis_fuzz config RUNS 4000) # each clears three megabytes

@@ -16,6 +16,7 @@
 #include "store/record.h"
 #include "store/state_internal.h"
 #include "wire/evidence.h"
+#include "wire/op_form.h"
 #include "wire/profile.h"
 #include "wire/sample.h"
 
@@ -470,6 +471,49 @@ static void put_state_proofs(void)
     }
 }
 
+/* Writes a proposal; returns its length. */
+static uint32_t put_proposal(const char *name, const struct cr_op *ops, uint32_t count)
+{
+    struct cr_tx_builder builder;
+    struct cr_hash id;
+    cr_tx_begin(&builder, bytes, CR_PROPOSAL_BYTES_MAX, &(struct cr_tx){.valid_until_commit = 9});
+    for (uint32_t i = 0; i < count; i++)
+        cr_tx_add(&builder, &ops[i]);
+    if (cr_tx_end(&builder, &id) != CR_OK) exit(EXIT_FAILURE);
+    put("proposal_fuzz", name, builder.bytes_count);
+    return (uint32_t)builder.bytes_count;
+}
+
+static void put_proposals(void)
+{
+    static const uint8_t text[CR_MEMBER_BYTES] = {2, 0, 'a', '/'};
+    static const uint8_t key[1 + CR_MLDSA44_KEY_BYTES] = {CR_ALG_MLDSA44};
+    static uint8_t inner[CR_PROPOSAL_BYTES_MAX], profile[CR_PROFILE_BYTES_MAX];
+    static uint8_t keys[2 * CR_MLDSA65_KEY_BYTES];
+    struct cr_prng prng = cr_prng_stream(1, 7, 2);
+    const struct cr_op small[] = {
+        {.type = CR_OP_TRANSFER, .amount = INT64_MAX},
+        {.type = CR_OP_PUT, .key = text, .key_bytes = 4, .value = text, .value_bytes = 2},
+        {.type = CR_OP_VALIDATOR, .amount = 1},
+        {.type = CR_OP_GROUP, .amount = 1, .value = text, .value_bytes = CR_MEMBER_BYTES},
+        {.type = CR_OP_SETTINGS, .value = text, .value_bytes = CR_SETTING_BYTES},
+        {.type = CR_OP_APPROVE, .flags = {true}},
+        {.type = CR_OP_QUOTA, .amount = 1, .numbers = {2, 3}},
+        {.type = CR_OP_PREFIX, .key = text, .key_bytes = 4},
+        {.type = CR_OP_UNBOND, .amount = 5}};
+    const uint32_t count = put_proposal("small", small, CR_COUNT_OF(small));
+    const struct cr_op large[] = {
+        {.type = CR_OP_PROPOSE, .value = memcpy(inner, bytes, count), .value_bytes = count},
+        {.type = CR_OP_KEY, .value = key, .value_bytes = sizeof key, .other = {{1}}},
+        {.type = CR_OP_PROFILE,
+         .value = profile,
+         .value_bytes = cr_sample_profile(&prng, keys, profile),
+         .proof = text,
+         .proof_bytes = 4}};
+    (void)put_proposal("nested", large, 1);
+    (void)put_proposal("keys", large + 1, 2);
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 2) return EXIT_FAILURE;
@@ -493,5 +537,6 @@ int main(int argc, char **argv)
     put_schedule();
     put_profile();
     put_state_proofs();
+    put_proposals();
     return EXIT_SUCCESS;
 }

@@ -150,7 +150,7 @@ static int save(struct cr_genesis *genesis, const char *path, bool json)
     if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
     char id[2 * CR_HASH_BYTES + 1], quoted[CR_SHELL_WORD_BYTES];
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
-    if (cr_hash_is_zero(&genesis->operator_account)) {
+    if (!cr_genesis_is_open(genesis)) {
         fputs("warning: no --operator: the validators of this chain can never change, and a lost "
               "one can never be replaced\n",
               stderr);
@@ -430,10 +430,10 @@ static void print_governance(const struct cr_genesis *genesis)
 {
     const struct cr_hash validators = cr_validators_group();
     char id[2 * CR_HASH_BYTES + 1];
+    const char *nobody =
+        cr_genesis_is_open(genesis) ? "none" : "none: the validators can never change";
     cr_hex_encode(genesis->operator_account.bytes, CR_HASH_BYTES, id);
-    printf("\noperator  %s%s\n",
-           cr_hash_is_zero(&genesis->operator_account) ? "none: the validators can never change"
-                                                       : id,
+    printf("\noperator  %s%s\n", cr_hash_is_zero(&genesis->operator_account) ? nobody : id,
            cr_hash_equal(&genesis->operator_account, &validators) ? " (the validators)" : "");
     cr_hex_encode(genesis->registrar.bytes, CR_HASH_BYTES, id);
     if (!cr_hash_is_zero(&genesis->registrar)) printf("registrar %s\n", id);

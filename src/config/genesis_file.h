@@ -30,6 +30,8 @@ CR_MUST_CHECK enum cr_err cr_genesis_check_parameters(const struct cr_genesis *g
                                                       struct cr_config_failure *failure);
 /* Adds the members `organisations` and `prefixes`, unless they are empty. False: out of memory. */
 bool cr_genesis_encode_organisations(const struct cr_genesis *genesis, json_t *root);
+/* Whether validators can join the chain: by the will of its operator, or by bonding money. */
+bool cr_genesis_is_open(const struct cr_genesis *genesis);
 /* Parameters of a profile: "lan" or "wan". False: no such profile. */
 bool cr_genesis_profile(const char *name, struct cr_params *out);
 /* The number of a protocol: "1" or "draft". False: no such protocol. */

@@ -7,6 +7,7 @@
 #include "base/prng.h"
 #include "config/genesis_file.h"
 #include "crypto/hash.h"
+#include "ledger/governance/settings.h"
 #include "wire/commit.h"
 
 static char folder[64], path[128];
@@ -285,9 +286,9 @@ static void a_copy_in_another_encoding_is_explained(void **state)
     free(text);
 }
 
-static void replace(const char *from, const char *to, const char *message)
+/* Saves what was made, and expects a message about the changed file. */
+static void replace_in_made(const char *from, const char *to, const char *message)
 {
-    make(4, 1);
     assert_int_equal(save(), CR_OK);
     size_t count = 0;
     char *text = read_file(&count), *at = strstr(text, from);
@@ -305,6 +306,48 @@ static void replace(const char *from, const char *to, const char *message)
     assert_non_null(strstr(failure.text, path));
     free(changed);
     free(text);
+}
+
+static void replace(const char *from, const char *to, const char *message)
+{
+    make(4, 1);
+    replace_in_made(from, to, message);
+}
+
+/* Must hold: format 2 keeps settings and deciding accounts, and refuses wrong ones by name. */
+static void format_2_has_settings_and_deciders(void **state)
+{
+    (void)state;
+    make(4, 1);
+    assert_int_equal(cr_genesis_set(made, "economy", 1, &failure), CR_ERR_CONFIG);
+    made->registrar.bytes[0] = 1;
+    assert_int_equal(save(), CR_ERR_CONFIG);
+    made->protocol = CR_PROTOCOL_2;
+    assert_false(cr_genesis_is_open(made));
+    assert_int_equal(cr_genesis_set(made, "economy", 1, &failure), CR_OK);
+    assert_true(cr_genesis_is_open(made));
+    made->operator_account = cr_validators_group();
+    assert_int_equal(cr_genesis_set(made, "vote_value", 2, &failure), CR_OK);
+    assert_int_equal(cr_genesis_set(made, "min_stake", UINT64_C(1) << 62, &failure), CR_OK);
+    assert_int_equal(cr_genesis_set(made, "tx_ttl_max", 16, &failure), CR_OK);
+    assert_int_equal(cr_genesis_set(made, "tx_ttl_max", UINT64_C(1) << 32, &failure),
+                     CR_ERR_CONFIG);
+    assert_int_equal(cr_genesis_set(made, "protocol", 1, &failure), CR_ERR_CONFIG);
+    assert_int_equal(save(), CR_OK);
+    assert_int_equal(load(), CR_OK);
+    const struct cr_settings wanted = cr_settings_of_genesis(made),
+                             found = cr_settings_of_genesis(loaded);
+    assert_memory_equal(&found, &wanted, sizeof found);
+    assert_true(found.economy == 1 && found.vote_value == 2 && found.tx_ttl_max == 16);
+
+    replace_in_made("\"validators\",", "\"everybody\",", "operator: no account id");
+    replace_in_made("\"economy\":1,", "", "economy is missing");
+    replace_in_made("\"economy\":1", "\"economy\":2", "must be 0 to 1");
+    replace_in_made("\"vote_value\":2", "\"vote_value\":0", "must be 1 to 4294967296");
+    replace_in_made("\"emission\":0", "\"emission\":-1", "emission: out of range");
+    replace_in_made("\"balance\":0", "\"balance\":9223372036854775728", "times vote_value");
+    assert_int_equal(cr_genesis_set(made, "economy", 0, &failure), CR_OK);
+    replace_in_made("\"fee_kib\":0", "\"fee_kib\":1", "fees need economy=1");
 }
 
 /* Set up: one wrong file for each rule. Must hold: it is refused, and the message names the rule.
@@ -403,6 +446,7 @@ int main(void)
         cmocka_unit_test(operator_account_is_optional),
         cmocka_unit_test(saved_and_loaded_are_equal),
         cmocka_unit_test(only_format_2_names_a_protocol),
+        cmocka_unit_test(format_2_has_settings_and_deciders),
         cmocka_unit_test(a_file_is_never_overwritten),
         cmocka_unit_test(no_byte_can_change_unnoticed),
         cmocka_unit_test(only_canonical_json_is_accepted),

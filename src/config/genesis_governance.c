@@ -7,6 +7,11 @@
 #include "ledger/staking/economy.h"
 #include "wire/commit.h"
 
+bool cr_genesis_is_open(const struct cr_genesis *genesis)
+{
+    return !cr_hash_is_zero(&genesis->operator_account) || cr_settings_of_genesis(genesis).economy;
+}
+
 /* ---- checks ---- */
 
 enum cr_err cr_genesis_check_governance(const struct cr_genesis *genesis,

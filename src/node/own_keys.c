@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "audit/epoch_chain.h"
+#include "config/genesis_file.h"
 #include "ledger/validators.h"
 #include "node/node_internal.h"
 #include "store/key_folder.h"
@@ -73,7 +74,7 @@ static int compare_with_genesis(const struct cr_node *node)
             CR_EXIT_USAGE, "key",
             "transport.key is not the transport key that the genesis gives this validator");
     }
-    if (!cr_hash_is_zero(&node->genesis->operator_account)) return CR_EXIT_OK; /* it may join */
+    if (cr_genesis_is_open(node->genesis)) return CR_EXIT_OK; /* it may join */
     return cr_node_refuse(
         CR_EXIT_USAGE, "key",
         "consensus.key is not the key of any validator in the genesis; is this the right key "

@@ -78,4 +78,9 @@ check 'and the node runs it' wait_until 10 in_epoch 0 "$(settings 0 .epoch)"
 must 'a node of protocol 1 comes up' new_network 1
 check 'it has no settings' contains "$(ask settings)" 'settings need protocol 2'
 check 'it refuses their operations' contains "$(decide decider set "$home/client.key")" 'needs protocol 2'
+forged=$(field 0 '{chain: .genesis_id[:16], account: .genesis_id, client_id: .genesis_id[:32],
+    valid_until_commit: (.commit_index + 1000), operations: [{op: "settings", settings: {admission: 1}}],
+    signature: {algorithm: "ML-DSA-44", hex: ("00" * 2420)}}')
+answer=$(curl -s --max-time 5 -H 'Content-Type: application/json' -d "$forged" "$(url 0)/v1/transactions")
+check 'with status 400' equal "$(jq -c '[.status, .type]' <<<"$answer")" '[400,"urn:creto:problem:needs-protocol"]'
 check 'and goes on' works put 0 a b

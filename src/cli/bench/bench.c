@@ -195,8 +195,7 @@ static int read_plan(const struct cr_command *command, int words, char **word)
                                         .seconds = 10,
                                         .in_flight = 32,
                                         .batch_txs = 64,
-                                        .connections = 200,
-                                        .ttl = 60000};
+                                        .connections = 200};
     int code = cr_options_read(&options, words, word);
     if (code >= 0) return code;
     code = read_rate(rate, &bench.plan.rate);
@@ -224,6 +223,7 @@ static int prepare(void)
         return cr_cli_fail(CR_EXIT_FAILED, "no random bytes");
     }
     const int code = cr_cli_chain(&bench.urls, &bench.chain);
+    if (bench.plan.ttl == 0) bench.plan.ttl = cr_client_fit_ttl(&bench.chain, 60000);
     return code == CR_EXIT_OK ? cr_bench_register(&bench) : code;
 }
 

@@ -11,7 +11,7 @@ N        ?= 1000000
 .DEFAULT_GOAL := help
 
 help: ## show this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-11s %s\n", $$1, $$2}' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-13s %s\n", $$1, $$2}' Makefile
 
 deps: ## install or fetch what the build needs (does nothing when all is there)
 	@tools/deps
@@ -32,6 +32,12 @@ demo: deps ## four nodes on this machine, load, a crash, a recovery; ends by its
 	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
 	@tools/build release creto
 	@tools/demo $(ARGS)
+
+demo-economy: deps ## members vote; a crash, a standby, an equivocator, rewards, Prometheus; ends by itself
+	@tools/deps --prometheus
+	@echo 'demo: building build/bin/creto and creto-byz; the first time this takes about a minute'
+	@tools/build release creto creto-byz
+	@tools/demo-economy $(ARGS)
 
 sim: build ## all scenarios and crash points, some minutes; one run: make sim SEED=42
 	@$(if $(SEED),build/$(PRESET)/bin/creto-sim --scenario $(SCENARIO) --seed $(SEED) $(ARGS),tools/sim $(PRESET))
@@ -62,4 +68,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install test check demo sim golden bench fuzz fuzz-crypto mutants models fmt clean
+.PHONY: help deps build install test check demo demo-economy sim golden bench fuzz fuzz-crypto mutants models fmt clean

@@ -107,7 +107,8 @@
       "this chain has no money at stake; the setting economy starts it")                          \
     X(CR_RESULT_ECONOMY_ON, 65, "economy-on",                                                     \
       "votes follow bonded money on this chain; use join, bond and unbond")                       \
-    X(CR_RESULT_FEE_UNPAID, 66, "fee-unpaid", "the balance is smaller than the fee")              \
+    X(CR_RESULT_FEE_UNPAID, 66, "fee-unpaid",                                                     \
+      "the balance is smaller than the fee; transfer money to this account, then send it again")  \
     X(CR_RESULT_BELOW_MINIMUM, 67, "below-minimum",                                               \
       "the amount is smaller than the setting min_stake")                                         \
     X(CR_RESULT_ZERO_AMOUNT, 68, "zero-amount", "the amount is 0")                                \

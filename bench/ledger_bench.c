@@ -10,6 +10,8 @@
 #include "ledger/ledger.h"
 #include "ledger/root.h"
 #include "ledger/signal.h"
+#include "ledger/staking/economy.h"
+#include "ledger/staking/stake.h"
 #include "ledger/state_memory.h"
 #include "os/clock.h"
 
@@ -199,12 +201,46 @@ static double count_signals(void)
     return took_s * 1e3;
 }
 
+/* How long the closing commit takes with 100 validators and the economy on. All earn rewards and
+ * unbond, more than can go in one epoch. */
+static void end_epochs(double took_ms[RUNS])
+{
+    enum { MEMBERS = 100, ROUNDS = 1000 };
+    static struct cr_epoch_counts counts = {.rounds = ROUNDS, .windows = 1};
+    struct cr_genesis *genesis = &bench.genesis;
+    genesis->protocol = CR_PROTOCOL_2;
+    genesis->validators_count = MEMBERS;
+    genesis->settings[0] = (struct cr_genesis_setting){cr_setting_named("economy")->id, 1};
+    genesis->settings[1] = (struct cr_genesis_setting){cr_setting_named("emission")->id, 1 << 30};
+    genesis->settings_count = 2;
+    for (uint32_t i = 0; i < MEMBERS; i++) {
+        genesis->validators[i].stake = (UINT64_C(1) << 50) + i;
+        counts.score_sums[i] = CR_REPUTATION_ONE - i;
+        counts.seen[i] = ROUNDS;
+    }
+    cr_state_memory_clear(bench.memory);
+    cr_ledger_start_genesis(bench.ledger);
+    for (uint32_t i = 0; i < RUNS; i++) {
+        for (uint32_t seat = 0; seat < MEMBERS; seat++) {
+            struct cr_stake stake = cr_stake_get(genesis, &bench.host.state, i + 1, seat);
+            stake.leaving = stake.bonded / 2;
+            cr_stake_put(&bench.host.state, seat, &stake);
+        }
+        const struct cr_ledger_commit commit = {.index = i + 1, .closing = true, .counts = &counts};
+        const double start = now_s();
+        cr_ledger_execute(bench.ledger, &commit);
+        took_ms[i] = (now_s() - start) * 1e3;
+    }
+    cr_ledger_check(bench.ledger);
+    bench.failed += cr_economy_get(genesis, &bench.host.state).rewards[CR_REWARD_BONUS] == 0;
+}
+
 int main(void)
 {
     static struct cr_root root;
     const struct cr_bucket_set none = {0};
     static double rates[WORKLOADS][RUNS], root_ms[RUNS], small_root_ms[RUNS];
-    static double signals_ms[RUNS];
+    static double signals_ms[RUNS], epoch_end_ms[RUNS];
     open_ledger();
     for (uint32_t i = 0; i < RUNS; i++) {
         cr_state_memory_clear(bench.memory);
@@ -221,6 +257,7 @@ int main(void)
         small_root_ms[i] = (now_s() - start) * 1e3;
         signals_ms[i] = count_signals();
     }
+    end_epochs(epoch_end_ms);
     if (bench.failed > 0) {
         fprintf(stderr, "ledger_bench: %u transactions failed\n", bench.failed);
         return EXIT_FAILURE;
@@ -231,5 +268,6 @@ int main(void)
     print("ledger_root_all_of_66k_entries", "ms", root_ms);
     print("ledger_root_unchanged", "ms", small_root_ms);
     print("ledger_signals_of_100_validators", "ms", signals_ms);
+    print("ledger_epoch_end_of_100_validators", "ms", epoch_end_ms);
     return EXIT_SUCCESS;
 }

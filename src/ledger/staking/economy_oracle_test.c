@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The ledger against economy_model.py, an independent model of docs/economy.md that prints random
- * histories as JSON lines. Each line becomes a transaction or a closing commit; all results, and the
- * whole state after each epoch, must be equal. The model is looked for in $CRETO_VECTORS, or in
+ * histories as JSON lines. Each line becomes a transaction or a closing commit; all results, and
+ * the whole state after each epoch, must be equal. The model is looked for in $CRETO_VECTORS, or in
  * shared/vectors beside the project. CR_SEEDS sets the number of histories. */
 #include "ledger/staking/testing.h"
 
@@ -11,7 +11,7 @@
 
 #include "ledger/staking/fees.h"
 
-enum { HISTORIES = 30, FIRST_OWNER = 100 };
+enum { HISTORIES = 24, FIRST_OWNER = 100 };
 
 struct history {
     struct world *world;

@@ -46,6 +46,11 @@ struct cr_slashing cr_slashing_begin(const struct cr_context *context, uint32_t 
 
 /* ---- stake ---- */
 
+static bool costs_stake(const struct cr_slashing *slashing, const struct cr_violation *offence)
+{
+    return slashing->economy.since > 0 && offence->epoch >= slashing->economy.since;
+}
+
 /* Takes at most `wanted` from the money that stood behind the votes of `epoch`, in proportion. */
 static uint64_t take(struct cr_stake *stake, uint64_t epoch, uint64_t wanted)
 {
@@ -72,8 +77,8 @@ static uint64_t take(struct cr_stake *stake, uint64_t epoch, uint64_t wanted)
 static uint64_t charge(struct cr_slashing *slashing, struct cr_stake *stake,
                        const struct cr_violation *offence)
 {
-    const uint64_t since = slashing->economy.since, cap_bps = slashing->settings->slash_cap_bps;
-    if (since == 0 || offence->epoch < since) return 0;
+    const uint64_t cap_bps = slashing->settings->slash_cap_bps;
+    if (!costs_stake(slashing, offence)) return 0;
     const cr_u128 others = violations[offence->conflict].is_grave
                                ? slashing->grave_votes - grave_votes_of(slashing, stake)
                                : 0;
@@ -110,6 +115,13 @@ static cr_u128 weight_of(const struct cr_violation *offence)
     return (cr_u128)offence->votes * violations[offence->conflict].base_bps;
 }
 
+/* Such an offence must not stay the gravest: a smaller new one would never count with others. */
+static bool is_pardoned_and_past(const struct cr_slashing *slashing, const struct cr_stake *stake)
+{
+    return !stake->is_tombstoned && costs_stake(slashing, &stake->gravest) &&
+           stake->gravest.epoch < slashing->first_punishable;
+}
+
 uint64_t cr_slashing_punish(struct cr_slashing *slashing, struct cr_stake *stake,
                             const struct cr_violation *offence)
 {
@@ -119,8 +131,9 @@ uint64_t cr_slashing_punish(struct cr_slashing *slashing, struct cr_stake *stake
     const uint64_t amount = charge(slashing, stake, offence);
     if (!violations[offence->conflict].is_grave) return amount;
 
+    if (is_pardoned_and_past(slashing, stake) || weight_of(offence) > weight_of(&stake->gravest))
+        stake->gravest = *offence;
     stake->is_tombstoned = true;
-    if (weight_of(offence) > weight_of(&stake->gravest)) stake->gravest = *offence;
     return amount;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* testing.h: the fixture of the tests of staking, on top of ledger/testing.h. Test account 0 decides
- * and has no money; account 1 is rich. The owner of a genesis validator is the account of its
- * consensus key; a validator that joins is owned by a test account. */
+/* testing.h: the fixture of the tests of staking, on top of ledger/testing.h. Test account 0
+ * decides and has no money; account 1 is rich. The owner of a genesis validator is the account of
+ * its consensus key; a validator that joins is owned by a test account. */
 #ifndef CR_LEDGER_STAKING_TESTING_H
 #define CR_LEDGER_STAKING_TESTING_H
 

@@ -27,7 +27,7 @@ cr_rule cr_decider_hand_over;       /* DECIDER */
 
 /* False: no takeover is pending. */
 bool cr_decider_find_takeover(const struct cr_state *state, struct cr_takeover *out);
-/* The settings that follow those of the running `epoch` if it ends now, with a takeover that is due. */
+/* The settings of the epoch after `epoch` if it began now, with a takeover that is due. */
 struct cr_settings cr_decider_next_settings(const struct cr_genesis *genesis,
                                             const struct cr_state *state, uint64_t epoch);
 /* Writes a takeover that is due into the settings of the next epoch. */

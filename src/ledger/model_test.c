@@ -393,8 +393,11 @@ static uint32_t compare_validators(const struct world *world, const struct model
         snprintf(name, sizeof name, "v%u", model->seats[i].name);
         assert_string_equal(found.name, name);
     }
-    if (!model->has_operator && !model->is_new) return 0;
-    return model->next.count - history->genesis_members + (uint32_t)model->epoch + model->changed;
+    const uint32_t epochs = (uint32_t)model->epoch;
+    /* The group of the validators, COMMITTEE and SERVICE entries; later STAKE and ECONOMY. */
+    if (model->is_new) return 1 + epochs + (epochs - 1) + (epochs > 1 ? model->now.count + 1 : 0);
+    if (!model->has_operator) return 0;
+    return model->next.count - history->genesis_members + epochs + model->changed;
 }
 
 static void compare_state(const struct world *world, const struct model *model,
@@ -468,8 +471,8 @@ static void begin(struct world *world, struct model *model, struct history *hist
         model->balance[i] = WORLD_BALANCE;
     }
     model->epoch = 1;
-    model->has_operator = seed != 3 && seed != 5; /* one of each protocol */
     model->is_new = protocol == CR_PROTOCOL_2;
+    model->has_operator = !model->is_new && seed != 5;
     world->genesis.protocol = protocol;
     for (uint32_t i = 0; i < count; i++) {
         model->seats[i] = (struct model_profile){i, i, 2 * i, 2 * i + 1};
@@ -485,9 +488,9 @@ static void begin(struct world *world, struct model *model, struct history *hist
 
 /* Goal: results and state are those of the naive ledger, always. Method: random commits of random
  * transactions, a quarter of them sent before, with ends of epochs in between; compare every
- * result and, after each commit, the whole state (world_commit also checks conservation). One of
- * the chains has no operator; the others begin with 1 to 120 validators, half of them with
- * protocol 2. */
+ * result and, after each commit, the whole state (world_commit also checks conservation). The chains
+ * begin with 1 to 120 validators. Those of protocol 2 have no operator, nor has one of protocol 1:
+ * staking/economy_oracle_test.c has a model of VALIDATOR in protocol 2. */
 static void agrees_with_the_naive_ledger(void **unused)
 {
     (void)unused;
@@ -498,7 +501,7 @@ static void agrees_with_the_naive_ledger(void **unused)
         struct cr_prng prng = cr_prng_stream(seed, 3, 0);
         struct world *world = world_new();
         struct model model;
-        begin(world, &model, &history, seed, seed % 4 < 2 ? CR_PROTOCOL_1 : CR_PROTOCOL_2);
+        begin(world, &model, &history, seed, seed % 4 < 3 ? CR_PROTOCOL_1 : CR_PROTOCOL_2);
         for (uint32_t commit = 0; commit < COMMITS; commit++) {
             one_commit(&prng, world, &model, &history);
             compare_state(world, &model, &history);

@@ -5,6 +5,7 @@
 #include "ledger/accounts.h"
 #include "ledger/governance/seats.h"
 #include "ledger/governance/used_keys.h"
+#include "ledger/staking/stake.h"
 #include "ledger/validators.h"
 #include "wire/op_form.h"
 
@@ -49,8 +50,17 @@ bool cr_seats_is_proven(const struct cr_context *context, const struct cr_op *op
                                op->proof_bytes);
 }
 
+/* A standby or a jailed validator can get votes at any end of an epoch. */
+static bool awaits_votes(const struct cr_context *context, uint32_t seat)
+{
+    const struct cr_stake stake =
+        cr_stake_get(context->genesis, context->state, context->epoch->number, seat);
+    return !stake.is_tombstoned && (stake.granted > 0 || stake.bonded > stake.leaving);
+}
+
 /* Whether another seat has the name or the address; NULL is not compared. A seat counts if it has
- * stake in this epoch or the next, or if its profile is new, as its stake is not fixed yet. */
+ * stake in this epoch or the next or awaits it, or if its profile is new, as its stake is not fixed
+ * yet. */
 static bool is_taken(const struct cr_context *context, uint32_t own_seat, const char *name,
                      const char *address)
 {
@@ -64,7 +74,7 @@ static bool is_taken(const struct cr_context *context, uint32_t own_seat, const 
         const bool has_stake = next.stake[seat] > 0 || (seat < now.count && now.stake[seat] > 0);
         if (seat == own_seat) continue;
         if (!cr_seats_find(context->genesis, context->state, epoch + 1, seat, &other)) continue;
-        if (!has_stake && other.since_epoch <= epoch) continue;
+        if (!has_stake && other.since_epoch <= epoch && !awaits_votes(context, seat)) continue;
         if (name && strcmp(name, other.profile.name) == 0) return true;
         if (strcmp(address, other.profile.address) == 0) return true;
     }

@@ -346,6 +346,23 @@ static void the_best_seats_vote(void **state)
     world_close(world);
 }
 
+/* Goal: nobody can take the name or address of a jailed validator, until it has left. */
+static void a_jailed_validator_keeps_its_name(void **state)
+{
+    (void)state;
+    struct world *world = chain_start(economy_new(5, 100, 0));
+    assert_int_equal(report(world, 4, CR_CONFLICT_STATEMENT, 1), CR_RESULT_OK);
+    end_epochs(world, 1);
+    struct cr_profile profile = test_validator(9);
+    memcpy(profile.name, "v4", 3);
+    struct cr_op op = op_with_profile(world, CR_OP_JOIN, profile, test_account(STRANGER));
+    op.amount = 1;
+    assert_int_equal(run_as(world, test_key(STRANGER), op), CR_RESULT_KNOWN_VALIDATOR);
+    assert_int_equal(run_as(world, node_key(4), op_exit(4)), CR_RESULT_OK);
+    assert_int_equal(run_as(world, test_key(STRANGER), op), CR_RESULT_OK);
+    world_close(world);
+}
+
 /* Goal: when all seats are taken, a new validator gets the one that has been empty for the longest
  * time, once that is more than `unbonding_epochs`. It inherits nothing. */
 static void an_empty_seat_is_used_again(void **state)
@@ -387,6 +404,7 @@ int main(void)
         cmocka_unit_test(money_is_bonded_and_withdrawn),
         cmocka_unit_test(unbonding_waits_for_the_votes),
         cmocka_unit_test(the_best_seats_vote),
+        cmocka_unit_test(a_jailed_validator_keeps_its_name),
         cmocka_unit_test(an_empty_seat_is_used_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

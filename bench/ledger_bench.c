@@ -186,7 +186,7 @@ static double run(enum workload workload)
 static double count_signals(void)
 {
     enum { MEMBERS = 100 };
-    static struct cr_entry_committee members;
+    static struct cr_entry_committee members = {.epoch = CR_GENESIS_EPOCH};
     members.count = bench.genesis.validators_count = MEMBERS;
     for (uint32_t i = 0; i < MEMBERS; i++) {
         members.stake[i] = 1;

@@ -116,7 +116,7 @@ static void read_epoch(struct replica *r, uint64_t number, struct cr_proven_epoc
 static void certify(struct replica *r)
 {
     static struct cr_proven_epoch signers;
-    uint8_t votes[PEERS][CR_EPOCH_VOTE_BYTES] = {0};
+    static uint8_t votes[CR_VALIDATORS_MAX][CR_EPOCH_VOTE_BYTES];
     struct cr_epoch_cert cert = {.epoch = world_head(r->world)->epoch, .votes = votes[0]};
     const struct cr_hash origin = cr_epoch_origin(&r->world->genesis.id, &cert.epoch);
     struct cr_writer writer = cr_writer_of(frame, sizeof frame);

@@ -488,9 +488,9 @@ static void begin(struct world *world, struct model *model, struct history *hist
 
 /* Goal: results and state are those of the naive ledger, always. Method: random commits of random
  * transactions, a quarter of them sent before, with ends of epochs in between; compare every
- * result and, after each commit, the whole state (world_commit also checks conservation). The chains
- * begin with 1 to 120 validators. Those of protocol 2 have no operator, nor has one of protocol 1:
- * staking/economy_oracle_test.c has a model of VALIDATOR in protocol 2. */
+ * result and, after each commit, the whole state (world_commit also checks conservation). The
+ * chains begin with 1 to 120 validators. Those of protocol 2 have no operator, nor has one of
+ * protocol 1: staking/economy_oracle_test.c has a model of VALIDATOR in protocol 2. */
 static void agrees_with_the_naive_ledger(void **unused)
 {
     (void)unused;

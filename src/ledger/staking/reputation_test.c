@@ -128,6 +128,7 @@ static void absence_jails_and_costs_no_stake(void **state)
     assert_int_equal(stake.bonded, 100);
 
     assert_int_equal(by_owner(world, CR_OP_UNJAIL, 4, 0), CR_RESULT_OK);
+    end_epochs(world, 3);
     assert_int_equal(change_setting(world, "absent_epochs", 0), CR_RESULT_OK);
     end_epochs(world, 6);
     EXPECT_VOTES(world, 100, 100, 100, 100, 100);

@@ -373,12 +373,14 @@ static void an_empty_seat_is_used_again(void **state)
     for (uint32_t seat = 30; seat <= 50; seat += 10)
         assert_int_equal(run_as(world, node_key(seat), op_exit(seat)), CR_RESULT_OK);
     end_epochs(world, 3);
+    assert_int_equal(by_owner(world, CR_OP_WITHDRAW, 30, 0), CR_RESULT_OK);
     assert_int_equal(by_owner(world, CR_OP_WITHDRAW, 50, 0), CR_RESULT_OK);
     end_epochs(world, 1);
     assert_int_equal(by_owner(world, CR_OP_WITHDRAW, 40, 0), CR_RESULT_OK);
     end_epochs(world, 1);
     assert_int_equal(join(world, BANK, 200, 70), CR_RESULT_VALIDATORS_LIMIT);
     end_epochs(world, 2);
+    assert_int_equal(by_owner(world, CR_OP_BOND, 30, 1), CR_RESULT_OK);
     assert_int_equal(join(world, BANK, 200, 70), CR_RESULT_OK);
     assert_int_equal(join(world, BANK, 201, 80), CR_RESULT_OK);
     assert_int_equal(join(world, BANK, 202, 90), CR_RESULT_VALIDATORS_LIMIT);

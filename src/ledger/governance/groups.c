@@ -2,6 +2,7 @@
 #include "ledger/governance/groups.h"
 
 #include "ledger/accounts.h"
+#include "ledger/governance/rule_cache.h"
 #include "ledger/governance/seats.h"
 #include "ledger/named_entry.h"
 #include "ledger/validators.h"
@@ -75,7 +76,7 @@ static void add_weight(struct cr_group *group, const struct cr_hash *account, ui
     group->members[at].weight += weight;
 }
 
-static bool find_validators(const struct cr_context *context, struct cr_group *out)
+static bool read_validators(const struct cr_context *context, struct cr_group *out)
 {
     const uint64_t epoch = context->epoch->number;
     struct cr_entry_committee committee;
@@ -90,6 +91,19 @@ static bool find_validators(const struct cr_context *context, struct cr_group *o
     }
     out->threshold = total - (total - 1) / 3;
     return total > 0;
+}
+
+/* Reading hashes the key of each seat, and any account can cause 32 reads per transaction. */
+static bool find_validators(const struct cr_context *context, struct cr_group *out)
+{
+    struct cr_rule_cache *cache = context->cache;
+    if (cache == NULL) return read_validators(context, out);
+    if (cache->validators_epoch != context->epoch->number) {
+        if (!read_validators(context, &cache->validators)) return false;
+        cache->validators_epoch = context->epoch->number;
+    }
+    *out = cache->validators;
+    return true;
 }
 
 bool cr_groups_find(const struct cr_context *context, const struct cr_hash *id,

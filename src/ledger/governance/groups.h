@@ -30,7 +30,7 @@ bool cr_groups_is_rule(const struct cr_op *op);
 /* The GROUP operation that would create a group of the genesis; its views point to `group`. */
 struct cr_op cr_groups_op_of(const struct cr_genesis_group *group);
 
-/* Reads only the `genesis`, `state` and `epoch` of the context. False: it is not a group. */
+/* Needs only the `genesis`, `state` and `epoch` of the context. False: it is not a group. */
 bool cr_groups_find(const struct cr_context *context, const struct cr_hash *id,
                     struct cr_group *out);
 /* 0: not a member. */

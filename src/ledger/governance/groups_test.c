@@ -204,6 +204,20 @@ static void validators_follow_the_running_epoch(void **state)
     world_close(world);
 }
 
+/* Goal: the threshold of `validators` is the quorum, which is more than two thirds. */
+static void validators_need_a_quorum(void **state)
+{
+    (void)state;
+    static const uint64_t quorums[] = {1, 2, 3, 3, 4, 5, 5};
+    for (uint32_t count = 1; count <= CR_COUNT_OF(quorums); count++) {
+        struct world *world = groups_world_new();
+        world_set_validators(world, count, 1);
+        cr_ledger_start_genesis(world->ledger);
+        expect_validators(world, count, quorums[count - 1]);
+        world_close(world);
+    }
+}
+
 static struct world *open_upgraded(uint32_t newest_protocol)
 {
     static const uint8_t signature[CR_SIG_BYTES_MAX] = {'V'};
@@ -284,6 +298,7 @@ int main(void)
         cmocka_unit_test(the_largest_group_reaches_its_threshold),
         cmocka_unit_test(nothing_signs_for_a_group),
         cmocka_unit_test(validators_follow_the_running_epoch),
+        cmocka_unit_test(validators_need_a_quorum),
         cmocka_unit_test(validators_act_after_protocol_1),
         cmocka_unit_test(validators_replace_a_group_whose_members_are_gone),
     };

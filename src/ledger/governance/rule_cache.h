@@ -7,6 +7,7 @@
 #ifndef CR_LEDGER_GOVERNANCE_RULE_CACHE_H
 #define CR_LEDGER_GOVERNANCE_RULE_CACHE_H
 
+#include "ledger/governance/groups.h"
 #include "ledger/governance/marker.h"
 #include "ledger/governance/organisations.h"
 
@@ -58,6 +59,9 @@ struct cr_rule_cache {
     struct cr_cached_account accounts[CR_CACHED_ACCOUNTS];
     struct cr_cached_organisation organisations[CR_CACHED_ORGANISATIONS];
     struct cr_cached_prefix prefixes[CR_CACHED_PREFIXES];
+    /* The group `validators` holds for a whole epoch, whatever the generation. */
+    uint64_t validators_epoch;
+    struct cr_group validators;
 };
 
 /* The state may have changed. Call it before the first use of a zeroed cache, too. */

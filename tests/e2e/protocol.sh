@@ -78,6 +78,8 @@ check 'its own configuration does not matter' says 6 .protocol "$draft"
 check 'it says that this is a trial' contains "$(field 6 .advice)" 'a trial'
 check 'a command shows it' contains "$("$creto" protocol --api "$(url 6)")" "protocol    $draft"
 check 'node 5 takes transactions' eval 'put 5 after-the-change yes --wait final >/dev/null'
+check 'the operator of the genesis can change settings' eval \
+    '"$creto" settings set token_decimals=1 --key "$home/client.key" --api "$(url 5)" >/dev/null'
 check 'all agree' agree 0 1 2 3 4 5 6
 twice=$(for n in 0 1 2 3 4 5 6; do metric $n creto_equivocations_total; done | sort -u)
 check 'an upgraded node signs no round twice' equal "$twice" 0

@@ -67,7 +67,12 @@ check 'two are no quorum' says 0 .takeover null
 check 'a third one approves' works owner 2 approve "$proposal"
 check 'the heir decides after eight epochs' wait_until 60 says 0 .decider "$heir"
 check 'the former account does not' contains "$(decide settings set token_decimals=3)" not-operator
-check 'the heir does' works as heir.key settings set token_decimals=3
+localnet kill 3
+check 'the heir does, while a node is down' works as heir.key settings set payload_bytes_max=786432 score_window=10000 \
+    epoch_ms=604800000 tx_ttl_max=65536 round_delay_us=500
+check 'three epochs end with these bounds' wait_until 60 in_epoch 0 $(($(field 0 .epoch) + 4))
+check 'the node comes back' localnet restart 3
+check 'and learns them' wait_until 30 says 3 .settings.score_window 10000
 check 'all nodes agree' agree 0 1 2 3
 
 must 'one node comes up' new_network 1 --protocol draft --epoch-rounds 8 --set idle_delay_us=20000

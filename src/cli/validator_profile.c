@@ -206,6 +206,11 @@ int cr_cli_validator_rotate(const struct cr_command *command, int words, char **
                 "back up the keys in %s/next; the node changes to them by itself when an epoch "
                 "begins with them\n",
                 wishes.config.keys);
+    } else if (wishes.profile != NULL) {
+        fprintf(stderr,
+                "the next attempt uses the keys in %s/next again; only after the result known-key, "
+                "remove that folder first\n",
+                wishes.config.keys);
     }
     json_decref(wishes.profile);
     return code;

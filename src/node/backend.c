@@ -226,7 +226,7 @@ static uint32_t offences(void *context, struct cr_api_offence *out)
     const uint32_t count = node->offences_count;
     for (uint32_t i = 0; i < count; i++) {
         out[i].offence = node->offences[i];
-        out[i].validator = node->validators[node->offences[i].author].name;
+        out[i].validator = cr_node_seat_name(node, node->offences[i].author);
     }
     pthread_mutex_unlock(&node->status_lock);
     return count;

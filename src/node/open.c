@@ -318,8 +318,8 @@ int cr_node_open(struct cr_node *node)
 {
     int code = open_loop(node);
     if (code == CR_EXIT_OK) code = open_genesis(node);
-    if (code == CR_EXIT_OK) code = cr_node_open_keys(node);
     if (code == CR_EXIT_OK) code = cr_node_read_epochs_file(node);
+    if (code == CR_EXIT_OK) code = cr_node_open_keys(node);
     if (code == CR_EXIT_OK) code = refuse_halted(node);
     if (code == CR_EXIT_OK) code = open_storage(node);
     if (code == CR_EXIT_OK) code = open_parts(node);

@@ -60,7 +60,7 @@ static int load_key(const struct cr_node *node, const char *name, struct cr_secr
 
 bool cr_node_keys_may_change(const struct cr_node *node)
 {
-    return node->genesis->protocol >= CR_PROTOCOL_2 ||
+    return node->genesis->protocol >= CR_PROTOCOL_2 || node->rotation.file_epoch > 0 ||
            node->config->accept_protocol >= CR_PROTOCOL_2 || has_file(node, "old");
 }
 

@@ -137,6 +137,18 @@ static void follow_own_address(struct cr_node *node)
     node->stopping = true;
 }
 
+/* Not while it catches up through epochs in which it had other keys. */
+static void report_lost_seat(const struct cr_node *node)
+{
+    const uint32_t seat = node->rotation.seat;
+    if (seat == CR_NET_NOBODY || node->view->self != CR_NET_NOBODY || !node->view->spoken) return;
+    cr_report(CR_LOG_LEVEL_ERROR, "node", "key-replaced",
+              "epoch=%" PRIu64
+              " seat=%u text=\"the seat has a consensus key that is neither in keys "
+              "nor in keys/next, so this node signs nothing; see docs/validator-keys.md\"",
+              node->view->epoch.number, seat);
+}
+
 /* Other threads may still read the name of the last holder. */
 static void publish_name(struct cr_node *node, uint32_t seat)
 {
@@ -160,6 +172,7 @@ bool cr_node_follow_validators(struct cr_node *node, uint32_t known)
         if (node->rotation.grace_us == 0) node->rotation.grace_us = node->now_us + GRACE_US;
     }
     if (!node->net) return true;
+    report_lost_seat(node);
     cr_node_find_own_seat(node);
     cr_node_set_peers(node);
     cr_net_extend(node->net, cr_node_peers_count(node), node->rotation.seat);
@@ -205,7 +218,7 @@ void cr_node_watch_keys(struct cr_node *node)
     const bool cut_off = is_cut_off(node);
     if (node->now_us < rotation->watched_us + SECOND_US) return;
     rotation->watched_us = node->now_us;
-    set_keys(node);
+    if (node->phase != CR_PHASE_STATE_SYNC) set_keys(node); /* else the state is being replaced */
     if (node->now_us >= rotation->grace_us) {
         rotation->grace_us = 0;
         cr_net_drop_replaced_keys(node->net);

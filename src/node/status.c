@@ -149,7 +149,7 @@ static void fill_sync(struct cr_node *node, const struct cr_core_stats *core,
     for (uint32_t p = 0; p < node->view->committee.validators_count; p++) {
         sync->forged += node->view->peers.items[p].score.counts[CR_BLAME_FORGED];
         if (cr_authors_has(&core->sync_peers, p))
-            sync->from[sync->from_count++] = node->validators[p].name;
+            sync->from[sync->from_count++] = cr_node_seat_name(node, p);
     }
 }
 

@@ -1,0 +1,73 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a node comes back that was down during its own rotation, or during those of all its peers; and a validator
+# whose machine is lost gets new keys from the operator, and a snapshot from a validator that joined later.
+# Method: four nodes, later five, with epochs of 40 rounds and no jail.
+. "$(dirname "$0")/lib.sh"
+in_epoch() { [ "$(field "$1" .epoch 2>/dev/null || echo 0)" -ge "$2" ] 2>/dev/null; }
+about() { get "$1" /v1/validators | jq -r --arg n "$2" ".validators[] | select(.name == \$n) | $3"; }
+rotate() { "$creto" validator rotate --home "$home/node$1" --json "${@:2}" 2>/dev/null | jq -r .result; }
+operate() { "$creto" validator "$@" --key "$home/client.key" --api "$(url 1)" --json | jq -r .result; }
+pass_epoch() { wait_until 30 in_epoch "$1" $(($(field "$1" .epoch) + 1)); }
+start() { # start NODE [OPTION...]
+    "$creto" start --home "$home/node$1" "${@:2}" >>"$home/node$1/node.log" 2>&1 &
+    pid[$1]=$!
+    started+=($!)
+}
+stop() { kill -TERM "${pid[$1]}" && wait "${pid[$1]}"; }
+make_folder() { # make_folder NODE [OPTION...]
+    "$creto" init --home "$home/node$1" --name "node$1" --address "127.0.0.1:$((p2p_port + $1))" "${@:2}" >/dev/null &&
+        cp "$home/genesis.json" "$home/node$1/" &&
+        printf '[p2p]\nlisten = 127.0.0.1:%d\n[api]\nlisten = 127.0.0.1:%d\n' $((p2p_port + $1)) $((api_port + $1)) \
+            >"$home/node$1/creto.conf"
+}
+prove() { # prove NODE FILE: its running epoch
+    wait_until 20 "$creto" epoch show "$(field "$1" .epoch)" --proof --out "$2" --api "$(url "$1")" >/dev/null 2>&1
+}
+
+idle_ms=20
+export CRETO_STORAGE_SNAPSHOT_SECONDS=1
+must 'four nodes come up' up 4 --protocol draft --epoch-rounds 40 --set absent_epochs=0
+check 'node 0 is killed' localnet kill 0
+check 'its rotation is sent meanwhile' equal "$(rotate 0 --api "$(url 1)")" ok
+check 'the others begin the epoch of its new keys' wait_until 30 eval \
+    '[ "$(about 1 node0 ".signer != .validator")" = true ]'
+start 0
+check 'it finds its way back by itself' wait_until 40 is_ready 0
+check 'with the new keys' test ! -e "$home/node0/keys/next"
+
+check 'node 3 is killed' localnet kill 3
+check 'the other three rotate' equal "$(rotate 0; rotate 1; rotate 2)" $'ok\nok\nok'
+check 'and go on with the new keys' wait_until 30 eval '[ -z "$(find "$home" -name next)" ] && pass_epoch 1'
+start 3
+check 'node 3 says what to do' wait_until 30 grep -q 'unknown-keys.*creto init --epochs' "$home/node3/node.log"
+check 'also in its status' wait_until 10 eval '[[ $(field 3 .advice) = *"init --epochs"* ]]'
+check 'a peer gives a proof' prove 1 "$home/proof.json"
+jq '.[-1].validators[0].stake += 1' "$home/proof.json" >"$home/forged.json"
+"$creto" init --home "$home/node3" --epochs "$home/forged.json" 2>/dev/null
+check 'a forged one is refused' equal $? 4
+check 'the real one is taken' eval '"$creto" init --home "$home/node3" --epochs "$home/proof.json" >/dev/null'
+stop 3
+start 3
+check 'node 3 is back' wait_until 40 is_ready 3
+
+must 'a fifth has a folder' make_folder 4 --epochs "$home/proof.json"
+start 4
+check 'it is added' equal "$(operate add "$home/node4/validator.json")" ok
+check 'and joins, although three keys of the genesis are gone' wait_until 40 is_ready 4
+
+stop 0
+rm -r "$home/node0"
+must 'node 0 has lost everything, and gets a new folder' make_folder 0
+check 'the operator gives the seat its keys' equal "$(operate profile node0 "$home/node0/validator.json")" ok
+check 'an epoch begins with them' wait_until 30 eval '[ "$(about 1 node0 ".signer == .next_signer")" = true ]'
+prove 1 "$home/newest.json"
+check 'it gets the newest keys' eval '"$creto" init --home "$home/node0" --epochs "$home/newest.json" >/dev/null'
+check 'the other validators of the genesis stop' eval 'pass_epoch 4 && pass_epoch 4 &&
+    localnet kill 1 && localnet kill 2 && stop 3'
+start 0
+check 'it gets a snapshot from the fifth' wait_until 60 grep -q event=state-synced "$home/node0/node.log"
+start 1
+start 2
+check 'and is needed for a quorum' wait_until 60 eval 'is_ready 0 && is_ready 1 && pass_epoch 0'
+check 'nobody signed twice' equal "$(for n in 0 1 2 4; do metric $n creto_equivocations_total; done | sort -u)" 0

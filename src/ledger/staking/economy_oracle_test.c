@@ -253,7 +253,10 @@ static bool run_history(void)
         json_decref(line);
     }
     const int status = pclose(model);
-    if (h.world == NULL && status == 127 << 8) return false;
+    if (h.world == NULL) {
+        assert_int_equal(status, 127 << 8); /* the shell has not found the command */
+        return false;
+    }
     assert_int_equal(status, 0);
     assert_int_equal(chain_epoch(h.world), 41);
     world_close(h.world);

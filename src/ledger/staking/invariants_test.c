@@ -136,7 +136,7 @@ static void invariants_hold_while_settings_change(void **state)
             accepted += do_anything(world, &prng) == CR_RESULT_OK;
             if (cr_prng_below(&prng, 8) > 0) continue;
             world->counts.score_sums[step % SEATS] = cr_prng_below(&prng, 3) * ONE / 2;
-            world->counts.seen[step % SEATS] = (uint32_t)cr_prng_below(&prng, 3 * ROUNDS);
+            world->counts.seen[step % SEATS] = (uint32_t)cr_prng_below(&prng, UINT64_C(3) * ROUNDS);
             end_epochs(world, 1);
         }
         burned += economy_of(world).burned_slashes;

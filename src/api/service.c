@@ -86,10 +86,10 @@ static bool take_epoch(const struct cr_request *request, const struct view *view
     return cr_param_number(text, count, INT64_MAX, out) && *out > 0;
 }
 
-static enum MHD_Result refuse(struct cr_request *request, enum cr_result why, const char *detail)
+static enum MHD_Result refuse(struct cr_request *request, const char *label, const char *detail)
 {
     const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
-                                       .label = cr_result_label(why),
+                                       .label = label,
                                        .title = "Not found",
                                        .outcome = cr_outcome_of_absence(request)};
     return cr_answer_problem(request, &problem, "%s", detail);
@@ -119,13 +119,13 @@ static enum MHD_Result serve(struct cr_request *request, const struct view *view
     }
     if (found && !is_unpaid) return cr_answer_json(request, MHD_HTTP_OK, json);
     if (committee.protocol == CR_PROTOCOL_1)
-        return refuse(request, CR_RESULT_NEEDS_PROTOCOL,
+        return refuse(request, "needs-protocol",
                       "protocol 1 keeps no record of service and pays no rewards");
     if (is_unpaid)
-        return refuse(request, CR_RESULT_NO_ECONOMY,
+        return refuse(request, "no-economy",
                       since == 0 ? "this chain pays no rewards; the setting economy starts them"
                                  : "the economy began after that epoch");
-    return refuse(request, CR_RESULT_WRONG_EPOCH,
+    return refuse(request, "no-such-epoch",
                   epoch > 0 && epoch < head.epoch.number
                       ? "that epoch had protocol 1, which keeps no such record"
                       : "that epoch has not ended yet");

@@ -30,7 +30,7 @@ check 'rewards name the setting' contains "$(ask rewards 2>&1)" 'the setting eco
 check 'an epoch ends' wait_until 30 eval 'ask service --epoch 1 >/dev/null 2>&1'
 check 'all four have served in it' equal \
     "$(get 0 /v1/service/1 | jq '[.validators[] | select(.stake == 1 and .rounds_seen > 0)] | length')" 4
-check 'an epoch to come is not found' equal "$(problem /v1/service/9223372036854775807)" '404 wrong-epoch'
+check 'an epoch to come is not found' equal "$(problem /v1/service/9223372036854775807)" '404 no-such-epoch'
 for word in 0 -1 x 1/2 9223372036854775808 latest%00; do
     check "'$word' names no epoch" equal "$(problem "/v1/rewards/$word")" '400 malformed'
 done

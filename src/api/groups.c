@@ -159,10 +159,11 @@ enum MHD_Result cr_serve_proposals(struct cr_request *request)
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !is_open_or_absent(&params[0]) || !cr_param_limit(&params[1], &limit) ||
         (params[2].text != NULL &&
-         !cr_param_number(params[2].text, params[2].count, INT64_MAX, &cursor)))
+         !cr_param_number(params[2].text, params[2].count, INT64_MAX, &cursor))) {
         return cr_answer_malformed(request,
                                    "the parameters are 'state', which is 'open', 'limit', from 1 "
                                    "to 1000, and 'cursor', which is the 'next' of an answer");
+    }
     if (!cr_read_begin(request)) return MHD_NO;
     return answer_read(request, open_view(request, &view)
                                     ? page_json(&view, cursor, cr_min(limit, PAGE_MAX))

@@ -6,7 +6,7 @@ foreach(name commit_under_load kill_one kill_all catch_up partition advice bad_i
     settings http resources last_copy staking groups consortium)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto)
 endforeach()
-foreach(name byzantine greedy lying_server protocol state_sync economy)
+foreach(name byzantine greedy lying_server metrics protocol state_sync economy)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto creto-byz)
 endforeach()
 if(NOT CR_SANITIZE) # others link without sanitizers

@@ -91,6 +91,9 @@ static void back_pressure_stops_the_sender(void **state)
     struct cr_net_peer_stats stats;
     cr_net_peer_stats(from->net, 1, &stats);
     assert_int_equal(stats.refused_full, full);
+    struct cr_net_stats all;
+    cr_net_stats(from->net, &all);
+    assert_int_equal(all.classes[CR_NET_SYNC].dropped_full, full);
 
     to->closed = false; /* now the consensus class passes, while sync still waits */
     const uint64_t sent = from->sent[1][CR_NET_SYNC];
@@ -284,6 +287,9 @@ static void silence_is_noticed(void **state)
     printf("silence noticed after %llu ms (%s)\n", (unsigned long long)ms, world.nodes[0].reason);
     assert_in_range(ms, 1000, 3000);
     assert_int_equal(send_next(&world.nodes[0], 1, CR_NET_CONSENSUS), CR_ERR_UNAVAILABLE);
+    struct cr_net_stats stats;
+    cr_net_stats(world.nodes[0].net, &stats);
+    assert_int_equal(stats.classes[CR_NET_CONSENSUS].dropped_down, 1);
     stop();
 }
 

@@ -1,0 +1,230 @@
+# SPDX-License-Identifier: Apache-2.0
+# For `promtool test rules`: each alert fires when it should, and not in a case that looks alike.
+rule_files: [alerts.yml]
+tests:
+  - name: a node is down, another only restarts
+    interval: 1m
+    input_series:
+      - {series: 'up{job="creto",instance="a"}', values: '1 0x5'}
+      - {series: 'up{job="creto",instance="b"}', values: '1 1 1 0 0 1'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: CretoNodeDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: creto, instance: a}
+            exp_annotations:
+              summary: 'a does not answer'
+              runbook: docs/runbooks.md#cretonodedown
+
+  - name: a node halts, another is read-only
+    interval: 1m
+    input_series:
+      - {series: 'creto_degraded_level{instance="a"}', values: '0 4'}
+      - {series: 'creto_degraded_level{instance="b"}', values: '0 3'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CretoSafetyHalt
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'a has halted'
+              runbook: docs/runbooks.md#cretosafetyhalt
+
+  - name: commits end; a node that has only just started is not stalled
+    interval: 1m
+    input_series:
+      - {series: 'creto_commit_index{instance="a"}', values: '1+1x3 4x9'}
+      - {series: 'creto_commit_index{instance="b"}', values: '_x9 7x3'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: CretoChainStalled, exp_alerts: []}
+      - eval_time: 12m
+        alertname: CretoChainStalled
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'a commits nothing'
+              runbook: docs/runbooks.md#cretochainstalled
+
+  - name: rounds go on without commits
+    interval: 1m
+    input_series:
+      - {series: 'creto_stalled{instance="a"}', values: '0 1x3'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: CretoChainStalled
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'a commits nothing'
+              runbook: docs/runbooks.md#cretochainstalled
+
+  - name: one of four is down
+    interval: 1m
+    input_series:
+      - {series: 'creto_stake_power_ratio{instance="a",validator="a"}', values: '0.25x20'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="b"}', values: '0.25x20'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="c"}', values: '0.25x20'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="d"}', values: '0.25x20'}
+      - {series: 'creto_peer_up{instance="a",validator="d"}', values: '1x9 0x10'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CretoQuorumAtRisk, exp_alerts: []}
+      - eval_time: 16m
+        alertname: CretoQuorumAtRisk
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'a has no quorum after one more failure'
+              runbook: docs/runbooks.md#cretoquorumatrisk
+
+  - name: a small validator is down, then also a large one
+    interval: 1m
+    input_series:
+      - {series: 'creto_stake_power_ratio{instance="a",validator="a"}', values: '0.24x20'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="b"}', values: '0.24x20'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="c"}', values: '0.24x20'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="d"}', values: '0.24x20'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="e"}', values: '0.04x20'}
+      - {series: 'creto_peer_up{instance="a",validator="e"}', values: '0x20'}
+      - {series: 'creto_peer_up{instance="a",validator="d"}', values: '1x9 0x10'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CretoQuorumAtRisk, exp_alerts: []}
+      - eval_time: 16m
+        alertname: CretoQuorumAtRisk
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'a has no quorum after one more failure'
+              runbook: docs/runbooks.md#cretoquorumatrisk
+
+  - name: a disk fills; a tenth of a large one is enough
+    interval: 1m
+    input_series:
+      - {series: 'creto_disk_used_ratio{instance="a"}', values: '0.95x3'}
+      - {series: 'creto_disk_free_bytes{instance="a"}', values: '1000000000x3'}
+      - {series: 'creto_disk_used_ratio{instance="b"}', values: '0.95x3'}
+      - {series: 'creto_disk_free_bytes{instance="b"}', values: '500000000000x3'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: CretoDiskNearlyFull
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'the disk of a is 95% full'
+              runbook: docs/runbooks.md#cretodisknearlyfull
+
+  - name: a machine fails in two ways
+    interval: 1m
+    input_series:
+      - {series: 'creto_sign_failures_total{instance="a"}', values: '0 1'}
+      - {series: 'creto_log_unreadable_total{instance="a"}', values: '0 3'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: CretoMachineFaulty, exp_alerts: []}
+      - eval_time: 1m
+        alertname: CretoMachineFaulty
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'memory, processor or disk of a gives wrong results'
+              runbook: docs/runbooks.md#cretomachinefaulty
+
+  - name: a program is too old
+    interval: 1m
+    input_series:
+      - {series: 'creto_protocol_too_old{instance="a"}', values: '1x9'}
+      - {series: 'creto_protocol_too_old{instance="b"}', values: '0x9'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: CretoProgramTooOld
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'a does not know the next protocol'
+              runbook: docs/runbooks.md#cretoprogramtooold
+
+  - name: two nodes report one broken invariant
+    interval: 1m
+    input_series:
+      - {series: 'creto_stake_invariant_failures_total{instance="a",invariant="I1"}', values: '_ 1'}
+      - {series: 'creto_stake_invariant_failures_total{instance="b",invariant="I1"}', values: '_ 1'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: CretoInvariantBroken, exp_alerts: []}
+      - eval_time: 1m
+        alertname: CretoInvariantBroken
+        exp_alerts:
+          - exp_labels: {severity: critical, invariant: I1}
+            exp_annotations:
+              summary: 'an epoch has ended with invariant I1 broken'
+              runbook: docs/runbooks.md#cretoinvariantbroken
+
+  - name: the first charge makes the series, and a later one raises it
+    interval: 1m
+    input_series:
+      - series: 'creto_stake_slashed_tokens_total{instance="a",validator="c",kind="statement"}'
+        values: '_x9 50x99 80x30'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: CretoValidatorSlashed, exp_alerts: []}
+      - eval_time: 10m
+        alertname: CretoValidatorSlashed
+        exp_alerts:
+          - exp_labels: {severity: critical, validator: c, kind: statement}
+            exp_annotations:
+              summary: 'c has lost stake for an offence: statement'
+              runbook: docs/runbooks.md#cretovalidatorslashed
+      - {eval_time: 90m, alertname: CretoValidatorSlashed, exp_alerts: []}
+      - eval_time: 115m
+        alertname: CretoValidatorSlashed
+        exp_alerts:
+          - exp_labels: {severity: critical, validator: c, kind: statement}
+            exp_annotations:
+              summary: 'c has lost stake for an offence: statement'
+              runbook: docs/runbooks.md#cretovalidatorslashed
+
+  - name: an equivocation tombstones, a statement does not
+    interval: 1m
+    input_series:
+      - series: 'creto_reputation_penalties_total{instance="a",validator="c",kind="equivocation"}'
+        values: '_x9 1x99'
+      - series: 'creto_reputation_penalties_total{instance="a",validator="d",kind="statement"}'
+        values: '_x9 1x99'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: CretoValidatorTombstoned
+        exp_alerts:
+          - exp_labels: {severity: critical, validator: c, kind: equivocation}
+            exp_annotations:
+              summary: 'c is tombstoned: equivocation'
+              runbook: docs/runbooks.md#cretovalidatortombstoned
+      - {eval_time: 90m, alertname: CretoValidatorTombstoned, exp_alerts: []}
+
+  - name: a validator is jailed and returns
+    interval: 1m
+    input_series:
+      - {series: 'creto_stake_validators{instance="a",state="jailed"}', values: '_ 1 0'}
+      - {series: 'creto_stake_validators{instance="a",state="active"}', values: '5 4 5'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CretoValidatorJailed
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: 'validators in jail: 1'
+              runbook: docs/runbooks.md#cretovalidatorjailed
+      - {eval_time: 2m, alertname: CretoValidatorJailed, exp_alerts: []}
+
+  - name: a low reputation; not that of a new validator, or of one without votes
+    interval: 1m
+    input_series:
+      - {series: 'creto_reputation_ratio{instance="a",validator="b"}', values: '0.25x40'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="b"}', values: '0.2x40'}
+      - {series: 'creto_reputation_ratio{instance="a",validator="c"}', values: '0x40'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="c"}', values: '0.2x40'}
+      - {series: 'creto_reputation_ratio{instance="a",validator="d"}', values: '0x40'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: CretoReputationLow, exp_alerts: []}
+      - eval_time: 35m
+        alertname: CretoReputationLow
+        exp_alerts:
+          - exp_labels: {severity: warning, validator: c}
+            exp_annotations:
+              summary: 'c has a reputation of 0'
+              runbook: docs/runbooks.md#cretoreputationlow

@@ -1,0 +1,94 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a real Prometheus scrapes a network with the economy on, has the values that the interface has, and fires the
+# alerts of an equivocator and of a crash. Alerts, runbooks, dashboard and manual fit the metrics that exist.
+# Method: five nodes with short epochs; node 3 becomes creto-byz, and node 4 is killed.
+command -v promtool >/dev/null || { echo 'skipped: run tools/deps --prometheus'; exit 77; }
+. "$(dirname "$0")/lib.sh"
+root=$(cd "$(dirname "$0")/../.." && pwd)
+rules=$root/ops/prometheus
+port=$((api_port + 9))
+
+value() { "$root/tools/prometheus" value $port "$1"; }
+has() { # has QUERY VALUES: soon
+    answers() { [ "$(value "$1" | xargs)" = "$2" ]; }
+    wait_until 40 answers "$@" || equal "$(value "$1" | xargs)" "$2"
+}
+fires() { has "ALERTS{alertstate=\"firing\", $1}" 1; }
+names_in() { grep -ohE 'creto_[a-z0-9_]+' "$@" | sed 's/_bucket$//' | sort -u; }
+served() { awk '$2 == "TYPE" {print $3}' "$home/page.txt" | sort; }
+is_clean() { get "$1" /metrics >"$home/page.txt" && promtool check metrics <"$home/page.txt"; }
+
+idle_ms=30
+must 'five nodes come up' up 5 --protocol draft --epoch-rounds 24 --set economy=1,vote_value=100000,token_decimals=2 \
+    --set emission=10000,fee_transaction=50,burn_bps=2000,absent_epochs=3,score_window=4
+"$root/tools/prometheus" run "$home/prometheus" $port $(seq "$api_port" $((api_port + 2))) &
+started+=($!)
+
+# ---- the files, while Prometheus starts ----
+alerts=$(sed -n 's/^ *- alert: //p' "$rules/alerts.yml")
+check 'the rules are valid' eval 'promtool check rules "$rules/alerts.yml" >/dev/null'
+check 'and pass their tests' promtool test rules "$rules/alerts_test.yml"
+check 'each alert is tested' equal "$(grep -oP '^ *alertname: \K\w+' "$rules/alerts_test.yml" | uniq)" "$alerts"
+check 'each has a runbook' equal "$(sed -n 's/^## //p' "$root/docs/runbooks.md")" "$alerts"
+check 'and names it' equal "$(sed -n 's|^ *runbook: docs/runbooks.md#||p' "$rules/alerts.yml")" "${alerts,,}"
+check 'a transaction is final' eval 'put 0 a b --wait final >/dev/null'
+get 0 /v1/state/none
+check 'promtool accepts the metrics' is_clean 0
+check 'alerts, runbooks and dashboard use only metrics that exist' equal \
+    "$(comm -23 <(names_in "$rules/alerts.yml" "$root/docs/runbooks.md" "$root"/ops/grafana/*.json) <(served))" ''
+check 'the manual has every metric' equal "$(comm -13 <(names_in "$root"/docs/{api,metrics}.md) <(served))" ''
+
+# ---- a network at peace ----
+check 'Prometheus scrapes three nodes' has up '1 1 1'
+check 'each sees five validators with 1,000 tokens' has \
+    'count by (instance) (creto_stake_bonded_tokens == 1000)' '5 5 5'
+check 'and the fee' has creto_rewards_fees_tokens_total '0.5 0.5 0.5'
+check 'of which a fifth is burned' has 'creto_rewards_burned_tokens_total{reason="fees"}' '0.1 0.1 0.1'
+check 'each epoch emits 100 tokens' has \
+    'creto_rewards_emission_tokens_total / (creto_stake_epoch - 1)' '100 100 100'
+check 'all earn rewards' has 'count(creto_rewards_distributed_tokens_total)' 15
+check 'and gain reputation' has 'count(creto_reputation_ratio > 0.25)' 15
+check 'and lead' has 'count(creto_reputation_leader_slots_total{outcome="committed"})' 15
+check 'windows are scored and timed' has \
+    'count(creto_reputation_windows_total > 5 and creto_reputation_update_seconds_count > 5)' 3
+check 'each distribution is timed' has 'creto_stake_epoch - creto_rewards_distribution_seconds_count' '1 1 1'
+check 'the transaction is timed where it arrived' has 'creto_final_seconds_count{instance="node0"}' '1 1'
+check 'commits, executions and syncs are timed' has \
+    'count({__name__=~"creto_(commit|execution|sync)_seconds_sum"} > 0)' 9
+check 'traffic is counted' has 'count(creto_net_bytes_total{class="consensus"} > 10000)' 6
+check 'and so is the refusal' has 'creto_api_refused_total{reason="no-such-key"}' 1
+check 'no alert fires' has 'ALERTS{alertstate="firing"}' ''
+
+# ---- an equivocator ----
+localnet kill 3
+BYZ_STRATEGY=equivocate "$CRETO_BIN_DIR/creto-byz" start --home "$home/node3" 2>>"$home/node3/node.log" &
+started+=($!)
+check 'the equivocator loses a tenth' has 'creto_stake_slashed_tokens_total{validator="node3"}' '100 100 100'
+check 'as the interface says' equal "$(get 0 /v1/validators | jq '[.validators[].slashed] | add')" 10000
+check 'one offence is counted' has 'creto_stake_slashes_total{kind="equivocation"}' '1 1 1'
+check 'the alert of the slash fires' fires 'alertname="CretoValidatorSlashed", validator="node3"'
+check 'and that of the tombstone' fires 'alertname="CretoValidatorTombstoned", validator="node3"'
+must 'it loses its votes' has 'creto_stake_power_ratio{validator="node3"}' '0 0 0'
+
+# ---- a crash ----
+localnet kill 4
+check 'the quorum is at risk' has 'count(ALERTS{alertname="CretoQuorumAtRisk"})' 3
+check 'the alert of the jail fires' fires 'alertname="CretoValidatorJailed"'
+check 'the penalty names the validator' has 'creto_reputation_penalties_total{validator="node4",kind="absent"}' '1 1 1'
+check 'all money is that of the genesis, plus what is emitted, less what is burned' has \
+    'round(sum by (instance) ({__name__=~"creto_(stake_total|rewards_pool)_tokens|creto_rewards_burned_.*"})
+        - sum by (instance) (creto_rewards_emission_tokens_total), 0.01)' '10005000 10005000 10005000'
+check 'no invariant is broken' has creto_stake_invariant_failures_total ''
+check 'promtool still accepts the metrics' is_clean 1
+check 'no series is repeated' equal "$(grep -v '^#' "$home/page.txt" | cut -d' ' -f1 | sort | uniq -d)" ''
+panels=$(jq -r '[.panels[].targets[].expr | "count(\(.))" | sub("\\$node"; "node0")] | join(" or ")' \
+    "$root/ops/grafana/economy.json")
+check 'Prometheus takes the queries of the dashboard' equal "$(value "$panels")" 5
+
+# ---- a restart ----
+emitted=$(metric 2 creto_rewards_emission_tokens_total)
+check 'a node is killed and comes back' eval 'localnet kill 2 && localnet restart 2'
+check 'it shows the state again' wait_until 20 eval '[ "$(metric 2 "creto_stake_validators{state=\"jailed\"}")" = 1 ]'
+again=$(metric 2 creto_rewards_emission_tokens_total)
+check 'and its counters have begun at 0' test "${again%.*}" -lt "${emitted%.*}"

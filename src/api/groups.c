@@ -57,7 +57,7 @@ void cr_json_add_group(struct cr_request *request, const struct cr_hash *id, jso
 
 /* ---- proposals ---- */
 
-static json_t *approvals_json(const struct cr_proposal *proposal)
+static json_t *approvals_json(const struct cr_group_proposal *proposal)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < proposal->approvals_count; i++) {
@@ -69,7 +69,7 @@ static json_t *approvals_json(const struct cr_proposal *proposal)
 }
 
 /* Weight and threshold follow the present members, so an executed proposal has neither. */
-static json_t *progress_json(const struct view *view, const struct cr_proposal *proposal)
+static json_t *progress_json(const struct view *view, const struct cr_group_proposal *proposal)
 {
     struct cr_group group;
     if (proposal->executed_at > 0) {
@@ -86,7 +86,7 @@ static json_t *progress_json(const struct view *view, const struct cr_proposal *
 }
 
 /* NULL: out of memory, or the state is damaged. */
-static json_t *proposal_json(const struct view *view, const struct cr_proposal *proposal)
+static json_t *proposal_json(const struct view *view, const struct cr_group_proposal *proposal)
 {
     uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
     struct cr_tx tx;
@@ -112,7 +112,7 @@ static enum MHD_Result answer_read(struct cr_request *request, json_t *json)
 enum MHD_Result cr_serve_proposal(struct cr_request *request)
 {
     const size_t at = strlen("/v1/proposals/");
-    struct cr_proposal proposal;
+    struct cr_group_proposal proposal;
     struct cr_hash id;
     struct view view;
     if (cr_hex_decode(request->path + at, request->path_count - at, id.bytes, CR_HASH_BYTES) !=
@@ -133,7 +133,7 @@ static json_t *page_json(const struct view *view, uint64_t cursor, uint64_t limi
     uint64_t slot = cr_min(cursor, count);
     json_t *list = json_array();
     while (slot > 0 && json_array_size(list) < limit) {
-        struct cr_proposal proposal;
+        struct cr_group_proposal proposal;
         if (cr_proposals_find_open(view->context.state, --slot, &proposal) &&
             json_array_append_new(list, proposal_json(view, &proposal)) == 0)
             continue;

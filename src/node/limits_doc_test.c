@@ -18,6 +18,7 @@
 #include "host/host.h"
 #include "host/wall_clock.h"
 #include "ledger/genesis.h"
+#include "ledger/governance/approvals.h"
 #include "ledger/validators.h"
 #include "net/conn.h"
 #include "net/gate.h"
@@ -41,6 +42,7 @@ static const struct limit {
     const char *words; /* how the document says it, if not by the number */
 } limits[] = {
     {"CR_ADDRESS_BYTES_MAX", CR_ADDRESS_BYTES_MAX, NULL},
+    {"CR_APPROVALS_MAX", CR_APPROVALS_MAX, NULL},
     {"CR_ATTEST_KEPT", CR_ATTEST_KEPT, NULL},
     {"CR_AUTHOR_WORDS", CR_AUTHOR_WORDS, "two 64-bit words"},
     {"CR_BACKOFF_FAULT_US", CR_BACKOFF_FAULT_US, NULL},
@@ -76,6 +78,7 @@ static const struct limit {
     {"CR_EPOCH_ROUNDS_MIN", CR_EPOCH_ROUNDS_MIN, NULL},
     {"CR_EVIDENCE_BYTES_MAX", CR_EVIDENCE_BYTES_MAX, NULL},
     {"CR_EVIDENCE_MAX", CR_EVIDENCE_MAX, NULL},
+    {"CR_EXECUTIONS_MAX", CR_EXECUTIONS_MAX, NULL},
     {"CR_EXECUTOR_COMMITS_MAX", CR_EXECUTOR_COMMITS_MAX, NULL},
     {"CR_FETCH_REFS_MAX", CR_FETCH_REFS_MAX, NULL},
     {"CR_FRAME_BYTES_MAX", CR_FRAME_BYTES_MAX, NULL},
@@ -83,6 +86,8 @@ static const struct limit {
     {"CR_GATE_HOST_MAX", CR_GATE_HOST_MAX, NULL},
     {"CR_GC_DEPTH", CR_GC_DEPTH, NULL},
     {"CR_GENESIS_ACCOUNTS_MAX", CR_GENESIS_ACCOUNTS_MAX, NULL},
+    {"CR_GENESIS_GROUPS_MAX", CR_GENESIS_GROUPS_MAX, NULL},
+    {"CR_GROUP_MEMBERS_MAX", CR_GROUP_MEMBERS_MAX, NULL},
     {"CR_HASH_BYTES", CR_HASH_BYTES, NULL},
     {"CR_HEADER_BYTES_MAX", CR_HEADER_BYTES_MAX, NULL},
     {"CR_HELPERS", CR_HELPERS, NULL},
@@ -104,11 +109,13 @@ static const struct limit {
     {"CR_NODE_BODY_BYTES_MAX", CR_NODE_BODY_BYTES_MAX, NULL},
     {"CR_NODE_BODY_BYTES_MIN", CR_NODE_BODY_BYTES_MIN, "between 128 and"},
     {"CR_OLD_PARENTS_MAX", CR_OLD_PARENTS_MAX, NULL},
+    {"CR_OPEN_PER_PROPOSER_MAX", CR_OPEN_PER_PROPOSER_MAX, NULL},
     {"CR_OPS_MAX", CR_OPS_MAX, NULL},
     {"CR_OUTBOX_FRAMES_MAX", CR_OUTBOX_FRAMES_MAX, NULL},
     {"CR_PATH_BYTES_MAX", CR_PATH_BYTES_MAX, NULL},
     {"CR_PAYLOAD_BYTES_MAX", CR_PAYLOAD_BYTES_MAX, NULL},
     {"CR_PAYLOAD_TXS_MAX", CR_PAYLOAD_TXS_MAX, NULL},
+    {"CR_PROPOSAL_BYTES_MAX", CR_PROPOSAL_BYTES_MAX, NULL},
     {"CR_ROUNDS_AHEAD", CR_ROUNDS_AHEAD, NULL},
     {"CR_ROUND_WINDOW", CR_ROUND_WINDOW, NULL},
     {"CR_SCHEDULE_STATE_BYTES", CR_SCHEDULE_STATE_BYTES, NULL},

@@ -5,7 +5,7 @@
 
 /* ---- the approvals of one proposal ---- */
 
-uint64_t cr_approvals_weight(const struct cr_proposal *proposal, const struct cr_group *group)
+uint64_t cr_approvals_weight(const struct cr_group_proposal *proposal, const struct cr_group *group)
 {
     uint64_t weight = 0;
     for (uint32_t i = 0; i < proposal->approvals_count; i++)
@@ -14,7 +14,8 @@ uint64_t cr_approvals_weight(const struct cr_proposal *proposal, const struct cr
 }
 
 /* approvals_count: the account has not approved. */
-static uint32_t find_approval(const struct cr_proposal *proposal, const struct cr_hash *account)
+static uint32_t find_approval(const struct cr_group_proposal *proposal,
+                              const struct cr_hash *account)
 {
     uint32_t at = 0;
     while (at < proposal->approvals_count &&
@@ -23,14 +24,14 @@ static uint32_t find_approval(const struct cr_proposal *proposal, const struct c
     return at;
 }
 
-static void remove_approval(struct cr_proposal *proposal, uint32_t at)
+static void remove_approval(struct cr_group_proposal *proposal, uint32_t at)
 {
     memmove(&proposal->approvals[at], &proposal->approvals[at + 1],
             (--proposal->approvals_count - at) * sizeof proposal->approvals[0]);
 }
 
 /* A full list has an approval of a former member, because the sender is a member and not in it. */
-static void make_room(struct cr_proposal *proposal, const struct cr_group *group)
+static void make_room(struct cr_group_proposal *proposal, const struct cr_group *group)
 {
     uint32_t at = 0;
     if (proposal->approvals_count < CR_APPROVALS_MAX) return;
@@ -41,7 +42,7 @@ static void make_room(struct cr_proposal *proposal, const struct cr_group *group
 }
 
 static void add_approval(const struct cr_context *context, const struct cr_group *group,
-                         struct cr_proposal *proposal)
+                         struct cr_group_proposal *proposal)
 {
     const struct cr_hash *sender = &context->tx->account;
     if (find_approval(proposal, sender) < proposal->approvals_count) return;
@@ -53,7 +54,7 @@ static void add_approval(const struct cr_context *context, const struct cr_group
 
 /* A proposal that no member supports is deleted, so that its proposer can take back a mistake. */
 static void withdraw_approval(const struct cr_context *context, const struct cr_group *group,
-                              struct cr_proposal *proposal)
+                              struct cr_group_proposal *proposal)
 {
     const uint32_t at = find_approval(proposal, &context->tx->account);
     if (at == proposal->approvals_count) return;
@@ -84,7 +85,7 @@ static bool decode_proposal(const struct cr_context *context, const struct cr_op
 
 enum cr_result cr_rule_propose(const struct cr_context *context, const struct cr_op *op)
 {
-    struct cr_proposal proposal;
+    struct cr_group_proposal proposal;
     struct cr_group group;
     struct cr_tx tx;
     if (!decode_proposal(context, op, &tx)) return CR_RESULT_BAD_PROPOSAL;
@@ -101,7 +102,7 @@ enum cr_result cr_rule_propose(const struct cr_context *context, const struct cr
 
 enum cr_result cr_rule_approve(const struct cr_context *context, const struct cr_op *op)
 {
-    struct cr_proposal proposal;
+    struct cr_group_proposal proposal;
     struct cr_group group;
     if (!cr_proposals_find(context->state, &op->to, &proposal) || proposal.executed_at > 0)
         return CR_RESULT_NO_SUCH_PROPOSAL;
@@ -130,7 +131,7 @@ void cr_approved_add(struct cr_approved *approved, const struct cr_tx *tx, const
 
 static bool is_due(const struct cr_context *context, const struct cr_hash *id)
 {
-    struct cr_proposal proposal;
+    struct cr_group_proposal proposal;
     struct cr_group group;
     return cr_proposals_find(context->state, id, &proposal) && proposal.executed_at == 0 &&
            cr_groups_find(context, &proposal.group, &group) &&
@@ -150,7 +151,7 @@ bool cr_approved_take_due(struct cr_approved *approved, const struct cr_context 
 void cr_approvals_settle(const struct cr_context *context, const struct cr_hash *id,
                          enum cr_result result, uint32_t position)
 {
-    struct cr_proposal proposal;
+    struct cr_group_proposal proposal;
     if (!cr_proposals_find(context->state, id, &proposal)) return; /* the backend has failed */
     proposal.last_result = result;
     if (result != CR_RESULT_OK) {

@@ -12,7 +12,8 @@ enum { CR_EXECUTIONS_MAX = 4 }; /* that follow one transaction, failed ones incl
 cr_rule cr_rule_propose, cr_rule_approve;
 
 /* The weight of those approvers that are members of the group. */
-uint64_t cr_approvals_weight(const struct cr_proposal *proposal, const struct cr_group *group);
+uint64_t cr_approvals_weight(const struct cr_group_proposal *proposal,
+                             const struct cr_group *group);
 
 /* A queue of the proposals that a transaction, and the executions after it, have approved. Begin
  * with `first` and `end` at 0. */

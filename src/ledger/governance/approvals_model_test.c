@@ -238,7 +238,7 @@ static void expect_steps(void)
 static void expect_proposal(const struct proposal *p)
 {
     const struct cr_state *state = &m.world->host.state;
-    struct cr_proposal stored, listed;
+    struct cr_group_proposal stored, listed;
     uint32_t approvals = 0;
     assert_int_equal(cr_proposals_find(state, &p->draft.id, &stored), p->state != ABSENT);
     if (p->state == ABSENT) return;

@@ -16,7 +16,7 @@ static struct cr_op op_pay(struct cr_hash to, uint64_t amount)
 
 static bool is_stored(const struct world *world, const struct draft *draft)
 {
-    struct cr_proposal proposal;
+    struct cr_group_proposal proposal;
     return cr_proposals_find(&world->host.state, &draft->id, &proposal);
 }
 
@@ -98,7 +98,7 @@ static void only_open_proposals_expire(void **state)
     assert_int_equal(send_op(world, 1, op_approve(done.id, false)), CR_RESULT_NO_SUCH_PROPOSAL);
     assert_int_equal(send_op(world, 0, op_approve(done.id, true)), CR_RESULT_NO_SUCH_PROPOSAL);
     world_skip_to(world, fields.valid_until_commit + 2);
-    const struct cr_proposal kept = get_proposal(world, &done);
+    const struct cr_group_proposal kept = get_proposal(world, &done);
     assert_int_equal(kept.executed_at, first + 1);
     assert_int_equal(kept.approvals_count, 2);
     assert_int_equal(kept.approvals[0].commit_index, first);
@@ -204,7 +204,7 @@ static void former_members_make_room(void **state)
         assert_int_equal(propose(world, i, &stuck), 0);
         assert_int_equal(propose(world, i, &change), 1);
     }
-    const struct cr_proposal proposal = get_proposal(world, &stuck);
+    const struct cr_group_proposal proposal = get_proposal(world, &stuck);
     const struct cr_hash last = test_account(MEMBERS - 1);
     assert_int_equal(proposal.approvals_count, CR_APPROVALS_MAX);
     assert_true(cr_hash_equal(&proposal.approvals[0].account, &founder));

@@ -150,9 +150,10 @@ static inline uint32_t approve(struct world *world, uint32_t person, const struc
     return world->results_count - 1;
 }
 
-static inline struct cr_proposal get_proposal(const struct world *world, const struct draft *draft)
+static inline struct cr_group_proposal get_proposal(const struct world *world,
+                                                    const struct draft *draft)
 {
-    struct cr_proposal proposal;
+    struct cr_group_proposal proposal;
     assert_true(cr_proposals_find(&world->host.state, &draft->id, &proposal));
     return proposal;
 }

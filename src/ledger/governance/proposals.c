@@ -101,7 +101,7 @@ static bool pop_id(struct list *list, struct cr_hash *id)
 /* ---- reading ---- */
 
 bool cr_proposals_find(const struct cr_state *state, const struct cr_hash *id,
-                       struct cr_proposal *out)
+                       struct cr_group_proposal *out)
 {
     struct cr_reader body;
     if (!cr_named_find(state, name_of(CR_ENTRY_APPROVALS, id), &body)) return false;
@@ -137,7 +137,8 @@ uint64_t cr_proposals_count_open(const struct cr_state *state)
     return read_list(state, OPEN_LIST).count;
 }
 
-bool cr_proposals_find_open(const struct cr_state *state, uint64_t slot, struct cr_proposal *out)
+bool cr_proposals_find_open(const struct cr_state *state, uint64_t slot,
+                            struct cr_group_proposal *out)
 {
     struct list open = read_list(state, OPEN_LIST);
     struct cr_hash id;
@@ -146,7 +147,7 @@ bool cr_proposals_find_open(const struct cr_state *state, uint64_t slot, struct 
 
 /* ---- writing ---- */
 
-void cr_proposals_put(const struct cr_state *state, const struct cr_proposal *proposal)
+void cr_proposals_put(const struct cr_state *state, const struct cr_group_proposal *proposal)
 {
     uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
     struct cr_writer entry = cr_named_begin(name_of(CR_ENTRY_APPROVALS, &proposal->id), bytes);
@@ -167,7 +168,7 @@ void cr_proposals_put(const struct cr_state *state, const struct cr_proposal *pr
 
 enum cr_result cr_proposals_create(const struct cr_state *state, const struct cr_hash *proposer,
                                    const struct cr_tx *tx, const uint8_t *bytes,
-                                   struct cr_proposal *out)
+                                   struct cr_group_proposal *out)
 {
     const struct cr_entry_name counter = name_of(CR_ENTRY_PROPOSER, proposer);
     const uint64_t open = read_counter(state, counter);
@@ -175,11 +176,11 @@ enum cr_result cr_proposals_create(const struct cr_state *state, const struct cr
     put_counter(state, counter, open + 1);
     put_body(state, name_of(CR_ENTRY_PROPOSAL, &tx->id), bytes, tx->bytes_count);
     (void)push_id(state, tx->valid_until_commit, &tx->id);
-    *out = (struct cr_proposal){.id = tx->id,
-                                .group = tx->account,
-                                .proposer = *proposer,
-                                .valid_until_commit = tx->valid_until_commit,
-                                .slot = push_id(state, OPEN_LIST, &tx->id)};
+    *out = (struct cr_group_proposal){.id = tx->id,
+                                      .group = tx->account,
+                                      .proposer = *proposer,
+                                      .valid_until_commit = tx->valid_until_commit,
+                                      .slot = push_id(state, OPEN_LIST, &tx->id)};
     cr_proposals_put(state, out);
     return CR_RESULT_OK;
 }
@@ -188,7 +189,7 @@ enum cr_result cr_proposals_create(const struct cr_state *state, const struct cr
 static void free_slot(const struct cr_state *state, uint64_t slot)
 {
     struct list open = read_list(state, OPEN_LIST);
-    struct cr_proposal moved __attribute__((uninitialized));
+    struct cr_group_proposal moved __attribute__((uninitialized));
     struct cr_hash id;
     if (!pop_id(&open, &id) || slot == open.count || !cr_proposals_find(state, &id, &moved)) return;
     moved.slot = slot;
@@ -196,7 +197,7 @@ static void free_slot(const struct cr_state *state, uint64_t slot)
     put_body(state, name_of_slot(&open, slot), id.bytes, CR_HASH_BYTES);
 }
 
-void cr_proposals_close(const struct cr_state *state, const struct cr_proposal *proposal)
+void cr_proposals_close(const struct cr_state *state, const struct cr_group_proposal *proposal)
 {
     const struct cr_entry_name counter = name_of(CR_ENTRY_PROPOSER, &proposal->proposer);
     put_counter(state, counter, read_counter(state, counter) - 1);
@@ -211,7 +212,7 @@ void cr_proposals_close(const struct cr_state *state, const struct cr_proposal *
 
 void cr_proposals_expire(const struct cr_state *state, uint64_t commit_index)
 {
-    struct cr_proposal proposal __attribute__((uninitialized));
+    struct cr_group_proposal proposal __attribute__((uninitialized));
     struct cr_hash id;
     if (commit_index == OPEN_LIST) return;
     for (struct list due = read_list(state, commit_index); pop_id(&due, &id);) {

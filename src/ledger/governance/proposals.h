@@ -27,7 +27,7 @@ struct cr_approval {
     uint64_t commit_index;
 };
 
-struct cr_proposal {
+struct cr_group_proposal {
     struct cr_hash id, group, proposer;
     uint64_t valid_until_commit;
     uint64_t slot;              /* in the list of open proposals, while it is open */
@@ -39,7 +39,7 @@ struct cr_proposal {
 };
 
 bool cr_proposals_find(const struct cr_state *state, const struct cr_hash *id,
-                       struct cr_proposal *out);
+                       struct cr_group_proposal *out);
 /* Copies the transaction of a proposal into `bytes`, to which the views of `out` point. */
 bool cr_proposals_find_tx(const struct cr_state *state, const struct cr_hash *id,
                           uint8_t bytes[CR_PROPOSAL_BYTES_MAX], struct cr_tx *out);
@@ -47,15 +47,16 @@ bool cr_proposals_find_tx(const struct cr_state *state, const struct cr_hash *id
 /* The open proposals have the slots below this count. A proposal only ever moves to a lower slot,
  * so a reader that walks down misses none that stays open. */
 uint64_t cr_proposals_count_open(const struct cr_state *state);
-bool cr_proposals_find_open(const struct cr_state *state, uint64_t slot, struct cr_proposal *out);
+bool cr_proposals_find_open(const struct cr_state *state, uint64_t slot,
+                            struct cr_group_proposal *out);
 
 /* Stores a new proposal without approvals. `bytes` are those of `tx`. CR_RESULT_TOO_MANY. */
 enum cr_result cr_proposals_create(const struct cr_state *state, const struct cr_hash *proposer,
                                    const struct cr_tx *tx, const uint8_t *bytes,
-                                   struct cr_proposal *out);
-void cr_proposals_put(const struct cr_state *state, const struct cr_proposal *proposal);
+                                   struct cr_group_proposal *out);
+void cr_proposals_put(const struct cr_state *state, const struct cr_group_proposal *proposal);
 /* Ends an open proposal: it stays if `executed_at` is set, and is deleted otherwise. */
-void cr_proposals_close(const struct cr_state *state, const struct cr_proposal *proposal);
+void cr_proposals_close(const struct cr_state *state, const struct cr_group_proposal *proposal);
 /* Deletes the open proposals whose last valid commit this is. */
 void cr_proposals_expire(const struct cr_state *state, uint64_t commit_index);
 

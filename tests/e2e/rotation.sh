@@ -3,7 +3,8 @@
 # Goal: all validators replace their keys in turn under load, and lose no transaction; the replaced keys lose their
 # rights; the certificates prove the new keys, also when some are skipped.
 # Method: four nodes with epochs of 100 rounds. It prints the most commits in a row that a validator did not lead in the
-# two epochs around its rotation; E2E_GAP_MAX=8 makes that a check, for a quiet machine.
+# 1,000 commits from shortly before its rotation. For a quiet machine: E2E_GAP_MAX=8 makes that a check, and E2E_RATE
+# sets the transactions per second.
 . "$(dirname "$0")/lib.sh"
 in_epoch() { [ "$(field "$1" .epoch 2>/dev/null || echo 0)" -ge "$2" ] 2>/dev/null; }
 certified() { [ "$(metric "$1" creto_epoch_certified)" -ge "$2" ] 2>/dev/null; }
@@ -22,8 +23,8 @@ gap_of() { # gap_of NODE EPOCH
 
 idle_ms=20
 must 'four nodes come up' up 4 --protocol draft --epoch-rounds 100
-"$creto" bench --api "$(urls 0 3)" --clients 2 --ops-per-tx 1 --op-bytes 64 --rate 30 --seconds 10 \
-    --json >"$home/bench.json" &
+"$creto" bench --api "$(urls 0 3)" --clients 2 --ops-per-tx 1 --op-bytes 64 --rate "${E2E_RATE:-30}" \
+    --seconds 10 --json >"$home/bench.json" &
 bench=$!
 started+=($bench)
 

@@ -380,8 +380,45 @@ static void restart(struct cr_schedule *schedule, const struct cr_chain *chain, 
     }
 }
 
+/* The counts of an epoch by their definition. */
+struct tally {
+    bool has_vertex[CR_VALIDATORS_MAX][64];
+    struct cr_epoch_counts counts;
+};
+
+/* `scores`: NULL if the commit ends no window. */
+static void tally_commit(struct tally *tally, const struct cr_commit *commit,
+                         const uint64_t *scores)
+{
+    for (uint32_t i = 0; i < commit->vertices_count; i++) {
+        const struct cr_ref *ref = &commit->vertices[i];
+        tally->counts.seen[ref->author] += !tally->has_vertex[ref->author][ref->round];
+        tally->has_vertex[ref->author][ref->round] = true;
+    }
+    for (uint32_t a = 0; scores != NULL && a < scene.committee.validators_count; a++)
+        tally->counts.score_sums[a] += scores[a];
+    tally->counts.windows += scores != NULL;
+    tally->counts.rounds = commit->leader_round - 1;
+}
+
+/* What the ledger would get if this commit closed the epoch. The log drops the last zeros. */
+static void assert_counts(const struct tally *tally, struct cr_commit commit,
+                          const struct cr_schedule_state *saved)
+{
+    struct cr_epoch_counts counts;
+    size_t bytes = sizeof saved->bytes;
+    while (saved->bytes[bytes - 1] == 0)
+        bytes--;
+    assert_null(cr_schedule_counts(&commit, saved->bytes, bytes, &counts));
+    commit.closing = true;
+    const bool has_counts = cr_schedule_counts(&commit, saved->bytes, bytes, &counts) != NULL;
+    assert_true(has_counts == (scene.committee.protocol == CR_PROTOCOL_2));
+    if (has_counts) assert_memory_equal(&counts, &tally->counts, sizeof counts);
+}
+
 /* Goal: a node that restarts after every commit, with its vertices in any order, has byte for byte
- * the state of one that never does: random scenes with equivocators, silence and weak links. */
+ * the state of one that never does, and in protocol 2 the counts of the whole epoch: random scenes
+ * with equivocators, silence and weak links. */
 static void restarts_change_no_byte(void **state)
 {
     (void)state;
@@ -395,7 +432,9 @@ static void restarts_change_no_byte(void **state)
         struct cr_chain chain;
         struct cr_chain_commit made;
         uint64_t scores[CR_VALIDATORS_MAX];
+        struct tally tally = {0};
         scene_init(&scene, n, seed % 2 ? NULL : stakes);
+        scene.committee.protocol = seed % 7 < 4 ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
         scene_draw(&scene, n == 7 ? 40 : 60, (uint32_t)(seed % 2), &random);
         counter_init(&running, window);
         cr_chain_init(&chain, &scene.committee, 4 + (uint32_t)(seed % 5));
@@ -403,11 +442,14 @@ static void restarts_change_no_byte(void **state)
         for (uint32_t i = 0; i < scene.count; i++) {
             if (scene.vertices[i].header.round > chain.gc_round) scene_feed(&scene, i);
             while (next_commit(&chain, &made)) {
-                windows += count(&running, &scene.schedule, &made, scores);
+                const bool scored = count(&running, &scene.schedule, &made, scores);
+                windows += scored;
+                tally_commit(&tally, &made.record, scored ? scores : NULL);
                 count(&restarted, &other, &made, scores);
                 cr_schedule_save(&scene.schedule, &running.score, &saved);
                 cr_schedule_save(&other, &restarted.score, &again);
                 assert_memory_equal(&saved, &again, sizeof saved);
+                assert_counts(&tally, made.record, &again);
                 raise_horizon(chain.gc_round);
                 restart(&other, &chain, window, &saved, &random);
             }
@@ -447,6 +489,50 @@ static void foreign_states_are_refused(void **state)
     scene_free(&scene);
 }
 
+/* Goal: protocol 1 saves the bytes that version 0.1.0 saves, and loads them. */
+static void protocol_1_keeps_its_saved_state(void **state)
+{
+    (void)state;
+    struct cr_schedule_state saved,
+        expected = {{2, 0, 1, [25] = 0xff, [45] = 0xff, [65] = 0xff, [85] = 0xff}};
+    scene_init(&scene, 4, NULL);
+    scene.committee.protocol = CR_PROTOCOL_1;
+    counter_init(&running, 3);
+    running.score.counts.seen[0] = 1;
+    assert_int_equal(cr_schedule_load(&scene.schedule, &running.score, 0, 0, &expected), CR_OK);
+    cr_schedule_save(&scene.schedule, &running.score, &saved);
+    assert_memory_equal(&saved, &expected, sizeof saved);
+}
+
+/* Goal: counts of another protocol or committee, and scores above ONE, are refused. */
+static void impossible_counts_are_refused(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t at;
+        uint8_t value;
+        bool is_readable; /* without the committee */
+    } damages[] = {{0, 2, false}, {2, 0, false}, {2, 5, true}, {3, 1, false}, {8, 1, false}};
+    const struct cr_commit closing = {.leader_round = 8, .closing = true};
+    struct cr_schedule_state saved;
+    struct cr_epoch_counts counts;
+    scene_init(&scene, 4, NULL);
+    scene.committee.protocol = CR_PROTOCOL_2;
+    counter_init(&running, 3);
+    running.score.counts.windows = 1;
+    running.score.counts.score_sums[0] = CR_SCORE_ONE;
+    cr_schedule_save(&scene.schedule, &running.score, &saved);
+    assert_int_equal(cr_schedule_load(&scene.schedule, &running.score, 0, 0, &saved), CR_OK);
+    for (size_t i = 0; i < CR_COUNT_OF(damages); i++) {
+        struct cr_schedule_state damaged = saved;
+        damaged.bytes[damages[i].at] = damages[i].value;
+        assert_int_equal(cr_schedule_load(&scene.schedule, &running.score, 0, 0, &damaged),
+                         CR_ERR_CORRUPT);
+        assert_true((cr_schedule_counts(&closing, damaged.bytes, sizeof damaged, &counts) !=
+                     NULL) == damages[i].is_readable);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -461,6 +547,8 @@ int main(void)
         cmocka_unit_test(a_seat_without_stake_has_no_voice),
         cmocka_unit_test(scores_are_frozen),
         cmocka_unit_test(restarts_change_no_byte),
+        cmocka_unit_test(protocol_1_keeps_its_saved_state),
+        cmocka_unit_test(impossible_counts_are_refused),
         cmocka_unit_test(foreign_states_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -99,6 +99,9 @@ static void begin(void)
     config = usual_config();
     config.round_window = 32; /* a small image, so that segments are short */
     config.gc_depth = 8;
+    config.reputation[SELF] = config.reputation[1] = config.reputation[2] = CR_SCORE_ONE;
+    core_protocol = CR_PROTOCOL_2; /* so seat 3 does not lead at first, in a replay neither */
+    config.epoch.timestamp_ms = TESTING_WALL_MS;
     before_step = record;
     start_configured(&config, (struct cr_event){0}, 0);
     struct cr_event waiting = {.kind = CR_EVENT_WAITING, .waiting = 5};

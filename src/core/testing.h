@@ -15,6 +15,7 @@ enum { TESTING_ROUNDS = 4096 };
 #define TESTING_WALL_MS UINT64_C(1700000000000) /* when the core is made */
 
 static struct cr_committee committee;
+static uint32_t core_protocol; /* of the next core that is made */
 static struct cr_core *core;
 static struct cr_effects effects; /* of the last step */
 static void *memory;
@@ -83,6 +84,7 @@ static inline void make_core(const uint64_t *stakes, uint32_t nodes,
     const struct cr_hash genesis_id = {{1, 2, 3}};
     const enum cr_err err = cr_committee_init(&committee, &genesis_id, 0, stakes, nodes);
     CR_ASSERT(err == CR_OK);
+    committee.protocol = core_protocol;
     struct cr_arena arena;
     cr_arena_init_measure(&arena);
     (void)cr_core_init(&arena, config);

@@ -7,7 +7,8 @@
 
 enum { VALIDATORS = 4, ROUNDS = 128, LEADER_ROUND = 70, GC_ROUND = 30 };
 
-/* A saved schedule is either refused, or further loads and saves give identical bytes. */
+/* A saved schedule is either refused, or further loads and saves give identical bytes. Its first
+ * byte, the version, chooses the protocol. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static _Alignas(64) uint8_t memory[256 * 1024];
@@ -20,12 +21,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     struct cr_arena arena;
     cr_arena_init(&arena, memory, sizeof memory);
     CR_ASSERT(cr_committee_init(&committee, &genesis_id, 1, stake, VALIDATORS) == CR_OK);
+    committee.protocol = bytes_count > 0 && bytes[0] == 3 ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
+    const struct cr_commit closing = {.leader_round = LEADER_ROUND, .closing = true};
+    struct cr_epoch_counts counts;
+    const bool has_counts = cr_schedule_counts(&closing, bytes, bytes_count, &counts) != NULL;
     cr_schedule_init(&schedule, &committee);
     cr_score_init(&score, &arena, &committee, 100, ROUNDS);
     memset(&given, 0, sizeof given);
     if (bytes_count > 0)
         memcpy(&given, bytes, bytes_count < sizeof given ? bytes_count : sizeof given);
     if (cr_schedule_load(&schedule, &score, LEADER_ROUND, GC_ROUND, &given) != CR_OK) return 0;
+    CR_ASSERT(has_counts == (committee.protocol == CR_PROTOCOL_2));
     cr_schedule_save(&schedule, &score, &saved);
     CR_ASSERT(cr_schedule_load(&schedule, &score, LEADER_ROUND, GC_ROUND, &saved) == CR_OK);
     cr_schedule_save(&schedule, &score, &again);

@@ -5,8 +5,8 @@ cr_layers_again(covered LAYERS dag consensus ledger core host DEFINE CR_COVER_CO
 cr_layer(sim
     SOURCES cluster.c node.c node_io.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c clients.c plan.c plan_text.c
         recorder.c trace.c heap.c memory.c testing.c
-        faults/byz.c faults/false_evidence.c faults/fault_coverage.c faults/faults.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/operator.c faults/programs.c faults/replace.c faults/state_disk.c faults/twins.c
-        checks/accuse.c checks/certs.c checks/check.c checks/distance.c checks/forks.c checks/liveness.c checks/order.c checks/ranges.c checks/reorder.c
+        faults/byz.c faults/false_evidence.c faults/fault_coverage.c faults/faults.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
+        checks/accuse.c checks/certs.c checks/check.c checks/distance.c checks/economy.c checks/forks.c checks/gain.c checks/liveness.c checks/order.c checks/ranges.c checks/reorder.c
     TESTS pacemaker_test.c waits_test.c
     USES base crypto wire peer covered store)
 if(TARGET cr_sim)
@@ -31,6 +31,9 @@ cr_sim(seven 20 --seed 1000 --nodes 7)
 cr_sim(ten 20 --seed 2000 --nodes 10)
 cr_sim(byz 30 --scenario byz)
 cr_sim(changes 15 --scenario changes --nodes 7)
+cr_sim(economy 25 --scenario economy --nodes 5)
+cr_sim(economy_seven 10 --scenario economy --nodes 7)
+cr_sim(gain 10 --scenario gain --nodes 7)
 cr_sim(replace 20 --scenario replace)
 cr_sim(states 12 --scenario states --seconds 5 --twice)
 cr_sim(servers 60 --scenario servers)

@@ -26,11 +26,16 @@ struct cr_frame *cr_frame_take(const struct cr_message *message)
     return frame;
 }
 
+struct cr_frame *cr_frame_of_bytes(const uint8_t *bytes, size_t count)
+{
+    struct cr_frame *frame = frame_of((uint32_t)count);
+    memcpy(frame->bytes, bytes, count);
+    return frame;
+}
+
 struct cr_frame *cr_frame_copy(const struct cr_frame *frame)
 {
-    struct cr_frame *copy = frame_of(frame->bytes_count);
-    memcpy(copy->bytes, frame->bytes, frame->bytes_count);
-    return copy;
+    return cr_frame_of_bytes(frame->bytes, frame->bytes_count);
 }
 
 struct cr_frame *cr_frame_share(struct cr_frame *frame)

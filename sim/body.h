@@ -14,7 +14,8 @@ struct cr_frame {
     uint8_t bytes[];
 };
 
-struct cr_frame *cr_frame_take(const struct cr_message *message); /* encoded; one reference */
+struct cr_frame *cr_frame_take(const struct cr_message *message);       /* encoded; one reference */
+struct cr_frame *cr_frame_of_bytes(const uint8_t *bytes, size_t count); /* the same */
 struct cr_frame *cr_frame_copy(const struct cr_frame *frame);
 struct cr_frame *cr_frame_share(struct cr_frame *frame);
 void cr_frame_give(struct cr_frame *frame);

@@ -171,16 +171,23 @@ void cr_sim_clients_take(struct cr_sim_node *node, const struct cr_client_tx *tx
     cr_sim_node_submit(node, number);
 }
 
+static bool has_expired(const struct cr_sim *sim, const struct cr_client_tx *tx)
+{
+    return tx->expires > 0 && sim->nodes[tx->node].executed_index >= tx->expires;
+}
+
 bool cr_sim_clients_is_pending(const struct cr_sim_node *node, const struct cr_hash *id)
 {
     const uint32_t number = cr_map_find(&node->sim->clients.by_id, id);
-    return number != CR_MAP_NONE && !node->sim->clients.txs[number].final;
+    if (number == CR_MAP_NONE) return false;
+    const struct cr_client_tx *tx = &node->sim->clients.txs[number];
+    return !tx->final && !has_expired(node->sim, tx);
 }
 
 bool cr_sim_clients_is_promised(const struct cr_sim *sim, const struct cr_client_tx *tx)
 {
     const bool died = sim->nodes[tx->node].incarnation != tx->incarnation;
-    return !tx->of_liar && !(tx->of_process && died);
+    return !tx->of_liar && !(tx->of_process && died) && !has_expired(sim, tx);
 }
 
 void cr_sim_clients_resubmit(struct cr_sim *sim)
@@ -212,9 +219,12 @@ void cr_sim_clients_on_result(struct cr_sim *sim, uint32_t node,
             sim->clients.latency_us_max = latency_us;
         }
     }
+    if (tx->of_process && !tx->of_liar && result->result == CR_RESULT_FEE_UNPAID)
+        cr_run_fail("node %" PRIu32 " cannot pay for a transaction that must be free", tx->node);
     if (!result->authentic) return;
     cr_sim_accuse_on_result(sim, node, result);
     if (!tx->executed) {
+        cr_sim_economy_on_result(sim, result);
         tx->executed = true;
         tx->commit_index = result->commit_index;
         tx->position = result->position;

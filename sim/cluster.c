@@ -11,7 +11,9 @@
 #include "crypto/hash.h"
 #include "faults/faults.h"
 #include "faults/operator.h"
+#include "faults/owners.h"
 #include "faults/programs.h"
+#include "faults/strategies.h"
 
 enum {
     /* A node may spend this share of its time waiting for distant leaders. Above it, a short
@@ -54,6 +56,7 @@ static void init_committee(struct cr_sim *sim)
     const uint64_t spread = sim->nodes_count < 7 ? 20 : 150;
     for (uint32_t i = 0; i < sim->nodes_count; i++)
         stakes[i] = sim->plan.setup.equal_stakes ? 1 : 100 + cr_prng_below(&prng, spread);
+    if (cr_scenario_is_gain(sim->plan.scenario)) cr_strategy_stakes(&sim->plan, stakes);
     enum cr_err err =
         cr_committee_init(&sim->committee, &sim->genesis->id, 1, stakes, sim->nodes_count);
     if (err != CR_OK) { /* one stake is too large: use equal stakes */
@@ -98,6 +101,7 @@ void cr_cluster_init(struct cr_sim *sim, const struct cr_sim_options *options,
     cr_network_init(sim);
     sim->check.far = plan->scenario->steady && cr_distance_wait_per_100(sim) >= FAR_PER_100;
     cr_operator_init(sim);
+    cr_owners_init(sim);
     schedule_plan(sim);
 }
 
@@ -269,6 +273,20 @@ static void run_until_back(struct cr_sim *sim, uint64_t since_us)
     }
 }
 
+/* A correct node that was jailed for its absence sends UNJAIL by itself. */
+static void run_until_unjailed(struct cr_sim *sim)
+{
+    const uint64_t until_us = sim->now_us + CR_SIM_HEAL_US;
+    for (uint32_t jailed = cr_sim_economy_staying_in_jail(sim, true); jailed != 0;
+         jailed = cr_sim_economy_staying_in_jail(sim, false)) {
+        if (sim->now_us >= until_us) {
+            report_stuck(sim);
+            cr_run_fail("STUCK: node %d is correct, and stays in jail", __builtin_ctz(jailed));
+        }
+        cr_cluster_run_until(sim, sim->now_us + 50000);
+    }
+}
+
 static uint32_t count_commits(struct cr_sim *sim, uint64_t from_us, uint64_t to_us)
 {
     cr_cluster_run_until(sim, from_us);
@@ -300,6 +318,7 @@ void cr_cluster_run(struct cr_sim *sim)
     cr_sim_clients_schedule(sim, sim->plan.setup.txs_count, 1, faults_until_us);
     cr_sim_clients_schedule(sim, last, faults_until_us, faults_until_us + 1000000);
     cr_operator_schedule(sim, faults_until_us);
+    cr_owners_schedule(sim, faults_until_us);
     cr_faults_apply(sim); /* starts all nodes */
 
     if (cr_scenario_is_late(sim->plan.scenario)) run_late(sim);
@@ -314,12 +333,14 @@ void cr_cluster_run(struct cr_sim *sim)
     }
     cr_sim_clients_resubmit(sim);
     run_until_back(sim, faults_until_us);
+    run_until_unjailed(sim);
     if (cr_liveness_has_calm(sim)) run_calm(sim);
     const uint64_t newest = cr_certs_newest(sim);
     while (!cr_certs_are_complete(sim, newest, sim->now_us >= faults_until_us + CR_SIM_CERTS_US))
         cr_cluster_run_until(sim, sim->now_us + 50000);
     run_until_back(sim, sim->now_us); /* a liar may have been reported just now */
     cr_check_end(sim);
+    if (cr_scenario_is_gain(sim->plan.scenario)) cr_gain_check(sim);
     cr_trace_end(sim);
     if (sim->options->shuffles > 0) cr_reorder_check(sim, sim->options->shuffles);
 }

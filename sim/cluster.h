@@ -11,6 +11,8 @@
 #include "checks/accuse.h"
 #include "checks/certs.h"
 #include "checks/check.h"
+#include "checks/economy.h"
+#include "checks/gain.h"
 #include "checks/liveness.h"
 #include "clients.h"
 #include "faults/byz.h"
@@ -65,12 +67,20 @@ struct cr_sim {
     struct cr_check check;
     struct cr_certs certs;
     struct cr_calm calm;
+    struct cr_sim_economy economy;
+    struct cr_gain gain;
     struct cr_trace trace;
     struct cr_arrival arrivals[CR_ARRIVALS];
     uint8_t routes[CR_SIM_NODES_MAX][CR_SIM_NODES_MAX]; /* node, peer: twins.h */
     uint32_t hosts_count;
     struct cr_sim_node nodes[CR_SIM_NODES_MAX + CR_SIM_TWINS_MAX];
 };
+
+/* The id of a node's validator, which is also the account of its owner. */
+static inline struct cr_hash cr_sim_validator_id(const struct cr_sim *sim, uint32_t node)
+{
+    return cr_public_key_account(&sim->genesis->validators[node].consensus_key);
+}
 
 /* Sets up the cluster according to the plan. No time passes. */
 void cr_cluster_init(struct cr_sim *sim, const struct cr_sim_options *options,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "consensus/chain.h"
 #include "stored_state.h"
 #include "wire/payload.h"
 
@@ -14,6 +15,8 @@ enum {
     EXPIRIES_MAX = 4096,
     VALUES_BYTES_MAX = 1 << 20,
     PAYLOADS_MAX = 4096, /* vertices of one commit */
+    EPOCH_ENTRIES = 3,   /* that each epoch of protocol 2 leaves, and their bytes for each seat */
+    EPOCH_BYTES = 128,
 };
 
 static bool verify(void *context, const struct cr_public_key *key, const struct cr_tx *tx)
@@ -50,12 +53,24 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
     cr_sim_clients_on_result(executor->sim, executor->node, result);
 }
 
+/* The most epochs of protocol 2 while the faults last; the other limits have room for the rest. */
+static uint32_t count_epochs(const struct cr_plan *plan)
+{
+    const struct cr_sim_setup *setup = &plan->setup;
+    if (plan->protocol != 2 || setup->epoch_rounds == 0) return 0;
+    return (uint32_t)(plan->faults_until_us / setup->round_delay_us /
+                      cr_max(setup->epoch_rounds, CR_EPOCH_ROUNDS_MIN));
+}
+
 static struct cr_ledger *build(struct cr_sim_executor *executor, struct cr_arena *arena)
 {
     const uint32_t txs = executor->sim->plan.setup.txs_count; /* each is remembered */
-    const struct cr_state_memory_limits limits = {.entries_max = ENTRIES_MAX + txs,
-                                                  .expiries_max = EXPIRIES_MAX + txs,
-                                                  .bytes_max = VALUES_BYTES_MAX + 64 * txs};
+    const uint32_t epochs = count_epochs(&executor->sim->plan);
+    const uint32_t epoch_bytes = EPOCH_BYTES * (1 + executor->sim->nodes_count);
+    const struct cr_state_memory_limits limits = {
+        .entries_max = ENTRIES_MAX + txs + EPOCH_ENTRIES * epochs,
+        .expiries_max = EXPIRIES_MAX + txs,
+        .bytes_max = VALUES_BYTES_MAX + 64 * txs + epoch_bytes * epochs};
     executor->keeper = cr_state_memory_init(arena, &limits);
     executor->host = (struct cr_ledger_host){.context = executor,
                                              .verify = verify,
@@ -164,7 +179,7 @@ static void execute(struct cr_sim_executor *executor, const struct cr_pending_co
     cr_ledger_execute(executor->ledger, &run);
     note_places(executor, commit);
     if (executor->stored) cr_stored_state_execute(executor->stored, &run);
-    cr_check_executed(executor->sim, executor->node, cr_ledger_head(executor->ledger));
+    cr_check_executed(executor);
 }
 
 void cr_sim_executor_replay(struct cr_sim_executor *executor,
@@ -201,7 +216,7 @@ void cr_sim_executor_rebuild(struct cr_sim_executor *executor, uint64_t persiste
     cr_arena_init(&executor->arena, executor->memory, executor->memory_bytes);
     executor->ledger = build(executor, &executor->arena);
     cr_ledger_start_genesis(executor->ledger);
-    cr_check_executed(executor->sim, executor->node, cr_ledger_head(executor->ledger));
+    cr_check_executed(executor);
     for (uint64_t index = 1; index <= persisted; index++) {
         const struct cr_sim_disk_record *record = cr_sim_disk_commit(disk, index);
         CR_ASSERT(record);

@@ -485,6 +485,7 @@ static bool submit(void *context, const struct cr_tx *tx, const uint8_t *bytes, 
                                 .bytes = cr_run_take_raw(count),
                                 .bytes_count = (uint32_t)count,
                                 .signed_well = true,
+                                .expires = tx->valid_until_commit,
                                 .submit_us = node->sim->now_us};
     memcpy(sent.bytes, bytes, count);
     cr_sim_accuse_on_report(node, tx);
@@ -496,6 +497,23 @@ static bool is_pending(void *context, const struct cr_hash *id)
 {
     const struct cr_sim_node *node = context;
     return cr_sim_clients_is_pending(node, id);
+}
+
+static void send_tx(void *context, uint32_t peer, const uint8_t *frame, size_t count)
+{
+    struct cr_sim_node *node = context;
+    if (is_dying(node) || !cr_twins_is_heard(node, peer)) return;
+    cr_check_peer(node, peer);
+    cr_network_send(node->sim, node->self, peer, CR_STREAM_SYNC, cr_frame_of_bytes(frame, count));
+}
+
+/* The network may have changed it: then its signature does not verify. */
+static void take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes)
+{
+    struct cr_sim_node *node = context;
+    const uint32_t number = cr_map_find(&node->sim->clients.by_id, &tx->id);
+    (void)bytes;
+    if (number != CR_MAP_NONE) cr_sim_node_submit(node, number);
 }
 
 /* ---- commits ---- */
@@ -716,6 +734,7 @@ static bool begin_epoch(void *context, uint32_t known, const struct cr_core_conf
     cr_ranges_begin(node);
     cr_programs_begin_epoch(node);
     cr_certs_begin(node);
+    cr_sim_economy_check_core(node);
     cr_sim_byz_check_stake(node, &node->committee_before);
     node->committee_before = node->view->committee;
     cr_programs_signal(node);
@@ -821,6 +840,8 @@ struct cr_host_io cr_sim_node_io(struct cr_sim_node *node)
                                .sign_tx = sign_tx,
                                .submit = submit,
                                .is_pending = is_pending,
+                               .send_tx = send_tx,
+                               .take_tx = take_tx,
                                .commit = commit,
                                .head = head,
                                .replay = replay,

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "faults/strategies.h"
+
 struct fault_row {
     const char *name;
     uint32_t entries_max;
@@ -60,6 +62,10 @@ _Static_assert(CR_FAULTS_END <= 64, "a set of kinds is one word");
 #define TWINS  (BIT(TWIN) | BIT(OLD_TWIN))
 #define TIMES  BIT(LIE_TIME)
 #define LATE   (BIT(LAST_MOMENT) | BIT(MUTE))
+#define GAIN   (BIT(MUTE) | BIT(RELAPSE) | BIT(CENSOR) | BIT(WITHHOLD))
+#define ECONOMY                                                                            \
+    (COPIES | TWINS | BIT(LIE_DIGEST) | BIT(LIE_EPOCH) | BIT(FALSE_EVIDENCE) | BIT(MUTE) | \
+     BIT(CENSOR) | DEATHS | MEMORY | BIT(ISOLATE) | BIT(PAUSE) | BIT(DELAY))
 
 static const struct cr_scenario scenarios[] = {
     {"swarm", "a random half of all kinds of faults (the default)", ALL, true, false, false,
@@ -111,6 +117,10 @@ static const struct cr_scenario scenarios[] = {
      BIT(OLD_PROGRAM) | LIES | BIT(CRASH) | BIT(POWER) | BIT(CRASH_AT) | BIT(PAUSE) | BIT(DISK) |
          NOISE | CUTS,
      true, false, false, CR_EXPECT_HELD},
+    {"economy", "owners bond and unbond, settings change, liars are slashed, the absent jailed",
+     ECONOMY, true, false, true, CR_EXPECT_HELD},
+    {"gain", "liars try to get more than their share of leader slots and rewards", GAIN, false,
+     false, false, CR_EXPECT_HELD},
     {"broken", "more than F stake lies: no fork may go unnoticed",
      COPIES | TWINS | BIT(MUTE) | BIT(SPLIT) | BIT(LIE_DIGEST), true, false, false,
      CR_EXPECT_NOTICED},
@@ -186,7 +196,8 @@ static uint32_t draw_liars(const struct cr_plan *plan)
     const uint64_t faults = plan->scenario->faults;
     const bool meant =
         (faults & ~(LIES | BIT(SPLIT))) == 0 || (faults & LIES) != LIES || plan->scenario->operated;
-    const bool lies = cr_prng_below(&prng, 3) == 0 || meant;
+    const bool lot = cr_prng_below(&prng, 3) == 0;
+    const bool lies = faults == ECONOMY ? !lot : lot || meant; /* else a correct node may forget */
     if ((faults & LIES) == 0 || !lies) return 0;
     uint32_t most = (plan->nodes_count - 1) / 3;
     const bool broken = plan->scenario->expect != CR_EXPECT_HELD;
@@ -210,7 +221,8 @@ static void draw_epochs(struct cr_plan *plan)
     const uint64_t kind = cr_prng_below(&prng, needed ? 3 : 6);
     const uint32_t rounds = 3 + (uint32_t)cr_prng_below(&prng, 60);
     const uint32_t ms = 200 + (uint32_t)cr_prng_below(&prng, 4000);
-    if (kind <= 1) plan->setup.epoch_rounds = rounds;
+    /* Protocol 2 ends an epoch by time after ten seconds at the earliest. */
+    if (kind <= 1 || (needed && plan->protocol == 2)) plan->setup.epoch_rounds = rounds;
     if (kind >= 1 && kind <= 2) plan->setup.epoch_ms = ms;
 }
 
@@ -220,6 +232,17 @@ static void draw_protocol(struct cr_plan *plan)
     struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 5);
     const bool changes = (plan->scenario->faults & BIT(OLD_PROGRAM)) != 0;
     plan->protocol = changes ? 1 : 1 + (uint32_t)cr_prng_below(&prng, 2);
+    if (cr_scenario_is_economy(plan->scenario)) plan->protocol = 2;
+}
+
+bool cr_scenario_is_economy(const struct cr_scenario *scenario)
+{
+    return scenario->faults == ECONOMY;
+}
+
+bool cr_scenario_is_gain(const struct cr_scenario *scenario)
+{
+    return scenario->faults == GAIN;
 }
 
 bool cr_scenario_is_late(const struct cr_scenario *scenario)
@@ -349,20 +372,6 @@ bool cr_plan_is_within_f(const struct cr_plan *plan)
            (uint32_t)__builtin_popcount(forgetters & ~liars) <= forgetters_max(plan);
 }
 
-static void add(struct cr_plan *plan, enum cr_fault fault, uint32_t node, uint32_t group,
-                uint64_t from_us, uint64_t to_us)
-{
-    CR_ASSERT(plan->entries_count < CR_PLAN_ENTRIES_MAX);
-    plan->entries[plan->entries_count] = (struct cr_plan_entry){.number = plan->entries_count,
-                                                                .fault = fault,
-                                                                .from_us = from_us,
-                                                                .to_us = to_us,
-                                                                .node = node,
-                                                                .group = group,
-                                                                .value = NEVER_MS};
-    plan->entries_count++;
-}
-
 /* The least that makes a fork certain: liars who are a quorum with F others (F + 1 of 3F + 1), all
  * of them twice. The others, 2F, are in two halves that hear nothing of each other; then these
  * meet. `masked`: each keeps its own processes of the liars for ever. */
@@ -387,10 +396,11 @@ static void make_fork(struct cr_plan *plan, bool masked)
     }
     for (uint32_t i = 0; i < plan->nodes_count; i++) {
         if ((plan->setup.liars >> i) & 1)
-            add(plan, CR_FAULT_TWIN, i, half | (plan->setup.liars & ~(1u << i)), from_us,
-                masked ? until_us : to_us);
+            cr_plan_add(plan, CR_FAULT_TWIN, i, half | (plan->setup.liars & ~(1u << i)), from_us,
+                        masked ? until_us : to_us)
+                ->value = NEVER_MS;
     }
-    add(plan, CR_FAULT_SPLIT, 0, half, from_us, to_us);
+    cr_plan_add(plan, CR_FAULT_SPLIT, 0, half, from_us, to_us)->value = NEVER_MS;
 }
 
 /* Each correct node hears the next one too late for its first vertices of an epoch. So no correct
@@ -405,8 +415,7 @@ static void make_circle(struct cr_plan *plan)
         while (liars >> next & 1)
             next = (next + 1) % plan->nodes_count;
         if (liars >> i & 1) continue;
-        add(plan, CR_FAULT_LINK, i, 1u << next, 0, plan->faults_until_us);
-        plan->entries[plan->entries_count - 1].value = us;
+        cr_plan_add(plan, CR_FAULT_LINK, i, 1u << next, 0, plan->faults_until_us)->value = us;
     }
 }
 
@@ -425,9 +434,9 @@ static void make_late(struct cr_plan *plan)
         const uint32_t group = cr_prng_below(&prng, 2) == 0 ? everyone & ~(1u << i) : some;
         const uint32_t us = between(&prng, 5000, 2 * setup->round_timeout_us);
         if (!(setup->liars >> i & 1)) continue;
-        add(plan, CR_FAULT_LAST_MOMENT, i, group, 0, until_us / 2);
-        plan->entries[plan->entries_count - 1].value = us;
-        add(plan, CR_FAULT_MUTE, i, everyone & ~(1u << i), until_us / 2, until_us);
+        cr_plan_add(plan, CR_FAULT_LAST_MOMENT, i, group, 0, until_us / 2)->value = us;
+        cr_plan_add(plan, CR_FAULT_MUTE, i, everyone & ~(1u << i), until_us / 2, until_us)->value =
+            NEVER_MS;
     }
 }
 
@@ -456,9 +465,13 @@ void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uin
                              .faults_until_us = until_us,
                              .expect = scenario->expect};
     draw_setup(plan);
+    draw_protocol(plan);
     draw_epochs(plan);
     draw_changes(plan);
-    draw_protocol(plan);
+    if (cr_scenario_is_gain(scenario)) {
+        cr_strategy_plan(plan);
+        return;
+    }
     if (scenario->expect == CR_EXPECT_FORK || scenario->expect == CR_EXPECT_PROVED) {
         make_fork(plan, scenario->expect == CR_EXPECT_PROVED);
         return;

@@ -192,6 +192,17 @@ struct cr_plan {
     struct cr_plan_entry entries[CR_PLAN_ENTRIES_MAX];
 };
 
+/* Appends a fault; the caller sets its value. */
+static inline struct cr_plan_entry *cr_plan_add(struct cr_plan *plan, enum cr_fault fault,
+                                                uint32_t node, uint32_t group, uint64_t from_us,
+                                                uint64_t to_us)
+{
+    CR_ASSERT(plan->entries_count < CR_PLAN_ENTRIES_MAX);
+    struct cr_plan_entry *entry = &plan->entries[plan->entries_count];
+    *entry = (struct cr_plan_entry){plan->entries_count++, fault, from_us, to_us, node, group, 0};
+    return entry;
+}
+
 void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uint64_t until_us,
                   const struct cr_scenario *scenario);
 /* Leaves out the entries with these numbers: "3,7". Returns NULL, or the part of the text that
@@ -208,6 +219,10 @@ bool cr_plan_is_within_f(const struct cr_plan *plan);
 bool cr_scenario_is_late(const struct cr_scenario *scenario);
 /* Whether clients send more than the payloads can carry. */
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario);
+/* Whether owners and the deciding account send operations of the economy (faults/owners.h). */
+bool cr_scenario_is_economy(const struct cr_scenario *scenario);
+/* Whether the liars follow a strategy (faults/strategies.h). */
+bool cr_scenario_is_gain(const struct cr_scenario *scenario);
 void cr_plan_print(const struct cr_plan *plan); /* readable, with a description of each fault */
 const char *cr_expect_name(enum cr_expect expect);
 bool cr_expect_find(const char *name, enum cr_expect *out); /* false: no such name */

@@ -4,6 +4,42 @@
 
 #include <inttypes.h>
 
+static void add_economy(struct cr_totals *totals, const struct cr_sim *sim)
+{
+    const struct cr_economy_totals *own = &sim->economy.totals;
+    totals->economy.epochs += own->epochs;
+    totals->economy.operations += own->operations;
+    totals->economy.absences += own->absences;
+    totals->economy.returns += own->returns;
+    totals->economy.slashes += own->slashes;
+    if (!cr_scenario_is_gain(sim->plan.scenario)) return;
+    const enum cr_strategy strategy = cr_strategy_of(sim->seed);
+    const struct cr_gain_result gain = cr_gain_result(sim);
+    struct cr_gain_result *most = &totals->gains[strategy].most;
+    if (totals->gains[strategy].runs++ == 0) *most = gain;
+    if (gain.slots_bps > most->slots_bps) most->slots_bps = gain.slots_bps;
+    if (gain.rewards_bps > most->rewards_bps) most->rewards_bps = gain.rewards_bps;
+}
+
+static void print_economy(const struct cr_totals *totals, FILE *out)
+{
+    const struct cr_economy_totals *all = &totals->economy;
+    if (all->epochs > 0) {
+        fprintf(out,
+                "protocol 2: epochs %" PRIu64 ", operations %" PRIu64
+                ", jailed for absence %" PRIu64 ", unjailed %" PRIu64 ", slashed %" PRIu64 "\n",
+                all->epochs, all->operations, all->absences, all->returns, all->slashes);
+    }
+    for (uint32_t i = 0; i < CR_STRATEGIES; i++) {
+        const struct cr_gain_result *most = &totals->gains[i].most;
+        if (totals->gains[i].runs == 0) continue;
+        fprintf(out,
+                "strategy %-8s at most %+.1f points of the leader slots, %+.1f of the rewards\n",
+                cr_strategy_name((enum cr_strategy)i), (double)most->slots_bps / 100,
+                (double)most->rewards_bps / 100);
+    }
+}
+
 void cr_totals_add(struct cr_totals *totals, const struct cr_sim *sim, bool held)
 {
     for (uint32_t i = 0; i < sim->hosts_count; i++) {
@@ -33,6 +69,7 @@ void cr_totals_add(struct cr_totals *totals, const struct cr_sim *sim, bool held
     totals->commits += sim->check.commits_count ? sim->check.commits_count - 1 : 0;
     totals->txs += sim->clients.final_count;
     totals->virtual_s += (double)sim->now_us / 1e6;
+    add_economy(totals, sim);
     totals->held += held;
     totals->failed += !held;
 }
@@ -73,6 +110,7 @@ void cr_totals_print(const struct cr_totals *totals, double cpu_s, FILE *out)
             cores->syncs_total, cores->timeouts_total, totals->requeued, totals->refused,
             totals->evidence, totals->offences, totals->perjuries, totals->forks, totals->halts,
             totals->blames, totals->certs, totals->gaps);
+    print_economy(totals, out);
     fprintf(out, "%" PRIu64 " seeds held, %" PRIu64 " failed\n", totals->held, totals->failed);
 }
 

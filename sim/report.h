@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "faults/strategies.h"
 #include "options.h"
 
 struct cr_totals {
@@ -12,6 +13,11 @@ struct cr_totals {
     uint64_t vertices, refused, requeued, evidence, offences, perjuries, forks, halts, blames;
     uint64_t certs, gaps;
     struct cr_core_stats cores; /* totals of rarely used paths */
+    struct cr_economy_totals economy;
+    struct {
+        uint64_t runs;
+        struct cr_gain_result most;
+    } gains[CR_STRATEGIES];
     double virtual_s;
 };
 

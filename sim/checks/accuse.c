@@ -9,7 +9,7 @@
 #include "base/cover.h"
 #include "cluster.h"
 #include "crypto/hash.h"
-#include "ledger/entry.h"
+#include "ledger/staking/offences.h"
 
 enum {
     TX_BYTES_MAX = CR_EVIDENCE_BYTES_MAX + 16 * 1024,
@@ -26,11 +26,6 @@ void cr_sim_accuse_init(struct cr_sim *sim)
     }
 }
 
-static struct cr_hash account_of(const struct cr_sim *sim, uint32_t node)
-{
-    return cr_public_key_account(&sim->genesis->validators[node].consensus_key);
-}
-
 /* ---- the way there ---- */
 
 /* The operations are independent, so the evidence counts even if the account exists already. */
@@ -38,7 +33,7 @@ void cr_sim_accuse_send(struct cr_sim_node *node, const uint8_t *evidence, size_
 {
     struct cr_sim *sim = node->sim;
     const struct cr_public_key *key = &sim->genesis->validators[node->self].consensus_key;
-    struct cr_tx fields = {.account = account_of(sim, node->self),
+    struct cr_tx fields = {.account = cr_sim_validator_id(sim, node->self),
                            .flags = CR_TX_INDEPENDENT,
                            .valid_until_commit =
                                cr_ledger_head(node->executor.ledger)->index + TTL_COMMITS};
@@ -64,38 +59,68 @@ void cr_sim_accuse_send(struct cr_sim_node *node, const uint8_t *evidence, size_
 
 /* ---- on record ---- */
 
-static void record(struct cr_sim *sim, uint32_t node, const struct cr_header *header,
+/* Protocol 2 records an offence for each kind. */
+static bool is_by_kind(const struct cr_sim *sim, uint32_t node)
+{
+    return sim->plan.protocol == 2 || sim->nodes[node].executor.newest_protocol >= CR_PROTOCOL_2;
+}
+
+/* What an operation accuses of, without the time. Its form is right. */
+static struct cr_offence offence_of(const struct cr_op *op)
+{
+    static struct cr_evidence evidence;
+    struct cr_epoch_evidence votes;
+    const uint8_t *signature;
+    if (cr_evidence_decode(op->value, op->value_bytes, &evidence) == CR_OK) {
+        const struct cr_header *header = &evidence.vertices[0].header;
+        return (struct cr_offence){.epoch = header->epoch,
+                                   .author = header->author,
+                                   .conflict =
+                                       cr_header_conflict(header, &evidence.vertices[1].header)};
+    }
+    CR_ASSERT(cr_epoch_evidence_decode(op->value, op->value_bytes, &votes) == CR_OK);
+    return (struct cr_offence){.epoch = votes.votes[0].epoch.number - 1,
+                               .author = cr_epoch_cert_vote(&votes.votes[0], 0, &signature),
+                               .conflict = CR_CONFLICT_EPOCH};
+}
+
+static void record(struct cr_sim *sim, uint32_t node, struct cr_offence found,
                    uint64_t commit_index)
 {
     struct cr_accusations *all = &sim->accusations;
-    if (!cr_sim_byz_is_liar(sim, header->author)) {
+    if (!cr_sim_byz_is_liar(sim, found.author)) {
         cr_run_fail("SLANDER: node %" PRIu32 " is on record at node %" PRIu32 " (commit %" PRIu64
                     "), but it is correct",
-                    header->author, node, commit_index);
+                    found.author, node, commit_index);
     }
     for (uint32_t i = 0; i < all->offences_count; i++) {
         const struct cr_offence *offence = &all->offences[i];
-        if (offence->author != header->author || offence->epoch != header->epoch) continue;
+        if (offence->author != found.author || offence->epoch != found.epoch) continue;
+        if (offence->conflict != found.conflict && is_by_kind(sim, node)) continue;
         if (offence->commit_index == commit_index) return;
         cr_run_fail("node %" PRIu32 " is on record at commit %" PRIu64 ", at node %" PRIu32
                     " at commit %" PRIu64,
-                    header->author, offence->commit_index, node, commit_index);
+                    found.author, offence->commit_index, node, commit_index);
     }
-    if (sim->nodes[node].view->committee.stake[header->author] == 0)
+    if (sim->nodes[node].view->committee.stake[found.author] == 0)
         CR_COVER(offence_of_one_who_left);
+    found.commit_index = commit_index;
+    found.since_us = sim->now_us;
     all->offences = cr_run_grow(all->offences, &all->offences_max, all->offences_count + 1,
                                 sizeof all->offences[0]);
-    all->offences[all->offences_count++] = (struct cr_offence){.epoch = header->epoch,
-                                                               .author = header->author,
-                                                               .commit_index = commit_index,
-                                                               .since_us = sim->now_us};
+    all->offences[all->offences_count++] = found;
+}
+
+static bool is_too_old(const struct cr_sim *sim, uint64_t epoch)
+{
+    return epoch < sim->economy.first_punishable;
 }
 
 /* Which validator has sent this transaction; CR_SIM_NODES_MAX: none. */
 static uint32_t sender_of(const struct cr_sim *sim, const struct cr_tx *tx)
 {
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
-        const struct cr_hash account = account_of(sim, i);
+        const struct cr_hash account = cr_sim_validator_id(sim, i);
         if (cr_hash_equal(&account, &tx->account)) return i;
     }
     return CR_SIM_NODES_MAX;
@@ -105,18 +130,15 @@ static void on_evidence(struct cr_sim *sim, uint32_t node, const struct cr_tx *t
                         const struct cr_op *op, const struct cr_ledger_tx_result *result,
                         enum cr_result verdict)
 {
-    static struct cr_evidence evidence;
-    const bool decoded = cr_evidence_decode(op->value, op->value_bytes, &evidence) == CR_OK;
     sim->accusations.executed_total++;
     if (verdict == CR_RESULT_OK) {
-        CR_ASSERT(decoded);
-        record(sim, node, &evidence.vertices[0].header, result->commit_index);
+        record(sim, node, offence_of(op), result->commit_index);
         return;
     }
     const uint32_t sender = sender_of(sim, tx);
     if (sender < sim->nodes_count && cr_sim_byz_is_liar(sim, sender)) {
         sim->accusations.refused_total++;
-    } else if (verdict != CR_RESULT_KNOWN_OFFENCE) {
+    } else if (verdict != CR_RESULT_KNOWN_OFFENCE && !is_too_old(sim, offence_of(op).epoch)) {
         cr_run_fail("evidence of node %" PRIu32 ", which is correct, is refused at node %" PRIu32
                     " (result %d)",
                     sender, node, verdict);
@@ -138,9 +160,10 @@ void cr_sim_accuse_on_result(struct cr_sim *sim, uint32_t node,
 static void check_state(const struct cr_sim_node *node, const struct cr_offence *offence)
 {
     struct cr_entry_offence found;
-    const struct cr_hash account = account_of(node->sim, offence->author);
+    const struct cr_hash account = cr_sim_validator_id(node->sim, offence->author);
     if (cr_ledger_head(node->executor.ledger)->index < offence->commit_index) return;
-    if (cr_ledger_find_offence(&node->executor.host.state, &account, offence->epoch, &found) &&
+    if (cr_offences_find(&node->executor.host.state, &account, offence->epoch, offence->conflict,
+                         &found) &&
         found.author == offence->author && found.commit_index == offence->commit_index)
         return;
     cr_run_fail("node %" PRIu32 " is not on record at node %" PRIu32
@@ -162,36 +185,44 @@ void cr_sim_accuse_on_evidence(struct cr_sim_node *node, uint32_t author)
 void cr_sim_accuse_on_news(struct cr_sim_node *node, const struct cr_entry_offence *offence)
 {
     struct cr_sim_accused *accused = &node->offenders[offence->author];
-    if (offence->epoch <= accused->recorded)
+    if (offence->epoch < accused->recorded ||
+        (offence->epoch == accused->recorded && offence->conflict == accused->conflict))
         cr_run_fail("node %" PRIu32 " announces an offence of node %" PRIu32 " again", node->self,
                     offence->author);
     accused->recorded = offence->epoch;
+    accused->conflict = offence->conflict;
 }
 
 void cr_sim_accuse_on_report(const struct cr_sim_node *node, const struct cr_tx *tx)
 {
-    static struct cr_evidence evidence;
+    const struct cr_state *state = &node->executor.host.state;
     struct cr_entry_offence found;
     struct cr_op op;
     size_t position = 0;
     while (cr_tx_op_next(tx, &position, &op)) {
         if (op.type != CR_OP_EVIDENCE) continue;
-        CR_ASSERT(cr_evidence_decode(op.value, op.value_bytes, &evidence) == CR_OK);
-        const struct cr_header *header = &evidence.vertices[0].header;
-        const struct cr_hash account = account_of(node->sim, header->author);
-        if (cr_ledger_find_offence(&node->executor.host.state, &account, header->epoch, &found))
+        const struct cr_offence offence = offence_of(&op);
+        const struct cr_hash id = cr_sim_validator_id(node->sim, offence.author);
+        if (node->view->committee.protocol >= CR_PROTOCOL_2
+                ? cr_offences_find(state, &id, offence.epoch, offence.conflict, &found)
+                : cr_ledger_find_offence(state, &id, offence.epoch, &found))
             cr_run_fail("node %" PRIu32 " reports an offence of node %" PRIu32 " that is on record",
-                        node->self, header->author);
+                        node->self, offence.author);
     }
 }
 
+/* A node holds one proof of each kind. If an author has offences of two kinds, the node may have
+ * announced one while it still held a proof of the other, and so have dropped newer evidence. */
 static bool is_recorded(const struct cr_sim *sim, uint32_t author, uint64_t epoch)
 {
+    uint32_t kinds = 0;
     for (uint32_t i = 0; i < sim->accusations.offences_count; i++) {
         const struct cr_offence *offence = &sim->accusations.offences[i];
-        if (offence->author == author && offence->epoch == epoch) return true;
+        if (offence->author != author) continue;
+        if (offence->epoch == epoch) return true;
+        kinds |= 1u << offence->conflict;
     }
-    return false;
+    return sim->economy.first_punishable > 0 && __builtin_popcount(kinds) > 1;
 }
 
 static bool knows_offences(const struct cr_sim_node *node, uint64_t age_us)
@@ -215,7 +246,7 @@ bool cr_sim_accuse_is_settled(const struct cr_sim *sim, uint64_t age_us)
         for (uint32_t author = 0; author < sim->nodes_count; author++) {
             const struct cr_sim_accused *accused = &node->offenders[author];
             if (accused->epoch > 0 && sim->now_us >= accused->since_us + age_us &&
-                !is_recorded(sim, author, accused->epoch))
+                !is_recorded(sim, author, accused->epoch) && !is_too_old(sim, accused->epoch))
                 return false;
         }
         if (!knows_offences(node, age_us)) return false;

@@ -20,6 +20,7 @@ struct cr_sim_node;
 struct cr_offence {
     uint64_t epoch;
     uint32_t author;
+    enum cr_conflict conflict;
     uint64_t commit_index;
     uint64_t since_us; /* when the first node has executed that commit */
 };
@@ -27,12 +28,13 @@ struct cr_offence {
 /* What a process knows about a validator. Evidence for other epochs has to wait until the offence
  * is recorded. */
 struct cr_sim_accused {
-    uint64_t epoch, since_us; /* of its newest evidence that has to be recorded; 0: none */
-    uint64_t recorded;        /* epoch of the newest offence that it has announced; 0: none */
+    uint64_t epoch, since_us;  /* of its newest evidence that has to be recorded; 0: none */
+    uint64_t recorded;         /* epoch of the newest offence that it has announced; 0: none */
+    enum cr_conflict conflict; /* of that offence */
 };
 
 struct cr_accusations {
-    struct cr_offence *offences; /* recorded ones: one per author and epoch */
+    struct cr_offence *offences; /* recorded ones: one per author, epoch and (protocol 2) kind */
     uint32_t offences_count, offences_max;
     uint64_t refused_total; /* operations of liars that the ledger has refused */
     uint64_t executed_total;

@@ -131,6 +131,8 @@ void cr_check_order(struct cr_sim_node *node, const struct cr_effect *effect)
     }
     if (!first) return;
     check_time(node, commit);
+    cr_sim_economy_on_commit(node->sim, commit);
+    cr_gain_on_commit(node, commit);
     const struct cr_check_commit *before = commit_at(node->sim, commit->index - 1);
     agreed->gc_round = commit->gc_round;
     cr_check_vertices(node, effect, before->closing ? 0 : before->gc_round);
@@ -143,8 +145,11 @@ void cr_check_peer(const struct cr_sim_node *node, uint32_t peer)
                 peer);
 }
 
-void cr_check_executed(struct cr_sim *sim, uint32_t node, const struct cr_ledger_head *head)
+void cr_check_executed(const struct cr_sim_executor *executor)
 {
+    struct cr_sim *sim = executor->sim;
+    const uint32_t node = executor->node;
+    const struct cr_ledger_head *head = cr_ledger_head(executor->ledger);
     if (cr_sim_byz_is_liar(sim, node) || sim->nodes[node].forked) return;
     struct cr_check_commit *agreed = commit_at(sim, head->index);
     if (!agreed->executed) {
@@ -152,6 +157,7 @@ void cr_check_executed(struct cr_sim *sim, uint32_t node, const struct cr_ledger
         agreed->effects_digest = head->effects_digest;
         agreed->checkpoint_index = head->checkpoint_index;
         agreed->state_root = head->state_root;
+        cr_sim_economy_check(executor);
     }
     if (!cr_hash_equal(&agreed->effects_digest, &head->effects_digest)) {
         cr_run_fail("effects of commit %" PRIu64 " are %s at node %" PRIu32 ", %s elsewhere",

@@ -79,7 +79,7 @@ void cr_check_vertices(const struct cr_sim_node *node, const struct cr_effect *e
                        uint32_t horizon);
 /* Fails the run if the node sends a message to a peer that is not connected, as far as it knows. */
 void cr_check_peer(const struct cr_sim_node *node, uint32_t peer);
-void cr_check_executed(struct cr_sim *sim, uint32_t node, const struct cr_ledger_head *head);
+void cr_check_executed(const struct cr_sim_executor *executor);
 /* forks.c: if the plan expects forks: whether this commit is on another branch than `agreed`.
  * Otherwise false, and the caller fails the run. */
 bool cr_check_forks(struct cr_sim_node *node, const struct cr_commit *commit,

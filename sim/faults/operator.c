@@ -7,13 +7,13 @@
 #include "cluster.h"
 #include "wire/profile.h"
 
-enum { OPERATOR = 0, STAKES = 4, TX_BYTES_MAX = 16 * 1024 };
+enum { STAKES = 4, TX_BYTES_MAX = 16 * 1024 };
 
 void cr_operator_init(struct cr_sim *sim)
 {
     struct cr_genesis *genesis = sim->genesis;
     if (sim->plan.setup.changes == 0) return;
-    genesis->operator_account = sim->clients.accounts[OPERATOR];
+    genesis->operator_account = sim->clients.accounts[CR_SIM_OPERATOR];
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         struct cr_genesis_validator *v = &genesis->validators[i];
         snprintf(v->address, sizeof v->address, "v%u:1", i); /* the rest is there (accuse.c) */
@@ -23,7 +23,7 @@ void cr_operator_init(struct cr_sim *sim)
     genesis->validators_count -= sim->plan.setup.joiner; /* the entry stays, and is not read */
 }
 
-static struct cr_op add_joiner(struct cr_sim *sim)
+struct cr_op cr_operator_add_joiner(const struct cr_sim *sim)
 {
     static uint8_t bytes[CR_PROFILE_BYTES_MAX];
     const struct cr_genesis_validator *v = &sim->genesis->validators[sim->nodes_count - 1];
@@ -74,12 +74,13 @@ static void stay_bounded(struct cr_sim *sim, struct span *span, uint32_t node, s
         op->amount = sim->committee.stake[node];
 }
 
-static void make_tx(struct cr_sim *sim, uint32_t number, const struct cr_op *op,
-                    struct cr_client_tx *out)
+void cr_operator_make_tx(const struct cr_sim *sim, const struct cr_public_key *key, uint32_t number,
+                         const struct cr_op *op, struct cr_client_tx *out)
 {
-    struct cr_tx fields = {.account = sim->clients.accounts[OPERATOR], .valid_until_commit = 20000};
+    struct cr_tx fields = {.account = cr_public_key_account(key), .valid_until_commit = 20000};
     struct cr_tx_builder builder;
-    uint8_t signature[CR_MLDSA44_SIG_BYTES];
+    uint8_t signature[CR_SIG_BYTES_MAX];
+    const size_t signature_bytes = cr_alg_sig_bytes(key->alg);
     memcpy(fields.chain, sim->genesis->id.bytes, sizeof fields.chain);
     memcpy(fields.client_id, "operator", 8);
     cr_store_le(fields.client_id + 8, number, 8);
@@ -87,10 +88,9 @@ static void make_tx(struct cr_sim *sim, uint32_t number, const struct cr_op *op,
     cr_tx_begin(&builder, out->bytes, TX_BYTES_MAX, &fields);
     cr_tx_add(&builder, op);
     CR_ASSERT(cr_tx_end(&builder, &out->id) == CR_OK);
-    cr_stub_sign(&out->id, fields.account.bytes, CR_HASH_BYTES, signature, sizeof signature);
+    cr_stub_sign(&out->id, fields.account.bytes, CR_HASH_BYTES, signature, signature_bytes);
     out->signed_well = true;
-    out->bytes_count =
-        (uint32_t)cr_tx_sign_with(&builder, CR_ALG_MLDSA44, signature, sizeof signature);
+    out->bytes_count = (uint32_t)cr_tx_sign_with(&builder, key->alg, signature, signature_bytes);
     CR_ASSERT(out->bytes_count > 0);
 }
 
@@ -103,10 +103,10 @@ void cr_operator_schedule(struct cr_sim *sim, uint64_t until_us)
     for (uint32_t i = 0; i < sim->plan.setup.changes; i++) {
         const bool adds = sim->plan.setup.joiner != 0 && i % 4 == 0; /* the first may not fit */
         const uint32_t node = adds ? last : (uint32_t)cr_prng_below(&prng, sim->nodes_count);
-        struct cr_op op = adds ? add_joiner(sim) : set_stake(sim, node, &prng);
+        struct cr_op op = adds ? cr_operator_add_joiner(sim) : set_stake(sim, node, &prng);
         stay_bounded(sim, &span, node, &op);
         struct cr_client_tx tx = {.submit_us = 1 + cr_prng_below(&prng, until_us - 1)};
-        make_tx(sim, i, &op, &tx);
+        cr_operator_make_tx(sim, &sim->clients.keys[CR_SIM_OPERATOR], i, &op, &tx);
         cr_sim_clients_send(sim, &tx, (uint32_t)cr_prng_below(&prng, sim->nodes_count));
     }
 }
@@ -128,7 +128,11 @@ void cr_operator_send_away(struct cr_sim_node *node)
     node->mempool_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t number = node->mempool[i];
-        if (node->sim->clients.txs[number].of_liar) continue; /* no client waits for it */
-        cr_sim_clients_submit(node->sim, node->self + 1, number);
+        const struct cr_client_tx *tx = &node->sim->clients.txs[number];
+        if (tx->of_liar) continue; /* no client waits for it */
+        if (tx->of_process && node->view->committee.protocol >= CR_PROTOCOL_2)
+            cr_sim_node_submit(node, number); /* it stays: the host sends it to members */
+        else
+            cr_sim_clients_submit(node->sim, node->self + 1, number);
     }
 }

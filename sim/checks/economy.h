@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* economy.h: the invariants I1 to I7 of docs/economy.md, in every run of protocol 2.
+ *
+ * The ledger checks what one state shows (ledger/staking/invariants.h). This file adds what takes
+ * the history of a run, or the knowledge of who lies. The first correct node that executes a commit
+ * is checked; all others must have the same effects digest, so they charge at the same commit. */
+#ifndef CR_SIM_ECONOMY_H
+#define CR_SIM_ECONOMY_H
+
+#include "ledger/ledger.h"
+#include "plan.h"
+
+struct cr_sim;
+struct cr_sim_node;
+struct cr_sim_executor;
+struct cr_effect;
+
+/* By seat. */
+struct cr_sim_epoch {
+    uint64_t votes[CR_SIM_NODES_MAX];
+    uint64_t reputation[CR_SIM_NODES_MAX]; /* as it began; zeros before the first end of one */
+    uint32_t seen[CR_SIM_NODES_MAX];       /* counted here from the commits */
+};
+
+struct cr_sim_economy {
+    struct cr_sim_epoch *epochs; /* by number */
+    uint32_t epochs_max;
+    /* The last round with a committed vertex, by seat and round modulo the window. */
+    uint32_t committed[CR_SIM_NODES_MAX][CR_ROUND_WINDOW];
+    uint32_t closing_round; /* leader round of the last closing commit */
+    uint64_t txs_count;     /* at the last check */
+    uint64_t first_punishable;
+    /* Bit masks of seats. */
+    uint32_t tombstoned, jailed; /* at the last check */
+    uint32_t pardoned;           /* since the last check */
+    uint32_t staying_in_jail;    /* since the end of the faults */
+    struct cr_economy_totals {
+        uint64_t epochs, absences, slashes, returns, operations;
+    } totals;
+};
+
+/* Call these when the first correct node orders a commit, has a result in it, and has executed
+ * it. */
+void cr_sim_economy_on_commit(struct cr_sim *sim, const struct cr_commit *commit);
+void cr_sim_economy_on_result(struct cr_sim *sim, const struct cr_ledger_tx_result *result);
+void cr_sim_economy_check(const struct cr_sim_executor *executor);
+/* Fails the run unless the new core of a node has the reputation with which its epoch began. */
+void cr_sim_economy_check_core(const struct cr_sim_node *node);
+/* The correct validators that have been in jail ever since the first call: a bit mask. */
+uint32_t cr_sim_economy_staying_in_jail(struct cr_sim *sim, bool is_first);
+
+#endif

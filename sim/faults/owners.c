@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "faults/owners.h"
+
+#include <string.h>
+
+#include "cluster.h"
+#include "faults/operator.h"
+#include "ledger/governance/settings.h"
+#include "wire/op_form.h"
+
+enum {
+    TXS_PER_CHANGE = 8,    /* for each `changes` of the plan */
+    FIRST_NUMBER = 100000, /* above those of the operator's transactions */
+    SETTINGS_MAX = 3,      /* in one operation */
+};
+#define OWNER_BALANCE UINT64_C(1000000000)
+
+#define DRAW(prng, ...)                               \
+    (((const uint64_t[]){__VA_ARGS__})[cr_prng_below( \
+        prng, sizeof((const uint64_t[]){__VA_ARGS__}) / sizeof(uint64_t))])
+
+/* Whether at most one node lies or forgets. */
+static bool may_votes_move(const struct cr_sim *sim)
+{
+    uint32_t faulty = sim->plan.setup.liars;
+    for (uint32_t i = 0; i < sim->plan.entries_count; i++) {
+        const struct cr_plan_entry *entry = &sim->plan.entries[i];
+        if (cr_fault_forgets(entry->fault)) faulty |= 1u << entry->node;
+    }
+    return __builtin_popcount(faulty) <= 1;
+}
+
+/* ---- the genesis ---- */
+
+static void set(struct cr_genesis *genesis, const char *name, uint64_t value)
+{
+    genesis->settings[genesis->settings_count++] =
+        (struct cr_genesis_setting){cr_setting_named(name)->id, value};
+}
+
+/* In a third of the seeds the deciding account starts the economy later, or never. */
+static void init_economy(struct cr_sim *sim, struct cr_prng *prng)
+{
+    struct cr_genesis *genesis = sim->genesis;
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        genesis->accounts[genesis->accounts_count++] = (struct cr_genesis_account){
+            .key = genesis->validators[i].consensus_key, .balance = OWNER_BALANCE};
+    }
+    set(genesis, "vote_value", DRAW(prng, 1, 7, 1000));
+    set(genesis, "unbonding_epochs", DRAW(prng, 2, 2, 3, 8, 504));
+    set(genesis, "emission", DRAW(prng, 0, 1, 1000003));
+    set(genesis, "burn_bps", DRAW(prng, 0, 2500, 10000));
+    if (may_votes_move(sim)) set(genesis, "committee_max", DRAW(prng, 4, 5, 128, 128));
+    if (cr_prng_below(prng, 3) == 0) return;
+    set(genesis, "economy", 1);
+    set(genesis, "fee_transaction", DRAW(prng, 0, 1, 100));
+    set(genesis, "fee_kib", DRAW(prng, 0, 3));
+}
+
+void cr_owners_init(struct cr_sim *sim)
+{
+    struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_SETUP, 9);
+    struct cr_genesis *genesis = sim->genesis;
+    set(genesis, "half_life", cr_setting_named("half_life")->least);
+    if (cr_scenario_is_gain(sim->plan.scenario)) {
+        set(genesis, "economy", 1);
+        set(genesis, "emission", 1000000);
+        return;
+    }
+    set(genesis, "absent_epochs", may_votes_move(sim) ? DRAW(&prng, 0, 1, 1, 2, 4) : 0);
+    if (cr_scenario_is_economy(sim->plan.scenario)) init_economy(sim, &prng);
+}
+
+/* ---- the deciding account ---- */
+
+/* The greatest delays would make a run too slow for the checks of liveness, the least too
+ * expensive. Payloads must fit the memory of a simulated node. */
+static uint64_t draw_value(const struct cr_sim *sim, const struct cr_setting *setting,
+                           struct cr_prng *prng)
+{
+    const char *name = setting->name;
+    if (strcmp(name, "round_delay_us") == 0) return DRAW(prng, 5000, 20000, 50000);
+    if (strcmp(name, "idle_delay_us") == 0) return DRAW(prng, 5000, 50000, 200000);
+    if (strcmp(name, "epoch_rounds") == 0) return DRAW(prng, 7, 8, 8, 20, 60, setting->most);
+    if (strcmp(name, "payload_bytes_max") == 0)
+        return DRAW(prng, setting->least, sim->genesis->params.payload_bytes_max);
+    const uint64_t usual = cr_min(setting->most, setting->least + cr_prng_below(prng, 20));
+    return DRAW(prng, setting->least, setting->least, usual, usual, usual, setting->most,
+                setting->most + 1);
+}
+
+static const struct cr_setting *draw_setting(const struct cr_sim *sim, struct cr_prng *prng)
+{
+    uint32_t count = 0;
+    while (cr_setting_at(count) != NULL)
+        count++;
+    for (;;) {
+        const struct cr_setting *setting = cr_setting_at((uint32_t)cr_prng_below(prng, count));
+        const bool moves_votes = strcmp(setting->name, "min_stake") == 0 ||
+                                 strcmp(setting->name, "committee_max") == 0 ||
+                                 strcmp(setting->name, "absent_epochs") == 0;
+        if (!moves_votes || may_votes_move(sim)) return setting;
+    }
+}
+
+/* One in five starts the economy. */
+static struct cr_op change_settings(const struct cr_sim *sim, struct cr_prng *prng)
+{
+    static uint8_t bytes[SETTINGS_MAX * CR_SETTING_BYTES];
+    struct cr_writer writer = cr_writer_of(bytes, sizeof bytes);
+    const bool starts = cr_prng_below(prng, 5) == 0;
+    for (uint64_t left = starts ? 1 : 1 + cr_prng_below(prng, SETTINGS_MAX); left > 0; left--) {
+        const struct cr_setting *setting =
+            starts ? cr_setting_named("economy") : draw_setting(sim, prng);
+        cr_write_le(&writer, setting->id, 2);
+        cr_write_le(&writer, starts ? 1 : draw_value(sim, setting, prng), 8);
+    }
+    return (struct cr_op){
+        .type = CR_OP_SETTINGS, .value = bytes, .value_bytes = (uint32_t)writer.position};
+}
+
+static struct cr_op decide(const struct cr_sim *sim, uint32_t node, struct cr_prng *prng)
+{
+    const struct cr_hash id = cr_sim_validator_id(sim, node);
+    const uint64_t kind = cr_prng_below(prng, 5);
+    if (kind == 0) return (struct cr_op){.type = CR_OP_PARDON, .to = id};
+    if (kind > 1 || !may_votes_move(sim)) return change_settings(sim, prng);
+    return (struct cr_op){.type = CR_OP_VALIDATOR,
+                          .to = id,
+                          .amount = sim->committee.stake[node],
+                          .flags = {true}}; /* a standby */
+}
+
+/* ---- owners ---- */
+
+static struct cr_op join(struct cr_sim *sim, uint64_t amount)
+{
+    static uint8_t proof[CR_MLDSA65_SIG_BYTES];
+    const struct cr_hash id = cr_sim_validator_id(sim, sim->nodes_count - 1);
+    const struct cr_hash digest = cr_possession_digest(&sim->genesis->id, &id);
+    struct cr_op op = cr_operator_add_joiner(sim);
+    cr_stub_sign(&digest, id.bytes, sizeof id.bytes, proof, sizeof proof);
+    op.type = CR_OP_JOIN;
+    op.proof = proof;
+    op.proof_bytes = sizeof proof;
+    if (may_votes_move(sim)) op.amount = amount;
+    return op;
+}
+
+static struct cr_op act(struct cr_sim *sim, uint32_t node, struct cr_prng *prng)
+{
+    const uint64_t bonded =
+        sim->committee.stake[node] * cr_settings_of_genesis(sim->genesis).vote_value;
+    const uint64_t part = cr_prng_below(prng, bonded);
+    struct cr_op op = {.to = cr_sim_validator_id(sim, node),
+                       .other = sim->clients.accounts[cr_prng_below(prng, CR_SIM_CLIENTS_ACCOUNTS)],
+                       .amount = DRAW(prng, 0, 1, part, part, bonded, 5 * bonded, CR_BALANCE_MAX),
+                       .flags = {cr_prng_below(prng, 8) == 0}};
+    op.type = (enum cr_op_type)DRAW(prng, CR_OP_BOND, CR_OP_BOND, CR_OP_UNBOND, CR_OP_UNBOND,
+                                    CR_OP_WITHDRAW, CR_OP_WITHDRAW, CR_OP_UNJAIL, CR_OP_CLAIM,
+                                    CR_OP_COMMISSION);
+    const bool is_joiner = sim->plan.setup.joiner != 0 && node == sim->nodes_count - 1;
+    if (is_joiner && cr_prng_below(prng, 3) == 0) return join(sim, op.amount);
+    if (!may_votes_move(sim) && (op.type == CR_OP_BOND || op.type == CR_OP_UNBOND))
+        op.type = cr_sim_byz_is_liar(sim, node) ? CR_OP_UNBOND : CR_OP_BOND;
+    if (op.type == CR_OP_UNBOND && op.flags[0]) op.amount = 0;
+    if (op.type == CR_OP_COMMISSION) op.amount = DRAW(prng, 0, 1, 1500, 10000, 10001);
+    return op;
+}
+
+void cr_owners_schedule(struct cr_sim *sim, uint64_t until_us)
+{
+    struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_SETUP, 10);
+    if (!cr_scenario_is_economy(sim->plan.scenario)) return;
+    for (uint32_t i = 0; i < TXS_PER_CHANGE * sim->plan.setup.changes; i++) {
+        const uint32_t node = (uint32_t)cr_prng_below(&prng, sim->nodes_count);
+        const bool decides = cr_prng_below(&prng, 5) == 0;
+        const struct cr_op op = decides ? decide(sim, node, &prng) : act(sim, node, &prng);
+        const struct cr_public_key *key = decides ? &sim->clients.keys[CR_SIM_OPERATOR]
+                                                  : &sim->genesis->validators[node].consensus_key;
+        struct cr_client_tx tx = {.submit_us = 1 + cr_prng_below(&prng, until_us - 1)};
+        cr_operator_make_tx(sim, key, FIRST_NUMBER + i, &op, &tx);
+        cr_sim_clients_send(sim, &tx, (uint32_t)cr_prng_below(&prng, sim->nodes_count));
+    }
+}

@@ -66,6 +66,13 @@ check 'it unbonds a unit' equal "$(owner unbond late --amount 1)" ok
 check 'and exits' equal "$(owner exit late)" ok
 check 'it is not jailed' equal "$(owner unjail late; owner pardon late)" $'not-jailed\nnot-jailed'
 
+init shared 6
+rule=(--threshold 1 --member "$home/client.key")
+group=$("$creto" group id "${rule[@]}" --json | jq -r .id)
+check 'a group is made, and gets money' equal "$(send client group new "${rule[@]}"; pay "$group" 100)" $'ok\nok'
+check 'it joins by a proposal' equal "$(owner join "$home/shared/validator.json" --amount 100 --as "$group")" ok
+check 'and is the owner' equal "$(shown shared '"\(.owner) \(.bonded)"')" "$group 100"
+
 cp "$home/node1/keys/consensus.key" "$home/node1.key"
 check 'a genesis validator registers' equal "$(echo '{"op":"register"}' | send node1 tx submit -)" ok
 check 'gets money for fees' equal "$(pay "$(shown node1 .owner)" 10)" ok

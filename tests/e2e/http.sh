@@ -85,7 +85,7 @@ check 'says how one is authorised' contains "$(header WWW-Authenticate)" Creto
 
 # ---- metrics: all lines of a metric stand together, behind its TYPE ----
 interrupted() { # names that come again after others
-    awk '/^#/ {name = $3} !/^#/ {name = $1; sub(/\{.*/, "", name); sub(/_(sum|count)$/, "", name)}
+    awk '/^#/ {name = $3} !/^#/ {name = $1; sub(/\{.*/, "", name); sub(/_(bucket|sum|count)$/, "", name)}
         name != last && seen[name]++ {print name} {last = name}'
 }
 get 0 /metrics >"$home/metrics"

@@ -184,29 +184,31 @@ static void count_evidence(struct cr_meter *meter, const struct cr_op *op, enum 
     if (result == CR_RESULT_OK) count(&meter->slashes[kind]);
 }
 
-/* The counters of an operation, by result; NULL: it has none. */
-static struct cr_series *counters_of(struct cr_meter *meter, const struct cr_op *op)
+/* CR_STAKE_OPS: it is none of them. */
+static enum cr_stake_op stake_op_of(const struct cr_op *op)
 {
-    if (op->type == CR_OP_JOIN) return meter->operations[CR_STAKE_OP_REGISTER];
-    if (op->type == CR_OP_BOND) return meter->operations[CR_STAKE_OP_BOND];
-    if (op->type == CR_OP_UNBOND)
-        return meter->operations[op->flags[0] ? CR_STAKE_OP_EXIT : CR_STAKE_OP_UNBOND];
-    if (op->type == CR_OP_WITHDRAW) return meter->operations[CR_STAKE_OP_WITHDRAW];
-    if (op->type == CR_OP_UNJAIL) return meter->operations[CR_STAKE_OP_UNJAIL];
-    return op->type == CR_OP_CLAIM ? meter->claims : NULL;
+    if (op->type == CR_OP_JOIN) return CR_STAKE_OP_REGISTER;
+    if (op->type == CR_OP_BOND) return CR_STAKE_OP_BOND;
+    if (op->type == CR_OP_UNBOND) return op->flags[0] ? CR_STAKE_OP_EXIT : CR_STAKE_OP_UNBOND;
+    if (op->type == CR_OP_WITHDRAW) return CR_STAKE_OP_WITHDRAW;
+    return op->type == CR_OP_UNJAIL ? CR_STAKE_OP_UNJAIL : CR_STAKE_OPS;
+}
+
+static void count_op(struct cr_meter *meter, const struct cr_op *op, enum cr_result result)
+{
+    const enum cr_stake_op kind = stake_op_of(op);
+    if (kind != CR_STAKE_OPS) count(&meter->operations[kind][result]);
+    if (op->type == CR_OP_CLAIM) count(&meter->claims[result]);
+    if (op->type == CR_OP_EVIDENCE) count_evidence(meter, op, result);
+    meter->is_stale |= result == CR_RESULT_OK;
 }
 
 void cr_meter_add_result(struct cr_meter *meter, const struct cr_ledger_tx_result *result)
 {
     struct cr_op op __attribute__((uninitialized));
     size_t position = 0;
-    for (uint32_t i = 0; result->ops && cr_tx_op_next(result->tx, &position, &op); i++) {
-        if (op.type < CR_OP_EVIDENCE) continue;
-        struct cr_series *counters = counters_of(meter, &op);
-        if (counters) count(&counters[result->ops[i]]);
-        if (op.type == CR_OP_EVIDENCE) count_evidence(meter, &op, (enum cr_result)result->ops[i]);
-        meter->is_stale |= result->ops[i] == CR_RESULT_OK;
-    }
+    for (uint32_t i = 0; result->ops && cr_tx_op_next(result->tx, &position, &op); i++)
+        if (op.type >= CR_OP_EVIDENCE) count_op(meter, &op, (enum cr_result)result->ops[i]);
 }
 
 void cr_meter_add_closing(struct cr_meter *meter, uint64_t us)

@@ -61,7 +61,7 @@ struct cr_meter {
     uint32_t seats_count; /* 0: there has been no sample yet */
     uint32_t decimals;
     bool has_economy;
-    bool is_stale; /* an operation on stake was executed after the last sample */
+    bool is_stale; /* an operation of staking or governance has succeeded since the last sample */
 
     struct cr_series windows, schedule_changes, bad_stake, median;
     struct cr_series money[CR_MONEY_STATES], quorum, validators[CR_SEAT_STATES], epoch;

@@ -121,10 +121,11 @@ static enum MHD_Result serve(struct cr_request *request, const struct view *view
     if (committee.protocol == CR_PROTOCOL_1)
         return refuse(request, "needs-protocol",
                       "protocol 1 keeps no record of service and pays no rewards");
-    if (is_unpaid)
+    if (is_unpaid) {
         return refuse(request, "no-economy",
                       since == 0 ? "this chain pays no rewards; the setting economy starts them"
                                  : "the economy began after that epoch");
+    }
     return refuse(request, "no-such-epoch",
                   epoch > 0 && epoch < head.epoch.number
                       ? "that epoch had protocol 1, which keeps no such record"

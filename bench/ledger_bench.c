@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How many operations per second does the executor carry out, over a keeper in memory and with
  * signatures already checked, and how long does a state root take when every bucket has changed?
+ * And how much of its speed does protocol 2 keep with a quota and a prefix in use?
  * Prints the median of RUNS runs and the spread. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,6 +32,7 @@ enum workload {
     UPDATE, /* the records of CREATE again */
     TRANSFER,
     WORKLOADS,
+    PREFIXED, /* like CREATE, with keys that begin with "bank/" */
 };
 
 static struct bench {
@@ -40,6 +42,7 @@ static struct bench {
     struct cr_state_memory *memory;
     uint8_t verdicts[COMMIT_TXS];
     uint32_t failed;
+    uint32_t tx_ops;
     uint8_t payloads[COMMITS][COMMIT_BYTES];
     uint32_t payload_bytes[COMMITS];
 } bench;
@@ -76,6 +79,13 @@ static bool no_evidence(void *context, const struct cr_public_key *key,
     return false;
 }
 
+static bool always_proven(void *context, const struct cr_public_key *key, const char *fips_context,
+                          const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes)
+{
+    (void)context, (void)key, (void)fips_context, (void)digest, (void)signature, (void)bytes;
+    return true;
+}
+
 static void on_result(void *context, const struct cr_ledger_tx_result *result)
 {
     struct bench *own = context;
@@ -106,6 +116,8 @@ static void open_ledger(void)
     bench.host.verify = never_asked;
     bench.host.verify_vertex = no_evidence;
     bench.host.on_result = on_result;
+    bench.host.verify_digest = always_proven;
+    bench.tx_ops = TX_OPS;
 
     struct cr_arena arena;
     cr_arena_init_measure(&arena);
@@ -128,6 +140,10 @@ static void add_op(struct cr_tx_builder *builder, enum workload workload, uint64
                        .value_bytes = sizeof value};
     cr_store_le(key, number, 8);
     cr_store_le(value, number + (uint64_t)workload, 8);
+    if (workload == PREFIXED) {
+        memcpy(key, (const uint8_t[]){'b', 'a', 'n', 'k', '/'}, 5);
+        cr_store_le(key + 5, number + (cr_ledger_head(bench.ledger)->index << 32), 8);
+    }
     if (workload == TRANSFER) {
         op.type = CR_OP_TRANSFER;
         op.to = cr_public_key_account(&bench.genesis.accounts[number % ACCOUNTS].key);
@@ -150,7 +166,7 @@ static void fill_payload(enum workload workload, uint64_t first_commit, uint32_t
         struct cr_hash id;
         cr_store_le(fields.client_id, number, 8);
         cr_tx_begin(&builder, bytes + at + 4, COMMIT_BYTES - at - 4, &fields);
-        for (uint32_t op = 0; op < TX_OPS; op++)
+        for (uint32_t op = 0; op < bench.tx_ops; op++)
             add_op(&builder, workload, number * TX_OPS + op);
         if (cr_tx_end(&builder, &id) != CR_OK) abort();
         const size_t count =
@@ -178,7 +194,7 @@ static double run(enum workload workload)
             .index = first + i, .payloads_count = 1, .payloads = &payload};
         cr_ledger_execute(bench.ledger, &commit);
     }
-    return OPS / (now_s() - start);
+    return COMMITS * COMMIT_TXS * bench.tx_ops / (now_s() - start);
 }
 
 /* How long it takes to tell who of 100 validators signals a protocol. Nobody does: then both ids of
@@ -235,6 +251,73 @@ static void end_epochs(double took_ms[RUNS])
     bench.failed += cr_economy_get(genesis, &bench.host.state).rewards[CR_REWARD_BONUS] == 0;
 }
 
+/* Account 0 enrols the other senders. */
+static void enrol_senders(void)
+{
+    static const uint8_t signature[CR_SIG_BYTES_MAX];
+    const struct cr_tx fields = {.account = bench.genesis.organisations[0].account,
+                                 .valid_until_commit = 1};
+    uint8_t *bytes = bench.payloads[0], key[1 + CR_MLDSA44_KEY_BYTES] = {CR_ALG_MLDSA44};
+    const struct cr_op op = {.type = CR_OP_ENROL,
+                             .value = key,
+                             .value_bytes = sizeof key,
+                             .proof = signature,
+                             .proof_bytes = 1};
+    struct cr_tx_builder builder;
+    struct cr_hash id;
+    cr_tx_begin(&builder, bytes + 4, COMMIT_BYTES - 4, &fields);
+    for (key[1] = 1; key[1] < COMMIT_TXS; key[1]++)
+        cr_tx_add(&builder, &op);
+    if (cr_tx_end(&builder, &id) != CR_OK) abort();
+    const size_t count = cr_tx_sign_with(&builder, CR_ALG_MLDSA44, signature, CR_MLDSA44_SIG_BYTES);
+    cr_store_le(bytes, count, 4);
+    const struct cr_ledger_payload payload = {bytes, 4 + (uint32_t)count, 1, bench.verdicts};
+    const struct cr_ledger_commit commit = {.index = 1, .payloads_count = 1, .payloads = &payload};
+    cr_ledger_execute(bench.ledger, &commit);
+}
+
+/* Puts per second in protocol 2. `in_use`: the senders share a quota and a prefix. */
+static double run_protocol_2(bool in_use, uint32_t tx_ops)
+{
+    struct cr_genesis *genesis = &bench.genesis;
+    const struct cr_hash bank = cr_public_key_account(&genesis->accounts[0].key);
+    const uint32_t runs = tx_ops == 1 ? 16 : 1;
+    double seconds_per_put = 0;
+    genesis->protocol = bench.host.newest_protocol = CR_PROTOCOL_2;
+    genesis->validators_count = 1;
+    genesis->validators[0].stake = 1;
+    genesis->accounts_count = in_use ? 1 : COMMIT_TXS;
+    genesis->organisations_count = genesis->prefixes_count = in_use;
+    genesis->organisations[0] =
+        (struct cr_genesis_organisation){bank, {INT64_MAX, INT64_MAX, ACCOUNTS}};
+    genesis->prefixes[0] = (struct cr_genesis_prefix){"bank/", bank};
+    bench.tx_ops = tx_ops;
+    cr_state_memory_clear(bench.memory);
+    cr_ledger_start_genesis(bench.ledger);
+    if (in_use) enrol_senders();
+    for (uint32_t i = 0; i < runs; i++)
+        seconds_per_put += 1 / run(PREFIXED) / runs;
+    return 1 / seconds_per_put;
+}
+
+/* The two take turns, so that a slow moment of the machine hits both. */
+static void compare_quotas(const char *name, uint32_t tx_ops)
+{
+    double plain[RUNS], in_use[RUNS], percent[RUNS];
+    char line[64];
+    for (uint32_t i = 0; i < RUNS; i++) {
+        plain[i] = run_protocol_2(false, tx_ops);
+        in_use[i] = run_protocol_2(true, tx_ops);
+        percent[i] = 100 * in_use[i] / plain[i];
+    }
+    (void)snprintf(line, sizeof line, "%s_without_quota", name);
+    print(line, "put/s", plain);
+    (void)snprintf(line, sizeof line, "%s_with_quota_and_prefix", name);
+    print(line, "put/s", in_use);
+    (void)snprintf(line, sizeof line, "%s_kept", name);
+    print(line, "%", percent);
+}
+
 int main(void)
 {
     static struct cr_root root;
@@ -258,6 +341,8 @@ int main(void)
         signals_ms[i] = count_signals();
     }
     end_epochs(epoch_end_ms);
+    compare_quotas("ledger_2_batched", TX_OPS);
+    compare_quotas("ledger_2_single", 1);
     if (bench.failed > 0) {
         fprintf(stderr, "ledger_bench: %u transactions failed\n", bench.failed);
         return EXIT_FAILURE;

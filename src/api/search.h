@@ -31,8 +31,9 @@ void cr_search_close(struct cr_search *search);
 bool cr_search_add(struct cr_search *search, json_t *list, json_t *item);
 bool cr_search_is_late(const struct cr_search *search);
 
-/* Reads the operation that wrote the value of a version, valid until the next call on this search. False: the
- * log cannot be read there, or the version is not above `floor`, which may have risen. */
+/* Reads the operation that wrote the value of a version, valid until the next call on this search.
+ * False: the log cannot be read there, or the version is not above `floor`, which may have risen.
+ * */
 bool cr_search_operation(struct cr_search *search, const struct cr_version *version,
                          struct cr_tx *tx, struct cr_op *op);
 /* Whether the snapshot of the state has this version. */

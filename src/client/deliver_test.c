@@ -278,6 +278,25 @@ static void pruned_outcome_stays_open(void **state)
     assert_int_equal(deliver(2, 500, false), CR_DELIVERY_OPEN);
 }
 
+/* Must hold: a refusal for the account closes the transaction, unless all validators have seen it:
+ * then any of them can propose it again. One that is over its quota is sent again. */
+static void refusals_that_leave_the_id_usable_are_no_outcome(void **state)
+{
+    static const struct step locked = {
+        200, LISTED("{\"state\":\"unknown\",\"result\":\"account-locked\"}")};
+    static const struct step published = {
+        200, LISTED("{\"state\":\"unknown\",\"result\":\"fee-unpaid\",\"published\":true}")};
+    static const struct step over = {200,
+                                     LISTED("{\"state\":\"unknown\",\"result\":\"over-quota\"}")};
+    (void)state;
+    write_script(0, locked, none, none);
+    assert_int_equal(deliver(1, 5000, false), CR_DELIVERY_REFUSED);
+    write_script(0, published, refused, none);
+    assert_int_equal(deliver(1, 500, false), CR_DELIVERY_OPEN);
+    write_script(0, over, final, none);
+    assert_int_equal(deliver(1, 5000, false), CR_DELIVERY_FINAL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +307,7 @@ int main(void)
         cmocka_unit_test(refused_transaction_is_closed_if_no_node_has_it),
         cmocka_unit_test(chain_comes_from_a_node_that_is_ready),
         cmocka_unit_test(pruned_outcome_stays_open),
+        cmocka_unit_test(refusals_that_leave_the_id_usable_are_no_outcome),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

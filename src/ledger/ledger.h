@@ -103,6 +103,8 @@
       "the key begins with a prefix that belongs to another account")                             \
     X(CR_RESULT_BAD_PREFIX, 45, "bad-prefix",                                                     \
       "a prefix ends with a slash and has at most four of them")                                  \
+    X(CR_RESULT_NO_SUCH_ORGANISATION, 46, "no-such-organisation",                                 \
+      "the sender is not an organisation: the registrar has given it no quota")                   \
     X(CR_RESULT_NO_ECONOMY, 64, "no-economy",                                                     \
       "this chain has no money at stake; the setting economy starts it")                          \
     X(CR_RESULT_ECONOMY_ON, 65, "economy-on",                                                     \

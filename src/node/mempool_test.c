@@ -210,10 +210,29 @@ static void a_lower_payload_limit_drops_what_does_not_fit(void **state)
     cr_mempool_free(m);
 }
 
+/* Must hold: a copy with another signature is not taken for the own one. Otherwise any validator
+ * could remove a transaction from all mempools by ordering a forged copy. */
+static void a_copy_has_the_same_signature(void **state)
+{
+    uint8_t signature[8];
+    (void)state;
+    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_tx tx = tx_of(5, 1, 10);
+    tx.signature = memset(signature, 5, sizeof signature);
+    tx.signature_bytes = sizeof signature;
+    assert_false(cr_mempool_has_copy(m, &tx));
+    assert_int_equal(add(m, 5, 1, 10), CR_OK);
+    assert_true(cr_mempool_has_copy(m, &tx));
+    signature[7]++;
+    assert_false(cr_mempool_has_copy(m, &tx));
+    cr_mempool_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(full_mempool_refuses_transactions),
+        cmocka_unit_test(a_copy_has_the_same_signature),
         cmocka_unit_test(new_operations_wait_for_their_protocol),
         cmocka_unit_test(a_lower_payload_limit_drops_what_does_not_fit),
         cmocka_unit_test(what_fits_no_payload_is_refused),

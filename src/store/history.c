@@ -136,8 +136,8 @@ static bool put_version(struct cr_history *history, const struct cr_hash *owner,
            put_row(history, &owned, bytes, (uint32_t)writer.position);
 }
 
-/* The operation does not name the former owner, so its row stays; lists skip it (drop_if_given). The
- * row has no place of an earlier commit, because places change when commits are added again. */
+/* The operation does not name the former owner, so its row stays; lists skip it (drop_if_given).
+ * The row has no place of an earlier commit, because places change when commits are added again. */
 static bool put_given(struct cr_history *history, const struct cr_ledger_tx_result *result,
                       const struct cr_op *op)
 {

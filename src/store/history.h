@@ -72,8 +72,8 @@ struct cr_version {
     bool deleted;
     struct cr_tx_place place;
     uint32_t operation; /* of the transaction, from 0 */
-    /* `place` and `operation` are those of the PUT or DELETE of this commit. It differs from `commit`
-     * only after a GIVE. 0: pruned. */
+    /* `place` and `operation` are those of the PUT or DELETE of this commit. It differs from
+     * `commit` only after a GIVE. 0: pruned. */
     uint64_t value_commit;
     struct cr_hash given_to, given_by_tx; /* zeros unless the last write is a GIVE */
 };
@@ -88,7 +88,8 @@ CR_MUST_CHECK enum cr_err cr_history_version(struct cr_history_search *search, c
                                              uint32_t key_bytes, uint64_t newest,
                                              struct cr_version *out);
 /* Finds the first key from `key` on that was ever written (by `owner`, if that is not NULL), and
- * its newest version up to commit `newest`, or none if `owner` has given it away. Call it again with the successor of that key. */
+ * its newest version up to commit `newest`, or none if `owner` has given it away. Call it again
+ * with the successor of that key. */
 CR_MUST_CHECK enum cr_err cr_history_next_record(struct cr_history_search *search,
                                                  const struct cr_hash *owner,
                                                  struct cr_history_key *key, uint64_t newest,

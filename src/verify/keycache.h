@@ -2,11 +2,11 @@
 /* keycache.h: verifies clients' signatures with cached keys and remembers valid transactions.
  *
  * The cache maps accounts to prepared keys. An account is the hash of its first key, so such an
- * entry never becomes wrong. The table is bounded: it has sets of eight entries, and the least recently used
- * entry of a set is replaced. Lookups take no lock: a thread pins the entry that it uses, and
- * pinned entries are not replaced. If all eight are pinned, the key is prepared for this use only.
- * Keys come from the executed state. A key that a transaction itself registers is not cached:
- * anybody can invent keys, and these would displace the keys in use.
+ * entry never becomes wrong. The table is bounded: it has sets of eight entries, and the least
+ * recently used entry of a set is replaced. Lookups take no lock: a thread pins the entry that it
+ * uses, and pinned entries are not replaced. If all eight are pinned, the key is prepared for this
+ * use only. Keys come from the executed state. A key that a transaction itself registers is not
+ * cached: anybody can invent keys, and these would displace the keys in use.
  *
  * Valid transactions are remembered with their signatures in a bounded set (verify/recent.h), so
  * one that arrives again, in another vertex or from a client, is not verified again. Invalid ones

@@ -100,7 +100,7 @@ enum cr_result cr_rule_enrol(const struct cr_context *context, const struct cr_o
     struct cr_organisation organisation;
     cr_op_public_key(op, &account.key);
     const struct cr_hash id = cr_public_key_account(&account.key);
-    if (!cr_organisations_find(state, sender, &organisation)) return CR_RESULT_NOT_ADMITTED;
+    if (!cr_organisations_find(state, sender, &organisation)) return CR_RESULT_NO_SUCH_ORGANISATION;
     if (cr_accounts_has(state, &id)) return CR_RESULT_ALREADY_REGISTERED;
     if (organisation.enrolled >= organisation.quota.accounts) return CR_RESULT_TOO_MANY;
     const enum cr_result result = cr_possession_check(context, op, &account.key, sender);

@@ -1,0 +1,94 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: an organisation enrols a clerk, who writes under its prefix, replaces a key, loses the next one and is given
+# another; a record goes to a colleague; the quota stops them. All nodes agree, also one that was down meanwhile.
+# Method: four nodes with admission and epochs of 40 rounds; client.key is the registrar.
+. "$(dirname "$0")/lib.sh"
+
+idle_ms=20
+must 'four nodes come up' up 4 --protocol draft --epoch-rounds 40 --set admission=1,quota_window=65536
+cd "$home" || exit 1
+export XDG_DATA_HOME=$home/data CRETO_API
+CRETO_API=$(url 0)
+for name in clerk second third colleague stranger; do "$creto" keys new $name.key >/dev/null 2>&1; done
+id_of() { "$creto" keys show "$1.key" --json | jq -r .account; }
+clerk=$(id_of clerk) colleague=$(id_of colleague)
+by() { local key=$1; shift; "$creto" "$@" --key "$key.key" 2>&1; }
+write() { jq -cn --arg k "$2" '{op:"put",key:$k,value:"v"}' | by "$1" tx submit - "${@:3}"; }
+is_final() { contains "$("$@")" 'final  tx='; }
+key_of() { "$creto" keys show "$1.key" --json | jq -r .key; }
+has_key() { [ "$(get "$1" "/v1/accounts/$clerk" | jq -r .key)" = "$(key_of "$2")" ]; }
+owned() { get 0 "/v1/state?owner=$1" | jq -r '[.records[].key] | join(" ")'; }
+owns() { [ "$(owned "$1")" = "$2" ]; }
+
+check 'a stranger is not admitted' contains "$(write stranger x --register)" not-admitted
+"$creto" group id --threshold 1 --member client.key --json >bank.json
+bank=$(jq -r .id bank.json)
+must 'the bank is a group' is_final by client group new --threshold 1 --member client.key
+check 'a first quota needs all amounts' contains "$(by client organisation set bank.json --accounts 2)" 'needs --tr'
+must 'it gets a quota' is_final by client organisation set bank.json --transactions 1000 --bytes 9000000 --accounts 2
+must 'and a prefix' is_final by client prefix set bank/ bank.json
+check 'a key shows its prefix' equal "$(get 0 /v1/prefixes/bank/a/1 | jq -r '.prefix + .owner')" "bank/$bank"
+"$creto" account prove clerk.key bank.json >clerk.json
+check 'a proof is for one organisation' contains "$(by client account enrol clerk.json)" 'account prove KEY'
+must 'it enrols the clerk by a proof' is_final by client account enrol clerk.json --as bank.json
+must 'and a colleague by the key' is_final by client account enrol colleague.key --as bank.json
+check 'the clerk writes under the prefix' is_final write clerk bank/1
+
+# Transactions of the old key arrive at two nodes until it has ended.
+localnet kill 3
+keep_writing() {
+    until has_key "$1" second; do write clerk "load/$1/$RANDOM" --api "$(url "$1")" --wait none --timeout 1; done
+}
+for node in 1 2; do keep_writing $node >/dev/null & started+=($!); done
+must 'the clerk names a new key' is_final by clerk account key second.key
+must 'it holds from the next epoch' wait_until 30 has_key 0 second
+check 'the old key is refused' contains "$(write clerk bank/2)" bad-signature
+check 'the new key alone has no account' contains "$(write second bank/2)" -account
+check 'with --account it signs' is_final write second bank/2 --account "$clerk"
+
+must 'the bank locks it' is_final by client account lock --for "$clerk" --as bank.json
+check 'the account shows that' contains "$("$creto" account "$clerk")" locked
+fixed=(--account "$clerk" --id 000102030405060708090a0b0c0d0e0f --valid-until $(($(commit_of 0) + 5000)) --json)
+refused=$(write second bank/3 "${fixed[@]}" | head -n 1)
+check 'the locked key is refused' equal "$(jq -r .result <<<"$refused")" account-locked
+must 'the bank names another key' is_final by client account key third.key --for "$clerk" --as bank.json
+must 'it holds after two ends' wait_until 40 has_key 0 third
+check 'the refused transaction is signed again and keeps its id' equal \
+    "$(write third bank/3 "${fixed[@]}" | head -n 1 | jq -r '.state + .id')" "final$(jq -r .id <<<"$refused")"
+
+check 'a colleague cannot take a record' contains "$(by colleague record give bank/1 "$colleague")" not-owner
+must 'the bank gives it to the colleague' is_final by client record give bank/1 "$colleague" --as bank.json
+check 'the list of the new owner has it' wait_until 10 owns "$colleague" bank/1
+check 'and that of the old one does not' equal \
+    "$(get 0 "/v1/state?owner=$clerk&prefix=bank/" | jq -c '[.records[].key]')" '["bank/2","bank/3"]'
+check 'its history has both owners' equal \
+    "$(get 0 /v1/history/bank/1 | jq -r '[.versions[] | .owner + .value] | add')" "${colleague}v${clerk}v"
+
+left=$(($(get 0 "/v1/organisations/$bank" | jq .used.transactions) + 1))
+must 'the registrar leaves the bank one transaction' is_final by client organisation set bank.json --transactions $left
+check 'the other amounts stay' contains "$("$creto" organisation show bank.json)" 'accounts      2 of 2'
+# Without a quorum the node takes two, so it is the ledger that refuses the second.
+holds() { [ "$(field 0 .mempool_transactions)" = "$1" ]; }
+localnet pause 1
+write colleague bank/last --wait accepted >/dev/null
+write colleague bank/4 --timeout 4 >over.txt &
+started+=($!)
+check 'the node holds both' wait_until 10 holds 2
+localnet resume 1
+wait "${started[-1]}"
+check 'over the quota the outcome is unknown' equal $? 5
+text=$(<over.txt)
+check 'the transaction leaves the mempool' wait_until 10 holds 0
+check 'and the command says why' contains "$text" 'used up its quota'
+write colleague bank/5 --timeout 1 >/dev/null
+check 'the node refuses the next one itself' test "$(metric 0 creto_quota_refused_total)" -gt 0
+must 'the bank gets a quota again' is_final by client organisation set bank.json --transactions 1000
+check 'the same command sends the same transaction' contains \
+    "$(write colleague bank/4)" "final  tx=$(grep -om1 '[0-9a-f]\{64\}' <<<"$text")"
+
+localnet restart 3
+check 'the node that was down follows both keys' wait_until 40 has_key 3 third
+check 'all nodes agree' agree 0 1 2 3
+check 'no validator was blamed for a transaction' equal \
+    "$(each /metrics 0 1 2 3 | grep -c 'reason="client-signatures"')" 0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: all validators replace their keys in turn under load, and lose no transaction; the replaced keys lose their
-# rights; the certificates prove the new keys, also when some are skipped.
+# rights; the certificates prove the new keys, also when some are skipped; an older backup stays usable.
 # Method: four nodes with epochs of 100 rounds. It prints the most commits in a row that a validator did not lead in the
 # 1,000 commits from shortly before its rotation. For a quiet machine: E2E_GAP_MAX=8 makes that a check, and E2E_RATE
 # sets the transactions per second.
@@ -29,6 +29,8 @@ bench=$!
 started+=($bench)
 
 id=$(about node0 .validator)
+backup() { "$creto" backup "$1" "$home/backup" --home "$home/node0" >/dev/null; }
+check 'node 0 is backed up' backup create
 for n in 0 1 2 3; do
     check "node $n asks for new keys" equal "$(rotate $n)" ok
     must 'it changes to them with an epoch' wait_until 30 has_rotated $n
@@ -82,5 +84,10 @@ check 'the keys of the genesis do not prove the last one' equal $? 4
 trusted=$((last - 1)):$(get 0 /v1/epochs/$((last - 1)) | jq -r .origin)
 check 'a proof can pass a trusted epoch' eval \
     'show --proof --via $((last - 1)) --out "$home/via.json" && verify "$home/via.json" --trusted "$trusted" >/dev/null'
+check 'node 0 gets back its backup from before all changes' eval \
+    'localnet kill 0 && rm -r "$home/node0/data" && backup restore'
+check 'with the proof it catches up and signs' eval \
+    '"$creto" init --home "$home/node0" --epochs "$home/proof.json" >/dev/null &&
+    localnet restart 0 && wait_until 40 is_ready 0'
 check 'all agree' agree 0 1 2 3
 check 'nobody signed twice' equal "$(for n in 0 1 2 3; do metric $n creto_equivocations_total; done | sort -u)" 0

@@ -155,6 +155,7 @@ static struct cr_core_config config_of(uint32_t validators, bool equal)
         stakes[a] = equal ? 1 : 1000 + a;
     const enum cr_err err = cr_committee_init(&bench.committee, &genesis_id, 0, stakes, validators);
     CR_ASSERT(err == CR_OK);
+    bench.committee.protocol = CR_PROTOCOL_2;
     return (struct cr_core_config){.committee = &bench.committee,
                                    .gc_depth = CR_GC_DEPTH,
                                    .round_delay_us = 1,
@@ -178,6 +179,30 @@ static int by_value(const void *a, const void *b)
 {
     const double x = *(const double *)a, y = *(const double *)b;
     return (x > y) - (x < y);
+}
+
+/* The microseconds for each round that scoring takes alone: the same commits, counted and judged.
+ * A commit has all vertices of its round, as all are leaders. */
+static double time_scoring(void)
+{
+    static struct cr_score score;
+    static struct cr_schedule schedule;
+    static _Alignas(64) uint8_t memory[1 << 20];
+    const struct cr_authors *all = &bench.committee.members;
+    uint64_t scores[CR_VALIDATORS_MAX], from_ns = 0;
+    struct cr_arena arena;
+    cr_arena_init(&arena, memory, sizeof memory);
+    cr_score_init(&score, &arena, &bench.committee, CR_SCORE_WINDOW, CR_ROUND_WINDOW);
+    cr_schedule_init(&schedule, &bench.committee);
+    for (uint32_t round = 1; round <= ROUNDS_BEFORE + ROUNDS_MEASURED; round++) {
+        if (round == ROUNDS_BEFORE + 1) from_ns = cr_now_ns();
+        for (uint32_t a = 0; a < bench.committee.validators_count; a++)
+            cr_score_vertex(&score, round, a, all);
+        const uint32_t gc_round = round > CR_GC_DEPTH ? round - CR_GC_DEPTH : 0;
+        if (cr_score_commit(&score, all, round, gc_round, scores))
+            cr_schedule_judge(&schedule, scores);
+    }
+    return (double)(cr_now_ns() - from_ns) / 1e3 / ROUNDS_MEASURED;
 }
 
 static bool measure_steps(uint32_t validators, bool equal)
@@ -209,6 +234,8 @@ static bool measure_steps(uint32_t validators, bool equal)
            validators, equal ? "" : "_unequal", bench.us[bench.us_count / 2], sum / bench.us_count,
            bench.us[bench.us_count * 99 / 100], bench.us[bench.us_count - 1], bench.us_count,
            (unsigned long long)made);
+    printf("{\"bench\": \"core_scoring_n%u%s\", \"unit\": \"%%\", \"value\": %.1f}\n", validators,
+           equal ? "" : "_unequal", 100 * time_scoring() / (sum / ROUNDS_MEASURED));
     free(memory);
     return made == 0;
 }

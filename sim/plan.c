@@ -62,7 +62,7 @@ _Static_assert(CR_FAULTS_END <= 64, "a set of kinds is one word");
 #define TWINS  (BIT(TWIN) | BIT(OLD_TWIN))
 #define TIMES  BIT(LIE_TIME)
 #define LATE   (BIT(LAST_MOMENT) | BIT(MUTE))
-#define GAIN   (BIT(MUTE) | BIT(RELAPSE) | BIT(CENSOR) | BIT(WITHHOLD))
+#define GAIN   (BIT(MUTE) | BIT(RELAPSE) | BIT(CENSOR) | BIT(WITHHOLD) | BIT(LAST_MOMENT))
 #define ECONOMY                                                                            \
     (COPIES | TWINS | BIT(LIE_DIGEST) | BIT(LIE_EPOCH) | BIT(FALSE_EVIDENCE) | BIT(MUTE) | \
      BIT(CENSOR) | DEATHS | MEMORY | BIT(ISOLATE) | BIT(PAUSE) | BIT(DELAY))

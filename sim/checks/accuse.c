@@ -9,6 +9,7 @@
 #include "base/cover.h"
 #include "cluster.h"
 #include "crypto/hash.h"
+#include "faults/operator.h"
 #include "ledger/staking/offences.h"
 
 enum {
@@ -240,7 +241,8 @@ static bool knows_offences(const struct cr_sim_node *node, uint64_t age_us)
 
 bool cr_sim_accuse_is_settled(const struct cr_sim *sim, uint64_t age_us)
 {
-    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+    const uint32_t seats = cr_operator_seats(sim); /* a node that was never added hears nothing */
+    for (uint32_t i = 0; i < seats; i++) {
         const struct cr_sim_node *node = &sim->nodes[i];
         if (cr_sim_byz_is_liar(sim, i)) continue;
         for (uint32_t author = 0; author < sim->nodes_count; author++) {

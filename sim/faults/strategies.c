@@ -13,8 +13,8 @@ enum cr_strategy cr_strategy_of(uint64_t seed)
 
 const char *cr_strategy_name(enum cr_strategy strategy)
 {
-    static const char *const names[CR_STRATEGIES] = {"split", "on-off", "relapse", "censor",
-                                                     "collude"};
+    static const char *const names[CR_STRATEGIES] = {"split",  "on-off",  "relapse",
+                                                     "censor", "collude", "delay"};
     return names[strategy];
 }
 
@@ -51,6 +51,10 @@ static void add_lies(struct cr_plan *plan, uint32_t liar, uint32_t correct, stru
         return;
     case CR_STRATEGY_COLLUDE:
         cr_plan_add(plan, CR_FAULT_WITHHOLD, liar, victims, 0, until_us)->value = way % 2;
+        break;
+    case CR_STRATEGY_DELAY: /* a multiple of 4 delays every round */
+        cr_plan_add(plan, CR_FAULT_LAST_MOMENT, liar, victims, 0, until_us)->value =
+            plan->setup.round_timeout_us / 16 * 4 * (1 + way);
         break;
     case CR_STRATEGY_CENSOR: break;
     }

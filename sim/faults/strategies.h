@@ -13,8 +13,9 @@ enum cr_strategy {
     CR_STRATEGY_RELAPSE, /* they serve well only while they may not lead */
     CR_STRATEGY_CENSOR,  /* they do not reference some correct nodes */
     CR_STRATEGY_COLLUDE, /* they also keep their vertices from these, which then miss votes */
+    CR_STRATEGY_DELAY,   /* or send them so late that these nodes wait, and are late themselves */
 };
-enum { CR_STRATEGIES = CR_STRATEGY_COLLUDE + 1 };
+enum { CR_STRATEGIES = CR_STRATEGY_DELAY + 1 };
 
 enum cr_strategy cr_strategy_of(uint64_t seed);
 const char *cr_strategy_name(enum cr_strategy strategy);

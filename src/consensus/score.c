@@ -16,6 +16,8 @@ void cr_score_init(struct cr_score *score, struct cr_arena *arena,
         .rounds = cr_arena_take(arena, rounds_max, sizeof *score->rounds),
         .slot = cr_arena_take(arena, slots, sizeof *score->slot),
     };
+    for (uint32_t a = 0; a < committee->validators_count; a++)
+        cr_authors_add(&score->seats, a);
 }
 
 static struct cr_score_round *round_at(const struct cr_score *score, uint32_t round)
@@ -39,34 +41,61 @@ static bool enter(struct cr_score *score, uint32_t round, uint32_t author)
     return copy;
 }
 
-/* Records that `author` references `slot`; returns the support that this adds. Support is capped at
- * a quorum, so F stake cannot lower a score by withholding references. */
-static uint64_t support(const struct cr_committee *committee, struct cr_score_slot *slot,
-                        uint32_t author)
+static void add_to_batch(struct cr_score *score, uint32_t round, uint32_t author,
+                         const struct cr_authors *parents)
 {
-    if (cr_authors_has(&slot->supporters, author)) return 0; /* counted for another copy */
-    cr_authors_add(&slot->supporters, author);
-    const uint64_t before = cr_min(slot->stake, committee->quorum);
-    slot->stake += committee->stake[author];
-    return cr_min(slot->stake, committee->quorum) - before;
+    struct cr_score_batch *batch = &score->batch;
+    const struct cr_authors omitted = cr_authors_without(score->seats, parents);
+    batch->round = round;
+    if (cr_authors_has(&batch->authors, author)) { /* one of its copies is enough for a slot */
+        for (uint32_t a = cr_authors_next(parents, 0); a < CR_VALIDATORS_MAX;
+             a = cr_authors_next(parents, a + 1))
+            cr_authors_remove(&batch->omitted_by[a], author);
+        return;
+    }
+    cr_authors_add(&batch->authors, author);
+    for (uint32_t a = cr_authors_next(&omitted, 0); a < CR_VALIDATORS_MAX;
+         a = cr_authors_next(&omitted, a + 1))
+        cr_authors_add(&batch->omitted_by[a], author);
+}
+
+/* Support is capped at a quorum, so F stake cannot lower a score by withholding references. */
+static void count_batch(struct cr_score *score)
+{
+    const struct cr_committee *committee = score->committee;
+    struct cr_score_batch *batch = &score->batch;
+    if (batch->round == 0) return;
+    const struct cr_authors copied = round_at(score, batch->round - 1)->copied;
+    struct cr_score_slot *slots = slots_at(score, batch->round - 1);
+    struct cr_score_slot last = {0}; /* most slots get the same supporters as the one before */
+    for (uint32_t a = 0; a < committee->validators_count; a++) {
+        struct cr_score_slot *slot = &slots[a];
+        struct cr_authors added = cr_authors_without(batch->authors, &batch->omitted_by[a]);
+        added = cr_authors_without(added, &slot->supporters); /* counted for another copy */
+        if (memcmp(&added, &last.supporters, sizeof added) != 0)
+            last = (struct cr_score_slot){added, cr_committee_stake_of(committee, &added)};
+        const uint64_t before = cr_min(slot->stake, committee->quorum);
+        slot->supporters = cr_authors_or(slot->supporters, &added);
+        slot->stake += last.stake;
+        if (!cr_authors_has(&copied, a))
+            score->authors[a].support += cr_min(slot->stake, committee->quorum) - before;
+        batch->omitted_by[a] = (struct cr_authors){0};
+    }
+    batch->authors = (struct cr_authors){0};
+    batch->round = 0;
 }
 
 void cr_score_vertex(struct cr_score *score, uint32_t round, uint32_t author,
                      const struct cr_authors *parents)
 {
+    if (round != score->batch.round) count_batch(score);
     if (enter(score, round, author))
         cr_authors_add(&score->copied, author);
     else
         score->counts.seen[author]++;
     if (round - 1 <= score->gc_round) return; /* its parents are not above the horizon */
-    const struct cr_score_round *before = round_at(score, round - 1);
-    struct cr_score_slot *slots = slots_at(score, round - 1);
-    for (uint32_t a = cr_authors_next(parents, 0); a < CR_VALIDATORS_MAX;
-         a = cr_authors_next(parents, a + 1)) {
-        const uint64_t added = support(score->committee, &slots[a], author);
-        if (!cr_authors_has(&before->copied, a)) score->authors[a].support += added;
-    }
-    const struct cr_authors votes = cr_authors_and(*parents, &before->leaders);
+    add_to_batch(score, round, author, parents);
+    const struct cr_authors votes = cr_authors_and(*parents, &round_at(score, round - 1)->leaders);
     score->authors[author].votes += cr_authors_count(&votes);
 }
 
@@ -77,8 +106,11 @@ void cr_score_restore(struct cr_score *score, uint32_t round, uint32_t author,
     if (round - 1 <= score->gc_round) return;
     struct cr_score_slot *slots = slots_at(score, round - 1);
     for (uint32_t a = cr_authors_next(parents, 0); a < CR_VALIDATORS_MAX;
-         a = cr_authors_next(parents, a + 1))
-        support(score->committee, &slots[a], author);
+         a = cr_authors_next(parents, a + 1)) {
+        if (cr_authors_has(&slots[a].supporters, author)) continue;
+        cr_authors_add(&slots[a].supporters, author);
+        slots[a].stake += score->committee->stake[author];
+    }
 }
 
 static struct cr_score_parts parts_of(const struct cr_score *score, uint32_t author,
@@ -115,6 +147,7 @@ bool cr_score_commit(struct cr_score *score, const struct cr_authors *leaders,
                      uint32_t leader_round, uint32_t gc_round, uint64_t scores[CR_VALIDATORS_MAX])
 {
     CR_ASSERT(leader_round > score->leader_round);
+    count_batch(score);
     score->leader_round = leader_round;
     round_at(score, leader_round)->leaders = *leaders;
     score->slots += cr_authors_count(leaders);

@@ -36,6 +36,14 @@ struct cr_score_author {
     uint32_t votes;  /* V: references to committed leaders of the round before */
 };
 
+/* Vertices of one round and commit whose support is not counted yet. They are counted together,
+ * because most have nearly all parents: n steps for the round instead of n for each vertex. */
+struct cr_score_batch {
+    uint32_t round; /* 0: there are none */
+    struct cr_authors authors;
+    struct cr_authors omitted_by[CR_VALIDATORS_MAX]; /* by slot of the round before */
+};
+
 /* The two parts of a score, each 0 to CR_SCORE_ONE. */
 struct cr_score_parts {
     uint64_t timely, voted;
@@ -60,6 +68,8 @@ struct cr_score {
     uint32_t windows_total;
     uint64_t last_scores[CR_VALIDATORS_MAX];
     struct cr_score_parts last_parts[CR_VALIDATORS_MAX];
+    struct cr_authors seats;     /* all of them */
+    struct cr_score_batch batch; /* empty between two commits */
     /* Rounds above the horizon, by round & (rounds_max - 1). */
     struct cr_score_round *rounds; /* [rounds_max] */
     struct cr_score_slot *slot;    /* [rounds_max][validators_count] */

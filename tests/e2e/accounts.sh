@@ -10,7 +10,7 @@ must 'four nodes come up' up 4 --protocol draft --epoch-rounds 40 --set admissio
 cd "$home" || exit 1
 export XDG_DATA_HOME=$home/data CRETO_API
 CRETO_API=$(url 0)
-for name in clerk second third colleague stranger; do "$creto" keys new $name.key >/dev/null 2>&1; done
+for name in clerk second third colleague stranger; do "$creto" keys new $name.key --alg ml-dsa-44 >/dev/null 2>&1; done
 id_of() { "$creto" keys show "$1.key" --json | jq -r .account; }
 clerk=$(id_of clerk) colleague=$(id_of colleague)
 by() { local key=$1; shift; "$creto" "$@" --key "$key.key" 2>&1; }
@@ -57,6 +57,13 @@ must 'it holds after two ends' wait_until 40 has_key 0 third
 check 'the refused transaction is signed again and keeps its id' equal \
     "$(write third bank/3 "${fixed[@]}" | head -n 1 | jq -r '.state + .id')" "final$(jq -r .id <<<"$refused")"
 
+change_of() { get 0 "/v1/accounts/$colleague" | jq -r '.change.recovery // .recovery // "none"'; }
+must 'the bank names a recovery account' is_final \
+    by client account recovery "$clerk" --for "$colleague" --as bank.json
+check 'the account shows the change' equal "$(change_of)" "$clerk"
+check 'the colleague can cancel' is_final by colleague account cancel
+check 'no account locks its last key' contains "$(by client account lock)" 'nobody could unlock'
+
 check 'a colleague cannot take a record' contains "$(by colleague record give bank/1 "$colleague")" not-owner
 must 'the bank gives it to the colleague' is_final by client record give bank/1 "$colleague" --as bank.json
 check 'the list of the new owner has it' wait_until 10 owns "$colleague" bank/1
@@ -81,14 +88,33 @@ check 'over the quota the outcome is unknown' equal $? 5
 text=$(<over.txt)
 check 'the transaction leaves the mempool' wait_until 10 holds 0
 check 'and the command says why' contains "$text" 'used up its quota'
-write colleague bank/5 --timeout 1 >/dev/null
+until=$(($(commit_of 0) + 5000))
+write colleague bank/5 --timeout 1 --valid-until $until >/dev/null
 check 'the node refuses the next one itself' test "$(metric 0 creto_quota_refused_total)" -gt 0
+# The last pending transaction as JSON: its signature has 2,420 bytes.
+as_json() {
+    jq -c 'select(.operations.key == "bank/5") | .transaction as $t | {chain: $t[16:32], account: $t[32:96],
+        client_id: $t[96:128], valid_until_commit: $until, operations: [.operations],
+        signature: {algorithm: "ML-DSA-44", hex: $t[-4840:]}}' --argjson until "$1" data/creto/pending/*
+}
+check 'with 429' equal "$(as_json $until | curl -s -o /dev/null -w '%{http_code}' --data-binary @- \
+    -H 'Content-Type: application/json' "$(url 0)/v1/transactions")" 429
 must 'the bank gets a quota again' is_final by client organisation set bank.json --transactions 1000
 check 'the same command sends the same transaction' contains \
     "$(write colleague bank/4)" "final  tx=$(grep -om1 '[0-9a-f]\{64\}' <<<"$text")"
 
 localnet restart 3
 check 'the node that was down follows both keys' wait_until 40 has_key 3 third
+localnet kill 2
+rm -rf node2/data/state
+localnet restart 2
+check 'and so does a node that replays its log' wait_until 40 has_key 2 third
 check 'all nodes agree' agree 0 1 2 3
 check 'no validator was blamed for a transaction' equal \
     "$(each /metrics 0 1 2 3 | grep -c 'reason="client-signatures"')" 0
+
+found() { "$creto" genesis new --chain c --protocol draft --validator node0/validator.json "$@" other.json 2>&1; }
+check 'a genesis names no unknown organisation' contains "$(found --organisation bank.json=1,2,3)" 'no account or'
+found --account client.key=1 --group bank.json --organisation bank.json=1,2,3 --prefix bank/=bank.json >/dev/null
+check 'it has organisations and prefixes' equal \
+    "$("$creto" genesis show other.json --json | jq -c '[.organisations[0].bytes, .prefixes[0].prefix]')" '[2,"bank/"]'

@@ -177,7 +177,7 @@ static enum cr_result run_as_valid(struct world *world, const struct cr_tx *fiel
 
 /* Goal: the account cache never answers for another account or an earlier state. Method: pass the
  * verdict "valid" for a cached account, an account with the same first byte, a wrong algorithm and,
- * after a reset of the state, an unregistered account. */
+ * after a start on another state, an unregistered account. */
 static void accounts_are_remembered_rightly(void **unused)
 {
     (void)unused;
@@ -194,8 +194,11 @@ static void accounts_are_remembered_rightly(void **unused)
         fields.account.bytes[CR_HASH_BYTES - 1] ^= 1;
         assert_int_equal(run_as_valid(world, &fields, alg), CR_RESULT_UNKNOWN_ACCOUNT);
     }
-    cr_state_memory_clear(world->memory);
-    cr_ledger_start_genesis(world->ledger);
+    const struct cr_hash id = test_account(4);
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_ACCOUNT, id.bytes, sizeof id.bytes);
+    const struct cr_ledger_head head = *world_head(world);
+    world->host.state.erase(world->host.state.context, &key);
+    cr_ledger_start_at(world->ledger, &head);
     const struct cr_tx fields = tx_fields(world, 4, WORLD_TTL);
     assert_int_equal(run_as_valid(world, &fields, alg), CR_RESULT_UNKNOWN_ACCOUNT);
     world_close(world);

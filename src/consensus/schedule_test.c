@@ -360,6 +360,42 @@ static void scores_are_frozen(void **state)
                         "599 555 599 0");
 }
 
+/* Goal: support is what its definition says, for 70 unequal stakes, whichever commits the vertices
+ * of round 2 and their copies come in. The commits have no leaders, and no window ends. */
+static void support_counts_each_author_once(void **state)
+{
+    (void)state;
+    enum { N = 70 };
+    for (uint64_t seed = 0; seed < 50; seed++) {
+        struct cr_prng random = cr_prng_stream(seed, 3, 0);
+        struct cr_authors supporters[N] = {0};
+        uint64_t stakes[N], scores[CR_VALIDATORS_MAX];
+        for (uint32_t a = 0; a < N; a++)
+            stakes[a] = 1 + cr_prng_below(&random, 9);
+        const struct cr_committee committee = weighted(stakes, N);
+        struct cr_arena arena;
+        cr_arena_init(&arena, running.memory, sizeof running.memory);
+        cr_score_init(&running.score, &arena, &committee, 100, 16);
+        for (uint32_t commit = 1; commit <= 4; commit++) {
+            for (uint64_t left = cr_prng_below(&random, N); left > 0; left--) {
+                const uint32_t author = (uint32_t)cr_prng_below(&random, N);
+                struct cr_authors parents = {0};
+                for (uint32_t a = 0; a < N; a++) {
+                    if (cr_prng_below(&random, 200) < seed) continue;
+                    cr_authors_add(&parents, a);
+                    cr_authors_add(&supporters[a], author);
+                }
+                cr_score_vertex(&running.score, 2, author, &parents);
+            }
+            cr_score_commit(&running.score, &(struct cr_authors){0}, 2 + commit, 0, scores);
+            for (uint32_t a = 0; a < N; a++) {
+                const uint64_t stake = cr_committee_stake_of(&committee, &supporters[a]);
+                assert_true(running.score.authors[a].support == cr_min(stake, committee.quorum));
+            }
+        }
+    }
+}
+
 static void restart(struct cr_schedule *schedule, const struct cr_chain *chain, uint32_t window,
                     const struct cr_schedule_state *saved, struct cr_prng *random)
 {
@@ -546,6 +582,7 @@ int main(void)
         cmocka_unit_test(a_quorum_leads_whatever_the_scores),
         cmocka_unit_test(a_seat_without_stake_has_no_voice),
         cmocka_unit_test(scores_are_frozen),
+        cmocka_unit_test(support_counts_each_author_once),
         cmocka_unit_test(restarts_change_no_byte),
         cmocka_unit_test(protocol_1_keeps_its_saved_state),
         cmocka_unit_test(impossible_counts_are_refused),

@@ -186,8 +186,12 @@ bool cr_sim_clients_is_pending(const struct cr_sim_node *node, const struct cr_h
 
 bool cr_sim_clients_is_promised(const struct cr_sim *sim, const struct cr_client_tx *tx)
 {
-    const bool died = sim->nodes[tx->node].incarnation != tx->incarnation;
-    return !tx->of_liar && !(tx->of_process && died) && !has_expired(sim, tx);
+    const struct cr_sim_node *node = &sim->nodes[tx->node];
+    if (tx->of_liar || !tx->of_process) return !tx->of_liar;
+    /* A node without votes stops forwarding a report when that of another node is recorded. */
+    if (node->view->committee.protocol >= CR_PROTOCOL_2 && !cr_sim_node_is_member(node))
+        return false;
+    return node->incarnation == tx->incarnation && !has_expired(sim, tx);
 }
 
 void cr_sim_clients_resubmit(struct cr_sim *sim)

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/account_word.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "config/group_json.h"
 #include "ledger/governance/groups.h"
@@ -48,6 +50,12 @@ int cr_cli_account_of(const char *word, struct cr_hash *out)
     if (strcmp(word, CR_VALIDATORS_GROUP_NAME) == 0) {
         *out = cr_validators_group();
         return code;
+    }
+    if (access(word, F_OK) != 0 && errno == ENOENT) {
+        return cr_cli_fail(CR_EXIT_NOT_FOUND,
+                           "%s: no such file; name an account by its id of 64 hexadecimal digits, "
+                           "a key file, the file of a group, or '%s'",
+                           word, CR_VALIDATORS_GROUP_NAME);
     }
     json_t *json = cr_cli_json_or_key(word, &is_key, &code);
     if (json_object_get(json, "threshold") != NULL)

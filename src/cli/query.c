@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/account_word.h"
 #include "cli/query.h"
 #include "ledger/governance/settings.h"
 
@@ -165,21 +166,17 @@ int cr_cli_account(const struct cr_command *command, int words, char **word)
     if ((query.words.count == 1) == (query.key != NULL)) {
         return cr_cli_fail(CR_EXIT_USAGE, "name one account: by ID or by --key FILE");
     }
+    struct cr_hash id;
     if (query.key != NULL) {
         struct cr_public_key key;
         code = cr_cli_public_key_load(query.key, &key);
         if (code != CR_EXIT_OK) return code;
-        const struct cr_hash id = cr_public_key_account(&key);
-        cr_hex_encode(id.bytes, sizeof id.bytes, hex);
-    } else if (strcmp(query.words.list[0], CR_VALIDATORS_GROUP_NAME) == 0) {
-        const struct cr_hash id = cr_validators_group();
-        cr_hex_encode(id.bytes, sizeof id.bytes, hex);
-    } else if (cr_cli_is_id(query.words.list[0])) {
-        memcpy(hex, query.words.list[0], 2 * CR_HASH_BYTES + 1);
+        id = cr_public_key_account(&key);
     } else {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not an account id of 64 hexadecimal digits",
-                           query.words.list[0]);
+        code = cr_cli_account_of(query.words.list[0], &id);
+        if (code != CR_EXIT_OK) return CR_EXIT_USAGE;
     }
+    cr_hex_encode(id.bytes, sizeof id.bytes, hex);
     return cr_cli_show(&query.urls, path, query.json, print_account);
 }
 

@@ -274,6 +274,21 @@ static int report(struct submit *s, const struct cr_tx *tx, const struct cr_deli
                                                .api = s->api});
 }
 
+static int judge_registration(const struct cr_delivery_end *end)
+{
+    const char *result = cr_client_text(end->item, "result");
+    if (end->delivery == CR_DELIVERY_FINAL || strcmp(result, "already-registered") == 0)
+        return CR_EXIT_OK;
+    if (strcmp(result, "known-key") == 0 || strcmp(result, "not-admitted") == 0) {
+        cr_tx_explain(result); /* another attempt would end the same way */
+        return cr_cli_fail(CR_EXIT_FAILED, "the account cannot be registered: %s", result);
+    }
+    const char *why = result[0] != 0 ? result : end->text;
+    return cr_cli_fail(end->delivery == CR_DELIVERY_OPEN ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED,
+                       "the account is not registered yet%s%s; run the same command again",
+                       why[0] != 0 ? ": " : "", why);
+}
+
 /* Registers the account in a separate transaction. So the user's transaction has the same bytes
  * whether the account is new or not. */
 static int register_account(struct submit *s)
@@ -303,14 +318,7 @@ static int register_account(struct submit *s)
     s->wait = "final";
     deliver(s, &tx, s->bytes, false, &end);
     s->wait = wait;
-    const bool known = strcmp(cr_client_text(end.item, "result"), "already-registered") == 0;
-    if (end.delivery != CR_DELIVERY_FINAL && !known) {
-        const char *why = cr_client_text(end.item, "result");
-        code =
-            cr_cli_fail(end.delivery == CR_DELIVERY_OPEN ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED,
-                        "the account is not registered yet%s%s; run the same command again",
-                        why[0] != 0 || end.text[0] != 0 ? ": " : "", why[0] != 0 ? why : end.text);
-    }
+    code = judge_registration(&end);
     json_decref(end.item);
     return code;
 }

@@ -18,17 +18,31 @@ static void print_operations(const json_t *item)
     }
 }
 
-/* Explains a result to people; its label is for programs. */
-static void explain(const char *label)
+/* What the user of a command can do about a result. It continues the text of the result. */
+static const char *way_out(enum cr_result result)
+{
+    switch (result) {
+    case CR_RESULT_UNKNOWN_ACCOUNT:
+        return " (--register), or after a change of its key name it with --account";
+    case CR_RESULT_BAD_SIGNATURE:
+        return "; if the account has a new key, sign with that and name the account with --account";
+    case CR_RESULT_KNOWN_KEY:
+        return ". To sign with the new key of an account, name the account with --account";
+    case CR_RESULT_NEEDS_PROTOCOL: return "; 'creto protocol' shows who is ready for it";
+    case CR_RESULT_NOT_OPERATOR: return "; 'creto validators' names the operator";
+    case CR_RESULT_BAD_GROUP: return "; or a change does not come from a member of that group";
+    default: return "";
+    }
+}
+
+void cr_tx_explain(const char *label)
 {
     if (strcmp(label, "ok") == 0) return;
-    for (uint32_t result = 0; result < CR_RESULTS_END; result++) {
-        const char *known = cr_result_label((enum cr_result)result);
-        if (known == NULL || strcmp(known, label) != 0) continue;
-        fprintf(stderr, "creto: %s%s\n", cr_result_text((enum cr_result)result),
-                result == CR_RESULT_UNKNOWN_ACCOUNT
-                    ? " (--register), or after a change of its key name it with --account"
-                    : "");
+    for (uint32_t number = 0; number < CR_RESULTS_END; number++) {
+        const enum cr_result result = (enum cr_result)number;
+        const char *known = cr_result_label(result);
+        if (known != NULL && strcmp(known, label) == 0)
+            fprintf(stderr, "creto: %s%s\n", cr_result_text(result), way_out(result));
     }
 }
 
@@ -136,7 +150,7 @@ static int advise_on_proposal(const json_t *proposal)
                 cr_shell_program(), id);
         return CR_EXIT_OK;
     }
-    explain(failure);
+    cr_tx_explain(failure);
     return cr_cli_fail(CR_EXIT_FAILED,
                        "the execution has failed (%s) and the proposal stays open; this executes "
                        "it again: %s approve %s",
@@ -185,7 +199,7 @@ int cr_tx_report(const struct cr_tx_report *r)
     /* Flush before messages on stderr, and before the file of the transaction is removed. */
     const bool printed = cr_cli_printed();
     int code = printed ? exit_of(r) : CR_EXIT_UNKNOWN;
-    explain(result);
+    cr_tx_explain(result);
     if (code == CR_EXIT_UNKNOWN)
         print_next_step(r, id, client_id, printed);
     else if (result[0] == 0 && code != CR_EXIT_OK)

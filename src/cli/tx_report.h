@@ -24,4 +24,7 @@ struct cr_tx_report {
 /* Returns the exit code. */
 int cr_tx_report(const struct cr_tx_report *report);
 
+/* Explains a result to people, on stderr; its label is for programs. */
+void cr_tx_explain(const char *label);
+
 #endif

@@ -107,6 +107,8 @@ static int complete_join(json_t *root, struct cr_urls *urls, const struct cr_has
     static struct cr_config config;
     char folder[CR_PATH_BYTES_MAX];
     if (json_object_get(root, "proof") != NULL) return CR_EXIT_OK;
+    if (json_object_get(json_object_get(root, "profile"), "consensus_key") == NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s is neither a validator.json nor an offer", join.file);
     const char *slash = strrchr(join.file, '/');
     (void)snprintf(folder, sizeof folder, "%.*s.", slash != NULL ? (int)(slash - join.file) + 1 : 0,
                    join.file);

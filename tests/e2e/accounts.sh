@@ -43,7 +43,8 @@ keep_writing() {
 for node in 1 2; do keep_writing $node >/dev/null & started+=($!); done
 must 'the clerk names a new key' is_final by clerk account key second.key
 must 'it holds from the next epoch' wait_until 30 has_key 0 second
-check 'the old key is refused' contains "$(write clerk bank/2)" bad-signature
+check 'the old key is refused' contains "$(write clerk bank/2)" 'if the account has a new key'
+check 'the new key is not registered again' contains "$(write second bank/2 --register)" 'cannot be registered'
 check 'the new key alone has no account' contains "$(write second bank/2)" -account
 check 'with --account it signs' is_final write second bank/2 --account "$clerk"
 

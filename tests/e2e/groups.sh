@@ -27,6 +27,15 @@ done
 rule=(--threshold 2 --member ann.key --member bob.key)
 pair=$(by ann group new "${rule[@]}" | jq -r .group)
 check 'a new group has the id that was computed offline' equal "$pair" "$("$creto" group id "${rule[@]}")"
+words() { "$creto" "$@" 2>&1; }
+"$creto" group id "${rule[@]}" --json >pair.json
+check 'its file names it' contains "$(words account pair.json)" "account     $pair"
+check 'a mistyped file is not taken for a missing key' contains "$(words decider set piar.json --key ann.key)" \
+    'piar.json: no such file; name an account by'
+check 'a stranger is told who can change it' contains "$(words group change pair.json "${rule[@]}" --key eve.key)" \
+    'does not come from a member'
+check 'its file is no offer of a validator' contains "$(words validator join pair.json --amount 1 --key ann.key)" \
+    'pair.json is neither'
 check 'it is created once' equal "$(by bob group new "${rule[@]}" | jq -r .result)" already-registered
 check 'it has members and no key' equal \
     "$(get 0 "/v1/accounts/$pair" | jq -c '[.threshold, (.members | length), .key]')" '[2,2,null]'

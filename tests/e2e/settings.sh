@@ -82,7 +82,8 @@ check 'and the node runs it' wait_until 10 in_epoch 0 "$(settings 0 .epoch)"
 
 must 'a node of protocol 1 comes up' new_network 1
 check 'it has no settings' contains "$(ask settings)" 'settings need protocol 2'
-check 'it refuses their operations' contains "$(decide decider set "$home/client.key")" 'needs protocol 2'
+check 'it refuses their operations' contains "$(decide decider set "$home/client.key")" \
+    "needs protocol 2, which this chain does not have yet; 'creto protocol'"
 forged=$(field 0 '{chain: .genesis_id[:16], account: .genesis_id, client_id: .genesis_id[:32],
     valid_until_commit: (.commit_index + 1000), operations: [{op: "settings", settings: {admission: 1}}],
     signature: {algorithm: "ML-DSA-44", hex: ("00" * 2420)}}')

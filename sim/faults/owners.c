@@ -152,10 +152,10 @@ static struct cr_op act(struct cr_sim *sim, uint32_t node, struct cr_prng *prng)
     const uint64_t bonded =
         sim->committee.stake[node] * cr_settings_of_genesis(sim->genesis).vote_value;
     const uint64_t part = cr_prng_below(prng, bonded);
-    struct cr_op op = {.to = cr_sim_validator_id(sim, node),
-                       .other = sim->clients.accounts[cr_prng_below(prng, CR_SIM_CLIENTS_ACCOUNTS)],
-                       .amount = DRAW(prng, 0, 1, part, part, bonded, 5 * bonded, CR_BALANCE_MAX),
-                       .flags = {cr_prng_below(prng, 8) == 0}};
+    struct cr_op op = {.to = cr_sim_validator_id(sim, node)};
+    op.other = sim->clients.accounts[cr_prng_below(prng, CR_SIM_CLIENTS_ACCOUNTS)];
+    op.amount = DRAW(prng, 0, 1, part, part, bonded, 5 * bonded, CR_BALANCE_MAX);
+    op.flags[0] = cr_prng_below(prng, 8) == 0;
     op.type = (enum cr_op_type)DRAW(prng, CR_OP_BOND, CR_OP_BOND, CR_OP_UNBOND, CR_OP_UNBOND,
                                     CR_OP_WITHDRAW, CR_OP_WITHDRAW, CR_OP_UNJAIL, CR_OP_CLAIM,
                                     CR_OP_COMMISSION);

@@ -57,15 +57,15 @@ uint32_t cr_schedule_leaders(const struct cr_schedule *schedule, uint32_t round,
 
 void cr_schedule_save(const struct cr_schedule *schedule, const struct cr_score *score,
                       struct cr_schedule_state *out);
-/* Restores the state saved at the commit with this leader round and horizon. `schedule` and
- * `score` must be as before the first commit. CR_ERR_CORRUPT: not a state that cr_schedule_save wrote for this committee;
- * nothing is changed. */
+/* Restores the state saved at the commit with this leader round and horizon. `schedule` and `score`
+ * must be as before the first commit. CR_ERR_CORRUPT: not a state that cr_schedule_save wrote for
+ * this committee; nothing is changed. */
 CR_MUST_CHECK enum cr_err cr_schedule_load(struct cr_schedule *schedule, struct cr_score *score,
                                            uint32_t leader_round, uint32_t gc_round,
                                            const struct cr_schedule_state *state);
 /* What the ledger gets with a commit (cr_ledger_commit.counts), from the state that was saved after
- * it; zeros at the end of that may be missing. Returns `out`, or NULL if the commit does not close an
- * epoch of protocol 2. */
+ * it; zeros at the end of that may be missing. Returns `out`, or NULL if the commit does not close
+ * an epoch of protocol 2. */
 const struct cr_epoch_counts *cr_schedule_counts(const struct cr_commit *commit,
                                                  const uint8_t *state, size_t state_bytes,
                                                  struct cr_epoch_counts *out);

@@ -471,7 +471,7 @@ static void put_state_proofs(void)
     }
 }
 
-/* Writes a proposal; returns its length. */
+/* Writes a proposal, and the same with a signature; returns the length of the proposal. */
 static uint32_t put_proposal(const char *name, const struct cr_op *ops, uint32_t count)
 {
     struct cr_tx_builder builder;
@@ -480,8 +480,11 @@ static uint32_t put_proposal(const char *name, const struct cr_op *ops, uint32_t
     for (uint32_t i = 0; i < count; i++)
         cr_tx_add(&builder, &ops[i]);
     if (cr_tx_end(&builder, &id) != CR_OK) exit(EXIT_FAILURE);
-    put("proposal_fuzz", name, builder.bytes_count);
-    return (uint32_t)builder.bytes_count;
+    const uint32_t signed_bytes = (uint32_t)builder.bytes_count;
+    put("proposal_fuzz", name, signed_bytes);
+    builder.bytes_max = sizeof bytes;
+    put("tx_fuzz", name, cr_tx_sign_with(&builder, CR_ALG_MLDSA44, signature, sizeof signature));
+    return signed_bytes;
 }
 
 static void put_proposals(void)
@@ -512,6 +515,19 @@ static void put_proposals(void)
          .proof_bytes = 4}};
     (void)put_proposal("nested", large, 1);
     (void)put_proposal("keys", large + 1, 2);
+    struct cr_op others[] = {large[1],
+                             large[2],
+                             {.type = CR_OP_GIVE, .key = text, .key_bytes = 4},
+                             {.type = CR_OP_DECIDER},
+                             {.type = CR_OP_BOND},
+                             {.type = CR_OP_WITHDRAW},
+                             {.type = CR_OP_UNJAIL},
+                             {.type = CR_OP_CLAIM},
+                             {.type = CR_OP_COMMISSION},
+                             {.type = CR_OP_PARDON}};
+    others[0].type = CR_OP_ENROL;
+    others[1].type = CR_OP_JOIN;
+    (void)put_proposal("staking", others, CR_COUNT_OF(others));
 }
 
 int main(int argc, char **argv)

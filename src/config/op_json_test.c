@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* op_json_test.c: each operation of protocol 2, from JSON to the wire and back. */
+#include "base/unit.h"
+
+#include "config/op_json.h"
+
+enum { FORMS = 19 };
+
+static struct cr_json_op parsed;
+static char why[CR_JSON_WHY_BYTES];
+
+static json_t *hex_of(char digit, size_t bytes)
+{
+    static char text[2 * (CR_PROPOSAL_BYTES_MAX + 1)];
+    memset(text, digit, 2 * bytes);
+    return json_stringn(text, 2 * bytes);
+}
+
+/* The largest value of its kind, with `extra` 0; one beyond the limit with 1. */
+static json_t *largest(enum cr_field_kind kind, size_t extra)
+{
+    json_t *members = NULL;
+    switch (kind) {
+    case CR_FIELD_TO: return hex_of('1', CR_HASH_BYTES + extra);
+    case CR_FIELD_OTHER: return hex_of('2', CR_HASH_BYTES + extra);
+    case CR_FIELD_AMOUNT:
+    case CR_FIELD_NUMBER_0:
+    case CR_FIELD_NUMBER_1: return json_integer(extra ? -1 : INT64_MAX - (kind - CR_FIELD_AMOUNT));
+    case CR_FIELD_FLAG_0:
+    case CR_FIELD_FLAG_1: return extra ? json_integer(1) : json_true();
+    case CR_FIELD_NAME:
+        return json_pack("{so}", "hex", hex_of('3', CR_STATE_KEY_BYTES_MAX + extra));
+    case CR_FIELD_SALT: return hex_of('4', CR_GROUP_SALT_BYTES + extra);
+    case CR_FIELD_PUBLIC_KEY:
+        return json_pack("{ssso}", "algorithm", "ML-DSA-87", "hex",
+                         hex_of('5', CR_MLDSA87_KEY_BYTES + extra));
+    case CR_FIELD_PROFILE:
+        return json_pack("{sssssoso}", "name", "a", "address", "host:1", "consensus_key",
+                         hex_of('6', CR_MLDSA65_KEY_BYTES), "transport_key",
+                         hex_of('7', CR_MLDSA65_KEY_BYTES + extra));
+    case CR_FIELD_MEMBERS:
+        members = json_array();
+        for (size_t i = 0; i < CR_GROUP_MEMBERS_MAX + extra; i++)
+            json_array_append_new(members,
+                                  json_pack("{so}", "account", hex_of('8', CR_HASH_BYTES)));
+        return members;
+    case CR_FIELD_SETTINGS: return json_pack("{sisi}", "admission", 1, extra ? "x" : "economy", 1);
+    case CR_FIELD_PROPOSAL: return hex_of('9', CR_PROPOSAL_BYTES_MAX + extra);
+    case CR_FIELD_PROOF: return hex_of('a', CR_SIG_BYTES_MAX + extra);
+    }
+    CR_UNREACHABLE();
+}
+
+static json_t *json_of(const struct cr_op_form *form)
+{
+    json_t *json = json_pack("{ss}", "op", form->name);
+    for (const struct cr_field *field = form->fields; field->name != NULL; field++)
+        json_object_set_new(json, field->name, largest(field->kind, 0));
+    assert_ptr_equal(cr_op_json_form(json), form);
+    return json;
+}
+
+static void for_each_form(void (*check)(const struct cr_op_form *form, json_t *json))
+{
+    uint32_t count = 0;
+    for (int type = CR_OP_REGISTER; type <= CR_OP_PARDON; type++) {
+        const struct cr_op_form *form = cr_op_form_find((enum cr_op_type)type);
+        if (form == NULL) continue;
+        json_t *json = json_of(form);
+        check(form, json);
+        json_decref(json);
+        count++;
+    }
+    assert_int_equal(count, FORMS);
+}
+
+static void expect_same_fields(const struct cr_op_form *form, const struct cr_op *op)
+{
+    for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
+        const struct cr_field_value got = cr_op_field(op, field->kind);
+        const struct cr_field_value sent = cr_op_field(&parsed.op, field->kind);
+        assert_true(sent.number > 0 || sent.count > 0);
+        assert_int_equal(got.number, sent.number);
+        assert_int_equal(got.count, sent.count);
+        if (got.count > 0) assert_memory_equal(got.bytes, sent.bytes, got.count);
+    }
+}
+
+static void check_wire(const struct cr_op_form *form, json_t *json)
+{
+    static uint8_t bytes[2 * CR_PROPOSAL_BYTES_MAX];
+    struct cr_tx_builder builder;
+    struct cr_hash id;
+    struct cr_tx tx;
+    struct cr_op op;
+    size_t position = 0;
+    assert_true(cr_op_json_read(form, json, &parsed, why));
+    cr_tx_begin(&builder, bytes, sizeof bytes, &(struct cr_tx){.valid_until_commit = 1});
+    cr_tx_add(&builder, &parsed.op);
+    assert_int_equal(cr_tx_end(&builder, &id), CR_OK);
+    assert_int_equal(cr_tx_decode_unsigned(bytes, builder.bytes_count, &tx), CR_OK);
+    assert_true(tx.needs_protocol_2 && cr_tx_op_next(&tx, &position, &op));
+    assert_int_equal(op.type, form->type);
+    expect_same_fields(form, &op);
+
+    const size_t count = cr_op_form_bytes(form, &parsed.op);
+    for (size_t cut = 0; cut < count; cut++) {
+        struct cr_reader reader = cr_reader_of(bytes + builder.bytes_count - count, cut);
+        assert_int_equal(cr_op_form_read(form, &reader, &op), CR_ERR_TRUNCATED);
+    }
+}
+
+static void operations_survive_the_wire_and_no_part_of_one_decodes(void **unused)
+{
+    (void)unused;
+    for_each_form(check_wire);
+}
+
+static void check_members(const struct cr_op_form *form, json_t *json)
+{
+    for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
+        json_t *wrong[] = {largest(field->kind, 1), json_null(), json_string(""), json_array()};
+        for (size_t i = 0; i < CR_COUNT_OF(wrong); i++) {
+            json_object_set_new(json, field->name, wrong[i]);
+            assert_false(cr_op_json_read(form, json, &parsed, why));
+            assert_non_null(strstr(why, field->name));
+        }
+        json_object_del(json, field->name);
+        assert_int_equal(cr_op_json_read(form, json, &parsed, why), field->is_optional);
+        json_object_set_new(json, field->name, largest(field->kind, 0));
+    }
+    json_object_set_new(json, "colour", json_true());
+    assert_false(cr_op_json_read(form, json, &parsed, why));
+}
+
+static void wrong_missing_and_unknown_members_are_refused(void **unused)
+{
+    (void)unused;
+    for_each_form(check_members);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(operations_survive_the_wire_and_no_part_of_one_decodes),
+        cmocka_unit_test(wrong_missing_and_unknown_members_are_refused),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -465,6 +465,18 @@ static void conclude(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_r
     cr_ops_write(ops, &ledger->effects);
 }
 
+/* The approvals have paid the fee, but a group that is an organisation is held to its quota. */
+static enum cr_result run_proposal(struct cr_ledger *ledger, const struct cr_tx *proposal)
+{
+    struct cr_context context = ledger->context;
+    context.tx = proposal;
+    enum cr_result result = cr_admission_check(&context);
+    if (result == CR_RESULT_OK)
+        result = cr_ops_run(&ledger->ops, &ledger->effects, proposal, ledger->commit);
+    if (result == CR_RESULT_OK) cr_admission_count(&context);
+    return result;
+}
+
 /* Executes the proposals that `tx` has brought to their thresholds, and those that these approve.
  * Each one that succeeds takes the next position. */
 static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
@@ -476,8 +488,7 @@ static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
     cr_approved_add(&approved, tx, ledger->ops.results);
     for (uint32_t i = 0; i < CR_EXECUTIONS_MAX; i++) {
         if (!cr_approved_take_due(&approved, &ledger->context, bytes, &proposal)) return;
-        const enum cr_result result =
-            cr_ops_run(&ledger->ops, &ledger->effects, &proposal, ledger->commit);
+        const enum cr_result result = run_proposal(ledger, &proposal);
         if (result == CR_RESULT_OK) {
             const struct cr_hash recent_key =
                 cr_entry_key(CR_ENTRY_RECENT, proposal.id.bytes, sizeof proposal.id.bytes);

@@ -113,8 +113,8 @@ bool cr_account_keys_is_validator(const struct cr_context *context, const struct
 {
     const uint64_t epoch = context->epoch->number;
     uint32_t seat;
-    return cr_seats_find_signer(context->genesis, context->state, epoch, account, &seat) ||
-           cr_seats_find_signer(context->genesis, context->state, epoch + 1, account, &seat);
+    return cr_seats_find_signer(context, epoch, account, &seat) ||
+           cr_seats_find_signer(context, epoch + 1, account, &seat);
 }
 
 static bool is_guardian(const struct cr_context *context, const struct cr_hash *account,

@@ -79,9 +79,8 @@ static enum cr_result check_new_account(const struct cr_context *context)
     if (!cr_used_keys_has(context->genesis, context->state, &op.register_key))
         return context->settings->admission != 0 ? CR_RESULT_NOT_ADMITTED : CR_RESULT_OK;
     /* The id of a validator is its first owner, also after its keys have changed. */
-    const bool is_validator = cr_account_keys_is_validator(context, account) ||
-                              cr_seats_find_id(context->genesis, context->state,
-                                               context->epoch->number + 1, account, &seat);
+    const bool is_validator =
+        cr_account_keys_is_validator(context, account) || cr_seats_find_id(context, account, &seat);
     return is_validator ? CR_RESULT_OK : CR_RESULT_KNOWN_KEY;
 }
 

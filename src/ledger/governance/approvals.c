@@ -104,7 +104,8 @@ enum cr_result cr_rule_approve(const struct cr_context *context, const struct cr
 {
     struct cr_group_proposal proposal;
     struct cr_group group;
-    if (!cr_proposals_find(context->state, &op->to, &proposal) || proposal.executed_at > 0)
+    if (!cr_proposals_find(context->state, &op->to, &proposal) || proposal.executed_at > 0 ||
+        proposal.valid_until_commit < context->commit_index)
         return CR_RESULT_NO_SUCH_PROPOSAL;
     if (!find_own_group(context, &proposal.group, &group)) return CR_RESULT_NOT_MEMBER;
     if (op->flags[0])

@@ -106,7 +106,7 @@ enum cr_result cr_seats_take(const struct cr_context *context, uint32_t seat,
 
     holder.id = cr_seats_key_account(profile->consensus_key);
     holder.owner = owner ? *owner : holder.id;
-    cr_seats_put(context->state, seat, &holder);
+    cr_seats_change(context, seat, &holder);
     if (seat == next.count) append_seat(context->state, &next);
     return CR_RESULT_OK;
 }
@@ -152,7 +152,7 @@ enum cr_result cr_rule_profile(const struct cr_context *context, const struct cr
     const struct cr_hash *sender = &context->tx->account;
     struct cr_seat next;
     uint32_t seat;
-    if (!cr_seats_find_id(context->genesis, context->state, epoch + 1, &op->to, &seat) ||
+    if (!cr_seats_find_id(context, &op->to, &seat) ||
         !cr_seats_find(context->genesis, context->state, epoch + 1, seat, &next))
         return CR_RESULT_UNKNOWN_VALIDATOR;
     const struct cr_hash owner = cr_seats_owner(context->genesis, context->state, epoch, seat);
@@ -167,6 +167,6 @@ enum cr_result cr_rule_profile(const struct cr_context *context, const struct cr
         next.owner = op->other;
     }
     next.since_epoch = epoch + 1;
-    cr_seats_put(context->state, seat, &next);
+    cr_seats_change(context, seat, &next);
     return CR_RESULT_OK;
 }

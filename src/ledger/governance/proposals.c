@@ -210,13 +210,31 @@ void cr_proposals_close(const struct cr_state *state, const struct cr_group_prop
     cr_named_erase(state, name_of(CR_ENTRY_APPROVALS, &proposal->id));
 }
 
-void cr_proposals_expire(const struct cr_state *state, uint64_t commit_index)
+/* False: the steps have run out before the list was empty. */
+static bool empty_list(const struct cr_state *state, uint64_t number, uint32_t *steps)
 {
     struct cr_group_proposal proposal __attribute__((uninitialized));
     struct cr_hash id;
-    if (commit_index == OPEN_LIST) return;
-    for (struct list due = read_list(state, commit_index); pop_id(&due, &id);) {
+    for (struct list due = read_list(state, number); *steps < CR_EXPIRY_STEPS_MAX;) {
+        ++*steps;
+        if (!pop_id(&due, &id)) return true;
         if (cr_proposals_find(state, &id, &proposal) && proposal.executed_at == 0)
             cr_proposals_close(state, &proposal);
     }
+    return false;
+}
+
+void cr_proposals_expire(const struct cr_state *state, uint64_t commit_index)
+{
+    static const struct cr_entry_name backlog = {CR_ENTRY_PROPOSALS, "", 0};
+    if (commit_index == OPEN_LIST) return;
+    const uint64_t unfinished = read_counter(state, backlog);
+    uint64_t number = unfinished > 0 ? unfinished : commit_index;
+    uint32_t steps = 0;
+    while (number <= commit_index && empty_list(state, number, &steps))
+        number++;
+    if (number <= commit_index)
+        put_counter(state, backlog, number);
+    else if (unfinished > 0)
+        cr_named_erase(state, backlog);
 }

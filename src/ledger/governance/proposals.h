@@ -7,6 +7,7 @@
  *     | position u32 | last_result u8 | count u16 | count x {account[32] | commit_index u64}
  *   PROPOSALS 20   name: list u64;            count u64, above 0
  *                  name: list u64 | slot u64; id[32]
+ *                  no name;                   the oldest expired list that is not emptied yet u64
  *     List 0 has the open proposals. List n has those that were proposed with valid_until_commit n.
  *   PROPOSER 21    name: an account; the count of its open proposals u64, above 0
  *
@@ -20,6 +21,7 @@
 enum {
     CR_APPROVALS_MAX = CR_VALIDATORS_MAX, /* the members of the largest group */
     CR_OPEN_PER_PROPOSER_MAX = 16,
+    CR_EXPIRY_STEPS_MAX = 1024, /* of one commit; a step takes an id from a list, or leaves it */
 };
 
 struct cr_approval {
@@ -57,7 +59,8 @@ enum cr_result cr_proposals_create(const struct cr_state *state, const struct cr
 void cr_proposals_put(const struct cr_state *state, const struct cr_group_proposal *proposal);
 /* Ends an open proposal: it stays if `executed_at` is set, and is deleted otherwise. */
 void cr_proposals_close(const struct cr_state *state, const struct cr_group_proposal *proposal);
-/* Deletes the open proposals whose last valid commit this is. */
+/* Deletes the open proposals that are not valid after this commit. One account can make any number
+ * of them expire together, so what exceeds CR_EXPIRY_STEPS_MAX waits for the next call. */
 void cr_proposals_expire(const struct cr_state *state, uint64_t commit_index);
 
 #endif

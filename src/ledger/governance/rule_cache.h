@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* rule_cache.h: the entries that admission.c and prefixes.c would read for every transaction. No
+/* rule_cache.h: the entries that rules would read again for every transaction or operation. No
  * result depends on what is cached.
  *
  * Only rules and the ends of epochs change these entries. Each of them begins a new generation, and
@@ -52,6 +52,14 @@ struct cr_cached_right {
     struct cr_hash owner, account;
 };
 
+/* It holds for one commit, whatever the generation. */
+struct cr_cached_seat {
+    uint64_t epoch, commit_index; /* epoch 0: read it again */
+    bool exists;
+    struct cr_hash id, signer;
+    struct cr_hash changed_by; /* this transaction can still fail, so it keeps nothing here */
+};
+
 struct cr_rule_cache {
     uint64_t generation; /* above 0 in use */
     struct cr_cached_kind locks, enrolments, any_prefix;
@@ -62,6 +70,7 @@ struct cr_rule_cache {
     /* The group `validators` holds for a whole epoch, whatever the generation. */
     uint64_t validators_epoch;
     struct cr_group validators;
+    struct cr_cached_seat seats[2][CR_VALIDATORS_MAX]; /* of an even and an odd epoch */
 };
 
 /* The state may have changed. Call it before the first use of a zeroed cache, too. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ledger/entry.h"
+#include "ledger/governance/rule_cache.h"
 #include "ledger/named_entry.h"
 
 enum { SEAT_NAME_BYTES = 2, PROFILE_NAME_BYTES = 2 + 4 };
@@ -119,33 +120,6 @@ bool cr_seats_find(const struct cr_genesis *genesis, const struct cr_state *stat
     return true;
 }
 
-static bool find_account(const struct cr_genesis *genesis, const struct cr_state *state,
-                         uint64_t epoch, const struct cr_hash *account, bool is_id, uint32_t *out)
-{
-    struct cr_seat holder;
-    for (uint32_t seat = 0;
-         seat < CR_VALIDATORS_MAX && cr_seats_find(genesis, state, epoch, seat, &holder); seat++) {
-        const struct cr_hash own =
-            is_id ? holder.id : cr_seats_key_account(holder.profile.consensus_key);
-        if (!cr_hash_equal(&own, account)) continue;
-        *out = seat;
-        return true;
-    }
-    return false;
-}
-
-bool cr_seats_find_id(const struct cr_genesis *genesis, const struct cr_state *state,
-                      uint64_t epoch, const struct cr_hash *id, uint32_t *seat)
-{
-    return find_account(genesis, state, epoch, id, true, seat);
-}
-
-bool cr_seats_find_signer(const struct cr_genesis *genesis, const struct cr_state *state,
-                          uint64_t epoch, const struct cr_hash *account, uint32_t *seat)
-{
-    return find_account(genesis, state, epoch, account, false, seat);
-}
-
 struct cr_hash cr_seats_owner(const struct cr_genesis *genesis, const struct cr_state *state,
                               uint64_t epoch, uint32_t seat)
 {
@@ -154,4 +128,60 @@ struct cr_hash cr_seats_owner(const struct cr_genesis *genesis, const struct cr_
     const bool stays =
         cr_seats_find(genesis, state, epoch, seat, &now) && cr_hash_equal(&now.id, &next.id);
     return stays ? now.owner : next.owner;
+}
+
+/* ---- the seat of an account ---- */
+
+static struct cr_cached_seat *cached_of(const struct cr_context *context, uint64_t epoch,
+                                        uint32_t seat)
+{
+    return &context->cache->seats[epoch % 2][seat];
+}
+
+void cr_seats_change(const struct cr_context *context, uint32_t seat, const struct cr_seat *holder)
+{
+    cr_seats_put(context->state, seat, holder);
+    *cached_of(context, holder->since_epoch, seat) =
+        (struct cr_cached_seat){.changed_by = context->tx->id};
+}
+
+/* Reading a seat hashes its key, and any account can ask for all seats in each operation. */
+static const struct cr_cached_seat *get_seat(const struct cr_context *context, uint64_t epoch,
+                                             uint32_t seat)
+{
+    struct cr_cached_seat *cached = cached_of(context, epoch, seat);
+    struct cr_seat holder;
+    if (cached->epoch == epoch && cached->commit_index == context->commit_index) return cached;
+    const bool may_be_undone = context->tx && cr_hash_equal(&cached->changed_by, &context->tx->id);
+    cached->epoch = may_be_undone ? 0 : epoch;
+    cached->commit_index = context->commit_index;
+    cached->exists = cr_seats_find(context->genesis, context->state, epoch, seat, &holder);
+    if (!cached->exists) return cached;
+    cached->id = holder.id;
+    cached->signer = cr_seats_key_account(holder.profile.consensus_key);
+    return cached;
+}
+
+static bool find_account(const struct cr_context *context, uint64_t epoch,
+                         const struct cr_hash *account, bool is_id, uint32_t *out)
+{
+    for (uint32_t seat = 0; seat < CR_VALIDATORS_MAX; seat++) {
+        const struct cr_cached_seat *holder = get_seat(context, epoch, seat);
+        if (!holder->exists) break;
+        if (!cr_hash_equal(is_id ? &holder->id : &holder->signer, account)) continue;
+        *out = seat;
+        return true;
+    }
+    return false;
+}
+
+bool cr_seats_find_id(const struct cr_context *context, const struct cr_hash *id, uint32_t *seat)
+{
+    return find_account(context, context->epoch->number + 1, id, true, seat);
+}
+
+bool cr_seats_find_signer(const struct cr_context *context, uint64_t epoch,
+                          const struct cr_hash *account, uint32_t *seat)
+{
+    return find_account(context, epoch, account, false, seat);
 }

@@ -24,12 +24,6 @@ struct cr_seat {
  * running epoch is found from the next one on. */
 bool cr_seats_find(const struct cr_genesis *genesis, const struct cr_state *state, uint64_t epoch,
                    uint32_t seat, struct cr_seat *out);
-/* The seat of the validator with this id. */
-bool cr_seats_find_id(const struct cr_genesis *genesis, const struct cr_state *state,
-                      uint64_t epoch, const struct cr_hash *id, uint32_t *seat);
-/* The seat whose consensus key in that epoch has this account. */
-bool cr_seats_find_signer(const struct cr_genesis *genesis, const struct cr_state *state,
-                          uint64_t epoch, const struct cr_hash *account, uint32_t *seat);
 /* The owner for rules of the running `epoch`: that of this epoch, or of the next one if the
  * validator has only just taken the seat. Zero: there is no such seat. */
 struct cr_hash cr_seats_owner(const struct cr_genesis *genesis, const struct cr_state *state,
@@ -39,6 +33,16 @@ struct cr_hash cr_seats_key_account(const uint8_t *key);
 /* Writes without checks. `holder->since_epoch` is the next epoch; a second call for it replaces
  * the first. */
 void cr_seats_put(const struct cr_state *state, uint32_t seat, const struct cr_seat *holder);
+
+/* ---- for rules: these use context->cache ---- */
+
+/* cr_seats_put in a transaction. */
+void cr_seats_change(const struct cr_context *context, uint32_t seat, const struct cr_seat *holder);
+/* The seat that the validator with this id has in the next epoch. */
+bool cr_seats_find_id(const struct cr_context *context, const struct cr_hash *id, uint32_t *seat);
+/* The seat whose consensus key in that epoch has this account. */
+bool cr_seats_find_signer(const struct cr_context *context, uint64_t epoch,
+                          const struct cr_hash *account, uint32_t *seat);
 
 /* ---- profile_rule.c ---- */
 

@@ -30,9 +30,7 @@ static bool is_sent_by_node(const struct cr_context *context)
 {
     const uint64_t epoch = context->epoch->number;
     uint32_t seat;
-    if (!cr_seats_find_signer(context->genesis, context->state, epoch, &context->tx->account,
-                              &seat))
-        return false;
+    if (!cr_seats_find_signer(context, epoch, &context->tx->account, &seat)) return false;
     return cr_stake_get(context->genesis, context->state, epoch, seat).last_used >= epoch;
 }
 

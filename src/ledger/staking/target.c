@@ -8,8 +8,7 @@ bool cr_target_find(const struct cr_context *context, const struct cr_hash *id,
                     struct cr_target *out)
 {
     const uint64_t epoch = context->epoch->number;
-    if (!cr_seats_find_id(context->genesis, context->state, epoch + 1, id, &out->seat))
-        return false;
+    if (!cr_seats_find_id(context, id, &out->seat)) return false;
     out->stake = cr_stake_get(context->genesis, context->state, epoch, out->seat);
     return true;
 }

@@ -64,13 +64,6 @@ function(cr_layer name)
     if(NOT L_FOLDER)
         set(L_FOLDER ${name})
     endif()
-    if(name MATCHES "^(wire|consensus|ledger|host|store|verify|config|audit|api|client|node|cli)$") # TEAM
-        file(GLOB_RECURSE all CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.c) # TEAM
-        set(L_TESTS ${all}) # TEAM
-        set(L_SOURCES ${all}) # TEAM
-        list(FILTER L_TESTS INCLUDE REGEX "_test.c$") # TEAM
-        list(FILTER L_SOURCES EXCLUDE REGEX "_test.c$|^main.c$") # TEAM
-    endif() # TEAM
     cr_check_order(${name} ${L_FOLDER} "${L_USES}")
     cr_missing("${L_USES}" "${L_SOURCES}")
     if(MISSING)

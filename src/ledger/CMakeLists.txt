@@ -1,9 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(ledger
-    SOURCES bulk.c check.c effects.c entry.c ledger.c ops.c protocol.c read.c result.c root.c signal.c state_memory.c
-        state_proof.c subtree.c summary.c tlog.c tree.c tree_hash.c tree_memory.c tree_proof.c tree_readers.c tree_save.c validators.c
-    TESTS bulk_test.c check_test.c digest_test.c entry_test.c ledger_test.c model_test.c ops_test.c offence_test.c
-        protocol_test.c signal_test.c validators_test.c state_memory_test.c subtree_test.c summary_test.c tlog_test.c tree_test.c
+    SOURCES accounts.c bulk.c check.c effects.c entry.c journal.c ledger.c named_entry.c ops.c protocol.c
+        read.c result.c root.c rules.c signal.c state_memory.c state_proof.c subtree.c summary.c tlog.c tree.c
+        tree_hash.c tree_memory.c tree_proof.c tree_readers.c tree_save.c validators.c
+        governance/account_keys.c governance/admission.c governance/approvals.c governance/decider.c
+        governance/groups.c governance/organisations.c governance/prefixes.c governance/profile_rule.c
+        governance/proposals.c governance/seats.c governance/settings.c governance/used_keys.c
+        staking/amounts.c staking/economy.c staking/epoch_end.c staking/evidence_rule.c staking/fees.c
+        staking/invariants.c staking/member_rules.c staking/money_rules.c staking/offences.c
+        staking/reputation.c staking/rewards.c staking/service.c staking/slashing.c staking/stake.c
+        staking/target.c staking/votes.c
+    TESTS bulk_test.c check_test.c digest_test.c entry_test.c journal_test.c ledger_test.c model_test.c
+        offence_test.c ops_test.c protocol_test.c released_digests_test.c signal_test.c state_memory_test.c
+        subtree_test.c summary_test.c tlog_test.c tree_test.c validators_test.c
+        governance/account_keys_test.c governance/admission_test.c governance/approvals_model_test.c
+        governance/approvals_test.c governance/decider_test.c governance/groups_test.c
+        governance/prefixes_test.c governance/random_operations_test.c governance/rule_cost_test.c
+        governance/seats_test.c
+        staking/economy_oracle_test.c staking/invariants_test.c staking/reputation_test.c
+        staking/rewards_test.c staking/slashing_test.c staking/votes_test.c
     USES base crypto wire)
 cr_test_libs(economy_oracle_test cr_dep_jansson)
 foreach(test digest_test summary_test economy_oracle_test)

@@ -1,10 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-cr_layer(node SOURCES backend.c body.c checkpoint.c clocks.c crash.c disk.c executor.c frames.c files.c
-        halt.c host_io.c host_report.c listen.c log_server.c log_source.c mempool.c metrics.c node.c open.c open_state.c peer_address.c recorder.c signaller.c start_check.c
-        pruner.c scrubber.c snapshot_server.c state_sync_phase.c status.c stop.c vertex_signer.c space.c watch_space.c
-    TESTS evidence_reporter_test.c body_test.c checkpoint_test.c disk_test.c pruned_test.c files_test.c
-        log_server_test.c log_source_test.c epoch_state_test.c trusted_epoch_test.c mempool_test.c peer_address_test.c signaller_test.c open_state_test.c space_test.c
-        scrubber_test.c state_sync_test.c limits_doc_test.c
+cr_layer(node
+    SOURCES backend.c body.c checkpoint.c clocks.c crash.c disk.c executor.c files.c frames.c halt.c host_io.c
+        host_report.c listen.c log_server.c log_source.c mempool.c metrics.c metrics_text.c monitor.c node.c
+        open.c open_state.c own_keys.c peer_address.c peer_keys.c pruner.c recorder.c scrubber.c signaller.c
+        snapshot_server.c space.c start_check.c state_sync_phase.c status.c stop.c tx_message_io.c
+        vertex_signer.c watch_space.c
+        economy/meter.c economy/metric_table.c economy/sample.c
+    TESTS body_test.c checkpoint_test.c disk_test.c epoch_state_test.c evidence_reporter_test.c files_test.c
+        limits_doc_test.c log_server_test.c log_source_test.c mempool_test.c open_state_test.c
+        peer_address_test.c pruned_test.c scrubber_test.c signaller_test.c space_test.c state_sync_test.c
+        trusted_epoch_test.c
+        economy/meter_test.c economy/metric_table_golden_test.c
     USES base crypto crypto_ossl wire dag consensus ledger peer core host os store net verify config audit api
     LIBS cr_dep_jansson)
 if(TARGET limits_doc_test)

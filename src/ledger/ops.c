@@ -485,14 +485,17 @@ enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
     struct cr_op op;
     size_t position = 0;
     uint32_t ops_count = 0;
+    bool moves_votes = false;
     while (cr_tx_op_next(tx, &position, &op)) {
         CR_ASSERT(ops_count < tx->ops_count);
         const enum cr_result result = has_rule ? run_journaled(ops, &op, effects) : run(ops, &op);
         ops->results[ops_count] = (uint8_t)result;
         if (result != CR_RESULT_OK && !independent) return abort_at(ops, ops_count, result);
+        if (has_rule && result == CR_RESULT_OK && cr_rules_moves_votes(op.type)) moves_votes = true;
         ops_count++;
     }
     CR_ASSERT(ops_count == tx->ops_count);
+    if (moves_votes) cr_rules_update_votes(ops->context);
     return CR_RESULT_OK;
 }
 

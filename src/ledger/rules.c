@@ -10,6 +10,7 @@
 #include "ledger/governance/seats.h"
 #include "ledger/staking/fees.h"
 #include "ledger/staking/staking.h"
+#include "ledger/staking/votes.h"
 
 static cr_rule *const rules[CR_OP_PARDON + 1] = {
     [CR_OP_EVIDENCE] = cr_rule_evidence,
@@ -54,6 +55,18 @@ enum cr_result cr_rules_admit(const struct cr_context *context)
         result = cr_fees_take(context, &context->tx->account, cr_fees_due(context));
     if (result == CR_RESULT_OK) cr_admission_count(context);
     return result;
+}
+
+bool cr_rules_moves_votes(enum cr_op_type type)
+{
+    return type == CR_OP_EVIDENCE || type == CR_OP_VALIDATOR || type == CR_OP_JOIN ||
+           type == CR_OP_BOND || type == CR_OP_UNBOND || type == CR_OP_UNJAIL ||
+           type == CR_OP_PARDON;
+}
+
+void cr_rules_update_votes(const struct cr_context *context)
+{
+    cr_votes_update(context->genesis, context->state, context->epoch->number);
 }
 
 void cr_rules_close_epoch(const struct cr_context *context, const struct cr_epoch_counts *counts)

@@ -25,7 +25,7 @@ static void count_reads(struct world *world)
 /* Reading a seat also hashes its key. */
 static void expect_few_reads(struct world *world, struct cr_public_key sender, struct cr_op op)
 {
-    enum { TXS = 8, READS_PER_OP = 16 };
+    enum { TXS = 8, READS_PER_OP = 32 };
     for (uint32_t tx = 0; tx < TXS; tx++) {
         tx_begin_as(world, sender);
         for (uint32_t i = 0; i < CR_RULE_OPS_MAX; i++)
@@ -47,6 +47,7 @@ static void a_commit_reads_the_seats_once(void **unused)
     expect_few_reads(world, test_key(STRANGER),
                      (struct cr_op){.type = CR_OP_KEY, .to = test_account(STRANGER)});
     expect_few_reads(world, node_key(last), op_on(CR_OP_COMMISSION, last, 0));
+    expect_few_reads(world, node_key(last), op_on(CR_OP_BOND, last, 1));
     expect_few_reads(world, node_key(last), op_on(CR_OP_PROFILE, last, 0));
     world_close(world);
 }

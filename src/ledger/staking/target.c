@@ -2,7 +2,6 @@
 #include "ledger/staking/target.h"
 
 #include "ledger/governance/seats.h"
-#include "ledger/staking/votes.h"
 
 bool cr_target_find(const struct cr_context *context, const struct cr_hash *id,
                     struct cr_target *out)
@@ -23,5 +22,4 @@ bool cr_target_is_owned_by_sender(const struct cr_context *context, const struct
 void cr_target_save(const struct cr_context *context, const struct cr_target *target)
 {
     cr_stake_put(context->state, target->seat, &target->stake);
-    cr_votes_update(context->genesis, context->state, context->epoch->number);
 }

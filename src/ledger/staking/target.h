@@ -15,7 +15,7 @@ struct cr_target {
 bool cr_target_find(const struct cr_context *context, const struct cr_hash *id,
                     struct cr_target *out);
 bool cr_target_is_owned_by_sender(const struct cr_context *context, const struct cr_target *target);
-/* Also updates the votes of the next epoch. */
+/* The votes of the next epoch follow at the end of the transaction (ledger/rules.h). */
 void cr_target_save(const struct cr_context *context, const struct cr_target *target);
 
 #endif

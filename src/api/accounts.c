@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "api/groups.h"
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/organisations.h"
 #include "ledger/governance/prefixes.h"
@@ -13,7 +14,7 @@ static json_t *id_json(const struct cr_hash *id)
     return cr_hash_is_zero(id) ? NULL : cr_json_hex(id->bytes, CR_HASH_BYTES);
 }
 
-/* ---- members of GET /v1/accounts/{id} ---- */
+/* ---- GET /v1/accounts/{id} ---- */
 
 static json_t *change_json(const struct cr_key_change *change)
 {
@@ -25,7 +26,8 @@ static json_t *change_json(const struct cr_key_change *change)
                      "recovery", id_json(&change->recovery));
 }
 
-void cr_json_add_keys(struct cr_request *request, const struct cr_hash *id, json_t *json)
+/* What KEY and ENROL have stored about an account. */
+static void add_keys(struct cr_request *request, const struct cr_hash *id, json_t *json)
 {
     const struct cr_state *state = cr_state_reader_state(request->api->reader);
     const struct cr_hash organisation = cr_organisations_of(state, id);
@@ -35,6 +37,38 @@ void cr_json_add_keys(struct cr_request *request, const struct cr_hash *id, json
         json, json_pack("{s:o*, s:o*, s:o*, s:o*}", "organisation", id_json(&organisation),
                         "recovery", id_json(&keys.recovery), "locked",
                         keys.is_locked ? json_true() : NULL, "change", change_json(&keys.change)));
+}
+
+/* A group has no key. */
+static json_t *account_json(const struct cr_hash *id, const struct cr_account *account)
+{
+    const struct cr_public_key *key = &account->key;
+    return json_pack("{s:o, s:s*, s:o*, s:I, s:I}", "id", cr_json_hex(id->bytes, CR_HASH_BYTES),
+                     "algorithm", cr_alg_name(key->alg), "key",
+                     key->alg != 0 ? cr_json_hex(key->bytes, cr_alg_key_bytes(key->alg)) : NULL,
+                     "balance", (json_int_t)account->balance, "registered_at",
+                     (json_int_t)account->registered_at);
+}
+
+enum MHD_Result cr_serve_account(struct cr_request *request)
+{
+    struct cr_hash id;
+    struct cr_account account;
+    if (!cr_param_id(request, "/v1/accounts/", &id))
+        return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
+    if (!cr_read_begin(request)) return MHD_NO;
+    const bool found =
+        cr_ledger_find_account(cr_state_reader_state(request->api->reader), &id, &account);
+    json_t *json = found ? account_json(&id, &account) : NULL;
+    if (found && account.key.alg == 0) cr_json_add_group(request, &id, json);
+    if (found) add_keys(request, &id, json);
+    if (!cr_read_end(request)) {
+        json_decref(json);
+        return MHD_NO;
+    }
+    if (found) return cr_answer_json(request, MHD_HTTP_OK, json);
+    return cr_answer_missing(request, "unknown-account",
+                             "no such account is registered; a register operation makes it known");
 }
 
 /* ---- GET /v1/organisations/{id} ---- */
@@ -62,12 +96,10 @@ static json_t *organisation_json(const struct cr_hash *id,
 
 enum MHD_Result cr_serve_organisation(struct cr_request *request)
 {
-    const size_t at = strlen("/v1/organisations/");
     struct cr_organisation organisation;
     struct cr_ledger_head head;
     struct cr_hash id;
-    if (cr_hex_decode(request->path + at, request->path_count - at, id.bytes, CR_HASH_BYTES) !=
-        CR_OK)
+    if (!cr_param_id(request, "/v1/organisations/", &id))
         return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
     if (!cr_read_begin(request)) return MHD_NO;
     const struct cr_state *state = cr_state_reader_state(request->api->reader);

@@ -6,7 +6,5 @@
 #include "api/request.h"
 
 cr_serve cr_serve_organisation, cr_serve_prefix;
-/* Adds what KEY and ENROL have stored about an account. The caller has begun a read. */
-void cr_json_add_keys(struct cr_request *request, const struct cr_hash *id, json_t *json);
 
 #endif

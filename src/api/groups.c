@@ -111,12 +111,10 @@ static enum MHD_Result answer_read(struct cr_request *request, json_t *json)
 
 enum MHD_Result cr_serve_proposal(struct cr_request *request)
 {
-    const size_t at = strlen("/v1/proposals/");
     struct cr_group_proposal proposal;
     struct cr_hash id;
     struct view view;
-    if (cr_hex_decode(request->path + at, request->path_count - at, id.bytes, CR_HASH_BYTES) !=
-        CR_OK)
+    if (!cr_param_id(request, "/v1/proposals/", &id))
         return cr_answer_malformed(request, "a proposal id is 64 hexadecimal digits");
     if (!cr_read_begin(request)) return MHD_NO;
     if (open_view(request, &view) && cr_proposals_find(view.context.state, &id, &proposal))

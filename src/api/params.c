@@ -65,3 +65,10 @@ bool cr_param_part(const char **text, size_t *count, const char **part, size_t *
     *count -= taken;
     return dot != NULL;
 }
+
+bool cr_param_id(const struct cr_request *request, const char *prefix, struct cr_hash *out)
+{
+    const size_t at = strlen(prefix);
+    return cr_hex_decode(request->path + at, request->path_count - at, out->bytes, CR_HASH_BYTES) ==
+           CR_OK;
+}

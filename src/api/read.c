@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/accounts.h"
-#include "api/groups.h"
 #include "api/request.h"
 #include "wire/commit_record.h"
 
@@ -17,14 +15,6 @@ enum {
     QUERY_PENDING = 1,
     QUERY_EXECUTED = 2,
 };
-
-/* Parses the hexadecimal id that follows `prefix` in the path. */
-static bool take_id(const struct cr_request *request, const char *prefix, struct cr_hash *out)
-{
-    const size_t at = strlen(prefix);
-    return cr_hex_decode(request->path + at, request->path_count - at, out->bytes, CR_HASH_BYTES) ==
-           CR_OK;
-}
 
 /* The API's reader serves one request at a time. */
 bool cr_read_begin(struct cr_request *request)
@@ -90,7 +80,7 @@ static enum MHD_Result answer_pending(struct cr_request *request, const struct c
 enum MHD_Result cr_serve_tx(struct cr_request *request)
 {
     struct cr_hash id;
-    if (!take_id(request, "/v1/transactions/", &id))
+    if (!cr_param_id(request, "/v1/transactions/", &id))
         return cr_answer_malformed(request, "a transaction id is 64 hexadecimal digits");
     struct cr_tx_row *row = malloc(sizeof *row);
     if (!row || !cr_read_begin(request)) {
@@ -146,38 +136,6 @@ enum MHD_Result cr_serve_query(struct cr_request *request)
     free(rows);
     free(row);
     return result;
-}
-
-/* A group has no key. */
-static json_t *account_json(const struct cr_hash *id, const struct cr_account *account)
-{
-    const struct cr_public_key *key = &account->key;
-    return json_pack("{s:o, s:s*, s:o*, s:I, s:I}", "id", cr_json_hex(id->bytes, CR_HASH_BYTES),
-                     "algorithm", cr_alg_name(key->alg), "key",
-                     key->alg != 0 ? cr_json_hex(key->bytes, cr_alg_key_bytes(key->alg)) : NULL,
-                     "balance", (json_int_t)account->balance, "registered_at",
-                     (json_int_t)account->registered_at);
-}
-
-enum MHD_Result cr_serve_account(struct cr_request *request)
-{
-    struct cr_hash id;
-    struct cr_account account;
-    if (!take_id(request, "/v1/accounts/", &id))
-        return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
-    if (!cr_read_begin(request)) return MHD_NO;
-    const bool found =
-        cr_ledger_find_account(cr_state_reader_state(request->api->reader), &id, &account);
-    json_t *json = found ? account_json(&id, &account) : NULL;
-    if (found && account.key.alg == 0) cr_json_add_group(request, &id, json);
-    if (found) cr_json_add_keys(request, &id, json);
-    if (!cr_read_end(request)) {
-        json_decref(json);
-        return MHD_NO;
-    }
-    if (found) return cr_answer_json(request, MHD_HTTP_OK, json);
-    return cr_answer_missing(request, "unknown-account",
-                             "no such account is registered; a register operation makes it known");
 }
 
 static bool take_number(struct cr_request *request, const char *name, uint64_t preset,

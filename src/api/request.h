@@ -97,6 +97,9 @@ void cr_request_node_status(struct cr_request *request, struct cr_node_status *o
 const char *cr_outcome_of_absence(struct cr_request *request);
 
 /* ---- parameters (params.c) ---- */
+
+/* The id that follows `prefix` in the path. False: it is not 64 hexadecimal digits. */
+bool cr_param_id(const struct cr_request *request, const char *prefix, struct cr_hash *out);
 struct cr_param {
     const char *name;
     const char *text; /* NULL: it was not given */

@@ -229,7 +229,7 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
  * genesis id as commit digest and a state root. */
 void cr_ledger_start_genesis(struct cr_ledger *ledger);
 /* Resumes from an existing state at `head`. If host->newest_protocol is set, this reads the state
- * and may write the committee of an epoch that has just begun. */
+ * and may write the committee of an epoch that has just begun. In protocol 2 it always reads. */
 void cr_ledger_start_at(struct cr_ledger *ledger, const struct cr_ledger_head *head);
 
 void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *commit);

@@ -431,7 +431,9 @@ static void assert_same_ledger_over_both(uint32_t protocol)
         db = open_db(path.text);
         assert_memory_equal(&head, world_head(world), sizeof head);
         world->host.state = *cr_state_db_writer(db);
+        begin(db);
         cr_ledger_start_at(world->ledger, &head);
+        cr_state_db_cancel(db);
     }
     assert_true(world_head(world)->txs_count > 100);
     cr_state_db_close(db);

@@ -78,6 +78,8 @@ must 'the registrar leaves the bank one transaction' is_final by client organisa
 check 'the other amounts stay' contains "$("$creto" organisation show bank.json)" 'accounts      2 of 2'
 # Without a quorum the node takes two, so it is the ledger that refuses the second.
 holds() { [ "$(field 0 .mempool_transactions)" = "$1" ]; }
+# The end of an epoch would put the first one behind the second.
+wait_until 30 eval '[ "$(field 0 .round)" -le 8 ]'
 localnet pause 1
 write colleague bank/last --wait accepted >/dev/null
 write colleague bank/4 --timeout 4 >over.txt &

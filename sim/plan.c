@@ -395,10 +395,10 @@ static void make_fork(struct cr_plan *plan, bool masked)
         if (!((plan->setup.liars >> i) & 1) && others++ % 2 == 0) half |= 1u << i;
     }
     for (uint32_t i = 0; i < plan->nodes_count; i++) {
-        if ((plan->setup.liars >> i) & 1)
-            cr_plan_add(plan, CR_FAULT_TWIN, i, half | (plan->setup.liars & ~(1u << i)), from_us,
-                        masked ? until_us : to_us)
-                ->value = NEVER_MS;
+        if (((plan->setup.liars >> i) & 1) == 0) continue;
+        cr_plan_add(plan, CR_FAULT_TWIN, i, half | (plan->setup.liars & ~(1u << i)), from_us,
+                    masked ? until_us : to_us)
+            ->value = NEVER_MS;
     }
     cr_plan_add(plan, CR_FAULT_SPLIT, 0, half, from_us, to_us)->value = NEVER_MS;
 }

@@ -20,11 +20,12 @@ static void print_next(const json_t *answer)
     for (size_t i = 0; i < json_array_size(names); i++)
         printf(" %s%s", json_string_value(json_array_get(names, i)),
                i + 1 == json_array_size(names) ? "\n" : ",");
-    if (json_is_false(json_object_get(next, "decided")))
+    if (json_is_false(json_object_get(next, "decided"))) {
         printf("It waits for the deciding account: creto settings set protocol=%" PRIu64 "\n",
                protocol);
-    else if (stake >= quorum)
+    } else if (stake >= quorum) {
         printf("The next epoch has protocol %" PRIu64 ".\n", protocol);
+    }
     if (stake > 0 && protocol > cr_client_number(answer, "known") &&
         protocol != cr_client_number(answer, "draft"))
         printf("The program of this node does not know it: install a newer one.\n");

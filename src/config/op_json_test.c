@@ -99,7 +99,8 @@ static void check_wire(const struct cr_op_form *form, json_t *json)
     cr_tx_add(&builder, &parsed.op);
     assert_int_equal(cr_tx_end(&builder, &id), CR_OK);
     assert_int_equal(cr_tx_decode_unsigned(bytes, builder.bytes_count, &tx), CR_OK);
-    assert_true(tx.needs_protocol_2 && cr_tx_op_next(&tx, &position, &op));
+    assert_true(tx.needs_protocol_2);
+    assert_true(cr_tx_op_next(&tx, &position, &op));
     assert_int_equal(op.type, form->type);
     expect_same_fields(form, &op);
 

@@ -360,6 +360,20 @@ static void scores_are_frozen(void **state)
                         "599 555 599 0");
 }
 
+/* A vertex of round 2 that leaves out each parent with a chance of `missing` in 200. */
+static void score_random_vertex(struct cr_prng *random, uint32_t count, uint64_t missing,
+                                struct cr_authors *supporters)
+{
+    const uint32_t author = (uint32_t)cr_prng_below(random, count);
+    struct cr_authors parents = {0};
+    for (uint32_t a = 0; a < count; a++) {
+        if (cr_prng_below(random, 200) < missing) continue;
+        cr_authors_add(&parents, a);
+        cr_authors_add(&supporters[a], author);
+    }
+    cr_score_vertex(&running.score, 2, author, &parents);
+}
+
 /* Goal: support is what its definition says, for 70 unequal stakes, whichever commits the vertices
  * of round 2 and their copies come in. The commits have no leaders, and no window ends. */
 static void support_counts_each_author_once(void **state)
@@ -377,16 +391,8 @@ static void support_counts_each_author_once(void **state)
         cr_arena_init(&arena, running.memory, sizeof running.memory);
         cr_score_init(&running.score, &arena, &committee, 100, 16);
         for (uint32_t commit = 1; commit <= 4; commit++) {
-            for (uint64_t left = cr_prng_below(&random, N); left > 0; left--) {
-                const uint32_t author = (uint32_t)cr_prng_below(&random, N);
-                struct cr_authors parents = {0};
-                for (uint32_t a = 0; a < N; a++) {
-                    if (cr_prng_below(&random, 200) < seed) continue;
-                    cr_authors_add(&parents, a);
-                    cr_authors_add(&supporters[a], author);
-                }
-                cr_score_vertex(&running.score, 2, author, &parents);
-            }
+            for (uint64_t left = cr_prng_below(&random, N); left > 0; left--)
+                score_random_vertex(&random, N, seed, supporters);
             cr_score_commit(&running.score, &(struct cr_authors){0}, 2 + commit, 0, scores);
             for (uint32_t a = 0; a < N; a++) {
                 const uint64_t stake = cr_committee_stake_of(&committee, &supporters[a]);

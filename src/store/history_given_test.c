@@ -132,7 +132,7 @@ static void lists_and_versions_follow_given_records(void **state)
     for (uint64_t commit = 1; commit <= COMMITS; commit++)
         put_commit(history, commit);
     cr_history_close(history);
-    history = open_history(COMMITS / 3 * 2);
+    history = open_history((uint64_t)COMMITS / 3 * 2);
     for (uint64_t commit = COMMITS / 3 * 2 + 1; commit <= COMMITS; commit++)
         put_commit(history, commit);
     for (uint64_t commit = 1; commit <= COMMITS; commit++) {

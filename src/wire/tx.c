@@ -273,12 +273,13 @@ bool cr_tx_op_next(const struct cr_tx *tx, size_t *position, struct cr_op *out)
     reader.position = *position;
     struct op_view op;
     enum cr_err err = read_op(&reader, &op);
+    CR_ASSERT(err == CR_OK); /* cr_tx_decode has checked every operation */
     fill_op(&op, out);
     if (op.type >= CR_OP_GROUP) {
         reader.position = *position + 1;
         err = cr_op_form_read(cr_op_form_find(op.type), &reader, out);
+        CR_ASSERT(err == CR_OK);
     }
-    CR_ASSERT(err == CR_OK); /* cr_tx_decode has checked every operation */
     *position = reader.position;
     return true;
 }

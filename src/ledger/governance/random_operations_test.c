@@ -387,10 +387,15 @@ static void random_operations_break_no_rule(void **unused)
     const char *wanted = getenv("CR_SEEDS");
     const uint32_t seeds = wanted ? (uint32_t)strtoul(wanted, NULL, 10) : 8;
     (void)unused;
-    for (uint32_t seed = 0; seed < seeds; seed++)
-        run_history(seed, 100);
-    for (size_t i = 0; i < CR_COUNT_OF(types); i++)
+    uint32_t seed = 0;
+    while (seed < seeds)
+        run_history(seed++, 100);
+    /* Compilers order the draws differently, so a rare success may need some more. */
+    for (size_t i = 0; i < CR_COUNT_OF(types); i++) {
+        while (successes[types[i]] == 0 && seed < 64)
+            run_history(seed++, 100);
         if (successes[types[i]] == 0) fail_msg("operation %d never succeeded", types[i]);
+    }
 }
 
 int main(void)

@@ -10,6 +10,7 @@
 static const int numbers[] = {SIGSEGV, SIGBUS, SIGABRT};
 static struct sigaction before[CR_COUNT_OF(numbers)]; /* previous handlers */
 static const struct cr_state_db *_Atomic watched;
+static const struct cr_recorder *_Atomic watched_recorder;
 static _Atomic bool was_ready;
 
 void cr_crash_forbid_dumps(void)
@@ -17,6 +18,11 @@ void cr_crash_forbid_dumps(void)
     /* RLIMIT_CORE is not enough: the kernel ignores it if it pipes dumps to a program, as with
      * systemd. */
     (void)prctl(PR_SET_DUMPABLE, 0); /* cannot fail with a valid argument */
+}
+
+void cr_crash_watch_recorder(const struct cr_recorder *recorder)
+{
+    atomic_store(&watched_recorder, recorder);
 }
 
 void cr_crash_note_ready(void)
@@ -35,6 +41,7 @@ static void on_crash(int number, siginfo_t *info, void *context)
     const bool condemns = db != NULL && (number != SIGABRT || !atomic_load(&was_ready));
     (void)context;
     if (condemns) cr_state_db_condemn_in_crash(db);
+    cr_recorder_flush_in_crash(atomic_load(&watched_recorder));
     for (size_t i = 0; i < CR_COUNT_OF(numbers); i++)
         (void)sigaction(numbers[i], &before[i], NULL); /* cannot fail: it was valid before */
     /* Do not block on a full pipe that nobody reads: the process could not end, and its service

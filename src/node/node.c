@@ -121,6 +121,7 @@ static void turn(struct cr_node *node)
     cr_byz_turn(node);
     cr_net_flush(node->net, cr_now_us()); /* not node->now_us: the turn would count as delay */
     if (node->now_us - node->status_us < STATUS_PERIOD_US) return;
+    cr_recorder_flush(node->recorder);
     cr_node_look_up_peers(node);
     cr_node_watch_keys(node);
     cr_node_update_status(node);

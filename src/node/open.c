@@ -174,6 +174,7 @@ static int open_storage(struct cr_node *node)
         return cr_node_refuse_store(&failure);
     snprintf(path, sizeof path, "%s/recording", node->config->data);
     node->recorder = cr_recorder_open(path, node->config->recorder_bytes);
+    cr_crash_watch_recorder(node->recorder);
     return CR_EXIT_OK;
 }
 
@@ -364,6 +365,7 @@ void cr_node_close(struct cr_node *node)
     cr_state_db_close(node->db);
     cr_log_close(node->log);
     cr_guard_close(node->guard);
+    cr_crash_watch_recorder(NULL);
     cr_recorder_close(node->recorder);
     cr_bodies_deinit(&node->bodies);
     cr_secret_key_free(node->consensus_key);

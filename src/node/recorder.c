@@ -12,10 +12,16 @@
 
 #include "os/report.h"
 
+enum { BUFFER_BYTES = 64 * 1024 };
+
 struct cr_recorder {
     int fd;
     uint64_t bytes;
     struct cr_recording recording;
+    /* A write for each event would delay each step: it may wait for the syncs of the log. */
+    uint64_t buffer_at; /* in the file */
+    size_t buffered;
+    uint8_t buffer[BUFFER_BYTES];
 };
 
 static void warn(const char *what, const char *text)
@@ -26,22 +32,58 @@ static void warn(const char *what, const char *text)
 }
 
 /* pwrite instead of a memory map: so a failing disk causes an error, not a signal. */
-static bool write_at(void *context, uint64_t at, const void *bytes, size_t count)
+static bool write_all(int fd, uint64_t at, const uint8_t *from, size_t count)
 {
-    const struct cr_recorder *recorder = context;
-    const uint8_t *from = bytes;
     while (count > 0) {
-        const ssize_t written = pwrite(recorder->fd, from, count, (off_t)at);
+        const ssize_t written = pwrite(fd, from, count, (off_t)at);
         if (written < 0 && errno == EINTR) continue;
-        if (written <= 0) {
-            warn("write", strerror(errno));
-            return false;
-        }
+        if (written <= 0) return false;
         from += written;
         at += (uint64_t)written;
         count -= (size_t)written;
     }
     return true;
+}
+
+static bool write_or_warn(struct cr_recorder *recorder, uint64_t at, const void *bytes,
+                          size_t count)
+{
+    if (write_all(recorder->fd, at, bytes, count)) return true;
+    warn("write", strerror(errno));
+    recorder->recording.on = false;
+    return false;
+}
+
+static bool flush(struct cr_recorder *recorder)
+{
+    const bool done =
+        write_or_warn(recorder, recorder->buffer_at, recorder->buffer, recorder->buffered);
+    recorder->buffered = 0;
+    return done;
+}
+
+/* The file gets all bytes in the order of these calls. */
+static bool write_at(void *context, uint64_t at, const void *bytes, size_t count)
+{
+    struct cr_recorder *recorder = context;
+    const bool continues = at == recorder->buffer_at + recorder->buffered;
+    if ((!continues || count > BUFFER_BYTES - recorder->buffered) && !flush(recorder)) return false;
+    if (count > BUFFER_BYTES) return write_or_warn(recorder, at, bytes, count);
+    if (recorder->buffered == 0) recorder->buffer_at = at;
+    memcpy(recorder->buffer + recorder->buffered, bytes, count);
+    recorder->buffered += count;
+    return true;
+}
+
+void cr_recorder_flush(struct cr_recorder *recorder)
+{
+    if (recorder) (void)flush(recorder); /* it has warned */
+}
+
+void cr_recorder_flush_in_crash(const struct cr_recorder *recorder)
+{
+    if (!recorder || recorder->buffered > BUFFER_BYTES) return;
+    (void)write_all(recorder->fd, recorder->buffer_at, recorder->buffer, recorder->buffered);
 }
 
 /* Replaces a file of another size: the configuration has changed. */
@@ -101,6 +143,7 @@ void cr_recorder_begin(struct cr_recorder *recorder, const struct cr_core *core,
 void cr_recorder_close(struct cr_recorder *recorder)
 {
     if (!recorder) return;
+    cr_recorder_flush(recorder);
     if (recorder->fd >= 0) close(recorder->fd);
     free(recorder);
 }

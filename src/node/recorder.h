@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* recorder.h: the flight recorder. It writes the events of the core to DATA/recording, a file of
- * fixed size (core/recording.h). The recording survives a crash of the process, but not a power
- * failure, because nothing waits for a sync. Its errors do not stop the node. */
+ * fixed size (core/recording.h). Events are buffered until a flush, and nothing waits for a sync.
+ * Its errors do not stop the node. */
 #ifndef CR_NODE_RECORDER_H
 #define CR_NODE_RECORDER_H
 
@@ -18,5 +18,8 @@ void cr_recorder_begin(struct cr_recorder *recorder, const struct cr_core *core,
 void cr_recorder_close(struct cr_recorder *recorder); /* NULL is allowed */
 /* Call it before each step. NULL is allowed. */
 void cr_recorder_add(struct cr_recorder *recorder, const struct cr_event *event);
+void cr_recorder_flush(struct cr_recorder *recorder); /* NULL is allowed */
+/* The same for the handler of a fatal signal. */
+void cr_recorder_flush_in_crash(const struct cr_recorder *recorder);
 
 #endif

@@ -64,13 +64,21 @@ static void add_old(struct cr_header *header, const struct cr_dag_vertex *v)
     header->old[header->old_count++] = (struct cr_ref){v->round, v->author, v->digest};
 }
 
+/* Vertices just above the horizon might fall below it before our vertex is committed. Early in an
+ * epoch it stays at 0 for a gc depth of rounds. */
+static uint32_t lowest_old_round(const struct cr_core *core)
+{
+    const uint32_t depth = core->config.gc_depth, leader_round = core->chain.leader_round;
+    if (core->dag.gc_round > 0) return core->dag.gc_round + depth / 4 + 1;
+    return leader_round + depth / 4 > depth ? leader_round + depth / 4 - depth + 1 : 1;
+}
+
 /* The highest vertex of an author below round - 1, unless it is in the history of our vertices
- * already. Vertices just above the horizon are left out: they might fall below it before our vertex
- * is committed. */
+ * already, or too low. */
 static const struct cr_dag_vertex *find_unreferenced(const struct cr_core *core, uint32_t round,
                                                      uint32_t author)
 {
-    const uint32_t lowest = core->dag.gc_round + core->config.gc_depth / 4 + 1;
+    const uint32_t lowest = lowest_old_round(core);
     uint32_t r = core->dag.last_round[author];
     if (r > round - 2) r = round - 2;
     for (; r >= lowest; r--) {

@@ -183,7 +183,7 @@ int cr_cli_validator_key(const struct cr_config *config, const char *name, char 
 /* Loads a secret key. Prints a failure and returns the exit code. */
 int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out);
 
-/* ---- shared with genesis (genesis.c) ---- */
+/* ---- validator.json and public keys (public_files.c) ---- */
 int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out);
 int cr_cli_public_key_load(const char *path, struct cr_public_key *out);
 

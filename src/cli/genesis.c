@@ -10,96 +10,10 @@
 #include "cli/shell.h"
 #include "config/genesis_file.h"
 #include "config/group_json.h"
-#include "config/json_members.h"
 #include "ledger/governance/groups.h"
 #include "ledger/governance/settings.h"
 #include "os/clock.h"
 #include "wire/commit.h"
-
-static bool decode_key(const json_t *hex, enum cr_alg alg, struct cr_public_key *out)
-{
-    out->alg = alg;
-    return cr_json_read_hex(hex, out->bytes, cr_alg_key_bytes(alg));
-}
-
-static const char *text_of(const json_t *json, const char *name)
-{
-    return json_string_value(json_object_get(json, name));
-}
-
-static int read_validator(const char *path, json_t *json, struct cr_genesis_validator *out)
-{
-    static const struct cr_json_member members[] = {{"name", JSON_STRING, false},
-                                                    {"address", JSON_STRING, false},
-                                                    {"stake", JSON_INTEGER, false},
-                                                    {"consensus_key", JSON_STRING, false},
-                                                    {"transport_key", JSON_STRING, false}};
-    char why[CR_JSON_WHY_BYTES];
-    if (!cr_json_has_only(json, "", members, CR_COUNT_OF(members), why))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto init'?", path, why);
-    const char *name = text_of(json, "name"), *address = text_of(json, "address");
-    const json_int_t stake = json_integer_value(json_object_get(json, "stake"));
-    if (!cr_name_ok(name)) {
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "%s: invalid name '%s': 1 to %d letters, digits, '-', '_', '.'", path,
-                           name, CR_NAME_BYTES_MAX);
-    }
-    if (!cr_address_ok(address))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: address '%s' is not a host:port", path, address);
-    if (stake <= 0) return cr_cli_fail(CR_EXIT_USAGE, "%s: stake is not above 0", path);
-    if (!decode_key(json_object_get(json, "consensus_key"), CR_ALG_MLDSA65, &out->consensus_key) ||
-        !decode_key(json_object_get(json, "transport_key"), CR_ALG_MLDSA65, &out->transport_key))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: a key is not ML-DSA-65 in hexadecimal", path);
-    memcpy(out->name, name, strlen(name) + 1);
-    memcpy(out->address, address, strlen(address) + 1);
-    out->stake = (uint64_t)stake;
-    return CR_EXIT_OK;
-}
-
-int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out)
-{
-    int code;
-    json_t *json = cr_cli_load_json(path, &code);
-    if (json == NULL) return code;
-    *out = (struct cr_genesis_validator){0};
-    code = read_validator(path, json, out);
-    json_decref(json);
-    return code;
-}
-
-static int read_public_key(const char *path, const json_t *json, struct cr_public_key *out)
-{
-    static const struct cr_json_member members[] = {{"algorithm", JSON_STRING, false},
-                                                    {"key", JSON_STRING, false}};
-    char why[CR_JSON_WHY_BYTES];
-    if (!cr_json_has(json, "", members, CR_COUNT_OF(members), why)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto keys show --json'?", path,
-                           why);
-    }
-    const enum cr_alg alg = cr_alg_parse(text_of(json, "algorithm"));
-    if (alg == 0 || !decode_key(json_object_get(json, "key"), alg, out))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: no ML-DSA key in hexadecimal", path);
-    return CR_EXIT_OK;
-}
-
-/* Reads the output of `creto keys show --json`, or a file with a secret key. */
-int cr_cli_public_key_load(const char *path, struct cr_public_key *out)
-{
-    bool is_key;
-    int code = CR_EXIT_OK;
-    json_t *json = cr_cli_json_or_key(path, &is_key, &code);
-    if (json != NULL) {
-        code = read_public_key(path, json, out);
-        json_decref(json);
-    }
-    if (!is_key) return code;
-    struct cr_secret_key *key = NULL;
-    code = cr_cli_secret_key_load(path, &key);
-    if (code != CR_EXIT_OK) return code;
-    cr_secret_key_public(key, out);
-    cr_secret_key_free(key);
-    return CR_EXIT_OK;
-}
 
 /* "FILE=BALANCE" */
 static int add_account(const char *text, struct cr_genesis *genesis)

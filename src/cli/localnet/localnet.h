@@ -30,5 +30,7 @@ int cr_localnet_make(const struct cr_localnet *net);
 const char *cr_localnet_command(const struct cr_localnet *net, const char *words,
                                 char out[CR_LOCALNET_COMMAND_BYTES]);
 void cr_localnet_folder(const struct cr_localnet *net, uint32_t node, char *out);
+/* False: some path below the home would be too long. */
+bool cr_localnet_home_fits(const struct cr_localnet *net);
 
 #endif

@@ -22,10 +22,9 @@ void cr_host_take_peer_tx(struct cr_host *host, uint32_t peer, const uint8_t *fr
     if (host->view.committee.protocol == CR_PROTOCOL_1 || !cr_host_is_member(&host->view) ||
         !host->io.take_tx)
         return;
-    if (!cr_bucket_take(&host->peer_txs[peer], CR_TX_MESSAGES_PER_S, 1, cr_host_now_us(host))) {
-        cr_host_blame(host, peer, CR_BLAME_REQUESTS, 1);
+    /* No blame: a slow link delivers together what was sent apart. The sender repeats it. */
+    if (!cr_bucket_take(&host->peer_txs[peer], CR_TX_MESSAGES_PER_S, 1, cr_host_now_us(host)))
         return;
-    }
     if (cr_tx_decode(bytes, count - CR_TX_MESSAGE_HEAD_BYTES, &tx) == CR_OK &&
         is_wanted(host, peer, &tx))
         host->io.take_tx(host->io.context, &tx, bytes);

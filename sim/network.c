@@ -173,6 +173,7 @@ bool cr_network_is_current(const struct cr_sim *sim, uint32_t a, uint32_t b, uin
 
 static struct cr_frame *damage(struct cr_frame *frame, struct cr_prng *prng)
 {
+    if (frame->bytes_count == 0) return frame; /* of a liar: there is no bit to flip */
     struct cr_frame *copy = cr_frame_copy(frame);
     const uint64_t bit = cr_prng_below(prng, (uint64_t)copy->bytes_count * 8);
     cr_act(CR_FAULT_CORRUPT, 0);

@@ -97,7 +97,14 @@ static uint32_t seats_of_calm(const struct cr_sim *sim)
 {
     const uint32_t seats = cr_operator_seats(sim);
     const bool joined = sim->plan.setup.joiner != 0 && seats == sim->nodes_count;
-    return joined && sim->nodes[seats - 1].stats.syncing ? seats - 1 : seats;
+    if (!joined) return seats;
+    const struct cr_sim_node *joiner = &sim->nodes[seats - 1];
+    bool behind = joiner->stats.syncing;
+    for (uint32_t i = 0; i < seats - 1; i++) {
+        if (cr_sim_byz_is_liar(sim, i)) continue;
+        behind |= joiner->executed_index + COMMITS_APART_LIES < sim->nodes[i].executed_index;
+    }
+    return behind ? seats - 1 : seats;
 }
 
 void cr_liveness_begin_calm(struct cr_sim *sim)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* public_files.c: reads the files that members hand to each other: validator.json and public keys. */
+/* public_files.c: reads what members hand to each other: validator.json and public keys. */
 #include <string.h>
 
 #include "cli/cli.h"

@@ -164,8 +164,6 @@ void cr_sim_clients_take(struct cr_sim_node *node, const struct cr_client_tx *tx
     clients->txs[number] = *tx;
     clients->txs[number].of_liar = cr_sim_byz_is_liar(node->sim, node->self);
     clients->txs[number].of_process = true;
-    const bool is_joiner = node->sim->plan.setup.joiner && node->self == node->sim->nodes_count - 1;
-    clients->txs[number].is_free = !is_joiner || cr_sim_node_is_member(node);
     clients->txs[number].taken = true;
     clients->txs[number].node = node->self;
     clients->txs[number].incarnation = node->incarnation;
@@ -225,8 +223,8 @@ void cr_sim_clients_on_result(struct cr_sim *sim, uint32_t node,
             sim->clients.latency_us_max = latency_us;
         }
     }
-    if (tx->is_free && !tx->of_liar && result->result == CR_RESULT_FEE_UNPAID)
-        cr_run_fail("node %" PRIu32 " cannot pay for a transaction that must be free", tx->node);
+    if (tx->of_process && !tx->of_liar && result->result == CR_RESULT_FEE_UNPAID)
+        cr_sim_economy_check_unpaid(&sim->nodes[node].executor, tx->node);
     if (!result->authentic) return;
     cr_sim_accuse_on_result(sim, node, result);
     if (!tx->executed) {

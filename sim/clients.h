@@ -26,7 +26,6 @@ struct cr_client_tx {
     bool signed_well;
     bool of_liar;       /* made by a liar: it need not become final */
     bool of_process;    /* made by a node: lost if its process ends */
-    bool is_free;       /* such a one, unless of a joiner without votes: it pays no fee */
     uint64_t expires;   /* of such a one: its mempool drops it after this commit; 0: never */
     uint64_t submit_us; /* when it is sent first */
     bool taken;         /* accepted by this process of `node` */

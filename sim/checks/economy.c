@@ -191,6 +191,7 @@ static void check_new_epoch(const struct audit *audit)
                 "it is jailed or tombstoned, and gets more votes (I5)");
         if (audit->economy.since > 0) check_money(audit, seat, &stake);
         epoch_at(sim, audit->epoch)->reputation[seat] = cr_reputation_value(&stake.reputation);
+        epoch_at(sim, audit->epoch)->holders |= (uint32_t)!cr_stake_is_empty(&stake) << seat;
     }
     sim->economy.totals.epochs++;
 }
@@ -248,6 +249,14 @@ void cr_sim_economy_check(const struct cr_sim_executor *executor)
     if (audit.is_epoch_new) check_new_epoch(&audit);
     if (audit.is_epoch_new && audit.economy.since > 0) cr_ledger_check(executor->ledger);
     all->pardoned = 0;
+}
+
+void cr_sim_economy_check_unpaid(const struct cr_sim_executor *executor, uint32_t seat)
+{
+    const struct cr_sim_epoch *epoch =
+        epoch_at(executor->sim, cr_ledger_head(executor->ledger)->epoch.number);
+    if (epoch->votes[seat] == 0 && !(epoch->holders >> seat & 1)) return;
+    cr_run_fail("node %" PRIu32 " cannot pay for a transaction that must be free", seat);
 }
 
 void cr_sim_economy_check_core(const struct cr_sim_node *node)

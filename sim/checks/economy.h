@@ -20,6 +20,7 @@ struct cr_sim_epoch {
     uint64_t votes[CR_SIM_NODES_MAX];
     uint64_t reputation[CR_SIM_NODES_MAX]; /* as it began; zeros before the first end of one */
     uint32_t seen[CR_SIM_NODES_MAX];       /* counted here from the commits */
+    uint32_t holders;                      /* bit mask: had money or claims as it began */
 };
 
 struct cr_sim_economy {
@@ -44,6 +45,8 @@ struct cr_sim_economy {
 void cr_sim_economy_on_commit(struct cr_sim *sim, const struct cr_commit *commit);
 void cr_sim_economy_on_result(struct cr_sim *sim, const struct cr_ledger_tx_result *result);
 void cr_sim_economy_check(const struct cr_sim_executor *executor);
+/* This seat could not pay for a transaction of its node. Fails the run if that must be free. */
+void cr_sim_economy_check_unpaid(const struct cr_sim_executor *executor, uint32_t seat);
 /* Fails the run unless the new core of a node has the reputation with which its epoch began. */
 void cr_sim_economy_check_core(const struct cr_sim_node *node);
 /* The correct validators that have been in jail ever since the first call: a bit mask. */

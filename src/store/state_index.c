@@ -16,6 +16,8 @@ enum {
     HEADER_BYTES = 128,
     END_BYTES = 8 + 8 + 8 + 4 + 4 + CR_BATCH_CHECK_BYTES + CR_HASH_BYTES,
     BUFFER_BYTES = 1024 * 1024,
+    CACHED_BYTES = 128 * BUFFER_BYTES,
+    FORGET_BYTES = 8 * BUFFER_BYTES,
     KEPT = 2,
 };
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'T', 'R', 'E'};
@@ -39,6 +41,9 @@ static bool flush(struct cr_index_file *save)
     cr_hasher_add(&save->hasher, save->buffer, save->buffered);
     save->at += save->buffered;
     save->buffered = 0;
+    /* A large index would push the entries out of the page cache, and is read only by a start. */
+    if (save->at >= CACHED_BYTES && save->at % FORGET_BYTES == 0)
+        save->io->forget(save->io->context, save->fd);
     return true;
 }
 
@@ -153,16 +158,6 @@ static void retire_old_saves(const struct cr_state_db *db)
     const struct cr_saves saves = cr_saves_list(db, CR_STATE_SAVE);
     struct cr_store_failure failure;
     (void)!cr_saves_delete(db, &saves, KEPT, saves.count, &failure); /* the next save retries */
-    if (saves.count < KEPT) return;
-    /* Only damage makes a start read the older one, so entries get its place in the page cache. */
-    const struct cr_files *io = db->options.io;
-    if (cr_files_has(io, db->folder, cr_save_name(saves.commits[1], CR_STATE_SNAPSHOT).text))
-        return;
-    const int fd =
-        cr_files_open(io, db->folder, cr_save_name(saves.commits[1], CR_STATE_SAVE).text, O_RDONLY);
-    if (fd < 0) return;
-    io->forget(io->context, fd);
-    cr_files_close(io, fd);
 }
 
 static enum cr_err cannot_save(const struct cr_state_db *db, struct cr_store_failure *failure)

@@ -2,7 +2,7 @@
 /* creto protocol: the running protocol number, and the stake that accepts the next one. */
 #include <inttypes.h>
 
-#include "cli/requests.h"
+#include "cli/query.h"
 
 static void print_next(const json_t *answer)
 {
@@ -44,17 +44,7 @@ static void print_answer(const json_t *answer)
 
 int cr_cli_protocol(const struct cr_command *command, int words, char **word)
 {
-    static struct cr_urls urls;
-    const char *api = NULL;
-    bool json = false;
-    const struct cr_option list[] = {
-        cr_cli_api_option(&api),
-        cr_cli_json_option(&json),
-    };
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
-    int code = cr_options_read(&options, words, word);
-    if (code >= 0) return code;
-    code = cr_cli_urls(api, &urls);
-    return code == CR_EXIT_OK ? cr_cli_show(&urls, "/v1/protocol", json, print_answer) : code;
+    static struct cr_query query;
+    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 0);
+    return code >= 0 ? code : cr_cli_show(&query.urls, "/v1/protocol", query.json, print_answer);
 }

@@ -5,6 +5,7 @@
 
 #include "cli/account_word.h"
 #include "cli/assignments.h"
+#include "cli/query.h"
 #include "cli/shell.h"
 #include "cli/tx.h"
 #include "ledger/governance/settings.h"
@@ -55,19 +56,9 @@ static void print_settings(const json_t *answer)
 
 int cr_cli_settings(const struct cr_command *command, int words, char **word)
 {
-    static struct cr_urls urls;
-    const char *api = NULL;
-    bool json = false;
-    const struct cr_option list[] = {
-        cr_cli_api_option(&api),
-        cr_cli_json_option(&json),
-    };
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
-    int code = cr_options_read(&options, words, word);
-    if (code >= 0) return code;
-    code = cr_cli_urls(api, &urls);
-    return code == CR_EXIT_OK ? cr_cli_show(&urls, "/v1/settings", json, print_settings) : code;
+    static struct cr_query query;
+    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 0);
+    return code >= 0 ? code : cr_cli_show(&query.urls, "/v1/settings", query.json, print_settings);
 }
 
 /* ---- changing settings ---- */

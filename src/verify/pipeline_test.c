@@ -281,6 +281,7 @@ static void vertices_return_in_the_order_of_submission(void **state)
     struct cr_verify *v = open_verify(2);
     atomic_store(&gate, CLOSED);
     for (uint32_t i = 0; i < 2; i++) {
+        vertices[i].header.payload_bytes = PAYLOAD_BYTES; /* too large for the main loop */
         *cr_verify_new(v) = (struct cr_verify_job){.body = i, .vertex = vertices[i]};
         cr_verify_put(v);
         wait_at_gate(CLOSED); /* a worker is verifying the first vertex */
@@ -293,6 +294,25 @@ static void vertices_return_in_the_order_of_submission(void **state)
         const struct cr_verify_job *job = cr_verify_done(v);
         assert_true(job != NULL && job->body == i);
         cr_verify_release(v);
+    }
+    close_verify(v);
+}
+
+/* Must hold: four small vertices need no worker, and a fifth does not take the main loop's time. */
+static void few_small_vertices_are_verified_at_once(void **state)
+{
+    struct cr_verify_stats stats;
+    (void)state;
+    make_vertices();
+    struct cr_verify *v = open_verify(1);
+    vertices[0].header.payload_bytes = 0;
+    for (uint32_t i = 1; i <= 5; i++) {
+        *cr_verify_new(v) = (struct cr_verify_job){.body = i, .vertex = vertices[0]};
+        cr_verify_put(v);
+        wait_for_wake();
+        cr_verify_stats(v, &stats);
+        assert_int_equal(stats.workers.tasks, i == 5);
+        assert_int_equal(cr_verify_done(v)->body, 1);
     }
     close_verify(v);
 }
@@ -453,6 +473,7 @@ int main(void)
         cmocka_unit_test(new_operations_make_a_vertex_of_protocol_1_invalid),
         cmocka_unit_test(results_do_not_depend_on_the_number_of_workers),
         cmocka_unit_test(vertices_return_in_the_order_of_submission),
+        cmocka_unit_test(few_small_vertices_are_verified_at_once),
         cmocka_unit_test(submitted_transactions_get_their_own_verdicts),
         cmocka_unit_test(batches_grow_with_the_load),
         cmocka_unit_test(full_queue_is_reported),

@@ -11,7 +11,12 @@
 #include "verify/park.h"
 #include "wire/payload.h"
 
-enum { VERTICES_MAX = 64 }; /* in one batch */
+enum {
+    VERTICES_MAX = 64, /* in one batch */
+    /* The main loop verifies a small vertex itself while few wait: waking a worker takes longer. */
+    SMALL_PAYLOAD_BYTES = 8 * 1024,
+    FEW_VERTICES = 4,
+};
 
 /* A vertex. `done` returns it to the main loop: the worker stores with release, the main loop loads
  * with acquire. */
@@ -357,9 +362,23 @@ struct cr_verify_job *cr_verify_new(struct cr_verify *v)
     return &v->slots[v->put % CR_VERIFY_JOBS_MAX].job;
 }
 
+static void verify_here(struct cr_verify *v, struct slot *slot)
+{
+    const uint64_t start_ns = cr_now_ns();
+    check_vertices(v, &slot, 1);
+    cr_batch_record(&v->vertices, 0, 1, cr_now_ns() - start_ns);
+    atomic_store_explicit(&slot->done, true, memory_order_relaxed); /* only this thread reads it */
+    cr_wake(v->config.wake_fd); /* the loop may have taken its results for this turn already */
+}
+
 void cr_verify_put(struct cr_verify *v)
 {
     struct slot *slot = &v->slots[v->put++ % CR_VERIFY_JOBS_MAX];
+    if (cr_verify_count(v) <= FEW_VERTICES &&
+        slot->job.vertex.header.payload_bytes <= SMALL_PAYLOAD_BYTES) {
+        verify_here(v, slot);
+        return;
+    }
     atomic_store_explicit(&slot->done, false, memory_order_relaxed); /* the queue orders it */
     slot->put_us = cr_now_us();
     CR_ASSERT(cr_workers_put(v->workers, CR_QUEUE_URGENT, &slot->task));

@@ -16,8 +16,7 @@ enum {
     HEADER_BYTES = 128,
     END_BYTES = 8 + 8 + 8 + 4 + 4 + CR_BATCH_CHECK_BYTES + CR_HASH_BYTES,
     BUFFER_BYTES = 1024 * 1024,
-    CACHED_BYTES = 128 * BUFFER_BYTES,
-    FORGET_BYTES = 8 * BUFFER_BYTES,
+    STEP_BYTES = 8 * BUFFER_BYTES, /* that a large save has on their way to the disk, at most */
     KEPT = 2,
 };
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'T', 'R', 'E'};
@@ -30,10 +29,20 @@ struct cr_index_file {
     bool has_name; /* it is complete, and renamed */
     uint64_t at;   /* offset of `buffer` in the file */
     uint32_t buffered;
+    uint64_t paced_from;
     uint64_t records_at, root; /* once the tree is written */
     struct cr_hasher hasher;
     uint8_t buffer[BUFFER_BYTES];
 };
+
+/* Left to the kernel, a large index would fill the queue of the disk, where the syncs of the log
+ * wait behind it, and the page cache, where every update needs an entry. */
+static bool pace(const struct cr_index_file *save)
+{
+    const struct cr_files *io = save->io;
+    io->push(io->context, save->fd, save->at - BUFFER_BYTES, BUFFER_BYTES);
+    return save->at % STEP_BYTES != 0 || cr_files_settle(io, save->fd);
+}
 
 static bool flush(struct cr_index_file *save)
 {
@@ -41,10 +50,7 @@ static bool flush(struct cr_index_file *save)
     cr_hasher_add(&save->hasher, save->buffer, save->buffered);
     save->at += save->buffered;
     save->buffered = 0;
-    /* A large index would push the entries out of the page cache, and is read only by a start. */
-    if (save->at >= CACHED_BYTES && save->at % FORGET_BYTES == 0)
-        save->io->forget(save->io->context, save->fd);
-    return true;
+    return save->at < save->paced_from || pace(save);
 }
 
 static bool write_bytes(void *context, const void *bytes, size_t count)
@@ -183,6 +189,7 @@ struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
     }
     file->io = db->options.io;
     file->folder = db->folder;
+    file->paced_from = cr_max(2 * (uint64_t)db->options.file_bytes, BUFFER_BYTES);
     cr_hasher_init(&file->hasher);
     file->fd = cr_files_open(file->io, db->folder, "saving", O_RDWR | O_CREAT | O_TRUNC);
     if (file->fd >= 0 && write_tree(db, &capture->view, file)) return file;

@@ -172,6 +172,48 @@ static void a_failed_save_leaves_no_file(void **state)
     cr_state_db_close(db);
 }
 
+static uint64_t unsynced, unsynced_most;
+static bool sync_fails;
+
+static ssize_t count_write(void *context, int file, const void *bytes, size_t count, uint64_t at)
+{
+    unsynced += count;
+    unsynced_most = cr_max(unsynced_most, unsynced);
+    return test_files->write(context, file, bytes, count, at);
+}
+
+static int count_sync(void *context, int file)
+{
+    const bool fails = sync_fails;
+    sync_fails = false; /* the kernel reports lost pages only once */
+    unsynced = 0;
+    errno = EIO;
+    return fails ? -1 : test_files->sync(context, file);
+}
+
+static void a_large_save_waits_for_the_disk(void **state)
+{
+    (void)state;
+    struct cr_state_db *db = open_db();
+    const struct cr_state *writer = cr_state_db_writer(db);
+    assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
+    for (uint64_t number = 0; number < 200000; number++) {
+        const struct cr_hash key = key_of(number);
+        writer->put(writer->context, &key, key.bytes, 1);
+    }
+    assert_int_equal(cr_state_db_end(db, &(struct cr_ledger_head){.index = 1}, &failure), CR_OK);
+    struct cr_files counting = *test_files;
+    counting.write = count_write;
+    counting.sync = count_sync;
+    db->options.io = &counting;
+    sync_fails = true;
+    assert_int_equal(cr_state_save(db, &failure), CR_ERR_IO);
+    assert_int_equal(cr_state_save(db, &failure), CR_OK);
+    assert_true(db->index_bytes > 10 << 20);
+    assert_int_equal(unsynced_most, 8 << 20);
+    cr_state_db_close(db);
+}
+
 static void a_failed_execution_moves_nothing(void **state)
 {
     (void)state;
@@ -218,6 +260,7 @@ int main(void)
         DISK_TEST(old_readers_find_moved_entries),       DISK_TEST(a_save_has_no_later_places),
         DISK_TEST(slow_saves_leave_time_for_compaction), DISK_TEST(a_failed_save_leaves_no_file),
         DISK_TEST(a_failed_execution_moves_nothing),     DISK_TEST(damage_is_not_copied),
+        DISK_TEST(a_large_save_waits_for_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

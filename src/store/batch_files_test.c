@@ -107,9 +107,11 @@ static void example_of_the_docs(void **state)
     cr_batch_files_close(files);
     static const char path[] = "state/00000001.dat";
     file_load(path, &file);
-    assert_true(file.count <= 512);
-    cr_hex_encode(file.bytes, file.count, text);
+    const size_t used = strlen(expected) / 2;
+    cr_hex_encode(file.bytes, used, text);
     assert_string_equal(text, expected);
+    assert_int_equal(file.count, 3 * FILE_BYTES / 64); /* whole blocks */
+    assert_true(cr_is_zero(file.bytes + used, file.count - used));
 }
 
 /* Set up: three executions of equal size, of which the second is damaged. Must hold: only the first

@@ -7,7 +7,7 @@
 #include "store/state_internal.h"
 
 #define HELD_BYTES_MAX (UINT64_C(1) << 30)
-enum { APPLIED_MAX = 256 }; /* changes whose nodes stay in the cache until they are hashed */
+enum { APPLIED_MAX = 64 }; /* changes whose nodes stay in the cache until they are hashed */
 
 static void fail(struct cr_state_db *db, enum cr_err err, const char *what)
 {

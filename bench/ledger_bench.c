@@ -17,7 +17,7 @@
 #include "os/clock.h"
 
 enum {
-    RUNS = 9,
+    RUNS = 25,
     COMMITS = 64,
     COMMIT_TXS = 16,
     TX_OPS = 64,

@@ -33,8 +33,7 @@ static const struct cr_cached_account *get_sender(const struct cr_context *conte
     const bool has_locks = cr_rule_cache_is_used(context, &cache->locks, CR_ENTRY_ACCOUNT_KEYS);
     const bool has_quotas = cr_rule_cache_is_used(context, &cache->enrolments, CR_ENTRY_ENROLMENT);
     if (!has_locks && !has_quotas) return &unrestricted;
-    struct cr_cached_account *sender =
-        &cache->accounts[cr_load_le(id->bytes, 2) % CR_CACHED_ACCOUNTS];
+    struct cr_cached_account *sender = &cache->accounts[cr_rule_cache_slot(id)];
     if (sender->generation == cache->generation && cr_hash_equal(&sender->id, id)) return sender;
     *sender = (struct cr_cached_account){.generation = cache->generation, .id = *id};
     if (has_locks) sender->is_locked = cr_account_keys_is_locked(context->state, id);

@@ -86,7 +86,7 @@ bool cr_prefixes_may_create(const struct cr_context *context, const struct cr_ha
                             const uint8_t *key, uint32_t key_bytes)
 {
     struct cr_rule_cache *cache = context->cache;
-    struct cr_cached_right *right = &cache->right;
+    struct cr_cached_right *right = &cache->rights[cr_rule_cache_slot(account)];
     struct cr_hash owner;
     if (!cr_rule_cache_is_used(context, &cache->any_prefix, CR_ENTRY_PREFIX)) return true;
     if (cr_prefixes_find(context, key, key_bytes, &owner) == 0) return true;

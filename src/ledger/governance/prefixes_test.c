@@ -2,6 +2,7 @@
 #include "ledger/governance/prefixes.h"
 
 #include "ledger/governance/accounts_testing.h"
+#include "ledger/governance/rule_cache.h"
 
 enum { BANK = 1, DESK = 2, STRANGER = 3, CLERK = 100, NOBODY = 101 };
 
@@ -140,6 +141,25 @@ static void enrolled_accounts_and_members_create_records(void **unused)
     world_close(world);
 }
 
+static uint32_t slot_of(uint32_t number)
+{
+    const struct cr_hash account = test_account(number);
+    return cr_rule_cache_slot(&account);
+}
+
+static void a_right_is_not_shared_through_the_cache(void **unused)
+{
+    (void)unused;
+    struct world *world = open_reserved();
+    uint32_t clerk = CLERK;
+    while (slot_of(clerk) != slot_of(STRANGER))
+        assert_true(++clerk < 100 * CR_CACHED_ACCOUNTS);
+    enrol(world, BANK, clerk);
+    EXPECT(put(world, clerk, "bank/1"), OK);
+    EXPECT(put(world, STRANGER, "bank/2"), RESERVED);
+    world_close(world);
+}
+
 /* The PUT between the two reads the new owner into the cache; then the transaction is undone. */
 static void an_undone_prefix_leaves_nothing_in_the_cache(void **unused)
 {
@@ -201,6 +221,7 @@ int main(void)
         cmocka_unit_test(prefixes_of_one_byte_and_of_the_most_bytes_work),
         cmocka_unit_test(existing_records_keep_their_owners),
         cmocka_unit_test(enrolled_accounts_and_members_create_records),
+        cmocka_unit_test(a_right_is_not_shared_through_the_cache),
         cmocka_unit_test(an_undone_prefix_leaves_nothing_in_the_cache),
         cmocka_unit_test(a_record_is_given_by_its_owner_or_that_of_its_prefix),
         cmocka_unit_test(operations_of_one_transaction_see_a_give),

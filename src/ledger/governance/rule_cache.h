@@ -46,7 +46,7 @@ struct cr_cached_prefix {
     struct cr_hash owner;
 };
 
-/* The account that was last allowed to create a record under a prefix of this owner. */
+/* An account that was allowed to create a record under a prefix of this owner. */
 struct cr_cached_right {
     uint64_t generation;
     struct cr_hash owner, account;
@@ -63,7 +63,7 @@ struct cr_cached_seat {
 struct cr_rule_cache {
     uint64_t generation; /* above 0 in use */
     struct cr_cached_kind locks, enrolments, any_prefix;
-    struct cr_cached_right right;
+    struct cr_cached_right rights[CR_CACHED_ACCOUNTS];
     struct cr_cached_account accounts[CR_CACHED_ACCOUNTS];
     struct cr_cached_organisation organisations[CR_CACHED_ORGANISATIONS];
     struct cr_cached_prefix prefixes[CR_CACHED_PREFIXES];
@@ -77,6 +77,11 @@ struct cr_rule_cache {
 static inline void cr_rule_cache_expire(struct cr_rule_cache *cache)
 {
     cache->generation++;
+}
+
+static inline uint32_t cr_rule_cache_slot(const struct cr_hash *account)
+{
+    return (uint32_t)cr_load_le(account->bytes, 2) % CR_CACHED_ACCOUNTS;
 }
 
 static inline bool cr_rule_cache_is_used(const struct cr_context *context,

@@ -48,7 +48,7 @@ static struct cr_subtree_ref make_tree(struct cr_prng *prng, uint32_t count, uin
     }
     cr_tree_publish(tree);
     view = cr_tree_now(tree);
-    assert_true(cr_tree_save(&view, &sink, &file.root));
+    assert_true(cr_tree_save(tree, &view, &sink, &file.root));
     return (struct cr_subtree_ref){.digest = cr_tree_top(tree)};
 }
 

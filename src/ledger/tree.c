@@ -74,7 +74,7 @@ uint64_t cr_tree_bytes_held(const struct cr_tree *tree)
 /* ---- nodes that may be changed ---- */
 
 /* The inner node at this link. If it was published, a copy replaces it first. */
-static struct cr_tree_inner *own_inner(struct cr_tree *tree, uint64_t *link)
+static struct cr_tree_inner *own_inner(struct cr_tree *tree, uint64_t *link, bool is_saved)
 {
     struct cr_tree_inner *node = cr_tree_at(tree, *link);
     if (node->version == tree->version) return node;
@@ -85,29 +85,29 @@ static struct cr_tree_inner *own_inner(struct cr_tree *tree, uint64_t *link)
     const uint64_t age = tree->version - node->version;
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
         own->ages[child] = (uint16_t)cr_min(node->ages[child] + age, CR_TREE_AGE_MAX);
-    cr_tree_retire(tree, *link, age);
+    cr_tree_retire(tree, *link, age, is_saved);
     *link = copy;
     return own;
 }
 
-static void drop_group(struct cr_tree *tree, const struct cr_tree_inner *parent, uint32_t child)
+static void drop_group(struct cr_tree *tree, struct cr_tree_inner *parent, uint32_t child,
+                       bool is_saved)
 {
     const uint64_t group = parent->children[child];
     if (group == 0) return;
     if (parent->ages[child] == 0)
         cr_tree_give(tree, group);
     else
-        cr_tree_retire(tree, group, parent->ages[child]);
+        cr_tree_retire(tree, group, parent->ages[child], is_saved);
+    parent->children[child] = 0;
 }
 
+/* The child must be empty, or an unpublished group of this size. */
 static void set_group(struct cr_tree *tree, struct cr_tree_inner *parent, uint32_t child,
                       const struct cr_tree_leaf *leaves, uint32_t count)
 {
-    const bool fits = cr_tree_count(parent->children[child]) == count && parent->ages[child] == 0;
-    if (!fits) {
-        drop_group(tree, parent, child);
-        parent->children[child] = count == 0 ? 0 : cr_tree_take(tree, count);
-    }
+    if (parent->children[child] == 0 && count > 0)
+        parent->children[child] = cr_tree_take(tree, count);
     if (count > 0)
         memcpy(cr_tree_at(tree, parent->children[child]), leaves, count * sizeof leaves[0]);
     parent->ages[child] = 0;
@@ -162,6 +162,7 @@ static uint32_t find_leaf(const struct cr_tree_source *source, const struct cr_t
 }
 
 struct path {
+    bool is_saved; /* the save that is under way has passed its nodes */
     uint32_t count;
     struct cr_tree_inner *nodes[CR_TREE_PATH_MAX]; /* from the top on */
     uint32_t children[CR_TREE_PATH_MAX];           /* where the path goes on */
@@ -172,8 +173,9 @@ static void follow(struct cr_tree *tree, const struct cr_hash *key, struct path 
 {
     uint64_t *link = &tree->root;
     path->count = 0;
+    path->is_saved = cr_tree_prefix(key) < atomic_load(&tree->saved_prefix);
     do {
-        struct cr_tree_inner *node = own_inner(tree, link);
+        struct cr_tree_inner *node = own_inner(tree, link, path->is_saved);
         const uint32_t child = cr_tree_child(key, path->count * CR_TREE_LEVELS);
         node->changed |= (uint8_t)(1u << child);
         path->nodes[path->count] = node;
@@ -187,7 +189,7 @@ static void follow(struct cr_tree *tree, const struct cr_hash *key, struct path 
 static bool merge_last(struct cr_tree *tree, struct path *path)
 {
     struct cr_tree_leaf leaves[MERGE_MAX];
-    const struct cr_tree_inner *node = path->nodes[path->count - 1];
+    struct cr_tree_inner *node = path->nodes[path->count - 1];
     uint32_t count = 0;
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         const uint64_t group = node->children[child];
@@ -197,7 +199,7 @@ static bool merge_last(struct cr_tree *tree, struct path *path)
         count += share;
     }
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
-        drop_group(tree, node, child);
+        drop_group(tree, node, child, false); /* most of them are not on the path */
 
     path->count--;
     struct cr_tree_inner *parent = path->nodes[path->count - 1];
@@ -238,8 +240,9 @@ static void change_entry(struct cr_tree *tree, struct cr_tree_change *change)
         leaves[at] = (struct cr_tree_leaf){change->digest, cr_tree_prefix(&change->key), place};
     }
 
+    if (count != cr_tree_count(parent->children[child]) || parent->ages[child] != 0)
+        drop_group(tree, parent, child, path.is_saved);
     if (count > CR_TREE_GROUP_MAX) {
-        drop_group(tree, parent, child);
         parent->children[child] = divide(tree, leaves, count, path.count * CR_TREE_LEVELS);
         return;
     }
@@ -269,6 +272,7 @@ static void fetch_paths(const struct cr_tree *tree, const struct cr_hash *keys, 
             const size_t from = is_inner && !digests ? sizeof node->digests : 0;
             cr_tree_fetch((const uint8_t *)cr_tree_at(tree, nodes[i]) + from,
                           cr_tree_node_bytes(nodes[i]) - from);
+            if (tree->version == 0) __builtin_prefetch(cr_tree_at(tree, nodes[i]));
             inner += is_inner;
         }
     }
@@ -278,11 +282,12 @@ void cr_tree_apply(struct cr_tree *tree, struct cr_tree_change *changes, uint32_
 {
     struct cr_hash keys[AHEAD] __attribute__((uninitialized)); /* `together` of them are in use */
     uint64_t groups[AHEAD] __attribute__((uninitialized));
+    const bool digests = tree->version != 0; /* a start copies no node, and hashes at its end */
     for (uint32_t at = 0; at < count; at += AHEAD) {
         const uint32_t together = count - at < AHEAD ? count - at : AHEAD;
         for (uint32_t i = 0; i < together; i++)
             keys[i] = changes[at + i].key;
-        if (together > 1) fetch_paths(tree, keys, together, true, groups);
+        if (together > 1) fetch_paths(tree, keys, together, digests, groups);
         for (uint32_t i = 0; i < together; i++)
             change_entry(tree, &changes[at + i]);
     }

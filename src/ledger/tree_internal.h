@@ -20,6 +20,7 @@ enum {
     CR_TREE_DEPTH_MAX = 8 * CR_HASH_BYTES,
     CR_TREE_PATH_MAX = CR_TREE_DEPTH_MAX / CR_TREE_LEVELS + 1, /* inner nodes on a path */
     CR_TREE_READERS_MAX = 128,                                 /* 64 workers plus other threads */
+    CR_TREE_SAVER = 0,                                         /* the reader that only a save is */
     CR_TREE_AGE_MAX = UINT16_MAX,                              /* stands for any higher one, too */
     CR_TREE_JOBS_MAX = 4096,
     CR_TREE_LEAVES_MAX = 64,       /* hashed together */
@@ -60,7 +61,7 @@ struct cr_tree_retired {
     uint64_t before, after; /* neighbouring lists, ascending by version; `after` only in a sweep */
     uint64_t version;       /* readers of this version or later cannot reach the nodes */
     uint64_t count;
-    uint64_t nodes[CR_TREE_RETIRED_MAX]; /* bits 40 to 55: its age at `version` */
+    uint64_t nodes[CR_TREE_RETIRED_MAX]; /* bits 40 to 55: its age at `version`; 63: saved */
 };
 
 /* A digest to be computed from two others. */
@@ -97,6 +98,8 @@ struct cr_tree {
     _Atomic uint64_t published_root, published_version; /* 0: none */
     _Atomic uint64_t readers[CR_TREE_READERS_MAX];      /* the version that is read; 0: free */
     uint64_t readers_seen[CR_TREE_READERS_MAX];         /* by the last cr_tree_publish */
+    /* The save reads no node again that is on the path to a key with a lower prefix. */
+    _Atomic uint64_t saved_prefix;
     struct cr_tree_hashing *hashing;
 };
 
@@ -195,7 +198,8 @@ struct cr_hash cr_tree_group_digest(const struct cr_tree_source *source,
 
 /* ---- tree_readers.c ---- */
 
-/* Frees a published node after its last reader has ended. It was made `age` versions ago. */
-void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age);
+/* Frees a published node after its last reader has ended. It was made `age` versions ago.
+ * `is_saved`: the save that is under way does not count as its reader. */
+void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age, bool is_saved);
 
 #endif

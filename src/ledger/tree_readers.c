@@ -3,6 +3,7 @@
 #include "ledger/tree_internal.h"
 
 enum { AGE_SHIFT = 40 };
+#define SAVED (UINT64_C(1) << 63)
 
 static struct cr_tree_retired *last_retired(const struct cr_tree *tree)
 {
@@ -22,11 +23,12 @@ static void hold(struct cr_tree *tree, uint64_t reference, uint64_t version)
         last = list;
     }
     last->nodes[last->count++] = reference;
-    tree->bytes_retired += cr_tree_node_bytes(reference);
+    tree->bytes_retired += cr_tree_node_bytes(reference & ~SAVED);
 }
 
-void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age)
+void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age, bool is_saved)
 {
+    if (is_saved) reference |= SAVED;
     hold(tree, reference | cr_min(age, CR_TREE_AGE_MAX) << AGE_SHIFT, tree->version);
 }
 
@@ -44,15 +46,19 @@ uint64_t cr_tree_oldest_read(struct cr_tree *tree)
  * holds the others again. So a reader holds only its own state, however long it takes. */
 static void sweep_list(struct cr_tree *tree, const struct cr_tree_retired *list)
 {
-    uint64_t read = 0;
-    for (uint32_t i = 0; i < CR_TREE_READERS_MAX; i++)
-        if (tree->readers_seen[i] < list->version) read = cr_max(read, tree->readers_seen[i]);
+    uint64_t by_all = 0, by_others = 0;
+    for (uint32_t i = 0; i < CR_TREE_READERS_MAX; i++) {
+        if (tree->readers_seen[i] >= list->version) continue;
+        by_all = cr_max(by_all, tree->readers_seen[i]);
+        if (i != CR_TREE_SAVER) by_others = cr_max(by_others, tree->readers_seen[i]);
+    }
     for (uint64_t i = 0; i < list->count; i++) {
-        const uint64_t node = list->nodes[i], age = node >> AGE_SHIFT & CR_TREE_AGE_MAX;
+        const uint64_t node = list->nodes[i] & ~SAVED, age = node >> AGE_SHIFT & CR_TREE_AGE_MAX;
+        const uint64_t read = list->nodes[i] & SAVED ? by_others : by_all;
         tree->bytes_retired -= cr_tree_node_bytes(node);
         /* + 1: a reader that begins during a publication may get the root of the next version. */
         if (read != 0 && (age == CR_TREE_AGE_MAX || list->version - age <= read + 1))
-            hold(tree, node, list->version);
+            hold(tree, list->nodes[i], list->version);
         else
             cr_tree_give(tree, node);
     }
@@ -121,7 +127,7 @@ void cr_tree_discard(struct cr_tree *tree)
     while ((last = last_retired(tree)) && last->version == tree->version) {
         const uint64_t reference = tree->retired_last;
         for (uint64_t i = 0; i < last->count; i++)
-            tree->bytes_retired -= cr_tree_node_bytes(last->nodes[i]);
+            tree->bytes_retired -= cr_tree_node_bytes(last->nodes[i] & ~SAVED);
         tree->retired_last = last->before;
         cr_tree_give(tree, reference);
     }
@@ -133,7 +139,7 @@ bool cr_tree_reader_begin(struct cr_tree *tree, struct cr_tree_view *out)
 {
     uint64_t version = atomic_load(&tree->published_version);
     if (version == 0) return false;
-    uint32_t reader = 0;
+    uint32_t reader = CR_TREE_SAVER + 1;
     for (uint64_t unused = 0;
          !atomic_compare_exchange_strong(&tree->readers[reader], &unused, version); unused = 0)
         if (++reader == CR_TREE_READERS_MAX) return false;

@@ -3,6 +3,8 @@
 
 #include "ledger/tree_internal.h"
 
+enum { PROGRESS_BITS = 12 }; /* of the keys, with which a save tells how far it is */
+
 static bool write_node(struct cr_tree_sink *sink, const void *node, size_t bytes, uint32_t count,
                        uint64_t *out)
 {
@@ -11,25 +13,47 @@ static bool write_node(struct cr_tree_sink *sink, const void *node, size_t bytes
     return sink->write(sink->context, node, bytes);
 }
 
-bool cr_tree_save(const struct cr_tree_view *view, struct cr_tree_sink *sink, uint64_t *root)
+bool cr_tree_save_begin(struct cr_tree *tree, struct cr_tree_view *out)
 {
-    const uint32_t count = cr_tree_count(view->root);
-    const void *node = cr_tree_at(view->tree, view->root);
-    *root = 0;
-    if (view->root == 0) return true;
-    if (count > 0) return write_node(sink, node, count * sizeof(struct cr_tree_leaf), count, root);
+    const uint64_t version = atomic_load(&tree->published_version);
+    CR_ASSERT(atomic_load(&tree->readers[CR_TREE_SAVER]) == 0);
+    CR_ASSERT(version == 0 || tree->root == atomic_load(&tree->published_root));
+    atomic_store(&tree->saved_prefix, 0);
+    atomic_store(&tree->readers[CR_TREE_SAVER], version);
+    *out = cr_tree_now(tree);
+    out->reader = CR_TREE_SAVER;
+    return version != 0;
+}
+
+/* Replaces `reference` by that of the saved node. Its keys begin with `depth` bits of `prefix`. */
+static bool save_node(struct cr_tree *tree, struct cr_tree_sink *sink, uint64_t *reference,
+                      uint64_t prefix, uint32_t depth)
+{
+    const uint32_t count = cr_tree_count(*reference);
+    const void *node = cr_tree_at(tree, *reference);
+    if (*reference == 0) return true;
+    if (count > 0)
+        return write_node(sink, node, count * sizeof(struct cr_tree_leaf), count, reference);
 
     struct cr_tree_inner copy = *(const struct cr_tree_inner *)node;
     copy.digests[0] = (struct cr_hash){{0}}; /* version 0: older than all new nodes */
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
-        cr_tree_fetch(cr_tree_at(view->tree, copy.children[child]),
+        cr_tree_fetch(cr_tree_at(tree, copy.children[child]),
                       cr_tree_node_bytes(copy.children[child]));
-    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
-        struct cr_tree_view below = *view;
-        below.root = copy.children[child];
-        if (!cr_tree_save(&below, sink, &copy.children[child])) return false;
+    depth += CR_TREE_LEVELS;
+    for (uint64_t child = 0; child < CR_TREE_FANOUT; child++) {
+        const uint64_t below = depth <= PROGRESS_BITS ? prefix | child << (64 - depth) : prefix;
+        if (depth <= PROGRESS_BITS) atomic_store(&tree->saved_prefix, below);
+        if (!save_node(tree, sink, &copy.children[child], below, depth)) return false;
     }
-    return write_node(sink, &copy, sizeof copy, 0, root);
+    return write_node(sink, &copy, sizeof copy, 0, reference);
+}
+
+bool cr_tree_save(struct cr_tree *tree, const struct cr_tree_view *view, struct cr_tree_sink *sink,
+                  uint64_t *root)
+{
+    *root = view->root;
+    return save_node(tree, sink, root, 0, 0);
 }
 
 uint8_t *cr_tree_load_begin(struct cr_tree *tree, uint64_t bytes)

@@ -13,9 +13,13 @@ struct cr_tree_sink {
     uint64_t at; /* how many bytes were written before; a multiple of 16 */
 };
 
-/* Writes all nodes, children before their parent. `root` names the top one. */
-CR_MUST_CHECK bool cr_tree_save(const struct cr_tree_view *view, struct cr_tree_sink *sink,
-                                uint64_t *root);
+/* Like cr_tree_reader_begin, for one save at a time. Only for the thread that changes the tree, and
+ * only while it has no unpublished changes. */
+CR_MUST_CHECK bool cr_tree_save_begin(struct cr_tree *tree, struct cr_tree_view *out);
+/* Writes all nodes, children before their parent; on any thread. `root` names the top one. The tree
+ * does not keep what has been written, so afterwards the view can only be ended. */
+CR_MUST_CHECK bool cr_tree_save(struct cr_tree *tree, const struct cr_tree_view *view,
+                                struct cr_tree_sink *sink, uint64_t *root);
 
 /* Memory for the first `bytes` of the saved file. NULL: the tree has too little memory. The tree
  * must be empty and have no readers. */

@@ -8,6 +8,7 @@
 #include "base/unit.h"
 #include "crypto/hash.h"
 #include "ledger/naive_tree.h"
+#include "ledger/tree_save.h"
 
 enum {
     KEYS_MAX = 2000,
@@ -498,6 +499,69 @@ static void readers_need_no_lock(void **unused)
     end();
 }
 
+/* ---- saves ---- */
+
+struct saved {
+    struct cr_hasher hasher;
+    struct cr_prng *prng; /* NULL: the tree does not change meanwhile */
+    uint32_t puts_of_8;
+};
+
+static bool change_and_write(void *context, const void *bytes, size_t count)
+{
+    struct saved *saved = context;
+    if (saved->prng != NULL) {
+        change_some(saved->prng, 4, saved->puts_of_8);
+        cr_tree_publish(model.tree);
+    }
+    cr_hasher_add(&saved->hasher, bytes, count);
+    return true;
+}
+
+/* The hash of the saved bytes. `held`: what the tree holds for the save at its end. */
+static struct cr_hash save(struct cr_prng *prng, uint32_t puts_of_8, uint64_t *held)
+{
+    struct saved saved = {.prng = prng, .puts_of_8 = puts_of_8};
+    struct cr_tree_sink sink = {.context = &saved, .write = change_and_write, .at = 16};
+    struct cr_tree_view view;
+    uint64_t root;
+    cr_hasher_init(&saved.hasher);
+    assert_true(cr_tree_save_begin(model.tree, &view));
+    assert_true(cr_tree_save(model.tree, &view, &sink, &root));
+    *held = cr_tree_bytes_held(model.tree);
+    cr_tree_reader_end(model.tree, &view);
+    return cr_hasher_end(&saved.hasher);
+}
+
+/* Set up: the tree grows or shrinks while it is saved, with or without a reader of the same state.
+ * Must hold: the save is as without the changes, the reader keeps its state, and the save alone
+ * holds less than the reader. */
+static void a_save_holds_only_what_it_has_not_written(void **state)
+{
+    (void)state;
+    for (uint32_t seed = 0; seed < 40; seed++) {
+        static uint64_t places[KEYS_MAX];
+        uint64_t held[2];
+        for (uint32_t has_reader = 0; has_reader < 2; has_reader++) {
+            struct cr_prng prng = {seed};
+            struct cr_tree_view view;
+            start(200 + 40 * seed, seed % 5 == 4, ENOUGH);
+            for (uint32_t i = 0; i < 10; i++)
+                change_some(&prng, 200, 7);
+            cr_tree_publish(model.tree);
+            memcpy(places, model.places, sizeof places);
+            assert_true(!has_reader || cr_tree_reader_begin(model.tree, &view));
+            const struct cr_hash still = save(NULL, 0, &held[has_reader]);
+            const struct cr_hash changing = save(&prng, seed % 2 * 6, &held[has_reader]);
+            assert_true(cr_hash_equal(&still, &changing));
+            for (uint32_t i = 0; has_reader && i < model.count; i++)
+                assert_int_equal(cr_tree_find(&view, &model.keys[i], NULL), places[i]);
+            end();
+        }
+        assert_true(held[0] < held[1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -510,6 +574,7 @@ int main(void)
         cmocka_unit_test(a_reader_holds_only_its_state),
         cmocka_unit_test(changes_can_be_discarded),
         cmocka_unit_test(readers_need_no_lock),
+        cmocka_unit_test(a_save_holds_only_what_it_has_not_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -133,7 +133,8 @@ static bool write_tree(const struct cr_state_db *db, const struct cr_tree_view *
     cr_write_bytes(&cursor, magic, sizeof magic);
     cr_write_le(&cursor, VERSION, 8);
     cr_write_hash(&cursor, &db->genesis_id);
-    if (!write_bytes(save, header, sizeof header) || !cr_tree_save(view, &sink, &save->root))
+    if (!write_bytes(save, header, sizeof header) ||
+        !cr_tree_save(db->tree, view, &sink, &save->root))
         return false;
     save->records_at = sink.at;
     return true;

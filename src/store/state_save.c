@@ -2,6 +2,7 @@
 /* state_save.c: saves the index on a thread of its own, while executions go on. */
 #include <stdlib.h>
 
+#include "ledger/tree_save.h"
 #include "store/state_internal.h"
 
 struct cr_state_saver {
@@ -61,7 +62,7 @@ static void capture_state(struct cr_state_db *db, struct cr_state_capture *out)
 static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *failure)
 {
     struct cr_state_saver *saver = calloc(1, sizeof *saver);
-    if (saver == NULL || !cr_tree_reader_begin(db->tree, &saver->capture.view)) {
+    if (saver == NULL || !cr_tree_save_begin(db->tree, &saver->capture.view)) {
         free(saver);
         return cr_store_fail(failure, CR_ERR_FULL, "cannot save the state: out of memory");
     }

@@ -36,11 +36,12 @@ ticks_of() { awk '{print $14 + $15}' "/proc/$(pid_of "$1")/stat"; }
 memory_of() { awk '/^VmHWM/ {printf "%.0f\n", $2 * 1024}' "/proc/$(pid_of "$1")/status"; }
 get() { curl --silent --max-time 5 "http://127.0.0.1:$((api + $1))$2"; }
 operations() { get 0 /metrics | awk '$1 == "creto_operations_total" {print $2}'; }
+stolen() { awk '$1 == "cpu" {print $9}' /proc/stat; } # ticks that the host has kept from this virtual machine
 commit_of() { get "$1" /v1/node/status | jq '.commit_index // 0'; }
 
 ask_batch() { load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --seconds 8 --txs 48000; }
 ask_sustained() {
-    local seconds=${1:-600} before now begin i
+    local seconds=${1:-600} before now begin i ticks
     local step=$((seconds / 10))
     "$creto" bench --api "$urls" --json --clients 8 --ops-per-tx 64 --op-bytes 64 --keys 10M --rate "${RATE:-max}" \
         --in-flight 128 --seconds $((seconds + 2)) --txs $((seconds * 8000)) --sign-live >"$home/load" &
@@ -48,9 +49,11 @@ ask_sustained() {
     until [ "$(operations)" -gt 300 ]; do kill -0 $bench; sleep 0.1; done # more than the accounts of the load
     before=$(operations) begin=$EPOCHREALTIME
     for ((i = 1; i <= 10; i++)); do
+        ticks=$(stolen)
         sleep "$(jq -n "[$begin + $i * $step - now, 0] | max")"
         now=$(operations)
-        printf '{"until_%03ds":%d}\n' $((i * step)) $(((now - before) / step))
+        printf '{"until_%03ds":%d,"stolen_percent_until_%03ds":%d}\n' $((i * step)) $(((now - before) / step)) \
+            $((i * step)) $((($(stolen) - ticks) * 100 / (step * $(nproc) * $(getconf CLK_TCK))))
         before=$now
     done >"$home/steps"
     wait $bench || fail 'the load lost something'

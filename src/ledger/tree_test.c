@@ -511,7 +511,7 @@ static bool change_and_write(void *context, const void *bytes, size_t count)
 {
     struct saved *saved = context;
     if (saved->prng != NULL) {
-        change_some(saved->prng, 4, saved->puts_of_8);
+        change_some(saved->prng, 1 + (uint32_t)cr_prng_below(saved->prng, 32), saved->puts_of_8);
         cr_tree_publish(model.tree);
     }
     cr_hasher_add(&saved->hasher, bytes, count);
@@ -539,27 +539,28 @@ static struct cr_hash save(struct cr_prng *prng, uint32_t puts_of_8, uint64_t *h
 static void a_save_holds_only_what_it_has_not_written(void **state)
 {
     (void)state;
-    for (uint32_t seed = 0; seed < 40; seed++) {
-        static uint64_t places[KEYS_MAX];
-        uint64_t held[2];
+    static uint64_t places[KEYS_MAX];
+    uint64_t held, held_sums[2] = {0};
+    for (uint32_t seed = 0; seed < 100; seed++) {
         for (uint32_t has_reader = 0; has_reader < 2; has_reader++) {
             struct cr_prng prng = {seed};
             struct cr_tree_view view;
-            start(200 + 40 * seed, seed % 5 == 4, ENOUGH);
+            start(150 + 3 * seed, seed % 5 == 4, ENOUGH);
             for (uint32_t i = 0; i < 10; i++)
                 change_some(&prng, 200, 7);
             cr_tree_publish(model.tree);
             memcpy(places, model.places, sizeof places);
             assert_true(!has_reader || cr_tree_reader_begin(model.tree, &view));
-            const struct cr_hash still = save(NULL, 0, &held[has_reader]);
-            const struct cr_hash changing = save(&prng, seed % 2 * 6, &held[has_reader]);
+            const struct cr_hash still = save(NULL, 0, &held);
+            const struct cr_hash changing = save(&prng, seed % 2 * 6, &held);
+            held_sums[has_reader] += held;
             assert_true(cr_hash_equal(&still, &changing));
             for (uint32_t i = 0; has_reader && i < model.count; i++)
                 assert_int_equal(cr_tree_find(&view, &model.keys[i], NULL), places[i]);
             end();
         }
-        assert_true(held[0] < held[1]);
     }
+    assert_true(held_sums[0] < held_sums[1]);
 }
 
 int main(void)

@@ -366,7 +366,7 @@ enum cr_err cr_batch_files_sync(struct cr_batch_files *files, uint32_t from,
 void cr_batch_files_forget(const struct cr_batch_files *files, uint32_t number)
 {
     const int fd = fd_of(files, number);
-    if (fd >= 0) files->io->forget(files->io->context, fd);
+    if (fd >= 0) files->io->forget(files->io->context, fd, 0);
 }
 
 void cr_batch_files_remove(struct cr_batch_files *files, uint32_t number)

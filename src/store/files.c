@@ -117,10 +117,10 @@ static void system_push(void *context, int file, uint64_t offset, uint64_t bytes
     (void)sync_file_range(file, (off_t)offset, (off_t)bytes, SYNC_FILE_RANGE_WRITE);
 }
 
-static void system_forget(void *context, int file)
+static void system_forget(void *context, int file, uint64_t bytes)
 {
     (void)context;
-    (void)posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+    (void)posix_fadvise(file, 0, (off_t)bytes, POSIX_FADV_DONTNEED);
 }
 
 static int system_make_folder(void *context, const char *path)
@@ -284,7 +284,7 @@ bool cr_files_settle(const struct cr_files *files, int file)
 {
     if (!cr_files_sync(files, file)) return false;
     /* Only a hint: if the file system ignores it, reads come from the page cache. */
-    files->forget(files->context, file);
+    files->forget(files->context, file, 0);
     return true;
 }
 

@@ -39,9 +39,9 @@ struct cr_files {
     int (*sync)(void *, int file);                     /* fdatasync */
     int (*sync_folder)(void *, int folder);            /* names that were added or removed */
     /* Hints whose failures are ignored: `push` starts writeback of part of a file, and `forget`
-     * drops its cached pages. */
+     * drops the cached pages of its first `bytes`; 0: all. */
     void (*push)(void *, int file, uint64_t offset, uint64_t bytes);
-    void (*forget)(void *, int file);
+    void (*forget)(void *, int file, uint64_t bytes);
 
     int (*make_folder)(void *, const char *path); /* mode 0700 */
     int (*list)(void *, int folder, cr_files_each *each, void *argument);

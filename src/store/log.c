@@ -116,7 +116,7 @@ static void forget_old_segment(const struct cr_log *log)
     if (log->index < cached) return;
     const int fd = cr_segment_open(io, log->folder, log->index - cached, O_RDONLY);
     if (fd < 0) return; /* it was pruned */
-    io->forget(io->context, fd);
+    io->forget(io->context, fd, 0);
     cr_files_close(io, fd);
 }
 

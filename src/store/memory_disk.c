@@ -509,12 +509,15 @@ static void memory_push(void *context, int file, uint64_t offset, uint64_t bytes
     (void)context, (void)file, (void)offset, (void)bytes; /* a crash decides what was written */
 }
 
-static void memory_forget(void *context, int file)
+static void memory_forget(void *context, int file, uint64_t bytes)
 {
     struct cr_memory_disk *disk = enter(context);
     struct inode *inode = inode_of(disk, file);
-    for (uint32_t i = inode->old_count; i-- > 0;)
-        if (inode->states[inode->old[i].number] == LOST) settle_sector(inode, i, true);
+    for (uint32_t i = inode->old_count; i-- > 0;) {
+        const uint64_t sector = inode->old[i].number;
+        if (inode->states[sector] == LOST && (bytes == 0 || sector * CR_SECTOR_BYTES < bytes))
+            settle_sector(inode, i, true);
+    }
     (void)leave_unchanged(disk, 0);
 }
 

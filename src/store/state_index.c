@@ -21,6 +21,12 @@ enum {
 };
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'T', 'R', 'E'};
 
+/* Beyond this many bytes an index stays out of the page cache. */
+static uint64_t cached_bytes(const struct cr_state_db *db)
+{
+    return cr_max(2 * (uint64_t)db->options.file_bytes, BUFFER_BYTES);
+}
+
 /* ---- saving ---- */
 
 struct cr_index_file {
@@ -190,7 +196,7 @@ struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
     }
     file->io = db->options.io;
     file->folder = db->folder;
-    file->paced_from = cr_max(2 * (uint64_t)db->options.file_bytes, BUFFER_BYTES);
+    file->paced_from = cached_bytes(db);
     cr_hasher_init(&file->hasher);
     file->fd = cr_files_open(file->io, db->folder, "saving", O_RDWR | O_CREAT | O_TRUNC);
     if (file->fd >= 0 && write_tree(db, &capture->view, file)) return file;
@@ -304,6 +310,20 @@ static bool read_end(const struct cr_files *io, int fd, struct end *out)
     return out->records_at <= out->file_bytes - END_BYTES && out->records_at >= HEADER_BYTES;
 }
 
+/* Each piece is hashed while the processor still has it. */
+static bool read_nodes(const struct cr_state_db *db, int fd, uint8_t *nodes, uint64_t bytes,
+                       struct cr_hasher *hasher)
+{
+    const struct cr_files *io = db->options.io;
+    for (uint64_t at = 0; at < bytes; at += BUFFER_BYTES) {
+        const size_t count = cr_min(bytes - at, BUFFER_BYTES);
+        if (cr_files_read(io, fd, nodes + at, count, at) != (ssize_t)count) return false;
+        cr_hasher_add(hasher, nodes + at, count);
+        if (at >= cached_bytes(db) && at % STEP_BYTES == 0) io->forget(io->context, fd, at);
+    }
+    return true;
+}
+
 /* Reads the tree into its memory, and the rest into `rest`, and checks all of it. */
 static enum cr_err read_save(struct cr_state_db *db, int fd, uint64_t file_bytes, uint8_t *rest,
                              const struct end *end)
@@ -312,11 +332,10 @@ static enum cr_err read_save(struct cr_state_db *db, int fd, uint64_t file_bytes
     const size_t rest_bytes = file_bytes - end->records_at;
     struct cr_hasher hasher;
     if (nodes == NULL) return CR_ERR_FULL;
-    if (cr_files_read(db->options.io, fd, nodes, end->records_at, 0) != (ssize_t)end->records_at ||
+    cr_hasher_init(&hasher);
+    if (!read_nodes(db, fd, nodes, end->records_at, &hasher) ||
         cr_files_read(db->options.io, fd, rest, rest_bytes, end->records_at) != (ssize_t)rest_bytes)
         return CR_ERR_NOT_FOUND;
-    cr_hasher_init(&hasher);
-    cr_hasher_add(&hasher, nodes, end->records_at);
     cr_hasher_add(&hasher, rest, rest_bytes - CR_HASH_BYTES);
     const struct cr_hash check = cr_hasher_end(&hasher);
     if (memcmp(check.bytes, rest + rest_bytes - CR_HASH_BYTES, CR_HASH_BYTES) != 0 ||

@@ -211,6 +211,12 @@ static void a_large_save_waits_for_the_disk(void **state)
     assert_int_equal(cr_state_save(db, &failure), CR_OK);
     assert_true(db->index_bytes > 10 << 20);
     assert_int_equal(unsynced_most, 8 << 20);
+    const struct cr_hash top = cr_tree_top(db->tree);
+    cr_state_db_close(db);
+    db = open_db();
+    assert_int_equal(db->saved[0].commit, 1); /* it has loaded the save */
+    const struct cr_hash loaded = cr_tree_top(db->tree);
+    assert_true(cr_hash_equal(&loaded, &top));
     cr_state_db_close(db);
 }
 

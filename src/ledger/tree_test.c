@@ -519,10 +519,11 @@ static bool change_and_write(void *context, const void *bytes, size_t count)
 }
 
 /* The hash of the saved bytes. `held`: what the tree holds for the save at its end. */
-static struct cr_hash save(struct cr_prng *prng, uint32_t puts_of_8, uint64_t *held)
+static struct cr_hash save(bool (*write)(void *, const void *, size_t), struct cr_prng *prng,
+                           uint32_t puts_of_8, uint64_t *held)
 {
     struct saved saved = {.prng = prng, .puts_of_8 = puts_of_8};
-    struct cr_tree_sink sink = {.context = &saved, .write = change_and_write, .at = 16};
+    struct cr_tree_sink sink = {.context = &saved, .write = write, .at = 16};
     struct cr_tree_view view;
     uint64_t root;
     cr_hasher_init(&saved.hasher);
@@ -551,8 +552,8 @@ static void a_save_holds_only_what_it_has_not_written(void **state)
             cr_tree_publish(model.tree);
             memcpy(places, model.places, sizeof places);
             assert_true(!has_reader || cr_tree_reader_begin(model.tree, &view));
-            const struct cr_hash still = save(NULL, 0, &held);
-            const struct cr_hash changing = save(&prng, seed % 2 * 6, &held);
+            const struct cr_hash still = save(change_and_write, NULL, 0, &held);
+            const struct cr_hash changing = save(change_and_write, &prng, seed % 2 * 6, &held);
             held_sums[has_reader] += held;
             assert_true(cr_hash_equal(&still, &changing));
             for (uint32_t i = 0; has_reader && i < model.count; i++)
@@ -561,6 +562,38 @@ static void a_save_holds_only_what_it_has_not_written(void **state)
         }
     }
     assert_true(held_sums[0] < held_sums[1]);
+}
+
+/* Merges the first inner node while its second group is written, and fills the freed memory. */
+static bool merge_and_write(void *context, const void *bytes, size_t count)
+{
+    static uint32_t writes;
+    if (++writes == 2) {
+        change_one(16, 0);
+        cr_tree_publish(model.tree);
+        for (uint32_t i = 17; i < model.count; i++)
+            change_one(i, 1 << NUMBER_BITS | i);
+        cr_tree_publish(model.tree);
+    }
+    return change_and_write(context, bytes, count);
+}
+
+static void a_merge_leaves_a_save_its_groups(void **state)
+{
+    (void)state;
+    uint64_t held;
+    start(500, false, ENOUGH);
+    for (uint32_t i = 0; i < model.count; i++)
+        model.keys[i].bytes[0] = (uint8_t)(i < 17 ? i % 8 << 2 : i | 0x80);
+    for (uint32_t i = 0; i < 17; i++)
+        change_one(i, 1 << NUMBER_BITS | i);
+    for (uint32_t i = 8; i < 16; i++)
+        change_one(i, 0);
+    cr_tree_publish(model.tree);
+    const struct cr_hash still = save(change_and_write, NULL, 0, &held);
+    const struct cr_hash merged = save(merge_and_write, NULL, 0, &held);
+    assert_true(cr_hash_equal(&still, &merged));
+    end();
 }
 
 int main(void)
@@ -576,6 +609,7 @@ int main(void)
         cmocka_unit_test(changes_can_be_discarded),
         cmocka_unit_test(readers_need_no_lock),
         cmocka_unit_test(a_save_holds_only_what_it_has_not_written),
+        cmocka_unit_test(a_merge_leaves_a_save_its_groups),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

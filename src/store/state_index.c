@@ -16,7 +16,7 @@ enum {
     HEADER_BYTES = 128,
     END_BYTES = 8 + 8 + 8 + 4 + 4 + CR_BATCH_CHECK_BYTES + CR_HASH_BYTES,
     BUFFER_BYTES = 1024 * 1024,
-    STEP_BYTES = 8 * BUFFER_BYTES, /* that a large save has on their way to the disk, at most */
+    STEP_BYTES = 8 * BUFFER_BYTES, /* between two syncs of a large tree */
     KEPT = 2,
 };
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'T', 'R', 'E'};
@@ -143,6 +143,7 @@ static bool write_tree(const struct cr_state_db *db, const struct cr_tree_view *
         !cr_tree_save(db->tree, view, &sink, &save->root))
         return false;
     save->records_at = sink.at;
+    save->paced_from = UINT64_MAX; /* expiries are written under a lock that executions need */
     return true;
 }
 

@@ -191,6 +191,14 @@ static int count_sync(void *context, int file)
     return fails ? -1 : test_files->sync(context, file);
 }
 
+static struct cr_state_db *saving;
+
+static void push_only_the_tree(void *context, int file, uint64_t offset, uint64_t bytes)
+{
+    (void)context, (void)file, (void)offset, (void)bytes;
+    assert_true(saving->saving_tree);
+}
+
 static void a_large_save_waits_for_the_disk(void **state)
 {
     (void)state;
@@ -200,11 +208,14 @@ static void a_large_save_waits_for_the_disk(void **state)
     for (uint64_t number = 0; number < 200000; number++) {
         const struct cr_hash key = key_of(number);
         writer->put(writer->context, &key, key.bytes, 1);
+        if (number < 30000) writer->expiry_put(writer->context, 100, &key); /* more than 1 MiB */
     }
     assert_int_equal(cr_state_db_end(db, &(struct cr_ledger_head){.index = 1}, &failure), CR_OK);
     struct cr_files counting = *test_files;
     counting.write = count_write;
     counting.sync = count_sync;
+    counting.push = push_only_the_tree;
+    saving = db;
     db->options.io = &counting;
     sync_fails = true;
     assert_int_equal(cr_state_save(db, &failure), CR_ERR_IO);

@@ -73,7 +73,7 @@ static void use_file(const struct cr_files *io, struct answers *out)
     note(out, bytes[0] + 256 * bytes[1]);
     note(out, io->sync(disk, fd));
     io->push(disk, fd, 0, 1000);
-    io->forget(disk, fd);
+    io->forget(disk, fd, 0);
     note(out, io->size(disk, fd));
     cr_files_close(io, fd);
 }

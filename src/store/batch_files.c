@@ -292,8 +292,8 @@ static enum cr_err begin_file(struct cr_batch_files *files, uint32_t number,
  * holds it as one large page, not as many small ones, which saves a third of each read. */
 static bool begin_block(const struct cr_batch_files *files, const struct part *part)
 {
-    static uint8_t
-        zeros[CR_BATCH_FILE_BYTES / BLOCKS]; /* not const: that would be in the program */
+    /* Not const, or the program's file would contain it. */
+    static uint8_t zeros[CR_BATCH_FILE_BYTES / BLOCKS];
     const uint32_t bytes = files->file_bytes / BLOCKS;
     const uint64_t at = (part->offset + part->count - 1) / bytes * bytes;
     return at < part->offset ||
@@ -326,8 +326,9 @@ enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
         const struct cr_batch_header header = {
             .bytes = (uint32_t)part->count, .last = i + 1 == files->parts_count, .commit = commit};
         cr_batch_seal(&chain, &header, part->bytes);
-        if (!begin_block(files, part) || !cr_files_write(files->io, fd_of(files, part->file),
-                                                         part->bytes, part->count, part->offset))
+        const int fd = fd_of(files, part->file);
+        if (!begin_block(files, part) ||
+            !cr_files_write(files->io, fd, part->bytes, part->count, part->offset))
             return fail_at(files, part->file, "write", failure);
         const struct cr_batch_point before = end;
         end.file = part->file;

@@ -199,6 +199,14 @@ static void push_only_the_tree(void *context, int file, uint64_t offset, uint64_
     assert_true(saving->saving_tree);
 }
 
+static uint64_t forgotten;
+
+static void note_forgotten(void *context, int file, uint64_t bytes)
+{
+    (void)context, (void)file;
+    forgotten = cr_max(forgotten, bytes);
+}
+
 static void a_large_save_waits_for_the_disk(void **state)
 {
     (void)state;
@@ -224,7 +232,12 @@ static void a_large_save_waits_for_the_disk(void **state)
     assert_int_equal(unsynced_most, 8 << 20);
     const struct cr_hash top = cr_tree_top(db->tree);
     cr_state_db_close(db);
+    struct cr_files forgetting = *test_files;
+    forgetting.forget = note_forgotten;
+    test_files = &forgetting;
     db = open_db();
+    use_disk(test_disk);
+    assert_int_equal(forgotten, 8 << 20);
     assert_int_equal(db->saved[0].commit, 1); /* it has loaded the save */
     const struct cr_hash loaded = cr_tree_top(db->tree);
     assert_true(cr_hash_equal(&loaded, &top));

@@ -528,6 +528,10 @@ static struct cr_hash save(bool (*write)(void *, const void *, size_t), struct c
     uint64_t root;
     cr_hasher_init(&saved.hasher);
     assert_true(cr_tree_save_begin(model.tree, &view));
+    for (uint32_t i = 0; prng != NULL && i < 2; i++) { /* before its thread has started */
+        change_some(prng, 8, puts_of_8);
+        cr_tree_publish(model.tree);
+    }
     assert_true(cr_tree_save(model.tree, &view, &sink, &root));
     *held = cr_tree_bytes_held(model.tree);
     cr_tree_reader_end(model.tree, &view);

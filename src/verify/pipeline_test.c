@@ -317,6 +317,23 @@ static void few_small_vertices_are_verified_at_once(void **state)
     close_verify(v);
 }
 
+static void a_payload_above_8_kib_goes_to_a_worker(void **state)
+{
+    struct cr_verify_stats stats;
+    (void)state;
+    make_vertices();
+    struct cr_verify *v = open_verify(1);
+    for (uint32_t more = 0; more < 2; more++) {
+        vertices[0].header.payload_bytes = 8 * 1024 + more;
+        *cr_verify_new(v) = (struct cr_verify_job){.vertex = vertices[0]};
+        cr_verify_put(v);
+        wait_for_wake();
+        cr_verify_stats(v, &stats);
+        assert_int_equal(stats.workers.tasks, more);
+    }
+    close_verify(v);
+}
+
 /* Set up: lists of 0 to 4,096 transactions, some invalid or of unknown accounts, with 1 and 3
  * workers. Must hold: each transaction has the verdict that it would have alone. */
 static void submitted_transactions_get_their_own_verdicts(void **state)
@@ -474,6 +491,7 @@ int main(void)
         cmocka_unit_test(results_do_not_depend_on_the_number_of_workers),
         cmocka_unit_test(vertices_return_in_the_order_of_submission),
         cmocka_unit_test(few_small_vertices_are_verified_at_once),
+        cmocka_unit_test(a_payload_above_8_kib_goes_to_a_worker),
         cmocka_unit_test(submitted_transactions_get_their_own_verdicts),
         cmocka_unit_test(batches_grow_with_the_load),
         cmocka_unit_test(full_queue_is_reported),

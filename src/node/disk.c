@@ -12,6 +12,9 @@
 #include "os/clock.h"
 #include "os/wake.h"
 
+#define NEVER UINT64_MAX
+enum { LINGER_US = CR_DISK_LINGER_MS * 1000 };
+
 struct cr_disk {
     struct cr_log *log;
     pthread_mutex_t
@@ -52,17 +55,14 @@ static bool append_one(struct cr_disk *d, struct cr_disk_item *item)
     return false;
 }
 
-/* Appends and writes all waiting items, so that they survive a crash of the process, and then
- * returns them to the main loop. True: an own vertex is among them. `guard`: what the guard has to
- * name then; round 0: nothing new. While stopping, nobody takes the results. */
-static bool append(struct cr_disk *d, bool stopping, uint64_t *sequence,
+/* Appends and writes `count` items, so that they survive a crash of the process, and then returns
+ * them to the main loop. True: an own vertex is among them. `guard`: what the guard has to name
+ * then; round 0: nothing new. */
+static bool append(struct cr_disk *d, uint32_t count, uint64_t *sequence,
                    struct cr_guard_record *guard)
 {
     bool own = false;
     struct cr_store_failure failure = {0};
-    const uint32_t waiting = cr_ring_count(&d->in);
-    const uint32_t room = cr_ring_room(&d->out);
-    const uint32_t count = stopping || waiting < room ? waiting : room;
     const uint32_t first = cr_ring_take_slot(&d->in);
     for (uint32_t i = 0; i < count; i++) {
         struct cr_disk_item *item = &d->in_items[(first + i) % CR_DISK_ITEMS_MAX];
@@ -83,6 +83,7 @@ static bool append(struct cr_disk *d, bool stopping, uint64_t *sequence,
         }
         cr_ring_take(&d->in);
     }
+    cr_wake(d->wake_fd);
     return own;
 }
 
@@ -127,36 +128,40 @@ static void make_durable(struct cr_disk *d, uint64_t sequence, struct cr_guard_r
     if (guard != NULL && follows) write_guard(d, guard);
 }
 
-static void wait_for_work(struct cr_disk *d, bool lingering)
+static void wait_for_kick(struct cr_disk *d, uint64_t until_us)
 {
     uint64_t count;
     struct pollfd poll_fd = {.fd = d->kick_fd, .events = POLLIN};
-    if (poll(&poll_fd, 1, lingering ? CR_DISK_LINGER_MS : -1) <= 0) return;
+    const uint64_t left_us = until_us - cr_min(until_us, cr_now_us());
+    if (poll(&poll_fd, 1, until_us == NEVER ? -1 : (int)((left_us + 999) / 1000)) <= 0) return;
     if (read(d->kick_fd, &count, sizeof count) < 0) return; /* the eventfd was empty */
 }
 
+/* The queue is counted once in a turn: whatever arrives later belongs to the next one. */
 static void *work(void *context)
 {
     struct cr_disk *d = context;
-    uint64_t sequence = 0;
-    bool unsynced = false;
+    uint64_t sequence = 0, sync_due_us = NEVER;
     while (!atomic_load_explicit(&d->failed, memory_order_relaxed)) {
         struct cr_guard_record guard = {0};
         const bool stopping = atomic_load_explicit(&d->stopping, memory_order_acquire);
-        const bool waiting = cr_ring_count(&d->in) > 0;
-        if (!stopping && !waiting) wait_for_work(d, unsynced);
-        const bool idle = cr_ring_count(&d->in) == 0;
-        const bool own = append(d, stopping, &sequence, &guard);
-        if (!idle) cr_wake(d->wake_fd);
-        unsynced = unsynced || !idle;
-        if (unsynced && (own || idle || stopping) &&
-            !atomic_load_explicit(&d->failed, memory_order_relaxed)) {
+        const uint32_t waiting = cr_ring_count(&d->in);
+        /* While stopping, nobody takes the results. */
+        const uint32_t count =
+            stopping ? waiting : (uint32_t)cr_min(waiting, cr_ring_room(&d->out));
+        const bool own = count > 0 && append(d, count, &sequence, &guard);
+        if (atomic_load_explicit(&d->failed, memory_order_relaxed)) break;
+        const uint64_t now_us = cr_now_us();
+        if (count > 0) sync_due_us = cr_min(sync_due_us, now_us + LINGER_US);
+        if (sync_due_us != NEVER && (own || stopping || now_us >= sync_due_us)) {
             pthread_mutex_lock(&d->guard_lock);
             make_durable(d, sequence, guard.round > 0 ? &guard : NULL);
             pthread_mutex_unlock(&d->guard_lock);
-            unsynced = false;
+            sync_due_us = NEVER;
+        } else if (waiting == 0 && !stopping) {
+            wait_for_kick(d, sync_due_us);
         }
-        if (stopping && cr_ring_count(&d->in) == 0) return NULL;
+        if (stopping) break;
     }
     return NULL;
 }

@@ -4,8 +4,8 @@
  * It appends all waiting records together (group commit). If a vertex of this node is among them,
  * one fdatasync makes them durable at once, and then the guard is written and synced. The vertex
  * may be sent before that, unless the guard would then be more than one round behind. Vertices of
- * others and commit records are synced with the next own vertex, at the latest when no record has
- * arrived for CR_DISK_LINGER_MS.
+ * others and commit records are synced with the next own vertex, at the latest CR_DISK_LINGER_MS
+ * after they were written.
  *
  * A failure is final: the thread writes nothing more and reports it to the main loop. */
 #ifndef CR_NODE_DISK_H

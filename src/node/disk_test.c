@@ -7,11 +7,12 @@
 #include <stdatomic.h>
 #include <sys/eventfd.h>
 
+#include "os/clock.h"
 #include "store/disk_testing.h"
 #include "store/guard_internal.h"
 #include "store/log_internal.h"
 
-enum { SYNCS_MAX = 64 };
+enum { SYNCS_MAX = 64, PATIENCE_US = 20 * 1000 * 1000 };
 
 static const struct cr_hash genesis_id = {{1}}, owner = {{2}};
 static struct cr_log *written_log;
@@ -24,7 +25,7 @@ static _Atomic bool watching, log_fails, guard_fails;
 
 static int watched_sync(void *context, int fd)
 {
-    if (!watching) return test_files->sync(context, fd);
+    if (!watching) return 0;
     const bool of_guard =
         cr_files_size(test_files, fd) == (int64_t)CR_GUARD_SLOTS * CR_GUARD_SLOT_BYTES;
     char entry[] = {of_guard ? 'G' : 'L', (char)('0' + cr_disk_durable(disk)), 0};
@@ -96,7 +97,9 @@ static void await(uint64_t sequence)
     struct cr_store_failure failure;
     struct pollfd fd = {.fd = wake_fd, .events = POLLIN};
     uint64_t count;
+    const uint64_t end_us = cr_now_us() + PATIENCE_US;
     while (cr_disk_durable(disk) < sequence && !cr_disk_failed(disk, &failure)) {
+        assert_true(cr_now_us() < end_us);
         if (poll(&fd, 1, 10) > 0) (void)!read(wake_fd, &count, sizeof count);
     }
 }
@@ -173,6 +176,46 @@ static void a_lost_guard_stays_marked(void **state)
     assert_true(record.lost);
 }
 
+static void take_all(void)
+{
+    struct cr_disk_item item;
+    while (cr_disk_take(disk, &item))
+        ;
+}
+
+/* Set up: a kick without a record, as one that was taken early leaves it, and an own vertex some
+ * microseconds later. Must hold: it becomes durable, whatever the thread was doing. */
+static void a_vertex_is_synced_whenever_it_arrives(void **state)
+{
+    (void)state;
+    watching = false;
+    for (uint32_t round = 1; round <= 20000; round++) {
+        cr_disk_kick(disk);
+        for (volatile uint32_t spin = 0; spin < round * 7919 % 20000; spin++)
+            ;
+        put(round, 1, round);
+        const uint64_t end_us = cr_now_us() + 100;
+        while (cr_disk_durable(disk) < round && cr_now_us() < end_us)
+            ; /* without sleeping, so that the two threads stay on two cores */
+        await(round);
+        take_all();
+    }
+}
+
+/* Set up: vertices of others without a pause, as at a node without votes. Must hold: they become
+ * durable. */
+static void a_stream_of_other_vertices_is_synced(void **state)
+{
+    (void)state;
+    watching = false;
+    for (uint64_t sequence = 1; cr_disk_durable(disk) == 0; sequence++) {
+        assert_true(sequence < PATIENCE_US / 1000);
+        put(sequence, 1, 0);
+        (void)poll(NULL, 0, 1);
+        take_all();
+    }
+}
+
 /* Must hold: after a failed sync no own vertex of it is sent, and nothing more is synced. */
 static void nothing_is_sent_after_a_failure(void **state)
 {
@@ -209,6 +252,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(guard_is_one_round_behind_at_most, setup, teardown),
         cmocka_unit_test_setup_teardown(a_guard_without_a_vertex_goes_first, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lost_guard_stays_marked, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_vertex_is_synced_whenever_it_arrives, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_stream_of_other_vertices_is_synced, setup, teardown),
         cmocka_unit_test_setup_teardown(nothing_is_sent_after_a_failure, setup, teardown),
         cmocka_unit_test_setup_teardown(nothing_is_sent_after_a_failed_guard, setup, teardown),
     };

@@ -62,14 +62,19 @@ check 'no alert fires' has 'ALERTS{alertstate="firing"}' ''
 
 # ---- an equivocator ----
 localnet kill 3
+first_epoch=$(value 'min(creto_stake_epoch)')
 BYZ_STRATEGY=equivocate "$CRETO_BIN_DIR/creto-byz" start --home "$home/node3" 2>>"$home/node3/node.log" &
 started+=($!)
 check 'the equivocator loses a tenth' has 'creto_stake_slashed_tokens_total{validator="node3"}' '100 100 100'
 check 'as the interface says' equal "$(get 0 /v1/validators | jq '[.validators[].slashed] | add')" 10000
-check 'one offence is counted' has 'creto_stake_slashes_total{kind="equivocation"}' '1 1 1'
 check 'the alert of the slash fires' fires 'alertname="CretoValidatorSlashed", validator="node3"'
 check 'and that of the tombstone' fires 'alertname="CretoValidatorTombstoned", validator="node3"'
 must 'it loses its votes' has 'creto_stake_power_ratio{validator="node3"}' '0 0 0'
+# It keeps its votes to the end of the epoch in which the first proof is committed, so it may offend in several.
+epochs=$(($(get 0 /v1/offences | jq '.offences[0].epoch') - first_epoch + 1))
+check 'at most one offence is counted for each epoch' has \
+    "count(creto_stake_slashes_total{kind=\"equivocation\"} >= 1 <= $epochs)" 3
+check 'and only the first has cost stake' has 'creto_stake_slashed_tokens_total{validator="node3"}' '100 100 100'
 
 # ---- a crash ----
 localnet kill 4

@@ -13,7 +13,9 @@ enum {
 
 static void start_empty(struct cr_tree *tree)
 {
-    tree->bytes_used = CR_TREE_UNIT_BYTES;
+    tree->unused_from = CR_TREE_UNIT_BYTES;
+    tree->unused_to = tree->bytes_max;
+    tree->free_upper = 0;
     memset(tree->free, 0, sizeof tree->free);
     tree->version = 1;
     tree->entries = 0;
@@ -34,7 +36,7 @@ struct cr_tree *cr_tree_init(struct cr_arena *arena, size_t bytes,
     if (!tree) return NULL; /* the arena only measures */
     tree->source = *source;
     tree->memory = memory;
-    tree->bytes_max = bytes;
+    tree->bytes_max = bytes / 64 * 64; /* upper nodes are whole cache lines */
     tree->hashing = hashing;
     start_empty(tree);
     return tree;
@@ -63,7 +65,7 @@ uint64_t cr_tree_entries(const struct cr_tree *tree)
 
 uint64_t cr_tree_bytes_used(const struct cr_tree *tree)
 {
-    return tree->bytes_used;
+    return tree->bytes_max - (tree->unused_to - tree->unused_from);
 }
 
 uint64_t cr_tree_bytes_held(const struct cr_tree *tree)
@@ -74,11 +76,12 @@ uint64_t cr_tree_bytes_held(const struct cr_tree *tree)
 /* ---- nodes that may be changed ---- */
 
 /* The inner node at this link. If it was published, a copy replaces it first. */
-static struct cr_tree_inner *own_inner(struct cr_tree *tree, uint64_t *link, bool is_saved)
+static struct cr_tree_inner *own_inner(struct cr_tree *tree, uint64_t *link, uint32_t depth,
+                                       bool is_saved)
 {
     struct cr_tree_inner *node = cr_tree_at(tree, *link);
     if (node->version == tree->version) return node;
-    const uint64_t copy = cr_tree_take(tree, 0);
+    const uint64_t copy = cr_tree_take_copy(tree, depth);
     struct cr_tree_inner *own = cr_tree_at(tree, copy);
     memcpy(own, node, sizeof *own);
     own->version = tree->version;
@@ -175,8 +178,9 @@ static void follow(struct cr_tree *tree, const struct cr_hash *key, struct path 
     path->count = 0;
     path->is_saved = cr_tree_prefix(key) < atomic_load(&tree->saved_prefix);
     do {
-        struct cr_tree_inner *node = own_inner(tree, link, path->is_saved);
-        const uint32_t child = cr_tree_child(key, path->count * CR_TREE_LEVELS);
+        const uint32_t depth = path->count * CR_TREE_LEVELS;
+        struct cr_tree_inner *node = own_inner(tree, link, depth, path->is_saved);
+        const uint32_t child = cr_tree_child(key, depth);
         node->changed |= (uint8_t)(1u << child);
         path->nodes[path->count] = node;
         path->children[path->count] = child;
@@ -270,8 +274,8 @@ static void fetch_paths(const struct cr_tree *tree, const struct cr_hash *keys, 
             if (nodes[i] == 0 || (i > 0 && nodes[i] == nodes[i - 1])) continue;
             const bool is_inner = cr_tree_is_inner(nodes[i]);
             const size_t from = is_inner && !digests ? sizeof node->digests : 0;
-            cr_tree_fetch((const uint8_t *)cr_tree_at(tree, nodes[i]) + from,
-                          cr_tree_node_bytes(nodes[i]) - from);
+            cr_prefetch((const uint8_t *)cr_tree_at(tree, nodes[i]) + from,
+                        cr_tree_node_bytes(nodes[i]) - from);
             if (tree->version == 0) __builtin_prefetch(cr_tree_at(tree, nodes[i]));
             inner += is_inner;
         }

@@ -9,6 +9,7 @@
 
 #include <stdatomic.h>
 
+#include "base/prefetch.h"
 #include "crypto/hash.h"
 #include "ledger/tree.h"
 
@@ -88,8 +89,10 @@ struct cr_tree_hashing {
 struct cr_tree {
     struct cr_tree_source source;
     uint8_t *memory; /* the first unit is unused, so that no node has reference 0 */
-    uint64_t bytes_max, bytes_used;
-    uint64_t free[CR_TREE_GROUP_MAX + 1]; /* by units: the first list of free blocks */
+    uint64_t bytes_max;
+    uint64_t unused_from, unused_to;      /* behind it lie the upper nodes */
+    uint64_t free_upper;                  /* the first list of free blocks among them */
+    uint64_t free[CR_TREE_GROUP_MAX + 1]; /* the same for the other blocks, by units */
     uint64_t root;                        /* an inner node, also if there are few entries */
     uint64_t version;                     /* the next to be published; from 1 on */
     uint64_t entries, published_entries;
@@ -127,14 +130,6 @@ static inline uint64_t cr_tree_node_bytes(uint64_t reference)
 {
     const uint32_t count = cr_tree_count(reference);
     return (count > 0 ? count : CR_TREE_INNER_UNITS) * (uint64_t)CR_TREE_UNIT_BYTES;
-}
-
-/* Begins to load these bytes into the cache. Not a call: gcc drops one that has no effect. */
-__attribute__((always_inline)) static inline void cr_tree_fetch(const void *bytes, size_t count)
-{
-    for (size_t at = 0; at < count; at += 64)
-        __builtin_prefetch((const uint8_t *)bytes + at);
-    __builtin_prefetch((const uint8_t *)bytes + count - 1);
 }
 
 static inline uint64_t cr_tree_prefix(const struct cr_hash *key)
@@ -187,6 +182,8 @@ static inline uint32_t cr_tree_left_half(const struct cr_tree_source *source,
 
 /* Allocates a group of `count` entries; 0: an inner node. Not cleared. */
 uint64_t cr_tree_take(struct cr_tree *tree, uint32_t count);
+/* The same for the copy of an inner node of this depth. */
+uint64_t cr_tree_take_copy(struct cr_tree *tree, uint32_t depth);
 void cr_tree_give(struct cr_tree *tree, uint64_t reference);
 
 /* ---- tree_proof.c ---- */

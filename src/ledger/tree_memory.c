@@ -3,10 +3,16 @@
  *
  * There is a list of free blocks for each size. A missing size is cut from a larger free block,
  * else from unused memory. Blocks are never coalesced. Each size uses at most its own peak, so
- * repeated growing and shrinking does not increase memory use. */
+ * repeated growing and shrinking does not increase memory use.
+ *
+ * The upper nodes are few, and every change copies some of them. They have blocks of their own at
+ * the end of the memory. Mixed with the others, each would need its own entry in the TLB. */
 #include "ledger/tree_internal.h"
 
-enum { AHEAD = 3 }; /* a block is prefetched so many takes before it is used */
+enum {
+    AHEAD = 3,           /* a block is prefetched so many takes before it is used */
+    UPPER_ENTRIES = 256, /* below an upper node at least, on average */
+};
 
 /* A free block that lists others of its size. These are not touched: each would be a cache miss. */
 struct free_list {
@@ -14,44 +20,44 @@ struct free_list {
     uint64_t blocks[];
 };
 
-static void push(struct cr_tree *tree, uint32_t units, uint64_t block)
+static void push(struct cr_tree *tree, uint64_t *first, uint32_t units, uint64_t block)
 {
-    struct free_list *list = cr_tree_at(tree, tree->free[units]);
+    struct free_list *list = cr_tree_at(tree, *first);
     const size_t most = ((size_t)units * CR_TREE_UNIT_BYTES - sizeof *list) / sizeof block;
-    if (tree->free[units] != 0 && list->count < most) {
+    if (*first != 0 && list->count < most) {
         list->blocks[list->count++] = block;
         return;
     }
     list = cr_tree_at(tree, block);
-    list->next = tree->free[units];
+    list->next = *first;
     list->count = 0;
-    tree->free[units] = block;
+    *first = block;
 }
 
-static uint64_t pop(struct cr_tree *tree, uint32_t units)
+static uint64_t pop(struct cr_tree *tree, uint64_t *first, uint32_t units)
 {
-    const uint64_t first = tree->free[units];
-    struct free_list *list = cr_tree_at(tree, first);
+    const uint64_t block = *first;
+    struct free_list *list = cr_tree_at(tree, block);
     const uint64_t soon = list->count > AHEAD ? list->blocks[list->count - 1 - AHEAD] : list->next;
-    cr_tree_fetch(cr_tree_at(tree, soon), (size_t)units * CR_TREE_UNIT_BYTES);
+    cr_prefetch(cr_tree_at(tree, soon), (size_t)units * CR_TREE_UNIT_BYTES);
     if (list->count > 0) return list->blocks[--list->count];
-    tree->free[units] = list->next;
-    return first;
+    *first = list->next;
+    return block;
 }
 
 static uint64_t block_take(struct cr_tree *tree, uint32_t units)
 {
+    const uint64_t bytes = (uint64_t)units * CR_TREE_UNIT_BYTES;
     uint32_t from = units;
     while (from <= CR_TREE_GROUP_MAX && tree->free[from] == 0)
         from++;
     if (from > CR_TREE_GROUP_MAX) {
-        const uint64_t at = tree->bytes_used;
-        CR_ASSERT(tree->bytes_max - at >= (uint64_t)units * CR_TREE_UNIT_BYTES);
-        tree->bytes_used += (uint64_t)units * CR_TREE_UNIT_BYTES;
-        return at / 16;
+        CR_ASSERT(tree->unused_to - tree->unused_from >= bytes);
+        tree->unused_from += bytes;
+        return (tree->unused_from - bytes) / 16;
     }
-    const uint64_t block = pop(tree, from);
-    if (from > units) push(tree, from - units, block + (uint64_t)units * CR_TREE_UNIT_BYTES / 16);
+    const uint64_t block = pop(tree, &tree->free[from], from);
+    if (from > units) push(tree, &tree->free[from - units], from - units, block + bytes / 16);
     return block;
 }
 
@@ -60,9 +66,20 @@ uint64_t cr_tree_take(struct cr_tree *tree, uint32_t count)
     return block_take(tree, count == 0 ? CR_TREE_INNER_UNITS : count) | (uint64_t)count << 56;
 }
 
+uint64_t cr_tree_take_copy(struct cr_tree *tree, uint32_t depth)
+{
+    if (depth >= 64 || tree->entries >> depth < UPPER_ENTRIES) return cr_tree_take(tree, 0);
+    if (tree->free_upper != 0) return pop(tree, &tree->free_upper, CR_TREE_INNER_UNITS);
+    CR_ASSERT(tree->unused_to - tree->unused_from >= sizeof(struct cr_tree_inner));
+    tree->unused_to -= sizeof(struct cr_tree_inner);
+    return tree->unused_to / 16;
+}
+
 void cr_tree_give(struct cr_tree *tree, uint64_t reference)
 {
     const uint32_t count = cr_tree_count(reference);
     const uint32_t units = count == 0 ? CR_TREE_INNER_UNITS : count;
-    push(tree, units, reference & ((UINT64_C(1) << 40) - 1));
+    const bool is_upper = cr_tree_offset(reference) >= tree->unused_to;
+    push(tree, is_upper ? &tree->free_upper : &tree->free[units], units,
+         reference & ((UINT64_C(1) << 40) - 1));
 }

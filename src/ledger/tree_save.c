@@ -38,8 +38,8 @@ static bool save_node(struct cr_tree *tree, struct cr_tree_sink *sink, uint64_t 
     struct cr_tree_inner copy = *(const struct cr_tree_inner *)node;
     copy.digests[0] = (struct cr_hash){{0}}; /* version 0: older than all new nodes */
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
-        cr_tree_fetch(cr_tree_at(tree, copy.children[child]),
-                      cr_tree_node_bytes(copy.children[child]));
+        cr_prefetch(cr_tree_at(tree, copy.children[child]),
+                    cr_tree_node_bytes(copy.children[child]));
     depth += CR_TREE_LEVELS;
     for (uint64_t child = 0; child < CR_TREE_FANOUT; child++) {
         const uint64_t below = depth <= PROGRESS_BITS ? prefix | child << (64 - depth) : prefix;
@@ -65,7 +65,7 @@ uint8_t *cr_tree_load_begin(struct cr_tree *tree, uint64_t bytes)
 void cr_tree_load_end(struct cr_tree *tree, uint64_t bytes, uint64_t root, uint64_t entries)
 {
     CR_ASSERT(cr_tree_is_inner(root) && bytes % 16 == 0);
-    tree->bytes_used = bytes;
+    tree->unused_from = bytes;
     tree->root = root;
     tree->entries = entries;
     tree->version = 0; /* that of the saved nodes */

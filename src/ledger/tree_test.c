@@ -8,6 +8,7 @@
 #include "base/unit.h"
 #include "crypto/hash.h"
 #include "ledger/naive_tree.h"
+#include "ledger/tree_internal.h"
 #include "ledger/tree_save.h"
 
 enum {
@@ -384,6 +385,27 @@ static void readers_keep_their_state(void **unused)
     end();
 }
 
+/* Goal: the upper nodes stay among themselves, and their blocks are used again. Method: the root of
+ * a large tree lies at the end of the memory after every change, and its children, which have few
+ * entries, never do. */
+static void upper_nodes_lie_together(void **unused)
+{
+    (void)unused;
+    struct cr_prng prng = {9};
+    start(1000, false, ENOUGH);
+    for (uint32_t step = 0; step < 300; step++) {
+        cr_tree_publish(model.tree);
+        change_some(&prng, 200, 7);
+        if (step < 10) continue;
+        const struct cr_tree_inner *root = cr_tree_at(model.tree, model.tree->root);
+        assert_in_range(cr_tree_offset(model.tree->root), ENOUGH - 2 * sizeof *root, ENOUGH);
+        for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
+            assert_in_range(cr_tree_offset(root->children[child]), 1, ENOUGH / 2);
+    }
+    assert_top(model.places, cr_tree_top(model.tree));
+    end();
+}
+
 /* Goal: a slow reader holds no more than its own state. Method: one reads through more versions
  * than an age counts, while short readers come and go. Most of its nodes are replaced at the end.
  */
@@ -609,6 +631,7 @@ int main(void)
         cmocka_unit_test(proofs_hold_and_show_nothing_else),
         cmocka_unit_test(last_bit_counts),
         cmocka_unit_test(readers_keep_their_state),
+        cmocka_unit_test(upper_nodes_lie_together),
         cmocka_unit_test(a_reader_holds_only_its_state),
         cmocka_unit_test(changes_can_be_discarded),
         cmocka_unit_test(readers_need_no_lock),

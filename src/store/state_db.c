@@ -11,7 +11,7 @@
 /* Unused memory costs only address space. If the system refuses, half the size is tried. */
 #define TREE_BYTES_MAX (UINT64_C(1) << 38)
 #define TREE_BYTES_MIN (UINT64_C(1) << 28)
-/* Beyond this it has huge pages: a put touches ten nodes at random places. */
+/* It is used from both ends. Beyond this it has huge pages: a put touches ten nodes at random. */
 #define SMALL_TREE_BYTES (UINT64_C(4) << 20)
 
 /* ---- the tree reads what it hashes ---- */
@@ -39,7 +39,7 @@ static bool make_tree(struct cr_state_db *db)
                             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
         if (memory == MAP_FAILED) continue;
         (void)madvise(memory, bytes, MADV_DONTDUMP);
-        (void)madvise((uint8_t *)memory + SMALL_TREE_BYTES, bytes - SMALL_TREE_BYTES,
+        (void)madvise((uint8_t *)memory + SMALL_TREE_BYTES, bytes - 2 * SMALL_TREE_BYTES,
                       MADV_HUGEPAGE);
         db->tree_memory = memory;
         db->tree_bytes = bytes;

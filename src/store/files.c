@@ -123,6 +123,13 @@ static void system_forget(void *context, int file, uint64_t bytes)
     (void)posix_fadvise(file, 0, (off_t)bytes, POSIX_FADV_DONTNEED);
 }
 
+static void system_direct(void *context, int file, bool on)
+{
+    (void)context;
+    const int flags = fcntl(file, F_GETFL);
+    if (flags >= 0) (void)fcntl(file, F_SETFL, on ? flags | O_DIRECT : flags & ~O_DIRECT);
+}
+
 static int system_make_folder(void *context, const char *path)
 {
     (void)context;
@@ -199,6 +206,7 @@ const struct cr_files cr_files_system = {
     .sync_folder = system_sync_folder,
     .push = system_push,
     .forget = system_forget,
+    .direct = system_direct,
     .make_folder = system_make_folder,
     .list = system_list,
     .rename = system_rename,

@@ -17,6 +17,8 @@ enum { CR_NO_FOLDER = AT_FDCWD };
 /* For each name in a folder. False ends the list. */
 typedef bool cr_files_each(void *argument, const char *name);
 
+enum { CR_FILES_DIRECT_BYTES = 4096 };
+
 /* Each call returns what its man page says: -1 and errno on failure, unless noted otherwise.
  * Folders are opened like files. A name is relative to the folder argument before it. */
 struct cr_files {
@@ -42,6 +44,9 @@ struct cr_files {
      * drops the cached pages of its first `bytes`; 0: all. */
     void (*push)(void *, int file, uint64_t offset, uint64_t bytes);
     void (*forget)(void *, int file, uint64_t bytes);
+    /* A hint, too: O_DIRECT. While it is on, the memory, offset and size of each write must be
+     * multiples of CR_FILES_DIRECT_BYTES. */
+    void (*direct)(void *, int file, bool on);
 
     int (*make_folder)(void *, const char *path); /* mode 0700 */
     int (*list)(void *, int folder, cr_files_each *each, void *argument);

@@ -216,24 +216,24 @@ static void give_up_spare(struct cr_log *log)
     log->spare.retry_sync = load_relaxed(&log->syncs) + SPARE_RETRY_SYNCS;
 }
 
-/* Writes one slice of zeros; the kernel starts to write it now, so that the first sync of the new
- * segment finds little left to do. Unwritten blocks read as zeros too: whatever is missing costs
- * only time, so a failure here ends the zeroing and nothing else. */
-static void zero_spare(struct cr_log *log)
+/* The kernel starts to write the zeros now, so that the first sync of the new segment finds little
+ * left to do. Unwritten blocks read as zeros too: whatever is missing costs only time, so a failure
+ * here ends the zeroing and nothing else. */
+bool cr_log_zero_slice(struct cr_log *log, struct cr_log_spare *segment)
 {
     static const uint8_t zeros[SPARE_SLICE_BYTES];
-    struct cr_log_spare *spare = &log->spare;
-    const uint32_t left = log->options.segment_bytes - spare->zeroed;
+    const uint32_t left = log->options.segment_bytes - segment->zeroed;
     const uint32_t count = left < SPARE_SLICE_BYTES ? left : SPARE_SLICE_BYTES;
-    if (count == 0) return;
+    if (count == 0) return false;
     const struct cr_files *io = log->options.io;
-    if (!cr_files_write(io, spare->fd, zeros, count, spare->zeroed)) {
+    if (!cr_files_write(io, segment->fd, zeros, count, segment->zeroed)) {
         give_up_spare(log);
-        spare->zeroed = log->options.segment_bytes;
-        return;
+        segment->zeroed = log->options.segment_bytes;
+        return false;
     }
-    io->push(io->context, spare->fd, spare->zeroed, count);
-    spare->zeroed += count;
+    io->push(io->context, segment->fd, segment->zeroed, count);
+    segment->zeroed += count;
+    return true;
 }
 
 /* Keeps the next segment ready once the current one is half full. When there is no space for it,
@@ -243,7 +243,8 @@ static void prepare_spare(struct cr_log *log)
 {
     if (log->offset < log->options.segment_bytes / 2) return;
     if (log->spare.fd >= 0) {
-        if (load_relaxed(&log->sync_us_last) < SPARE_BUSY_US) zero_spare(log);
+        if (load_relaxed(&log->sync_us_last) < SPARE_BUSY_US)
+            (void)cr_log_zero_slice(log, &log->spare);
         return;
     }
     if (load_relaxed(&log->syncs) < log->spare.retry_sync) return;

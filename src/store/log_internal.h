@@ -12,6 +12,7 @@
 struct cr_log_options {
     uint32_t segment_bytes;
     uint32_t buffer_bytes; /* of the write buffer; a record of the greatest size fits */
+    bool zero_first;       /* writes zeros into segment 0, as into the later ones */
     const struct cr_files *io;
 };
 
@@ -78,5 +79,7 @@ enum cr_err cr_log_fail(struct cr_log *log, const char *what, uint32_t index,
 void cr_log_segment_path(const struct cr_log *log, uint32_t index, char *out, size_t out_bytes);
 /* Puts the header of segment `index` into the (empty) buffer. */
 void cr_log_buffer_header(struct cr_log *log, uint32_t index);
+/* Writes the next slice of zeros into an unused segment. False: it is full of them, or failed. */
+bool cr_log_zero_slice(struct cr_log *log, struct cr_log_spare *segment);
 
 #endif

@@ -13,6 +13,7 @@
 const struct cr_log_options cr_log_options_default = {
     .segment_bytes = CR_LOG_SEGMENT_BYTES,
     .buffer_bytes = 8 * 1024 * 1024,
+    .zero_first = true,
     .io = &cr_files_system,
 };
 _Static_assert(CR_LOG_RECORD_BYTES_MAX + CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEADER_BYTES <=
@@ -267,6 +268,9 @@ static enum cr_err start_empty(struct recovery *recovery)
     const struct cr_files *io = log->options.io;
     const int fd = cr_segment_create(io, log->folder, 0, log->options.segment_bytes);
     if (fd < 0) return fail_file(recovery, "create", 0);
+    struct cr_log_spare first = {.fd = fd};
+    while (log->options.zero_first && cr_log_zero_slice(log, &first))
+        ;
     cr_log_buffer_header(log, 0);
     const bool done =
         cr_files_write(io, fd, log->buffer, log->buffer_count, 0) && cr_files_sync(io, fd);

@@ -725,6 +725,37 @@ static void no_space(void **state)
     assert_true(check_folder(path, durable, durable) == durable);
 }
 
+static uint64_t bytes_written;
+
+static ssize_t count_write(void *context, int file, const void *bytes, size_t count, uint64_t at)
+{
+    bytes_written += count;
+    return test_files->write(context, file, bytes, count, at);
+}
+
+/* Goal: the first segment is written with zeros once, and never when it has records. */
+static void the_first_segment_is_zeroed(void **state)
+{
+    (void)state;
+    struct cr_log *log;
+    struct cr_log_position position;
+    struct cr_files counting = *test_files;
+    counting.write = count_write;
+    struct cr_log_options options = cr_log_options_default;
+    options.segment_bytes = SEGMENT;
+    options.io = &counting;
+    for (uint64_t records = 0; records < 2; records++) {
+        bytes_written = 0;
+        assert_int_equal(cr_log_open_with("log", &genesis, records, &options, &log, &failure),
+                         CR_OK);
+        assert_int_equal(bytes_written, records == 0 ? SEGMENT + CR_SEGMENT_HEADER_BYTES : 0);
+        assert_int_equal(append_next(log, &position), CR_OK);
+        assert_int_equal(cr_log_sync(log, &failure), CR_OK);
+        cr_log_close(log);
+    }
+    assert_true(check_folder("log", 2, 2) == 2);
+}
+
 /* Goal: EINTR and short counts change nothing. */
 static void choppy_calls(void **state)
 {
@@ -951,6 +982,7 @@ int main(void)
         DISK_TEST(refusals),
         DISK_TEST(every_failing_call),
         DISK_TEST(no_space),
+        DISK_TEST(the_first_segment_is_zeroed),
         DISK_TEST(choppy_calls),
         DISK_TEST(killed_after_every_call),
         DISK_TEST(power_lost_after_every_call),

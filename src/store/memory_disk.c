@@ -509,6 +509,11 @@ static void memory_push(void *context, int file, uint64_t offset, uint64_t bytes
     (void)context, (void)file, (void)offset, (void)bytes; /* a crash decides what was written */
 }
 
+static void memory_direct(void *context, int file, bool on)
+{
+    (void)context, (void)file, (void)on; /* only a sync makes anything durable */
+}
+
 static void memory_forget(void *context, int file, uint64_t bytes)
 {
     struct cr_memory_disk *disk = enter(context);
@@ -639,6 +644,7 @@ static const struct cr_files table = {
     .sync_folder = memory_sync_folder,
     .push = memory_push,
     .forget = memory_forget,
+    .direct = memory_direct,
     .make_folder = memory_make_folder,
     .list = memory_list,
     .rename = memory_rename,

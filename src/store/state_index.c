@@ -38,14 +38,16 @@ struct cr_index_file {
     uint64_t paced_from;
     uint64_t records_at, root; /* once the tree is written */
     struct cr_hasher hasher;
-    uint8_t buffer[BUFFER_BYTES];
+    _Alignas(CR_FILES_DIRECT_BYTES) uint8_t buffer[BUFFER_BYTES];
 };
 
 /* Left to the kernel, a large index would fill the queue of the disk, where the syncs of the log
- * wait behind it, and the page cache, where every update needs an entry. */
+ * wait behind it, and the page cache, where every update needs an entry. Some file systems
+ * have no direct writes, so the pages are dropped, too. */
 static bool pace(const struct cr_index_file *save)
 {
     const struct cr_files *io = save->io;
+    io->direct(io->context, save->fd, true);
     io->push(io->context, save->fd, save->at - BUFFER_BYTES, BUFFER_BYTES);
     return save->at % STEP_BYTES != 0 || cr_files_settle(io, save->fd);
 }
@@ -144,6 +146,7 @@ static bool write_tree(const struct cr_state_db *db, const struct cr_tree_view *
         return false;
     save->records_at = sink.at;
     save->paced_from = UINT64_MAX; /* expiries are written under a lock that executions need */
+    save->io->direct(save->io->context, save->fd, false);
     return true;
 }
 
@@ -190,11 +193,12 @@ struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
                                            const struct cr_state_capture *capture,
                                            struct cr_store_failure *failure)
 {
-    struct cr_index_file *file = calloc(1, sizeof *file);
+    struct cr_index_file *file = aligned_alloc(_Alignof(struct cr_index_file), sizeof *file);
     if (file == NULL) {
         (void)cr_store_fail(failure, CR_ERR_FULL, "out of memory");
         return NULL;
     }
+    memset(file, 0, offsetof(struct cr_index_file, buffer));
     file->io = db->options.io;
     file->folder = db->folder;
     file->paced_from = cached_bytes(db);

@@ -270,6 +270,8 @@ CR_MUST_CHECK enum cr_err cr_state_convert(struct cr_state_db *db,
 
 /* Counts a new version of an entry as live and the old one as dead. Place 0: none. */
 void cr_state_space_replace(struct cr_state_db *db, uint64_t old_place, uint64_t new_place);
+/* Prepares the replacement of the entry at this place. */
+void cr_state_space_prefetch(const struct cr_state_space *space, uint64_t place);
 void cr_state_space_end(struct cr_state_db *db, bool keep);
 /* False: the record is live, or it died before this start. */
 bool cr_state_is_known_dead(const struct cr_state_space *space, uint64_t place);

@@ -14,6 +14,12 @@ static void note_dead(struct cr_state_space *space, uint64_t place)
     if (*bits != NULL) (*bits)[bit / 8] |= (uint8_t)(1u << bit % 8);
 }
 
+void cr_state_space_prefetch(const struct cr_state_space *space, uint64_t place)
+{
+    const uint8_t *bits = space->dead[cr_place_file(place) % CR_STATE_FILES_MAX];
+    if (bits != NULL) __builtin_prefetch(&bits[cr_place_offset(place) / BYTES_PER_BIT / 8]);
+}
+
 bool cr_state_is_known_dead(const struct cr_state_space *space, uint64_t place)
 {
     const uint8_t *bits = space->dead[cr_place_file(place) % CR_STATE_FILES_MAX];

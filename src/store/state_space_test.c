@@ -173,10 +173,22 @@ static void a_failed_save_leaves_no_file(void **state)
 }
 
 static uint64_t unsynced, unsynced_most;
+static uint64_t direct_bytes;
 static bool sync_fails;
+static int direct_file = -1;
+
+static void note_direct(void *context, int file, bool on)
+{
+    (void)context;
+    direct_file = on ? file : -1;
+}
 
 static ssize_t count_write(void *context, int file, const void *bytes, size_t count, uint64_t at)
 {
+    if (file == direct_file) {
+        assert_int_equal(((uintptr_t)bytes | count | at) % CR_FILES_DIRECT_BYTES, 0);
+        direct_bytes += count;
+    }
     unsynced += count;
     unsynced_most = cr_max(unsynced_most, unsynced);
     return test_files->write(context, file, bytes, count, at);
@@ -223,12 +235,16 @@ static void a_large_save_waits_for_the_disk(void **state)
     counting.write = count_write;
     counting.sync = count_sync;
     counting.push = push_only_the_tree;
+    counting.direct = note_direct;
     saving = db;
     db->options.io = &counting;
     sync_fails = true;
     assert_int_equal(cr_state_save(db, &failure), CR_ERR_IO);
+    direct_file = -1; /* it was closed */
+    direct_bytes = 0;
     assert_int_equal(cr_state_save(db, &failure), CR_OK);
     assert_true(db->index_bytes > 10 << 20);
+    assert_in_range(direct_bytes, 9 << 20, db->index_bytes - (2 << 20));
     assert_int_equal(unsynced_most, 8 << 20);
     const struct cr_hash top = cr_tree_top(db->tree);
     cr_state_db_close(db);

@@ -197,6 +197,8 @@ static void apply_some(struct cr_state_db *db, const uint32_t *items, uint32_t c
         change->written = false;
     }
     cr_tree_apply(db->tree, changes, count);
+    for (uint32_t i = 0; i < count; i++)
+        cr_state_space_prefetch(&db->space, changes[i].place);
     (void)cr_tree_top(db->tree); /* now, for later it would read the entries from their file */
     for (uint32_t i = 0; i < count; i++)
         cr_state_space_replace(db, changes[i].place, 0);

@@ -7,8 +7,9 @@
 #include "crypto/hash.h"
 #include "os/wake.h"
 
-/* FREE -> GIVEN by the main loop, GIVEN -> DONE by the signer, DONE -> FREE by the main loop. */
-enum phase { FREE = 0, GIVEN, DONE };
+/* The signer goes from GIVEN to DONE. The main loop takes all other steps: from FREE to GIVEN or
+ * SMALL, from SMALL to DONE, from DONE to FREE. */
+enum phase { FREE = 0, GIVEN, SMALL, DONE };
 
 struct cr_signer {
     const struct cr_secret_key *key;
@@ -107,8 +108,8 @@ static void set_phase(struct cr_signer *s, enum phase phase)
 {
     pthread_mutex_lock(&s->lock);
     s->phase = phase;
-    pthread_cond_signal(&s->more);
     pthread_mutex_unlock(&s->lock);
+    if (phase == GIVEN) pthread_cond_signal(&s->more);
 }
 
 void cr_signer_use_key(struct cr_signer *s, const struct cr_secret_key *key)
@@ -123,13 +124,20 @@ struct cr_signer_job *cr_signer_new(struct cr_signer *s)
     return &s->job;
 }
 
+/* A small job waits for the next turn, so that what this turn has queued is sent first. */
 void cr_signer_submit(struct cr_signer *s)
 {
-    set_phase(s, GIVEN);
+    const bool is_small = s->job.header.payload_bytes <= CR_SIGNER_SMALL_BYTES;
+    set_phase(s, is_small ? SMALL : GIVEN);
+    if (is_small) cr_wake(s->wake_fd);
 }
 
 struct cr_signer_job *cr_signer_done(struct cr_signer *s)
 {
+    if (is_in_phase(s, SMALL)) {
+        sign_vertex(s, &s->job);
+        set_phase(s, DONE);
+    }
     return is_in_phase(s, DONE) ? &s->job : NULL;
 }
 

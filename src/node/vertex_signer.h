@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* vertex_signer.h: a thread that makes a signed vertex from a proposed header and a payload.
- * Signing takes more than a millisecond, too long for the main loop. There is one job at a time,
+/* vertex_signer.h: makes a signed vertex from a proposed header and a payload. A thread does it,
+ * because hashing a large payload takes too long for the main loop. There is one job at a time,
  * because the core has at most one open proposal. */
 #ifndef CR_NODE_VERTEX_SIGNER_H
 #define CR_NODE_VERTEX_SIGNER_H
@@ -8,6 +8,10 @@
 #include "crypto/keys.h"
 #include "node/body.h"
 #include "wire/vertex.h"
+
+/* Up to this payload cr_signer_done signs itself: waking the thread and being woken by it takes
+ * as long. */
+enum { CR_SIGNER_SMALL_BYTES = 8 * 1024 };
 
 struct cr_signer_job {
     struct cr_header header; /* in: payload_bytes and payload_count set; out: payload_root too */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/prefetch.h"
 #include "crypto/hash.h"
 #include "wire/commit.h"
 #include "wire/op_form.h"
@@ -153,6 +154,9 @@ static enum cr_err read_ops(struct cr_reader *reader, struct cr_tx *tx)
 {
     tx->ops = reader->bytes + reader->position;
     tx->needs_protocol_2 = false;
+    /* Each operation tells where the next begins, so their cache misses would not overlap. */
+    const size_t ahead = cr_min(reader->count - reader->position, (size_t)tx->ops_count * 128);
+    if (ahead > 0) cr_prefetch(tx->ops, ahead);
     for (uint32_t i = 0; i < tx->ops_count; i++) {
         struct op_view op;
         const enum cr_err err = read_op(reader, &op);

@@ -35,6 +35,9 @@ add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack)
 # What every x86 server has had since 2009; POPCNT counts votes. Kernels for more than that are
 # chosen at run time.
 cr_try_flags(-march=x86-64-v2)
+# gcc copies and clears with REP MOVS and REP STOS, which are slow for small blocks. The C library
+# knows the processor.
+cr_try_flags(-mstringop-strategy=libcall)
 
 if(CR_SANITIZE OR CR_FUZZ)
     set(sanitizers ${CR_SANITIZE})

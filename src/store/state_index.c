@@ -52,9 +52,20 @@ static bool pace(const struct cr_index_file *save)
     return save->at % STEP_BYTES != 0 || cr_files_settle(io, save->fd);
 }
 
+/* A direct write is refused if the file system has larger blocks, or a limit on the size of files
+ * cuts it. The second attempt succeeds, or tells the real reason. */
+static bool write_buffer(const struct cr_index_file *save)
+{
+    const struct cr_files *io = save->io;
+    if (cr_files_write(io, save->fd, save->buffer, save->buffered, save->at)) return true;
+    if (errno != EINVAL) return false;
+    io->direct(io->context, save->fd, false);
+    return cr_files_write(io, save->fd, save->buffer, save->buffered, save->at);
+}
+
 static bool flush(struct cr_index_file *save)
 {
-    if (!cr_files_write(save->io, save->fd, save->buffer, save->buffered, save->at)) return false;
+    if (!write_buffer(save)) return false;
     cr_hasher_add(&save->hasher, save->buffer, save->buffered);
     save->at += save->buffered;
     save->buffered = 0;

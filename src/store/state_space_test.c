@@ -188,6 +188,8 @@ static ssize_t count_write(void *context, int file, const void *bytes, size_t co
     if (file == direct_file) {
         assert_int_equal(((uintptr_t)bytes | count | at) % CR_FILES_DIRECT_BYTES, 0);
         direct_bytes += count;
+        errno = EINVAL;
+        if (at == 5 << 20) return -1; /* it must be written in the usual way */
     }
     unsynced += count;
     unsynced_most = cr_max(unsynced_most, unsynced);

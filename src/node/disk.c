@@ -158,8 +158,9 @@ static void *work(void *context)
             make_durable(d, sequence, guard.round > 0 ? &guard : NULL);
             pthread_mutex_unlock(&d->guard_lock);
             sync_due_us = NEVER;
-        } else if (waiting == 0 && !stopping) {
-            wait_for_kick(d, sync_due_us);
+        } else if (count == 0 && !stopping) {
+            /* No kick tells that the main loop has taken results. */
+            wait_for_kick(d, waiting > 0 ? now_us + 1000 : sync_due_us);
         }
         if (stopping) break;
     }
@@ -185,16 +186,18 @@ struct cr_disk *cr_disk_start(struct cr_log *log, struct cr_guard *guard, int wa
     return NULL;
 }
 
-void cr_disk_stop(struct cr_disk *d)
+bool cr_disk_stop(struct cr_disk *d, struct cr_store_failure *failure)
 {
-    if (!d) return;
+    if (!d) return true;
     atomic_store_explicit(&d->stopping, true, memory_order_release);
     cr_wake(d->kick_fd);
     pthread_join(d->thread, NULL);
+    const bool failed = cr_disk_failed(d, failure);
     close(d->kick_fd);
     pthread_mutex_destroy(&d->guard_lock);
     pthread_mutex_destroy(&d->stats_lock);
     free(d);
+    return !failed;
 }
 
 void cr_disk_use_guard(struct cr_disk *d, struct cr_guard *guard)

@@ -35,8 +35,8 @@ struct cr_disk_item {
 struct cr_disk;
 
 struct cr_disk *cr_disk_start(struct cr_log *log, struct cr_guard *guard, int wake_fd);
-/* Makes everything durable, unless the disk has failed. NULL is allowed. */
-void cr_disk_stop(struct cr_disk *disk);
+/* Makes everything durable. False: the disk has failed; *failure says why. NULL is allowed. */
+CR_MUST_CHECK bool cr_disk_stop(struct cr_disk *disk, struct cr_store_failure *failure);
 
 /* Main loop, when all own vertices are durable: later ones go to this guard. Waits for a write of
  * the last one, which can be closed afterwards. */

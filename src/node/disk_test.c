@@ -60,9 +60,17 @@ static int setup(void **state)
     return 0;
 }
 
+static bool stop(void)
+{
+    struct cr_store_failure failure;
+    const bool stopped = cr_disk_stop(disk, &failure);
+    disk = NULL;
+    return stopped;
+}
+
 static int teardown(void **state)
 {
-    cr_disk_stop(disk);
+    (void)stop();
     cr_guard_close(guard);
     cr_log_close(written_log);
     close(wake_fd);
@@ -124,8 +132,7 @@ static void guard_is_one_round_behind_at_most(void **state)
     await(6);
     put(7, 2, 2);
     await(7);
-    cr_disk_stop(disk);
-    disk = NULL;
+    assert_true(stop());
     assert_string_equal(syncs, "L0G0"
                                "L1G2"
                                "L2G3"
@@ -147,8 +154,7 @@ static void a_guard_without_a_vertex_goes_first(void **state)
     await(1);
     put(2, 1, 6);
     await(2);
-    cr_disk_stop(disk);
-    disk = NULL;
+    assert_true(stop());
     assert_string_equal(syncs, "G0"
                                "L0G0"
                                "L1G2");
@@ -168,8 +174,7 @@ static void a_lost_guard_stays_marked(void **state)
     put_quietly(3, 1, 0, true);
     cr_disk_kick(disk);
     await(3);
-    cr_disk_stop(disk);
-    disk = NULL;
+    assert_true(stop());
     cr_guard_close(guard);
     assert_int_equal(
         cr_guard_open_with("guard", &owner, test_files, &guard, &record, &found, &failure), CR_OK);
@@ -229,8 +234,7 @@ static void nothing_is_sent_after_a_failure(void **state)
     assert_true(cr_disk_failed(disk, &failure));
     assert_int_equal(cr_disk_durable(disk), 1);
     put(3, 1, 3);
-    cr_disk_stop(disk);
-    disk = NULL;
+    assert_false(stop());
     assert_string_equal(syncs, "L0G0"
                                "L1");
 }
@@ -246,6 +250,31 @@ static void nothing_is_sent_after_a_failed_guard(void **state)
     assert_int_equal(cr_disk_durable(disk), 0);
 }
 
+/* Must hold: a stop tells that its own sync has failed. */
+static void a_failed_last_sync_is_told(void **state)
+{
+    (void)state;
+    log_fails = true;
+    put_quietly(1, 1, 0, false);
+    assert_false(stop());
+}
+
+/* Set up: the main loop takes no results until there is no room for more. Must hold: the next
+ * vertex is written when it has taken them, without another kick. */
+static void a_vertex_waits_for_room(void **state)
+{
+    (void)state;
+    watching = false;
+    for (uint64_t sequence = 1; sequence <= CR_DISK_ITEMS_MAX; sequence++)
+        put(sequence, 1, 0);
+    await(CR_DISK_ITEMS_MAX);
+    put(CR_DISK_ITEMS_MAX + 1, 1, 1);
+    (void)poll(NULL, 0, 50);
+    assert_int_equal(cr_disk_durable(disk), CR_DISK_ITEMS_MAX);
+    take_all();
+    await(CR_DISK_ITEMS_MAX + 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -256,6 +285,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_stream_of_other_vertices_is_synced, setup, teardown),
         cmocka_unit_test_setup_teardown(nothing_is_sent_after_a_failure, setup, teardown),
         cmocka_unit_test_setup_teardown(nothing_is_sent_after_a_failed_guard, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_failed_last_sync_is_told, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_vertex_waits_for_room, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -250,6 +250,7 @@ static int run_phase(const struct cr_config *config, uint32_t before, enum cr_ph
     node->exit_code = code;
     *phase = node->signalled ? CR_PHASE_NONE : node->next_phase;
     cr_node_close(node);
+    code = node->exit_code;
     free(node);
     return code;
 }

@@ -335,7 +335,7 @@ int cr_node_open(struct cr_node *node)
 }
 
 /* Answers the clients that wait, executes the commits that are ready, and makes everything durable
- * that was queued for the log. */
+ * that was queued for the log. If that fails, it sets the exit code. */
 void cr_node_close(struct cr_node *node)
 {
     struct cr_store_failure failure;
@@ -350,7 +350,8 @@ void cr_node_close(struct cr_node *node)
         if (cr_executor_run(node->executor, &executed, &failure) != CR_OK) break;
     }
     cr_scrubber_stop(node->scrubber);
-    cr_disk_stop(node->disk);
+    if (!cr_disk_stop(node->disk, &failure) && node->exit_code == CR_EXIT_OK)
+        node->exit_code = cr_node_refuse_store(&failure);
     cr_log_server_stop(node->log_server);
     cr_pruner_stop(node->pruner);
     cr_epochs_close(node->epochs);

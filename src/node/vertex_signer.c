@@ -124,7 +124,7 @@ struct cr_signer_job *cr_signer_new(struct cr_signer *s)
     return &s->job;
 }
 
-/* A small job waits for the next turn, so that what this turn has queued is sent first. */
+/* A small job is left to cr_signer_done: the core is in the middle of a step. */
 void cr_signer_submit(struct cr_signer *s)
 {
     const bool is_small = s->job.header.payload_bytes <= CR_SIGNER_SMALL_BYTES;

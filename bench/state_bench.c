@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "base/prng.h"
+#include "ledger/state.h"
 #include "os/clock.h"
 
 enum {
@@ -53,14 +54,20 @@ static struct cr_hash key_of(uint64_t number)
     return key;
 }
 
-static void commit(bool updates)
+/* An update replaces a record of the signer. A change needs the old value, as a transfer does. */
+enum put { INSERT, UPDATE, CHANGE };
+static const char *const put_names[] = {"insert", "update", "change"};
+
+static void commit(enum put put)
 {
+    const bool updates = put != INSERT;
     struct cr_hash keys[CR_BENCH_COMMIT_PUTS];
     uint8_t entry[CR_BENCH_ENTRY_BYTES];
     memset(entry, (uint8_t)cr_prng_next(&prng), sizeof entry);
+    memset(entry, 1, sizeof(struct cr_state_beginning)); /* the owner stays */
     for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++)
         keys[i] = key_of(updates ? cr_prng_below(&prng, entries) : entries++);
-    const uint32_t found = store->commit(keys, entry);
+    const uint32_t found = store->commit(keys, entry, put == CHANGE);
     CR_ASSERT(found == (updates ? CR_BENCH_COMMIT_PUTS : 0));
 }
 
@@ -103,14 +110,14 @@ static void print(const char *name, struct use begin, double count)
 
 /* ---- questions ---- */
 
-static void bench_puts(bool updates, uint64_t most)
+static void bench_puts(enum put put, uint64_t most)
 {
     const struct use begin = read_use();
     const uint64_t end_us = store == cr_bench_stores ? UINT64_MAX : cr_now_us() + OTHERS_US;
     uint64_t count = 0;
     for (; count < most && cr_now_us() < end_us; count += CR_BENCH_COMMIT_PUTS)
-        commit(updates);
-    print(updates ? "update" : "insert", begin, (double)count);
+        commit(put);
+    print(put_names[put], begin, (double)count);
 }
 
 static void get_some(uint32_t count)
@@ -126,7 +133,7 @@ static void load(void)
 {
     store->open(folder);
     for (entries = 0; entries < loaded;)
-        commit(false);
+        commit(INSERT);
     store->close();
     sync();
 }
@@ -134,7 +141,7 @@ static void load(void)
 /* LMDB's file is as long as its map, so only the allocated part is read. */
 static void read_file(int file)
 {
-    static uint8_t bytes[1 << 20];
+    static uint8_t bytes[1 << 16];
     struct stat stat;
     if (fstat(file, &stat) != 0) return;
     for (off_t at = 0; at < stat.st_blocks * 512 && pread(file, bytes, sizeof bytes, at) > 0;)
@@ -167,12 +174,14 @@ static void work_until_killed(void)
     const struct use begin = read_use();
     get_some(GETS);
     print("get", begin, GETS);
-    bench_puts(false, inserts);
+    bench_puts(INSERT, inserts);
     for (uint64_t i = inserts + MILLION / 10; store == cr_bench_stores && i < SAVE_PUTS;
          i += CR_BENCH_COMMIT_PUTS)
-        commit(true);
+        commit(UPDATE);
     warm_up();
-    bench_puts(true, SAVE_PUTS);
+    bench_puts(UPDATE, SAVE_PUTS);
+    warm_up();
+    bench_puts(CHANGE, SAVE_PUTS);
     (void)raise(SIGKILL);
 }
 

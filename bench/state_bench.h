@@ -10,9 +10,9 @@ enum { CR_BENCH_ENTRY_BYTES = 150, CR_BENCH_COMMIT_PUTS = 250 };
 struct cr_bench_store {
     const char *name;
     void (*open)(const char *folder);
-    /* Reads and writes CR_BENCH_COMMIT_PUTS entries, as the ledger does, without a sync. Returns
-     * how many of them it has found. */
-    uint32_t (*commit)(const struct cr_hash *keys, const uint8_t *entry);
+    /* Writes CR_BENCH_COMMIT_PUTS entries without a sync, and returns how many of them existed.
+     * Like the ledger, it first finds out their owner, or reads them whole. */
+    uint32_t (*commit)(const struct cr_hash *keys, const uint8_t *entry, bool reads);
     bool (*get)(const struct cr_hash *key);
     void (*close)(void);
 };

@@ -32,15 +32,18 @@ static void creto_open(const char *folder)
     must(cr_state_reader_open(db, &reader) == CR_OK, "out of memory");
 }
 
-static uint32_t creto_commit(const struct cr_hash *keys, const uint8_t *entry)
+static uint32_t creto_commit(const struct cr_hash *keys, const uint8_t *entry, bool reads)
 {
     const struct cr_state *state = cr_state_db_writer(db);
     struct cr_state_value old;
+    struct cr_state_beginning own;
+    bool is_own[CR_BENCH_COMMIT_PUTS] = {false};
     uint32_t found = 0;
+    memcpy(own.bytes, entry, sizeof own.bytes);
     must(cr_state_db_begin(db, &failure) == CR_OK, failure.text);
-    state->read_ahead(state->context, keys, CR_BENCH_COMMIT_PUTS);
+    state->read_ahead(state->context, keys, CR_BENCH_COMMIT_PUTS, reads ? NULL : &own, is_own);
     for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++) {
-        found += state->get(state->context, &keys[i], &old);
+        found += is_own[i] || state->get(state->context, &keys[i], &old);
         state->put(state->context, &keys[i], entry, CR_BENCH_ENTRY_BYTES);
     }
     head.index++;
@@ -84,10 +87,11 @@ static void lmdb_open(const char *folder)
     lmdb_must(mdb_txn_commit(txn));
 }
 
-static uint32_t lmdb_commit(const struct cr_hash *keys, const uint8_t *entry)
+static uint32_t lmdb_commit(const struct cr_hash *keys, const uint8_t *entry, bool reads)
 {
     MDB_txn *txn;
     uint32_t found = 0;
+    (void)reads; /* only the entry tells its owner */
     lmdb_must(mdb_txn_begin(env, NULL, 0, &txn));
     for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++) {
         struct cr_hash copy = keys[i];
@@ -146,10 +150,11 @@ static bool rocks_get(const struct cr_hash *key)
     return found;
 }
 
-static uint32_t rocks_commit(const struct cr_hash *keys, const uint8_t *entry)
+static uint32_t rocks_commit(const struct cr_hash *keys, const uint8_t *entry, bool reads)
 {
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     uint32_t found = 0;
+    (void)reads; /* only the entry tells its owner */
     for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++) {
         found += rocks_get(&keys[i]);
         rocksdb_writebatch_put(batch, (const char *)&keys[i], sizeof keys[i], (const char *)entry,

@@ -59,6 +59,13 @@ uint32_t cr_entry_encode_record(const struct cr_entry_record *record, uint8_t *o
     return (uint32_t)writer.position;
 }
 
+struct cr_state_beginning cr_entry_record_beginning(const struct cr_hash *owner)
+{
+    struct cr_state_beginning beginning = {{CR_ENTRY_RECORD, CR_ENTRY_VERSION}};
+    memcpy(beginning.bytes + 2, owner->bytes, sizeof owner->bytes);
+    return beginning;
+}
+
 uint32_t cr_entry_encode_recent(const struct cr_entry_recent *recent, uint8_t *out)
 {
     const bool has_result = recent->commit_index > 0;

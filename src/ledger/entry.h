@@ -41,6 +41,7 @@
 
 #include "crypto/mldsa.h"
 #include "ledger/genesis.h"
+#include "ledger/state.h"
 #include "wire/commit.h"
 #include "wire/evidence.h"
 #include "wire/profile.h"
@@ -144,6 +145,8 @@ uint32_t cr_entry_encode_recent(const struct cr_entry_recent *recent, uint8_t *o
 uint32_t cr_entry_encode_offence(const struct cr_entry_offence *offence, uint8_t *out);
 uint32_t cr_entry_encode_validator(const struct cr_entry_validator *validator, uint8_t *out);
 uint32_t cr_entry_encode_committee(const struct cr_entry_committee *committee, uint8_t *out);
+/* How every record of this owner begins, and no other entry. */
+struct cr_state_beginning cr_entry_record_beginning(const struct cr_hash *owner);
 struct cr_hash cr_entry_validator_key(uint32_t seat);
 struct cr_hash cr_entry_committee_key(uint64_t epoch);
 /* A validator has at most one OFFENCE entry per epoch, and from protocol 2 on one per kind. */

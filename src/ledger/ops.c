@@ -50,29 +50,40 @@ static uint16_t place_of(const struct cr_ops *ops, const struct cr_hash *key)
 }
 
 static struct cr_ops_slot *open_slot(struct cr_ops *ops, uint32_t number, enum cr_entry_kind kind,
-                                     const struct cr_hash *key, uint16_t at)
+                                     const struct cr_hash *key, uint16_t at, bool is_own)
 {
     struct cr_ops_slot *slot = &ops->slots[number];
     CR_ASSERT(ops->index[at] == 0);
     ops->index[at] = (uint16_t)(number + 1);
     *slot = (struct cr_ops_slot){.key = *key, .kind = kind, .at = at};
-    load(ops, slot);
+    if (is_own)
+        slot->existed = slot->exists = slot->own = true;
+    else
+        load(ops, slot);
     return slot;
 }
 
-/* The slot of an entry; read from the state at the first touch. */
-static struct cr_ops_slot *touch_key(struct cr_ops *ops, enum cr_entry_kind kind,
-                                     const struct cr_hash *key)
+/* The slot of an entry. At the first touch it is read from the state, unless it is known to be a
+ * record of the signer. */
+static struct cr_ops_slot *touch(struct cr_ops *ops, enum cr_entry_kind kind,
+                                 const struct cr_hash *key, bool is_own)
 {
     const uint16_t at = place_of(ops, key);
     if (ops->index[at] != 0) return &ops->slots[ops->index[at] - 1];
     CR_ASSERT(ops->slots_count < CR_OPS_SLOTS);
-    return open_slot(ops, ops->slots_count++, kind, key, at);
+    return open_slot(ops, ops->slots_count++, kind, key, at, is_own);
+}
+
+static struct cr_ops_slot *touch_key(struct cr_ops *ops, enum cr_entry_kind kind,
+                                     const struct cr_hash *key)
+{
+    return touch(ops, kind, key, false);
 }
 
 static struct cr_ops_slot *touch_record(struct cr_ops *ops, const struct cr_op *op)
 {
-    struct cr_ops_slot *slot = touch_key(ops, CR_ENTRY_RECORD, &ops->records[ops->records_done++]);
+    const uint32_t i = ops->records_done++;
+    struct cr_ops_slot *slot = touch(ops, CR_ENTRY_RECORD, &ops->records[i], ops->is_own[i]);
     slot->name = op->key;
     slot->name_bytes = op->key_bytes;
     return slot;
@@ -86,7 +97,7 @@ static struct cr_ops_slot *touch_signer(struct cr_ops *ops)
     const struct cr_hash key =
         cr_entry_key(CR_ENTRY_ACCOUNT, account->bytes, sizeof account->bytes);
     ops->has_signer = true;
-    return open_slot(ops, 0, CR_ENTRY_ACCOUNT, &key, place_of(ops, &key));
+    return open_slot(ops, 0, CR_ENTRY_ACCOUNT, &key, place_of(ops, &key), false);
 }
 
 static enum cr_result run_register(struct cr_ops *ops, const struct cr_op *op)
@@ -314,8 +325,8 @@ static void forget(struct cr_ops *ops)
     ops->has_signer = false;
 }
 
-/* The state reads many entries together faster than one by one. Returns whether an operation has a
- * rule. */
+/* The state reads many entries together faster than one by one, and need not read a record of which
+ * it knows the owner. But rules change the state in between. Returns whether an operation has one. */
 static bool list_records(struct cr_ops *ops)
 {
     struct cr_op op;
@@ -329,8 +340,11 @@ static bool list_records(struct cr_ops *ops)
             has_rule = true;
     }
     ops->records_done = 0;
-    if (count > 1 && ops->state->read_ahead)
-        ops->state->read_ahead(ops->state->context, ops->records, count);
+    memset(ops->is_own, 0, count * sizeof ops->is_own[0]);
+    const struct cr_state_beginning own = cr_entry_record_beginning(&ops->tx->account);
+    if (count > 0 && ops->state->read_ahead)
+        ops->state->read_ahead(ops->state->context, ops->records, count, has_rule ? NULL : &own,
+                               ops->is_own);
     return has_rule;
 }
 

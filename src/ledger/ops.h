@@ -56,6 +56,7 @@ struct cr_ops {
     uint16_t index[CR_OPS_INDEX];       /* by key: slot + 1, 0 for none */
     uint8_t results[CR_OPS_MAX];        /* enum cr_result of the last run */
     struct cr_hash records[CR_OPS_MAX]; /* entry keys of its puts and deletes, in order */
+    bool is_own[CR_OPS_MAX];            /* known to be the signer's before the transaction */
     uint32_t records_done;
     uint8_t scratch[CR_ENTRY_BYTES_MAX];
     struct cr_evidence evidence; /* decoded */

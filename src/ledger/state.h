@@ -21,6 +21,11 @@ struct cr_state_value {
     uint32_t count;
 };
 
+/* The first bytes of an entry. Those of a record name its owner (ledger/entry.h). */
+struct cr_state_beginning {
+    uint8_t bytes[2 + CR_HASH_BYTES];
+};
+
 static inline uint32_t cr_state_bucket(const struct cr_hash *key)
 {
     return ((uint32_t)key->bytes[0] << 8 | key->bytes[1]) >> (16 - CR_BUCKETS_LOG2);
@@ -65,8 +70,11 @@ struct cr_state {
     /* The top digest of the state tree (docs/storage.md) after all writes so far. Protocol 1 does
      * not ask for it: there it may be NULL. */
     struct cr_hash (*top)(void *context);
-    /* Advice: `get` will probably ask for these keys. May be NULL. */
-    void (*read_ahead)(void *context, const struct cr_hash *keys, uint32_t count);
+    /* Advice: `get` will ask for these keys, unless their entries are known to have this beginning,
+     * which may be NULL. The backend sets known[i] if entry i exists and has it; it is free to
+     * leave it false. May be NULL. */
+    void (*read_ahead)(void *context, const struct cr_hash *keys, uint32_t count,
+                       const struct cr_state_beginning *beginning, bool *known);
 };
 
 #endif

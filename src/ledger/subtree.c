@@ -58,6 +58,12 @@ static struct cr_hash join(const struct cr_hash halves[2])
     return digest;
 }
 
+void cr_subtree_join(struct cr_hash digests[2 * CR_SUBTREE_PARTS])
+{
+    for (size_t i = CR_SUBTREE_PARTS - 1; i >= 1; i--)
+        digests[i] = join(&digests[2 * i]);
+}
+
 /* The keys ascend, and share `depth` bits. */
 static struct cr_hash fold(const struct cr_hash *keys, const struct cr_hash *leaves, uint32_t count,
                            uint32_t depth)
@@ -113,13 +119,12 @@ static void add_parts(const struct cr_hash *digests, uint32_t i, struct cr_subtr
 static bool read_parts(struct cr_reader *reader, const struct cr_subtree_ref *wanted,
                        struct cr_subtree *out)
 {
-    struct cr_hash digests[2 * CR_SUBTREE_PARTS]; /* i has the halves 2i and 2i + 1 */
+    struct cr_hash digests[2 * CR_SUBTREE_PARTS];
     if (!has_several(&wanted->digest) || wanted->path.depth + CR_SUBTREE_LEVELS > UINT8_MAX)
         return false;
     for (size_t i = CR_SUBTREE_PARTS; i < CR_COUNT_OF(digests); i++)
         digests[i] = cr_read_hash(reader);
-    for (size_t i = CR_SUBTREE_PARTS - 1; i >= 1; i--)
-        digests[i] = join(&digests[2 * i]);
+    cr_subtree_join(digests);
     if (reader->bad || !cr_hash_equal(&digests[1], &wanted->digest)) return false;
     add_parts(digests, 1, wanted->path, out);
     return true;

@@ -53,4 +53,7 @@ struct cr_subtree {
 CR_MUST_CHECK bool cr_subtree_read(struct cr_reader *reader, const struct cr_subtree_ref *wanted,
                                    struct cr_subtree *out);
 
+/* Computes digests 1 to 7 from those of the parts, 8 to 15: i has the halves 2i and 2i + 1. */
+void cr_subtree_join(struct cr_hash digests[2 * CR_SUBTREE_PARTS]);
+
 #endif

@@ -77,7 +77,7 @@ uint64_t cr_tree_bytes_held(const struct cr_tree *tree)
 
 /* The inner node at this link. If it was published, a copy replaces it first. */
 static struct cr_tree_inner *own_inner(struct cr_tree *tree, uint64_t *link, uint32_t depth,
-                                       bool is_saved)
+                                       uint32_t branch)
 {
     struct cr_tree_inner *node = cr_tree_at(tree, *link);
     if (node->version == tree->version) return node;
@@ -86,22 +86,25 @@ static struct cr_tree_inner *own_inner(struct cr_tree *tree, uint64_t *link, uin
     memcpy(own, node, sizeof *own);
     own->version = tree->version;
     const uint64_t age = tree->version - node->version;
-    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
-        own->ages[child] = (uint16_t)cr_min(node->ages[child] + age, CR_TREE_AGE_MAX);
-    cr_tree_retire(tree, *link, age, is_saved);
+    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
+        const uint64_t below = node->children[child];
+        own->children[child] =
+            cr_tree_count(below) > 0 ? cr_tree_with_age(below, cr_tree_age(below) + age) : below;
+    }
+    cr_tree_retire(tree, *link, age, branch);
     *link = copy;
     return own;
 }
 
 static void drop_group(struct cr_tree *tree, struct cr_tree_inner *parent, uint32_t child,
-                       bool is_saved)
+                       uint32_t branch)
 {
     const uint64_t group = parent->children[child];
     if (group == 0) return;
-    if (parent->ages[child] == 0)
+    if (cr_tree_age(group) == 0)
         cr_tree_give(tree, group);
     else
-        cr_tree_retire(tree, group, parent->ages[child], is_saved);
+        cr_tree_retire(tree, group, cr_tree_age(group), branch);
     parent->children[child] = 0;
 }
 
@@ -113,7 +116,6 @@ static void set_group(struct cr_tree *tree, struct cr_tree_inner *parent, uint32
         parent->children[child] = cr_tree_take(tree, count);
     if (count > 0)
         memcpy(cr_tree_at(tree, parent->children[child]), leaves, count * sizeof leaves[0]);
-    parent->ages[child] = 0;
 }
 
 /* Divides more entries than a group holds; returns the inner node above them. */
@@ -165,7 +167,6 @@ static uint32_t find_leaf(const struct cr_tree_source *source, const struct cr_t
 }
 
 struct path {
-    bool is_saved; /* the save that is under way has passed its nodes */
     uint32_t count;
     struct cr_tree_inner *nodes[CR_TREE_PATH_MAX]; /* from the top on */
     uint32_t children[CR_TREE_PATH_MAX];           /* where the path goes on */
@@ -176,10 +177,9 @@ static void follow(struct cr_tree *tree, const struct cr_hash *key, struct path 
 {
     uint64_t *link = &tree->root;
     path->count = 0;
-    path->is_saved = cr_tree_prefix(key) < atomic_load(&tree->saved_prefix);
     do {
         const uint32_t depth = path->count * CR_TREE_LEVELS;
-        struct cr_tree_inner *node = own_inner(tree, link, depth, path->is_saved);
+        struct cr_tree_inner *node = own_inner(tree, link, depth, cr_tree_child(key, 0));
         const uint32_t child = cr_tree_child(key, depth);
         node->changed |= (uint8_t)(1u << child);
         path->nodes[path->count] = node;
@@ -203,7 +203,7 @@ static bool merge_last(struct cr_tree *tree, struct path *path)
         count += share;
     }
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
-        drop_group(tree, node, child, false); /* most of them are not on the path */
+        drop_group(tree, node, child, path->children[0]);
 
     path->count--;
     struct cr_tree_inner *parent = path->nodes[path->count - 1];
@@ -241,11 +241,15 @@ static void change_entry(struct cr_tree *tree, struct cr_tree_change *change)
             count++;
             tree->entries++;
         }
-        leaves[at] = (struct cr_tree_leaf){change->digest, cr_tree_prefix(&change->key), place};
+        leaves[at] = (struct cr_tree_leaf){.digest = change->digest,
+                                           .prefix = cr_tree_prefix(&change->key),
+                                           .place = place,
+                                           .fingerprint = change->fingerprint};
     }
 
-    if (count != cr_tree_count(parent->children[child]) || parent->ages[child] != 0)
-        drop_group(tree, parent, child, path.is_saved);
+    if (count != cr_tree_count(parent->children[child]) ||
+        cr_tree_age(parent->children[child]) != 0)
+        drop_group(tree, parent, child, path.children[0]);
     if (count > CR_TREE_GROUP_MAX) {
         parent->children[child] = divide(tree, leaves, count, path.count * CR_TREE_LEVELS);
         return;
@@ -276,7 +280,6 @@ static void fetch_paths(const struct cr_tree *tree, const struct cr_hash *keys, 
             const size_t from = is_inner && !digests ? sizeof node->digests : 0;
             cr_prefetch((const uint8_t *)cr_tree_at(tree, nodes[i]) + from,
                         cr_tree_node_bytes(nodes[i]) - from);
-            if (tree->version == 0) __builtin_prefetch(cr_tree_at(tree, nodes[i]));
             inner += is_inner;
         }
     }
@@ -303,7 +306,8 @@ static struct cr_tree_match match_in_group(struct cr_tree *tree, uint64_t group,
     struct cr_tree_leaf *leaves = cr_tree_at(tree, group);
     for (uint32_t i = 0; i < cr_tree_count(group); i++)
         if (leaves[i].prefix == prefix && (place == 0 || leaves[i].place == place))
-            return (struct cr_tree_match){leaves[i].place, leaves[i].digest, &leaves[i]};
+            return (struct cr_tree_match){leaves[i].place, leaves[i].fingerprint, leaves[i].digest,
+                                          &leaves[i]};
     return (struct cr_tree_match){.place = 0};
 }
 
@@ -330,12 +334,6 @@ void cr_tree_move(struct cr_tree_leaf *leaf, uint64_t place)
 struct cr_tree_view cr_tree_now(const struct cr_tree *tree)
 {
     return (struct cr_tree_view){.tree = tree, .source = tree->source, .root = tree->root};
-}
-
-struct cr_hash cr_tree_view_top(const struct cr_tree_view *view)
-{
-    const struct cr_tree_inner *root = cr_tree_at(view->tree, view->root);
-    return root->digests[1];
 }
 
 uint64_t cr_tree_find(const struct cr_tree_view *view, const struct cr_hash *key,

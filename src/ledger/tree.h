@@ -47,7 +47,8 @@ uint64_t cr_tree_bytes_held(const struct cr_tree *tree);
 
 struct cr_tree_change {
     struct cr_hash key;
-    uint64_t place; /* in: the new place, 0: erase. Out: the old place, 0: none */
+    uint64_t place;       /* in: the new place, 0: erase. Out: the old place, 0: none */
+    uint64_t fingerprint; /* of the new entry; the tree only keeps it for cr_tree_match */
     /* What the caller knows saves the tree a read of the old entry, and of the new one. */
     bool exists;           /* the key is in the tree; false: not known */
     struct cr_hash digest; /* of the new leaf; zeros: not known */
@@ -66,6 +67,7 @@ struct cr_tree_leaf; /* opaque; valid until the next cr_tree_apply or cr_tree_di
 
 struct cr_tree_match {
     uint64_t place; /* in: only the entry at this place matches; 0: any. Out: 0 if none does */
+    uint64_t fingerprint;
     struct cr_hash digest;
     struct cr_tree_leaf *leaf;
 };

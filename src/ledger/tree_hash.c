@@ -135,17 +135,24 @@ static void note_group(struct cr_tree *tree, struct cr_tree_leaf *leaves, uint32
     note_group(tree, leaves + left, count - left, depth + 1, &pair[1]);
 }
 
+/* The subtree of these `count` children of an inner node. */
+static void note_children(struct cr_tree_hashing *hashing, const struct cr_hash *digests,
+                          uint32_t count, uint32_t depth, struct cr_hash *out)
+{
+    struct cr_hash *pair = hashing->pairs[hashing->jobs_count];
+    note_job(hashing, count == 2 ? digests : pair, out, depth);
+    if (count == 2) return;
+    note_children(hashing, digests, count / 2, depth + 1, &pair[0]);
+    note_children(hashing, digests + count / 2, count / 2, depth + 1, &pair[1]);
+}
+
 static void note_inner(struct cr_tree *tree, struct cr_tree_inner *node, uint32_t depth,
                        struct cr_hash *out)
 {
     struct cr_tree_hashing *hashing = tree->hashing;
-    uint32_t changed = (uint32_t)node->changed << CR_TREE_FANOUT; /* bit i: subtree i */
-    node->changed = 0;
-    uint32_t above = 0; /* the same for the subtrees 1 to 7 */
-    for (; changed != 0; changed &= changed - 1) {
-        const uint32_t i = (uint32_t)__builtin_ctz(changed);
-        above |= 1u << i / 2 | 1u << i / 4 | 1u << i / 8;
-        const uint64_t child = node->children[i - CR_TREE_FANOUT];
+    for (; node->changed != 0; node->changed &= node->changed - 1) {
+        const uint32_t i = (uint32_t)__builtin_ctzll(node->changed);
+        const uint64_t child = node->children[i];
         if (cr_tree_is_inner(child)) {
             note_inner(tree, cr_tree_at(tree, child), depth + CR_TREE_LEVELS, &node->digests[i]);
             continue;
@@ -155,22 +162,25 @@ static void note_inner(struct cr_tree *tree, struct cr_tree_inner *node, uint32_
                    depth + CR_TREE_LEVELS, &node->digests[i]);
     }
     if (hashing->jobs_count > CR_TREE_JOBS_MAX - CR_TREE_FANOUT) hash_jobs(hashing);
-    for (; above != 0; above &= above - 1) {
-        const uint32_t i = (uint32_t)__builtin_ctz(above);
-        const uint32_t level = i >= 4 ? 2 : i >= 2 ? 1 : 0;
-        note_job(hashing, &node->digests[2 * (size_t)i], i == 1 ? out : &node->digests[i],
-                 depth + level);
-    }
+    note_children(hashing, node->digests, CR_TREE_FANOUT, depth, out);
+}
+
+struct cr_hash cr_tree_view_top(const struct cr_tree_view *view)
+{
+    struct cr_hash digests[2 * CR_TREE_FANOUT];
+    cr_tree_expand(cr_tree_at(view->tree, view->root), digests);
+    return digests[1];
 }
 
 struct cr_hash cr_tree_top(struct cr_tree *tree)
 {
     struct cr_tree_inner *root = cr_tree_at(tree, tree->root);
-    if (root->changed != 0) {
-        tree->hashing->jobs_count = tree->hashing->leaves_count = 0;
-        memset(tree->hashing->first, 0, sizeof tree->hashing->first);
-        note_inner(tree, root, 0, &root->digests[1]);
-        hash_jobs(tree->hashing);
-    }
-    return root->digests[1];
+    const struct cr_tree_view now = cr_tree_now(tree);
+    struct cr_hash top;
+    if (root->changed == 0) return cr_tree_view_top(&now);
+    tree->hashing->jobs_count = tree->hashing->leaves_count = 0;
+    memset(tree->hashing->first, 0, sizeof tree->hashing->first);
+    note_inner(tree, root, 0, &top);
+    hash_jobs(tree->hashing);
+    return top;
 }

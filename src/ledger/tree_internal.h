@@ -2,8 +2,9 @@
 /* tree_internal.h: memory layout and allocation of tree nodes.
  *
  * All nodes lie in one piece of memory, in blocks of whole units. A reference encodes a node's
- * position and type: offset / 16 in the low 40 bits, and the number of entries of a group in the
- * high 8, or 0 for an inner node. Reference 0 is an empty subtree. */
+ * position and type: offset / 8 in the low 40 bits, and the number of entries of a group in the
+ * high 8, or 0 for an inner node. Reference 0 is an empty subtree. The 16 bits between are the age
+ * of a group: how many versions older it is than its parent. */
 #ifndef CR_LEDGER_TREE_INTERNAL_H
 #define CR_LEDGER_TREE_INTERNAL_H
 
@@ -11,10 +12,12 @@
 
 #include "base/prefetch.h"
 #include "crypto/hash.h"
+#include "ledger/subtree.h"
 #include "ledger/tree.h"
 
 enum {
-    CR_TREE_UNIT_BYTES = 48,
+    CR_TREE_UNIT_BYTES = 56,
+    CR_TREE_ALIGN = 8,
     CR_TREE_GROUP_MAX = 16, /* entries; one more, and an inner node divides them */
     CR_TREE_LEVELS = 3,     /* bits of the key that an inner node tells apart */
     CR_TREE_FANOUT = 1 << CR_TREE_LEVELS,
@@ -23,6 +26,7 @@ enum {
     CR_TREE_READERS_MAX = 128,                                 /* 64 workers plus other threads */
     CR_TREE_SAVER = 0,                                         /* the reader that only a save is */
     CR_TREE_AGE_MAX = UINT16_MAX,                              /* stands for any higher one, too */
+    CR_TREE_AGE_SHIFT = 40,
     CR_TREE_JOBS_MAX = 4096,
     CR_TREE_LEAVES_MAX = 64,       /* hashed together */
     CR_TREE_LEAF_BYTES_MAX = 1024, /* longer entries are hashed singly: BLAKE3 splits them */
@@ -33,19 +37,15 @@ struct cr_tree_leaf {
     struct cr_hash digest;  /* its highest bit is set; all zero: not computed yet */
     uint64_t prefix;        /* the first 8 bytes of the key as a big-endian number */
     _Atomic uint64_t place; /* all that changes in a published node: cr_tree_move */
+    uint64_t fingerprint;
 };
 
-/* Three levels of the tree. Subtree i has the halves 2i and 2i + 1; 8 to 15 are the children. */
+/* Three levels of the tree. The digests between it and its children are computed when needed: that
+ * takes no longer than fetching and copying them. */
 struct cr_tree_inner {
-    union {
-        struct {
-            uint64_t version; /* the node is mutable until this version is published */
-            uint8_t changed;  /* bit c: the digest of child c must be computed */
-            /* Of a child that is a group: how many versions older it is, up to CR_TREE_AGE_MAX. */
-            uint16_t ages[CR_TREE_FANOUT];
-        };
-        struct cr_hash digests[2 * CR_TREE_FANOUT]; /* 0 is unused; 1 only at the top */
-    };
+    struct cr_hash digests[CR_TREE_FANOUT]; /* of the children */
+    uint64_t changed;                       /* bit c: the digest of child c must be computed */
+    uint64_t version;                       /* the node is mutable until this one is published */
     uint64_t children[CR_TREE_FANOUT];
 };
 
@@ -62,7 +62,7 @@ struct cr_tree_retired {
     uint64_t before, after; /* neighbouring lists, ascending by version; `after` only in a sweep */
     uint64_t version;       /* readers of this version or later cannot reach the nodes */
     uint64_t count;
-    uint64_t nodes[CR_TREE_RETIRED_MAX]; /* bits 40 to 55: its age at `version`; 63: saved */
+    uint64_t nodes[CR_TREE_RETIRED_MAX]; /* with the bits that tree_readers.c adds */
 };
 
 /* A digest to be computed from two others. */
@@ -76,8 +76,7 @@ struct cr_tree_hashing {
     uint32_t jobs_count;
     uint32_t first[CR_TREE_DEPTH_MAX]; /* job + 1 of the subtrees of that depth; 0: none */
     struct cr_tree_job jobs[CR_TREE_JOBS_MAX];
-    struct cr_hash pairs[CR_TREE_JOBS_MAX]
-                        [2]; /* for jobs inside of groups, which keep no digests */
+    struct cr_hash pairs[CR_TREE_JOBS_MAX][2]; /* for digests that no node keeps */
     uint32_t leaves_count;
     struct cr_tree_leaf *leaves[CR_TREE_LEAVES_MAX];
     struct cr_hash *leaf_out[CR_TREE_LEAVES_MAX];     /* where else their digests are needed */
@@ -101,14 +100,15 @@ struct cr_tree {
     _Atomic uint64_t published_root, published_version; /* 0: none */
     _Atomic uint64_t readers[CR_TREE_READERS_MAX];      /* the version that is read; 0: free */
     uint64_t readers_seen[CR_TREE_READERS_MAX];         /* by the last cr_tree_publish */
-    /* The save reads no node again that is on the path to a key with a lower prefix. */
-    _Atomic uint64_t saved_prefix;
+    /* The save has passed so many children of the root, and reads nothing on their paths again. */
+    _Atomic uint32_t saved_children;
+    uint32_t saved_children_seen; /* by the last cr_tree_publish */
     struct cr_tree_hashing *hashing;
 };
 
 static inline uint64_t cr_tree_offset(uint64_t reference)
 {
-    return (reference & ((UINT64_C(1) << 40) - 1)) * 16;
+    return (reference & ((UINT64_C(1) << 40) - 1)) * CR_TREE_ALIGN;
 }
 
 static inline void *cr_tree_at(const struct cr_tree *tree, uint64_t reference)
@@ -130,6 +130,17 @@ static inline uint64_t cr_tree_node_bytes(uint64_t reference)
 {
     const uint32_t count = cr_tree_count(reference);
     return (count > 0 ? count : CR_TREE_INNER_UNITS) * (uint64_t)CR_TREE_UNIT_BYTES;
+}
+
+static inline uint64_t cr_tree_age(uint64_t reference)
+{
+    return reference >> CR_TREE_AGE_SHIFT & CR_TREE_AGE_MAX;
+}
+
+static inline uint64_t cr_tree_with_age(uint64_t reference, uint64_t age)
+{
+    return (reference & ~((uint64_t)CR_TREE_AGE_MAX << CR_TREE_AGE_SHIFT)) |
+           cr_min(age, CR_TREE_AGE_MAX) << CR_TREE_AGE_SHIFT;
 }
 
 static inline uint64_t cr_tree_prefix(const struct cr_hash *key)
@@ -178,6 +189,14 @@ static inline uint32_t cr_tree_left_half(const struct cr_tree_source *source,
     return left;
 }
 
+/* The digests of the subtrees of an inner node: 1 is the node, 8 to 15 are its children. */
+static inline void cr_tree_expand(const struct cr_tree_inner *node,
+                                  struct cr_hash digests[2 * CR_TREE_FANOUT])
+{
+    memcpy(&digests[CR_TREE_FANOUT], node->digests, sizeof node->digests);
+    cr_subtree_join(digests);
+}
+
 /* ---- tree_memory.c ---- */
 
 /* Allocates a group of `count` entries; 0: an inner node. Not cleared. */
@@ -195,8 +214,8 @@ struct cr_hash cr_tree_group_digest(const struct cr_tree_source *source,
 
 /* ---- tree_readers.c ---- */
 
-/* Frees a published node after its last reader has ended. It was made `age` versions ago.
- * `is_saved`: the save that is under way does not count as its reader. */
-void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age, bool is_saved);
+/* Frees a published node after its last reader has ended. It was made `age` versions ago, and
+ * lies on a path through the child `branch` of the root. */
+void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age, uint32_t branch);
 
 #endif

@@ -12,6 +12,7 @@
 enum {
     AHEAD = 3,           /* a block is prefetched so many takes before it is used */
     UPPER_ENTRIES = 256, /* below an upper node at least, on average */
+    UPPER_BYTES = (sizeof(struct cr_tree_inner) + 63) / 64 * 64, /* whole cache lines */
 };
 
 /* A free block that lists others of its size. These are not touched: each would be a cache miss. */
@@ -54,10 +55,11 @@ static uint64_t block_take(struct cr_tree *tree, uint32_t units)
     if (from > CR_TREE_GROUP_MAX) {
         CR_ASSERT(tree->unused_to - tree->unused_from >= bytes);
         tree->unused_from += bytes;
-        return (tree->unused_from - bytes) / 16;
+        return (tree->unused_from - bytes) / CR_TREE_ALIGN;
     }
     const uint64_t block = pop(tree, &tree->free[from], from);
-    if (from > units) push(tree, &tree->free[from - units], from - units, block + bytes / 16);
+    if (from > units)
+        push(tree, &tree->free[from - units], from - units, block + bytes / CR_TREE_ALIGN);
     return block;
 }
 
@@ -70,9 +72,9 @@ uint64_t cr_tree_take_copy(struct cr_tree *tree, uint32_t depth)
 {
     if (depth >= 64 || tree->entries >> depth < UPPER_ENTRIES) return cr_tree_take(tree, 0);
     if (tree->free_upper != 0) return pop(tree, &tree->free_upper, CR_TREE_INNER_UNITS);
-    CR_ASSERT(tree->unused_to - tree->unused_from >= sizeof(struct cr_tree_inner));
-    tree->unused_to -= sizeof(struct cr_tree_inner);
-    return tree->unused_to / 16;
+    CR_ASSERT(tree->unused_to - tree->unused_from >= UPPER_BYTES);
+    tree->unused_to -= UPPER_BYTES;
+    return tree->unused_to / CR_TREE_ALIGN;
 }
 
 void cr_tree_give(struct cr_tree *tree, uint64_t reference)

@@ -46,8 +46,12 @@ struct cr_hash cr_tree_digest(const struct cr_tree_view *view, const struct cr_h
     for (; cr_tree_is_inner(reference); depth += CR_TREE_LEVELS) {
         const struct cr_tree_inner *node = cr_tree_at(view->tree, reference);
         const uint32_t child = cr_tree_child(key, depth);
-        if (bits <= depth + CR_TREE_LEVELS)
-            return node->digests[(CR_TREE_FANOUT + child) >> (depth + CR_TREE_LEVELS - bits)];
+        if (bits == depth + CR_TREE_LEVELS) return node->digests[child];
+        if (bits < depth + CR_TREE_LEVELS) {
+            struct cr_hash digests[2 * CR_TREE_FANOUT];
+            cr_tree_expand(node, digests);
+            return digests[(CR_TREE_FANOUT + child) >> (depth + CR_TREE_LEVELS - bits)];
+        }
         reference = node->children[child];
     }
     return cr_tree_group_digest(&view->source, cr_tree_at(view->tree, reference),
@@ -74,10 +78,11 @@ static const struct cr_tree_leaf *end_in_group(const struct cr_tree_source *sour
 
 /* The only entry below subtree `i` of an inner node. */
 static const struct cr_tree_leaf *find_only(const struct cr_tree *tree,
-                                            const struct cr_tree_inner *node, uint32_t i)
+                                            const struct cr_tree_inner *node,
+                                            const struct cr_hash *digests, uint32_t i)
 {
     while (i < CR_TREE_FANOUT)
-        i = 2 * i + (cr_state_digest_is_leaf(&node->digests[2 * (size_t)i]) ? 0 : 1);
+        i = 2 * i + (cr_state_digest_is_leaf(&digests[2 * (size_t)i]) ? 0 : 1);
     const uint64_t child = node->children[i - CR_TREE_FANOUT];
     CR_ASSERT(cr_tree_count(child) == 1); /* inner nodes with so few entries are merged */
     return cr_tree_at(tree, child);
@@ -87,23 +92,24 @@ static const struct cr_tree_leaf *follow(const struct cr_tree_view *view, const 
                                          struct proof *proof)
 {
     const struct cr_tree_inner *node = cr_tree_at(view->tree, view->root);
-    const struct cr_hash *digest = &node->digests[1];
+    struct cr_hash digests[2 * CR_TREE_FANOUT];
+    cr_tree_expand(node, digests);
     uint32_t i = 1;
     for (;;) {
-        if (cr_hash_is_zero(digest)) return NULL;
-        if (cr_state_digest_is_leaf(digest)) return find_only(view->tree, node, i);
+        if (cr_hash_is_zero(&digests[i])) return NULL;
+        if (cr_state_digest_is_leaf(&digests[i])) return find_only(view->tree, node, digests, i);
         if (i >= CR_TREE_FANOUT) {
             const uint64_t child = node->children[i - CR_TREE_FANOUT];
             if (!cr_tree_is_inner(child))
                 return end_in_group(&view->source, cr_tree_at(view->tree, child),
                                     cr_tree_count(child), key, proof);
             node = cr_tree_at(view->tree, child);
+            cr_tree_expand(node, digests);
             i = 1;
         }
         const uint32_t right = cr_state_key_bit(key, proof->count);
-        proof->siblings[proof->count++] = node->digests[2 * i + 1 - right];
+        proof->siblings[proof->count++] = digests[2 * i + 1 - right];
         i = 2 * i + right;
-        digest = &node->digests[i];
     }
 }
 

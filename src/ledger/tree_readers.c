@@ -2,8 +2,9 @@
 /* tree_readers.c: published states of the tree, and reclamation of replaced nodes. */
 #include "ledger/tree_internal.h"
 
-enum { AGE_SHIFT = 40 };
-#define SAVED (UINT64_C(1) << 63)
+/* The reference to a retired node also has its age, and its branch in the highest bits. */
+enum { BRANCH_SHIFT = 64 - CR_TREE_LEVELS };
+#define BRANCH (UINT64_MAX << BRANCH_SHIFT)
 
 static struct cr_tree_retired *last_retired(const struct cr_tree *tree)
 {
@@ -23,13 +24,13 @@ static void hold(struct cr_tree *tree, uint64_t reference, uint64_t version)
         last = list;
     }
     last->nodes[last->count++] = reference;
-    tree->bytes_retired += cr_tree_node_bytes(reference & ~SAVED);
+    tree->bytes_retired += cr_tree_node_bytes(reference & ~BRANCH);
 }
 
-void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age, bool is_saved)
+void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age, uint32_t branch)
 {
-    if (is_saved) reference |= SAVED;
-    hold(tree, reference | cr_min(age, CR_TREE_AGE_MAX) << AGE_SHIFT, tree->version);
+    reference |= (uint64_t)branch << BRANCH_SHIFT;
+    hold(tree, cr_tree_with_age(reference, age), tree->version);
 }
 
 uint64_t cr_tree_oldest_read(struct cr_tree *tree)
@@ -53,8 +54,9 @@ static void sweep_list(struct cr_tree *tree, const struct cr_tree_retired *list)
         if (i != CR_TREE_SAVER) by_others = cr_max(by_others, tree->readers_seen[i]);
     }
     for (uint64_t i = 0; i < list->count; i++) {
-        const uint64_t node = list->nodes[i] & ~SAVED, age = node >> AGE_SHIFT & CR_TREE_AGE_MAX;
-        const uint64_t read = list->nodes[i] & SAVED ? by_others : by_all;
+        const uint64_t node = list->nodes[i] & ~BRANCH, age = cr_tree_age(node);
+        const bool is_saved = list->nodes[i] >> BRANCH_SHIFT < tree->saved_children_seen;
+        const uint64_t read = is_saved ? by_others : by_all;
         tree->bytes_retired -= cr_tree_node_bytes(node);
         /* + 1: a reader that begins during a publication may get the root of the next version. */
         if (read != 0 && (age == CR_TREE_AGE_MAX || list->version - age <= read + 1))
@@ -97,6 +99,10 @@ void cr_tree_publish(struct cr_tree *tree)
         tree->readers_seen[i] = atomic_load(&tree->readers[i]);
         if (seen != 0 && seen != tree->readers_seen[i]) unread = cr_min(unread, seen);
     }
+    const uint32_t saved = atomic_load(&tree->saved_children);
+    if (saved != tree->saved_children_seen && tree->readers_seen[CR_TREE_SAVER] != 0)
+        unread = cr_min(unread, tree->readers_seen[CR_TREE_SAVER]);
+    tree->saved_children_seen = saved;
     sweep(tree, unread);
     tree->version++;
 }
@@ -110,7 +116,7 @@ static void give_unpublished(struct cr_tree *tree, uint64_t reference)
         const uint64_t below = node->children[child];
         if (cr_tree_is_inner(below))
             give_unpublished(tree, below);
-        else if (below != 0 && node->ages[child] == 0)
+        else if (below != 0 && cr_tree_age(below) == 0)
             cr_tree_give(tree, below);
     }
     cr_tree_give(tree, reference);
@@ -127,7 +133,7 @@ void cr_tree_discard(struct cr_tree *tree)
     while ((last = last_retired(tree)) && last->version == tree->version) {
         const uint64_t reference = tree->retired_last;
         for (uint64_t i = 0; i < last->count; i++)
-            tree->bytes_retired -= cr_tree_node_bytes(last->nodes[i] & ~SAVED);
+            tree->bytes_retired -= cr_tree_node_bytes(last->nodes[i] & ~BRANCH);
         tree->retired_last = last->before;
         cr_tree_give(tree, reference);
     }

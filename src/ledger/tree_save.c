@@ -3,12 +3,10 @@
 
 #include "ledger/tree_internal.h"
 
-enum { PROGRESS_BITS = 12 }; /* of the keys, with which a save tells how far it is */
-
 static bool write_node(struct cr_tree_sink *sink, const void *node, size_t bytes, uint32_t count,
                        uint64_t *out)
 {
-    *out = sink->at / 16 | (uint64_t)count << 56;
+    *out = sink->at / CR_TREE_ALIGN | (uint64_t)count << 56;
     sink->at += bytes;
     return sink->write(sink->context, node, bytes);
 }
@@ -18,16 +16,16 @@ bool cr_tree_save_begin(struct cr_tree *tree, struct cr_tree_view *out)
     const uint64_t version = atomic_load(&tree->published_version);
     CR_ASSERT(atomic_load(&tree->readers[CR_TREE_SAVER]) == 0);
     CR_ASSERT(version == 0 || tree->root == atomic_load(&tree->published_root));
-    atomic_store(&tree->saved_prefix, 0);
+    atomic_store(&tree->saved_children, 0);
     atomic_store(&tree->readers[CR_TREE_SAVER], version);
     *out = cr_tree_now(tree);
     out->reader = CR_TREE_SAVER;
     return version != 0;
 }
 
-/* Replaces `reference` by that of the saved node. Its keys begin with `depth` bits of `prefix`. */
+/* Replaces `reference` by that of the saved node. */
 static bool save_node(struct cr_tree *tree, struct cr_tree_sink *sink, uint64_t *reference,
-                      uint64_t prefix, uint32_t depth)
+                      bool is_root)
 {
     const uint32_t count = cr_tree_count(*reference);
     const void *node = cr_tree_at(tree, *reference);
@@ -36,15 +34,13 @@ static bool save_node(struct cr_tree *tree, struct cr_tree_sink *sink, uint64_t 
         return write_node(sink, node, count * sizeof(struct cr_tree_leaf), count, reference);
 
     struct cr_tree_inner copy = *(const struct cr_tree_inner *)node;
-    copy.digests[0] = (struct cr_hash){{0}}; /* version 0: older than all new nodes */
+    copy.version = 0; /* older than all new nodes */
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
         cr_prefetch(cr_tree_at(tree, copy.children[child]),
                     cr_tree_node_bytes(copy.children[child]));
-    depth += CR_TREE_LEVELS;
-    for (uint64_t child = 0; child < CR_TREE_FANOUT; child++) {
-        const uint64_t below = depth <= PROGRESS_BITS ? prefix | child << (64 - depth) : prefix;
-        if (depth <= PROGRESS_BITS) atomic_store(&tree->saved_prefix, below);
-        if (!save_node(tree, sink, &copy.children[child], below, depth)) return false;
+    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
+        if (is_root) atomic_store(&tree->saved_children, child);
+        if (!save_node(tree, sink, &copy.children[child], false)) return false;
     }
     return write_node(sink, &copy, sizeof copy, 0, reference);
 }
@@ -53,7 +49,7 @@ bool cr_tree_save(struct cr_tree *tree, const struct cr_tree_view *view, struct 
                   uint64_t *root)
 {
     *root = view->root;
-    return save_node(tree, sink, root, 0, 0);
+    return save_node(tree, sink, root, true);
 }
 
 uint8_t *cr_tree_load_begin(struct cr_tree *tree, uint64_t bytes)
@@ -64,7 +60,7 @@ uint8_t *cr_tree_load_begin(struct cr_tree *tree, uint64_t bytes)
 
 void cr_tree_load_end(struct cr_tree *tree, uint64_t bytes, uint64_t root, uint64_t entries)
 {
-    CR_ASSERT(cr_tree_is_inner(root) && bytes % 16 == 0);
+    CR_ASSERT(cr_tree_is_inner(root) && bytes % CR_TREE_ALIGN == 0);
     tree->unused_from = bytes;
     tree->root = root;
     tree->entries = entries;
@@ -150,7 +146,7 @@ bool cr_tree_file_subtree(const struct cr_tree_file *file, const struct cr_subtr
         if (!node || depth > path->depth) return false;
         if (depth == path->depth) {
             cr_write_le(out, CR_SUBTREE_DIVIDED, 1);
-            cr_write_bytes(out, &node->digests[CR_TREE_FANOUT], sizeof node->digests / 2);
+            cr_write_bytes(out, node->digests, sizeof node->digests);
             return true;
         }
         /* A path that ends inside of a node names a single entry, in one of several children. */

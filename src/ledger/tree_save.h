@@ -10,7 +10,7 @@
 struct cr_tree_sink {
     void *context;
     bool (*write)(void *context, const void *bytes, size_t count);
-    uint64_t at; /* how many bytes were written before; a multiple of 16 */
+    uint64_t at; /* how many bytes were written before; a multiple of 8 */
 };
 
 /* Like cr_tree_reader_begin, for one save at a time. Only for the thread that changes the tree, and
@@ -35,7 +35,7 @@ struct cr_tree_file {
     const void *(*read)(void *context, uint32_t depth, uint64_t offset, size_t count);
     uint64_t root;
 };
-enum { CR_TREE_NODE_BYTES_MAX = 768 };
+enum { CR_TREE_NODE_BYTES_MAX = 896 };
 /* Writes a subtree (ledger/subtree.h) of up to CR_SUBTREE_BYTES_MAX. False: the file is damaged, or
  * no correct node requests this path. */
 CR_MUST_CHECK bool cr_tree_file_subtree(const struct cr_tree_file *file,

@@ -232,7 +232,7 @@ static void computed_keys_fit(void **unused)
         for (uint32_t k = 0; i % SET == SET - 1 && k < ERASED; k++)
             change_one(i - k, 0);
     }
-    assert_in_range(cr_tree_bytes_used(model.tree), 700 * cr_tree_entries(model.tree), UINT64_MAX);
+    assert_in_range(cr_tree_bytes_used(model.tree), 600 * cr_tree_entries(model.tree), UINT64_MAX);
     assert_top(model.places, cr_tree_top(model.tree));
     end();
 }
@@ -398,7 +398,7 @@ static void upper_nodes_lie_together(void **unused)
         change_some(&prng, 200, 7);
         if (step < 10) continue;
         const struct cr_tree_inner *root = cr_tree_at(model.tree, model.tree->root);
-        assert_in_range(cr_tree_offset(model.tree->root), ENOUGH - 2 * sizeof *root, ENOUGH);
+        assert_in_range(cr_tree_offset(model.tree->root), ENOUGH - 2 * (sizeof *root + 64), ENOUGH);
         for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
             assert_in_range(cr_tree_offset(root->children[child]), 1, ENOUGH / 2);
     }
@@ -562,7 +562,7 @@ static struct cr_hash save(bool (*write)(void *, const void *, size_t), struct c
 
 /* Set up: the tree grows or shrinks while it is saved, with or without a reader of the same state.
  * Must hold: the save is as without the changes, the reader keeps its state, and the save alone
- * holds less than the reader. */
+ * holds at its end a fraction of what the reader holds. */
 static void a_save_holds_only_what_it_has_not_written(void **state)
 {
     (void)state;
@@ -587,7 +587,7 @@ static void a_save_holds_only_what_it_has_not_written(void **state)
             end();
         }
     }
-    assert_true(held_sums[0] < held_sums[1]);
+    assert_in_range(held_sums[0], 1, held_sums[1] / 4);
 }
 
 /* Merges the first inner node while its second group is written, and fills the freed memory. */

@@ -12,6 +12,7 @@ struct cr_change {
     uint32_t count;
     uint32_t slot; /* its index in `slots` */
     bool exists;   /* the key is in the tree; false: not known */
+    bool unread;   /* it exists, but `bytes` are not known yet */
     bool written;  /* it is in `written` */
 };
 

@@ -108,7 +108,7 @@ static enum cr_err sync_written(struct cr_log *log, struct cr_store_failure *fai
     return CR_OK;
 }
 
-/* Old records are rarely read. The state needs the page cache more: each update reads an entry. */
+/* Old records are rarely read. The state needs the page cache more. */
 static void forget_old_segment(const struct cr_log *log)
 {
     const struct cr_files *io = log->options.io;

@@ -308,7 +308,7 @@ static void similar_keys_stay_apart(void **state)
         assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
         for (uint32_t step = 0; step < 8; step++) {
             const uint64_t i = cr_prng_below(&prng, COUNT);
-            if (step > 1) keeper->read_ahead(db, &keys[i], 1);
+            if (step > 1) keeper->read_ahead(db, &keys[i], 1, NULL, &(bool){false});
             assert_int_equal(keeper->get(db, &keys[i], &value) ? value.bytes[0] : 0, values[i]);
             values[i] = cr_prng_below(&prng, 2) == 0 ? index : 0;
             keeper->put(db, &keys[i], &values[i], 1);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/random.h>
 
 #include "store/state_internal.h"
 
@@ -103,6 +104,7 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
     db->has_head = false;
     db->read.place = 0;
     db->scan.count = 0;
+    db->fingerprinter = cr_fingerprinter_of(&db->options.secret);
     memset(db->saved, 0, sizeof db->saved);
     memset(db->buckets.since, 0, sizeof db->buckets.since);
     memset(&db->space, 0, sizeof db->space);
@@ -242,10 +244,12 @@ enum cr_err cr_state_db_open(const char *path, const struct cr_hash *genesis_id,
                              struct cr_state_db **out, struct cr_ledger_head *head, bool *rebuilt,
                              struct cr_store_failure *failure)
 {
-    const struct cr_state_options options = {.io = &cr_files_system,
-                                             .file_bytes = CR_BATCH_FILE_BYTES,
-                                             .rows_bytes = 64 * 1024 * 1024,
-                                             .saved_bytes = UINT64_C(1) << 30};
+    struct cr_state_options options = {.io = &cr_files_system,
+                                       .file_bytes = CR_BATCH_FILE_BYTES,
+                                       .rows_bytes = 64 * 1024 * 1024,
+                                       .saved_bytes = UINT64_C(1) << 30};
+    if (getentropy(options.secret.bytes, sizeof options.secret.bytes) != 0)
+        return cr_store_fail_errno(failure, "get random bytes for", path);
     return cr_state_db_open_with(path, genesis_id, &options, out, head, rebuilt, failure);
 }
 

@@ -12,7 +12,8 @@
 #include "wire/cursor.h"
 
 enum {
-    VERSION = 2,
+    VERSION = 3,
+    SECRET_AT = 48,
     HEADER_BYTES = 128,
     END_BYTES = 8 + 8 + 8 + 4 + 4 + CR_BATCH_CHECK_BYTES + CR_HASH_BYTES,
     BUFFER_BYTES = 1024 * 1024,
@@ -42,7 +43,7 @@ struct cr_index_file {
 };
 
 /* Left to the kernel, a large index would fill the queue of the disk, where the syncs of the log
- * wait behind it, and the page cache, where every update needs an entry. Some file systems
+ * wait behind it, and the page cache, where entries are needed. Some file systems
  * have no direct writes, so the pages are dropped, too. */
 static bool pace(const struct cr_index_file *save)
 {
@@ -152,6 +153,7 @@ static bool write_tree(const struct cr_state_db *db, const struct cr_tree_view *
     cr_write_bytes(&cursor, magic, sizeof magic);
     cr_write_le(&cursor, VERSION, 8);
     cr_write_hash(&cursor, &db->genesis_id);
+    cr_write_hash(&cursor, &db->fingerprinter.secret);
     if (!write_bytes(save, header, sizeof header) ||
         !cr_tree_save(db->tree, view, &sink, &save->root))
         return false;
@@ -360,7 +362,11 @@ static enum cr_err read_save(struct cr_state_db *db, int fd, uint64_t file_bytes
         return CR_ERR_NOT_FOUND;
     const uint64_t version = cr_load_le(nodes + sizeof magic, 8);
     if (version > VERSION) return CR_ERR_VERSION;
-    return version == VERSION ? CR_OK : CR_ERR_NOT_FOUND;
+    if (version < VERSION) return CR_ERR_NOT_FOUND;
+    struct cr_hash secret;
+    memcpy(secret.bytes, nodes + SECRET_AT, sizeof secret.bytes);
+    db->fingerprinter = cr_fingerprinter_of(&secret);
+    return CR_OK;
 }
 
 /* CR_ERR_NOT_FOUND: this save cannot be used. CR_ERR_FULL: out of memory. CR_ERR_VERSION. */

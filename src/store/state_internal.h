@@ -11,6 +11,7 @@
 #include "store/batch_files.h"
 #include "store/changes.h"
 #include "store/expiries.h"
+#include "store/fingerprint.h"
 #include "store/rows.h"
 #include "store/snapshot.h"
 
@@ -136,11 +137,12 @@ struct cr_state_scan {
 
 struct cr_state_options {
     const struct cr_files *io;
-    uint32_t file_bytes;  /* of the files with entries */
-    uint32_t rows_bytes;  /* in memory */
-    uint64_t saved_bytes; /* written between two saves */
-    uint32_t files_max;   /* limit on the span of file numbers; 0: the default */
-    bool no_threads;      /* a simulation calls cr_rows_work and cr_state_save_work instead */
+    uint32_t file_bytes;   /* of the files with entries */
+    uint32_t rows_bytes;   /* in memory */
+    uint64_t saved_bytes;  /* written between two saves */
+    uint32_t files_max;    /* limit on the span of file numbers; 0: the default */
+    bool no_threads;       /* a simulation calls cr_rows_work and cr_state_save_work instead */
+    struct cr_hash secret; /* for fingerprints, unless a saved index has its own */
 };
 
 struct cr_state_saved {
@@ -179,6 +181,7 @@ struct cr_state_db {
     struct cr_expiries *expiries;
     struct cr_state_buckets buckets;
     struct cr_tree *tree;
+    struct cr_fingerprinter fingerprinter; /* of the entries in the tree */
     void *tree_memory;
     size_t tree_bytes;
     _Atomic bool condemned; /* relaxed: it orders no other data */
@@ -237,9 +240,11 @@ CR_MUST_CHECK enum cr_err cr_state_scan_bucket(struct cr_state_scan *scan,
                                                const struct cr_tree_view *view, uint32_t bucket,
                                                cr_state_each *each, void *each_context);
 
-/* Adds these entries to db->changes. CR_ERR_FULL: out of memory. */
+/* Adds these entries to db->changes (read_ahead of ledger/state.h). CR_ERR_FULL: out of memory. */
 CR_MUST_CHECK enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys,
-                                              uint32_t count);
+                                              uint32_t count,
+                                              const struct cr_state_beginning *beginning,
+                                              bool *known);
 
 /* Compares the records that have a match with its digest. An error is damage. */
 CR_MUST_CHECK enum cr_err cr_state_check_records(struct cr_state_db *db,

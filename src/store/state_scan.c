@@ -121,9 +121,25 @@ static bool try_entry(struct cr_state_scan *scan, const struct cr_tree_match *ma
     return true;
 }
 
+/* Whether the index tells that this entry has the beginning, and the execution has not got it. */
+static bool recognize(struct cr_state_db *db, const struct cr_hash *key,
+                      const struct cr_tree_match *match, const struct cr_state_beginning *beginning)
+{
+    bool found;
+    if (match->place == 0 ||
+        match->fingerprint !=
+            cr_fingerprint(&db->fingerprinter, key, beginning->bytes, sizeof beginning->bytes))
+        return false;
+    struct cr_change *change = cr_changes_at(&db->changes, key, &found);
+    if (change == NULL) return false;
+    if (!found) change->exists = change->unread = true;
+    return change->unread;
+}
+
 /* The disk gets all requests before the first one is waited for. An entry that this execution has
  * written is not in the files yet, but among its changes. */
-static void read_together(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count)
+static void read_together(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count,
+                          const struct cr_state_beginning *beginning, bool *known)
 {
     struct cr_tree_match matches[READS_MAX] __attribute__((uninitialized)); /* `count` of them */
     struct cr_state_scan *scan = &db->scan;
@@ -136,6 +152,8 @@ static void read_together(struct cr_state_db *db, const struct cr_hash *keys, ui
     cr_tree_match(db->tree, keys, count, matches);
     for (uint32_t i = 0; i < count && scan->err == CR_OK; i++) {
         const uint64_t place = matches[i].place;
+        known[i] = beginning != NULL && recognize(db, &keys[i], &matches[i], beginning);
+        if (known[i]) continue;
         if (place == 0 && cr_changes_at(&db->changes, &keys[i], &found) == NULL)
             scan->err = CR_ERR_FULL;
         if (place == 0 || cr_batch_files_is_added(db->files, place)) continue;
@@ -146,11 +164,13 @@ static void read_together(struct cr_state_db *db, const struct cr_hash *keys, ui
         read_entry(scan, matches[i].place, &matches[i].digest);
 }
 
-enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count)
+enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count,
+                                const struct cr_state_beginning *beginning, bool *known)
 {
     begin_scan(&db->scan, db, keep_entry, db);
     for (uint32_t at = 0; at < count; at += READS_MAX)
-        read_together(db, keys + at, (uint32_t)cr_min(count - at, READS_MAX));
+        read_together(db, keys + at, (uint32_t)cr_min(count - at, READS_MAX), beginning,
+                      known + at);
     return end_scan(&db->scan);
 }
 
@@ -191,6 +211,8 @@ void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
     scan->replayed[i] = (struct cr_tree_change){.key = scan->pairs[i][0],
                                                 .place = record->kind == CR_BATCH_ENTRY ? place : 0,
                                                 .exists = record->replaces};
+    scan->replayed[i].fingerprint =
+        cr_fingerprint(&db->fingerprinter, &scan->pairs[i][0], value, record->value_bytes);
     cr_state_space_replace(db, 0, scan->replayed[i].place);
     if (scan->count == CR_STATE_SCANNED) cr_state_replay_flush(db);
 }

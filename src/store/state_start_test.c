@@ -261,27 +261,50 @@ static void make_state(void)
     assert_int_equal(names_with("state", ".tree").count, 2);
 }
 
-/* Goal: a saved index of a newer version is refused and kept: the log may be pruned. */
-static void other_versions(void **state)
+/* Returns the number of saves. */
+static uint32_t shift_version_of_saves(int by)
 {
-    (void)state;
     static struct test_file file;
-    make_state();
     const struct test_names saves = names_with("state", ".tree");
     for (uint32_t i = 0; i < saves.count; i++) {
         const struct test_path path = path_in("state", saves.names[i]);
         file_load(path.text, &file);
-        file.bytes[8]++;
+        file.bytes[8] = (uint8_t)(file.bytes[8] + by);
         const struct cr_hash check = cr_hash_of(file.bytes, file.count - CR_HASH_BYTES);
         memcpy(file.bytes + file.count - CR_HASH_BYTES, check.bytes, CR_HASH_BYTES);
         file_save(path.text, &file);
     }
+    return saves.count;
+}
+
+/* Goal: a saved index of an older version is not loaded. Execution begins again, and gives the same
+ * state. */
+static void older_versions(void **state)
+{
+    (void)state;
+    make_state();
+    (void)shift_version_of_saves(-1);
+    struct cr_state_db *db = open_db();
+    assert_int_equal(head.index, 0);
+    execute_up_to(db, 101);
+    cr_state_db_close(db);
+    db = open_db();
+    assert_true(head.index == 101 && is_whole(db, 101));
+    cr_state_db_close(db);
+}
+
+/* Goal: a saved index of a newer version is refused and kept: the log may be pruned. */
+static void newer_versions(void **state)
+{
+    (void)state;
+    make_state();
+    const uint32_t saves = shift_version_of_saves(1);
     const struct cr_state_options options = {.io = test_files, .file_bytes = 32 * 1024};
     struct cr_state_db *db;
     assert_int_equal(
         cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure),
         CR_ERR_VERSION);
-    assert_int_equal(names_with("state", ".tree").count, saves.count);
+    assert_int_equal(names_with("state", ".tree").count, saves);
 }
 
 /* Goal: after a few starts the node executes again, and no start shows a wrong entry. */
@@ -328,7 +351,8 @@ int main(void)
         DISK_TEST(killed_before_each_save), DISK_TEST(undone_executions),
         DISK_TEST(same_save_again),         DISK_TEST(many_readers),
         DISK_TEST(long_snapshots),          DISK_TEST(oldest_files_go),
-        DISK_TEST(other_versions),          DISK_TEST(unreadable_files),
+        DISK_TEST(older_versions),          DISK_TEST(newer_versions),
+        DISK_TEST(unreadable_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

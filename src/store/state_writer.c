@@ -33,7 +33,8 @@ enum cr_err cr_state_read_newest(struct cr_state_db *db, uint64_t place,
 }
 
 /* An entry as the execution sees it. NULL: something has failed. */
-static struct cr_change *entry_at(struct cr_state_db *db, const struct cr_hash *key)
+static struct cr_change *entry_at(struct cr_state_db *db, const struct cr_hash *key,
+                                  bool may_be_unread)
 {
     bool found;
     CR_ASSERT(db->executing);
@@ -43,7 +44,7 @@ static struct cr_change *entry_at(struct cr_state_db *db, const struct cr_hash *
         fail(db, CR_ERR_FULL, "no memory for");
         return NULL;
     }
-    if (found) return change;
+    if (found && (may_be_unread || !change->unread)) return change;
     struct cr_hash digest;
     const struct cr_tree_view now = cr_tree_now(db->tree);
     const uint64_t place = cr_tree_find(&now, key, &digest);
@@ -59,22 +60,25 @@ static struct cr_change *entry_at(struct cr_state_db *db, const struct cr_hash *
     change->bytes = bytes;
     change->count = value.count;
     change->exists = true;
+    change->unread = false;
     return change;
 }
 
 static bool keeper_get(void *context, const struct cr_hash *key, struct cr_state_value *out)
 {
-    const struct cr_change *change = entry_at(context, key);
+    const struct cr_change *change = entry_at(context, key, false);
     if (change == NULL || change->bytes == NULL) return false;
     *out = (struct cr_state_value){.bytes = change->bytes, .count = change->count};
     return true;
 }
 
-static void keeper_read_ahead(void *context, const struct cr_hash *keys, uint32_t count)
+static void keeper_read_ahead(void *context, const struct cr_hash *keys, uint32_t count,
+                              const struct cr_state_beginning *beginning, bool *known)
 {
     struct cr_state_db *db = context;
     CR_ASSERT(db->executing);
-    const enum cr_err err = db->failed.err == CR_OK ? cr_state_read_ahead(db, keys, count) : CR_OK;
+    if (db->failed.err != CR_OK) return;
+    const enum cr_err err = cr_state_read_ahead(db, keys, count, beginning, known);
     if (err != CR_OK) fail(db, err, "cannot read");
 }
 
@@ -155,6 +159,7 @@ static void keeper_put(void *context, const struct cr_hash *key, const uint8_t *
     if (count > 0) memcpy(copy, bytes, count);
     change->bytes = copy;
     change->count = count;
+    change->unread = false;
     cr_changes_write(&db->changes, change);
     drop_digest(db, key);
 }
@@ -162,9 +167,10 @@ static void keeper_put(void *context, const struct cr_hash *key, const uint8_t *
 static void keeper_erase(void *context, const struct cr_hash *key)
 {
     struct cr_state_db *db = context;
-    struct cr_change *change = entry_at(db, key);
-    if (change == NULL || change->bytes == NULL) return;
+    struct cr_change *change = entry_at(db, key, true);
+    if (change == NULL || (change->bytes == NULL && !change->unread)) return;
     change->bytes = NULL;
+    change->unread = false;
     cr_changes_write(&db->changes, change);
     drop_digest(db, key);
 }
@@ -189,6 +195,8 @@ static void apply_some(struct cr_state_db *db, const uint32_t *items, uint32_t c
                                                .value_bytes = erased ? 0 : change->count,
                                                .replaces = change->exists};
         changes[i] = (struct cr_tree_change){.key = change->key, .exists = change->exists};
+        changes[i].fingerprint =
+            cr_fingerprint(&db->fingerprinter, &change->key, record.value, record.value_bytes);
         add_record(db, &record, &changes[i].place);
         if (db->failed.err != CR_OK) return;
         if (erased) changes[i].place = 0;

@@ -4,8 +4,8 @@
  *   state_bench FOLDER STORE MILLIONS   an empty folder, whose files stay; creto, lmdb or rocksdb
  *
  * A process loads the entries in the order of their keys, which is quick in every store. A second
- * one measures gets, puts of new and of existing entries, all with random keys, and is killed. Two
- * more measure the start after that, and the start after a stop. */
+ * one measures gets and three kinds of puts, all with random keys, and is killed. Two more measure
+ * the start after that, and the start after a stop. */
 #include "state_bench.h"
 
 #include <dirent.h>
@@ -161,8 +161,8 @@ static void warm_up(void)
     closedir(names);
 }
 
-/* Creto's updates are measured from shortly before a save to shortly before the next one. A kill
- * then gives the slowest start. */
+/* Creto's updates and changes are each measured from shortly before a save to shortly before the
+ * next one. Without compaction, a kill then gives the slowest start. */
 static void work_until_killed(void)
 {
     const uint64_t inserts = cr_min(loaded / 4, MILLION);

@@ -326,7 +326,8 @@ static void forget(struct cr_ops *ops)
 }
 
 /* The state reads many entries together faster than one by one, and need not read a record of which
- * it knows the owner. But rules change the state in between. Returns whether an operation has one. */
+ * it knows the owner. A rule may change an owner later, though. Returns whether an operation has a
+ * rule. */
 static bool list_records(struct cr_ops *ops)
 {
     struct cr_op op;

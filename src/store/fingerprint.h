@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fingerprint.h: 64 bits that stand for the key of an entry and its beginning. The index has them in
- * memory, so a put learns without a read that its signer owns the record.
+/* fingerprint.h: 64 bits that stand for the key of an entry and its beginning. The index has them
+ * in memory, so a put learns without a read that its signer owns the record.
  *
  * They depend on a secret of this node, and never leave it. Whoever chooses two different keys or
  * beginnings without that secret gets equal fingerprints with a probability of 2^-64, however much

@@ -237,7 +237,7 @@ static void owners_write_without_reading(void **state)
     world_close(world);
 }
 
-/* Goal: what was known at the beginning of a transaction does not outlast a rule that changes it. */
+/* Goal: an owner who gives a record away cannot put it, not even in the same transaction. */
 static void a_given_record_is_not_own(void **state)
 {
     (void)state;

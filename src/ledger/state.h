@@ -71,8 +71,8 @@ struct cr_state {
      * not ask for it: there it may be NULL. */
     struct cr_hash (*top)(void *context);
     /* Advice: `get` will ask for these keys, unless their entries are known to have this beginning,
-     * which may be NULL. The backend sets known[i] if entry i exists and has it; it is free to
-     * leave it false. May be NULL. */
+     * which may be NULL. known[i] is false at the call; the backend may set it if entry i exists
+     * and has that beginning. May be NULL. */
     void (*read_ahead)(void *context, const struct cr_hash *keys, uint32_t count,
                        const struct cr_state_beginning *beginning, bool *known);
 };

@@ -2,24 +2,34 @@
 /* fingerprint.h: 64 bits that stand for the key of an entry and its beginning. The index has them
  * in memory, so a put learns without a read that its signer owns the record.
  *
- * They depend on a secret of this node, and never leave it. Whoever chooses two different keys or
- * beginnings without that secret gets equal fingerprints with a probability of 2^-64, however much
- * they compute. Internal to store/. */
+ * They are keyed with a secret that never leaves the node, so nobody can search for two that are
+ * equal. A fingerprint that was made with another secret only costs a read. Internal to store/. */
 #ifndef CR_STORE_FINGERPRINT_H
 #define CR_STORE_FINGERPRINT_H
 
 #include "ledger/state.h"
+#include "store/files.h"
 
-enum { CR_FINGERPRINT_WORDS = (CR_HASH_BYTES + sizeof(struct cr_state_beginning)) / 8 + 1 };
+enum { CR_FINGERPRINTS_MAX = 16 }; /* that are computed together */
 
-struct cr_fingerprinter {
+struct cr_fingerprints {
     struct cr_hash secret;
-    cr_u128 factors[CR_FINGERPRINT_WORDS + 1]; /* derived from it; the last one is added */
+    uint32_t count;
+    uint8_t blocks[CR_FINGERPRINTS_MAX][64];
+    uint64_t *out[CR_FINGERPRINTS_MAX];
 };
 
-struct cr_fingerprinter cr_fingerprinter_of(const struct cr_hash *secret);
-/* Of an entry, or of its beginning: further bytes do not count. */
-uint64_t cr_fingerprint(const struct cr_fingerprinter *fingerprinter, const struct cr_hash *key,
-                        const uint8_t *bytes, size_t count);
+/* Sets *out by the next flush at the latest. Of the entry only the beginning counts, and of the key
+ * not the first three bytes: the index compares these itself. */
+void cr_fingerprints_add(struct cr_fingerprints *fingerprints, const struct cr_hash *key,
+                         struct cr_state_value entry, uint64_t *out);
+void cr_fingerprints_flush(struct cr_fingerprints *fingerprints);
+
+/* Takes the secret from its file in this folder. False: there is none, and nothing was changed. */
+bool cr_fingerprints_load_secret(struct cr_fingerprints *fingerprints, const struct cr_files *io,
+                                 int folder);
+/* If it fails, the next start uses another secret. */
+void cr_fingerprints_save_secret(const struct cr_fingerprints *fingerprints,
+                                 const struct cr_files *io, int folder);
 
 #endif

@@ -17,35 +17,43 @@ static void flip(uint8_t *bytes, size_t bit)
     bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
 }
 
-/* Goal: the secret, each bit of key and beginning, and the length of a short entry count; nothing
- * else does. */
+static uint64_t fingerprint_of(uint8_t secret, const struct cr_hash *key, const uint8_t *entry,
+                               uint32_t count)
+{
+    struct cr_fingerprints fingerprints = {.secret = {{secret}}};
+    uint64_t out;
+    cr_fingerprints_add(&fingerprints, key, (struct cr_state_value){entry, count}, &out);
+    cr_fingerprints_flush(&fingerprints);
+    return out;
+}
+
+/* Goal: the secret counts, each bit of the key that the index does not have, each of the beginning,
+ * and the length of a short entry; the rest of an entry does not. */
 static void what_counts(void **state)
 {
     (void)state;
-    const struct cr_fingerprinter one = cr_fingerprinter_of(&(struct cr_hash){{1}});
-    const struct cr_fingerprinter two = cr_fingerprinter_of(&(struct cr_hash){{2}});
     struct cr_hash key = {{0}};
     uint8_t entry[ENTRY_BYTES] = {0};
     uint64_t seen[2 + 8 * (CR_HASH_BYTES + WHOLE) + WHOLE];
     size_t count = 0;
-    seen[count++] = cr_fingerprint(&one, &key, entry, sizeof entry);
-    seen[count++] = cr_fingerprint(&two, &key, entry, sizeof entry);
-    for (size_t bit = 0; bit < 8 * sizeof key.bytes; flip(key.bytes, bit++)) {
+    seen[count++] = fingerprint_of(1, &key, entry, sizeof entry);
+    seen[count++] = fingerprint_of(2, &key, entry, sizeof entry);
+    for (size_t bit = 64; bit < 8 * sizeof key.bytes; flip(key.bytes, bit++)) {
         flip(key.bytes, bit);
-        seen[count++] = cr_fingerprint(&one, &key, entry, sizeof entry);
+        seen[count++] = fingerprint_of(1, &key, entry, sizeof entry);
     }
     for (size_t bit = 0; bit < (size_t)8 * WHOLE; flip(entry, bit++)) {
         flip(entry, bit);
-        seen[count++] = cr_fingerprint(&one, &key, entry, sizeof entry);
+        seen[count++] = fingerprint_of(1, &key, entry, sizeof entry);
     }
-    for (size_t bytes = 0; bytes < WHOLE; bytes++)
-        seen[count++] = cr_fingerprint(&one, &key, entry, bytes);
+    for (uint32_t bytes = 0; bytes < WHOLE; bytes++)
+        seen[count++] = fingerprint_of(1, &key, entry, bytes);
     for (size_t i = 0; i < count; i++)
         for (size_t before = 0; before < i; before++)
             assert_int_not_equal(seen[i], seen[before]);
     memset(entry + WHOLE, 0xff, sizeof entry - WHOLE);
-    assert_int_equal(cr_fingerprint(&one, &key, entry, sizeof entry), seen[0]);
-    assert_int_equal(cr_fingerprint(&one, &key, entry, WHOLE), seen[0]);
+    assert_int_equal(fingerprint_of(1, &key, entry, sizeof entry), seen[0]);
+    assert_int_equal(fingerprint_of(1, &key, entry, WHOLE), seen[0]);
 }
 
 /* Goal: no two nodes have the same secret. */
@@ -59,7 +67,7 @@ static void secrets_are_random(void **state)
         const struct test_path path = path_of(i == 0 ? "one" : "two");
         assert_int_equal(cr_state_db_open(path.text, &genesis, &db, &head, &rebuilt, &failure),
                          CR_OK);
-        secrets[i] = db->fingerprinter.secret;
+        secrets[i] = db->fingerprints.secret;
         cr_state_db_close(db);
     }
     assert_false(cr_hash_equal(&secrets[0], &secrets[1]));
@@ -183,6 +191,38 @@ static void owners_are_known(void **state)
     cr_state_db_close(db);
 }
 
+/* Returns whether the owner was known. */
+static bool put_again(const struct cr_hash *key)
+{
+    const uint8_t entry[ENTRY_BYTES] = {0};
+    struct cr_state_value value;
+    struct cr_state_db *db = open_db();
+    assert_false(cr_hash_is_zero(&db->fingerprints.secret));
+    assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
+    const bool known = is_known(db, key, 0);
+    assert_int_equal(db->keeper.get(db, key, &value), head.index > 0);
+    db->keeper.put(db, key, entry, sizeof entry);
+    head.index++;
+    assert_int_equal(cr_state_db_end(db, &head, &failure), CR_OK);
+    cr_state_db_close(db);
+    return known;
+}
+
+/* Goal: a secret that is missing, as in a backup, or zeros costs one read of each entry. */
+static void a_lost_secret_is_replaced(void **state)
+{
+    (void)state;
+    const struct cr_hash key = {{7}}, zeros = {{0}};
+    assert_false(put_again(&key));
+    assert_true(put_again(&key));
+    assert_true(cr_files_remove(test_files, CR_NO_FOLDER, "state/secret"));
+    assert_false(put_again(&key));
+    assert_true(put_again(&key));
+    file_write("state/secret", 0, zeros.bytes, sizeof zeros.bytes);
+    assert_false(put_again(&key));
+    assert_true(put_again(&key));
+}
+
 /* ---- the ledger ---- */
 
 enum { OWNER = 1, HEIR = 2 };
@@ -259,8 +299,11 @@ static void a_given_record_is_not_own(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_counts), STORE_TEST(secrets_are_random), DISK_TEST(owners_are_known),
-        DISK_TEST(owners_write_without_reading), DISK_TEST(a_given_record_is_not_own)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(what_counts),
+                                       STORE_TEST(secrets_are_random),
+                                       DISK_TEST(owners_are_known),
+                                       DISK_TEST(a_lost_secret_is_replaced),
+                                       DISK_TEST(owners_write_without_reading),
+                                       DISK_TEST(a_given_record_is_not_own)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

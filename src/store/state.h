@@ -49,7 +49,7 @@ bool cr_tx_row_is_outcome(const struct cr_tx_row *row, uint64_t floor);
 
 /* Opens or creates the state in folder `path`. *head: the last executed commit (index 0 and zero
  * digest: none, run genesis). *rebuilt: the old state was damaged. CR_ERR_BUSY, CR_ERR_MISMATCH
- * (another genesis), CR_ERR_VERSION (a newer program): nothing was deleted. */
+ * (another genesis), CR_ERR_VERSION (another program): nothing was deleted. */
 CR_MUST_CHECK enum cr_err cr_state_db_open(const char *path, const struct cr_hash *genesis_id,
                                            struct cr_state_db **out, struct cr_ledger_head *head,
                                            bool *rebuilt, struct cr_store_failure *failure);

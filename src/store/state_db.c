@@ -104,7 +104,9 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
     db->has_head = false;
     db->read.place = 0;
     db->scan.count = 0;
-    db->fingerprinter = cr_fingerprinter_of(&db->options.secret);
+    db->fingerprints = (struct cr_fingerprints){.secret = db->options.secret};
+    const bool has_secret =
+        cr_fingerprints_load_secret(&db->fingerprints, db->options.io, db->folder);
     memset(db->saved, 0, sizeof db->saved);
     memset(db->buckets.since, 0, sizeof db->buckets.since);
     memset(&db->space, 0, sizeof db->space);
@@ -116,6 +118,8 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
                                           db->options.file_bytes, &db->files, failure);
     if (err == CR_OK) err = open_rows(db, failure);
     if (err == CR_OK) err = cr_state_load(db, newest, failure);
+    if (err == CR_OK && !has_secret)
+        cr_fingerprints_save_secret(&db->fingerprints, db->options.io, db->folder);
     return err == CR_OK ? cr_snapshots_load(db, failure) : err;
 }
 

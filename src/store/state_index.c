@@ -13,7 +13,6 @@
 
 enum {
     VERSION = 3,
-    SECRET_AT = 48,
     HEADER_BYTES = 128,
     END_BYTES = 8 + 8 + 8 + 4 + 4 + CR_BATCH_CHECK_BYTES + CR_HASH_BYTES,
     BUFFER_BYTES = 1024 * 1024,
@@ -153,7 +152,6 @@ static bool write_tree(const struct cr_state_db *db, const struct cr_tree_view *
     cr_write_bytes(&cursor, magic, sizeof magic);
     cr_write_le(&cursor, VERSION, 8);
     cr_write_hash(&cursor, &db->genesis_id);
-    cr_write_hash(&cursor, &db->fingerprinter.secret);
     if (!write_bytes(save, header, sizeof header) ||
         !cr_tree_save(db->tree, view, &sink, &save->root))
         return false;
@@ -362,14 +360,13 @@ static enum cr_err read_save(struct cr_state_db *db, int fd, uint64_t file_bytes
         return CR_ERR_NOT_FOUND;
     const uint64_t version = cr_load_le(nodes + sizeof magic, 8);
     if (version > VERSION) return CR_ERR_VERSION;
-    if (version < VERSION) return CR_ERR_NOT_FOUND;
-    struct cr_hash secret;
-    memcpy(secret.bytes, nodes + SECRET_AT, sizeof secret.bytes);
-    db->fingerprinter = cr_fingerprinter_of(&secret);
-    return CR_OK;
+    if (version == VERSION) return CR_OK;
+    /* With snapshots the log may be pruned, and this the last copy of the state. */
+    return cr_saves_list(db, CR_STATE_SNAPSHOT).count > 0 ? CR_ERR_MISMATCH : CR_ERR_NOT_FOUND;
 }
 
-/* CR_ERR_NOT_FOUND: this save cannot be used. CR_ERR_FULL: out of memory. CR_ERR_VERSION. */
+/* CR_ERR_NOT_FOUND: this save cannot be used. CR_ERR_FULL: out of memory. CR_ERR_VERSION: it is
+ * too new. CR_ERR_MISMATCH: too old. */
 static enum cr_err load_save(struct cr_state_db *db, uint64_t commit, struct cr_batch_point *point)
 {
     struct end end = {0};
@@ -429,6 +426,13 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
         return cr_store_fail(failure, err,
                              "the state in '%s' was written by a newer program; run that one",
                              db->path);
+    }
+    if (err == CR_ERR_MISMATCH) {
+        return cr_store_fail(
+            failure, CR_ERR_VERSION,
+            "the snapshots in '%s' have an older format; if other validators keep running, "
+            "move the folder away, else run the program that wrote it",
+            db->path);
     }
     const bool loaded = err == CR_OK;
     /* Without a save, the replay may cut off the entries of that snapshot. */

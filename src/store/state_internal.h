@@ -142,7 +142,7 @@ struct cr_state_options {
     uint64_t saved_bytes;  /* written between two saves */
     uint32_t files_max;    /* limit on the span of file numbers; 0: the default */
     bool no_threads;       /* a simulation calls cr_rows_work and cr_state_save_work instead */
-    struct cr_hash secret; /* for fingerprints, unless a saved index has its own */
+    struct cr_hash secret; /* for fingerprints, unless the folder has one */
 };
 
 struct cr_state_saved {
@@ -181,7 +181,6 @@ struct cr_state_db {
     struct cr_expiries *expiries;
     struct cr_state_buckets buckets;
     struct cr_tree *tree;
-    struct cr_fingerprinter fingerprinter; /* of the entries in the tree */
     void *tree_memory;
     size_t tree_bytes;
     _Atomic bool condemned; /* relaxed: it orders no other data */
@@ -198,6 +197,7 @@ struct cr_state_db {
     bool rows_dropped; /* a snapshot is being loaded without the rows of its past */
     struct cr_state keeper;
     struct cr_changes changes;
+    struct cr_fingerprints fingerprints;
     struct cr_batch_record *new_rows; /* of the execution; their bytes are in `changes` */
     uint32_t new_rows_count, new_rows_max;
     struct cr_store_failure failed; /* since begin */

@@ -121,19 +121,26 @@ static bool try_entry(struct cr_state_scan *scan, const struct cr_tree_match *ma
     return true;
 }
 
-/* Whether the index tells that this entry has the beginning, and the execution has not got it. */
-static bool recognize(struct cr_state_db *db, const struct cr_hash *key,
-                      const struct cr_tree_match *match, const struct cr_state_beginning *beginning)
+/* Sets known[i] if the index tells that entry i has this beginning, and the execution has not got
+ * that entry. */
+static void recognize(struct cr_state_db *db, const struct cr_hash *keys,
+                      const struct cr_tree_match *matches, uint32_t count,
+                      const struct cr_state_beginning *beginning, bool *known)
 {
-    bool found;
-    if (match->place == 0 ||
-        match->fingerprint !=
-            cr_fingerprint(&db->fingerprinter, key, beginning->bytes, sizeof beginning->bytes))
-        return false;
-    struct cr_change *change = cr_changes_at(&db->changes, key, &found);
-    if (change == NULL) return false;
-    if (!found) change->exists = change->unread = true;
-    return change->unread;
+    uint64_t expected[READS_MAX] __attribute__((uninitialized)); /* set for each match */
+    const struct cr_state_value entry = {beginning->bytes, sizeof beginning->bytes};
+    for (uint32_t i = 0; i < count; i++)
+        if (matches[i].place != 0)
+            cr_fingerprints_add(&db->fingerprints, &keys[i], entry, &expected[i]);
+    cr_fingerprints_flush(&db->fingerprints);
+    for (uint32_t i = 0; i < count; i++) {
+        bool found;
+        if (matches[i].place == 0 || matches[i].fingerprint != expected[i]) continue;
+        struct cr_change *change = cr_changes_at(&db->changes, &keys[i], &found);
+        if (change == NULL) return;
+        if (!found) change->exists = change->unread = true;
+        known[i] = change->unread;
+    }
 }
 
 /* The disk gets all requests before the first one is waited for. An entry that this execution has
@@ -150,9 +157,9 @@ static void read_together(struct cr_state_db *db, const struct cr_hash *keys, ui
         cr_changes_prefetch(&db->changes, &keys[i]);
     }
     cr_tree_match(db->tree, keys, count, matches);
+    if (beginning != NULL) recognize(db, keys, matches, count, beginning, known);
     for (uint32_t i = 0; i < count && scan->err == CR_OK; i++) {
         const uint64_t place = matches[i].place;
-        known[i] = beginning != NULL && recognize(db, &keys[i], &matches[i], beginning);
         if (known[i]) continue;
         if (place == 0 && cr_changes_at(&db->changes, &keys[i], &found) == NULL)
             scan->err = CR_ERR_FULL;
@@ -211,8 +218,8 @@ void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
     scan->replayed[i] = (struct cr_tree_change){.key = scan->pairs[i][0],
                                                 .place = record->kind == CR_BATCH_ENTRY ? place : 0,
                                                 .exists = record->replaces};
-    scan->replayed[i].fingerprint =
-        cr_fingerprint(&db->fingerprinter, &scan->pairs[i][0], value, record->value_bytes);
+    cr_fingerprints_add(&db->fingerprints, &scan->pairs[i][0], scan->values[i],
+                        &scan->replayed[i].fingerprint);
     cr_state_space_replace(db, 0, scan->replayed[i].place);
     if (scan->count == CR_STATE_SCANNED) cr_state_replay_flush(db);
 }
@@ -221,6 +228,7 @@ void cr_state_replay_flush(struct cr_state_db *db)
 {
     struct cr_state_scan *scan = &db->scan;
     struct cr_hash digests[CR_STATE_SCANNED];
+    cr_fingerprints_flush(&db->fingerprints);
     hash_entries(scan, digests);
     for (uint32_t i = 0; i < scan->count; i++)
         scan->replayed[i].digest = digests[i];

@@ -293,6 +293,25 @@ static void older_versions(void **state)
     cr_state_db_close(db);
 }
 
+/* Goal: snapshots of an older version are refused and kept: there may be no other copy. */
+static void older_snapshots(void **state)
+{
+    (void)state;
+    const struct cr_state_options options = {.io = test_files, .file_bytes = 32 * 1024};
+    struct cr_state_db *db;
+    make_state();
+    (void)shift_version_of_saves(-1);
+    const struct test_path save = path_in("state", cr_save_name(101, CR_STATE_SAVE).text);
+    const struct test_path snapshot = path_in("state", cr_save_name(101, CR_STATE_SNAPSHOT).text);
+    assert_int_equal(test_files->link(test_files->context, save.text, snapshot.text), 0);
+    const uint64_t bytes = cr_memory_disk_bytes(test_disk);
+    assert_int_equal(
+        cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure),
+        CR_ERR_VERSION);
+    assert_non_null(strstr(failure.text, "move the folder away"));
+    assert_int_equal(cr_memory_disk_bytes(test_disk), bytes);
+}
+
 /* Goal: a saved index of a newer version is refused and kept: the log may be pruned. */
 static void newer_versions(void **state)
 {
@@ -351,8 +370,8 @@ int main(void)
         DISK_TEST(killed_before_each_save), DISK_TEST(undone_executions),
         DISK_TEST(same_save_again),         DISK_TEST(many_readers),
         DISK_TEST(long_snapshots),          DISK_TEST(oldest_files_go),
-        DISK_TEST(older_versions),          DISK_TEST(newer_versions),
-        DISK_TEST(unreadable_files),
+        DISK_TEST(older_versions),          DISK_TEST(older_snapshots),
+        DISK_TEST(newer_versions),          DISK_TEST(unreadable_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/prefetch.h"
 #include "store/state_internal.h"
 
 #define HELD_BYTES_MAX (UINT64_C(1) << 30)
@@ -186,6 +187,10 @@ static void apply_some(struct cr_state_db *db, const uint32_t *items, uint32_t c
 {
     struct cr_tree_change changes[APPLIED_MAX] __attribute__((uninitialized)); /* `count` of them */
     for (uint32_t i = 0; i < count; i++) {
+        const struct cr_change *change = &db->changes.items[items[i]];
+        if (change->bytes != NULL) cr_prefetch(change->bytes, cr_min(change->count, 256));
+    }
+    for (uint32_t i = 0; i < count; i++) {
         struct cr_change *change = &db->changes.items[items[i]];
         const bool erased = change->bytes == NULL;
         const struct cr_batch_record record = {.kind = erased ? CR_BATCH_ERASED : CR_BATCH_ENTRY,
@@ -195,8 +200,6 @@ static void apply_some(struct cr_state_db *db, const uint32_t *items, uint32_t c
                                                .value_bytes = erased ? 0 : change->count,
                                                .replaces = change->exists};
         changes[i] = (struct cr_tree_change){.key = change->key, .exists = change->exists};
-        changes[i].fingerprint =
-            cr_fingerprint(&db->fingerprinter, &change->key, record.value, record.value_bytes);
         add_record(db, &record, &changes[i].place);
         if (db->failed.err != CR_OK) return;
         if (erased) changes[i].place = 0;
@@ -204,6 +207,13 @@ static void apply_some(struct cr_state_db *db, const uint32_t *items, uint32_t c
         change->exists = !erased;
         change->written = false;
     }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cr_change *change = &db->changes.items[items[i]];
+        const struct cr_state_value entry = {change->bytes, change->count};
+        if (change->exists)
+            cr_fingerprints_add(&db->fingerprints, &change->key, entry, &changes[i].fingerprint);
+    }
+    cr_fingerprints_flush(&db->fingerprints);
     cr_tree_apply(db->tree, changes, count);
     for (uint32_t i = 0; i < count; i++)
         cr_state_space_prefetch(&db->space, changes[i].place);

@@ -24,6 +24,7 @@ check 'node 3 runs again' wait_until 20 is_ready 3
 backup create "$folder" --home "$home/node3" --json >"$home/first.json"
 must 'a running node is backed up' equal $? 0
 check 'with its saved state' grep -q 'state/.*\.tree' "$folder/manifest.json"
+check 'but not the secret of its index' test "$(grep -c secret "$folder/manifest.json")" = 0
 check 'the network goes on' reached 3 "$(jq .commit "$home/first.json")"
 check 'and commits' wait_until 20 reached 3 $(($(jq .commit "$home/first.json") + 20))
 backup create "$folder" --home "$home/node3" --json >"$home/second.json"

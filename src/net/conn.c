@@ -12,6 +12,12 @@ enum {
     WRITES_PER_TURN = 16, /* each up to CR_UDP_TX_BYTES; then the next connection writes */
     JUMBO_BYTES = 8952,   /* an MTU of 9000 less the IPv6 and UDP headers */
     FIRST_ID_BYTES = 18,
+    ACK_DELAY_US_MAX = 5000, /* promised to the peer */
+    /* ngtcp2 acknowledges after an eighth of the round-trip time. With a near peer each vertex
+     * would cost a timer and a second packet, so our next frame acknowledges small ones. */
+    NEAR_RTT_US = 8000,
+    HOLD_US = ACK_DELAY_US_MAX - NEAR_RTT_US / 8,
+    HELD_BYTES_MAX = 8192,
 };
 
 static const uint16_t path_probes[] = {1452, JUMBO_BYTES};
@@ -130,7 +136,7 @@ static void make_params(ngtcp2_transport_params *params)
     params->initial_max_stream_data_uni = CR_CONN_STREAM_WINDOW;
     params->initial_max_data = CR_CONN_WINDOW;
     params->max_idle_timeout = 10 * NGTCP2_SECONDS;
-    params->max_ack_delay = 5 * NGTCP2_MILLISECONDS;
+    params->max_ack_delay = ns(ACK_DELAY_US_MAX);
     params->disable_active_migration = 1;
 }
 
@@ -317,6 +323,25 @@ void cr_conn_tell(struct cr_conn *conn, uint64_t now_us)
 
 /* --- running ---------------------------------------------------------------------------------- */
 
+static void begin_hold(struct cr_conn *conn, uint64_t now_us)
+{
+    if (conn->phase == CR_CONN_UP && conn->shared->stats[conn->peer].rtt_us < NEAR_RTT_US)
+        conn->hold_until_us = now_us + HOLD_US;
+}
+
+static bool has_unwritten(const struct cr_conn *conn)
+{
+    bool has = false;
+    for (uint32_t class = 0; class < CR_NET_CLASSES; class ++)
+        has = has || cr_outbox_has_unwritten(&conn->outbox[class]);
+    return has;
+}
+
+static bool is_held(const struct cr_conn *conn)
+{
+    return conn->hold_until_us != 0 && conn->held_bytes <= HELD_BYTES_MAX && !has_unwritten(conn);
+}
+
 bool cr_conn_read(struct cr_conn *conn, const struct cr_udp_address *from, const uint8_t *bytes,
                   size_t count, uint64_t now_us)
 {
@@ -325,6 +350,8 @@ bool cr_conn_read(struct cr_conn *conn, const struct cr_udp_address *from, const
     const ngtcp2_path path = path_to(conn->shared, &remote);
     const ngtcp2_pkt_info info = {0};
     const int error = ngtcp2_conn_read_pkt(conn->quic, &path, &info, bytes, count, ns(now_us));
+    if (conn->held_bytes > 0 && !conn->dirty && now_us >= conn->hold_until_us)
+        begin_hold(conn, now_us);
     conn->dirty = true;
     if (error != 0) cr_conn_fail(conn, error);
     return error == 0;
@@ -381,6 +408,7 @@ static void read_expiry(struct cr_conn *conn)
 void cr_conn_tick(struct cr_conn *conn, uint64_t now_us, bool all_read)
 {
     if (conn->over != CR_CONN_ENDS_NOT) return;
+    if (conn->hold_until_us <= now_us) conn->hold_until_us = 0;
     if (conn->expiry_us <= now_us) {
         const int error = ngtcp2_conn_handle_expiry(conn->quic, ns(now_us));
         if (error != 0) cr_conn_fail(conn, error);
@@ -399,6 +427,7 @@ uint64_t cr_conn_deadline_us(const struct cr_conn *conn)
 {
     if (conn->over != CR_CONN_ENDS_NOT || conn->resume) return 0;
     uint64_t deadline = conn->expiry_us;
+    if (is_held(conn)) deadline = cr_max(conn->dirty ? 0 : deadline, conn->hold_until_us);
     if (conn->silent_since_us != 0)
         deadline = cr_min(deadline, conn->silent_since_us + silence_max(conn));
     if (conn->stuck_since_us != 0)
@@ -454,9 +483,16 @@ static bool write_group(struct cr_conn *conn, uint64_t now_us)
     return true;
 }
 
+bool cr_conn_wants_write(const struct cr_conn *conn)
+{
+    return conn->dirty && !is_held(conn);
+}
+
 void cr_conn_write(struct cr_conn *conn, uint64_t now_us)
 {
     const struct cr_udp *udp = &conn->shared->udp;
+    conn->hold_until_us = conn->held_bytes = 0;
+    if (has_unwritten(conn)) begin_hold(conn, now_us);
     for (uint32_t turn = 0; turn < WRITES_PER_TURN && conn->dirty && !cr_udp_is_busy(udp); turn++)
         conn->dirty = conn->over == CR_CONN_ENDS_NOT && write_group(conn, now_us);
     if (conn->over == CR_CONN_ENDS_NOT) after_write(conn, now_us);

@@ -102,6 +102,8 @@ struct cr_conn {
     struct cr_hash shown; /* hash of the key that the peer has shown; zero: none yet */
     uint64_t opened_us, up_us;
     uint64_t expiry_us;         /* of ngtcp2 */
+    uint64_t hold_until_us;     /* until then only new frames make it send; 0: no such wait */
+    uint64_t held_bytes;        /* of frames, received since it has last written */
     uint64_t silent_since_us;   /* since when packets in flight are unanswered; or 0 */
     uint64_t silent_packets_in; /* packets received until then */
     uint64_t stuck_since_us;    /* since when no byte of sent frames was acknowledged; or 0 */
@@ -154,6 +156,7 @@ uint64_t cr_conn_deadline_us(const struct cr_conn *conn);
 uint64_t cr_conn_discarded(const struct cr_conn *conn);
 /* Offers held frames again. */
 void cr_conn_resume(struct cr_conn *conn);
+bool cr_conn_wants_write(const struct cr_conn *conn);
 /* Writes until nothing is left, the socket is busy or the turn is over (`dirty` then stays). */
 void cr_conn_write(struct cr_conn *conn, uint64_t now_us);
 

@@ -428,7 +428,7 @@ uint64_t cr_net_deadline_us(const struct cr_net *net)
     for (uint32_t i = 0; i < net->slots_used; i++) {
         const struct cr_conn *conn = net->slots[i];
         if (!conn) continue;
-        if (conn->dirty && !busy) return 0;
+        if (cr_conn_wants_write(conn) && !busy) return 0;
         const uint64_t due = cr_conn_deadline_us(conn);
         if (due < deadline) deadline = due;
     }
@@ -495,7 +495,7 @@ void cr_net_flush(struct cr_net *net, uint64_t now_us)
     const uint32_t first = net->turn++ % net->slots_used;
     for (uint32_t i = 0; i < net->slots_used; i++) {
         struct cr_conn *conn = net->slots[(first + i) % net->slots_used];
-        if (conn && conn->dirty) cr_conn_write(conn, net->now_us);
+        if (conn && cr_conn_wants_write(conn)) cr_conn_write(conn, net->now_us);
     }
 }
 

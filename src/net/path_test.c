@@ -274,14 +274,54 @@ static void narrower_paths_are_noticed(void **state)
     fail_msg("the connection never ended because large packets were lost");
 }
 
+/* Node `from` sends one frame. Returns the datagrams that the other one sends within `ms`. */
+static uint32_t answers_to_a_frame(uint32_t from, uint64_t ms)
+{
+    const uint32_t before = line.passed[1 - from];
+    const uint64_t end_us = now_us + 1000 * ms;
+    assert_int_equal(send_next(&world.nodes[from], 1 - from, CR_NET_CONSENSUS), CR_OK);
+    while (now_us < end_us)
+        turn(0);
+    assert_true(all_received());
+    return line.passed[1 - from] - before;
+}
+
+/* Goal: near peers that exchange small frames need no packets for acknowledgements. Still, a last
+ * frame is acknowledged in the promised time, and a large one at once. */
+static void frames_carry_acknowledgements(void **state)
+{
+    (void)state;
+    static const size_t small = 1000, large = 12000;
+    start(2);
+    open_line();
+    run_until(all_up, "pair is up");
+    run_for(200); /* the size of packets is found */
+    world.nodes[0].sizes = world.nodes[1].sizes = &small;
+    world.nodes[0].sizes_count = world.nodes[1].sizes_count = 1;
+    for (uint32_t i = 0; i < 40; i++)
+        assert_int_equal(answers_to_a_frame(i % 2, 2), 0);
+    run_for(20);
+    assert_int_equal(answers_to_a_frame(0, 5), 1);
+    run_for(20);
+    world.nodes[0].sizes = world.nodes[1].sizes = &large;
+    assert_in_range(answers_to_a_frame(0, 2), 1, 2);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_families_meet),         cmocka_unit_test(all_addresses_answer),
-        cmocka_unit_test(moved_peers_are_found),      cmocka_unit_test(handshakes_survive_any_loss),
-        cmocka_unit_test(frames_survive_a_bad_line),  cmocka_unit_test(bent_datagrams_are_harmless),
-        cmocka_unit_test(refused_sends_lose_nothing), cmocka_unit_test(busy_sockets_do_not_spin),
-        cmocka_unit_test(bursts_suit_a_long_way),     cmocka_unit_test(narrower_paths_are_noticed),
+        cmocka_unit_test(both_families_meet),
+        cmocka_unit_test(all_addresses_answer),
+        cmocka_unit_test(moved_peers_are_found),
+        cmocka_unit_test(handshakes_survive_any_loss),
+        cmocka_unit_test(frames_survive_a_bad_line),
+        cmocka_unit_test(bent_datagrams_are_harmless),
+        cmocka_unit_test(refused_sends_lose_nothing),
+        cmocka_unit_test(busy_sockets_do_not_spin),
+        cmocka_unit_test(bursts_suit_a_long_way),
+        cmocka_unit_test(narrower_paths_are_noticed),
+        cmocka_unit_test(frames_carry_acknowledgements),
     };
     return cmocka_run_group_tests(tests, make_keys, free_keys);
 }

@@ -130,6 +130,7 @@ static int on_data(ngtcp2_conn *quic, uint32_t flags, int64_t stream_id, uint64_
     if (!class_of(stream_id, &stream.class)) return NGTCP2_ERR_CALLBACK_FAILURE;
     const struct cr_inbox_sink sink = {.context = &stream, .take = take_frame};
     size_t consumed = 0;
+    conn->held_bytes += data_bytes;
     const enum cr_err err = cr_inbox_put(&conn->inbox[stream.class], data, data_bytes,
                                          CR_CONN_STREAM_WINDOW, &sink, &consumed);
     if (!settle(conn, stream.class, err, consumed)) return NGTCP2_ERR_CALLBACK_FAILURE;

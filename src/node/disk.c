@@ -61,7 +61,7 @@ static bool append_one(struct cr_disk *d, struct cr_disk_item *item)
 static bool append(struct cr_disk *d, uint32_t count, uint64_t *sequence,
                    struct cr_guard_record *guard)
 {
-    bool own = false;
+    bool own = false, has_commit = false;
     struct cr_store_failure failure = {0};
     const uint32_t first = cr_ring_take_slot(&d->in);
     for (uint32_t i = 0; i < count; i++) {
@@ -71,6 +71,7 @@ static bool append(struct cr_disk *d, uint32_t count, uint64_t *sequence,
         if (item->lost) guard->round = 0; /* an older record would take the mark away */
         if (item->own) *guard = item->guard;
         own = own || item->own;
+        has_commit = has_commit || item->kind == CR_LOG_COMMIT;
     }
     if (cr_log_write(d->log, &failure) != CR_OK) {
         fail(d, &failure);
@@ -83,7 +84,7 @@ static bool append(struct cr_disk *d, uint32_t count, uint64_t *sequence,
         }
         cr_ring_take(&d->in);
     }
-    cr_wake(d->wake_fd);
+    if (has_commit || !own) cr_wake(d->wake_fd); /* else the sync does, and nothing waits */
     return own;
 }
 

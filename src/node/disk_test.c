@@ -112,6 +112,17 @@ static void await(uint64_t sequence)
     }
 }
 
+/* Must hold: the main loop is woken when an own vertex is durable, and not before. */
+static void an_own_vertex_wakes_once(void **state)
+{
+    (void)state;
+    uint64_t wakes;
+    put(1, 1, 1);
+    assert_true(stop());
+    assert_int_equal(read(wake_fd, &wakes, sizeof wakes), sizeof wakes);
+    assert_int_equal(wakes, 1);
+}
+
 /* Must hold: the log is synced before a vertex is sent, and the guard after that, before the next
  * sync of the log. If the guard is more than one round behind, or of an earlier epoch, the vertex
  * waits for it. Vertices of other validators do not change the guard. */
@@ -278,6 +289,7 @@ static void a_vertex_waits_for_room(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(an_own_vertex_wakes_once, setup, teardown),
         cmocka_unit_test_setup_teardown(guard_is_one_round_behind_at_most, setup, teardown),
         cmocka_unit_test_setup_teardown(a_guard_without_a_vertex_goes_first, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lost_guard_stays_marked, setup, teardown),

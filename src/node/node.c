@@ -187,6 +187,7 @@ static int loop(struct cr_node *node)
     node->now_us = node->commit_us = cr_now_us();
     if (!cr_host_start(node->host))
         return cr_node_refuse(CR_EXIT_FAILED, "randomness", "the system has no random numbers");
+    cr_state_db_stagger_saves(node->db, node->view->self);
     cr_node_look_up_peers(node);
     cr_node_update_status(node);
     atomic_store_explicit(&node->accepting, true, memory_order_release);

@@ -71,6 +71,9 @@ void cr_state_db_condemn_in_crash(const struct cr_state_db *db);
 const struct cr_state *cr_state_db_writer(struct cr_state_db *db);
 CR_MUST_CHECK enum cr_err cr_state_db_begin(struct cr_state_db *db,
                                             struct cr_store_failure *failure);
+/* A save slows its node for seconds. So that validators do not all save at once, the first one
+ * after a start and after a snapshot comes earlier, by a share that depends on the seat. */
+void cr_state_db_stagger_saves(struct cr_state_db *db, uint32_t seat);
 /* Whether readers of older states hold so much memory that executions should wait for them. */
 bool cr_state_db_is_crowded(const struct cr_state_db *db);
 /* About how many entries are in buckets without a digest; each KiB of them counts as one more. */

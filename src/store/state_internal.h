@@ -208,9 +208,11 @@ struct cr_state_db {
     uint32_t moves_count, moves_max;
     struct cr_state_saved saved[2]; /* the newest first */
     uint64_t unsaved_bytes;         /* written since the newest save */
-    struct cr_state_saver *saver;   /* NULL: no save is under way */
-    _Atomic bool saving_tree;       /* that save still reads the tree */
-    _Atomic uint64_t index_bytes;   /* of the newest save; relaxed: a statistic */
+    uint64_t early_bytes; /* by which the next save comes earlier, unless it is staggered already */
+    bool is_staggered;
+    struct cr_state_saver *saver; /* NULL: no save is under way */
+    _Atomic bool saving_tree;     /* that save still reads the tree */
+    _Atomic uint64_t index_bytes; /* of the newest save; relaxed: a statistic */
 };
 
 CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesis_id,

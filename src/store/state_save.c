@@ -67,7 +67,8 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
         return cr_store_fail(failure, CR_ERR_FULL, "cannot save the state: out of memory");
     }
     saver->db = db;
-    saver->is_snapshot = db->importing || cr_snapshot_is_due(db);
+    const bool is_snapshot = db->importing || cr_snapshot_is_due(db);
+    saver->is_snapshot = is_snapshot;
     capture_state(db, &saver->capture);
     atomic_store_explicit(&db->saving_tree, true, memory_order_relaxed);
     const bool begun = cr_expiries_begin_save(db->expiries);
@@ -75,6 +76,7 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
         (db->options.no_threads || pthread_create(&saver->thread, NULL, work, saver) == 0)) {
         db->saver = saver;
         db->unsaved_bytes = 0;
+        db->is_staggered = !is_snapshot;
         return CR_OK;
     }
     if (begun) cr_expiries_end_save(db->expiries);
@@ -116,14 +118,19 @@ void cr_snapshots_poll(struct cr_state_db *db)
         (void)!end_save(db, &failure);
 }
 
+void cr_state_db_stagger_saves(struct cr_state_db *db, uint32_t seat)
+{
+    db->early_bytes = db->options.saved_bytes / 4 * (seat % 4);
+}
+
 /* A snapshot that is due during another save is taken at the end of the next epoch. */
 void cr_state_save_now_and_then(struct cr_state_db *db)
 {
     struct cr_store_failure failure;
     cr_snapshots_poll(db);
     cr_state_remove_files(db);
-    if (db->saver == NULL &&
-        (db->unsaved_bytes >= db->options.saved_bytes || cr_snapshot_is_due(db)))
+    const uint64_t bytes = db->unsaved_bytes + (db->is_staggered ? 0 : db->early_bytes);
+    if (db->saver == NULL && (bytes >= db->options.saved_bytes || cr_snapshot_is_due(db)))
         (void)!begin_save(db, &failure);
 }
 

@@ -138,6 +138,31 @@ static void killed_before_each_save(void **state)
     assert_in_range(names_with("state", ".dat").count, 1, 30); /* of more than 100 */
 }
 
+/* Goal: four validators that execute the same commits never save at the same one, and equally
+ * often. */
+static void validators_take_turns_to_save(void **state)
+{
+    (void)state;
+    enum { COMMITS = 100 };
+    bool is_taken[COMMITS + 1] = {false};
+    uint32_t saves[4] = {0};
+    for (uint32_t seat = 0; seat < 4; seat++) {
+        use_new_disk();
+        struct cr_state_db *db = open_db();
+        cr_state_db_stagger_saves(db, seat);
+        for (uint64_t commit = 1; commit <= COMMITS; commit++) {
+            assert_int_equal(execute(db, commit), CR_OK);
+            if (db->saver == NULL) continue;
+            cr_state_save_cancel(db);
+            assert_false(is_taken[commit]);
+            is_taken[commit] = true;
+            saves[seat]++;
+        }
+        cr_state_db_close(db);
+        assert_in_range(saves[seat], cr_max(saves[0], 5), saves[0] + 1);
+    }
+}
+
 /* Goal: executions that were undone do not come back. Method: the log has lost its end. The first
  * of the commits that it lost is executed again, as it was, and then the process is killed. */
 static void undone_executions(void **state)
@@ -367,11 +392,17 @@ static void unreadable_files(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DISK_TEST(killed_before_each_save), DISK_TEST(undone_executions),
-        DISK_TEST(same_save_again),         DISK_TEST(many_readers),
-        DISK_TEST(long_snapshots),          DISK_TEST(oldest_files_go),
-        DISK_TEST(older_versions),          DISK_TEST(older_snapshots),
-        DISK_TEST(newer_versions),          DISK_TEST(unreadable_files),
+        DISK_TEST(killed_before_each_save),
+        DISK_TEST(undone_executions),
+        DISK_TEST(same_save_again),
+        DISK_TEST(many_readers),
+        DISK_TEST(long_snapshots),
+        DISK_TEST(oldest_files_go),
+        DISK_TEST(validators_take_turns_to_save),
+        DISK_TEST(older_versions),
+        DISK_TEST(older_snapshots),
+        DISK_TEST(newer_versions),
+        DISK_TEST(unreadable_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -304,10 +304,11 @@ static struct cr_tree_match match_in_group(struct cr_tree *tree, uint64_t group,
                                            uint64_t place)
 {
     struct cr_tree_leaf *leaves = cr_tree_at(tree, group);
-    for (uint32_t i = 0; i < cr_tree_count(group); i++)
-        if (leaves[i].prefix == prefix && (place == 0 || leaves[i].place == place))
-            return (struct cr_tree_match){leaves[i].place, leaves[i].fingerprint, leaves[i].digest,
-                                          &leaves[i]};
+    for (uint32_t i = 0; i < cr_tree_count(group); i++) {
+        struct cr_tree_leaf *leaf = &leaves[i];
+        if (leaf->prefix == prefix && (place == 0 || leaf->place == place))
+            return (struct cr_tree_match){leaf->place, leaf->fingerprint, leaf->digest, leaf};
+    }
     return (struct cr_tree_match){.place = 0};
 }
 

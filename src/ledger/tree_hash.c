@@ -165,19 +165,23 @@ static void note_inner(struct cr_tree *tree, struct cr_tree_inner *node, uint32_
     note_children(hashing, node->digests, CR_TREE_FANOUT, depth, out);
 }
 
-struct cr_hash cr_tree_view_top(const struct cr_tree_view *view)
+static struct cr_hash digest_inner(const struct cr_tree_inner *node)
 {
     struct cr_hash digests[2 * CR_TREE_FANOUT];
-    cr_tree_expand(cr_tree_at(view->tree, view->root), digests);
+    cr_tree_expand(node, digests);
     return digests[1];
+}
+
+struct cr_hash cr_tree_view_top(const struct cr_tree_view *view)
+{
+    return digest_inner(cr_tree_at(view->tree, view->root));
 }
 
 struct cr_hash cr_tree_top(struct cr_tree *tree)
 {
     struct cr_tree_inner *root = cr_tree_at(tree, tree->root);
-    const struct cr_tree_view now = cr_tree_now(tree);
     struct cr_hash top;
-    if (root->changed == 0) return cr_tree_view_top(&now);
+    if (root->changed == 0) return digest_inner(root);
     tree->hashing->jobs_count = tree->hashing->leaves_count = 0;
     memset(tree->hashing->first, 0, sizeof tree->hashing->first);
     note_inner(tree, root, 0, &top);

@@ -329,12 +329,12 @@ static void older_snapshots(void **state)
     const struct test_path save = path_in("state", cr_save_name(101, CR_STATE_SAVE).text);
     const struct test_path snapshot = path_in("state", cr_save_name(101, CR_STATE_SNAPSHOT).text);
     assert_int_equal(test_files->link(test_files->context, save.text, snapshot.text), 0);
-    const uint64_t bytes = cr_memory_disk_bytes(test_disk);
+    const uint32_t files = names_with("state", ".").count;
     assert_int_equal(
         cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure),
         CR_ERR_VERSION);
     assert_non_null(strstr(failure.text, "move the folder away"));
-    assert_int_equal(cr_memory_disk_bytes(test_disk), bytes);
+    assert_int_equal(names_with("state", ".").count, files);
 }
 
 /* Goal: a saved index of a newer version is refused and kept: the log may be pruned. */

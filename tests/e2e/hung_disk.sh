@@ -7,6 +7,9 @@
 export HUNG_DISK=$home/hangs
 must 'the library is built' "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$home/hung_disk.so" \
     "$(dirname "$0")/hung_disk.c" -ldl
+# With the usual rounds, the queue of commits that wait for the disk may be full before the memory is.
+make_network 4
+sed -i 's/"round_delay_us":[0-9]*/"round_delay_us":20000/' "$home/genesis.json"
 must 'four nodes come up' up 4
 check 'node 3 stops' localnet kill 3
 LD_PRELOAD=$home/hung_disk.so "$creto" start --home "$home/node3" 2>>"$home/node3/node.log" &

@@ -114,6 +114,13 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
         (void)snprintf(s->advice, sizeof s->advice,
                        "handshakes fail: if validators have replaced their keys, see 'creto init "
                        "--epochs' in docs/validator-keys.md");
+    } else if (node->rotation.seat == CR_NET_NOBODY && cr_node_is_behind_file(node) &&
+               cr_authors_is_empty(&node->view->up)) {
+        (void)snprintf(
+            s->advice, sizeof s->advice,
+            "epoch %" PRIu64 " of epochs.json has no seat with its keys, so it dials "
+            "nobody: if it has one since, give it a newer proof by 'creto init --epochs'",
+            node->rotation.file_epoch);
     } else if (node->space >= CR_SPACE_SHORT) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "make space on the disk of storage.path: %" PRIu64

@@ -21,8 +21,9 @@ make_folder() { # make_folder NODE [OPTION...]
         printf '[p2p]\nlisten = 127.0.0.1:%d\n[api]\nlisten = 127.0.0.1:%d\n' $((p2p_port + $1)) $((api_port + $1)) \
             >"$home/node$1/creto.conf"
 }
-prove() { # prove NODE FILE: its running epoch
-    wait_until 20 "$creto" epoch show "$(field "$1" .epoch)" --proof --out "$2" --api "$(url "$1")" >/dev/null 2>&1
+prove() { # prove NODE FILE: the epoch of its state, which its status shows a moment later
+    wait_until 20 "$creto" epoch show "$(get "$1" /v1/validators | jq .epoch)" --proof --out "$2" \
+        --api "$(url "$1")" >/dev/null 2>&1
 }
 
 idle_ms=20
@@ -53,6 +54,7 @@ check 'node 3 is back' wait_until 40 is_ready 3
 
 must 'a fifth has a folder' make_folder 4 --epochs "$home/proof.json"
 start 4
+check 'it says that the proof has no seat for it' wait_until 10 eval '[[ $(field 4 .advice) = *"newer proof"* ]]'
 check 'it is added' equal "$(operate add "$home/node4/validator.json")" ok
 check 'and joins, although three keys of the genesis are gone' wait_until 40 is_ready 4
 

@@ -66,13 +66,18 @@ void cr_log_close(struct cr_log *log)
     free(log);
 }
 
+/* Fills the last page with zeros. If that is not cached, the kernel would first read it. */
 static enum cr_err write_buffer(struct cr_log *log, struct cr_store_failure *failure)
 {
     if (log->buffer_count == 0) return CR_OK;
-    if (!cr_files_write(log->options.io, log->fd, log->buffer, log->buffer_count, log->offset)) {
+    const uint32_t end = log->offset + log->buffer_count;
+    const size_t zeros = cr_min(-end % CR_LOG_PAGE_BYTES, log->options.segment_bytes - end);
+    memset(log->buffer + log->buffer_count, 0, zeros);
+    if (!cr_files_write(log->options.io, log->fd, log->buffer, log->buffer_count + zeros,
+                        log->offset)) {
         return cr_log_fail(log, "write", log->index, failure);
     }
-    log->offset += log->buffer_count;
+    log->offset = end;
     log->buffer_count = 0;
     /* Pairs with the acquire in cr_log_read. */
     atomic_store_explicit(&log->written, log->sequence_next - 1, memory_order_release);

@@ -9,6 +9,8 @@
 
 #include "store/segment.h"
 
+enum { CR_LOG_PAGE_BYTES = 4096 };
+
 struct cr_log_options {
     uint32_t segment_bytes;
     uint32_t buffer_bytes; /* of the write buffer; a record of the greatest size fits */
@@ -41,7 +43,7 @@ struct cr_log {
     int fd;
     uint32_t index;
     uint32_t offset;
-    uint8_t *buffer;
+    uint8_t *buffer; /* a page more than options.buffer_bytes */
     uint32_t buffer_count;
     uint64_t sequence_next;
     struct cr_log_spare spare;

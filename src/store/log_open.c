@@ -336,7 +336,7 @@ static struct cr_log *new_log(const char *path, const struct cr_hash *genesis_id
     cr_segment_files_init(&log->files, options->io, -1);
     pthread_mutex_init(&log->floor_lock, NULL);
     log->path = strdup(path);
-    log->buffer = malloc(options->buffer_bytes);
+    log->buffer = malloc(options->buffer_bytes + CR_LOG_PAGE_BYTES);
     if (log->path != NULL && log->buffer != NULL) return log;
     cr_log_close(log);
     return NULL;

@@ -7,12 +7,17 @@
  * times in all; what is not durable is lost. A restart goes on after max(guard, log). A round that
  * the guard names and the log lacks is burned: nothing of it is signed again. Besides, one validator
  * loses its whole log, once; then the guard may be one vertex behind, and one round more is burned.
+ * That validator may also let its guard linger; then its next vertex waits for the guard.
  *   safe:      as it is
  *   must fail: -DSEND_FIRST (sends before anything is durable: two vertices of one round)
  *              -DGUARD_FIRST (guard before log: one loss of power burns a round on more than F)
  *              -DNO_MORE (after the loss of a log goes on after the guard: the same as SEND_FIRST)
  *              -DBURN_UNWRITTEN (does so, but the next start knows nothing of it: the same)
- *              -DGUARD_STAYS (a restart does not write down what only the log has: the same) */
+ *              -DGUARD_STAYS (a restart does not write down what only the log has: the same)
+ *              -DBEHIND=2 (sends although the guard has lingered: the same) */
+#ifndef BEHIND
+#define BEHIND 1
+#endif
 #define POWER 1
 #define LAST 2
 
@@ -39,6 +44,10 @@ inline restart(v) {
 #ifndef GUARD_STAYS
     guard[v] = log_[v];
 #endif
+    if
+    :: stage[v] == 2 -> send(v)
+    :: else
+    fi;
     round[v] = log_[v] + 1;
     stage[v] = 0;
     content[v] = 0
@@ -78,7 +87,9 @@ inline step(v) {
     :: atomic { stage[v] == 2 -> send(v); stage[v] = 4 }
 #else
     :: atomic { stage[v] == 1 -> log_[v] = round[v]; stage[v] = 2 }
-    :: atomic { stage[v] == 2 -> send(v); stage[v] = 4 }
+    :: atomic { stage[v] == 2 && guard[v] + 1 < round[v] -> guard[v] = round[v] }
+    :: atomic { stage[v] == 2 && guard[v] + BEHIND >= round[v] -> send(v); stage[v] = 4 }
+    :: atomic { stage[v] == 4 && v == 0 -> round[v]++; stage[v] = 0; content[v] = 0 }
 #endif
     :: atomic { stage[v] == 4 -> guard[v] = round[v]; round[v]++; stage[v] = 0; content[v] = 0 }
     fi

@@ -308,6 +308,25 @@ static void frames_carry_acknowledgements(void **state)
     stop();
 }
 
+/* Goal: a far peer is not acknowledged later than QUIC would, after an eighth of the round trip. */
+static void far_peers_are_not_kept_waiting(void **state)
+{
+    (void)state;
+    static const size_t small = 1000;
+    prepare(2);
+    for (uint32_t i = 0; i < 2; i++) {
+        world.nodes[i].sizes = &small;
+        world.nodes[i].sizes_count = 1;
+        open_node(&world.nodes[i]);
+    }
+    open_line();
+    line.delay_us = 5000;
+    run_until(all_up, "pair is up");
+    run_for(300);
+    assert_int_equal(answers_to_a_frame(0, 5 + 3), 1);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +341,7 @@ int main(void)
         cmocka_unit_test(bursts_suit_a_long_way),
         cmocka_unit_test(narrower_paths_are_noticed),
         cmocka_unit_test(frames_carry_acknowledgements),
+        cmocka_unit_test(far_peers_are_not_kept_waiting),
     };
     return cmocka_run_group_tests(tests, make_keys, free_keys);
 }

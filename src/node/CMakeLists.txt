@@ -6,8 +6,8 @@ cr_layer(node
         snapshot_server.c space.c start_check.c state_sync_phase.c status.c stop.c tx_message_io.c
         vertex_signer.c watch_space.c
         economy/meter.c economy/metric_table.c economy/sample.c
-    TESTS body_test.c checkpoint_test.c disk_test.c epoch_state_test.c evidence_reporter_test.c files_test.c
-        limits_doc_test.c log_server_test.c log_source_test.c mempool_test.c open_state_test.c
+    TESTS body_test.c checkpoint_test.c disk_test.c epoch_state_test.c evidence_reporter_test.c executor_test.c
+        files_test.c limits_doc_test.c log_server_test.c log_source_test.c mempool_test.c open_state_test.c
         peer_address_test.c pruned_test.c recorder_test.c scrubber_test.c signaller_test.c space_test.c state_sync_test.c
         trusted_epoch_test.c vertex_signer_test.c
         economy/meter_test.c economy/metric_table_golden_test.c

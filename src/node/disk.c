@@ -17,22 +17,31 @@ enum { LINGER_US = CR_DISK_LINGER_MS * 1000 };
 
 struct cr_disk {
     struct cr_log *log;
-    pthread_mutex_t
-        guard_lock; /* held by the thread from before `durable` until the guard has it */
+    pthread_mutex_t guard_lock; /* held by the thread while it writes; for the next three */
     struct cr_guard *guard;
+    struct cr_guard_record owed; /* what the guard has yet to name; round 0: nothing */
+    bool owed_is_last;
     int wake_fd;
     int kick_fd;
     pthread_t thread;
     _Atomic bool stopping;
     _Atomic bool failed; /* release: stored after `failure` is written */
     struct cr_store_failure failure;
-    _Atomic uint64_t durable; /* release after the sync, acquire by the main loop */
+    uint64_t sequence, sync_due_us; /* of what is written */
+    _Atomic uint64_t durable;       /* release after the sync, acquire by the main loop */
     pthread_mutex_t stats_lock;
     struct cr_disk_stats stats;
+    uint64_t put_off_bytes; /* since the last kick; of the main loop, like the next */
+    bool is_urgent;
     struct cr_ring in, out;
     struct cr_disk_item in_items[CR_DISK_ITEMS_MAX];
     struct cr_disk_item out_items[CR_DISK_ITEMS_MAX];
 };
+
+static bool has_failed(const struct cr_disk *d)
+{
+    return atomic_load_explicit(&d->failed, memory_order_relaxed);
+}
 
 static void fail(struct cr_disk *d, const struct cr_store_failure *failure)
 {
@@ -44,6 +53,9 @@ static void fail(struct cr_disk *d, const struct cr_store_failure *failure)
 static bool append_one(struct cr_disk *d, struct cr_disk_item *item)
 {
     struct cr_store_failure failure = {0};
+    if (item->lost) d->owed.round = 0; /* an older record would take the mark away */
+    if (item->own) d->owed = item->guard;
+    if (item->own) d->owed_is_last = item->last;
     if (item->lost && cr_guard_mark_lost(d->guard, &failure) != CR_OK) {
         fail(d, &failure);
         return false;
@@ -56,22 +68,18 @@ static bool append_one(struct cr_disk *d, struct cr_disk_item *item)
 }
 
 /* Appends and writes `count` items, so that they survive a crash of the process, and then returns
- * them to the main loop. True: an own vertex is among them. `guard`: what the guard has to name
- * then; round 0: nothing new. */
-static bool append(struct cr_disk *d, uint32_t count, uint64_t *sequence,
-                   struct cr_guard_record *guard)
+ * them to the main loop. True: an own vertex is among them. */
+static bool append(struct cr_disk *d, uint32_t count)
 {
-    bool own = false, has_commit = false;
+    bool own = false, awaited = false;
     struct cr_store_failure failure = {0};
     const uint32_t first = cr_ring_take_slot(&d->in);
     for (uint32_t i = 0; i < count; i++) {
         struct cr_disk_item *item = &d->in_items[(first + i) % CR_DISK_ITEMS_MAX];
         if (!append_one(d, item)) return false;
-        if (item->sequence > *sequence) *sequence = item->sequence;
-        if (item->lost) guard->round = 0; /* an older record would take the mark away */
-        if (item->own) *guard = item->guard;
+        d->sequence = cr_max(d->sequence, item->sequence);
         own = own || item->own;
-        has_commit = has_commit || item->kind == CR_LOG_COMMIT;
+        awaited = awaited || item->awaited;
     }
     if (cr_log_write(d->log, &failure) != CR_OK) {
         fail(d, &failure);
@@ -84,7 +92,7 @@ static bool append(struct cr_disk *d, uint32_t count, uint64_t *sequence,
         }
         cr_ring_take(&d->in);
     }
-    if (has_commit || !own) cr_wake(d->wake_fd); /* else the sync does, and nothing waits */
+    if (awaited || !own) cr_wake(d->wake_fd); /* else the sync does, and nothing waits */
     return own;
 }
 
@@ -103,30 +111,32 @@ static bool sync_log(struct cr_disk *d)
     return true;
 }
 
-static bool write_guard(struct cr_disk *d, struct cr_guard_record *guard)
+static bool write_guard(struct cr_disk *d)
 {
     struct cr_store_failure failure = {0};
-    guard->log_sequence = cr_log_durable(d->log);
-    if (cr_guard_write(d->guard, guard, &failure) == CR_OK) return true;
-    fail(d, &failure);
-    return false;
+    if (d->owed.round == 0) return true;
+    d->owed.log_sequence = cr_log_durable(d->log);
+    const enum cr_err err = cr_guard_write(d->guard, &d->owed, &failure);
+    d->owed.round = 0;
+    if (err != CR_OK) fail(d, &failure);
+    return err == CR_OK;
 }
 
-/* The guard is written after the log, while the vertex is already on its way, and before the next
- * own vertex is synced. So it is at most one round behind what peers have seen, and a node that has
- * lost its log retires one more round (cr_core_signed_round). If it would be further behind, after
- * a jump or in a new epoch, the vertex waits for the guard. The guard must not be written before
- * the log. Otherwise a power failure could leave a guard with a vertex that the log does not have.
- * That round would be retired, and if many validators lose power together, their retired rounds
- * stop the chain for ever. */
-static void make_durable(struct cr_disk *d, uint64_t sequence, struct cr_guard_record *guard)
+/* The guard is written after the log, while the vertex is already on its way. It is at most one
+ * round behind what peers have seen, and a node that has lost its log retires one more round
+ * (cr_core_signed_round). If it would be further behind, after a jump, in a new epoch or because it
+ * has lingered, the vertex waits for the guard. The guard must not be written before the log.
+ * Otherwise a power failure could leave a guard with a vertex that the log does not have. That
+ * round would be retired, and if many validators lose power together, their retired rounds stop the
+ * chain for ever. */
+static void make_durable(struct cr_disk *d, bool guard_lingers)
 {
-    const bool follows = guard == NULL || cr_guard_may_follow(d->guard, guard);
+    const bool follows = d->owed.round == 0 || cr_guard_may_follow(d->guard, &d->owed);
     if (!sync_log(d)) return;
-    if (!follows && !write_guard(d, guard)) return;
-    atomic_store_explicit(&d->durable, sequence, memory_order_release);
+    if (!follows && !write_guard(d)) return;
+    atomic_store_explicit(&d->durable, d->sequence, memory_order_release);
     cr_wake(d->wake_fd);
-    if (guard != NULL && follows) write_guard(d, guard);
+    if (!guard_lingers) (void)write_guard(d);
 }
 
 static void wait_for_kick(struct cr_disk *d, uint64_t until_us)
@@ -138,32 +148,36 @@ static void wait_for_kick(struct cr_disk *d, uint64_t until_us)
     if (read(d->kick_fd, &count, sizeof count) < 0) return; /* the eventfd was empty */
 }
 
+/* False: there was nothing to do. */
+static bool write_some(struct cr_disk *d, uint32_t count, bool stopping)
+{
+    const bool own = count > 0 && append(d, count);
+    const uint64_t now_us = cr_now_us();
+    if (has_failed(d)) return true;
+    if (count > 0) d->sync_due_us = cr_min(d->sync_due_us, now_us + LINGER_US);
+    if (d->sync_due_us == NEVER || !(own || stopping || now_us >= d->sync_due_us)) return count > 0;
+    /* The record of the commit would wait for the guard of the last vertex. */
+    make_durable(d, own && d->owed_is_last && !stopping);
+    d->sync_due_us = d->owed.round > 0 ? now_us + LINGER_US : NEVER;
+    return true;
+}
+
 /* The queue is counted once in a turn: whatever arrives later belongs to the next one. */
 static void *work(void *context)
 {
     struct cr_disk *d = context;
-    uint64_t sequence = 0, sync_due_us = NEVER;
-    while (!atomic_load_explicit(&d->failed, memory_order_relaxed)) {
-        struct cr_guard_record guard = {0};
+    while (!has_failed(d)) {
         const bool stopping = atomic_load_explicit(&d->stopping, memory_order_acquire);
         const uint32_t waiting = cr_ring_count(&d->in);
         /* While stopping, nobody takes the results. */
         const uint32_t count =
             stopping ? waiting : (uint32_t)cr_min(waiting, cr_ring_room(&d->out));
-        const bool own = count > 0 && append(d, count, &sequence, &guard);
-        if (atomic_load_explicit(&d->failed, memory_order_relaxed)) break;
-        const uint64_t now_us = cr_now_us();
-        if (count > 0) sync_due_us = cr_min(sync_due_us, now_us + LINGER_US);
-        if (sync_due_us != NEVER && (own || stopping || now_us >= sync_due_us)) {
-            pthread_mutex_lock(&d->guard_lock);
-            make_durable(d, sequence, guard.round > 0 ? &guard : NULL);
-            pthread_mutex_unlock(&d->guard_lock);
-            sync_due_us = NEVER;
-        } else if (count == 0 && !stopping) {
-            /* No kick tells that the main loop has taken results. */
-            wait_for_kick(d, waiting > 0 ? now_us + 1000 : sync_due_us);
-        }
+        pthread_mutex_lock(&d->guard_lock);
+        const bool has_worked = write_some(d, count, stopping);
+        pthread_mutex_unlock(&d->guard_lock);
         if (stopping) break;
+        /* No kick tells that the main loop has taken results. */
+        if (!has_worked) wait_for_kick(d, waiting > 0 ? cr_now_us() + 1000 : d->sync_due_us);
     }
     return NULL;
 }
@@ -176,6 +190,7 @@ struct cr_disk *cr_disk_start(struct cr_log *log, struct cr_guard *guard, int wa
     d->log = log;
     d->guard = guard;
     d->wake_fd = wake_fd;
+    d->sync_due_us = NEVER;
     cr_ring_init(&d->in, CR_DISK_ITEMS_MAX);
     cr_ring_init(&d->out, CR_DISK_ITEMS_MAX);
     pthread_mutex_init(&d->guard_lock, NULL);
@@ -204,6 +219,7 @@ bool cr_disk_stop(struct cr_disk *d, struct cr_store_failure *failure)
 void cr_disk_use_guard(struct cr_disk *d, struct cr_guard *guard)
 {
     pthread_mutex_lock(&d->guard_lock);
+    if (!has_failed(d)) (void)write_guard(d);
     d->guard = guard;
     pthread_mutex_unlock(&d->guard_lock);
 }
@@ -213,12 +229,26 @@ bool cr_disk_put(struct cr_disk *d, const struct cr_disk_item *item)
     if (cr_ring_room(&d->in) == 0) return false;
     d->in_items[cr_ring_put_slot(&d->in)] = *item;
     cr_ring_put(&d->in);
+    d->put_off_bytes += item->bytes_count;
+    if (item->own || item->lost || item->awaited) d->is_urgent = true;
     return true;
 }
 
 void cr_disk_kick(struct cr_disk *d)
 {
+    d->put_off_bytes = 0;
+    d->is_urgent = false;
     cr_wake(d->kick_fd);
+}
+
+void cr_disk_kick_if_urgent(struct cr_disk *d)
+{
+    if (d->is_urgent || d->put_off_bytes >= CR_DISK_PUT_OFF_BYTES) cr_disk_kick(d);
+}
+
+bool cr_disk_has_put_off(const struct cr_disk *d)
+{
+    return d->put_off_bytes > 0;
 }
 
 uint32_t cr_disk_room(const struct cr_disk *d)

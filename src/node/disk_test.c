@@ -22,6 +22,8 @@ static int wake_fd;
 /* Such as "L1" "G2": the synced file, and the greatest sequence that could be sent before. */
 static char syncs[SYNCS_MAX];
 static _Atomic bool watching, log_fails, guard_fails;
+static _Atomic bool holds, is_held; /* a sync of the log waits for the test */
+static _Atomic uint32_t guard_syncs;
 
 static int watched_sync(void *context, int fd)
 {
@@ -32,6 +34,9 @@ static int watched_sync(void *context, int fd)
     const size_t used = strlen(syncs);
     assert_true(used + sizeof entry < SYNCS_MAX);
     memcpy(syncs + used, entry, sizeof entry);
+    guard_syncs += of_guard;
+    for (is_held = holds && !of_guard; is_held; is_held = holds)
+        (void)poll(NULL, 0, 1);
     errno = EIO;
     return (of_guard ? guard_fails : log_fails) ? -1 : test_files->sync(context, fd);
 }
@@ -48,6 +53,7 @@ static int setup(void **state)
     struct cr_log_options options = cr_log_options_default;
     options.io = &io;
     watching = log_fails = guard_fails = false;
+    guard_syncs = 0;
     memset(syncs, 0, sizeof syncs);
     assert_int_equal(cr_log_open_with("log", &genesis_id, 0, &options, &written_log, &failure),
                      CR_OK);
@@ -78,18 +84,23 @@ static int teardown(void **state)
     return 0;
 }
 
-/* Puts an own vertex of this epoch and round. Round 0: a vertex of another validator. */
-static void put_quietly(uint64_t sequence, uint64_t epoch, uint32_t round, bool lost)
+/* An own vertex of this epoch and round. Round 0: a vertex of another validator. */
+static struct cr_disk_item vertex_of(uint64_t sequence, uint64_t epoch, uint32_t round)
 {
     static const uint8_t bytes[100] = {1};
-    const struct cr_disk_item item = {
+    return (struct cr_disk_item){
         .kind = CR_LOG_VERTEX,
         .bytes = bytes,
         .bytes_count = sizeof bytes,
         .sequence = sequence,
         .own = round > 0,
-        .lost = lost,
         .guard = {.epoch = epoch, .round = round, .digest = {{(uint8_t)round}}}};
+}
+
+static void put_quietly(uint64_t sequence, uint64_t epoch, uint32_t round, bool lost)
+{
+    struct cr_disk_item item = vertex_of(sequence, epoch, round);
+    item.lost = lost;
     assert_true(cr_disk_put(disk, &item));
 }
 
@@ -123,6 +134,43 @@ static void an_own_vertex_wakes_once(void **state)
     assert_int_equal(wakes, 1);
 }
 
+/* Must hold: an awaited record does not wait for the sync. */
+static void an_awaited_record_wakes_before_the_sync(void **state)
+{
+    (void)state;
+    struct cr_disk_item item = vertex_of(1, 1, 1);
+    uint64_t wakes;
+    item.awaited = true;
+    assert_true(cr_disk_put(disk, &item));
+    assert_true(stop());
+    assert_int_equal(read(wake_fd, &wakes, sizeof wakes), sizeof wakes);
+    assert_int_equal(wakes, 2);
+}
+
+/* Must hold: only a few bytes that nobody waits for are put off. */
+static void urgent_records_are_not_put_off(void **state)
+{
+    (void)state;
+    const struct cr_disk_item other = vertex_of(1, 1, 0);
+    struct cr_disk_item urgent[] = {vertex_of(1, 1, 1), other, other};
+    urgent[1].lost = urgent[2].awaited = true;
+    watching = false;
+    for (size_t i = 0; i < CR_COUNT_OF(urgent); i++) {
+        assert_true(cr_disk_put(disk, &other));
+        cr_disk_kick_if_urgent(disk);
+        assert_true(cr_disk_has_put_off(disk));
+        assert_true(cr_disk_put(disk, &urgent[i]));
+        cr_disk_kick_if_urgent(disk);
+        assert_false(cr_disk_has_put_off(disk));
+    }
+    for (size_t bytes = other.bytes_count; bytes < CR_DISK_PUT_OFF_BYTES + other.bytes_count;
+         bytes += other.bytes_count) {
+        assert_true(cr_disk_put(disk, &other));
+        cr_disk_kick_if_urgent(disk);
+        assert_int_equal(cr_disk_has_put_off(disk), bytes < CR_DISK_PUT_OFF_BYTES);
+    }
+}
+
 /* Must hold: the log is synced before a vertex is sent, and the guard after that, before the next
  * sync of the log. If the guard is more than one round behind, or of an earlier epoch, the vertex
  * waits for it. Vertices of other validators do not change the guard. */
@@ -153,6 +201,65 @@ static void guard_is_one_round_behind_at_most(void **state)
                                "L6G7");
 }
 
+static void put_last(uint32_t round)
+{
+    struct cr_disk_item item = vertex_of(round, 1, round);
+    item.last = true;
+    assert_true(cr_disk_put(disk, &item));
+    cr_disk_kick(disk);
+}
+
+/* Round 1 is in the guard. Round 2 is a last vertex, whose sync waits until `holds` is false. */
+static void hold_a_last_vertex(void)
+{
+    put(1, 1, 1);
+    await(1);
+    holds = true;
+    put_last(2);
+    while (!is_held)
+        (void)poll(NULL, 0, 1);
+}
+
+/* Must hold: the guard of a last vertex is written later: before the next vertex is sent, after
+ * some time, before it is replaced, and at a stop. */
+static void the_guard_of_a_last_vertex_lingers(void **state)
+{
+    (void)state;
+    hold_a_last_vertex();
+    put(3, 1, 3);
+    holds = false;
+    await(3);
+    put_last(4);
+    for (uint32_t ms = 0; guard_syncs < 3; ms++) {
+        assert_true(ms < PATIENCE_US / 1000);
+        (void)poll(NULL, 0, 1);
+    }
+    put_last(5);
+    await(5);
+    cr_disk_use_guard(disk, guard);
+    assert_int_equal(guard_syncs, 4);
+    put_last(6);
+    await(6);
+    assert_true(stop());
+    assert_string_equal(syncs, "L0G0"
+                               "L1"
+                               "L2G2"
+                               "L3G4"
+                               "L4G5"
+                               "L5G6");
+}
+
+/* Must hold: a guard that is replaced does not come to name a vertex that the log may not have. */
+static void no_guard_follows_a_failed_sync(void **state)
+{
+    (void)state;
+    log_fails = true;
+    put_last(1);
+    await(1);
+    cr_disk_use_guard(disk, guard);
+    assert_int_equal(guard_syncs, 0);
+}
+
 /* Set up: a guard without a vertex, as after a start without the log. Must hold: the next vertex
  * waits for the guard, so a further start retires no additional round. */
 static void a_guard_without_a_vertex_goes_first(void **state)
@@ -171,25 +278,38 @@ static void a_guard_without_a_vertex_goes_first(void **state)
                                "L1G2");
 }
 
-/* Set up: an own vertex, and behind it one that proves that the key has signed more than the guard
- * knows. Must hold: the guard is marked as lost, whatever was written together. */
-static void a_lost_guard_stays_marked(void **state)
+/* A vertex that proves that the key has signed more than the guard knows. */
+static void put_proof_and_find_mark(void)
 {
-    (void)state;
     struct cr_guard_record record;
     struct cr_store_failure failure;
     bool found;
-    put(1, 1, 1);
-    await(1);
-    put_quietly(2, 1, 2, false);
     put_quietly(3, 1, 0, true);
     cr_disk_kick(disk);
+    holds = false;
     await(3);
     assert_true(stop());
     cr_guard_close(guard);
     assert_int_equal(
         cr_guard_open_with("guard", &owner, test_files, &guard, &record, &found, &failure), CR_OK);
     assert_true(record.lost);
+}
+
+/* Must hold: the guard is marked as lost, whatever was written together with the proof. */
+static void a_lost_guard_stays_marked(void **state)
+{
+    (void)state;
+    put(1, 1, 1);
+    await(1);
+    put_quietly(2, 1, 2, false);
+    put_proof_and_find_mark();
+}
+
+static void a_lingering_guard_stays_marked(void **state)
+{
+    (void)state;
+    hold_a_last_vertex();
+    put_proof_and_find_mark();
 }
 
 static void take_all(void)
@@ -291,6 +411,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(an_own_vertex_wakes_once, setup, teardown),
         cmocka_unit_test_setup_teardown(guard_is_one_round_behind_at_most, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_awaited_record_wakes_before_the_sync, setup, teardown),
+        cmocka_unit_test_setup_teardown(urgent_records_are_not_put_off, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_guard_of_a_last_vertex_lingers, setup, teardown),
+        cmocka_unit_test_setup_teardown(no_guard_follows_a_failed_sync, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_lingering_guard_stays_marked, setup, teardown),
         cmocka_unit_test_setup_teardown(a_guard_without_a_vertex_goes_first, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lost_guard_stays_marked, setup, teardown),
         cmocka_unit_test_setup_teardown(a_vertex_is_synced_whenever_it_arrives, setup, teardown),

@@ -12,6 +12,7 @@
 #include "verify/verify.h"
 
 enum {
+    PUT_OFF_MAX = 16,     /* commits; a node that catches up must not wait for its chores */
     COMMITS_PER_RUN = 64, /* in one database transaction */
     RUN_US = 20 * 1000,   /* after this a run begins no further commit: timers and sockets wait */
     EXPIRED_PER_RUN = 1024,
@@ -46,6 +47,7 @@ struct cr_executor {
     struct cr_ledger_host host;
     struct cr_checkpoint *checkpoint;
     uint64_t first, end; /* pending commits, modulo CR_EXECUTOR_COMMITS_MAX */
+    uint64_t due;        /* those from here on are put off */
     struct pending pending[CR_EXECUTOR_COMMITS_MAX];
     struct cr_epoch_counts
         counts; /* of the closing commit that waits or is replayed: at most one */
@@ -314,6 +316,14 @@ static bool hold(struct cr_executor *e, struct pending *p, const struct cr_effec
     return cr_commit_record_encode(record, commit, p->record, bytes) == bytes;
 }
 
+static bool is_awaited(const struct cr_executor *e, const struct pending *p)
+{
+    for (uint32_t i = 0; i < p->bodies_count; i++) {
+        if (cr_body_get(e->config.bodies, p->bodies[i])->payload_count > 0) return true;
+    }
+    return p->commit.closing || e->end - e->due >= PUT_OFF_MAX;
+}
+
 bool cr_executor_put(struct cr_executor *e, const struct cr_effect *effect,
                      const struct cr_commit_record *record, struct cr_disk *disk)
 {
@@ -329,10 +339,22 @@ bool cr_executor_put(struct cr_executor *e, const struct cr_effect *effect,
                                       .tag = tag,
                                       .bytes = p->record,
                                       .bytes_count =
-                                          cr_commit_record_bytes(record, &effect->commit.record)};
+                                          cr_commit_record_bytes(record, &effect->commit.record),
+                                      .awaited = is_awaited(e, p)};
     CR_ASSERT(cr_disk_put(disk, &item));
     e->end++;
+    if (item.awaited) e->due = e->end;
     return true;
+}
+
+bool cr_executor_has_put_off(const struct cr_executor *e)
+{
+    return e->due < e->end;
+}
+
+void cr_executor_hurry(struct cr_executor *e)
+{
+    e->due = e->end;
 }
 
 void cr_executor_logged(struct cr_executor *e, uint32_t tag, const struct cr_log_position *position)
@@ -455,7 +477,7 @@ static bool is_paused(const struct cr_executor *e)
 static uint64_t count_ready(const struct cr_executor *e)
 {
     uint64_t ready = 0;
-    while (e->first + ready < e->end && ready < COMMITS_PER_RUN) {
+    while (e->first + ready < e->due && ready < COMMITS_PER_RUN) {
         const struct pending *p = &e->pending[(e->first + ready) % CR_EXECUTOR_COMMITS_MAX];
         if (!is_ready(e, p) || is_paused(e)) break;
         ready++;

@@ -52,6 +52,10 @@ void cr_executor_set_meter(struct cr_executor *executor, struct cr_meter *meter)
  * disk's is full, or memory is out; then nothing was queued. */
 bool cr_executor_put(struct cr_executor *executor, const struct cr_effect *commit,
                      const struct cr_commit_record *record, struct cr_disk *disk);
+/* Nobody waits for a commit that has no transaction and ends no epoch. A few of these are put off
+ * until another commit is executed, or until cr_executor_hurry. */
+bool cr_executor_has_put_off(const struct cr_executor *executor);
+void cr_executor_hurry(struct cr_executor *executor);
 /* The disk thread has appended the record of slot `tag`. */
 void cr_executor_logged(struct cr_executor *executor, uint32_t tag,
                         const struct cr_log_position *position);

@@ -42,14 +42,19 @@ static void take_clients(struct cr_node *node, const struct cr_verify_clients *c
     cr_body_give(&node->bodies, clients->body);
 }
 
+bool cr_node_has_verified(struct cr_node *node)
+{
+    return cr_verify_done(node->verify) != NULL && cr_node_has_room(node) &&
+           cr_verify_clients_room(node->verify);
+}
+
 void cr_node_take_verified(struct cr_node *node)
 {
-    struct cr_verify_job *job;
     struct cr_verify_clients clients;
     while (cr_verify_clients_done(node->verify, &clients))
         take_clients(node, &clients);
-    while (cr_node_has_room(node) && cr_verify_clients_room(node->verify) &&
-           (job = cr_verify_done(node->verify)) != NULL) {
+    while (cr_node_has_verified(node)) {
+        struct cr_verify_job *job = cr_verify_done(node->verify);
         const struct cr_host_verified verified = {.peer = job->peer,
                                                   .lane = job->lane,
                                                   .request = job->request,

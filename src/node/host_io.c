@@ -62,17 +62,19 @@ static void store(void *context, const struct cr_host_vertex *vertex)
 {
     struct cr_node *node = context;
     const struct cr_body *body = cr_body_get(&node->bodies, vertex->body);
+    if (body->payload_count > 0 && body->ref.round + 2 > node->last_round)
+        node->last_round = body->ref.round + 2; /* one round votes, the next one certifies */
     const struct cr_disk_item item = {.kind = CR_LOG_VERTEX,
                                       .tag = vertex->body,
                                       .bytes = cr_block_vertex(body->block),
                                       .bytes_count = cr_block_vertex_bytes(body->block),
                                       .sequence = vertex->sequence,
                                       .own = vertex->own,
+                                      .last = body->ref.round == node->last_round,
                                       .lost = vertex->lost,
                                       .guard = vertex->guard};
     cr_body_take(&node->bodies, vertex->body);
     CR_ASSERT(cr_disk_put(node->disk, &item)); /* cr_node_has_room reserves room for a step */
-    cr_disk_kick(node->disk);
 }
 
 static bool write_guard(void *context, const struct cr_guard_record *record)
@@ -255,7 +257,6 @@ static void commit(void *context, const struct cr_effect *effect,
     const bool put = cr_executor_put(node->executor, effect, record, node->disk);
     CR_ASSERT(put);
     node->commit_us = node->now_us;
-    cr_disk_kick(node->disk);
     if (!cr_report_wanted(CR_LOG_LEVEL_DEBUG)) return;
     char digest[17];
     cr_hex_encode(effect->commit.digest.bytes, 8, digest);
@@ -364,6 +365,7 @@ static bool begin_epoch(void *context, uint32_t known, const struct cr_core_conf
     atomic_store_explicit(&node->member,
                           cr_host_is_member(view) && !cr_host_awaits_trusted(node->host),
                           memory_order_release);
+    node->last_round = 0;
     node->bodies.bytes_max = view->memory.bytes;
     cr_mempool_begin_epoch(node->mempool, view->committee.protocol, view->params.payload_bytes_max);
     cr_recorder_begin(node->recorder, view->core, config);

@@ -19,7 +19,11 @@
 #include "os/clock.h"
 #include "os/log_lines.h"
 
-enum { STATUS_PERIOD_US = 100 * 1000 };
+enum {
+    STATUS_PERIOD_US = 100 * 1000,
+    IDLE_STATUS_PERIOD_US = 500 * 1000,
+    CHORES_US = 20 * 1000, /* longer than a transaction takes among near validators */
+};
 
 static void on_disk(struct cr_node *node)
 {
@@ -91,7 +95,7 @@ static void run_commits(struct cr_node *node)
     bool executed = false;
     if (cr_executor_run(node->executor, &executed, &failure) == CR_OK) {
         if (executed) cr_host_on_executed(node->host);
-        if (executed && node->history) cr_history_wake(node->history);
+        if (executed && node->history) node->history_is_behind = true;
         return;
     }
     node->exit_code = cr_node_refuse_store(&failure);
@@ -106,6 +110,34 @@ static void run_host(struct cr_node *node)
     node->stopping = true;
 }
 
+static bool is_status_due(const struct cr_node *node)
+{
+    return node->now_us - node->status_us >= STATUS_PERIOD_US;
+}
+
+/* Work that nobody waits for is put off and done together, so that it neither delays a transaction
+ * nor wakes another thread each time. */
+static bool has_chores(const struct cr_node *node)
+{
+    return cr_disk_has_put_off(node->disk) || cr_executor_has_put_off(node->executor) ||
+           node->history_is_behind || is_status_due(node);
+}
+
+static void do_chores(struct cr_node *node)
+{
+    if (cr_disk_has_put_off(node->disk)) cr_disk_kick(node->disk);
+    cr_executor_hurry(node->executor);
+    if (node->history_is_behind) cr_history_wake(node->history);
+    node->history_is_behind = false;
+    if (is_status_due(node)) {
+        cr_recorder_flush(node->recorder);
+        cr_node_look_up_peers(node);
+        cr_node_watch_keys(node);
+        cr_node_update_status(node);
+    }
+    node->chores_us = node->status_us + IDLE_STATUS_PERIOD_US;
+}
+
 static void turn(struct cr_node *node)
 {
     node->counters.wakeups++;
@@ -113,18 +145,17 @@ static void turn(struct cr_node *node)
     on_disk(node);
     cr_node_take_verified(node);
     take_signed_vertex(node);
+    cr_disk_kick_if_urgent(node->disk); /* it works while commits are executed */
     send_answers(node);
     on_waiting(node);
     run_commits(node);
     if (!node->stopping) run_host(node);
     cr_node_watch_peers(node);
     cr_byz_turn(node);
+    cr_disk_kick_if_urgent(node->disk);
     cr_net_flush(node->net, cr_now_us()); /* not node->now_us: the turn would count as delay */
-    if (node->now_us - node->status_us < STATUS_PERIOD_US) return;
-    cr_recorder_flush(node->recorder);
-    cr_node_look_up_peers(node);
-    cr_node_watch_keys(node);
-    cr_node_update_status(node);
+    if (node->now_us >= node->chores_us) do_chores(node);
+    if (has_chores(node)) node->chores_us = cr_min(node->chores_us, node->now_us + CHORES_US);
 }
 
 static void turn_without_core(struct cr_node *node)
@@ -141,13 +172,11 @@ static uint64_t find_deadline(struct cr_node *node)
 {
     if (node->phase == CR_PHASE_STATE_SYNC)
         return cr_min(cr_net_deadline_us(node->net), node->now_us + STATUS_PERIOD_US);
-    const uint64_t deadlines[] = {cr_host_deadline_us(node->host), cr_net_deadline_us(node->net),
-                                  node->status_us + UINT64_C(5) * STATUS_PERIOD_US};
-    uint64_t deadline = UINT64_MAX;
-    if (cr_executor_is_ready(node->executor)) return 0;
-    for (size_t i = 0; i < CR_COUNT_OF(deadlines); i++)
-        deadline = deadlines[i] < deadline ? deadlines[i] : deadline;
-    return deadline;
+    if (cr_executor_is_ready(node->executor) || cr_node_has_verified(node) ||
+        cr_signer_has_small(node->signer))
+        return 0;
+    return cr_min(cr_min(cr_host_deadline_us(node->host), cr_net_deadline_us(node->net)),
+                  node->chores_us);
 }
 
 /* ppoll: three descriptors need no epoll, and its timeout can be shorter than a millisecond on

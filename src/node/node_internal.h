@@ -165,6 +165,9 @@ struct cr_node {
     size_t core_bytes;
     struct cr_recorder *recorder; /* NULL: off */
     struct cr_node_decoded decoded;
+    uint32_t last_round; /* that the stored transactions need to be committed; 0: there are none */
+    uint64_t chores_us;  /* when the work is due that nobody waits for */
+    bool history_is_behind; /* its builder has not been told of the last execution */
 
     int wake_fd, signal_fd;
     uint64_t now_us;                          /* of this turn of the loop */
@@ -310,6 +313,7 @@ void cr_node_run_state_sync(struct cr_node *node);               /* in each turn
 /* listen.c: opens the net. Returns an exit code. */
 CR_MUST_CHECK int cr_node_open_net(struct cr_node *node);
 /* frames.c: the callbacks of the net, and the results of the verifier. */
+bool cr_node_has_verified(struct cr_node *node); /* a vertex that cr_node_take_verified takes */
 bool cr_node_on_frame(void *context, uint32_t peer, enum cr_net_class class, const uint8_t *bytes,
                       size_t count);
 void cr_node_on_peer(void *context, uint32_t peer, bool up, const char *reason);

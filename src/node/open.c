@@ -346,6 +346,7 @@ void cr_node_close(struct cr_node *node)
     cr_node_end_lookups(node);
     cr_verify_stop(node->verify);
     cr_signer_stop(node->signer);
+    if (node->executor) cr_executor_hurry(node->executor);
     while (node->executor && node->exit_code == CR_EXIT_OK && executed) {
         if (cr_executor_run(node->executor, &executed, &failure) != CR_OK) break;
     }

@@ -17,6 +17,7 @@ static struct cr_node node;
 static struct cr_store_failure failure;
 static struct sockaddr_in address;
 static bool skipping;
+static bool is_silent;    /* the builder of the index is not told of executions */
 static char answer[8192]; /* with ' in place of " */
 
 /* ---- the node ---- */
@@ -60,7 +61,7 @@ static int begin(void **state)
     (void)state;
     test_root_make();
     world = world_new();
-    skipping = false;
+    skipping = is_silent = false;
     const struct cr_hash *id = &world->genesis.id;
     memset(&node, 0, sizeof node);
     pthread_mutex_init(&node.status_lock, NULL);
@@ -140,7 +141,7 @@ static void execute(void)
     pthread_mutex_lock(&node.status_lock);
     node.status.executed_index = world_head(world)->index;
     pthread_mutex_unlock(&node.status_lock);
-    if (node.history) cr_history_wake(node.history);
+    if (node.history && !is_silent) cr_history_wake(node.history);
 }
 
 /* NULL deletes the record. */
@@ -201,7 +202,7 @@ enum cr_err __wrap_cr_log_read(struct cr_log *log, const struct cr_log_position 
 static const char *call(const char *path, const void *body, size_t count)
 {
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
-    wait_for_index();
+    if (!is_silent) wait_for_index();
     assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
     dprintf(
         fd,
@@ -403,6 +404,16 @@ static void the_status_needs_no_row(void **state)
     get("/v1/commits", "{'commits':[]}");
 }
 
+static void a_search_wakes_the_builder(void **state)
+{
+    (void)state;
+    write_record("a", "1");
+    wait_for_index();
+    is_silent = true;
+    write_record("b", "2");
+    get("/v1/history/b", "'value':'2'");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -411,6 +422,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_index_is_made_from_the_state, begin, end),
         cmocka_unit_test_setup_teardown(the_floor_rises_during_a_read, begin, end),
         cmocka_unit_test_setup_teardown(the_status_needs_no_row, begin, end),
+        cmocka_unit_test_setup_teardown(a_search_wakes_the_builder, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

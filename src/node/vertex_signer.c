@@ -129,7 +129,11 @@ void cr_signer_submit(struct cr_signer *s)
 {
     const bool is_small = s->job.header.payload_bytes <= CR_SIGNER_SMALL_BYTES;
     set_phase(s, is_small ? SMALL : GIVEN);
-    if (is_small) cr_wake(s->wake_fd);
+}
+
+bool cr_signer_has_small(struct cr_signer *s)
+{
+    return is_in_phase(s, SMALL);
 }
 
 struct cr_signer_job *cr_signer_done(struct cr_signer *s)

@@ -37,6 +37,8 @@ size_t cr_signer_vertex_bytes(const struct cr_header *header, enum cr_alg alg);
  * job was not released. */
 struct cr_signer_job *cr_signer_new(struct cr_signer *signer);
 void cr_signer_submit(struct cr_signer *signer);
+/* Main loop: whether cr_signer_done has a job to sign. Nobody wakes the loop for that. */
+bool cr_signer_has_small(struct cr_signer *signer);
 /* Main loop: returns the job if it is done, else NULL. Call cr_signer_release afterwards. */
 struct cr_signer_job *cr_signer_done(struct cr_signer *signer);
 void cr_signer_release(struct cr_signer *signer);

@@ -26,9 +26,9 @@ static void submit(struct cr_signer *signer, uint32_t payload_bytes)
     cr_signer_submit(signer);
 }
 
-/* Must hold: every job wakes the main loop, and its vertex has a valid signature. The thread signs
+/* Must hold: the main loop learns of every job, and its vertex has a valid signature. The thread signs
  * only those that are not small. */
-static void every_job_wakes_the_main_loop(void **state)
+static void every_job_reaches_the_main_loop(void **state)
 {
     (void)state;
     static const uint32_t sizes[] = {0, CR_SIGNER_SMALL_BYTES + 1, CR_SIGNER_SMALL_BYTES, 500000};
@@ -43,9 +43,11 @@ static void every_job_wakes_the_main_loop(void **state)
     for (size_t i = 0; i < CR_COUNT_OF(sizes); i++) {
         uint64_t count;
         submit(signer, sizes[i]);
-        assert_int_equal(poll(&wake, 1, 20000), 1);
-        assert_int_equal(read(wake.fd, &count, sizeof count), sizeof count);
-        assert_int_equal(bytes[0] == 0, sizes[i] <= CR_SIGNER_SMALL_BYTES);
+        const bool is_small = sizes[i] <= CR_SIGNER_SMALL_BYTES;
+        assert_int_equal(cr_signer_has_small(signer), is_small);
+        assert_int_equal(poll(&wake, 1, is_small ? 0 : 20000), !is_small);
+        if (!is_small) assert_int_equal(read(wake.fd, &count, sizeof count), sizeof count);
+        assert_int_equal(bytes[0] == 0, is_small);
         const struct cr_signer_job *job = cr_signer_done(signer);
         assert_true(job != NULL && !job->failed);
         assert_int_equal(cr_vertex_decode(bytes, job->vertex_bytes, &vertex), CR_OK);
@@ -61,7 +63,7 @@ static void every_job_wakes_the_main_loop(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_job_wakes_the_main_loop)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(every_job_reaches_the_main_loop)};
     cr_verifier_use(cr_verifier_start(NULL));
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -387,6 +387,7 @@ static bool wait_for(struct cr_history *history, uint64_t commit)
     const struct timespec end = cr_timespec_of_us(now_us + WAIT_US);
     if (history->newest >= commit) return true;
     history->asked_us = now_us;
+    history->executed = true; /* the node says so only now and then */
     if (now_us < history->given_up_us + IMPATIENT_US) return false;
     pthread_cond_broadcast(&history->changed);
     while (history->newest < commit)

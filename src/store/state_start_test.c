@@ -163,6 +163,36 @@ static void validators_take_turns_to_save(void **state)
     }
 }
 
+/* Goal: the same after a snapshot, which all of them save at the same commit. */
+static void they_take_turns_again_after_a_snapshot(void **state)
+{
+    (void)state;
+    enum { SNAPSHOT = 30 };
+    uint64_t next[4];
+    for (uint32_t seat = 0; seat < 4; seat++) {
+        const struct cr_ledger_head closing = {.index = SNAPSHOT,
+                                               .epoch.index = SNAPSHOT,
+                                               .timestamp_ms = 1,
+                                               .txs_count = KEYS,
+                                               .results = {{1}}};
+        use_new_disk();
+        struct cr_state_db *db = open_db();
+        cr_state_db_stagger_saves(db, seat);
+        cr_snapshots_schedule(db, 0, 1);
+        execute_up_to(db, SNAPSHOT - 1);
+        cr_state_save_cancel(db);
+        assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
+        cr_state_db_put_commit(db, &(struct cr_commit_row){.index = SNAPSHOT});
+        assert_int_equal(cr_state_db_end(db, &closing, &failure), CR_OK);
+        assert_non_null(db->saver);
+        cr_state_save_cancel(db);
+        for (next[seat] = SNAPSHOT; db->saver == NULL;)
+            assert_int_equal(execute(db, ++next[seat]), CR_OK);
+        cr_state_db_close(db);
+        assert_true(seat == 0 || next[seat] < next[seat - 1]);
+    }
+}
+
 /* Goal: executions that were undone do not come back. Method: the log has lost its end. The first
  * of the commits that it lost is executed again, as it was, and then the process is killed. */
 static void undone_executions(void **state)
@@ -399,6 +429,7 @@ int main(void)
         DISK_TEST(long_snapshots),
         DISK_TEST(oldest_files_go),
         DISK_TEST(validators_take_turns_to_save),
+        DISK_TEST(they_take_turns_again_after_a_snapshot),
         DISK_TEST(older_versions),
         DISK_TEST(older_snapshots),
         DISK_TEST(newer_versions),

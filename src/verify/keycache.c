@@ -75,7 +75,8 @@ struct cr_keycache *cr_keycache_new(uint32_t keys_max, uint32_t recent_max)
     c->sets_mask = sets - 1;
     const size_t bytes = (size_t)sets * WAYS * sizeof(struct entry);
     c->entries = aligned_alloc(_Alignof(struct entry), bytes);
-    c->recent_sets = calloc(recent_sets, sizeof c->recent_sets[0]);
+    c->recent_sets =
+        aligned_alloc(_Alignof(struct cr_recent_set), recent_sets * sizeof c->recent_sets[0]);
     if (!c->entries || !c->recent_sets) {
         free(c->entries);
         free(c->recent_sets);
@@ -83,6 +84,8 @@ struct cr_keycache *cr_keycache_new(uint32_t keys_max, uint32_t recent_max)
         return NULL;
     }
     memset(c->entries, 0, bytes);
+    /* Not calloc: each of the first thousand transactions would wait for a page. */
+    memset(c->recent_sets, 0, recent_sets * sizeof c->recent_sets[0]);
     cr_recent_init(&c->recent, c->recent_sets, recent_sets);
     return c;
 }

@@ -223,7 +223,7 @@ static void run(uint32_t workers)
     for (uint32_t i = 0; i < VERTICES;) {
         struct cr_verify_job *job = cr_verify_new(v);
         if (!job) { /* full: the network waits */
-            wait_for_wake();
+            if (!cr_verify_done(v)) wait_for_wake();
             pump(v);
             continue;
         }
@@ -309,7 +309,7 @@ static void few_small_vertices_are_verified_at_once(void **state)
     for (uint32_t i = 1; i <= 5; i++) {
         *cr_verify_new(v) = (struct cr_verify_job){.body = i, .vertex = vertices[0]};
         cr_verify_put(v);
-        wait_for_wake();
+        if (i == 5) wait_for_wake();
         cr_verify_stats(v, &stats);
         assert_int_equal(stats.workers.tasks, i == 5);
         assert_int_equal(cr_verify_done(v)->body, 1);
@@ -327,7 +327,7 @@ static void a_payload_above_8_kib_goes_to_a_worker(void **state)
         vertices[0].header.payload_bytes = 8 * 1024 + more;
         *cr_verify_new(v) = (struct cr_verify_job){.vertex = vertices[0]};
         cr_verify_put(v);
-        wait_for_wake();
+        if (more) wait_for_wake();
         cr_verify_stats(v, &stats);
         assert_int_equal(stats.workers.tasks, more);
     }

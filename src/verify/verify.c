@@ -368,7 +368,6 @@ static void verify_here(struct cr_verify *v, struct slot *slot)
     check_vertices(v, &slot, 1);
     cr_batch_record(&v->vertices, 0, 1, cr_now_ns() - start_ns);
     atomic_store_explicit(&slot->done, true, memory_order_relaxed); /* only this thread reads it */
-    cr_wake(v->config.wake_fd); /* the loop may have taken its results for this turn already */
 }
 
 void cr_verify_put(struct cr_verify *v)
@@ -395,7 +394,7 @@ struct cr_verify_job *cr_verify_done(struct cr_verify *v)
 void cr_verify_release(struct cr_verify *v)
 {
     CR_ASSERT(v->taken < v->put);
-    v->taken++;
+    if (++v->taken == v->put) v->taken = v->put = 0; /* the first slots are still in the cache */
 }
 
 bool cr_verify_clients_room(const struct cr_verify *v)

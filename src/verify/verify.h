@@ -4,7 +4,7 @@
  * The urgent part of a vertex is the author's signature and the hash and form of the payload. The
  * clients' signatures follow, as far as their keys are known. Workers take the jobs in adaptive
  * batches (verify/batch.h) and steal them from each other (verify/workers.h). While few vertices
- * wait, cr_verify_put does the urgent part of a small one itself.
+ * wait, cr_verify_put does the urgent part of a small one itself, and wakes nobody.
  *
  * Results return to the main loop in the order in which the jobs were submitted. So vertices that a
  * peer sent in causal order stay in causal order, and the core sees the same events with any number

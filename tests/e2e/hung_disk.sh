@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a node whose disk hangs under load fills its memory for vertices up to the plan and waits: it does not turn
-# without a pause, harms nobody, blames no clock, and catches up.
+# without a pause, harms nobody, blames no clock, and catches up. If its last sync fails, its exit code says so.
 # Method: syncs of node 3 wait as long as a file is there (hung_disk.c).
 . "$(dirname "$0")/lib.sh"
-export HUNG_DISK=$home/hangs
+export HUNG_DISK=$home/hangs FAILED_DISK=$home/fails
 must 'the library is built' "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$home/hung_disk.so" \
     "$(dirname "$0")/hung_disk.c" -ldl
 # With the usual rounds, the queue of commits that wait for the disk may be full before the memory is.
@@ -13,7 +13,8 @@ sed -i 's/"round_delay_us":[0-9]*/"round_delay_us":20000/' "$home/genesis.json"
 must 'four nodes come up' up 4
 check 'node 3 stops' localnet kill 3
 LD_PRELOAD=$home/hung_disk.so "$creto" start --home "$home/node3" 2>>"$home/node3/node.log" &
-started+=($!)
+node3=$!
+started+=($node3)
 must 'node 3 is back' wait_until 20 is_ready 3
 "$creto" bench --api "$(urls 0 1 2)" --clients 8 --ops-per-tx 30 --op-bytes 8000 --rate 80 --seconds 20 \
     --json >/dev/null 2>&1 &
@@ -36,3 +37,11 @@ rm "$HUNG_DISK"
 check 'it catches up' wait_until 60 eval 'reached 3 "$(commit_of 0)"'
 check 'nobody blames a clock' eval '! grep -h event=clock-wrong "$home"/node?/node.log'
 check 'all nodes agree' agree 0 1 2 3
+
+touch "$HUNG_DISK"
+put 0 last sync >/dev/null
+kill -TERM $node3
+check 'it stops while a sync hangs' wait_until 10 grep -q event=stopping "$home/node3/node.log"
+mv "$HUNG_DISK" "$FAILED_DISK"
+wait $node3
+check 'and ends with the code of a failed disk' equal $? 74

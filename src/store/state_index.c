@@ -69,7 +69,11 @@ static bool flush(struct cr_index_file *save)
     cr_hasher_add(&save->hasher, save->buffer, save->buffered);
     save->at += save->buffered;
     save->buffered = 0;
-    return save->at < save->paced_from || pace(save);
+    if (save->at >= save->paced_from) return pace(save);
+    /* The disk works while the rest of the tree is copied. */
+    if (save->records_at == 0)
+        save->io->push(save->io->context, save->fd, save->at - BUFFER_BYTES, BUFFER_BYTES);
+    return true;
 }
 
 static bool write_bytes(void *context, const void *bytes, size_t count)

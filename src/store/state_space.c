@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state_space.c: reclaims the space of old versions. While more than half of all bytes are dead,
- * each execution also copies live entries of the emptiest file, about as many bytes as it writes
- * itself. A file without live entries is deleted when no save, snapshot or reader needs it. */
+/* state_space.c: reclaims the space of old versions. While too many bytes are dead, each execution
+ * also copies live entries of the emptiest file, about as many bytes as it writes itself. A file
+ * without live entries is deleted when no save, snapshot or reader needs it. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +10,7 @@
 enum {
     TOGETHER = 64,    /* entries that are looked up in the tree at a time */
     READ_FACTOR = 16, /* an execution reads at most so many times what it may copy */
+    SPARE_FILES_MAX = 32,
 };
 
 static uint32_t slot_of(uint32_t file)
@@ -138,10 +139,12 @@ void cr_state_use_copies(struct cr_state_db *db)
     db->moves_count = 0;
 }
 
+/* With random writes, a fifth of the emptiest file lives if the files have twice the live bytes,
+ * and a sixteenth at three times. So a small state trades disk for time. */
 static bool is_sparse(const struct cr_state_db *db)
 {
-    return bytes_of_files(db, false) >
-           2 * db->space.live_total + 4 * (uint64_t)db->options.file_bytes;
+    const uint64_t live = db->space.live_total, file = db->options.file_bytes;
+    return bytes_of_files(db, false) > 2 * live + cr_min(live, SPARE_FILES_MAX * file) + 4 * file;
 }
 
 enum cr_err cr_state_compact(struct cr_state_db *db)

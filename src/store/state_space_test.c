@@ -262,6 +262,42 @@ static void a_large_save_waits_for_the_disk(void **state)
     cr_state_db_close(db);
 }
 
+static uint64_t files_with_live_entries(const struct cr_state_db *db)
+{
+    uint64_t files = 0;
+    for (uint32_t file = 0; file <= cr_batch_files_point(db->files).file; file++)
+        files += db->space.live[file] > 0;
+    return files;
+}
+
+/* Set up: random writes to a small and to a large state. Must hold: their files grow to the limit
+ * of docs/storage.md, and not beyond it. */
+static void dead_bytes_have_a_limit(void **state)
+{
+    (void)state;
+    static const uint8_t value[1000];
+    struct cr_prng prng = cr_prng_stream(1, 2, 3);
+    for (uint64_t files = 16; files <= 64; files *= 4) {
+        use_new_disk();
+        struct cr_state_db *db = open_db();
+        const struct cr_state *writer = cr_state_db_writer(db);
+        const uint64_t keys = files * db->options.file_bytes / sizeof value;
+        uint64_t most = 0;
+        for (uint64_t i = 0; i < 8 * keys; i++) {
+            const struct cr_hash key = key_of(i < keys ? i : cr_prng_below(&prng, keys));
+            assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
+            writer->put(writer->context, &key, value, sizeof value);
+            assert_int_equal(
+                cr_state_db_end(db, &(struct cr_ledger_head){.index = i + 1}, &failure), CR_OK);
+            most = cr_max(most, files_with_live_entries(db));
+        }
+        const uint64_t live = db->space.live_total / db->options.file_bytes;
+        const uint64_t limit = 2 * live + cr_min(live, 32) + 4;
+        assert_in_range(most, limit, limit + 5);
+        cr_state_db_close(db);
+    }
+}
+
 static void a_failed_execution_moves_nothing(void **state)
 {
     (void)state;
@@ -305,9 +341,13 @@ static void damage_is_not_copied(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DISK_TEST(old_readers_find_moved_entries),       DISK_TEST(a_save_has_no_later_places),
-        DISK_TEST(slow_saves_leave_time_for_compaction), DISK_TEST(a_failed_save_leaves_no_file),
-        DISK_TEST(a_failed_execution_moves_nothing),     DISK_TEST(damage_is_not_copied),
+        DISK_TEST(old_readers_find_moved_entries),
+        DISK_TEST(a_save_has_no_later_places),
+        DISK_TEST(slow_saves_leave_time_for_compaction),
+        DISK_TEST(a_failed_save_leaves_no_file),
+        DISK_TEST(dead_bytes_have_a_limit),
+        DISK_TEST(a_failed_execution_moves_nothing),
+        DISK_TEST(damage_is_not_copied),
         DISK_TEST(a_large_save_waits_for_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

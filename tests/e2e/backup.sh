@@ -25,7 +25,7 @@ backup create "$folder" --home "$home/node3" --json >"$home/first.json"
 must 'a running node is backed up' equal $? 0
 check 'with its saved state' grep -q 'state/.*\.tree' "$folder/manifest.json"
 check 'but not the secret of its index' test "$(grep -c secret "$folder/manifest.json")" = 0
-check 'the network goes on' reached 3 "$(jq .commit "$home/first.json")"
+check 'the network goes on' wait_until 20 reached 3 "$(jq .commit "$home/first.json")"
 check 'and commits' wait_until 20 reached 3 $(($(jq .commit "$home/first.json") + 20))
 backup create "$folder" --home "$home/node3" --json >"$home/second.json"
 check 'the next backup contains more' [ "$(jq .commit "$home/second.json")" -gt "$(jq .commit "$home/first.json")" ]

@@ -41,8 +41,8 @@ struct cr_disk *cr_disk_start(struct cr_log *log, struct cr_guard *guard, int wa
 /* Makes everything durable. False: the disk has failed; *failure says why. NULL is allowed. */
 CR_MUST_CHECK bool cr_disk_stop(struct cr_disk *disk, struct cr_store_failure *failure);
 
-/* Main loop, when all own vertices are durable: later ones go to this guard. The last one is brought
- * up to date, and can be closed afterwards. */
+/* Main loop, when all own vertices are durable: later ones go to this guard. The last one is
+ * brought up to date, and can be closed afterwards. */
 void cr_disk_use_guard(struct cr_disk *disk, struct cr_guard *guard);
 
 /* Main loop. False: the queue is full (CR_DISK_ITEMS_MAX). */

@@ -58,7 +58,7 @@ static void *core_memory(void *context, size_t bytes)
 
 /* ---- disk ---- */
 
-/* If this node alone is a quorum, no peer can tell it of a vertex that its guard does not name. */
+/* If this node alone is a quorum, no peer can tell it of a vertex that its guard lacks. */
 static bool may_guard_linger(const struct cr_node *node, uint32_t round)
 {
     const struct cr_committee *committee = &node->view->committee;

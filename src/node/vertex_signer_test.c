@@ -26,8 +26,8 @@ static void submit(struct cr_signer *signer, uint32_t payload_bytes)
     cr_signer_submit(signer);
 }
 
-/* Must hold: the main loop learns of every job, and its vertex has a valid signature. The thread signs
- * only those that are not small. */
+/* Must hold: the main loop learns of every job, and its vertex has a valid signature. The thread
+ * signs only those that are not small. */
 static void every_job_reaches_the_main_loop(void **state)
 {
     (void)state;

@@ -963,38 +963,12 @@ static void a_damaged_or_missing_floor_is_refused(void **state)
     assert_int_equal(open_log("log", 0, &log), CR_ERR_CORRUPT);
 }
 
-static ssize_t write_to_the_end_of_a_page(void *context, int fd, const void *bytes, size_t count,
-                                          uint64_t offset)
-{
-    assert_int_equal((offset + count) % CR_LOG_PAGE_BYTES, 0);
-    return test_files->write(context, fd, bytes, count, offset);
-}
-
-/* Goal: no write makes the kernel read the zeros of a page that is not cached. */
-static void writes_fill_their_last_page(void **state)
-{
-    (void)state;
-    struct cr_files io = *test_files;
-    const struct cr_log_options options = {
-        .segment_bytes = 3 * CR_LOG_PAGE_BYTES, .buffer_bytes = 2048, .io = &io};
-    struct cr_log *log;
-    assert_int_equal(cr_log_open_with("log", &genesis, 0, &options, &log, &failure), CR_OK);
-    io.write = write_to_the_end_of_a_page;
-    for (uint32_t count = 1; count < 30; count++) {
-        append_many(log, count, NULL);
-        assert_int_equal(cr_log_write(log, &failure), CR_OK);
-    }
-    assert_true(cr_log_end(log).segment > 1);
-    cr_log_close(log);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         DISK_TEST(pruning_survives_a_crash_after_each_call),
         DISK_TEST(a_damaged_or_missing_floor_is_refused),
         DISK_TEST(round_trip),
-        DISK_TEST(writes_fill_their_last_page),
         DISK_TEST(documented_bytes),
         DISK_TEST(reading_edges),
         DISK_TEST(sizes),

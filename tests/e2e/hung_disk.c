@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* hung_disk.c: a preload library that blocks every sync while the file $HUNG_DISK exists. Those that it has blocked fail if
- * $FAILED_DISK exists then. */
+/* hung_disk.c: a preload library that blocks every sync while the file $HUNG_DISK exists.
+ * Those that it has blocked fail if $FAILED_DISK exists then. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <stdlib.h>

@@ -59,7 +59,7 @@ static void *core_memory(void *context, size_t bytes)
 /* ---- disk ---- */
 
 /* If this node alone is a quorum, no peer can tell it of a vertex that its guard lacks. */
-static bool may_guard_linger(const struct cr_node *node, uint32_t round)
+static bool may_linger(const struct cr_node *node, uint32_t round)
 {
     const struct cr_committee *committee = &node->view->committee;
     return round == node->last_round && committee->stake[node->view->self] < committee->quorum;
@@ -77,7 +77,7 @@ static void store(void *context, const struct cr_host_vertex *vertex)
                                       .bytes_count = cr_block_vertex_bytes(body->block),
                                       .sequence = vertex->sequence,
                                       .own = vertex->own,
-                                      .last = vertex->own && may_guard_linger(node, body->ref.round),
+                                      .last = vertex->own && may_linger(node, body->ref.round),
                                       .lost = vertex->lost,
                                       .guard = vertex->guard};
     cr_body_take(&node->bodies, vertex->body);

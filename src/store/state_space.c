@@ -10,7 +10,7 @@
 enum {
     TOGETHER = 64,    /* entries that are looked up in the tree at a time */
     READ_FACTOR = 16, /* an execution reads at most so many times what it may copy */
-    SPARE_FILES_MAX = 32,
+    SPARE_FILES_MAX = 16,
 };
 
 static uint32_t slot_of(uint32_t file)

@@ -277,7 +277,7 @@ static void dead_bytes_have_a_limit(void **state)
     (void)state;
     static const uint8_t value[1000];
     struct cr_prng prng = cr_prng_stream(1, 2, 3);
-    for (uint64_t files = 16; files <= 64; files *= 4) {
+    for (uint64_t files = 8; files <= 64; files *= 8) {
         use_new_disk();
         struct cr_state_db *db = open_db();
         const struct cr_state *writer = cr_state_db_writer(db);
@@ -292,7 +292,7 @@ static void dead_bytes_have_a_limit(void **state)
             most = cr_max(most, files_with_live_entries(db));
         }
         const uint64_t live = db->space.live_total / db->options.file_bytes;
-        const uint64_t limit = 2 * live + cr_min(live, 32) + 4;
+        const uint64_t limit = 2 * live + cr_min(live, 16) + 4;
         assert_in_range(most, limit, limit + 5);
         cr_state_db_close(db);
     }

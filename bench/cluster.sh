@@ -4,7 +4,7 @@
 # validators' and clients' signatures, fdatasync. Each run is a fresh network; `creto bench` checks every
 # transaction at every node. One JSON line per question: the median of RUNS (default 5), minimum, maximum.
 # Questions: batch single steady idle catchup; only when asked for: lone[:SECONDS] (one transaction every 40 s),
-# sustained[:SECONDS] (operations/s in each tenth of 600 s, with 10 million records: takes 50 GB of disk; RATE=N offers
+# sustained[:SECONDS] (operations/s in each tenth of 600 s, with 10 million records: takes 80 GB of disk; RATE=N offers
 # so many transactions/s) and
 # full[:SECONDS[:VALIDATORS]] (full payloads, by default for 600 s and 16 validators: fails when nothing is committed
 # for 30 s, or a node takes more memory than it has planned; a run of it is long, so name RUNS. Every node keeps every

@@ -51,12 +51,16 @@ disturb() { # one node at a time, so that the others go on
 jq -cn --arg to "$receiver" '{op:"transfer",to:$to,amount:1}' >"$home/pay.json"
 command=("$creto" tx submit "$home/pay.json" --key "$home/client.key" --api "$(urls 0 1 2 3)")
 pay() { "${command[@]}" "$@" >>"$home/pay.txt" 2>&1; } # pay [OPTION...]
+within_ms=60 # follows the time that a payment takes on this machine
 pay_and_kill() {
     "${command[@]}" "$@" >>"$home/pay.txt" 2>&1 &
     local pid=$!
-    sleep "0.$(printf %03d $((RANDOM % 60)))"
+    sleep "0.$(printf %03d $((RANDOM % within_ms)))"
     kill -KILL $pid 2>/dev/null
     wait $pid 2>/dev/null
+    local code=$?
+    within_ms=$((code != 137 ? within_ms / 2 + 1 : within_ms < 60 ? within_ms * 5 / 4 + 1 : 60))
+    return $code
 }
 disturb &
 disturber=$!

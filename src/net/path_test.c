@@ -206,21 +206,27 @@ static void busy_sockets_do_not_spin(void **state)
     stop();
 }
 
+/* Two nodes that send frames of one size, with this delay each way. */
+static void start_far_pair(const size_t *size, uint32_t delay_us)
+{
+    prepare(2);
+    for (uint32_t i = 0; i < 2; i++) {
+        world.nodes[i].sizes = size;
+        world.nodes[i].sizes_count = 1;
+        open_node(&world.nodes[i]);
+    }
+    open_line();
+    line.delay_us = delay_us;
+    run_until(all_up, "pair is up");
+}
+
 /* Goal: throughput nears the capacity of a high-latency path with a bottleneck. Method: 20 ms each
  * way, 50 MB/s, and a 5 ms queue at the bottleneck, which a burst of a whole window overflows. */
 static void bursts_suit_a_long_way(void **state)
 {
     (void)state;
     static const size_t size = 500000;
-    prepare(2);
-    for (uint32_t i = 0; i < 2; i++) {
-        world.nodes[i].sizes = &size;
-        world.nodes[i].sizes_count = 1;
-        open_node(&world.nodes[i]);
-    }
-    open_line();
-    line.delay_us = 20000;
-    run_until(all_up, "pair is up");
+    start_far_pair(&size, 20000);
     const uint64_t begin_us = now_us;
     const uint32_t frames = 100;
     while (world.nodes[1].received[0][CR_NET_FETCH] < frames) {
@@ -313,15 +319,7 @@ static void far_peers_are_not_kept_waiting(void **state)
 {
     (void)state;
     static const size_t small = 1000;
-    prepare(2);
-    for (uint32_t i = 0; i < 2; i++) {
-        world.nodes[i].sizes = &small;
-        world.nodes[i].sizes_count = 1;
-        open_node(&world.nodes[i]);
-    }
-    open_line();
-    line.delay_us = 5000;
-    run_until(all_up, "pair is up");
+    start_far_pair(&small, 5000);
     run_for(300);
     assert_int_equal(answers_to_a_frame(0, 5 + 3), 1);
     stop();

@@ -58,7 +58,8 @@ static void *core_memory(void *context, size_t bytes)
 
 /* ---- disk ---- */
 
-/* If this node alone is a quorum, no peer can tell it of a vertex that its guard lacks. */
+/* Whether the guard may be written late. After a crash, peers tell this node what it signed last.
+ * A node that has a quorum of the stake by itself asks no peer, so it writes its guard at once. */
 static bool may_linger(const struct cr_node *node, uint32_t round)
 {
     const struct cr_committee *committee = &node->view->committee;

@@ -85,11 +85,29 @@ struct script {
 static struct script scripts[NODES];
 static struct cr_urls urls;
 
+static const uint8_t transaction[] = {1, 0, 0, 0, 7};
+
+/* Reads the whole request: to close a connection with unread bytes resets it, and the client may
+ * lose the answer. True: it is a GET. */
+static bool read_request(int fd)
+{
+    char text[4096] = {0};
+    size_t count = 0;
+    for (;;) {
+        const ssize_t got = recv(fd, text + count, sizeof text - 1 - count, 0);
+        if (got <= 0) return false;
+        count += (size_t)got;
+        const char *gap = strstr(text, "\r\n\r\n");
+        if (gap == NULL) continue;
+        if (text[0] == 'G') return true;
+        if (gap + 4 + sizeof transaction == text + count) return false;
+    }
+}
+
 static void answer(struct script *script, int fd)
 {
-    char request[4096], head[128];
-    const ssize_t got = recv(fd, request, sizeof request, 0);
-    const bool is_get = got > 3 && memcmp(request, "GET", 3) == 0;
+    char head[128];
+    const bool is_get = read_request(fd);
     const uint32_t turn = is_get ? 0 : atomic_fetch_add(&script->posts, 1);
     const struct step *step = &script->steps[turn < STEPS ? turn : STEPS - 1];
     while (!is_get && step->status == 0 && step->body == NULL && step > script->steps)
@@ -150,12 +168,11 @@ static void stop_all(void)
 
 static enum cr_delivery deliver(uint32_t count, uint32_t timeout_ms, bool sent_before)
 {
-    static const uint8_t bytes[] = {1, 0, 0, 0, 7};
     struct cr_delivery_end end;
     start_all(count);
     cr_deliver(&(struct cr_delivery_order){.urls = &urls,
-                                           .bytes = bytes,
-                                           .bytes_count = sizeof bytes,
+                                           .bytes = transaction,
+                                           .bytes_count = sizeof transaction,
                                            .deadline_us = cr_now_us() + timeout_ms * UINT64_C(1000),
                                            .sent_before = sent_before},
                &end);

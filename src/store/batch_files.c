@@ -364,12 +364,6 @@ enum cr_err cr_batch_files_sync(struct cr_batch_files *files, uint32_t from,
     return cr_store_fail_errno(failure, "sync the folder", files->path);
 }
 
-void cr_batch_files_forget(const struct cr_batch_files *files, uint32_t number)
-{
-    const int fd = fd_of(files, number);
-    if (fd >= 0) files->io->forget(files->io->context, fd, 0);
-}
-
 void cr_batch_files_remove(struct cr_batch_files *files, uint32_t number)
 {
     char name[NAME_BYTES];
@@ -563,6 +557,16 @@ enum cr_err cr_batch_files_replay(struct cr_batch_files *files, const struct cr_
 
 /* ---- walking through a file ---- */
 
+/* Drops the blocks behind the cursor from the page cache, so that its next reads get these pages.
+ * In a virtual machine, pages that have been free for a while can cost ten times as much. */
+static void forget_passed_blocks(const struct cr_batch_cursor *cursor, int fd)
+{
+    const struct cr_batch_files *files = cursor->files;
+    const uint32_t block_bytes = files->file_bytes / BLOCKS;
+    const uint32_t passed = cursor->offset / block_bytes * block_bytes;
+    if (passed > cursor->buffer_at) files->io->forget(files->io->context, fd, passed);
+}
+
 /* The bytes at the cursor, at least `wanted` of them. NULL: the file does not have so many. */
 static const uint8_t *bytes_at(struct cr_batch_cursor *cursor, uint32_t wanted)
 {
@@ -570,6 +574,7 @@ static const uint8_t *bytes_at(struct cr_batch_cursor *cursor, uint32_t wanted)
     if (cursor->offset < cursor->buffer_at || skipped + wanted > cursor->buffered) {
         const int fd = fd_of(cursor->files, cursor->file);
         if (fd < 0) return NULL;
+        forget_passed_blocks(cursor, fd);
         const ssize_t got = cr_files_read(cursor->files->io, fd, cursor->buffer,
                                           CR_BATCH_CURSOR_BYTES, cursor->offset);
         if (got < (ssize_t)wanted) return NULL;

@@ -74,8 +74,6 @@ bool cr_batch_files_has(const struct cr_batch_files *files, uint32_t number);
 CR_MUST_CHECK enum cr_err cr_batch_files_sync(struct cr_batch_files *files, uint32_t from,
                                               const struct cr_batch_point *to,
                                               struct cr_store_failure *failure);
-/* Advice: the file will hardly be read again. */
-void cr_batch_files_forget(const struct cr_batch_files *files, uint32_t number);
 /* Deletes a file that is not the newest, nor in use. */
 void cr_batch_files_remove(struct cr_batch_files *files, uint32_t number);
 
@@ -92,7 +90,8 @@ CR_MUST_CHECK enum cr_err cr_batch_files_try_read(struct cr_batch_files *files, 
                                                   uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX],
                                                   struct cr_batch_record *out);
 
-/* All records of a file that is no longer written, in order. */
+/* All records of a file that is no longer written, in order. What the cursor has passed leaves the
+ * page cache. */
 struct cr_batch_cursor {
     struct cr_batch_files *files;
     uint32_t file, offset; /* of the next record */

@@ -219,6 +219,41 @@ static void records_are_read_by_place(void **state)
     cr_batch_files_close(files);
 }
 
+static uint64_t forgotten;
+
+static void note_forgotten(void *context, int file, uint64_t bytes)
+{
+    (void)context, (void)file;
+    assert_true(bytes > forgotten); /* no call is in vain, and none drops the whole file */
+    forgotten = bytes;
+}
+
+static void the_page_cache_keeps_little_behind_a_cursor(void **state)
+{
+    (void)state;
+    enum { BLOCK_BYTES = 2 * CR_BATCH_CURSOR_BYTES, RECORDS = 4 * BLOCK_BYTES / 1000 };
+    static uint8_t walked[CR_BATCH_CURSOR_BYTES];
+    struct cr_files forgetting = *test_files;
+    struct cr_batch_cursor cursor = {.file = 1, .buffer = walked};
+    struct cr_batch_record record;
+    uint64_t place;
+    int folder;
+    forgetting.forget = note_forgotten;
+    assert_int_equal(cr_files_open_folder(test_files, "state", &folder, &failure), CR_OK);
+    assert_int_equal(cr_batch_files_open(&forgetting, folder, "state", &genesis_id,
+                                         64 * BLOCK_BYTES, &cursor.files, &failure),
+                     CR_OK);
+    for (uint32_t i = 0; i < RECORDS; i++)
+        add(cursor.files, 1, 1000);
+    assert_int_equal(cr_batch_files_write(cursor.files, 1, &failure), CR_OK);
+    for (uint32_t i = 0; i < RECORDS; i++) {
+        assert_int_equal(cr_batch_cursor_next(&cursor, &place, &record), CR_OK);
+        assert_in_range(cr_place_offset(place), forgotten,
+                        forgotten + BLOCK_BYTES + CR_BATCH_CURSOR_BYTES);
+    }
+    cr_batch_files_close(cursor.files);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +262,7 @@ int main(void)
         DISK_TEST(half_an_execution_does_not_count),
         DISK_TEST(foreign_files_are_refused),
         DISK_TEST(records_are_read_by_place),
+        DISK_TEST(the_page_cache_keeps_little_behind_a_cursor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

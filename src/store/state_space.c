@@ -163,7 +163,6 @@ enum cr_err cr_state_compact(struct cr_state_db *db)
         read += read_candidates(space, &some);
         err = copy_live(db, &some, &moved);
     }
-    if (!space->compacting) cr_batch_files_forget(db->files, space->cursor.file);
     return err;
 }
 

@@ -95,8 +95,9 @@ CR_MUST_CHECK enum cr_err cr_state_db_end(struct cr_state_db *db, const struct c
 /* Undoes everything since begin. */
 void cr_state_db_cancel(struct cr_state_db *db);
 
-/* About how many bytes the state takes on the disk, and how many more the next save of its index
- * will take. For the writer's thread, between two executions. */
+/* About how many bytes the state takes on the disk, and how many more it will take when the save
+ * of its index that is under way, or else the next one, is written. For the writer's thread,
+ * between two executions. */
 uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes);
 
 /* Deletes, in the background, rows of commits and vertices below `commit`, and of transactions that

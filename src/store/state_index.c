@@ -32,8 +32,9 @@ static uint64_t cached_bytes(const struct cr_state_db *db)
 struct cr_index_file {
     const struct cr_files *io;
     int folder, fd;
-    bool has_name; /* it is complete, and renamed */
-    uint64_t at;   /* offset of `buffer` in the file */
+    bool has_name;                  /* it is complete, and renamed */
+    uint64_t at;                    /* offset of `buffer` in the file */
+    _Atomic uint64_t *saving_bytes; /* the state's */
     uint32_t buffered;
     uint64_t paced_from;
     uint64_t records_at, root; /* once the tree is written */
@@ -69,6 +70,7 @@ static bool flush(struct cr_index_file *save)
     cr_hasher_add(&save->hasher, save->buffer, save->buffered);
     save->at += save->buffered;
     save->buffered = 0;
+    atomic_store_explicit(save->saving_bytes, save->at, memory_order_relaxed);
     if (save->at >= save->paced_from) return pace(save);
     /* The disk works while the rest of the tree is copied. */
     if (save->records_at == 0)
@@ -199,8 +201,10 @@ static enum cr_err cannot_save(const struct cr_state_db *db, struct cr_store_fai
 
 void cr_state_index_close(struct cr_index_file *file)
 {
-    if (file != NULL && file->fd >= 0) cr_files_close(file->io, file->fd);
-    if (file != NULL && !file->has_name) (void)cr_files_remove(file->io, file->folder, "saving");
+    if (file == NULL) return;
+    if (file->fd >= 0) cr_files_close(file->io, file->fd);
+    if (!file->has_name) (void)cr_files_remove(file->io, file->folder, "saving");
+    atomic_store_explicit(file->saving_bytes, 0, memory_order_relaxed);
     free(file);
 }
 
@@ -216,6 +220,7 @@ struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
     memset(file, 0, offsetof(struct cr_index_file, buffer));
     file->io = db->options.io;
     file->folder = db->folder;
+    file->saving_bytes = &db->saving_bytes;
     file->paced_from = cached_bytes(db);
     cr_hasher_init(&file->hasher);
     file->fd = cr_files_open(file->io, db->folder, "saving", O_RDWR | O_CREAT | O_TRUNC);

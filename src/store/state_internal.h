@@ -212,7 +212,9 @@ struct cr_state_db {
     bool is_staggered;
     struct cr_state_saver *saver; /* NULL: no save is under way */
     _Atomic bool saving_tree;     /* that save still reads the tree */
-    _Atomic uint64_t index_bytes; /* of the newest save; relaxed: a statistic */
+    /* Relaxed: statistics. */
+    _Atomic uint64_t index_bytes;  /* of the newest save */
+    _Atomic uint64_t saving_bytes; /* that the save under way has written */
 };
 
 CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesis_id,

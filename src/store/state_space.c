@@ -34,11 +34,13 @@ static uint64_t bytes_of_files(const struct cr_state_db *db, bool dead_too)
 
 uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes)
 {
-    *save_bytes = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
+    const uint64_t index = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
+    const uint64_t written = atomic_load_explicit(&db->saving_bytes, memory_order_relaxed);
+    *save_bytes = index - cr_min(index, written);
     uint32_t saves = 2;
     for (uint32_t i = 0; i < db->snapshots.count; i++)
         saves += db->snapshots.items[i].head.index < db->saved[1].commit;
-    return bytes_of_files(db, true) + cr_rows_bytes(db->rows) + saves * *save_bytes;
+    return bytes_of_files(db, true) + cr_rows_bytes(db->rows) + saves * index + written;
 }
 
 /* Slots are reused, so the oldest file must go in time, even if all its entries are live. */

@@ -221,9 +221,9 @@ static void note_forgotten(void *context, int file, uint64_t bytes)
     forgotten = cr_max(forgotten, bytes);
 }
 
-static void a_large_save_waits_for_the_disk(void **state)
+/* Its index has more than 10 MiB. */
+static struct cr_state_db *make_large_state(void)
 {
-    (void)state;
     struct cr_state_db *db = open_db();
     const struct cr_state *writer = cr_state_db_writer(db);
     assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
@@ -233,6 +233,13 @@ static void a_large_save_waits_for_the_disk(void **state)
         if (number < 30000) writer->expiry_put(writer->context, 100, &key); /* more than 1 MiB */
     }
     assert_int_equal(cr_state_db_end(db, &(struct cr_ledger_head){.index = 1}, &failure), CR_OK);
+    return db;
+}
+
+static void a_large_save_waits_for_the_disk(void **state)
+{
+    (void)state;
+    struct cr_state_db *db = make_large_state();
     struct cr_files counting = *test_files;
     counting.write = count_write;
     counting.sync = count_sync;
@@ -260,6 +267,66 @@ static void a_large_save_waits_for_the_disk(void **state)
     const struct cr_hash loaded = cr_tree_top(db->tree);
     assert_true(cr_hash_equal(&loaded, &top));
     cr_state_db_close(db);
+}
+
+static uint64_t pushed;
+
+static void note_pushed(void *context, int file, uint64_t offset, uint64_t bytes)
+{
+    (void)context, (void)file;
+    assert_int_equal(offset, pushed);
+    pushed += bytes;
+}
+
+static void a_cached_save_starts_its_writeback_early(void **state)
+{
+    (void)state;
+    struct cr_state_db *db = make_large_state();
+    struct cr_files pushing = *test_files;
+    pushing.push = note_pushed;
+    db->options.io = &pushing;
+    db->options.file_bytes = CR_BATCH_FILE_BYTES; /* so the index stays in the page cache */
+    assert_int_equal(cr_state_save(db, &failure), CR_OK);
+    assert_in_range(pushed, 9 << 20, db->index_bytes);
+    db->options.io = test_files; /* closing saves again */
+    cr_state_db_close(db);
+}
+
+static uint64_t planned_bytes, planned_writes;
+
+static uint64_t bytes_with_next_save(struct cr_state_db *db, uint64_t *save_bytes)
+{
+    const uint64_t bytes = cr_state_db_bytes(db, save_bytes);
+    return bytes + *save_bytes;
+}
+
+static ssize_t write_as_planned(void *context, int file, const void *bytes, size_t count,
+                                uint64_t at)
+{
+    uint64_t save_bytes;
+    assert_int_equal(bytes_with_next_save(saving, &save_bytes), planned_bytes);
+    assert_int_equal(save_bytes, saving->index_bytes - at);
+    planned_writes++;
+    return test_files->write(context, file, bytes, count, at);
+}
+
+/* Must hold: what a save has written is not counted as space that it still needs. Else it would
+ * stop a node whose disk has room for it. */
+static void a_save_under_way_counts_once(void **state)
+{
+    (void)state;
+    uint64_t save_bytes;
+    struct cr_files planned = *test_files;
+    planned.write = write_as_planned;
+    saving = make_large_state();
+    assert_int_equal(cr_state_save(saving, &failure), CR_OK);
+    planned_bytes = bytes_with_next_save(saving, &save_bytes);
+    saving->options.io = &planned;
+    assert_int_equal(cr_state_save(saving, &failure), CR_OK);
+    assert_true(planned_writes > 10);
+    assert_int_equal(bytes_with_next_save(saving, &save_bytes), planned_bytes);
+    assert_int_equal(save_bytes, saving->index_bytes);
+    cr_state_db_close(saving);
 }
 
 static uint64_t files_with_live_entries(const struct cr_state_db *db)
@@ -349,6 +416,8 @@ int main(void)
         DISK_TEST(a_failed_execution_moves_nothing),
         DISK_TEST(damage_is_not_copied),
         DISK_TEST(a_large_save_waits_for_the_disk),
+        DISK_TEST(a_cached_save_starts_its_writeback_early),
+        DISK_TEST(a_save_under_way_counts_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

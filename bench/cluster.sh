@@ -51,7 +51,8 @@ ask_sustained() {
     for ((i = 1; i <= 10; i++)); do
         ticks=$(stolen)
         sleep "$(jq -n "[$begin + $i * $step - now, 0] | max")"
-        now=$(operations)
+        now=$(operations) || fail "node0 has stopped: $(grep -h level=error "$home/net/node0/node.log" | tail -n 1)
+the steps until then: $(jq -cs add "$home/steps")"
         printf '{"until_%03ds":%d,"stolen_percent_until_%03ds":%d}\n' $((i * step)) $(((now - before) / step)) \
             $((i * step)) $((($(stolen) - ticks) * 100 / (step * $(nproc) * $(getconf CLK_TCK))))
         before=$now

@@ -189,6 +189,7 @@ static enum cr_err fall_back(struct cr_state_db *db, uint64_t newest,
 static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_store_failure *failure)
 {
     enum cr_err err;
+    (void)cr_files_remove(db->options.io, db->folder, CR_STATE_SAVING); /* left by a kill */
     if (cr_state_has_old(db)) {
         err = start_again(db, false, failure);
         if (err == CR_OK) err = cr_state_convert(db, failure);

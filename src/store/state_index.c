@@ -203,7 +203,7 @@ void cr_state_index_close(struct cr_index_file *file)
 {
     if (file == NULL) return;
     if (file->fd >= 0) cr_files_close(file->io, file->fd);
-    if (!file->has_name) (void)cr_files_remove(file->io, file->folder, "saving");
+    if (!file->has_name) (void)cr_files_remove(file->io, file->folder, CR_STATE_SAVING);
     atomic_store_explicit(file->saving_bytes, 0, memory_order_relaxed);
     free(file);
 }
@@ -223,7 +223,7 @@ struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
     file->saving_bytes = &db->saving_bytes;
     file->paced_from = cached_bytes(db);
     cr_hasher_init(&file->hasher);
-    file->fd = cr_files_open(file->io, db->folder, "saving", O_RDWR | O_CREAT | O_TRUNC);
+    file->fd = cr_files_open(file->io, db->folder, CR_STATE_SAVING, O_RDWR | O_CREAT | O_TRUNC);
     if (file->fd >= 0 && write_tree(db, &capture->view, file)) return file;
     (void)cannot_save(db, failure);
     cr_state_index_close(file);
@@ -236,7 +236,7 @@ enum cr_err cr_state_index_end(struct cr_state_db *db, const struct cr_state_cap
     const struct cr_files *io = file->io;
     const struct cr_save_name name = cr_save_name(capture->head.index, CR_STATE_SAVE);
     if (!write_rest(db, capture, file) || !cr_files_sync(io, file->fd) ||
-        io->rename(io->context, db->folder, "saving", name.text) != 0 ||
+        io->rename(io->context, db->folder, CR_STATE_SAVING, name.text) != 0 ||
         !cr_files_sync_folder(io, db->folder))
         return cannot_save(db, failure);
     file->has_name = true;

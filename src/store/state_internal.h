@@ -224,6 +224,7 @@ CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct c
                                                 struct cr_store_failure *failure);
 
 #define CR_STATE_CONDEMNED "condemned" /* this file marks the state as untrusted */
+#define CR_STATE_SAVING    "saving"    /* a save that is not complete */
 
 void cr_state_writer_init(struct cr_state_db *db);
 

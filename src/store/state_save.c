@@ -27,9 +27,12 @@ static void *work(void *context)
     /* Everything that the index refers to must be durable before it: start-up does not replay rows
      * from before the save. */
     enum cr_err err = file == NULL ? saver->failure.err : cr_rows_flush(db->rows, &saver->failure);
-    if (err == CR_OK)
+    if (err == CR_OK) {
         err = cr_batch_files_sync(db->files, capture->first_unsynced, &capture->point,
                                   &saver->failure);
+        /* The kernel reports lost pages once: the next save would succeed without them. */
+        if (err != CR_OK) cr_state_db_condemn(db);
+    }
     if (err == CR_OK) err = cr_state_index_end(db, capture, file, &saver->failure);
     cr_state_index_close(file);
     saver->is_snapshot = saver->is_snapshot && err == CR_OK &&

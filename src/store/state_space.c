@@ -11,6 +11,7 @@ enum {
     TOGETHER = 64,    /* entries that are looked up in the tree at a time */
     READ_FACTOR = 16, /* an execution reads at most so many times what it may copy */
     SPARE_FILES_MAX = 16,
+    SAVED_ENTRY_BYTES = 80, /* in a save, rounded up */
 };
 
 static uint32_t slot_of(uint32_t file)
@@ -36,7 +37,8 @@ uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes)
 {
     const uint64_t index = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
     const uint64_t written = atomic_load_explicit(&db->saving_bytes, memory_order_relaxed);
-    *save_bytes = index - cr_min(index, written);
+    const uint64_t next = cr_max(index, cr_tree_entries(db->tree) * SAVED_ENTRY_BYTES);
+    *save_bytes = next - cr_min(next, written);
     uint32_t saves = 2;
     for (uint32_t i = 0; i < db->snapshots.count; i++)
         saves += db->snapshots.items[i].head.index < db->saved[1].commit;

@@ -292,7 +292,7 @@ static void a_cached_save_starts_its_writeback_early(void **state)
     cr_state_db_close(db);
 }
 
-static uint64_t planned_bytes, planned_writes;
+static uint64_t planned_bytes, planned_save_bytes, planned_writes;
 
 static uint64_t bytes_with_next_save(struct cr_state_db *db, uint64_t *save_bytes)
 {
@@ -305,7 +305,7 @@ static ssize_t write_as_planned(void *context, int file, const void *bytes, size
 {
     uint64_t save_bytes;
     assert_int_equal(bytes_with_next_save(saving, &save_bytes), planned_bytes);
-    assert_int_equal(save_bytes, saving->index_bytes - at);
+    assert_int_equal(save_bytes, planned_save_bytes - at);
     planned_writes++;
     return test_files->write(context, file, bytes, count, at);
 }
@@ -319,14 +319,67 @@ static void a_save_under_way_counts_once(void **state)
     struct cr_files planned = *test_files;
     planned.write = write_as_planned;
     saving = make_large_state();
+    (void)cr_state_db_bytes(saving, &save_bytes);
     assert_int_equal(cr_state_save(saving, &failure), CR_OK);
-    planned_bytes = bytes_with_next_save(saving, &save_bytes);
+    assert_in_range(save_bytes, saving->index_bytes, saving->index_bytes / 2 * 3); /* foreseen */
+    planned_bytes = bytes_with_next_save(saving, &planned_save_bytes);
     saving->options.io = &planned;
     assert_int_equal(cr_state_save(saving, &failure), CR_OK);
     assert_true(planned_writes > 10);
     assert_int_equal(bytes_with_next_save(saving, &save_bytes), planned_bytes);
-    assert_int_equal(save_bytes, saving->index_bytes);
+    assert_int_equal(save_bytes, planned_save_bytes);
     cr_state_db_close(saving);
+}
+
+static void a_start_deletes_half_a_save(void **state)
+{
+    (void)state;
+    static struct test_file half = {.is_there = true, .count = 100};
+    cr_state_db_close(make_state());
+    file_save("state/saving", &half);
+    assert_int_equal(file_bytes("state/saving"), 100);
+    struct cr_state_db *db = open_db();
+    assert_int_equal(file_bytes("state/saving"), -1);
+    cr_state_db_close(db);
+}
+
+static int entries_file = -1;
+
+static int open_entries(void *context, int folder, const char *name, int flags)
+{
+    const int file = test_files->open(context, folder, name, flags);
+    if (strcmp(name, "00000001.dat") == 0) entries_file = file;
+    return file;
+}
+
+static int fail_sync_of_entries(void *context, int file)
+{
+    errno = EIO;
+    return file == entries_file ? -1 : test_files->sync(context, file);
+}
+
+/* Must hold: no later save relies on entries that the disk may have lost. */
+static void a_failed_sync_of_entries_condemns_the_state(void **state)
+{
+    (void)state;
+    struct cr_files failing = *test_files;
+    failing.open = open_entries;
+    struct cr_state_options options = {.io = &failing,
+                                       .file_bytes = 16 * 1024,
+                                       .rows_bytes = 1 << 20,
+                                       .saved_bytes = UINT64_MAX,
+                                       .no_threads = true};
+    struct cr_state_db *db;
+    assert_int_equal(
+        cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure), CR_OK);
+    assert_int_equal(execute(db), CR_OK);
+    failing.sync = fail_sync_of_entries;
+    assert_int_equal(cr_state_save(db, &failure), CR_ERR_IO);
+    failing.sync = test_files->sync;
+    assert_int_equal(cr_state_db_begin(db, &failure), CR_ERR_CORRUPT);
+    cr_state_db_close(db);
+    cr_state_db_close(open_db());
+    assert_true(rebuilt);
 }
 
 static uint64_t files_with_live_entries(const struct cr_state_db *db)
@@ -418,6 +471,8 @@ int main(void)
         DISK_TEST(a_large_save_waits_for_the_disk),
         DISK_TEST(a_cached_save_starts_its_writeback_early),
         DISK_TEST(a_save_under_way_counts_once),
+        DISK_TEST(a_start_deletes_half_a_save),
+        DISK_TEST(a_failed_sync_of_entries_condemns_the_state),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -568,6 +568,22 @@ static void expect_execution(struct cr_state_db *db, uint64_t index)
     cr_state_reader_close(reader);
 }
 
+static bool sync_failed;
+
+static int note_sync(void *context, int file)
+{
+    const int result = test_files->sync(context, file);
+    sync_failed |= result != 0;
+    return result;
+}
+
+static int note_sync_folder(void *context, int folder)
+{
+    const int result = test_files->sync_folder(context, folder);
+    sync_failed |= result != 0;
+    return result;
+}
+
 /* Goal: whichever disk call fails, only whole executions are left, and the next start works.
  * Method: some executions and saves, with one failure at each call in turn. */
 static void every_call_may_fail(void **state)
@@ -579,7 +595,11 @@ static void every_call_may_fail(void **state)
         struct cr_state_db *db = NULL;
         uint64_t index = 0;
         use_new_disk();
-        const struct cr_state_options alone = {.io = test_files,
+        struct cr_files noting = *test_files;
+        noting.sync = note_sync;
+        noting.sync_folder = note_sync_folder;
+        sync_failed = false;
+        const struct cr_state_options alone = {.io = &noting,
                                                .file_bytes = 16 * 1024,
                                                .rows_bytes = 1 << 20,
                                                .saved_bytes = UINT64_MAX};
@@ -599,7 +619,9 @@ static void every_call_may_fail(void **state)
         assert_int_equal(
             cr_state_db_open_with("state", &genesis, &alone, &db, &head, &rebuilt, &failure),
             CR_OK);
-        assert_true(!rebuilt && head.index == index);
+        assert_true(!rebuilt || sync_failed); /* only a failed sync may have lost something */
+        if (rebuilt) index = 0;
+        assert_int_equal(head.index, index);
         expect_execution(db, index);
         assert_true(execute(db, index + 1));
         expect_execution(db, index + 1);

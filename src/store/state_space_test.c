@@ -343,11 +343,12 @@ static void a_start_deletes_half_a_save(void **state)
     cr_state_db_close(db);
 }
 
+static const struct cr_files *disk_calls;
 static int entries_file = -1;
 
 static int open_entries(void *context, int folder, const char *name, int flags)
 {
-    const int file = test_files->open(context, folder, name, flags);
+    const int file = disk_calls->open(context, folder, name, flags);
     if (strcmp(name, "00000001.dat") == 0) entries_file = file;
     return file;
 }
@@ -363,15 +364,11 @@ static void a_failed_sync_of_entries_condemns_the_state(void **state)
 {
     (void)state;
     struct cr_files failing = *test_files;
+    disk_calls = test_files;
     failing.open = open_entries;
-    struct cr_state_options options = {.io = &failing,
-                                       .file_bytes = 16 * 1024,
-                                       .rows_bytes = 1 << 20,
-                                       .saved_bytes = UINT64_MAX,
-                                       .no_threads = true};
-    struct cr_state_db *db;
-    assert_int_equal(
-        cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure), CR_OK);
+    test_files = &failing;
+    struct cr_state_db *db = open_db();
+    use_disk(test_disk);
     assert_int_equal(execute(db), CR_OK);
     failing.sync = fail_sync_of_entries;
     assert_int_equal(cr_state_save(db, &failure), CR_ERR_IO);

@@ -77,11 +77,6 @@ static int save(struct cr_genesis *genesis, const char *path, bool json)
     printf("%s  %s\n", id, path);
     fprintf(stderr, "every member compares this id: creto genesis id %s\n",
             cr_shell_word(path, quoted));
-    if (genesis->protocol >= CR_PROTOCOL_2) {
-        fputs("this network is for trials: its nodes do not start any more after 7 days, and later "
-              "versions do not open its data\n",
-              stderr);
-    }
     return CR_EXIT_OK;
 }
 
@@ -190,7 +185,7 @@ static const struct cr_option new_options[] = {
      .kind = CR_OPTION_TEXT,
      .value = "1|draft",
      .out = &given.protocol,
-     .meaning = "draft: try the next rules; such a network ends after 7 days (default 1)"},
+     .meaning = "draft: try the next rules (default 1)"},
     {.name = "validator",
      .kind = CR_OPTION_LIST,
      .value = "FILE",
@@ -370,8 +365,7 @@ static void print_genesis(const struct cr_genesis *genesis)
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
     printf("id      %s\nchain   %s\nround   %u us, idle %u us, keeps %u rounds\n", id,
            genesis->chain, p->round_delay_us, p->idle_delay_us, p->gc_depth);
-    if (genesis->protocol >= CR_PROTOCOL_2)
-        printf("rules   protocol %u, a draft: ends 7 days after the genesis\n", genesis->protocol);
+    if (genesis->protocol >= CR_PROTOCOL_2) printf("rules   protocol %u\n", genesis->protocol);
     printf("leaders judged every %u commits\n", p->score_window);
     printf("state   checkpoint every %u commits\n", p->checkpoint_commits);
     if (p->epoch_rounds > 0) printf("epoch   ends after %u rounds\n", p->epoch_rounds);

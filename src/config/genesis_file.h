@@ -36,8 +36,5 @@ bool cr_genesis_is_open(const struct cr_genesis *genesis);
 bool cr_genesis_profile(const char *name, struct cr_params *out);
 /* The number of a protocol: "1" or "draft". False: no such protocol. */
 bool cr_genesis_protocol(const char *name, uint32_t *out);
-/* Unix time after which no node of this network starts with that protocol. Only a draft protocol
- * expires: later versions cannot read its data, so nobody should rely on them. */
-uint64_t cr_genesis_end_ms(const struct cr_genesis *genesis, uint32_t protocol);
 
 #endif

@@ -3,10 +3,7 @@
 #include <string.h>
 
 #include "config/genesis_file.h"
-#include "ledger/protocol.h"
 #include "wire/commit.h"
-
-#define DRAFT_LIFE_MS (UINT64_C(7) * 24 * 60 * 60 * 1000)
 
 static const struct {
     const char *name;
@@ -50,10 +47,4 @@ bool cr_genesis_protocol(const char *name, uint32_t *out)
     if (!draft && strcmp(name, "1") != 0) return false;
     *out = draft ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
     return true;
-}
-
-uint64_t cr_genesis_end_ms(const struct cr_genesis *genesis, uint32_t protocol)
-{
-    if (!cr_protocol_is_draft(protocol)) return UINT64_MAX;
-    return genesis->timestamp_ms + DRAFT_LIFE_MS;
 }

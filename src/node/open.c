@@ -31,17 +31,6 @@ enum {
 _Static_assert((int)CR_CONFIG_WORKERS_MAX <= (int)CR_WORKERS_MAX,
                "any configured number of workers can start");
 
-/* A network is for trials if its genesis or its running epoch uses a draft of the protocol. */
-static int refuse_old_trial(const struct cr_node *node)
-{
-    if (cr_wall_ms() <= cr_genesis_end_ms(node->genesis, node->view->committee.protocol))
-        return CR_EXIT_OK;
-    return cr_node_refuse(
-        CR_EXIT_USAGE, "genesis",
-        "this network is for trials of an unfinished protocol, and such a network ends 7 days "
-        "after its genesis: create a new one with 'creto genesis new'");
-}
-
 static int open_genesis(struct cr_node *node)
 {
     struct cr_config_failure failure = {0};
@@ -59,12 +48,6 @@ static int open_genesis(struct cr_node *node)
         return cr_node_refuse(CR_EXIT_USAGE, "genesis", text);
     }
     if (err != CR_OK) return cr_node_refuse(CR_EXIT_USAGE, "genesis", failure.text);
-    if (cr_wall_ms() > cr_genesis_end_ms(node->genesis, node->config->accept_protocol)) {
-        return cr_node_refuse(
-            CR_EXIT_USAGE, "config",
-            "node.accept_protocol names a draft for trials, and this network is older than 7 days: "
-            "take that line out of creto.conf, or try the draft in a new network");
-    }
     return CR_EXIT_OK;
 }
 
@@ -329,7 +312,6 @@ int cr_node_open(struct cr_node *node)
     if (code == CR_EXIT_OK)
         code = node->phase == CR_PHASE_STATE_SYNC ? cr_node_open_state_sync(node) : recover(node);
     if (node->stopping) return code;
-    if (code == CR_EXIT_OK) code = refuse_old_trial(node);
     if (code == CR_EXIT_OK) code = cr_node_open_net(node);
     return code;
 }

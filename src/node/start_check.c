@@ -16,7 +16,6 @@
 #include "config/address.h"
 #include "config/genesis_file.h"
 #include "node/space.h"
-#include "os/clock.h"
 #include "store/epochs.h"
 #include "store/guard.h"
 #include "store/log.h"
@@ -241,14 +240,6 @@ enum cr_exit cr_start_check(const struct cr_config *config, const struct cr_gene
 {
     bool runs = false;
     uint64_t log_sequence = 0;
-    const uint64_t now_ms = cr_wall_ms();
-    if (now_ms > cr_genesis_end_ms(genesis, genesis->protocol) ||
-        now_ms > cr_genesis_end_ms(genesis, config->accept_protocol)) {
-        return fail(
-            failure, CR_EXIT_USAGE,
-            "the genesis or node.accept_protocol names a draft for trials, and this network "
-            "is older than 7 days: its nodes do not start");
-    }
     enum cr_exit code = check_guard(config, consensus, &runs, &log_sequence, failure);
     if (runs) return CR_EXIT_OK;
     if (code == CR_EXIT_OK) code = check_data_folder(config->data, failure);

@@ -126,10 +126,6 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
                        "make space on the disk of storage.path: %" PRIu64
                        " %% of it is free, and the node ends before it is full",
                        node->counters.disk_free_bytes * 100 / node->counters.disk_bytes);
-    } else if (cr_protocol_is_draft(outlook->running)) {
-        (void)snprintf(s->advice, sizeof s->advice,
-                       "a trial: protocol %u is a draft, and later versions do not open its data",
-                       outlook->running);
     }
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a network tries the draft of the next protocol. Its epochs end and are proved, its nodes come back after kills,
-# and it has an end itself. A new network of protocol 1 ends its epochs by rounds, too.
+# and it starts at any age. A new network of protocol 1 ends its epochs by rounds, too.
 # Method: four nodes with epochs of 30 rounds; a genesis of long ago.
 . "$(dirname "$0")/lib.sh"
 in_epoch() { [ "$(field "$1" .epoch 2>/dev/null || echo 0)" -ge "$2" ] 2>/dev/null; }
@@ -53,15 +53,10 @@ localnet down
 "$creto" init --home "$home/old" --name old --address 127.0.0.1:$((p2p_port + 9)) >/dev/null
 found() { "$creto" genesis new --chain old --validator "$home/old/validator.json" "$@" "$home/old/genesis.json"; }
 found --protocol draft --timestamp-ms 1700000000000 >/dev/null 2>&1
-text=$(timeout 20 "$creto" start --home "$home/old" 2>&1)
-check 'a draft of long ago does not start' equal $? 2
-check 'and the node says why' contains "$text" 'ends 7 days after its genesis'
-check 'and the check finds it before' contains "$("$creto" config check --home "$home/old" 2>&1)" 'older than 7 days'
-rm "$home/old/genesis.json"
-found --timestamp-ms 1700000000000 >/dev/null 2>&1
-text=$(timeout 20 "$creto" start --home "$home/old" --set node.accept_protocol="$number" 2>&1)
-check 'no validator of an old network agrees to a draft' equal $? 2
-check 'and it names the line' contains "$text" 'take that line out'
+check 'a draft of long ago passes the check' eval '"$creto" config check --home "$home/old" --set api.listen=127.0.0.1:$api_port >/dev/null 2>&1'
+"$creto" start --home "$home/old" --set api.listen=127.0.0.1:$api_port --set node.accept_protocol="$number" 2>/dev/null &
+started+=($!)
+check 'and makes commits' wait_until 30 reached 0 2
 rm "$home/old/genesis.json"
 text=$(found --epoch-ms 5000 --epoch-rounds 0 2>&1)
 check 'epochs that end by time alone are refused' equal $? 2

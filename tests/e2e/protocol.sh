@@ -75,7 +75,6 @@ rm "$home/node5/data/halted.json"
 check 'then it goes on' localnet restart 5
 for n in 0 1 2 3 4 5 6; do check "node $n is ready" wait_until 60 is_ready $n; done
 check 'its own configuration does not matter' says 6 .protocol "$draft"
-check 'it says that this is a trial' contains "$(field 6 .advice)" 'a trial'
 check 'a command shows it' contains "$("$creto" protocol --api "$(url 6)")" "protocol    $draft"
 check 'node 5 takes transactions' eval 'put 5 after-the-change yes --wait final >/dev/null'
 check 'the operator of the genesis can change settings' eval \

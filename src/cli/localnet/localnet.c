@@ -370,7 +370,7 @@ int cr_cli_localnet_up(const struct cr_command *command, int words, char **word)
          .kind = CR_OPTION_TEXT,
          .value = "1|draft",
          .out = &flags.protocol,
-         .meaning = "of a new network: draft tries the next rules, for 7 days; default 1"},
+         .meaning = "of a new network: draft tries the next rules; default 1"},
         cr_assignments_option(&flags.settings),
         {.name = "timeout",
          .kind = CR_OPTION_NUMBER,

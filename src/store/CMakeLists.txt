@@ -8,7 +8,7 @@ cr_layer(store
         state_reader.c state_rows.c state_save.c state_scan.c state_space.c state_writer.c survey.c
     TESTS backup_test.c batch_files_test.c epochs_test.c expiries_test.c fingerprint_test.c guard_test.c
         history_given_test.c history_test.c key_folder_test.c log_test.c log_write_test.c
-        memory_disk_test.c rows_test.c
+        memory_disk_test.c protocol_change_test.c rows_test.c
         state_damage_test.c state_recovery_test.c state_rows_test.c state_space_test.c state_start_test.c
         state_test.c survey_test.c
     USES base crypto wire ledger os LIBS cr_dep_lmdb Threads::Threads)

@@ -52,13 +52,17 @@ struct cr_history_builder {
 
 /* ---- one commit ---- */
 
-/* Loads the results into b->row. False: the transaction had no effect at this position. */
-static bool was_executed_at(struct cr_history_builder *b, const struct cr_hash *id, uint64_t commit,
-                            uint32_t position)
+/* Loads the results into b->row. CR_ERR_NOT_FOUND: the transaction had no effect at this position.
+ * CR_ERR_CORRUPT: its result is lost, so the history would be incomplete. */
+static enum cr_err find_execution(struct cr_history_builder *b, const struct cr_hash *id,
+                                  uint64_t commit, uint32_t position)
 {
     const struct cr_tx_row *row = &b->row;
-    return cr_state_reader_tx(b->reader, id, &b->row) && row->ops_results_count > 0 &&
-           row->commit_index == commit && row->position == position;
+    if (!cr_state_reader_tx(b->reader, id, &b->row) || row->ops_results_count == 0)
+        return CR_ERR_NOT_FOUND;
+    /* In a pruned log this is a copy of a transaction that was executed up to the floor. */
+    if (cr_tx_row_is_placeholder(row) && cr_log_floor(b->log).commit == 0) return CR_ERR_CORRUPT;
+    return row->commit_index == commit && row->position == position ? CR_OK : CR_ERR_NOT_FOUND;
 }
 
 /* With the results in b->row. False: out of memory. */
@@ -84,13 +88,14 @@ static enum cr_err add_tx(struct cr_history_builder *b, const uint8_t *bytes, ui
 {
     struct cr_approved *approved = &b->approved;
     struct cr_tx tx;
-    if (cr_tx_decode(bytes, count, &tx) != CR_OK || !was_executed_at(b, &tx.id, commit, *position))
-        return CR_OK;
+    if (cr_tx_decode(bytes, count, &tx) != CR_OK) return CR_OK;
+    const enum cr_err err = find_execution(b, &tx.id, commit, *position);
+    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
     approved->first = approved->end = 0;
     if (!put_tx(b, &tx, &place)) return CR_ERR_FULL;
     while (approved->first < approved->end) {
         place.proposal = approved->ids[approved->first++];
-        if (!was_executed_at(b, &place.proposal, commit, *position + 1)) continue;
+        if (find_execution(b, &place.proposal, commit, *position + 1) != CR_OK) continue;
         ++*position;
         if (!cr_proposals_find_tx(cr_state_reader_state(b->reader), &place.proposal,
                                   b->proposal_bytes, &tx))

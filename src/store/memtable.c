@@ -145,7 +145,8 @@ static bool put_hashed(struct cr_memtable *memory, const struct cr_batch_record 
     const uint32_t slot = slot_of(memory, row->key, row->key_bytes);
     if (memory->slots[slot] != NULL) {
         const struct cr_batch_record old = cr_memtable_row(memory->slots[slot]);
-        if (memory->weigh(&old) == CR_ROW_FINAL) return true;
+        const enum cr_row_weight weight = memory->weigh(&old);
+        if (weight == CR_ROW_FINAL || weight > memory->weigh(row)) return true;
     }
     const uint8_t *copy = copy_row(memory, row);
     if (copy == NULL) return false;

@@ -7,11 +7,12 @@
 
 #include "store/batch.h"
 
-/* Which of several rows with the same key wins. */
+/* Of several rows with the same key the heaviest wins, and of equally heavy ones the newest. */
 enum cr_row_weight {
-    CR_ROW_PLAIN = 0, /* the newest */
-    CR_ROW_WEAK,      /* the newest, unless there is a final one */
-    CR_ROW_FINAL,     /* this one, whatever comes later */
+    CR_ROW_PLAIN = 0, /* all rows with this key are plain */
+    CR_ROW_WEAK,
+    CR_ROW_PLACEHOLDER, /* stands for a final row that may be missing */
+    CR_ROW_FINAL,       /* all final rows with this key are equal */
 };
 typedef enum cr_row_weight cr_weigh_row(const struct cr_batch_record *row);
 
@@ -21,7 +22,7 @@ struct cr_memtable;
 struct cr_memtable *cr_memtable_new(cr_weigh_row *weigh);
 void cr_memtable_free(struct cr_memtable *memory); /* NULL is allowed */
 
-/* Copies the row; it replaces one with the same key that is not final. False: out of memory. */
+/* Copies the row, unless one with the same key is final or heavier. False: out of memory. */
 CR_MUST_CHECK bool cr_memtable_put(struct cr_memtable *memory, const struct cr_batch_record *row);
 /* Returns the key's record (batch.h), or NULL. Unordered memtables only. */
 const uint8_t *cr_memtable_find(const struct cr_memtable *memory, const uint8_t *key,

@@ -138,6 +138,12 @@ bool cr_rows_put(struct cr_rows *rows, const struct cr_batch_record *row)
     return done;
 }
 
+/* Whether no older row can override one of this weight. */
+static bool ends_search(enum cr_row_weight weight)
+{
+    return weight == CR_ROW_PLAIN || weight == CR_ROW_FINAL;
+}
+
 /* True: found, and no older row can override it. */
 static bool find_in_memory(const struct cr_rows *rows, const struct memory *memory,
                            const uint8_t *key, uint32_t key_bytes, uint8_t *buffer,
@@ -147,11 +153,11 @@ static bool find_in_memory(const struct cr_rows *rows, const struct memory *memo
     if (found == NULL) return false;
     struct cr_batch_record row = cr_memtable_row(found);
     const enum cr_row_weight weight = rows->options.weigh(&row);
-    if (out->kind != 0 && weight != CR_ROW_FINAL) return false; /* a newer one was found */
+    if (out->kind != 0 && weight <= rows->options.weigh(out)) return false; /* `out` is newer */
     const uint32_t bytes = cr_batch_record_bytes(row.key_bytes, row.value_bytes);
     memcpy(buffer, found, bytes);
     CR_ASSERT(cr_batch_record_read(buffer, bytes, out) == bytes);
-    return weight != CR_ROW_WEAK;
+    return ends_search(weight);
 }
 
 static enum cr_err find_in_runs(struct cr_rows *rows, struct piece **pieces, uint32_t count,
@@ -167,12 +173,12 @@ static enum cr_err find_in_runs(struct cr_rows *rows, struct piece **pieces, uin
         if (err == CR_ERR_NOT_FOUND) continue;
         if (err != CR_OK) break;
         const enum cr_row_weight weight = rows->options.weigh(&row);
-        if (out->kind == 0 || weight == CR_ROW_FINAL) {
+        if (out->kind == 0 || weight > rows->options.weigh(out)) {
             const uint32_t bytes = cr_batch_record_bytes(row.key_bytes, row.value_bytes);
             cr_batch_record_write(&row, buffer);
             CR_ASSERT(cr_batch_record_read(buffer, bytes, out) == bytes);
         }
-        if (weight != CR_ROW_WEAK) break;
+        if (ends_search(weight)) break;
     }
     free(block);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
@@ -358,7 +364,7 @@ static enum cr_row_weight weigh(const struct cr_rows *rows, const struct cr_batc
     return rows->options.weigh != NULL ? rows->options.weigh(row) : CR_ROW_PLAIN;
 }
 
-/* The cursor with the smallest key. On a tie the newest final row wins, else the newest row. */
+/* The cursor with the smallest key. On a tie the heaviest row wins, then the newest. */
 static struct cr_run_cursor *least(const struct cr_rows *rows, struct cr_run_cursor *cursors,
                                    const bool *open)
 {
@@ -369,8 +375,7 @@ static struct cr_run_cursor *least(const struct cr_rows *rows, struct cr_run_cur
         const int order = best == NULL ? -1
                                        : cr_row_compare(cursor->row.key, cursor->row.key_bytes,
                                                         best->row.key, best->row.key_bytes);
-        if (order < 0 || (order == 0 && weigh(rows, &best->row) != CR_ROW_FINAL &&
-                          weigh(rows, &cursor->row) == CR_ROW_FINAL))
+        if (order < 0 || (order == 0 && weigh(rows, &cursor->row) > weigh(rows, &best->row)))
             best = cursor;
     }
     return best;

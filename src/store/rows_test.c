@@ -40,7 +40,11 @@ static void put_some(struct cr_rows *rows, struct cr_prng *prng, uint32_t count)
         const uint32_t bytes = key % 2 == 0 ? 1 + (uint32_t)cr_prng_below(prng, VALUE_MAX) : 20;
         for (uint32_t i = 0; i < bytes; i++)
             value[i] = (uint8_t)cr_prng_below(prng, 256);
-        value[0] = key % 2 == 0 ? CR_ROW_PLAIN : (uint8_t)(1 + cr_prng_below(prng, 8) / 7);
+        const uint64_t dice = cr_prng_below(prng, 8);
+        value[0] = key % 2 == 0 ? CR_ROW_PLAIN
+                   : dice == 7  ? CR_ROW_FINAL
+                   : dice == 6  ? CR_ROW_PLACEHOLDER
+                                : CR_ROW_WEAK;
         if (value[0] == CR_ROW_FINAL) memset(value + 1, (int)key, bytes - 1); /* one per key */
         const struct cr_batch_record row = {.kind = CR_BATCH_ROW,
                                             .key = name,
@@ -48,7 +52,7 @@ static void put_some(struct cr_rows *rows, struct cr_prng *prng, uint32_t count)
                                             .value = value,
                                             .value_bytes = bytes};
         assert_true(cr_rows_put(rows, &row));
-        if (model[key].is_there && model[key].value[0] == CR_ROW_FINAL) continue;
+        if (model[key].is_there && model[key].value[0] > value[0]) continue;
         model[key].is_there = true;
         model[key].bytes = bytes;
         memcpy(model[key].value, value, bytes);

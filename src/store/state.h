@@ -43,6 +43,9 @@ struct cr_tx_row {
     uint8_t ops[CR_OPS_MAX];
     uint64_t valid_until_commit; /* only if no operation ran; 0: not known */
 };
+/* Whether the row says only that the transaction was executed, at an unknown commit. A snapshot
+ * tells no more about one of protocol 1. */
+bool cr_tx_row_is_placeholder(const struct cr_tx_row *row);
 /* False: the transaction was or may have been executed with a result that this node does not have.
  * `floor`: of the log, read after the row. */
 bool cr_tx_row_is_outcome(const struct cr_tx_row *row, uint64_t floor);

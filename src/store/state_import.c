@@ -4,7 +4,7 @@
 #include "store/state_internal.h"
 
 /* A client may still ask for this result. Entries of protocol 1 say only that the transaction was
- * executed. */
+ * executed. They give a placeholder, which counts only if the node has no row with the result. */
 static void put_result(struct cr_state_db *db, const struct cr_entry_recent *recent)
 {
     static const uint8_t executed = CR_RESULT_DUPLICATE;
@@ -103,8 +103,9 @@ enum cr_err cr_import_end(struct cr_state_db *db, const struct cr_ledger_head *h
 
 /* ---- this node's own snapshots ---- */
 
-static void put_missing_result(void *context, const struct cr_hash *key,
-                               const struct cr_state_value *entry)
+/* The runs may have been deleted. If not, these rows change nothing (cr_row_weigh). */
+static void put_result_of_entry(void *context, const struct cr_hash *key,
+                                const struct cr_state_value *entry)
 {
     struct cr_entry_recent recent;
     (void)key;
@@ -118,6 +119,6 @@ enum cr_err cr_state_verify(struct cr_state_db *db, struct cr_store_failure *fai
     const enum cr_err err = cr_state_db_begin(db, failure);
     if (err != CR_OK) return err;
     for (uint32_t bucket = 0; bucket < CR_BUCKETS; bucket++)
-        db->keeper.scan(db, bucket, put_missing_result, db);
+        db->keeper.scan(db, bucket, put_result_of_entry, db);
     return cr_state_db_end(db, &head, failure);
 }

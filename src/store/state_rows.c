@@ -19,14 +19,21 @@ struct cr_row_key cr_row_key_hash(enum cr_row_table table, const struct cr_hash 
     return key;
 }
 
+bool cr_tx_row_is_placeholder(const struct cr_tx_row *row)
+{
+    return row->ops_results_count > 0 && row->result == CR_RESULT_DUPLICATE;
+}
+
 /* The result of an executed transaction is final. A refusal is not: anybody can send a transaction
- * first with a bad signature. */
+ * first with a bad signature. A placeholder must not hide the result, and must not be replaced by
+ * the "expired" of a late copy. */
 enum cr_row_weight cr_row_weigh(const struct cr_batch_record *row)
 {
     if (row->key[0] != CR_ROWS_TXS) return CR_ROW_PLAIN;
     const struct cr_state_value value = {.bytes = row->value, .count = row->value_bytes};
     struct cr_tx_row tx;
-    return cr_row_decode_tx(&value, &tx) && tx.ops_results_count > 0 ? CR_ROW_FINAL : CR_ROW_WEAK;
+    if (!cr_row_decode_tx(&value, &tx) || tx.ops_results_count == 0) return CR_ROW_WEAK;
+    return cr_tx_row_is_placeholder(&tx) ? CR_ROW_PLACEHOLDER : CR_ROW_FINAL;
 }
 
 /* Anybody can have an executed transaction ordered again after its last valid commit. The row

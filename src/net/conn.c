@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "crypto/hash.h"
 #include "net/stream.h"
 
 enum {
@@ -78,6 +77,8 @@ static int on_handshake(ngtcp2_conn *quic, void *context)
     if (!cr_stream_open_all(conn)) return NGTCP2_ERR_CALLBACK_FAILURE;
     ngtcp2_conn_set_keep_alive_timeout(quic, 750 * NGTCP2_MILLISECONDS);
     conn->phase = CR_CONN_HELLO;
+    /* Before our hello goes out: with it the dialler would count the connection as up. */
+    if (!conn->dialled) cr_conn_refuse_if_cut_off(conn, conn->opened_us);
     return 0;
 }
 
@@ -151,7 +152,7 @@ static struct cr_conn *new_conn(struct cr_conn_shared *shared, const struct cr_c
     conn->dialled = dialled;
     conn->dirty = true;
     conn->phase = CR_CONN_HANDSHAKE;
-    conn->peer = CR_CONN_PEER_NONE;
+    conn->peer = conn->own_seat = CR_CONN_PEER_NONE;
     conn->opened_us = place->now_us;
     conn->expiry_us = place->now_us;
     conn->ref = (ngtcp2_crypto_conn_ref){.get_conn = quic_of, .user_data = conn};
@@ -256,36 +257,6 @@ void cr_conn_free(struct cr_conn *conn)
         cr_inbox_deinit(&conn->inbox[class]);
     }
     free(conn);
-}
-
-/* --- who the peer is -------------------------------------------------------------------------- */
-
-static bool is_key(const struct cr_public_key *key, const struct cr_hash *shown)
-{
-    const struct cr_hash hash = cr_hash_of(key->bytes, CR_MLDSA65_KEY_BYTES);
-    return cr_hash_equal(&hash, shown);
-}
-
-bool cr_conn_is_key_of(const struct cr_net_peer *peer, const struct cr_hash *shown)
-{
-    return is_key(peer->key, shown) || (peer->later_key && is_key(peer->later_key, shown));
-}
-
-bool cr_conn_judge(void *user_data, const uint8_t *key, size_t key_bytes)
-{
-    struct cr_conn *conn = user_data;
-    const struct cr_net_config *config = conn->shared->config;
-    const struct cr_hash shown = cr_hash_of(key, key_bytes);
-    for (uint32_t i = 0; i < config->peers_count; i++) {
-        /* The smaller index dials, so an incoming peer's index must be below ours. */
-        const bool good = conn->dialled ? i == conn->peer : i < config->self;
-        if (!good || !cr_conn_is_key_of(&config->peers[i], &shown)) continue;
-        conn->peer = i;
-        conn->shown = shown;
-        return true;
-    }
-    conn->refused_key = true;
-    return false;
 }
 
 /* --- the end ---------------------------------------------------------------------------------- */

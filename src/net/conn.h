@@ -10,6 +10,10 @@
  *      "CRHELLO\0"  8     version u32     genesis id 32     validator index u32
  *
  * Frames of other classes that overtake it are held.
+ *
+ * Several seats may have the same transport key and address: a hostile member can name those of
+ * another validator. So the hello decides the seat. A dialler's hello replaces its older connection
+ * with the receiver, so it is sent only after the receiver's hello has been accepted.
  */
 #ifndef CR_NET_CONN_H
 #define CR_NET_CONN_H
@@ -98,7 +102,11 @@ struct cr_conn {
     bool dirty;  /* there may be something to write */
     bool resume; /* held frames are to be offered again */
     enum cr_conn_phase phase;
+    /* An accepted connection has it from the hello. Before that it is the only seat with the shown
+     * key, or CR_CONN_PEER_NONE. */
     uint32_t peer;
+    bool seatless;        /* the peer's hello names no seat */
+    uint32_t own_seat;    /* in our hello; CR_CONN_PEER_NONE: none was queued yet */
     struct cr_hash shown; /* hash of the key that the peer has shown; zero: none yet */
     uint64_t opened_us, up_us;
     uint64_t expiry_us;         /* of ngtcp2 */
@@ -167,8 +175,12 @@ CR_MUST_CHECK enum cr_err cr_conn_send(struct cr_conn *conn, enum cr_net_class c
 bool cr_conn_reset_token(const struct cr_tls *tls, const ngtcp2_cid *id,
                          ngtcp2_stateless_reset_token *out);
 
-/* Whether the key with this hash is one of the peer's. */
+/* conn_seat.c. Whether the key with this hash is one of the peer's. */
 bool cr_conn_is_key_of(const struct cr_net_peer *peer, const struct cr_hash *shown);
+/* Sets the seat that the peer's hello names. False: the peer cannot have it. */
+bool cr_conn_take_seat(struct cr_conn *conn, uint32_t seat);
+/* Ends the connection if its seat is known and cut off at this time. */
+void cr_conn_refuse_if_cut_off(struct cr_conn *conn, uint64_t now_us);
 /* The key check for cr_tls_open: `user_data` is a connection. */
 bool cr_conn_judge(void *user_data, const uint8_t *key, size_t key_bytes);
 

@@ -14,6 +14,7 @@ enum {
     RECEIVES_PER_RUN = 8,
     LATE_US = 100 * 1000,         /* shorter delays are normal loop jitter */
     RENEWAL_US_MIN = 1000 * 1000, /* between two connections that are dialled without a pause */
+    SEATLESS_TURN_US = 10 * 1000 * 1000, /* see refuse_if_connected */
     REPORTS_PER_S = 3,
     REPORT_AGAIN_US = 10 * 1000 * 1000,
 };
@@ -50,7 +51,8 @@ static void report_end(struct cr_net *net, const struct cr_conn *conn)
 {
     const struct cr_net_callbacks *node = &net->config.callbacks;
     /* Until TLS completes, a dialler has not proven that it owns the key that it presented. */
-    const bool proven = conn->dialled || conn->phase != CR_CONN_HANDSHAKE;
+    const bool proven =
+        conn->peer != CR_CONN_PEER_NONE && (conn->dialled || conn->phase != CR_CONN_HANDSHAKE);
     if (proven) {
         struct peer *peer = &net->peers[conn->peer];
         const bool again = peer->reported == conn->over && peer->reported_us != 0 &&
@@ -121,6 +123,27 @@ static void set_down(struct cr_net *net, uint32_t index, const char *reason)
     node->on_peer(node->context, index, false, reason);
 }
 
+/* NULL: this seat has no working connection. */
+static const struct cr_conn *find_working(const struct cr_net *net, uint32_t index)
+{
+    const struct cr_conn *conn = net->peers[index].conn;
+    return is_up(net, index) && conn->over == CR_CONN_ENDS_NOT ? conn : NULL;
+}
+
+/* A node that does not know its seat answers the dials of all seats with its key, and each new
+ * connection replaces the last one. We cannot tell which seat is its own, and a hostile one may
+ * serve it badly, so the seats take turns that are long enough for the node to catch up. */
+static void refuse_if_connected(const struct cr_net *net, struct cr_conn *conn)
+{
+    for (uint32_t i = 0; i < net->config.peers_count; i++) {
+        const struct cr_conn *other = find_working(net, i);
+        if (!other || !cr_hash_equal(&other->shown, &conn->shown)) continue;
+        if (net->now_us >= record_of(net, i)->up_us + SEATLESS_TURN_US) continue;
+        cr_conn_stop(conn, CR_CONN_REFUSED, CR_CONN_CODE_REPLACED,
+                     "it does not know its seat, and its key is connected under another one");
+    }
+}
+
 /* Called while a packet is read, once the peer's hello is accepted. */
 static void on_up(void *context, struct cr_conn *conn)
 {
@@ -128,10 +151,9 @@ static void on_up(void *context, struct cr_conn *conn)
     struct peer *peer = &net->peers[conn->peer];
     struct cr_peer_record *record = record_of(net, conn->peer);
     const struct cr_net_callbacks *node = &net->config.callbacks;
-    if (cr_blame_is_cut(&record->score, net->now_us)) {
-        cr_conn_stop(conn, CR_CONN_REFUSED, CR_CONN_CODE_FRAME, "it was cut off, for some time");
-        return;
-    }
+    cr_conn_refuse_if_cut_off(conn, net->now_us);
+    if (conn->seatless) refuse_if_connected(net, conn);
+    if (conn->over != CR_CONN_ENDS_NOT) return;
     if (peer->conn && peer->conn != conn) {
         cr_conn_stop(peer->conn, CR_CONN_REPLACED, CR_CONN_CODE_REPLACED, "it connected anew");
         if (is_up(net, conn->peer)) set_down(net, conn->peer, peer->conn->reason);
@@ -170,6 +192,17 @@ static void bury(struct cr_net *net, struct cr_conn *conn)
     cr_conn_free(conn);
 }
 
+/* Whether the node at this address is connected and has named its seat. A dial for another seat
+ * would only cost it a handshake. */
+static bool is_address_taken(const struct cr_net *net, const struct cr_udp_address *address)
+{
+    for (uint32_t i = 0; i < net->config.peers_count; i++) {
+        const struct cr_conn *conn = find_working(net, i);
+        if (conn && !conn->seatless && cr_udp_address_equal(&conn->remote, address)) return true;
+    }
+    return false;
+}
+
 static void dial(struct cr_net *net, uint32_t index)
 {
     struct peer *peer = &net->peers[index];
@@ -177,7 +210,8 @@ static void dial(struct cr_net *net, uint32_t index)
     const struct cr_udp_address remote =
         cr_udp_reachable(&net->shared.udp, &target->address, target->address_bytes);
     struct cr_conn_place place = {.remote = &remote, .now_us = net->now_us};
-    if (find_slot(net, &place.slot)) peer->conn = cr_conn_dial(&net->shared, &place, index);
+    if (!is_address_taken(net, &remote) && find_slot(net, &place.slot))
+        peer->conn = cr_conn_dial(&net->shared, &place, index);
     if (peer->conn) {
         net->slots[place.slot] = peer->conn;
     } else {
@@ -377,6 +411,13 @@ void cr_net_extend(struct cr_net *net, uint32_t peers_count, uint32_t self)
     CR_ASSERT(self < peers_count || self == CR_NET_NOBODY);
     net->config.peers_count = peers_count;
     net->config.self = self;
+    /* A peer has us under the seat that it has dialled or that our hello has named. Another member
+     * may hold that seat, with our transport key. */
+    for (uint32_t i = 0; self != CR_NET_NOBODY && i < net->slots_used; i++) {
+        struct cr_conn *conn = net->slots[i];
+        if (!conn || conn->own_seat == CR_CONN_PEER_NONE || conn->own_seat == self) continue;
+        cr_conn_stop(conn, CR_CONN_REPLACED, CR_CONN_CODE_BYE, "this node has a new seat");
+    }
 }
 
 enum cr_err cr_net_use_key(struct cr_net *net, const struct cr_secret_key *key,
@@ -389,7 +430,8 @@ void cr_net_drop_replaced_keys(struct cr_net *net)
 {
     for (uint32_t i = 0; i < net->slots_used; i++) {
         struct cr_conn *conn = net->slots[i];
-        if (!conn || cr_hash_is_zero(&conn->shown)) continue;
+        /* Without a seat it awaits the hello, whose seat is checked against the keys then. */
+        if (!conn || cr_hash_is_zero(&conn->shown) || conn->peer == CR_CONN_PEER_NONE) continue;
         if (cr_conn_is_key_of(&net->config.peers[conn->peer], &conn->shown)) continue;
         cr_conn_stop(conn, CR_CONN_REPLACED, CR_CONN_CODE_KEY, "its transport key was replaced");
         conn->dirty = true; /* the next run is due at once */

@@ -14,6 +14,7 @@
  * Who dials: the validator with the smaller index dials the greater one; a lost connection is
  * dialled again with decorrelated jitter. A peer that is not in the validator set, shows another
  * key or another genesis id is refused, counted and (rate-limited) reported through `report`.
+ * Transport keys and addresses need not be unique (conn.h).
  * A connection is lost when the peer answers nothing for 1.5 s, so the thread that drives the net
  * should not stop for longer; or when it acknowledges no byte of our frames for 3 s. What was
  * queued on a lost connection is lost.
@@ -105,7 +106,8 @@ struct cr_net_failure {
 CR_MUST_CHECK enum cr_err cr_net_open(const struct cr_net_config *config, struct cr_net **out,
                                       struct cr_net_failure *failure);
 /* More validators are known: `peers` of the configuration has been filled up to this count. This
- * node may have another seat. Not from within callbacks. */
+ * node may have another seat: then its connections end and are made again. Not from within
+ * callbacks. */
 void cr_net_extend(struct cr_net *net, uint32_t peers_count, uint32_t self);
 /* Shows this key in all later handshakes; connections stay. CR_ERR_CRYPTO: the old one stays. */
 CR_MUST_CHECK enum cr_err cr_net_use_key(struct cr_net *net, const struct cr_secret_key *key,

@@ -25,7 +25,8 @@ static bool queue_hello(struct cr_conn *conn)
     at += HELLO_MAGIC_BYTES;
     cr_store_le(at, HELLO_VERSION, 4);
     memcpy(at + 4, config->genesis_id.bytes, CR_HASH_BYTES);
-    cr_store_le(at + 4 + CR_HASH_BYTES, config->self, 4);
+    conn->own_seat = config->self;
+    cr_store_le(at + 4 + CR_HASH_BYTES, conn->own_seat, 4);
     const enum cr_err err = cr_outbox_put(&conn->outbox[CR_NET_CONSENSUS], block);
     cr_net_block_give(block);
     return err == CR_OK;
@@ -51,17 +52,20 @@ static bool take_hello(struct cr_conn *conn, const uint8_t *bytes, size_t count)
         cr_conn_stop(conn, CR_CONN_REFUSED, CR_CONN_CODE_GENESIS, text);
         return false;
     }
-    const uint64_t index = cr_load_le(at + 4 + CR_HASH_BYTES, 4);
-    /* A node that is still in an earlier epoch may not know the seat that it has here. */
-    if (index != conn->peer && index != CR_NET_NOBODY) {
-        snprintf(text, sizeof text, "it calls itself validator %llu", (unsigned long long)index);
+    const uint32_t seat = (uint32_t)cr_load_le(at + 4 + CR_HASH_BYTES, 4);
+    if (!cr_conn_take_seat(conn, seat)) {
+        snprintf(text, sizeof text, "it calls itself validator %u", (unsigned)seat);
         cr_conn_stop(conn, CR_CONN_REFUSED, CR_CONN_CODE_HELLO, text);
+        return false;
+    }
+    if (conn->dialled && !queue_hello(conn)) {
+        cr_conn_stop(conn, CR_CONN_FAULT, CR_CONN_CODE_INTERNAL, "out of memory");
         return false;
     }
     conn->phase = CR_CONN_UP;
     conn->resume = true; /* other classes may have overtaken the hello */
     conn->shared->on_up(conn->shared->context, conn);
-    return true;
+    return conn->over == CR_CONN_ENDS_NOT; /* else the frames behind the hello must not count */
 }
 
 /* --- in --------------------------------------------------------------------------------------- */
@@ -178,7 +182,7 @@ bool cr_stream_open_all(struct cr_conn *conn)
             return false;
         }
     }
-    return queue_hello(conn);
+    return conn->dialled || queue_hello(conn);
 }
 
 static int on_acked(ngtcp2_conn *quic, int64_t stream_id, uint64_t offset, uint64_t bytes,
@@ -196,10 +200,11 @@ static int on_acked(ngtcp2_conn *quic, int64_t stream_id, uint64_t offset, uint6
 static void wrote(struct cr_conn *conn, uint32_t class, size_t bytes)
 {
     const uint32_t frames = cr_outbox_wrote(&conn->outbox[class], bytes);
+    conn->shared->classes[class].bytes_out += bytes;
+    if (conn->peer == CR_CONN_PEER_NONE) return;
     struct cr_net_peer_stats *stats = &conn->shared->stats[conn->peer];
     stats->frames_out += frames;
     stats->bytes_out += bytes;
-    conn->shared->classes[class].bytes_out += bytes;
 }
 
 static bool can_write(struct cr_conn *conn, uint32_t class)

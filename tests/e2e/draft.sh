@@ -53,8 +53,10 @@ localnet down
 "$creto" init --home "$home/old" --name old --address 127.0.0.1:$((p2p_port + 9)) >/dev/null
 found() { "$creto" genesis new --chain old --validator "$home/old/validator.json" "$@" "$home/old/genesis.json"; }
 found --protocol draft --timestamp-ms 1700000000000 >/dev/null 2>&1
-check 'a draft of long ago passes the check' eval '"$creto" config check --home "$home/old" --set api.listen=127.0.0.1:$api_port >/dev/null 2>&1'
-"$creto" start --home "$home/old" --set api.listen=127.0.0.1:$api_port --set node.accept_protocol="$number" 2>/dev/null &
+check 'a draft of long ago passes the check' \
+    eval '"$creto" config check --home "$home/old" --set api.listen=127.0.0.1:$api_port >/dev/null 2>&1'
+"$creto" start --home "$home/old" --set api.listen=127.0.0.1:$api_port \
+    --set node.accept_protocol="$number" 2>/dev/null &
 started+=($!)
 check 'and makes commits' wait_until 30 reached 0 2
 rm "$home/old/genesis.json"

@@ -62,10 +62,13 @@ models: ## check the models of docs/models with spin: the right ones hold, the w
 	@tools/deps --check
 	@tools/models
 
+etcd: build ## random conditional writes succeed and fail as in etcd; needs etcd-server (ARGS="500 1": count, seed)
+	@CRETO_BIN_DIR=$(CURDIR)/build/$(PRESET)/bin tests/etcd/compare.sh $(ARGS)
+
 fmt: ## lay out every C file
 	@tools/format --fix
 
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install test check demo demo-economy sim golden bench fuzz fuzz-crypto mutants models fmt clean
+.PHONY: help deps build install test check demo demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean

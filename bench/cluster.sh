@@ -9,7 +9,7 @@
 # full[:SECONDS[:VALIDATORS]] (full payloads, by default for 600 s and 16 validators: fails when nothing is committed
 # for 30 s, or a node takes more memory than it has planned; a run of it is long, so name RUNS. Every node keeps every
 # vertex: the load pauses where three quarters of the free disk would not last for the rest)
-# PROTOCOL=draft: with the draft of the next protocol.
+# PROTOCOL=1|2|draft is passed on as --protocol; without it the network has the default of the program.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 

@@ -12,7 +12,8 @@
 #                    have suspended it, and after that
 #   silent10 equivocate10    three of ten are creto-byz: differing commits (none may), who is on record where
 #   epoch4           epochs end under load, with a state of 640,000 entries and more: the agreed time from each closing
-#                    commit to the next one, and the longest between two other commits of these seconds
+#                    commit to the next one with a later time (in protocol 2 the first commit of an epoch has none of
+#                    its own), and the longest between two other commits of these seconds
 #   soak[:MINUTES]   only when asked for: under full load (10 minutes), node 3 is killed each minute (SIGKILL) and
 #                    started again on its data. Operations/s of each minute, and how long node 3 needs until it has
 #                    what the others have committed by then. Fails if a transaction is lost or rejected, a minute has no
@@ -20,7 +21,7 @@
 #                    After the load, node 2 starts with an empty disk, and node 1 from its backup.
 #                    KEYS: the records of the load (1M). Without pruning it takes about 4 GB of disk a minute
 #
-# PROTOCOL=draft and EPOCH_ROUNDS=N change the network (not of heal). Nodes read CRETO_STORAGE_* and their other
+# PROTOCOL=1|2|draft and EPOCH_ROUNDS=N (not of heal) change the network. Nodes read CRETO_STORAGE_* and their other
 # settings from the environment.
 # The longest time without a commit is seen by asking a node every 20 ms or so, so it has that much error.
 set -euo pipefail
@@ -156,7 +157,8 @@ ask_heal() { # ask_heal N
         "$creto" init --home "$net/node$i" --name node$i --address $prefix.$((i + 1)):7000 >/dev/null
         validators+=(--validator "$net/node$i/validator.json")
     done
-    "$creto" genesis new "$net/genesis.json" --chain split --profile lan "${validators[@]}" >/dev/null 2>&1
+    "$creto" genesis new "$net/genesis.json" --chain split --profile lan "${validators[@]}" \
+        ${PROTOCOL:+--protocol "$PROTOCOL"} >/dev/null 2>&1
     for ((i = 0; i < $1; i++)); do
         cp "$net/genesis.json" "$net/node$i/genesis.json"
         (exec ip netns exec "$tag-$i" "$creto" start --home "$net/node$i" --set api.listen=127.0.0.1:7080 \
@@ -230,7 +232,7 @@ ask_epoch() { # ask_epoch N
     for ((epoch = first + 1; epoch <= last; epoch++)); do
         closing=$(get 0 /v1/epochs/$epoch | jq .commit_index)
         times 0 $((closing - 100)) 200 | awk -v end="$closing" '
-            last { gap = $2 - last; if ($1 == end + 1) pause = gap; else if (gap > most) most = gap }
+            last { gap = $2 - last; if ($1 > end && !pause) pause = gap; else if (gap > most) most = gap }
             { last = $2 }
             END { print pause, most + 0 }' >>"$home/ends"
     done

@@ -232,7 +232,7 @@ static void end_epochs(double took_ms[RUNS])
     for (uint32_t i = 0; i < MEMBERS; i++) {
         genesis->validators[i].stake = (UINT64_C(1) << 50) + i;
         counts.score_sums[i] = CR_REPUTATION_ONE - i;
-        counts.seen[i] = ROUNDS;
+        counts.seen[i] = counts.last_seen[i] = ROUNDS;
     }
     cr_state_memory_clear(bench.memory);
     cr_ledger_start_genesis(bench.ledger);
@@ -242,7 +242,10 @@ static void end_epochs(double took_ms[RUNS])
             stake.leaving = stake.bonded / 2;
             cr_stake_put(&bench.host.state, seat, &stake);
         }
-        const struct cr_ledger_commit commit = {.index = i + 1, .closing = true, .counts = &counts};
+        const struct cr_ledger_commit commit = {.index = i + 1,
+                                                .timestamp_ms = (i + 1) * CR_DAY_MS,
+                                                .closing = true,
+                                                .counts = &counts};
         const double start = now_s();
         cr_ledger_execute(bench.ledger, &commit);
         took_ms[i] = (now_s() - start) * 1e3;

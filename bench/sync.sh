@@ -3,7 +3,8 @@
 # bench/sync.sh [RUNS]: state sync between five real nodes with a million records of 128 bytes. Node 4 is creto-byz and
 # forges what it serves. Node 3 comes back with an empty disk (full), and after 10,000 entries have changed (delta).
 # One JSON line for each: fetch_ms from the first offer to the last verified entry, save_ms until the state is durable,
-# ready_ms from the start of the process until it signs.
+# ready_ms from the start of the process until it signs. PROTOCOL=2|draft is passed on as --protocol; protocol 1 has
+# no state sync.
 export CRETO_BIN_DIR=$(dirname "$0")/../build/bin E2E_API_PORT=7380 E2E_P2P_PORT=7540
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1 CRETO_STORAGE_INDEX=none
 . "$(dirname "$0")/../tests/e2e/lib.sh"
@@ -30,7 +31,7 @@ measure() {
 }
 
 export CRETO_STORAGE_KEEP_BYTES=0
-must 'five nodes come up' up 5 --protocol draft --epoch-rounds 100
+must 'five nodes come up' up 5 ${PROTOCOL:+--protocol "$PROTOCOL"} --epoch-rounds 100
 localnet kill 4
 BYZ_STRATEGY=range-chain "$CRETO_BIN_DIR/creto-byz" start --home "$home/node4" 2>>"$home/node4/node.log" &
 started+=($!)

@@ -3,9 +3,9 @@
 # The deterministic simulator (docs/testing.md): of what lies below the host, only the store is linked.
 cr_layers_again(covered LAYERS dag consensus ledger core host DEFINE CR_COVER_COUNTS)
 cr_layer(sim
-    SOURCES cluster.c node.c node_io.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c clients.c plan.c plan_text.c
+    SOURCES cluster.c node.c node_io.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c clients.c counter.c plan.c plan_text.c
         recorder.c trace.c heap.c memory.c testing.c
-        faults/byz.c faults/false_evidence.c faults/fault_coverage.c faults/faults.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
+        faults/absences.c faults/byz.c faults/false_evidence.c faults/fault_coverage.c faults/faults.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
         checks/accuse.c checks/certs.c checks/check.c checks/distance.c checks/economy.c checks/forks.c checks/gain.c checks/liveness.c checks/order.c checks/ranges.c checks/reorder.c
     TESTS pacemaker_test.c waits_test.c
     USES base crypto wire peer covered store)
@@ -33,6 +33,9 @@ cr_sim(byz 30 --scenario byz)
 cr_sim(changes 15 --scenario changes --nodes 7)
 cr_sim(economy 25 --scenario economy --nodes 5)
 cr_sim(economy_seven 10 --scenario economy --nodes 7)
+cr_sim(absent 25 --scenario absent --nodes 5)
+cr_sim(absent_seven 10 --scenario absent --nodes 7)
+cr_sim(counter 15 --scenario counter)
 cr_sim(gain 12 --scenario gain --nodes 7)
 cr_sim(replace 20 --scenario replace)
 cr_sim(states 12 --scenario states --seconds 5 --twice)
@@ -56,7 +59,7 @@ if(CR_SANITIZE)
 else()
     cr_sim(seeds 600 --cover)
     set_tests_properties(sim.seeds PROPERTIES COST 900) # the longest: not last, when nothing runs beside it
-    foreach(script restart backup witness epoch) # `make sim` has all scripts, and each operation
+    foreach(script restart backup witness epoch upgrade) # `make sim` has all scripts, and each operation
         cr_test(sim.crash_${script} COMMAND creto-sim --crash-points ${script} --crash-step 4 NEEDS creto-sim TIMEOUT 900)
     endforeach()
 endif()

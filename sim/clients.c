@@ -217,14 +217,15 @@ void cr_sim_clients_on_result(struct cr_sim *sim, uint32_t node,
     if (!tx->final) {
         tx->final = true;
         sim->clients.final_count++;
+        if (tx->counter_client > 0) cr_counter_on_result(sim, tx->counter_client - 1, result);
         const uint64_t latency_us = sim->now_us - tx->submit_us;
         if (tx->submit_us >= sim->plan.faults_until_us &&
             latency_us > sim->clients.latency_us_max) {
             sim->clients.latency_us_max = latency_us;
         }
     }
-    if (tx->of_process && !tx->of_liar && result->result == CR_RESULT_FEE_UNPAID)
-        cr_sim_economy_check_unpaid(&sim->nodes[node].executor, tx->node);
+    if (tx->of_process && !tx->of_liar)
+        cr_sim_economy_check_free(&sim->nodes[node].executor, tx->node, result->result);
     if (!result->authentic) return;
     cr_sim_accuse_on_result(sim, node, result);
     if (!tx->executed) {

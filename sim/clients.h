@@ -24,11 +24,12 @@ struct cr_client_tx {
     uint8_t *bytes;
     uint32_t bytes_count;
     bool signed_well;
-    bool of_liar;       /* made by a liar: it need not become final */
-    bool of_process;    /* made by a node: lost if its process ends */
-    uint64_t expires;   /* of such a one: its mempool drops it after this commit; 0: never */
-    uint64_t submit_us; /* when it is sent first */
-    bool taken;         /* accepted by this process of `node` */
+    bool of_liar;            /* made by a liar: it need not become final */
+    bool of_process;         /* made by a node: lost if its process ends */
+    uint32_t counter_client; /* from 1: which client of the counter has made it (counter.h) */
+    uint64_t expires;        /* of such a one: its mempool drops it after this commit; 0: never */
+    uint64_t submit_us;      /* when it is sent first */
+    bool taken;              /* accepted by this process of `node` */
     uint32_t node;
     uint32_t incarnation;
     bool final;    /* some node has executed it */

@@ -9,6 +9,7 @@
 #include "checks/distance.h"
 #include "checks/reorder.h"
 #include "crypto/hash.h"
+#include "faults/absences.h"
 #include "faults/faults.h"
 #include "faults/operator.h"
 #include "faults/owners.h"
@@ -30,7 +31,7 @@ static void init_genesis(struct cr_sim *sim)
     const struct cr_sim_setup *setup = &sim->plan.setup;
     sim->genesis = cr_run_take(sizeof *sim->genesis);
     sim->genesis->validators_count = sim->nodes_count;
-    sim->genesis->protocol = sim->plan.protocol == 2 ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
+    sim->genesis->protocol = cr_max32(sim->plan.protocol, CR_PROTOCOL_1);
     sim->genesis->timestamp_ms = CR_SIM_EPOCH_MS;
     sim->genesis->id = cr_hash_of(&sim->seed, sizeof sim->seed);
     snprintf(sim->genesis->chain, sizeof sim->genesis->chain, "simulation");
@@ -139,6 +140,7 @@ static void at_host(struct cr_sim_node *node, const struct cr_happening *happeni
     case CR_HAPPENING_AGAIN:
     case CR_HAPPENING_BOOT:
     case CR_HAPPENING_SUBMIT:
+    case CR_HAPPENING_COUNT:
     case CR_HAPPENING_BEGIN:
     case CR_HAPPENING_END: break; /* these concern the cluster */
     }
@@ -208,6 +210,7 @@ static void dispatch(struct cr_sim *sim, const struct cr_happening *happening)
     case CR_HAPPENING_SUBMIT:
         cr_sim_clients_submit(sim, happening->node, happening->number);
         return;
+    case CR_HAPPENING_COUNT: cr_counter_attempt(sim, happening->number, happening->node); return;
     case CR_HAPPENING_BEGIN: cr_faults_on_plan(sim, happening->number, true); return;
     case CR_HAPPENING_END: cr_faults_on_plan(sim, happening->number, false); return;
     }
@@ -227,7 +230,7 @@ void cr_cluster_run_until(struct cr_sim *sim, uint64_t until_us)
     sim->now_us = until_us;
 }
 
-static void report_stuck(struct cr_sim *sim)
+void cr_cluster_report_stuck(struct cr_sim *sim)
 {
     cr_liveness_is_back(sim, true);
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
@@ -250,7 +253,7 @@ static void run_calm(struct cr_sim *sim)
     cr_cluster_run_until(sim, sim->now_us + CR_SIM_CALM_US);
     while (!cr_liveness_is_back(sim, false)) {
         if (!cr_liveness_may_wait(sim)) {
-            report_stuck(sim);
+            cr_cluster_report_stuck(sim);
             cr_run_fail("SLOW: what was sent to a calm cluster is not final in time");
         }
         cr_cluster_run_until(sim, sim->now_us + 50000);
@@ -264,12 +267,24 @@ static void run_until_back(struct cr_sim *sim, uint64_t since_us)
 {
     while (!cr_liveness_is_back(sim, false)) {
         if (sim->now_us >= since_us + CR_SIM_HEAL_US) {
-            report_stuck(sim);
+            cr_cluster_report_stuck(sim);
             cr_run_fail("STUCK: not everything is final and equal after %.0f s",
                         (double)CR_SIM_HEAL_US / 1e6);
         }
         cr_cluster_run_until(sim, sim->now_us + 50000);
         cr_check_price(sim);
+    }
+}
+
+static void run_until_upgraded(struct cr_sim *sim)
+{
+    const uint64_t until_us = sim->now_us + CR_SIM_HEAL_US;
+    while (!cr_programs_have_upgraded(sim)) {
+        if (sim->now_us >= until_us) {
+            cr_cluster_report_stuck(sim);
+            cr_run_fail("STUCK: all nodes signal protocol 2, and it does not begin");
+        }
+        cr_cluster_run_until(sim, sim->now_us + 50000);
     }
 }
 
@@ -280,7 +295,7 @@ static void run_until_unjailed(struct cr_sim *sim)
     for (uint32_t jailed = cr_sim_economy_staying_in_jail(sim, true); jailed != 0;
          jailed = cr_sim_economy_staying_in_jail(sim, false)) {
         if (sim->now_us >= until_us) {
-            report_stuck(sim);
+            cr_cluster_report_stuck(sim);
             cr_run_fail("STUCK: node %d is correct, and stays in jail", __builtin_ctz(jailed));
         }
         cr_cluster_run_until(sim, sim->now_us + 50000);
@@ -319,6 +334,7 @@ void cr_cluster_run(struct cr_sim *sim)
     cr_sim_clients_schedule(sim, last, faults_until_us, faults_until_us + 1000000);
     cr_operator_schedule(sim, faults_until_us);
     cr_owners_schedule(sim, faults_until_us);
+    cr_counter_schedule(sim);
     cr_faults_apply(sim); /* starts all nodes */
 
     if (cr_scenario_is_late(sim->plan.scenario)) run_late(sim);
@@ -332,11 +348,14 @@ void cr_cluster_run(struct cr_sim *sim)
         return;
     }
     cr_sim_clients_resubmit(sim);
-    run_until_back(sim, faults_until_us);
+    cr_absences_outlast(sim);
+    const uint64_t healed_us = sim->now_us - 1;
+    run_until_back(sim, healed_us);
+    run_until_upgraded(sim);
     run_until_unjailed(sim);
     if (cr_liveness_has_calm(sim)) run_calm(sim);
     const uint64_t newest = cr_certs_newest(sim);
-    while (!cr_certs_are_complete(sim, newest, sim->now_us >= faults_until_us + CR_SIM_CERTS_US))
+    while (!cr_certs_are_complete(sim, newest, sim->now_us >= healed_us + CR_SIM_CERTS_US))
         cr_cluster_run_until(sim, sim->now_us + 50000);
     run_until_back(sim, sim->now_us); /* a liar may have been reported just now */
     cr_check_end(sim);

@@ -15,6 +15,7 @@
 #include "checks/gain.h"
 #include "checks/liveness.h"
 #include "clients.h"
+#include "counter.h"
 #include "faults/byz.h"
 #include "faults/twins.h"
 #include "heap.h"
@@ -61,8 +62,10 @@ struct cr_sim {
     struct cr_network network;
     struct cr_genesis *genesis;
     struct cr_committee committee;
-    uint32_t liars; /* bit mask (byz.h) */
+    uint32_t liars;  /* bit mask (byz.h) */
+    uint32_t absent; /* bit mask of the nodes that are down for long (absences.h) */
     struct cr_sim_clients clients;
+    struct cr_sim_counter counter;
     struct cr_accusations accusations;
     struct cr_check check;
     struct cr_certs certs;
@@ -89,5 +92,7 @@ void cr_cluster_init(struct cr_sim *sim, const struct cr_sim_options *options,
 void cr_cluster_run(struct cr_sim *sim);
 /* Only what happens before this virtual time. */
 void cr_cluster_run_until(struct cr_sim *sim, uint64_t until_us);
+/* Prints what is missing for liveness, and where each node is. */
+void cr_cluster_report_stuck(struct cr_sim *sim);
 
 #endif

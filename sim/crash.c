@@ -27,6 +27,7 @@ struct script {
     uint32_t epoch_rounds;                     /* 0: one epoch */
     uint32_t nodes;                            /* 0: four */
     uint32_t changes;                          /* of the validators */
+    uint32_t earlier;                          /* a protocol from which it changes to 2; 0: none */
 };
 
 #define US(ms)          (UINT64_C(1000) * (ms))
@@ -85,6 +86,16 @@ static const struct script scripts[] = {
      .epoch_rounds = 8,
      .nodes = 5, /* of four, none may go */
      .changes = 6},
+    {.name = "upgrade",
+     .text = "protocol 1 ends, and protocol 2 begins",
+     .ms = 1200,
+     .epoch_rounds = 8,
+     .earlier = CR_PROTOCOL_1},
+    {.name = "draft",
+     .text = "the draft ends, and protocol 2 begins",
+     .ms = 1200,
+     .epoch_rounds = 8,
+     .earlier = CR_PROTOCOL_DRAFT},
 };
 
 void cr_crash_points_print(void)
@@ -107,6 +118,8 @@ static void make_plan(struct cr_plan *plan, const struct script *script)
                              .scenario = cr_scenario_find("swarm"),
                              .nodes_count = script->nodes ? script->nodes : CR_SIM_NODES_MIN,
                              .faults_until_us = US(script->ms),
+                             .protocol = script->earlier ? script->earlier : CR_PROTOCOL_2,
+                             .signal_ms = script->earlier != 0,
                              .setup = {.network_kind = 1,
                                        .equal_stakes = 1,
                                        .gc_depth = 8,

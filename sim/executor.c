@@ -7,6 +7,7 @@
 
 #include "cluster.h"
 #include "consensus/chain.h"
+#include "ledger/validators.h"
 #include "stored_state.h"
 #include "wire/payload.h"
 
@@ -15,7 +16,7 @@ enum {
     EXPIRIES_MAX = 4096,
     VALUES_BYTES_MAX = 1 << 20,
     PAYLOADS_MAX = 4096, /* vertices of one commit */
-    EPOCH_ENTRIES = 3,   /* that each epoch of protocol 2 leaves, and their bytes for each seat */
+    EPOCH_ENTRIES = 4,   /* that each epoch of protocol 2 leaves, and their bytes for each seat */
     EPOCH_BYTES = 128,
 };
 
@@ -57,15 +58,17 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
 static uint32_t count_epochs(const struct cr_plan *plan)
 {
     const struct cr_sim_setup *setup = &plan->setup;
-    if (plan->protocol != 2 || setup->epoch_rounds == 0) return 0;
+    if (cr_plan_keeps_protocol_1(plan) || setup->epoch_rounds == 0) return 0;
     return (uint32_t)(plan->faults_until_us / setup->round_delay_us /
                       cr_max(setup->epoch_rounds, CR_EPOCH_ROUNDS_MIN));
 }
 
 static struct cr_ledger *build(struct cr_sim_executor *executor, struct cr_arena *arena)
 {
-    const uint32_t txs = executor->sim->plan.setup.txs_count; /* each is remembered */
-    const uint32_t epochs = count_epochs(&executor->sim->plan);
+    const struct cr_plan *plan = &executor->sim->plan;
+    const uint32_t txs = /* each is remembered */
+        plan->setup.txs_count + (plan->counters > 0 ? CR_SIM_COUNTER_TXS_MAX : 0);
+    const uint32_t epochs = count_epochs(plan);
     const uint32_t epoch_bytes = EPOCH_BYTES * (1 + executor->sim->nodes_count);
     const struct cr_state_memory_limits limits = {
         .entries_max = ENTRIES_MAX + txs + EPOCH_ENTRIES * epochs,
@@ -131,6 +134,14 @@ bool cr_sim_executor_vertex(const struct cr_sim_executor *executor, const struct
     if (record >= executor->executed_max || !executor->executed[record]) return false;
     *out = cr_sim_disk_place(executor->disk, record + 1);
     return true;
+}
+
+uint32_t cr_sim_executor_protocol(const struct cr_sim_executor *executor)
+{
+    struct cr_entry_committee committee;
+    CR_ASSERT(cr_validators_stakes(executor->sim->genesis, &executor->host.state,
+                                   cr_ledger_head(executor->ledger)->epoch.number, &committee));
+    return committee.protocol;
 }
 
 /* Reads the counts of an epoch from the record of its closing commit, as the product does. */

@@ -56,6 +56,8 @@ bool cr_sim_executor_commit(const struct cr_sim_executor *executor, uint64_t ind
                             struct cr_commit_place *out);
 bool cr_sim_executor_vertex(const struct cr_sim_executor *executor, const struct cr_hash *digest,
                             struct cr_log_position *out);
+/* The protocol of the epoch that its ledger is in. */
+uint32_t cr_sim_executor_protocol(const struct cr_sim_executor *executor);
 /* Takes over the references in `commit`. */
 void cr_sim_executor_add(struct cr_sim_executor *executor, const struct cr_pending_commit *commit);
 /* Executes the oldest waiting commit; there must be one. */

@@ -23,6 +23,7 @@ enum cr_happening_kind {
     CR_HAPPENING_RELEASE, /* a liar sends what it has held back */
     CR_HAPPENING_VERIFIED, /* the oldest vertex at the verifier is verified */
     CR_HAPPENING_ANSWER,   /* an answer from the log for `peer` is ready; number: connection */
+    CR_HAPPENING_COUNT,    /* number: a client of the counter, which turns to the node */
 };
 
 struct cr_happening {

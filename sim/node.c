@@ -197,6 +197,7 @@ void cr_sim_node_on_execute(struct cr_sim_node *node)
     node->executed_index = cr_ledger_head(node->executor.ledger)->index;
     cr_sim_node_execute_later(node);
     if (node->sim->accusations.executed_total > evidence) cr_host_on_evidence(node->host);
+    cr_programs_signal(node);
     cr_host_on_executed(node->host);
 }
 

@@ -128,8 +128,8 @@ struct cr_sim_node {
     struct cr_sim_blame restored; /* equivocations in the log at the start */
     uint32_t accused;             /* bit mask: whom this process has evidence against */
     struct cr_sim_accused offenders[CR_SIM_NODES_MAX];
-    bool signalled; /* this process has sent its signal, or need not (programs.h) */
-    bool forked;    /* on another branch than struct cr_check records */
+    uint64_t signalled; /* until which commit the signal of this process holds (programs.h) */
+    bool forked;        /* on another branch than struct cr_check records */
     bool halted;
     bool peers_up[CR_SIM_NODES_MAX];
     struct cr_sim_node_orders orders;

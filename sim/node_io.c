@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "faults/absences.h"
 #include "faults/fault_coverage.h"
 #include "faults/operator.h"
 #include "faults/programs.h"
@@ -736,6 +737,7 @@ static bool begin_epoch(void *context, uint32_t known, const struct cr_core_conf
     cr_certs_begin(node);
     cr_sim_economy_check_core(node);
     cr_sim_byz_check_stake(node, &node->committee_before);
+    cr_absences_begin_epoch(node);
     node->committee_before = node->view->committee;
     cr_programs_signal(node);
     cr_operator_send_away(node);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "faults/strategies.h"
+#include "wire/commit.h"
 
 struct fault_row {
     const char *name;
@@ -66,6 +67,8 @@ _Static_assert(CR_FAULTS_END <= 64, "a set of kinds is one word");
 #define ECONOMY                                                                            \
     (COPIES | TWINS | BIT(LIE_DIGEST) | BIT(LIE_EPOCH) | BIT(FALSE_EVIDENCE) | BIT(MUTE) | \
      BIT(CENSOR) | DEATHS | MEMORY | BIT(ISOLATE) | BIT(PAUSE) | BIT(DELAY))
+#define ABSENCES (BIT(CRASH) | BIT(POWER) | BIT(ISOLATE) | BIT(DELAY))
+#define COUNTER  (CUTS | DEATHS | STALLS | COPIES | BIT(JUNK) | BIT(DUPLICATE) | BIT(DELAY))
 
 static const struct cr_scenario scenarios[] = {
     {"swarm", "a random half of all kinds of faults (the default)", ALL, true, false, false,
@@ -119,6 +122,10 @@ static const struct cr_scenario scenarios[] = {
      true, false, false, CR_EXPECT_HELD},
     {"economy", "owners bond and unbond, settings change, liars are slashed, the absent jailed",
      ECONOMY, true, false, true, CR_EXPECT_HELD},
+    {"absent", "the committee changes while members, standbys and joiners stay down", ABSENCES,
+     true, false, true, CR_EXPECT_HELD},
+    {"counter", "64 clients increase one record with conditional writes", COUNTER, true, false,
+     false, CR_EXPECT_HELD},
     {"gain", "liars try to get more than their share of leader slots and rewards", GAIN, false,
      false, false, CR_EXPECT_HELD},
     {"broken", "more than F stake lies: no fork may go unnoticed",
@@ -197,7 +204,8 @@ static uint32_t draw_liars(const struct cr_plan *plan)
     const bool meant =
         (faults & ~(LIES | BIT(SPLIT))) == 0 || (faults & LIES) != LIES || plan->scenario->operated;
     const bool lot = cr_prng_below(&prng, 3) == 0;
-    const bool lies = faults == ECONOMY ? !lot : lot || meant; /* else a correct node may forget */
+    /* Without liars a correct node may forget. */
+    const bool lies = faults == ECONOMY || faults == COUNTER ? !lot : lot || meant;
     if ((faults & LIES) == 0 || !lies) return 0;
     uint32_t most = (plan->nodes_count - 1) / 3;
     const bool broken = plan->scenario->expect != CR_EXPECT_HELD;
@@ -216,28 +224,51 @@ static uint32_t draw_liars(const struct cr_plan *plan)
 static void draw_epochs(struct cr_plan *plan)
 {
     struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 3);
-    const bool needed = plan->scenario->operated || plan->scenario->faults == TIMES ||
-                        (plan->scenario->faults & BIT(OLD_PROGRAM));
+    const bool needed =
+        plan->scenario->operated || plan->scenario->faults == TIMES || plan->signal_ms > 0;
     const uint64_t kind = cr_prng_below(&prng, needed ? 3 : 6);
     const uint32_t rounds = 3 + (uint32_t)cr_prng_below(&prng, 60);
     const uint32_t ms = 200 + (uint32_t)cr_prng_below(&prng, 4000);
     /* Protocol 2 ends an epoch by time after ten seconds at the earliest. */
-    if (kind <= 1 || (needed && plan->protocol == 2)) plan->setup.epoch_rounds = rounds;
+    if (kind <= 1 || (needed && plan->protocol >= CR_PROTOCOL_2)) plan->setup.epoch_rounds = rounds;
     if (kind >= 1 && kind <= 2) plan->setup.epoch_ms = ms;
 }
 
-/* Half of the chains have the rules of protocol 2 from the beginning. */
+/* Five of eight chains begin with protocol 2. One has protocol 1 to its end, one changes over from
+ * it, and one from the draft. */
 static void draw_protocol(struct cr_plan *plan)
 {
+    enum start { NEWEST, OLDEST, FROM_1, FROM_DRAFT, STARTS };
     struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 5);
-    const bool changes = (plan->scenario->faults & BIT(OLD_PROGRAM)) != 0;
-    plan->protocol = changes ? 1 : 1 + (uint32_t)cr_prng_below(&prng, 2);
-    if (cr_scenario_is_economy(plan->scenario)) plan->protocol = 2;
+    const struct cr_scenario *scenario = plan->scenario;
+    const bool is_newest = cr_prng_below(&prng, 2) == 1;
+    enum start start = (enum start)cr_prng_below(&prng, STARTS);
+    uint32_t signal_ms = 1 + (uint32_t)cr_prng_below(&prng, plan->faults_until_us / 2000 + 1);
+    if (scenario->faults & BIT(OLD_PROGRAM)) {
+        start = start == FROM_DRAFT ? FROM_DRAFT : FROM_1;
+        signal_ms = 1;
+    } else if (scenario->faults == ECONOMY) { /* protocol 1 has none of its operations */
+        start = start == FROM_DRAFT ? FROM_DRAFT : NEWEST;
+    } else if (is_newest || scenario->faults == ABSENCES || scenario->faults == COUNTER ||
+               scenario->faults == GAIN) {
+        start = NEWEST;
+    } else if (scenario->expect != CR_EXPECT_HELD && start != NEWEST) { /* no epoch may ever end */
+        start = OLDEST;
+    }
+    plan->protocol = start == NEWEST       ? CR_PROTOCOL_2
+                     : start == FROM_DRAFT ? CR_PROTOCOL_DRAFT
+                                           : CR_PROTOCOL_1;
+    if (start >= FROM_1) plan->signal_ms = signal_ms;
+}
+
+bool cr_plan_keeps_protocol_1(const struct cr_plan *plan)
+{
+    return plan->protocol <= CR_PROTOCOL_1 && plan->signal_ms == 0;
 }
 
 bool cr_scenario_is_economy(const struct cr_scenario *scenario)
 {
-    return scenario->faults == ECONOMY;
+    return scenario->faults == ECONOMY || scenario->faults == ABSENCES;
 }
 
 bool cr_scenario_is_gain(const struct cr_scenario *scenario)
@@ -313,8 +344,9 @@ static struct cr_plan_entry draw(const struct cr_plan *plan, enum cr_fault fault
     if (fault == CR_FAULT_OLD_PROGRAM) { /* nobody goes back to an old one */
         entry.to_us -= entry.from_us;
         entry.from_us = 0;
-        /* What version 0.1.0 signs at the boundary counts like a lie: together they are F. */
-        if (plan->setup.liars != 0) entry.value = 1;
+        /* What version 0.1.0 signs at the boundary counts like a lie: together they are F. And it
+         * cannot run the draft. */
+        if (plan->setup.liars != 0 || plan->protocol == CR_PROTOCOL_DRAFT) entry.value = 1;
     }
     if (cr_fault_is_lie(fault)) entry.node = nth_liar(plan->setup.liars, entry.node);
     return entry;
@@ -429,6 +461,7 @@ static void make_late(struct cr_plan *plan)
     const uint64_t until_us = plan->faults_until_us;
     setup->idle_delay_us = setup->round_delay_us;
     setup->epoch_rounds = setup->epoch_ms = setup->changes = setup->joiner = 0;
+    plan->signal_ms = 0;
     for (uint32_t i = 0; i < plan->nodes_count; i++) {
         const uint32_t some = 1u + (uint32_t)cr_prng_below(&prng, everyone - 1);
         const uint32_t group = cr_prng_below(&prng, 2) == 0 ? everyone & ~(1u << i) : some;
@@ -455,6 +488,25 @@ static void draw_changes(struct cr_plan *plan)
     setup->joiner = joiner && plan->nodes_count > CR_SIM_NODES_MIN;
 }
 
+/* The joiner, if there is one, and up to F others. */
+static void draw_absent(struct cr_plan *plan)
+{
+    struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 11);
+    if (plan->scenario->faults != ABSENCES) return;
+    plan->absent = plan->setup.joiner << (plan->nodes_count - 1);
+    for (uint32_t left = 1 + (plan->nodes_count - 1) / 3; left > 0; left--)
+        plan->absent |= 1u << cr_prng_below(&prng, plan->nodes_count);
+}
+
+/* In the default mix, one in eight of the seeds that reach protocol 2. */
+static void draw_counters(struct cr_plan *plan)
+{
+    struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 12);
+    const bool is_drawn = plan->scenario->faults == ALL && cr_prng_below(&prng, 8) == 0;
+    if (plan->scenario->faults == COUNTER || (is_drawn && !cr_plan_keeps_protocol_1(plan)))
+        plan->counters = CR_SIM_COUNTERS_MAX;
+}
+
 void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uint64_t until_us,
                   const struct cr_scenario *scenario)
 {
@@ -468,6 +520,8 @@ void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uin
     draw_protocol(plan);
     draw_epochs(plan);
     draw_changes(plan);
+    draw_absent(plan);
+    draw_counters(plan);
     if (cr_scenario_is_gain(scenario)) {
         cr_strategy_plan(plan);
         return;
@@ -525,15 +579,19 @@ const char *cr_plan_skip(struct cr_plan *plan, const char *list)
 void cr_plan_print(const struct cr_plan *plan)
 {
     const struct cr_sim_setup *setup = &plan->setup;
-    printf("seed 0x%" PRIx64 ": protocol %d, %" PRIu32 " nodes, %s stakes, network %" PRIu32
-           ", %" PRIu32 " transactions\n"
+    printf("seed 0x%" PRIx64 ": protocol %" PRIu32 ", %" PRIu32
+           " nodes, %s stakes, network %" PRIu32 ", %" PRIu32 " transactions\n"
            "  gc depth %" PRIu32 ", window %" PRIu32 ", round delay %" PRIu32 " us, idle %" PRIu32
            " us, timeout %" PRIu32 " us, checkpoint every %" PRIu32 " commits\n",
-           plan->seed, plan->protocol == 2 ? 2 : 1, plan->nodes_count,
+           plan->seed, cr_max32(plan->protocol, CR_PROTOCOL_1), plan->nodes_count,
            setup->equal_stakes ? "equal" : "unequal", setup->network_kind, setup->txs_count,
            setup->gc_depth, setup->round_window ? setup->round_window : CR_ROUND_WINDOW,
            setup->round_delay_us, setup->idle_delay_us, setup->round_timeout_us,
            setup->checkpoint_commits);
+    if (plan->signal_ms > 0)
+        printf("  signals for protocol 2 from %.3f s\n", plan->signal_ms / 1e3);
+    if (plan->absent != 0) printf("  nodes %04" PRIx32 " may be absent\n", plan->absent);
+    if (plan->counters > 0) printf("  %" PRIu32 " clients of the counter\n", plan->counters);
     printf("  faults until %.3f s\n", (double)plan->faults_until_us / 1e6);
     for (uint32_t i = 0; i < plan->entries_count; i++) {
         const struct cr_plan_entry *entry = &plan->entries[i];

@@ -16,6 +16,7 @@ enum {
     CR_SIM_NODES_MIN = 4,
     CR_SIM_NODES_MAX = 31, /* sets of nodes are bits of 32 */
     CR_SIM_SECONDS_MAX = 100000,
+    CR_SIM_COUNTERS_MAX = 64,
     CR_PLAN_ENTRIES_MAX = 256,
 };
 
@@ -38,6 +39,8 @@ enum cr_purpose {
     CR_PURPOSE_PACKET,         /* + link, by frame: takes as many numbers as there are links */
     CR_PURPOSE_REORDER = 4096, /* after the run */
     CR_PURPOSE_STATE,          /* by node */
+    CR_PURPOSE_COUNTER,        /* by time and client */
+    CR_PURPOSE_ABSENCE,        /* by node */
 };
 
 /* kind, name, entries at most, interval in ms (least, most), value (least, most), what it is */
@@ -185,7 +188,11 @@ struct cr_plan {
     const struct cr_scenario *scenario;
     uint32_t nodes_count;
     uint64_t faults_until_us; /* everything has ended by then */
-    uint32_t protocol;        /* of the chain: 1 (or 0), or 2 */
+    /* A plan file may leave out these four: then they are 0. */
+    uint32_t protocol;  /* of the genesis: enum cr_protocol */
+    uint32_t signal_ms; /* from then on the nodes signal protocol 2 (faults/programs.h); 0: never */
+    uint32_t absent;    /* bit mask of the nodes that may go down for long (faults/absences.h) */
+    uint32_t counters;  /* clients of the counter (counter.h) */
     struct cr_sim_setup setup;
     enum cr_expect expect;
     uint32_t entries_count;
@@ -214,6 +221,8 @@ bool cr_fault_forgets(enum cr_fault fault);
 /* Whether liars and nodes with such faults are at most F, as a plan with CR_EXPECT_HELD
  * requires. */
 bool cr_plan_is_within_f(const struct cr_plan *plan);
+/* Whether the chain begins with protocol 1, and stays with it. */
+bool cr_plan_keeps_protocol_1(const struct cr_plan *plan);
 /* Whether this is `late`, which compares the number of commits while liars are late and while they
  * are silent. */
 bool cr_scenario_is_late(const struct cr_scenario *scenario);

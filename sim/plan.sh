@@ -12,7 +12,8 @@ trace() { "$sim" "$@" --json 2>/dev/null | sed -n 's/.*"trace":"\([0-9a-f]*\)".*
 
 passed=0
 for options in '--seed 0x100' '--seed 7 --nodes 7' '--seed 3 --scenario storm' \
-    '--seed 4 --scenario calm --seconds 3'; do
+    '--seed 4 --scenario calm --seconds 3' '--seed 5 --scenario absent --seconds 3' \
+    '--seed 6 --scenario counter --seconds 3' '--seed 7 --scenario programs --seconds 3'; do
     # shellcheck disable=SC2086 # options are words
     "$sim" $options --write-plan "$plan"
     # shellcheck disable=SC2086
@@ -22,7 +23,7 @@ for options in '--seed 0x100' '--seed 7 --nodes 7' '--seed 3 --scenario storm' \
 done
 
 "$sim" --seed 0x100 --write-plan "$plan"
-sed '/^protocol/d' "$plan" >"$dir/good" # a line that only some plans have
+sed -E '/^(protocol|signal_ms|absent|counters) /d' "$plan" >"$dir/good" # lines that a plan may leave out
 refused() { # refused LINE SED-EXPRESSION
     sed "$2" "$dir/good" >"$plan"
     if "$sim" --replay "$plan" >"$dir/out" 2>&1; then die "a bad plan ran: sed $2"; fi
@@ -45,6 +46,8 @@ refused 22 '22s/.*/fault 1 fire 5 9 0 0x1 0/; 23,$d'
 refused 22 '22s/.*/fault 1 crash 5 99999999999 0 0x1 0/; 23,$d'
 refused 23 '22,$s/.*/fault 1 crash 5 9 0 0x1 0/'
 refused 21 '22,$d; s/^joiner.*/joiner 1/'
+refused 22 '22s/.*/protocol 3/; 23,$d'
+refused 22 '22s/.*/counters 65/; 23,$d'
 refused 15 '16,$d; s/^round_window.*/round_window 33/'
 wrong() { # wrong OPTION...: exit code 2, and a line
     code=0
@@ -77,6 +80,10 @@ if "$sim" --replay "$plan" 2>"$dir/out" >&2; then die 'there was a fork'; fi
 grep -q 'EXPECTED a fork' "$dir/out" || die "expected another failure: $(cat "$dir/out")"
 sed 's/^expect.*/expect rain/' "$plans/halt.plan" >"$plan"
 if "$sim" --replay "$plan" 2>/dev/null >&2; then die 'an unknown expectation was read'; fi
+# The rules of the draft give votes to nodes that are down, and the check notices.
+sed 's/^protocol.*/protocol 1003/' "$plans/absent.plan" >"$plan"
+if "$sim" --replay "$plan" 2>"$dir/out" >&2; then die 'the draft goes on without the absent nodes'; fi
+grep -q 'STOPPED' "$dir/out" || die "expected another failure: $(cat "$dir/out")"
 
 # The canary: some seed has both faults at once.
 if "$sim" --seed 1 --count 30 --nodes 7 --canary partition,crash --shrink "$plan" 2>"$dir/out"; then
@@ -87,4 +94,4 @@ grep -q '^seed .*CANARY' "$dir/out" || die "no canary: $(cat "$dir/out")"
 grep -q '^nodes 4$' "$plan" && grep -q '^txs_count 0$' "$plan" || die "not small: $(cat "$plan")"
 if "$sim" --replay "$plan" --canary partition,crash 2>/dev/null >&2; then die 'the small plan holds'; fi
 "$sim" --replay "$plan" >/dev/null || die 'without the canary the small plan fails'
-echo "$((passed + 9)) passed, 0 failed"
+echo "$((passed + 10)) passed, 0 failed"

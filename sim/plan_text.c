@@ -7,6 +7,7 @@
  *      nodes 4
  *      ms 10000
  *      gc_depth 16                                  every value of CR_SETUP, one a line
+ *      protocol 1003                                optional, like signal_ms, absent and counters
  *      expect fork                                  what it must come to; held if it is not there
  *      fault 3 partition 1200000 3400000 2 0x5 0  number, kind, from, to, node, group, value
  *
@@ -21,6 +22,7 @@
 
 #include "base/limits.h"
 #include "plan.h"
+#include "wire/commit.h"
 
 enum {
     LINE_BYTES_MAX = 160,
@@ -51,6 +53,17 @@ static uint32_t *setup_at(struct cr_sim_setup *setup, uint32_t index)
     return fields[index];
 }
 
+static const struct {
+    const char *name;
+    uint32_t most;
+    size_t offset; /* in struct cr_plan */
+} optional_rows[] = {
+    {"protocol", CR_PROTOCOL_DRAFT, offsetof(struct cr_plan, protocol)},
+    {"signal_ms", CR_SIM_SECONDS_MAX * 1000, offsetof(struct cr_plan, signal_ms)},
+    {"absent", (1u << CR_SIM_NODES_MAX) - 1, offsetof(struct cr_plan, absent)},
+    {"counters", CR_SIM_COUNTERS_MAX, offsetof(struct cr_plan, counters)},
+};
+
 bool cr_plan_write(const struct cr_plan *plan, const char *path)
 {
     FILE *out = fopen(path, "w");
@@ -64,7 +77,11 @@ bool cr_plan_write(const struct cr_plan *plan, const char *path)
     struct cr_sim_setup setup = plan->setup;
     for (uint32_t i = 0; i < SETUP_COUNT; i++)
         fprintf(out, "%s %" PRIu32 "\n", setup_rows[i].name, *setup_at(&setup, i));
-    if (plan->protocol == 2) fprintf(out, "protocol 2\n");
+    for (size_t i = 0; i < CR_COUNT_OF(optional_rows); i++) {
+        uint32_t value;
+        memcpy(&value, (const uint8_t *)plan + optional_rows[i].offset, sizeof value);
+        if (value != 0) fprintf(out, "%s %" PRIu32 "\n", optional_rows[i].name, value);
+    }
     if (plan->expect != CR_EXPECT_HELD) fprintf(out, "expect %s\n", cr_expect_name(plan->expect));
     fprintf(out, "#     number kind from_us to_us node group value\n");
     for (uint32_t i = 0; i < plan->entries_count; i++) {
@@ -140,6 +157,8 @@ static bool read_fault(struct reader *reader)
     }
     const enum cr_fault fault = cr_fault_find(reader->words[2], strlen(reader->words[2]));
     if (fault == CR_FAULT_NONE) return refuse(reader, "no fault '%s'", reader->words[2]);
+    if (fault == CR_FAULT_OLD_PROGRAM && plan->signal_ms == 0)
+        return refuse(reader, "old-program wants signal_ms before it");
     if (values[3] >= values[4]) return refuse(reader, "the fault ends before it begins");
     if (plan->entries_count == CR_PLAN_ENTRIES_MAX)
         return refuse(reader, "more than %d faults", CR_PLAN_ENTRIES_MAX);
@@ -198,10 +217,12 @@ static bool read_line(struct reader *reader)
         return cr_expect_find(reader->words[1], &reader->plan->expect) ||
                refuse(reader, "nothing to expect: '%s'", reader->words[1]);
     }
-    if (strcmp(name, "protocol") == 0) {
-        uint64_t protocol = 0;
-        if (!read_number(reader, reader->words[1], 1, 2, &protocol)) return false;
-        reader->plan->protocol = (uint32_t)protocol;
+    for (size_t i = 0; i < CR_COUNT_OF(optional_rows); i++) {
+        uint64_t value = 0;
+        if (strcmp(name, optional_rows[i].name) != 0) continue;
+        if (!read_number(reader, reader->words[1], 0, optional_rows[i].most, &value)) return false;
+        memcpy((uint8_t *)reader->plan + optional_rows[i].offset, &(uint32_t){(uint32_t)value},
+               sizeof(uint32_t));
         return true;
     }
     for (uint32_t key = 0; key < KEYS; key++) {
@@ -239,6 +260,10 @@ static bool is_complete(const struct reader *reader)
         return refuse(reader, "with changes all has to hold: what is more than F changes too");
     if (setup->joiner > 0 && (setup->changes == 0 || reader->plan->nodes_count < 5))
         return refuse(reader, "a joiner wants changes, and five nodes");
+    if (reader->plan->protocol > CR_PROTOCOL_2 && reader->plan->protocol != CR_PROTOCOL_DRAFT)
+        return refuse(reader, "protocol should be 1, 2 or %d", CR_PROTOCOL_DRAFT);
+    if (reader->plan->signal_ms > 0 && setup->epoch_rounds == 0 && setup->epoch_ms == 0)
+        return refuse(reader, "signal_ms wants epochs that end");
     return true;
 }
 

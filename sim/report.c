@@ -12,6 +12,12 @@ static void add_economy(struct cr_totals *totals, const struct cr_sim *sim)
     totals->economy.absences += own->absences;
     totals->economy.returns += own->returns;
     totals->economy.slashes += own->slashes;
+    totals->economy.joins += own->joins;
+    totals->economy.upgrades += own->upgrades;
+    totals->economy.outlasted += own->outlasted;
+    totals->counter_runs += sim->counter.sent > 0;
+    totals->counter_successes += sim->counter.successes;
+    totals->counter_refusals += sim->counter.refusals;
     if (!cr_scenario_is_gain(sim->plan.scenario)) return;
     const enum cr_strategy strategy = cr_strategy_of(sim->seed);
     const struct cr_gain_result gain = cr_gain_result(sim);
@@ -27,8 +33,15 @@ static void print_economy(const struct cr_totals *totals, FILE *out)
     if (all->epochs > 0) {
         fprintf(out,
                 "protocol 2: epochs %" PRIu64 ", operations %" PRIu64
-                ", jailed for absence %" PRIu64 ", unjailed %" PRIu64 ", slashed %" PRIu64 "\n",
-                all->epochs, all->operations, all->absences, all->returns, all->slashes);
+                ", jailed for absence %" PRIu64 ", unjailed %" PRIu64 ", slashed %" PRIu64
+                ", joined %" PRIu64 "; runs with a changeover %" PRIu64
+                ", with absent nodes %" PRIu64 "\n",
+                all->epochs, all->operations, all->absences, all->returns, all->slashes, all->joins,
+                all->upgrades, all->outlasted);
+    }
+    if (totals->counter_runs > 0) {
+        fprintf(out, "counter: runs %" PRIu64 ", increased %" PRIu64 ", check-failed %" PRIu64 "\n",
+                totals->counter_runs, totals->counter_successes, totals->counter_refusals);
     }
     for (uint32_t i = 0; i < CR_STRATEGIES; i++) {
         const struct cr_gain_result *most = &totals->gains[i].most;

@@ -14,6 +14,7 @@ struct cr_totals {
     uint64_t certs, gaps;
     struct cr_core_stats cores; /* totals of rarely used paths */
     struct cr_economy_totals economy;
+    uint64_t counter_runs, counter_successes, counter_refusals;
     struct {
         uint64_t runs;
         struct cr_gain_result most;

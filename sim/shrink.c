@@ -68,6 +68,7 @@ static void drop_last_node(struct cr_plan *plan)
 {
     plan->nodes_count--;
     const uint32_t everyone = (1u << plan->nodes_count) - 1;
+    plan->absent &= everyone;
     for (uint32_t i = 0; i < plan->entries_count; i++) {
         struct cr_plan_entry *entry = &plan->entries[i];
         entry->node %= plan->nodes_count;
@@ -88,6 +89,11 @@ static void shrink_nodes(struct shrinker *shrinker)
 
 static void shrink_txs(struct shrinker *shrinker)
 {
+    while (shrinker->plan->counters > 0) {
+        struct cr_plan candidate = *shrinker->plan;
+        candidate.counters /= 2;
+        if (!try(shrinker, &candidate)) break;
+    }
     while (shrinker->plan->setup.txs_count > 0) {
         struct cr_plan candidate = *shrinker->plan;
         candidate.setup.txs_count /= 2;

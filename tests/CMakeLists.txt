@@ -1,16 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Tests with real processes. Each script is a ctest of its own and counts its checks.
-foreach(name commit_under_load kill_one kill_all catch_up partition advice bad_input saved_files disk_full damage crash halt epochs draft history key_twice
-    pay_once pruned retry names validators amnesia backup maintenance mistakes trusted_epoch debug_mldsa
-    http resources last_copy alone)
+foreach(name commit_under_load kill_one kill_all catch_up partition advice bad_input saved_files disk_full damage crash
+    halt epochs proofs history key_twice pay_once pruned retry names validators amnesia backup maintenance mistakes
+    trusted_epoch debug_mldsa http resources last_copy alone)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto)
 endforeach()
 # Governance and economy mostly wait for epochs, so they run beside the others, on ports of their own.
-foreach(name rotation rotation_away settings staking epoch_counts groups consortium accounts metrics economy)
+foreach(name rotation rotation_away settings staking epoch_counts groups consortium accounts metrics economy
+    conditions second_validator protocol_1 draft)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto creto-byz)
     set_tests_properties(e2e.${name} PROPERTIES RESOURCE_LOCK e2e_2)
     set_property(TEST e2e.${name} APPEND PROPERTY ENVIRONMENT E2E_API_PORT=7680 E2E_P2P_PORT=7730)
+endforeach()
+# These run once more with protocol 1, in that second group.
+foreach(name commit_under_load kill_one catch_up validators)
+    cr_test(e2e.protocol_1.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto)
+    set_tests_properties(e2e.protocol_1.${name} PROPERTIES RESOURCE_LOCK e2e_2)
+    set_property(TEST e2e.protocol_1.${name} APPEND PROPERTY ENVIRONMENT
+        E2E_API_PORT=7680 E2E_P2P_PORT=7730 E2E_PROTOCOL=1)
 endforeach()
 foreach(name byzantine greedy lying_server protocol state_sync)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto creto-byz)

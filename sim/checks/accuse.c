@@ -63,7 +63,7 @@ void cr_sim_accuse_send(struct cr_sim_node *node, const uint8_t *evidence, size_
 /* Protocol 2 records an offence for each kind. */
 static bool is_by_kind(const struct cr_sim *sim, uint32_t node)
 {
-    return sim->plan.protocol == 2 || sim->nodes[node].executor.newest_protocol >= CR_PROTOCOL_2;
+    return cr_sim_executor_protocol(&sim->nodes[node].executor) >= CR_PROTOCOL_2;
 }
 
 /* What an operation accuses of, without the time. Its form is right. */

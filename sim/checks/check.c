@@ -158,6 +158,7 @@ void cr_check_executed(const struct cr_sim_executor *executor)
         agreed->checkpoint_index = head->checkpoint_index;
         agreed->state_root = head->state_root;
         cr_sim_economy_check(executor);
+        cr_counter_check(executor);
     }
     if (!cr_hash_equal(&agreed->effects_digest, &head->effects_digest)) {
         cr_run_fail("effects of commit %" PRIu64 " are %s at node %" PRIu32 ", %s elsewhere",
@@ -473,6 +474,7 @@ void cr_check_end(struct cr_sim *sim)
         cr_check_sum(&sim->nodes[i]);
         cr_core_check(sim->nodes[i].view->core);
         cr_ledger_check(sim->nodes[i].executor.ledger);
+        cr_counter_check(&sim->nodes[i].executor);
         if (sim->nodes[i].executor.stored) cr_stored_state_compare(sim->nodes[i].executor.stored);
     }
 }

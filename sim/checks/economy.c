@@ -10,7 +10,12 @@
 #include "ledger/staking/stake.h"
 #include "ledger/validators.h"
 
-enum { LEAST_CHARGE_BPS = 500 };
+enum {
+    LEAST_CHARGE_BPS = 500,
+    /* A member is live with a vertex in the last eighth of the rounds, within these bounds. */
+    LIVE_ROUNDS_LEAST = 4,
+    LIVE_ROUNDS_MOST = 64,
+};
 
 /* The state after one commit. */
 struct audit {
@@ -20,6 +25,7 @@ struct audit {
     bool is_epoch_new; /* the commit has closed the epoch before */
     struct cr_economy economy;
     uint32_t seats;
+    uint32_t protocol; /* of the commit */
 };
 
 static struct cr_sim_epoch *epoch_at(struct cr_sim *sim, uint64_t epoch)
@@ -49,9 +55,11 @@ void cr_sim_economy_on_commit(struct cr_sim *sim, const struct cr_commit *commit
         uint32_t *last = &all->committed[vertex->author][vertex->round % CR_ROUND_WINDOW];
         epoch->seen[vertex->author] += *last != vertex->round;
         *last = vertex->round;
+        epoch->last_seen[vertex->author] =
+            cr_max32(epoch->last_seen[vertex->author], vertex->round);
     }
     if (!commit->closing) return;
-    all->closing_round = commit->leader_round;
+    epoch->closing_round = commit->leader_round;
     memset(all->committed, 0, sim->nodes_count * sizeof all->committed[0]);
 }
 
@@ -63,7 +71,10 @@ void cr_sim_economy_on_result(struct cr_sim *sim, const struct cr_ledger_tx_resu
         if (result->ops[i] != CR_RESULT_OK) continue;
         sim->economy.totals.operations += op.type >= CR_OP_GROUP;
         sim->economy.totals.returns += op.type == CR_OP_UNJAIL;
-        if (op.type != CR_OP_PARDON && op.type != CR_OP_VALIDATOR) continue;
+        sim->economy.totals.joins += op.type == CR_OP_JOIN;
+        const bool is_draft =
+            sim->economy.protocol == CR_PROTOCOL_DRAFT; /* there a grant pardons */
+        if (op.type != CR_OP_PARDON && !(op.type == CR_OP_VALIDATOR && is_draft)) continue;
         for (uint32_t seat = 0; seat < sim->nodes_count; seat++) {
             const struct cr_hash id = cr_sim_validator_id(sim, seat);
             if (cr_hash_equal(&id, &op.to)) sim->economy.pardoned |= 1u << seat;
@@ -129,21 +140,88 @@ static uint64_t quorum_of(uint64_t total)
     return total - (total - 1) / 3;
 }
 
-/* I3. */
-static void check_change(const struct audit *audit)
+/* I3, if the earlier votes are multiplied by `factor`. */
+static bool stays_quorum(const struct audit *audit, uint64_t factor)
 {
     uint64_t before = 0, after = 0, staying = 0;
     for (uint32_t seat = 0; seat < audit->seats; seat++) {
-        const uint64_t old = votes_in(audit, audit->epoch - 1, seat);
+        const uint64_t old = factor * votes_in(audit, audit->epoch - 1, seat);
         const uint64_t now = votes_in(audit, audit->epoch, seat);
         before += old;
         after += now;
         staying += cr_min(old, now);
     }
-    if (staying >= quorum_of(before) && staying >= quorum_of(after)) return;
-    cr_run_fail("ECONOMY: %" PRIu64 " votes stay in epoch %" PRIu64 ", no quorum of %" PRIu64
-                " and %" PRIu64 " (I3)",
-                staying, audit->epoch, before, after);
+    return staying >= quorum_of(before) && staying >= quorum_of(after);
+}
+
+static void check_change(const struct audit *audit)
+{
+    if (stays_quorum(audit, 1)) return;
+    for (uint32_t seat = 0; seat < audit->seats; seat++) {
+        const uint64_t old = votes_in(audit, audit->epoch - 1, seat);
+        const uint64_t now = votes_in(audit, audit->epoch, seat);
+        if (old > 0 && now >= 2 * old && stays_quorum(audit, now / old)) return;
+    }
+    cr_run_fail("ECONOMY: the votes that stay in epoch %" PRIu64 " are no quorum of both (I3)",
+                audit->epoch);
+}
+
+static bool was_live(const struct audit *audit, uint32_t seat)
+{
+    const struct cr_sim_epoch *ended = epoch_at(audit->sim, audit->epoch - 1);
+    const uint32_t rounds = ended->closing_round - 1;
+    const uint64_t recent = cr_min(cr_max(rounds / 8, LIVE_ROUNDS_LEAST), LIVE_ROUNDS_MOST);
+    return ended->last_seen[seat] > 0 && ended->last_seen[seat] + recent > rounds;
+}
+
+/* Unless the table stays as it is, the members that were live are a quorum of it. */
+static void check_live_quorum(const struct audit *audit)
+{
+    uint64_t total = 0, live = 0;
+    bool has_changed = false;
+    for (uint32_t seat = 0; seat < audit->seats; seat++) {
+        const uint64_t votes = votes_in(audit, audit->epoch, seat);
+        has_changed |= votes != votes_in(audit, audit->epoch - 1, seat);
+        total += votes;
+        if (was_live(audit, seat)) live += votes;
+    }
+    if (!has_changed || live >= quorum_of(total)) return;
+    cr_run_fail("ECONOMY: live members have %" PRIu64 " of the %" PRIu64 " votes of epoch %" PRIu64
+                ", no quorum",
+                live, total, audit->epoch);
+}
+
+/* While all others are live, those that are jailed, tombstoned or expelled lose votes or their
+ * share in each epoch, down to the few that a table of four needs. The table 2 2 2 1 may stay: the
+ * only smaller one is 1 1 1 1, and that takes more than F at once. They also stay if no third
+ * member of about their size would be left. */
+static void check_removal(const struct audit *audit)
+{
+    uint64_t before = 0, after = 0, total = 0, next_total = 0, large = 0;
+    struct cr_stake stakes[CR_VALIDATORS_MAX];
+    for (uint32_t seat = 0; seat < audit->seats; seat++) {
+        stakes[seat] = cr_stake_get(audit->sim->genesis, audit->state, audit->epoch, seat);
+        const uint64_t votes = votes_in(audit, audit->epoch - 1, seat);
+        total += votes;
+        next_total += votes_in(audit, audit->epoch, seat);
+        if (cr_stake_is_barred(&stakes[seat]) || stakes[seat].is_expelled) {
+            before += votes;
+            after += votes_in(audit, audit->epoch, seat);
+        } else if (votes > 0 && !was_live(audit, seat)) {
+            return;
+        }
+    }
+    for (uint32_t seat = 0; seat < audit->seats; seat++) {
+        const struct cr_stake *stake = &stakes[seat];
+        const bool stays =
+            !cr_stake_is_barred(stake) && (stake->granted > 0 || cr_stake_staying(stake) > 0);
+        large += stays && 3 * votes_in(audit, audit->epoch, seat) >= before;
+    }
+    if (before <= CR_VALIDATORS_LEAST || total == 2 + 2 + 2 + 1 || after < before || large < 3 ||
+        (cr_u128)after * total < (cr_u128)before * next_total)
+        return;
+    cr_run_fail("ECONOMY: barred members keep their %" PRIu64 " votes in epoch %" PRIu64, before,
+                audit->epoch);
 }
 
 /* I4 and I6, for all epochs of the run. */
@@ -170,7 +248,7 @@ static void check_service(const struct audit *audit)
     const struct cr_sim_epoch *ended = epoch_at(audit->sim, audit->epoch - 1);
     require(audit, cr_service_find(audit->state, audit->epoch - 1, &service), 0,
             "the epoch before has no SERVICE entry");
-    require(audit, service.rounds == audit->sim->economy.closing_round - 1, 0,
+    require(audit, service.rounds == ended->closing_round - 1, 0,
             "the epoch before had another number of rounds");
     for (uint32_t seat = 0; seat < service.count; seat++)
         require(audit, service.seats[seat].seen == ended->seen[seat], seat,
@@ -182,6 +260,10 @@ static void check_new_epoch(const struct audit *audit)
 {
     struct cr_sim *sim = audit->sim;
     check_change(audit);
+    if (audit->protocol == CR_PROTOCOL_2) {
+        check_live_quorum(audit);
+        check_removal(audit);
+    }
     check_service(audit);
     for (uint32_t seat = 0; seat < audit->seats; seat++) {
         const struct cr_stake stake = cr_stake_get(sim->genesis, audit->state, audit->epoch, seat);
@@ -229,10 +311,14 @@ void cr_sim_economy_check(const struct cr_sim_executor *executor)
                           .index = head->index,
                           .epoch = head->epoch.number,
                           .is_epoch_new = head->index > 0 && head->index == head->epoch.index};
-    if (!audit.is_epoch_new && head->txs_count == all->txs_count) return; /* nothing has changed */
+    if (head->index > 0 && !audit.is_epoch_new && head->txs_count == all->txs_count)
+        return; /* nothing has changed */
     all->txs_count = head->txs_count;
-    if (audit.is_epoch_new) (void)note_votes(&audit, audit.epoch);
-    if (note_votes(&audit, audit.epoch - audit.is_epoch_new) < CR_PROTOCOL_2) return;
+    audit.protocol = note_votes(&audit, audit.epoch - audit.is_epoch_new);
+    all->running = audit.epoch;
+    all->protocol = audit.is_epoch_new ? note_votes(&audit, audit.epoch) : audit.protocol;
+    all->totals.upgrades = all->protocol != sim->genesis->protocol;
+    if (audit.protocol < CR_PROTOCOL_2) return;
 
     const struct cr_settings settings = cr_settings_running(sim->genesis, audit.state);
     audit.economy = cr_economy_get(sim->genesis, audit.state);
@@ -251,12 +337,18 @@ void cr_sim_economy_check(const struct cr_sim_executor *executor)
     all->pardoned = 0;
 }
 
-void cr_sim_economy_check_unpaid(const struct cr_sim_executor *executor, uint32_t seat)
+void cr_sim_economy_check_free(const struct cr_sim_executor *executor, uint32_t seat,
+                               enum cr_result result)
 {
+    if (result != CR_RESULT_FEE_UNPAID && result != CR_RESULT_NOT_ADMITTED &&
+        result != CR_RESULT_OVER_QUOTA && result != CR_RESULT_ABOVE_QUOTA)
+        return;
     const struct cr_sim_epoch *epoch =
         epoch_at(executor->sim, cr_ledger_head(executor->ledger)->epoch.number);
-    if (epoch->votes[seat] == 0 && !(epoch->holders >> seat & 1)) return;
-    cr_run_fail("node %" PRIu32 " cannot pay for a transaction that must be free", seat);
+    const bool has_left = epoch->votes[seat] == 0 && !(epoch->holders >> seat & 1);
+    if (has_left && cr_sim_executor_protocol(executor) == CR_PROTOCOL_DRAFT) return;
+    cr_run_fail("a transaction of node %" PRIu32 " must be free, and gets %s", seat,
+                cr_result_label(result));
 }
 
 void cr_sim_economy_check_core(const struct cr_sim_node *node)

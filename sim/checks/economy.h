@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* economy.h: the invariants I1 to I7 of docs/economy.md, in every run of protocol 2.
+/* economy.h: the invariants I1 to I7 of docs/economy.md, in every epoch after protocol 1.
  *
  * The ledger checks what one state shows (ledger/staking/invariants.h). This file adds what takes
  * the history of a run, or the knowledge of who lies. The first correct node that executes a commit
@@ -20,6 +20,8 @@ struct cr_sim_epoch {
     uint64_t votes[CR_SIM_NODES_MAX];
     uint64_t reputation[CR_SIM_NODES_MAX]; /* as it began; zeros before the first end of one */
     uint32_t seen[CR_SIM_NODES_MAX];       /* counted here from the commits */
+    uint32_t last_seen[CR_SIM_NODES_MAX];  /* the same: the last round with a vertex */
+    uint32_t closing_round;                /* the leader round of its closing commit */
     uint32_t holders;                      /* bit mask: had money or claims as it began */
 };
 
@@ -28,15 +30,17 @@ struct cr_sim_economy {
     uint32_t epochs_max;
     /* The last round with a committed vertex, by seat and round modulo the window. */
     uint32_t committed[CR_SIM_NODES_MAX][CR_ROUND_WINDOW];
-    uint32_t closing_round; /* leader round of the last closing commit */
-    uint64_t txs_count;     /* at the last check */
+    uint64_t running;   /* the newest epoch that a correct node has reached ... */
+    uint32_t protocol;  /* ... and its protocol */
+    uint64_t txs_count; /* at the last check */
     uint64_t first_punishable;
     /* Bit masks of seats. */
     uint32_t tombstoned, jailed; /* at the last check */
     uint32_t pardoned;           /* since the last check */
     uint32_t staying_in_jail;    /* since the end of the faults */
     struct cr_economy_totals {
-        uint64_t epochs, absences, slashes, returns, operations;
+        uint64_t epochs, absences, slashes, returns, operations, joins;
+        uint64_t upgrades, outlasted; /* runs that changed to protocol 2; that had absent nodes */
     } totals;
 };
 
@@ -45,8 +49,9 @@ struct cr_sim_economy {
 void cr_sim_economy_on_commit(struct cr_sim *sim, const struct cr_commit *commit);
 void cr_sim_economy_on_result(struct cr_sim *sim, const struct cr_ledger_tx_result *result);
 void cr_sim_economy_check(const struct cr_sim_executor *executor);
-/* This seat could not pay for a transaction of its node. Fails the run if that must be free. */
-void cr_sim_economy_check_unpaid(const struct cr_sim_executor *executor, uint32_t seat);
+/* Fails the run if a fee or a quota has stopped a transaction of the node of this seat. */
+void cr_sim_economy_check_free(const struct cr_sim_executor *executor, uint32_t seat,
+                               enum cr_result result);
 /* Fails the run unless the new core of a node has the reputation with which its epoch began. */
 void cr_sim_economy_check_core(const struct cr_sim_node *node);
 /* The correct validators that have been in jail ever since the first call: a bit mask. */

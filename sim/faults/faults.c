@@ -94,7 +94,8 @@ static struct wishes wishes_for(const struct cr_sim *sim, const struct cr_sim_no
     struct wishes wishes = {.rate_ppm = node->drift_ppm,
                             .wall_rate = 1,
                             .wall_offset_ms = node->wall_skew_ms,
-                            .dead = sim->now_us < node->down_until_us || !cr_twins_is_wanted(node)};
+                            .dead = sim->now_us < node->down_until_us ||
+                                    !cr_twins_is_wanted(node) || (sim->absent >> node->self & 1)};
     for (uint32_t i = 0; i < sim->plan.entries_count; i++) {
         const struct cr_plan_entry *entry = &sim->plan.entries[i];
         if (!sim->active[i]) continue;

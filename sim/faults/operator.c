@@ -28,7 +28,8 @@ struct cr_op cr_operator_add_joiner(const struct cr_sim *sim)
     static uint8_t bytes[CR_PROFILE_BYTES_MAX];
     const struct cr_genesis_validator *v = &sim->genesis->validators[sim->nodes_count - 1];
     struct cr_profile profile = {.consensus_key = v->consensus_key.bytes,
-                                 .transport_key = v->transport_key.bytes};
+                                 .transport_key = v->transport_key.bytes,
+                                 .is_long = sim->genesis->protocol == CR_PROTOCOL_2};
     memcpy(profile.name, v->name, sizeof profile.name);
     memcpy(profile.address, v->address, sizeof profile.address);
     return (struct cr_op){.type = CR_OP_VALIDATOR,
@@ -37,11 +38,13 @@ struct cr_op cr_operator_add_joiner(const struct cr_sim *sim)
                           .value_bytes = cr_profile_encode(&profile, bytes)};
 }
 
-/* Three of four changes remove or restore a validator: these test epoch ends most. */
+/* Three of four changes remove or restore a validator: these test epoch ends most. With the economy
+ * a removal expels, and the ledger refuses none. There they are rare, so that members are left. */
 static struct cr_op set_stake(const struct cr_sim *sim, uint32_t node, struct cr_prng *prng)
 {
     const struct cr_genesis_validator *v = &sim->genesis->validators[node];
-    const uint64_t kind = cr_prng_below(prng, STAKES);
+    uint64_t kind = cr_prng_below(prng, STAKES);
+    if (cr_scenario_is_economy(sim->plan.scenario) && cr_prng_below(prng, 4) > 0) kind %= 2;
     const uint64_t other = 1 + cr_prng_below(prng, 2 * v->stake);
     return (struct cr_op){.type = CR_OP_VALIDATOR,
                           .to = cr_public_key_account(&v->consensus_key),
@@ -75,7 +78,7 @@ static void stay_bounded(struct cr_sim *sim, struct span *span, uint32_t node, s
 }
 
 void cr_operator_make_tx(const struct cr_sim *sim, const struct cr_public_key *key, uint32_t number,
-                         const struct cr_op *op, struct cr_client_tx *out)
+                         const struct cr_op *ops, size_t ops_count, struct cr_client_tx *out)
 {
     struct cr_tx fields = {.account = cr_public_key_account(key), .valid_until_commit = 20000};
     struct cr_tx_builder builder;
@@ -86,7 +89,8 @@ void cr_operator_make_tx(const struct cr_sim *sim, const struct cr_public_key *k
     cr_store_le(fields.client_id + 8, number, 8);
     out->bytes = cr_run_take(TX_BYTES_MAX);
     cr_tx_begin(&builder, out->bytes, TX_BYTES_MAX, &fields);
-    cr_tx_add(&builder, op);
+    for (size_t i = 0; i < ops_count; i++)
+        cr_tx_add(&builder, &ops[i]);
     CR_ASSERT(cr_tx_end(&builder, &out->id) == CR_OK);
     cr_stub_sign(&out->id, fields.account.bytes, CR_HASH_BYTES, signature, signature_bytes);
     out->signed_well = true;
@@ -106,7 +110,7 @@ void cr_operator_schedule(struct cr_sim *sim, uint64_t until_us)
         struct cr_op op = adds ? cr_operator_add_joiner(sim) : set_stake(sim, node, &prng);
         stay_bounded(sim, &span, node, &op);
         struct cr_client_tx tx = {.submit_us = 1 + cr_prng_below(&prng, until_us - 1)};
-        cr_operator_make_tx(sim, &sim->clients.keys[CR_SIM_OPERATOR], i, &op, &tx);
+        cr_operator_make_tx(sim, &sim->clients.keys[CR_SIM_OPERATOR], i, &op, 1, &tx);
         cr_sim_clients_send(sim, &tx, (uint32_t)cr_prng_below(&prng, sim->nodes_count));
     }
 }

@@ -16,11 +16,11 @@ enum { CR_SIM_OPERATOR = 0 }; /* among the clients */
 void cr_operator_init(struct cr_sim *sim);
 /* Makes the operator's transactions, which are sent before `until_us`. */
 void cr_operator_schedule(struct cr_sim *sim, uint64_t until_us);
-/* The operation that adds the last node. Its bytes are valid until the next call. */
+/* The operation that adds or invites the last node. Its bytes are valid until the next call. */
 struct cr_op cr_operator_add_joiner(const struct cr_sim *sim);
-/* Makes a transaction of one operation, signed with `key`. `number` makes its id unique. */
+/* Makes a transaction of these operations, signed with `key`. `number` makes its id unique. */
 void cr_operator_make_tx(const struct cr_sim *sim, const struct cr_public_key *key, uint32_t number,
-                         const struct cr_op *op, struct cr_client_tx *out);
+                         const struct cr_op *ops, size_t ops_count, struct cr_client_tx *out);
 
 /* The number of seats in the newest epoch of any node. */
 uint32_t cr_operator_seats(const struct cr_sim *sim);

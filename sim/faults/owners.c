@@ -30,6 +30,14 @@ static bool may_votes_move(const struct cr_sim *sim)
     return __builtin_popcount(faulty) <= 1;
 }
 
+/* The key of an account cannot become a consensus key, so the joiner has an owner of its own. */
+static struct cr_public_key owner_of(const struct cr_sim *sim, uint32_t node)
+{
+    struct cr_public_key key = sim->genesis->validators[node].consensus_key;
+    if (node >= sim->genesis->validators_count) key.bytes[1] = 2;
+    return key;
+}
+
 /* ---- the genesis ---- */
 
 static void set(struct cr_genesis *genesis, const char *name, uint64_t value)
@@ -43,11 +51,16 @@ static void init_economy(struct cr_sim *sim, struct cr_prng *prng)
 {
     struct cr_genesis *genesis = sim->genesis;
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
-        genesis->accounts[genesis->accounts_count++] = (struct cr_genesis_account){
-            .key = genesis->validators[i].consensus_key, .balance = OWNER_BALANCE};
+        genesis->accounts[genesis->accounts_count++] =
+            (struct cr_genesis_account){.key = owner_of(sim, i), .balance = OWNER_BALANCE};
     }
     set(genesis, "vote_value", DRAW(prng, 1, 7, 1000));
-    set(genesis, "unbonding_epochs", DRAW(prng, 2, 2, 3, 8, 504));
+    if (genesis->protocol == CR_PROTOCOL_DRAFT) {
+        set(genesis, "unbonding_epochs", DRAW(prng, 2, 2, 3, 8, 504));
+    } else {
+        set(genesis, "unbonding_ms", DRAW(prng, 5000, 5000, 6000, CR_DAY_MS));
+        set(genesis, "open_joining", DRAW(prng, 0, 1));
+    }
     set(genesis, "emission", DRAW(prng, 0, 1, 1000003));
     set(genesis, "burn_bps", DRAW(prng, 0, 2500, 10000));
     if (may_votes_move(sim)) set(genesis, "committee_max", DRAW(prng, 4, 5, 128, 128));
@@ -133,11 +146,16 @@ static struct cr_op decide(const struct cr_sim *sim, uint32_t node, struct cr_pr
 
 /* ---- owners ---- */
 
-static struct cr_op join(struct cr_sim *sim, uint64_t amount)
+/* After a genesis of the draft, half of the proofs are for the wrong protocol. */
+static struct cr_op join(struct cr_sim *sim, uint64_t amount, struct cr_prng *prng)
 {
     static uint8_t proof[CR_MLDSA65_SIG_BYTES];
     const struct cr_hash id = cr_sim_validator_id(sim, sim->nodes_count - 1);
-    const struct cr_hash digest = cr_possession_digest(&sim->genesis->id, &id);
+    const struct cr_public_key key = owner_of(sim, sim->nodes_count - 1);
+    const struct cr_hash owner = cr_public_key_account(&key);
+    const uint32_t protocol = (uint32_t)DRAW(prng, CR_PROTOCOL_2, sim->genesis->protocol);
+    const struct cr_hash digest =
+        cr_possession_digest(&sim->genesis->id, protocol, CR_OP_JOIN, &owner);
     struct cr_op op = cr_operator_add_joiner(sim);
     cr_stub_sign(&digest, id.bytes, sizeof id.bytes, proof, sizeof proof);
     op.type = CR_OP_JOIN;
@@ -160,7 +178,7 @@ static struct cr_op act(struct cr_sim *sim, uint32_t node, struct cr_prng *prng)
                                     CR_OP_WITHDRAW, CR_OP_WITHDRAW, CR_OP_UNJAIL, CR_OP_CLAIM,
                                     CR_OP_COMMISSION);
     const bool is_joiner = sim->plan.setup.joiner != 0 && node == sim->nodes_count - 1;
-    if (is_joiner && cr_prng_below(prng, 3) == 0) return join(sim, op.amount);
+    if (is_joiner && cr_prng_below(prng, 3) == 0) return join(sim, op.amount, prng);
     if (!may_votes_move(sim) && (op.type == CR_OP_BOND || op.type == CR_OP_UNBOND))
         op.type = cr_sim_byz_is_liar(sim, node) ? CR_OP_UNBOND : CR_OP_BOND;
     if (op.type == CR_OP_UNBOND && op.flags[0]) op.amount = 0;
@@ -176,10 +194,10 @@ void cr_owners_schedule(struct cr_sim *sim, uint64_t until_us)
         const uint32_t node = (uint32_t)cr_prng_below(&prng, sim->nodes_count);
         const bool decides = cr_prng_below(&prng, 5) == 0;
         const struct cr_op op = decides ? decide(sim, node, &prng) : act(sim, node, &prng);
-        const struct cr_public_key *key = decides ? &sim->clients.keys[CR_SIM_OPERATOR]
-                                                  : &sim->genesis->validators[node].consensus_key;
+        const struct cr_public_key key =
+            decides ? sim->clients.keys[CR_SIM_OPERATOR] : owner_of(sim, node);
         struct cr_client_tx tx = {.submit_us = 1 + cr_prng_below(&prng, until_us - 1)};
-        cr_operator_make_tx(sim, key, FIRST_NUMBER + i, &op, &tx);
+        cr_operator_make_tx(sim, &key, FIRST_NUMBER + i, &op, 1, &tx);
         cr_sim_clients_send(sim, &tx, (uint32_t)cr_prng_below(&prng, sim->nodes_count));
     }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* owners.h: the settings of a genesis of protocol 2, and in the scenario `economy` the transactions
- * of the validators' owners and of the deciding account. They are drawn before the run, so the
- * ledger refuses many of them.
+/* owners.h: the settings of a genesis of protocol 2, and in the scenarios `economy` and `absent`
+ * the transactions of the validators' owners and of the deciding account. They are drawn before the
+ * run, so the ledger refuses many of them.
  *
  * The liars must hold at most F in every epoch. The ledger sees to that if there is one. If there
  * are more, nothing may take votes from correct nodes or give more to liars: then there is no jail

@@ -6,13 +6,11 @@
 #include "ledger/protocol.h"
 #include "ledger/validators.h"
 
-enum { RELEASED = 0, OLD = CR_PROTOCOL_1, NEW = CR_PROTOCOL_2 };
+enum { RELEASED = 0, NEW = CR_PROTOCOL_2 };
 
-static bool is_mixed(const struct cr_sim *sim)
+static bool has_signals(const struct cr_sim *sim)
 {
-    for (uint32_t i = 0; i < sim->plan.entries_count; i++)
-        if (sim->plan.entries[i].fault == CR_FAULT_OLD_PROGRAM) return true;
-    return false;
+    return sim->plan.signal_ms > 0;
 }
 
 uint32_t cr_programs_strays(const struct cr_sim *sim)
@@ -35,7 +33,8 @@ static uint32_t newest_of(const struct cr_sim_node *node, uint64_t *until_us)
         const struct cr_plan_entry *entry = &sim->plan.entries[i];
         if (entry->fault != CR_FAULT_OLD_PROGRAM || entry->node != node->self) continue;
         if (sim->now_us >= entry->to_us) continue;
-        if (entry->value < newest) newest = entry->value;
+        if (newest != RELEASED)
+            newest = entry->value == RELEASED ? RELEASED : sim->genesis->protocol;
         if (entry->to_us > *until_us) *until_us = entry->to_us;
     }
     return newest;
@@ -45,7 +44,7 @@ bool cr_programs_start(struct cr_sim_node *node)
 {
     const bool strayed = node->forked;
     uint64_t until_us;
-    if (!is_mixed(node->sim)) return false;
+    if (!has_signals(node->sim) && node->sim->genesis->protocol == CR_PROTOCOL_1) return false;
     struct cr_sim_executor *executor = &node->executor;
     /* A program that ends at the boundary publishes nothing of the epoch behind it. */
     const bool published = node->incarnation > 0 && executor->newest_protocol == RELEASED;
@@ -80,13 +79,21 @@ void cr_programs_begin_epoch(struct cr_sim_node *node)
     const struct cr_state *state = &node->executor.host.state;
     const struct cr_ledger_head *head = cr_ledger_head(node->executor.ledger);
     struct cr_entry_committee before;
-    if (!is_mixed(sim) || node->executor.newest_protocol != RELEASED) return;
+    if (!has_signals(sim) || node->executor.newest_protocol != RELEASED) return;
     if (head->epoch.number == CR_GENESIS_EPOCH || head->epoch.index != head->index) return;
     if (!cr_validators_stakes(sim->genesis, state, head->epoch.number - 1, &before)) return;
     if (cr_protocol_next(sim->genesis, state, &before, head->index) == CR_PROTOCOL_1) return;
     cr_act(CR_FAULT_OLD_PROGRAM, 0);
     cr_trace_note(sim, node->self, "begins another epoch", head->epoch.number);
     node->forked = true;
+}
+
+static bool may_signal(const struct cr_sim_node *node)
+{
+    const struct cr_sim *sim = node->sim;
+    return has_signals(sim) && sim->now_us >= sim->plan.signal_ms * UINT64_C(1000) &&
+           node->executor.newest_protocol == NEW && node->view->committee.protocol != NEW &&
+           cr_sim_node_is_member(node);
 }
 
 void cr_programs_signal(struct cr_sim_node *node)
@@ -96,17 +103,22 @@ void cr_programs_signal(struct cr_sim_node *node)
     struct cr_client_tx tx = {.signed_well = true, .submit_us = sim->now_us};
     struct cr_tx_builder builder;
     uint8_t signature[CR_MLDSA65_SIG_BYTES];
-    if (!is_mixed(sim) || node->executor.newest_protocol != NEW || node->signalled) return;
-    if (!cr_sim_node_is_member(node)) return;
-    node->signalled = true; /* the window of a signal is longer than any run */
+    if (!may_signal(node)) return;
+    tx.expires = cr_signal_valid_until(node->view->params.tx_ttl_max,
+                                       cr_ledger_head(node->executor.ledger)->index);
+    if (tx.expires == node->signalled) return;
+    node->signalled = tx.expires;
     tx.bytes = cr_run_take_raw(CR_SIGNAL_BYTES_MAX);
-    tx.id = cr_signal_build(sim->genesis, key, NEW,
-                            cr_signal_valid_until(sim->genesis->params.tx_ttl_max, 0), &builder,
-                            tx.bytes);
+    tx.id = cr_signal_build(sim->genesis, key, NEW, tx.expires, &builder, tx.bytes);
     if (cr_signal_is_executed(&node->executor.host.state, &tx.id)) return;
     const struct cr_hash account = cr_public_key_account(key);
     cr_stub_sign(&tx.id, account.bytes, CR_HASH_BYTES, signature, sizeof signature);
     tx.bytes_count = (uint32_t)cr_tx_sign_with(&builder, key->alg, signature, sizeof signature);
     CR_ASSERT(tx.bytes_count > 0);
     cr_sim_clients_take(node, &tx);
+}
+
+bool cr_programs_have_upgraded(const struct cr_sim *sim)
+{
+    return !has_signals(sim) || sim->economy.protocol == NEW;
 }

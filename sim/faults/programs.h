@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* programs.h: networks of old and new programs (docs/protocol.md 6.9). Where the plan has entries
- * of the kind `old-program`, everybody else signals the draft, and an epoch begins with it when a
- * quorum does. The nodes of these entries run an older program from the start until the entry ends:
- *   0  version 0.1.0, which reads no signals: it must halt where an epoch begins with the draft
- *   1  one that reads them, and knows protocol 1 alone: it must end there, and lose nothing */
+/* programs.h: the change to protocol 2, with old and new programs (docs/protocol.md 6.9).
+ *
+ * From `signal_ms` of the plan on, nodes signal protocol 2, and an epoch begins with it when a
+ * quorum does. The node of an entry `old-program` runs an older program until the entry ends:
+ *   0  version 0.1.0, which reads no signals: it must halt where an epoch begins with protocol 2
+ *   1  one that knows only the protocol of the genesis: it must end there, and lose nothing */
 #ifndef CR_SIM_PROGRAMS_H
 #define CR_SIM_PROGRAMS_H
 
@@ -24,7 +25,9 @@ bool cr_programs_is_over(struct cr_sim_node *node);
 /* An epoch begins. If version 0.1.0 begins it differently from all others, the node is marked as
  * `forked`. */
 void cr_programs_begin_epoch(struct cr_sim_node *node);
-/* Sends the signal of this node, unless it was sent before. */
+/* Sends or renews the signal of this node, if that is due. */
 void cr_programs_signal(struct cr_sim_node *node);
+/* Whether protocol 2 has begun, or the plan has no signals. */
+bool cr_programs_have_upgraded(const struct cr_sim *sim);
 
 #endif

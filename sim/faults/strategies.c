@@ -67,7 +67,6 @@ void cr_strategy_plan(struct cr_plan *plan)
     struct cr_sim_setup *setup = &plan->setup;
     const uint32_t n = plan->nodes_count, everyone = (1u << n) - 1;
     const bool splits = cr_strategy_of(plan->seed) == CR_STRATEGY_SPLIT;
-    plan->protocol = 2;
     setup->liars = draw_nodes(&prng, everyone, splits ? n - CORRECT_MIN : (n - 1) / 3);
     setup->network_kind %= 2; /* near: distance alone would give some nodes more than others */
     setup->epoch_rounds = 60 + (uint32_t)cr_prng_below(&prng, 100);

@@ -109,6 +109,7 @@ struct cr_api_backend {
     void (*metrics)(void *context, struct cr_text *out);
     /* Fills in up to CR_VALIDATORS_MAX offences, sorted by author; returns how many. */
     uint32_t (*offences)(void *context, struct cr_api_offence *out);
+    struct cr_ledger_host trials;     /* checks signatures for /v1/trials; it has no state */
     const struct cr_genesis *genesis; /* borrowed, outlives the API */
     struct cr_state_db *state;        /* NULL until started */
     struct cr_history *history;       /* NULL: storage.index = none */

@@ -1,18 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tests the answers of a node that is starting or behind. Method: the server on a free port, with
  * an empty state and a mock node. */
-#include "store/testing.h"
+#include "api/testing.h"
 
-#include <arpa/inet.h>
 #include <jansson.h>
-#include <sys/socket.h>
-
-#include "api/api.h"
-
-static struct cr_node_status said;
-static struct cr_state_db *db;
-static struct cr_api *api;
-static in_port_t port;
 
 static _Atomic int allocations_left; /* the jansson allocation that reaches 0 fails */
 
@@ -21,77 +12,19 @@ static void *allocate(size_t bytes)
     return --allocations_left == 0 ? NULL : malloc(bytes);
 }
 
-static void on_status(void *context, struct cr_node_status *out)
-{
-    (void)context;
-    *out = said;
-}
-
-/* Returns a socket that is bound to a free port, or connected to ours. */
-static int open_socket(int (*open)(int, const struct sockaddr *, socklen_t), in_port_t at)
-{
-    const struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = at, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    assert_int_equal(open(fd, (const struct sockaddr *)&address, sizeof address), 0);
-    return fd;
-}
-
 static int set_up(void **state)
 {
-    static char listen[32]; /* the server borrows it */
-    struct cr_ledger_head head;
-    struct cr_store_failure failure;
-    struct sockaddr_in address = {0};
-    socklen_t bytes = sizeof address;
-    bool rebuilt;
     (void)state;
     json_set_alloc_funcs(allocate, free);
-    test_root_make();
-    const struct test_path path = path_of("state");
-    assert_int_equal(
-        cr_state_db_open(path.text, &(struct cr_hash){{1}}, &db, &head, &rebuilt, &failure), CR_OK);
-    enum cr_err err = CR_ERR_BUSY;
-    while (err == CR_ERR_BUSY) { /* another program may take the port first */
-        const int fd = open_socket(bind, 0);
-        assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &bytes), 0);
-        close(fd);
-        port = address.sin_port;
-        snprintf(listen, sizeof listen, "127.0.0.1:%u", (unsigned)ntohs(port));
-        const struct cr_api_config config = {.listen = listen,
-                                             .connections_max = 8,
-                                             .version = "test",
-                                             .backend = {.status = on_status, .state = db}};
-        err = cr_api_open(&config, &api, &failure);
-    }
-    assert_int_equal(err, CR_OK);
+    start_server((struct cr_api_backend){0});
     return 0;
 }
 
 static int tear_down(void **state)
 {
     (void)state;
-    cr_api_close(api);
-    cr_state_db_close(db);
-    remove_tree(test_root);
+    stop_server();
     return 0;
-}
-
-enum { ANSWER_BYTES = 4096 };
-
-static void get(const char *path, char text[ANSWER_BYTES])
-{
-    size_t count = 0;
-    ssize_t got = 1;
-    const int fd = open_socket(connect, port);
-    const int sent = snprintf(text, ANSWER_BYTES, "GET %s HTTP/1.0\r\n\r\n", path);
-    assert_int_equal(write(fd, text, (size_t)sent), sent);
-    while (got > 0 && count + 1 < ANSWER_BYTES) {
-        got = read(fd, text + count, ANSWER_BYTES - 1 - count);
-        count += got > 0 ? (size_t)got : 0;
-    }
-    close(fd);
-    text[count] = 0;
 }
 
 /* Expects an answer with this status and this `outcome`. */

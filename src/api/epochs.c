@@ -34,6 +34,10 @@ static json_t *seat_json(const struct cr_genesis *genesis, uint32_t seat,
                              (json_int_t)v->stake);
     if (!json || is_as_in_genesis(genesis, seat, v)) return json;
     json_object_set_new(json, "address", json_string(v->address));
+    json_object_set_new(json, "consensus_algorithm",
+                        json_string(cr_alg_name(v->consensus_key.alg)));
+    json_object_set_new(json, "transport_algorithm",
+                        json_string(cr_alg_name(v->transport_key.alg)));
     json_object_set_new(json, "consensus_key",
                         cr_json_hex(v->consensus_key.bytes, CR_MLDSA65_KEY_BYTES));
     json_object_set_new(json, "transport_key",

@@ -9,20 +9,6 @@
 
 enum { PAGE_MAX = 100 }; /* proposals: each may have 8 KiB of operations and 128 approvals */
 
-/* The state of the API's reader, as the rules of the ledger read it. */
-struct view {
-    struct cr_ledger_head head;
-    struct cr_context context;
-};
-
-static bool open_view(struct cr_request *request, struct view *out)
-{
-    out->context = (struct cr_context){.genesis = request->api->config.backend.genesis,
-                                       .state = cr_state_reader_state(request->api->reader),
-                                       .epoch = &out->head.epoch};
-    return cr_state_reader_head(request->api->reader, &out->head);
-}
-
 static json_t *id_json(const struct cr_hash *id)
 {
     return cr_json_hex(id->bytes, CR_HASH_BYTES);
@@ -39,20 +25,20 @@ static json_t *member_json(const struct cr_state *state, const struct cr_member 
                      (json_int_t)member->weight, "is_group", is_group);
 }
 
-void cr_json_add_group(struct cr_request *request, const struct cr_hash *id, json_t *account)
+void cr_json_add_group(const struct cr_view *view, const struct cr_hash *id, json_t *account)
 {
-    struct view view;
+    const uint64_t commits = cr_setting_get(&view->settings, cr_setting_named("proposal_ttl_max"));
     struct cr_group group;
-    if (!open_view(request, &view) || !cr_groups_find(&view.context, id, &group)) return;
-    const struct cr_settings settings =
-        cr_settings_running(view.context.genesis, view.context.state);
+    if (!cr_groups_find(&view->context, id, &group)) return;
     json_t *members = json_array();
     for (uint32_t i = 0; i < group.count; i++)
-        json_array_append_new(members, member_json(view.context.state, &group.members[i]));
+        json_array_append_new(members, member_json(view->context.state, &group.members[i]));
     json_object_set_new(account, "threshold", json_integer((json_int_t)group.threshold));
     json_object_set_new(account, "members", members);
-    json_object_set_new(account, "proposal_ttl_max",
-                        json_integer((json_int_t)settings.proposal_ttl_max));
+    json_object_set_new(account, "proposal_ttl_max", json_integer((json_int_t)commits));
+    if (!cr_settings_are_draft(&view->settings))
+        json_object_set_new(account, "proposal_ttl_ms",
+                            json_integer((json_int_t)view->settings.proposal_ttl_ms));
 }
 
 /* ---- proposals ---- */
@@ -68,25 +54,32 @@ static json_t *approvals_json(const struct cr_group_proposal *proposal)
     return list;
 }
 
-/* Weight and threshold follow the present members, so an executed proposal has neither. */
-static json_t *progress_json(const struct view *view, const struct cr_group_proposal *proposal)
+/* Weight and threshold follow the present members, so a proposal that has ended has neither. */
+static json_t *progress_json(const struct cr_view *view, const struct cr_group_proposal *proposal)
 {
+    const struct cr_context *context = &view->context;
+    const enum cr_proposal_state state = cr_proposal_state_of(context, proposal);
+    const char *failure =
+        proposal->last_result != CR_RESULT_OK ? cr_result_label(proposal->last_result) : NULL;
     struct cr_group group;
-    if (proposal->executed_at > 0) {
+    if (state == CR_PROPOSAL_EXECUTED) {
         return json_pack("{s:s, s:I, s:I, s:s}", "state", "executed", "commit_index",
                          (json_int_t)proposal->executed_at, "position",
                          (json_int_t)proposal->position, "last_result", "ok");
     }
-    if (!cr_groups_find(&view->context, &proposal->group, &group)) return NULL;
-    const bool failed = proposal->last_result != CR_RESULT_OK;
-    return json_pack("{s:s, s:I, s:I, s:s?}", "state", "open", "weight",
-                     (json_int_t)cr_approvals_weight(proposal, &group), "threshold",
-                     (json_int_t)group.threshold, "last_result",
-                     failed ? cr_result_label(proposal->last_result) : NULL);
+    if (state == CR_PROPOSAL_FAILED)
+        return json_pack("{s:s, s:s}", "state", "failed", "last_result", failure);
+    if (!cr_groups_find(context, &proposal->group, &group)) return NULL;
+    const uint64_t expires_ms = cr_view_unix_ms(view, cr_proposal_expiry(context, proposal));
+    return json_pack(
+        "{s:s, s:I, s:I, s:s?, s:o*}", "state", state == CR_PROPOSAL_OPEN ? "open" : "expired",
+        "weight", (json_int_t)cr_approvals_weight(proposal, &group), "threshold",
+        (json_int_t)group.threshold, "last_result", failure, "expires_ms",
+        cr_settings_are_draft(&view->settings) ? NULL : json_integer((json_int_t)expires_ms));
 }
 
 /* NULL: out of memory, or the state is damaged. */
-static json_t *proposal_json(const struct view *view, const struct cr_group_proposal *proposal)
+static json_t *proposal_json(const struct cr_view *view, const struct cr_group_proposal *proposal)
 {
     uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
     struct cr_tx tx;
@@ -113,11 +106,11 @@ enum MHD_Result cr_serve_proposal(struct cr_request *request)
 {
     struct cr_group_proposal proposal;
     struct cr_hash id;
-    struct view view;
+    struct cr_view view;
     if (!cr_param_id(request, "/v1/proposals/", &id))
         return cr_answer_malformed(request, "a proposal id is 64 hexadecimal digits");
     if (!cr_read_begin(request)) return MHD_NO;
-    if (open_view(request, &view) && cr_proposals_find(view.context.state, &id, &proposal))
+    if (cr_read_view(request, &view) && cr_proposals_find(view.context.state, &id, &proposal))
         return answer_read(request, proposal_json(&view, &proposal));
     if (!cr_read_end(request)) return MHD_NO;
     return cr_answer_missing(request, "no-such-proposal",
@@ -125,7 +118,7 @@ enum MHD_Result cr_serve_proposal(struct cr_request *request)
 }
 
 /* The open proposals in the slots below `cursor`, downwards. */
-static json_t *page_json(const struct view *view, uint64_t cursor, uint64_t limit)
+static json_t *page_json(const struct cr_view *view, uint64_t cursor, uint64_t limit)
 {
     const uint64_t count = cr_proposals_count_open(view->context.state);
     uint64_t slot = cr_min(cursor, count);
@@ -153,7 +146,7 @@ enum MHD_Result cr_serve_proposals(struct cr_request *request)
 {
     struct cr_param params[] = {{.name = "state"}, {.name = "limit"}, {.name = "cursor"}};
     uint64_t limit, cursor = INT64_MAX;
-    struct view view;
+    struct cr_view view;
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !is_open_or_absent(&params[0]) || !cr_param_limit(&params[1], &limit) ||
         (params[2].text != NULL &&
@@ -163,7 +156,7 @@ enum MHD_Result cr_serve_proposals(struct cr_request *request)
                                    "to 1000, and 'cursor', which is the 'next' of an answer");
     }
     if (!cr_read_begin(request)) return MHD_NO;
-    return answer_read(request, open_view(request, &view)
+    return answer_read(request, cr_read_view(request, &view)
                                     ? page_json(&view, cursor, cr_min(limit, PAGE_MAX))
                                     : NULL);
 }

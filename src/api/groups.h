@@ -7,9 +7,8 @@
 
 cr_serve cr_serve_proposals, cr_serve_proposal;
 
-/* Adds the rule to the JSON of an account, if it is a group. Call it between cr_read_begin and
- * cr_read_end. */
-void cr_json_add_group(struct cr_request *request, const struct cr_hash *id, json_t *account);
+/* Adds the rule to the JSON of an account, if it is a group. */
+void cr_json_add_group(const struct cr_view *view, const struct cr_hash *id, json_t *account);
 
 /* The operations of a transaction, in the form in which users write them (operations_json.c). A
  * PROPOSE also shows the id, group and operations of its proposal. */

@@ -18,9 +18,13 @@ static json_t *profile_json(struct cr_reader reader)
 {
     struct cr_profile profile;
     if (cr_profile_read(&reader, &profile) != CR_OK) return json_null();
-    return json_pack("{s:s, s:s, s:o, s:o}", "name", profile.name, "address", profile.address,
-                     "consensus_key", cr_json_hex(profile.consensus_key, CR_MLDSA65_KEY_BYTES),
-                     "transport_key", cr_json_hex(profile.transport_key, CR_MLDSA65_KEY_BYTES));
+    const char *algorithm = profile.is_long ? cr_alg_name(CR_ALG_MLDSA65) : NULL;
+    return json_pack("{s:s, s:s*, s:s*, s:o, s:s*, s:o}", "name", profile.name, "address",
+                     profile.address[0] != 0 ? profile.address : NULL, "consensus_algorithm",
+                     algorithm, "consensus_key",
+                     cr_json_hex(profile.consensus_key, CR_MLDSA65_KEY_BYTES),
+                     "transport_algorithm", algorithm, "transport_key",
+                     cr_json_hex(profile.transport_key, CR_MLDSA65_KEY_BYTES));
 }
 
 static json_t *members_json(struct cr_reader reader)
@@ -58,7 +62,9 @@ static json_t *field_json(enum cr_field_kind kind, const struct cr_field_value *
     case CR_FIELD_NUMBER_1: return json_integer((json_int_t)value->number);
     case CR_FIELD_FLAG_0:
     case CR_FIELD_FLAG_1: return json_boolean(value->number);
-    case CR_FIELD_NAME: return cr_json_bytes(value->bytes, value->count);
+    case CR_FIELD_NAME:
+    case CR_FIELD_VALUE:
+        return value->count > 0 ? cr_json_bytes(value->bytes, value->count) : json_string("");
     case CR_FIELD_PUBLIC_KEY:
         return json_pack("{s:s, s:o}", "algorithm", cr_alg_name((enum cr_alg)value->bytes[0]),
                          "hex", cr_json_hex(value->bytes + 1, value->count - 1));
@@ -81,7 +87,9 @@ static json_t *form_json(const struct cr_op_form *form, const struct cr_op *op)
         const struct cr_field_value value = cr_op_field(op, field->kind);
         const bool is_zero = field->kind == CR_FIELD_OTHER ? cr_hash_is_zero(&op->other)
                                                            : value.number == 0 && value.count == 0;
-        if (!field->is_optional || !is_zero)
+        const bool is_compared = field->kind == CR_FIELD_VALUE && !op->flags[0] && op->amount == 0;
+        if (field->may_stay && value.number == CR_NUMBER_STAYS) continue;
+        if (!field->is_optional || !is_zero || is_compared)
             json_object_set_new(json, field->name, field_json(field->kind, &value));
     }
     return json;

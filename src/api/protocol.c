@@ -19,13 +19,8 @@ static json_t *names_json(const struct cr_genesis *genesis, const struct cr_stat
     return names;
 }
 
-/* A draft protocol has no successor: `next` is then null. */
 static json_t *next_json(const struct cr_protocol_outlook *outlook, json_t *names)
 {
-    if (outlook->next == outlook->running) {
-        json_decref(names);
-        return json_null();
-    }
     json_t *json = json_pack("{s:I, s:I, s:I, s:o}", "protocol", (json_int_t)outlook->next, "stake",
                              (json_int_t)outlook->signals.stake, "quorum",
                              (json_int_t)outlook->quorum, "validators", names);
@@ -50,11 +45,10 @@ enum MHD_Result cr_serve_protocol(struct cr_request *request)
         json_decref(names);
         return MHD_NO;
     }
-    json_t *json = json_pack("{s:I, s:I, s:I, s:o}", "epoch", (json_int_t)outlook.epoch, "protocol",
-                             (json_int_t)outlook.running, "known",
-                             (json_int_t)cr_protocol_frozen(backend->newest_protocol), "next",
-                             next_json(&outlook, names));
-    if (json && cr_protocol_is_draft(backend->newest_protocol))
-        json_object_set_new(json, "draft", json_integer(backend->newest_protocol));
+    /* `draft` is the protocol that `--protocol draft` chooses. */
+    json_t *json = json_pack(
+        "{s:I, s:I, s:I, s:I, s:o}", "epoch", (json_int_t)outlook.epoch, "protocol",
+        (json_int_t)outlook.running, "known", (json_int_t)backend->newest_protocol, "draft",
+        (json_int_t)backend->newest_protocol, "next", next_json(&outlook, names));
     return cr_answer_json(request, MHD_HTTP_OK, json);
 }

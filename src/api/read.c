@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/request.h"
+#include "os/clock.h"
 #include "wire/commit_record.h"
 
 enum {
@@ -25,6 +26,15 @@ bool cr_read_begin(struct cr_request *request)
     return false;
 }
 
+bool cr_read_view(struct cr_request *request, struct cr_view *out)
+{
+    struct cr_ledger_head head;
+    if (!cr_state_reader_head(request->api->reader, &head)) return false;
+    cr_view_init(out, request->api->config.backend.genesis,
+                 cr_state_reader_state(request->api->reader), &head, cr_wall_ms());
+    return true;
+}
+
 bool cr_read_end(struct cr_request *request)
 {
     const enum cr_err err = cr_state_reader_end(request->api->reader);
@@ -32,18 +42,34 @@ bool cr_read_end(struct cr_request *request)
     return err == CR_OK;
 }
 
-static json_t *row_json(const struct cr_hash *id, const struct cr_tx_row *row)
+/* NULL: its operations did not run. */
+static json_t *op_results_json(const struct cr_tx_row *row)
 {
-    json_t *json = json_pack(
-        "{s:o, s:s, s:s, s:I, s:i, s:s}", "id", cr_json_hex(id->bytes, CR_HASH_BYTES), "state",
-        cr_state_of_result(row->result), "result", cr_result_label(row->result), "commit_index",
-        (json_int_t)row->commit_index, "position", (int)row->position, "outcome", "definite");
-    if (!json || row->ops_results_count == 0) return json;
-    json_t *ops = json_array();
+    json_t *ops = row->ops_results_count > 0 ? json_array() : NULL;
     for (uint32_t i = 0; ops && i < row->ops_results_count; i++)
         json_array_append_new(ops, json_string(cr_result_label((enum cr_result)row->ops[i])));
-    json_object_set_new(json, "operations", ops);
-    return json;
+    return ops;
+}
+
+json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id)
+{
+    struct cr_tx_row *row = malloc(sizeof *row);
+    json_t *ops = NULL;
+    if (row && cr_read_begin(request)) {
+        const bool found = cr_state_reader_tx(request->api->reader, id, row);
+        if (cr_read_end(request) && found) ops = op_results_json(row);
+    }
+    free(row);
+    return ops;
+}
+
+static json_t *row_json(const struct cr_hash *id, const struct cr_tx_row *row)
+{
+    return json_pack("{s:o, s:s, s:s, s:I, s:i, s:s, s:o*}", "id",
+                     cr_json_hex(id->bytes, CR_HASH_BYTES), "state",
+                     cr_state_of_result(row->result), "result", cr_result_label(row->result),
+                     "commit_index", (json_int_t)row->commit_index, "position", (int)row->position,
+                     "outcome", "definite", "operations", op_results_json(row));
 }
 
 static enum MHD_Result answer_pending(struct cr_request *request, const struct cr_hash *id)

@@ -14,6 +14,7 @@
 #include "api/refusals.h"
 #include "api/wait.h"
 #include "api/work.h"
+#include "ledger/view.h"
 
 enum {
     CR_BODY_BYTES_MAX = 1024 * 1024,
@@ -171,7 +172,7 @@ cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve
     cr_serve_history, cr_serve_offences, cr_serve_epoch, cr_serve_validators, cr_serve_status,
     cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics, cr_serve_protocol,
     cr_serve_settings, cr_serve_proof, cr_serve_list, cr_serve_account_txs;
-cr_serve cr_serve_rewards, cr_serve_service;
+cr_serve cr_serve_rewards, cr_serve_service, cr_serve_trial;
 /* A record as it was after a commit. */
 enum MHD_Result cr_serve_record_at(struct cr_request *request, const uint8_t *key,
                                    uint32_t key_bytes, uint64_t commit);
@@ -184,8 +185,12 @@ void cr_request_leave(struct cr_request *request);
 CR_MUST_CHECK enum cr_err cr_tx_from_json(const json_t *json, uint8_t *bytes, size_t bytes_max,
                                           size_t *count, char why[160]);
 
+/* The results of its operations, as a list. NULL: not known here. Takes a snapshot itself. */
+json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id);
 /* A snapshot of the state in the API's reader, for one request at a time. False: no memory. */
 bool cr_read_begin(struct cr_request *request);
+/* That snapshot as the rules would see it now. False: the state is empty. */
+bool cr_read_view(struct cr_request *request, struct cr_view *out);
 /* False: the state is damaged, and nothing that was read may be used. */
 CR_MUST_CHECK bool cr_read_end(struct cr_request *request);
 

@@ -40,6 +40,7 @@ static const struct route {
     {"GET", "/v1/settings", false, true, SHORT, cr_serve_settings},
     {"GET", "/v1/proposals", false, true, LONG, cr_serve_proposals},
     {"GET", "/v1/proposals/", true, true, SHORT, cr_serve_proposal},
+    {"POST", "/v1/trials", false, true, LONG, cr_serve_trial},
     {"GET", "/v1/rewards/", true, true, SHORT, cr_serve_rewards},
     {"GET", "/v1/service/", true, true, SHORT, cr_serve_service},
     {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},

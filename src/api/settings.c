@@ -6,14 +6,6 @@
 #include "ledger/governance/decider.h"
 #include "ledger/validators.h"
 
-struct found {
-    uint64_t epoch;
-    uint32_t protocol;
-    struct cr_settings running, next;
-    bool has_takeover;
-    struct cr_takeover takeover;
-};
-
 static json_t *account_json(const struct cr_hash *id)
 {
     return cr_hash_is_zero(id) ? json_null() : cr_json_hex(id->bytes, CR_HASH_BYTES);
@@ -25,36 +17,37 @@ static json_t *settings_json(uint64_t epoch, const struct cr_settings *settings)
     const struct cr_setting *setting;
     json_t *values = json_object();
     for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++)
-        json_object_set_new(values, setting->name,
-                            json_integer((json_int_t)cr_setting_get(settings, setting)));
+        if (cr_settings_know(settings, setting))
+            json_object_set_new(values, setting->name,
+                                json_integer((json_int_t)cr_setting_get(settings, setting)));
     return json_pack("{s:I, s:o, s:o, s:o, s:o}", "epoch", (json_int_t)epoch, "decider",
                      account_json(&settings->decider), "registrar",
                      account_json(&settings->registrar), "settings", values, "hash",
                      cr_json_hex(hash.bytes, CR_HASH_BYTES));
 }
 
-static json_t *takeover_json(const struct cr_takeover *takeover)
+static json_t *takeover_json(const struct cr_view *view)
 {
-    return json_pack("{s:I, s:o, s:o}", "epoch", (json_int_t)takeover->epoch, "decider",
-                     account_json(&takeover->decider), "registrar",
-                     account_json(&takeover->registrar));
+    struct cr_settings after = cr_settings_next(view->context.genesis, view->context.state);
+    struct cr_takeover takeover;
+    if (!cr_decider_find_takeover(view->context.state, &takeover)) return json_null();
+    cr_takeover_apply(&takeover, &after);
+    /* It holds in the first epoch that begins at its time or later. */
+    const uint64_t by_time =
+        takeover.from_ms > 0 ? cr_view_epoch_at(view, takeover.from_ms - 1) + 1 : 0;
+    return json_pack(
+        "{s:I, s:o*, s:o, s:o}", "epoch", (json_int_t)cr_max(takeover.epoch, by_time), "from_ms",
+        by_time > 0 ? json_integer((json_int_t)cr_view_unix_ms(view, takeover.from_ms)) : NULL,
+        "decider", account_json(&after.decider), "registrar", account_json(&after.registrar));
 }
 
-static bool find(struct cr_request *request, struct found *out)
+static json_t *describe(const struct cr_view *view)
 {
-    const struct cr_genesis *genesis = request->api->config.backend.genesis;
-    const struct cr_state *state = cr_state_reader_state(request->api->reader);
-    struct cr_entry_committee committee;
-    struct cr_ledger_head head;
-    if (!cr_state_reader_head(request->api->reader, &head) ||
-        !cr_validators_stakes(genesis, state, head.epoch.number, &committee))
-        return false;
-    out->epoch = head.epoch.number;
-    out->protocol = committee.protocol;
-    out->running = cr_settings_running(genesis, state);
-    out->next = cr_decider_next_settings(genesis, state, out->epoch);
-    out->has_takeover = cr_decider_find_takeover(state, &out->takeover);
-    return true;
+    const struct cr_settings next = cr_decider_next_settings(&view->context);
+    json_t *json = settings_json(view->epoch.number, &view->settings);
+    json_object_set_new(json, "next", settings_json(view->epoch.number + 1, &next));
+    json_object_set_new(json, "takeover", takeover_json(view));
+    return json;
 }
 
 static enum MHD_Result refuse_protocol_1(struct cr_request *request)
@@ -71,14 +64,17 @@ static enum MHD_Result refuse_protocol_1(struct cr_request *request)
 
 enum MHD_Result cr_serve_settings(struct cr_request *request)
 {
-    struct found found;
+    struct cr_entry_committee committee;
+    struct cr_view view;
     if (!cr_read_begin(request)) return MHD_NO;
-    const bool known = find(request, &found);
-    if (!cr_read_end(request) || !known) return MHD_NO;
-    if (found.protocol < CR_PROTOCOL_2) return refuse_protocol_1(request);
-    json_t *json = settings_json(found.epoch, &found.running);
-    json_object_set_new(json, "next", settings_json(found.epoch + 1, &found.next));
-    json_object_set_new(json, "takeover",
-                        found.has_takeover ? takeover_json(&found.takeover) : json_null());
+    const bool known = cr_read_view(request, &view) &&
+                       cr_validators_stakes(view.context.genesis, view.context.state,
+                                            view.epoch.number, &committee);
+    json_t *json = known && committee.protocol >= CR_PROTOCOL_2 ? describe(&view) : NULL;
+    if (!cr_read_end(request) || !known) {
+        json_decref(json);
+        return MHD_NO;
+    }
+    if (committee.protocol < CR_PROTOCOL_2) return refuse_protocol_1(request);
     return cr_answer_json(request, MHD_HTTP_OK, json);
 }

@@ -123,7 +123,7 @@ static const char *state_of(const struct cr_submitted *submitted)
     return here && !is_turned_away(submitted) ? "received" : "unknown";
 }
 
-static json_t *describe(const struct cr_request *request, const struct cr_submitted *submitted)
+static json_t *describe(struct cr_request *request, const struct cr_submitted *submitted)
 {
     const struct cr_wait_entry *wait = submitted->wait;
     if (submitted->malformed)
@@ -151,6 +151,8 @@ static json_t *describe(const struct cr_request *request, const struct cr_submit
         json_object_set_new(json, "commit_index", json_integer((json_int_t)wait->commit_index));
         json_object_set_new(json, "position", json_integer((json_int_t)wait->position));
     }
+    if (wait->done && wait->result == CR_RESULT_CHECK_FAILED)
+        json_object_set_new(json, "operations", cr_read_op_results(request, &wait->id));
     return json;
 }
 

@@ -90,7 +90,8 @@ static enum cr_err transfer_op(const json_t *json, struct cr_op *op, char why[16
     return take_hex(json, "to", op->to.bytes, CR_HASH_BYTES, why);
 }
 
-static enum cr_err add_op(struct cr_tx_builder *builder, const json_t *json, char why[160])
+static enum cr_err add_op(struct cr_tx_builder *builder, const json_t *json, uint32_t flags,
+                          char why[160])
 {
     const char *name = take_word(json, "op");
     uint8_t *owned_key = NULL;
@@ -102,6 +103,8 @@ static enum cr_err add_op(struct cr_tx_builder *builder, const json_t *json, cha
     struct cr_op *op = memset(&read->op, 0, sizeof read->op);
     if (!name) {
         err = complain(why, "'op' is missing");
+    } else if (form && form->type == CR_OP_CHECK && (flags & CR_TX_INDEPENDENT)) {
+        err = complain(why, CR_CHECK_NEEDS_ATOMIC);
     } else if (form) {
         err = cr_op_json_read(form, json, read, why) ? CR_OK : CR_ERR_MALFORMED;
     } else if (strcmp(name, "register") == 0) {
@@ -178,7 +181,7 @@ enum cr_err cr_tx_from_json(const json_t *json, uint8_t *bytes, size_t bytes_max
     json_array_foreach(ops, i, op)
     {
         char inner[160];
-        err = add_op(&builder, op, inner);
+        err = add_op(&builder, op, fields.flags, inner);
         if (err == CR_ERR_FULL) return err;
         if (err != CR_OK) return complain(why, "operation %zu: %.120s", i, inner);
     }

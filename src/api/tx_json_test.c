@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "api/groups.h"
 #include "api/request.h"
 
 enum { TEXT_BYTES = 16 * 1024 };
@@ -107,6 +108,8 @@ static void mistakes_are_named(void **state)
         {"{\"op\":\"register\",\"algorithm\":\"RSA\"}", "atomic", "'algorithm'"},
         {"{\"op\":\"delete\",\"key\":\"k\"}", "sometimes", "'mode'"},
         {"", "atomic", "'operations'"},
+        {"{\"op\":\"check\",\"key\":\"k\"}", "atomic", "a check needs one of"},
+        {"{\"op\":\"check\",\"key\":\"k\",\"absent\":true}", "independent", "the mode \"atomic\""},
     };
     uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
     for (size_t i = 0; i < CR_COUNT_OF(cases); i++) {
@@ -118,10 +121,59 @@ static void mistakes_are_named(void **state)
     free(bytes);
 }
 
+/* NULL leaves a member out. */
+static json_t *profile_op(const char *address, const char *algorithm)
+{
+    static const uint8_t keys[2][CR_MLDSA65_KEY_BYTES] = {{1}, {2}};
+    return json_pack("{s:s, s:o, s:{s:s, s:s*, s:s*, s:s*, s:o, s:o}}", "op", "profile",
+                     "validator", cr_json_hex(keys[0], CR_HASH_BYTES), "profile", "name", "n",
+                     "address", address, "consensus_algorithm", algorithm, "transport_algorithm",
+                     algorithm, "consensus_key", cr_json_hex(keys[0], sizeof keys[0]),
+                     "transport_key", cr_json_hex(keys[1], sizeof keys[1]));
+}
+
+/* Goal: a member who reads a proposal sees the operations as they were written. Method: each form
+ * that leaves something out, from JSON to the wire and back. */
+static void operations_are_shown_as_they_were_written(void **state)
+{
+    (void)state;
+#define ID "\"1111111111111111111111111111111111111111111111111111111111111111\""
+    json_t *json = sample("{\"op\":\"check\",\"key\":\"k\",\"absent\":true},"
+                          "{\"op\":\"check\",\"key\":\"k\",\"version\":67},"
+                          "{\"op\":\"check\",\"key\":\"k\",\"value\":\"open\"},"
+                          "{\"op\":\"check\",\"key\":\"k\",\"value\":\"\"},"
+                          "{\"op\":\"check\",\"key\":\"k\",\"value\":{\"hex\":\"ff\"}},"
+                          "{\"op\":\"quota\",\"account\":" ID "},"
+                          "{\"op\":\"quota\",\"account\":" ID ",\"bytes\":0},"
+                          "{\"op\":\"leave\",\"account\":" ID "},"
+                          "{\"op\":\"release\",\"prefix\":\"a/\"},"
+                          "{\"op\":\"ready\",\"validator\":" ID "}",
+                          "atomic");
+    json_t *written = json_object_get(json, "operations");
+    uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
+    size_t count;
+    char why[160];
+    struct cr_tx tx;
+    json_array_append_new(written, profile_op("h:1", NULL));
+    json_array_append_new(written, profile_op("h:1", "ML-DSA-65"));
+    json_array_append_new(written, profile_op(NULL, "ML-DSA-65"));
+    assert_int_equal(cr_tx_from_json(json, bytes, CR_TX_BYTES_MAX, &count, why), CR_OK);
+    assert_int_equal(cr_tx_decode(bytes, count, &tx), CR_OK);
+    json_t *shown = cr_json_operations(&tx);
+    assert_int_equal(json_array_size(shown), json_array_size(written));
+    for (size_t i = 0; i < json_array_size(written); i++)
+        if (!json_equal(json_array_get(shown, i), json_array_get(written, i)))
+            fail_msg("operation %zu is shown differently", i);
+    json_decref(shown);
+    json_decref(json);
+    free(bytes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(fields_arrive),
                                        cmocka_unit_test(zero_bytes_belong_to_a_key),
-                                       cmocka_unit_test(mistakes_are_named)};
+                                       cmocka_unit_test(mistakes_are_named),
+                                       cmocka_unit_test(operations_are_shown_as_they_were_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

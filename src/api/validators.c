@@ -4,18 +4,20 @@
 #include "ledger/validators.h"
 
 #include "api/request.h"
+#include "ledger/clock.h"
+#include "ledger/draft/periods.h"
 #include "ledger/governance/seats.h"
+#include "ledger/rules.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/economy.h"
 #include "ledger/staking/stake.h"
-#include "ledger/staking/votes.h"
 
 struct listing {
     const struct cr_genesis *genesis;
     const struct cr_state *state;
+    const struct cr_view *view;
     uint64_t epoch;
     struct cr_entry_committee now, next;
-    struct cr_settings settings;
     struct cr_economy economy;
     uint64_t bonded, unbonding, pending; /* sums over the seats that were described */
 };
@@ -30,17 +32,30 @@ static void set_id(json_t *json, const char *name, const struct cr_hash *id)
     json_object_set_new(json, name, cr_json_hex(id->bytes, CR_HASH_BYTES));
 }
 
+/* The end of an epoch frees it, once its time has passed. */
+static json_t *describe_unbonding(const struct listing *l, const struct cr_unbonding *u)
+{
+    const struct cr_settings *settings = &l->view->settings;
+    const uint64_t ended_ms = cr_clock_at_end(l->state, u->last_epoch);
+    const uint64_t free_ms = ended_ms + settings->unbonding_ms;
+    uint64_t free_in = cr_draft_closes_in(settings, u->last_epoch);
+    json_t *json = json_pack("{s:I}", "amount", (json_int_t)u->amount);
+    if (ended_ms > CR_CLOCK_START_MS) {
+        const uint64_t by_time = cr_view_epoch_at(l->view, free_ms - 1);
+        free_in = cr_max(u->last_epoch + CR_PUNISHABLE_EPOCHS, by_time) + 1;
+        set_number(json, "withdraw_from_ms", cr_view_unix_ms(l->view, free_ms));
+    }
+    if (u->last_epoch < cr_economy_first_punishable(&l->economy, settings, l->epoch))
+        free_in = cr_min(free_in, l->epoch);
+    set_number(json, "withdraw_epoch", free_in);
+    return json;
+}
+
 static json_t *describe_unbondings(const struct listing *l, const struct cr_stake *stake)
 {
-    const uint64_t punishable = cr_economy_first_punishable(&l->economy, &l->settings, l->epoch);
     json_t *list = json_array();
-    for (uint32_t i = 0; i < stake->unbondings_count; i++) {
-        const struct cr_unbonding *u = &stake->unbondings[i];
-        uint64_t free_in = u->last_epoch + l->settings.unbonding_epochs + 1;
-        if (u->last_epoch < punishable) free_in = cr_min(free_in, l->epoch);
-        json_array_append_new(list, json_pack("{s:I, s:I}", "amount", (json_int_t)u->amount,
-                                              "withdraw_epoch", (json_int_t)free_in));
-    }
+    for (uint32_t i = 0; i < stake->unbondings_count; i++)
+        json_array_append_new(list, describe_unbonding(l, &stake->unbondings[i]));
     return list;
 }
 
@@ -78,8 +93,14 @@ static void add_standing(struct listing *l, uint32_t seat, uint64_t votes, json_
     if (stake.jailed_until > 0 && !stake.is_tombstoned) {
         json_object_set_new(json, "jailed_for",
                             json_string(cr_violation_name((uint32_t)stake.jailed_for)));
-        set_number(json, "unjail_epoch", stake.jailed_until);
+        const uint64_t until_ms = stake.jailed_until_ms;
+        const bool has_time_left = until_ms > l->view->context.now_ms;
+        set_number(
+            json, "unjail_epoch",
+            cr_max(stake.jailed_until, has_time_left ? cr_view_epoch_at(l->view, until_ms) : 0));
+        if (until_ms > 0) set_number(json, "unjail_from_ms", cr_view_unix_ms(l->view, until_ms));
     }
+    if (stake.is_expelled) json_object_set_new(json, "expelled", json_true());
     if (l->economy.since > 0)
         add_money(l, &stake, json);
     else
@@ -99,6 +120,8 @@ static void add_keys(const struct listing *l, uint32_t seat, const struct cr_sea
     }
     set_id(json, "next_signer", &next_signer);
     set_id(json, "next_owner", &next->owner);
+    if (next->is_final && next->since_epoch > l->epoch)
+        json_object_set_new(json, "next_is_final", json_true());
 }
 
 static json_t *describe_seats(struct listing *l)
@@ -135,30 +158,29 @@ static json_t *describe_supply(const struct listing *l)
     return json;
 }
 
-static json_t *describe(const struct cr_genesis *genesis, const struct cr_state *state,
-                        uint64_t epoch)
+static json_t *describe(const struct cr_view *view)
 {
-    struct listing l = {.genesis = genesis, .state = state, .epoch = epoch};
+    const struct cr_genesis *genesis = view->context.genesis;
+    const struct cr_state *state = view->context.state;
+    const uint64_t epoch = view->epoch.number;
+    struct listing l = {.genesis = genesis, .state = state, .view = view, .epoch = epoch};
     if (!cr_validators_stakes(genesis, state, epoch, &l.now) ||
-        !cr_votes_next(genesis, state, epoch, &l.next, NULL))
+        !cr_rules_next_votes(genesis, state, epoch, &l.next, NULL))
         return NULL;
-    l.settings = cr_settings_running(genesis, state);
     l.economy = cr_economy_get(genesis, state);
     json_t *json =
         json_pack("{s:I, s:o}", "epoch", (json_int_t)epoch, "validators", describe_seats(&l));
-    if (!cr_hash_is_zero(&l.settings.decider)) set_id(json, "operator", &l.settings.decider);
+    if (!cr_hash_is_zero(&view->settings.decider))
+        set_id(json, "operator", &view->settings.decider);
     if (l.economy.since > 0) json_object_set_new(json, "supply", describe_supply(&l));
     return json;
 }
 
 enum MHD_Result cr_serve_validators(struct cr_request *request)
 {
-    const struct cr_genesis *genesis = request->api->config.backend.genesis;
-    struct cr_ledger_head head;
-    json_t *json = NULL;
+    struct cr_view view;
     if (!cr_read_begin(request)) return MHD_NO;
-    if (cr_state_reader_head(request->api->reader, &head))
-        json = describe(genesis, cr_state_reader_state(request->api->reader), head.epoch.number);
+    json_t *json = cr_read_view(request, &view) ? describe(&view) : NULL;
     if (cr_read_end(request) && json) return cr_answer_json(request, MHD_HTTP_OK, json);
     json_decref(json);
     return MHD_NO;

@@ -187,7 +187,9 @@ static void missing_epochs_are_refused(void **state)
     expect_refused(3, copy_of(3), "it is of epoch 3");
 }
 
-/* A certificate of the draft protocol in which seat 1 has the key of the fifth validator. `signers`
+static uint32_t protocol = CR_PROTOCOL_2;
+
+/* A certificate of `protocol` in which seat 1 has the key of the fifth validator. `signers`
  * has for each seat the number of the key that signs, or '-'. */
 static json_t *make_rotated(uint64_t number, const char *signers)
 {
@@ -198,7 +200,7 @@ static json_t *make_rotated(uint64_t number, const char *signers)
     json_t *entry = json_array_get(json_object_get(file, "validators"), 1);
     memcpy(table, everybody, sizeof table);
     table[1].consensus_key = everybody[4].consensus_key;
-    epoch.committee = cr_validators_hash(CR_PROTOCOL_2, &settings, table, FIRST);
+    epoch.committee = cr_validators_hash(protocol, &settings, table, FIRST);
     for (uint32_t seat = 0; seat < FIRST; seat++) {
         if (signers[seat] == '-') continue;
         json_array_append_new(votes, vote_of(seat, (uint32_t)(signers[seat] - '0'), &epoch));
@@ -212,7 +214,7 @@ static json_t *make_rotated(uint64_t number, const char *signers)
                         "commit_index", (json_int_t)epoch.index, "commit_digest",
                         hex(epoch.digest.bytes, CR_HASH_BYTES), "effects_digest",
                         hex(epoch.effects_digest.bytes, CR_HASH_BYTES), "validators_hash",
-                        hex(epoch.committee.bytes, CR_HASH_BYTES), "protocol", CR_PROTOCOL_2,
+                        hex(epoch.committee.bytes, CR_HASH_BYTES), "protocol", (int)protocol,
                         "settings", hex(settings.bytes, CR_HASH_BYTES), "votes", votes));
     return file;
 }
@@ -241,6 +243,23 @@ static void votes_count_by_the_keys_of_the_proven_epoch(void **state)
     assert_true(add_rotated(9, "0423"));
     assert_true(
         cr_public_key_equal(&chain.validators[1].consensus_key, &everybody[4].consensus_key));
+}
+
+/* Set up: a chain that goes from protocol 1 to the draft and on to protocol 2, whose tables are
+ * hashed differently. Must hold: a certificate counts only with the number of its own protocol. */
+static void certificates_follow_a_chain_through_the_draft(void **state)
+{
+    (void)state;
+    prove_up_to(1);
+    protocol = CR_PROTOCOL_DRAFT;
+    json_t *renamed = make_rotated(3, "0423");
+    const bool is_added = add_rotated(2, "012-");
+    protocol = CR_PROTOCOL_2;
+    assert_true(is_added);
+    json_object_set_new(renamed, "protocol", json_integer(CR_PROTOCOL_2));
+    assert_non_null(add(renamed));
+    json_decref(renamed);
+    assert_true(add_rotated(3, "042-"));
 }
 
 static void the_trusted_epoch_is_not_skipped(void **state)
@@ -412,6 +431,7 @@ int main(void)
         cmocka_unit_test(validators_are_proven_through_additions_and_removals),
         cmocka_unit_test(missing_epochs_are_refused),
         cmocka_unit_test(votes_count_by_the_keys_of_the_proven_epoch),
+        cmocka_unit_test(certificates_follow_a_chain_through_the_draft),
         cmocka_unit_test(the_trusted_epoch_is_not_skipped),
         cmocka_unit_test(the_roster_has_the_key_of_each_epoch),
         cmocka_unit_test(invalid_votes_are_refused),

@@ -7,7 +7,7 @@ cr_layer(cli
         epoch.c forensics.c genesis.c genesis_quotas.c group.c guard.c history.c init.c interrupt.c
         json_file.c keys.c load.c options.c organisation.c output.c possession.c proof.c proposal.c
         proposing.c protocol.c public_files.c query.c replay.c requests.c rewards.c settings_commands.c
-        shell.c status.c tx.c tx_pending.c tx_report.c validator.c validator_join.c validator_list.c
+        shell.c status.c trial.c tx.c tx_pending.c tx_report.c validator.c validator_join.c validator_list.c
         validator_name.c validator_owner.c validator_profile.c
         bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_report.c bench/bench_sign.c
         localnet/localnet.c localnet/localnet_find.c localnet/localnet_make.c localnet/process.c

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto account key, lock, cancel, recovery, enrol, prove */
+/* creto account key, lock, cancel, recovery, enrol, prove, leave */
 #include <string.h>
 
 #include "cli/account_word.h"
@@ -12,6 +12,8 @@ static struct {
     const char *word;
     const char *ward; /* --for */
     bool locks;
+    struct cr_urls *urls; /* leave */
+    struct cr_hash leaver;
 } given;
 
 static const struct cr_option options[] = {
@@ -58,18 +60,19 @@ static void set_id(json_t *json, const char *name, const struct cr_hash *id)
 /* ---- new keys ---- */
 
 /* Takes key and proof from a secret key, or from what `creto account prove` has printed. */
-static int add_proven_key(json_t *op, struct cr_urls *urls, const struct cr_hash *holder)
+static int add_proven_key(json_t *op, struct cr_urls *urls, enum cr_op_type purpose,
+                          const struct cr_hash *holder)
 {
     char hex[2 * CR_HASH_BYTES + 1];
     bool is_key;
     int code = CR_EXIT_OK;
     json_t *json = cr_cli_json_or_key(given.word, &is_key, &code);
-    if (is_key) json = cr_cli_prove_possession(urls, given.word, holder, &code);
+    if (is_key) json = cr_cli_prove_possession(urls, given.word, purpose, holder, &code);
     if (json == NULL) return code;
     cr_hex_encode(holder->bytes, CR_HASH_BYTES, hex);
     if (is_key || strcmp(cr_client_text(json, "holder"), hex) == 0) {
         json_object_set(op, "key", json_object_get(json, "key"));
-        json_object_set(op, "proof", json_object_get(json, "proof"));
+        json_object_set(op, "proof", cr_cli_proof_in(json, purpose));
     }
     json_decref(json);
     if (json_object_get(op, "key") != NULL) return CR_EXIT_OK;
@@ -81,13 +84,22 @@ static int add_proven_key(json_t *op, struct cr_urls *urls, const struct cr_hash
 
 int cr_cli_account_prove(const struct cr_command *command, int words, char **word)
 {
+    static const enum cr_op_type either[] = {CR_OP_KEY, CR_OP_ENROL, CR_OP_KEY};
     static struct cr_query query;
+    char path[32 + 2 * CR_HASH_BYTES] = "/v1/organisations/";
+    json_t *organisation = NULL;
     struct cr_hash holder;
     int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 2);
     if (code >= 0) return code;
     code = cr_cli_account_of(query.words.list[1], &holder);
     if (code != CR_EXIT_OK) return code;
-    json_t *json = cr_cli_prove_possession(&query.urls, query.words.list[0], &holder, &code);
+    cr_hex_encode(holder.bytes, CR_HASH_BYTES, path + strlen(path));
+    code = cr_cli_look_up(&query.urls, path, &organisation);
+    if (code != CR_EXIT_OK) return code;
+    const enum cr_op_type *purposes = either + (organisation != NULL);
+    json_decref(organisation);
+    json_t *json =
+        cr_cli_prove_for_file(&query.urls, query.words.list[0], purposes, &holder, &code);
     if (json == NULL) return code;
     set_id(json, "holder", &holder);
     cr_cli_print_json(json);
@@ -97,7 +109,7 @@ int cr_cli_account_prove(const struct cr_command *command, int words, char **wor
 static int complete_enrol(json_t *op, struct cr_urls *urls, const struct cr_hash *sender)
 {
     json_object_set_new(op, "op", json_string("enrol"));
-    return add_proven_key(op, urls, sender);
+    return add_proven_key(op, urls, CR_OP_ENROL, sender);
 }
 
 int cr_cli_account_enrol(const struct cr_command *command, int words, char **word)
@@ -105,7 +117,7 @@ int cr_cli_account_enrol(const struct cr_command *command, int words, char **wor
     return submit(command, words, word, 0, complete_enrol);
 }
 
-/* ---- KEY ---- */
+/* ---- KEY and LEAVE ---- */
 
 /* The sender, or the account of --for. */
 static int add_account(json_t *op, const struct cr_hash *sender, struct cr_hash *account)
@@ -121,10 +133,10 @@ static int complete_key(json_t *op, struct cr_urls *urls, const struct cr_hash *
     struct cr_hash account;
     const int code = add_account(op, sender, &account);
     if (given.locks) json_object_set_new(op, "lock", json_true());
-    return code == CR_EXIT_OK ? add_proven_key(op, urls, &account) : code;
+    return code == CR_EXIT_OK ? add_proven_key(op, urls, CR_OP_KEY, &account) : code;
 }
 
-/* The ledger would lock it for ever. */
+/* Says more than the result no-guardian. */
 static int refuse_last_key(struct cr_urls *urls, const char *account)
 {
     char path[32 + 2 * CR_HASH_BYTES];
@@ -168,6 +180,33 @@ static int complete_recovery(json_t *op, struct cr_urls *urls, const struct cr_h
     if (code == CR_EXIT_OK && strcmp(given.word, "none") != 0)
         code = cr_cli_account_of(given.word, &recovery);
     set_id(op, "recovery", &recovery);
+    return code;
+}
+
+static int complete_leave(json_t *op, struct cr_urls *urls, const struct cr_hash *sender)
+{
+    given.urls = urls;
+    json_object_set_new(op, "op", json_string("leave"));
+    return add_account(op, sender, &given.leaver);
+}
+
+/* The first LEAVE of the account itself only gives notice. */
+static void print_notice(void)
+{
+    char path[32 + 2 * CR_HASH_BYTES] = "/v1/accounts/", when[CR_CLI_TIME_BYTES];
+    json_t *account = NULL;
+    cr_hex_encode(given.leaver.bytes, CR_HASH_BYTES, path + strlen(path));
+    (void)cr_cli_look_up(given.urls, path, &account);
+    if (cr_cli_time(cr_client_number(account, "may_leave_from_ms"), when)[0] != 0)
+        fprintf(stderr, "creto: notice is given; to leave, run this command again from %s on\n",
+                when);
+    json_decref(account);
+}
+
+int cr_cli_account_leave(const struct cr_command *command, int words, char **word)
+{
+    const int code = submit(command, words, word, 1, complete_leave);
+    if (code == CR_EXIT_OK && given.urls != NULL) print_notice();
     return code;
 }
 

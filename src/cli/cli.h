@@ -53,12 +53,14 @@ int cr_cli_history(const struct cr_command *command, int words, char **word);
 int cr_cli_account(const struct cr_command *command, int words, char **word);
 int cr_cli_account_key(const struct cr_command *command, int words, char **word);
 int cr_cli_account_lock(const struct cr_command *command, int words, char **word);
+int cr_cli_account_leave(const struct cr_command *command, int words, char **word);
 int cr_cli_account_cancel(const struct cr_command *command, int words, char **word);
 int cr_cli_account_recovery(const struct cr_command *command, int words, char **word);
 int cr_cli_account_enrol(const struct cr_command *command, int words, char **word);
 int cr_cli_account_prove(const struct cr_command *command, int words, char **word);
 int cr_cli_organisation_set(const struct cr_command *command, int words, char **word);
 int cr_cli_organisation_show(const struct cr_command *command, int words, char **word);
+int cr_cli_prefix_release(const struct cr_command *command, int words, char **word);
 int cr_cli_prefix_set(const struct cr_command *command, int words, char **word);
 int cr_cli_prefix_show(const struct cr_command *command, int words, char **word);
 int cr_cli_record_give(const struct cr_command *command, int words, char **word);
@@ -124,6 +126,9 @@ int cr_cli_exit_of(enum cr_err err);
 const char *cr_cli_reason(enum cr_err err);
 /* Prints a JSON object as one line to stdout and releases it. */
 void cr_cli_print_json(json_t *json);
+/* A Unix time as "2026-01-31T12:00:00Z"; empty if it is 0. Returns `out`. */
+enum { CR_CLI_TIME_BYTES = 32 };
+const char *cr_cli_time(uint64_t unix_ms, char out[CR_CLI_TIME_BYTES]);
 
 /* The folder `name` below the data of this user (XDG base directory specification), or below
  * /var/lib if the user has no home. False: the path is too long. */

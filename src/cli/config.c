@@ -80,6 +80,13 @@ static const struct cr_genesis_validator *find_rotated(const struct cr_config *c
     return NULL;
 }
 
+static bool knows_later_epochs(const struct cr_config *config)
+{
+    char path[CR_PATH_BYTES_MAX];
+    return (cr_path_join(path, config->data, "epochs") && access(path, F_OK) == 0) ||
+           (cr_path_join(path, config->home, "epochs.json") && access(path, F_OK) == 0);
+}
+
 /* Finds this validator in the genesis by its key, and its address there ("": none). Every peer.NAME
  * must be the name of another validator. */
 static int check_genesis(const struct cr_config *config, const struct cr_public_key *consensus,
@@ -106,9 +113,14 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
         return cr_cli_fail(CR_EXIT_USAGE, "%s/consensus.key is not a validator of %s", config->keys,
                            config->genesis);
     }
-    if (!may_change && !cr_public_key_equal(&own->transport_key, transport)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s/transport.key is not that of validator '%s' in %s",
-                           config->keys, own->name, config->genesis);
+    if (!cr_public_key_equal(&own->transport_key, transport)) {
+        const bool may_be_right = may_change && knows_later_epochs(config);
+        const int code = cr_cli_fail(
+            may_be_right ? CR_EXIT_OK : CR_EXIT_USAGE,
+            "%s/transport.key is not that of validator '%s' in %s%s", config->keys, own->name,
+            config->genesis,
+            may_be_right ? "; the node starts only if the chain has named it since" : "");
+        if (code != CR_EXIT_OK) return code;
     }
     for (uint32_t i = 0; i < config->peers_count; i++) {
         bool known = false;

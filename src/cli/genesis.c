@@ -151,7 +151,7 @@ static int make_genesis(const struct new_genesis *new)
     } else if (!cr_genesis_profile(new->profile, &genesis->params)) {
         code = cr_cli_fail(CR_EXIT_USAGE, "--profile: '%s' is neither lan nor wan", new->profile);
     } else if (!cr_genesis_protocol(new->protocol, &genesis->protocol)) {
-        code = cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor draft", new->protocol);
+        code = cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor 2", new->protocol);
     } else {
         memcpy(genesis->chain, new->chain, strlen(new->chain) + 1);
         code = set_epochs(new, genesis);
@@ -168,7 +168,7 @@ static int make_genesis(const struct new_genesis *new)
 }
 
 static struct new_genesis given = {
-    .profile = "wan", .protocol = "1", .epoch_rounds = UINT64_MAX, .epoch_ms = UINT64_MAX};
+    .profile = "wan", .protocol = "2", .epoch_rounds = UINT64_MAX, .epoch_ms = UINT64_MAX};
 
 static const struct cr_option new_options[] = {
     {.name = "chain",
@@ -183,9 +183,9 @@ static const struct cr_option new_options[] = {
      .meaning = "rhythm: one site, or many (default wan)"},
     {.name = "protocol",
      .kind = CR_OPTION_TEXT,
-     .value = "1|draft",
+     .value = "1|2",
      .out = &given.protocol,
-     .meaning = "draft: try the next rules (default 1)"},
+     .meaning = "the rules; 1 has no governance, stake or pruning (default 2)"},
     {.name = "validator",
      .kind = CR_OPTION_LIST,
      .value = "FILE",
@@ -200,7 +200,7 @@ static const struct cr_option new_options[] = {
      .kind = CR_OPTION_TEXT,
      .value = "FILE",
      .out = &given.operator_key,
-     .meaning = "key of the deciding account, or none; default: validators in a draft, else none"},
+     .meaning = "key of the deciding account, or none; default: validators, in protocol 1 none"},
     {.name = "group",
      .kind = CR_OPTION_LIST,
      .value = "FILE",
@@ -269,6 +269,7 @@ static void add_settings(const struct cr_genesis *genesis, json_t *json)
     const struct cr_setting *setting;
     char id[2 * CR_HASH_BYTES + 1];
     for (uint32_t i = CR_SETTINGS_OF_PARAMS; (setting = cr_setting_at(i)) != NULL; i++) {
+        if (!cr_settings_know(&settings, setting)) continue;
         json_object_set_new(json_object_get(json, "parameters"), setting->name,
                             json_integer((json_int_t)cr_setting_get(&settings, setting)));
     }
@@ -335,6 +336,19 @@ static json_t *genesis_json(const struct cr_genesis *genesis)
     return json;
 }
 
+static void print_changed_settings(const struct cr_genesis *genesis)
+{
+    static struct cr_genesis plain;
+    plain.protocol = genesis->protocol;
+    plain.params = genesis->params;
+    const struct cr_settings presets = cr_settings_of_genesis(&plain);
+    for (uint32_t i = 0; i < genesis->settings_count; i++) {
+        const struct cr_setting *setting = cr_setting_find(genesis->settings[i].id);
+        if (genesis->settings[i].value != cr_setting_get(&presets, setting))
+            printf("setting   %s=%" PRIu64 "\n", setting->name, genesis->settings[i].value);
+    }
+}
+
 static void print_governance(const struct cr_genesis *genesis)
 {
     const struct cr_hash validators = cr_validators_group();
@@ -352,10 +366,7 @@ static void print_governance(const struct cr_genesis *genesis)
                genesis->groups[i].count);
     }
     cr_cli_print_quotas(genesis);
-    for (uint32_t i = 0; i < genesis->settings_count; i++) {
-        printf("setting   %s=%" PRIu64 "\n", cr_setting_find(genesis->settings[i].id)->name,
-               genesis->settings[i].value);
-    }
+    print_changed_settings(genesis);
 }
 
 static void print_genesis(const struct cr_genesis *genesis)

@@ -52,6 +52,8 @@ static const struct cr_command commands[] = {
      "  {\"mode\":\"independent\",\"operations\":[...]}\n"
      "  {\"op\":\"put\",\"key\":K,\"value\":V}    K and V: text, or {\"hex\":\"00ff\"}\n"
      "  {\"op\":\"delete\",\"key\":K}\n"
+     "  {\"op\":\"check\",\"key\":K,\"version\":N}  or \"value\":V, or \"absent\":true;\n"
+     "                                      unless it holds, nothing is executed\n"
      "  {\"op\":\"transfer\",\"to\":HEX,\"amount\":N}\n"
      "  {\"op\":\"register\"}\n"
      "  {\"op\":\"validator-stake\",\"validator\":HEX,\"stake\":N}\n"
@@ -92,6 +94,12 @@ static const struct cr_command commands[] = {
      "  $ creto account enrol proof.json --as bank-a.json --key admin.key\n"
      "\nFILE: the secret key of the new account, or what 'creto account prove' has printed.\n",
      cr_cli_account_enrol},
+    {"account leave", "", "Take an account out of its organisation",
+     "  $ creto account leave --for fc6a... --as bank-a.json --key admin.key\n"
+     "  $ creto account leave --key clerk.key\n"
+     "\nThe organisation can do it at once. The account itself gives notice, and runs the command\n"
+     "again when the time of the setting recovery_ms has passed.\n",
+     cr_cli_account_leave},
     {"account prove", "KEY ACCOUNT", "Let an account take a key, or an organisation enrol it",
      "  $ creto account prove new.key fc6a... > proof.json\n"
      "\nThe proof has no secret. It is for 'creto account key' and 'creto account enrol'.\n",
@@ -107,6 +115,8 @@ static const struct cr_command commands[] = {
      "  $ creto prefix set bank-a/ bank-a.json --key registrar.key\n"
      "  $ creto prefix set bank-a/loans/ loans.json --as bank-a.json --key admin.key\n",
      cr_cli_prefix_set},
+    {"prefix release", "PREFIX", "End the reservation of a prefix; its records keep their owners",
+     "  $ creto prefix release bank-a/ --key registrar.key\n", cr_cli_prefix_release},
     {"prefix show", "KEY", "Show the longest reserved prefix of a key, and its owner",
      "  $ creto prefix show bank-a/loans/42\n", cr_cli_prefix_show},
     {"record give", "KEY ACCOUNT", "Pass a record to another account, as its or its prefix's owner",
@@ -134,17 +144,20 @@ static const struct cr_command commands[] = {
     {"decider set", "ACCOUNT", "Name the deciding account of the next epoch",
      "  $ creto decider set validators --key operator.key\n\n"
      "If the deciding account is lost, the validators name another with --as validators.\n"
-     "That takes effect after eight epochs.\n",
+     "That takes effect after the time of the setting takeover_ms.\n",
      cr_cli_decider_set},
     {"validators", "", "List the validators, their stakes now and in the next epoch",
      "  $ creto validators --api http://127.0.0.1:7080\n", cr_cli_validators},
     {"validator add", "FILE", "As the operator, let a validator join with the next epoch",
-     "  $ creto validator add bank-e/validator.json --key operator.key\n", cr_cli_validator_add},
+     "  $ creto validator add bank-e/validator.json --key operator.key\n"
+     "\nWith the economy on this is an invitation, and its owner goes on with 'validator join'.\n",
+     cr_cli_validator_add},
     {"validator stake", "NAME N", "As the operator, set the stake that a validator has next",
      "  $ creto validator stake bank-b 20 --key operator.key\n", cr_cli_validator_stake},
     {"validator remove", "NAME", "As the operator, remove a validator (sets its stake to 0)",
      "  $ creto validator remove bank-b --key operator.key\n\n"
-     "Its node goes on as an observer; 'creto validator stake' brings it back.\n",
+     "Its node goes on as an observer; 'creto validator stake' brings it back. With the economy\n"
+     "on its money unbonds, and only 'creto validator pardon' lets it bond again.\n",
      cr_cli_validator_remove},
     {"validator rotate", "", "Replace both keys of a running validator with the next epoch",
      "  $ creto validator rotate --home /var/lib/creto\n"
@@ -161,7 +174,8 @@ static const struct cr_command commands[] = {
      "  $ creto validator show bank-b\n", cr_cli_validator_show},
     {"validator join", "FILE", "Take a seat and bond money; the sender becomes the owner",
      "  $ creto validator join /var/lib/creto/validator.json --amount 5000 --key owner.key\n"
-     "\nFILE: the validator.json in the folder of the node, or what 'validator offer' printed.\n",
+     "\nFILE: the validator.json in the folder of the node, or what 'validator offer' printed.\n"
+     "Unless the setting open_joining is 1, the operator must have run 'validator add' with it.\n",
      cr_cli_validator_join},
     {"validator offer", "", "Print the file with which an owner on another machine can join",
      "  $ creto validator offer --home /var/lib/creto --owner fc6a... > offer.json\n",
@@ -185,7 +199,7 @@ static const struct cr_command commands[] = {
      "  $ creto validator unjail bank-e --key owner.key\n"
      "\nAfter an absence the node does this by itself.\n",
      cr_cli_validator_unjail},
-    {"validator pardon", "NAME", "As the operator, let a tombstoned validator be unjailed",
+    {"validator pardon", "NAME", "As the operator, let a tombstoned or removed validator return",
      "  $ creto validator pardon bank-e --key operator.key\n", cr_cli_validator_pardon},
     {"service", "", "Show who took part in an epoch, and how well",
      "  $ creto service --epoch 12\n", cr_cli_service},
@@ -262,7 +276,7 @@ static const struct cr_command commands[] = {
      "        --operator operator.json\n"
      "\na.json: validator.json made by 'creto init';\n"
      "client.json, operator.json: what 'creto keys show --json' printed, or a key file.\n"
-     "Without --operator the validators can never change.\n",
+     "Without --operator the validators decide together.\n",
      cr_cli_genesis_new},
     {"genesis show", "FILE", "Check a genesis file and show what it says",
      "  $ creto genesis show genesis.json\n", cr_cli_genesis_show},

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto organisation set, show; creto prefix set, show; creto record give */
+/* creto organisation set, show; creto prefix set, release, show; creto record give */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +30,7 @@ static const struct cr_option quota_options[] = {
      .kind = CR_OPTION_NUMBER,
      .value = "N",
      .out = &quota.transactions,
-     .meaning = "of all its accounts in one window of commits; 0 suspends it",
+     .meaning = "of all its accounts in one window of quota_window_ms; 0 suspends it",
      .most = INT64_MAX},
     {.name = "bytes",
      .kind = CR_OPTION_NUMBER,
@@ -46,33 +46,25 @@ static const struct cr_option quota_options[] = {
      .most = INT64_MAX},
 };
 
-/* The answer for an account; NULL if it is not an organisation. */
-static int find_organisation(struct cr_urls *urls, const char *account, json_t **out)
-{
-    char path[32 + 2 * CR_HASH_BYTES];
-    const struct cr_http_request request = {.method = "GET", .path = path};
-    int status = 0;
-    (void)snprintf(path, sizeof path, "/v1/organisations/%s", account);
-    const int code = cr_cli_call(urls, &request, &status, out);
-    if (code != CR_EXIT_OK || status == 200 || status == 404) return code;
-    return cr_cli_problem(status, *out);
-}
-
-/* Amounts that are not given stay as they are. */
+/* Amounts that are not given stay as they are. Only the draft needs them repeated. */
 static json_t *make_quota(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
     json_t *op = begin_op("quota", words->list[0], code), *answer = NULL;
-    if (op != NULL) *code = find_organisation(urls, cr_client_text(op, "account"), &answer);
+    char path[32 + 2 * CR_HASH_BYTES];
+    uint32_t protocol = 0;
+    (void)snprintf(path, sizeof path, "/v1/organisations/%s", cr_client_text(op, "account"));
+    if (op != NULL) *code = cr_cli_look_up(urls, path, &answer);
+    if (*code == CR_EXIT_OK) *code = cr_cli_running_protocol(urls, &protocol);
     for (size_t i = 0; i < CR_COUNT_OF(quota_options) && *code == CR_EXIT_OK; i++) {
         const char *name = quota_options[i].name;
         const uint64_t given = *(const uint64_t *)quota_options[i].out;
         json_t *old = json_object_get(json_object_get(answer, "quota"), name);
         if (given != NOT_GIVEN)
             json_object_set_new(op, name, json_integer((json_int_t)given));
-        else if (old != NULL)
-            json_object_set(op, name, old);
-        else
+        else if (old == NULL)
             *code = cr_cli_fail(CR_EXIT_USAGE, "a new organisation needs --%s N", name);
+        else if (protocol == CR_PROTOCOL_DRAFT)
+            json_object_set(op, name, old);
     }
     json_decref(answer);
     if (*code == CR_EXIT_OK) return op;
@@ -93,9 +85,13 @@ int cr_cli_organisation_set(const struct cr_command *command, int words, char **
 static void print_organisation(const json_t *answer)
 {
     const json_t *window = json_object_get(answer, "window");
-    printf("organisation  %s\nwindow        commits %" PRIu64 " to %" PRIu64 "\n",
-           cr_client_text(answer, "id"), cr_client_number(window, "first_commit"),
-           cr_client_number(window, "last_commit"));
+    char when[CR_CLI_TIME_BYTES];
+    printf("organisation  %s\nwindow        from commit %" PRIu64, cr_client_text(answer, "id"),
+           cr_client_number(window, "first_commit"));
+    if (cr_cli_time(cr_client_number(window, "ends_ms"), when)[0] != 0)
+        printf(" until %s\n", when);
+    else
+        printf(" to %" PRIu64 "\n", cr_client_number(window, "last_commit"));
     for (size_t i = 0; i < CR_COUNT_OF(quota_options); i++) {
         const char *name = quota_options[i].name;
         printf("%-13s %" PRIu64 " of %" PRIu64 "\n", name,
@@ -119,7 +115,7 @@ int cr_cli_organisation_show(const struct cr_command *command, int words, char *
 
 /* ---- prefixes and records ---- */
 
-/* An operation on the key in the first word, for the account in the second. */
+/* An operation on the key in the first word, for the account in the second if there is one. */
 static json_t *make_on_key(const char *name, const char *member, const struct cr_words *words,
                            int *code)
 {
@@ -130,7 +126,8 @@ static json_t *make_on_key(const char *name, const char *member, const struct cr
             cr_cli_fail(CR_EXIT_USAGE, "a %s has 1 to %d bytes", member, CR_STATE_KEY_BYTES_MAX);
         return NULL;
     }
-    json_t *op = begin_op(name, words->list[1], code);
+    json_t *op =
+        words->count > 1 ? begin_op(name, words->list[1], code) : json_pack("{s:s}", "op", name);
     if (op == NULL) return NULL;
     json_t *text = json_string(key); /* NULL: it is not UTF-8 */
     cr_hex_encode((const uint8_t *)key, strlen(key), hex);
@@ -143,7 +140,7 @@ static json_t *make_prefix(const struct cr_words *words, struct cr_urls *urls, i
     const char *prefix = words->list[0];
     (void)urls;
     if (cr_prefix_slashes((const uint8_t *)prefix, (uint32_t)strlen(prefix)) > 0)
-        return make_on_key("prefix", "prefix", words, code);
+        return make_on_key(words->count > 1 ? "prefix" : "release", "prefix", words, code);
     *code = cr_cli_fail(CR_EXIT_USAGE, "'%s': %s", prefix, cr_result_text(CR_RESULT_BAD_PREFIX));
     return NULL;
 }
@@ -157,6 +154,11 @@ static json_t *make_give(const struct cr_words *words, struct cr_urls *urls, int
 int cr_cli_prefix_set(const struct cr_command *command, int words, char **word)
 {
     return cr_tx_submit(command, words, word, 2, make_prefix);
+}
+
+int cr_cli_prefix_release(const struct cr_command *command, int words, char **word)
+{
+    return cr_tx_submit(command, words, word, 1, make_prefix);
 }
 
 int cr_cli_record_give(const struct cr_command *command, int words, char **word)

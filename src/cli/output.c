@@ -3,6 +3,7 @@
  * object goes to stdout, also after a failure. */
 #include <stdarg.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/text.h"
 #include "cli/cli.h"
@@ -26,6 +27,16 @@ int cr_cli_fail(int code, const char *format, ...)
     fprintf(stderr, "creto: %s\n", text);
     if (code != CR_EXIT_OK) memcpy(failure, text, sizeof text);
     return code;
+}
+
+const char *cr_cli_time(uint64_t unix_ms, char out[CR_CLI_TIME_BYTES])
+{
+    const time_t seconds = (time_t)(unix_ms / 1000);
+    struct tm utc;
+    if (unix_ms == 0 || gmtime_r(&seconds, &utc) == NULL ||
+        strftime(out, CR_CLI_TIME_BYTES, "%Y-%m-%dT%H:%M:%SZ", &utc) == 0)
+        out[0] = 0;
+    return out;
 }
 
 void cr_cli_print_json(json_t *json)

@@ -2,6 +2,7 @@
 /* creto proposals, creto proposal show, creto approve */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cli/query.h"
 #include "cli/tx.h"
@@ -22,6 +23,7 @@ static void print_line(const json_t *proposal)
            cr_client_number(proposal, "threshold"),
            cr_client_text(json_array_get(operations, 0), "op"));
     if (json_array_size(operations) > 1) printf(" and %zu more", json_array_size(operations) - 1);
+    if (strcmp(cr_client_text(proposal, "state"), "expired") == 0) printf("  expired");
     printf("%s%s\n", failure[0] != 0 ? "  failed=" : "", failure);
 }
 
@@ -40,13 +42,22 @@ int cr_cli_proposals(const struct cr_command *command, int words, char **word)
 static void print_state(const json_t *proposal)
 {
     const char *failure = cr_client_text(proposal, "last_result");
+    char when[CR_CLI_TIME_BYTES];
     if (json_object_get(proposal, "commit_index") != NULL) {
         printf("state       executed in commit %" PRIu64 " at position %" PRIu64 "\n",
                cr_client_number(proposal, "commit_index"), cr_client_number(proposal, "position"));
         return;
     }
-    printf("state       open until commit %" PRIu64 "\nweight      %" PRIu64 " of %" PRIu64 "\n",
-           cr_client_number(proposal, "valid_until_commit"), cr_client_number(proposal, "weight"),
+    printf("state       %s", cr_client_text(proposal, "state"));
+    if (json_object_get(proposal, "weight") == NULL) {
+        printf(": %s\n", failure);
+        return;
+    }
+    if (cr_cli_time(cr_client_number(proposal, "expires_ms"), when)[0] != 0)
+        printf(", valid until %s\n", when);
+    else
+        printf(" until commit %" PRIu64 "\n", cr_client_number(proposal, "valid_until_commit"));
+    printf("weight      %" PRIu64 " of %" PRIu64 "\n", cr_client_number(proposal, "weight"),
            cr_client_number(proposal, "threshold"));
     if (failure[0] != 0) printf("failed      %s, at its last execution\n", failure);
 }
@@ -97,10 +108,11 @@ static json_t *make_approve(const struct cr_words *words, struct cr_urls *urls, 
 
 int cr_cli_approve(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option option = {.name = "withdraw",
-                                     .kind = CR_OPTION_SWITCH,
-                                     .out = &withdraws,
-                                     .meaning = "take the approval back"};
+    const struct cr_option option = {
+        .name = "withdraw",
+        .kind = CR_OPTION_SWITCH,
+        .out = &withdraws,
+        .meaning = "take the approval back; the proposer ends the proposal by that"};
     const struct cr_tx_command approve = {.words_least = 1,
                                           .words_most = 1,
                                           .options = &option,

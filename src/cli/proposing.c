@@ -26,20 +26,6 @@ static const char *path_of(const char *folder, const struct cr_hash *id, char ou
     return out;
 }
 
-/* *out is NULL if there is no such thing: the ledger then gives the verdict on the operation. */
-static int look_up(struct cr_urls *urls, const char *path, json_t **out)
-{
-    const struct cr_http_request request = {.method = "GET", .path = path};
-    int status = 0;
-    *out = NULL;
-    int code = cr_cli_call(urls, &request, &status, out);
-    if (code == CR_EXIT_OK && status == 200) return code;
-    if (code == CR_EXIT_OK && status != 404) code = cr_cli_problem(status, *out);
-    json_decref(*out);
-    *out = NULL;
-    return code;
-}
-
 /* ---- who may send an operation ---- */
 
 enum role {
@@ -66,7 +52,9 @@ static const struct right {
     {"decider", {DECIDER, VALIDATORS}},
     {"quota", {REGISTRAR}},
     {"prefix", {REGISTRAR}},
-    {"key", {ACCOUNT, RECOVERY, ORGANISATION}},
+    {"release", {REGISTRAR}},
+    {"key", {ACCOUNT, ORGANISATION, RECOVERY}},
+    {"leave", {ACCOUNT, ORGANISATION}},
     {"profile", {OWNER, DECIDER}},
     {"bond", {OWNER}},
     {"unbond", {OWNER}},
@@ -119,21 +107,21 @@ static int find_holder(struct cr_urls *urls, enum role role, const json_t *op, s
     case VALIDATORS: *out = cr_validators_group(); break;
     case DECIDER:
     case OWNER:
-        code = look_up(urls, "/v1/validators", &answer);
+        code = cr_cli_look_up(urls, "/v1/validators", &answer);
         *out = role == DECIDER ? id_of(answer, "operator") : owner_in(answer, op);
         break;
     case REGISTRAR:
-        code = look_up(urls, "/v1/settings", &answer);
+        code = cr_cli_look_up(urls, "/v1/settings", &answer);
         *out = id_of(answer, "registrar");
         break;
     case ACCOUNT: *out = account; break;
     case RECOVERY:
     case ORGANISATION:
-        code = look_up(urls, path_of("accounts", &account, path), &answer);
+        code = cr_cli_look_up(urls, path_of("accounts", &account, path), &answer);
         *out = id_of(answer, role == RECOVERY ? "recovery" : "organisation");
         break;
     case APPROVER:
-        code = look_up(urls, path_of("proposals", &proposal, path), &answer);
+        code = cr_cli_look_up(urls, path_of("proposals", &proposal, path), &answer);
         *out = id_of(answer, "group");
         break;
     }
@@ -174,6 +162,13 @@ static bool visit_group(struct search *search, const struct cr_group_path *path,
     return false;
 }
 
+/* Where a time ends a proposal, no number of commits shall end it earlier. */
+static uint64_t commits_of_proposal(const json_t *group)
+{
+    const bool is_timed = json_object_get(group, "proposal_ttl_ms") != NULL;
+    return is_timed ? UINT64_C(1) << 40 : cr_client_number(group, "proposal_ttl_max");
+}
+
 /* From `top` down to a group of which `account` is a member. Empty: there is no such path. */
 static int search_groups(struct cr_urls *urls, const struct cr_hash *top,
                          const struct cr_hash *account, struct cr_group_path *out)
@@ -187,10 +182,11 @@ static int search_groups(struct cr_urls *urls, const struct cr_hash *top,
         const struct cr_group_path *path = &search.paths[i];
         char text[PATH_BYTES];
         json_t *group;
-        code = look_up(urls, path_of("accounts", &path->groups[path->count - 1], text), &group);
+        code =
+            cr_cli_look_up(urls, path_of("accounts", &path->groups[path->count - 1], text), &group);
         if (visit_group(&search, path, group, account)) {
             *out = *path;
-            out->proposal_ttl_max = cr_client_number(group, "proposal_ttl_max");
+            out->proposal_ttl_max = commits_of_proposal(group);
         }
         json_decref(group);
     }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "cli/query.h"
+#include "wire/commit.h"
 
 static void print_next(const json_t *answer)
 {
@@ -12,7 +13,7 @@ static void print_next(const json_t *answer)
     const uint64_t stake = cr_client_number(next, "stake"),
                    quorum = cr_client_number(next, "quorum");
     if (json_is_null(next)) {
-        printf("\nA draft: this network is a trial. No other protocol follows it.\n");
+        printf("\nThis node runs a draft; a newer program changes over to protocol 2.\n");
         return;
     }
     printf("\nprotocol %" PRIu64 "  signalled by stake %" PRIu64 ", a quorum is %" PRIu64 "%s",
@@ -20,25 +21,21 @@ static void print_next(const json_t *answer)
     for (size_t i = 0; i < json_array_size(names); i++)
         printf(" %s%s", json_string_value(json_array_get(names, i)),
                i + 1 == json_array_size(names) ? "\n" : ",");
-    if (json_is_false(json_object_get(next, "decided"))) {
+    if (stake > 0 && json_is_false(json_object_get(next, "decided"))) {
         printf("It waits for the deciding account: creto settings set protocol=%" PRIu64 "\n",
                protocol);
     } else if (stake >= quorum) {
         printf("The next epoch has protocol %" PRIu64 ".\n", protocol);
     }
-    if (stake > 0 && protocol > cr_client_number(answer, "known") &&
-        protocol != cr_client_number(answer, "draft"))
+    if (stake > 0 && protocol > cr_client_number(answer, "known") && protocol != CR_PROTOCOL_DRAFT)
         printf("The program of this node does not know it: install a newer one.\n");
 }
 
 static void print_answer(const json_t *answer)
 {
-    const uint64_t draft = cr_client_number(answer, "draft");
-    printf("epoch       %" PRIu64 "\nprotocol    %" PRIu64 "\nknown here  %" PRIu64,
+    printf("epoch       %" PRIu64 "\nprotocol    %" PRIu64 "\nknown here  %" PRIu64 "\n",
            cr_client_number(answer, "epoch"), cr_client_number(answer, "protocol"),
            cr_client_number(answer, "known"));
-    if (draft > 0) printf(", and the draft %" PRIu64 " for trials", draft);
-    putchar('\n');
     print_next(answer);
 }
 

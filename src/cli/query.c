@@ -6,6 +6,7 @@
 
 #include "cli/account_word.h"
 #include "cli/query.h"
+#include "cli/tx_report.h"
 #include "ledger/governance/settings.h"
 
 int cr_cli_open_query(const struct cr_command *command, int words, char **word,
@@ -125,6 +126,7 @@ static void print_keys(const json_t *account)
     const char *next = cr_client_text(change, "recovery");
     const uint64_t epoch = cr_client_number(change, "from_epoch");
     const char *by = json_is_true(json_object_get(change, "by_guardian")) ? ", by a guardian" : "";
+    char when[CR_CLI_TIME_BYTES];
     if (organisation[0] != 0) printf("enrolled by %s\n", organisation);
     if (recovery[0] != 0) printf("recovery    %s\n", recovery);
     if (json_is_true(json_object_get(account, "locked")))
@@ -132,9 +134,13 @@ static void print_keys(const json_t *account)
     if (json_object_get(change, "key") != NULL)
         printf("change      a new key from epoch %" PRIu64 "%s\n", epoch, by);
     if (next[0] != 0) {
-        printf("change      recovery %s from epoch %" PRIu64 "%s\n",
-               strcmp(next, cr_client_text(account, "id")) == 0 ? "none" : next, epoch, by);
+        (void)cr_cli_time(cr_client_number(change, "recovery_from_ms"), when);
+        printf("change      recovery %s from epoch %" PRIu64 "%s%s%s\n",
+               strcmp(next, cr_client_text(account, "id")) == 0 ? "none" : next, epoch,
+               when[0] != 0 ? ", not before " : "", when, by);
     }
+    if (cr_cli_time(cr_client_number(account, "may_leave_from_ms"), when)[0] != 0)
+        printf("notice      it may leave its organisation from %s on\n", when);
 }
 
 static void print_account(const json_t *account)
@@ -299,6 +305,7 @@ int cr_cli_tx_status(const struct cr_command *command, int words, char **word)
                cr_client_number(tx, "position"));
     }
     putchar('\n');
+    cr_tx_print_operations(tx);
     json_decref(tx);
     return code;
 }

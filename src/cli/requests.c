@@ -113,6 +113,28 @@ int cr_cli_problem(int status, json_t *problem)
                        title[0] || detail[0] ? ": " : "", title, both ? ": " : "", detail);
 }
 
+int cr_cli_look_up(struct cr_urls *urls, const char *path, json_t **out)
+{
+    const struct cr_http_request request = {.method = "GET", .path = path};
+    int status = 0;
+    *out = NULL;
+    int code = cr_cli_call(urls, &request, &status, out);
+    if (code == CR_EXIT_OK && status == 200) return code;
+    if (code == CR_EXIT_OK && status != 404) code = cr_cli_problem(status, *out);
+    json_decref(*out);
+    *out = NULL;
+    return code;
+}
+
+int cr_cli_running_protocol(struct cr_urls *urls, uint32_t *out)
+{
+    json_t *answer = NULL;
+    const int code = cr_cli_look_up(urls, "/v1/protocol", &answer);
+    *out = cr_max32((uint32_t)cr_client_number(answer, "protocol"), CR_PROTOCOL_1);
+    json_decref(answer);
+    return code;
+}
+
 int cr_cli_get_json(struct cr_urls *urls, const char *path, json_t **out)
 {
     struct cr_client_failure failure;

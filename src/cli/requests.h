@@ -20,11 +20,15 @@ int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int
                 json_t **out);
 /* GET. A status other than 200 is a failure. */
 int cr_cli_get_json(struct cr_urls *urls, const char *path, json_t **out);
+/* GET. *out is NULL if there is no such thing. */
+int cr_cli_look_up(struct cr_urls *urls, const char *path, json_t **out);
 /* GET, and prints the answer: as JSON, or else with `print`. */
 int cr_cli_show(struct cr_urls *urls, const char *path, bool json,
                 void (*print)(const json_t *answer));
 /* Prints an answer with an error status (RFC 9457). */
 int cr_cli_problem(int status, json_t *problem);
 int cr_cli_chain(struct cr_urls *urls, struct cr_client_chain *out);
+/* Of the running epoch. */
+int cr_cli_running_protocol(struct cr_urls *urls, uint32_t *out);
 
 #endif

@@ -30,28 +30,44 @@ static void print_account(const json_t *answer, const char *name)
     if (strcmp(now, next) != 0) printf("%-11s %s\n", " next epoch", next);
 }
 
+static void print_takeover(const json_t *answer)
+{
+    const json_t *takeover = json_object_get(answer, "takeover");
+    char when[CR_CLI_TIME_BYTES];
+    if (!json_is_object(takeover)) return;
+    (void)cr_cli_time(cr_client_number(takeover, "from_ms"), when);
+    printf("\nFrom epoch %" PRIu64 " on%s%s, the validators replace the decider by %s.\n"
+           "The present one can object: %s decider set %s\n",
+           cr_client_number(takeover, "epoch"), when[0] != 0 ? ", not before " : "", when,
+           account_of(takeover, "decider"), cr_shell_program(), account_of(answer, "decider"));
+}
+
+/* Protocol 2 still answers to the names that it has replaced by times. */
+static bool is_replaced(const json_t *values, const char *name)
+{
+    const struct cr_setting *setting = cr_setting_named(name);
+    return setting != NULL && setting->successor != 0 &&
+           json_object_get(values, cr_setting_find(setting->successor)->name) != NULL;
+}
+
 static void print_settings(const json_t *answer)
 {
     const json_t *next = json_object_get(json_object_get(answer, "next"), "settings");
-    const json_t *takeover = json_object_get(answer, "takeover");
     json_t *running = json_object_get(answer, "settings"), *value;
     const char *name;
     printf("%-11s %" PRIu64 "\n", "epoch", cr_client_number(answer, "epoch"));
     print_account(answer, "decider");
     print_account(answer, "registrar");
+    print_takeover(answer);
     printf("\n%-18s %20s %20s\n", "setting", "now", "next epoch");
     json_object_foreach(running, name, value)
     {
+        if (is_replaced(running, name)) continue;
         printf("%-18s %20" PRIu64, name, cr_client_number(running, name));
         if (!json_equal(value, json_object_get(next, name)))
             printf(" %20" PRIu64, cr_client_number(next, name));
         putchar('\n');
     }
-    if (!json_is_object(takeover)) return;
-    printf("\nFrom epoch %" PRIu64 " on the validators replace the decider by %s.\n"
-           "The present one can object: %s decider set %s\n",
-           cr_client_number(takeover, "epoch"), account_of(takeover, "decider"), cr_shell_program(),
-           account_of(answer, "decider"));
 }
 
 int cr_cli_settings(const struct cr_command *command, int words, char **word)
@@ -87,23 +103,38 @@ static void copy_values(const json_t *values, struct cr_settings *out)
 {
     const struct cr_setting *setting;
     for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++) {
-        if (json_object_get(values, setting->name) != NULL)
+        if (json_object_get(values, setting->name) != NULL && !is_replaced(values, setting->name))
             cr_setting_set(out, setting, cr_client_number(values, setting->name));
     }
 }
 
+static int check_known(const struct cr_settings *running, const json_t *values)
+{
+    const struct cr_setting *setting;
+    for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++) {
+        if (json_object_get(values, setting->name) == NULL || cr_settings_know(running, setting))
+            continue;
+        return cr_cli_fail(CR_EXIT_USAGE, "%s needs protocol %u; see: %s protocol", setting->name,
+                           setting->since, cr_shell_program());
+    }
+    return CR_EXIT_OK;
+}
+
 static int check_together(const json_t *values, struct cr_urls *urls)
 {
-    struct cr_settings running = {0}, next = {0};
     json_t *answer = NULL;
     const int code = cr_cli_get_json(urls, "/v1/settings", &answer);
     if (code != CR_EXIT_OK) return code;
+    struct cr_settings running = {
+        .rules = cr_client_number(json_object_get(answer, "settings"), "protocol")};
+    struct cr_settings next = running;
     copy_values(json_object_get(answer, "settings"), &running);
     copy_values(json_object_get(json_object_get(answer, "next"), "settings"), &next);
     copy_values(values, &next);
     json_decref(answer);
     const char *conflict = cr_settings_conflict(&running, &next);
-    return conflict == NULL ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_USAGE, "%s", conflict);
+    return conflict == NULL ? check_known(&running, values)
+                            : cr_cli_fail(CR_EXIT_USAGE, "%s", conflict);
 }
 
 static json_t *make_settings(const struct cr_words *words, struct cr_urls *urls, int *code)
@@ -151,12 +182,12 @@ static json_t *make_decider(const struct cr_words *words, struct cr_urls *urls, 
 
 int cr_cli_decider_set(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option option = {.name = "registrar",
-                                     .kind = CR_OPTION_TEXT,
-                                     .value = "ACCOUNT",
-                                     .out = &registrar,
-                                     .meaning =
-                                         "gives quotas and prefixes; default: the new decider"};
+    const struct cr_option option = {
+        .name = "registrar",
+        .kind = CR_OPTION_TEXT,
+        .value = "ACCOUNT",
+        .out = &registrar,
+        .meaning = "gives quotas and prefixes; default: it stays, or follows if it is the decider"};
     const struct cr_tx_command own = {.words_least = 1,
                                       .words_most = 1,
                                       .options = &option,

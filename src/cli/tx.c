@@ -11,6 +11,7 @@
 #include "cli/interrupt.h"
 #include "cli/proposing.h"
 #include "cli/shell.h"
+#include "cli/trial.h"
 #include "cli/tx.h"
 #include "cli/tx_report.h"
 #include "client/pending.h"
@@ -85,7 +86,8 @@ static void list_options(struct submit *s, struct cr_option out[OPTIONS])
          .kind = CR_OPTION_NUMBER,
          .value = "N",
          .out = &s->valid_until,
-         .meaning = "last commit at which it may execute",
+         .meaning =
+             "last commit at which it may execute; a proposal then stays open for its own time",
          .least = 1,
          .most = INT64_MAX},
         {.name = "ttl",
@@ -154,9 +156,11 @@ static int load_key(struct submit *s)
         const bool fits =
             cr_cli_localnet_home(NULL, path) && cr_path_join(path, path, "client.key");
         if (!fits || access(path, F_OK) != 0) {
-            return cr_cli_fail(CR_EXIT_USAGE,
-                               "--key FILE is missing; this makes one: %s keys new client.key",
-                               cr_shell_program());
+            return cr_cli_fail(
+                CR_EXIT_USAGE,
+                "--key FILE is missing: the key of the sender. This makes a new one: "
+                "%s keys new client.key",
+                cr_shell_program());
         }
         chosen = path;
     }
@@ -237,7 +241,8 @@ static int build(struct submit *s)
     cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
     if (cr_tx_file_add(&s->sender.file, &s->public, &builder, &failure) != CR_OK)
         return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
-    code = cr_proposing_wrap(&path, &s->fields, &builder);
+    code = cr_cli_try_out(&s->urls, &builder, path.count > 0);
+    if (code == CR_EXIT_OK) code = cr_proposing_wrap(&path, &s->fields, &builder);
     return code == CR_EXIT_OK ? sign(s, &builder) : code;
 }
 
@@ -294,18 +299,16 @@ static int judge_registration(const struct cr_delivery_end *end)
 static int register_account(struct submit *s)
 {
     char path[32 + 2 * CR_HASH_BYTES] = "/v1/accounts/";
-    const struct cr_http_request request = {.method = "GET", .path = path};
     const struct cr_op op = {.type = CR_OP_REGISTER, .register_key = s->public};
     struct cr_tx_builder builder;
     struct cr_delivery_end end;
     struct cr_tx tx;
     json_t *answer = NULL;
-    int status = 0;
     cr_hex_encode(s->fields.account.bytes, CR_HASH_BYTES, path + strlen(path));
-    int code = cr_cli_call(&s->urls, &request, &status, &answer);
-    if (code == CR_EXIT_OK && status != 200 && status != 404) code = cr_cli_problem(status, answer);
+    int code = cr_cli_look_up(&s->urls, path, &answer);
+    const bool exists = answer != NULL;
     json_decref(answer);
-    if (code != CR_EXIT_OK || status == 200) return code;
+    if (code != CR_EXIT_OK || exists) return code;
 
     s->fields.flags = 0;
     s->fields.valid_until_commit = s->chain.commit_index + cr_client_fit_ttl(&s->chain, TTL_PRESET);

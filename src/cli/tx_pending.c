@@ -62,12 +62,9 @@ static json_t *describe(const char *name, enum cr_err err, const struct cr_pendi
 
 static void print_one(const json_t *item)
 {
-    char when[32] = "";
-    const time_t signed_at = (time_t)cr_client_number(item, "signed_at");
-    struct tm utc;
+    char when[CR_CLI_TIME_BYTES];
     char *operations = json_dumps(json_object_get(item, "operations"), JSON_COMPACT);
-    if (signed_at > 0 && gmtime_r(&signed_at, &utc) != NULL)
-        (void)strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &utc);
+    (void)cr_cli_time(cr_client_number(item, "signed_at") * 1000, when);
     if (operations != NULL)
         printf("%s  %s  %.100s\n", cr_client_text(item, "id"), when, operations);
     else

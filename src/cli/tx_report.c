@@ -9,7 +9,7 @@
 #include "cli/shell.h"
 #include "ledger/ledger.h"
 
-static void print_operations(const json_t *item)
+void cr_tx_print_operations(const json_t *item)
 {
     const json_t *labels = json_object_get(item, "operations");
     for (size_t i = 0; i < json_array_size(labels); i++) {
@@ -30,20 +30,28 @@ static const char *way_out(enum cr_result result)
         return ". To sign with the new key of an account, name the account with --account";
     case CR_RESULT_NEEDS_PROTOCOL: return "; 'creto protocol' shows who is ready for it";
     case CR_RESULT_NOT_OPERATOR: return "; 'creto validators' names the operator";
+    case CR_RESULT_NOT_INVITED:
+        return ": 'creto validator add FILE'. 'creto validators' shows if it has joined already";
+    case CR_RESULT_ZERO_AMOUNT: return ", or all money of the validator is leaving already";
     case CR_RESULT_BAD_GROUP: return "; or a change does not come from a member of that group";
     default: return "";
     }
 }
 
+enum cr_result cr_tx_result_named(const char *label)
+{
+    for (uint32_t number = 0; number < CR_RESULTS_END; number++) {
+        const char *known = cr_result_label((enum cr_result)number);
+        if (known != NULL && strcmp(known, label) == 0) return (enum cr_result)number;
+    }
+    return CR_RESULT_OK;
+}
+
 void cr_tx_explain(const char *label)
 {
-    if (strcmp(label, "ok") == 0) return;
-    for (uint32_t number = 0; number < CR_RESULTS_END; number++) {
-        const enum cr_result result = (enum cr_result)number;
-        const char *known = cr_result_label(result);
-        if (known != NULL && strcmp(known, label) == 0)
-            fprintf(stderr, "creto: %s%s\n", cr_result_text(result), way_out(result));
-    }
+    const enum cr_result result = cr_tx_result_named(label);
+    if (result != CR_RESULT_OK)
+        fprintf(stderr, "creto: %s%s\n", cr_result_text(result), way_out(result));
 }
 
 const char *cr_tx_ask(const struct cr_hash *id, const char *api, char out[CR_TX_ASK_BYTES])
@@ -139,11 +147,18 @@ static void print_effect(const json_t *effect)
     putchar('\n');
 }
 
-/* Says what an open proposal needs. Returns the exit code: its execution may have failed. */
+/* Says what a proposal needs. Returns the exit code: its execution may have failed. */
 static int advise_on_proposal(const json_t *proposal)
 {
     const char *id = cr_client_text(proposal, "id");
     const char *failure = cr_client_text(proposal, "last_result");
+    if (strcmp(cr_client_text(proposal, "state"), "failed") == 0) {
+        cr_tx_explain(failure);
+        return cr_cli_fail(
+            CR_EXIT_FAILED,
+            "the execution has failed (%s), which ends the proposal; to try again, make a new one",
+            failure);
+    }
     if (strcmp(cr_client_text(proposal, "state"), "open") != 0) return CR_EXIT_OK;
     if (missing_weight(proposal) > 0 || failure[0] == 0) {
         fprintf(stderr, "creto: not executed yet; members approve it by: %s approve %s\n",
@@ -175,6 +190,22 @@ static void print_json(const struct cr_tx_report *r, const char *id, const char 
     cr_cli_print_json(json);
 }
 
+/* An independent transaction is `ok` whatever its operations do, and a node does not name their
+ * results unless it is asked. */
+static void add_operations(const struct cr_tx_report *r, const char *id)
+{
+    char path[32 + 2 * CR_HASH_BYTES];
+    const struct cr_http_request request = {.method = "GET", .path = path};
+    struct cr_client_failure failure;
+    json_t *answer = NULL;
+    int status = 0;
+    if (r->end->delivery != CR_DELIVERY_FINAL || (r->tx->flags & CR_TX_INDEPENDENT) == 0) return;
+    (void)snprintf(path, sizeof path, "/v1/transactions/%s", id);
+    if (cr_client_call(r->urls, &request, &status, &answer, &failure) == CR_OK)
+        json_object_set(r->end->item, "operations", json_object_get(answer, "operations"));
+    json_decref(answer);
+}
+
 int cr_tx_report(const struct cr_tx_report *r)
 {
     const json_t *item = r->end->item;
@@ -182,6 +213,7 @@ int cr_tx_report(const struct cr_tx_report *r)
     char id[2 * CR_HASH_BYTES + 1], client_id[2 * CR_TX_CLIENT_ID_BYTES + 1];
     cr_hex_encode(r->tx->id.bytes, CR_HASH_BYTES, id);
     cr_hex_encode(r->tx->client_id, CR_TX_CLIENT_ID_BYTES, client_id);
+    add_operations(r, id);
     json_t *effect = describe_effect(r);
     if (r->json) {
         print_json(r, id, client_id, effect);
@@ -193,7 +225,7 @@ int cr_tx_report(const struct cr_tx_report *r)
         }
         if (result[0] != 0 && strcmp(result, "ok") != 0) printf("  result=%s", result);
         printf("  latency=%" PRIu64 "ms\n", r->latency_us / 1000);
-        print_operations(item);
+        cr_tx_print_operations(item);
         print_effect(effect);
     }
     /* Flush before messages on stderr, and before the file of the transaction is removed. */

@@ -5,6 +5,7 @@
 
 #include "cli/shell.h"
 #include "client/deliver.h"
+#include "ledger/ledger.h"
 
 enum { CR_TX_ASK_BYTES = 2 * CR_SHELL_WORD_BYTES + 128 };
 
@@ -26,5 +27,9 @@ int cr_tx_report(const struct cr_tx_report *report);
 
 /* Explains a result to people, on stderr; its label is for programs. */
 void cr_tx_explain(const char *label);
+/* A line for each operation of a result that has failed. */
+void cr_tx_print_operations(const json_t *item);
+/* CR_RESULT_OK also for a label that this program does not know. */
+enum cr_result cr_tx_result_named(const char *label);
 
 #endif

@@ -19,9 +19,26 @@ static struct {
     struct cr_hash owner; /* that an offer names; else zero */
 } join;
 
-/* Adds the proof to an object with the member "profile". */
+/* An offer for the id of a validator is most likely one for PROFILE. */
+static json_t *prove_for_offer(struct cr_urls *urls, const char *path, int *code)
+{
+    static const enum cr_op_type either[] = {CR_OP_JOIN, CR_OP_PROFILE, CR_OP_JOIN};
+    char hex[2 * CR_HASH_BYTES + 1];
+    json_t *answer = NULL;
+    bool is_validator = false;
+    *code = cr_cli_get_json(urls, "/v1/validators", &answer);
+    if (*code != CR_EXIT_OK) return NULL;
+    const json_t *list = json_object_get(answer, "validators");
+    cr_hex_encode(join.owner.bytes, CR_HASH_BYTES, hex);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        is_validator |= strcmp(cr_client_text(json_array_get(list, i), "validator"), hex) == 0;
+    json_decref(answer);
+    return cr_cli_prove_for_file(urls, path, either + is_validator, &join.owner, code);
+}
+
+/* Adds the proof to an object with the member "profile". Without `sender` it is an offer. */
 static int prove(json_t *json, const struct cr_config *config, struct cr_urls *urls,
-                 const struct cr_hash *owner)
+                 const struct cr_hash *sender)
 {
     char path[CR_PATH_BYTES_MAX];
     if (!cr_path_join(path, config->keys, "consensus.key") || access(path, F_OK) != 0) {
@@ -32,13 +49,14 @@ static int prove(json_t *json, const struct cr_config *config, struct cr_urls *u
                            config->keys, cr_shell_program());
     }
     int code = CR_EXIT_OK;
-    json_t *proven = cr_cli_prove_possession(urls, path, owner, &code);
+    json_t *proven = sender != NULL ? cr_cli_prove_possession(urls, path, CR_OP_JOIN, sender, &code)
+                                    : prove_for_offer(urls, path, &code);
     if (proven == NULL) return code;
     if (strcmp(cr_client_text(json_object_get(proven, "key"), "hex"),
-               cr_client_text(json_object_get(json, "profile"), "consensus_key")) == 0)
-        json_object_set(json, "proof", json_object_get(proven, "proof"));
-    else
+               cr_client_text(json_object_get(json, "profile"), "consensus_key")) != 0)
         code = cr_cli_fail(CR_EXIT_USAGE, "%s is not the key that the validator.json names", path);
+    json_object_del(proven, "key");
+    json_object_update(json, proven);
     json_decref(proven);
     return code;
 }
@@ -68,7 +86,7 @@ int cr_cli_validator_offer(const struct cr_command *command, int words, char **w
     if (profile == NULL) return code;
     cr_hex_encode(join.owner.bytes, CR_HASH_BYTES, hex);
     json_t *offer = json_pack("{s:s, s:o}", "owner", hex, "profile", profile);
-    code = prove(offer, &config, &query.urls, &join.owner);
+    code = prove(offer, &config, &query.urls, NULL);
     if (code == CR_EXIT_OK) cr_cli_print_json(json_incref(offer));
     json_decref(offer);
     return code;
@@ -87,7 +105,7 @@ static json_t *make_join(const struct cr_words *words, struct cr_urls *urls, int
     json_t *file = cr_cli_load_json(join.file, code);
     if (file == NULL) return NULL;
     json_t *root = json_pack("{s:s, s:I}", "op", "join", "amount", (json_int_t)join.amount);
-    json_t *proof = json_object_get(file, "proof");
+    json_t *proof = cr_cli_proof_in(file, CR_OP_JOIN);
     json_object_set(root, "profile", proof != NULL ? json_object_get(file, "profile") : file);
     if (proof != NULL) json_object_set(root, "proof", proof);
     const bool has_owner =

@@ -85,6 +85,16 @@ int cr_cli_validators(const struct cr_command *command, int words, char **word)
 
 /* ---- one validator ---- */
 
+/* Where a time decides, the epoch is an estimate. */
+static void print_from(const json_t *json, const char *epoch, const char *time)
+{
+    char when[CR_CLI_TIME_BYTES];
+    if (cr_cli_time(cr_client_number(json, time), when)[0] != 0)
+        printf(" after %s, from about epoch %" PRIu64 " on", when, cr_client_number(json, epoch));
+    else
+        printf(" from epoch %" PRIu64 " on", cr_client_number(json, epoch));
+}
+
 static void print_money(const json_t *item)
 {
     const json_t *unbondings = json_object_get(item, "unbondings");
@@ -93,9 +103,9 @@ static void print_money(const json_t *item)
            cr_client_number(item, "bonded"), cr_client_number(item, "leaving"));
     for (size_t i = 0; i < json_array_size(unbondings); i++) {
         const json_t *unbonding = json_array_get(unbondings, i);
-        printf("unbonding   %" PRIu64 ", can be withdrawn from epoch %" PRIu64 " on\n",
-               cr_client_number(unbonding, "amount"),
-               cr_client_number(unbonding, "withdraw_epoch"));
+        printf("unbonding   %" PRIu64 ", can be withdrawn", cr_client_number(unbonding, "amount"));
+        print_from(unbonding, "withdraw_epoch", "withdraw_from_ms");
+        putchar('\n');
     }
     printf("slashed     %" PRIu64 "\nrewards     %" PRIu64 " to claim\n",
            cr_client_number(item, "slashed"), cr_client_number(item, "pending"));
@@ -103,6 +113,19 @@ static void print_money(const json_t *item)
     printf("commission  %.2f %% for %s, %" PRIu64 " to claim\n",
            (double)cr_client_number(commission, "share_bps") / 100,
            cr_client_text(commission, "account"), cr_client_number(commission, "pending"));
+}
+
+static void print_changes(const json_t *item)
+{
+    const char *owner = cr_client_text(item, "next_owner"),
+               *signer = cr_client_text(item, "signer");
+    const bool has_keys =
+        signer[0] != 0 && strcmp(signer, cr_client_text(item, "next_signer")) != 0;
+    const bool has_owner = strcmp(owner, cr_client_text(item, "owner")) != 0;
+    if (has_keys) printf("next keys   of the account %s\n", cr_client_text(item, "next_signer"));
+    if (has_owner) printf("next owner  %s\n", owner);
+    if ((has_keys || has_owner) && json_is_true(json_object_get(item, "next_is_final")))
+        printf("            from the first epoch on in which the others are a quorum without it\n");
 }
 
 static void print_validator(const json_t *item, uint64_t epoch)
@@ -116,10 +139,13 @@ static void print_validator(const json_t *item, uint64_t epoch)
     printf("owner       %s\nstate       %s", cr_client_text(item, "owner"),
            cr_client_text(item, "state"));
     if (json_object_get(item, "jailed_for") != NULL) {
-        printf(" (%s), can be unjailed from epoch %" PRIu64 " on",
-               cr_client_text(item, "jailed_for"), cr_client_number(item, "unjail_epoch"));
+        printf(" (%s), can be unjailed", cr_client_text(item, "jailed_for"));
+        print_from(item, "unjail_epoch", "unjail_from_ms");
     }
+    if (json_is_true(json_object_get(item, "expelled")))
+        printf(", removed by the deciding account");
     printf("\nreputation  %.3f\n", reputation_of(item));
+    print_changes(item);
     if (json_object_get(item, "bonded") != NULL)
         print_money(item);
     else

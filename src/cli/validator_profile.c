@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto validator rotate, creto validator profile (docs/validator-keys.md) */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -18,6 +19,9 @@ static struct {
     struct cr_config config;
     char signer[CR_PATH_BYTES_MAX]; /* rotate: the consensus key, if its account is the owner */
     json_t *profile;                /* rotate: with the new keys */
+    uint64_t balance;               /* rotate: of the account of the old consensus key */
+    json_t *item;                   /* profile: the validator, if there is a file */
+    struct cr_public_key key;       /* profile: the consensus key of the file */
 } wishes;
 
 static json_t *account_json(const struct cr_hash *account)
@@ -54,20 +58,24 @@ static int add_proof(json_t *op, struct cr_urls *urls, const char *path)
     int code = CR_EXIT_OK;
     if (!cr_json_read_hex(json_object_get(op, "validator"), id.bytes, CR_HASH_BYTES))
         return cr_cli_fail(CR_EXIT_FAILED, "the node does not name the id of the validator");
-    json_t *proof = cr_cli_prove_possession(urls, path, &id, &code);
+    json_t *proof = cr_cli_prove_possession(urls, path, CR_OP_PROFILE, &id, &code);
     if (proof != NULL) json_object_set(op, "proof", json_object_get(proof, "proof"));
     json_decref(proof);
     return code;
 }
 
 /* A replaced key must lose the seat, too. So an owner that is the account of the consensus key
- * follows that key. */
-static void move_owner(json_t *op, const json_t *item, const struct cr_public_key *key)
+ * follows that key. The deciding account builds on the running epoch, unless the pending change is
+ * its own. */
+static void move_owner(json_t *op, const json_t *item, const struct cr_public_key *key,
+                       bool by_owner)
 {
-    const char *owner = cr_client_text(item, "next_owner");
+    const bool keeps_pending = by_owner || json_is_true(json_object_get(item, "next_is_final")) ||
+                               json_object_get(item, "signer") == NULL;
+    const char *signer = keeps_pending ? "next_signer" : "signer";
+    const char *owner = cr_client_text(item, keeps_pending ? "next_owner" : "owner");
     const struct cr_hash account = cr_public_key_account(key);
-    if (strcmp(owner, cr_client_text(item, "next_signer")) == 0 &&
-        !names_key(item, "next_signer", key))
+    if (strcmp(owner, cr_client_text(item, signer)) == 0 && !names_key(item, signer, key))
         json_object_set_new(op, "owner", account_json(&account));
 }
 
@@ -143,6 +151,28 @@ static json_t *profile_json(const json_t *item, const struct cr_public_key *cons
                      hex[0], "transport_key", hex[1]);
 }
 
+/* The operation names no address, so that it cannot undo a change of the address. */
+static int add_new_keys(json_t *op, struct cr_urls *urls)
+{
+    uint32_t protocol;
+    const int code = cr_cli_running_protocol(urls, &protocol);
+    json_t *profile = json_copy(wishes.profile);
+    if (protocol != CR_PROTOCOL_DRAFT) json_object_del(profile, "address");
+    json_object_set_new(op, "profile", profile);
+    return code;
+}
+
+static int find_balance(struct cr_urls *urls, const char *account)
+{
+    char path[32 + 2 * CR_HASH_BYTES];
+    json_t *answer = NULL;
+    (void)snprintf(path, sizeof path, "/v1/accounts/%.64s", account);
+    const int code = cr_cli_look_up(urls, path, &answer);
+    wishes.balance = cr_client_number(answer, "balance");
+    json_decref(answer);
+    return code;
+}
+
 static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
 {
     const json_t *list = json_object_get(answer, "validators"), *item = NULL;
@@ -163,8 +193,10 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
     if (code != CR_EXIT_OK) return code;
     wishes.profile = profile_json(item, &consensus, &transport);
     json_object_set(op, "validator", json_object_get(item, "validator"));
-    json_object_set(op, "profile", wishes.profile);
-    move_owner(op, item, &consensus);
+    move_owner(op, item, &consensus, true);
+    code = add_new_keys(op, urls);
+    if (code == CR_EXIT_OK) code = find_balance(urls, cr_client_text(item, "signer"));
+    if (code != CR_EXIT_OK) return code;
     CR_ASSERT(cr_path_join(path, wishes.config.keys, "next/consensus.key")); /* it was made */
     return add_proof(op, urls, path);
 }
@@ -206,6 +238,11 @@ int cr_cli_validator_rotate(const struct cr_command *command, int words, char **
                 "back up the keys in %s/next; the node changes to them by itself when an epoch "
                 "begins with them\n",
                 wishes.config.keys);
+        if (wishes.balance > 0)
+            fprintf(stderr,
+                    "the account of the old consensus key keeps its balance of %" PRIu64 " units; "
+                    "transfer them before you delete that key from %s/old\n",
+                    wishes.balance, wishes.config.keys);
     } else if (wishes.profile != NULL) {
         fprintf(stderr,
                 "the next attempt uses the keys in %s/next again; only after the result known-key, "
@@ -244,7 +281,7 @@ static int prove_by_folder(json_t *op, struct cr_urls *urls, const char *file,
 static int fill_profile(json_t *op, const json_t *item, struct cr_urls *urls, const char *file,
                         json_t *json)
 {
-    json_t *proof = json_object_get(json, "proof");
+    json_t *proof = cr_cli_proof_in(json, CR_OP_PROFILE);
     json_t *profile = proof != NULL ? json_object_get(json, "profile") : json;
     struct cr_public_key key = {.alg = CR_ALG_MLDSA65};
     if (!cr_json_read_hex(json_object_get(profile, "consensus_key"), key.bytes,
@@ -256,7 +293,8 @@ static int fill_profile(json_t *op, const json_t *item, struct cr_urls *urls, co
                            file, cr_client_text(item, "name"));
     }
     json_object_set(op, "profile", profile);
-    move_owner(op, item, &key);
+    wishes.key = key;
+    wishes.item = json_deep_copy(item);
     if (proof != NULL) json_object_set(op, "proof", proof);
     if (proof != NULL || names_key(item, "signer", &key) || names_key(item, "next_signer", &key))
         return CR_EXIT_OK;
@@ -282,6 +320,17 @@ static json_t *make_profile(const struct cr_words *words, struct cr_urls *urls, 
     return finish(op, answer, *code);
 }
 
+static int complete_profile(json_t *op, struct cr_urls *urls, const struct cr_hash *sender)
+{
+    json_t *account = account_json(sender);
+    (void)urls;
+    if (wishes.item != NULL && wishes.owner == NULL)
+        move_owner(op, wishes.item, &wishes.key,
+                   json_equal(account, json_object_get(wishes.item, "owner")));
+    json_decref(account);
+    return CR_EXIT_OK;
+}
+
 int cr_cli_validator_profile(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
@@ -300,5 +349,6 @@ int cr_cli_validator_profile(const struct cr_command *command, int words, char *
                                                      .words_most = 2,
                                                      .options = options,
                                                      .options_count = CR_COUNT_OF(options),
-                                                     .make = make_profile});
+                                                     .make = make_profile,
+                                                     .complete = complete_profile});
 }

@@ -35,9 +35,9 @@ static const char *result_of(const json_t *item)
 /* Results that are not stored for the id. `over-quota` is one too, but it passes by waiting. */
 static bool is_refusal(const char *result)
 {
-    static const char *const labels[] = {"unknown-account", "ttl-too-long",  "bad-signature",
-                                         "account-locked",  "not-admitted",  "known-key",
-                                         "fee-unpaid",      "needs-protocol"};
+    static const char *const labels[] = {"unknown-account", "ttl-too-long",   "bad-signature",
+                                         "account-locked",  "not-admitted",   "known-key",
+                                         "fee-unpaid",      "needs-protocol", "above-quota"};
     for (size_t i = 0; i < CR_COUNT_OF(labels); i++)
         if (strcmp(result, labels[i]) == 0) return true;
     return false;

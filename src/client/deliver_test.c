@@ -296,7 +296,8 @@ static void pruned_outcome_stays_open(void **state)
 }
 
 /* Must hold: a refusal for the account closes the transaction, unless all validators have seen it:
- * then any of them can propose it again. One that is over its quota is sent again. */
+ * then any of them can propose it again. One that is over its quota is sent again, but not one that
+ * no window of the quota has room for. */
 static void refusals_that_leave_the_id_usable_are_no_outcome(void **state)
 {
     static const struct step locked = {
@@ -305,7 +306,11 @@ static void refusals_that_leave_the_id_usable_are_no_outcome(void **state)
         200, LISTED("{\"state\":\"unknown\",\"result\":\"fee-unpaid\",\"published\":true}")};
     static const struct step over = {200,
                                      LISTED("{\"state\":\"unknown\",\"result\":\"over-quota\"}")};
+    static const struct step above = {200,
+                                      LISTED("{\"state\":\"unknown\",\"result\":\"above-quota\"}")};
     (void)state;
+    write_script(0, above, final, none);
+    assert_int_equal(deliver(1, 5000, false), CR_DELIVERY_REFUSED);
     write_script(0, locked, none, none);
     assert_int_equal(deliver(1, 5000, false), CR_DELIVERY_REFUSED);
     write_script(0, published, refused, none);

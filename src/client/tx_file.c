@@ -214,6 +214,8 @@ enum cr_err cr_tx_file_add(const struct cr_tx_file *file, const struct cr_public
         const struct cr_op_form *form = cr_op_json_form(json);
         struct cr_json_op read;
         struct cr_tx_file_failure inner;
+        if (form != NULL && form->type == CR_OP_CHECK && file->independent)
+            return fail(failure, "operation %u: " CR_CHECK_NEEDS_ATOMIC, i);
         if (form != NULL ? !cr_op_json_read(form, json, &read, inner.text)
                          : read_op(json, signer, &buffers, &read.op, &inner) != CR_OK)
             return fail(failure, "operation %u: %.200s", i, inner.text);

@@ -106,6 +106,10 @@ static void mistakes_are_refused(void **state)
         {"{\"mode\":\"both\",\"operations\":[{\"op\":\"register\"}]}", "neither"},
         {"{\"mode\":\"atomic\",\"operations\":{}}", "not a list"},
         {"{\"modus\":1,\"operations\":[{\"op\":\"register\"}]}", "besides"},
+        {"{\"op\":\"check\",\"key\":\"k\"}", "a check needs one of"},
+        {"{\"mode\":\"independent\","
+         "\"operations\":[{\"op\":\"check\",\"key\":\"k\",\"version\":1}]}",
+         "operation 0: a check needs the mode"},
     };
     struct cr_tx tx;
     for (uint32_t i = 0; i < CR_COUNT_OF(cases); i++) {

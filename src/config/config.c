@@ -304,13 +304,10 @@ static enum cr_err set_protocol(struct cr_config *config, const struct cr_config
     const bool parsed = cr_config_parse_digits(value, strlen(value), &number);
     if (!parsed || number == 0 || number > UINT32_MAX ||
         !cr_protocol_is_known((uint32_t)number, CR_PROTOCOL_2)) {
-        return fail(failure,
-                    "%s%s: '%s' is no protocol that this program knows; the newest is %u, and the "
-                    "draft for trials %d",
-                    from->where, key->name, value, cr_protocol_frozen(CR_PROTOCOL_2),
-                    CR_PROTOCOL_2);
+        return fail(failure, "%s%s: '%s' is no protocol that this program knows; the newest is %d",
+                    from->where, key->name, value, CR_PROTOCOL_2);
     }
-    config->accept_protocol = (uint32_t)number;
+    config->accept_protocol = number == CR_PROTOCOL_DRAFT ? CR_PROTOCOL_2 : (uint32_t)number;
     return CR_OK;
 }
 

@@ -270,6 +270,21 @@ static void names_and_addresses_are_checked(void **state)
     assert_false(cr_name_ok("a/b"));
 }
 
+/* Must hold: a file that was written for the draft accepts protocol 2. */
+static void accepting_the_draft_means_protocol_2(void **state)
+{
+    (void)state;
+    assert_int_equal(load("[node]\naccept_protocol = 1003\n"), CR_OK);
+    assert_int_equal(config.accept_protocol, 2);
+    assert_int_equal(load("[node]\naccept_protocol = 2\n"), CR_OK);
+    assert_int_equal(config.accept_protocol, 2);
+    assert_int_equal(load("[node]\naccept_protocol = 1\n"), CR_OK);
+    assert_int_equal(config.accept_protocol, 1);
+    assert_int_equal(load("[node]\naccept_protocol = 1002\n"), CR_ERR_CONFIG);
+    assert_int_equal(load("[node]\naccept_protocol = 3\n"), CR_ERR_CONFIG);
+    assert_non_null(strstr(failure.text, "the newest is 2"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -277,6 +292,7 @@ int main(void)
         cmocka_unit_test(later_sources_win),
         cmocka_unit_test(peers_are_read),
         cmocka_unit_test(trusted_epochs_are_read),
+        cmocka_unit_test(accepting_the_draft_means_protocol_2),
         cmocka_unit_test(mistakes_are_explained),
         cmocka_unit_test(comments_and_indents_are_read),
         cmocka_unit_test(files_of_any_editor_are_read),

@@ -19,7 +19,8 @@
 
 enum {
     FORMAT_1 = 1, /* protocol 1 */
-    FORMAT_2 = 2, /* any protocol: the member `protocol` has its number */
+    FORMAT_2 = 2, /* the draft: the member `protocol` has its number */
+    FORMAT_3 = 3, /* the same with the settings of protocol 2 */
     /* 1024 accounts of 5.3 kB and 128 validators of 8.2 kB of text, and slack. */
     FILE_BYTES_MAX = 8 * 1024 * 1024,
 };
@@ -160,12 +161,12 @@ static enum cr_err check_accounts(const struct cr_genesis *genesis,
 static enum cr_err check_protocol(const struct cr_genesis *genesis,
                                   struct cr_config_failure *failure)
 {
-    if (genesis->protocol <= CR_PROTOCOL_1 || genesis->protocol == CR_PROTOCOL_2) return CR_OK;
+    if (genesis->protocol <= CR_PROTOCOL_2 || genesis->protocol == CR_PROTOCOL_DRAFT) return CR_OK;
     return cr_genesis_fail(failure, CR_ERR_CONFIG,
                            "the network begins with protocol %" PRIu32
-                           ", and this program knows 1 and %d: "
+                           ", and this program knows 1, 2 and %d: "
                            "use the program that has made it",
-                           genesis->protocol, CR_PROTOCOL_2);
+                           genesis->protocol, CR_PROTOCOL_DRAFT);
 }
 
 static enum cr_err check(const struct cr_genesis *genesis, struct cr_config_failure *failure)
@@ -208,6 +209,13 @@ static json_t *account_json(const struct cr_genesis_account *account)
                      hex_of(&account->key), "balance", (json_int_t)account->balance);
 }
 
+static int format_of(uint32_t protocol)
+{
+    return protocol <= CR_PROTOCOL_1       ? FORMAT_1
+           : protocol == CR_PROTOCOL_DRAFT ? FORMAT_2
+                                           : FORMAT_3;
+}
+
 /* The canonical bytes with the newline; the caller frees them. NULL: out of memory. */
 static char *encode(const struct cr_genesis *genesis, size_t *count)
 {
@@ -217,12 +225,11 @@ static char *encode(const struct cr_genesis *genesis, size_t *count)
         ok &= json_array_append_new(validators, validator_json(&genesis->validators[i])) == 0;
     for (uint32_t i = 0; i < genesis->accounts_count; i++)
         ok &= json_array_append_new(accounts, account_json(&genesis->accounts[i])) == 0;
-    const bool has_protocol = genesis->protocol > CR_PROTOCOL_1;
     json_t *root = json_pack(
-        "{s:i,s:s,s:I,s:o,s:o,s:o}", "format", has_protocol ? FORMAT_2 : FORMAT_1, "chain",
+        "{s:i,s:s,s:I,s:o,s:o,s:o}", "format", format_of(genesis->protocol), "chain",
         genesis->chain, "timestamp_ms", (json_int_t)genesis->timestamp_ms, "parameters",
         cr_genesis_encode_parameters(genesis), "validators", validators, "accounts", accounts);
-    if (has_protocol)
+    if (genesis->protocol > CR_PROTOCOL_1)
         ok &= json_object_set_new(root, "protocol", json_integer(genesis->protocol)) == 0;
     ok = ok && root != NULL && cr_genesis_encode_governance(genesis, root);
     char *text = ok ? json_dumps(root, JSON_SORT_KEYS | JSON_COMPACT) : NULL;
@@ -364,18 +371,18 @@ static enum cr_err decode_protocol(const json_t *root, struct cr_genesis *out,
     const json_t *member = json_object_get(root, "protocol");
     const json_int_t format = number_of(root, "format");
     const json_int_t protocol = member == NULL ? CR_PROTOCOL_1 : json_integer_value(member);
-    if (format != FORMAT_1 && format != FORMAT_2) {
+    if (format < FORMAT_1 || format > FORMAT_3) {
         return cr_genesis_fail(failure, CR_ERR_CONFIG,
-                               "format %" JSON_INTEGER_FORMAT " is not known here, only %d and %d",
-                               format, FORMAT_1, FORMAT_2);
+                               "format %" JSON_INTEGER_FORMAT " is not known here, only %d to %d",
+                               format, FORMAT_1, FORMAT_3);
     }
-    if ((format == FORMAT_2) != (protocol > CR_PROTOCOL_1) || protocol > UINT32_MAX) {
-        return cr_genesis_fail(
-            failure, CR_ERR_CONFIG,
-            "protocol: it stands in format 2, is above 1 there, and in no other");
-    }
+    if (protocol < CR_PROTOCOL_1 || protocol > UINT32_MAX)
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "protocol: out of range");
     out->protocol = (uint32_t)protocol;
-    return check_protocol(out, failure);
+    const enum cr_err err = check_protocol(out, failure);
+    if (err != CR_OK || format == format_of(out->protocol)) return err;
+    return cr_genesis_fail(failure, CR_ERR_CONFIG, "protocol: %" PRIu32 " needs format %d",
+                           out->protocol, format_of(out->protocol));
 }
 
 static enum cr_err decode(json_t *root, struct cr_genesis *out, struct cr_config_failure *failure)

@@ -34,7 +34,7 @@ bool cr_genesis_encode_organisations(const struct cr_genesis *genesis, json_t *r
 bool cr_genesis_is_open(const struct cr_genesis *genesis);
 /* Parameters of a profile: "lan" or "wan". False: no such profile. */
 bool cr_genesis_profile(const char *name, struct cr_params *out);
-/* The number of a protocol: "1" or "draft". False: no such protocol. */
+/* The number of a protocol: "1", "2", or "draft" for the newest. False: no such protocol. */
 bool cr_genesis_protocol(const char *name, uint32_t *out);
 
 #endif

@@ -157,9 +157,8 @@ static void saved_and_loaded_are_equal(void **state)
     assert_true(cr_hash_equal(&before, &made->id));
 }
 
-/* Must hold: a genesis of protocol 1 has the bytes of format 1; any other protocol is in the file.
- * */
-static void only_format_2_names_a_protocol(void **state)
+/* Must hold: protocol 1 has the bytes of format 1; any other protocol is in the file. */
+static void format_1_names_no_protocol(void **state)
 {
     (void)state;
     size_t count;
@@ -178,7 +177,7 @@ static void only_format_2_names_a_protocol(void **state)
     assert_int_equal(load(), CR_OK);
     assert_int_equal(loaded->protocol, CR_PROTOCOL_2);
     char *text = read_file(&count);
-    assert_non_null(strstr(text, "\"format\":2,"));
+    assert_non_null(strstr(text, "\"format\":3,"));
     free(text);
     made->protocol = CR_PROTOCOL_2 + 1;
     assert_int_equal(save(), CR_ERR_CONFIG);
@@ -314,8 +313,8 @@ static void replace(const char *from, const char *to, const char *message)
     replace_in_made(from, to, message);
 }
 
-/* Must hold: format 2 keeps settings and deciding accounts, and refuses wrong ones by name. */
-static void format_2_has_settings_and_deciders(void **state)
+/* Must hold: format 3 keeps settings and deciding accounts, and refuses wrong ones by name. */
+static void format_3_has_settings_and_deciders(void **state)
 {
     (void)state;
     make(4, 1);
@@ -350,6 +349,120 @@ static void format_2_has_settings_and_deciders(void **state)
     replace_in_made("\"fee_kib\":0", "\"fee_kib\":1", "fees need economy=1");
 }
 
+static void make_with_protocol(uint32_t protocol)
+{
+    make(4, 1);
+    made->protocol = protocol;
+    made->operator_account = cr_validators_group();
+}
+
+static void set(const char *name, uint64_t value)
+{
+    assert_int_equal(cr_genesis_set(made, name, value, &failure), CR_OK);
+}
+
+static struct cr_settings save_and_load(void)
+{
+    if (save() != CR_OK || load() != CR_OK) fail_msg("%s", failure.text);
+    assert_true(cr_hash_equal(&loaded->id, &made->id));
+    const struct cr_settings wanted = cr_settings_of_genesis(made),
+                             found = cr_settings_of_genesis(loaded);
+    assert_memory_equal(&found, &wanted, sizeof found);
+    return found;
+}
+
+/* Set up: each setting, by its old name too, at both bounds and one beyond. */
+static void format_3_keeps_every_setting_at_its_bounds(void **state)
+{
+    (void)state;
+    const struct cr_setting *setting;
+    for (uint32_t i = CR_SETTINGS_OF_PARAMS; (setting = cr_setting_at(i)) != NULL; i++) {
+        const uint64_t values[] = {setting->least, setting->most, setting->most + 1,
+                                   setting->least - 1};
+        for (size_t k = 0; k < CR_COUNT_OF(values); k++) {
+            make_with_protocol(CR_PROTOCOL_2);
+            set("economy", 1);
+            if (k < 2) {
+                set(setting->name, values[k]);
+                const struct cr_settings found = save_and_load();
+                if (setting->successor == 0)
+                    assert_int_equal(cr_setting_get(&found, setting), values[k]);
+                continue;
+            }
+            assert_false(cr_genesis_set(made, setting->name, values[k], &failure) == CR_OK &&
+                         save() == CR_OK);
+            assert_non_null(strstr(failure.text, setting->name));
+        }
+    }
+}
+
+/* Set up: an idle epoch of 20 s. Must hold: the file has only the new names. */
+static void old_names_of_periods_are_converted(void **state)
+{
+    (void)state;
+    make_with_protocol(CR_PROTOCOL_2);
+    set("epoch_ms", 20000);
+    set("unbonding_epochs", 3);
+    set("jail_epochs", 2);
+    set("quota_window", 400);
+    set("proposal_ttl_max", 100000);
+    set("half_life", 2000);
+    const struct cr_settings found = save_and_load();
+    assert_int_equal(found.unbonding_ms, 60000);
+    assert_int_equal(found.jail_ms, 40000);
+    assert_int_equal(found.quota_window_ms, 10000);
+    assert_int_equal(found.proposal_ttl_ms, 2500000);
+    assert_int_equal(found.half_life_ms, 50000);
+    assert_int_equal(found.emission_ms, 20000);
+    replace_in_made("\"jail_ms\":", "\"jail_epochs\":2,\"jail_ms\":", "jail_epochs");
+    replace_in_made("\"jail_ms\":40000,", "", "jail_ms is missing");
+}
+
+/* Set up: all orders of settings that depend on each other, and of both names of one period. */
+static void the_order_of_settings_does_not_matter(void **state)
+{
+    (void)state;
+    enum { COUNT = 5, ORDERS = 120 };
+    static const struct {
+        const char *name;
+        uint64_t value;
+    } settings[COUNT] = {{"epoch_ms", 30000},
+                         {"epoch_rounds", 50},
+                         {"unbonding_epochs", 3},
+                         {"jail_epochs", 2},
+                         {"jail_ms", 7}};
+    struct cr_hash first = {{0}};
+    for (uint32_t order = 0; order < ORDERS; order++) {
+        uint32_t left[COUNT] = {0, 1, 2, 3, 4};
+        make_with_protocol(CR_PROTOCOL_2);
+        for (uint32_t count = COUNT, rest = order; count > 0; rest /= count--) {
+            set(settings[left[rest % count]].name, settings[left[rest % count]].value);
+            left[rest % count] = left[count - 1];
+        }
+        assert_int_equal(save(), CR_OK);
+        if (order == 0) first = made->id;
+        assert_true(cr_hash_equal(&made->id, &first));
+    }
+    const struct cr_settings found = save_and_load();
+    assert_int_equal(found.unbonding_ms, 3 * 50 * made->params.idle_delay_us / 1000);
+    assert_int_equal(found.jail_ms, 7);
+}
+
+/* The id is the one that the last program with the draft computes for this genesis. */
+static void a_genesis_of_the_draft_keeps_its_bytes(void **state)
+{
+    (void)state;
+    char id[2 * CR_HASH_BYTES + 1];
+    make_with_protocol(CR_PROTOCOL_DRAFT);
+    set("economy", 1);
+    set("unbonding_epochs", 3);
+    set("half_life", 2000);
+    assert_int_equal(save_and_load().unbonding_epochs, 3);
+    cr_hex_encode(made->id.bytes, CR_HASH_BYTES, id);
+    assert_string_equal(id, "65663f9aeb0472430aa169713afaafcedde3c068017787d1fe1ba9ec881f641c");
+    replace_in_made("\"jail_epochs\":1,", "\"jail_epochs\":1,\"jail_ms\":1,", "jail_ms");
+}
+
 /* Set up: one wrong file for each rule. Must hold: it is refused, and the message names the rule.
  * */
 static void wrong_files_are_explained(void **state)
@@ -360,9 +473,13 @@ static void wrong_files_are_explained(void **state)
     replace("\"chain\":\"test-1\"", "\"chain\":\"test-1\",\"chains\":1", "chains");
     replace("\"chain\":\"test-1\"", "\"chain\":\"test-1\",\"chain\":\"test-1\"", "duplicate");
     replace("\"chain\":\"test-1\"", "\"chain\":\"12345678901234567890123456789012x\"", "too long");
-    replace("\"format\":1", "\"format\":3", "format 3 is not known");
-    replace("\"format\":1", "\"format\":2", "protocol: it stands in format 2");
-    replace("\"format\":1", "\"format\":1,\"protocol\":1001", "protocol: it stands in format 2");
+    replace("\"format\":1", "\"format\":4", "format 4 is not known");
+    replace("\"format\":1", "\"format\":2", "protocol: 1 needs format 1");
+    replace("\"format\":1", "\"format\":3", "protocol: 1 needs format 1");
+    replace("\"format\":1", "\"format\":1,\"protocol\":2", "protocol: 2 needs format 3");
+    replace("\"format\":1", "\"format\":2,\"protocol\":2", "protocol: 2 needs format 3");
+    replace("\"format\":1", "\"format\":3,\"protocol\":1003", "protocol: 1003 needs format 2");
+    replace("\"format\":1", "\"format\":3,\"protocol\":0", "protocol: out of range");
     replace("\"format\":1", "\"format\":2,\"protocol\":1000", "begins with protocol 1000");
     replace("\"timestamp_ms\":1700000000000", "\"timestamp_ms\":0", "timestamp_ms");
     replace("\"gc_depth\":64", "\"gc_depth\":65", "must be 8 to 64");
@@ -438,6 +555,11 @@ static void missing_files_and_unknown_profiles_are_reported(void **state)
     assert_true(cr_genesis_profile("wan", &params));
     assert_int_equal(params.round_delay_us, 25000);
     assert_false(cr_genesis_profile("man", &params));
+    uint32_t protocol = 0;
+    assert_true(cr_genesis_protocol("draft", &protocol) && protocol == CR_PROTOCOL_2);
+    assert_true(cr_genesis_protocol("1", &protocol) && protocol == CR_PROTOCOL_1);
+    assert_true(cr_genesis_protocol("2", &protocol) && protocol == CR_PROTOCOL_2);
+    assert_false(cr_genesis_protocol("1003", &protocol));
 }
 
 int main(void)
@@ -445,8 +567,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(operator_account_is_optional),
         cmocka_unit_test(saved_and_loaded_are_equal),
-        cmocka_unit_test(only_format_2_names_a_protocol),
-        cmocka_unit_test(format_2_has_settings_and_deciders),
+        cmocka_unit_test(format_1_names_no_protocol),
+        cmocka_unit_test(format_3_has_settings_and_deciders),
+        cmocka_unit_test(format_3_keeps_every_setting_at_its_bounds),
+        cmocka_unit_test(old_names_of_periods_are_converted),
+        cmocka_unit_test(the_order_of_settings_does_not_matter),
+        cmocka_unit_test(a_genesis_of_the_draft_keeps_its_bytes),
         cmocka_unit_test(a_file_is_never_overwritten),
         cmocka_unit_test(no_byte_can_change_unnoticed),
         cmocka_unit_test(only_canonical_json_is_accepted),

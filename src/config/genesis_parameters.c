@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* genesis_parameters.c: the member `parameters` of a genesis. Format 2 has all settings there. */
+/* genesis_parameters.c: the member `parameters` of a genesis. In protocol 2 it has all settings. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -55,25 +55,30 @@ static const struct param *find_param(const char *name)
     return NULL;
 }
 
-/* Setting number `i` of those that only format 2 has; NULL behind the last one. */
+/* Setting number `i` of those that the file has beside the parameters; NULL behind the last one. */
 static const struct cr_setting *extra_at(const struct cr_genesis *genesis, uint32_t i)
 {
-    return genesis->protocol > CR_PROTOCOL_1 ? cr_setting_at(CR_SETTINGS_OF_PARAMS + i) : NULL;
+    const struct cr_settings of_protocol = {.rules = genesis->protocol};
+    const struct cr_setting *setting;
+    if (genesis->protocol <= CR_PROTOCOL_1) return NULL;
+    for (uint32_t at = CR_SETTINGS_OF_PARAMS; (setting = cr_setting_at(at)) != NULL; at++)
+        if (cr_settings_store(&of_protocol, setting) && i-- == 0) break;
+    return setting;
 }
 
 /* ---- setting a value ---- */
 
-/* The list has only what differs from the default, by ascending id. */
-static void set_extra(struct cr_genesis *genesis, const struct cr_setting *changed, uint64_t value)
+/* The list ascends by id, and keeps a period in the unit in which it was given: the length of an
+ * epoch may be set after it. */
+static void set_extra(struct cr_genesis *genesis, uint32_t id, uint64_t value)
 {
-    struct cr_settings settings = cr_settings_of_genesis(genesis);
-    const struct cr_setting *setting;
-    cr_setting_set(&settings, changed, value);
-    genesis->settings_count = 0;
-    for (uint32_t i = 0; (setting = extra_at(genesis, i)) != NULL; i++) {
-        const struct cr_genesis_setting item = {setting->id, cr_setting_get(&settings, setting)};
-        if (item.value != setting->preset) genesis->settings[genesis->settings_count++] = item;
-    }
+    struct cr_genesis_setting *list = genesis->settings;
+    uint32_t at = 0;
+    while (at < genesis->settings_count && list[at].id < id)
+        at++;
+    if (at == genesis->settings_count || list[at].id != id)
+        memmove(list + at + 1, list + at, (genesis->settings_count++ - at) * sizeof *list);
+    list[at] = (struct cr_genesis_setting){id, value};
 }
 
 enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name, uint64_t value,
@@ -93,8 +98,8 @@ enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name, uint64_
                                name);
     if (genesis->protocol <= CR_PROTOCOL_1)
         return cr_genesis_fail(failure, CR_ERR_CONFIG,
-                               "%s is a setting of protocol 2; add --protocol draft", name);
-    set_extra(genesis, setting, value);
+                               "%s is a setting of protocol 2; leave out --protocol 1", name);
+    set_extra(genesis, setting->id, value);
     return CR_OK;
 }
 
@@ -122,16 +127,16 @@ enum cr_err cr_genesis_check_parameters(const struct cr_genesis *genesis,
 {
     const enum cr_err err = check_params(&genesis->params, failure);
     if (err != CR_OK || genesis->protocol <= CR_PROTOCOL_1) return err;
-    const struct cr_settings settings = cr_settings_of_genesis(genesis);
-    const struct cr_setting *setting;
-    for (uint32_t i = 0; (setting = extra_at(genesis, i)) != NULL; i++) {
-        const uint64_t value = cr_setting_get(&settings, setting);
+    for (uint32_t i = 0; i < genesis->settings_count; i++) {
+        const struct cr_setting *setting = cr_setting_find(genesis->settings[i].id);
+        const uint64_t value = genesis->settings[i].value;
         if (cr_setting_allows(setting, value)) continue;
         return cr_genesis_fail(failure, CR_ERR_CONFIG,
                                "parameters.%s: %" PRIu64 " is out of range; it must be %" PRIu64
                                " to %" PRIu64,
                                setting->name, value, setting->least, setting->most);
     }
+    const struct cr_settings settings = cr_settings_of_genesis(genesis);
     const char *conflict = cr_settings_conflict(&settings, &settings);
     return conflict ? cr_genesis_fail(failure, CR_ERR_CONFIG, "parameters: %s", conflict) : CR_OK;
 }

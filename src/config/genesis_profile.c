@@ -43,8 +43,8 @@ bool cr_genesis_profile(const char *name, struct cr_params *out)
 
 bool cr_genesis_protocol(const char *name, uint32_t *out)
 {
-    const bool draft = strcmp(name, "draft") == 0;
-    if (!draft && strcmp(name, "1") != 0) return false;
-    *out = draft ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
+    const bool is_newest = strcmp(name, "2") == 0 || strcmp(name, "draft") == 0;
+    if (!is_newest && strcmp(name, "1") != 0) return false;
+    *out = is_newest ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
     return true;
 }

@@ -31,15 +31,14 @@ static bool write_hex(const json_t *json, size_t count, struct cr_writer *out)
     return true;
 }
 
-static const char *read_name(const json_t *json, struct cr_writer *out)
+static bool write_text(const json_t *json, struct cr_writer *out)
 {
     const json_t *hex = json_object_size(json) == 1 ? json_object_get(json, "hex") : NULL;
-    const size_t count = json_string_length(json);
-    if (count > 0 && count <= out->count_max)
-        cr_write_bytes(out, json_string_value(json), count);
-    else if (!write_hex(hex, json_string_length(hex) / 2, out))
-        return "text or {\"hex\": ...} of 1 to 256 bytes";
-    return NULL;
+    if (json_is_string(hex))
+        return json_string_length(hex) == 0 || write_hex(hex, json_string_length(hex) / 2, out);
+    if (!json_is_string(json) || json_string_length(json) > out->count_max) return false;
+    cr_write_bytes(out, json_string_value(json), json_string_length(json));
+    return true;
 }
 
 static const char *read_public_key(const json_t *json, struct cr_writer *out)
@@ -51,15 +50,30 @@ static const char *read_public_key(const json_t *json, struct cr_writer *out)
     return "{\"algorithm\": ..., \"hex\": ...} with a public key of ML-DSA-44, -65 or -87";
 }
 
-static const char *read_profile(const json_t *json, struct cr_writer *out)
+/* Whether the member is missing, or names the only algorithm that a validator's key can have. */
+static bool read_algorithm(const json_t *json, const char *member, struct cr_profile *out)
+{
+    const json_t *name = json_object_get(json, member);
+    if (name == NULL) return true;
+    out->is_long = true;
+    return word_of(name) != NULL && cr_alg_parse(word_of(name)) == CR_ALG_MLDSA65;
+}
+
+static const char *read_profile(const struct cr_field *field, const json_t *json,
+                                struct cr_writer *out)
 {
     uint8_t consensus[CR_MLDSA65_KEY_BYTES], transport[CR_MLDSA65_KEY_BYTES];
-    struct cr_profile profile = {.consensus_key = consensus, .transport_key = transport};
+    const bool keeps_address = field->is_optional && json_object_get(json, "address") == NULL;
+    struct cr_profile profile = {
+        .consensus_key = consensus, .transport_key = transport, .is_long = keeps_address};
     const char *name = word_of(json_object_get(json, "name"));
-    const char *address = word_of(json_object_get(json, "address"));
+    const char *address = keeps_address ? "" : word_of(json_object_get(json, "address"));
     if (name == NULL || !cr_name_ok(name)) return "a validator.json with a valid \"name\"";
-    if (address == NULL || !cr_address_ok(address))
+    if (address == NULL || !(keeps_address || cr_address_ok(address)))
         return "a validator.json whose \"address\" is a host:port";
+    if (!read_algorithm(json, "consensus_algorithm", &profile) ||
+        !read_algorithm(json, "transport_algorithm", &profile))
+        return "a validator.json whose algorithms are ML-DSA-65";
     if (!cr_json_read_hex(json_object_get(json, "consensus_key"), consensus, sizeof consensus) ||
         !cr_json_read_hex(json_object_get(json, "transport_key"), transport, sizeof transport) ||
         memcmp(consensus, transport, sizeof consensus) == 0)
@@ -105,11 +119,18 @@ static const char *read_settings(const json_t *json, struct cr_writer *out)
     return "an object of known settings with whole numbers from 0";
 }
 
-static const char *read_bytes(enum cr_field_kind kind, const json_t *json, struct cr_writer *out)
+static const char *read_bytes(const struct cr_field *field, const json_t *json,
+                              struct cr_writer *out)
 {
-    if (kind == CR_FIELD_NAME) return read_name(json, out);
+    const enum cr_field_kind kind = field->kind;
+    if (kind == CR_FIELD_NAME)
+        return write_text(json, out) && out->position > 0
+                   ? NULL
+                   : "text or {\"hex\": ...} of 1 to 256 bytes";
+    if (kind == CR_FIELD_VALUE)
+        return write_text(json, out) ? NULL : "text or {\"hex\": ...} of at most 8192 bytes";
     if (kind == CR_FIELD_PUBLIC_KEY) return read_public_key(json, out);
-    if (kind == CR_FIELD_PROFILE) return read_profile(json, out);
+    if (kind == CR_FIELD_PROFILE) return read_profile(field, json, out);
     if (kind == CR_FIELD_MEMBERS) return read_members(json, out);
     if (kind == CR_FIELD_SETTINGS) return read_settings(json, out);
     if (kind == CR_FIELD_SALT)
@@ -120,8 +141,10 @@ static const char *read_bytes(enum cr_field_kind kind, const json_t *json, struc
     return kind == CR_FIELD_PROOF ? "a signature in hexadecimal" : "1 to 8192 bytes in hexadecimal";
 }
 
-static const char *read_field(enum cr_field_kind kind, const json_t *json, struct cr_json_op *out)
+static const char *read_field(const struct cr_field *field, const json_t *json,
+                              struct cr_json_op *out)
 {
+    const enum cr_field_kind kind = field->kind;
     uint8_t id[CR_HASH_BYTES];
     struct cr_writer writer = cr_writer_of(out->value, sizeof out->value);
     struct cr_field_value value = {0};
@@ -132,11 +155,13 @@ static const char *read_field(enum cr_field_kind kind, const json_t *json, struc
     if (kind == CR_FIELD_FLAG_0 || kind == CR_FIELD_FLAG_1) {
         if (!json_is_boolean(json)) return "true or false";
         value.number = json_is_true(json);
+    } else if (json == NULL && field->may_stay) {
+        value.number = CR_NUMBER_STAYS;
     } else if (kind >= CR_FIELD_AMOUNT && kind <= CR_FIELD_NUMBER_1) {
         if (!is_count(json)) return "a whole number from 0";
         value.number = (uint64_t)json_integer_value(json);
     } else {
-        const char *expected = read_bytes(kind, json, &writer);
+        const char *expected = read_bytes(field, json, &writer);
         if (expected != NULL) return expected;
         value = (struct cr_field_value){0, writer.bytes, (uint32_t)writer.position};
     }
@@ -150,6 +175,13 @@ const struct cr_op_form *cr_op_json_form(const json_t *json)
     return name != NULL ? cr_op_form_named(name) : NULL;
 }
 
+/* The encoding of a CHECK cannot tell `"absent": false` and `"version": 0` from an empty value. */
+static bool has_one_condition(const json_t *json, const struct cr_op *check)
+{
+    return json_object_size(json) == 3 &&
+           (check->flags[0] || check->amount > 0 || json_object_get(json, "value") != NULL);
+}
+
 bool cr_op_json_read(const struct cr_op_form *form, const json_t *json, struct cr_json_op *out,
                      char why[CR_JSON_WHY_BYTES])
 {
@@ -158,13 +190,18 @@ bool cr_op_json_read(const struct cr_op_form *form, const json_t *json, struct c
     for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
         const json_t *member = json_object_get(json, field->name);
         if (member == NULL && field->is_optional) continue;
-        const char *expected = read_field(field->kind, member, out);
-        members++;
+        const char *expected = read_field(field, member, out);
+        members += member != NULL;
         if (expected == NULL) continue;
         (void)snprintf(why, CR_JSON_WHY_BYTES, "\"%s\" must be %s", field->name, expected);
         return false;
     }
-    if (json_object_size(json) == members) return true;
-    (void)snprintf(why, CR_JSON_WHY_BYTES, "a member that \"%s\" does not have", form->name);
+    if (json_object_size(json) != members) {
+        (void)snprintf(why, CR_JSON_WHY_BYTES, "a member that \"%s\" does not have", form->name);
+        return false;
+    }
+    if (form->type != CR_OP_CHECK || has_one_condition(json, &out->op)) return true;
+    (void)snprintf(why, CR_JSON_WHY_BYTES,
+                   "a check needs one of \"absent\": true, \"version\" from 1, and \"value\"");
     return false;
 }

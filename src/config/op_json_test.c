@@ -3,8 +3,9 @@
 #include "base/unit.h"
 
 #include "config/op_json.h"
+#include "wire/profile.h"
 
-enum { FORMS = 19 };
+enum { FORMS = 22 };
 
 static struct cr_json_op parsed;
 static char why[CR_JSON_WHY_BYTES];
@@ -46,6 +47,8 @@ static json_t *largest(enum cr_field_kind kind, size_t extra)
         return members;
     case CR_FIELD_SETTINGS: return json_pack("{sisi}", "admission", 1, extra ? "x" : "economy", 1);
     case CR_FIELD_PROPOSAL: return hex_of('9', CR_PROPOSAL_BYTES_MAX + extra);
+    case CR_FIELD_VALUE:
+        return json_pack("{so}", "hex", hex_of('b', CR_STATE_VALUE_BYTES_MAX + extra));
     case CR_FIELD_PROOF: return hex_of('a', CR_SIG_BYTES_MAX + extra);
     }
     CR_UNREACHABLE();
@@ -60,10 +63,11 @@ static json_t *json_of(const struct cr_op_form *form)
     return json;
 }
 
+/* CHECK cannot have all its fields at once, and has tests of its own. */
 static void for_each_form(void (*check)(const struct cr_op_form *form, json_t *json))
 {
     uint32_t count = 0;
-    for (int type = CR_OP_REGISTER; type <= CR_OP_PARDON; type++) {
+    for (int type = CR_OP_CHECK + 1; type <= UINT8_MAX; type++) {
         const struct cr_op_form *form = cr_op_form_find((enum cr_op_type)type);
         if (form == NULL) continue;
         json_t *json = json_of(form);
@@ -127,7 +131,8 @@ static void check_members(const struct cr_op_form *form, json_t *json)
             assert_non_null(strstr(why, field->name));
         }
         json_object_del(json, field->name);
-        assert_int_equal(cr_op_json_read(form, json, &parsed, why), field->is_optional);
+        assert_int_equal(cr_op_json_read(form, json, &parsed, why),
+                         field->is_optional || field->may_stay);
         json_object_set_new(json, field->name, largest(field->kind, 0));
     }
     json_object_set_new(json, "colour", json_true());
@@ -140,11 +145,131 @@ static void wrong_missing_and_unknown_members_are_refused(void **unused)
     for_each_form(check_members);
 }
 
+/* `text` has ' for ". */
+static bool read_text(const char *text)
+{
+    char copy[256];
+    assert_true(strlen(text) < sizeof copy);
+    for (size_t i = 0; i <= strlen(text); i++)
+        copy[i] = text[i] == '\'' ? '"' : text[i];
+    json_t *json = json_loads(copy, 0, NULL);
+    assert_non_null(cr_op_json_form(json));
+    const bool is_read = cr_op_json_read(cr_op_json_form(json), json, &parsed, why);
+    json_decref(json);
+    return is_read;
+}
+
+static void a_check_has_exactly_one_condition(void **unused)
+{
+    (void)unused;
+    static const struct {
+        const char *text;
+        bool absent;
+        uint64_t version;
+        uint32_t value_bytes;
+    } right[] = {{"{'op':'check','key':'k','absent':true}", true, 0, 0},
+                 {"{'op':'check','key':'k','version':67}", false, 67, 0},
+                 {"{'op':'check','key':'k','value':'open'}", false, 0, 4},
+                 {"{'op':'check','key':'k','value':{'hex':'00ff'}}", false, 0, 2},
+                 {"{'op':'check','key':'k','value':''}", false, 0, 0},
+                 {"{'op':'check','key':'k','value':{'hex':''}}", false, 0, 0}};
+    static const char *const wrong[] = {"{'op':'check','key':'k'}",
+                                        "{'op':'check','key':'k','absent':false}",
+                                        "{'op':'check','key':'k','version':0}",
+                                        "{'op':'check','key':'k','absent':true,'version':1}",
+                                        "{'op':'check','key':'k','absent':true,'value':''}",
+                                        "{'op':'check','key':'k','absent':false,'value':'v'}",
+                                        "{'op':'check','key':'k','version':1,'value':'v'}"};
+    for (size_t i = 0; i < CR_COUNT_OF(right); i++) {
+        assert_true(read_text(right[i].text));
+        assert_int_equal(parsed.op.flags[0], right[i].absent);
+        assert_int_equal(parsed.op.amount, right[i].version);
+        assert_int_equal(parsed.op.value_bytes, right[i].value_bytes);
+    }
+    for (size_t i = 0; i < CR_COUNT_OF(wrong); i++) {
+        assert_false(read_text(wrong[i]));
+        assert_non_null(strstr(why, "a check needs one of"));
+    }
+}
+
+static void a_check_names_its_wrong_member(void **unused)
+{
+    (void)unused;
+    const struct cr_op_form *form = cr_op_form_find(CR_OP_CHECK);
+    for (const struct cr_field *field = form->fields + 1; field->name != NULL; field++) {
+        json_t *json = json_pack("{sssoso}", "op", "check", "key", largest(CR_FIELD_NAME, 0),
+                                 field->name, largest(field->kind, 0));
+        assert_true(cr_op_json_read(form, json, &parsed, why));
+        assert_true(cr_op_form_bytes(form, &parsed.op) > 0);
+        json_object_set_new(json, field->name, largest(field->kind, 1));
+        assert_false(cr_op_json_read(form, json, &parsed, why));
+        assert_non_null(strstr(why, field->name));
+        assert_non_null(strstr(why, "must be"));
+        json_decref(json);
+    }
+}
+
+static void a_quota_keeps_the_numbers_that_it_does_not_name(void **unused)
+{
+    (void)unused;
+    const struct cr_op_form *form = cr_op_form_find(CR_OP_QUOTA);
+    json_t *json =
+        json_pack("{sssosi}", "op", "quota", "account", largest(CR_FIELD_TO, 0), "bytes", 0);
+    assert_true(cr_op_json_read(form, json, &parsed, why));
+    assert_int_equal(parsed.op.amount, CR_NUMBER_STAYS);
+    assert_int_equal(parsed.op.numbers[0], 0);
+    assert_int_equal(parsed.op.numbers[1], CR_NUMBER_STAYS);
+    json_object_set_new(json, "acounts", json_integer(1)); /* a typing error must not pass */
+    assert_false(cr_op_json_read(form, json, &parsed, why));
+    json_decref(json);
+}
+
+/* Reads an operation whose profile has this member set, or deleted if `value` is NULL. */
+static bool read_profile_with(enum cr_op_type type, const char *member, json_t *value,
+                              struct cr_profile *out)
+{
+    const struct cr_op_form *form = cr_op_form_find(type);
+    json_t *json = json_of(form), *profile = json_object_get(json, "profile");
+    assert_int_equal(
+        value ? json_object_set_new(profile, member, value) : json_object_del(profile, member), 0);
+    const bool is_read = cr_op_json_read(form, json, &parsed, why);
+    json_decref(json);
+    if (is_read)
+        assert_int_equal(cr_profile_decode(parsed.op.value, parsed.op.value_bytes, out), CR_OK);
+    return is_read;
+}
+
+static void a_profile_is_long_without_an_address_or_with_an_algorithm(void **unused)
+{
+    (void)unused;
+    static const char *const members[] = {"consensus_algorithm", "transport_algorithm"};
+    struct cr_profile profile = {0};
+    assert_true(read_profile_with(CR_OP_PROFILE, "stake", json_integer(1), &profile));
+    assert_false(profile.is_long);
+    assert_true(read_profile_with(CR_OP_PROFILE, "address", NULL, &profile));
+    assert_true(profile.is_long);
+    assert_string_equal(profile.address, "");
+    assert_false(read_profile_with(CR_OP_PROFILE, "address", json_string(""), &profile));
+    assert_false(read_profile_with(CR_OP_JOIN, "address", NULL, &profile));
+    for (size_t i = 0; i < CR_COUNT_OF(members); i++) {
+        assert_true(read_profile_with(CR_OP_JOIN, members[i], json_string("ML-DSA-65"), &profile));
+        assert_true(profile.is_long);
+        assert_string_equal(profile.address, "host:1");
+        assert_false(read_profile_with(CR_OP_JOIN, members[i], json_string("ML-DSA-87"), &profile));
+        assert_non_null(strstr(why, "ML-DSA-65"));
+        assert_false(read_profile_with(CR_OP_JOIN, members[i], json_integer(2), &profile));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(operations_survive_the_wire_and_no_part_of_one_decodes),
         cmocka_unit_test(wrong_missing_and_unknown_members_are_refused),
+        cmocka_unit_test(a_check_has_exactly_one_condition),
+        cmocka_unit_test(a_check_names_its_wrong_member),
+        cmocka_unit_test(a_quota_keeps_the_numbers_that_it_does_not_name),
+        cmocka_unit_test(a_profile_is_long_without_an_address_or_with_an_algorithm),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -52,7 +52,7 @@ static void scene_init(struct scene *s, uint32_t validators, const uint64_t *sta
     s->count = 0;
 }
 
-static void scene_free(struct scene *s)
+static inline void scene_free(struct scene *s)
 {
     free(s->memory);
     free(s->vertices);
@@ -179,7 +179,7 @@ static void scene_feed(struct scene *s, uint32_t i)
     scene_settle(s);
 }
 
-static void scene_feed_all(struct scene *s)
+static inline void scene_feed_all(struct scene *s)
 {
     for (uint32_t i = 0; i < s->count; i++)
         scene_feed(s, i);
@@ -231,7 +231,8 @@ static void scene_refer_random(struct scene *s, struct scene_vertex *v, struct c
 
 /* Authors below `liars` make up to three copies or none; every other author may be silent now and
  * then as long as each round keeps a quorum. */
-static void scene_draw(struct scene *s, uint32_t rounds, uint32_t liars, struct cr_prng *random)
+static inline void scene_draw(struct scene *s, uint32_t rounds, uint32_t liars,
+                              struct cr_prng *random)
 {
     const uint32_t n = s->committee.validators_count;
     for (uint32_t round = 1; round <= rounds; round++) {

@@ -3,7 +3,7 @@
  * masks of ceil(n / 8) bytes:
  *
  *   version u16
- *   | only in version 3, of protocol 2: n u16 | windows u32 | n x {score sum u64, seen u32}
+ *   | from version 3 on: n u16 | windows u32 | n x {score sum u64, seen u32, in 4: last seen u32}
  *   | number u64 | commits u32 | began_round u32 | slots u32
  *   | absent | bad | copied
  *   | n x {present u8, stay u8, stays u8, since u8, votes u32, support 12 bytes}
@@ -15,8 +15,9 @@
 
 enum {
     VERSION_PLAIN = 2,
-    VERSION_WITH_COUNTS = 3,
-    AUTHOR_BYTES = 12 + 20,
+    VERSION_DRAFT = 3,
+    VERSION_WITH_COUNTS = 4,
+    AUTHOR_BYTES = 16 + 20,
     FIXED_BYTES = 2 + 6 + 8 + 3 * 4,
     MASK_BYTES = CR_VALIDATORS_MAX / 8,
 };
@@ -59,22 +60,25 @@ static struct cr_authors *leaders_at(const struct cr_score *score, uint32_t roun
 
 static uint32_t version_of(const struct cr_committee *committee)
 {
+    if (committee->protocol == CR_PROTOCOL_DRAFT) return VERSION_DRAFT;
     return committee->protocol >= CR_PROTOCOL_2 ? VERSION_WITH_COUNTS : VERSION_PLAIN;
 }
 
-static uint8_t *put_counts(uint8_t *at, const struct cr_epoch_counts *counts, uint32_t validators)
+static uint8_t *put_counts(uint8_t *at, uint32_t version, const struct cr_epoch_counts *counts,
+                           uint32_t validators)
 {
     at = put(at, validators, 2);
     at = put(at, counts->windows, 4);
     for (uint32_t a = 0; a < validators; a++) {
         at = put(at, counts->score_sums[a], 8);
         at = put(at, counts->seen[a], 4);
+        if (version != VERSION_DRAFT) at = put(at, counts->last_seen[a], 4);
     }
     return at;
 }
 
 /* Returns the number of validators; 0: no core has counted this. */
-static uint32_t take_counts(const uint8_t **at, struct cr_epoch_counts *out)
+static uint32_t take_counts(const uint8_t **at, uint64_t version, struct cr_epoch_counts *out)
 {
     const uint32_t validators = (uint32_t)take(at, 2);
     *out = (struct cr_epoch_counts){.windows = (uint32_t)take(at, 4)};
@@ -82,6 +86,7 @@ static uint32_t take_counts(const uint8_t **at, struct cr_epoch_counts *out)
     for (uint32_t a = 0; a < validators; a++) {
         out->score_sums[a] = take(at, 8);
         out->seen[a] = (uint32_t)take(at, 4);
+        if (version != VERSION_DRAFT) out->last_seen[a] = (uint32_t)take(at, 4);
         if (out->score_sums[a] > out->windows * CR_SCORE_ONE) return 0;
     }
     return validators;
@@ -95,7 +100,9 @@ const struct cr_epoch_counts *cr_schedule_counts(const struct cr_commit *commit,
     struct cr_schedule_state whole = {{0}};
     memcpy(whole.bytes, state, cr_min(state_bytes, sizeof whole.bytes));
     const uint8_t *at = whole.bytes;
-    if (take(&at, 2) != VERSION_WITH_COUNTS || take_counts(&at, out) == 0) return NULL;
+    const uint64_t version = take(&at, 2);
+    if (version != VERSION_WITH_COUNTS && version != VERSION_DRAFT) return NULL;
+    if (take_counts(&at, version, out) == 0) return NULL;
     out->rounds = commit->leader_round - 1;
     return out;
 }
@@ -108,7 +115,7 @@ void cr_schedule_save(const struct cr_schedule *schedule, const struct cr_score 
     memset(out, 0, sizeof *out);
     const uint32_t version = version_of(schedule->committee);
     uint8_t *at = put(out->bytes, version, 2);
-    if (version == VERSION_WITH_COUNTS) at = put_counts(at, &score->counts, n);
+    if (version != VERSION_PLAIN) at = put_counts(at, version, &score->counts, n);
     at = put(at, schedule->number, 8);
     at = put(at, score->commits, 4);
     at = put(at, score->began_round, 4);
@@ -165,7 +172,7 @@ enum cr_err cr_schedule_load(struct cr_schedule *schedule, struct cr_score *scor
         return CR_ERR_CORRUPT;
     if (version == VERSION_PLAIN)
         counts.counted_from = leader_round;
-    else if (take_counts(&at, &counts.counts) != n)
+    else if (take_counts(&at, version, &counts.counts) != n)
         return CR_ERR_CORRUPT;
     loaded.number = take(&at, 8);
     counts.commits = (uint32_t)take(&at, 4);

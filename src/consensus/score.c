@@ -93,6 +93,7 @@ void cr_score_vertex(struct cr_score *score, uint32_t round, uint32_t author,
         cr_authors_add(&score->copied, author);
     else
         score->counts.seen[author]++;
+    score->counts.last_seen[author] = cr_max32(score->counts.last_seen[author], round);
     if (round - 1 <= score->gc_round) return; /* its parents are not above the horizon */
     add_to_batch(score, round, author, parents);
     const struct cr_authors votes = cr_authors_and(*parents, &round_at(score, round - 1)->leaders);

@@ -87,6 +87,8 @@ static void the_closing_commit_has_the_counts(void **state)
     assert_int_equal(seen.counts.windows, EPOCH_ROUNDS / WINDOW);
     assert_int_equal(seen.counts.seen[0], EPOCH_ROUNDS);
     assert_int_equal(seen.counts.seen[3], 4);
+    assert_int_equal(seen.counts.last_seen[0], EPOCH_ROUNDS);
+    assert_int_equal(seen.counts.last_seen[3], 4);
     assert_int_equal(seen.counts.score_sums[0], ONE * 3 / 4 + 2 * ONE);
     assert_int_equal(seen.counts.score_sums[3], ONE * 3 / 4);
 }

@@ -57,8 +57,8 @@ static void send_own_txs(struct cr_host *host)
 {
     cr_evidence_run(host->evidence, !host->view.halted);
     cr_jail_watch_run(&host->jail, &host->sender);
-    if (host->jail.may_unjail && has_caught_up(host))
-        cr_jail_watch_unjail(&host->jail, &host->sender);
+    if (host->jail.request != 0 && has_caught_up(host))
+        cr_jail_watch_send(&host->jail, &host->sender);
 }
 
 /* ---- timers ---- */

@@ -2,14 +2,17 @@
 #include "host/jail_watch.h"
 
 #include "ledger/governance/seats.h"
+#include "ledger/rules.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/stake.h"
+#include "ledger/validators.h"
 
 /* What one snapshot of the state shows. It is used only if all of it could be read. */
 struct reading {
     struct cr_watched_seat seats[CR_VALIDATORS_MAX];
     uint8_t jailed_for[CR_VALIDATORS_MAX];
-    bool may_unjail;
+    bool is_waiting;
+    enum cr_op_type request;
     struct cr_hash id;
 };
 
@@ -27,17 +30,42 @@ static void read_seats(const struct cr_own_sender *s, const struct cr_state *sta
     }
 }
 
+static bool needs_ready(const struct cr_host_view *view)
+{
+    const struct cr_committee *committee = &view->committee;
+    uint32_t members = 0;
+    for (uint32_t seat = 0; seat < committee->validators_count; seat++)
+        members += committee->stake[seat] > 0;
+    return committee->protocol != CR_PROTOCOL_DRAFT && !cr_host_is_member(view) &&
+           members < CR_VALIDATORS_LEAST;
+}
+
+static bool awaits_votes(const struct cr_own_sender *s, const struct cr_state *state)
+{
+    struct cr_entry_committee next;
+    struct cr_vote_goals goals;
+    return cr_rules_next_votes(s->config->genesis, state, s->view->epoch.number, &next, &goals) &&
+           goals.goal[s->view->self] > 0;
+}
+
 static void read_own_seat(const struct cr_own_sender *s, const struct cr_state *state,
                           struct reading *out)
 {
     const uint64_t epoch = s->view->epoch.number;
     struct cr_seat seat;
-    if (s->view->self == CR_VALIDATORS_MAX) return;
+    if (s->view->self == CR_VALIDATORS_MAX ||
+        !cr_seats_find(s->config->genesis, state, epoch, s->view->self, &seat))
+        return;
     const struct cr_stake stake = cr_stake_get(s->config->genesis, state, epoch, s->view->self);
-    out->may_unjail = stake.jailed_until > 0 && stake.jailed_until <= epoch &&
-                      stake.jailed_for == CR_VIOLATION_ABSENT && !stake.is_tombstoned &&
-                      cr_seats_find(s->config->genesis, state, epoch, s->view->self, &seat);
-    if (out->may_unjail) out->id = seat.id;
+    out->id = seat.id;
+    if (cr_stake_is_barred(&stake)) {
+        out->is_waiting = stake.jailed_until <= epoch && stake.jailed_for == CR_VIOLATION_ABSENT &&
+                          !stake.is_tombstoned;
+        if (out->is_waiting) out->request = CR_OP_UNJAIL;
+    } else {
+        out->is_waiting = stake.ready_epoch != epoch && needs_ready(s->view);
+        if (out->is_waiting && awaits_votes(s, state)) out->request = CR_OP_READY;
+    }
 }
 
 static void report_changes(const struct cr_host_io *io, uint32_t seat,
@@ -68,7 +96,7 @@ static void take_seats(struct cr_jail_watch *watch, const struct cr_own_sender *
         report_changes(s->io, seat, &watch->seats[seat], reading);
         watch->seats[seat] = reading->seats[seat];
     }
-    if (watch->epoch != s->view->epoch.number) watch->unjail = (struct cr_own_tx){0};
+    if (watch->epoch != s->view->epoch.number) watch->sent = (struct cr_own_tx){0};
     watch->epoch = s->view->epoch.number;
     watch->has_evidence = false;
 }
@@ -78,18 +106,20 @@ void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *
 {
     const struct cr_log_reader *log = &s->io->log;
     const bool reads_all = watch->epoch != s->view->epoch.number || watch->has_evidence;
-    if (s->view->committee.protocol == CR_PROTOCOL_1 || (!reads_all && !watch->may_unjail)) return;
+    if (s->view->committee.protocol == CR_PROTOCOL_1 || (!reads_all && !watch->is_waiting)) return;
     struct reading reading = {0};
     if (log->begin(log->context) != CR_OK) return;
     if (reads_all) read_seats(s, log->state(log->context), &reading);
     read_own_seat(s, log->state(log->context), &reading);
     if (log->end(log->context) != CR_OK) return;
     if (reads_all) take_seats(watch, s, &reading);
-    watch->may_unjail = reading.may_unjail;
+    if (watch->request != reading.request) watch->sent = (struct cr_own_tx){0};
+    watch->is_waiting = reading.is_waiting;
+    watch->request = reading.request;
     watch->id = reading.id;
 }
 
-void cr_jail_watch_unjail(struct cr_jail_watch *watch, struct cr_own_sender *sender)
+void cr_jail_watch_send(struct cr_jail_watch *watch, struct cr_own_sender *sender)
 {
-    cr_own_tx_send(sender, &watch->unjail, &(struct cr_op){.type = CR_OP_UNJAIL, .to = watch->id});
+    cr_own_tx_send(sender, &watch->sent, &(struct cr_op){.type = watch->request, .to = watch->id});
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* jail_watch.h: follows the STAKE entries of protocol 2. It reports who is slashed, jailed and
  * back, and sends UNJAIL if this node was jailed for an absence. After an offence it sends nothing:
- * an operator has to find the cause first. */
+ * an operator has to find the cause first. It sends READY if this node waits for votes in a
+ * committee that is too small to do without it. */
 #ifndef CR_HOST_JAIL_WATCH_H
 #define CR_HOST_JAIL_WATCH_H
 
@@ -14,17 +15,18 @@ struct cr_watched_seat {
 
 /* Zeros are the initial state. */
 struct cr_jail_watch {
-    uint64_t epoch;    /* in which the entries were last read; 0: never */
-    bool has_evidence; /* evidence was executed since then */
-    bool may_unjail;   /* the ledger would accept our UNJAIL */
-    struct cr_hash id; /* of our validator, while `may_unjail` */
-    struct cr_own_tx unjail;
+    uint64_t epoch;          /* in which the entries were last read; 0: never */
+    bool has_evidence;       /* evidence was executed since then */
+    bool is_waiting;         /* for our UNJAIL, or for votes that need READY */
+    enum cr_op_type request; /* UNJAIL or READY, if the ledger would accept it; else 0 */
+    struct cr_hash id;       /* of our validator, while there is a request */
+    struct cr_own_tx sent;
     struct cr_watched_seat seats[CR_VALIDATORS_MAX];
 };
 
-/* Cheap enough for ten calls per second. Afterwards `may_unjail` is up to date. */
+/* Cheap enough for ten calls per second. Afterwards `request` is up to date. */
 void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *sender);
-/* Call it after each run while `may_unjail` is set and the node has caught up. */
-void cr_jail_watch_unjail(struct cr_jail_watch *watch, struct cr_own_sender *sender);
+/* Call it after each run while there is a request and the node has caught up. */
+void cr_jail_watch_send(struct cr_jail_watch *watch, struct cr_own_sender *sender);
 
 #endif

@@ -37,7 +37,7 @@ static size_t sign(struct cr_own_sender *s, struct cr_own_tx *own, const struct 
     uint8_t signature[CR_SIG_BYTES_MAX];
     size_t signature_bytes = 0;
     memcpy(fields.chain, s->config->genesis->id.bytes, sizeof fields.chain);
-    memcpy(fields.client_id, op->type == CR_OP_EVIDENCE ? "evidence" : "unjail\0", 8);
+    memcpy(fields.client_id, op->type == CR_OP_EVIDENCE ? "evidence" : "standing", 8);
     cr_store_le(fields.client_id + 8, own->number, 8);
     cr_tx_begin(&builder, s->frame + CR_TX_MESSAGE_HEAD_BYTES,
                 sizeof s->frame - CR_TX_MESSAGE_HEAD_BYTES, &fields);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* own_tx.h: the transactions that a node signs with its consensus key: EVIDENCE and UNJAIL.
+/* own_tx.h: the transactions that a node signs with its consensus key: EVIDENCE, UNJAIL and READY.
  *
  * A member proposes them itself. A seat without votes cannot propose, so in protocol 2 it also
  * sends them to two members (wire/tx_message.h), and to the next two until there is a result. */

@@ -146,12 +146,8 @@ static void next_epochs(uint32_t count)
     begin_epoch();
 }
 
-static int set_up(void **state)
+static int open_host(void)
 {
-    (void)state;
-    world = economy_new(MEMBERS, VOTES, 0);
-    chain_set(world, "absent_epochs", 1);
-    chain_start(world);
     own_key = node_key(SELF);
     const struct cr_host_config config = {
         .genesis = &world->genesis, .key = &own_key, .validators = world->genesis.validators};
@@ -184,6 +180,15 @@ static int set_up(void **state)
     return 0;
 }
 
+static int set_up(void **state)
+{
+    (void)state;
+    world = economy_new(MEMBERS, VOTES, 0);
+    chain_set(world, "absent_epochs", 1);
+    chain_start(world);
+    return open_host();
+}
+
 static int tear_down(void **state)
 {
     (void)state;
@@ -197,7 +202,7 @@ static uint32_t run(void)
 {
     cr_evidence_run(host->evidence, true);
     cr_jail_watch_run(&host->jail, &host->sender);
-    if (host->jail.may_unjail) cr_jail_watch_unjail(&host->jail, &host->sender);
+    if (host->jail.request != 0) cr_jail_watch_send(&host->jail, &host->sender);
     return mempool_count;
 }
 
@@ -215,9 +220,9 @@ static void execute(void)
 
 static void be_absent(uint32_t seat)
 {
-    world->counts.score_sums[seat] = 0;
+    set_running(world, seat, false);
     next_epochs(1);
-    world->counts.score_sums[seat] = ONE;
+    set_running(world, seat, true);
 }
 
 static void see_vertices(enum cr_conflict conflict)
@@ -370,6 +375,43 @@ static void an_offender_does_not_unjail_itself(void **state)
     assert_int_equal(by_owner(world, CR_OP_UNJAIL, SELF, 0), CR_RESULT_OK); /* it could have */
 }
 
+/* Goal: beside two members, a node says READY once it is to get votes, and only once. */
+static void a_newcomer_to_a_small_committee_says_that_it_is_ready(void **state)
+{
+    (void)state;
+    world = chain_new(3, VOTES, 0);
+    world->genesis.validators[SELF].stake = 0;
+    chain_start(world);
+    (void)open_host();
+    assert_int_equal(run(), 0);
+    assert_int_equal(by_decider(world, CR_OP_VALIDATOR, SELF, VOTES), CR_RESULT_OK);
+    assert_int_equal(run(), 1);
+    execute();
+    world_skip_to(world, 2 * (uint64_t)WORLD_TTL);
+    assert_int_equal(run(), 0);
+    next_epochs(1);
+    assert_true(cr_host_is_member(&host->view));
+}
+
+/* Goal: it does so also while a seat before it waits for votes, whose node does not run. */
+static void a_newcomer_behind_an_absent_one_says_that_it_is_ready(void **state)
+{
+    enum { ABSENT = 1, BEHIND = 2 };
+    (void)state;
+    world = chain_new(3, VOTES, 0);
+    world->genesis.validators[ABSENT].stake = world->genesis.validators[BEHIND].stake = 0;
+    chain_start(world);
+    (void)open_host();
+    own_key = node_key(BEHIND);
+    host->view.self = BEHIND;
+    assert_int_equal(by_decider(world, CR_OP_VALIDATOR, ABSENT, VOTES), CR_RESULT_OK);
+    assert_int_equal(by_decider(world, CR_OP_VALIDATOR, BEHIND, VOTES), CR_RESULT_OK);
+    assert_int_equal(run(), 1);
+    execute();
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, VOTES, 0, VOTES);
+}
+
 /* ---- the message TRANSACTION ---- */
 
 /* Goal: a node without votes passes evidence on, but never where version 0.1 may receive it. */
@@ -434,6 +476,8 @@ int main(void)
         TEST(a_fruitless_report_is_not_repeated_for_ever),
         TEST(an_absent_node_asks_members_to_unjail_it),
         TEST(an_offender_does_not_unjail_itself),
+        cmocka_unit_test_teardown(a_newcomer_to_a_small_committee_says_that_it_is_ready, tear_down),
+        cmocka_unit_test_teardown(a_newcomer_behind_an_absent_one_says_that_it_is_ready, tear_down),
         TEST(nothing_is_forwarded_in_protocol_1),
         TEST(a_member_takes_one_own_transaction_a_second),
     };

@@ -1,24 +1,31 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(ledger
-    SOURCES accounts.c bulk.c check.c effects.c entry.c journal.c ledger.c named_entry.c ops.c protocol.c
-        read.c result.c root.c rules.c signal.c state_memory.c state_proof.c subtree.c summary.c tlog.c tree.c
-        tree_hash.c tree_memory.c tree_proof.c tree_readers.c tree_save.c validators.c
-        governance/account_keys.c governance/admission.c governance/approvals.c governance/decider.c
-        governance/groups.c governance/organisations.c governance/prefixes.c governance/profile_rule.c
-        governance/proposals.c governance/seats.c governance/settings.c governance/used_keys.c
+    SOURCES accounts.c bulk.c check.c clock.c effects.c entry.c journal.c ledger.c named_entry.c ops.c
+        protocol.c read.c result.c root.c rules.c signal.c state_memory.c state_proof.c subtree.c summary.c
+        tlog.c tree.c tree_hash.c tree_memory.c tree_proof.c tree_readers.c tree_save.c trial.c validators.c
+        view.c
+        draft/account_rules.c draft/decisions.c draft/members.c draft/elections.c
+        governance/account_keys.c governance/admission.c governance/allowance.c governance/approvals.c
+        governance/decider.c governance/groups.c governance/key_rules.c governance/organisations.c
+        governance/prefixes.c governance/profile_rule.c governance/proposals.c governance/seats.c
+        governance/settings.c governance/used_keys.c
         staking/amounts.c staking/economy.c staking/epoch_end.c staking/evidence_rule.c staking/fees.c
-        staking/invariants.c staking/member_rules.c staking/money_rules.c staking/offences.c
+        staking/goals.c staking/invariants.c staking/member_rules.c staking/money_rules.c staking/offences.c
         staking/reputation.c staking/rewards.c staking/service.c staking/slashing.c staking/stake.c
-        staking/target.c staking/votes.c
-    TESTS bulk_test.c check_test.c digest_test.c entry_test.c journal_test.c ledger_test.c model_test.c
-        offence_test.c ops_test.c protocol_test.c released_digests_test.c signal_test.c state_memory_test.c
-        subtree_test.c summary_test.c tlog_test.c tree_test.c validators_test.c
-        governance/account_keys_test.c governance/admission_test.c governance/approvals_model_test.c
+        staking/target.c staking/vacancy.c staking/votes.c
+    TESTS bulk_test.c check_test.c conditions_test.c digest_test.c entry_test.c journal_test.c
+        ledger_test.c ledger_time_test.c model_test.c offence_test.c ops_test.c protocol_test.c
+        released_digests_test.c signal_test.c state_memory_test.c subtree_test.c summary_test.c tlog_test.c
+        tree_test.c trial_test.c validators_test.c
+        draft/changeover_test.c draft/draft_digests_test.c
+        governance/account_keys_test.c governance/admission_test.c governance/allowance_test.c
+        governance/approvals_model_test.c
         governance/approvals_test.c governance/decider_test.c governance/groups_test.c
         governance/prefixes_test.c governance/random_operations_test.c governance/rule_cost_test.c
         governance/seats_test.c
-        staking/economy_oracle_test.c staking/invariants_test.c staking/reputation_test.c
-        staking/rewards_test.c staking/slashing_test.c staking/votes_test.c
+        search/search_test.c
+        staking/economy_oracle_test.c staking/invariants_test.c staking/quorum_test.c
+        staking/reputation_test.c staking/rewards_test.c staking/slashing_test.c staking/votes_test.c
     USES base crypto wire)
 cr_test_libs(economy_oracle_test cr_dep_jansson)
 foreach(test digest_test summary_test economy_oracle_test)
@@ -26,3 +33,9 @@ foreach(test digest_test summary_test economy_oracle_test)
         target_compile_definitions(${test} PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     endif()
 endforeach()
+if(TARGET search_test)
+    foreach(part cast choices describe genesis history network operations seat_trials send settings steps theft
+            trials watch_epoch watch_tx)
+        target_sources(search_test PRIVATE search/${part}_testing.c)
+    endforeach()
+endif()

@@ -7,7 +7,7 @@
 #include "ledger/named_entry.h"
 #include "wire/cursor.h"
 
-enum { NO_STANDBY = UINT16_MAX };
+enum { DRAFT_FILLER = 0xffff, DRAFT_FILLER_BYTES = 3 }; /* in its COMMITTEE entries */
 
 struct cr_hash cr_entry_key(enum cr_entry_kind kind, const uint8_t *name, size_t name_bytes)
 {
@@ -111,18 +111,22 @@ uint32_t cr_entry_encode_validator(const struct cr_entry_validator *validator, u
            cr_profile_encode(&validator->profile, out + writer.position);
 }
 
+static uint64_t committee_version(uint32_t protocol)
+{
+    return protocol == CR_PROTOCOL_DRAFT ? 2 : protocol >= CR_PROTOCOL_2 ? 3 : 1;
+}
+
 uint32_t cr_entry_encode_committee(const struct cr_entry_committee *committee, uint8_t *out)
 {
-    const bool has_protocol = committee->protocol >= CR_PROTOCOL_2;
+    const uint64_t version = committee_version(committee->protocol);
     CR_ASSERT(committee->count >= 1 && committee->count <= CR_VALIDATORS_MAX);
-    struct cr_writer writer = begin_version(CR_ENTRY_COMMITTEE, has_protocol ? 2 : 1, out);
+    struct cr_writer writer = begin_version(CR_ENTRY_COMMITTEE, version, out);
     cr_write_le(&writer, committee->epoch, 8);
-    if (has_protocol) {
+    if (version > 1) {
         cr_write_le(&writer, committee->protocol, 4);
         cr_write_hash(&writer, &committee->settings);
-        cr_write_le(&writer, NO_STANDBY, 2);
-        cr_write_le(&writer, 0, 1);
     }
+    if (version == 2) cr_write_le(&writer, DRAFT_FILLER, DRAFT_FILLER_BYTES);
     cr_write_le(&writer, committee->count, 2);
     for (uint32_t i = 0; i < committee->count; i++)
         cr_write_le(&writer, committee->stake[i], 8);
@@ -301,13 +305,13 @@ enum cr_err cr_entry_decode_validator(const uint8_t *bytes, size_t count,
     return err;
 }
 
-/* Reads the fields that version 2 adds to a COMMITTEE entry. False: unsupported values. */
-static bool read_rules(struct cr_reader *reader, struct cr_entry_committee *out)
+/* Reads the fields that later versions add to a COMMITTEE entry. False: unsupported values. */
+static bool read_rules(struct cr_reader *reader, uint64_t version, struct cr_entry_committee *out)
 {
     out->protocol = (uint32_t)cr_read_le(reader, 4);
     out->settings = cr_read_hash(reader);
-    const uint64_t standby = cr_read_le(reader, 2), early = cr_read_le(reader, 1);
-    return reader->bad || (out->protocol >= CR_PROTOCOL_2 && standby == NO_STANDBY && early == 0);
+    const bool fits = version != 2 || cr_read_le(reader, DRAFT_FILLER_BYTES) == DRAFT_FILLER;
+    return reader->bad || (fits && version == committee_version(out->protocol));
 }
 
 enum cr_err cr_entry_decode_committee(const uint8_t *bytes, size_t count,
@@ -315,12 +319,12 @@ enum cr_err cr_entry_decode_committee(const uint8_t *bytes, size_t count,
 {
     struct cr_reader reader = cr_reader_of(bytes, count);
     uint64_t version;
-    enum cr_err err = open_version(&reader, CR_ENTRY_COMMITTEE, 2, &version);
+    enum cr_err err = open_version(&reader, CR_ENTRY_COMMITTEE, 3, &version);
     if (err != CR_OK) return err;
 
     struct cr_entry_committee committee = {.epoch = cr_read_le(&reader, 8),
                                            .protocol = CR_PROTOCOL_1};
-    if (version == 2 && !read_rules(&reader, &committee)) return CR_ERR_MALFORMED;
+    if (version > 1 && !read_rules(&reader, version, &committee)) return CR_ERR_MALFORMED;
     committee.count = (uint32_t)cr_read_le(&reader, 2);
     if (reader.bad) return CR_ERR_TRUNCATED;
     if (committee.count < 1 || committee.count > CR_VALIDATORS_MAX) return CR_ERR_MALFORMED;

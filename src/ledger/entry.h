@@ -29,9 +29,8 @@
  *   COMMITTEE 6 name: epoch u64
  *     kind u8 | 1 u8 | epoch u64 | count u16 | count x stake u64
  *     by seat; in protocol 1, only on a chain with an operator (ledger/validators.h)
- *     kind u8 | 2 u8 | epoch u64 | protocol u32 | settings[32] | standby u16 | early u8 | count u16
- *     | count x stake u64
- *     from protocol 2 on; standby is 65535 and early 0 so far
+ *     kind u8 | 3 u8 | epoch u64 | protocol u32 | settings[32] | count u16 | count x stake u64
+ *     from protocol 2 on. The draft has version 2, with ff ff 00 after the settings
  *
  * Kinds from 16 on: ledger/named_entry.h.
  *
@@ -133,7 +132,8 @@ struct cr_entry_committee {
     uint32_t protocol; /* enum cr_protocol; below 2 the entry is of version 1 */
     uint32_t count;
     uint64_t stake[CR_VALIDATORS_MAX];
-    struct cr_hash settings; /* version 2: cr_settings_hash of those in force in the epoch */
+    struct cr_hash
+        settings; /* from version 2 on: cr_settings_hash of those in force in the epoch */
 };
 
 struct cr_hash cr_entry_key(enum cr_entry_kind kind, const uint8_t *name, size_t name_bytes);

@@ -69,13 +69,17 @@ static void validators_are_as_documented(void **unused)
     assert_int_equal(cr_entry_encode_committee(&committee, bytes), 12 + 2 * 8);
     assert_memory_equal(bytes,
                         "\x06\x01\x07\0\0\0\0\0\0\0\x02\0\x08\0\0\0\0\0\0\0\x09\0\0\0\0\0\0\0", 28);
-    const struct cr_entry_committee later = {
-        .epoch = 7, .protocol = CR_PROTOCOL_2, .count = 1, .stake = {8}};
+    struct cr_entry_committee later = {
+        .epoch = 7, .protocol = CR_PROTOCOL_DRAFT, .count = 1, .stake = {8}};
     uint8_t expected_bytes[51 + 1 * 8] = {6, 2, 7};
-    cr_store_le(expected_bytes + 10, CR_PROTOCOL_2, 4);
+    cr_store_le(expected_bytes + 10, CR_PROTOCOL_DRAFT, 4);
     memcpy(expected_bytes + 46, "\xff\xff\0\x01\0\x08", 6);
     assert_int_equal(cr_entry_encode_committee(&later, bytes), sizeof expected_bytes);
     assert_memory_equal(bytes, expected_bytes, sizeof expected_bytes);
+    const uint8_t version_3[48 + 1 * 8] = {6, 3, 7, [10] = CR_PROTOCOL_2, [46] = 1, [48] = 8};
+    later.protocol = CR_PROTOCOL_2;
+    assert_int_equal(cr_entry_encode_committee(&later, bytes), sizeof version_3);
+    assert_memory_equal(bytes, version_3, sizeof version_3);
     const uint8_t keys[2 * CR_MLDSA65_KEY_BYTES] = {1};
     const struct cr_entry_validator validator = {
         .seat = 4,
@@ -159,9 +163,9 @@ static void change_size_and_version(uint8_t *entry, uint32_t bytes)
         free(copy);
     }
     const uint8_t version = entry[1];
-    const bool has_two = entry[0] == CR_ENTRY_ACCOUNT || entry[0] == CR_ENTRY_RECENT ||
-                         entry[0] == CR_ENTRY_COMMITTEE || entry[0] == CR_ENTRY_OFFENCE;
-    entry[1] = has_two ? 3 : 2;
+    const bool has_two =
+        entry[0] == CR_ENTRY_ACCOUNT || entry[0] == CR_ENTRY_RECENT || entry[0] == CR_ENTRY_OFFENCE;
+    entry[1] = entry[0] == CR_ENTRY_COMMITTEE ? 4 : has_two ? 3 : 2;
     assert_int_equal(decode(entry, bytes), CR_ERR_VERSION);
     entry[1] = version;
     entry[bytes] = 0;
@@ -191,7 +195,7 @@ static void encode_each(uint8_t entries[8][CR_ENTRY_BYTES_MAX + 1], uint32_t cou
     struct cr_entry_committee committee = {.epoch = 2, .count = 5, .stake = {1}};
     counts[4] = cr_entry_encode_validator(&validator, entries[4]);
     counts[5] = cr_entry_encode_committee(&committee, entries[5]);
-    committee.protocol = CR_PROTOCOL_2;
+    committee.protocol = CR_PROTOCOL_DRAFT;
     counts[6] = cr_entry_encode_committee(&committee, entries[6]);
     recent.commit_index = 1;
     recent.ops = keys;
@@ -244,13 +248,15 @@ static void malformed_entries_are_refused(void **unused)
     assert_int_equal(decode(entries[4], counts[4]), CR_ERR_MALFORMED);
     entries[5][10] = 0; /* empty committee */
     assert_int_equal(decode(entries[5], counts[5]), CR_ERR_MALFORMED);
-    for (uint32_t at = 46; at < 49; at++) { /* standby, early: one value each so far */
+    for (uint32_t at = 46; at < 49; at++) { /* these have one value each */
         entries[6][at] ^= 1;
         assert_int_equal(decode(entries[6], counts[6]), CR_ERR_MALFORMED);
         entries[6][at] ^= 1;
     }
-    cr_store_le(entries[6] + 10, CR_PROTOCOL_1, 4);
-    assert_int_equal(decode(entries[6], counts[6]), CR_ERR_MALFORMED);
+    for (uint32_t protocol = CR_PROTOCOL_1; protocol <= CR_PROTOCOL_2; protocol++) {
+        cr_store_le(entries[6] + 10, protocol, 4);
+        assert_int_equal(decode(entries[6], counts[6]), CR_ERR_MALFORMED);
+    }
 }
 
 int main(void)

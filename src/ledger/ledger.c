@@ -5,9 +5,10 @@
 
 #include "ledger/accounts.h"
 #include "ledger/check.h"
+#include "ledger/clock.h"
 #include "ledger/effects.h"
 #include "ledger/entry.h"
-#include "ledger/governance/admission.h"
+#include "ledger/governance/account_keys.h"
 #include "ledger/governance/approvals.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/ops.h"
@@ -35,6 +36,7 @@ struct cr_ledger {
     struct cr_ledger_head head;
     uint32_t protocol;                     /* of the current epoch */
     struct cr_settings settings;           /* the same */
+    uint64_t epoch_began_ms;               /* in ledger time; 0 before protocol 2 */
     struct cr_context context;             /* of the commit, for the rules of protocol 2 */
     const struct cr_ledger_commit *commit; /* being executed */
     uint32_t position;                     /* of the next transaction in it */
@@ -203,18 +205,31 @@ static bool leaves_protocol_1(struct protocols protocols)
     return protocols.running < CR_PROTOCOL_2 && protocols.next >= CR_PROTOCOL_2;
 }
 
+static void read_settings(struct cr_ledger *ledger, uint64_t epoch)
+{
+    const struct cr_state *state = &ledger->host->state;
+    ledger->settings = ledger->protocol < CR_PROTOCOL_2
+                           ? cr_settings_of_genesis(ledger->genesis)
+                           : cr_settings_running(ledger->genesis, state);
+    ledger->epoch_began_ms =
+        cr_settings_are_draft(&ledger->settings) ? 0 : cr_clock_at_end(state, epoch - 1);
+    ledger->context.now_ms = ledger->epoch_began_ms;
+}
+
 static void begin_epoch(struct cr_ledger *ledger, uint64_t number, struct protocols protocols)
 {
     struct cr_ledger_head *head = &ledger->head;
     ledger->protocol = protocols.next;
     memset(ledger->known, 0, sizeof ledger->known);
     cr_rule_cache_expire(&ledger->cache);
-    ledger->settings = cr_settings_running(ledger->genesis, &ledger->host->state);
     if (leaves_protocol_1(protocols)) {
-        fix_committee(ledger, number, protocols.next, cr_ledger_effects_put_unhashed);
         ledger->context.commit_index = head->index; /* not set yet after a restart */
         cr_groups_begin(&ledger->context);
+        if (protocols.next == CR_PROTOCOL_2)
+            cr_rules_begin_protocol_2(&ledger->context, protocols.running);
+        fix_committee(ledger, number, protocols.next, cr_ledger_effects_put_unhashed);
     }
+    read_settings(ledger, number);
     head->epoch = (struct cr_epoch){.number = number,
                                     .index = head->index,
                                     .effects_digest = head->effects_digest,
@@ -310,9 +325,7 @@ void cr_ledger_start_at(struct cr_ledger *ledger, const struct cr_ledger_head *h
     ledger->head = *head;
     ledger->protocol = ledger->genesis->protocol; /* unless the state records an upgrade */
     if (ledger->host->newest_protocol > 0) begin_epoch_again(ledger);
-    ledger->settings = ledger->protocol < CR_PROTOCOL_2
-                           ? cr_settings_of_genesis(ledger->genesis)
-                           : cr_settings_running(ledger->genesis, &ledger->host->state);
+    read_settings(ledger, ledger->head.epoch.number);
 }
 
 uint32_t cr_ledger_unknown_protocol(const struct cr_ledger *ledger)
@@ -340,10 +353,21 @@ static enum cr_alg recall(struct cr_ledger *ledger, const struct cr_hash *accoun
     return cr_hash_equal(&known->account, account) ? known->alg : (enum cr_alg)0;
 }
 
+/* A new key is written by the first transaction that names the account after the key is due,
+ * whatever its signature. The account is not in `known` then: each epoch begins without any. */
+static void settle_key(struct cr_ledger *ledger, const struct cr_hash *account)
+{
+    struct cr_account_keys keys __attribute__((uninitialized));
+    if (ledger->epoch_began_ms > 0 &&
+        cr_rule_cache_is_used(&ledger->context, &ledger->cache.locks, CR_ENTRY_ACCOUNT_KEYS))
+        (void)cr_account_keys_settle(&ledger->context, account, &keys);
+}
+
 /* Finds the key under which the transaction must be signed: the registered one, or the one that its
  * first operation registers. */
 static bool find_signer(struct cr_ledger *ledger, const struct cr_tx *tx, bool *is_first)
 {
+    settle_key(ledger, &tx->account);
     if (cr_accounts_find_key(&ledger->host->state, &tx->account, &ledger->signer, is_first)) {
         if (*is_first)
             *known_of(ledger, &tx->account) = (struct known){tx->account, ledger->signer.alg};
@@ -465,18 +489,6 @@ static void conclude(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_r
     cr_ops_write(ops, &ledger->effects);
 }
 
-/* The approvals have paid the fee, but a group that is an organisation is held to its quota. */
-static enum cr_result run_proposal(struct cr_ledger *ledger, const struct cr_tx *proposal)
-{
-    struct cr_context context = ledger->context;
-    context.tx = proposal;
-    enum cr_result result = cr_admission_check(&context);
-    if (result == CR_RESULT_OK)
-        result = cr_ops_run(&ledger->ops, &ledger->effects, proposal, ledger->commit);
-    if (result == CR_RESULT_OK) cr_admission_count(&context);
-    return result;
-}
-
 /* Executes the proposals that `tx` has brought to their thresholds, and those that these approve.
  * Each one that succeeds takes the next position. */
 static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
@@ -485,10 +497,14 @@ static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
     uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
     struct cr_approved approved = {0};
     struct cr_tx proposal;
+    struct cr_context context = ledger->context;
+    context.tx = &proposal;
     cr_approved_add(&approved, tx, ledger->ops.results);
     for (uint32_t i = 0; i < CR_EXECUTIONS_MAX; i++) {
         if (!cr_approved_take_due(&approved, &ledger->context, bytes, &proposal)) return;
-        const enum cr_result result = run_proposal(ledger, &proposal);
+        enum cr_result result = cr_rules_admit_proposal(&context);
+        if (result == CR_RESULT_OK)
+            result = cr_ops_run(&ledger->ops, &ledger->effects, &proposal, ledger->commit);
         if (result == CR_RESULT_OK) {
             const struct cr_hash recent_key =
                 cr_entry_key(CR_ENTRY_RECENT, proposal.id.bytes, sizeof proposal.id.bytes);
@@ -498,7 +514,7 @@ static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
             conclude(ledger, &proposal, result, &recent_key);
             cr_approved_add(&approved, &proposal, ledger->ops.results);
         }
-        cr_approvals_settle(&ledger->context, &proposal.id, result, ledger->position);
+        cr_rules_settle_proposal(&context, result, ledger->position);
     }
 }
 
@@ -528,7 +544,7 @@ static void execute_some(struct cr_ledger *ledger, const struct cr_hash_input *v
     cr_tx_decode_many(views, count_of_views, txs, good);
     for (uint32_t i = 0; i < count_of_views; i++, ledger->position++) {
         const uint8_t verdict = verdicts ? verdicts[i] : CR_SIG_UNKNOWN;
-        if (good[i] && (!txs[i].needs_protocol_2 || ledger->protocol >= CR_PROTOCOL_2))
+        if (good[i] && cr_tx_fits_protocol(&txs[i], ledger->protocol))
             execute_tx(ledger, &txs[i], (enum cr_sig_verdict)verdict);
         else
             count(ledger, &no_id, CR_RESULT_MALFORMED, NULL, 0);
@@ -572,6 +588,8 @@ static struct protocols close_epoch(struct cr_ledger *ledger, const struct cr_le
     const struct protocols protocols = find_protocols(ledger, epoch, commit->index);
     if (ledger->protocol >= CR_PROTOCOL_2)
         cr_rules_close_epoch(&ledger->context, commit->counts ? commit->counts : &no_counts);
+    if (protocols.running == CR_PROTOCOL_DRAFT && protocols.next == CR_PROTOCOL_2)
+        cr_rules_begin_protocol_2(&ledger->context, protocols.running);
     fix_committee(ledger, epoch + 1,
                   leaves_protocol_1(protocols) ? protocols.running : protocols.next,
                   cr_ledger_effects_put);
@@ -586,12 +604,14 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     ledger->position = 0;
     ledger->ops.epoch = head->epoch.number;
     ledger->context.commit_index = commit->index;
+    if (ledger->epoch_began_ms > 0)
+        ledger->context.now_ms =
+            ledger->epoch_began_ms + cr_clock_elapsed(&ledger->context, commit->timestamp_ms);
     ledger->ops.context = ledger->protocol >= CR_PROTOCOL_2 ? &ledger->context : NULL;
 
     begin_effects(ledger, commit);
     expire(ledger, commit->index - 1);
-    if (ledger->protocol >= CR_PROTOCOL_2)
-        cr_proposals_expire(&ledger->host->state, commit->index - 1);
+    if (ledger->protocol >= CR_PROTOCOL_2) cr_rules_begin_commit(&ledger->context);
     for (uint32_t i = 0; i < commit->payloads_count; i++) {
         struct cr_ledger_payload payload = {0};
         if (commit->payloads)
@@ -601,7 +621,7 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
         if (payload.txs_count > 0) execute_payload(ledger, &payload);
     }
 
-    if (ledger->protocol >= CR_PROTOCOL_2) cr_admission_end_commit(&ledger->context);
+    if (ledger->protocol >= CR_PROTOCOL_2) cr_rules_end_commit(&ledger->context);
     struct protocols protocols = {0};
     if (commit->closing) protocols = close_epoch(ledger, commit);
     head->index = commit->index;

@@ -75,17 +75,17 @@
       "fewer than four validators with stake would be left, or more than 128 known in all")       \
     X(CR_RESULT_CHANGE_TOO_LARGE, 24, "change-too-large",                                         \
       "too much stake would come or go within one epoch; wait for the next")                      \
+    X(CR_RESULT_CHECK_FAILED, 25, "check-failed", "the record is not as the check demands")       \
     X(CR_RESULT_NEEDS_PROTOCOL, 32, "needs-protocol",                                             \
       "an operation needs protocol 2, which this chain does not have yet")                        \
     X(CR_RESULT_BAD_SETTING, 33, "bad-setting",                                                   \
-      "a setting is unknown, repeated, or outside its bounds")                                    \
+      "a setting is unknown, repeated, outside its bounds, or in conflict with another")          \
     X(CR_RESULT_BAD_GROUP, 34, "bad-group",                                                       \
       "the threshold is 0 or above the weights, or a member is repeated, unknown or the group"    \
       " itself")                                                                                  \
     X(CR_RESULT_NOT_MEMBER, 35, "not-member", "the sender is not a member of the group")          \
     X(CR_RESULT_TOO_MANY, 36, "too-many",                                                         \
-      "a limit is reached: of open proposals, accounts, key changes, or 32 operations of this"    \
-      " kind")                                                                                    \
+      "a limit is reached: of open proposals, of accounts, or 32 operations of this kind")        \
     X(CR_RESULT_BAD_PROPOSAL, 37, "bad-proposal",                                                 \
       "the proposal is malformed, too long, expired, or for another chain")                       \
     X(CR_RESULT_NO_SUCH_PROPOSAL, 38, "no-such-proposal",                                         \
@@ -94,17 +94,26 @@
     X(CR_RESULT_BAD_PROOF, 40, "bad-proof",                                                       \
       "the proof of possession of the new key does not verify")                                   \
     X(CR_RESULT_ACCOUNT_LOCKED, 41, "account-locked",                                             \
-      "the key of this account is locked; sign with its next key from the next epoch on")         \
+      "the account is locked until a new key of it holds, or its guardian lifts the lock")        \
     X(CR_RESULT_NOT_ADMITTED, 42, "not-admitted",                                                 \
       "this chain admits only accounts that an organisation enrols")                              \
     X(CR_RESULT_OVER_QUOTA, 43, "over-quota",                                                     \
-      "the organisation has used up its quota; send the transaction again later")                 \
+      "the organisation has used up its quota, or is suspended; try again later")                 \
     X(CR_RESULT_RESERVED, 44, "reserved",                                                         \
       "the key begins with a prefix that belongs to another account")                             \
     X(CR_RESULT_BAD_PREFIX, 45, "bad-prefix",                                                     \
       "a prefix ends with a slash and has at most four of them")                                  \
     X(CR_RESULT_NO_SUCH_ORGANISATION, 46, "no-such-organisation",                                 \
-      "the sender is not an organisation: the registrar has given it no quota")                   \
+      "the registrar has given the sender no quota, or the account is in no organisation")        \
+    X(CR_RESULT_ABOVE_QUOTA, 47, "above-quota",                                                   \
+      "the transaction is larger than the whole quota of its organisation; split it, or have the" \
+      " registrar raise the quota")                                                               \
+    X(CR_RESULT_NO_GUARDIAN, 48, "no-guardian",                                                   \
+      "nobody could unlock the account afterwards; give it a new key, too")                       \
+    X(CR_RESULT_GUARDIAN_DECIDES, 49, "guardian-decides",                                         \
+      "its guardian has a change pending, or the account is enrolled and so has no recovery"      \
+      " account")                                                                                 \
+    X(CR_RESULT_NO_SUCH_PREFIX, 50, "no-such-prefix", "this prefix is not reserved")              \
     X(CR_RESULT_NO_ECONOMY, 64, "no-economy",                                                     \
       "this chain has no money at stake; the setting economy starts it")                          \
     X(CR_RESULT_ECONOMY_ON, 65, "economy-on",                                                     \
@@ -118,10 +127,15 @@
       "the validator has equivocated, and only a pardon brings it back")                          \
     X(CR_RESULT_NOT_BONDED, 70, "not-bonded",                                                     \
       "the amount is greater than what is bonded and not leaving yet")                            \
-    X(CR_RESULT_TOO_EARLY, 71, "too-early", "the time of jail or of unbonding is not over")       \
+    X(CR_RESULT_TOO_EARLY, 71, "too-early",                                                       \
+      "the time of jail, of unbonding or of notice is not over")                                  \
     X(CR_RESULT_NOT_JAILED, 72, "not-jailed",                                                     \
-      "the validator is not jailed, or for a pardon: not tombstoned")                             \
-    X(CR_RESULT_NOTHING_TO_CLAIM, 73, "nothing-to-claim", "the validator has no pending rewards")
+      "the validator is not jailed, or for a pardon: neither tombstoned nor expelled")            \
+    X(CR_RESULT_NOTHING_TO_CLAIM, 73, "nothing-to-claim", "the validator has no pending rewards") \
+    X(CR_RESULT_NOT_INVITED, 74, "not-invited",                                                   \
+      "this chain is closed: the deciding account must add a validator before it can join")       \
+    X(CR_RESULT_EXPELLED, 75, "expelled",                                                         \
+      "the deciding account has removed the validator, and only a pardon brings it back")
 
 #define CR_RESULTS_ENUM(name, code, label, text) name = (code),
 enum cr_result { CR_RESULTS(CR_RESULTS_ENUM) };
@@ -215,7 +229,8 @@ struct cr_ledger_host {
      * possession and votes on epochs. NULL: none is valid. */
     bool (*verify_digest)(void *context, const struct cr_public_key *key, const char *fips_context,
                           const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes);
-    /* Protocol 2: the account has another key after this closing commit. May be NULL. */
+    /* Protocol 2: the account may have another key from the next epoch on, or a later one. May be
+     * NULL. */
     void (*on_key_change)(void *context, const struct cr_hash *account);
 };
 
@@ -270,7 +285,8 @@ struct cr_record {
     const uint8_t *value;
     uint32_t value_bytes;
 };
-/* False: not found. Views are valid as long as the state backend's values are. */
+/* False: not found. An account shows a new key once that has signed a transaction. Views are valid
+ * as long as the state backend's values are. */
 bool cr_ledger_find_account(const struct cr_state *state, const struct cr_hash *account,
                             struct cr_account *out);
 bool cr_ledger_find_record(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,

@@ -394,8 +394,10 @@ static uint32_t compare_validators(const struct world *world, const struct model
         assert_string_equal(found.name, name);
     }
     const uint32_t epochs = (uint32_t)model->epoch;
-    /* The group of the validators, COMMITTEE and SERVICE entries; later STAKE and ECONOMY. */
-    if (model->is_new) return 1 + epochs + (epochs - 1) + (epochs > 1 ? model->now.count + 1 : 0);
+    /* The group of the validators, COMMITTEE, SERVICE and CLOCK entries; later STAKE and
+     * ECONOMY. */
+    if (model->is_new)
+        return 1 + epochs + 2 * (epochs - 1) + (epochs > 1 ? model->now.count + 1 : 0);
     if (!model->has_operator) return 0;
     return model->next.count - history->genesis_members + epochs + model->changed;
 }

@@ -35,7 +35,7 @@ enum cr_err cr_named_open(const uint8_t *bytes, size_t count, struct cr_entry_na
     if (reader.bad) return CR_ERR_TRUNCATED;
     if (kind < CR_ENTRY_SETTINGS || kind >= CR_NAMED_KINDS_END) return CR_ERR_MALFORMED;
     if (name_bytes > CR_STATE_KEY_BYTES_MAX) return CR_ERR_MALFORMED;
-    if (version != CR_ENTRY_VERSION) return CR_ERR_VERSION;
+    if (version < CR_ENTRY_VERSION || version > 2) return CR_ERR_VERSION;
     *name = (struct cr_entry_name){(enum cr_named_kind)kind, view, name_bytes};
     *body = reader;
     return CR_OK;
@@ -49,6 +49,15 @@ void cr_named_put(const struct cr_state *state, const struct cr_writer *entry)
     CR_ASSERT(err == CR_OK);
     const struct cr_hash key = cr_named_key(name);
     state->put(state->context, &key, entry->bytes, (uint32_t)entry->position);
+}
+
+void cr_named_put_body(const struct cr_state *state, struct cr_entry_name name, const void *body,
+                       size_t count)
+{
+    uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
+    struct cr_writer entry = cr_named_begin(name, bytes);
+    cr_write_bytes(&entry, body, count);
+    cr_named_put(state, &entry);
 }
 
 void cr_named_erase(const struct cr_state *state, struct cr_entry_name name)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cover.h"
+#include "ledger/governance/admission.h"
 #include "ledger/governance/prefixes.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/rules.h"
@@ -134,9 +135,12 @@ static enum cr_result run_put(struct cr_ops *ops, const struct cr_op *op)
 {
     struct cr_ops_slot *record = touch_record(ops, op);
     if (record->exists && !record->own) return CR_RESULT_NOT_OWNER;
-    if (!record->exists && ops->context &&
-        !cr_prefixes_may_create(ops->context, &ops->tx->account, op->key, op->key_bytes))
-        return CR_RESULT_RESERVED;
+    if (!record->exists && ops->context) {
+        const enum cr_right right =
+            cr_prefixes_right_to_create(ops->context, &ops->tx->account, op->key, op->key_bytes);
+        if (right == CR_RIGHT_NONE) return CR_RESULT_RESERVED;
+        record->is_in_custody = right == CR_RIGHT_IN_CUSTODY;
+    }
 
     record->exists = true;
     record->own = true;
@@ -152,9 +156,32 @@ static enum cr_result run_delete(struct cr_ops *ops, const struct cr_op *op)
     if (!record->exists) return CR_RESULT_NO_SUCH_KEY;
     if (!record->own) return CR_RESULT_NOT_OWNER;
 
-    record->exists = false;
-    record->changed = true;
+    record->exists = record->is_in_custody = false;
+    record->changed = record->was_deleted = true;
     return CR_RESULT_OK;
+}
+
+/* The record as the operations so far have left it. A check opens no slot: it changes nothing. */
+static bool find_record(const struct cr_ops *ops, const struct cr_op *op, struct cr_record *out)
+{
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, op->key, op->key_bytes);
+    const uint16_t number = ops->index[place_of(ops, &key)];
+    const struct cr_ops_slot *slot = number > 0 ? &ops->slots[number - 1] : NULL;
+    if (slot == NULL || !slot->changed)
+        return cr_ledger_find_record(ops->state, op->key, op->key_bytes, out);
+    *out = (struct cr_record){
+        .version = ops->commit_index, .value = slot->value, .value_bytes = slot->value_bytes};
+    return slot->exists;
+}
+
+static bool holds(const struct cr_ops *ops, const struct cr_op *check)
+{
+    struct cr_record record;
+    const bool exists = find_record(ops, check, &record);
+    if (check->flags[0] || !exists) return check->flags[0] && !exists;
+    if (check->amount > 0) return record.version == check->amount;
+    return record.value_bytes == check->value_bytes &&
+           (record.value_bytes == 0 || memcmp(record.value, check->value, record.value_bytes) == 0);
 }
 
 static bool is_signed(void *context, const struct cr_vertex *vertex)
@@ -311,7 +338,9 @@ static enum cr_result run(struct cr_ops *ops, const struct cr_op *op)
     case CR_OP_DELETE: return run_delete(ops, op);
     case CR_OP_EVIDENCE: return run_evidence(ops, op);
     case CR_OP_VALIDATOR: return run_validator(ops, op);
-    case CR_OPS_OF_PROTOCOL_2: return CR_RESULT_MALFORMED; /* it has no rule */
+    case CR_OPS_OF_PROTOCOL_2:
+        CR_ASSERT(op->type == CR_OP_CHECK); /* all others have rules */
+        return holds(ops, op) ? CR_RESULT_OK : CR_RESULT_CHECK_FAILED;
     }
     CR_UNREACHABLE(); /* cr_tx_decode has checked the type */
 }
@@ -337,7 +366,7 @@ static bool list_records(struct cr_ops *ops)
         CR_ASSERT(count < CR_OPS_MAX);
         if (op.type == CR_OP_PUT || op.type == CR_OP_DELETE)
             ops->records[count++] = cr_entry_key(CR_ENTRY_RECORD, op.key, op.key_bytes);
-        else if (ops->context && cr_rules_find(op.type))
+        else if (ops->context && cr_rules_find(ops->context, op.type))
             has_rule = true;
     }
     ops->records_done = 0;
@@ -361,6 +390,7 @@ static void begin(struct cr_ops *ops, const struct cr_state *state, const struct
 {
     ops->state = state;
     ops->tx = tx;
+    ops->has_left = ops->context && cr_admission_has_left(ops->context, tx);
     ops->commit_index = commit->index;
     ops->seed = cr_load_le(commit->digest.bytes, 8) | 1;
     begin_slots(ops);
@@ -428,10 +458,26 @@ static uint32_t encode_validator(struct cr_ops *ops, const struct cr_ops_slot *s
     return cr_entry_encode_validator(&entry, ops->scratch);
 }
 
+static void write_custody(const struct cr_ops *ops, const struct cr_ops_slot *slot,
+                          const struct cr_state *state)
+{
+    struct cr_context context = *ops->context;
+    context.state = state;
+    if (slot->is_in_custody)
+        cr_prefixes_begin_custody(&context, slot->name, slot->name_bytes);
+    else if (slot->was_deleted)
+        cr_prefixes_end_custody(&context, slot->name, slot->name_bytes);
+    else /* its new version would not show that it was written for the organisation */
+        cr_prefixes_keep_custody(&context, slot->name, slot->name_bytes);
+}
+
 static void write_slot(struct cr_ops *ops, const struct cr_ops_slot *slot,
                        struct cr_ledger_effects *effects)
 {
     if (!slot->changed) return;
+    const bool is_leavers = ops->has_left && slot->kind == CR_ENTRY_RECORD;
+    if (ops->context && (slot->is_in_custody || slot->was_deleted || is_leavers))
+        write_custody(ops, slot, effects->state);
     if (!slot->exists) {
         if (slot->existed) cr_ledger_effects_erase(effects, &slot->key);
         return;
@@ -466,7 +512,7 @@ static enum cr_result run_journaled(struct cr_ops *ops, const struct cr_op *op,
     struct cr_context context = *ops->context;
     const struct cr_state *const below = effects->state;
     const size_t mark = ops->journal.count;
-    cr_rule *const rule = cr_rules_find(op->type);
+    cr_rule *const rule = cr_rules_find(&context, op->type);
     context.tx = ops->tx;
     context.state = effects->state = ops->state = &ops->journal.state;
     const enum cr_result result = rule ? rule(&context, op) : run(ops, op);
@@ -500,17 +546,19 @@ enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
     struct cr_op op;
     size_t position = 0;
     uint32_t ops_count = 0;
-    bool moves_votes = false;
     while (cr_tx_op_next(tx, &position, &op)) {
         CR_ASSERT(ops_count < tx->ops_count);
         const enum cr_result result = has_rule ? run_journaled(ops, &op, effects) : run(ops, &op);
         ops->results[ops_count] = (uint8_t)result;
         if (result != CR_RESULT_OK && !independent) return abort_at(ops, ops_count, result);
-        if (has_rule && result == CR_RESULT_OK && cr_rules_moves_votes(op.type)) moves_votes = true;
         ops_count++;
     }
     CR_ASSERT(ops_count == tx->ops_count);
-    if (moves_votes) cr_rules_update_votes(ops->context);
+    if (has_rule) {
+        struct cr_context context = *ops->context;
+        context.tx = tx;
+        cr_rules_end_tx(&context, ops->results);
+    }
     return CR_RESULT_OK;
 }
 

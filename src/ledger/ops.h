@@ -30,6 +30,8 @@ struct cr_ops_slot {
     bool exists;  /* now */
     bool changed;
     bool own;             /* RECORD: the owner is the signer */
+    bool was_deleted;     /* RECORD: at some point of the transaction */
+    bool is_in_custody;   /* RECORD: it needs a CUSTODY entry (governance/prefixes.h) */
     uint16_t at;          /* its place in the index */
     uint64_t balance;     /* ACCOUNT */
     const uint8_t *name;  /* RECORD: its key */
@@ -53,6 +55,7 @@ struct cr_ops {
     /* In order of first access. Slot 0 is reserved for the signer and loaded on demand. */
     struct cr_ops_slot slots[CR_OPS_SLOTS];
     bool has_signer;
+    bool has_left;                      /* the signer, from an organisation */
     uint16_t index[CR_OPS_INDEX];       /* by key: slot + 1, 0 for none */
     uint8_t results[CR_OPS_MAX];        /* enum cr_result of the last run */
     struct cr_hash records[CR_OPS_MAX]; /* entry keys of its puts and deletes, in order */

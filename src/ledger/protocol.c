@@ -4,15 +4,16 @@
 #include "ledger/governance/settings.h"
 #include "ledger/validators.h"
 
+/* The draft lies between 1 and 2. */
+static uint64_t age_of(uint32_t protocol)
+{
+    return protocol == CR_PROTOCOL_DRAFT ? 2 * CR_PROTOCOL_1 + 1 : 2 * (uint64_t)protocol;
+}
+
 bool cr_protocol_is_known(uint32_t protocol, uint32_t newest)
 {
     if (protocol <= CR_PROTOCOL_1) return true;
-    return protocol <= newest && protocol == CR_PROTOCOL_2;
-}
-
-uint32_t cr_protocol_frozen(uint32_t newest)
-{
-    return cr_protocol_is_draft(newest) ? CR_PROTOCOL_1 : newest;
+    return age_of(protocol) <= cr_min(age_of(newest), age_of(CR_PROTOCOL_2));
 }
 
 /* ---- possible successors ---- */
@@ -22,13 +23,11 @@ struct followers {
     uint32_t count, protocol[2];
 };
 
+/* No program signals the draft any more, but logs have such signals. */
 static struct followers followers_of(uint32_t running)
 {
-    struct followers f = {0};
-    if (cr_protocol_is_draft(running)) return f;
-    f.protocol[f.count++] = running + 1;
-    if (cr_protocol_is_draft(CR_PROTOCOL_2)) f.protocol[f.count++] = CR_PROTOCOL_2;
-    return f;
+    if (running == CR_PROTOCOL_1) return (struct followers){2, {CR_PROTOCOL_2, CR_PROTOCOL_DRAFT}};
+    return (struct followers){1, {running == CR_PROTOCOL_DRAFT ? CR_PROTOCOL_2 : running + 1}};
 }
 
 bool cr_protocol_may_follow(uint32_t running, uint32_t next)
@@ -45,7 +44,7 @@ bool cr_protocol_may_follow(uint32_t running, uint32_t next)
 static uint32_t find_decision(const struct cr_genesis *genesis, const struct cr_state *state,
                               uint32_t running)
 {
-    if (running <= CR_PROTOCOL_1) return 0;
+    if (running <= CR_PROTOCOL_1 || running == CR_PROTOCOL_DRAFT) return 0;
     const struct cr_settings settings = cr_settings_running(genesis, state);
     if (cr_hash_is_zero(&settings.decider)) return 0;
     return (uint32_t)cr_settings_next(genesis, state).protocol;
@@ -54,12 +53,10 @@ static uint32_t find_decision(const struct cr_genesis *genesis, const struct cr_
 uint32_t cr_protocol_to_signal(const struct cr_protocol_outlook *outlook, uint32_t accepted,
                                uint32_t newest)
 {
-    if (outlook->decision == 0)
+    if (outlook->decision == 0 && outlook->running != CR_PROTOCOL_DRAFT)
         return cr_protocol_may_follow(outlook->running, accepted) ? accepted : 0;
-    const uint32_t next = outlook->running + 1;
-    return cr_protocol_may_follow(outlook->running, next) && next <= cr_protocol_frozen(newest)
-               ? next
-               : 0;
+    const uint32_t next = followers_of(outlook->running).protocol[0];
+    return cr_protocol_is_known(next, newest) ? next : 0;
 }
 
 /* ---- counting signals ---- */

@@ -9,22 +9,13 @@
 #include "ledger/ledger.h"
 #include "ledger/signal.h"
 
-/* Numbers from here on are experimental drafts. A draft follows protocol 1 and has no successor. */
-enum { CR_PROTOCOL_DRAFTS = 1001 };
-
-static inline bool cr_protocol_is_draft(uint32_t protocol)
-{
-    return protocol >= CR_PROTOCOL_DRAFTS;
-}
 /* Whether a program that knows protocols up to `newest` has the rules of `protocol`. */
 bool cr_protocol_is_known(uint32_t protocol, uint32_t newest);
-/* The newest supported protocol that is not a draft. */
-uint32_t cr_protocol_frozen(uint32_t newest);
 /* Whether an epoch of protocol `next` can come after one of `running`. */
 bool cr_protocol_may_follow(uint32_t running, uint32_t next);
 
 /* The protocol of the epoch after `running`, which ends with commit `index`. It changes if a
- * quorum of stake signals the next one and, after protocol 1, the deciding account has set it. */
+ * quorum of stake signals the next one and, from protocol 2 on, the deciding account has set it. */
 uint32_t cr_protocol_next(const struct cr_genesis *genesis, const struct cr_state *state,
                           const struct cr_entry_committee *running, uint64_t index);
 
@@ -43,7 +34,8 @@ struct cr_protocol_outlook cr_protocol_look(const struct cr_genesis *genesis,
                                             const struct cr_state *state,
                                             const struct cr_ledger_head *head, uint32_t newest);
 /* The protocol that a validator signals; 0: none. Where the validators decide alone, it is the one
- * that its operator has `accepted`; elsewhere the next one, as soon as its program knows that. */
+ * that its operator has `accepted`. Elsewhere, and in the draft, it is the next one as soon as its
+ * program knows that. */
 uint32_t cr_protocol_to_signal(const struct cr_protocol_outlook *outlook, uint32_t accepted,
                                uint32_t newest);
 

@@ -5,10 +5,10 @@
 #include "ledger/testing.h"
 #include "ledger/validators.h"
 
-enum { MEMBERS = 4, DRAFT = CR_PROTOCOL_2, UNKNOWN = 2 };
+enum { MEMBERS = 4, SECOND = CR_PROTOCOL_2, UNKNOWN = 3 };
 
 /* Program versions: RELEASED (0.1.0) ignores signals, OLD supports only protocol 1, and NEW also
- * supports the draft. */
+ * supports protocol 2. */
 enum { RELEASED = 0, OLD = CR_PROTOCOL_1, NEW = CR_PROTOCOL_2 };
 
 static struct world *open_with(uint32_t newest, bool has_operator)
@@ -56,14 +56,14 @@ static void a_quorum_changes_the_protocol(void **state)
     (void)state;
     for (uint32_t has_operator = 0; has_operator <= 1; has_operator++) {
         struct world *world = open_with(NEW, has_operator);
-        close_with(world, 2, DRAFT);
+        close_with(world, 2, SECOND);
         assert_int_equal(protocol_of(world, 2), CR_PROTOCOL_1);
-        close_with(world, 3, DRAFT);
-        assert_int_equal(protocol_of(world, 3), DRAFT);
+        close_with(world, 3, SECOND);
+        assert_int_equal(protocol_of(world, 3), SECOND);
         assert_int_equal(cr_ledger_unknown_protocol(world->ledger), 0);
         world_skip_to(world, 40);
-        close_with(world, 0, DRAFT);
-        assert_int_equal(protocol_of(world, 4), DRAFT);
+        close_with(world, 0, SECOND);
+        assert_int_equal(protocol_of(world, 4), SECOND);
         assert_int_equal(protocol_of(world, 2), CR_PROTOCOL_1);
         world_close(world);
     }
@@ -80,9 +80,9 @@ static void programs_agree_up_to_the_change(void **state)
         struct cr_hash tables[3]; /* part of the next epoch's origin */
         for (uint32_t i = 0; i < 3; i++) {
             worlds[i] = open_with(newest[i], has_operator);
-            close_with(worlds[i], 1, DRAFT);
+            close_with(worlds[i], 1, SECOND);
             world_skip_to(worlds[i], 2 * WORLD_CHECKPOINT - 1);
-            close_with(worlds[i], MEMBERS, DRAFT); /* and this commit is a checkpoint */
+            close_with(worlds[i], MEMBERS, SECOND); /* and this commit is a checkpoint */
             tables[i] = world_head(worlds[i])->epoch.committee;
             const struct cr_ledger_head *first = world_head(worlds[0]),
                                         *head = world_head(worlds[i]);
@@ -91,7 +91,7 @@ static void programs_agree_up_to_the_change(void **state)
         }
         assert_false(cr_hash_equal(&tables[0], &tables[2]));
         assert_int_equal(cr_ledger_unknown_protocol(worlds[0]->ledger), 0);
-        assert_int_equal(cr_ledger_unknown_protocol(worlds[1]->ledger), DRAFT);
+        assert_int_equal(cr_ledger_unknown_protocol(worlds[1]->ledger), SECOND);
         assert_int_equal(cr_ledger_unknown_protocol(worlds[2]->ledger), 0);
         for (uint32_t i = 0; i < 3; i++)
             world_close(worlds[i]);
@@ -106,8 +106,8 @@ static void an_upgrade_begins_the_epoch_again(void **state)
     for (uint32_t has_operator = 0; has_operator <= 1; has_operator++) {
         struct world *old = open_with(RELEASED, has_operator);
         struct world *current = open_with(NEW, has_operator);
-        close_with(old, 3, DRAFT);
-        close_with(current, 3, DRAFT);
+        close_with(old, 3, SECOND);
+        close_with(current, 3, SECOND);
         const struct cr_ledger_head left = *world_head(old);
         assert_false(cr_hash_equal(&left.epoch.committee, &world_head(current)->epoch.committee));
         old->host.newest_protocol = NEW;
@@ -135,8 +135,8 @@ static void an_open_checkpoint_ends_with_its_protocol(void **state)
     world_skip_to(beside, WORLD_CHECKPOINT);
     assert_true(cr_ledger_has_open_checkpoint(beside->ledger));
     cr_ledger_hash_checkpoint(beside->ledger, &beside->host.state);
-    close_with(at_once, 3, DRAFT);
-    close_with(beside, 3, DRAFT);
+    close_with(at_once, 3, SECOND);
+    close_with(beside, 3, SECOND);
     assert_true(cr_hash_is_zero(&world_head(beside)->results));
     world_commit(at_once);
     world_commit(beside);
@@ -149,18 +149,16 @@ static void an_open_checkpoint_ends_with_its_protocol(void **state)
     world_close(beside);
 }
 
-/* Goal: signals for an unknown protocol number are counted, and take precedence over a draft. */
+/* Goal: signals for an unknown protocol number are counted. */
 static void unknown_numbers_are_seen(void **state)
 {
     (void)state;
     struct world *world = open_with(NEW, false);
-    for (uint32_t seat = 0; seat < MEMBERS; seat++)
-        tx_signal(world, seat, DRAFT);
+    close_with(world, MEMBERS, SECOND);
     tx_signal(world, 0, UNKNOWN);
     world_commit(world);
     struct cr_protocol_outlook outlook =
         cr_protocol_look(&world->genesis, &world->host.state, world_head(world), NEW);
-    assert_int_equal(outlook.next, DRAFT);
     assert_false(outlook.too_old);
     for (uint32_t seat = 1; seat < MEMBERS; seat++)
         tx_signal(world, seat, UNKNOWN);
@@ -175,18 +173,33 @@ static void unknown_numbers_are_seen(void **state)
     world_close(world);
 }
 
-/* Goal: protocol numbers increase by one; nothing may follow a draft. */
+/* Goal: a chain that has gone to the draft is replayed, but protocol 2 wins if both are
+ * signalled. */
+static void protocol_2_goes_before_the_draft(void **state)
+{
+    (void)state;
+    for (uint32_t count = 2; count <= 3; count++) {
+        struct world *world = open_with(NEW, false);
+        for (uint32_t seat = 0; seat < MEMBERS; seat++)
+            tx_signal(world, seat, CR_PROTOCOL_DRAFT);
+        close_with(world, count, SECOND);
+        assert_int_equal(protocol_of(world, 2), count == 3 ? SECOND : CR_PROTOCOL_DRAFT);
+        world_close(world);
+    }
+}
+
+/* Goal: protocol numbers increase by one, and the draft lies between 1 and 2. */
 static void numbers_follow_each_other(void **state)
 {
     (void)state;
+    enum { DRAFT = CR_PROTOCOL_DRAFT };
     assert_true(cr_protocol_may_follow(1, 2) && cr_protocol_may_follow(1, DRAFT));
-    assert_true(cr_protocol_may_follow(2, 3));
+    assert_true(cr_protocol_may_follow(2, 3) && cr_protocol_may_follow(DRAFT, 2));
     assert_false(cr_protocol_may_follow(1, 1) || cr_protocol_may_follow(1, 3));
-    assert_false(cr_protocol_may_follow(1, DRAFT + 1) || cr_protocol_may_follow(DRAFT, 2));
-    assert_false(cr_protocol_may_follow(DRAFT, DRAFT + 1));
+    assert_false(cr_protocol_may_follow(1, DRAFT + 1) || cr_protocol_may_follow(2, DRAFT));
+    assert_false(cr_protocol_may_follow(DRAFT, DRAFT + 1) || cr_protocol_may_follow(DRAFT, 3));
     assert_true(cr_protocol_is_known(1, OLD) && cr_protocol_is_known(DRAFT, NEW));
-    assert_false(cr_protocol_is_known(DRAFT, OLD) || cr_protocol_is_known(2, NEW));
-    assert_int_equal(cr_protocol_frozen(NEW), 1);
+    assert_false(cr_protocol_is_known(DRAFT, OLD) || cr_protocol_is_known(3, NEW));
 }
 
 int main(void)
@@ -197,6 +210,7 @@ int main(void)
         cmocka_unit_test(an_upgrade_begins_the_epoch_again),
         cmocka_unit_test(an_open_checkpoint_ends_with_its_protocol),
         cmocka_unit_test(unknown_numbers_are_seen),
+        cmocka_unit_test(protocol_2_goes_before_the_draft),
         cmocka_unit_test(numbers_follow_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

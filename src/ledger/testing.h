@@ -15,6 +15,7 @@
 
 #include "base/prng.h"
 #include "crypto/hash.h"
+#include "ledger/governance/settings.h"
 #include "ledger/ledger.h"
 #include "ledger/state_memory.h"
 #include "wire/profile.h"
@@ -27,6 +28,7 @@ enum {
     WORLD_VALIDATORS = 3,
     WORLD_CHECKPOINT = 4,
     WORLD_TTL = 10,
+    WORLD_EPOCH_MS = 10000,
 };
 
 #define WORLD_BALANCE UINT64_C(1000)
@@ -55,6 +57,8 @@ struct world {
     uint8_t verdicts[WORLD_TXS_MAX];
     bool closing;                  /* it ends the epoch */
     struct cr_epoch_counts counts; /* for all closing commits */
+    uint64_t waited_ms;            /* the clock is so far ahead of the 10 ms that a commit takes */
+    uint64_t epoch_ms;             /* a closing commit waits until its epoch is so old */
     bool no_checkpoint;
     bool unchecked; /* commits skip cr_ledger_check, which reads the whole state */
     bool later;     /* for all commits: checkpoints are only opened */
@@ -193,6 +197,29 @@ static inline struct world *world_new(void)
     world_take(world, &arena);
     assert_int_equal(arena.bytes_used, bytes);
     return world;
+}
+
+/* Gives a new world protocol 2 or the draft, epochs of WORLD_EPOCH_MS, and validators that serve
+ * perfectly. */
+static inline void world_set_protocol(struct world *world, uint32_t protocol)
+{
+    enum { ROUNDS_OF_EPOCH = 100 };
+    world->genesis.protocol = protocol;
+    world->epoch_ms = world->genesis.params.epoch_ms = WORLD_EPOCH_MS;
+    world->counts = (struct cr_epoch_counts){.rounds = ROUNDS_OF_EPOCH, .windows = 1};
+    for (uint32_t seat = 0; seat < CR_VALIDATORS_MAX; seat++) {
+        world->counts.score_sums[seat] = UINT64_C(1) << 32;
+        world->counts.seen[seat] = world->counts.last_seen[seat] = ROUNDS_OF_EPOCH;
+    }
+}
+
+/* A setting of the genesis. */
+static inline void chain_set(struct world *world, const char *name, uint64_t value)
+{
+    struct cr_genesis *genesis = &world->genesis;
+    assert_non_null(cr_setting_named(name));
+    genesis->settings[genesis->settings_count++] =
+        (struct cr_genesis_setting){cr_setting_named(name)->id, value};
 }
 
 static inline struct world *world_open(void)
@@ -396,9 +423,12 @@ static inline void world_commit_payloads(struct world *world, uint32_t payloads_
                                          const struct cr_ledger_payload *payloads)
 {
     const uint64_t index = world_head(world)->index + 1;
+    const uint64_t now_ms = 1000 + 10 * index + world->waited_ms;
+    const uint64_t end_ms = world_head(world)->epoch.timestamp_ms + world->epoch_ms;
+    if (world->closing && now_ms < end_ms) world->waited_ms += end_ms - now_ms;
     const struct cr_ledger_commit commit = {.index = index,
                                             .digest = cr_hash_of(&index, sizeof index),
-                                            .timestamp_ms = 1000 + 10 * index,
+                                            .timestamp_ms = 1000 + 10 * index + world->waited_ms,
                                             .closing = world->closing,
                                             .no_checkpoint = world->no_checkpoint,
                                             .later = world->later,
@@ -469,6 +499,8 @@ static inline void world_expect(const struct world *world, const char *key, cons
     assert_int_equal(record.value_bytes, strlen(value));
     assert_memory_equal(record.value, value, record.value_bytes);
 }
+
+#define EXPECT(result, expected) assert_int_equal(result, CR_RESULT_##expected)
 
 static inline void expect_ops(const struct world *world, uint32_t tx, uint32_t ops_count,
                               const enum cr_result *ops)

@@ -36,6 +36,13 @@ bool cr_validators_stakes(const struct cr_genesis *genesis, const struct cr_stat
     return true;
 }
 
+void cr_validators_put(const struct cr_state *state, const struct cr_entry_committee *committee)
+{
+    uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
+    const struct cr_hash key = cr_entry_committee_key(committee->epoch);
+    state->put(state->context, &key, bytes, cr_entry_encode_committee(committee, bytes));
+}
+
 bool cr_validators_profile(const struct cr_genesis *genesis, const struct cr_state *state,
                            uint64_t epoch, uint32_t seat, struct cr_profile *out)
 {
@@ -97,7 +104,11 @@ static void begin_hash(struct cr_hasher *hasher, uint32_t protocol, const struct
 {
     const bool has_protocol = protocol >= CR_PROTOCOL_2;
     cr_hasher_init(hasher);
-    cr_hasher_add(hasher, has_protocol ? "CVT2" : "CVT1", 4);
+    cr_hasher_add(hasher,
+                  protocol == CR_PROTOCOL_DRAFT ? "CVT2"
+                  : has_protocol                ? "CVT3"
+                                                : "CVT1",
+                  4);
     if (has_protocol) {
         cr_hasher_add_le(hasher, protocol, 4);
         cr_hasher_add(hasher, settings->bytes, sizeof settings->bytes);
@@ -105,13 +116,21 @@ static void begin_hash(struct cr_hasher *hasher, uint32_t protocol, const struct
     cr_hasher_add_le(hasher, count, 2);
 }
 
-static void add_validator(struct cr_hasher *hasher, const struct cr_genesis_validator *v)
+static void add_key(struct cr_hasher *hasher, uint32_t protocol, const struct cr_public_key *key)
+{
+    if (protocol >= CR_PROTOCOL_2 && protocol != CR_PROTOCOL_DRAFT)
+        cr_hasher_add_le(hasher, key->alg, 1);
+    cr_hasher_add(hasher, key->bytes, CR_MLDSA65_KEY_BYTES);
+}
+
+static void add_validator(struct cr_hasher *hasher, uint32_t protocol,
+                          const struct cr_genesis_validator *v)
 {
     add_text(hasher, v->name);
     add_text(hasher, v->address);
     cr_hasher_add_le(hasher, v->stake, 8);
-    cr_hasher_add(hasher, v->consensus_key.bytes, CR_MLDSA65_KEY_BYTES);
-    cr_hasher_add(hasher, v->transport_key.bytes, CR_MLDSA65_KEY_BYTES);
+    add_key(hasher, protocol, &v->consensus_key);
+    add_key(hasher, protocol, &v->transport_key);
 }
 
 struct cr_hash cr_validators_hash(uint32_t protocol, const struct cr_hash *settings,
@@ -120,7 +139,7 @@ struct cr_hash cr_validators_hash(uint32_t protocol, const struct cr_hash *setti
     struct cr_hasher hasher;
     begin_hash(&hasher, protocol, settings, count);
     for (uint32_t i = 0; i < count; i++)
-        add_validator(&hasher, &validators[i]);
+        add_validator(&hasher, protocol, &validators[i]);
     return cr_hasher_end(&hasher);
 }
 
@@ -134,7 +153,7 @@ bool cr_validators_hash_of(const struct cr_genesis *genesis, const struct cr_sta
     for (uint32_t seat = 0; seat < committee.count; seat++) {
         struct cr_genesis_validator validator;
         if (!fill(genesis, state, epoch, seat, committee.stake[seat], &validator)) return false;
-        add_validator(&hasher, &validator);
+        add_validator(&hasher, committee.protocol, &validator);
     }
     *out = cr_hasher_end(&hasher);
     return true;

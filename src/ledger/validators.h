@@ -10,7 +10,8 @@
  * Hash of the validator table, in seat order:
  *   protocol 1  BLAKE3("CVT1" | count u16 | count x {name_bytes u8 | name | address_bytes u8
  *                      | address | stake u64 | consensus key[1952] | transport key[1952]})
- *   protocol 2  BLAKE3("CVT2" | protocol u32 | settings[32] | count u16 and so on) */
+ *   protocol 2  BLAKE3("CVT3" | protocol u32 | settings[32] | count u16 and so on), with the
+ *                      algorithm u8 before each key. The draft has "CVT2" and no algorithms */
 #ifndef CR_LEDGER_VALIDATORS_H
 #define CR_LEDGER_VALIDATORS_H
 
@@ -25,6 +26,7 @@ bool cr_validators_are_written(const struct cr_genesis *genesis, uint32_t protoc
  * values it would have if it began now. */
 bool cr_validators_stakes(const struct cr_genesis *genesis, const struct cr_state *state,
                           uint64_t epoch, struct cr_entry_committee *out);
+void cr_validators_put(const struct cr_state *state, const struct cr_entry_committee *committee);
 /* Name, address and keys of a seat in an epoch; the next write invalidates the views. */
 bool cr_validators_profile(const struct cr_genesis *genesis, const struct cr_state *state,
                            uint64_t epoch, uint32_t seat, struct cr_profile *out);

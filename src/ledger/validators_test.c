@@ -117,12 +117,14 @@ static void the_table_covers_the_protocol(void **state)
     const struct cr_settings values = cr_settings_of_genesis(&world->genesis);
     const struct cr_hash settings = cr_settings_hash(&values);
     cr_hasher_init(&hasher);
-    cr_hasher_add(&hasher, "CVT2", 4);
+    cr_hasher_add(&hasher, "CVT3", 4);
     cr_hasher_add_le(&hasher, CR_PROTOCOL_2, 4);
     cr_hasher_add(&hasher, &settings, sizeof settings);
     cr_hasher_add(&hasher, "\x01\0\x02v0\x0bhost-0:7000", 2 + 3 + 12);
     cr_hasher_add_le(&hasher, 10, 8);
+    cr_hasher_add_le(&hasher, CR_ALG_MLDSA65, 1);
     cr_hasher_add(&hasher, v->consensus_key.bytes, CR_MLDSA65_KEY_BYTES);
+    cr_hasher_add_le(&hasher, CR_ALG_MLDSA65, 1);
     cr_hasher_add(&hasher, v->transport_key.bytes, CR_MLDSA65_KEY_BYTES);
     const struct cr_hash expected = cr_hasher_end(&hasher);
     assert_true(cr_hash_equal(&world_head(world)->epoch.committee, &expected));

@@ -371,7 +371,9 @@ static enum cr_err check_config(const struct cr_net_config *config, struct cr_ne
     const struct cr_hash shown = cr_hash_of(own.bytes, CR_MLDSA65_KEY_BYTES);
     if (own.alg != CR_ALG_MLDSA65 || !cr_conn_is_key_of(self, &shown)) {
         snprintf(failure->text, sizeof failure->text,
-                 "our transport key is not the one of validator '%s'", self->name);
+                 "our transport key is not the one of validator '%s': restore keys/transport.key, "
+                 "or have new keys named (docs/validator-keys.md)",
+                 self->name);
         return CR_ERR_CONFIG;
     }
     return CR_OK;

@@ -3,8 +3,8 @@
  * state of the node. */
 #include <string.h>
 
-#include "ledger/governance/admission.h"
-#include "ledger/staking/fees.h"
+#include "ledger/rules.h"
+#include "ledger/view.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
 #include "os/wake.h"
@@ -107,16 +107,6 @@ static void check_signatures(struct cr_node *node, struct cr_submission *list, u
     }
 }
 
-static enum cr_result check_account(const struct cr_context *context)
-{
-    struct cr_account account;
-    const enum cr_result result = cr_admission_check(context);
-    const uint64_t fee = result == CR_RESULT_OK ? cr_fees_due(context) : 0;
-    if (fee == 0) return result;
-    const bool found = cr_ledger_find_account(context->state, &context->tx->account, &account);
-    return found && account.balance >= fee ? CR_RESULT_OK : CR_RESULT_FEE_UNPAID;
-}
-
 /* Refuses what the next commit would refuse for its account. The caller holds the lock of the
  * reader. */
 static void check_accounts(struct cr_node *node, struct cr_submission *list, uint32_t count)
@@ -124,25 +114,20 @@ static void check_accounts(struct cr_node *node, struct cr_submission *list, uin
     struct cr_state_reader *reader = node->submit_reader;
     struct cr_ledger_head head;
     if (cr_state_reader_begin(reader) != CR_OK) return; /* the ledger checks them anyway */
-    const struct cr_state *state = cr_state_reader_state(reader);
     const bool has_rules = cr_state_reader_head(reader, &head) && !cr_hash_is_zero(&head.results);
-    const struct cr_settings settings =
-        has_rules ? cr_settings_running(node->genesis, state) : (struct cr_settings){0};
-    struct cr_context context = {.genesis = node->genesis,
-                                 .state = state,
-                                 .settings = &settings,
-                                 .epoch = &head.epoch,
-                                 .commit_index = has_rules ? head.index + 1 : 0,
-                                 .cache = &node->submitted->cache};
-    cr_rule_cache_expire(context.cache);
+    struct cr_view view;
+    if (has_rules)
+        cr_view_init(&view, node->genesis, cr_state_reader_state(reader), &head, cr_wall_ms());
+    view.context.cache = &node->submitted->cache;
+    cr_rule_cache_expire(view.context.cache);
     for (uint32_t i = 0; has_rules && i < count; i++) {
         if (list[i].answer != CR_SUBMIT_RECEIVED) continue;
-        context.tx = list[i].tx;
-        const enum cr_result result = check_account(&context);
+        view.context.tx = list[i].tx;
+        const enum cr_result result = cr_rules_judge(&view.context);
         if (result == CR_RESULT_OK) continue;
         list[i].answer = CR_SUBMIT_REJECTED;
         list[i].result = result;
-        if (result == CR_RESULT_OVER_QUOTA)
+        if (result == CR_RESULT_OVER_QUOTA || result == CR_RESULT_ABOVE_QUOTA)
             atomic_fetch_add_explicit(&node->quota_refused, 1, memory_order_relaxed);
     }
     (void)!cr_state_reader_end(reader); /* none of these refusals is definite */
@@ -232,6 +217,13 @@ static uint32_t offences(void *context, struct cr_api_offence *out)
     return count;
 }
 
+static bool verify_vertex(void *context, const struct cr_public_key *key,
+                          const struct cr_vertex *vertex)
+{
+    const struct cr_node *node = context;
+    return cr_verify_evidence(vertex, key, &node->genesis->id);
+}
+
 void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
 {
     *out = (struct cr_api_backend){.context = node,
@@ -240,6 +232,9 @@ void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
                                    .pending = pending,
                                    .metrics = cr_node_metrics,
                                    .offences = offences,
+                                   .trials = {.context = node,
+                                              .verify_vertex = verify_vertex,
+                                              .verify_digest = cr_verify_digest},
                                    .genesis = node->genesis,
                                    .state = node->db,
                                    .history = node->history,

@@ -98,29 +98,8 @@ static bool verify_vertex(void *context, const struct cr_public_key *key,
                           const struct cr_vertex *vertex)
 {
     struct cr_executor *e = context;
-    struct cr_prepared_key *prepared = cr_verifier()->prepare(key);
-    const bool valid = cr_verify_vertex(vertex, prepared, &e->config.genesis->id);
-    cr_verifier()->forget(prepared);
     e->stats.evidence++;
-    return valid;
-}
-
-/* As rarely: for new keys, and for evidence about the end of an epoch. */
-static bool verify_digest(void *context, const struct cr_public_key *key, const char *fips_context,
-                          const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes)
-{
-    (void)context;
-    struct cr_prepared_key *prepared = cr_verifier()->prepare(key);
-    struct cr_verify_item item = {.key = prepared,
-                                  .context = (const uint8_t *)fips_context,
-                                  .context_bytes = strlen(fips_context),
-                                  .message = digest->bytes,
-                                  .message_bytes = sizeof digest->bytes,
-                                  .signature = signature,
-                                  .signature_bytes = bytes};
-    cr_verifier()->verify(&item, 1);
-    cr_verifier()->forget(prepared);
-    return item.valid;
+    return cr_verify_evidence(vertex, key, &e->config.genesis->id);
 }
 
 static void on_result(void *context, const struct cr_ledger_tx_result *result)
@@ -213,7 +192,7 @@ static enum cr_err end_execution(struct cr_executor *e, struct cr_store_failure 
     (void)snprintf(failure->text, sizeof failure->text,
                    "epoch %" PRIu64 " has protocol %" PRIu32 ", this program knows %" PRIu32
                    ": install a newer one and start it; nothing is lost",
-                   head->epoch.number, protocol, cr_protocol_frozen(e->config.newest_protocol));
+                   head->epoch.number, protocol, e->config.newest_protocol);
     return CR_ERR_PROTOCOL;
 }
 
@@ -243,7 +222,7 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
                                       .on_result = on_result,
                                       .newest_protocol = config->newest_protocol,
                                       .read_payload = read_payload,
-                                      .verify_digest = verify_digest,
+                                      .verify_digest = cr_verify_digest,
                                       .on_key_change = on_key_change};
     e->host.state = *cr_state_db_writer(config->db);
     e->ledger = make_ledger(e);

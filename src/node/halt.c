@@ -207,7 +207,8 @@ bool cr_node_was_halted(const struct cr_node *node, char path[CR_HALT_PATH_BYTES
 }
 
 /* The protocol that a new epoch should have, if the state has another one. 0: they agree. */
-static uint32_t protocol_missed(const struct cr_genesis *genesis, struct cr_state_reader *reader)
+static uint32_t protocol_missed(const struct cr_genesis *genesis, struct cr_state_reader *reader,
+                                bool *is_state_wrong)
 {
     const struct cr_state *state = cr_state_reader_state(reader);
     struct cr_ledger_head head;
@@ -217,10 +218,11 @@ static uint32_t protocol_missed(const struct cr_genesis *genesis, struct cr_stat
         !cr_validators_stakes(genesis, state, head.epoch.number, &running))
         return 0;
     const uint32_t due = cr_protocol_next(genesis, state, &before, head.index);
+    *is_state_wrong = before.protocol != CR_PROTOCOL_1;
     return due == running.protocol ? 0 : due;
 }
 
-uint32_t cr_node_halted_before_protocol(const struct cr_node *node)
+uint32_t cr_node_halted_before_protocol(const struct cr_node *node, bool *is_state_wrong)
 {
     char path[CR_PATH_BYTES_MAX + 32];
     struct cr_state_db *db;
@@ -234,7 +236,7 @@ uint32_t cr_node_halted_before_protocol(const struct cr_node *node)
         return 0;
     if (cr_state_reader_open(db, &reader) == CR_OK) {
         if (cr_state_reader_begin(reader) == CR_OK) {
-            protocol = protocol_missed(node->genesis, reader);
+            protocol = protocol_missed(node->genesis, reader, is_state_wrong);
             if (cr_state_reader_end(reader) != CR_OK) protocol = 0;
         }
         cr_state_reader_close(reader);

@@ -13,7 +13,8 @@ void cr_node_halt(struct cr_node *node, const char *reason);
 /* Whether an earlier process has halted and left this file. `path` is set to its path. */
 bool cr_node_was_halted(const struct cr_node *node, char path[CR_HALT_PATH_BYTES]);
 /* Version 0.1.0 halts if an epoch begins with a protocol that it does not know. Returns the number
- * of that protocol, or 0 if the halt has another reason. */
-uint32_t cr_node_halted_before_protocol(const struct cr_node *node);
+ * of that protocol, or 0 if the halt has another reason. So does the program of the draft, but it
+ * has closed the epoch with other effects: then *is_state_wrong is set. */
+uint32_t cr_node_halted_before_protocol(const struct cr_node *node, bool *is_state_wrong);
 
 #endif

@@ -18,6 +18,7 @@
 #include "host/host.h"
 #include "host/wall_clock.h"
 #include "ledger/genesis.h"
+#include "ledger/governance/allowance.h"
 #include "ledger/governance/approvals.h"
 #include "ledger/validators.h"
 #include "net/conn.h"
@@ -42,6 +43,8 @@ static const struct limit {
     const char *words; /* how the document says it, if not by the number */
 } limits[] = {
     {"CR_ADDRESS_BYTES_MAX", CR_ADDRESS_BYTES_MAX, NULL},
+    {"CR_ALLOWANCE", CR_ALLOWANCE, NULL},
+    {"CR_ALLOWANCE_MS", CR_ALLOWANCE_MS / 60000, NULL},
     {"CR_APPROVALS_MAX", CR_APPROVALS_MAX, NULL},
     {"CR_ATTEST_KEPT", CR_ATTEST_KEPT, NULL},
     {"CR_AUTHOR_WORDS", CR_AUTHOR_WORDS, "two 64-bit words"},
@@ -80,6 +83,7 @@ static const struct limit {
     {"CR_EVIDENCE_BYTES_MAX", CR_EVIDENCE_BYTES_MAX, NULL},
     {"CR_EVIDENCE_MAX", CR_EVIDENCE_MAX, NULL},
     {"CR_EXECUTIONS_MAX", CR_EXECUTIONS_MAX, NULL},
+    {"CR_EXPIRY_STEPS_MAX", CR_EXPIRY_STEPS_MAX, NULL},
     {"CR_EXECUTOR_COMMITS_MAX", CR_EXECUTOR_COMMITS_MAX, NULL},
     {"CR_FETCH_REFS_MAX", CR_FETCH_REFS_MAX, NULL},
     {"CR_FRAME_BYTES_MAX", CR_FRAME_BYTES_MAX, NULL},
@@ -118,6 +122,7 @@ static const struct limit {
     {"CR_PAYLOAD_BYTES_MAX", CR_PAYLOAD_BYTES_MAX, NULL},
     {"CR_PAYLOAD_TXS_MAX", CR_PAYLOAD_TXS_MAX, NULL},
     {"CR_PROPOSAL_BYTES_MAX", CR_PROPOSAL_BYTES_MAX, NULL},
+    {"CR_PROTECTED_BYTES_MAX", CR_PROTECTED_BYTES_MAX, NULL},
     {"CR_ROUNDS_AHEAD", CR_ROUNDS_AHEAD, NULL},
     {"CR_ROUND_WINDOW", CR_ROUND_WINDOW, NULL},
     {"CR_SCHEDULE_STATE_BYTES", CR_SCHEDULE_STATE_BYTES, NULL},

@@ -55,18 +55,19 @@ static int open_genesis(struct cr_node *node)
  * halted.json away. */
 static int refuse_halted(const struct cr_node *node)
 {
-    char path[CR_HALT_PATH_BYTES], text[CR_HALT_PATH_BYTES + 160];
+    char path[CR_HALT_PATH_BYTES], text[CR_HALT_PATH_BYTES + 200];
+    bool is_state_wrong = false;
     if (!cr_node_was_halted(node, path)) return CR_EXIT_OK;
-    const uint32_t protocol = cr_node_halted_before_protocol(node);
+    const uint32_t protocol = cr_node_halted_before_protocol(node, &is_state_wrong);
     if (protocol != 0) {
         (void)snprintf(text, sizeof text,
                        "this node has halted because its program did not know protocol %u: %s "
-                       "move '%s' away and start it again; nothing is lost",
+                       "move '%s'%s away and start it again; nothing is lost",
                        protocol,
                        cr_protocol_is_known(protocol, cr_byz_newest_protocol())
                            ? "this one does,"
                            : "install a newer one,",
-                       path);
+                       path, is_state_wrong ? " and the folder 'state' beside it" : "");
         return cr_node_refuse(CR_EXIT_HALT, "halted", text);
     }
     (void)snprintf(text, sizeof text,

@@ -6,7 +6,7 @@
 
 #include "base/steps.h"
 #include "crypto/hash.h"
-#include "ledger/accounts.h"
+#include "ledger/governance/account_keys.h"
 #include "verify/recent.h"
 
 enum {
@@ -244,11 +244,20 @@ static bool find_key_in_transaction(const struct cr_tx *tx, struct cr_public_key
     return cr_hash_equal(&account, &tx->account);
 }
 
-static bool find_registered_key(struct cr_state_reader *reader, const struct cr_hash *account,
-                                struct cr_public_key *out, bool *is_first)
+/* Of an account in the state. */
+struct signer {
+    struct cr_public_key key;
+    bool is_first, may_change;
+};
+
+static bool find_signer(struct cr_state_reader *reader, const struct cr_hash *account,
+                        struct signer *out)
 {
+    struct cr_ledger_head head;
     if (!reader || cr_state_reader_begin(reader) != CR_OK) return false;
-    const bool known = cr_accounts_find_key(cr_state_reader_state(reader), account, out, is_first);
+    const uint64_t epoch = cr_state_reader_head(reader, &head) ? head.epoch.number : 0;
+    const bool known = cr_account_keys_find_signer(cr_state_reader_state(reader), epoch, account,
+                                                   &out->key, &out->is_first, &out->may_change);
     return cr_state_reader_end(reader) == CR_OK && known;
 }
 
@@ -316,22 +325,20 @@ static bool begin_check(struct cr_keycache *c, struct cr_state_reader *reader,
                         const struct cr_tx *tx, struct check *check)
 {
     const bool is_suspect = may_have_changed(c, &tx->account);
-    struct cr_public_key key;
-    bool is_first;
+    struct signer signer __attribute__((uninitialized));
+    struct cr_public_key *key = &signer.key;
     if (!is_suspect && find_counted(c, &tx->account, &check->use)) return true;
     check->verdict = CR_SIG_INVALID;
-    if (!find_registered_key(reader, &tx->account, &key, &is_first)) {
-        if (find_key_in_transaction(tx, &key)) return prepare_alone(c, &key, &check->use);
+    if (!find_signer(reader, &tx->account, &signer)) {
+        if (find_key_in_transaction(tx, key)) return prepare_alone(c, key, &check->use);
         check->verdict = CR_SIG_UNKNOWN;
         return false;
     }
-    if (key.alg == 0) return false; /* a group */
-    if (!is_first) {
-        cr_keycache_on_key_change(c, &tx->account);
-        return begin_changed(c, tx, &key, check);
-    }
+    if (key->alg == 0) return false; /* a group */
+    if (signer.may_change) cr_keycache_on_key_change(c, &tx->account);
+    if (!signer.is_first) return begin_changed(c, tx, key, check);
     return (is_suspect && find_counted(c, &tx->account, &check->use)) ||
-           prepare(c, &tx->account, &key, &check->use);
+           prepare(c, &tx->account, key, &check->use);
 }
 
 /* ---- recent valid transactions ---- */

@@ -5,6 +5,7 @@
 #include "crypto/keys.h"
 #include "crypto/verifier.h"
 #include "ledger/accounts.h"
+#include "ledger/governance/account_keys.h"
 #include "verify/keycache.h"
 
 enum { KEYS = 3 };
@@ -66,6 +67,12 @@ static void close_fixture(void)
     cr_state_db_close(f.db);
 }
 
+static void restart_cache(void)
+{
+    cr_keycache_free(f.cache);
+    f.cache = cr_keycache_new(16, 64);
+}
+
 /* Twice, so that the second answer comes from what the first has remembered. */
 static void expect_only(uint32_t valid, uint32_t forged)
 {
@@ -87,9 +94,49 @@ static void verdicts_follow_the_key_and_blame_nobody(void **state)
         publish_key(number);
         expect_only(number, 0);
     }
-    cr_keycache_free(f.cache); /* a restart */
-    f.cache = cr_keycache_new(16, 64);
+    restart_cache();
     expect_only(KEYS - 1, 0);
+    close_fixture();
+}
+
+/* As KEY does: the key holds from the next epoch on, and the ACCOUNT entry keeps the old one. */
+static void publish_change(uint32_t number)
+{
+    const struct cr_settings settings = {.rules = CR_PROTOCOL_2};
+    const struct cr_context context = {.state = cr_state_db_writer(f.db), .settings = &settings};
+    struct cr_store_failure failure;
+    assert_int_equal(cr_state_db_begin(f.db, &failure), CR_OK);
+    cr_account_keys_put(&context, &f.account,
+                        &(struct cr_account_keys){.change = {.from_epoch = f.head.epoch.number + 1,
+                                                             .key = f.keys[number]}});
+    cr_keycache_on_key_change(f.cache, &f.account);
+    assert_int_equal(cr_state_db_end(f.db, &f.head, &failure), CR_OK);
+}
+
+static void publish_next_epoch(void)
+{
+    struct cr_store_failure failure;
+    f.head.epoch.number++;
+    assert_int_equal(cr_state_db_begin(f.db, &failure), CR_OK);
+    assert_int_equal(cr_state_db_end(f.db, &f.head, &failure), CR_OK);
+}
+
+/* Set up: the end of an epoch writes nothing and tells the cache nothing. The node restarts never,
+ * while the change is pending, or when it is due. Must hold: the new key counts in its epoch. */
+static void a_key_that_is_due_counts_before_it_is_written(void **state)
+{
+    (void)state;
+    open_fixture();
+    for (uint32_t restart = 0; restart < 3; restart++) {
+        restart_cache();
+        if (restart == 0) expect_only(0, KEYS - 1); /* the first key is in the cache */
+        publish_change(1);
+        if (restart == 1) restart_cache();
+        expect_only(0, KEYS - 1);
+        publish_next_epoch();
+        if (restart == 2) restart_cache();
+        expect_only(1, 0);
+    }
     close_fixture();
 }
 
@@ -123,6 +170,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORE_TEST(verdicts_follow_the_key_and_blame_nobody),
+        STORE_TEST(a_key_that_is_due_counts_before_it_is_written),
         STORE_TEST(the_executor_gets_the_verdict_of_its_own_key),
     };
     cr_verifier_use(cr_verifier_start(NULL));

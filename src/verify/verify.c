@@ -102,6 +102,32 @@ bool cr_verify_vertex(const struct cr_vertex *vertex, const struct cr_prepared_k
     return item.valid;
 }
 
+bool cr_verify_evidence(const struct cr_vertex *vertex, const struct cr_public_key *key,
+                        const struct cr_hash *genesis_id)
+{
+    struct cr_prepared_key *prepared = cr_verifier()->prepare(key);
+    const bool valid = cr_verify_vertex(vertex, prepared, genesis_id);
+    cr_verifier()->forget(prepared);
+    return valid;
+}
+
+bool cr_verify_digest(void *unused, const struct cr_public_key *key, const char *fips_context,
+                      const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes)
+{
+    (void)unused;
+    struct cr_prepared_key *prepared = cr_verifier()->prepare(key);
+    struct cr_verify_item item = {.key = prepared,
+                                  .context = (const uint8_t *)fips_context,
+                                  .context_bytes = strlen(fips_context),
+                                  .message = digest->bytes,
+                                  .message_bytes = sizeof digest->bytes,
+                                  .signature = signature,
+                                  .signature_bytes = bytes};
+    cr_verifier()->verify(&item, 1);
+    cr_verifier()->forget(prepared);
+    return item.valid;
+}
+
 /* ---- vertices ---- */
 
 /* The author's key. NULL, which makes the signature invalid: no such author, or its key has another

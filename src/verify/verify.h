@@ -109,5 +109,11 @@ void cr_verify_stats(const struct cr_verify *verify, struct cr_verify_stats *out
  * compared the algorithm with that of the key. Any thread. */
 bool cr_verify_vertex(const struct cr_vertex *vertex, const struct cr_prepared_key *key,
                       const struct cr_hash *genesis_id);
+/* The checks that a ledger asks for. They prepare the key each time, because evidence and new keys
+ * are rare. Any thread. */
+bool cr_verify_evidence(const struct cr_vertex *vertex, const struct cr_public_key *key,
+                        const struct cr_hash *genesis_id);
+bool cr_verify_digest(void *unused, const struct cr_public_key *key, const char *fips_context,
+                      const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes);
 
 #endif

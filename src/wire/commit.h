@@ -21,12 +21,13 @@ enum cr_row {
     CR_ROW_CLASSIC = 1,
 };
 
-/* The protocol version of an epoch (docs/protocol.md 6.9); 0 counts as 1. Protocol 2 is a draft:
- * until it is frozen, each change of its rules raises its number, and only the latest draft is
- * supported. */
+/* The protocol version of an epoch (docs/protocol.md 6.9); 0 counts as 1. A chain can have had the
+ * draft between 1 and 2. Outside of the ledger's rules the draft is like protocol 2, so
+ * `>= CR_PROTOCOL_2` means both. */
 enum cr_protocol {
     CR_PROTOCOL_1 = 1,
-    CR_PROTOCOL_2 = 1003,
+    CR_PROTOCOL_2 = 2,
+    CR_PROTOCOL_DRAFT = 1003,
 };
 
 /* The start of an epoch: the closing commit of the previous epoch. The first epoch starts at the

@@ -12,6 +12,7 @@ struct cr_epoch_counts {
     /* By seat. */
     uint64_t score_sums[CR_VALIDATORS_MAX]; /* over these windows; a perfect score is 2^32 */
     uint32_t seen[CR_VALIDATORS_MAX];       /* rounds with a committed vertex */
+    uint32_t last_seen[CR_VALIDATORS_MAX];  /* the highest of these rounds; 0: none */
 };
 
 #endif

@@ -3,12 +3,17 @@
 
 #include <string.h>
 
+#include "wire/commit.h"
 #include "wire/profile.h"
 
 /* clang-format off */
-#define NEEDS(name, kind) {name, CR_FIELD_##kind, false}
-#define MAY(name, kind)   {name, CR_FIELD_##kind, true}
+#define NEEDS(name, kind) {name, CR_FIELD_##kind, false, false}
+#define MAY(name, kind)   {name, CR_FIELD_##kind, true, false}
+#define STAYS(name, kind) {name, CR_FIELD_##kind, false, true}
 static const struct cr_op_form forms[] = {
+    /* Without `absent` and `version` it compares the value, also an empty one. */
+    {CR_OP_CHECK, "check", {NEEDS("key", NAME), MAY("absent", FLAG_0), MAY("version", AMOUNT),
+                            MAY("value", VALUE)}},
     /* Without a salt it changes the rule of the sender. */
     {CR_OP_GROUP, "group", {MAY("salt", SALT), NEEDS("threshold", AMOUNT),
                             NEEDS("members", MEMBERS)}},
@@ -20,11 +25,13 @@ static const struct cr_op_form forms[] = {
                                 MAY("proof", PROOF), MAY("owner", OTHER)}},
     {CR_OP_SETTINGS, "settings", {NEEDS("settings", SETTINGS)}},
     {CR_OP_DECIDER, "decider", {NEEDS("account", TO), MAY("registrar", OTHER)}},
-    {CR_OP_QUOTA, "quota", {NEEDS("account", TO), NEEDS("transactions", AMOUNT),
-                            NEEDS("bytes", NUMBER_0), NEEDS("accounts", NUMBER_1)}},
+    {CR_OP_QUOTA, "quota", {NEEDS("account", TO), STAYS("transactions", AMOUNT),
+                            STAYS("bytes", NUMBER_0), STAYS("accounts", NUMBER_1)}},
     {CR_OP_ENROL, "enrol", {NEEDS("key", PUBLIC_KEY), MAY("proof", PROOF)}},
     {CR_OP_PREFIX, "prefix", {NEEDS("prefix", NAME), NEEDS("account", TO)}},
     {CR_OP_GIVE, "give", {NEEDS("key", NAME), NEEDS("account", TO)}},
+    {CR_OP_LEAVE, "leave", {NEEDS("account", TO)}},
+    {CR_OP_RELEASE, "release", {NEEDS("prefix", NAME)}},
     {CR_OP_JOIN, "join", {NEEDS("profile", PROFILE), NEEDS("proof", PROOF),
                           NEEDS("amount", AMOUNT)}},
     {CR_OP_BOND, "bond", {NEEDS("validator", TO), NEEDS("amount", AMOUNT)}},
@@ -35,12 +42,13 @@ static const struct cr_op_form forms[] = {
     {CR_OP_COMMISSION, "commission", {NEEDS("validator", TO), NEEDS("account", OTHER),
                                       NEEDS("share_bps", AMOUNT)}},
     {CR_OP_PARDON, "pardon", {NEEDS("validator", TO)}},
+    {CR_OP_READY, "ready", {NEEDS("validator", TO)}},
 };
 /* clang-format on */
 
 const struct cr_op_form *cr_op_form_find(enum cr_op_type type)
 {
-    for (size_t i = 0; type >= CR_OP_GROUP && i < CR_COUNT_OF(forms); i++)
+    for (size_t i = 0; type >= CR_OP_CHECK && i < CR_COUNT_OF(forms); i++)
         if (forms[i].type == type) return &forms[i];
     return NULL;
 }
@@ -70,6 +78,7 @@ struct cr_field_value cr_op_field(const struct cr_op *op, enum cr_field_kind kin
     case CR_FIELD_PROFILE:
     case CR_FIELD_MEMBERS:
     case CR_FIELD_SETTINGS:
+    case CR_FIELD_VALUE:
     case CR_FIELD_PROPOSAL: return (struct cr_field_value){0, op->value, op->value_bytes};
     case CR_FIELD_PROOF: return (struct cr_field_value){0, op->proof, op->proof_bytes};
     }
@@ -99,6 +108,7 @@ void cr_op_set_field(struct cr_op *op, enum cr_field_kind kind, const struct cr_
     case CR_FIELD_PROFILE:
     case CR_FIELD_MEMBERS:
     case CR_FIELD_SETTINGS:
+    case CR_FIELD_VALUE:
     case CR_FIELD_PROPOSAL:
         op->value = bytes;
         op->value_bytes = value->count;
@@ -126,11 +136,12 @@ static bool has_length(enum cr_field_kind kind)
     return kind > CR_FIELD_FLAG_1;
 }
 
-static bool is_profile(const struct cr_field_value *value)
+/* Only PROFILE, which needs none at all, can leave the address as it is. */
+static bool is_profile(const struct cr_field *field, const struct cr_field_value *value)
 {
     struct cr_profile profile;
-    struct cr_reader reader = cr_reader_of(value->bytes, value->count);
-    return cr_profile_read(&reader, &profile) == CR_OK && cr_reader_end(&reader) == CR_OK;
+    return cr_profile_decode(value->bytes, value->count, &profile) == CR_OK &&
+           (field->is_optional || profile.address[0] != 0);
 }
 
 static bool is_valid(const struct cr_field *field, const struct cr_field_value *value)
@@ -142,25 +153,43 @@ static bool is_valid(const struct cr_field *field, const struct cr_field_value *
     case CR_FIELD_OTHER: return true;
     case CR_FIELD_AMOUNT:
     case CR_FIELD_NUMBER_0:
-    case CR_FIELD_NUMBER_1: return value->number <= INT64_MAX;
+    case CR_FIELD_NUMBER_1:
+        return value->number <= INT64_MAX || (field->may_stay && value->number == CR_NUMBER_STAYS);
     case CR_FIELD_FLAG_0:
     case CR_FIELD_FLAG_1: return value->number <= 1;
     case CR_FIELD_NAME: return count <= CR_STATE_KEY_BYTES_MAX;
     case CR_FIELD_SALT: return count == CR_GROUP_SALT_BYTES;
     case CR_FIELD_PUBLIC_KEY:
         return count > 1 && count == 1 + cr_alg_key_bytes((enum cr_alg)value->bytes[0]);
-    case CR_FIELD_PROFILE: return is_profile(value);
+    case CR_FIELD_PROFILE: return is_profile(field, value);
     case CR_FIELD_MEMBERS:
         return count % CR_MEMBER_BYTES == 0 && count / CR_MEMBER_BYTES <= CR_GROUP_MEMBERS_MAX;
     case CR_FIELD_SETTINGS:
         return count % CR_SETTING_BYTES == 0 && count / CR_SETTING_BYTES <= CR_OP_SETTINGS_MAX;
     case CR_FIELD_PROPOSAL: return count <= UINT16_MAX; /* the ledger refuses a long one */
+    case CR_FIELD_VALUE: return count <= CR_STATE_VALUE_BYTES_MAX;
     case CR_FIELD_PROOF: return count <= CR_SIG_BYTES_MAX;
     }
     CR_UNREACHABLE();
 }
 
 /* ---- bodies ---- */
+
+static bool do_fields_agree(const struct cr_op_form *form, const struct cr_op *op)
+{
+    return form->type != CR_OP_CHECK ||
+           op->flags[0] + (op->amount > 0) + (op->value_bytes > 0) <= 1;
+}
+
+bool cr_op_is_beyond_draft(const struct cr_op *op)
+{
+    if (op->type == CR_OP_QUOTA)
+        return cr_max(op->amount, cr_max(op->numbers[0], op->numbers[1])) == CR_NUMBER_STAYS;
+    if (op->type == CR_OP_PROFILE || op->type == CR_OP_JOIN)
+        return op->value != NULL && op->value[0] == 0; /* the long form */
+    return op->type == CR_OP_CHECK || op->type == CR_OP_LEAVE || op->type == CR_OP_RELEASE ||
+           op->type == CR_OP_READY;
+}
 
 enum cr_err cr_op_form_read(const struct cr_op_form *form, struct cr_reader *reader,
                             struct cr_op *op)
@@ -174,7 +203,7 @@ enum cr_err cr_op_form_read(const struct cr_op_form *form, struct cr_reader *rea
         if (!is_valid(field, &value)) return CR_ERR_MALFORMED;
         cr_op_set_field(op, field->kind, &value);
     }
-    return CR_OK;
+    return do_fields_agree(form, op) ? CR_OK : CR_ERR_MALFORMED;
 }
 
 size_t cr_op_form_bytes(const struct cr_op_form *form, const struct cr_op *op)
@@ -185,7 +214,7 @@ size_t cr_op_form_bytes(const struct cr_op_form *form, const struct cr_op *op)
         if (!is_valid(field, &value)) return 0;
         bytes += value.count + (is_id(field->kind) ? 0 : number_bytes(field->kind));
     }
-    return bytes;
+    return do_fields_agree(form, op) ? bytes : 0;
 }
 
 void cr_op_form_write(const struct cr_op_form *form, const struct cr_op *op,
@@ -208,8 +237,13 @@ void cr_op_public_key(const struct cr_op *op, struct cr_public_key *out)
     memcpy(out->bytes, op->value + 1, op->value_bytes - 1);
 }
 
-struct cr_hash cr_possession_digest(const struct cr_hash *genesis_id, const struct cr_hash *holder)
+struct cr_hash cr_possession_digest(const struct cr_hash *genesis_id, uint32_t protocol,
+                                    enum cr_op_type purpose, const struct cr_hash *holder)
 {
-    const struct cr_hash both[2] = {*genesis_id, *holder};
-    return cr_hash_of(both, sizeof both);
+    uint8_t bytes[2 * CR_HASH_BYTES + 1];
+    struct cr_writer writer = cr_writer_of(bytes, sizeof bytes);
+    cr_write_hash(&writer, genesis_id);
+    cr_write_hash(&writer, holder);
+    if (purpose != CR_OP_KEY && protocol != CR_PROTOCOL_DRAFT) cr_write_le(&writer, purpose, 1);
+    return cr_hash_of(bytes, writer.position);
 }

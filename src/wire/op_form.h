@@ -3,7 +3,8 @@
  *
  * The body of such an operation is its fields in order: an id has 32 bytes, a number is a u64 below
  * 2^63, a flag is a u8 of 0 or 1, and any other field is `bytes u16 | bytes`. An optional field
- * that is absent is zeros, or has no bytes. Pure. */
+ * that is absent is zeros, or has no bytes. A number that may stay as it is has all bits set then.
+ * Pure. */
 #ifndef CR_WIRE_OP_FORM_H
 #define CR_WIRE_OP_FORM_H
 
@@ -18,6 +19,8 @@ enum {
     CR_PROPOSAL_BYTES_MAX = 8192,
     CR_OP_FIELDS_MAX = 6,
 };
+
+#define CR_NUMBER_STAYS UINT64_MAX
 
 /* The comments name the member of struct cr_op that has the field. */
 enum cr_field_kind {
@@ -35,6 +38,7 @@ enum cr_field_kind {
     CR_FIELD_MEMBERS,    /* value: {account[32] | weight u32} each */
     CR_FIELD_SETTINGS,   /* value: {id u16 | value u64} each */
     CR_FIELD_PROPOSAL,   /* value: the signed part of a transaction, not looked into */
+    CR_FIELD_VALUE,      /* value: that of a record */
     CR_FIELD_PROOF,      /* proof: a signature that shows possession of a key */
 };
 
@@ -42,6 +46,7 @@ struct cr_field {
     const char *name; /* in JSON; NULL: no more fields */
     enum cr_field_kind kind;
     bool is_optional;
+    bool may_stay; /* a number that can be CR_NUMBER_STAYS */
 };
 
 struct cr_op_form {
@@ -62,6 +67,9 @@ size_t cr_op_form_bytes(const struct cr_op_form *form, const struct cr_op *op);
 void cr_op_form_write(const struct cr_op_form *form, const struct cr_op *op,
                       struct cr_writer *writer);
 
+/* Whether an operation of this table is malformed in the draft. */
+bool cr_op_is_beyond_draft(const struct cr_op *op);
+
 /* A field of any kind. Ids are in `bytes`, flags in `number`. */
 struct cr_field_value {
     uint64_t number;
@@ -74,10 +82,13 @@ void cr_op_set_field(struct cr_op *op, enum cr_field_kind kind, const struct cr_
 /* The key of a field CR_FIELD_PUBLIC_KEY that is present. */
 void cr_op_public_key(const struct cr_op *op, struct cr_public_key *out);
 
-/* A proof of possession is the key's signature of this digest, with this context. `holder`: the
- * account or validator that is to have the key; for JOIN the owner. */
+/* A proof of possession is the key's signature of this digest, with this context:
+ *   BLAKE3(genesis id | holder | type of the operation u8)
+ * The holder is the account for KEY, the organisation for ENROL, the owner for JOIN and the id of
+ * the validator for PROFILE. The type is left out for KEY, and in the draft. */
 #define CR_POSSESSION_CONTEXT       "creto/possession/1"
 #define CR_POSSESSION_CONTEXT_BYTES (sizeof CR_POSSESSION_CONTEXT - 1)
-struct cr_hash cr_possession_digest(const struct cr_hash *genesis_id, const struct cr_hash *holder);
+struct cr_hash cr_possession_digest(const struct cr_hash *genesis_id, uint32_t protocol,
+                                    enum cr_op_type purpose, const struct cr_hash *holder);
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/prng.h"
 #include "wire/commit.h"
 #include "wire/message.h"
+#include "wire/op_form.h"
 #include "wire/profile.h"
 #include "wire/tx.h"
 #include "wire/vertex.h"
@@ -125,16 +126,78 @@ static inline size_t cr_sample_copies(struct cr_prng *prng, uint32_t validators,
     return both;
 }
 
-enum { CR_SAMPLE_SPACE_BYTES = 2 * CR_PROFILE_BYTES_MAX };
+enum { CR_SAMPLE_SPACE_BYTES = 2 * CR_PROFILE_BYTES_MAX + CR_STATE_KEY_BYTES_MAX };
 
-static inline uint32_t cr_sample_profile(struct cr_prng *prng, uint8_t *keys, uint8_t *out)
+static inline uint32_t cr_sample_profile(struct cr_prng *prng, bool is_long, uint8_t *keys,
+                                         uint8_t *out)
 {
-    struct cr_profile profile = {.consensus_key = keys,
-                                 .transport_key = keys + CR_MLDSA65_KEY_BYTES};
+    struct cr_profile profile = {
+        .consensus_key = keys, .transport_key = keys + CR_MLDSA65_KEY_BYTES, .is_long = is_long};
     cr_sample_bytes(prng, keys, 2 * (size_t)CR_MLDSA65_KEY_BYTES);
     memset(profile.name, 'n', 1 + cr_prng_below(prng, CR_NAME_BYTES_MAX));
     memcpy(profile.address, "host.example:7000", 18);
     return cr_profile_encode(&profile, out);
+}
+
+/* `is_new`: it takes the forms that the draft does not have. */
+static inline struct cr_field_value
+cr_sample_field(struct cr_prng *prng, const struct cr_field *field, bool is_new, uint8_t *space)
+{
+    const uint32_t few = 1 + (uint32_t)cr_prng_below(prng, 4);
+    uint8_t *const other = space + 2 * (size_t)CR_PROFILE_BYTES_MAX; /* what is no `value` */
+    switch (field->kind) {
+    case CR_FIELD_TO: return (struct cr_field_value){0, other, CR_HASH_BYTES};
+    case CR_FIELD_OTHER: return (struct cr_field_value){0, other + 1, CR_HASH_BYTES};
+    case CR_FIELD_AMOUNT:
+    case CR_FIELD_NUMBER_0:
+    case CR_FIELD_NUMBER_1:
+        if (is_new && field->may_stay && few > 2)
+            return (struct cr_field_value){.number = CR_NUMBER_STAYS};
+        return (struct cr_field_value){.number = cr_prng_next(prng) & INT64_MAX};
+    case CR_FIELD_FLAG_0:
+    case CR_FIELD_FLAG_1: return (struct cr_field_value){.number = 1};
+    case CR_FIELD_NAME:
+    case CR_FIELD_PROOF: return (struct cr_field_value){0, other, few};
+    case CR_FIELD_SALT: return (struct cr_field_value){0, other, CR_GROUP_SALT_BYTES};
+    case CR_FIELD_PUBLIC_KEY:
+        space[0] = CR_ALG_MLDSA44;
+        cr_sample_bytes(prng, space + 1, CR_MLDSA44_KEY_BYTES);
+        return (struct cr_field_value){0, space, 1 + CR_MLDSA44_KEY_BYTES};
+    case CR_FIELD_PROFILE:
+        return (struct cr_field_value){
+            0, space, cr_sample_profile(prng, is_new, space + CR_PROFILE_BYTES_MAX, space)};
+    case CR_FIELD_MEMBERS: return (struct cr_field_value){0, other, few * CR_MEMBER_BYTES};
+    case CR_FIELD_SETTINGS: return (struct cr_field_value){0, other, few * CR_SETTING_BYTES};
+    case CR_FIELD_PROPOSAL:
+    case CR_FIELD_VALUE: return (struct cr_field_value){0, other, few};
+    }
+    CR_UNREACHABLE();
+}
+
+/* An operation of wire/op_form.h, with fields as this protocol has them. `space` is as below. */
+static inline void cr_sample_form(struct cr_prng *prng, enum cr_op_type type, uint32_t protocol,
+                                  uint8_t *space, struct cr_op *out)
+{
+    bool has_optional = false;
+    *out = (struct cr_op){.type = type};
+    cr_sample_bytes(prng, space + 2 * (size_t)CR_PROFILE_BYTES_MAX, CR_STATE_KEY_BYTES_MAX);
+    for (const struct cr_field *field = cr_op_form_find(type)->fields; field->name; field++) {
+        const bool has_condition = type == CR_OP_CHECK && has_optional;
+        if (field->is_optional && (has_condition || cr_prng_below(prng, 2) == 0)) continue;
+        const struct cr_field_value value =
+            cr_sample_field(prng, field, protocol == CR_PROTOCOL_2, space);
+        cr_op_set_field(out, field->kind, &value);
+        has_optional |= field->is_optional;
+    }
+}
+
+/* The type after this one; the first after the last. */
+static inline enum cr_op_type cr_sample_next_type(enum cr_op_type type)
+{
+    do
+        type = (enum cr_op_type)(type % CR_OP_READY + 1);
+    while (type >= CR_OP_CHECK && cr_op_form_find(type) == NULL);
+    return type;
 }
 
 /* `space` is where keys and values lie: CR_SAMPLE_SPACE_BYTES. */
@@ -174,21 +237,27 @@ static inline void cr_sample_op(struct cr_prng *prng, enum cr_op_type type, uint
             return;
         }
         out->value = space;
-        out->value_bytes = cr_sample_profile(prng, space + CR_PROFILE_BYTES_MAX, space);
+        out->value_bytes = cr_sample_profile(prng, false, space + CR_PROFILE_BYTES_MAX, space);
         return;
-    case CR_OPS_OF_PROTOCOL_2: break;
+    case CR_OPS_OF_PROTOCOL_2:
+        cr_sample_form(prng, type, cr_prng_below(prng, 2) ? CR_PROTOCOL_2 : CR_PROTOCOL_DRAFT,
+                       space, out);
+        return;
     }
     CR_UNREACHABLE();
 }
 
-/* `ops_count` operations of all types in turn, beginning with `type`. Returns the count; `bytes`
- * needs 5000 bytes plus 4100 per operation. */
+/* `ops_count` operations of all types in turn, beginning with `type`; if that is of protocol 1, all
+ * are. Returns the count; `bytes` needs 5000 bytes plus 4200 per operation. */
 static inline size_t cr_sample_tx(struct cr_prng *prng, enum cr_op_type type, uint32_t ops_count,
                                   uint8_t *bytes, size_t bytes_max)
 {
     struct cr_tx fields = {.account = cr_sample_hash(prng),
                            .valid_until_commit = cr_prng_next(prng),
                            .flags = (uint32_t)cr_prng_below(prng, 2)};
+    const bool is_plain = type < CR_OP_CHECK;
+    if (!is_plain && (type == CR_OP_CHECK || ops_count > CR_OP_CHECK))
+        fields.flags = 0; /* for a CHECK */
     cr_sample_bytes(prng, fields.chain, sizeof fields.chain);
     cr_sample_bytes(prng, fields.client_id, sizeof fields.client_id);
     struct cr_tx_builder builder;
@@ -196,8 +265,9 @@ static inline size_t cr_sample_tx(struct cr_prng *prng, enum cr_op_type type, ui
     for (uint32_t i = 0; i < ops_count; i++) {
         struct cr_op op;
         uint8_t space[CR_SAMPLE_SPACE_BYTES];
-        cr_sample_op(prng, (enum cr_op_type)(1 + ((uint32_t)type - 1 + i) % 6), space, &op);
+        cr_sample_op(prng, type, space, &op);
         cr_tx_add(&builder, &op);
+        type = is_plain && type == CR_OP_VALIDATOR ? CR_OP_REGISTER : cr_sample_next_type(type);
     }
     struct cr_hash id;
     const enum cr_err err = cr_tx_end(&builder, &id);

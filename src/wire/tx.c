@@ -10,6 +10,7 @@
 #include "wire/profile.h"
 
 enum {
+    AT_FLAGS = 6,
     AT_OPS_COUNT = 72, /* after the other fields of fixed length */
     FIXED_BYTES = AT_OPS_COUNT + 2,
 };
@@ -27,6 +28,7 @@ struct op_view {
     const uint8_t *value;
     const uint8_t *to;
     bool is_standby;
+    bool is_beyond_draft;
 };
 
 static enum cr_err read_register(struct cr_reader *reader, struct op_view *op)
@@ -85,6 +87,8 @@ static enum cr_err read_validator(struct cr_reader *reader, struct op_view *op)
     const size_t begin = reader->position;
     const enum cr_err err = cr_profile_read(reader, &profile);
     if (err != CR_OK) return err;
+    if (profile.address[0] == 0) return CR_ERR_MALFORMED;
+    op->is_beyond_draft = profile.is_long;
     op->value = reader->bytes + begin;
     op->value_bytes = (uint32_t)(reader->position - begin);
     return CR_OK;
@@ -92,10 +96,13 @@ static enum cr_err read_validator(struct cr_reader *reader, struct op_view *op)
 
 /* Not inlined, so that other operations do not pay for its stack. */
 __attribute__((noinline)) static enum cr_err check_form(struct cr_reader *reader,
-                                                        enum cr_op_type type)
+                                                        struct op_view *view)
 {
-    struct cr_op unused;
-    return cr_op_form_read(cr_op_form_find(type), reader, &unused);
+    struct cr_op op __attribute__((uninitialized));
+    op.type = view->type;
+    const enum cr_err err = cr_op_form_read(cr_op_form_find(op.type), reader, &op);
+    view->is_beyond_draft = err == CR_OK && cr_op_is_beyond_draft(&op);
+    return err;
 }
 
 /* On CR_OK the caller must still check the reader for truncation. */
@@ -111,7 +118,7 @@ static enum cr_err read_body(struct cr_reader *reader, struct op_view *op)
     case CR_OP_DELETE: return read_key(reader, op);
     case CR_OP_EVIDENCE: return read_evidence(reader, op);
     case CR_OP_VALIDATOR: return read_validator(reader, op);
-    case CR_OPS_OF_PROTOCOL_2: return check_form(reader, op->type);
+    case CR_OPS_OF_PROTOCOL_2: return check_form(reader, op);
     }
     return CR_ERR_MALFORMED; /* a type we do not know */
 }
@@ -150,10 +157,16 @@ static enum cr_err read_fixed(struct cr_reader *reader, struct cr_tx *tx)
     return CR_OK;
 }
 
+/* A condition that guards nothing is a mistake of the client. */
+static bool fits_mode(enum cr_op_type type, uint64_t flags)
+{
+    return type != CR_OP_CHECK || (flags & CR_TX_INDEPENDENT) == 0;
+}
+
 static enum cr_err read_ops(struct cr_reader *reader, struct cr_tx *tx)
 {
     tx->ops = reader->bytes + reader->position;
-    tx->needs_protocol_2 = false;
+    tx->needs_protocol_2 = tx->is_beyond_draft = false;
     /* Each operation tells where the next begins, so their cache misses would not overlap. */
     const size_t ahead = cr_min(reader->count - reader->position, (size_t)tx->ops_count * 128);
     if (ahead > 0) cr_prefetch(tx->ops, ahead);
@@ -161,7 +174,10 @@ static enum cr_err read_ops(struct cr_reader *reader, struct cr_tx *tx)
         struct op_view op;
         const enum cr_err err = read_op(reader, &op);
         if (err != CR_OK) return err;
-        if (op.type >= CR_OP_GROUP || op.is_standby) tx->needs_protocol_2 = true;
+        if (op.type < CR_OP_CHECK && !op.is_standby && !op.is_beyond_draft) continue;
+        if (!fits_mode(op.type, tx->flags)) return CR_ERR_MALFORMED;
+        tx->needs_protocol_2 = true;
+        tx->is_beyond_draft |= op.is_beyond_draft;
     }
     tx->ops_bytes = (uint32_t)(reader->position - FIXED_BYTES);
     return CR_OK;
@@ -205,6 +221,7 @@ enum cr_err cr_tx_check_in(uint32_t protocol, const uint8_t *bytes, size_t count
 
 bool cr_tx_fits_protocol(const struct cr_tx *tx, uint32_t protocol)
 {
+    if (protocol == CR_PROTOCOL_DRAFT) return !tx->is_beyond_draft;
     return !tx->needs_protocol_2 || protocol >= CR_PROTOCOL_2;
 }
 
@@ -279,7 +296,7 @@ bool cr_tx_op_next(const struct cr_tx *tx, size_t *position, struct cr_op *out)
     enum cr_err err = read_op(&reader, &op);
     CR_ASSERT(err == CR_OK); /* cr_tx_decode has checked every operation */
     fill_op(&op, out);
-    if (op.type >= CR_OP_GROUP) {
+    if (op.type >= CR_OP_CHECK) {
         reader.position = *position + 1;
         err = cr_op_form_read(cr_op_form_find(op.type), &reader, out);
         CR_ASSERT(err == CR_OK);
@@ -320,8 +337,8 @@ void cr_tx_begin(struct cr_tx_builder *builder, uint8_t *bytes, size_t bytes_max
 static bool is_profile(const struct cr_op *op)
 {
     struct cr_profile profile;
-    struct cr_reader reader = cr_reader_of(op->value, op->value_bytes);
-    return cr_profile_read(&reader, &profile) == CR_OK && cr_reader_end(&reader) == CR_OK;
+    return cr_profile_decode(op->value, op->value_bytes, &profile) == CR_OK &&
+           profile.address[0] != 0;
 }
 
 /* Encoded length; 0 when the operation is outside its limits. */
@@ -397,7 +414,8 @@ static void write_op(struct cr_writer *writer, const struct cr_op *op)
 void cr_tx_add(struct cr_tx_builder *builder, const struct cr_op *op)
 {
     const size_t count = op_bytes(op);
-    if (builder->err == CR_OK && (count == 0 || builder->ops_count == CR_OPS_MAX))
+    if (builder->err == CR_OK && (count == 0 || builder->ops_count == CR_OPS_MAX ||
+                                  !fits_mode(op->type, cr_load_le(builder->bytes + AT_FLAGS, 2))))
         builder->err = CR_ERR_MALFORMED;
     if (!has_room(builder, count)) return;
     struct cr_writer writer = cr_writer_of(builder->bytes + builder->bytes_count, count);

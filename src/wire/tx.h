@@ -13,7 +13,7 @@
  *   EVIDENCE 5  bytes u32, 1..CR_EVIDENCE_BYTES_MAX | evidence (wire/evidence.h, not looked into)
  *   VALIDATOR 6 action u8 | stake u64, below 2^63 | ADD 1: profile (wire/profile.h)
  *               | STAKE 2, and in protocol 2 STANDBY 3: validator[32], its id
- *   32 and up    protocol 2: wire/op_form.h
+ *   7 and up     protocol 2: wire/op_form.h
  * The id is BLAKE3 of the signed part: resending is harmless. `chain` is the first 8 bytes of the
  * genesis id. The signature is over the 32 bytes of the id, FIPS 204 context "creto/tx/1".
  */
@@ -45,6 +45,7 @@ enum cr_op_type {
     CR_OP_EVIDENCE = 5,  /* proves that a validator has signed two conflicting vertices */
     CR_OP_VALIDATOR = 6, /* the operator adds a validator or sets the stake of one */
     /* Protocol 2: docs/governance.md and docs/economy.md. */
+    CR_OP_CHECK = 7, /* fails, and with it the transaction, unless a record is as expected */
     CR_OP_GROUP = 32,
     CR_OP_PROPOSE,
     CR_OP_APPROVE,
@@ -56,6 +57,8 @@ enum cr_op_type {
     CR_OP_ENROL,
     CR_OP_PREFIX,
     CR_OP_GIVE,
+    CR_OP_LEAVE,
+    CR_OP_RELEASE,
     CR_OP_JOIN = 48,
     CR_OP_BOND,
     CR_OP_UNBOND,
@@ -64,6 +67,7 @@ enum cr_op_type {
     CR_OP_CLAIM,
     CR_OP_COMMISSION,
     CR_OP_PARDON,
+    CR_OP_READY,
 };
 
 /* For a switch that treats all operations of protocol 2 alike: `case CR_OPS_OF_PROTOCOL_2:`. */
@@ -73,7 +77,7 @@ enum cr_op_type {
     case CR_OP_SETTINGS: case CR_OP_DECIDER: case CR_OP_QUOTA: case CR_OP_ENROL:                \
     case CR_OP_PREFIX: case CR_OP_GIVE: case CR_OP_JOIN: case CR_OP_BOND: case CR_OP_UNBOND:    \
     case CR_OP_WITHDRAW: case CR_OP_UNJAIL: case CR_OP_CLAIM: case CR_OP_COMMISSION:            \
-    case CR_OP_PARDON
+    case CR_OP_PARDON: case CR_OP_CHECK: case CR_OP_LEAVE: case CR_OP_RELEASE: case CR_OP_READY
 /* clang-format on */
 
 enum cr_validator_action {
@@ -117,6 +121,7 @@ struct cr_tx {
     uint32_t signature_bytes;
     uint32_t bytes_count;  /* of the whole encoded transaction */
     bool needs_protocol_2; /* it is malformed in an epoch of protocol 1 */
+    bool is_beyond_draft;  /* and in one of the draft */
 };
 
 /* Decodes one transaction that fills `bytes` exactly and checks the form of every operation. `out`
@@ -158,7 +163,7 @@ void cr_tx_begin(struct cr_tx_builder *builder, uint8_t *bytes, size_t bytes_max
                  const struct cr_tx *fields);
 void cr_tx_add(struct cr_tx_builder *builder, const struct cr_op *op);
 /* Closes the signed part and gives its id, to be signed. CR_ERR_TOO_BIG, CR_ERR_MALFORMED (no
- * operations or too many, an unknown flag, an operation outside its limits). */
+ * operations or too many, an unknown flag, an operation outside its limits or its mode). */
 CR_MUST_CHECK enum cr_err cr_tx_end(struct cr_tx_builder *builder, struct cr_hash *id);
 /* Appends the signature after a successful cr_tx_end; returns the length of the whole transaction,
  * 0 when it does not fit or the length of the signature is not the algorithm's. */

@@ -37,9 +37,9 @@ static void decode_and_encode_are_inverse(void **state)
 {
     (void)state;
     struct cr_prng prng = cr_prng_stream(1, 2, 1);
-    for (uint32_t i = 0; i < 400; i++) {
-        const size_t count =
-            cr_sample_tx(&prng, (enum cr_op_type)(1 + i % 6), 1 + i % 9, bytes, sizeof bytes);
+    enum cr_op_type type = CR_OP_REGISTER;
+    for (uint32_t i = 0; i < 1000; i++, type = cr_sample_next_type(type)) {
+        const size_t count = cr_sample_tx(&prng, type, 1 + i % 9, bytes, sizeof bytes);
         struct cr_tx tx;
         assert_int_equal(decode(bytes, count, &tx), CR_OK);
         assert_int_equal(tx.bytes_count, count);
@@ -143,9 +143,10 @@ static void flipped_bits_fail_or_stay(void **state)
     (void)state;
     struct cr_prng prng = cr_prng_stream(4, 2, 1);
     uint32_t accepted = 0;
-    for (uint32_t i = 0; i < 8; i++) {
-        const size_t count =
-            cr_sample_tx(&prng, (enum cr_op_type)(2 + i % 5), 1 + i / 4, bytes, sizeof bytes);
+    uint32_t i = 0;
+    for (enum cr_op_type type = CR_OP_TRANSFER; type != CR_OP_REGISTER;
+         type = cr_sample_next_type(type)) {
+        const size_t count = cr_sample_tx(&prng, type, 1 + i++ % 2, bytes, sizeof bytes);
         struct cr_tx tx;
         assert_int_equal(decode(bytes, count, &tx), CR_OK);
         const size_t bits = 8 * (count - tx.signature_bytes);
@@ -289,7 +290,7 @@ static void builder_keeps_the_limits(void **state)
     assert_int_equal(with_one_put(1, CR_STATE_VALUE_BYTES_MAX + 1), 0);
 
     const struct cr_op transfer = {.type = CR_OP_TRANSFER, .amount = 1};
-    const struct cr_op unknown = {.type = (enum cr_op_type)7};
+    const struct cr_op unknown = {.type = (enum cr_op_type)8};
     const uint8_t signature[CR_SIG_BYTES_MAX] = {0};
     struct cr_tx_builder builder;
     struct cr_hash id;

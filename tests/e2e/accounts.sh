@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: an organisation enrols a clerk, who writes under its prefix, replaces a key, loses the next one and is given
-# another; a record goes to a colleague; the quota stops them. All nodes agree, also one that was down meanwhile.
+# another; a record goes to a colleague; the quota stops them; both leave. All nodes agree, also one that was down
+# meanwhile.
 # Method: four nodes with admission and epochs of 40 rounds; client.key is the registrar.
 . "$(dirname "$0")/lib.sh"
 
 idle_ms=20
-must 'four nodes come up' up 4 --protocol draft --epoch-rounds 40 --set admission=1,quota_window=65536
+must 'four nodes come up' up 4 --epoch-rounds 40 --set admission=1,quota_window_ms=3600000
 cd "$home" || exit 1
 export XDG_DATA_HOME=$home/data CRETO_API
 CRETO_API=$(url 0)
@@ -18,6 +19,7 @@ write() { jq -cn --arg k "$2" '{op:"put",key:$k,value:"v"}' | by "$1" tx submit 
 is_final() { contains "$("$@")" 'final  tx='; }
 key_of() { "$creto" keys show "$1.key" --json | jq -r .key; }
 has_key() { [ "$(get "$1" "/v1/accounts/$clerk" | jq -r .key)" = "$(key_of "$2")" ]; }
+shows() { [ "$(get 0 "/v1/accounts/$1" | jq -r "$2")" = "$3" ]; } # shows ACCOUNT FILTER VALUE
 owned() { get 0 "/v1/state?owner=$1" | jq -r '[.records[].key] | join(" ")'; }
 owns() { [ "$(owned "$1")" = "$2" ]; }
 
@@ -58,12 +60,24 @@ must 'it holds after two ends' wait_until 40 has_key 0 third
 check 'the refused transaction is signed again and keeps its id' equal \
     "$(write third bank/3 "${fixed[@]}" | head -n 1 | jq -r '.state + .id')" "final$(jq -r .id <<<"$refused")"
 
-change_of() { get 0 "/v1/accounts/$colleague" | jq -r '.change.recovery // .recovery // "none"'; }
-must 'the bank names a recovery account' is_final \
-    by client account recovery "$clerk" --for "$colleague" --as bank.json
-check 'the account shows the change' equal "$(change_of)" "$clerk"
-check 'the colleague can cancel' is_final by colleague account cancel
+check 'an enrolled account has no other guardian' contains \
+    "$(by colleague account recovery "$clerk")" guardian-decides
 check 'no account locks its last key' contains "$(by client account lock)" 'nobody could unlock'
+registrar=$(id_of client)
+recovery_is() { shows "$registrar" '"\(.recovery) \(.change.recovery)"' "$1 $2"; } # recovery_is NOW PENDING
+must 'it names a recovery account' is_final by client account recovery "$colleague"
+check 'which holds from the next epoch' wait_until 30 recovery_is "$colleague" null
+must 'it names another one' is_final by client account recovery "$clerk"
+check 'which has to wait' recovery_is "$colleague" "$clerk"
+check 'the first one can cancel that' is_final by colleague account cancel --for "$registrar"
+check 'and stays' recovery_is "$colleague" null
+
+check 'the colleague gives notice' contains "$(by colleague account leave)" 'run this command again from'
+check 'and cannot leave in the same week' fails_with 1 too-early by colleague account leave
+must 'the notice gets shorter' is_final by client settings set recovery_ms=5000
+must 'with the next epoch' wait_until 30 eval '[ "$(get 0 /v1/settings | jq .settings.recovery_ms)" = 5000 ]'
+check 'the clerk gives notice' is_final by third account leave --account "$clerk"
+check 'and still belongs to the bank' shows "$clerk" .organisation "$bank"
 
 check 'a colleague cannot take a record' contains "$(by colleague record give bank/1 "$colleague")" not-owner
 must 'the bank gives it to the colleague' is_final by client record give bank/1 "$colleague" --as bank.json
@@ -75,7 +89,8 @@ check 'its history has both owners' equal \
 
 left=$(($(get 0 "/v1/organisations/$bank" | jq .used.transactions) + 1))
 must 'the registrar leaves the bank one transaction' is_final by client organisation set bank.json --transactions $left
-check 'the other amounts stay' contains "$("$creto" organisation show bank.json)" 'accounts      2 of 2'
+check 'the other amounts stay' equal "$(get 0 "/v1/organisations/$bank" | jq -c '[.quota[]]')" "[$left,9000000,2]"
+check 'a command shows them' contains "$("$creto" organisation show bank.json)" 'accounts      2 of 2'
 # Without a quorum the node takes two, so it is the ledger that refuses the second.
 holds() { [ "$(field 0 .mempool_transactions)" = "$1" ]; }
 # The end of an epoch would put the first one behind the second.
@@ -106,6 +121,22 @@ must 'the bank gets a quota again' is_final by client organisation set bank.json
 check 'the same command sends the same transaction' contains \
     "$(write colleague bank/4)" "final  tx=$(grep -om1 '[0-9a-f]\{64\}' <<<"$text")"
 
+must 'the registrar has a prefix' is_final by client prefix set desk/ client.key
+must 'and a record there' is_final write client desk/1
+check 'others cannot write there' fails_with 1 reserved write colleague desk/2
+check 'it releases the prefix' is_final by client prefix release desk/
+check 'once' fails_with 1 no-such-prefix by client prefix release desk/
+check 'then others write there' is_final write colleague desk/2
+check 'but the record keeps its owner' fails_with 1 not-owner write colleague desk/1
+
+check 'the clerk cannot dismiss the colleague' fails_with 1 not-owner \
+    by third account leave --for "$colleague" --account "$clerk"
+check 'the bank can, at once' is_final by client account leave --for "$colleague" --as bank.json
+check 'an account that has left is not admitted' fails_with 1 not-admitted write colleague desk/3
+check 'the clerk leaves after its notice' wait_until 30 eval 'by third account leave --account "$clerk" >/dev/null'
+check 'and has no organisation' shows "$clerk" .organisation null
+check 'both places are free' contains "$("$creto" organisation show bank.json)" 'accounts      0 of 2'
+
 localnet restart 3
 check 'the node that was down follows both keys' wait_until 40 has_key 3 third
 localnet kill 2
@@ -116,7 +147,7 @@ check 'all nodes agree' agree 0 1 2 3
 check 'no validator was blamed for a transaction' equal \
     "$(each /metrics 0 1 2 3 | grep -c 'reason="client-signatures"')" 0
 
-found() { "$creto" genesis new --chain c --protocol draft --validator node0/validator.json "$@" other.json 2>&1; }
+found() { "$creto" genesis new --chain c --validator node0/validator.json "$@" other.json 2>&1; }
 check 'a genesis names no unknown organisation' contains "$(found --organisation bank.json=1,2,3)" 'no account or'
 found --account client.key=1 --group bank.json --organisation bank.json=1,2,3 --prefix bank/=bank.json >/dev/null
 check 'it has organisations and prefixes' equal \

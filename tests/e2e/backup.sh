@@ -13,12 +13,6 @@ check 'they commit' wait_until 20 reached 3 20
 
 folder=$home/copies/node3
 backup() { "$creto" backup "$@"; }
-refused() { # refused CODE TEXT COMMAND...
-    local out code=$1 text=$2
-    shift 2
-    out=$("$@" 2>&1)
-    equal $? "$code" && contains "$out" "$text"
-}
 localnet restart 3 # a clean stop saves the state
 check 'node 3 runs again' wait_until 20 is_ready 3
 backup create "$folder" --home "$home/node3" --json >"$home/first.json"
@@ -32,7 +26,7 @@ check 'the next backup contains more' [ "$(jq .commit "$home/second.json")" -gt 
 check 'the backup is complete' eval 'backup verify "$folder" >/dev/null'
 
 localnet kill 3
-check 'data is not overwritten' refused 7 'exists already' backup restore "$folder" --home "$home/node3"
+check 'data is not overwritten' fails_with 7 'exists already' backup restore "$folder" --home "$home/node3"
 come_back() { # come_back WHAT: after node 3 has lost what it lost
     backup restore "$folder" --home "$home/node3" >"$home/restored.txt"
     must "$1: the backup is restored" equal $? 0
@@ -61,19 +55,19 @@ sed '1s/^/\xef\xbb\xbf/; s/$/\r/' "$folder/manifest.json" >"$bad/manifest.json"
 check 'a manifest that Windows has saved is read' eval 'backup verify "$bad" >/dev/null'
 printf x >>"$bad/chunks/$chunk"
 printf x | dd of="$bad/chunks/$chunk" conv=notrunc status=none
-check 'a changed chunk is named' refused 4 "$chunk" backup verify "$bad"
+check 'a changed chunk is named' fails_with 4 "$chunk" backup verify "$bad"
 rm "$bad/chunks/$chunk"
-check 'a missing chunk is named' refused 4 "$chunk" backup verify "$bad"
+check 'a missing chunk is named' fails_with 4 "$chunk" backup verify "$bad"
 sed 's/"commit": /"commit": 1/' "$folder/manifest.json" >"$bad/manifest.json"
-check 'a changed manifest is refused' refused 4 'is damaged' backup verify "$bad"
+check 'a changed manifest is refused' fails_with 4 'is damaged' backup verify "$bad"
 sed 's/"format": 1/"format": 2/' "$folder/manifest.json" >"$bad/manifest.json"
-check 'a backup of a newer program is refused' refused 2 'newer program' backup verify "$bad"
+check 'a backup of a newer program is refused' fails_with 2 'newer program' backup verify "$bad"
 rm "$bad/manifest.json"
-check 'a folder without a backup is refused' refused 3 'no backup' backup verify "$bad"
+check 'a folder without a backup is refused' fails_with 3 'no backup' backup verify "$bad"
 
 other() { "$creto" localnet "$1" --home "$home/other" "${@:2}" >/dev/null 2>&1; }
 CRETO_LOG_LEVEL=none other up -n 1 --api-port $((api_port + 9)) --p2p-port $((p2p_port + 9))
 other down
 rm -rf "$home/other/node0/data"
-check 'the backup of another chain is refused' refused 4 'another chain' \
+check 'the backup of another chain is refused' fails_with 4 'another chain' \
     backup restore "$folder" --home "$home/other/node0"

@@ -95,10 +95,13 @@ check 'another genesis is refused, and both ids are named' wait_until 10 named
 check 'it never becomes ready' eval '! curl --silent --fail "$(url 3)/readyz" >/dev/null'
 kill -TERM $other 2>/dev/null; wait $other 2>/dev/null
 cp "$home/genesis.json" "$home/other/genesis.json"
+rm -r "$home/other/data" "$home/other/keys/guard"
 rm "$home/other/keys/transport.key"; "$creto" keys new "$home/other/keys/transport.key" --alg ml-dsa-65 >/dev/null
+check 'config check finds such a key' fails_with 2 'transport.key is not that' \
+    env CRETO_NODE_GENESIS="$home/other/genesis.json" "$creto" config check --home "$home/other"
 out=$(timeout 10 "$creto" start --home "$home/other" --set node.genesis="$home/other/genesis.json" 2>&1); code=$?
 check 'a key that is not in the genesis: exit code 2' equal $code 2
-check 'it names the key' contains "$out" transport.key
+check 'it names the key' contains "$out" "transport key is not the one of validator 'node3'"
 
 # ---- operators ----
 fails() { # fails CODE TEXT OPTION...: a start that must not succeed

@@ -39,8 +39,8 @@ for n in 0 1 2 3 4; do must "bank-${names[n]} makes its keys" prepare $n; done
 "$creto" group id --threshold 3 --member a.json --member b.json --member c.json --member d.json --json >board.json
 board=$(id_of board)
 found() {
-    "$creto" genesis new genesis.json --chain trade --profile lan --protocol draft --epoch-rounds 30 \
-        --set idle_delay_us=20000,absent_epochs=0 --validator=node{0..3}/validator.json \
+    "$creto" genesis new genesis.json --chain trade --profile lan --epoch-rounds 30 \
+        --set idle_delay_us=20000,absent_epochs=0,takeover_ms=5000 --validator=node{0..3}/validator.json \
         --group board.json --operator board.json "$@" 2>&1
 }
 check 'a member of the board must be an account' contains "$(found --account={a,b,c}.json=1000)" "$(id_of d)"
@@ -65,13 +65,18 @@ check 'the third executes it' equal "$(by c approve "$adding" | progress)" execu
 check 'bank-e has votes from the next epoch on' wait_until 60 shows /v1/validators '.validators[4].stake' 1
 check 'its operator joins the board' equal \
     "$(decide 'b c d' group change "$board" --threshold 3 --member={a,b,c,d,e}.json)" executed
-check 'and helps to change a setting' equal "$(decide 'e a b' settings set quota_window=64)" executed
+check 'and helps to change a setting' equal "$(decide 'e a b' settings set quota_window_ms=2000)" executed
 check 'the board gives it a quota' equal \
     "$(decide 'a b c' organisation set e.json --transactions 1000 --bytes 50000000 --accounts 5)" executed
-check 'and a prefix' equal "$(decide 'c d e' prefix set bank-e/ e.json)" executed
+more=$(by a organisation set e.json --transactions 2000 | jq -r .proposal.id)
+decide 'b c d' organisation set e.json --accounts 7 >/dev/null
+for operator in b c; do by $operator approve "$more" >/dev/null; done
+check 'of two open proposals each changes only its amount' equal \
+    "$(get 0 "/v1/organisations/$(id_of e)" | jq -c '[.quota[]]')" '[2000,50000000,7]'
+check 'it gives it a prefix' equal "$(decide 'c d e' prefix set bank-e/ e.json)" executed
 check 'which others cannot use' equal \
     "$(by a tx submit - <<<'{"op":"put","key":"bank-e/1","value":"x"}' | jq -r .result)" reserved
-check 'the setting is in force' wait_until 60 shows /v1/settings .settings.quota_window 64
+check 'the setting is in force' wait_until 60 shows /v1/settings .settings.quota_window_ms 2000
 
 # ---- bank-d loses its key, and the board is its recovery account ----
 d=$(id_of d)
@@ -101,7 +106,7 @@ for n in 0 1 2 3; do by "node$n/keys/consensus" tx submit - <<<'{"op":"register"
 check 'four of five validators name a new deciding account' equal \
     "$(decide "$(echo node{0..3}/keys/consensus)" decider set rescue.json)" executed
 check 'it does not decide yet' equal "$(by rescue validator remove bank-c | jq -r .result)" not-operator
-check 'but after eight epochs' wait_until 120 shows /v1/settings .decider "$(id_of rescue)"
+check 'but after takeover_ms' wait_until 120 shows /v1/settings .decider "$(id_of rescue)"
 check 'one operator needs no proposal' equal \
     "$(by rescue validator stake bank-c 1 | jq -c '[.result, .proposal]')" '["ok",null]'
 check 'the node of bank-e is ready' wait_until 60 is_ready 4

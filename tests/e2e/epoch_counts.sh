@@ -6,7 +6,7 @@
 has_ended() { get "$1" "/v1/service/$2" >/dev/null; }
 service() { get "$1" "/v1/service/$away" | jq -c '[.validators[] | [.name, .rounds_seen > 0]] | sort'; }
 
-must 'four nodes come up' up 4 --protocol draft --set epoch_rounds=20,idle_delay_us=30000,score_window=4,absent_epochs=0
+must 'four nodes come up' up 4 --set epoch_rounds=20,idle_delay_us=30000,score_window=4,absent_epochs=0
 must 'an epoch ends' wait_until 30 has_ended 3 1
 check 'node 3 is killed' localnet kill 3
 away=$(($(get 0 /v1/service/latest | jq .epoch) + 3))

@@ -64,9 +64,8 @@ before=$(jq .commit_index <<<"$proved")
 check 'what is proved is what node 1 has' equal "$(jq -r .commit_digest <<<"$proved")" \
     "$(get 1 "/v1/commits?from=$before&limit=1" | jq -r '.commits[0].digest')"
 jq 'del(.[1])' "$home/epochs.json" >"$home/gap.json"
-text=$("$creto" epoch verify "$home/gap.json" --genesis "$home/genesis.json" 2>&1)
-check 'with a gap they prove nothing' equal $? 4
-check 'and it says where' contains "$text" 'of epoch 4, and the next one to be proved is 3'
+check 'the same validators can skip a certificate' equal \
+    "$("$creto" epoch verify "$home/gap.json" --genesis "$home/genesis.json" --json)" "$proved"
 jq '.[0].votes |= .[:2]' "$home/epochs.json" >"$home/few.json"
 text=$("$creto" epoch verify "$home/few.json" --genesis "$home/genesis.json" 2>&1)
 check 'two of four prove nothing' contains "$text" 'stake 2 of epoch 1 has signed it, a quorum is 3'

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: what a proposal does is an ordinary transaction for clients: it has a status, a history and a place in lists.
 # Commands find their way through nested groups, and never propose twice.
-# Method: a group of two people, which is also a member of a second group, on a draft network.
+# Method: a group of two people, which is also a member of a second group.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 export XDG_DATA_HOME=$home/data CRETO_API
@@ -17,7 +17,7 @@ exit_of() { "$@" >/dev/null 2>&1; echo $?; }
 answers() { [ "$(get "$1" "$2" | jq -c "$3")" = "$4" ]; } # answers NODE PATH FILTER VALUE
 
 idle_ms=20
-must 'four nodes come up' up 4 --protocol draft
+must 'four nodes come up' up 4
 for person in ann bob eve; do
     "$creto" keys new $person.key >/dev/null
     by $person tx submit - <<<'{"op":"register"}' >/dev/null
@@ -48,6 +48,32 @@ check 'no key signs for a group' equal \
     "$(write k v | by ann tx submit - --account "$pair" | jq -r .result)" bad-signature
 check 'a stranger sends nothing' contains "$(write k v | by eve tx submit - --as "$pair")" 'nothing was sent'
 check 'a proposal is limited' contains "$(write k "$(printf %08192d 0)" | by ann tx submit - --as "$pair")" '8192 bytes'
+check 'one that can never be executed is not signed' fails_with 1 '(already-registered); nothing was signed' \
+    "$creto" group new "${rule[@]}" --as "$pair" --key ann.key
+check 'and not proposed' equal "$(open_count)" 0
+
+# ---- trials ----
+chain=$(field 0 '.genesis_id[:16]')
+until=ffffff0000000000 put_k_v=01000301006b0100000076 # little-endian, as in src/wire/tx.h
+unsigned() { echo "4354583101000000$chain$1$(printf %032d 0)$until$2"; } # unsigned ACCOUNT OPERATIONS
+post_trial() {
+    curl -s --max-time 10 -H 'Content-Type: application/octet-stream' --data-binary @- "$(url 0)/v1/trials" |
+        jq -r '.result // "\(.status) \(.type | sub(".*:"; ""))"'
+}
+trial() { printf %b "$(sed 's/../\\x&/g' <<<"$1")" | post_trial; } # trial HEX
+body=$(unsigned "$pair" $put_k_v)
+check 'a trial says that a proposal would succeed' equal "$(trial "$body")" ok
+check 'and writes nothing' equal "$(status_of /v1/state/k)" 404
+check 'or why it would fail' equal "$(trial "$(unsigned "$pair" 01000401006b)")" no-such-key
+check 'it is for groups only' equal "$(trial "$(unsigned "$(id_of ann)" $put_k_v)")" not-member
+check 'and for this chain' equal "$(trial "${body/$chain/0000000000000000}")" bad-proposal
+check 'a trial needs a body' equal "$(trial '')" '400 malformed'
+check 'a whole one' equal "$(trial "${body%??}")" '400 malformed'
+check 'and nothing behind it' equal "$(trial "${body}00")" '400 malformed'
+check 'an operation' equal "$(trial "$(unsigned "$pair" 0000)")" '400 malformed'
+check 'that is known' equal "$(trial "$(unsigned "$pair" 0100ff)")" '400 malformed'
+check 'JSON is no trial' equal "$(write k v | post_trial)" '400 malformed'
+check 'nor are 2 MB' equal "$(head -c 2000000 /dev/zero | post_trial)" '413 too-large'
 
 # ---- records of a group ----
 first=$(write deal/1 draft | by ann tx submit - --as "$pair" | jq -r .proposal.id)
@@ -101,14 +127,18 @@ localnet restart 1
 check 'also in an index that is made again' wait_until 60 has_index 1
 
 # ---- failures and withdrawals ----
+check 'the proposer was warned' grep -q 'warning: executed now, this proposal would fail (overdraft)' errors.txt
+check 'of that proposal only' equal "$(grep warning: errors.txt | grep -vc overdraft)" 0
 answer=$(by bob approve "$payment")
-check 'a failed execution fails the command' equal "$? $(jq -r .proposal.last_result <<<"$answer")" '1 overdraft'
+check 'a failed execution fails the command' equal \
+    "$? $(jq -r '.proposal | "\(.state) \(.last_result)"' <<<"$answer")" '1 failed overdraft'
 check 'and has no status' equal "$(exit_of "$creto" tx status "$payment")" 3
-jq -cn --arg to "$pair" '{op:"transfer",to:$to,amount:1}' | by client tx submit - >/dev/null
-check 'the next approval executes it again' equal "$(by ann approve "$payment" | progress)" executed
+jq -cn --arg to "$pair" '{op:"transfer",to:$to,amount:2}' | by client tx submit - >/dev/null
+check 'the proposal is over' fails_with 1 'no open proposal' "$creto" approve "$payment" --key ann.key
+check 'a new one is executed' equal "$(by bob approve "$(pay | jq -r .proposal.id)" | progress)" executed
 check 'it has paid once' answers 0 "/v1/accounts/$(id_of eve)" .balance 1
 by ann approve "$third" --withdraw >/dev/null
-check 'a proposal without approvals is deleted' equal "$(open_count)" 0
+check 'a proposal ends when its proposer withdraws' equal "$(open_count)" 0
 
 # ---- a group in a group ----
 top=$(by eve group new --threshold 2 --member "$pair" --member eve.key | jq -r .group)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # lib.sh: what the end-to-end tests share. Sourced first; it makes a folder of its own, ends every
 # process that was started, and prints "N passed, N failed" last. Each test has its own ports.
+# E2E_PROTOCOL=1 gives a local network that protocol instead of the default.
 set -uo pipefail
 
 creto=${CRETO_BIN_DIR:?set it to the folder of the programs}/creto
@@ -47,6 +48,15 @@ must() { # like check, but nothing after it makes sense
 }
 equal() { [ "$1" = "$2" ] || { printf '      got      %s\n      expected %s\n' "$1" "$2"; false; }; }
 contains() { case $1 in *"$2"*) ;; *) printf '      got      %s\n      without  %s\n' "$1" "$2"; false ;; esac }
+fails_with() { # fails_with CODE TEXT COMMAND...
+    local text
+    text=$("${@:3}" 2>&1)
+    equal $? "$1" && contains "$text" "$2"
+}
+works() { # works COMMAND...: shows its output only if it fails
+    local text
+    text=$("$@" 2>&1) || { echo "      $text"; false; }
+}
 wait_until() { # wait_until SECONDS COMMAND...
     local until=$((SECONDS + $1))
     shift
@@ -61,8 +71,8 @@ wait_until() { # wait_until SECONDS COMMAND...
 # end by rounds alone, so that the pauses between these do not grow.
 idle_ms=
 start_network() { # start_network NODES [OPTION...]
-    "$creto" localnet up -n "$1" --home "$home" --api-port "$api_port" --p2p-port "$p2p_port" "${@:2}" \
-        >"$home/up.txt" 2>&1
+    "$creto" localnet up -n "$1" --home "$home" --api-port "$api_port" --p2p-port "$p2p_port" \
+        ${E2E_PROTOCOL:+--protocol "$E2E_PROTOCOL"} "${@:2}" >"$home/up.txt" 2>&1
 }
 make_network() { # the same, but no node runs after it, and none has signed anything
     CRETO_LOG_LEVEL=none start_network "$@" # no such level: every node ends at once
@@ -74,6 +84,12 @@ up() { # up [NODES [OPTION...]]
     [ $# -gt 0 ] || set -- 4
     [ -z "$idle_ms" ] || make_network "$@"
     start_network "$@" || { cat "$home/up.txt"; false; }
+}
+make_newcomer() { # make_newcomer NODE [OPTION...]: the folder of a node that is not in the genesis
+    "$creto" init --home "$home/node$1" --name "node$1" --address "127.0.0.1:$((p2p_port + $1))" "${@:2}" >/dev/null &&
+        cp "$home/genesis.json" "$home/node$1/" &&
+        printf '[p2p]\nlisten = 127.0.0.1:%d\n[api]\nlisten = 127.0.0.1:%d\n' $((p2p_port + $1)) $((api_port + $1)) \
+            >"$home/node$1/creto.conf"
 }
 localnet() { "$creto" localnet "$@" --home "$home" >/dev/null; }
 url() { printf 'http://127.0.0.1:%d' $((api_port + $1)); }

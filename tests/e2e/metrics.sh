@@ -20,8 +20,8 @@ served() { awk '$2 == "TYPE" {print $3}' "$home/page.txt" | sort; }
 is_clean() { get "$1" /metrics >"$home/page.txt" && promtool check metrics <"$home/page.txt"; }
 
 idle_ms=30
-must 'five nodes come up' up 5 --protocol draft --epoch-rounds 24 --set economy=1,vote_value=100000,token_decimals=2 \
-    --set emission=10000,fee_transaction=50,burn_bps=2000,absent_epochs=3,score_window=4
+must 'five nodes come up' up 5 --epoch-rounds 24 --set economy=1,vote_value=100000,token_decimals=2 \
+    --set emission=10000,emission_ms=1000,fee_transaction=50,burn_bps=2000,absent_epochs=3,score_window=4
 "$root/tools/prometheus" run "$home/prometheus" $port $(seq "$api_port" $((api_port + 2))) &
 started+=($!)
 
@@ -45,8 +45,13 @@ check 'each sees five validators with 1,000 tokens' has \
     'count by (instance) (creto_stake_bonded_tokens == 1000)' '5 5 5'
 check 'and the fee' has creto_rewards_fees_tokens_total '0.5 0.5 0.5'
 check 'of which a fifth is burned' has 'creto_rewards_burned_tokens_total{reason="fees"}' '0.1 0.1 0.1'
-check 'each epoch emits 100 tokens' has \
-    'creto_rewards_emission_tokens_total / (creto_stake_epoch - 1)' '100 100 100'
+check 'each has emitted tokens' has 'count(creto_rewards_emission_tokens_total > 0)' 3
+read -r epoch units < <(get 0 /metrics | awk '$1 == "creto_stake_epoch" {epoch = $2}
+    $1 == "creto_rewards_emission_tokens_total" {tokens = $2} END {printf "%d %.0f\n", epoch, tokens * 100}')
+wait_until 10 eval 'get 0 /v1/epochs/$epoch >"$home/epoch.json"'
+began_ms=$(get 0 "/v1/commits?from=$(jq .commit_index "$home/epoch.json")&limit=1" | jq '.commits[0].timestamp_ms')
+check '100 in each second before the running epoch' equal "$units" \
+    $((10 * (began_ms - $(jq .timestamp_ms "$home/genesis.json"))))
 check 'all earn rewards' has 'count(creto_rewards_distributed_tokens_total)' 15
 check 'and gain reputation' has 'count(creto_reputation_ratio > 0.25)' 15
 check 'and lead' has 'count(creto_reputation_leader_slots_total{outcome="committed"})' 15

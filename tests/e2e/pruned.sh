@@ -5,7 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 idle_ms=20
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1
-must 'four nodes come up' eval 'CRETO_STORAGE_ARCHIVE=true up 4 --protocol draft --epoch-rounds 60'
+must 'four nodes come up' eval 'CRETO_STORAGE_ARCHIVE=true up 4 --epoch-rounds 60'
 must 'an epoch ends' wait_until 30 reached 0 70 # a new node may execute the first commits before it syncs
 last=$(($(commit_of 0) + 150))
 pay() { # pay FOLDER NODE...: always the same transaction

@@ -22,7 +22,7 @@ gap_of() { # gap_of NODE EPOCH
 }
 
 idle_ms=20
-must 'four nodes come up' up 4 --protocol draft --epoch-rounds 100
+must 'four nodes come up' up 4 --epoch-rounds 100
 "$creto" bench --api "$(urls 0 3)" --clients 2 --ops-per-tx 1 --op-bytes 64 --rate "${E2E_RATE:-30}" \
     --seconds 10 --json >"$home/bench.json" &
 bench=$!
@@ -55,17 +55,23 @@ check 'the id stays' equal "$(about node0 .validator)" "$id"
 check 'the new key owns the seat' equal "$(about node0 '.owner == .signer and .owner != .validator')" true
 profile() { "$creto" validator profile "$@" --api "$(url 0)" --json 2>/dev/null | jq -r '.result // .error'; }
 check 'the old key does not' equal "$(profile node0 --owner "$id" --key "$old")" not-owner
-jq --slurpfile g "$home/genesis.json" '.transport_key = $g[0].validators[0].transport_key' \
-    "$home/node0/validator.json" >"$home/back.json"
-check 'no key comes back' equal "$(profile node0 "$home/back.json" --key "$home/client.key")" known-key
+mkdir "$home/back"
+cp -r "${old%/*}" "$home/back/keys"
+jq '.validators[] | select(.name == "node0")' "$home/genesis.json" >"$home/back.json"
+check 'no consensus key comes back' equal \
+    "$(profile node0 "$home/back.json" --home "$home/back" --key "$home/client.key")" known-key
 check 'a name stays' contains "$(profile node1 "$home/back.json" --key "$home/client.key")" 'keeps its name'
 
 check 'node 1 is killed' localnet kill 1
 check 'its configuration is still good' eval '"$creto" config check --home "$home/node1" >/dev/null'
 check 'it restarts with its new keys' eval 'localnet restart 1 && wait_until 30 is_ready 1'
 jq --arg a "127.0.0.1:$((p2p_port + 5))" '.address = $a' "$home/node2/validator.json" >"$home/moved.json"
+wait_until 30 eval '[ "$(field 2 .round)" -le 20 ]' # so that the address is still pending at the rotation
 check 'node 2 gets another address' equal \
     "$(profile node2 "$home/moved.json" --key "$home/node2/keys/consensus.key" --register)" ok
+check 'and asks for new keys' equal "$(rotate 2)" ok
+check 'it changes to them' wait_until 30 has_rotated 2
+check 'and keeps the new address' equal "$(about node2 .address)" "127.0.0.1:$((p2p_port + 5))"
 check 'it moves there' wait_until 30 grep -q event=address-changed "$home/node2/node.log"
 check 'and all are connected again' wait_until 30 eval '[ "$(field 2 .peers_up)" = 3 ] && is_ready 2'
 

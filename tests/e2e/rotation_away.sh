@@ -15,12 +15,6 @@ start() { # start NODE [OPTION...]
     started+=($!)
 }
 stop() { kill -TERM "${pid[$1]}" && wait "${pid[$1]}"; }
-make_folder() { # make_folder NODE [OPTION...]
-    "$creto" init --home "$home/node$1" --name "node$1" --address "127.0.0.1:$((p2p_port + $1))" "${@:2}" >/dev/null &&
-        cp "$home/genesis.json" "$home/node$1/" &&
-        printf '[p2p]\nlisten = 127.0.0.1:%d\n[api]\nlisten = 127.0.0.1:%d\n' $((p2p_port + $1)) $((api_port + $1)) \
-            >"$home/node$1/creto.conf"
-}
 prove() { # prove NODE FILE: the epoch of its state, which its status shows a moment later
     wait_until 20 "$creto" epoch show "$(get "$1" /v1/validators | jq .epoch)" --proof --out "$2" \
         --api "$(url "$1")" >/dev/null 2>&1
@@ -28,7 +22,7 @@ prove() { # prove NODE FILE: the epoch of its state, which its status shows a mo
 
 idle_ms=20
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1
-must 'four nodes come up' up 4 --protocol draft --epoch-rounds 40 --set absent_epochs=0
+must 'four nodes come up' up 4 --epoch-rounds 40 --set absent_epochs=0
 check 'node 0 is killed' localnet kill 0
 check 'its rotation is sent meanwhile' equal "$(rotate 0 --api "$(url 1)")" ok
 check 'the others begin the epoch of its new keys' wait_until 30 eval \
@@ -52,7 +46,7 @@ stop 3
 start 3
 check 'node 3 is back' wait_until 40 is_ready 3
 
-must 'a fifth has a folder' make_folder 4 --epochs "$home/proof.json"
+must 'a fifth has a folder' make_newcomer 4 --epochs "$home/proof.json"
 start 4
 check 'it says that the proof has no seat for it' wait_until 10 eval '[[ $(field 4 .advice) = *"newer proof"* ]]'
 check 'it is added' equal "$(operate add "$home/node4/validator.json")" ok
@@ -60,7 +54,7 @@ check 'and joins, although three keys of the genesis are gone' wait_until 40 is_
 
 stop 0
 rm -r "$home/node0"
-must 'node 0 has lost everything, and gets a new folder' make_folder 0
+must 'node 0 has lost everything, and gets a new folder' make_newcomer 0
 check 'the operator gives the seat its keys' equal "$(operate profile node0 "$home/node0/validator.json")" ok
 check 'an epoch begins with them' wait_until 30 eval '[ "$(about 1 node0 ".signer == .next_signer")" = true ]'
 prove 1 "$home/newest.json"

@@ -14,7 +14,7 @@ balance() { ask account --key "$home/$1.key" --json | jq .balance; }
 init() { "$creto" init --home "$home/$1" --name "$1" --address "127.0.0.1:$((p2p_port + $2))" >/dev/null; }
 pay() { echo "{\"op\":\"transfer\",\"to\":\"$1\",\"amount\":$2}" | send client tx submit -; }
 
-must 'four nodes come up' up 4 --protocol draft --set epoch_rounds=30,idle_delay_us=30000,score_window=8
+must 'four nodes come up' up 4 --set epoch_rounds=30,idle_delay_us=30000,score_window=8
 init spare 4
 init late 5
 "$creto" keys new "$home/host.key" >/dev/null
@@ -36,7 +36,7 @@ for word in 0 -1 x 1/2 9223372036854775808 latest%00; do
 done
 
 check 'the economy is started' equal "$(send client settings set economy=1 vote_value=1000 min_stake=100 \
-    committee_max=4 emission=1000 unbonding_epochs=2 fee_transaction=3)" ok
+    committee_max=4 emission=1000 emission_ms=1000 unbonding_ms=5000 fee_transaction=3)" ok
 must 'and begins' wait_until 30 is node0 '.bonded == 1000'
 check 'an epoch before it has no rewards' equal "$(problem /v1/rewards/1)" '404 no-economy'
 
@@ -69,9 +69,20 @@ check 'it is not jailed' equal "$(owner unjail late; owner pardon late)" $'not-j
 init shared 6
 rule=(--threshold 1 --member "$home/client.key")
 group=$("$creto" group id "${rule[@]}" --json | jq -r .id)
-check 'a group is made, and gets money' equal "$(send client group new "${rule[@]}"; pay "$group" 100)" $'ok\nok'
-check 'it joins by a proposal' equal "$(owner join "$home/shared/validator.json" --amount 100 --as "$group")" ok
+check 'a group is made, and gets money' equal "$(send client group new "${rule[@]}"; pay "$group" 200)" $'ok\nok'
+check 'nobody joins without an invitation' fails_with 1 "'creto validator add FILE'" \
+    ask validator join "$home/shared/validator.json" --amount 100 --key "$home/host.key" --pending "$home/pending"
+check 'the operator invites' equal "$(owner add "$home/shared/validator.json")" ok
+check 'which is no seat yet' fails_with 3 'is not a validator' ask validator show shared
+check 'the group joins by a proposal' equal "$(owner join "$home/shared/validator.json" --amount 100 --as "$group")" ok
 check 'and is the owner' equal "$(shown shared '"\(.owner) \(.bonded)"')" "$group 100"
+check 'the operator removes it' equal "$(owner remove shared)" ok
+check 'then it cannot bond' fails_with 1 '(expelled)' \
+    ask validator bond shared --amount 1 --as "$group" --key "$home/client.key" --pending "$home/pending"
+check 'and its money unbonds in full' wait_until 30 is shared \
+    '.expelled and .bonded == 0 and ([.unbondings[].amount] | add) == 100'
+check 'a pardon lets it bond again' equal \
+    "$(owner pardon shared; owner bond shared --amount 1 --as "$group"; shown shared .bonded)" $'ok\nok\n1'
 
 cp "$home/node1/keys/consensus.key" "$home/node1.key"
 check 'a genesis validator registers' equal "$(echo '{"op":"register"}' | send node1 tx submit -)" ok
@@ -82,12 +93,21 @@ check 'which claims its part' equal "$(send host validator claim node1)" ok
 check 'and has it' test "$(balance host)" -gt 10
 check 'the text shows the share' contains "$(ask validator show node1)" "commission  50.00 % for $host"
 
+cp "$home/node2/keys/consensus.key" "$home/node2.key"
+check 'an owner without a balance has rewards' is node2 '.pending > 0'
+check 'it claims them in spite of the fee' equal "$(send node2 validator claim node2 --register)" ok
+claimed=$(balance node2)
+check 'and has them' test "$claimed" -gt 0
+check 'a rotation says what stays with the old key' contains \
+    "$(ask validator rotate --home "$home/node2" --pending "$home/pending" 2>&1)" \
+    "keeps its balance of $claimed units"
+
 is_free() { get 0 /v1/validators | jq -e '.epoch as $e | .validators[] | select(.name == "late") |
     .bonded == 0 and all(.unbondings[]; .withdraw_epoch <= $e)' >/dev/null; }
 check 'the money becomes free' wait_until 30 is_free
 before=$(balance client)
 check 'and is withdrawn' equal "$(owner withdraw late)" ok
-check 'in full' equal $(($(balance client) - before)) $((150 - 3))
+check 'in full, without a fee' equal $(($(balance client) - before)) 150
 check 'once' equal "$(owner withdraw late)" too-early
 check 'the supply adds up' equal "$(get 1 /v1/validators |
     jq '.supply | .genesis + .minted - .liquid - .bonded - .unbonding - .pending - .pool - .burned')" 0

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: nodes prune their logs, and a node comes back whatever it has lost: its data, its state, or too much time.
-# Method: four nodes of the draft protocol with a snapshot each second. First they keep all commits, then as few as they
-# can. In the end node 3 is creto-byz and forges subtrees.
+# Method: four nodes with a snapshot each second. First they keep all commits, then as few as they can.
+# In the end node 3 is creto-byz and forges subtrees.
 . "$(dirname "$0")/lib.sh"
 idle_ms=20
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1
@@ -26,7 +26,7 @@ is_back() { # it signs, has the oldest record, and executes a new transaction as
 }
 
 # As archives, so that none that starts a little late begins with a snapshot.
-must 'four nodes come up' eval 'CRETO_STORAGE_ARCHIVE=true up 4 --protocol draft --epoch-rounds 60'
+must 'four nodes come up' eval 'CRETO_STORAGE_ARCHIVE=true up 4 --epoch-rounds 60'
 id=$(put 0 first 'from the beginning' --wait final | jq -r .id)
 check 'they take snapshots' eval 'load 100 && wait_until 30 has_snapshots 0 1 2 3'
 

@@ -30,11 +30,7 @@ must 'four nodes come up' up 4 --epoch-rounds 150
 bench=$!
 started+=($bench)
 
-must 'the folder of a fifth is made' eval '"$creto" init --home "$home/node4" --name node4 \
-    --address "127.0.0.1:$((p2p_port + 4))" >/dev/null'
-cp "$home/genesis.json" "$home/node4/genesis.json"
-printf '[p2p]\nlisten = 127.0.0.1:%d\n[api]\nlisten = 127.0.0.1:%d\n' $((p2p_port + 4)) $((api_port + 4)) \
-    >"$home/node4/creto.conf"
+must 'the folder of a fifth is made' make_newcomer 4
 check 'its configuration is good' eval '"$creto" config check --home "$home/node4" >/dev/null'
 start_joiner
 check 'it runs before anybody knows it' wait_until 10 alive 4

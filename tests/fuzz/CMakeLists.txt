@@ -34,6 +34,7 @@ cr_fuzz(mldsa_fuzz crypto RUNS 2000) # unit.crypto_ossl.verify has 20,000 of its
 cr_fuzz(schedule_fuzz consensus)
 cr_fuzz(entry_fuzz ledger)
 cr_fuzz(state_proof_fuzz ledger)
+cr_fuzz(trial_fuzz ledger RUNS 4000) # each reads 128 seats
 cr_fuzz(event_fuzz core)
 cr_fuzz(range_fuzz core)
 cr_fuzz(state_message_fuzz host)
@@ -60,4 +61,4 @@ cr_fuzz(proof_file_fuzz cli)
 cr_fuzz(pending_fuzz client RUNS 4000)
 cr_fuzz(tx_file_fuzz client)
 
-cr_program(fuzz_seeds SOURCES seeds.c USES wire consensus core store)
+cr_program(fuzz_seeds SOURCES seeds.c operation_seeds.c USES wire consensus core store)

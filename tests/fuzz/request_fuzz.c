@@ -39,9 +39,9 @@ static bool on_pending(void *context, const struct cr_hash *id, bool *ordered)
 
 static struct cr_api_backend make_backend(void)
 {
-    static const struct cr_hash genesis = {{1}};
+    static struct cr_genesis genesis; /* not const: it would take megabytes of the program */
     struct cr_api_backend backend = {
-        .status = on_status, .submit = on_submit, .pending = on_pending};
+        .status = on_status, .submit = on_submit, .pending = on_pending, .genesis = &genesis};
     const struct cr_files *io = cr_memory_disk_files(cr_memory_disk_new());
     const struct cr_state_options state = {
         .io = io, .file_bytes = 65536, .rows_bytes = 65536, .saved_bytes = 65536};
@@ -49,12 +49,14 @@ static struct cr_api_backend make_backend(void)
     struct cr_store_failure failure;
     struct cr_ledger_head head;
     bool rebuilt;
-    CR_ASSERT(cr_state_db_open_with("state", &genesis, &state, &backend.state, &head, &rebuilt,
+    CR_ASSERT(cr_state_db_open_with("state", &genesis.id, &state, &backend.state, &head, &rebuilt,
                                     &failure) == CR_OK);
     head.index = NEWEST;
+    head.epoch.number = CR_GENESIS_EPOCH;
     CR_ASSERT(cr_state_db_begin(backend.state, &failure) == CR_OK);
     CR_ASSERT(cr_state_db_end(backend.state, &head, &failure) == CR_OK);
-    CR_ASSERT(cr_history_open("index", &genesis, &index, 0, &backend.history, &failure) == CR_OK);
+    CR_ASSERT(cr_history_open("index", &genesis.id, &index, 0, &backend.history, &failure) ==
+              CR_OK);
     CR_ASSERT(cr_history_put_commit(backend.history, NEWEST));
     return backend;
 }
@@ -82,8 +84,9 @@ static void write_request(FILE *out, uint8_t number, const uint8_t *bytes, size_
     static const char *const routes[] = {"GET /v1/state?",        "GET /v1/state/",
                                          "GET /v1/history/",      "GET /v1/accounts/",
                                          "GET /v1/commits?",      "GET /v1/transactions/",
-                                         "POST /v1/transactions", "POST /v1/transactions/query"};
-    const char *route = routes[number % CR_COUNT_OF(routes)];
+                                         "POST /v1/transactions", "POST /v1/transactions/query",
+                                         "POST /v1/trials"};
+    const char *route = routes[(uint8_t)(number - '0') % CR_COUNT_OF(routes)];
     const size_t path_bytes = route[0] == 'G' ? count : 0;
     (void)fputs(route, out);
     for (size_t i = 0; i < path_bytes; i++)
@@ -96,8 +99,8 @@ static void write_request(FILE *out, uint8_t number, const uint8_t *bytes, size_
     (void)fflush(out);
 }
 
-/* The input is a route number, then the rest of the path or the body. No input causes a server
- * error. */
+/* The input is the digit of a route, then the rest of the path or the body. No input causes a
+ * server error. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     char answer[4096] = "";

@@ -21,7 +21,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     struct cr_arena arena;
     cr_arena_init(&arena, memory, sizeof memory);
     CR_ASSERT(cr_committee_init(&committee, &genesis_id, 1, stake, VALIDATORS) == CR_OK);
-    committee.protocol = bytes_count > 0 && bytes[0] == 3 ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
+    const uint8_t version = bytes_count > 0 ? bytes[0] : 0;
+    committee.protocol = version == 4   ? CR_PROTOCOL_2
+                         : version == 3 ? CR_PROTOCOL_DRAFT
+                                        : CR_PROTOCOL_1;
     const struct cr_commit closing = {.leader_round = LEADER_ROUND, .closing = true};
     struct cr_epoch_counts counts;
     const bool has_counts = cr_schedule_counts(&closing, bytes, bytes_count, &counts) != NULL;
@@ -31,7 +34,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     if (bytes_count > 0)
         memcpy(&given, bytes, bytes_count < sizeof given ? bytes_count : sizeof given);
     if (cr_schedule_load(&schedule, &score, LEADER_ROUND, GC_ROUND, &given) != CR_OK) return 0;
-    CR_ASSERT(has_counts == (committee.protocol == CR_PROTOCOL_2));
+    CR_ASSERT(has_counts == (committee.protocol != CR_PROTOCOL_1));
     cr_schedule_save(&schedule, &score, &saved);
     CR_ASSERT(cr_schedule_load(&schedule, &score, LEADER_ROUND, GC_ROUND, &saved) == CR_OK);
     cr_schedule_save(&schedule, &score, &again);

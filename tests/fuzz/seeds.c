@@ -12,11 +12,11 @@
 #include "core/event.h"
 #include "core/range_sample.h"
 #include "crypto/hash.h"
+#include "seeds.h"
 #include "store/guard_internal.h"
 #include "store/record.h"
 #include "store/state_internal.h"
 #include "wire/evidence.h"
-#include "wire/op_form.h"
 #include "wire/profile.h"
 #include "wire/sample.h"
 
@@ -26,17 +26,22 @@ static const uint8_t signature[CR_MLDSA44_SIG_BYTES];
 static uint8_t bytes[64 * 1024];
 static const char *root;
 
-static void put(const char *target, const char *name, size_t count)
+void cr_seeds_write(const char *target, const char *name, const uint8_t *content, size_t count)
 {
     char path[4096];
     (void)snprintf(path, sizeof path, "%s/%s", root, target);
     if (mkdir(path, 0777) != 0 && errno != EEXIST) exit(EXIT_FAILURE);
     (void)snprintf(path, sizeof path, "%s/%s/%s", root, target, name);
     FILE *file = fopen(path, "wb");
-    if (!file || fwrite(bytes, 1, count, file) != count || fclose(file) != 0) {
+    if (!file || fwrite(content, 1, count, file) != count || fclose(file) != 0) {
         perror(path);
         exit(EXIT_FAILURE);
     }
+}
+
+static void put(const char *target, const char *name, size_t count)
+{
+    cr_seeds_write(target, name, bytes, count);
 }
 
 static void put_vertices(struct cr_prng *prng)
@@ -410,11 +415,12 @@ static void put_state_files(void)
     count = take_file(history, "00000001-00000001.run");
     put("state_open_fuzz", "run", count);
     put("state_fuzz", "run", count);
+    (void)take_file(folder, "secret");
     if (rmdir(history) != 0 || rmdir(folder) != 0) exit(EXIT_FAILURE);
 }
 
 /* The schedule of four validators that have committed nothing; the rest of the state is zero. */
-static void put_schedule(void)
+static void put_schedule(const char *name, uint32_t protocol)
 {
     static _Alignas(64) uint8_t memory[256 * 1024];
     static const uint64_t stake[4] = {1, 1, 1, 1};
@@ -426,21 +432,24 @@ static void put_schedule(void)
     struct cr_arena arena;
     cr_arena_init(&arena, memory, sizeof memory);
     if (cr_committee_init(&committee, &genesis_id, 1, stake, 4) != CR_OK) exit(EXIT_FAILURE);
+    committee.protocol = protocol;
     cr_schedule_init(&schedule, &committee);
     cr_score_init(&score, &arena, &committee, 100, 128);
     cr_schedule_save(&schedule, &score, &state);
     memcpy(bytes, state.bytes, 256);
-    put("schedule_fuzz", "fresh", 256);
+    put("schedule_fuzz", name, 256);
 }
 
 static void put_profile(void)
 {
     static const uint8_t keys[2][CR_MLDSA65_KEY_BYTES] = {{1}, {2}};
-    const struct cr_profile profile = {.name = "bank-a",
-                                       .address = "a.example:7000",
-                                       .consensus_key = keys[0],
-                                       .transport_key = keys[1]};
+    struct cr_profile profile = {.name = "bank-a",
+                                 .address = "a.example:7000",
+                                 .consensus_key = keys[0],
+                                 .transport_key = keys[1]};
     put("profile_fuzz", "bank", cr_profile_encode(&profile, bytes));
+    profile.is_long = true;
+    put("profile_fuzz", "long", cr_profile_encode(&profile, bytes));
 }
 
 /* A valid signature, and variants that change a bit of z, a hint, the hint count or the length. */
@@ -471,65 +480,6 @@ static void put_state_proofs(void)
     }
 }
 
-/* Writes a proposal, and the same with a signature; returns the length of the proposal. */
-static uint32_t put_proposal(const char *name, const struct cr_op *ops, uint32_t count)
-{
-    struct cr_tx_builder builder;
-    struct cr_hash id;
-    cr_tx_begin(&builder, bytes, CR_PROPOSAL_BYTES_MAX, &(struct cr_tx){.valid_until_commit = 9});
-    for (uint32_t i = 0; i < count; i++)
-        cr_tx_add(&builder, &ops[i]);
-    if (cr_tx_end(&builder, &id) != CR_OK) exit(EXIT_FAILURE);
-    const uint32_t signed_bytes = (uint32_t)builder.bytes_count;
-    put("proposal_fuzz", name, signed_bytes);
-    builder.bytes_max = sizeof bytes;
-    put("tx_fuzz", name, cr_tx_sign_with(&builder, CR_ALG_MLDSA44, signature, sizeof signature));
-    return signed_bytes;
-}
-
-static void put_proposals(void)
-{
-    static const uint8_t text[CR_MEMBER_BYTES] = {2, 0, 'a', '/'};
-    static const uint8_t key[1 + CR_MLDSA44_KEY_BYTES] = {CR_ALG_MLDSA44};
-    static uint8_t inner[CR_PROPOSAL_BYTES_MAX], profile[CR_PROFILE_BYTES_MAX];
-    static uint8_t keys[2 * CR_MLDSA65_KEY_BYTES];
-    struct cr_prng prng = cr_prng_stream(1, 7, 2);
-    const struct cr_op small[] = {
-        {.type = CR_OP_TRANSFER, .amount = INT64_MAX},
-        {.type = CR_OP_PUT, .key = text, .key_bytes = 4, .value = text, .value_bytes = 2},
-        {.type = CR_OP_VALIDATOR, .amount = 1},
-        {.type = CR_OP_GROUP, .amount = 1, .value = text, .value_bytes = CR_MEMBER_BYTES},
-        {.type = CR_OP_SETTINGS, .value = text, .value_bytes = CR_SETTING_BYTES},
-        {.type = CR_OP_APPROVE, .flags = {true}},
-        {.type = CR_OP_QUOTA, .amount = 1, .numbers = {2, 3}},
-        {.type = CR_OP_PREFIX, .key = text, .key_bytes = 4},
-        {.type = CR_OP_UNBOND, .amount = 5}};
-    const uint32_t count = put_proposal("small", small, CR_COUNT_OF(small));
-    const struct cr_op large[] = {
-        {.type = CR_OP_PROPOSE, .value = memcpy(inner, bytes, count), .value_bytes = count},
-        {.type = CR_OP_KEY, .value = key, .value_bytes = sizeof key, .other = {{1}}},
-        {.type = CR_OP_PROFILE,
-         .value = profile,
-         .value_bytes = cr_sample_profile(&prng, keys, profile),
-         .proof = text,
-         .proof_bytes = 4}};
-    (void)put_proposal("nested", large, 1);
-    (void)put_proposal("keys", large + 1, 2);
-    struct cr_op others[] = {large[1],
-                             large[2],
-                             {.type = CR_OP_GIVE, .key = text, .key_bytes = 4},
-                             {.type = CR_OP_DECIDER},
-                             {.type = CR_OP_BOND},
-                             {.type = CR_OP_WITHDRAW},
-                             {.type = CR_OP_UNJAIL},
-                             {.type = CR_OP_CLAIM},
-                             {.type = CR_OP_COMMISSION},
-                             {.type = CR_OP_PARDON}};
-    others[0].type = CR_OP_ENROL;
-    others[1].type = CR_OP_JOIN;
-    (void)put_proposal("staking", others, CR_COUNT_OF(others));
-}
-
 int main(int argc, char **argv)
 {
     if (argc != 2) return EXIT_FAILURE;
@@ -550,9 +500,11 @@ int main(int argc, char **argv)
     put_vote();
     put_state(&prng);
     put_state_files();
-    put_schedule();
+    put_schedule("fresh", CR_PROTOCOL_1);
+    put_schedule("draft", CR_PROTOCOL_DRAFT);
+    put_schedule("counts", CR_PROTOCOL_2);
     put_profile();
     put_state_proofs();
-    put_proposals();
+    cr_seeds_write_operations();
     return EXIT_SUCCESS;
 }

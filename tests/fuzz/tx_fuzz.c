@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "wire/commit.h"
 #include "wire/tx.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
@@ -14,6 +15,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     const enum cr_err err = cr_tx_decode(bytes, bytes_count, &tx);
     CR_ASSERT(cr_tx_check(bytes, bytes_count) == err);
     if (err != CR_OK) return 0;
+    CR_ASSERT(cr_tx_fits_protocol(&tx, CR_PROTOCOL_2));
+    CR_ASSERT(cr_tx_fits_protocol(&tx, CR_PROTOCOL_DRAFT) ||
+              !cr_tx_fits_protocol(&tx, CR_PROTOCOL_1));
     struct cr_tx_builder builder;
     size_t position = 0;
     cr_tx_begin(&builder, again, sizeof again, &tx);

@@ -240,8 +240,7 @@ static int plan_network(const struct up_flags *flags, struct cr_localnet *net)
 {
     char command[CR_LOCALNET_COMMAND_BYTES], path[CR_PATH_BYTES_MAX];
     if (flags->protocol && !cr_genesis_protocol(flags->protocol, &net->protocol)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor draft",
-                           flags->protocol);
+        return cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor 2", flags->protocol);
     }
     net->settings = &flags->settings;
     net->epoch_rounds = (uint32_t)flags->epoch_rounds;
@@ -368,9 +367,9 @@ int cr_cli_localnet_up(const struct cr_command *command, int words, char **word)
          .most = 1u << 30},
         {.name = "protocol",
          .kind = CR_OPTION_TEXT,
-         .value = "1|draft",
+         .value = "1|2",
          .out = &flags.protocol,
-         .meaning = "of a new network: draft tries the next rules; default 1"},
+         .meaning = "of a new network; default 2"},
         cr_assignments_option(&flags.settings),
         {.name = "timeout",
          .kind = CR_OPTION_NUMBER,

@@ -14,7 +14,7 @@ struct cr_localnet {
     bool standard_home; /* no --home was needed */
     uint32_t nodes;
     uint32_t epoch_rounds;           /* of a new network; 0: from the profile */
-    uint32_t protocol;               /* likewise; 0: protocol 1 */
+    uint32_t protocol;               /* likewise; 0: the newest */
     const struct cr_words *settings; /* likewise: of --set; may be NULL */
     uint32_t api_port, p2p_port;     /* of node 0; node i adds i */
 };

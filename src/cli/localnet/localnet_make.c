@@ -7,6 +7,7 @@
 #include "cli/localnet/localnet.h"
 #include "config/genesis_file.h"
 #include "os/clock.h"
+#include "wire/commit.h"
 
 static int make_nodes(const struct cr_localnet *net, struct cr_genesis *genesis)
 {
@@ -35,7 +36,7 @@ static int choose_rules(const struct cr_localnet *net, struct cr_genesis *genesi
     (void)snprintf(genesis->chain, sizeof genesis->chain, "localnet");
     CR_ASSERT(cr_genesis_profile("lan", &genesis->params));
     if (net->epoch_rounds > 0) genesis->params.epoch_rounds = net->epoch_rounds;
-    genesis->protocol = net->protocol;
+    genesis->protocol = net->protocol != 0 ? net->protocol : CR_PROTOCOL_2;
     const int code = net->settings ? cr_assignments_apply(net->settings, genesis) : CR_EXIT_OK;
     struct cr_config_failure failure;
     if (code != CR_EXIT_OK || cr_genesis_check_parameters(genesis, &failure) == CR_OK) return code;

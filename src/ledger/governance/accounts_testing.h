@@ -80,7 +80,8 @@ static inline struct cr_op with_key(const struct world *world, struct cr_op op,
                                     struct cr_public_key key, struct cr_hash holder)
 {
     static uint8_t value[1 + CR_KEY_BYTES_MAX], proof[CR_HASH_BYTES + 1];
-    const struct cr_hash digest = cr_possession_digest(&world->genesis.id, &holder);
+    const struct cr_hash digest =
+        cr_possession_digest(&world->genesis.id, world->genesis.protocol, op.type, &holder);
     value[0] = (uint8_t)key.alg;
     memcpy(value + 1, key.bytes, cr_alg_key_bytes(key.alg));
     memcpy(proof, digest.bytes, CR_HASH_BYTES);
@@ -113,8 +114,6 @@ static inline struct cr_op op_quota(struct cr_hash account, struct cr_quota quot
 }
 
 #define NO_LIMITS ((struct cr_quota){INT64_MAX, INT64_MAX, INT64_MAX})
-
-#define EXPECT(result, expected) assert_int_equal(result, CR_RESULT_##expected)
 
 /* Makes a person an organisation without limits, and lets it enrol another. */
 static inline void enrol(struct world *world, uint32_t organisation, uint32_t person)

@@ -6,9 +6,14 @@
 
 #include "ledger/context.h"
 
-/* CR_RESULT_NOT_ADMITTED, CR_RESULT_KNOWN_KEY, CR_RESULT_ACCOUNT_LOCKED, CR_RESULT_OVER_QUOTA. A
- * caller that never counts may pass a state that cannot be written, and no host. */
-enum cr_result cr_admission_check(const struct cr_context *context);
+/* A caller that never counts may pass a state that cannot be written, and no host.
+ * CR_RESULT_NOT_ADMITTED, CR_RESULT_KNOWN_KEY, CR_RESULT_ACCOUNT_LOCKED. */
+enum cr_result cr_admission_check_sender(const struct cr_context *context);
+/* CR_RESULT_OVER_QUOTA, CR_RESULT_ABOVE_QUOTA; CR_RESULT_NOT_ADMITTED if it needs one and has
+ * none. */
+enum cr_result cr_admission_check_quota(const struct cr_context *context);
+/* Whether the sender of `tx` has left an organisation. */
+bool cr_admission_has_left(const struct cr_context *context, const struct cr_tx *tx);
 /* Counts a transaction that will be executed, in the cache. */
 void cr_admission_count(const struct cr_context *context);
 /* Writes the counts of the commit to the state. */

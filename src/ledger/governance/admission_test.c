@@ -4,25 +4,19 @@
 #include "ledger/governance/accounts_testing.h"
 #include "ledger/governance/organisations.h"
 
-enum { BANK = 1, STRANGER = 2, ANN = 100, BOB = 103, WINDOW = 16 };
+enum { BANK = 1, STRANGER = 2, ANN = 100, BOB = 103, WINDOW = 50, WINDOW_MS = 10 * WINDOW };
 
-static void set_in_genesis(struct world *world, const char *name, uint64_t value)
-{
-    struct cr_genesis *genesis = &world->genesis;
-    genesis->settings[genesis->settings_count++] =
-        (struct cr_genesis_setting){cr_setting_named(name)->id, value};
-}
-
-/* BANK has enrolled ANN and BOB, and has this quota. The next commit is the first of a window. */
+/* BANK has enrolled ANN and BOB, and has this quota. A window takes WINDOW commits, and the last
+ * one has ended. */
 static struct world *open_with(struct cr_quota quota)
 {
     struct world *world = accounts_world_new();
-    set_in_genesis(world, "quota_window", WINDOW);
+    chain_set(world, "quota_window_ms", WINDOW_MS);
     cr_ledger_start_genesis(world->ledger);
     enrol(world, BANK, ANN);
     enrol(world, BANK, BOB);
     EXPECT(send_op(world, 0, op_quota(test_account(BANK), quota)), OK);
-    world_skip_to(world, WINDOW - 1);
+    world_skip_to(world, 2 * WINDOW - 1);
     return world;
 }
 
@@ -48,7 +42,7 @@ static void a_quota_is_exact_at_the_edges_of_a_window(void **unused)
     struct world *world = open_with((struct cr_quota){3, INT64_MAX, 2});
     const struct cr_public_key key = test_key(ANN);
     EXPECT(send_op(world, ANN, op_nothing()), OK);
-    world_skip_to(world, 2 * WINDOW - 2);
+    world_skip_to(world, 3 * WINDOW - 2);
     const struct cr_tx late = tx_fields(world, ANN, WORLD_TTL);
     add_op(world, BOB, op_nothing());
     add_op(world, BANK, op_nothing());
@@ -63,8 +57,49 @@ static void a_quota_is_exact_at_the_edges_of_a_window(void **unused)
     add_signed(world, &late, &key, op_nothing());
     world_commit(world);
     EXPECT(world->results[0].result, OK);
-    assert_int_equal(get_organisation(world, BANK).usage.since_commit, 2 * WINDOW);
+    assert_int_equal(get_organisation(world, BANK).usage.since_commit, 3 * WINDOW);
     assert_int_equal(get_organisation(world, BANK).usage.transactions, 1);
+    world_close(world);
+}
+
+/* Neither a chain that makes no commits nor one that makes many changes the length of a window. */
+static void a_window_is_a_time(void **unused)
+{
+    (void)unused;
+    struct world *world = open_with((struct cr_quota){1, INT64_MAX, 2});
+    EXPECT(send_op(world, ANN, op_nothing()), OK);
+    for (uint32_t i = 0; i < 2 * WINDOW; i++) {
+        world->waited_ms -= 9; /* a commit in each ms */
+        EXPECT(send_op(world, ANN, op_nothing()), OVER_QUOTA);
+    }
+    world->waited_ms += WINDOW_MS;
+    EXPECT(send_op(world, ANN, op_nothing()), OK);
+    world_close(world);
+}
+
+/* Waiting would not help a transaction that is larger than the whole quota. */
+static void a_transaction_above_the_quota_is_told_so(void **unused)
+{
+    (void)unused;
+    struct world *world = open_with((struct cr_quota){1, 1, 2});
+    EXPECT(send_op(world, ANN, op_nothing()), ABOVE_QUOTA);
+    assert_false(world->results[0].authentic);
+    world_close(world);
+}
+
+static void a_quota_changes_only_the_amounts_that_it_names(void **unused)
+{
+    (void)unused;
+    struct world *world = open_with((struct cr_quota){1, 2, 3});
+    const struct cr_quota changes[] = {{4, CR_NUMBER_STAYS, CR_NUMBER_STAYS},
+                                       {CR_NUMBER_STAYS, 5, CR_NUMBER_STAYS},
+                                       {CR_NUMBER_STAYS, CR_NUMBER_STAYS, 6}};
+    const struct cr_quota expected[] = {{4, 2, 3}, {4, 5, 3}, {4, 5, 6}};
+    for (size_t i = 0; i < CR_COUNT_OF(changes); i++) {
+        EXPECT(send_op(world, 0, op_quota(test_account(BANK), changes[i])), OK);
+        const struct cr_quota quota = get_organisation(world, BANK).quota;
+        assert_memory_equal(&quota, &expected[i], sizeof quota);
+    }
     world_close(world);
 }
 
@@ -79,7 +114,7 @@ static void bytes_are_counted_to_the_last_one(void **unused)
         struct cr_quota quota;
         uint32_t executed;
     } cases[] = {{{0, INT64_MAX, 0}, 0},         {{1, INT64_MAX, 0}, 1},
-                 {{INT64_MAX, 0, 0}, 0},         {{INT64_MAX, 1, 0}, 0},
+                 {{INT64_MAX, 0, 0}, 0},         {{INT64_MAX, bytes, 0}, 1},
                  {{INT64_MAX, 2 * bytes, 0}, 2}, {{INT64_MAX, 2 * bytes - 1, 0}, 1},
                  {{INT64_MAX, INT64_MAX, 0}, 3}};
     for (size_t i = 0; i < CR_COUNT_OF(cases); i++) {
@@ -150,11 +185,11 @@ static void forged_transactions_are_not_counted(void **unused)
  * Each result and each count is that of plain arrays. */
 static void counts_follow_a_model(void **unused)
 {
-    enum { FIRST = 200, ORGANISATIONS = 150, COMMITS = 3 * WINDOW, TXS = 40 };
+    enum { FIRST = 200, ORGANISATIONS = 150, COMMITS = 3 * WINDOW, TXS = 20 };
     (void)unused;
     struct world *world = open_with(NO_LIMITS);
     struct cr_prng prng = cr_prng_stream(3, 2, 0);
-    uint64_t quota[ORGANISATIONS], used[ORGANISATIONS] = {0};
+    uint64_t quota[ORGANISATIONS], used[ORGANISATIONS] = {0}, since[ORGANISATIONS] = {0};
     enum cr_result expected[TXS];
     for (uint32_t i = 0; i < ORGANISATIONS; i++) {
         quota[i] = i % 5;
@@ -162,15 +197,17 @@ static void counts_follow_a_model(void **unused)
         add_op(world, 0, op_quota(test_account(FIRST + i), (struct cr_quota){i % 5, INT64_MAX, 0}));
     }
     world->unchecked = true;
+    world->epoch_ms = 0;
+    world_commit(world);
     for (uint32_t commit = 0; commit < COMMITS; commit++) {
-        if (commit == 0) world_commit(world);
-        if ((world_head(world)->index + 1) % WINDOW == 0) memset(used, 0, sizeof used);
         for (uint32_t k = 0; k < TXS; k++) {
             const uint32_t i = (uint32_t)cr_prng_below(&prng, ORGANISATIONS);
             const bool is_quota = cr_prng_below(&prng, 10) == 0;
             if (is_quota) quota[i] = cr_prng_below(&prng, 6);
-            expected[k] = is_quota || used[i] < quota[i] ? CR_RESULT_OK : CR_RESULT_OVER_QUOTA;
-            used[i] += !is_quota && expected[k] == CR_RESULT_OK;
+            const uint64_t before = commit < since[i] + WINDOW ? used[i] : 0;
+            expected[k] = is_quota || before < quota[i] ? CR_RESULT_OK : CR_RESULT_OVER_QUOTA;
+            if (!is_quota && before < quota[i]) used[i] = before + 1;
+            if (!is_quota && before < quota[i] && before == 0) since[i] = commit;
             const struct cr_quota next = {quota[i], INT64_MAX, 0};
             add_op(world, is_quota ? 0 : FIRST + i,
                    is_quota ? op_quota(test_account(FIRST + i), next) : op_nothing());
@@ -180,15 +217,12 @@ static void counts_follow_a_model(void **unused)
         for (uint32_t k = 0; k < TXS; k++)
             assert_int_equal(world->results[k].result, expected[k]);
     }
-    for (uint32_t i = 0; i < ORGANISATIONS; i++) {
-        const struct cr_usage usage = get_organisation(world, FIRST + i).usage;
-        assert_int_equal(cr_usage_at(&usage, world_head(world)->index, WINDOW).transactions,
-                         used[i]);
-    }
+    for (uint32_t i = 0; i < ORGANISATIONS; i++)
+        assert_int_equal(get_organisation(world, FIRST + i).usage.transactions, used[i]);
     world_close(world);
 }
 
-static void no_quota_stops_the_registrar_or_a_validator(void **unused)
+static void no_quota_stops_the_registrar_or_what_a_node_sends(void **unused)
 {
     (void)unused;
     struct world *world = accounts_world_open();
@@ -198,7 +232,11 @@ static void no_quota_stops_the_registrar_or_a_validator(void **unused)
     EXPECT(send_op(world, 0, op_quota(test_account(0), (struct cr_quota){0})), OK);
     EXPECT(send_op(world, 0, op_quota(test_account(BANK), (struct cr_quota){0})), OK);
     EXPECT(send_op(world, BANK, op_nothing()), OVER_QUOTA);
-    EXPECT(send_as_validator(world, 2, op_nothing()), OK);
+    EXPECT(send_op(world, 0, op_nothing()), OK);
+    EXPECT(send_as_validator(world, 2, op_nothing()), OVER_QUOTA);
+    EXPECT(send_as_validator(world, 2,
+                             (struct cr_op){.type = CR_OP_UNJAIL, .to = test_validator_id(2)}),
+           NOT_JAILED);
     world_close(world);
 }
 
@@ -235,7 +273,7 @@ static void with_admission_only_enrolled_accounts_and_validators_exist(void **un
 {
     (void)unused;
     struct world *world = accounts_world_new();
-    set_in_genesis(world, "admission", 1);
+    chain_set(world, "admission", 1);
     world->genesis.organisations_count = 1;
     world->genesis.organisations[0] =
         (struct cr_genesis_organisation){test_account(BANK), NO_LIMITS};
@@ -256,18 +294,56 @@ static void with_admission_only_enrolled_accounts_and_validators_exist(void **un
     world_close(world);
 }
 
+/* Otherwise an organisation could make accounts without a quota, by letting them leave. */
+static void with_admission_an_account_that_has_left_needs_a_quota(void **unused)
+{
+    (void)unused;
+    for (uint32_t admission = 0; admission <= 1; admission++) {
+        struct world *world = accounts_world_new();
+        chain_set(world, "admission", admission);
+        cr_ledger_start_genesis(world->ledger);
+        enrol(world, BANK, ANN);
+        EXPECT(send_op(world, BANK, (struct cr_op){.type = CR_OP_LEAVE, .to = test_account(ANN)}),
+               OK);
+        EXPECT(send_op(world, 0, op_quota(test_account(BANK), (struct cr_quota){0})), OK);
+        assert_int_equal(send_op(world, ANN, op_nothing()),
+                         admission ? CR_RESULT_NOT_ADMITTED : CR_RESULT_OK);
+        EXPECT(send_op(world, 0, op_quota(test_account(ANN), NO_LIMITS)), OK);
+        EXPECT(send_op(world, ANN, op_nothing()), OK);
+        world_close(world);
+    }
+}
+
+static void with_admission_the_accounts_that_the_genesis_names_can_register(void **unused)
+{
+    (void)unused;
+    struct world *world = accounts_world_new();
+    chain_set(world, "admission", 1);
+    world->genesis.operator_account = test_account(ANN);
+    world->genesis.registrar = test_account(BOB);
+    cr_ledger_start_genesis(world->ledger);
+    EXPECT(send_op(world, ANN, op_register(test_key(ANN))), OK);
+    EXPECT(send_op(world, BOB, op_register(test_key(BOB))), OK);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_quota_is_exact_at_the_edges_of_a_window),
+        cmocka_unit_test(a_window_is_a_time),
+        cmocka_unit_test(a_transaction_above_the_quota_is_told_so),
+        cmocka_unit_test(a_quota_changes_only_the_amounts_that_it_names),
         cmocka_unit_test(bytes_are_counted_to_the_last_one),
         cmocka_unit_test(a_validator_that_lets_everything_pass_gains_nothing),
         cmocka_unit_test(forged_transactions_are_not_counted),
         cmocka_unit_test(counts_follow_a_model),
-        cmocka_unit_test(no_quota_stops_the_registrar_or_a_validator),
+        cmocka_unit_test(no_quota_stops_the_registrar_or_what_a_node_sends),
         cmocka_unit_test(only_the_registrar_gives_quotas),
         cmocka_unit_test(enrolment_needs_room_and_the_consent_of_the_key),
         cmocka_unit_test(with_admission_only_enrolled_accounts_and_validators_exist),
+        cmocka_unit_test(with_admission_an_account_that_has_left_needs_a_quota),
+        cmocka_unit_test(with_admission_the_accounts_that_the_genesis_names_can_register),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

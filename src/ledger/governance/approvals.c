@@ -42,27 +42,37 @@ static void make_room(struct cr_group_proposal *proposal, const struct cr_group 
 }
 
 static void add_approval(const struct cr_context *context, const struct cr_group *group,
-                         struct cr_group_proposal *proposal)
+                         bool has_proposed, struct cr_group_proposal *proposal)
 {
     const struct cr_hash *sender = &context->tx->account;
-    if (find_approval(proposal, sender) < proposal->approvals_count) return;
-    make_room(proposal, group);
-    proposal->approvals[proposal->approvals_count++] =
-        (struct cr_approval){*sender, context->commit_index};
+    uint32_t at = find_approval(proposal, sender);
+    if (at == proposal->approvals_count) {
+        make_room(proposal, group);
+        at = proposal->approvals_count++;
+        proposal->approvals[at] = (struct cr_approval){*sender, context->commit_index, false};
+    }
+    proposal->approvals[at].has_proposed |= has_proposed;
     cr_proposals_put(context->state, proposal);
 }
 
-/* A proposal that no member supports is deleted, so that its proposer can take back a mistake. */
-static void withdraw_approval(const struct cr_context *context, const struct cr_group *group,
-                              struct cr_group_proposal *proposal)
+bool cr_approvals_remove(const struct cr_context *context, struct cr_group_proposal *proposal)
 {
     const uint32_t at = find_approval(proposal, &context->tx->account);
-    if (at == proposal->approvals_count) return;
+    if (at == proposal->approvals_count) return false;
     remove_approval(proposal, at);
-    if (cr_approvals_weight(proposal, group) == 0)
-        cr_proposals_close(context->state, proposal);
-    else
-        cr_proposals_put(context->state, proposal);
+    return true;
+}
+
+/* A member that has sent the same PROPOSE takes the place of the proposer. Otherwise a validator
+ * could end any proposal, by having its own copy ordered first and withdrawing it. */
+static bool pass_on(const struct cr_state *state, struct cr_group_proposal *proposal)
+{
+    for (uint32_t i = 0; i < proposal->approvals_count; i++) {
+        const struct cr_approval *approval = &proposal->approvals[i];
+        if (approval->has_proposed && cr_proposals_pass(state, proposal, &approval->account))
+            return true;
+    }
+    return false;
 }
 
 /* ---- operations ---- */
@@ -73,14 +83,14 @@ static bool find_own_group(const struct cr_context *context, const struct cr_has
     return cr_groups_find(context, id, out) && cr_group_weight(out, &context->tx->account) > 0;
 }
 
-static bool decode_proposal(const struct cr_context *context, const struct cr_op *op,
-                            struct cr_tx *out)
+bool cr_approvals_decode(const struct cr_context *context, const struct cr_op *op,
+                         struct cr_tx *out)
 {
     return op->value_bytes <= CR_PROPOSAL_BYTES_MAX &&
            cr_tx_decode_unsigned(op->value, op->value_bytes, out) == CR_OK &&
+           cr_tx_fits_protocol(out, (uint32_t)context->settings->rules) &&
            memcmp(out->chain, context->genesis->id.bytes, CR_TX_CHAIN_BYTES) == 0 &&
-           out->valid_until_commit >= context->commit_index &&
-           out->valid_until_commit - context->commit_index <= context->settings->proposal_ttl_max;
+           out->valid_until_commit >= context->commit_index;
 }
 
 enum cr_result cr_rule_propose(const struct cr_context *context, const struct cr_op *op)
@@ -88,30 +98,50 @@ enum cr_result cr_rule_propose(const struct cr_context *context, const struct cr
     struct cr_group_proposal proposal;
     struct cr_group group;
     struct cr_tx tx;
-    if (!decode_proposal(context, op, &tx)) return CR_RESULT_BAD_PROPOSAL;
+    if (!cr_approvals_decode(context, op, &tx)) return CR_RESULT_BAD_PROPOSAL;
     if (!find_own_group(context, &tx.account, &group)) return CR_RESULT_NOT_MEMBER;
     if (!cr_proposals_find(context->state, &tx.id, &proposal)) {
         const enum cr_result result =
             cr_proposals_create(context->state, &context->tx->account, &tx, op->value, &proposal);
         if (result != CR_RESULT_OK) return result;
+        proposal.expires_ms = context->now_ms + context->settings->proposal_ttl_ms;
     }
-    if (proposal.executed_at > 0) return CR_RESULT_NO_SUCH_PROPOSAL;
-    add_approval(context, &group, &proposal);
+    if (cr_proposal_state_of(context, &proposal) != CR_PROPOSAL_OPEN)
+        return CR_RESULT_NO_SUCH_PROPOSAL;
+    add_approval(context, &group, true, &proposal);
+    return CR_RESULT_OK;
+}
+
+/* The proposer can free its place also after the expiry, and after it has left the group. */
+static enum cr_result withdraw_proposal(const struct cr_context *context,
+                                        struct cr_group_proposal *proposal)
+{
+    const enum cr_proposal_state state = cr_proposal_state_of(context, proposal);
+    if (state == CR_PROPOSAL_EXECUTED || state == CR_PROPOSAL_FAILED)
+        return CR_RESULT_NO_SUCH_PROPOSAL;
+    (void)cr_approvals_remove(context, proposal);
+    if (state == CR_PROPOSAL_OPEN && pass_on(context->state, proposal))
+        cr_proposals_put(context->state, proposal);
+    else
+        cr_proposals_delete(context->state, proposal);
     return CR_RESULT_OK;
 }
 
 enum cr_result cr_rule_approve(const struct cr_context *context, const struct cr_op *op)
 {
+    const bool withdraws = op->flags[0];
     struct cr_group_proposal proposal;
     struct cr_group group;
-    if (!cr_proposals_find(context->state, &op->to, &proposal) || proposal.executed_at > 0 ||
-        proposal.valid_until_commit < context->commit_index)
+    if (!cr_proposals_find(context->state, &op->to, &proposal)) return CR_RESULT_NO_SUCH_PROPOSAL;
+    if (withdraws && cr_hash_equal(&context->tx->account, &proposal.proposer))
+        return withdraw_proposal(context, &proposal);
+    if (cr_proposal_state_of(context, &proposal) != CR_PROPOSAL_OPEN)
         return CR_RESULT_NO_SUCH_PROPOSAL;
     if (!find_own_group(context, &proposal.group, &group)) return CR_RESULT_NOT_MEMBER;
-    if (op->flags[0])
-        withdraw_approval(context, &group, &proposal);
-    else
-        add_approval(context, &group, &proposal);
+    if (!withdraws)
+        add_approval(context, &group, false, &proposal);
+    else if (cr_approvals_remove(context, &proposal))
+        cr_proposals_put(context->state, &proposal);
     return CR_RESULT_OK;
 }
 
@@ -134,7 +164,8 @@ static bool is_due(const struct cr_context *context, const struct cr_hash *id)
 {
     struct cr_group_proposal proposal;
     struct cr_group group;
-    return cr_proposals_find(context->state, id, &proposal) && proposal.executed_at == 0 &&
+    return cr_proposals_find(context->state, id, &proposal) &&
+           cr_proposal_state_of(context, &proposal) == CR_PROPOSAL_OPEN &&
            cr_groups_find(context, &proposal.group, &group) &&
            cr_approvals_weight(&proposal, &group) >= group.threshold;
 }
@@ -155,11 +186,9 @@ void cr_approvals_settle(const struct cr_context *context, const struct cr_hash 
     struct cr_group_proposal proposal;
     if (!cr_proposals_find(context->state, id, &proposal)) return; /* the backend has failed */
     proposal.last_result = result;
-    if (result != CR_RESULT_OK) {
-        cr_proposals_put(context->state, &proposal);
-        return;
+    if (result == CR_RESULT_OK) {
+        proposal.executed_at = context->commit_index;
+        proposal.position = position;
     }
-    proposal.executed_at = context->commit_index;
-    proposal.position = position;
     cr_proposals_close(context->state, &proposal);
 }

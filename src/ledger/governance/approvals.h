@@ -15,6 +15,12 @@ cr_rule cr_rule_propose, cr_rule_approve;
 uint64_t cr_approvals_weight(const struct cr_group_proposal *proposal,
                              const struct cr_group *group);
 
+/* The parts of these two that the draft shares. */
+bool cr_approvals_decode(const struct cr_context *context, const struct cr_op *op,
+                         struct cr_tx *out);
+/* False: the sender has not approved. */
+bool cr_approvals_remove(const struct cr_context *context, struct cr_group_proposal *proposal);
+
 /* A queue of the proposals that a transaction, and the executions after it, have approved. Begin
  * with `first` and `end` at 0. */
 struct cr_approved {
@@ -28,7 +34,7 @@ void cr_approved_add(struct cr_approved *approved, const struct cr_tx *tx, const
  * cr_proposals_find_tx does. False: there is none. */
 bool cr_approved_take_due(struct cr_approved *approved, const struct cr_context *context,
                           uint8_t bytes[CR_PROPOSAL_BYTES_MAX], struct cr_tx *out);
-/* Records an execution. With CR_RESULT_OK it had this position, and the proposal is closed. */
+/* Records the execution, which ends the proposal. With CR_RESULT_OK it had this position. */
 void cr_approvals_settle(const struct cr_context *context, const struct cr_hash *id,
                          enum cr_result result, uint32_t position);
 

@@ -25,10 +25,11 @@ struct action {
 };
 
 struct proposal {
-    enum { ABSENT, OPEN, EXECUTED } state;
+    enum { ABSENT, OPEN, EXECUTED, FAILED } state; /* OPEN until it is deleted */
     uint32_t group, proposer;
     uint64_t valid_until;
-    bool approved[ACTORS];
+    bool approved[ACTORS], proposed[ACTORS];
+    uint32_t since[ACTORS]; /* orders the approvals */
     enum cr_result last_result;
     struct action action;
     struct draft draft;
@@ -47,14 +48,14 @@ static struct {
     struct cr_hash ids[ACTORS];
     struct rule rules[ACTORS];
     uint32_t balances[ACTORS];
-    uint32_t proposals_count, steps_count, queue_count;
+    uint32_t proposals_count, steps_count, queue_count, approvals_count;
     struct proposal proposals[PROPOSALS_MAX];
     struct step steps[STEPS_MAX];
     uint32_t queue[OPS_MAX + CR_EXECUTIONS_MAX];
 } m;
 
 static struct {
-    uint32_t results[CR_RESULTS_END], failed, nested, cut_off, expired, withdrawn;
+    uint32_t results[CR_RESULTS_END], failed, nested, cut_off, expired, withdrawn, passed;
 } seen;
 
 static uint32_t below(uint32_t bound)
@@ -72,20 +73,43 @@ static uint32_t weight_of(const struct proposal *p)
     return weight;
 }
 
-static enum cr_result model_open(uint32_t actor, struct proposal *p)
+static bool is_open(const struct proposal *p)
+{
+    return p->state == OPEN && p->valid_until >= m.commit;
+}
+
+static bool has_place(uint32_t actor)
 {
     uint32_t open = 0;
+    for (uint32_t i = 0; i < m.proposals_count; i++)
+        open += m.proposals[i].state == OPEN && m.proposals[i].proposer == actor;
+    return open < 16;
+}
+
+static enum cr_result model_open(uint32_t actor, struct proposal *p)
+{
     if (p->valid_until < m.commit) return CR_RESULT_BAD_PROPOSAL;
     if (m.rules[p->group].weights[actor] == 0) return CR_RESULT_NOT_MEMBER;
     if (p->state != ABSENT) return CR_RESULT_OK;
-    for (uint32_t i = 0; i < m.proposals_count; i++)
-        open += m.proposals[i].state == OPEN && m.proposals[i].proposer == actor;
-    if (open == 16) return CR_RESULT_TOO_MANY;
+    if (!has_place(actor)) return CR_RESULT_TOO_MANY;
     p->state = OPEN;
     p->proposer = actor;
-    p->last_result = CR_RESULT_OK;
     memset(p->approved, 0, sizeof p->approved);
+    memset(p->proposed, 0, sizeof p->proposed);
     return CR_RESULT_OK;
+}
+
+static void model_give_up(struct proposal *p)
+{
+    uint32_t heir = ACTORS;
+    p->approved[p->proposer] = p->proposed[p->proposer] = false;
+    for (uint32_t a = 0; a < ACTORS && is_open(p); a++)
+        if (p->proposed[a] && has_place(a) && (heir == ACTORS || p->since[a] < p->since[heir]))
+            heir = a;
+    p->proposer = heir;
+    if (heir == ACTORS) p->state = ABSENT;
+    seen.withdrawn += heir == ACTORS;
+    seen.passed += heir < ACTORS;
 }
 
 static enum cr_result model_vote(uint32_t actor, const struct action *action)
@@ -93,12 +117,16 @@ static enum cr_result model_vote(uint32_t actor, const struct action *action)
     struct proposal *p = &m.proposals[action->number];
     const enum cr_result result = action->kind == PROPOSE ? model_open(actor, p) : CR_RESULT_OK;
     if (result != CR_RESULT_OK) return result;
-    if (p->state != OPEN) return CR_RESULT_NO_SUCH_PROPOSAL;
+    if (action->kind == WITHDRAW && p->state == OPEN && p->proposer == actor) {
+        model_give_up(p);
+        return CR_RESULT_OK;
+    }
+    if (!is_open(p)) return CR_RESULT_NO_SUCH_PROPOSAL;
     if (m.rules[p->group].weights[actor] == 0) return CR_RESULT_NOT_MEMBER;
-    const bool had_approved = p->approved[actor];
+    if (!p->approved[actor]) p->since[actor] = m.approvals_count++;
     p->approved[actor] = action->kind != WITHDRAW;
+    p->proposed[actor] = p->approved[actor] && (p->proposed[actor] || action->kind == PROPOSE);
     if (p->approved[actor]) m.queue[m.queue_count++] = action->number;
-    if (had_approved && weight_of(p) == 0) p->state = ABSENT, seen.withdrawn++;
     return CR_RESULT_OK;
 }
 
@@ -121,11 +149,12 @@ static void model_execute(uint32_t approved_by_person)
     uint32_t executions = 0;
     for (uint32_t i = 0; i < m.queue_count; i++) {
         struct proposal *p = &m.proposals[m.queue[i]];
-        if (p->state != OPEN || weight_of(p) < m.rules[p->group].threshold) continue;
+        if (!is_open(p) || weight_of(p) < m.rules[p->group].threshold) continue;
         seen.cut_off += executions == 4;
         if (executions++ == 4) return;
         p->last_result = model_act(p->group, &p->action);
         seen.failed += p->last_result != CR_RESULT_OK;
+        p->state = FAILED;
         if (p->last_result != CR_RESULT_OK) continue;
         seen.nested += i >= approved_by_person;
         p->state = EXECUTED;
@@ -247,7 +276,7 @@ static void expect_proposal(const struct proposal *p)
     assert_int_equal(stored.approvals_count, approvals);
     assert_int_equal(stored.last_result, p->last_result);
     assert_int_equal(stored.executed_at > 0, p->state == EXECUTED);
-    if (p->state == EXECUTED) return;
+    if (p->state != OPEN) return;
     assert_true(cr_proposals_find_open(state, stored.slot, &listed));
     assert_true(cr_hash_equal(&listed.id, &stored.id));
 }
@@ -257,12 +286,13 @@ static void run_commit(uint32_t ttl_max)
     uint64_t open = 0;
     m.commit = world_head(m.world)->index + 1;
     m.steps_count = 0;
-    for (uint32_t i = 0; i < m.proposals_count; i++) {
-        struct proposal *p = &m.proposals[i];
-        if (p->state == OPEN && p->valid_until < m.commit) p->state = ABSENT, seen.expired++;
-    }
     for (uint32_t i = below(4); i > 0; i--)
         add_transaction(ttl_max);
+    m.world->closing = below(10) == 0;
+    for (uint32_t i = 0; m.world->closing && i < m.proposals_count; i++) {
+        struct proposal *p = &m.proposals[i];
+        if (p->state == OPEN && !is_open(p)) p->state = ABSENT, seen.expired++;
+    }
     world_commit(m.world);
     expect_steps();
     for (uint32_t i = 0; i < m.proposals_count; i++) {
@@ -298,7 +328,7 @@ static void ledger_agrees_with_the_model(void **state)
     for (uint32_t seed = 0; seed < SEEDS; seed++)
         run_seed(seed);
     assert_true(seen.failed > 0 && seen.nested > 0 && seen.cut_off > 0);
-    assert_true(seen.expired > 0 && seen.withdrawn > 0);
+    assert_true(seen.expired > 0 && seen.withdrawn > 0 && seen.passed > 0);
     for (uint32_t result = CR_RESULT_NOT_MEMBER; result <= CR_RESULT_NO_SUCH_PROPOSAL; result++)
         assert_true(seen.results[result] > 0);
 }

@@ -20,6 +20,12 @@ static bool is_stored(const struct world *world, const struct draft *draft)
     return cr_proposals_find(&world->host.state, &draft->id, &proposal);
 }
 
+static void end_epoch(struct world *world)
+{
+    world->closing = true;
+    world_commit(world);
+}
+
 /* The state root once the RECENT entries have expired. */
 static struct cr_hash quiet_root(struct world *world)
 {
@@ -72,21 +78,22 @@ static void an_execution_takes_the_next_position(void **state)
 }
 
 /* Goal: an executed proposal is never executed again, and stays with its approvals after its last
- * valid commit. An open one leaves no trace then. */
+ * valid commit. An open one is deleted at the end of that epoch. */
 static void only_open_proposals_expire(void **state)
 {
     (void)state;
     struct world *world = groups_world_open();
     const struct cr_genesis_group rule = rule_of(2, 0, 3);
-    const struct cr_hash group = create_group(world, &rule), empty = quiet_root(world);
+    const struct cr_hash group = create_group(world, &rule);
     const struct cr_op op = op_put("k");
     struct cr_tx fields = draft_fields(world, group, 3);
     const struct draft open = draft_with(&fields, &op, 1);
     propose(world, 0, &open);
     world_skip_to(world, fields.valid_until_commit);
-    assert_true(is_stored(world, &open));
     assert_int_equal(send_op(world, 1, op_approve(open.id, false)), CR_RESULT_NO_SUCH_PROPOSAL);
-    expect_root(world, empty);
+    end_epoch(world);
+    assert_false(is_stored(world, &open));
+    assert_int_equal(cr_proposals_count_open(&world->host.state), 0);
 
     fields = draft_fields(world, group, 30);
     const struct draft done = draft_with(&fields, &op, 1);
@@ -98,6 +105,7 @@ static void only_open_proposals_expire(void **state)
     assert_int_equal(send_op(world, 1, op_approve(done.id, false)), CR_RESULT_NO_SUCH_PROPOSAL);
     assert_int_equal(send_op(world, 0, op_approve(done.id, true)), CR_RESULT_NO_SUCH_PROPOSAL);
     world_skip_to(world, fields.valid_until_commit + 2);
+    end_epoch(world);
     const struct cr_group_proposal kept = get_proposal(world, &done);
     assert_int_equal(kept.executed_at, first + 1);
     assert_int_equal(kept.approvals_count, 2);
@@ -106,15 +114,14 @@ static void only_open_proposals_expire(void **state)
     world_close(world);
 }
 
-/* Goal: a failed execution changes nothing but the proposal's last result, and has no position; the
- * next approval executes it again. Method: operations of both kinds succeed before an overdraft;
- * withdrawing the proposal must lead back to the state before it. */
-static void a_failed_execution_leaves_the_state_as_it_was(void **state)
+/* Goal: a failed execution has no position and no effect, and no later approval repeats it. Method:
+ * operations of both kinds succeed before an overdraft, which money heals afterwards. */
+static void a_failed_execution_ends_the_proposal(void **state)
 {
     (void)state;
     struct world *world = groups_world_open();
     const struct cr_genesis_group rule = rule_of(1, 0, 2), other = rule_of(1, 4, 2);
-    const struct cr_hash group = create_group(world, &rule), before = quiet_root(world);
+    const struct cr_hash group = create_group(world, &rule);
     const struct cr_op ops[] = {op_put("k"), cr_groups_op_of(&other), op_change(&other),
                                 op_pay(test_account(5), 1)};
     const struct cr_tx fields = draft_fields(world, group, 40);
@@ -123,19 +130,83 @@ static void a_failed_execution_leaves_the_state_as_it_was(void **state)
     assert_int_equal(propose(world, 0, &draft), 0);
     assert_int_equal(world_head(world)->log.size, logged + 1);
     assert_int_equal(get_proposal(world, &draft).last_result, CR_RESULT_OVERDRAFT);
-    const struct cr_hash failed = quiet_root(world);
-    assert_int_equal(approve(world, 0, &draft), 0);
-    expect_root(world, failed);
-    assert_int_equal(send_op(world, 0, op_approve(draft.id, true)), CR_RESULT_OK);
-    assert_false(is_stored(world, &draft));
-    world_skip_to(world, fields.valid_until_commit);
-    expect_root(world, before);
+    assert_int_equal(cr_proposals_count_open(&world->host.state), 0);
+    world_expect(world, "k", NULL, 0, 0);
 
-    const struct draft again = draft_of(world, group, ops[3]);
-    assert_int_equal(propose(world, 0, &again), 0);
-    assert_int_equal(send_op(world, 7, op_pay(group, 1)), CR_RESULT_OK);
-    assert_int_equal(approve(world, 0, &again), 1);
+    EXPECT(send_op(world, 7, op_pay(group, 1)), OK);
+    EXPECT(send_op(world, 1, op_approve(draft.id, false)), NO_SUCH_PROPOSAL);
+    EXPECT(send_op(world, 0, op_approve(draft.id, true)), NO_SUCH_PROPOSAL);
+    EXPECT(send_op(world, 0, op_propose(&draft)), NO_SUCH_PROPOSAL);
+    const struct cr_tx later = draft_fields(world, group, 40);
+    const struct draft again = draft_with(&later, ops, CR_COUNT_OF(ops));
+    assert_int_equal(propose(world, 0, &again), 1);
     assert_int_equal(world_balance(world, 5), WORLD_BALANCE + 1);
+    world_close(world);
+}
+
+/* Goal: the approvals of others do not keep a proposal open, but another member's PROPOSE does. */
+static void the_proposer_ends_its_proposal(void **state)
+{
+    (void)state;
+    struct world *world = groups_world_open();
+    const struct cr_genesis_group rule = rule_of(4, 0, 4);
+    const struct draft draft = draft_of(world, create_group(world, &rule), op_put("k"));
+    const struct cr_hash before = quiet_root(world), heir = test_account(2);
+    propose(world, 0, &draft);
+    approve(world, 1, &draft);
+    propose(world, 2, &draft);
+    EXPECT(send_op(world, 0, op_approve(draft.id, true)), OK);
+    const struct cr_group_proposal passed = get_proposal(world, &draft);
+    assert_true(cr_hash_equal(&passed.proposer, &heir));
+    assert_int_equal(passed.approvals_count, 2);
+    EXPECT(send_op(world, 2, op_approve(draft.id, true)), OK);
+    expect_root(world, before);
+    world_close(world);
+}
+
+/* Goal: neither many commits nor few change how long a proposal is open. */
+static void a_proposal_lives_for_a_time(void **state)
+{
+    (void)state;
+    enum { EPOCHS = 120 };
+    struct world *world = groups_world_new();
+    chain_set(world, "proposal_ttl_ms", (uint64_t)EPOCHS * WORLD_EPOCH_MS);
+    cr_ledger_start_genesis(world->ledger);
+    const struct cr_genesis_group rule = rule_of(3, 0, 3);
+    const struct cr_tx fields = draft_fields(world, create_group(world, &rule), INT64_MAX / 2);
+    const struct cr_op op = op_put("k");
+    const struct draft draft = draft_with(&fields, &op, 1);
+    world->unchecked = true;
+    propose(world, 0, &draft);
+    for (uint32_t i = 0; i < EPOCHS; i++)
+        end_epoch(world);
+    assert_int_equal(approve(world, 1, &draft), 0);
+    EXPECT(send_op(world, 2, op_approve(draft.id, false)), NO_SUCH_PROPOSAL);
+    end_epoch(world);
+    assert_false(is_stored(world, &draft));
+    world_close(world);
+}
+
+/* Goal: operations cost the same through a group of one, and also if they fail. */
+static void a_group_pays_for_its_operations(void **state)
+{
+    (void)state;
+    struct world *world = groups_world_new();
+    chain_set(world, "economy", 1);
+    chain_set(world, "fee_operation", 10);
+    cr_ledger_start_genesis(world->ledger);
+    const struct cr_genesis_group rule = rule_of(1, 1, 1);
+    const struct cr_hash group = create_group(world, &rule);
+    const struct cr_op ops[] = {op_put("a"), op_put("b"), op_pay(test_account(5), 21)};
+    static const enum cr_result results[] = {CR_RESULT_OVERDRAFT, CR_RESULT_OK,
+                                             CR_RESULT_FEE_UNPAID};
+    EXPECT(send_op(world, 7, op_pay(group, 30 + 20)), OK);
+    for (uint32_t i = 0; i < CR_COUNT_OF(results); i++) {
+        const struct cr_tx fields = draft_fields(world, group, 40);
+        const struct draft draft = draft_with(&fields, ops, 3 - i);
+        (void)propose(world, 1, &draft);
+        assert_int_equal(get_proposal(world, &draft).last_result, results[i]);
+    }
     world_close(world);
 }
 
@@ -172,7 +243,6 @@ static void approvals_are_counted_anew(void **state)
     propose(world, 1, &removal);
     assert_int_equal(approve(world, 2, &removal), 1);
     assert_int_equal(send_op(world, 0, op_approve(own.id, false)), CR_RESULT_NOT_MEMBER);
-    assert_int_equal(send_op(world, 0, op_approve(own.id, true)), CR_RESULT_NOT_MEMBER);
     assert_int_equal(send_op(world, 0, op_propose(&easing)), CR_RESULT_NOT_MEMBER);
     assert_int_equal(approve(world, 1, &own), 0);
     propose(world, 2, &easing);
@@ -183,7 +253,7 @@ static void approvals_are_counted_anew(void **state)
 }
 
 /* Goal: the approvals of former members never keep a member from approving. Method: 130 members in
- * turn approve one proposal that fails, and hand the group on. */
+ * turn approve one proposal, and a heavier one hands their place on. */
 static void former_members_make_room(void **state)
 {
     (void)state;
@@ -194,15 +264,19 @@ static void former_members_make_room(void **state)
         world->genesis.accounts[i].key = test_key(i);
     world->unchecked = true;
     cr_ledger_start_genesis(world->ledger);
-    const struct cr_genesis_group first = rule_of(1, 0, 1);
-    const struct cr_hash group = create_group(world, &first), founder = test_account(0);
-    const struct draft stuck = draft_of(world, group, op_pay(founder, 1));
-    for (uint32_t i = 0; i < MEMBERS; i++) {
-        struct cr_genesis_group next = rule_of(1, i + 1, 1);
-        rule_add(&next, founder, 1);
-        const struct draft change = draft_of(world, group, op_change(&next));
-        assert_int_equal(propose(world, i, &stuck), 0);
-        assert_int_equal(propose(world, i, &change), 1);
+    const struct cr_hash founder = test_account(0), chair = test_account(MEMBERS);
+    struct cr_genesis_group rule = rule_of(3, 0, 1);
+    rule_add(&rule, chair, 3);
+    const struct cr_hash group = create_group(world, &rule);
+    const struct draft stuck = draft_of(world, group, op_put("k"));
+    assert_int_equal(propose(world, 0, &stuck), 0);
+    for (uint32_t i = 1; i < MEMBERS; i++) {
+        rule = rule_of(3, i, 1);
+        rule_add(&rule, founder, 1);
+        rule_add(&rule, chair, 3);
+        const struct draft change = draft_of(world, group, op_change(&rule));
+        assert_int_equal(propose(world, MEMBERS, &change), 1);
+        assert_int_equal(approve(world, i, &stuck), 0);
     }
     const struct cr_group_proposal proposal = get_proposal(world, &stuck);
     const struct cr_hash last = test_account(MEMBERS - 1);
@@ -258,6 +332,7 @@ static void the_17th_open_proposal_is_refused(void **state)
         if (way == 0) assert_int_equal(approve(world, 1, &drafts[0]), 1);
         if (way == 1) send_op(world, 0, op_approve(drafts[1].id, true));
         if (way == 2) world_skip_to(world, 32);
+        if (way == 2) end_epoch(world);
         propose(world, 0, &drafts[next++]);
     }
     propose(world, 1, &drafts[next]);
@@ -283,16 +358,13 @@ static void bad_proposals_are_refused(void **state)
     struct world *world = groups_world_open();
     const struct cr_genesis_group rule = rule_of(1, 0, 1);
     const struct cr_hash group = create_group(world, &rule);
-    const uint64_t most = cr_setting_named("proposal_ttl_max")->preset;
     const struct {
         uint64_t ttl;
         uint32_t bytes;
         enum cr_result result;
     } cases[] = {{0, 100, CR_RESULT_OK},
                  {UINT64_MAX, 100, CR_RESULT_BAD_PROPOSAL}, /* one commit too late */
-                 {most, 100, CR_RESULT_OK},
-                 {most + 1, 100, CR_RESULT_BAD_PROPOSAL},
-                 {INT64_MAX / 2, 100, CR_RESULT_BAD_PROPOSAL},
+                 {INT64_MAX / 2, 100, CR_RESULT_OK},
                  {1, CR_PROPOSAL_BYTES_MAX, CR_RESULT_OK},
                  {1, CR_PROPOSAL_BYTES_MAX + 1, CR_RESULT_BAD_PROPOSAL}};
     for (uint32_t i = 0; i < CR_COUNT_OF(cases); i++) {
@@ -318,7 +390,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_execution_takes_the_next_position),
         cmocka_unit_test(only_open_proposals_expire),
-        cmocka_unit_test(a_failed_execution_leaves_the_state_as_it_was),
+        cmocka_unit_test(a_failed_execution_ends_the_proposal),
+        cmocka_unit_test(the_proposer_ends_its_proposal),
+        cmocka_unit_test(a_proposal_lives_for_a_time),
+        cmocka_unit_test(a_group_pays_for_its_operations),
         cmocka_unit_test(an_aborted_approval_executes_nothing),
         cmocka_unit_test(approvals_are_counted_anew),
         cmocka_unit_test(former_members_make_room),

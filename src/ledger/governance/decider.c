@@ -6,6 +6,7 @@
 #include "ledger/named_entry.h"
 #include "ledger/protocol.h"
 #include "ledger/staking/economy.h"
+#include "ledger/staking/stake.h"
 #include "ledger/validators.h"
 
 static const struct cr_entry_name takeover_name = {CR_ENTRY_DECIDER, "", 0};
@@ -26,7 +27,9 @@ static bool read_values(const struct cr_op *op, struct cr_settings *settings)
     while (reader.position < reader.count) {
         const struct cr_setting *setting = cr_setting_find((uint32_t)cr_read_le(&reader, 2));
         const uint64_t value = cr_read_le(&reader, 8);
-        if (reader.bad || setting == NULL || !cr_setting_allows(setting, value)) return false;
+        if (reader.bad || setting == NULL || !cr_settings_know(settings, setting) ||
+            !cr_setting_allows(setting, value))
+            return false;
         const uint64_t bit = UINT64_C(1) << (setting - cr_setting_at(0));
         if (seen & bit) return false;
         seen |= bit;
@@ -35,30 +38,51 @@ static bool read_values(const struct cr_op *op, struct cr_settings *settings)
     return true;
 }
 
-/* These rules are those of protocol 2, so that is the running one. */
-static bool is_possible_protocol(uint64_t protocol)
+bool cr_decider_read_settings(const struct cr_context *context, const struct cr_op *op,
+                              struct cr_settings *next)
 {
-    return protocol == CR_PROTOCOL_2 || cr_protocol_may_follow(CR_PROTOCOL_2, (uint32_t)protocol);
+    *next = cr_settings_next(context->genesis, context->state);
+    return read_values(op, next) && cr_settings_conflict(context->settings, next) == NULL;
 }
 
-/* The start of the economy turns the running votes into money. */
+static bool is_possible_protocol(const struct cr_settings *next)
+{
+    return next->protocol == next->rules ||
+           cr_protocol_may_follow((uint32_t)next->rules, (uint32_t)next->protocol);
+}
+
+/* The start of the economy turns votes into money. No seat can gain votes until then. */
 static bool money_fits(const struct cr_context *context, const struct cr_settings *next)
 {
-    struct cr_entry_committee votes;
+    const uint64_t epoch = context->epoch->number;
+    struct cr_entry_committee now, votes;
     if (context->settings->economy || !next->economy) return true;
-    return cr_validators_stakes(context->genesis, context->state, context->epoch->number, &votes) &&
-           cr_economy_can_start(context->genesis, &votes, next->vote_value);
+    if (!cr_validators_stakes(context->genesis, context->state, epoch, &now) ||
+        !cr_validators_stakes(context->genesis, context->state, epoch + 1, &votes))
+        return false; /* the backend has failed */
+    for (uint32_t seat = 0; seat < votes.count; seat++) {
+        struct cr_stake stake = cr_stake_get(context->genesis, context->state, epoch, seat);
+        cr_stake_convert(&stake, seat < now.count ? now.stake[seat] : 0, 1);
+        votes.stake[seat] = stake.bonded;
+    }
+    return cr_economy_can_start(context->genesis, &votes, next->vote_value);
 }
 
 enum cr_result cr_decider_change_settings(const struct cr_context *context, const struct cr_op *op)
 {
+    struct cr_settings next;
     if (!cr_decider_is_sender(context)) return CR_RESULT_NOT_OPERATOR;
-    struct cr_settings next = cr_settings_next(context->genesis, context->state);
-    if (!read_values(op, &next) || cr_settings_conflict(context->settings, &next) != NULL ||
-        !is_possible_protocol(next.protocol) || !money_fits(context, &next))
+    if (!cr_decider_read_settings(context, op, &next) || !is_possible_protocol(&next) ||
+        !money_fits(context, &next))
         return CR_RESULT_BAD_SETTING;
     cr_settings_put_next(context->state, &next);
     return CR_RESULT_OK;
+}
+
+void cr_decider_drop_changes(const struct cr_context *context, const struct cr_hash *account)
+{
+    if (cr_hash_equal(account, &context->settings->decider))
+        cr_settings_put_next(context->state, context->settings);
 }
 
 /* ---- DECIDER ---- */
@@ -70,6 +94,7 @@ bool cr_decider_find_takeover(const struct cr_state *state, struct cr_takeover *
     out->decider = cr_read_hash(&body);
     out->registrar = cr_read_hash(&body);
     out->epoch = cr_read_le(&body, 8);
+    out->from_ms = cr_named_is_version_2(&body) ? cr_read_le(&body, 8) : 0;
     return cr_reader_end(&body) == CR_OK;
 }
 
@@ -80,7 +105,20 @@ static void put_takeover(const struct cr_state *state, const struct cr_takeover 
     cr_write_hash(&entry, &takeover->decider);
     cr_write_hash(&entry, &takeover->registrar);
     cr_write_le(&entry, takeover->epoch, 8);
+    if (takeover->from_ms > 0) {
+        cr_named_set_version_2(&entry);
+        cr_write_le(&entry, takeover->from_ms, 8);
+    }
     cr_named_put(state, &entry);
+}
+
+void cr_takeover_apply(const struct cr_takeover *takeover, struct cr_settings *settings)
+{
+    if (!cr_hash_is_zero(&takeover->registrar))
+        settings->registrar = takeover->registrar;
+    else if (cr_hash_equal(&settings->registrar, &settings->decider))
+        settings->registrar = takeover->decider;
+    settings->decider = takeover->decider;
 }
 
 /* Names the accounts of the next epoch. That ends a pending takeover. */
@@ -88,8 +126,7 @@ static void appoint(const struct cr_context *context, const struct cr_takeover *
 {
     struct cr_takeover pending;
     struct cr_settings next = cr_settings_next(context->genesis, context->state);
-    next.decider = accounts->decider;
-    next.registrar = accounts->registrar;
+    cr_takeover_apply(accounts, &next);
     cr_settings_put_next(context->state, &next);
     if (cr_decider_find_takeover(context->state, &pending))
         cr_named_erase(context->state, takeover_name);
@@ -106,43 +143,48 @@ static bool exists(const struct cr_state *state, const struct cr_hash *account)
     return is_validators(account) || cr_accounts_has(state, account);
 }
 
-enum cr_result cr_decider_hand_over(const struct cr_context *context, const struct cr_op *op)
+enum cr_result cr_decider_name(const struct cr_context *context, const struct cr_takeover *named)
 {
-    const struct cr_takeover named = {.decider = op->to,
-                                      .registrar = cr_hash_is_zero(&op->other) ? op->to : op->other,
-                                      .epoch = context->epoch->number + 1 + CR_TAKEOVER_EPOCHS};
     const bool decides = cr_decider_is_sender(context);
     if (!decides &&
         (cr_hash_is_zero(&context->settings->decider) || !is_validators(&context->tx->account)))
         return CR_RESULT_NOT_OPERATOR;
-    if (!exists(context->state, &named.decider) || !exists(context->state, &named.registrar))
+    if (!exists(context->state, &named->decider) ||
+        !(cr_hash_is_zero(&named->registrar) || exists(context->state, &named->registrar)))
         return CR_RESULT_UNKNOWN_RECEIVER;
     if (decides)
-        appoint(context, &named);
+        appoint(context, named);
     else
-        put_takeover(context->state, &named);
+        put_takeover(context->state, named);
     return CR_RESULT_OK;
 }
 
-static bool find_due_takeover(const struct cr_state *state, uint64_t epoch, struct cr_takeover *out)
+/* The deciding account has at least one whole epoch to object. */
+enum cr_result cr_decider_hand_over(const struct cr_context *context, const struct cr_op *op)
 {
-    return cr_decider_find_takeover(state, out) && out->epoch <= epoch + 1;
+    const struct cr_takeover named = {.decider = op->to,
+                                      .registrar = op->other,
+                                      .epoch = context->epoch->number + 2,
+                                      .from_ms = context->now_ms + context->settings->takeover_ms};
+    return cr_decider_name(context, &named);
 }
 
-struct cr_settings cr_decider_next_settings(const struct cr_genesis *genesis,
-                                            const struct cr_state *state, uint64_t epoch)
+static bool find_due_takeover(const struct cr_context *context, struct cr_takeover *out)
+{
+    return cr_decider_find_takeover(context->state, out) &&
+           out->epoch <= context->epoch->number + 1 && out->from_ms <= context->now_ms;
+}
+
+struct cr_settings cr_decider_next_settings(const struct cr_context *context)
 {
     struct cr_takeover takeover;
-    struct cr_settings next = cr_settings_next(genesis, state);
-    if (!find_due_takeover(state, epoch, &takeover)) return next;
-    next.decider = takeover.decider;
-    next.registrar = takeover.registrar;
+    struct cr_settings next = cr_settings_next(context->genesis, context->state);
+    if (find_due_takeover(context, &takeover)) cr_takeover_apply(&takeover, &next);
     return next;
 }
 
 void cr_decider_close_epoch(const struct cr_context *context)
 {
     struct cr_takeover takeover;
-    if (find_due_takeover(context->state, context->epoch->number, &takeover))
-        appoint(context, &takeover);
+    if (find_due_takeover(context, &takeover)) appoint(context, &takeover);
 }

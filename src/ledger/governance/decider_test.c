@@ -2,9 +2,12 @@
 /* Settings by epoch, who may change them, and the replacement of a lost deciding account. */
 #include "ledger/governance/decider.h"
 
+#include "ledger/entry.h"
+#include "ledger/named_entry.h"
 #include "ledger/protocol.h"
 #include "ledger/testing.h"
 #include "ledger/validators.h"
+#include "ledger/view.h"
 #include "wire/op_form.h"
 
 enum { DECIDER = 0, OTHER = 1, THIRD = 2, UNREGISTERED = 9, MEMBERS = 4, STAKE = 10 };
@@ -15,9 +18,10 @@ static void prepare(void)
 {
     world = world_new();
     world_set_validators(world, MEMBERS, STAKE);
-    world->genesis.protocol = world->host.newest_protocol = CR_PROTOCOL_2;
+    world_set_protocol(world, CR_PROTOCOL_2);
+    world->host.newest_protocol = CR_PROTOCOL_2;
     world->genesis.operator_account = test_account(DECIDER);
-    world->genesis.params.round_delay_us = 1000;
+    world->genesis.params.round_delay_us = 500;
     world->genesis.params.idle_delay_us = 10000000;
 }
 
@@ -49,10 +53,17 @@ static struct cr_settings running(void)
     return cr_settings_running(&world->genesis, &world->host.state);
 }
 
+static struct cr_context context_now(void)
+{
+    static struct cr_view view;
+    cr_view_init(&view, &world->genesis, &world->host.state, world_head(world), 0);
+    return view.context;
+}
+
 static struct cr_settings next(void)
 {
-    return cr_decider_next_settings(&world->genesis, &world->host.state,
-                                    world_head(world)->epoch.number);
+    const struct cr_context context = context_now();
+    return cr_decider_next_settings(&context);
 }
 
 /* ---- SETTINGS ---- */
@@ -90,13 +101,14 @@ static enum cr_result set_as(uint32_t sender, const struct value *values, size_t
     set_as(sender, (struct value[]){__VA_ARGS__}, CR_COUNT_OF(((struct value[]){__VA_ARGS__})))
 #define SET(...) SET_AS(DECIDER, __VA_ARGS__)
 
-/* The bounds of docs/governance.md, written down apart from the table of the code. */
+/* The bounds of docs/governance.md and docs/draft.md, written down apart from the table of the
+ * code. */
 static const struct bounds {
     const char *name;
     uint32_t id;
     uint64_t least, most;
 } all_bounds[] = {
-    {"protocol", 1, CR_PROTOCOL_2, CR_PROTOCOL_2},
+    {"protocol", 1, CR_PROTOCOL_2, CR_PROTOCOL_2 + 1},
     {"epoch_ms", 2, 10000, 604800000},
     {"epoch_rounds", 3, 8, 1073741824},
     {"round_delay_us", 4, 500, 10000000},
@@ -107,6 +119,10 @@ static const struct bounds {
     {"admission", 16, 0, 1},
     {"quota_window", 17, 16, 65536},
     {"proposal_ttl_max", 18, 65536, 134217728},
+    {"quota_window_ms", 20, 400, 31622400000},
+    {"proposal_ttl_ms", 21, 1200000, 31622400000},
+    {"takeover_ms", 22, 5000, 7776000000},
+    {"recovery_ms", 23, 5000, 31622400000},
     {"economy", 32, 0, 1},
     {"vote_value", 33, 1, 4294967296},
     {"min_stake", 34, 1, 4611686018427387904},
@@ -122,6 +138,11 @@ static const struct bounds {
     {"fee_operation", 44, 0, 4294967296},
     {"fee_kib", 45, 0, 4294967296},
     {"token_decimals", 46, 0, 9},
+    {"open_joining", 47, 0, 1},
+    {"unbonding_ms", 48, 5000, 31622400000},
+    {"jail_ms", 49, 1, 31622400000},
+    {"half_life_ms", 50, 1000, 31622400000},
+    {"emission_ms", 51, 1, 31622400000},
 };
 
 static void run_at_bound(const struct cr_setting *setting, uint64_t bound, uint64_t beyond,
@@ -182,6 +203,68 @@ static void settings_are_checked_together(void **state)
     assert_int_equal(running().idle_delay_us, 2000);
 }
 
+/* Must hold: the transaction that undoes a change always has 2 s to arrive. */
+static void the_life_of_transactions_cannot_get_too_short(void **state)
+{
+    (void)state;
+    EXPECT(SET({"tx_ttl_max", 4000}), OK);
+    close_epochs(1);
+    EXPECT(SET({"tx_ttl_max", 3999}), BAD_SETTING);
+    EXPECT(SET({"tx_ttl_max", 16}, {"round_delay_us", 125000}), OK);
+    EXPECT(SET({"round_delay_us", 124999}), BAD_SETTING);
+}
+
+static void open_joining_does_not_go_with_admission(void **state)
+{
+    (void)state;
+    EXPECT(SET({"admission", 1}), OK);
+    EXPECT(SET({"open_joining", 1}), BAD_SETTING);
+    EXPECT(SET({"open_joining", 1}, {"admission", 0}), OK);
+}
+
+/* Must hold: the conversions of docs/draft.md; and a later change of the epochs changes no
+ * period. */
+static void periods_in_commits_or_epochs_become_times(void **state)
+{
+    (void)state;
+    EXPECT(SET({"quota_window", 100}, {"proposal_ttl_max", 100000}, {"unbonding_epochs", 7},
+               {"jail_epochs", 3}, {"half_life", 2000}),
+           OK);
+    EXPECT(SET({"epoch_ms", 7 * WORLD_EPOCH_MS}), OK);
+    const struct cr_settings settings = next();
+    assert_int_equal(settings.quota_window_ms, 2500);
+    assert_int_equal(settings.proposal_ttl_ms, 2500000);
+    assert_int_equal(settings.unbonding_ms, 7 * WORLD_EPOCH_MS);
+    assert_int_equal(settings.jail_ms, 3 * WORLD_EPOCH_MS);
+    assert_int_equal(settings.half_life_ms, 50000);
+    assert_int_equal(settings.emission_ms, WORLD_EPOCH_MS);
+}
+
+/* Set up: the entry lists one known and one unknown setting, as another protocol might write it. */
+static void an_entry_may_have_another_list_of_settings(void **state)
+{
+    (void)state;
+    uint8_t bytes[CR_ENTRY_BYTES_MAX];
+    const struct cr_hash decider = test_account(OTHER);
+    struct cr_writer entry =
+        cr_named_begin((struct cr_entry_name){CR_ENTRY_SETTINGS, "\0", 1}, bytes);
+    cr_named_set_version_2(&entry);
+    cr_write_le(&entry, CR_PROTOCOL_2, 4);
+    cr_write_hash(&entry, &decider);
+    cr_write_hash(&entry, &decider);
+    cr_write_le(&entry, 2, 2);
+    const uint64_t items[][2] = {{46, 5}, {999, 1}};
+    for (size_t i = 0; i < CR_COUNT_OF(items); i++) {
+        cr_write_le(&entry, items[i][0], 2);
+        cr_write_le(&entry, items[i][1], 8);
+    }
+    cr_named_put(&world->host.state, &entry);
+    const struct cr_settings settings = running();
+    assert_memory_equal(&settings.decider, &decider, sizeof decider);
+    assert_int_equal(settings.token_decimals, 5);
+    assert_int_equal(settings.absent_epochs, 4);
+}
+
 /* Set up: votes and balances that come to 2^63 - 1 at a vote_value of 2^31. Must hold: the economy
  * starts with that value and not with a greater one, in whichever order the two are set. */
 static void the_economy_starts_only_if_all_money_fits(void **state)
@@ -236,7 +319,7 @@ static void the_lifetime_of_transactions_follows_the_epoch(void **state)
     const uint64_t until = world_head(world)->index + 40;
     const uint32_t count = (uint32_t)cr_load_le(world->payload, 4);
     memcpy(copy, world->payload + 4, count);
-    assert_int_equal(SET({"tx_ttl_max", 16}), CR_RESULT_OK);
+    assert_int_equal(SET({"tx_ttl_max", 16}, {"round_delay_us", 125000}), CR_RESULT_OK);
     close_epochs(1);
     assert_int_equal(put_with_ttl(17), CR_RESULT_TTL_TOO_LONG);
     while (world_head(world)->index <= until) {
@@ -257,11 +340,13 @@ static void the_table_of_an_epoch_covers_its_settings(void **state)
         const struct cr_settings settings = running();
         struct cr_hasher hasher;
         cr_hasher_init(&hasher);
-        cr_hasher_add(&hasher, "CST1", 4);
+        cr_hasher_add(&hasher, "CST2", 4);
+        cr_hasher_add_le(&hasher, CR_PROTOCOL_2, 4);
         cr_hasher_add(&hasher, &settings.decider, CR_HASH_BYTES);
         cr_hasher_add(&hasher, &settings.registrar, CR_HASH_BYTES);
-        cr_hasher_add_le(&hasher, CR_COUNT_OF(all_bounds), 2);
+        cr_hasher_add_le(&hasher, CR_COUNT_OF(all_bounds) - 5, 2);
         for (uint32_t k = 0; k < CR_COUNT_OF(all_bounds); k++) {
+            if (cr_setting_at(k)->successor != 0) continue;
             cr_hasher_add_le(&hasher, all_bounds[k].id, 2);
             cr_hasher_add_le(&hasher, cr_setting_get(&settings, cr_setting_at(k)), 8);
         }
@@ -311,13 +396,9 @@ static enum cr_result hand_over(uint32_t sender, struct cr_hash to, struct cr_ha
 /* Runs the rule as an executed proposal of the group `validators` does. */
 static enum cr_result take_over(uint32_t to)
 {
-    const struct cr_settings settings = running();
     const struct cr_tx tx = {.account = cr_validators_group()};
-    const struct cr_context context = {.genesis = &world->genesis,
-                                       .state = &world->host.state,
-                                       .settings = &settings,
-                                       .epoch = &world_head(world)->epoch,
-                                       .tx = &tx};
+    struct cr_context context = context_now();
+    context.tx = &tx;
     return cr_decider_hand_over(&context,
                                 &(struct cr_op){.type = CR_OP_DECIDER, .to = test_account(to)});
 }
@@ -357,22 +438,49 @@ static void the_role_passes_with_the_epoch(void **state)
     expect_accounts(running(), THIRD, THIRD);
 }
 
-static void the_validators_replace_a_silent_decider_after_eight_epochs(void **state)
+/* Must hold: a registrar that is not named stays, unless it was the deciding account. */
+static void a_new_decider_does_not_replace_the_registrar(void **state)
+{
+    (void)state;
+    EXPECT(hand_over(DECIDER, test_account(OTHER), none), OK);
+    close_epochs(1);
+    expect_accounts(running(), OTHER, OTHER);
+    EXPECT(hand_over(OTHER, test_account(OTHER), test_account(THIRD)), OK);
+    close_epochs(1);
+    EXPECT(hand_over(OTHER, test_account(DECIDER), none), OK);
+    close_epochs(1);
+    expect_accounts(running(), DECIDER, THIRD);
+    EXPECT(take_over(OTHER), OK);
+    close_epochs(8);
+    expect_accounts(running(), OTHER, THIRD);
+}
+
+/* Must hold: the time is that of eight idle epochs, however many busy ones fit into it. */
+static void the_validators_replace_a_silent_decider_after_its_time(void **state)
 {
     (void)state;
     struct cr_takeover takeover;
-    assert_int_equal(take_over(UNREGISTERED), CR_RESULT_UNKNOWN_RECEIVER);
-    assert_int_equal(take_over(THIRD), CR_RESULT_OK);
+    EXPECT(take_over(UNREGISTERED), UNKNOWN_RECEIVER);
+    EXPECT(take_over(THIRD), OK);
     close_epochs(3);
-    assert_int_equal(take_over(OTHER), CR_RESULT_OK); /* the time begins again */
-    close_epochs(7);
+    EXPECT(take_over(OTHER), OK); /* the time begins again */
+    world->epoch_ms = WORLD_EPOCH_MS / 4;
+    close_epochs(8 * 4 - 1);
     expect_accounts(next(), DECIDER, DECIDER);
-    close_epochs(1);
-    expect_accounts(running(), DECIDER, DECIDER);
-    expect_accounts(next(), OTHER, OTHER);
     close_epochs(1);
     expect_accounts(running(), OTHER, OTHER);
     assert_false(cr_decider_find_takeover(&world->host.state, &takeover));
+}
+
+static void the_decider_has_a_whole_epoch_to_object(void **state)
+{
+    (void)state;
+    EXPECT(SET({"takeover_ms", 5000}), OK);
+    close_epochs(1);
+    EXPECT(take_over(OTHER), OK);
+    close_epochs(1);
+    expect_accounts(running(), DECIDER, DECIDER);
+    expect_accounts(next(), OTHER, OTHER);
 }
 
 /* Set up: the decider objects in the very commit that would replace it. */
@@ -380,7 +488,7 @@ static void a_living_decider_objects(void **state)
 {
     (void)state;
     assert_int_equal(take_over(OTHER), CR_RESULT_OK);
-    close_epochs(8);
+    close_epochs(7);
     world->closing = true;
     assert_int_equal(hand_over(DECIDER, test_account(DECIDER), none), CR_RESULT_OK);
     close_epochs(10);
@@ -416,7 +524,6 @@ static void signal_by(uint32_t count, uint32_t protocol)
     world_commit(world);
 }
 
-/* Nothing follows a draft, so this asks what would follow if the running number were 2. */
 static uint32_t after_protocol_2(uint64_t decided)
 {
     struct cr_entry_committee members;
@@ -425,7 +532,6 @@ static uint32_t after_protocol_2(uint64_t decided)
     cr_settings_put_next(&world->host.state, &settings);
     assert_true(cr_validators_stakes(&world->genesis, &world->host.state,
                                      world_head(world)->epoch.number, &members));
-    members.protocol = 2;
     return cr_protocol_next(&world->genesis, &world->host.state, &members,
                             world_head(world)->index);
 }
@@ -449,14 +555,14 @@ static void nodes_signal_by_themselves_where_an_account_decides(void **state)
     (void)state;
     const struct cr_protocol_outlook first = {.running = 1}, alone = {.running = 2},
                                      decided = {.running = 2, .decision = 2},
-                                     draft = {.running = CR_PROTOCOL_2, .decision = CR_PROTOCOL_2};
+                                     draft = {.running = CR_PROTOCOL_DRAFT};
     assert_int_equal(cr_protocol_to_signal(&first, 1, 3), 0);
     assert_int_equal(cr_protocol_to_signal(&first, 2, 3), 2);
     assert_int_equal(cr_protocol_to_signal(&alone, 2, 3), 0);
     assert_int_equal(cr_protocol_to_signal(&alone, 3, 3), 3);
-    assert_int_equal(cr_protocol_to_signal(&decided, 1, 2), 0);
-    assert_int_equal(cr_protocol_to_signal(&decided, 1, 3), 3);
-    assert_int_equal(cr_protocol_to_signal(&draft, CR_PROTOCOL_2, CR_PROTOCOL_2 + 1), 0);
+    assert_int_equal(cr_protocol_to_signal(&decided, 3, 2), 0); /* the program does not know it */
+    assert_int_equal(cr_protocol_to_signal(&draft, 2, 1), 0);
+    assert_int_equal(cr_protocol_to_signal(&draft, 1, 2), 2);
 }
 
 int main(void)
@@ -464,14 +570,20 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_setting_works_at_both_bounds),
         cmocka_unit_test_setup_teardown(settings_are_checked_together, begin, end),
+        cmocka_unit_test_setup_teardown(the_life_of_transactions_cannot_get_too_short, begin, end),
+        cmocka_unit_test_setup_teardown(open_joining_does_not_go_with_admission, begin, end),
+        cmocka_unit_test_setup_teardown(periods_in_commits_or_epochs_become_times, begin, end),
+        cmocka_unit_test_setup_teardown(an_entry_may_have_another_list_of_settings, begin, end),
         cmocka_unit_test_teardown(the_economy_starts_only_if_all_money_fits, end),
         cmocka_unit_test_setup_teardown(a_failed_transaction_undoes_its_settings, begin, end),
         cmocka_unit_test_setup_teardown(the_lifetime_of_transactions_follows_the_epoch, begin, end),
         cmocka_unit_test_setup_teardown(the_table_of_an_epoch_covers_its_settings, begin, end),
         cmocka_unit_test_setup_teardown(epochs_of_the_genesis_are_bounded, begin, end),
         cmocka_unit_test_setup_teardown(the_role_passes_with_the_epoch, begin, end),
-        cmocka_unit_test_setup_teardown(the_validators_replace_a_silent_decider_after_eight_epochs,
+        cmocka_unit_test_setup_teardown(a_new_decider_does_not_replace_the_registrar, begin, end),
+        cmocka_unit_test_setup_teardown(the_validators_replace_a_silent_decider_after_its_time,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(the_decider_has_a_whole_epoch_to_object, begin, end),
         cmocka_unit_test_setup_teardown(a_living_decider_objects, begin, end),
         cmocka_unit_test_teardown(without_an_operator_nobody_decides, end),
         cmocka_unit_test_setup_teardown(the_next_protocol_needs_signals_and_the_decision, begin,

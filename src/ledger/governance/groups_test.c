@@ -107,7 +107,8 @@ static void nothing_signs_for_a_group(void **state)
         assert_int_equal(tx_run(world), CR_RESULT_BAD_SIGNATURE);
     }
     const struct cr_public_key key = test_key(30);
-    const struct cr_hash digest = cr_possession_digest(&world->genesis.id, &groups[0]);
+    const struct cr_hash digest =
+        cr_possession_digest(&world->genesis.id, CR_PROTOCOL_2, CR_OP_KEY, &groups[0]);
     uint8_t value[1 + CR_KEY_BYTES_MAX] = {(uint8_t)key.alg}, proof[CR_HASH_BYTES + 1];
     memcpy(value + 1, key.bytes, CR_KEY_BYTES_MAX);
     memcpy(proof, digest.bytes, CR_HASH_BYTES);
@@ -271,17 +272,15 @@ static void validators_replace_a_group_whose_members_are_gone(void **state)
     struct world *world = groups_world_new();
     world->genesis.groups[world->genesis.groups_count++] = rule_of(2, 0, 3);
     world->genesis.operator_account = rule_id(&world->genesis.groups[0]);
-    world->genesis.settings[world->genesis.settings_count++] =
-        (struct cr_genesis_setting){cr_setting_named("absent_epochs")->id, 0};
     cr_ledger_start_genesis(world->ledger);
     const struct cr_op raises = {.type = CR_OP_VALIDATOR, .to = test_validator_id(0), .amount = 11};
     const struct cr_op names = {.type = CR_OP_DECIDER, .to = test_account(7)};
     const struct draft raise = draft_of(world, cr_validators_group(), raises);
     const struct draft takeover = draft_of(world, cr_validators_group(), names);
-    assert_false(seats_propose(world, SEATS, &raise));
+    assert_false(seats_propose(world, 3, &raise));
     assert_int_equal(get_proposal(world, &raise).last_result, CR_RESULT_NOT_OPERATOR);
     assert_true(seats_propose(world, 3, &takeover));
-    for (uint32_t i = 0; i <= CR_TAKEOVER_EPOCHS; i++) {
+    for (uint32_t i = 0; i <= 8; i++) {
         assert_int_equal(send_op(world, 7, raises), CR_RESULT_NOT_OPERATOR);
         end_epoch(world);
     }

@@ -12,7 +12,8 @@ enum { PEOPLE = 8, SEATS = 4 }; /* accounts and validators of the genesis */
 static inline struct world *groups_world_new(void)
 {
     struct world *world = world_new();
-    world->genesis.protocol = world->host.newest_protocol = CR_PROTOCOL_2;
+    world_set_protocol(world, CR_PROTOCOL_2);
+    world->host.newest_protocol = CR_PROTOCOL_2;
     world_set_validators(world, SEATS, 10);
     world->genesis.accounts_count = PEOPLE;
     for (uint32_t i = 0; i < PEOPLE; i++)

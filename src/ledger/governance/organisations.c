@@ -1,19 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/governance/organisations.h"
 
+#include "ledger/draft/periods.h"
 #include "ledger/governance/marker.h"
 #include "ledger/governance/possession.h"
-
-static struct cr_entry_name name_of(enum cr_named_kind kind, const struct cr_hash *account)
-{
-    return (struct cr_entry_name){kind, account->bytes, sizeof account->bytes};
-}
 
 bool cr_organisations_find(const struct cr_state *state, const struct cr_hash *id,
                            struct cr_organisation *out)
 {
     struct cr_reader body;
-    if (!cr_named_find(state, name_of(CR_ENTRY_ORGANISATION, id), &body)) return false;
+    if (!cr_named_find(state, cr_named_by(CR_ENTRY_ORGANISATION, id), &body)) return false;
     out->quota.transactions = cr_read_le(&body, 8);
     out->quota.bytes = cr_read_le(&body, 8);
     out->quota.accounts = cr_read_le(&body, 8);
@@ -21,6 +17,7 @@ bool cr_organisations_find(const struct cr_state *state, const struct cr_hash *i
     out->usage.since_commit = cr_read_le(&body, 8);
     out->usage.transactions = cr_read_le(&body, 8);
     out->usage.bytes = cr_read_le(&body, 8);
+    out->usage.since_ms = cr_named_is_version_2(&body) ? cr_read_le(&body, 8) : 0;
     return true;
 }
 
@@ -28,7 +25,7 @@ static void put_organisation(const struct cr_state *state, const struct cr_hash 
                              const struct cr_organisation *organisation)
 {
     uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
-    struct cr_writer entry = cr_named_begin(name_of(CR_ENTRY_ORGANISATION, id), bytes);
+    struct cr_writer entry = cr_named_begin(cr_named_by(CR_ENTRY_ORGANISATION, id), bytes);
     cr_write_le(&entry, organisation->quota.transactions, 8);
     cr_write_le(&entry, organisation->quota.bytes, 8);
     cr_write_le(&entry, organisation->quota.accounts, 8);
@@ -36,6 +33,10 @@ static void put_organisation(const struct cr_state *state, const struct cr_hash 
     cr_write_le(&entry, organisation->usage.since_commit, 8);
     cr_write_le(&entry, organisation->usage.transactions, 8);
     cr_write_le(&entry, organisation->usage.bytes, 8);
+    if (organisation->usage.since_ms > 0) {
+        cr_named_set_version_2(&entry);
+        cr_write_le(&entry, organisation->usage.since_ms, 8);
+    }
     cr_named_put(state, &entry);
 }
 
@@ -48,17 +49,55 @@ void cr_organisations_put_usage(const struct cr_state *state, const struct cr_ha
     put_organisation(state, id, &organisation);
 }
 
-struct cr_usage cr_usage_at(const struct cr_usage *usage, uint64_t commit_index, uint64_t window)
+struct cr_usage cr_usage_at(const struct cr_usage *usage, const struct cr_context *context)
 {
-    const uint64_t first = commit_index - commit_index % window;
-    return usage->since_commit == first ? *usage : (struct cr_usage){.since_commit = first};
+    if (cr_settings_are_draft(context->settings)) return cr_draft_usage_at(usage, context);
+    if (usage->since_ms > 0 &&
+        context->now_ms < usage->since_ms + context->settings->quota_window_ms)
+        return *usage;
+    return (struct cr_usage){.since_commit = context->commit_index, .since_ms = context->now_ms};
+}
+
+struct cr_enrolment cr_organisations_enrolment(const struct cr_state *state,
+                                               const struct cr_hash *account)
+{
+    struct cr_enrolment enrolment = {0};
+    struct cr_reader body;
+    if (!cr_named_find(state, cr_named_by(CR_ENTRY_ENROLMENT, account), &body)) return enrolment;
+    enrolment.organisation = cr_read_hash(&body);
+    if (cr_named_is_version_2(&body)) enrolment.left_at = cr_read_le(&body, 8);
+    return enrolment;
+}
+
+static void put_enrolment(const struct cr_state *state, const struct cr_hash *account,
+                          const struct cr_enrolment *enrolment)
+{
+    uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
+    struct cr_writer entry = cr_named_begin(cr_named_by(CR_ENTRY_ENROLMENT, account), bytes);
+    cr_write_hash(&entry, &enrolment->organisation);
+    if (enrolment->left_at > 0) {
+        cr_named_set_version_2(&entry);
+        cr_write_le(&entry, enrolment->left_at, 8);
+    }
+    cr_named_put(state, &entry);
 }
 
 struct cr_hash cr_organisations_of(const struct cr_state *state, const struct cr_hash *account)
 {
-    struct cr_reader body;
-    const bool found = cr_named_find(state, name_of(CR_ENTRY_ENROLMENT, account), &body);
-    return found ? cr_read_hash(&body) : (struct cr_hash){{0}};
+    const struct cr_enrolment enrolment = cr_organisations_enrolment(state, account);
+    return enrolment.left_at == 0 ? enrolment.organisation : (struct cr_hash){{0}};
+}
+
+void cr_organisations_leave(const struct cr_context *context, const struct cr_hash *account)
+{
+    struct cr_enrolment enrolment = cr_organisations_enrolment(context->state, account);
+    struct cr_organisation organisation;
+    if (!cr_organisations_find(context->state, &enrolment.organisation, &organisation))
+        return; /* the backend has failed */
+    organisation.enrolled--;
+    enrolment.left_at = context->commit_index;
+    put_organisation(context->state, &enrolment.organisation, &organisation);
+    put_enrolment(context->state, account, &enrolment);
 }
 
 /* The usage so far and the enrolled accounts stay. */
@@ -67,7 +106,10 @@ static void set_quota(const struct cr_state *state, const struct cr_hash *id,
 {
     struct cr_organisation organisation = {0};
     (void)cr_organisations_find(state, id, &organisation);
-    organisation.quota = *quota;
+    if (quota->transactions != CR_NUMBER_STAYS)
+        organisation.quota.transactions = quota->transactions;
+    if (quota->bytes != CR_NUMBER_STAYS) organisation.quota.bytes = quota->bytes;
+    if (quota->accounts != CR_NUMBER_STAYS) organisation.quota.accounts = quota->accounts;
     put_organisation(state, id, &organisation);
     cr_marker_set(state, CR_ENTRY_ENROLMENT);
 }
@@ -106,10 +148,7 @@ enum cr_result cr_rule_enrol(const struct cr_context *context, const struct cr_o
     const enum cr_result result = cr_possession_check(context, op, &account.key, sender);
     if (result != CR_RESULT_OK) return result;
 
-    uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
-    struct cr_writer entry = cr_named_begin(name_of(CR_ENTRY_ENROLMENT, &id), bytes);
-    cr_write_hash(&entry, sender);
-    cr_named_put(state, &entry);
+    put_enrolment(state, &id, &(struct cr_enrolment){.organisation = *sender});
     cr_accounts_put(state, &id, &account);
     organisation.enrolled++;
     put_organisation(state, sender, &organisation);

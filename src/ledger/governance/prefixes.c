@@ -73,7 +73,7 @@ uint32_t cr_prefixes_find(const struct cr_context *context, const uint8_t *key, 
 {
     uint32_t count = next_prefix(key, key_bytes, 0);
     const uint32_t depth = count > 0 ? look_up(context, key, count, owner) : 0;
-    uint32_t longest = depth > 0 ? count : 0;
+    uint32_t longest = depth > 0 && !cr_hash_is_zero(owner) ? count : 0;
     for (uint32_t slashes = 2; slashes <= depth; slashes++) {
         count = next_prefix(key, key_bytes, count);
         if (count == 0) break;
@@ -82,23 +82,93 @@ uint32_t cr_prefixes_find(const struct cr_context *context, const uint8_t *key, 
     return longest;
 }
 
-bool cr_prefixes_may_create(const struct cr_context *context, const struct cr_hash *account,
-                            const uint8_t *key, uint32_t key_bytes)
+enum cr_right cr_prefixes_right_to_create(const struct cr_context *context,
+                                          const struct cr_hash *account, const uint8_t *key,
+                                          uint32_t key_bytes)
 {
     struct cr_rule_cache *cache = context->cache;
     struct cr_cached_right *right = &cache->rights[cr_rule_cache_slot(account)];
     struct cr_hash owner;
-    if (!cr_rule_cache_is_used(context, &cache->any_prefix, CR_ENTRY_PREFIX)) return true;
-    if (cr_prefixes_find(context, key, key_bytes, &owner) == 0) return true;
-    if (cr_hash_equal(&owner, account)) return true;
-    if (right->generation == cache->generation && cr_hash_equal(&right->owner, &owner) &&
-        cr_hash_equal(&right->account, account))
+    if (!cr_rule_cache_is_used(context, &cache->any_prefix, CR_ENTRY_PREFIX) ||
+        cr_prefixes_find(context, key, key_bytes, &owner) == 0 || cr_hash_equal(&owner, account))
+        return CR_RIGHT_FULL;
+    if (right->generation != cache->generation || !cr_hash_equal(&right->owner, &owner) ||
+        !cr_hash_equal(&right->account, account)) {
+        const struct cr_hash organisation = cr_organisations_of(context->state, account);
+        const bool is_enrolled = cr_hash_equal(&organisation, &owner);
+        if (!is_enrolled && !cr_groups_has_member(context, &owner, account)) return CR_RIGHT_NONE;
+        *right = (struct cr_cached_right){cache->generation, owner, *account, is_enrolled};
+    }
+    return right->is_enrolled || cr_settings_are_draft(context->settings) ? CR_RIGHT_FULL
+                                                                          : CR_RIGHT_IN_CUSTODY;
+}
+
+/* ---- custody ---- */
+
+static struct cr_entry_name custody_name(const uint8_t *key, uint32_t key_bytes)
+{
+    return (struct cr_entry_name){CR_ENTRY_CUSTODY, key, key_bytes};
+}
+
+void cr_prefixes_end_custody(const struct cr_context *context, const uint8_t *key,
+                             uint32_t key_bytes)
+{
+    if (cr_rule_cache_is_used(context, &context->cache->any_prefix, CR_ENTRY_PREFIX))
+        cr_named_erase(context->state, custody_name(key, key_bytes));
+}
+
+/* Whether the record is that of `keeper` or of its people. A reservation alone gives no right to a
+ * record, or the registrar could take any. */
+static bool is_in_custody_of(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,
+                             const struct cr_hash *keeper)
+{
+    struct cr_record record;
+    struct cr_reader body;
+    if (!cr_ledger_find_record(state, key, key_bytes, &record)) return false;
+    const struct cr_enrolment enrolment = cr_organisations_enrolment(state, &record.owner);
+    if (cr_hash_equal(&record.owner, keeper)) return true;
+    if (cr_hash_equal(&enrolment.organisation, keeper) &&
+        (enrolment.left_at == 0 || record.version <= enrolment.left_at))
         return true;
-    const struct cr_hash organisation = cr_organisations_of(context->state, account);
-    if (!cr_hash_equal(&organisation, &owner) && !cr_groups_has_member(context, &owner, account))
-        return false;
-    *right = (struct cr_cached_right){cache->generation, owner, *account};
-    return true;
+    if (!cr_named_find(state, custody_name(key, key_bytes), &body)) return false;
+    const struct cr_hash named = cr_read_hash(&body);
+    return cr_hash_equal(&named, keeper);
+}
+
+/* Of the owners of the key's prefixes that have its record in custody: `wanted` if it is one, or
+ * else that of the longest prefix. Zero: there is none. */
+static struct cr_hash find_keeper(const struct cr_context *context, const uint8_t *key,
+                                  uint32_t key_bytes, const struct cr_hash *wanted)
+{
+    struct cr_hash found = {{0}}, owner;
+    for (uint32_t count = key_bytes; (count = cr_prefixes_find(context, key, count, &owner)) > 0;
+         count--) {
+        const bool is_better = cr_hash_is_zero(&found) || cr_hash_equal(&owner, wanted);
+        if (is_better && is_in_custody_of(context->state, key, key_bytes, &owner)) found = owner;
+    }
+    return found;
+}
+
+static void put_custody(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,
+                        const struct cr_hash *keeper)
+{
+    if (!cr_hash_is_zero(keeper))
+        cr_named_put_body(state, custody_name(key, key_bytes), keeper->bytes, CR_HASH_BYTES);
+}
+
+void cr_prefixes_begin_custody(const struct cr_context *context, const uint8_t *key,
+                               uint32_t key_bytes)
+{
+    struct cr_hash owner;
+    if (cr_prefixes_find(context, key, key_bytes, &owner) > 0)
+        put_custody(context->state, key, key_bytes, &owner);
+}
+
+void cr_prefixes_keep_custody(const struct cr_context *context, const uint8_t *key,
+                              uint32_t key_bytes)
+{
+    const struct cr_hash keeper = find_keeper(context, key, key_bytes, &context->tx->account);
+    put_custody(context->state, key, key_bytes, &keeper);
 }
 
 /* ---- rules ---- */
@@ -133,29 +203,52 @@ static bool sender_owns_prefix_of(const struct cr_context *context, const uint8_
            cr_hash_equal(&owner, &context->tx->account);
 }
 
-enum cr_result cr_rule_prefix(const struct cr_context *context, const struct cr_op *op)
+static enum cr_result check_authority(const struct cr_context *context, const struct cr_op *op)
 {
     const uint32_t slashes = cr_prefix_slashes(op->key, op->key_bytes);
     if (slashes == 0) return CR_RESULT_BAD_PREFIX;
     const bool is_above = slashes == 1
                               ? cr_hash_equal(&context->tx->account, &context->settings->registrar)
                               : sender_owns_prefix_of(context, op->key, op->key_bytes - 1);
-    if (!is_above && !sender_owns_prefix_of(context, op->key, op->key_bytes))
-        return CR_RESULT_NOT_OWNER;
+    return is_above || sender_owns_prefix_of(context, op->key, op->key_bytes) ? CR_RESULT_OK
+                                                                              : CR_RESULT_NOT_OWNER;
+}
+
+enum cr_result cr_rule_prefix(const struct cr_context *context, const struct cr_op *op)
+{
+    const enum cr_result result = check_authority(context, op);
+    if (result != CR_RESULT_OK) return result;
     if (!cr_accounts_has(context->state, &op->to)) return CR_RESULT_UNKNOWN_RECEIVER;
     reserve(context->state, op->key, op->key_bytes, &op->to);
     return CR_RESULT_OK;
 }
 
-enum cr_result cr_rule_give(const struct cr_context *context, const struct cr_op *op)
+/* Longer prefixes stay reserved. */
+enum cr_result cr_rule_release(const struct cr_context *context, const struct cr_op *op)
+{
+    static const struct cr_hash nobody;
+    struct cr_hash owner;
+    const enum cr_result result = check_authority(context, op);
+    if (result != CR_RESULT_OK) return result;
+    const uint32_t depth = read_prefix(context->state, op->key, op->key_bytes, &owner);
+    if (depth == 0 || cr_hash_is_zero(&owner)) return CR_RESULT_NO_SUCH_PREFIX;
+    if (depth > cr_prefix_slashes(op->key, op->key_bytes))
+        write_prefix(context->state, op->key, op->key_bytes, &nobody, depth);
+    else
+        cr_named_erase(context->state,
+                       (struct cr_entry_name){CR_ENTRY_PREFIX, op->key, op->key_bytes});
+    return CR_RESULT_OK;
+}
+
+enum cr_result cr_prefixes_give(const struct cr_context *context, const struct cr_op *op,
+                                bool may_take)
 {
     const struct cr_state *state = context->state;
-    const bool owns_prefix = sender_owns_prefix_of(context, op->key, op->key_bytes);
     const bool has_receiver = cr_accounts_has(state, &op->to);
     struct cr_record record;
     if (!cr_ledger_find_record(state, op->key, op->key_bytes, &record))
         return CR_RESULT_NO_SUCH_KEY;
-    if (!owns_prefix && !cr_hash_equal(&record.owner, &context->tx->account))
+    if (!may_take && !cr_hash_equal(&record.owner, &context->tx->account))
         return CR_RESULT_NOT_OWNER;
     if (!has_receiver) return CR_RESULT_UNKNOWN_RECEIVER;
 
@@ -169,4 +262,13 @@ enum cr_result cr_rule_give(const struct cr_context *context, const struct cr_op
     uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
     state->put(state->context, &key, bytes, cr_entry_encode_record(&given, bytes));
     return CR_RESULT_OK;
+}
+
+/* The custody outlasts a GIVE, so a thief cannot carry the records off. */
+enum cr_result cr_rule_give(const struct cr_context *context, const struct cr_op *op)
+{
+    const struct cr_hash *sender = &context->tx->account;
+    const struct cr_hash keeper = find_keeper(context, op->key, op->key_bytes, sender);
+    put_custody(context->state, op->key, op->key_bytes, &keeper);
+    return cr_prefixes_give(context, op, cr_hash_equal(&keeper, sender));
 }

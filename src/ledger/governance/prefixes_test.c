@@ -106,6 +106,7 @@ static void existing_records_keep_their_owners(void **unused)
     EXPECT(put(world, STRANGER, "bank/old"), OK);
     EXPECT(reserve(world, 0, "bank/", BANK), OK);
     EXPECT(put(world, BANK, "bank/old"), NOT_OWNER);
+    EXPECT(give(world, BANK, "bank/old", BANK), NOT_OWNER);
     EXPECT(put(world, STRANGER, "bank/old"), OK);
     tx_begin(world, STRANGER, CR_TX_INDEPENDENT);
     tx_delete(world, "bank/old");
@@ -195,6 +196,95 @@ static void a_record_is_given_by_its_owner_or_that_of_its_prefix(void **unused)
     world_close(world);
 }
 
+/* Neither by moving the prefix to itself nor by giving it back can the registrar take a record. */
+static void a_new_owner_of_a_prefix_takes_no_record(void **unused)
+{
+    (void)unused;
+    struct world *world = open_reserved();
+    enrol(world, BANK, CLERK);
+    EXPECT(put(world, CLERK, "bank/1"), OK);
+    EXPECT(put(world, BANK, "bank/2"), OK);
+    EXPECT(give(world, BANK, "bank/2", DESK), OK);
+    EXPECT(reserve(world, 0, "bank/", 0), OK);
+    EXPECT(give(world, 0, "bank/1", 0), NOT_OWNER);
+    EXPECT(give(world, 0, "bank/2", 0), NOT_OWNER);
+    EXPECT(reserve(world, 0, "bank/", BANK), OK);
+    EXPECT(give(world, BANK, "bank/2", BANK), OK);
+    world_close(world);
+}
+
+/* The thief of a clerk's key gives a record away; another clerk leaves. */
+static void custody_outlasts_a_give_and_a_leave(void **unused)
+{
+    (void)unused;
+    struct world *world = open_reserved();
+    enrol(world, BANK, CLERK);
+    for (const char *const *key = (const char *const[]){"bank/1", "bank/2", "bank/3", NULL}; *key;
+         key++)
+        EXPECT(put(world, CLERK, *key), OK);
+    EXPECT(give(world, CLERK, "bank/1", STRANGER), OK);
+    EXPECT(give(world, BANK, "bank/1", BANK), OK);
+    EXPECT(send_op(world, BANK, (struct cr_op){.type = CR_OP_LEAVE, .to = test_account(CLERK)}),
+           OK);
+    EXPECT(put(world, CLERK, "bank/4"), RESERVED);
+    EXPECT(give(world, BANK, "bank/2", BANK), OK);
+    EXPECT(put(world, CLERK, "bank/3"), OK);
+    EXPECT(give(world, BANK, "bank/3", BANK), OK);
+    for (uint32_t i = 0; i < 2; i++) { /* what it writes elsewhere afterwards is its own */
+        EXPECT(put(world, CLERK, "own/1"), OK);
+        EXPECT(reserve(world, 0, "own/", BANK), OK);
+        EXPECT(give(world, BANK, "own/1", BANK), NOT_OWNER);
+    }
+    world_close(world);
+}
+
+static enum cr_result release(struct world *world, uint32_t sender, const char *prefix)
+{
+    return send_op(world, sender, op_on(CR_OP_RELEASE, prefix, test_account(0)));
+}
+
+/* A member's record is in the custody of its group until it is deleted. */
+static void a_group_keeps_the_records_of_its_members(void **unused)
+{
+    (void)unused;
+    struct world *world = accounts_world_open();
+    const struct cr_genesis_group rule = rule_of(1, DESK, 2);
+    const struct cr_hash group = create_group(world, &rule);
+    for (uint32_t is_deleted = 0; is_deleted <= 1; is_deleted++) {
+        const char *key = is_deleted ? "g/deleted" : "g/kept";
+        EXPECT(send_op(world, 0, op_on(CR_OP_PREFIX, "g/", group)), OK);
+        EXPECT(put(world, DESK, key), OK);
+        EXPECT(release(world, 0, "g/"), OK);
+        if (is_deleted) EXPECT(send_op(world, DESK, op_on(CR_OP_DELETE, key, group)), OK);
+        if (is_deleted) EXPECT(put(world, BANK, key), OK);
+        EXPECT(send_op(world, 0, op_on(CR_OP_PREFIX, "g/", group)), OK);
+        const struct draft take = draft_of(world, group, op_on(CR_OP_GIVE, key, group));
+        assert_int_equal(propose(world, STRANGER, &take), !is_deleted);
+    }
+    world_close(world);
+}
+
+static void a_released_prefix_is_free_and_longer_ones_stay(void **unused)
+{
+    (void)unused;
+    struct world *world = open_reserved();
+    EXPECT(reserve(world, BANK, "bank/a/", DESK), OK);
+    EXPECT(put(world, BANK, "bank/1"), OK);
+    EXPECT(release(world, DESK, "bank/"), NOT_OWNER);
+    EXPECT(release(world, BANK, "bank"), BAD_PREFIX);
+    EXPECT(release(world, BANK, "bank/b/"), NO_SUCH_PREFIX);
+    EXPECT(release(world, BANK, "bank/"), OK);
+    EXPECT(release(world, 0, "bank/"), NO_SUCH_PREFIX);
+    EXPECT(put(world, STRANGER, "bank/1"), NOT_OWNER);
+    EXPECT(put(world, STRANGER, "bank/2"), OK);
+    EXPECT(put(world, STRANGER, "bank/a/1"), RESERVED);
+    EXPECT(reserve(world, 0, "bank/", BANK), OK);
+    EXPECT(put(world, BANK, "bank/a/1"), RESERVED);
+    EXPECT(release(world, BANK, "bank/a/"), OK);
+    EXPECT(put(world, BANK, "bank/a/1"), OK);
+    world_close(world);
+}
+
 /* With a value of the most bytes. */
 static void operations_of_one_transaction_see_a_give(void **unused)
 {
@@ -213,6 +303,19 @@ static void operations_of_one_transaction_see_a_give(void **unused)
     world_close(world);
 }
 
+static void a_longer_prefix_does_not_end_a_custody(void **unused)
+{
+    (void)unused;
+    struct world *world = open_reserved();
+    enrol(world, BANK, CLERK);
+    EXPECT(put(world, CLERK, "bank/loans/1"), OK);
+    EXPECT(reserve(world, BANK, "bank/loans/", DESK), OK);
+    EXPECT(give(world, CLERK, "bank/loans/1", STRANGER), OK);
+    EXPECT(give(world, DESK, "bank/loans/1", DESK), NOT_OWNER);
+    EXPECT(give(world, BANK, "bank/loans/1", BANK), OK);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,7 +327,12 @@ int main(void)
         cmocka_unit_test(a_right_is_not_shared_through_the_cache),
         cmocka_unit_test(an_undone_prefix_leaves_nothing_in_the_cache),
         cmocka_unit_test(a_record_is_given_by_its_owner_or_that_of_its_prefix),
+        cmocka_unit_test(a_new_owner_of_a_prefix_takes_no_record),
+        cmocka_unit_test(custody_outlasts_a_give_and_a_leave),
+        cmocka_unit_test(a_group_keeps_the_records_of_its_members),
+        cmocka_unit_test(a_released_prefix_is_free_and_longer_ones_stay),
         cmocka_unit_test(operations_of_one_transaction_see_a_give),
+        cmocka_unit_test(a_longer_prefix_does_not_end_a_custody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

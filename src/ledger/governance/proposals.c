@@ -3,28 +3,15 @@
 
 #include <string.h>
 
+#include "ledger/clock.h"
 #include "ledger/entry.h"
 #include "ledger/named_entry.h"
 
-enum { OPEN_LIST = 0 }; /* no proposal expires with commit 0 */
+enum { OPEN_LIST = 0 };
 
 _Static_assert(4 + CR_HASH_BYTES + CR_PROPOSAL_BYTES_MAX <= CR_ENTRY_BYTES_MAX &&
-                   256 + CR_APPROVALS_MAX * (CR_HASH_BYTES + 8) <= CR_ENTRY_BYTES_MAX,
+                   256 + CR_APPROVALS_MAX * (CR_HASH_BYTES + 9) <= CR_ENTRY_BYTES_MAX,
                "a transaction fits an entry, and its approvals fit another");
-
-static struct cr_entry_name name_of(enum cr_named_kind kind, const struct cr_hash *id)
-{
-    return (struct cr_entry_name){kind, id->bytes, CR_HASH_BYTES};
-}
-
-static void put_body(const struct cr_state *state, struct cr_entry_name name, const void *body,
-                     size_t count)
-{
-    uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
-    struct cr_writer entry = cr_named_begin(name, bytes);
-    cr_write_bytes(&entry, body, count);
-    cr_named_put(state, &entry);
-}
 
 /* ---- counters: 0 has no entry ---- */
 
@@ -39,7 +26,7 @@ static void put_counter(const struct cr_state *state, struct cr_entry_name name,
     uint8_t body[8];
     cr_store_le(body, count, sizeof body);
     if (count > 0)
-        put_body(state, name, body, sizeof body);
+        cr_named_put_body(state, name, body, sizeof body);
     else
         cr_named_erase(state, name);
 }
@@ -81,30 +68,49 @@ static bool find_slot(struct list *list, uint64_t slot, struct cr_hash *id)
 }
 
 /* Returns the slot. */
-static uint64_t push_id(const struct cr_state *state, uint64_t number, const struct cr_hash *id)
+uint64_t cr_proposals_push(const struct cr_state *state, uint64_t number, const struct cr_hash *id)
 {
     struct list list = read_list(state, number);
-    put_body(state, name_of_slot(&list, list.count), id->bytes, CR_HASH_BYTES);
+    cr_named_put_body(state, name_of_slot(&list, list.count), id->bytes, CR_HASH_BYTES);
     put_counter(state, name_of_count(&list), list.count + 1);
     return list.count;
 }
 
-/* False: the list is empty. */
-static bool pop_id(struct list *list, struct cr_hash *id)
+bool cr_proposals_pop(const struct cr_state *state, uint64_t number, struct cr_hash *id)
 {
-    if (list->count == 0 || !find_slot(list, list->count - 1, id)) return false;
-    cr_named_erase(list->state, name_of_slot(list, --list->count));
-    put_counter(list->state, name_of_count(list), list->count);
+    struct list list = read_list(state, number);
+    if (list.count == 0 || !find_slot(&list, list.count - 1, id)) return false;
+    cr_named_erase(state, name_of_slot(&list, --list.count));
+    put_counter(state, name_of_count(&list), list.count);
     return true;
 }
 
 /* ---- reading ---- */
 
+uint64_t cr_proposal_expiry(const struct cr_context *context,
+                            const struct cr_group_proposal *proposal)
+{
+    if (proposal->expires_ms > 0) return proposal->expires_ms;
+    return CR_CLOCK_START_MS + context->settings->proposal_ttl_ms;
+}
+
+/* In the draft a proposal stays open when it fails, and the time is always 0. */
+enum cr_proposal_state cr_proposal_state_of(const struct cr_context *context,
+                                            const struct cr_group_proposal *proposal)
+{
+    if (proposal->executed_at > 0) return CR_PROPOSAL_EXECUTED;
+    if (proposal->last_result != CR_RESULT_OK && !cr_settings_are_draft(context->settings))
+        return CR_PROPOSAL_FAILED;
+    const bool is_over = proposal->valid_until_commit < context->commit_index ||
+                         context->now_ms >= cr_proposal_expiry(context, proposal);
+    return is_over ? CR_PROPOSAL_EXPIRED : CR_PROPOSAL_OPEN;
+}
+
 bool cr_proposals_find(const struct cr_state *state, const struct cr_hash *id,
                        struct cr_group_proposal *out)
 {
     struct cr_reader body;
-    if (!cr_named_find(state, name_of(CR_ENTRY_APPROVALS, id), &body)) return false;
+    if (!cr_named_find(state, cr_named_by(CR_ENTRY_APPROVALS, id), &body)) return false;
     out->id = *id;
     out->group = cr_read_hash(&body);
     out->proposer = cr_read_hash(&body);
@@ -118,6 +124,10 @@ bool cr_proposals_find(const struct cr_state *state, const struct cr_hash *id,
         out->approvals[i].account = cr_read_hash(&body);
         out->approvals[i].commit_index = cr_read_le(&body, 8);
     }
+    const bool has_more = cr_named_is_version_2(&body);
+    out->expires_ms = has_more ? cr_read_le(&body, 8) : 0;
+    for (uint32_t i = 0; i < out->approvals_count; i++)
+        out->approvals[i].has_proposed = has_more && cr_read_le(&body, 1) != 0;
     return cr_reader_end(&body) == CR_OK;
 }
 
@@ -125,7 +135,7 @@ bool cr_proposals_find_tx(const struct cr_state *state, const struct cr_hash *id
                           uint8_t bytes[CR_PROPOSAL_BYTES_MAX], struct cr_tx *out)
 {
     struct cr_reader body;
-    if (!cr_named_find(state, name_of(CR_ENTRY_PROPOSAL, id), &body)) return false;
+    if (!cr_named_find(state, cr_named_by(CR_ENTRY_PROPOSAL, id), &body)) return false;
     const size_t count = body.count - body.position;
     if (count > CR_PROPOSAL_BYTES_MAX) return false;
     memcpy(bytes, body.bytes + body.position, count);
@@ -150,11 +160,11 @@ bool cr_proposals_find_open(const struct cr_state *state, uint64_t slot,
 void cr_proposals_put(const struct cr_state *state, const struct cr_group_proposal *proposal)
 {
     uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
-    struct cr_writer entry = cr_named_begin(name_of(CR_ENTRY_APPROVALS, &proposal->id), bytes);
+    struct cr_writer entry = cr_named_begin(cr_named_by(CR_ENTRY_APPROVALS, &proposal->id), bytes);
     cr_write_hash(&entry, &proposal->group);
     cr_write_hash(&entry, &proposal->proposer);
     cr_write_le(&entry, proposal->valid_until_commit, 8);
-    cr_write_le(&entry, proposal->executed_at == 0 ? proposal->slot : 0, 8);
+    cr_write_le(&entry, proposal->slot, 8);
     cr_write_le(&entry, proposal->executed_at, 8);
     cr_write_le(&entry, proposal->position, 4);
     cr_write_le(&entry, (uint64_t)proposal->last_result, 1);
@@ -163,78 +173,93 @@ void cr_proposals_put(const struct cr_state *state, const struct cr_group_propos
         cr_write_hash(&entry, &proposal->approvals[i].account);
         cr_write_le(&entry, proposal->approvals[i].commit_index, 8);
     }
+    if (proposal->expires_ms > 0) {
+        cr_named_set_version_2(&entry);
+        cr_write_le(&entry, proposal->expires_ms, 8);
+        for (uint32_t i = 0; i < proposal->approvals_count; i++)
+            cr_write_le(&entry, proposal->approvals[i].has_proposed, 1);
+    }
     cr_named_put(state, &entry);
+}
+
+/* False: the account has all its places taken. */
+static bool take_place(const struct cr_state *state, const struct cr_hash *proposer)
+{
+    const struct cr_entry_name counter = cr_named_by(CR_ENTRY_PROPOSER, proposer);
+    const uint64_t open = read_counter(state, counter);
+    if (open >= CR_OPEN_PER_PROPOSER_MAX) return false;
+    put_counter(state, counter, open + 1);
+    return true;
+}
+
+static void free_place(const struct cr_state *state, const struct cr_hash *proposer)
+{
+    const struct cr_entry_name counter = cr_named_by(CR_ENTRY_PROPOSER, proposer);
+    put_counter(state, counter, read_counter(state, counter) - 1);
 }
 
 enum cr_result cr_proposals_create(const struct cr_state *state, const struct cr_hash *proposer,
                                    const struct cr_tx *tx, const uint8_t *bytes,
                                    struct cr_group_proposal *out)
 {
-    const struct cr_entry_name counter = name_of(CR_ENTRY_PROPOSER, proposer);
-    const uint64_t open = read_counter(state, counter);
-    if (open >= CR_OPEN_PER_PROPOSER_MAX) return CR_RESULT_TOO_MANY;
-    put_counter(state, counter, open + 1);
-    put_body(state, name_of(CR_ENTRY_PROPOSAL, &tx->id), bytes, tx->bytes_count);
-    (void)push_id(state, tx->valid_until_commit, &tx->id);
+    if (!take_place(state, proposer)) return CR_RESULT_TOO_MANY;
+    cr_named_put_body(state, cr_named_by(CR_ENTRY_PROPOSAL, &tx->id), bytes, tx->bytes_count);
     *out = (struct cr_group_proposal){.id = tx->id,
                                       .group = tx->account,
                                       .proposer = *proposer,
                                       .valid_until_commit = tx->valid_until_commit,
-                                      .slot = push_id(state, OPEN_LIST, &tx->id)};
-    cr_proposals_put(state, out);
+                                      .slot = cr_proposals_push(state, OPEN_LIST, &tx->id)};
     return CR_RESULT_OK;
 }
 
-/* The last open proposal takes the slot. */
-static void free_slot(const struct cr_state *state, uint64_t slot)
+bool cr_proposals_pass(const struct cr_state *state, struct cr_group_proposal *proposal,
+                       const struct cr_hash *heir)
 {
-    struct list open = read_list(state, OPEN_LIST);
+    if (!take_place(state, heir)) return false;
+    free_place(state, &proposal->proposer);
+    proposal->proposer = *heir;
+    return true;
+}
+
+/* The last open proposal takes the slot. */
+static void unlist(const struct cr_state *state, const struct cr_group_proposal *proposal)
+{
     struct cr_group_proposal moved __attribute__((uninitialized));
     struct cr_hash id;
-    if (!pop_id(&open, &id) || slot == open.count || !cr_proposals_find(state, &id, &moved)) return;
-    moved.slot = slot;
-    cr_proposals_put(state, &moved);
-    put_body(state, name_of_slot(&open, slot), id.bytes, CR_HASH_BYTES);
-}
-
-void cr_proposals_close(const struct cr_state *state, const struct cr_group_proposal *proposal)
-{
-    const struct cr_entry_name counter = name_of(CR_ENTRY_PROPOSER, &proposal->proposer);
-    put_counter(state, counter, read_counter(state, counter) - 1);
-    free_slot(state, proposal->slot);
-    if (proposal->executed_at > 0) {
-        cr_proposals_put(state, proposal);
+    free_place(state, &proposal->proposer);
+    if (!cr_proposals_pop(state, OPEN_LIST, &id) || cr_hash_equal(&id, &proposal->id) ||
+        !cr_proposals_find(state, &id, &moved))
         return;
-    }
-    cr_named_erase(state, name_of(CR_ENTRY_PROPOSAL, &proposal->id));
-    cr_named_erase(state, name_of(CR_ENTRY_APPROVALS, &proposal->id));
+    struct list open = read_list(state, OPEN_LIST);
+    moved.slot = proposal->slot;
+    cr_proposals_put(state, &moved);
+    cr_named_put_body(state, name_of_slot(&open, moved.slot), id.bytes, CR_HASH_BYTES);
 }
 
-/* False: the steps have run out before the list was empty. */
-static bool empty_list(const struct cr_state *state, uint64_t number, uint32_t *steps)
+void cr_proposals_close(const struct cr_state *state, struct cr_group_proposal *proposal)
+{
+    unlist(state, proposal);
+    proposal->slot = 0;
+    cr_proposals_put(state, proposal);
+}
+
+void cr_proposals_delete(const struct cr_state *state, const struct cr_group_proposal *proposal)
+{
+    unlist(state, proposal);
+    cr_named_erase(state, cr_named_by(CR_ENTRY_PROPOSAL, &proposal->id));
+    cr_named_erase(state, cr_named_by(CR_ENTRY_APPROVALS, &proposal->id));
+}
+
+/* Downwards, because the last proposal moves into a slot that becomes free. */
+void cr_proposals_expire(const struct cr_context *context)
 {
     struct cr_group_proposal proposal __attribute__((uninitialized));
-    struct cr_hash id;
-    for (struct list due = read_list(state, number); *steps < CR_EXPIRY_STEPS_MAX;) {
-        ++*steps;
-        if (!pop_id(&due, &id)) return true;
-        if (cr_proposals_find(state, &id, &proposal) && proposal.executed_at == 0)
-            cr_proposals_close(state, &proposal);
+    const uint64_t count = cr_proposals_count_open(context->state);
+    const uint64_t turns = (count + CR_EXPIRY_STEPS_MAX - 1) / CR_EXPIRY_STEPS_MAX;
+    const uint64_t first = turns > 0 ? context->epoch->number % turns * CR_EXPIRY_STEPS_MAX : 0;
+    for (uint64_t slot = cr_min(count, first + CR_EXPIRY_STEPS_MAX); slot > first;) {
+        if (cr_proposals_find_open(context->state, --slot, &proposal) &&
+            cr_proposal_state_of(context, &proposal) != CR_PROPOSAL_OPEN)
+            cr_proposals_delete(context->state, &proposal);
     }
-    return false;
-}
-
-void cr_proposals_expire(const struct cr_state *state, uint64_t commit_index)
-{
-    static const struct cr_entry_name backlog = {CR_ENTRY_PROPOSALS, "", 0};
-    if (commit_index == OPEN_LIST) return;
-    const uint64_t unfinished = read_counter(state, backlog);
-    uint64_t number = unfinished > 0 ? unfinished : commit_index;
-    uint32_t steps = 0;
-    while (number <= commit_index && empty_list(state, number, &steps))
-        number++;
-    if (number <= commit_index)
-        put_counter(state, backlog, number);
-    else if (unfinished > 0)
-        cr_named_erase(state, backlog);
 }

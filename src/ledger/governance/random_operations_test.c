@@ -18,17 +18,17 @@ enum {
 };
 
 static const enum cr_op_type types[] = {
-    CR_OP_REGISTER,  CR_OP_TRANSFER, CR_OP_PUT,     CR_OP_DELETE,     CR_OP_EVIDENCE,
-    CR_OP_VALIDATOR, CR_OP_GROUP,    CR_OP_PROPOSE, CR_OP_APPROVE,    CR_OP_KEY,
-    CR_OP_PROFILE,   CR_OP_SETTINGS, CR_OP_DECIDER, CR_OP_QUOTA,      CR_OP_ENROL,
-    CR_OP_PREFIX,    CR_OP_GIVE,     CR_OP_JOIN,    CR_OP_BOND,       CR_OP_UNBOND,
-    CR_OP_WITHDRAW,  CR_OP_UNJAIL,   CR_OP_CLAIM,   CR_OP_COMMISSION, CR_OP_PARDON};
+    CR_OP_REGISTER, CR_OP_TRANSFER, CR_OP_PUT,      CR_OP_DELETE,  CR_OP_EVIDENCE, CR_OP_VALIDATOR,
+    CR_OP_GROUP,    CR_OP_PROPOSE,  CR_OP_APPROVE,  CR_OP_KEY,     CR_OP_PROFILE,  CR_OP_SETTINGS,
+    CR_OP_DECIDER,  CR_OP_QUOTA,    CR_OP_ENROL,    CR_OP_PREFIX,  CR_OP_GIVE,     CR_OP_JOIN,
+    CR_OP_BOND,     CR_OP_UNBOND,   CR_OP_WITHDRAW, CR_OP_UNJAIL,  CR_OP_CLAIM,    CR_OP_COMMISSION,
+    CR_OP_PARDON,   CR_OP_CHECK,    CR_OP_LEAVE,    CR_OP_RELEASE, CR_OP_READY};
 
 static struct cr_prng prng;
 static struct world *world, *restarted;
-static struct cr_hash groups[GROUPS], proposals[4];
+static struct cr_hash groups[GROUPS], proposals[4], enrolled; /* the last one */
 static uint32_t fresh; /* numbers the keys that nobody has used */
-static uint32_t successes[CR_OP_PARDON + 1];
+static uint32_t successes[CR_OP_READY + 1];
 
 static uint32_t below(uint32_t count)
 {
@@ -84,7 +84,8 @@ static void set_public_key(struct cr_op *op, const struct cr_hash *holder)
 {
     static uint8_t bytes[1 + CR_KEY_BYTES_MAX], proof[CR_HASH_BYTES + 1];
     const struct cr_public_key key = below(2) ? any_sender() : test_key(fresh++);
-    const struct cr_hash digest = cr_possession_digest(&world->genesis.id, holder);
+    const struct cr_hash digest =
+        cr_possession_digest(&world->genesis.id, CR_PROTOCOL_2, op->type, holder);
     bytes[0] = (uint8_t)key.alg;
     memcpy(bytes + 1, key.bytes, cr_alg_key_bytes(key.alg));
     sign_digest(proof, &digest, key.bytes[0]);
@@ -153,6 +154,8 @@ static struct cr_op any_op_of(enum cr_op_type type, const struct cr_hash *sender
     if (type == CR_OP_APPROVE) op.to = proposals[below(CR_COUNT_OF(proposals))];
     if (type == CR_OP_PUT) op.value = value;
     if (type == CR_OP_PUT) op.value_bytes = below(8) ? 1 : sizeof value;
+    if (type == CR_OP_CHECK && op.flags[0]) op.amount = 0;
+    if (type == CR_OP_LEAVE && below(2)) op.to = enrolled;
     if (type == CR_OP_KEY && below(2)) op.to = *sender;
     if (type == CR_OP_KEY && below(4)) set_public_key(&op, &op.to);
     if (type == CR_OP_ENROL) set_public_key(&op, sender);
@@ -172,11 +175,12 @@ static uint32_t any_ops_count(void)
     return below(2) ? 1 : below(8) ? 1 + below(4) : CR_RULE_OPS_MAX + below(2);
 }
 
-/* Any operation but PROPOSE. */
-static struct cr_op any_plain_op(const struct cr_hash *sender)
+/* Any operation of this transaction but PROPOSE. */
+static struct cr_op any_plain_op(const struct cr_tx *fields)
 {
     const enum cr_op_type type = types[below(CR_COUNT_OF(types))];
-    return any_op_of(type == CR_OP_PROPOSE ? CR_OP_APPROVE : type, sender);
+    const bool fits = type != CR_OP_PROPOSE && (type != CR_OP_CHECK || fields->flags == 0);
+    return any_op_of(fits ? type : CR_OP_APPROVE, &fields->account);
 }
 
 /* It may be longer than the ledger allows. */
@@ -190,7 +194,7 @@ static struct cr_op any_proposal(void)
     fields.flags = below(2);
     cr_tx_begin(&builder, bytes, sizeof bytes, &fields);
     for (uint32_t i = any_ops_count(); i > 0 && builder.bytes_count < CR_PROPOSAL_BYTES_MAX; i--) {
-        const struct cr_op op = any_plain_op(&group);
+        const struct cr_op op = any_plain_op(&fields);
         cr_tx_add(&builder, &op);
     }
     assert_int_equal(cr_tx_end(&builder, &proposals[below(CR_COUNT_OF(proposals))]), CR_OK);
@@ -203,34 +207,33 @@ static struct cr_hash add_any_tx(void)
 {
     struct cr_public_key key = any_sender();
     struct cr_tx fields = tx_fields(world, 0, below(WORLD_TTL));
-    bool is_first;
+    bool is_first, may_change;
     fields.account = cr_public_key_account(&key);
     fields.flags = below(2);
-    const bool exists = cr_accounts_find_key(&world->host.state, &fields.account, &key, &is_first);
+    const bool exists = cr_account_keys_find_signer(&world->host.state, chain_epoch(world),
+                                                    &fields.account, &key, &is_first, &may_change);
     tx_begin_with(world, key.alg, &fields);
     if (!exists)
         cr_tx_add(&world->builder, &(struct cr_op){.type = CR_OP_REGISTER, .register_key = key});
     for (uint32_t i = any_ops_count(); i > 0; i--) {
-        const struct cr_op op = below(6) ? any_plain_op(&fields.account) : any_proposal();
+        const struct cr_op op = below(6) ? any_plain_op(&fields) : any_proposal();
         cr_tx_add(&world->builder, &op);
     }
     tx_end(world);
     return fields.account;
 }
 
-/* ---- who may do what; none of this changes within an epoch ---- */
+/* ---- who may do what, judged after the transaction ---- */
 
+/* A seat that was taken in this epoch can change its owner at once, which cannot be told later. */
 static bool owns(const struct cr_hash *sender, const struct cr_hash *validator)
 {
-    const struct cr_state *state = &world->host.state;
     struct cr_seat holder;
-    uint32_t seat = 0;
-    for (;; seat++) {
-        assert_true(cr_seats_find(&world->genesis, state, chain_epoch(world) + 1, seat, &holder));
-        if (cr_hash_equal(&holder.id, validator)) break;
-    }
-    const struct cr_hash owner = cr_seats_owner(&world->genesis, state, chain_epoch(world), seat);
-    return cr_hash_equal(sender, &owner);
+    for (uint32_t seat = 0;
+         cr_seats_find(&world->genesis, &world->host.state, chain_epoch(world), seat, &holder);
+         seat++)
+        if (cr_hash_equal(&holder.id, validator)) return cr_hash_equal(sender, &holder.owner);
+    return true;
 }
 
 static bool has_right(const struct cr_hash *sender, const struct cr_op *op)
@@ -238,51 +241,59 @@ static bool has_right(const struct cr_hash *sender, const struct cr_op *op)
     const struct cr_state *state = &world->host.state;
     const struct cr_settings settings = cr_settings_running(&world->genesis, state);
     const struct cr_hash validators = cr_validators_group();
-    const struct cr_hash organisation = cr_organisations_of(state, &op->to);
+    const struct cr_enrolment enrolment = cr_organisations_enrolment(state, &op->to);
     const bool decides = cr_hash_equal(sender, &settings.decider);
     const enum cr_op_type type = op->type;
     struct cr_account_keys keys;
     cr_account_keys_get(state, &op->to, &keys);
+    const bool was_enrolled =
+        !cr_hash_is_zero(&enrolment.organisation) &&
+        (enrolment.left_at == 0 || enrolment.left_at > world_head(world)->index);
+    const struct cr_hash *guardian = was_enrolled ? &enrolment.organisation : &keys.recovery;
     if (type == CR_OP_VALIDATOR || type == CR_OP_SETTINGS || type == CR_OP_PARDON) return decides;
     if (type == CR_OP_DECIDER) return decides || cr_hash_equal(sender, &validators);
     if (type == CR_OP_QUOTA) return cr_hash_equal(sender, &settings.registrar);
     if (type == CR_OP_PROFILE) return decides || owns(sender, &op->to);
     if ((type >= CR_OP_BOND && type <= CR_OP_WITHDRAW) || type == CR_OP_COMMISSION)
         return owns(sender, &op->to);
-    return type != CR_OP_KEY || cr_hash_equal(sender, &op->to) ||
-           cr_hash_equal(sender, &keys.recovery) || cr_hash_equal(sender, &organisation);
+    return (type != CR_OP_KEY && type != CR_OP_LEAVE) || cr_hash_equal(sender, &op->to) ||
+           cr_hash_equal(sender, guardian);
 }
 
 static void check_rights(void *context, const struct cr_ledger_tx_result *result)
 {
     struct cr_op op;
+    struct cr_public_key key;
     size_t position = 0;
     world_on_result(context, result);
     for (uint32_t i = 0; result->ops && cr_tx_op_next(result->tx, &position, &op); i++) {
         if (result->ops[i] != CR_RESULT_OK) continue;
         assert_true(has_right(&result->tx->account, &op));
         successes[op.type]++;
+        if (op.type == CR_OP_ENROL) cr_op_public_key(&op, &key);
+        if (op.type == CR_OP_ENROL) enrolled = cr_public_key_account(&key);
     }
 }
 
 /* ---- what a failed transaction must leave alone ---- */
 
 struct rest {
-    struct cr_hash sender_key;
+    struct cr_hash sender_key, sender_keys_key; /* a key that is due is written before its use */
     uint64_t sum;
 };
 
 static void add_to_rest(void *context, const struct cr_hash *key,
                         const struct cr_state_value *value)
 {
-    enum { USAGE_BYTES = 3 * 8 };
+    enum { QUOTA_AT = 4, QUOTA_BYTES = CR_HASH_BYTES + 4 * 8 }; /* with name and enrolled */
     struct rest *rest = context;
     const uint8_t kind = value->bytes[0];
-    if (kind == CR_ENTRY_RECENT || kind == CR_ENTRY_ECONOMY ||
-        cr_hash_equal(key, &rest->sender_key))
+    if (kind == CR_ENTRY_RECENT || kind == CR_ENTRY_ECONOMY || kind == CR_ENTRY_ALLOWANCE ||
+        cr_hash_equal(key, &rest->sender_key) || cr_hash_equal(key, &rest->sender_keys_key))
         return;
-    const struct cr_hash hash =
-        cr_hash_of(value->bytes, value->count - (kind == CR_ENTRY_ORGANISATION ? USAGE_BYTES : 0));
+    const struct cr_hash hash = kind == CR_ENTRY_ORGANISATION
+                                    ? cr_hash_of(value->bytes + QUOTA_AT, QUOTA_BYTES)
+                                    : cr_hash_of(value->bytes, value->count);
     rest->sum += cr_load_le(hash.bytes, 8);
 }
 
@@ -290,7 +301,9 @@ static void add_to_rest(void *context, const struct cr_hash *key,
 static uint64_t sum_of_rest(const struct cr_hash *sender)
 {
     const struct cr_state *state = &world->host.state;
-    struct rest rest = {cr_entry_key(CR_ENTRY_ACCOUNT, sender->bytes, CR_HASH_BYTES), 0};
+    struct rest rest = {
+        cr_entry_key(CR_ENTRY_ACCOUNT, sender->bytes, CR_HASH_BYTES),
+        cr_entry_key((enum cr_entry_kind)CR_ENTRY_ACCOUNT_KEYS, sender->bytes, CR_HASH_BYTES), 0};
     for (uint32_t bucket = 0; bucket < CR_BUCKETS; bucket++)
         state->scan(state->context, bucket, add_to_rest, &rest);
     return rest.sum;
@@ -311,7 +324,7 @@ static struct world *open_chain(uint32_t seed)
     struct cr_genesis *genesis = &chain->genesis;
     chain->host.verify = accept_signature;
     chain->host.newest_protocol = CR_PROTOCOL_2;
-    genesis->params = (struct cr_params){.checkpoint_commits = WORLD_CHECKPOINT, .tx_ttl_max = 16};
+    genesis->params.tx_ttl_max = 16;
     genesis->accounts[DECIDER].balance = 1000000;
     for (uint32_t i = WORLD_ACCOUNTS; i < CROWD; i++)
         genesis->accounts[genesis->accounts_count++].key = test_key(i);
@@ -369,7 +382,7 @@ static void run_history(uint32_t seed, uint32_t commits)
     restarted->unchecked = true;
     for (uint32_t i = 0; i < commits; i++) {
         const struct cr_hash sender = add_any_tx();
-        const bool is_alone = below(4) == 0 && i % EXPIRY_COMMITS != 0;
+        const bool is_alone = below(4) == 0;
         const uint64_t before = is_alone ? sum_of_rest(&sender) : 0;
         for (uint32_t more = is_alone ? 0 : below(12); more > 0; more--)
             add_any_tx();

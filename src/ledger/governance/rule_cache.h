@@ -29,6 +29,8 @@ struct cr_cached_account {
     struct cr_hash id;
     struct cr_hash organisation; /* whose quota it uses; zero: none */
     bool is_locked;
+    bool has_left;    /* its organisation */
+    bool is_node_key; /* it is the account of a key that a validator has or had */
 };
 
 struct cr_cached_organisation {
@@ -50,13 +52,14 @@ struct cr_cached_prefix {
 struct cr_cached_right {
     uint64_t generation;
     struct cr_hash owner, account;
+    bool is_enrolled; /* else it is a member of that group */
 };
 
 /* It holds for one commit, whatever the generation. */
 struct cr_cached_seat {
     uint64_t epoch, commit_index; /* epoch 0: read it again */
     bool exists;
-    struct cr_hash id, signer;
+    struct cr_hash id, signer, owner;
     struct cr_hash changed_by; /* this transaction can still fail, so it keeps nothing here */
 };
 

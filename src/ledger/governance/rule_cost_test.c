@@ -97,40 +97,41 @@ static struct cr_op op_put(void)
     return (struct cr_op){.type = CR_OP_PUT, .key = (const uint8_t *)"k", .key_bytes = 1};
 }
 
-static struct draft draft_until(struct world *world, struct cr_hash group, uint64_t commit)
+/* The oldest proposal stays open; it keeps none of the others from their turn. */
+static void an_epoch_expires_a_bounded_number_of_proposals(void **unused)
 {
-    const struct cr_op op = op_put();
-    struct cr_tx fields = draft_fields(world, group, 0);
-    fields.valid_until_commit = commit;
-    return draft_with(&fields, &op, 1);
-}
-
-static void a_commit_expires_a_bounded_number_of_proposals(void **unused)
-{
-    enum { UNTIL = 20, WITHDRAWN = 3 * CR_EXPIRY_STEPS_MAX };
+    enum { UNTIL = 20, MEMBERS = 3 * CR_EXPIRY_STEPS_MAX / CR_OPEN_PER_PROPOSER_MAX, FIRST = 100 };
     struct world *world = groups_world_open();
-    const struct cr_genesis_group rule = rule_of(2, 0, 2);
-    const struct cr_hash group = create_group(world, &rule);
-    const struct draft oldest = draft_until(world, group, UNTIL);
-    const struct draft later = draft_until(world, group, UNTIL + 1);
+    const struct cr_genesis_group lasting = rule_of(2, 0, 2);
+    const struct draft oldest = draft_of(world, create_group(world, &lasting), op_put());
     (void)unused;
-    assert_int_equal(propose(world, 0, &oldest) + propose(world, 0, &later), 0);
-    for (uint32_t i = 0; i < WITHDRAWN; i++) {
-        const struct draft draft = draft_until(world, group, UNTIL);
-        const struct cr_op ops[] = {op_propose(&draft), op_approve(draft.id, true)};
-        tx_begin(world, 0, 0);
-        cr_tx_add(&world->builder, &ops[0]);
-        cr_tx_add(&world->builder, &ops[1]);
+    assert_int_equal(propose(world, 0, &oldest), 0);
+    for (uint32_t person = FIRST; person < FIRST + MEMBERS; person++) {
+        struct cr_genesis_group rule = rule_of(2, person, 1);
+        rule_add(&rule, test_account(0), 1);
+        const struct cr_op create = cr_groups_op_of(&rule);
+        tx_begin(world, person, 0);
+        tx_register(world, person);
+        cr_tx_add(&world->builder, &create);
+        for (uint32_t i = 0; i < CR_OPEN_PER_PROPOSER_MAX; i++) {
+            struct cr_tx fields = draft_fields(world, rule_id(&rule), UNTIL);
+            const struct cr_op put = op_put();
+            const struct draft draft = draft_with(&fields, &put, 1);
+            const struct cr_op op = op_propose(&draft);
+            cr_tx_add(&world->builder, &op);
+        }
         tx_end(world);
     }
     count_reads(world);
-    world_skip_to(world, UNTIL);
-    reads = 0;
-    assert_int_equal(send_op(world, 1, op_approve(oldest.id, false)), CR_RESULT_NO_SUCH_PROPOSAL);
-    assert_in_range(reads, 1, 3 * CR_EXPIRY_STEPS_MAX);
-    assert_int_equal(cr_proposals_count_open(&world->host.state), 2);
-    world_skip_to(world, UNTIL + 4);
-    assert_int_equal(cr_proposals_count_open(&world->host.state), 0);
+    world_skip_to(world, 2 * (uint64_t)UNTIL);
+    assert_int_equal(cr_proposals_count_open(&world->host.state), 1 + 3 * CR_EXPIRY_STEPS_MAX);
+    for (uint32_t epoch = 0; epoch < 6; epoch++) {
+        reads = 0;
+        world->closing = true;
+        world_commit(world);
+        assert_in_range(reads, 1, 12 * CR_EXPIRY_STEPS_MAX);
+    }
+    assert_int_equal(cr_proposals_count_open(&world->host.state), 1);
     world_close(world);
 }
 
@@ -155,8 +156,9 @@ static void the_proposals_of_an_organisation_use_its_quota(void **unused)
     assert_int_equal(propose(world, 1, &first), 0);
     assert_int_equal(get_proposal(world, &first).last_result, CR_RESULT_OVER_QUOTA);
     set_quota(world, group, 1);
-    assert_int_equal(approve(world, 1, &first), 1);
-    assert_int_equal(propose(world, 1, &second), 0);
+    assert_int_equal(propose(world, 1, &second), 1);
+    const struct draft third = draft_of(world, group, op_put());
+    assert_int_equal(propose(world, 1, &third), 0);
     world_close(world);
 }
 
@@ -165,7 +167,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_commit_reads_the_seats_once),
         cmocka_unit_test(the_cache_follows_a_seat_that_is_taken_or_undone),
-        cmocka_unit_test(a_commit_expires_a_bounded_number_of_proposals),
+        cmocka_unit_test(an_epoch_expires_a_bounded_number_of_proposals),
         cmocka_unit_test(the_proposals_of_an_organisation_use_its_quota),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,10 +9,18 @@
 
 enum { SEAT_NAME_BYTES = 2, PROFILE_NAME_BYTES = 2 + 4 };
 
+enum { FINAL = 1, LIMITED = 2 };
+
+struct cr_public_key cr_seats_key(const uint8_t *bytes)
+{
+    struct cr_public_key key = {.alg = CR_ALG_MLDSA65};
+    memcpy(key.bytes, bytes, CR_MLDSA65_KEY_BYTES);
+    return key;
+}
+
 struct cr_hash cr_seats_key_account(const uint8_t *key)
 {
-    struct cr_public_key public_key = {.alg = CR_ALG_MLDSA65};
-    memcpy(public_key.bytes, key, CR_MLDSA65_KEY_BYTES);
+    const struct cr_public_key public_key = cr_seats_key(key);
     return cr_public_key_account(&public_key);
 }
 
@@ -47,29 +55,52 @@ static bool read_profile(const struct cr_state *state, uint32_t seat, uint32_t n
     out->since_epoch = cr_read_le(&body, 8);
     out->id = cr_read_hash(&body);
     out->owner = cr_read_hash(&body);
-    return cr_profile_read(&body, &out->profile) == CR_OK;
+    if (cr_profile_read(&body, &out->profile) != CR_OK) return false;
+    const uint64_t flags = cr_named_is_version_2(&body) ? cr_read_le(&body, 1) : 0;
+    out->is_final = (flags & FINAL) != 0;
+    out->is_limited = (flags & LIMITED) != 0;
+    return true;
 }
 
-void cr_seats_put(const struct cr_state *state, uint32_t seat, const struct cr_seat *holder)
+/* Protocol 2 writes the long form of a profile, and only the draft the short one. */
+static void put_profile(const struct cr_state *state, uint32_t seat, uint32_t number,
+                        const struct cr_seat *holder)
 {
     uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
     uint8_t name[PROFILE_NAME_BYTES];
-    struct cr_seat last;
-    uint32_t number = count_profiles(state, seat);
-    if (number > 0 && read_profile(state, seat, number - 1, &last) &&
-        last.since_epoch == holder->since_epoch)
-        number--;
-
     struct cr_writer entry = cr_named_begin(profile_name(seat, number, name), bytes);
     cr_write_le(&entry, holder->since_epoch, 8);
     cr_write_hash(&entry, &holder->id);
     cr_write_hash(&entry, &holder->owner);
     entry.position += cr_profile_encode(&holder->profile, bytes + entry.position);
+    if (holder->profile.is_long) {
+        cr_named_set_version_2(&entry);
+        cr_write_le(&entry, (holder->is_final ? FINAL : 0u) | (holder->is_limited ? LIMITED : 0u),
+                    1);
+    }
     cr_named_put(state, &entry);
+}
 
-    entry = cr_named_begin(seat_name(seat, name), bytes);
-    cr_write_le(&entry, (uint64_t)number + 1, 4);
-    cr_named_put(state, &entry);
+void cr_seats_put(const struct cr_state *state, uint32_t seat, const struct cr_seat *holder)
+{
+    uint8_t name[SEAT_NAME_BYTES], count[4];
+    struct cr_seat last;
+    uint32_t number = count_profiles(state, seat);
+    if (number > 0 && read_profile(state, seat, number - 1, &last) &&
+        last.since_epoch == holder->since_epoch)
+        number--;
+    put_profile(state, seat, number, holder);
+    cr_store_le(count, (uint64_t)number + 1, sizeof count);
+    cr_named_put_body(state, seat_name(seat, name), count, sizeof count);
+}
+
+void cr_seats_postpone(const struct cr_state *state, uint64_t epoch, uint32_t seat)
+{
+    const uint32_t number = count_profiles(state, seat) - 1;
+    struct cr_seat last;
+    if (!read_profile(state, seat, number, &last)) return; /* the backend has failed */
+    last.since_epoch = epoch + 2;
+    put_profile(state, seat, number, &last);
 }
 
 /* ---- a seat in an epoch ---- */
@@ -100,7 +131,7 @@ static bool read_first(const struct cr_genesis *genesis, const struct cr_state *
 bool cr_seats_find(const struct cr_genesis *genesis, const struct cr_state *state, uint64_t epoch,
                    uint32_t seat, struct cr_seat *out)
 {
-    struct cr_seat found, probe;
+    struct cr_seat found = {0}, probe;
     /* Binary search for the number of profiles that begin by `epoch`. The newest is tried first. */
     uint32_t low = 0, high = count_profiles(state, seat);
     for (uint32_t at = high - 1; low < high; at = low + (high - low) / 2) {
@@ -158,17 +189,21 @@ static const struct cr_cached_seat *get_seat(const struct cr_context *context, u
     cached->exists = cr_seats_find(context->genesis, context->state, epoch, seat, &holder);
     if (!cached->exists) return cached;
     cached->id = holder.id;
+    cached->owner = holder.owner;
     cached->signer = cr_seats_key_account(holder.profile.consensus_key);
     return cached;
 }
 
+enum role { ROLE_ID, ROLE_SIGNER, ROLE_OWNER };
+
 static bool find_account(const struct cr_context *context, uint64_t epoch,
-                         const struct cr_hash *account, bool is_id, uint32_t *out)
+                         const struct cr_hash *account, enum role role, uint32_t *out)
 {
     for (uint32_t seat = 0; seat < CR_VALIDATORS_MAX; seat++) {
         const struct cr_cached_seat *holder = get_seat(context, epoch, seat);
         if (!holder->exists) break;
-        if (!cr_hash_equal(is_id ? &holder->id : &holder->signer, account)) continue;
+        const struct cr_hash *const accounts[] = {&holder->id, &holder->signer, &holder->owner};
+        if (!cr_hash_equal(accounts[role], account)) continue;
         *out = seat;
         return true;
     }
@@ -177,11 +212,17 @@ static bool find_account(const struct cr_context *context, uint64_t epoch,
 
 bool cr_seats_find_id(const struct cr_context *context, const struct cr_hash *id, uint32_t *seat)
 {
-    return find_account(context, context->epoch->number + 1, id, true, seat);
+    return find_account(context, context->epoch->number + 1, id, ROLE_ID, seat);
 }
 
 bool cr_seats_find_signer(const struct cr_context *context, uint64_t epoch,
                           const struct cr_hash *account, uint32_t *seat)
 {
-    return find_account(context, epoch, account, false, seat);
+    return find_account(context, epoch, account, ROLE_SIGNER, seat);
+}
+
+bool cr_seats_has_owner(const struct cr_context *context, const struct cr_hash *account)
+{
+    uint32_t seat;
+    return find_account(context, context->epoch->number, account, ROLE_OWNER, &seat);
 }

@@ -36,12 +36,17 @@ static bool is_of_first_validators(const struct cr_genesis *genesis, const struc
     return false;
 }
 
+bool cr_used_keys_has_account(const struct cr_state *state, const struct cr_hash *account)
+{
+    struct cr_reader body;
+    return cr_named_find(state, name_of(account), &body);
+}
+
 bool cr_used_keys_has(const struct cr_genesis *genesis, const struct cr_state *state,
                       const struct cr_public_key *key)
 {
     const struct cr_hash account = cr_public_key_account(key);
-    struct cr_reader body;
-    return cr_named_find(state, name_of(&account), &body) ||
+    return cr_used_keys_has_account(state, &account) ||
            (key->alg == CR_ALG_MLDSA65 && is_of_first_validators(genesis, state, key));
 }
 
@@ -51,4 +56,10 @@ void cr_used_keys_add(const struct cr_state *state, const struct cr_public_key *
     const struct cr_hash account = cr_public_key_account(key);
     const struct cr_writer entry = cr_named_begin(name_of(&account), bytes);
     cr_named_put(state, &entry);
+}
+
+void cr_used_keys_remove(const struct cr_state *state, const struct cr_public_key *key)
+{
+    const struct cr_hash account = cr_public_key_account(key);
+    cr_named_erase(state, name_of(&account));
 }

@@ -2,18 +2,24 @@
 #include "ledger/staking/economy.h"
 
 #include "ledger/accounts.h"
+#include "ledger/clock.h"
+#include "ledger/draft/periods.h"
 #include "ledger/named_entry.h"
 
-/* The body is the members of the struct in their order, all of them u64. */
-enum { NUMBERS = sizeof(struct cr_economy) / sizeof(uint64_t) };
-_Static_assert(NUMBERS == 21, "a new member changes the entry");
+/* The body is the u64 members of the struct in their order; in version 2 without `failures`. */
+enum {
+    NUMBERS = offsetof(struct cr_economy, failures) / sizeof(uint64_t),
+    NUMBERS_MAX = NUMBERS + CR_INVARIANTS,
+};
+_Static_assert(NUMBERS == 14, "a new member changes the entry");
 
 static const struct cr_entry_name name = {CR_ENTRY_ECONOMY, "", 0};
 
 bool cr_economy_read(struct cr_reader *body, struct cr_economy *out)
 {
-    uint64_t numbers[NUMBERS];
-    for (size_t i = 0; i < NUMBERS; i++) {
+    uint64_t numbers[NUMBERS_MAX] = {0};
+    out->is_draft = !cr_named_is_version_2(body);
+    for (size_t i = 0; i < (out->is_draft ? NUMBERS_MAX : NUMBERS); i++) {
         numbers[i] = cr_read_le(body, 8);
         if (numbers[i] > INT64_MAX) return false;
     }
@@ -24,10 +30,11 @@ bool cr_economy_read(struct cr_reader *body, struct cr_economy *out)
 void cr_economy_put(const struct cr_state *state, const struct cr_economy *economy)
 {
     uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
-    uint64_t numbers[NUMBERS];
+    uint64_t numbers[NUMBERS_MAX];
     struct cr_writer entry = cr_named_begin(name, bytes);
+    if (!economy->is_draft) cr_named_set_version_2(&entry);
     memcpy(numbers, economy, sizeof numbers);
-    for (size_t i = 0; i < NUMBERS; i++)
+    for (size_t i = 0; i < (economy->is_draft ? NUMBERS_MAX : NUMBERS); i++)
         cr_write_le(&entry, numbers[i], 8);
     cr_named_put(state, &entry);
 }
@@ -46,7 +53,7 @@ struct cr_economy cr_economy_get(const struct cr_genesis *genesis, const struct 
     struct cr_reader body;
     if (cr_named_find(state, name, &body) && cr_economy_read(&body, &economy)) return economy;
     const struct cr_settings settings = cr_settings_of_genesis(genesis);
-    economy = (struct cr_economy){0};
+    economy = (struct cr_economy){.is_draft = cr_settings_are_draft(&settings)};
     if (settings.economy) {
         cr_economy_start(&economy, genesis, CR_GENESIS_EPOCH, (uint64_t)genesis_votes(genesis),
                          settings.vote_value);
@@ -90,8 +97,26 @@ uint64_t cr_economy_vote_units(const struct cr_economy *economy, uint64_t epoch)
 uint64_t cr_economy_first_punishable(const struct cr_economy *economy,
                                      const struct cr_settings *settings, uint64_t epoch)
 {
-    const uint64_t oldest = epoch - cr_min(epoch, settings->unbonding_epochs);
+    const uint64_t oldest = cr_draft_first_punishable(settings, epoch);
     return cr_max(cr_max(oldest, economy->closed_below), CR_GENESIS_EPOCH);
+}
+
+/* A binary search, because a lower setting can close many epochs at once. */
+void cr_economy_close_epochs(struct cr_economy *economy, const struct cr_context *context)
+{
+    const uint64_t next = context->epoch->number + 1;
+    uint64_t low = cr_max(economy->closed_below, CR_GENESIS_EPOCH);
+    for (uint64_t high = next - cr_min(next, CR_PUNISHABLE_EPOCHS); low < high;) {
+        const uint64_t middle = low + (high - low) / 2;
+        const uint64_t ended_ms = cr_clock_at_end(context->state, middle);
+        if (ended_ms + context->settings->unbonding_ms <= context->now_ms ||
+            (ended_ms == CR_CLOCK_START_MS &&
+             cr_draft_closes_in(context->settings, middle) <= next))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    economy->closed_below = low;
 }
 
 enum cr_result cr_economy_debit(struct cr_economy *economy, const struct cr_state *state,

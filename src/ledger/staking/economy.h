@@ -8,7 +8,10 @@
 #include "ledger/entry.h"
 #include "ledger/staking/service.h"
 
-enum { CR_INVARIANTS = 7 };
+enum {
+    CR_INVARIANTS = 7,
+    CR_PUNISHABLE_EPOCHS = 2, /* after its end an epoch stays punishable for at least so many */
+};
 
 struct cr_economy {
     uint64_t since;        /* the first epoch with money behind its votes; 0: the economy is off */
@@ -24,8 +27,9 @@ struct cr_economy {
     uint64_t fees; /* the burned part included */
     uint64_t rewards[CR_REWARD_PARTS];
     uint64_t treasury; /* rewards without a taker, paid to the deciding account */
-    /* [0] counts the epochs that ended with I1 broken, and so on (invariants.h). */
+    /* Only the draft stores how many epochs have ended with each invariant broken. */
     uint64_t failures[CR_INVARIANTS];
+    bool is_draft;
 };
 
 /* Without an entry: as the genesis says. */
@@ -46,9 +50,11 @@ void cr_economy_start(struct cr_economy *economy, const struct cr_genesis *genes
  * the genesis and before `since`; later votes are units. */
 uint64_t cr_economy_vote_units(const struct cr_economy *economy, uint64_t epoch);
 /* The oldest epoch about which evidence is accepted in `epoch`. Unbondings of earlier epochs can be
- * withdrawn. It never falls, not even if unbonding_epochs is raised. */
+ * withdrawn. It never falls, not even if unbonding_ms is raised. */
 uint64_t cr_economy_first_punishable(const struct cr_economy *economy,
                                      const struct cr_settings *settings, uint64_t epoch);
+/* At the closing commit: moves that epoch on for the next one. */
+void cr_economy_close_epochs(struct cr_economy *economy, const struct cr_context *context);
 
 /* Move money out of a balance or into it, and keep `liquid` exact. Results: ledger/accounts.h. */
 enum cr_result cr_economy_debit(struct cr_economy *economy, const struct cr_state *state,

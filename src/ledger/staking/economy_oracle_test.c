@@ -1,26 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The ledger against economy_model.py, an independent model of docs/economy.md that prints random
- * histories as JSON lines. Each line becomes a transaction or a closing commit; all results, and
- * the whole state after each epoch, must be equal. The model is looked for in $CRETO_VECTORS, or in
- * shared/vectors beside the project. CR_SEEDS sets the number of histories. */
+/* The ledger against tests/models/economy, an independent model of docs/economy.md that prints
+ * random histories as JSON lines. Each line becomes a genesis, a transaction or a closing commit.
+ * Account n of the model is node_key(n). CR_SEEDS sets the number of histories, CR_FIRST_SEED the
+ * first one. */
 #include "ledger/staking/testing.h"
 
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <jansson.h>
 
-#include "ledger/staking/fees.h"
+#include "ledger/clock.h"
 
-enum { HISTORIES = 24, FIRST_OWNER = 100 };
+enum { HISTORIES = 50 };
 
-struct history {
-    struct world *world;
-    uint32_t members, seats; /* of the genesis; now */
-    uint64_t balances;       /* that the owners began with */
-};
+static struct {
+    pid_t model;
+    FILE *lines;
+    char *line;
+    size_t line_capacity;
+    uint64_t seed;
+} run;
 
 static uint64_t number_of(const json_t *value)
 {
+    if (json_is_boolean(value)) return json_is_true(value);
     assert_true(json_is_integer(value));
     return (uint64_t)json_integer_value(value);
 }
@@ -35,257 +41,362 @@ static uint64_t item(const json_t *array, size_t i)
     return number_of(json_array_get(array, i));
 }
 
-static bool has_text(const json_t *object, const char *name, const char *text)
+static const char *text_of(const json_t *object, const char *name)
 {
-    return strcmp(json_string_value(json_object_get(object, name)), text) == 0;
+    const char *text = json_string_value(json_object_get(object, name));
+    assert_non_null(text);
+    return text;
 }
 
-static struct cr_public_key owner_of(const struct history *h, uint32_t seat)
+static bool is_op(const json_t *line, const char *op)
 {
-    return seat < h->members ? node_key(seat) : test_key(FIRST_OWNER + seat);
+    return strcmp(text_of(line, "op"), op) == 0;
 }
 
-static struct history begin_history(const json_t *begin)
+static struct cr_hash account_of(const json_t *object, const char *name)
 {
-    static const char *const names[] = {"unbonding_epochs", "half_life", "emission", "burn_bps",
-                                        "committee_max"};
-    const json_t *votes = json_object_get(begin, "votes");
-    const uint32_t members = (uint32_t)json_array_size(votes);
-    struct world *world = chain_new(members, 0, member(begin, "balance"));
-    for (uint32_t seat = 0; seat < members; seat++)
-        world->genesis.validators[seat].stake = item(votes, seat);
-    for (size_t i = 0; i < CR_COUNT_OF(names); i++)
-        chain_set(world, names[i], member(begin, names[i]));
-    chain_set(world, "economy", json_is_true(json_object_get(begin, "economy")));
-    return (struct history){chain_start(world), members, members,
-                            members * member(begin, "balance")};
+    return test_validator_id((uint32_t)member(object, name));
 }
 
-/* ---- operations ---- */
+/* ---- the genesis ---- */
 
-/* The model names the fee, which no settings would give. So this takes it without a transaction. */
-static enum cr_result run_fee(const struct history *h, uint32_t seat, uint64_t fee)
+static void set_in_genesis(struct world *world, const char *name, uint64_t value)
 {
-    const struct world *world = h->world;
-    const struct cr_settings settings = cr_settings_running(&world->genesis, &world->host.state);
-    const struct cr_context context = {
-        .genesis = &world->genesis, .state = &world->host.state, .settings = &settings};
-    const struct cr_public_key key = owner_of(h, seat);
-    const struct cr_hash payer = cr_public_key_account(&key);
-    return settings.economy ? cr_fees_take(&context, &payer, fee) : CR_RESULT_NO_ECONOMY;
+    struct cr_params *params = &world->genesis.params;
+    if (strcmp(name, "epoch_ms") == 0)
+        params->epoch_ms = (uint32_t)value;
+    else if (strcmp(name, "epoch_rounds") == 0)
+        params->epoch_rounds = (uint32_t)value;
+    else if (strcmp(name, "round_delay_us") == 0)
+        params->round_delay_us = (uint32_t)value;
+    else if (strcmp(name, "idle_delay_us") == 0)
+        params->idle_delay_us = (uint32_t)value;
+    else
+        chain_set(world, name, value);
 }
 
-static enum cr_result run_join(struct history *h, const json_t *line)
+static struct world *start_chain(const json_t *line)
 {
-    const uint32_t owner = FIRST_OWNER + h->seats;
-    if (!world_has_account(h->world, owner)) {
-        tx_begin(h->world, owner, 0);
-        tx_register(h->world, owner);
-        assert_int_equal(tx_run(h->world), CR_RESULT_OK);
-        tx_begin(h->world, BANK, 0);
-        tx_transfer(h->world, owner, member(line, "balance"));
-        assert_int_equal(tx_run(h->world), CR_RESULT_OK);
+    const json_t *votes = json_object_get(line, "votes");
+    const json_t *balances = json_object_get(line, "balances");
+    struct world *world = chain_new((uint32_t)json_array_size(votes), 0, 0);
+    struct cr_genesis *genesis = &world->genesis;
+    world->epoch_ms = 0; /* the lines set the clock */
+    genesis->timestamp_ms = member(line, "time");
+    genesis->operator_account = account_of(line, "decider");
+    genesis->params.tx_ttl_max = CR_TX_TTL_MAX;
+    genesis->params.score_window = 20;
+    genesis->params.payload_bytes_max = CR_PAYLOAD_BYTES_MAX;
+    for (uint32_t seat = 0; seat < genesis->validators_count; seat++)
+        genesis->validators[seat].stake = item(votes, seat);
+    genesis->accounts_count = (uint32_t)json_array_size(balances);
+    for (uint32_t i = 0; i < genesis->accounts_count; i++) {
+        const json_t *pair = json_array_get(balances, i);
+        genesis->accounts[i] =
+            (struct cr_genesis_account){node_key((uint32_t)item(pair, 0)), item(pair, 1)};
     }
-    const enum cr_result result = join(h->world, owner, h->seats, member(line, "amount"));
-    if (result != CR_RESULT_OK) return result;
-    h->seats++;
-    h->balances += member(line, "balance");
-    return result;
+    json_t *settings = json_object_get(line, "settings");
+    for (void *at = json_object_iter(settings); at; at = json_object_iter_next(settings, at))
+        set_in_genesis(world, json_object_iter_key(at), number_of(json_object_iter_value(at)));
+    return chain_start(world);
 }
 
-static enum cr_result run_offence(const struct history *h, uint32_t seat, const json_t *line)
+/* Gives the next commit the agreed time of the line. The difference may wrap. */
+static void set_clock(struct world *world, const json_t *line)
 {
-    enum cr_conflict conflict = CR_CONFLICT_EPOCH;
-    while (!has_text(line, "kind", cr_conflict_name(conflict)))
-        conflict--;
-    return report(h->world, seat, conflict, member(line, "epoch"));
+    world->waited_ms = member(line, "time") - (1000 + 10 * (world_head(world)->index + 1));
 }
 
-static enum cr_result run_on_seat(const struct history *h, const json_t *line)
+/* ---- transactions: an operation is valid until the next one is made ---- */
+
+static struct cr_op op_settings(json_t *values)
 {
-    const uint32_t seat = (uint32_t)member(line, "seat");
-    const struct cr_public_key owner = owner_of(h, seat);
-    if (has_text(line, "op", "fee")) return run_fee(h, seat, member(line, "amount"));
-    if (has_text(line, "op", "offence")) return run_offence(h, seat, line);
-    if (has_text(line, "op", "exit")) return run_as(h->world, owner, op_exit(seat));
-    if (has_text(line, "op", "grant"))
-        return by_decider(h->world, CR_OP_VALIDATOR, seat, member(line, "votes"));
-    if (has_text(line, "op", "commission")) /* the model pays it to the owner */
-        return run_as(h->world, owner,
-                      op_commission(seat, cr_public_key_account(&owner), member(line, "bps")));
-    const struct cr_op_form *form =
-        cr_op_form_named(json_string_value(json_object_get(line, "op")));
+    static uint8_t bytes[CR_SETTING_BYTES];
+    void *only = json_object_iter(values);
+    assert_int_equal(json_object_size(values), 1);
+    cr_store_le(bytes, cr_setting_named(json_object_iter_key(only))->id, 2);
+    cr_store_le(bytes + 2, number_of(json_object_iter_value(only)), 8);
+    return (struct cr_op){.type = CR_OP_SETTINGS, .value = bytes, .value_bytes = sizeof bytes};
+}
+
+static struct cr_op op_newcomer(const struct world *world, const json_t *line)
+{
+    struct cr_profile profile = test_validator((uint32_t)member(line, "validator"));
+    memset(profile.name, 0, sizeof profile.name);
+    snprintf(profile.name, sizeof profile.name, "v%u", (uint32_t)member(line, "name"));
+    const struct cr_op join =
+        op_with_profile(world, CR_OP_JOIN, profile, account_of(line, "sender"));
+    struct cr_op op = {
+        .type = CR_OP_VALIDATOR, .value = join.value, .value_bytes = join.value_bytes};
+    if (is_op(line, "join")) op = join;
+    op.amount = member(line, "amount");
+    return op;
+}
+
+static struct cr_op op_accusation(const struct world *world, const json_t *line)
+{
+    struct misdeed misdeed = {CR_CONFLICT_EPOCH, member(line, "epoch"),
+                              (uint32_t)member(line, "seat"), (uint32_t)member(line, "validator")};
+    while (strcmp(text_of(line, "kind"), cr_conflict_name(misdeed.conflict)) != 0)
+        misdeed.conflict--;
+    return op_evidence(&world->genesis.id, misdeed);
+}
+
+static struct cr_op op_of(const struct world *world, const json_t *line)
+{
+    if (is_op(line, "settings")) return op_settings(json_object_get(line, "values"));
+    if (is_op(line, "add") || is_op(line, "join")) return op_newcomer(world, line);
+    if (is_op(line, "evidence")) return op_accusation(world, line);
+    if (is_op(line, "register"))
+        return (struct cr_op){.type = CR_OP_REGISTER,
+                              .register_key = node_key((uint32_t)member(line, "sender"))};
+    if (is_op(line, "transfer"))
+        return op_on(CR_OP_TRANSFER, (uint32_t)member(line, "account"), member(line, "amount"));
+    const uint32_t validator = (uint32_t)member(line, "validator");
+    const json_t *amount = json_object_get(line, "amount");
+    if (json_is_null(amount)) return op_exit(validator);
+    if (is_op(line, "commission"))
+        return op_commission(validator, account_of(line, "account"), number_of(amount));
+    if (is_op(line, "grant")) {
+        struct cr_op op = op_on(CR_OP_VALIDATOR, validator, number_of(amount));
+        op.flags[0] = member(line, "standby");
+        return op;
+    }
+    const struct cr_op_form *form = cr_op_form_named(text_of(line, "op"));
     assert_non_null(form);
-    const uint64_t amount = json_object_get(line, "amount") ? member(line, "amount") : 0;
-    return run_as(h->world, owner, op_on(form->type, seat, amount));
+    return op_on(form->type, validator, amount ? number_of(amount) : 0);
 }
 
-/* The model has one result for all refusals of cr_validators_judge. And without the economy it
- * answers WITHDRAW and CLAIM as if there were no money yet, where the ledger says `no-economy`. */
-static const char *label_in_model(const json_t *line, enum cr_result result)
+static void run_transaction(struct world *world, const json_t *line)
 {
-    if (has_text(line, "op", "grant") && result >= CR_RESULT_STAKE_TOO_LARGE &&
-        result <= CR_RESULT_CHANGE_TOO_LARGE)
-        return "change-refused";
-    if (result == CR_RESULT_NO_ECONOMY && has_text(line, "op", "withdraw")) return "too-early";
-    if (result == CR_RESULT_NO_ECONOMY && has_text(line, "op", "claim")) return "nothing-to-claim";
-    return cr_result_label(result);
+    const struct cr_public_key sender = node_key((uint32_t)member(line, "sender"));
+    tx_begin_as(world, sender);
+    if (is_op(line, "put")) {
+        char key[32];
+        snprintf(key, sizeof key, "of-%u", (uint32_t)member(line, "sender"));
+        for (uint64_t i = 0; i < member(line, "count"); i++)
+            tx_put(world, key, "value");
+    } else {
+        const struct cr_op op = op_of(world, line);
+        cr_tx_add(&world->builder, &op);
+    }
+    tx_end(world);
+    const uint32_t bytes = world->payload_bytes - 4; /* less its length */
+    assert_int_equal((bytes + 1023) / 1024, member(line, "kib"));
+    set_clock(world, line);
+    world->unchecked = true;
+    world_commit(world);
+    assert_int_equal(world->results_count, 1);
+    assert_string_equal(cr_result_label(world->results[0].result), text_of(line, "result"));
+    assert_int_equal(balance_of(world, sender), member(line, "balance"));
 }
 
 /* ---- the end of an epoch ---- */
 
-static void close_epoch(const struct history *h, const json_t *line)
+static void expect_member(const json_t *model, const char *name, uint64_t value)
 {
-    struct world *world = h->world;
-    if (json_object_get(line, "vote_value")) { /* SETTINGS would refuse the model's half_life */
-        struct cr_settings next = cr_settings_next(&world->genesis, &world->host.state);
-        next.economy = 1;
-        next.vote_value = member(line, "vote_value");
-        cr_settings_put_next(&world->host.state, &next);
-    }
-    world->counts = (struct cr_epoch_counts){.rounds = (uint32_t)member(line, "rounds"),
-                                             .windows = (uint32_t)member(line, "windows")};
-    for (uint32_t seat = 0; seat < h->seats; seat++) {
-        world->counts.score_sums[seat] = item(json_object_get(line, "score_sums"), seat);
-        world->counts.seen[seat] = (uint32_t)item(json_object_get(line, "seen"), seat);
-    }
-    /* Backdates the start of the epoch, modulo 2^64, in place of thousands of empty commits. */
-    struct cr_ledger_head head = *world_head(world);
-    head.epoch.index = head.index + 1 - member(line, "commits");
-    cr_ledger_start_at(world->ledger, &head);
-    end_epochs(world, 1);
+    if (value == member(model, name)) return;
+    fail_msg("%s: the ledger has %llu in place of that in %s", name, (unsigned long long)value,
+             json_dumps(model, JSON_COMPACT));
 }
 
 static void compare_lists(const struct cr_stake *stake, const json_t *model)
 {
-    static const uint64_t bases[CR_VIOLATIONS] = {
-        [CR_CONFLICT_EQUIVOCATION] = 1000, [CR_CONFLICT_EPOCH] = 2000};
-    const json_t *entries = json_object_get(model, "entries");
-    const json_t *record = json_object_get(model, "record");
-    assert_int_equal(stake->unbondings_count, json_array_size(entries));
+    const json_t *unbondings = json_object_get(model, "unbondings");
+    const json_t *gravest = json_object_get(model, "gravest");
+    assert_int_equal(stake->unbondings_count, json_array_size(unbondings));
     for (uint32_t i = 0; i < stake->unbondings_count; i++) {
-        assert_int_equal(stake->unbondings[i].last_epoch, item(json_array_get(entries, i), 0));
-        assert_int_equal(stake->unbondings[i].amount, item(json_array_get(entries, i), 1));
+        assert_int_equal(stake->unbondings[i].last_epoch, item(json_array_get(unbondings, i), 0));
+        assert_int_equal(stake->unbondings[i].amount, item(json_array_get(unbondings, i), 1));
     }
-    assert_int_equal(stake->gravest.epoch, json_is_null(record) ? 0 : item(record, 0));
-    if (json_is_null(record)) return;
-    assert_int_equal(stake->gravest.votes, item(record, 1));
-    assert_int_equal(stake->gravest.total, item(record, 2));
-    assert_int_equal(bases[stake->gravest.conflict], item(record, 3));
+    assert_int_equal(stake->gravest.epoch, json_is_null(gravest) ? 0 : item(gravest, 0));
+    if (json_is_null(gravest)) return;
+    assert_int_equal(stake->gravest.votes, item(gravest, 1));
+    assert_int_equal(stake->gravest.total, item(gravest, 2));
+    assert_string_equal(cr_conflict_name((enum cr_conflict)stake->gravest.conflict),
+                        json_string_value(json_array_get(gravest, 3)));
 }
 
-static void compare_seat(const struct history *h, uint32_t seat, const json_t *model)
+static void compare_seat(const struct cr_stake *stake, const json_t *model)
 {
-    const struct cr_stake stake = stake_at(h->world, seat);
-    assert_int_equal(balance_of(h->world, owner_of(h, seat)), member(model, "balance"));
-    assert_int_equal(stake.granted, economy_of(h->world).since > 0 ? 0 : member(model, "granted"));
-    assert_int_equal(stake.bonded, member(model, "bonded"));
-    assert_int_equal(stake.leaving, member(model, "leaving"));
-    assert_int_equal(stake.pending, member(model, "pending"));
-    assert_int_equal(stake.pending_commission, member(model, "runner"));
-    assert_int_equal(stake.commission_bps, member(model, "commission"));
-    assert_int_equal(stake.jailed_until, member(model, "jailed"));
-    assert_int_equal(stake.is_tombstoned, json_is_true(json_object_get(model, "tombstoned")));
-    assert_int_equal(stake.charged, member(model, "charged"));
-    assert_int_equal(stake.last_offence, member(model, "last"));
-    assert_int_equal(stake.new_penalty, member(model, "penalty"));
-    assert_int_equal(stake.reputation.performance, member(model, "p"));
-    assert_int_equal(stake.reputation.penalty, member(model, "q"));
-    assert_int_equal(cr_reputation_value(&stake.reputation), member(model, "r"));
-    assert_int_equal(stake.absent_epochs, member(model, "absent"));
-    compare_lists(&stake, model);
+    expect_member(model, "granted", stake->granted);
+    expect_member(model, "standby", stake->is_standby);
+    expect_member(model, "tombstoned", stake->is_tombstoned);
+    expect_member(model, "expelled", stake->is_expelled);
+    expect_member(model, "jailed_until", stake->jailed_until);
+    expect_member(model, "jailed_until_ms", stake->jailed_until_ms);
+    expect_member(model, "ready_epoch", stake->ready_epoch);
+    expect_member(model, "absent_epochs", stake->absent_epochs);
+    expect_member(model, "last_used", stake->last_used);
+    expect_member(model, "pending", stake->pending);
+    expect_member(model, "pending_commission", stake->pending_commission);
+    expect_member(model, "commission_bps", stake->commission_bps);
+    expect_member(model, "p", stake->reputation.performance);
+    expect_member(model, "q", stake->reputation.penalty);
+    expect_member(model, "penalties", stake->new_penalty);
+    expect_member(model, "last_offence", stake->last_offence);
+    expect_member(model, "charged", stake->charged);
+    expect_member(model, "bonded", stake->bonded);
+    expect_member(model, "leaving", stake->leaving);
+    compare_lists(stake, model);
 }
 
-static void compare_state(const struct history *h, const json_t *model)
+static void compare_totals(const struct world *world, const json_t *model)
 {
-    const struct cr_economy economy = economy_of(h->world);
-    const struct cr_entry_committee votes = votes_in(h->world, chain_epoch(h->world));
-    assert_int_equal(votes.epoch, member(model, "epoch"));
-    assert_int_equal(votes.count, json_array_size(json_object_get(model, "seats")));
+    const struct cr_economy economy = economy_of(world);
+    const struct cr_settings settings = cr_settings_running(&world->genesis, &world->host.state);
+    const uint64_t epoch = chain_epoch(world);
+    expect_member(model, "epoch", epoch);
+    expect_member(model, "ledger_time", cr_clock_at_end(&world->host.state, epoch - 1));
+    expect_member(model, "first_punishable",
+                  cr_economy_first_punishable(&economy, &settings, epoch));
+    expect_member(model, "since", economy.since);
+    expect_member(model, "minted", economy.minted);
+    expect_member(model, "fees", economy.fees);
+    expect_member(model, "burned_fees", economy.burned_fees);
+    expect_member(model, "burned_slashes", economy.burned_slashes);
+    expect_member(model, "pool", economy.pool);
+    expect_member(model, "treasury", economy.treasury);
+}
+
+static void compare_state(const struct world *world, const json_t *model)
+{
+    const json_t *seats = json_object_get(model, "seats");
+    const json_t *balances = json_object_get(model, "balances");
+    const struct cr_entry_committee votes = votes_in(world, chain_epoch(world));
+    compare_totals(world, json_object_get(model, "totals"));
+    assert_int_equal(votes.count, json_array_size(seats));
     for (uint32_t seat = 0; seat < votes.count; seat++) {
-        assert_int_equal(votes.stake[seat], item(json_object_get(model, "votes"), seat));
-        compare_seat(h, seat, json_array_get(json_object_get(model, "seats"), seat));
+        const struct cr_stake stake = stake_at(world, seat);
+        expect_member(json_array_get(seats, seat), "votes", votes.stake[seat]);
+        compare_seat(&stake, json_array_get(seats, seat));
     }
-    assert_int_equal(economy.pool, member(model, "pool"));
-    assert_int_equal(economy.treasury, member(model, "treasury"));
-    assert_int_equal(world_balance(h->world, DECIDER), member(model, "treasury"));
-    assert_int_equal(economy.burned_fees + economy.burned_slashes, member(model, "burned"));
-    assert_int_equal(economy.minted + h->balances, member(model, "minted"));
+    for (size_t i = 0; i < json_array_size(balances); i++) {
+        const json_t *pair = json_array_get(balances, i);
+        assert_int_equal(balance_of(world, node_key((uint32_t)item(pair, 0))), item(pair, 1));
+    }
+}
+
+static void end_epoch(struct world *world, const json_t *line)
+{
+    const json_t *seen = json_object_get(line, "seen");
+    world->counts = (struct cr_epoch_counts){.rounds = (uint32_t)member(line, "rounds"),
+                                             .windows = (uint32_t)member(line, "windows")};
+    for (size_t seat = 0; seat < json_array_size(seen); seat++) {
+        world->counts.score_sums[seat] = item(json_object_get(line, "score_sums"), seat);
+        world->counts.seen[seat] = (uint32_t)item(seen, seat);
+        world->counts.last_seen[seat] = (uint32_t)item(json_object_get(line, "last_seen"), seat);
+    }
+    set_clock(world, line);
+    world->unchecked = false; /* the check includes the invariants */
+    end_epochs(world, 1);
+    compare_state(world, json_object_get(line, "state"));
+}
+
+/* ---- the model's process ---- */
+
+static void start_model(uint64_t first, uint64_t count)
+{
+    char program[] = "python3", no_cache[] = "-B", model[] = CR_SOURCE_DIR "/tests/models/economy";
+    char first_text[24], count_text[24];
+    char *const arguments[] = {program, no_cache, model, first_text, count_text, NULL};
+    snprintf(first_text, sizeof first_text, "%llu", (unsigned long long)first);
+    snprintf(count_text, sizeof count_text, "%llu", (unsigned long long)count);
+    int ends[2];
+    posix_spawn_file_actions_t actions;
+    assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
+    assert_int_equal(posix_spawn_file_actions_init(&actions), 0);
+    assert_int_equal(posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO), 0);
+    const int error = posix_spawnp(&run.model, program, &actions, NULL, arguments, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    close(ends[1]);
+    if (error) fail_msg("cannot start python3: %s; tools/deps installs it", strerror(error));
+    run.lines = fdopen(ends[0], "r");
+    assert_non_null(run.lines);
+}
+
+static json_t *read_line(void)
+{
+    if (getline(&run.line, &run.line_capacity, run.lines) < 0)
+        fail_msg("the model has ended early");
+    json_t *line = json_loads(run.line, 0, NULL);
+    assert_non_null(line);
+    return line;
+}
+
+static void finish_model(void)
+{
+    int status;
+    assert_int_equal(waitpid(run.model, &status, 0), run.model);
+    assert_int_equal(status, 0);
+    fclose(run.lines);
+    free(run.line);
+    run.line = NULL;
 }
 
 /* ---- histories ---- */
 
-static struct {
-    unsigned long seed, line;
-} place; /* of a difference */
-
-static void run_line(struct history *h, const json_t *line)
+/* Returns the line that follows the history. */
+static json_t *run_history(json_t *line)
 {
-    if (json_object_get(line, "begin")) {
-        *h = begin_history(json_object_get(line, "begin"));
-        return;
-    }
-    if (h->world == NULL) abort(); /* the first line begins the history */
-    h->world->unchecked = !has_text(line, "op", "close") && place.seed >= HISTORIES;
-    if (has_text(line, "op", "close")) {
-        close_epoch(h, line);
-        compare_state(h, json_object_get(line, "state"));
-        return;
-    }
-    const enum cr_result result =
-        has_text(line, "op", "join") ? run_join(h, line) : run_on_seat(h, line);
-    assert_string_equal(label_in_model(line, result),
-                        json_string_value(json_object_get(line, "result")));
-}
-
-/* False: there is no python3. */
-static bool run_history(void)
-{
-    static char text[1 << 16];
-    struct history h = {0};
-    snprintf(text, sizeof text, "python3 \"$CR_MODEL\" random %lu", place.seed);
-    FILE *model = popen(text, "r"); /* lint: allow: the command has no outside text */
-    assert_non_null(model);
-    for (place.line = 1; fgets(text, sizeof text, model); place.line++) {
-        json_t *line = json_loads(text, 0, NULL);
-        assert_non_null(line);
-        run_line(&h, line);
+    run.seed = member(line, "seed");
+    struct world *world = start_chain(line);
+    for (;;) {
         json_decref(line);
+        line = read_line();
+        if (is_op(line, "genesis") || is_op(line, "cases")) break;
+        if (is_op(line, "end"))
+            end_epoch(world, line);
+        else
+            run_transaction(world, line);
     }
-    const int status = pclose(model);
-    if (h.world == NULL) {
-        assert_int_equal(status, 127 << 8); /* the shell has not found the command */
-        return false;
-    }
-    assert_int_equal(status, 0);
-    assert_int_equal(chain_epoch(h.world), 41);
-    world_close(h.world);
-    return true;
+    world_close(world);
+    return line;
 }
 
-/* Goal: equal results and states in histories of 40 epochs. */
+static uint32_t print_cases_and_count_missed(json_t *counts)
+{
+    uint32_t missed = 0;
+    for (void *at = json_object_iter(counts); at; at = json_object_iter_next(counts, at)) {
+        const unsigned long long count = number_of(json_object_iter_value(at));
+        print_message("%8llu %s\n", count, json_object_iter_key(at));
+        missed += count == 0;
+    }
+    return missed;
+}
+
+static uint64_t from_environment(const char *name, uint64_t otherwise)
+{
+    const char *text = getenv(name);
+    return text ? strtoull(text, NULL, 10) : otherwise;
+}
+
+/* Goal: each transaction has the result and the fee of the model, each epoch ends in its state, and
+ * the default histories reach every case that the model lists. */
 static void ledger_and_model_agree(void **state)
 {
     (void)state;
-    char path[4096];
-    const char *folder = getenv("CRETO_VECTORS"), *seeds = getenv("CR_SEEDS");
-    const unsigned long count = seeds ? strtoul(seeds, NULL, 10) : HISTORIES;
-    snprintf(path, sizeof path, "%s/economy_model.py",
-             folder ? folder : CR_SOURCE_DIR "/../shared/vectors");
-    assert_int_equal(setenv("CR_MODEL", path, 1), 0);
-    for (place.seed = 0; place.seed < count; place.seed++) {
-        if (access(path, R_OK) == 0 && run_history()) continue;
-        print_message("skipped: it needs python3, and economy_model.py in CRETO_VECTORS\n");
-        skip();
-    }
-    print_message("%lu histories agree\n", count);
+    const uint64_t first = from_environment("CR_FIRST_SEED", 0);
+    const uint64_t count = from_environment("CR_SEEDS", HISTORIES);
+    start_model(first, count);
+    json_t *line = read_line();
+    for (uint64_t i = 0; i < count; i++)
+        line = run_history(line);
+    finish_model();
+    print_message("%llu histories agree; they reach:\n", (unsigned long long)count);
+    assert_true(is_op(line, "cases"));
+    const uint32_t missed = print_cases_and_count_missed(json_object_get(line, "counts"));
+    json_decref(line);
+    if (first == 0 && count >= HISTORIES && missed > 0)
+        fail_msg("%u cases are never reached", missed);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(ledger_and_model_agree)};
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    if (failed)
-        print_error("at line %lu of: economy_model.py random %lu\n", place.line, place.seed);
+    if (failed && run.line)
+        print_error("CR_FIRST_SEED=%llu CR_SEEDS=1 fails at %.400s\n", (unsigned long long)run.seed,
+                    run.line);
     return failed;
 }

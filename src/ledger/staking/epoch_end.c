@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* epoch_end.c: what the closing commit does to reputation, money and votes. */
+#include "ledger/staking/epoch_end.h"
+
+#include <string.h>
+
+#include "ledger/clock.h"
 #include "ledger/governance/seats.h"
 #include "ledger/staking/amounts.h"
-#include "ledger/staking/invariants.h"
+#include "ledger/staking/goals.h"
 #include "ledger/staking/offences.h"
 #include "ledger/staking/rewards.h"
-#include "ledger/staking/slashing.h"
-#include "ledger/staking/staking.h"
-#include "ledger/staking/votes.h"
 #include "ledger/validators.h"
+
+enum {
+    /* A member is live if it has a committed vertex in the last eighth of the epoch's rounds. */
+    LIVE_SHARE = 8,
+    LIVE_ROUNDS_LEAST = 4,
+    LIVE_ROUNDS_MOST = 64,
+    ABSENT_BELOW_BPS = 500,
+};
 
 static struct cr_stake stake_of(const struct cr_context *context, uint32_t seat)
 {
@@ -17,15 +26,18 @@ static struct cr_stake stake_of(const struct cr_context *context, uint32_t seat)
 
 /* ---- service and reputation ---- */
 
-/* Also lists the seats that were taken in this epoch. False: the backend has failed. */
-static bool begin_service(const struct cr_context *context, const struct cr_epoch_counts *counts,
-                          struct cr_service *out)
+/* The SERVICE entry also lists the seats that were taken in this epoch. */
+bool cr_closing_begin(struct cr_closing *closing, const struct cr_context *context,
+                      const struct cr_epoch_counts *counts)
 {
+    struct cr_service *out = &closing->service;
     const uint64_t epoch = context->epoch->number;
     struct cr_entry_committee now, next;
     if (!cr_validators_stakes(context->genesis, context->state, epoch, &now) ||
         !cr_validators_stakes(context->genesis, context->state, epoch + 1, &next))
         return false;
+    *closing =
+        (struct cr_closing){.context = context, .slashing = cr_slashing_begin(context, next.count)};
     *out = (struct cr_service){.epoch = epoch,
                                .commits = context->commit_index - context->epoch->index,
                                .rounds = counts->rounds,
@@ -59,24 +71,47 @@ static void charge_again(const struct cr_context *context, struct cr_slashing *s
     cr_offences_put(context->state, &entry);
 }
 
-static void rate_seat(const struct cr_context *context, struct cr_slashing *slashing,
-                      struct cr_service *service, uint32_t seat)
+static void rate_seat(struct cr_closing *c, uint32_t seat)
 {
-    const uint64_t half_life = context->settings->half_life;
-    struct cr_service_seat *own = &service->seats[seat];
-    struct cr_stake stake = stake_of(context, seat);
+    struct cr_service_seat *own = &c->service.seats[seat];
+    struct cr_stake stake = stake_of(c->context, seat);
     if (own->votes == 0) {
-        cr_reputation_add_score(&stake.reputation, CR_REPUTATION_NEW, service->commits, half_life);
-    } else if (service->windows > 0) {
-        cr_slashing_judge_absence(slashing, &stake, own->score);
-        cr_reputation_add_score(&stake.reputation, own->score, service->commits, half_life);
+        cr_reputation_add_score(&stake.reputation, CR_REPUTATION_NEW, c->elapsed, c->half_life);
+    } else if (c->has_scores) {
+        cr_slashing_judge_absence(&c->slashing, &stake, cr_authors_has(&c->absent, seat));
+        cr_reputation_add_score(&stake.reputation, own->score, c->elapsed, c->half_life);
     }
-    cr_reputation_add_penalty(&stake.reputation, stake.new_penalty, service->commits, half_life);
+    cr_reputation_add_penalty(&stake.reputation, stake.new_penalty, c->elapsed, c->half_life);
     stake.new_penalty = 0;
-    charge_again(context, slashing, seat, &stake);
-    cr_stake_put(context->state, seat, &stake);
+    charge_again(c->context, &c->slashing, seat, &stake);
+    cr_stake_put(c->context->state, seat, &stake);
     own->reputation = cr_reputation_value(&stake.reputation);
-    cr_rewards_qualify(service, seat, stake.is_tombstoned);
+    cr_rewards_qualify(&c->service, seat, stake.is_tombstoned);
+}
+
+void cr_closing_rate_seats(struct cr_closing *closing)
+{
+    for (uint32_t seat = 0; seat < closing->service.count; seat++)
+        rate_seat(closing, seat);
+}
+
+/* Returns the members that are live. A quiet epoch may have no scored window; then the uptime is
+ * the score. */
+static struct cr_authors judge_members(struct cr_closing *c, const struct cr_epoch_counts *counts)
+{
+    const uint64_t recent =
+        cr_max(LIVE_ROUNDS_LEAST, cr_min(counts->rounds / LIVE_SHARE, LIVE_ROUNDS_MOST));
+    struct cr_authors live = {0};
+    for (uint32_t seat = 0; seat < c->service.count; seat++) {
+        struct cr_service_seat *own = &c->service.seats[seat];
+        const uint64_t uptime_bps = cr_service_uptime_bps(&c->service, seat);
+        const bool is_live = own->seen > 0 && counts->last_seen[seat] + recent > counts->rounds;
+        if (is_live) cr_authors_add(&live, seat);
+        if (!is_live || uptime_bps < ABSENT_BELOW_BPS) cr_authors_add(&c->absent, seat);
+        if (counts->windows == 0) own->score = cr_bps_of(CR_REPUTATION_ONE, uptime_bps);
+    }
+    c->has_scores = true;
+    return live;
 }
 
 /* ---- money ---- */
@@ -93,20 +128,32 @@ static void credit_reward(const struct cr_context *context, uint32_t seat, uint6
 }
 
 /* Emission ends when all money reaches 2^63 - 1. */
-static void emit(const struct cr_context *context, struct cr_economy *economy)
+static void emit(const struct cr_context *context, struct cr_economy *economy, uint64_t wanted)
 {
     const cr_u128 money = cr_economy_genesis_money(context->genesis) + economy->minted;
     const uint64_t room = money < CR_BALANCE_MAX ? CR_BALANCE_MAX - (uint64_t)money : 0;
-    const uint64_t emission = cr_min(context->settings->emission, room);
+    const uint64_t emission = cr_min(wanted, room);
     economy->minted += emission;
     economy->emitted += emission;
     economy->pool += emission;
 }
 
-static void pay_rewards(const struct cr_context *context, struct cr_economy *economy,
-                        struct cr_service *service)
+/* What is due by the end of the epoch less what was due by its beginning, so no fraction is
+ * lost. */
+static uint64_t emission_between(const struct cr_settings *settings, uint64_t from_ms,
+                                 uint64_t to_ms)
 {
-    emit(context, economy);
+    const cr_u128 units = (cr_u128)settings->emission * to_ms / settings->emission_ms -
+                          (cr_u128)settings->emission * from_ms / settings->emission_ms;
+    return units < CR_BALANCE_MAX ? (uint64_t)units : CR_BALANCE_MAX;
+}
+
+void cr_closing_pay_rewards(struct cr_closing *closing, uint64_t emission)
+{
+    const struct cr_context *context = closing->context;
+    struct cr_economy *economy = &closing->slashing.economy;
+    struct cr_service *service = &closing->service;
+    emit(context, economy, emission);
     service->pool = economy->pool;
     economy->pool = cr_rewards_split(service);
     for (uint32_t seat = 0; seat < service->count; seat++) {
@@ -130,10 +177,8 @@ static void start_economy(const struct cr_context *context, struct cr_economy *e
     uint64_t total = 0;
     for (uint32_t seat = 0; seat < service->count; seat++) {
         struct cr_stake stake = stake_of(context, seat);
-        total += service->seats[seat].votes;
-        stake.bonded = service->seats[seat].votes * vote_value;
-        stake.granted = 0;
-        stake.is_standby = false;
+        cr_stake_convert(&stake, service->seats[seat].votes, vote_value);
+        total += stake.bonded / vote_value;
         cr_stake_put(context->state, seat, &stake);
     }
     cr_economy_start(economy, context->genesis, service->epoch + 1, total, vote_value);
@@ -149,7 +194,6 @@ static void add_unbonding(struct cr_stake *stake, uint64_t epoch, uint64_t amoun
     stake->unbondings[stake->unbondings_count++] = (struct cr_unbonding){epoch, amount};
 }
 
-/* What is leaving begins to unbond as far as no vote of the next epoch needs it. */
 static void settle_seat(const struct cr_context *context, uint32_t seat, uint64_t next_votes)
 {
     const uint64_t epoch = context->epoch->number;
@@ -159,50 +203,107 @@ static void settle_seat(const struct cr_context *context, uint32_t seat, uint64_
     stake.bonded -= freed;
     stake.leaving -= freed;
     stake.most_votes = cr_max(stake.most_votes, next_votes);
-    if (next_votes > 0 || !cr_stake_is_empty(&stake)) stake.last_used = epoch + 1;
+    if (next_votes > 0) stake.last_used = epoch + 1;
     cr_stake_put(context->state, seat, &stake);
 }
 
-static void fix_votes(const struct cr_context *context)
+void cr_closing_fix_votes(const struct cr_context *context, const struct cr_entry_committee *next)
+{
+    cr_validators_put(context->state, next);
+    for (uint32_t seat = 0; seat < next->count; seat++)
+        settle_seat(context, seat, next->stake[seat]);
+}
+
+static bool is_same_node(const struct cr_profile *a, const struct cr_profile *b)
+{
+    return strcmp(a->address, b->address) == 0 &&
+           memcmp(a->consensus_key, b->consensus_key, CR_MLDSA65_KEY_BYTES) == 0 &&
+           memcmp(a->transport_key, b->transport_key, CR_MLDSA65_KEY_BYTES) == 0;
+}
+
+static void find_handed(const struct cr_election *e, uint32_t seat, struct cr_vote_seats *out)
+{
+    const uint64_t epoch = e->now.epoch;
+    struct cr_seat now, next;
+    if (!cr_seats_find(e->genesis, e->state, epoch + 1, seat, &next) || next.since_epoch <= epoch ||
+        !next.is_limited || !cr_seats_find(e->genesis, e->state, epoch, seat, &now))
+        return;
+    const bool moves = !is_same_node(&now.profile, &next.profile);
+    if (moves) cr_authors_add(&out->moved, seat);
+    if (moves || !cr_hash_equal(&now.owner, &next.owner)) cr_authors_add(&out->handed, seat);
+}
+
+/* Three members or fewer cannot wait for a newcomer that does not run, so it has to say READY. */
+static bool is_ready(const struct cr_election *e, uint32_t seat, const struct cr_stake *stake)
+{
+    return e->now.stake[seat] == 0 && cr_votes_members(&e->now) < CR_VALIDATORS_LEAST &&
+           stake->ready_epoch == e->now.epoch;
+}
+
+static struct cr_authors elect(const struct cr_election *e, struct cr_authors live,
+                               struct cr_entry_committee *next, struct cr_vote_goals *goals)
+{
+    struct cr_vote_seats seats = {.live = live};
+    for (uint32_t seat = 0; seat < e->now.count; seat++)
+        if (e->now.stake[seat] > 0) find_handed(e, seat, &seats);
+    cr_election_find_goals(e, goals);
+    return cr_votes_move(&e->now, goals, &seats, next);
+}
+
+bool cr_staking_next_votes(const struct cr_genesis *genesis, const struct cr_state *state,
+                           uint64_t epoch, struct cr_entry_committee *next,
+                           struct cr_vote_goals *goals)
+{
+    struct cr_election e;
+    struct cr_authors live = {0};
+    if (!cr_election_begin(&e, genesis, state, epoch, next)) return false;
+    for (uint32_t seat = 0; seat < e.now.count; seat++) {
+        const struct cr_stake stake = cr_stake_get(genesis, state, epoch, seat);
+        if (e.now.stake[seat] > 0 ? stake.absent_epochs == 0 : is_ready(&e, seat, &stake))
+            cr_authors_add(&live, seat);
+    }
+    (void)elect(&e, live, next, goals);
+    return true;
+}
+
+static void fix_votes(const struct cr_context *context, struct cr_authors live)
 {
     const uint64_t epoch = context->epoch->number;
+    struct cr_election e;
     struct cr_entry_committee next;
-    cr_votes_update(context->genesis, context->state, epoch);
-    if (!cr_validators_stakes(context->genesis, context->state, epoch + 1, &next))
+    struct cr_vote_goals goals;
+    if (!cr_election_begin(&e, context->genesis, context->state, epoch, &next))
         return; /* the backend has failed */
-    for (uint32_t seat = 0; seat < next.count; seat++)
-        settle_seat(context, seat, next.stake[seat]);
+    for (uint32_t seat = 0; seat < e.now.count; seat++) {
+        const struct cr_stake stake = stake_of(context, seat);
+        if (is_ready(&e, seat, &stake)) cr_authors_add(&live, seat);
+    }
+    const struct cr_authors waiting = elect(&e, live, &next, &goals);
+    for (uint32_t seat = 0; seat < e.now.count; seat++)
+        if (cr_authors_has(&waiting, seat)) cr_seats_postpone(context->state, epoch, seat);
+    cr_closing_fix_votes(context, &next);
 }
 
 /* ---- all of it ---- */
 
-/* A failure is counted, not asserted: a failed read of the state looks the same. */
-static void count_broken_invariants(const struct cr_context *context, struct cr_economy *economy)
-{
-    const uint32_t broken =
-        cr_invariants_broken(context->genesis, context->state, context->epoch->number + 1);
-    if (broken == 0) return;
-    for (uint32_t i = 0; i < CR_INVARIANTS; i++)
-        cr_total_add(&economy->failures[i], broken >> i & 1);
-    cr_economy_put(context->state, economy);
-}
-
 void cr_staking_close_epoch(const struct cr_context *context, const struct cr_epoch_counts *counts)
 {
+    const struct cr_settings *settings = context->settings;
     const struct cr_settings next = cr_settings_next(context->genesis, context->state);
-    struct cr_service service;
-    if (!begin_service(context, counts, &service)) return;
-    struct cr_slashing slashing = cr_slashing_begin(context, service.count);
-    struct cr_economy *economy = &slashing.economy;
-    for (uint32_t seat = 0; seat < service.count; seat++)
-        rate_seat(context, &slashing, &service, seat);
-    if (context->settings->economy)
-        pay_rewards(context, economy, &service);
+    const uint64_t began_ms = cr_clock_at_end(context->state, context->epoch->number - 1);
+    struct cr_closing closing;
+    struct cr_economy *economy = &closing.slashing.economy;
+    if (!cr_closing_begin(&closing, context, counts)) return;
+    closing.elapsed = context->now_ms - began_ms;
+    closing.half_life = settings->half_life_ms;
+    const struct cr_authors live = judge_members(&closing, counts);
+    cr_closing_rate_seats(&closing);
+    if (settings->economy)
+        cr_closing_pay_rewards(&closing, emission_between(settings, began_ms, context->now_ms));
     else if (next.economy)
-        start_economy(context, economy, &service, next.vote_value);
-    economy->closed_below = slashing.first_punishable;
-    cr_service_put(context->state, &service);
+        start_economy(context, economy, &closing.service, next.vote_value);
+    cr_economy_close_epochs(economy, context);
+    cr_service_put(context->state, &closing.service);
     cr_economy_put(context->state, economy);
-    fix_votes(context);
-    count_broken_invariants(context, economy);
+    fix_votes(context, live);
 }

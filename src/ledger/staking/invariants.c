@@ -84,7 +84,7 @@ static bool is_change_allowed(const struct cr_entry_committee *previous,
 {
     for (uint32_t seat = 0; seat < running->count; seat++)
         if (running->stake[seat] != votes_of(previous, seat))
-            return cr_validators_judge(previous, running) == CR_RESULT_OK;
+            return cr_votes_obey_rules(previous, running);
     return true;
 }
 

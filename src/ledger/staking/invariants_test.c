@@ -66,8 +66,8 @@ static void a_tombstone_gains_no_votes(void **state)
     world_close(world);
 }
 
-/* Goal: the end of an epoch counts a broken invariant, and the chain goes on. */
-static void the_end_of_an_epoch_counts_failures(void **state)
+/* Goal: a broken invariant does not stop the chain, and stays visible to each node. */
+static void epochs_end_with_a_broken_invariant(void **state)
 {
     (void)state;
     struct world *world = chain_start(economy_new(5, 1000, 0));
@@ -75,8 +75,8 @@ static void the_end_of_an_epoch_counts_failures(void **state)
     damage(world, CR_INVARIANT_SUPPLY);
     world->unchecked = true;
     end_epochs(world, 2);
-    for (uint32_t i = 0; i < CR_INVARIANTS; i++)
-        assert_int_equal(economy_of(world).failures[i], i == CR_INVARIANT_SUPPLY ? 2 : 0);
+    assert_int_equal(chain_epoch(world), 4);
+    assert_int_equal(broken_in(world), 1u << CR_INVARIANT_SUPPLY);
     world_close(world);
 }
 
@@ -150,7 +150,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_invariant_notices_damage),
         cmocka_unit_test(a_tombstone_gains_no_votes),
-        cmocka_unit_test(the_end_of_an_epoch_counts_failures),
+        cmocka_unit_test(epochs_end_with_a_broken_invariant),
         cmocka_unit_test(invariants_hold_while_settings_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

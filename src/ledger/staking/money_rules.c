@@ -32,6 +32,7 @@ enum cr_result cr_rule_bond(const struct cr_context *context, const struct cr_op
     enum cr_result result = find_own(context, op, &target);
     if (result != CR_RESULT_OK) return result;
     if (target.stake.is_tombstoned) return CR_RESULT_TOMBSTONED;
+    if (target.stake.is_expelled) return CR_RESULT_EXPELLED;
     if (op->amount == 0) return CR_RESULT_ZERO_AMOUNT;
     struct cr_economy economy = cr_economy_get(context->genesis, context->state);
     result = cr_economy_debit(&economy, context->state, &context->tx->account, op->amount);
@@ -49,7 +50,7 @@ enum cr_result cr_rule_unbond(const struct cr_context *context, const struct cr_
     if (!context->settings->economy) return CR_RESULT_NO_ECONOMY;
     const enum cr_result result = find_own(context, op, &target);
     if (result != CR_RESULT_OK) return result;
-    const uint64_t staying = target.stake.bonded - target.stake.leaving;
+    const uint64_t staying = cr_stake_staying(&target.stake);
     const uint64_t amount = op->flags[0] ? staying : op->amount;
     if (amount == 0) return CR_RESULT_ZERO_AMOUNT;
     if (amount > staying) return CR_RESULT_NOT_BONDED;

@@ -25,7 +25,7 @@ uint64_t cr_reputation_value(const struct cr_reputation *reputation)
 uint64_t cr_exp2neg(uint64_t elapsed, uint64_t half_life)
 {
     if (half_life == 0 || elapsed / half_life >= 32) return 0;
-    const uint64_t fraction = ((elapsed % half_life) << 32) / half_life;
+    const uint64_t fraction = (uint64_t)(((cr_u128)(elapsed % half_life) << 32) / half_life);
     const uint64_t rest = fraction & ((1 << STEP_BITS) - 1);
     uint64_t series = 0x0E35846C;                /* ln(2)^3 / 6 */
     series = 0x3D7F7BFF - (rest * series >> 32); /* ln(2)^2 / 2 */
@@ -35,22 +35,22 @@ uint64_t cr_exp2neg(uint64_t elapsed, uint64_t half_life)
     return (uint64_t)((product + CR_REPUTATION_ONE / 2) >> 32) >> (elapsed / half_life);
 }
 
-static uint64_t fade(uint64_t value, uint64_t commits, uint64_t half_life)
+static uint64_t fade(uint64_t value, uint64_t elapsed, uint64_t half_life)
 {
-    return (uint64_t)((cr_u128)value * cr_exp2neg(commits, half_life) >> 32);
+    return (uint64_t)((cr_u128)value * cr_exp2neg(elapsed, half_life) >> 32);
 }
 
-void cr_reputation_add_score(struct cr_reputation *reputation, uint64_t score, uint64_t commits,
+void cr_reputation_add_score(struct cr_reputation *reputation, uint64_t score, uint64_t elapsed,
                              uint64_t half_life)
 {
     const uint64_t old = reputation->performance;
-    reputation->performance = old >= score ? score + fade(old - score, commits, half_life)
-                                           : score - fade(score - old, commits, half_life);
+    reputation->performance = old >= score ? score + fade(old - score, elapsed, half_life)
+                                           : score - fade(score - old, elapsed, half_life);
 }
 
-void cr_reputation_add_penalty(struct cr_reputation *reputation, uint64_t penalty, uint64_t commits,
+void cr_reputation_add_penalty(struct cr_reputation *reputation, uint64_t penalty, uint64_t elapsed,
                                uint64_t half_life)
 {
-    const uint64_t left = fade(reputation->penalty, commits, PENALTY_HALF_LIVES * half_life);
+    const uint64_t left = fade(reputation->penalty, elapsed, PENALTY_HALF_LIVES * half_life);
     reputation->penalty = cr_min(CR_REPUTATION_ONE, left + penalty);
 }

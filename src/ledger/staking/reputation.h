@@ -17,13 +17,13 @@ struct cr_reputation {
 /* R = p - q, at least 0. */
 uint64_t cr_reputation_value(const struct cr_reputation *reputation);
 
-/* 2^(-elapsed / half_life), as a fraction of CR_REPUTATION_ONE. half_life: 1 to 2^32 - 1. */
+/* 2^(-elapsed / half_life), as a fraction of CR_REPUTATION_ONE. half_life: above 0. */
 uint64_t cr_exp2neg(uint64_t elapsed, uint64_t half_life);
-/* Moves the performance towards the mean score of an epoch with that many commits. */
-void cr_reputation_add_score(struct cr_reputation *reputation, uint64_t score, uint64_t commits,
+/* Moves the performance towards the mean score of an epoch of this length. */
+void cr_reputation_add_score(struct cr_reputation *reputation, uint64_t score, uint64_t elapsed,
                              uint64_t half_life);
 /* Fades the penalty, ten times as slowly, and adds that of the epoch. */
-void cr_reputation_add_penalty(struct cr_reputation *reputation, uint64_t penalty, uint64_t commits,
+void cr_reputation_add_penalty(struct cr_reputation *reputation, uint64_t penalty, uint64_t elapsed,
                                uint64_t half_life);
 
 #endif

@@ -75,13 +75,13 @@ static void reputation_has_its_vectors(void **state)
 }
 
 /* Goal: a closing commit counts the commits of its epoch and records the service of each seat. An
- * epoch without a scored window leaves the performance alone. */
+ * epoch without a scored window has the uptime as the score. */
 static void the_end_of_an_epoch_records_service(void **state)
 {
     (void)state;
     static struct cr_service service;
     struct world *world = chain_new(4, 10, 0);
-    chain_set(world, "half_life", 3000);
+    chain_set(world, "half_life_ms", 10 * (uint64_t)WORLD_EPOCH_MS);
     chain_start(world)->unchecked = true;
     world->counts.windows = 2;
     world->counts.score_sums[0] = 2 * ONE;
@@ -101,22 +101,28 @@ static void the_end_of_an_epoch_records_service(void **state)
 
     world->counts.windows = 0;
     end_epochs(world, 1);
-    assert_int_equal(stake_at(world, 0).reputation.performance, 1289457657);
+    assert_int_equal(stake_at(world, 0).reputation.performance, 1490727646);
+    assert_true(cr_service_find(&world->host.state, 2, &service));
+    assert_int_equal(service.seats[1].score, ONE * 49 / 100);
     world_close(world);
 }
 
-/* Goal: only `absent_epochs` epochs in a row below 5 % jail a validator. It costs reputation and no
- * stake, and UNJAIL is accepted at once. With the setting 0 nobody is jailed. */
+/* Goal: only `absent_epochs` epochs in a row below 5 % of uptime, or not live, jail a validator. It
+ * costs reputation and no stake, and UNJAIL is accepted at once. With the setting 0 nobody is
+ * jailed. */
 static void absence_jails_and_costs_no_stake(void **state)
 {
     (void)state;
     struct world *world = chain_start(economy_new(5, 100, 0));
-    world->counts.score_sums[4] = ONE / 20 - 1;
+    world->counts.seen[4] = ROUNDS / 20 - 1;
     end_epochs(world, 3);
-    world->counts.score_sums[4] = ONE / 20;
+    world->counts.seen[4] = ROUNDS / 20;
+    world->counts.last_seen[4] = ROUNDS - ROUNDS / 8 + 1;
     end_epochs(world, 1);
-    world->counts.score_sums[4] = 0;
-    end_epochs(world, 3);
+    world->counts.seen[4]--;
+    end_epochs(world, 2);
+    world->counts.seen[4] = --world->counts.last_seen[4];
+    end_epochs(world, 1);
     EXPECT_VOTES(world, 100, 100, 100, 100, 100);
     end_epochs(world, 1);
     EXPECT_VOTES(world, 100, 100, 100, 100, 0);

@@ -246,10 +246,12 @@ static void fees_are_taken_after_the_signature(void **state)
 
     const struct cr_settings largest = {
         .economy = 1, .fee_transaction = ONE, .fee_operation = ONE, .fee_kib = ONE};
-    assert_int_equal(cr_fees_of(&largest, &(struct cr_tx){.ops_count = 1024, .bytes_count = 1024}),
-                     1026 * ONE);
-    assert_int_equal(cr_fees_of(&largest, &(struct cr_tx){.ops_count = 1, .bytes_count = 1025}),
-                     4 * ONE);
+    struct cr_tx tx = {.ops_count = 1024, .bytes_count = 1024, .ops = (uint8_t[]){CR_OP_PUT}};
+    const struct cr_context context = {.settings = &largest, .tx = &tx};
+    assert_int_equal(cr_fees_of(&context), 1026 * ONE);
+    tx.ops_count = 1;
+    tx.bytes_count = 1025;
+    assert_int_equal(cr_fees_of(&context), 4 * ONE);
     world_close(world);
 }
 
@@ -277,31 +279,15 @@ static void an_unpaid_fee_leaves_the_id_usable(void **state)
     world_close(world);
 }
 
-/* Goal: a validator's node reports and returns from jail without money, until the validator has
- * left with all of it. Its other operations cost the fee, and so does bad evidence of others. */
-static void duties_of_a_node_are_free(void **state)
+/* Goal: a quarter of four fees of one unit is one unit. */
+static void small_fees_are_burned_in_their_sum(void **state)
 {
     (void)state;
-    struct world *world = open_with_fees(7, 0, 0);
-    const struct misdeed forged = {CR_CONFLICT_EQUIVOCATION, 1, 2, 3};
-    const struct cr_op evidence = op_evidence(&world->genesis.id, forged);
-    assert_int_equal(run_as(world, node_key(0), evidence), CR_RESULT_BAD_EVIDENCE);
-    assert_int_equal(by_owner(world, CR_OP_UNJAIL, 0, 0), CR_RESULT_NOT_JAILED);
-    assert_int_equal(by_owner(world, CR_OP_CLAIM, 0, 0), CR_RESULT_FEE_UNPAID);
-    assert_int_equal(run_as(world, test_key(STRANGER), evidence), CR_RESULT_BAD_EVIDENCE);
-    assert_int_equal(world_balance(world, STRANGER), WORLD_BALANCE - 7);
-
-    const struct cr_op gift = op_on(CR_OP_TRANSFER, 4, 14);
-    world->counts.seen[4] = 0;
-    assert_int_equal(run_as(world, test_key(BANK), gift), CR_RESULT_OK);
-    assert_int_equal(run_as(world, node_key(4), op_exit(4)), CR_RESULT_OK);
-    end_epochs(world, 3);
-    assert_int_equal(by_owner(world, CR_OP_UNJAIL, 4, 0), CR_RESULT_NOT_JAILED);
-    end_epochs(world, 1);
-    assert_int_equal(by_owner(world, CR_OP_WITHDRAW, 4, 0), CR_RESULT_OK);
-    end_epochs(world, 1);
-    assert_int_equal(by_owner(world, CR_OP_UNJAIL, 4, 0), CR_RESULT_NOT_JAILED);
-    assert_int_equal(balance_of(world, node_key(4)), 100 - 7);
+    struct world *world = open_with_fees(1, 0, 0);
+    for (uint32_t i = 1; i <= 8; i++) {
+        EXPECT(run_as(world, test_key(BANK), op_on(CR_OP_TRANSFER, 0, 1)), OK);
+        assert_int_equal(economy_of(world).burned_fees, i / 4);
+    }
     world_close(world);
 }
 
@@ -335,7 +321,7 @@ int main(void)
         cmocka_unit_test(emission_ends_at_the_limit),
         cmocka_unit_test(fees_are_taken_after_the_signature),
         cmocka_unit_test(an_unpaid_fee_leaves_the_id_usable),
-        cmocka_unit_test(duties_of_a_node_are_free),
+        cmocka_unit_test(small_fees_are_burned_in_their_sum),
         cmocka_unit_test(a_new_account_registers_for_free),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

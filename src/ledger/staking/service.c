@@ -42,7 +42,7 @@ bool cr_service_read(struct cr_reader *body, struct cr_service *out)
     out->pool = cr_read_le(body, 8);
     out->treasury = cr_read_le(body, 8);
     out->count = (uint32_t)cr_read_le(body, 2);
-    if (out->count > CR_VALIDATORS_MAX) return false;
+    if (out->count > CR_VALIDATORS_MAX || cr_named_is_version_2(body)) return false;
     for (uint32_t seat = 0; seat < out->count; seat++)
         if (!read_seat(body, &out->seats[seat])) return false;
     return cr_reader_end(body) == CR_OK;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/staking/slashing.h"
 
+#include "ledger/draft/periods.h"
 #include "ledger/staking/amounts.h"
 
 /* A fork takes more than a third of the votes, so its culprits reach every cap. */
 enum { CORRELATION_BPS = 3 * CR_BPS_ALL };
-#define ABSENT_BELOW (CR_REPUTATION_ONE / 20)
 
 static const struct {
     uint64_t base_bps, penalty;
@@ -33,6 +33,7 @@ struct cr_slashing cr_slashing_begin(const struct cr_context *context, uint32_t 
 {
     struct cr_slashing slashing = {.settings = context->settings,
                                    .epoch = context->epoch->number,
+                                   .now_ms = context->now_ms,
                                    .economy = cr_economy_get(context->genesis, context->state)};
     slashing.first_punishable =
         cr_economy_first_punishable(&slashing.economy, slashing.settings, slashing.epoch);
@@ -115,11 +116,17 @@ static cr_u128 weight_of(const struct cr_violation *offence)
     return (cr_u128)offence->votes * violations[offence->conflict].base_bps;
 }
 
-/* Such an offence must not stay the gravest: a smaller new one would never count with others. */
-static bool is_pardoned_and_past(const struct cr_slashing *slashing, const struct cr_stake *stake)
+/* An offence that cannot be charged must not stay the gravest: a smaller one would never count with
+ * others. The draft replaces it only after a pardon. */
+static bool is_graver(const struct cr_slashing *slashing, const struct cr_stake *stake,
+                      const struct cr_violation *offence)
 {
-    return !stake->is_tombstoned && costs_stake(slashing, &stake->gravest) &&
-           stake->gravest.epoch < slashing->first_punishable;
+    const bool is_past = stake->gravest.epoch < slashing->first_punishable;
+    const bool old_costs = costs_stake(slashing, &stake->gravest);
+    const bool is_heavier = weight_of(offence) > weight_of(&stake->gravest);
+    if (cr_settings_are_draft(slashing->settings))
+        return is_heavier || (is_past && old_costs && !stake->is_tombstoned);
+    return is_past || (old_costs == costs_stake(slashing, offence) ? is_heavier : !old_costs);
 }
 
 uint64_t cr_slashing_punish(struct cr_slashing *slashing, struct cr_stake *stake,
@@ -127,21 +134,23 @@ uint64_t cr_slashing_punish(struct cr_slashing *slashing, struct cr_stake *stake
 {
     if (stake->last_offence < slashing->first_punishable) stake->charged = 0;
     stake->last_offence = slashing->epoch;
-    jail(stake, offence->conflict, slashing->epoch + 1 + slashing->settings->jail_epochs);
+    const uint64_t whole_epochs = cr_max(1, cr_draft_jail_epochs(slashing->settings));
+    jail(stake, offence->conflict, slashing->epoch + 1 + whole_epochs);
+    stake->jailed_until_ms =
+        cr_max(stake->jailed_until_ms, slashing->now_ms + slashing->settings->jail_ms);
     const uint64_t amount = charge(slashing, stake, offence);
     if (!violations[offence->conflict].is_grave) return amount;
 
-    if (is_pardoned_and_past(slashing, stake) || weight_of(offence) > weight_of(&stake->gravest))
-        stake->gravest = *offence;
+    if (is_graver(slashing, stake, offence)) stake->gravest = *offence;
     stake->is_tombstoned = true;
     return amount;
 }
 
 void cr_slashing_judge_absence(const struct cr_slashing *slashing, struct cr_stake *stake,
-                               uint64_t score)
+                               bool was_absent)
 {
     const uint64_t limit = slashing->settings->absent_epochs;
-    stake->absent_epochs = score < ABSENT_BELOW ? stake->absent_epochs + 1 : 0;
+    stake->absent_epochs = was_absent ? stake->absent_epochs + 1 : 0;
     if (limit > 0 && stake->absent_epochs >= limit && stake->jailed_until == 0)
         jail(stake, CR_VIOLATION_ABSENT, slashing->epoch + 1);
 }

@@ -10,6 +10,7 @@
 struct cr_slashing {
     const struct cr_settings *settings; /* borrowed */
     uint64_t epoch;                     /* the running one */
+    uint64_t now_ms;
     uint64_t first_punishable;
     struct cr_economy economy; /* takes what is burned; the caller saves it */
     cr_u128 grave_votes;       /* of all seats whose gravest offence can still be punished */
@@ -23,9 +24,9 @@ uint64_t cr_slashing_punish(struct cr_slashing *slashing, struct cr_stake *stake
 /* At the end of an epoch: takes what `stake->gravest` costs more because others have offended
  * since, and returns it. */
 uint64_t cr_slashing_charge_again(struct cr_slashing *slashing, struct cr_stake *stake);
-/* At the end of an epoch in which the seat had votes and this mean score. */
+/* At the end of an epoch in which the seat had votes. */
 void cr_slashing_judge_absence(const struct cr_slashing *slashing, struct cr_stake *stake,
-                               uint64_t score);
+                               bool was_absent);
 
 /* The share of its votes that an offender pays if `others` of `total` votes offended with it. */
 uint64_t cr_slashing_bps(uint64_t base_bps, cr_u128 others, uint64_t total, uint64_t cap_bps);

@@ -164,6 +164,25 @@ static void a_pardon_is_no_shield(void **state)
     world_close(world);
 }
 
+/* Goal: a large offence from before the economy, which costs nothing, hides no small one after it,
+ * whichever is reported first. */
+static void an_offence_without_a_price_is_no_shield(void **state)
+{
+    (void)state;
+    for (uint32_t is_first = 0; is_first <= 1; is_first++) {
+        struct world *world = chain_start(chain_new(7, 1000, 0));
+        assert_int_equal(change_setting(world, "economy", 1), CR_RESULT_OK);
+        end_epochs(world, 1);
+        if (is_first) convict(world, 0, TWO_ENDS, 1);
+        convict(world, 0, EQUIVOCATION, 2);
+        if (!is_first) convict(world, 0, TWO_ENDS, 1);
+        convict(world, 1, EQUIVOCATION, 2);
+        end_epochs(world, 1);
+        assert_int_equal(charged_for(world, 0, EQUIVOCATION, 2), 300);
+        world_close(world);
+    }
+}
+
 /* Goal: the rows UNJAIL and PARDON of the table of operations. */
 static void jail_ends_by_its_rules(void **state)
 {
@@ -273,16 +292,16 @@ static void evidence_uses_the_key_of_its_epoch(void **state)
     world_close(world);
 }
 
-/* Goal: raising `unbonding_epochs` does not reopen an epoch whose money may be gone. */
+/* Goal: raising `unbonding_ms` does not reopen an epoch whose money may be gone. */
 static void closed_epochs_stay_closed(void **state)
 {
     (void)state;
     struct world *world = chain_start(economy_new(5, 1000, 0));
     end_epochs(world, 3);
-    assert_int_equal(change_setting(world, "unbonding_epochs", 100), CR_RESULT_OK);
+    assert_int_equal(change_setting(world, "unbonding_ms", CR_DAY_MS), CR_RESULT_OK);
     end_epochs(world, 5);
-    assert_int_equal(report(world, 0, STATEMENT, 1), CR_RESULT_WRONG_EPOCH);
-    convict(world, 0, STATEMENT, 2);
+    assert_int_equal(report(world, 0, STATEMENT, 2), CR_RESULT_WRONG_EPOCH);
+    convict(world, 0, STATEMENT, 3);
     world_close(world);
 }
 
@@ -296,6 +315,7 @@ int main(void)
         cmocka_unit_test(splitting_a_stake_costs_more),
         cmocka_unit_test(a_fork_costs_the_cap),
         cmocka_unit_test(a_pardon_is_no_shield),
+        cmocka_unit_test(an_offence_without_a_price_is_no_shield),
         cmocka_unit_test(jail_ends_by_its_rules),
         cmocka_unit_test(bad_evidence_is_refused),
         cmocka_unit_test(evidence_needs_two_signed_messages),

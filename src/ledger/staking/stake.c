@@ -6,7 +6,7 @@
 #include "ledger/staking/amounts.h"
 #include "ledger/validators.h"
 
-enum { STANDBY = 1, TOMBSTONED = 2 };
+enum { STANDBY = 1, TOMBSTONED = 2, EXPELLED = 4 };
 
 /* The u64 members, in the order of the entry. */
 #define AT(member)         offsetof(struct cr_stake, member)
@@ -47,11 +47,17 @@ static struct cr_entry_name name_of(uint32_t seat, uint8_t bytes[2])
     return (struct cr_entry_name){CR_ENTRY_STAKE, bytes, 2};
 }
 
+static bool needs_version_2(const struct cr_stake *stake)
+{
+    return stake->is_expelled || stake->jailed_until_ms > 0 || stake->ready_epoch > 0;
+}
+
 bool cr_stake_read(struct cr_reader *body, struct cr_stake *out)
 {
     const uint64_t flags = cr_read_le(body, 1);
     *out = (struct cr_stake){.is_standby = (flags & STANDBY) != 0,
                              .is_tombstoned = (flags & TOMBSTONED) != 0,
+                             .is_expelled = (flags & EXPELLED) != 0,
                              .commission_account = cr_read_hash(body)};
     for (size_t i = 0; i < CR_COUNT_OF(numbers); i++) {
         const uint64_t number = cr_read_le(body, 8);
@@ -64,7 +70,12 @@ bool cr_stake_read(struct cr_reader *body, struct cr_stake *out)
         out->unbondings[i].last_epoch = cr_read_le(body, 8);
         out->unbondings[i].amount = cr_read_le(body, 8);
     }
-    return flags <= (STANDBY | TOMBSTONED) && out->commission_bps <= CR_BPS_ALL &&
+    if (cr_named_is_version_2(body)) {
+        out->jailed_until_ms = cr_read_le(body, 8);
+        out->ready_epoch = cr_read_le(body, 8);
+    }
+    if (cr_named_is_version_2(body) != needs_version_2(out)) return false;
+    return flags <= (STANDBY | TOMBSTONED | EXPELLED) && out->commission_bps <= CR_BPS_ALL &&
            cr_max(out->jailed_for, out->gravest.conflict) < CR_VIOLATIONS &&
            cr_reader_end(body) == CR_OK;
 }
@@ -74,7 +85,9 @@ void cr_stake_put(const struct cr_state *state, uint32_t seat, const struct cr_s
     uint8_t name[2], bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
     struct cr_writer entry = cr_named_begin(name_of(seat, name), bytes);
     cr_write_le(&entry,
-                (stake->is_standby ? STANDBY : 0u) | (stake->is_tombstoned ? TOMBSTONED : 0u), 1);
+                (stake->is_standby ? STANDBY : 0u) | (stake->is_tombstoned ? TOMBSTONED : 0u) |
+                    (stake->is_expelled ? EXPELLED : 0u),
+                1);
     cr_write_hash(&entry, &stake->commission_account);
     for (size_t i = 0; i < CR_COUNT_OF(numbers); i++) {
         uint64_t number;
@@ -85,6 +98,11 @@ void cr_stake_put(const struct cr_state *state, uint32_t seat, const struct cr_s
     for (uint32_t i = 0; i < stake->unbondings_count; i++) {
         cr_write_le(&entry, stake->unbondings[i].last_epoch, 8);
         cr_write_le(&entry, stake->unbondings[i].amount, 8);
+    }
+    if (needs_version_2(stake)) {
+        cr_named_set_version_2(&entry);
+        cr_write_le(&entry, stake->jailed_until_ms, 8);
+        cr_write_le(&entry, stake->ready_epoch, 8);
     }
     cr_named_put(state, &entry);
 }
@@ -113,6 +131,23 @@ struct cr_stake cr_stake_get(const struct cr_genesis *genesis, const struct cr_s
     else
         stake.granted = running.stake[seat];
     return stake;
+}
+
+/* A member that was removed keeps no way back in. A standby gets money only for votes that it has,
+ * or it would become a member. */
+void cr_stake_convert(struct cr_stake *stake, uint64_t votes, uint64_t vote_value)
+{
+    const uint64_t staying = stake->is_standby ? votes : stake->granted;
+    stake->bonded = cr_max(votes, staying) * vote_value;
+    stake->leaving = stake->bonded - staying * vote_value;
+    stake->is_expelled = stake->granted == 0;
+    stake->granted = 0;
+    stake->is_standby = false;
+}
+
+uint64_t cr_stake_staying(const struct cr_stake *stake)
+{
+    return stake->bonded - cr_min(stake->bonded, stake->leaving);
 }
 
 uint64_t cr_stake_unbonding(const struct cr_stake *stake, uint64_t epoch)

@@ -42,11 +42,14 @@ struct cr_stake {
     uint64_t granted; /* economy off: the votes that the deciding account has given it */
     bool is_standby;  /* it has these votes only while it replaces a jailed member */
     bool is_tombstoned;
-    uint64_t jailed_until;  /* the first epoch that accepts UNJAIL; 0: not jailed */
-    uint64_t jailed_for;    /* while it is jailed: the last violation */
-    uint64_t absent_epochs; /* in a row */
-    uint64_t last_used;     /* the last epoch with votes, money or claims */
-    uint64_t most_votes;    /* in any epoch of the economy */
+    bool is_expelled;         /* economy on: it can bond nothing */
+    uint64_t jailed_until;    /* the first epoch that accepts UNJAIL; 0: not jailed */
+    uint64_t jailed_until_ms; /* and the first ledger time */
+    uint64_t ready_epoch;     /* the last one in which its node has sent READY */
+    uint64_t jailed_for;      /* while it is jailed: the last violation */
+    uint64_t absent_epochs;   /* in a row */
+    uint64_t last_used;       /* the last epoch with votes, or that in which it took the seat */
+    uint64_t most_votes;      /* in any epoch of the economy */
 
     uint64_t bonded;
     uint64_t leaving;            /* part of `bonded` */
@@ -78,6 +81,10 @@ struct cr_stake cr_stake_new(uint64_t epoch);
 /* Checks the form of the body of an entry; `out` is undefined if it returns false. */
 bool cr_stake_read(struct cr_reader *body, struct cr_stake *out);
 
+/* As the start of the economy does: the votes that it has or was granted become bonded money. */
+void cr_stake_convert(struct cr_stake *stake, uint64_t votes, uint64_t vote_value);
+/* Bonded and not leaving. */
+uint64_t cr_stake_staying(const struct cr_stake *stake);
 /* The sum of the unbondings whose last epoch is at least `epoch`; with 0, of all. */
 uint64_t cr_stake_unbonding(const struct cr_stake *stake, uint64_t epoch);
 /* Jailed or tombstoned. */

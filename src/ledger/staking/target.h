@@ -14,8 +14,8 @@ struct cr_target {
 /* By its id; also a validator that has only just taken its seat. */
 bool cr_target_find(const struct cr_context *context, const struct cr_hash *id,
                     struct cr_target *out);
+/* An owner loses its rights as soon as the deciding account has named another one. */
 bool cr_target_is_owned_by_sender(const struct cr_context *context, const struct cr_target *target);
-/* The votes of the next epoch follow at the end of the transaction (ledger/rules.h). */
 void cr_target_save(const struct cr_context *context, const struct cr_target *target);
 
 #endif

@@ -6,6 +6,8 @@
 #define CR_LEDGER_STAKING_TESTING_H
 
 #include "ledger/governance/seats.h"
+#include "ledger/rules.h"
+#include "ledger/signal.h"
 #include "ledger/staking/economy.h"
 #include "ledger/staking/offences.h"
 #include "ledger/staking/stake.h"
@@ -36,14 +38,6 @@ static inline bool verify_by_key(void *context, const struct cr_public_key *key,
 
 /* ---- a chain ---- */
 
-static inline void chain_set(struct world *world, const char *name, uint64_t value)
-{
-    struct cr_genesis *genesis = &world->genesis;
-    assert_non_null(cr_setting_named(name));
-    genesis->settings[genesis->settings_count++] =
-        (struct cr_genesis_setting){cr_setting_named(name)->id, value};
-}
-
 /* All validators serve perfectly. The caller may change the genesis before chain_start. */
 static inline struct world *chain_new(uint32_t members, uint64_t votes, uint64_t balance)
 {
@@ -51,18 +45,13 @@ static inline struct world *chain_new(uint32_t members, uint64_t votes, uint64_t
     struct cr_genesis *genesis = &world->genesis;
     world->host.verify_vertex = verify_by_key;
     world_set_validators(world, members, votes);
-    genesis->protocol = CR_PROTOCOL_2;
+    world_set_protocol(world, CR_PROTOCOL_2);
     genesis->operator_account = test_account(DECIDER);
     genesis->accounts[DECIDER].balance = 0;
     genesis->accounts[BANK].balance = BANK_BALANCE;
     for (uint32_t i = 0; i < members; i++)
         genesis->accounts[genesis->accounts_count++] =
             (struct cr_genesis_account){node_key(i), balance};
-    world->counts = (struct cr_epoch_counts){.rounds = ROUNDS, .windows = 1};
-    for (uint32_t seat = 0; seat < CR_VALIDATORS_MAX; seat++) {
-        world->counts.score_sums[seat] = ONE;
-        world->counts.seen[seat] = ROUNDS;
-    }
     return world;
 }
 
@@ -72,12 +61,13 @@ static inline struct world *chain_start(struct world *world)
     return world;
 }
 
-/* With the economy on, and two epochs of unbonding. */
+/* With the economy on, open joining, and two epochs of unbonding. */
 static inline struct world *economy_new(uint32_t members, uint64_t votes, uint64_t balance)
 {
     struct world *world = chain_new(members, votes, balance);
     chain_set(world, "economy", 1);
-    chain_set(world, "unbonding_epochs", 2);
+    chain_set(world, "open_joining", 1);
+    chain_set(world, "unbonding_ms", 2 * WORLD_EPOCH_MS);
     return world;
 }
 
@@ -92,6 +82,13 @@ static inline void end_epochs(struct world *world, uint32_t count)
         world->closing = true;
         world_commit(world);
     }
+}
+
+/* From now on its node is down, or up again. */
+static inline void set_running(struct world *world, uint32_t seat, bool runs)
+{
+    world->counts.score_sums[seat] = runs ? ONE : 0;
+    world->counts.seen[seat] = world->counts.last_seen[seat] = runs ? ROUNDS : 0;
 }
 
 /* ---- reading ---- */
@@ -111,6 +108,15 @@ static inline struct cr_entry_committee votes_in(const struct world *world, uint
     struct cr_entry_committee votes;
     assert_true(cr_validators_stakes(&world->genesis, &world->host.state, epoch, &votes));
     return votes;
+}
+
+/* If the epoch ended now, with all its members running. */
+static inline struct cr_entry_committee next_votes(const struct world *world)
+{
+    struct cr_entry_committee next;
+    assert_true(
+        cr_rules_next_votes(&world->genesis, &world->host.state, chain_epoch(world), &next, NULL));
+    return next;
 }
 
 static inline uint64_t balance_of(const struct world *world, struct cr_public_key key)
@@ -135,8 +141,7 @@ static inline void expect_votes(struct cr_entry_committee votes, uint32_t count,
     }
 #define EXPECT_VOTES(world, ...) \
     expect_votes(votes_in(world, chain_epoch(world)), LIST(__VA_ARGS__))
-#define EXPECT_NEXT_VOTES(world, ...) \
-    expect_votes(votes_in(world, chain_epoch(world) + 1), LIST(__VA_ARGS__))
+#define EXPECT_NEXT_VOTES(world, ...) expect_votes(next_votes(world), LIST(__VA_ARGS__))
 
 /* ---- operations ---- */
 
@@ -173,6 +178,21 @@ static inline enum cr_result by_decider(struct world *world, enum cr_op_type typ
     return run_as(world, test_key(DECIDER), op_on(type, validator, amount));
 }
 
+static inline enum cr_result add_validator(struct world *world, uint32_t validator, uint64_t votes)
+{
+    const struct cr_profile profile = test_validator(validator);
+    tx_begin(world, DECIDER, 0);
+    tx_add_validator(world, &profile, votes);
+    return tx_run(world);
+}
+
+static inline enum cr_result name_standby(struct world *world, uint32_t validator, uint64_t votes)
+{
+    struct cr_op op = op_on(CR_OP_VALIDATOR, validator, votes);
+    op.flags[0] = true;
+    return run_as(world, test_key(DECIDER), op);
+}
+
 static inline struct cr_op op_exit(uint32_t validator)
 {
     struct cr_op op = op_on(CR_OP_UNBOND, validator, 0);
@@ -199,7 +219,8 @@ static inline struct cr_op op_with_profile(const struct world *world, enum cr_op
                                            struct cr_profile profile, struct cr_hash holder)
 {
     static uint8_t bytes[CR_PROFILE_BYTES_MAX], proof[CR_MLDSA65_SIG_BYTES];
-    const struct cr_hash digest = cr_possession_digest(&world->genesis.id, &holder);
+    const struct cr_hash digest =
+        cr_possession_digest(&world->genesis.id, world->genesis.protocol, type, &holder);
     sign_digest(proof, &digest, profile.consensus_key[0]);
     return (struct cr_op){.type = type,
                           .value = bytes,
@@ -225,6 +246,19 @@ static inline enum cr_result change_setting(struct world *world, const char *nam
     return run_as(
         world, test_key(DECIDER),
         (struct cr_op){.type = CR_OP_SETTINGS, .value = bytes, .value_bytes = sizeof bytes});
+}
+
+/* Appends the signal of a genesis validator. */
+static inline void tx_signal(struct world *world, uint32_t seat, uint32_t protocol)
+{
+    uint8_t bytes[CR_SIGNAL_BYTES_MAX];
+    const uint8_t signature[CR_SIG_BYTES_MAX] = {'V'};
+    struct cr_tx_builder builder;
+    (void)cr_signal_build(&world->genesis, &world->genesis.validators[seat].consensus_key, protocol,
+                          cr_signal_valid_until(WORLD_TTL, world_head(world)->index), &builder,
+                          bytes);
+    const size_t count = cr_tx_sign_with(&builder, CR_ALG_MLDSA65, signature, CR_MLDSA65_SIG_BYTES);
+    tx_raw(world, bytes, (uint32_t)count);
 }
 
 /* ---- evidence ---- */

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/staking/votes.h"
 
-#include "ledger/staking/amounts.h"
-#include "ledger/staking/economy.h"
-#include "ledger/staking/stake.h"
 #include "ledger/validators.h"
 
-/* A member stays with this share of min_stake, so that a small charge does not remove it. */
-enum { MEMBER_MINIMUM_BPS = 8000 };
+enum { NO_SEAT = CR_VALIDATORS_MAX };
 
 uint64_t cr_votes_total(const struct cr_entry_committee *committee)
 {
@@ -17,149 +13,274 @@ uint64_t cr_votes_total(const struct cr_entry_committee *committee)
     return total;
 }
 
+uint32_t cr_votes_members(const struct cr_entry_committee *committee)
+{
+    uint32_t members = 0;
+    for (uint32_t seat = 0; seat < committee->count; seat++)
+        members += committee->stake[seat] > 0;
+    return members;
+}
+
 void cr_votes_scale(struct cr_entry_committee *now, uint64_t vote_value)
 {
     for (uint32_t seat = 0; seat < now->count; seat++)
         now->stake[seat] *= vote_value;
 }
 
-/* ---- towards the goals ---- */
-
-/* Gives a seat these votes if the rules allow it. */
-static bool try_votes(const struct cr_entry_committee *now, struct cr_entry_committee *next,
-                      uint32_t seat, uint64_t votes)
+bool cr_votes_obey_rules(const struct cr_entry_committee *now,
+                         const struct cr_entry_committee *next)
 {
-    const uint64_t before = next->stake[seat];
-    next->stake[seat] = votes;
+    struct cr_entry_committee scaled = *now;
+    uint64_t factor = 1;
     if (cr_validators_judge(now, next) == CR_RESULT_OK) return true;
-    next->stake[seat] = before;
-    return false;
-}
-
-/* The goal itself is tried first: from a table that breaks the rules, as that of a genesis may, it
- * can be allowed although the votes on the way are not. */
-static void move_seat(const struct cr_entry_committee *now, struct cr_entry_committee *next,
-                      uint32_t seat, uint64_t goal)
-{
-    const uint64_t start = next->stake[seat];
-    if (try_votes(now, next, seat, goal)) return;
-    if (!try_votes(now, next, seat, goal > start ? start + 1 : start - 1)) return;
-    for (uint64_t refused = goal;;) {
-        const uint64_t allowed = next->stake[seat], middle = (allowed + refused) / 2;
-        if (middle == allowed || middle == refused) return;
-        if (!try_votes(now, next, seat, middle)) refused = middle;
-    }
-}
-
-static void lower_seats(const struct cr_entry_committee *now, const struct cr_vote_goals *goals,
-                        bool is_barred, struct cr_entry_committee *next)
-{
     for (uint32_t seat = 0; seat < now->count; seat++)
-        if (goals->is_barred[seat] == is_barred && goals->goal[seat] < next->stake[seat])
-            move_seat(now, next, seat, goals->goal[seat]);
+        if (now->stake[seat] > 0) factor = cr_max(factor, next->stake[seat] / now->stake[seat]);
+    if (factor > CR_STAKE_MAX / cr_votes_total(now)) return false;
+    cr_votes_scale(&scaled, factor);
+    return cr_validators_judge(&scaled, next) == CR_RESULT_OK;
 }
 
-void cr_votes_move(const struct cr_entry_committee *now, const struct cr_vote_goals *goals,
-                   struct cr_entry_committee *next)
+/* Lowers the largest seats just so far that none is above F. That concerns at most two: three equal
+ * seats are within F as soon as a fourth has a vote. */
+static void cap_largest(struct cr_entry_committee *table)
 {
-    memcpy(next->stake, now->stake, now->count * sizeof now->stake[0]);
-    lower_seats(now, goals, true, next);
-    lower_seats(now, goals, false, next);
-    for (uint32_t i = 0; i < now->count; i++) {
-        const uint32_t seat = goals->order[i];
-        if (goals->goal[seat] > next->stake[seat]) move_seat(now, next, seat, goals->goal[seat]);
+    const uint64_t total = cr_votes_total(table);
+    uint64_t first = 0, second = 0;
+    if (cr_votes_members(table) < CR_VALIDATORS_LEAST) return;
+    for (uint32_t seat = 0; seat < table->count; seat++) {
+        second = cr_max(second, cr_min(first, table->stake[seat]));
+        first = cr_max(first, table->stake[seat]);
     }
+    uint64_t cap = (total - first - 1) / 2;
+    if (cap < second) cap = total - first - second - 1;
+    for (uint32_t seat = 0; seat < table->count; seat++)
+        table->stake[seat] = cr_min(table->stake[seat], cap);
 }
 
-/* ---- the goals ---- */
+/* ---- which tables may follow ---- */
 
-struct election {
-    const struct cr_genesis *genesis;
-    const struct cr_state *state;
-    uint64_t epoch;
-    struct cr_settings settings;   /* of the next epoch */
-    struct cr_entry_committee now; /* in the units and with the seats of the next epoch */
-    bool is_starting;              /* the economy is off, and starts with the next epoch */
+struct move {
+    const struct cr_entry_committee *now;
+    const struct cr_vote_goals *goals;
+    struct cr_entry_committee target; /* the goals, made into a table that obeys the rules */
+    struct cr_vote_seats seats;       /* `handed` and `moved`: as far as accepted */
+    struct cr_entry_committee *next;  /* always one that may follow */
 };
 
-/* Each standby takes the place of one barred member, lower seats first. */
-static void find_granted_goals(const struct election *e, struct cr_vote_goals *goals)
+static bool is_quorum(uint64_t votes, const struct cr_entry_committee *table)
 {
-    bool is_standby[CR_VALIDATORS_MAX] = {0};
-    uint32_t vacancies = 0;
-    for (uint32_t seat = 0; seat < e->now.count; seat++) {
-        const struct cr_stake stake = cr_stake_get(e->genesis, e->state, e->epoch, seat);
-        goals->order[seat] = seat;
-        goals->is_barred[seat] = cr_stake_is_barred(&stake);
-        goals->goal[seat] = goals->is_barred[seat] ? 0 : stake.granted;
-        is_standby[seat] = stake.is_standby;
-        if (goals->is_barred[seat] && stake.granted > 0 && !stake.is_standby) vacancies++;
-    }
-    for (uint32_t seat = 0; seat < e->now.count; seat++) {
-        if (!is_standby[seat] || goals->goal[seat] == 0) continue;
-        if (vacancies > 0)
-            vacancies--;
-        else
-            goals->goal[seat] = 0;
-    }
+    const uint64_t total = cr_votes_total(table);
+    return votes >= total - (total - 1) / 3;
 }
 
-static void find_bonded_goals(const struct election *e, struct cr_vote_goals *goals)
+/* Rule 6, where a seat that is handed over counts as having gone and come. */
+static bool keeps_enough(const struct move *m, const struct cr_entry_committee *table)
 {
-    cr_u128 merits[CR_VALIDATORS_MAX] = {0};
-    for (uint32_t seat = 0; seat < e->now.count; seat++) {
-        struct cr_stake stake = cr_stake_get(e->genesis, e->state, e->epoch, seat);
-        if (e->is_starting) stake.bonded = e->now.stake[seat];
-        const uint64_t staying = stake.bonded - cr_min(stake.bonded, stake.leaving);
-        const uint64_t least = cr_bps_of(e->settings.min_stake,
-                                         e->now.stake[seat] > 0 ? MEMBER_MINIMUM_BPS : CR_BPS_ALL);
-        merits[seat] =
-            (cr_u128)stake.bonded * (CR_REPUTATION_ONE + cr_reputation_value(&stake.reputation));
-        goals->is_barred[seat] = cr_stake_is_barred(&stake);
-        goals->goal[seat] = goals->is_barred[seat] || staying < least ? 0 : staying;
+    uint64_t kept = 0;
+    uint32_t changed = 0;
+    for (uint32_t seat = 0; seat < table->count; seat++) {
+        const bool is_handed = cr_authors_has(&m->seats.handed, seat);
+        if (!is_handed) kept += cr_min(m->now->stake[seat], table->stake[seat]);
+        changed += is_handed || m->now->stake[seat] != table->stake[seat];
     }
-    cr_rank(merits, e->now.count, goals->order);
-    for (uint32_t i = 0, members = 0; i < e->now.count; i++) {
-        uint64_t *goal = &goals->goal[goals->order[i]];
-        if (*goal > 0 && ++members > e->settings.committee_max) *goal = 0;
-    }
+    if (cr_votes_members(m->now) < CR_VALIDATORS_LEAST) return changed <= 1;
+    return is_quorum(kept, m->now) && is_quorum(kept, table);
 }
 
-bool cr_votes_next(const struct cr_genesis *genesis, const struct cr_state *state, uint64_t epoch,
-                   struct cr_entry_committee *next, struct cr_vote_goals *goals)
+static bool may_follow(const struct move *m, const struct cr_entry_committee *table)
 {
-    struct cr_vote_goals unused;
-    struct election e = {.genesis = genesis, .state = state, .epoch = epoch};
-    if (!cr_validators_stakes(genesis, state, epoch, &e.now)) return false;
-    if (!cr_validators_stakes(genesis, state, epoch + 1, next)) return false;
-    if (!goals) goals = &unused;
-    *goals = (struct cr_vote_goals){0};
-    if (e.now.protocol < CR_PROTOCOL_2) {
-        memcpy(goals->goal, next->stake, next->count * sizeof next->stake[0]);
-        return true;
-    }
-    for (uint32_t seat = e.now.count; seat < next->count; seat++)
-        e.now.stake[seat] = 0;
-    e.now.count = next->count;
+    const struct cr_authors running = cr_authors_without(m->seats.live, &m->seats.moved);
+    uint64_t live = 0;
+    for (uint32_t seat = 0; seat < table->count; seat++)
+        if (cr_authors_has(&running, seat)) live += table->stake[seat];
+    return cr_validators_judge(m->now, table) == CR_RESULT_OK && keeps_enough(m, table) &&
+           is_quorum(live, table);
+}
 
-    const struct cr_economy economy = cr_economy_get(genesis, state);
-    e.settings = cr_settings_next(genesis, state);
-    e.is_starting = e.settings.economy && economy.since == 0;
-    cr_votes_scale(&e.now,
-                   e.is_starting ? e.settings.vote_value : cr_economy_vote_units(&economy, epoch));
-    if (e.settings.economy)
-        find_bonded_goals(&e, goals);
-    else
-        find_granted_goals(&e, goals);
-    cr_votes_move(&e.now, goals, next);
+/* ---- steps ---- */
+
+/* Takes `amount` from one seat of `base` and gives it to another; either may be NO_SEAT. */
+static bool try_shift(struct move *m, const struct cr_entry_committee *base, uint32_t from,
+                      uint32_t to, uint64_t amount)
+{
+    struct cr_entry_committee table = *base;
+    if (from != NO_SEAT) table.stake[from] -= amount;
+    if (to != NO_SEAT && amount > CR_STAKE_MAX - cr_votes_total(&table)) return false;
+    if (to != NO_SEAT) table.stake[to] += amount;
+    cap_largest(&table);
+    if (!may_follow(m, &table)) return false;
+    *m->next = table;
     return true;
 }
 
-void cr_votes_update(const struct cr_genesis *genesis, const struct cr_state *state, uint64_t epoch)
+/* Brings both seats as near to their targets as the rules allow. */
+static void shift(struct move *m, uint32_t from, uint32_t to)
 {
-    struct cr_entry_committee next;
-    uint8_t bytes[CR_ENTRY_BYTES_MAX];
-    const struct cr_hash key = cr_entry_committee_key(epoch + 1);
-    if (!cr_votes_next(genesis, state, epoch, &next, NULL)) return; /* the backend has failed */
-    state->put(state->context, &key, bytes, cr_entry_encode_committee(&next, bytes));
+    const uint64_t *votes = m->next->stake, *target = m->target.stake;
+    uint64_t refused = UINT64_MAX;
+    if (from != NO_SEAT) refused = votes[from] - cr_min(votes[from], target[from]);
+    if (to != NO_SEAT) refused = cr_min(refused, target[to] - cr_min(votes[to], target[to]));
+    if (refused == 0) return;
+    const struct cr_entry_committee base = *m->next;
+    if (try_shift(m, &base, from, to, refused) || !try_shift(m, &base, from, to, 1)) return;
+    for (uint64_t allowed = 1; allowed + 1 < refused;) {
+        const uint64_t middle = allowed + (refused - allowed) / 2;
+        if (try_shift(m, &base, from, to, middle))
+            allowed = middle;
+        else
+            refused = middle;
+    }
+}
+
+/* The barred seats first, then the others, both by seat. */
+static void lower_seats(struct move *m, uint32_t to)
+{
+    for (uint32_t i = 0; i < 2 * m->now->count; i++) {
+        const uint32_t seat = i % m->now->count;
+        if (m->goals->is_barred[seat] == (i == seat)) shift(m, seat, to);
+    }
+}
+
+/* Two seats can change places where neither could move alone, as with one vote each. */
+static void exchange_seats(struct move *m)
+{
+    for (uint32_t i = 0; i < m->now->count; i++) {
+        const uint32_t seat = m->goals->order[i];
+        if (m->next->stake[seat] < m->target.stake[seat]) lower_seats(m, seat);
+    }
+}
+
+/* Multiplies the votes of all members that have that much behind them. This changes hardly any
+ * share, but small tables could not grow otherwise: from 1 1 1 1 no single step is allowed. */
+static bool try_scale(struct move *m, uint64_t factor)
+{
+    struct cr_entry_committee scaled = *m->now, table = *m->now;
+    struct move from_scaled = *m;
+    if (factor > CR_STAKE_MAX / cr_votes_total(m->now)) return false;
+    cr_votes_scale(&scaled, factor);
+    for (uint32_t seat = 0; seat < table.count; seat++)
+        table.stake[seat] =
+            cr_min(scaled.stake[seat], cr_max(table.stake[seat], m->target.stake[seat]));
+    from_scaled.now = &scaled;
+    if (!may_follow(&from_scaled, &table)) return false;
+    memcpy(m->next->stake, table.stake, table.count * sizeof table.stake[0]);
+    return true;
+}
+
+/* By the largest factor that is allowed, of those that bring some member to its target. */
+static bool scale_up(struct move *m)
+{
+    uint64_t best = 1;
+    for (uint32_t seat = 0; seat < m->now->count; seat++) {
+        const uint64_t votes = m->now->stake[seat];
+        const uint64_t factor = votes > 0 ? m->target.stake[seat] / votes : 0;
+        if (factor > best && try_scale(m, factor)) best = factor;
+    }
+    return best > 1;
+}
+
+/* Returns those that have to wait. */
+static struct cr_authors hand_over_seats(struct move *m, const struct cr_vote_seats *wanted)
+{
+    for (uint32_t seat = cr_authors_next(&wanted->handed, 0); seat < CR_VALIDATORS_MAX;
+         seat = cr_authors_next(&wanted->handed, seat + 1)) {
+        const struct cr_vote_seats before = m->seats;
+        cr_authors_add(&m->seats.handed, seat);
+        if (cr_authors_has(&wanted->moved, seat)) cr_authors_add(&m->seats.moved, seat);
+        if (!may_follow(m, m->next)) m->seats = before;
+    }
+    return cr_authors_without(wanted->handed, &m->seats.handed);
+}
+
+/* ---- the target ---- */
+
+/* How good a member is to keep beyond its goal; above 0. */
+static uint32_t merit_of(const struct move *m, uint32_t seat)
+{
+    return 1u + 4u * (m->goals->goal[seat] > 0) + 2u * !m->goals->is_barred[seat] +
+           cr_authors_has(&m->seats.live, seat);
+}
+
+static uint32_t find_stopgap(const struct move *m)
+{
+    uint32_t found = NO_SEAT, best = 0;
+    for (uint32_t i = 0; i < m->now->count; i++) {
+        const uint32_t seat = m->goals->order[i];
+        if (m->now->stake[seat] == 0 || m->target.stake[seat] > 0 || merit_of(m, seat) <= best)
+            continue;
+        found = seat;
+        best = merit_of(m, seat);
+    }
+    return found;
+}
+
+/* Fewer than four members change one seat in an epoch, and none of them can leave. So the cap must
+ * be that of the members and one newcomer, or the table might never be one change away from it. */
+static void keep_one_newcomer(struct move *m)
+{
+    uint32_t chosen = NO_SEAT;
+    for (uint32_t i = 0; i < m->now->count; i++) {
+        const uint32_t seat = m->goals->order[i];
+        if (m->now->stake[seat] > 0 || m->target.stake[seat] == 0) continue;
+        if (chosen == NO_SEAT ||
+            cr_authors_has(&m->seats.live, seat) > cr_authors_has(&m->seats.live, chosen))
+            chosen = seat;
+    }
+    for (uint32_t seat = 0; seat < m->now->count; seat++) {
+        uint64_t *votes = &m->target.stake[seat];
+        if (seat != chosen) *votes = m->now->stake[seat] > 0 ? cr_max(*votes, 1) : 0;
+    }
+}
+
+/* Without a third large seat the cap brings all down to the size of the smallest ones, which would
+ * then have a third of the votes for next to nothing. So a large member waits for a successor. */
+static uint32_t find_indispensable(const struct move *m)
+{
+    struct cr_entry_committee capped = m->target;
+    cap_largest(&capped);
+    const uint64_t least = cr_votes_total(&capped), most = cr_votes_total(&m->target);
+    uint32_t found = NO_SEAT, best = 0;
+    for (uint32_t i = 0; i < m->now->count; i++) {
+        const uint32_t seat = m->goals->order[i];
+        const uint64_t votes = m->now->stake[seat];
+        if (votes <= cr_max(least, m->target.stake[seat]) || votes > most ||
+            merit_of(m, seat) <= best)
+            continue;
+        found = seat;
+        best = merit_of(m, seat);
+    }
+    return found;
+}
+
+/* The table cannot go below four members, so the last ones keep one vote. The deciding account
+ * answers for all other small seats, unless anybody can join. */
+static void make_target(struct move *m)
+{
+    const uint64_t least = cr_min(CR_VALIDATORS_LEAST, cr_votes_members(m->now));
+    m->target = *m->next;
+    memcpy(m->target.stake, m->goals->goal, m->now->count * sizeof m->target.stake[0]);
+    if (least < CR_VALIDATORS_LEAST) keep_one_newcomer(m);
+    const bool has_strangers = m->goals->is_open || cr_votes_members(&m->target) < least;
+    while (cr_votes_members(&m->target) < least)
+        m->target.stake[find_stopgap(m)] = 1;
+    for (uint32_t seat; has_strangers && (seat = find_indispensable(m)) != NO_SEAT;)
+        m->target.stake[seat] = m->now->stake[seat];
+    cap_largest(&m->target);
+}
+
+struct cr_authors cr_votes_move(const struct cr_entry_committee *now,
+                                const struct cr_vote_goals *goals,
+                                const struct cr_vote_seats *seats, struct cr_entry_committee *next)
+{
+    struct move m = {.now = now, .goals = goals, .seats.live = seats->live, .next = next};
+    memcpy(next->stake, now->stake, now->count * sizeof now->stake[0]);
+    make_target(&m);
+    const struct cr_authors waiting = hand_over_seats(&m, seats);
+    if (try_shift(&m, &m.target, NO_SEAT, NO_SEAT, 0) || scale_up(&m)) return waiting;
+    lower_seats(&m, NO_SEAT);
+    exchange_seats(&m);
+    for (uint32_t i = 0; i < now->count; i++)
+        shift(&m, NO_SEAT, goals->order[i]);
+    lower_seats(&m, NO_SEAT);
+    return waiting;
 }

@@ -132,8 +132,6 @@ static void follow_economy(struct cr_meter *meter, const struct cr_economy *econ
 {
     for (uint32_t part = 0; part < CR_REWARD_PARTS; part++)
         follow(&meter->components[part], economy->rewards[part], counts);
-    for (uint32_t invariant = 0; invariant < CR_INVARIANTS; invariant++)
-        follow(&meter->failures[invariant], economy->failures[invariant], counts);
     follow(&meter->components[CR_COMPONENT_TREASURY], economy->treasury, counts);
     follow(&meter->fees, economy->fees, counts);
     follow(&meter->emission, economy->emitted, counts);
@@ -148,6 +146,9 @@ void cr_meter_add_sample(struct cr_meter *meter, const struct cr_economy_sample 
     meter->decimals = sample->decimals;
     meter->has_economy = sample->economy.since > 0;
     meter->is_stale = false;
+    for (uint32_t invariant = 0; invariant < CR_INVARIANTS; invariant++)
+        if (sample->epoch != meter->epoch.value && (sample->broken >> invariant & 1) != 0)
+            count(&meter->failures[invariant]);
     set(&meter->epoch, sample->epoch);
     for (uint32_t i = 0; i < sample->seats_count; i++)
         sample_seat(&meter->seats[i], sample, i, counts);

@@ -60,7 +60,7 @@ static const char *value_of(const char *series)
     (void)snprintf(line, sizeof line, "%.*s", (int)strcspn(value, "\n"), value);
     return line;
 }
-#define EXPECT(series, value) assert_string_equal(value_of(series), value)
+#define EXPECT_SERIES(series, value) assert_string_equal(value_of(series), value)
 
 static uint32_t count_lines(const char *start)
 {
@@ -89,7 +89,7 @@ static void an_empty_meter_names_all_metrics(void **state)
     assert_int_equal(count_lines("# TYPE creto_"), 42);
     assert_int_equal(count_lines("creto_reputation_update_seconds_bucket"), 8);
     assert_null(strstr(page.bytes, "validator="));
-    EXPECT("rewards_pool_tokens", "0");
+    EXPECT_SERIES("rewards_pool_tokens", "0");
 }
 
 static void protocol_1_shows_votes_and_evidence_but_no_slow_reputation(void **state)
@@ -102,13 +102,13 @@ static void protocol_1_shows_votes_and_evidence_but_no_slow_reputation(void **st
     assert_int_equal(by_decider(world, CR_OP_VALIDATOR, 4, 0), CR_RESULT_OK);
     scrape(world);
     assert_int_equal(count_lines("creto_reputation_ratio") + count_lines("creto_reputation_pe"), 0);
-    EXPECT("stake_bonded_tokens{validator='v3'}", "10");
-    EXPECT("stake_power_ratio{validator='v3'}", "0.2");
-    EXPECT("stake_quorum_tokens", "34");
-    EXPECT("stake_validators{state='active'}", "4");
-    EXPECT("stake_validators{state='exiting'}", "1");
-    EXPECT("stake_slashes_total{kind='equivocation'}", "1");
-    EXPECT("stake_evidence_total{kind='equivocation',result='accepted'}", "1");
+    EXPECT_SERIES("stake_bonded_tokens{validator='v3'}", "10");
+    EXPECT_SERIES("stake_power_ratio{validator='v3'}", "0.2");
+    EXPECT_SERIES("stake_quorum_tokens", "34");
+    EXPECT_SERIES("stake_validators{state='active'}", "4");
+    EXPECT_SERIES("stake_validators{state='exiting'}", "1");
+    EXPECT_SERIES("stake_slashes_total{kind='equivocation'}", "1");
+    EXPECT_SERIES("stake_evidence_total{kind='equivocation',result='accepted'}", "1");
     world_close(world);
 }
 
@@ -120,15 +120,15 @@ static void without_the_economy_there_is_reputation_and_no_money(void **state)
     watch(world);
     assert_int_equal(report(world, 3, CR_CONFLICT_STATEMENT, 1), CR_RESULT_OK);
     scrape(world);
-    EXPECT("stake_bonded_tokens{validator='v3'}", "10");
+    EXPECT_SERIES("stake_bonded_tokens{validator='v3'}", "10");
     end_epochs(world, 1);
     cr_meter_add_closing(&meter, 100);
     scrape(world);
-    EXPECT("reputation_penalty_ratio{validator='v3'}", "0.25");
-    EXPECT("reputation_penalties_total{validator='v3',kind='statement'}", "1");
-    EXPECT("stake_validators{state='jailed'}", "1");
-    EXPECT("stake_bonded_tokens{validator='v3'}", "0");
-    EXPECT("stake_epoch", "2");
+    EXPECT_SERIES("reputation_penalty_ratio{validator='v3'}", "0.25");
+    EXPECT_SERIES("reputation_penalties_total{validator='v3',kind='statement'}", "1");
+    EXPECT_SERIES("stake_validators{state='jailed'}", "1");
+    EXPECT_SERIES("stake_bonded_tokens{validator='v3'}", "0");
+    EXPECT_SERIES("stake_epoch", "2");
     assert_int_equal(count_lines("creto_stake_total") + count_lines("creto_stake_queue") +
                          count_lines("creto_stake_slashed"),
                      0);
@@ -157,30 +157,30 @@ static void rewards_are_counted_by_validator_and_component(void **state)
     end_epochs(world, 1);
     assert_int_equal(by_owner(world, CR_OP_CLAIM, 0, 0), CR_RESULT_OK);
     scrape(world);
-    EXPECT("rewards_distributed_tokens_total{validator='v1'}", "25000");
-    EXPECT("rewards_commission_tokens_total{validator='v1'}", "2500");
-    EXPECT("rewards_pending_tokens{validator='v1'}", "25000");
-    EXPECT("rewards_pending_tokens{validator='v0'}", "");
-    EXPECT("rewards_claimed_tokens_total{validator='v0'}", "25000");
-    EXPECT("rewards_claims_total{result='ok'}", "1");
-    EXPECT("rewards_claims_total{result='nothing-to-claim'}", "1");
-    EXPECT("rewards_share_ratio{validator='v2'}", "0.25");
-    EXPECT("rewards_component_tokens_total{component='reputation'}", "54000");
-    EXPECT("rewards_component_tokens_total{component='stake'}", "36000");
-    EXPECT("rewards_component_tokens_total{component='bonus'}", "10000");
-    EXPECT("rewards_emission_tokens_total", "100000");
-    EXPECT("stake_total_tokens{state='pending'}", "75000");
+    EXPECT_SERIES("rewards_distributed_tokens_total{validator='v1'}", "25000");
+    EXPECT_SERIES("rewards_commission_tokens_total{validator='v1'}", "2500");
+    EXPECT_SERIES("rewards_pending_tokens{validator='v1'}", "25000");
+    EXPECT_SERIES("rewards_pending_tokens{validator='v0'}", "");
+    EXPECT_SERIES("rewards_claimed_tokens_total{validator='v0'}", "25000");
+    EXPECT_SERIES("rewards_claims_total{result='ok'}", "1");
+    EXPECT_SERIES("rewards_claims_total{result='nothing-to-claim'}", "1");
+    EXPECT_SERIES("rewards_share_ratio{validator='v2'}", "0.25");
+    EXPECT_SERIES("rewards_component_tokens_total{component='reputation'}", "54000");
+    EXPECT_SERIES("rewards_component_tokens_total{component='stake'}", "36000");
+    EXPECT_SERIES("rewards_component_tokens_total{component='bonus'}", "10000");
+    EXPECT_SERIES("rewards_emission_tokens_total", "100000");
+    EXPECT_SERIES("stake_total_tokens{state='pending'}", "75000");
 
     /* Nobody earns the bonus, and one validator nothing at all. */
     for (uint32_t seat = 0; seat < 4; seat++)
         world->counts.seen[seat] = seat == 3 ? 10 : 90;
     end_epochs(world, 1);
     scrape(world);
-    EXPECT("rewards_eligible_validators", "3");
-    EXPECT("rewards_bonus_validators", "0");
-    EXPECT("rewards_share_ratio{validator='v3'}", "0");
-    EXPECT("rewards_component_tokens_total{component='treasury'}", "10000");
-    EXPECT("stake_total_tokens{state='treasury'}", "10000");
+    EXPECT_SERIES("rewards_eligible_validators", "3");
+    EXPECT_SERIES("rewards_bonus_validators", "0");
+    EXPECT_SERIES("rewards_share_ratio{validator='v3'}", "0");
+    EXPECT_SERIES("rewards_component_tokens_total{component='treasury'}", "10000");
+    EXPECT_SERIES("stake_total_tokens{state='treasury'}", "10000");
     world_close(world);
 }
 
@@ -190,14 +190,14 @@ static void counters_begin_at_0_with_the_process(void **state)
     struct world *world = watch(paying_chain(4));
     end_epochs(world, 2);
     start_process(world);
-    EXPECT("rewards_emission_tokens_total", "0");
-    EXPECT("rewards_distributed_tokens_total{validator='v0'}", "");
-    EXPECT("rewards_pending_tokens{validator='v0'}", "50000");
+    EXPECT_SERIES("rewards_emission_tokens_total", "0");
+    EXPECT_SERIES("rewards_distributed_tokens_total{validator='v0'}", "");
+    EXPECT_SERIES("rewards_pending_tokens{validator='v0'}", "50000");
     end_epochs(world, 1);
     scrape(world);
     scrape(world);
-    EXPECT("rewards_emission_tokens_total", "100000");
-    EXPECT("rewards_distributed_tokens_total{validator='v0'}", "25000");
+    EXPECT_SERIES("rewards_emission_tokens_total", "100000");
+    EXPECT_SERIES("rewards_distributed_tokens_total{validator='v0'}", "25000");
     world_close(world);
 }
 
@@ -213,26 +213,26 @@ static void stake_is_followed_from_the_bond_to_the_withdrawal(void **state)
     assert_int_equal(join(world, BANK, 9, 200), CR_RESULT_OK);
     assert_true(meter.is_stale);
     scrape(world);
-    EXPECT("stake_operations_total{kind='bond',result='ok'}", "1");
-    EXPECT("stake_operations_total{kind='bond',result='zero-amount'}", "1");
-    EXPECT("stake_operations_total{kind='unbond',result='ok'}", "1");
-    EXPECT("stake_operations_total{kind='exit',result='ok'}", "1");
-    EXPECT("stake_operations_total{kind='unjail',result='not-jailed'}", "1");
-    EXPECT("stake_operations_total{kind='register',result='ok'}", "1");
-    EXPECT("stake_queue_tokens{direction='join'}", "270");
-    EXPECT("stake_queue_tokens{direction='leave'}", "1030");
-    EXPECT("stake_bonded_tokens{validator='v9'}", "200");
-    EXPECT("stake_validators{state='standby'}", "1");
+    EXPECT_SERIES("stake_operations_total{kind='bond',result='ok'}", "1");
+    EXPECT_SERIES("stake_operations_total{kind='bond',result='zero-amount'}", "1");
+    EXPECT_SERIES("stake_operations_total{kind='unbond',result='ok'}", "1");
+    EXPECT_SERIES("stake_operations_total{kind='exit',result='ok'}", "1");
+    EXPECT_SERIES("stake_operations_total{kind='unjail',result='not-jailed'}", "1");
+    EXPECT_SERIES("stake_operations_total{kind='register',result='ok'}", "1");
+    EXPECT_SERIES("stake_queue_tokens{direction='join'}", "270");
+    EXPECT_SERIES("stake_queue_tokens{direction='leave'}", "1030");
+    EXPECT_SERIES("stake_bonded_tokens{validator='v9'}", "200");
+    EXPECT_SERIES("stake_validators{state='standby'}", "1");
     end_epochs(world, 2);
     scrape(world);
-    EXPECT("stake_unbonding_tokens{validator='v1'}", "30");
-    EXPECT("stake_total_tokens{state='unbonding'}", "1030");
-    EXPECT("stake_queue_tokens{direction='leave'}", "0");
+    EXPECT_SERIES("stake_unbonding_tokens{validator='v1'}", "30");
+    EXPECT_SERIES("stake_total_tokens{state='unbonding'}", "1030");
+    EXPECT_SERIES("stake_queue_tokens{direction='leave'}", "0");
     end_epochs(world, 2);
     assert_int_equal(by_owner(world, CR_OP_WITHDRAW, 1, 0), CR_RESULT_OK);
     scrape(world);
-    EXPECT("stake_operations_total{kind='withdraw',result='ok'}", "1");
-    EXPECT("stake_unbonding_tokens{validator='v1'}", "0");
+    EXPECT_SERIES("stake_operations_total{kind='withdraw',result='ok'}", "1");
+    EXPECT_SERIES("stake_unbonding_tokens{validator='v1'}", "0");
     world_close(world);
 }
 
@@ -251,18 +251,18 @@ static void evidence_is_counted_by_kind_and_result(void **state)
     assert_int_equal(run_as(world, test_key(BANK), noise), CR_RESULT_BAD_EVIDENCE);
     end_epochs(world, 1);
     scrape(world);
-    EXPECT("stake_evidence_total{kind='epoch',result='accepted'}", "1");
-    EXPECT("stake_evidence_total{kind='epoch',result='duplicate'}", "1");
-    EXPECT("stake_evidence_total{kind='equivocation',result='expired'}", "1");
-    EXPECT("stake_evidence_total{kind='statement',result='invalid'}", "1");
-    EXPECT("stake_evidence_total{kind='unknown',result='invalid'}", "1");
+    EXPECT_SERIES("stake_evidence_total{kind='epoch',result='accepted'}", "1");
+    EXPECT_SERIES("stake_evidence_total{kind='epoch',result='duplicate'}", "1");
+    EXPECT_SERIES("stake_evidence_total{kind='equivocation',result='expired'}", "1");
+    EXPECT_SERIES("stake_evidence_total{kind='statement',result='invalid'}", "1");
+    EXPECT_SERIES("stake_evidence_total{kind='unknown',result='invalid'}", "1");
     assert_true(sum_of("creto_stake_slashes_total") == 1);
-    EXPECT("stake_slashed_tokens_total{validator='v3',kind='epoch'}", "200");
-    EXPECT("rewards_burned_tokens_total{reason='slashes'}", "200");
-    EXPECT("stake_validators{state='tombstoned'}", "1");
-    EXPECT("reputation_penalties_total{validator='v3',kind='epoch'}", "1");
+    EXPECT_SERIES("stake_slashed_tokens_total{validator='v3',kind='epoch'}", "200");
+    EXPECT_SERIES("rewards_burned_tokens_total{reason='slashes'}", "200");
+    EXPECT_SERIES("stake_validators{state='tombstoned'}", "1");
+    EXPECT_SERIES("reputation_penalties_total{validator='v3',kind='epoch'}", "1");
     start_process(world);
-    EXPECT("reputation_ratio{validator='v3'}", "0");
+    EXPECT_SERIES("reputation_ratio{validator='v3'}", "0");
     world_close(world);
 }
 
@@ -280,12 +280,12 @@ static void tokens_have_decimals_and_add_up(void **state)
     end_epochs(world, 1);
     assert_int_equal(by_owner(world, CR_OP_BOND, 0, 1), CR_RESULT_OK);
     scrape(world);
-    EXPECT("stake_bonded_tokens{validator='v0'}", "10.001");
-    EXPECT("stake_quorum_tokens", "26.667");
-    EXPECT("rewards_fees_tokens_total", "0.050");
-    EXPECT("rewards_burned_tokens_total{reason='fees'}", "0.010");
-    EXPECT("rewards_pool_tokens", "0.040");
-    EXPECT("rewards_eligible_validators", "4");
+    EXPECT_SERIES("stake_bonded_tokens{validator='v0'}", "10.001");
+    EXPECT_SERIES("stake_quorum_tokens", "26.667");
+    EXPECT_SERIES("rewards_fees_tokens_total", "0.050");
+    EXPECT_SERIES("rewards_burned_tokens_total{reason='fees'}", "0.010");
+    EXPECT_SERIES("rewards_pool_tokens", "0.040");
+    EXPECT_SERIES("rewards_eligible_validators", "4");
     const double after = sum_of("creto_stake_total_tokens") + sum_of("creto_rewards_pool_tokens");
     assert_int_equal((uint64_t)((after - before) * 1000 + 0.5), 100000 - 10);
     world_close(world);
@@ -302,7 +302,7 @@ static void a_broken_invariant_is_counted(void **state)
     world->unchecked = true;
     end_epochs(world, 1);
     scrape(world);
-    EXPECT("stake_invariant_failures_total{invariant='I1'}", "1");
+    EXPECT_SERIES("stake_invariant_failures_total{invariant='I1'}", "1");
     world_close(world);
 }
 
@@ -320,8 +320,8 @@ static void seats_with_one_name_have_different_labels(void **state)
     op.amount = 300;
     assert_int_equal(run_as(world, test_key(BANK), op), CR_RESULT_OK);
     scrape(world);
-    EXPECT("stake_bonded_tokens{validator='v4'}", "300");
-    EXPECT("stake_unbonding_tokens{validator='v4#4'}", "1000");
+    EXPECT_SERIES("stake_bonded_tokens{validator='v4'}", "300");
+    EXPECT_SERIES("stake_unbonding_tokens{validator='v4#4'}", "1000");
     world_close(world);
 }
 
@@ -336,7 +336,7 @@ static void the_next_holder_of_a_seat_inherits_no_series(void **state)
     cr_meter_add_sample(&meter, &sample);
     print_page();
     assert_null(strstr(page.bytes, "\"v2\""));
-    EXPECT("rewards_distributed_tokens_total{validator='next'}", "7");
+    EXPECT_SERIES("rewards_distributed_tokens_total{validator='next'}", "7");
     world_close(world);
 }
 
@@ -357,23 +357,23 @@ static void totals_of_the_core_add_up_over_epochs(void **state)
     cr_meter_add_core(&meter, &stats);
     cr_meter_add_core(&meter, &stats);
     print_page();
-    EXPECT("reputation_leader_bad{validator='v1'}", "1");
-    EXPECT("reputation_bad_stake_ratio", "0.25");
-    EXPECT("reputation_uptime_ratio{validator='v1'}", "0.015625");
+    EXPECT_SERIES("reputation_leader_bad{validator='v1'}", "1");
+    EXPECT_SERIES("reputation_bad_stake_ratio", "0.25");
+    EXPECT_SERIES("reputation_uptime_ratio{validator='v1'}", "0.015625");
 
     cr_meter_end_core(&meter);
     stats = (struct cr_reputation_stats){.validators_count = 4, .seats[1].slots_committed = 7};
     cr_meter_add_core(&meter, &stats);
     print_page();
-    EXPECT("reputation_leader_slots_total{validator='v1',outcome='committed'}", "12");
-    EXPECT("reputation_leader_slots_total{validator='v1',outcome='skipped'}", "2");
-    EXPECT("reputation_windows_total", "3");
-    EXPECT("reputation_schedule_changes_total", "1");
-    EXPECT("reputation_leader_bad{validator='v1'}", "0");
-    EXPECT("reputation_median_ratio", "0.5");
-    EXPECT("reputation_window_score_ratio{validator='v1'}", "0.125");
-    EXPECT("reputation_timely_support_ratio{validator='v1'}", "0.0625");
-    EXPECT("reputation_vote_ratio{validator='v1'}", "0.03125");
+    EXPECT_SERIES("reputation_leader_slots_total{validator='v1',outcome='committed'}", "12");
+    EXPECT_SERIES("reputation_leader_slots_total{validator='v1',outcome='skipped'}", "2");
+    EXPECT_SERIES("reputation_windows_total", "3");
+    EXPECT_SERIES("reputation_schedule_changes_total", "1");
+    EXPECT_SERIES("reputation_leader_bad{validator='v1'}", "0");
+    EXPECT_SERIES("reputation_median_ratio", "0.5");
+    EXPECT_SERIES("reputation_window_score_ratio{validator='v1'}", "0.125");
+    EXPECT_SERIES("reputation_timely_support_ratio{validator='v1'}", "0.0625");
+    EXPECT_SERIES("reputation_vote_ratio{validator='v1'}", "0.03125");
     world_close(world);
 }
 
@@ -385,11 +385,11 @@ static void histograms_are_cumulative_and_in_seconds(void **state)
     cr_meter_add_closing(&meter, 16);
     cr_meter_add_closing(&meter, 2000000);
     print_page();
-    EXPECT("rewards_distribution_seconds_bucket{le='0.000016'}", "1");
-    EXPECT("rewards_distribution_seconds_bucket{le='0.065536'}", "2");
-    EXPECT("rewards_distribution_seconds_bucket{le='+Inf'}", "3");
-    EXPECT("rewards_distribution_seconds_sum", "2.000031");
-    EXPECT("rewards_distribution_seconds_count", "3");
+    EXPECT_SERIES("rewards_distribution_seconds_bucket{le='0.000016'}", "1");
+    EXPECT_SERIES("rewards_distribution_seconds_bucket{le='0.065536'}", "2");
+    EXPECT_SERIES("rewards_distribution_seconds_bucket{le='+Inf'}", "3");
+    EXPECT_SERIES("rewards_distribution_seconds_sum", "2.000031");
+    EXPECT_SERIES("rewards_distribution_seconds_count", "3");
     world_close(world);
 }
 

@@ -4,7 +4,8 @@
 #include <string.h>
 
 #include "ledger/governance/seats.h"
-#include "ledger/staking/votes.h"
+#include "ledger/rules.h"
+#include "ledger/staking/invariants.h"
 
 static void read_money(const struct cr_genesis *genesis, const struct cr_state *state,
                        struct cr_economy_sample *out)
@@ -38,12 +39,14 @@ bool cr_economy_sample_read(const struct cr_genesis *genesis, const struct cr_st
 {
     struct cr_entry_committee next;
     struct cr_vote_goals goals;
-    if (!cr_votes_next(genesis, state, committee->epoch, &next, &goals)) return false;
+    if (!cr_rules_next_votes(genesis, state, committee->epoch, &next, &goals)) return false;
     out->epoch = committee->epoch;
     out->protocol = committee->protocol;
     out->total = committee->total;
     out->quorum = committee->quorum;
     out->seats_count = next.count;
+    out->broken =
+        out->protocol >= CR_PROTOCOL_2 ? cr_invariants_broken(genesis, state, out->epoch) : 0;
     read_money(genesis, state, out);
     for (uint32_t i = 0; i < next.count; i++) {
         struct cr_seat_sample *seat = &out->seats[i];

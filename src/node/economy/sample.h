@@ -21,6 +21,7 @@ struct cr_economy_sample {
     uint64_t total, quorum; /* votes */
     uint32_t decimals;      /* of a token; 0 while the economy is off */
     uint64_t treasury;      /* the balance of the deciding account; 0 while the economy is off */
+    uint32_t broken;        /* cr_invariants_broken */
     struct cr_economy economy;
     struct cr_service paid; /* the last epoch, if the economy was on in it; else all zero */
     uint32_t seats_count;   /* with those that were taken in this epoch */

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* goals.h: the votes that each seat should have in the next epoch, by its grant or its money
+ * (docs/economy.md). Pure. */
+#ifndef CR_LEDGER_STAKING_GOALS_H
+#define CR_LEDGER_STAKING_GOALS_H
+
+#include "ledger/entry.h"
+#include "ledger/governance/settings.h"
+#include "ledger/staking/votes.h"
+
+struct cr_election {
+    const struct cr_genesis *genesis;
+    const struct cr_state *state;
+    struct cr_settings settings;   /* of the next epoch */
+    struct cr_entry_committee now; /* in the units and with the seats of the next epoch */
+    uint64_t starting_value; /* `vote_value` if the economy starts with the next epoch, or 0 */
+};
+
+/* `next` gets the COMMITTEE entry of the epoch after the running one. False: that is not known. */
+bool cr_election_begin(struct cr_election *election, const struct cr_genesis *genesis,
+                       const struct cr_state *state, uint64_t epoch,
+                       struct cr_entry_committee *next);
+void cr_election_find_goals(const struct cr_election *election, struct cr_vote_goals *out);
+/* The last step with the economy on: ranks the seats, and keeps the first `committee_max`. */
+void cr_election_rank(const struct cr_election *election, const cr_u128 *merits,
+                      struct cr_vote_goals *goals);
+
+#endif

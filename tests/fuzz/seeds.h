@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* seeds.h: what the files of fuzz_seeds share. */
+#ifndef CR_FUZZ_SEEDS_H
+#define CR_FUZZ_SEEDS_H
+
+#include "base/base.h"
+
+/* Writes the seed `name` of a target, or ends the program. */
+void cr_seeds_write(const char *target, const char *name, const uint8_t *content, size_t count);
+/* operation_seeds.c: those with operations of protocol 2. */
+void cr_seeds_write_operations(void);
+
+#endif

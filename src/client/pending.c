@@ -72,6 +72,14 @@ static bool is_current(int fd, const char *path)
            ours.st_dev == named.st_dev;
 }
 
+/* NFS locks only a file that is open for writing. */
+static int open_to_lock(const char *path, int flags)
+{
+    const int fd = open(path, O_RDWR | O_CLOEXEC | flags);
+    const bool is_read_only = fd < 0 && (errno == EACCES || errno == EROFS);
+    return is_read_only ? open(path, O_RDONLY | O_CLOEXEC | flags) : fd;
+}
+
 /* json_loadfd would make a system call for each byte. */
 static size_t read_part(void *buffer, size_t bytes_max, void *fd)
 {
@@ -120,7 +128,7 @@ enum cr_err cr_pending_open(const char *folder, const char *name, struct cr_pend
     char path[CR_PATH_BYTES_MAX];
     if (!set_names(out, folder, name) || !path_of(out, path)) return CR_ERR_TOO_BIG;
     for (;;) {
-        out->fd = open(path, O_RDONLY | O_CLOEXEC);
+        out->fd = open_to_lock(path, 0);
         if (out->fd < 0) return cr_path_error(errno);
         if (flock(out->fd, LOCK_EX | LOCK_NB) != 0)
             return errno == EWOULDBLOCK ? CR_ERR_BUSY : cr_path_error(errno);
@@ -141,8 +149,14 @@ static enum cr_err sync_folder(const char *path)
     return err;
 }
 
-static const char temporary_prefix[] =
-    "new."; /* cannot be the name of a command, which is hexadecimal */
+/* The folder may be one in which the user keeps files, so this is no name that a person chooses. */
+static const char temporary_name[] = ".creto-pending.XXXXXX";
+
+static bool is_temporary(const char *name)
+{
+    return strlen(name) == strlen(temporary_name) &&
+           memcmp(name, temporary_name, strcspn(temporary_name, "X")) == 0;
+}
 
 /* A process holds the lock on its temporary file. If nobody holds it, the process was killed. */
 void cr_pending_sweep(const char *folder)
@@ -152,9 +166,8 @@ void cr_pending_sweep(const char *folder)
     if (list == NULL) return; /* the next write reports the error */
     const struct dirent *entry;
     while ((entry = readdir(list)) != NULL) {
-        if (strncmp(entry->d_name, temporary_prefix, sizeof temporary_prefix - 1) != 0) continue;
-        if (!cr_path_join(path, folder, entry->d_name)) continue;
-        const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+        if (!is_temporary(entry->d_name) || !cr_path_join(path, folder, entry->d_name)) continue;
+        const int fd = open_to_lock(path, O_NOFOLLOW);
         if (fd < 0) continue;
         if (flock(fd, LOCK_EX | LOCK_NB) == 0) (void)unlink(path); /* the next sweep retries */
         (void)close(fd);                                           /* nothing was written */
@@ -167,7 +180,7 @@ void cr_pending_sweep(const char *folder)
 static enum cr_err open_temporary(const char *folder, char path[CR_PATH_BYTES_MAX], int *fd)
 {
     for (;;) {
-        if (!cr_path_join(path, folder, "new.XXXXXX")) return CR_ERR_TOO_BIG;
+        if (!cr_path_join(path, folder, temporary_name)) return CR_ERR_TOO_BIG;
         *fd = mkostemp(path, O_CLOEXEC); /* mode 0600 */
         if (*fd < 0) return cr_path_error(errno);
         if (flock(*fd, LOCK_EX) != 0) break;

@@ -134,8 +134,8 @@ static void unfinished_files_of_killed_commands_are_removed(void **state)
 {
     char left[CR_PATH_BYTES_MAX], written[CR_PATH_BYTES_MAX];
     (void)state;
-    assert_true(cr_path_join(left, folder, "new.aaaaaa"));
-    assert_true(cr_path_join(written, folder, "new.bbbbbb"));
+    assert_true(cr_path_join(left, folder, ".creto-pending.aaaaaa"));
+    assert_true(cr_path_join(written, folder, ".creto-pending.bbbbbb"));
     const int fd = open(written, O_WRONLY | O_CREAT | O_EXCL, 0600);
     assert_int_equal(flock(fd, LOCK_EX | LOCK_NB), 0);
     assert_int_equal(close(open(left, O_WRONLY | O_CREAT | O_EXCL, 0600)), 0);
@@ -144,6 +144,31 @@ static void unfinished_files_of_killed_commands_are_removed(void **state)
     assert_int_equal(access(written, F_OK), 0);
     assert_int_equal(unlink(written), 0);
     assert_int_equal(close(fd), 0);
+}
+
+static void files_of_the_user_stay(void **state)
+{
+    static const char *const names[] = {"new.key", "new.secret", ".creto-pending.txt"};
+    char path[CR_PATH_BYTES_MAX];
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(names); i++) {
+        assert_true(cr_path_join(path, folder, names[i]));
+        assert_int_equal(close(open(path, O_WRONLY | O_CREAT | O_EXCL, 0600)), 0);
+        cr_pending_sweep(folder);
+        assert_int_equal(unlink(path), 0);
+    }
+}
+
+/* NFS refuses the lock otherwise. */
+static void a_locked_file_is_open_for_writing(void **state)
+{
+    (void)state;
+    create(false);
+    cr_pending_close(&pending);
+    assert_int_equal(cr_pending_open(folder, pending.name, &other), CR_OK);
+    assert_int_equal(fcntl(other.fd, F_GETFL) & O_ACCMODE, O_RDWR);
+    assert_int_equal(cr_pending_remove(&other), CR_OK);
+    cr_pending_close(&other);
 }
 
 static bool steals;
@@ -192,6 +217,8 @@ int main(void)
         cmocka_unit_test(outcomes_of_transactions_with_an_id_are_kept),
         cmocka_unit_test(damaged_files_are_not_treated_as_missing),
         cmocka_unit_test(unfinished_files_of_killed_commands_are_removed),
+        cmocka_unit_test(files_of_the_user_stay),
+        cmocka_unit_test(a_locked_file_is_open_for_writing),
         cmocka_unit_test(removed_new_file_is_made_again),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);

@@ -142,7 +142,7 @@ static enum cr_err parse_header(const char *line, size_t count, struct cr_http_a
     return CR_OK;
 }
 
-enum cr_err cr_http_parse(const uint8_t *bytes, size_t count, struct cr_http_answer *out)
+static enum cr_err parse_head(const uint8_t *bytes, size_t count, struct cr_http_answer *out)
 {
     static const char begin[] = "HTTP/1."; /* old proxies answer as version 1.0 */
     const char *text = (const char *)bytes;
@@ -170,9 +170,8 @@ enum cr_err cr_http_parse(const uint8_t *bytes, size_t count, struct cr_http_ans
         if (err != CR_OK) return err;
         line = next;
     }
-    if (answer.status < 200)
-        return CR_ERR_MALFORMED; /* an interim answer, which our requests never ask for */
-    if (!measured && answer.status != 204) {
+    if (answer.status < 100 || answer.status == 101) return CR_ERR_MALFORMED; /* no upgrades */
+    if (!measured && answer.status >= 200 && answer.status != 204) {
         answer.until_close = true;
         answer.keep_alive = false;
         answer.body_bytes = count - answer.head_bytes;
@@ -180,6 +179,21 @@ enum cr_err cr_http_parse(const uint8_t *bytes, size_t count, struct cr_http_ans
     }
     *out = answer;
     return CR_OK;
+}
+
+/* A proxy may send interim answers, which nobody has asked for. They count as part of the head. */
+enum cr_err cr_http_parse(const uint8_t *bytes, size_t count, struct cr_http_answer *out)
+{
+    struct cr_http_answer answer;
+    for (size_t at = 0; at <= CR_HTTP_HEAD_BYTES_MAX; at += answer.head_bytes) {
+        const enum cr_err err = parse_head(bytes + at, count - at, &answer);
+        if (err != CR_OK) return err;
+        if (answer.status < 200) continue;
+        *out = answer;
+        out->head_bytes += at;
+        return CR_OK;
+    }
+    return CR_ERR_TOO_BIG;
 }
 
 /* Parses a chunk-size line: hexadecimal digits, an optional extension and CRLF. */

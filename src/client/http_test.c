@@ -61,6 +61,23 @@ static void answers_can_arrive_in_pieces(void **state)
     assert_int_equal(parse("HTTP/1.1 204 No Content\r\n\r\n", &answer), CR_OK);
 }
 
+static void interim_answers_are_skipped(void **state)
+{
+    (void)state;
+    static const char interim[] = "HTTP/1.1 100 Continue\r\n\r\n";
+    static const char text[] = "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Hints\r\nLink: x\r\n\r\n"
+                               "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
+    static char endless[2 * CR_HTTP_HEAD_BYTES_MAX];
+    struct cr_http_answer answer;
+    assert_int_equal(parse(interim, &answer), CR_ERR_TRUNCATED);
+    assert_int_equal(parse(text, &answer), CR_OK);
+    assert_int_equal(answer.status, 200);
+    assert_string_equal(text + answer.head_bytes, "ok");
+    for (size_t at = 0; at + sizeof interim <= sizeof endless; at += sizeof interim - 1)
+        memcpy(endless + at, interim, sizeof interim);
+    assert_int_equal(parse(endless, &answer), CR_ERR_TOO_BIG);
+}
+
 static void malformed_answers_are_refused(void **state)
 {
     (void)state;
@@ -69,7 +86,7 @@ static void malformed_answers_are_refused(void **state)
         "HTTP/2.0 200 OK\r\n\r\n",
         "HTTP/1.x 200 OK\r\n\r\n",
         "HTTP/1.10 200 OK\r\n\r\n",
-        "HTTP/1.1 100 Continue\r\n\r\n",
+        "HTTP/1.1 101 Switching Protocols\r\n\r\n",
         "SSH-2.0-x\r\n\r\n",
         "HTTP/1.1 2x0 OK\r\nContent-Length: 0\r\n\r\n",
         "HTTP/1.1 \r\n\r\n",
@@ -198,6 +215,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_http_urls_are_accepted),
         cmocka_unit_test(answers_can_arrive_in_pieces),
+        cmocka_unit_test(interim_answers_are_skipped),
         cmocka_unit_test(malformed_answers_are_refused),
         cmocka_unit_test(chunks_are_joined),
         cmocka_unit_test(requests_have_the_expected_head),

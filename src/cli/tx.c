@@ -23,7 +23,10 @@ enum {
     TIMEOUT_PRESET_S = 30,
     TTL_PRESET = 20000,
     ATTEMPT_US = 500 * 1000, /* send for at least so long */
+    LOCK_RETRY_US = 20 * 1000,
 };
+
+enum { WITHOUT_FILE = -1, LOOK_AGAIN = -2 }; /* in place of an exit code */
 
 struct submit {
     const char *api, *key_path, *wait, *client_id, *folder, *as, *account;
@@ -381,18 +384,24 @@ static int send_and_report(struct submit *s, const struct cr_tx *tx, const uint8
     return code;
 }
 
-/* Another process holds the file. -1: go on without a file; else the exit code. */
+/* Another process holds the file. With --id it has the same transaction, and will leave its outcome
+ * there. Without, a script means a second payment, and a person may have typed the command
+ * twice. */
 static int meet_another(struct submit *s, const json_t *root)
 {
+    const bool is_person = isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
     cr_pending_close(&s->pending);
-    if (!moves_money(root) && s->client_id == NULL) return -1;
+    if (s->client_id == NULL && !(moves_money(root) && is_person)) return WITHOUT_FILE;
+    if (s->client_id != NULL && cr_now_us() < s->begin_us + s->timeout_s * 1000000) {
+        (void)usleep(LOCK_RETRY_US);
+        return LOOK_AGAIN;
+    }
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "another process runs the same command at this moment: wait for it, or give "
                        "this one an --id of its own");
 }
 
-/* The folder cannot be used. That is a failure only if the user has chosen it. -1: go on without a
- * file; else the exit code. */
+/* The folder cannot be used. That is a failure only if the user has chosen it. */
 static int cannot_keep(struct submit *s, const char *why)
 {
     cr_pending_close(&s->pending);
@@ -404,7 +413,7 @@ static int cannot_keep(struct submit *s, const char *why)
                       "cannot write into '%s': %s. If this command is interrupted, it cannot go on "
                       "with the same transaction; --pending names another folder",
                       s->folder, why);
-    return -1;
+    return WITHOUT_FILE;
 }
 
 static int sign_and_send(struct submit *s, const json_t *root)
@@ -416,9 +425,9 @@ static int sign_and_send(struct submit *s, const json_t *root)
     if (s->keeps) {
         const enum cr_err err = cr_pending_create(s->folder, s->name, &tx, s->bytes, root,
                                                   s->client_id != NULL, &s->pending);
-        code = err == CR_ERR_BUSY ? meet_another(s, root) : -1;
+        code = err == CR_ERR_BUSY ? meet_another(s, root) : WITHOUT_FILE;
         if (err != CR_OK && err != CR_ERR_BUSY) code = cannot_keep(s, cr_err_text(err));
-        if (code >= 0) return code;
+        if (code != WITHOUT_FILE) return code;
     }
     return send_and_report(s, &tx, s->bytes);
 }
@@ -510,23 +519,40 @@ static int find_folder(struct submit *s, char folder[CR_PATH_BYTES_MAX])
         return CR_EXIT_OK;
     }
     const int code = cannot_keep(s, cr_cli_reason(err == CR_OK ? CR_ERR_IO : err));
-    return code < 0 ? CR_EXIT_OK : code;
+    return code == WITHOUT_FILE ? CR_EXIT_OK : code;
 }
 
-static int go_on(struct submit *s, const json_t *root)
+/* With --id the name depends on what the operations are, not on how the JSON spells them. */
+static enum cr_err open_by_id(struct submit *s, const json_t *root)
 {
-    static char folder[CR_PATH_BYTES_MAX];
-    int code = find_folder(s, folder);
-    if (code != CR_EXIT_OK) return code;
-    if (!s->keeps) return sign_and_send(s, root);
+    char hex[2 * CR_HASH_BYTES + 1];
+    struct cr_tx_builder builder;
+    struct cr_tx_file_failure failure;
+    const struct cr_tx fields = {.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0};
+    if (json_object_get(root, "proof") != NULL) return CR_ERR_NOT_FOUND; /* a command has made it */
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
+    if (cr_tx_file_add(&s->sender.file, &s->public, &builder, &failure) != CR_OK)
+        return CR_ERR_NOT_FOUND; /* build will say why */
+    const struct cr_hash hash = cr_hash_of(s->bytes, builder.bytes_count);
+    cr_hex_encode(hash.bytes, CR_HASH_BYTES, hex);
+    json_t *operations = json_pack("[s]", hex);
+    name_file(s, s->client_id, operations, s->name);
+    json_decref(operations);
+    return cr_pending_open(s->folder, s->name, &s->pending);
+}
+
+static int use_folder(struct submit *s, const json_t *root)
+{
     name_file(s, s->client_id, root, s->name);
     enum cr_err err = cr_pending_open(s->folder, s->name, &s->pending);
+    if (err == CR_ERR_NOT_FOUND && s->client_id != NULL) err = open_by_id(s, root);
     if (err == CR_ERR_NOT_FOUND && s->client_id != NULL) err = take_over(s, root);
     if (err == CR_OK) return resume(s, root);
     if (err == CR_ERR_BUSY) {
-        code = meet_another(s, root);
+        const int code = meet_another(s, root);
+        if (code != WITHOUT_FILE) return code;
         s->keeps = false;
-        return code >= 0 ? code : sign_and_send(s, root);
+        return sign_and_send(s, root);
     }
     cr_pending_close(&s->pending);
     if (err == CR_ERR_NOT_FOUND) return sign_and_send(s, root);
@@ -534,6 +560,17 @@ static int go_on(struct submit *s, const json_t *root)
                        "%s/%s: %s; an earlier run of this command has left it, and may have been "
                        "executed. Nothing was sent: look whether it was, then remove the file",
                        s->folder, s->name, cr_err_text(err));
+}
+
+static int go_on(struct submit *s, const json_t *root)
+{
+    static char folder[CR_PATH_BYTES_MAX];
+    int code = find_folder(s, folder);
+    if (code != CR_EXIT_OK) return code;
+    do
+        code = s->keeps ? use_folder(s, root) : sign_and_send(s, root);
+    while (code == LOOK_AGAIN);
+    return code;
 }
 
 /* ---- the command ---- */

@@ -105,6 +105,26 @@ check 'with the same payment' equal "$(balance "$receiver")" $((payments + 1))
 check 'after that it pays again' pay
 check 'once' equal "$(balance "$receiver")" $((payments + 2))
 
+# Commands that overlap, because nothing becomes final for a while.
+overlap() { # overlap OPTION...: three payments at once, which must all end with 0
+    local payers=() code=0
+    for n in 2 3; do localnet pause $n; done
+    for _ in 1 2 3; do pay "$@" </dev/null & payers+=($!); done
+    sleep 1
+    for n in 2 3; do localnet resume $n; done
+    for payer in "${payers[@]}"; do wait "$payer" || code=1; done
+    return $code
+}
+check 'commands with one id wait for each other' overlap --id "$(printf %032x 100)"
+check 'and pay once' equal "$(balance "$receiver")" $((payments + 3))
+check 'equal payments of a script do not' overlap
+check 'and are all made' equal "$(balance "$receiver")" $((payments + 6))
+for spelling in '[.]' '{mode:"atomic",operations:[.]}' '.to |= ascii_upcase'; do
+    check "the payment with that id can be repeated as $spelling" "$creto" tx submit - --key "$home/client.key" \
+        --api "$(url 0)" --id "$(printf %032x 100)" < <(jq "$spelling" "$home/pay.json")
+done
+check 'and is not made again' equal "$(balance "$receiver")" $((payments + 6))
+
 # Node 0 is cut off and keeps the old balance. A user who saw that after a payment would pay again.
 localnet kill 0
 nowhere=127.0.0.1:$((p2p_port + 9))
@@ -115,4 +135,4 @@ check 'a node starts without its peers' wait_until 20 eval 'get 0 /startupz >/de
 check 'another one is ready' wait_until 20 is_ready 1
 check 'a payment goes to that one' pay --api "$(urls 0 1)"
 check 'and so does the question for the balance' \
-    equal "$("$creto" account "$receiver" --api "$(urls 0 1)" --json | jq .balance)" $((payments + 3))
+    equal "$("$creto" account "$receiver" --api "$(urls 0 1)" --json | jq .balance)" $((payments + 7))

@@ -151,6 +151,9 @@ CR_MUST_CHECK enum cr_err cr_cli_replace_file(const char *path, const char *text
 /* Reads a JSON file, or standard input if `path` is "-". NULL: printed the failure and set the exit
  * code. */
 json_t *cr_cli_load_json(const char *path, int *code);
+/* The same for files that grow with a chain or a committee: certificates, and the proof of a
+ * fork. */
+json_t *cr_cli_load_long_json(const char *path, int *code);
 /* The same for a file that may be a secret key instead. If it is one, or cannot be read, *is_key is
  * true and nothing is printed. */
 json_t *cr_cli_json_or_key(const char *path, bool *is_key, int *code);

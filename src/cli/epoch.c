@@ -219,7 +219,7 @@ static int read_all(struct cr_roster *roster, struct cr_epoch_proof *proof, cons
 static int read_file(struct cr_roster *roster, struct cr_epoch_proof *proof, const char *path)
 {
     int code;
-    json_t *json = cr_cli_load_json(path, &code);
+    json_t *json = cr_cli_load_long_json(path, &code);
     if (!json) return code;
     code = read_all(roster, proof, path, json);
     json_decref(json);
@@ -360,7 +360,7 @@ int cr_cli_install_epochs(const char *home, const char *path)
     if (!cr_path_join(target, home, "epochs.json"))
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
     int code = cr_cli_config_load(home, &config);
-    json_t *json = code == CR_EXIT_OK ? cr_cli_load_json(path, &code) : NULL;
+    json_t *json = code == CR_EXIT_OK ? cr_cli_load_long_json(path, &code) : NULL;
     if (!json) return code;
     code = check_for_node(&config, path, json);
     char *text = code == CR_EXIT_OK ? json_dumps(json, JSON_COMPACT) : NULL;

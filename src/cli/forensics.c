@@ -238,7 +238,7 @@ static int check_proof(const struct wishes *wishes, const struct cr_roster *rost
 {
     int code;
     const char *path = wishes->words.list[0];
-    json_t *proof = cr_cli_load_json(path, &code);
+    json_t *proof = cr_cli_load_long_json(path, &code);
     if (!proof) return code;
     struct cr_finding *finding = calloc(1, sizeof *finding);
     size_t i, bad = 0;

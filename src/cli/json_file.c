@@ -7,7 +7,8 @@
 #include "cli/cli.h"
 #include "config/text_file.h"
 
-static const size_t bytes_max = UINT64_C(1) << 31; /* a list of many epoch certificates is long */
+/* The first has room for the largest transaction, with each of its bytes escaped. */
+enum { MIB_MAX = 4, LONG_MIB_MAX = 2048 };
 
 /* How to correct the mistakes that people and word processors make. */
 static const char *hint(const struct cr_text_file *file, const json_error_t *error)
@@ -40,13 +41,21 @@ static json_t *parse(const char *name, const struct cr_text_file *file, int *cod
     return json;
 }
 
-json_t *cr_cli_load_json(const char *path, int *code)
+static json_t *load(const char *path, size_t mib_max, int *code)
 {
+    const size_t bytes_max = mib_max << 20;
     struct cr_text_file file;
     const bool is_stdin = strcmp(path, "-") == 0;
     const char *name = is_stdin ? "standard input" : path;
     const bool ok = is_stdin ? cr_text_file_read(STDIN_FILENO, bytes_max, &file)
                              : cr_text_file_open(path, bytes_max, &file);
+    if (!ok && errno == EFBIG) {
+        *code = cr_cli_fail(CR_EXIT_USAGE,
+                            "%s is too large: this command reads at most %zu MiB. Is it the right "
+                            "file? Operations can be split into several transactions",
+                            name, mib_max);
+        return NULL;
+    }
     if (!ok) {
         const int number = errno;
         *code = cr_cli_fail(cr_cli_exit_of(cr_path_error(number)), "%s: cannot read: %s", name,
@@ -58,11 +67,21 @@ json_t *cr_cli_load_json(const char *path, int *code)
     return json;
 }
 
+json_t *cr_cli_load_json(const char *path, int *code)
+{
+    return load(path, MIB_MAX, code);
+}
+
+json_t *cr_cli_load_long_json(const char *path, int *code)
+{
+    return load(path, LONG_MIB_MAX, code);
+}
+
 json_t *cr_cli_json_or_key(const char *path, bool *is_key, int *code)
 {
     struct cr_text_file file;
     *is_key = true;
-    if (!cr_text_file_open(path, bytes_max, &file)) return NULL;
+    if (!cr_text_file_open(path, (size_t)MIB_MAX << 20, &file)) return NULL;
     *is_key = strstr(file.text, "-----BEGIN") != NULL;
     json_t *json = *is_key ? NULL : parse(path, &file, code);
     cr_text_file_free(&file);

@@ -70,6 +70,7 @@ printf '# paid\n{"op":"put","key":"a","value":"x"}' >comment
 check 'a comment is named' refused 'JSON has no comments' submit comment
 printf '{"op":"put","key":"\xe4","value":"x"}' >latin
 check 'another encoding is named' refused 'save the file as UTF-8' submit latin
+check 'an endless input is refused' refused 'at most 4 MiB' submit - < <(yes)
 : >empty
 check 'an empty file is named' refused 'is empty' submit empty
 check 'an empty file is no secret key' refused 'is empty' genesis a.json empty

@@ -16,10 +16,11 @@ static json_t *settings_json(uint64_t epoch, const struct cr_settings *settings)
     const struct cr_hash hash = cr_settings_hash(settings);
     const struct cr_setting *setting;
     json_t *values = json_object();
-    for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++)
+    for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++) {
         if (cr_settings_know(settings, setting))
             json_object_set_new(values, setting->name,
                                 json_integer((json_int_t)cr_setting_get(settings, setting)));
+    }
     return json_pack("{s:I, s:o, s:o, s:o, s:o}", "epoch", (json_int_t)epoch, "decider",
                      account_json(&settings->decider), "registrar",
                      account_json(&settings->registrar), "settings", values, "hash",

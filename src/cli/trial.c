@@ -47,10 +47,11 @@ static const char *find_failure(const json_t *answer)
 {
     const json_t *operations = json_object_get(answer, "operations");
     const char *label = cr_client_text(answer, "result");
-    for (size_t i = 0; i < json_array_size(operations) && strcmp(label, "ok") == 0; i++)
+    for (size_t i = 0; i < json_array_size(operations) && strcmp(label, "ok") == 0; i++) {
         label = json_is_string(json_array_get(operations, i))
                     ? json_string_value(json_array_get(operations, i))
                     : "";
+    }
     return label;
 }
 

@@ -238,11 +238,12 @@ int cr_cli_validator_rotate(const struct cr_command *command, int words, char **
                 "back up the keys in %s/next; the node changes to them by itself when an epoch "
                 "begins with them\n",
                 wishes.config.keys);
-        if (wishes.balance > 0)
+        if (wishes.balance > 0) {
             fprintf(stderr,
                     "the account of the old consensus key keeps its balance of %" PRIu64 " units; "
                     "transfer them before you delete that key from %s/old\n",
                     wishes.balance, wishes.config.keys);
+        }
     } else if (wishes.profile != NULL) {
         fprintf(stderr,
                 "the next attempt uses the keys in %s/next again; only after the result known-key, "

@@ -123,10 +123,11 @@ static const char *read_bytes(const struct cr_field *field, const json_t *json,
                               struct cr_writer *out)
 {
     const enum cr_field_kind kind = field->kind;
-    if (kind == CR_FIELD_NAME)
+    if (kind == CR_FIELD_NAME) {
         return write_text(json, out) && out->position > 0
                    ? NULL
                    : "text or {\"hex\": ...} of 1 to 256 bytes";
+    }
     if (kind == CR_FIELD_VALUE)
         return write_text(json, out) ? NULL : "text or {\"hex\": ...} of at most 8192 bytes";
     if (kind == CR_FIELD_PUBLIC_KEY) return read_public_key(json, out);

@@ -66,7 +66,7 @@ static void copied_keys_and_addresses_disturb_nobody(void **state)
     static const uint32_t kinds[] = {NAMES_KEY | NAMES_ADDRESS, NAMES_LATER_KEY | NAMES_ADDRESS,
                                      NAMES_ADDRESS};
     (void)state;
-    for (uint32_t i = 0; i < SEATS * SEATS * CR_COUNT_OF(kinds); i++) {
+    for (uint32_t i = 0; i < CR_COUNT_OF(kinds) * SEATS * SEATS; i++) {
         const uint32_t victim = i / SEATS % SEATS;
         hostile = i % SEATS;
         if (victim == hostile) continue;

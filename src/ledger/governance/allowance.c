@@ -15,7 +15,7 @@
 /* REGISTER, one report, or both in this order. */
 static bool is_report(const struct cr_tx *tx)
 {
-    struct cr_op op;
+    struct cr_op op = {0};
     size_t position = 0;
     const uint32_t registers = tx->ops[0] == CR_OP_REGISTER;
     if (tx->ops_count > registers + 1) return false;

@@ -230,7 +230,7 @@ static void periods_in_commits_or_epochs_become_times(void **state)
     EXPECT(SET({"quota_window", 100}, {"proposal_ttl_max", 100000}, {"unbonding_epochs", 7},
                {"jail_epochs", 3}, {"half_life", 2000}),
            OK);
-    EXPECT(SET({"epoch_ms", 7 * WORLD_EPOCH_MS}), OK);
+    EXPECT(SET({"epoch_ms", UINT64_C(7) * WORLD_EPOCH_MS}), OK);
     const struct cr_settings settings = next();
     assert_int_equal(settings.quota_window_ms, 2500);
     assert_int_equal(settings.proposal_ttl_ms, 2500000);

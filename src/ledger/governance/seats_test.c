@@ -257,10 +257,11 @@ static void an_owner_of_more_than_f_is_limited_too(void **state)
     for (uint32_t seat = 0; seat < 2; seat++)
         EXPECT(give_seat(world, node_key(seat), seat, test_account(BANK)), OK);
     end_epochs(world, 1);
-    for (uint32_t seat = 0; seat < 2; seat++)
+    for (uint32_t seat = 0; seat < 2; seat++) {
         EXPECT(run_as(world, test_key(BANK),
                       op_profile(world, seat, profile_with_keys(seat, FRESH + seat))),
                OK);
+    }
     end_epochs(world, 1);
     expect_keys(world, 3, 0, FRESH);
     expect_keys(world, 3, 1, 1);

@@ -31,10 +31,11 @@ static uint32_t bound_of(const struct cr_settings *settings, const struct cr_set
 static void note_bounds(const struct cr_settings *settings)
 {
     const struct cr_setting *a, *b;
-    for (uint32_t i = 0; (a = cr_setting_at(i)) != NULL; i++)
+    for (uint32_t i = 0; (a = cr_setting_at(i)) != NULL; i++) {
         for (uint32_t k = 0; bound_of(settings, a) < BOUNDS && (b = cr_setting_at(k)) != NULL; k++)
             if (bound_of(settings, b) < BOUNDS)
                 met[bound_of(settings, a)][bound_of(settings, b)] = true;
+    }
 }
 
 /* The setting `protocol` has only one value that can be in force. */
@@ -43,11 +44,13 @@ static uint32_t count_unmet_pairs(void)
     const struct cr_settings settings = {.rules = CR_PROTOCOL_2};
     const struct cr_setting *a, *b;
     uint32_t count = 0;
-    for (uint32_t i = 1; (a = cr_setting_at(i)) != NULL; i++)
-        for (uint32_t k = i + 1; (b = cr_setting_at(k)) != NULL; k++)
+    for (uint32_t i = 1; (a = cr_setting_at(i)) != NULL; i++) {
+        for (uint32_t k = i + 1; (b = cr_setting_at(k)) != NULL; k++) {
             for (uint32_t corner = 0; corner < 4; corner++)
                 count += cr_settings_store(&settings, a) && cr_settings_store(&settings, b) &&
                          !met[2 * a->id + corner / 2][2 * b->id + corner % 2];
+        }
+    }
     return count;
 }
 

@@ -22,10 +22,11 @@ static void check_emission(struct history *h, const struct ended *ended)
         (cr_u128)ended->promised.emission * elapsed_ms / ended->promised.emission_ms;
     const bool is_exhausted =
         cr_economy_genesis_money(&h->world->genesis) + economy.minted == CR_BALANCE_MAX;
-    if (ended->promised.economy && (minted > due + 1 || (minted < due && !is_exhausted)))
+    if (ended->promised.economy && (minted > due + 1 || (minted < due && !is_exhausted))) {
         violate(h, ORACLE_EMISSION,
                 "%" PRIu64 " units are minted in %" PRIu64 " ms, at %" PRIu64 " in %" PRIu64 " ms",
                 minted, elapsed_ms, ended->promised.emission, ended->promised.emission_ms);
+    }
 }
 
 /* By invariant I6 the money behind a vote stays while its epoch is punishable. An epoch before a
@@ -40,10 +41,11 @@ static void check_unbonding(struct history *h, const struct ended *ended)
     if (first <= h->first_punishable) return;
     h->first_punishable = first;
     const uint64_t waited_ms = h->net.now_ms - h->ended_ms[first - 1];
-    if (economy.since > 0 && first > economy.since && waited_ms < promised_ms)
+    if (economy.since > 0 && first > economy.since && waited_ms < promised_ms) {
         violate(h, ORACLE_PERIOD,
                 "the money of epoch %" PRIu64 " is free after %" PRIu64 " of %" PRIu64 " ms",
                 first - 1, waited_ms, promised_ms);
+    }
 }
 
 static void check_takeover(struct history *h, const struct ended *ended)

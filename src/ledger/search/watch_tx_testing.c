@@ -51,7 +51,7 @@ static void watch_record(struct history *h, const struct cr_hash *sender, const 
 {
     uint32_t i = 0;
     while (strlen(record_keys[i]) != op->key_bytes ||
-           memcmp(record_keys[i], op->key, op->key_bytes))
+           memcmp(record_keys[i], op->key, op->key_bytes) != 0)
         i++;
     struct kept_record *record = &h->records[i];
     const bool may =
@@ -64,10 +64,11 @@ static void watch_record(struct history *h, const struct cr_hash *sender, const 
     if (op->type != CR_OP_PUT || record->exists) return;
     record->exists = true;
     set_owner(h, record, sender);
-    for (uint32_t k = 0; k < h->persons_count; k++)
+    for (uint32_t k = 0; k < h->persons_count; k++) {
         if (h->persons[k].key == NO_KEY &&
             cr_groups_has_member(&h->view.context, &h->persons[k].id, sender))
             add_keeper(record, h->persons[k].id);
+    }
 }
 
 static void check_records(struct history *h)
@@ -239,10 +240,11 @@ static void count_work(struct history *h, struct person *organisation, const str
     if (organisation->counted_work++ == 0) organisation->counted_since_ms = h->net.now_ms;
     const uint64_t windows =
         (h->net.now_ms - organisation->counted_since_ms) / h->promised.quota_window_ms + 2;
-    if (organisation->counted_work > (cr_u128)quota->transactions * windows)
+    if (organisation->counted_work > (cr_u128)quota->transactions * windows) {
         violate(h, ORACLE_QUOTA, "%s has sent %" PRIu64 " transactions with a quota of %" PRIu64,
                 name_of(h, &organisation->id).text, organisation->counted_work,
                 quota->transactions);
+    }
 }
 
 static void watch_quota(struct history *h, const struct cr_ledger_tx_result *result)
@@ -324,10 +326,11 @@ static void check_settings(struct history *h, const struct cr_settings *before)
 {
     const struct cr_settings after = cr_settings_next(&h->world->genesis, state_of(h));
     const struct cr_setting *setting;
-    for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++)
+    for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++) {
         if (cr_settings_store(&after, setting) && (seen.named_settings >> setting->id & 1) == 0 &&
             cr_setting_get(&after, setting) != cr_setting_get(before, setting))
             violate(h, ORACLE_BYSTANDER, "%s has changed", setting->name);
+    }
     if (!cr_hash_equal(&after.registrar, &before->registrar) && !seen.names_registrar &&
         !cr_hash_equal(&before->registrar, &before->decider))
         violate(h, ORACLE_BYSTANDER, "the registrar has changed");

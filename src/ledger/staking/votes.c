@@ -136,7 +136,7 @@ static void shift(struct move *m, uint32_t from, uint32_t to)
 static void lower_seats(struct move *m, uint32_t to)
 {
     for (uint32_t i = 0; i < 2 * m->now->count; i++) {
-        const uint32_t seat = i % m->now->count;
+        const uint32_t seat = i < m->now->count ? i : i - m->now->count;
         if (m->goals->is_barred[seat] == (i == seat)) shift(m, seat, to);
     }
 }
@@ -156,7 +156,7 @@ static bool try_scale(struct move *m, uint64_t factor)
 {
     struct cr_entry_committee scaled = *m->now, table = *m->now;
     struct move from_scaled = *m;
-    if (factor > CR_STAKE_MAX / cr_votes_total(m->now)) return false;
+    if (cr_votes_total(m->now) > CR_STAKE_MAX / factor) return false;
     cr_votes_scale(&scaled, factor);
     for (uint32_t seat = 0; seat < table.count; seat++)
         table.stake[seat] =

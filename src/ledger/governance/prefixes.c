@@ -167,7 +167,7 @@ void cr_prefixes_begin_custody(const struct cr_context *context, const uint8_t *
 void cr_prefixes_keep_custody(const struct cr_context *context, const uint8_t *key,
                               uint32_t key_bytes)
 {
-    const struct cr_hash keeper = find_keeper(context, key, key_bytes, &context->tx->account);
+    const struct cr_hash keeper = find_keeper(context, key, key_bytes, &(struct cr_hash){{0}});
     put_custody(context->state, key, key_bytes, &keeper);
 }
 

@@ -30,7 +30,7 @@ submit a --id "$id" --valid-until $last >/dev/null &
 first=$!
 started+=("$first")
 check 'a first run waits' wait_until 10 is_open 1
-check 'the same --id beside it is a conflict' exits 7 submit a --id "$id"
+check 'the same --id beside it waits, and then is a conflict' exits 7 submit a --id "$id" --timeout 1
 { kill -TERM $(pgrep -P $first); wait $first; } 2>/dev/null
 localnet resume 1
 ask() { eval "$(sed -n 's/.*or ask: //p' "$home/submit.txt")" >/dev/null; }
@@ -41,9 +41,9 @@ check 'a retry with another --valid-until settles the first run' equal \
 
 # ---- without one; its answer names the id that it had ----
 localnet pause 1
-: >"$XDG_DATA_HOME/creto/pending/new.abcdef" # as a killed command leaves it
+: >"$XDG_DATA_HOME/creto/pending/.creto-pending.abcdef" # as a killed command leaves it
 left=$(submit b --timeout 1)
-check 'half a file of a killed command is removed' [ ! -e "$XDG_DATA_HOME/creto/pending/new.abcdef" ]
+check 'half a file of a killed command is removed' [ ! -e "$XDG_DATA_HOME/creto/pending/.creto-pending.abcdef" ]
 check 'a run without an outcome' equal "$(jq -r .outcome <<<"$left")" unknown
 localnet resume 1
 id=$(jq -r .client_id <<<"$left")

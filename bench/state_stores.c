@@ -8,7 +8,7 @@
 #endif
 
 #include "state_bench.h"
-#include "store/state.h"
+#include "store/state/state.h"
 
 static void must(bool good, const char *text)
 {

@@ -15,9 +15,9 @@
 #include "base/histogram.h"
 #include "base/prng.h"
 #include "os/clock.h"
-#include "store/guard.h"
-#include "store/history_internal.h"
-#include "store/log.h"
+#include "store/history/history_internal.h"
+#include "store/keys/guard.h"
+#include "store/log/log.h"
 
 static const struct cr_hash genesis = {{1}};
 static struct cr_store_failure failure;

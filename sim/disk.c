@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "body.h"
-#include "store/guard_internal.h"
-#include "store/log_internal.h"
+#include "store/keys/guard_internal.h"
+#include "store/log/log_internal.h"
 
 enum {
     SEGMENT_BYTES = 256 * 1024, /* more than any record of a run */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* disk.h: the log and the guard of one node: the product's code (store/log.h, store/guard.h) on a
+/* disk.h: the log and the guard of one node: the product's code (store/log/log.h, store/keys/guard.h) on a
  * disk in memory (store/memory_disk.h).
  *
  * This file takes the place of the disk thread (node/disk.h). It appends all waiting records
@@ -18,8 +18,8 @@
 #include "core/core.h"
 #include "epoch_file.h"
 #include "memory.h"
-#include "store/guard.h"
-#include "store/log.h"
+#include "store/keys/guard.h"
+#include "store/log/log.h"
 #include "store/memory_disk.h"
 
 struct cr_sim_body;

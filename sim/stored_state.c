@@ -6,7 +6,7 @@
 
 #include "cluster.h"
 #include "faults/state_disk.h"
-#include "store/state_internal.h"
+#include "store/state/state_internal.h"
 
 /* So small that a few seconds have saves, merges, compaction and snapshots. */
 enum {

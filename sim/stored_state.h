@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stored_state.h: the product's state (store/state.h) of one node, on a disk that fails.
+/* stored_state.h: the product's state (store/state/state.h) of one node, on a disk that fails.
  *
  * A second ledger executes each commit over it, and must get the results of the executor's ledger,
  * whose state is in memory. An error ends the process, and the next one continues from the commit

@@ -12,8 +12,8 @@
 #include "ledger/entry.h"
 #include "ledger/ledger.h"
 #include "store/epochs.h"
-#include "store/history.h"
-#include "store/state.h"
+#include "store/history/history.h"
+#include "store/state/state.h"
 #include "wire/tx.h"
 
 /* Progress of catch-up. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search.h: a request that searches the history (store/history.h) in a snapshot of the state, and
+/* search.h: a request that searches the history (store/history/history.h) in a snapshot of the state, and
  * reads contents from the log. It has limits of its own: other requests must not wait for it. */
 #ifndef CR_API_SEARCH_H
 #define CR_API_SEARCH_H
 
 #include "api/request.h"
-#include "store/history.h"
+#include "store/history/history.h"
 #include "wire/op_form.h"
 
 struct cr_search {

@@ -14,7 +14,7 @@
 
 #include "audit/roster.h"
 #include "store/epochs.h"
-#include "store/survey.h"
+#include "store/log/survey.h"
 #include "wire/evidence.h"
 
 struct cr_culprit {

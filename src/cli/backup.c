@@ -9,7 +9,7 @@
 #include "cli/backup_manifest.h"
 #include "cli/shell.h"
 #include "config/genesis_file.h"
-#include "store/guard.h"
+#include "store/keys/guard.h"
 
 struct wishes {
     const char *home;

@@ -5,7 +5,7 @@
 #define CR_CLI_BACKUP_MANIFEST_H
 
 #include "cli/cli.h"
-#include "store/backup.h"
+#include "store/backup/backup.h"
 
 /* Both print a failure and return the exit code. CR_EXIT_NOT_FOUND: there is no backup in this
  * folder; then nothing is printed. CR_EXIT_VERIFICATION: the file is damaged. */

@@ -10,7 +10,7 @@
 #include "cli/shell.h"
 #include "config/genesis_file.h"
 #include "node/start_check.h"
-#include "store/key_folder.h"
+#include "store/keys/key_folder.h"
 
 struct home_flags {
     const char *home;

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cli/cli.h"
-#include "store/guard.h"
+#include "store/keys/guard.h"
 
 /* Opens the guard of a home folder. No node may be running there. */
 static int open_guard(const char *flag, char path[CR_PATH_BYTES_MAX], struct cr_guard **out,

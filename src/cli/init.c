@@ -9,7 +9,7 @@
 
 #include "cli/epoch.h"
 #include "cli/shell.h"
-#include "store/guard.h"
+#include "store/keys/guard.h"
 
 /* The text of creto.conf: all keys as comments, and lines for the two arguments, unless they are
  * NULL. The caller frees it. */

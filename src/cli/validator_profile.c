@@ -12,7 +12,7 @@
 #include "cli/validator_name.h"
 #include "config/json_members.h"
 #include "store/files.h"
-#include "store/guard.h"
+#include "store/keys/guard.h"
 
 static struct {
     const char *home, *owner;

@@ -9,7 +9,7 @@
  *
  * These calls cannot report errors. A backend whose disk fails records the failure and may return
  * anything, except that expiry_take must return 0 to end the caller's loop. The backend's owner
- * then discards the whole execution (store/state.h).
+ * then discards the whole execution (store/state/state.h).
  */
 #ifndef CR_LEDGER_STATE_H
 #define CR_LEDGER_STATE_H

@@ -14,7 +14,7 @@
 #define CR_NODE_BODY_H
 
 #include "net/net.h"
-#include "store/log.h"
+#include "store/log/log.h"
 #include "wire/vertex.h"
 
 struct cr_body {

@@ -6,7 +6,7 @@
 #define CR_NODE_CHECKPOINT_H
 
 #include "ledger/ledger.h"
-#include "store/state.h"
+#include "store/state/state.h"
 
 struct cr_checkpoint;
 

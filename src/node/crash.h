@@ -5,7 +5,7 @@
 #define CR_NODE_CRASH_H
 
 #include "node/recorder.h"
-#include "store/state.h"
+#include "store/state/state.h"
 
 /* Forbids core dumps. Call it before keys are loaded. Afterwards only root can attach a
  * debugger. */

@@ -12,8 +12,8 @@
 #define CR_NODE_DISK_H
 
 #include "base/histogram.h"
-#include "store/guard.h"
-#include "store/log.h"
+#include "store/keys/guard.h"
+#include "store/log/log.h"
 
 enum {
     CR_DISK_ITEMS_MAX = 16384, /* > twice what one step of the core can store */

@@ -9,8 +9,8 @@
 
 #include "os/clock.h"
 #include "store/disk_testing.h"
-#include "store/guard_internal.h"
-#include "store/log_internal.h"
+#include "store/keys/guard_internal.h"
+#include "store/log/log_internal.h"
 
 enum { SYNCS_MAX = 64, PATIENCE_US = 20 * 1000 * 1000 };
 

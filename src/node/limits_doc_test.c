@@ -31,7 +31,7 @@
 #include "node/node_internal.h"
 #include "peer/budget.h"
 #include "peer/peer_score.h"
-#include "store/log.h"
+#include "store/log/log.h"
 #include "verify/batch.h"
 #include "verify/verify.h"
 #include "wire/log_record.h"

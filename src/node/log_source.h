@@ -4,7 +4,7 @@
 #define CR_NODE_LOG_SOURCE_H
 
 #include "host/log_reader.h"
-#include "store/state.h"
+#include "store/state/state.h"
 
 /* Of one thread; both are borrowed. */
 struct cr_log_source {

@@ -10,7 +10,7 @@
 #include "config/genesis_file.h"
 #include "ledger/validators.h"
 #include "node/node_internal.h"
-#include "store/key_folder.h"
+#include "store/keys/key_folder.h"
 
 enum { PATH_BYTES = CR_PATH_BYTES_MAX + 32 };
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "os/report.h"
-#include "store/snapshot.h"
+#include "store/state/snapshot.h"
 #include "wire/commit_record.h"
 
 struct cr_pruner {

@@ -5,7 +5,7 @@
 #define CR_NODE_PRUNER_H
 
 #include "store/epochs.h"
-#include "store/state.h"
+#include "store/state/state.h"
 
 /* A commit goes when it is beyond either limit. */
 struct cr_retention {

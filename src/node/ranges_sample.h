@@ -4,7 +4,7 @@
 #ifndef CR_NODE_RANGES_SAMPLE_H
 #define CR_NODE_RANGES_SAMPLE_H
 
-#include "store/state.h"
+#include "store/state/state.h"
 #include "store/testing.h"
 #include "wire/commit_record.h"
 

@@ -5,7 +5,7 @@
 #ifndef CR_NODE_SCRUBBER_H
 #define CR_NODE_SCRUBBER_H
 
-#include "store/state.h"
+#include "store/state/state.h"
 
 struct cr_scrubber;
 

@@ -8,7 +8,7 @@
 #include "crypto/keys.h"
 #include "ledger/protocol.h"
 #include "node/mempool.h"
-#include "store/state.h"
+#include "store/state/state.h"
 
 struct cr_signaller_config {
     const struct cr_genesis *genesis;

@@ -2,7 +2,7 @@
 #include "node/snapshot_server.h"
 
 #include "host/snapshot_proof.h"
-#include "store/snapshot.h"
+#include "store/state/snapshot.h"
 #include "wire/state_message.h"
 
 static size_t get_cert(void *context, uint64_t epoch, uint8_t *out)

@@ -4,7 +4,7 @@
 #define CR_NODE_SNAPSHOT_SERVER_H
 
 #include "store/epochs.h"
-#include "store/state.h"
+#include "store/state/state.h"
 
 struct cr_snapshot_server {
     const struct cr_genesis *genesis;

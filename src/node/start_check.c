@@ -17,9 +17,9 @@
 #include "config/genesis_file.h"
 #include "node/space.h"
 #include "store/epochs.h"
-#include "store/guard.h"
-#include "store/log.h"
-#include "store/survey.h"
+#include "store/keys/guard.h"
+#include "store/log/log.h"
+#include "store/log/survey.h"
 
 enum { PATH_BYTES = CR_PATH_BYTES_MAX + 32 };
 

@@ -11,7 +11,7 @@
 #include "ledger/validators.h"
 #include "node/snapshot_server.h"
 #include "store/epochs_internal.h"
-#include "store/state_internal.h"
+#include "store/state/state_internal.h"
 
 enum { PEERS = 4, SECOND_US = 1000 * 1000, ROTATIONS = 4 };
 

@@ -14,7 +14,7 @@
 #ifndef CR_STORE_EPOCHS_H
 #define CR_STORE_EPOCHS_H
 
-#include "store/log.h"
+#include "store/log/log.h"
 #include "wire/epoch_cert.h"
 
 struct cr_epochs;

@@ -9,7 +9,7 @@
 #include <fcntl.h>
 #include <sys/types.h>
 
-#include "store/log.h"
+#include "store/log/log.h"
 
 /* In place of a folder, for a name that is a whole path. */
 enum { CR_NO_FOLDER = AT_FDCWD };

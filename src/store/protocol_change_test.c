@@ -7,10 +7,10 @@
 #include "store/testing.h"
 
 #include "ledger/summary.h"
-#include "store/backup.h"
-#include "store/history.h"
-#include "store/snapshot.h"
-#include "store/state_internal.h"
+#include "store/backup/backup.h"
+#include "store/history/history.h"
+#include "store/state/snapshot.h"
+#include "store/state/state_internal.h"
 #include "wire/commit_record.h"
 
 enum { PAID = 1, SNAPSHOT = 2 }; /* commits */

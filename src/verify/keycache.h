@@ -19,7 +19,7 @@
 #define CR_VERIFY_KEYCACHE_H
 
 #include "ledger/ledger.h"
-#include "store/state.h"
+#include "store/state/state.h"
 
 struct cr_keycache;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* guard_record.h: what a validator's key has signed last. The file: store/guard.h. */
+/* guard_record.h: what a validator's key has signed last. The file: store/keys/guard.h. */
 #ifndef CR_WIRE_GUARD_RECORD_H
 #define CR_WIRE_GUARD_RECORD_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* log_record.h: what a node's log holds, and where. The file format: store/log.h. */
+/* log_record.h: what a node's log holds, and where. The file format: store/log/log.h. */
 #ifndef CR_WIRE_LOG_RECORD_H
 #define CR_WIRE_LOG_RECORD_H
 

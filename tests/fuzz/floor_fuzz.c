@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "fuzz.h"
 
-#include "store/log_internal.h"
+#include "store/log/log_internal.h"
 #include "store/memory_disk.h"
 
 /* The input is the file log/floor without its checksum, which is added here. An empty log is opened

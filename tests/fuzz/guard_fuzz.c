@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "file.h"
 
-#include "store/guard.h"
+#include "store/keys/guard.h"
 
 /* Any guard file is either refused with a message, or opens and stores the next record. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)

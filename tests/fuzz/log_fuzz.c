@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "store/segment.h"
+#include "store/log/segment.h"
 
 /* Valid segment and record headers encode to the same bytes. The whole input is also read as a
  * segment, whose records must end within it. */

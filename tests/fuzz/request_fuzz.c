@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "api/api.h"
-#include "store/history_internal.h"
+#include "store/history/history_internal.h"
 #include "store/memory_disk.h"
-#include "store/state_internal.h"
+#include "store/state/state_internal.h"
 
 enum { INPUT_BYTES_MAX = 8192, NEWEST = 1000 };
 

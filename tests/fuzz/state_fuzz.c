@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "store/state_internal.h"
+#include "store/state/state_internal.h"
 
 static void check_rows(const struct cr_state_value *value)
 {

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "store/memory_disk.h"
-#include "store/state_internal.h"
+#include "store/state/state_internal.h"
 
 /* The first bytes of a file tell which one it is. */
 static const char *name_for(const uint8_t *bytes, size_t count)

@@ -1,0 +1,524 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* history.c: the rows of the history (docs/storage.md), and searches in them. */
+#include "store/history/history_internal.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "os/cond.h"
+#include "store/history/history_keys.h"
+#include "wire/cursor.h"
+
+enum {
+    VERSION_BYTES = 16 + 4 + 2 + 1, /* the id follows if a proposal has written it */
+    /* A GIVE: those of a PUT in the same commit, or zeros; then the commit of the value, the new
+     * owner and the id of the transaction. */
+    GIVEN_BYTES = VERSION_BYTES + CR_HASH_BYTES + 8 + 2 * CR_HASH_BYTES,
+    ACCOUNT_TX_BYTES = CR_HASH_BYTES + 1,
+    POSITION_BITS = 28,
+    WAIT_US = 300 * 1000,       /* how long a search waits for new commits */
+    IMPATIENT_US = 2000 * 1000, /* after a wait times out, searches do not wait for this long */
+};
+
+/* Of the versions up to the floor, the newest one stays unless it is a deletion. */
+static enum cr_row_age age_of(const struct cr_batch_record *row,
+                              const struct cr_batch_record *previous, uint64_t floor)
+{
+    if (row->key[0] == ROWS_EXTENT) return CR_ROW_YOUNG;
+    if (row->key[0] == ROWS_ACCOUNTS)
+        return read_order(row) >> POSITION_BITS <= floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
+    if (read_order(row) > floor || row->value_bytes < VERSION_BYTES) return CR_ROW_YOUNG;
+    const bool is_replaced = previous->key_bytes == row->key_bytes &&
+                             memcmp(previous->key, row->key, row->key_bytes - ORDER_BYTES) == 0 &&
+                             read_order(previous) <= floor;
+    const bool deletes = row->value[VERSION_BYTES - 1] != 0;
+    return is_replaced || deletes ? CR_ROW_OBSOLETE : CR_ROW_OLD;
+}
+
+/* ---- reading ---- */
+
+struct cr_history_search {
+    struct cr_history *history;
+    struct cr_rows_cursor *cursor;
+    struct cr_rows_cursor *records; /* beside a list by owner; NULL: not opened yet */
+    uint64_t complete_from;
+    struct cr_rows *rows; /* they stay open until the search ends */
+};
+
+/* The first row from `key` on, if it shares the first `shared` bytes and its value has
+ * at least `value_bytes` bytes. */
+static enum cr_err seek(struct cr_history_search *search, const struct row_key *key,
+                        uint32_t shared, uint32_t value_bytes, struct cr_batch_record *out)
+{
+    enum cr_err err = cr_rows_cursor_seek(search->cursor, key->bytes, key->count, out);
+    if (err == CR_OK && (out->key_bytes < shared || memcmp(out->key, key->bytes, shared) != 0))
+        return CR_ERR_NOT_FOUND;
+    if (err == CR_OK && out->value_bytes < value_bytes) err = CR_ERR_CORRUPT;
+    if (err == CR_ERR_CORRUPT) cr_history_condemn(search->history);
+    return err;
+}
+
+static struct cr_version read_version(const struct cr_batch_record *row)
+{
+    struct cr_reader reader = cr_reader_of(row->value, row->value_bytes);
+    struct cr_version version = {.commit = read_order(row)};
+    version.place.vertex.sequence = cr_read_le(&reader, 8);
+    version.place.vertex.segment = (uint32_t)cr_read_le(&reader, 4);
+    version.place.vertex.offset = (uint32_t)cr_read_le(&reader, 4);
+    version.place.number = (uint32_t)cr_read_le(&reader, 4);
+    version.operation = (uint32_t)cr_read_le(&reader, 2);
+    version.deleted = cr_read_le(&reader, 1) != 0;
+    version.value_commit = version.commit;
+    if (reader.position < reader.count) version.place.proposal = cr_read_hash(&reader);
+    if (reader.count != GIVEN_BYTES) return version;
+    version.value_commit = cr_read_le(&reader, 8);
+    version.given_to = cr_read_hash(&reader);
+    version.given_by_tx = cr_read_hash(&reader);
+    return version;
+}
+
+static enum cr_err find_version(struct cr_history_search *search, const struct row_key *key,
+                                struct cr_version *out)
+{
+    struct cr_batch_record row;
+    const enum cr_err err = seek(search, key, key->count - ORDER_BYTES, VERSION_BYTES, &row);
+    if (err == CR_OK) *out = read_version(&row);
+    return err;
+}
+
+/* With a cursor of its own, so it need not move forward. */
+static enum cr_err find_version_aside(struct cr_history *history, struct cr_rows *rows,
+                                      const struct row_key *key, struct cr_version *out)
+{
+    struct cr_history_search aside = {.history = history};
+    enum cr_err err = cr_rows_cursor_open(rows, &aside.cursor);
+    if (err == CR_OK) err = find_version(&aside, key, out);
+    cr_rows_cursor_close(aside.cursor);
+    return err;
+}
+
+/* ---- writing ---- */
+
+static bool put_row(struct cr_history *history, const struct row_key *key, const uint8_t *bytes,
+                    uint32_t count)
+{
+    const struct cr_batch_record row = {.kind = CR_BATCH_ROW,
+                                        .key = key->bytes,
+                                        .key_bytes = key->count,
+                                        .value = bytes,
+                                        .value_bytes = count};
+    return cr_rows_put(history->rows, &row);
+}
+
+static bool put_version(struct cr_history *history, const struct cr_hash *owner,
+                        const struct cr_op *op, const struct cr_version *version)
+{
+    const struct cr_tx_place *place = &version->place;
+    const bool is_given = !cr_hash_is_zero(&version->given_to);
+    uint8_t bytes[GIVEN_BYTES];
+    struct cr_writer writer = cr_writer_of(bytes, sizeof bytes);
+    cr_write_le(&writer, place->vertex.sequence, 8);
+    cr_write_le(&writer, place->vertex.segment, 4);
+    cr_write_le(&writer, place->vertex.offset, 4);
+    cr_write_le(&writer, place->number, 4);
+    cr_write_le(&writer, version->operation, 2);
+    cr_write_le(&writer, version->deleted, 1);
+    if (is_given || !cr_hash_is_zero(&place->proposal)) cr_write_hash(&writer, &place->proposal);
+    if (is_given) {
+        cr_write_le(&writer, version->value_commit, 8);
+        cr_write_hash(&writer, &version->given_to);
+        cr_write_hash(&writer, &version->given_by_tx);
+    }
+    const struct row_key record = record_key(NULL, op->key, op->key_bytes, version->commit);
+    const struct row_key owned = record_key(owner, op->key, op->key_bytes, version->commit);
+    return put_row(history, &record, bytes, (uint32_t)writer.position) &&
+           put_row(history, &owned, bytes, (uint32_t)writer.position);
+}
+
+/* The operation does not name the former owner, so its row stays; lists skip it (drop_if_given).
+ * The row has no place of an earlier commit, because places change when commits are added again. */
+static bool put_given(struct cr_history *history, const struct cr_ledger_tx_result *result,
+                      const struct cr_op *op)
+{
+    const struct row_key key = record_key(NULL, op->key, op->key_bytes, result->commit_index);
+    struct cr_version version = {0};
+    const enum cr_err err = find_version_aside(history, history->rows, &key, &version);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) return false;
+    if (version.value_commit != result->commit_index)
+        version = (struct cr_version){.value_commit = version.value_commit};
+    version.commit = result->commit_index;
+    version.given_to = op->to;
+    version.given_by_tx = result->tx->id;
+    return put_version(history, &op->to, op, &version);
+}
+
+bool cr_history_put_record(struct cr_history *history, const struct cr_entry_record *record)
+{
+    static const uint8_t bytes[VERSION_BYTES];
+    const struct row_key key = record_key(NULL, record->key, record->key_bytes, record->version);
+    const struct row_key owned =
+        record_key(&record->owner, record->key, record->key_bytes, record->version);
+    return put_row(history, &key, bytes, sizeof bytes) &&
+           put_row(history, &owned, bytes, sizeof bytes);
+}
+
+static bool put_account(struct cr_history *history, const struct cr_ledger_tx_result *result,
+                        const struct cr_hash *account)
+{
+    uint8_t bytes[ACCOUNT_TX_BYTES];
+    struct row_key key = begin_key(ROWS_ACCOUNTS, account);
+    add_order(&key, result->commit_index << POSITION_BITS | result->position);
+    memcpy(bytes, result->tx->id.bytes, CR_HASH_BYTES);
+    bytes[CR_HASH_BYTES] = (uint8_t)result->result;
+    return put_row(history, &key, bytes, sizeof bytes);
+}
+
+bool cr_history_put_tx(struct cr_history *history, const struct cr_ledger_tx_result *result,
+                       const struct cr_tx_place *place)
+{
+    struct cr_op op;
+    size_t position = 0;
+    CR_ASSERT(result->tx != NULL && result->ops != NULL && result->position <= CR_POSITION_MAX);
+    bool done = put_account(history, result, &result->tx->account);
+    for (uint32_t i = 0; done && cr_tx_op_next(result->tx, &position, &op); i++) {
+        if (result->ops[i] != CR_RESULT_OK) continue;
+        const struct cr_version version = {.commit = result->commit_index,
+                                           .deleted = op.type == CR_OP_DELETE,
+                                           .place = *place,
+                                           .operation = i};
+        if (op.type == CR_OP_PUT || op.type == CR_OP_DELETE)
+            done = put_version(history, &result->tx->account, &op, &version);
+        else if (op.type == CR_OP_TRANSFER)
+            done = put_account(history, result, &op.to);
+        else if (op.type == CR_OP_GIVE)
+            done = put_given(history, result, &op) && put_account(history, result, &op.to);
+    }
+    return done;
+}
+
+static bool put_extent(struct cr_history *history, uint64_t commit)
+{
+    uint8_t bytes[16];
+    const struct row_key key = begin_key(ROWS_EXTENT, NULL);
+    cr_store_le(bytes, commit, 8);
+    cr_store_le(bytes + 8, history->complete_from, 8);
+    return put_row(history, &key, bytes, sizeof bytes);
+}
+
+bool cr_history_put_commit(struct cr_history *history, uint64_t commit)
+{
+    if (!put_extent(history, commit)) return false;
+    pthread_mutex_lock(&history->lock);
+    history->newest = commit;
+    pthread_cond_broadcast(&history->changed);
+    pthread_mutex_unlock(&history->lock);
+    return true;
+}
+
+void cr_history_wake(struct cr_history *history)
+{
+    pthread_mutex_lock(&history->lock);
+    history->executed = true;
+    pthread_cond_broadcast(&history->changed);
+    pthread_mutex_unlock(&history->lock);
+}
+
+/* ---- opening ---- */
+
+static enum cr_err read_extent(struct cr_history *history, uint64_t *commit)
+{
+    const struct row_key key = begin_key(ROWS_EXTENT, NULL);
+    struct cr_rows_cursor *cursor;
+    struct cr_batch_record row;
+    *commit = history->complete_from = 0;
+    enum cr_err err = cr_rows_cursor_open(history->rows, &cursor);
+    if (err != CR_OK) return err;
+    err = cr_rows_cursor_seek(cursor, key.bytes, key.count, &row);
+    if (err == CR_OK && row.key[0] == ROWS_EXTENT) {
+        struct cr_reader reader = cr_reader_of(row.value, row.value_bytes);
+        *commit = cr_read_le(&reader, 8);
+        if (row.value_bytes > 8) history->complete_from = cr_read_le(&reader, 8);
+        if (cr_reader_end(&reader) != CR_OK) err = CR_ERR_CORRUPT;
+    }
+    cr_rows_cursor_close(cursor);
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+}
+
+/* Opens the rows, and forgets commits after `newest`. */
+static enum cr_err open_rows(struct cr_history *history, uint64_t newest,
+                             struct cr_store_failure *failure)
+{
+    const struct cr_rows_options options = {
+        .io = history->options.io, .memory_bytes = history->options.memory_bytes, .age = age_of};
+    enum cr_err err =
+        cr_rows_open(history->path, &history->genesis_id, &options, &history->rows, failure);
+    if (err != CR_OK) {
+        history->rows = NULL;
+        return err;
+    }
+    err = read_extent(history, &history->newest);
+    if (err != CR_OK)
+        (void)cr_store_fail(failure, err, "cannot read '%s': %s", history->path, cr_err_text(err));
+    if (err == CR_OK && history->newest > newest) {
+        history->newest = newest;
+        err = put_extent(history, newest) ? cr_rows_flush(history->rows, failure)
+                                          : cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    }
+    return err;
+}
+
+static void close_rows(struct cr_history *history)
+{
+    cr_rows_close(history->rows);
+    history->rows = NULL;
+}
+
+/* An empty state makes all rows useless. They may even be wrong, if that is why it was removed. */
+static enum cr_err open_or_replace(struct cr_history *history, uint64_t newest,
+                                   struct cr_store_failure *failure)
+{
+    enum cr_err err = newest == 0 ? CR_ERR_CORRUPT : open_rows(history, newest, failure);
+    if (err == CR_ERR_CORRUPT) {
+        close_rows(history);
+        err = cr_history_delete(history->options.io, history->path, failure);
+        if (err == CR_OK) err = open_rows(history, newest, failure);
+    }
+    if (err != CR_OK) close_rows(history);
+    return err;
+}
+
+enum cr_err cr_history_delete(const struct cr_files *io, const char *path,
+                              struct cr_store_failure *failure)
+{
+    enum cr_err err = cr_files_empty_folder(io, CR_NO_FOLDER, path, NULL, failure);
+    const int folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
+    if (folder < 0) return err;
+    if (err == CR_OK && !cr_files_sync_folder(io, folder))
+        err = cr_store_fail_errno(failure, "sync", path);
+    cr_files_close(io, folder);
+    return err;
+}
+
+enum cr_err cr_history_open(const char *path, const struct cr_hash *genesis_id,
+                            const struct cr_history_options *options, uint64_t newest,
+                            struct cr_history **out, struct cr_store_failure *failure)
+{
+    struct cr_history *history = calloc(1, sizeof *history);
+    if (history != NULL) history->path = strdup(path);
+    if (history == NULL || history->path == NULL) {
+        free(history);
+        return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    }
+    history->options = *options;
+    history->genesis_id = *genesis_id;
+    pthread_mutex_init(&history->lock, NULL);
+    cr_cond_init(&history->changed);
+    const enum cr_err err = open_or_replace(history, newest, failure);
+    if (err == CR_OK)
+        *out = history;
+    else
+        cr_history_close(history);
+    return err;
+}
+
+/* Uses the disk without the lock, because the main loop takes it. */
+enum cr_err cr_history_reopen(struct cr_history *history, struct cr_store_failure *failure)
+{
+    struct cr_history next = {
+        .options = history->options, .genesis_id = history->genesis_id, .path = history->path};
+    pthread_mutex_lock(&history->lock);
+    struct cr_rows *old = history->rows;
+    history->rows = NULL;
+    while (history->searches > 0)
+        pthread_cond_wait(&history->changed, &history->lock);
+    if (history->damaged) history->newest = 0;
+    history->damaged = false;
+    pthread_mutex_unlock(&history->lock);
+    cr_rows_close(old);
+    const enum cr_err err = open_or_replace(&next, history->newest, failure);
+    if (err != CR_OK) return err;
+    pthread_mutex_lock(&history->lock);
+    history->rows = next.rows;
+    history->newest = next.newest;
+    history->complete_from = next.complete_from;
+    pthread_mutex_unlock(&history->lock);
+    return CR_OK;
+}
+
+void cr_history_close(struct cr_history *history)
+{
+    struct cr_store_failure failure;
+    if (history == NULL) return;
+    CR_ASSERT(history->searches == 0);
+    if (history->rows != NULL) {
+        cr_rows_end_merges(history->rows);
+        (void)!cr_rows_flush(history->rows, &failure); /* what is missing is added again */
+    }
+    cr_rows_close(history->rows);
+    pthread_cond_destroy(&history->changed);
+    pthread_mutex_destroy(&history->lock);
+    free(history->path);
+    free(history);
+}
+
+void cr_history_stats(struct cr_history *history, struct cr_history_stats *out)
+{
+    pthread_mutex_lock(&history->lock);
+    *out = (struct cr_history_stats){.newest = history->newest};
+    if (history->rows != NULL) out->bytes = cr_rows_bytes(history->rows);
+    pthread_mutex_unlock(&history->lock);
+}
+
+void cr_history_condemn(struct cr_history *history)
+{
+    pthread_mutex_lock(&history->lock);
+    history->damaged = true;
+    pthread_cond_broadcast(&history->changed);
+    pthread_mutex_unlock(&history->lock);
+}
+
+/* ---- searches ---- */
+
+/* With the lock. */
+static bool wait_for(struct cr_history *history, uint64_t commit)
+{
+    const uint64_t now_us = cr_now_us();
+    const struct timespec end = cr_timespec_of_us(now_us + WAIT_US);
+    if (history->newest >= commit) return true;
+    history->asked_us = now_us;
+    history->executed = true; /* the node says so only now and then */
+    if (now_us < history->given_up_us + IMPATIENT_US) return false;
+    pthread_cond_broadcast(&history->changed);
+    while (history->newest < commit)
+        if (pthread_cond_timedwait(&history->changed, &history->lock, &end) == ETIMEDOUT) break;
+    if (history->newest < commit) history->given_up_us = cr_now_us();
+    return history->newest >= commit;
+}
+
+enum cr_err cr_history_begin(struct cr_history *history, uint64_t commit,
+                             struct cr_history_search **out)
+{
+    struct cr_history_search *search = calloc(1, sizeof *search);
+    if (search == NULL) return CR_ERR_FULL;
+    search->history = history;
+    pthread_mutex_lock(&history->lock);
+    enum cr_err err = CR_ERR_BUSY;
+    if (wait_for(history, commit) && history->rows != NULL && !history->damaged)
+        err = cr_rows_cursor_open(history->rows, &search->cursor);
+    history->searches += err == CR_OK;
+    search->complete_from = history->complete_from;
+    search->rows = history->rows;
+    pthread_mutex_unlock(&history->lock);
+    if (err == CR_OK)
+        *out = search;
+    else
+        free(search);
+    return err;
+}
+
+void cr_history_end(struct cr_history_search *search)
+{
+    if (search == NULL) return;
+    struct cr_history *history = search->history;
+    cr_rows_cursor_close(search->cursor);
+    cr_rows_cursor_close(search->records);
+    pthread_mutex_lock(&history->lock);
+    history->searches--;
+    pthread_cond_broadcast(&history->changed);
+    pthread_mutex_unlock(&history->lock);
+    free(search);
+}
+
+uint64_t cr_history_complete_from(const struct cr_history_search *search)
+{
+    return search->complete_from;
+}
+
+/* Sets the place of a version that a GIVE has made to that of its value. */
+static enum cr_err find_value(struct cr_history_search *search, const uint8_t *key,
+                              uint32_t key_bytes, struct cr_version *version)
+{
+    if (version->value_commit == version->commit) return CR_OK;
+    const struct row_key wanted = record_key(NULL, key, key_bytes, version->value_commit);
+    struct cr_version value = {0};
+    const enum cr_err err = find_version_aside(search->history, search->rows, &wanted, &value);
+    if (value.commit != version->value_commit) version->value_commit = 0; /* pruned */
+    version->place = value.place;
+    version->operation = value.operation;
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+}
+
+static bool is_same_write(const struct cr_version *a, const struct cr_version *b)
+{
+    return a->commit == b->commit && a->operation == b->operation &&
+           a->place.vertex.sequence == b->place.vertex.sequence &&
+           a->place.number == b->place.number &&
+           cr_hash_equal(&a->place.proposal, &b->place.proposal) &&
+           cr_hash_equal(&a->given_to, &b->given_to);
+}
+
+/* Clears the last version of an owner if the record was given away after it. */
+static enum cr_err drop_if_given(struct cr_history_search *search, const struct cr_history_key *key,
+                                 uint64_t newest, struct cr_version *version)
+{
+    const struct row_key wanted = record_key(NULL, key->bytes, key->count, newest);
+    struct cr_version current = {0};
+    enum cr_err err = search->records ? CR_OK : cr_rows_cursor_open(search->rows, &search->records);
+    struct cr_history_search beside = {.history = search->history, .cursor = search->records};
+    if (err == CR_OK) err = find_version(&beside, &wanted, &current);
+    if (!is_same_write(&current, version)) *version = (struct cr_version){.commit = 0};
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+}
+
+enum cr_err cr_history_version(struct cr_history_search *search, const uint8_t *key,
+                               uint32_t key_bytes, uint64_t newest, struct cr_version *out)
+{
+    const struct row_key wanted = record_key(NULL, key, key_bytes, newest);
+    const enum cr_err err = find_version(search, &wanted, out);
+    return err == CR_OK ? find_value(search, key, key_bytes, out) : err;
+}
+
+enum cr_err cr_history_next_record(struct cr_history_search *search, const struct cr_hash *owner,
+                                   struct cr_history_key *key, uint64_t newest,
+                                   struct cr_version *out)
+{
+    struct cr_batch_record row;
+    const uint32_t shared = owner != NULL ? 1 + CR_HASH_BYTES : 1;
+    struct row_key wanted = record_key(owner, key->bytes, key->count, UINT64_MAX);
+    enum cr_err err = seek(search, &wanted, shared, VERSION_BYTES, &row);
+    if (err != CR_OK) return err;
+    read_name(&row, shared, key);
+    *out = read_version(&row);
+    if (out->commit > newest) {
+        wanted = record_key(owner, key->bytes, key->count, newest);
+        err = find_version(search, &wanted, out);
+    }
+    if (err == CR_ERR_NOT_FOUND) *out = (struct cr_version){.commit = 0};
+    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    if (owner != NULL && !out->deleted) err = drop_if_given(search, key, newest, out);
+    return err == CR_OK ? find_value(search, key->bytes, key->count, out) : err;
+}
+
+void cr_history_key_succeed(struct cr_history_key *key)
+{
+    CR_ASSERT(key->count < sizeof key->bytes);
+    key->bytes[key->count++] = 0;
+}
+
+enum cr_err cr_history_account_tx(struct cr_history_search *search, const struct cr_hash *account,
+                                  uint64_t commit, uint32_t position, struct cr_account_tx *out)
+{
+    struct cr_batch_record row;
+    struct row_key key = begin_key(ROWS_ACCOUNTS, account);
+    const uint32_t shared = key.count;
+    add_order(&key, commit << POSITION_BITS | position);
+    const enum cr_err err = seek(search, &key, shared, ACCOUNT_TX_BYTES, &row);
+    if (err != CR_OK) return err;
+    const uint64_t order = read_order(&row);
+    out->commit = order >> POSITION_BITS;
+    out->position = (uint32_t)(order & CR_POSITION_MAX);
+    memcpy(out->id.bytes, row.value, CR_HASH_BYTES);
+    out->result = (enum cr_result)row.value[CR_HASH_BYTES];
+    return CR_OK;
+}

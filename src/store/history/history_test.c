@@ -1,0 +1,506 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Compares history searches with a plain list of all writes. A commit's writes depend only on its
+ * number, so the history of a killed process can be checked too. */
+#include "store/disk_testing.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+
+#include "store/history/history_internal.h"
+
+enum { KEYS = 64, OWNERS = 3, COMMITS = 500, OPS = 6, SIGNED_HEAD_BYTES = 74 };
+
+static const struct cr_hash genesis = {{1, 2, 3}};
+static struct cr_store_failure failure;
+static uint64_t newest; /* commit */
+
+/* Rows become files often, so that these are merged often. */
+static struct cr_history *open_in(const struct cr_files *files, const char *path, uint64_t executed)
+{
+    const struct cr_history_options options = {.io = files, .memory_bytes = 8 * 1024};
+    struct cr_history *history = NULL;
+    const enum cr_err err = cr_history_open(path, &genesis, &options, executed, &history, &failure);
+    if (err != CR_OK) printf("%s\n", failure.text);
+    assert_int_equal(err, CR_OK);
+    newest = history->newest;
+    return history;
+}
+
+/* ---- what a commit writes: one transaction ---- */
+
+/* Keys that are prefixes of others or end in zero bytes; half differ only after 200 bytes. */
+static struct cr_history_key key_of(uint32_t number)
+{
+    static const uint8_t alphabet[] = {0, 1, 'a', 0xff};
+    struct cr_history_key key = {.count = 0};
+    if (number % 2 == 1) {
+        memset(key.bytes, 'k', 200);
+        key.count = 200;
+    }
+    for (uint32_t rest = number / 2 + 1; rest > 0; rest /= 4)
+        key.bytes[key.count++] = alphabet[rest % 4];
+    return key;
+}
+
+static struct cr_hash owner_of(uint32_t number)
+{
+    return (struct cr_hash){{(uint8_t)(number * 127)}}; /* 0, 127, 254 */
+}
+
+struct write {
+    uint32_t key;
+    bool deletes;
+};
+
+static uint32_t writes_of(uint64_t commit, uint32_t *owner, struct write out[OPS])
+{
+    struct cr_prng prng = cr_prng_stream(5, 1, commit);
+    const uint32_t count = 1 + (uint32_t)cr_prng_below(&prng, OPS);
+    *owner = (uint32_t)cr_prng_below(&prng, OWNERS);
+    for (uint32_t i = 0; i < count; i++) {
+        out[i].key = (uint32_t)cr_prng_below(&prng, KEYS);
+        out[i].deletes = cr_prng_below(&prng, 4) == 0;
+    }
+    return count;
+}
+
+static void put_commit(struct cr_history *history, uint64_t commit)
+{
+    static const uint8_t results[OPS];
+    static uint8_t bytes[OPS * 512];
+    struct write writes[OPS];
+    struct cr_tx_builder builder;
+    uint32_t owner;
+    const uint32_t count = writes_of(commit, &owner, writes);
+    struct cr_tx tx = {.account = owner_of(owner)};
+    cr_tx_begin(&builder, bytes, sizeof bytes, &tx);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cr_history_key key = key_of(writes[i].key);
+        const struct cr_op op = {.type = writes[i].deletes ? CR_OP_DELETE : CR_OP_PUT,
+                                 .key = key.bytes,
+                                 .key_bytes = key.count};
+        cr_tx_add(&builder, &op);
+    }
+    assert_int_equal(cr_tx_end(&builder, &tx.id), CR_OK);
+    tx.ops = bytes + SIGNED_HEAD_BYTES;
+    tx.ops_bytes = (uint32_t)builder.bytes_count - SIGNED_HEAD_BYTES;
+    tx.ops_count = count;
+    const struct cr_ledger_tx_result result = {.tx = &tx,
+                                               .commit_index = commit,
+                                               .position = (uint32_t)commit % 3,
+                                               .ops_count = count,
+                                               .ops = results};
+    const struct cr_tx_place place = {.vertex = {.sequence = commit + 7}, .number = 9};
+    assert_true(cr_history_put_tx(history, &result, &place));
+    assert_true(cr_history_put_commit(history, commit));
+    newest = commit;
+}
+
+/* ---- the plain list ---- */
+
+struct found {
+    uint64_t commit; /* 0: none */
+    uint32_t operation;
+    bool deleted;
+};
+
+/* The newest write of a key up to a commit; by `owner`, unless that is OWNERS. */
+static struct found newest_write(uint32_t key, uint32_t owner, uint64_t commit)
+{
+    for (; commit > 0; commit--) {
+        struct write writes[OPS];
+        uint32_t by;
+        const uint32_t count = writes_of(commit, &by, writes);
+        for (uint32_t i = count; i > 0 && (owner == OWNERS || owner == by); i--)
+            if (writes[i - 1].key == key)
+                return (struct found){commit, i - 1, writes[i - 1].deletes};
+    }
+    return (struct found){0};
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+    const struct cr_history_key first = key_of(*(const uint32_t *)a);
+    const struct cr_history_key second = key_of(*(const uint32_t *)b);
+    return cr_row_compare(first.bytes, first.count, second.bytes, second.count);
+}
+
+/* ---- comparisons ---- */
+
+static void assert_version(const struct cr_version *version, const struct found *expected)
+{
+    assert_int_equal(version->commit, expected->commit);
+    assert_int_equal(version->place.vertex.sequence, expected->commit + 7);
+    assert_int_equal(version->place.number, 9);
+    assert_int_equal(version->operation, expected->operation);
+    assert_int_equal(version->deleted, expected->deleted);
+}
+
+static void compare_versions(struct cr_history *history, uint32_t key, uint64_t last)
+{
+    struct cr_history_search *search;
+    struct cr_version version;
+    const struct cr_history_key name = key_of(key);
+    assert_int_equal(cr_history_begin(history, last, &search), CR_OK);
+    for (;;) {
+        const struct found expected = newest_write(key, OWNERS, last);
+        const enum cr_err err = cr_history_version(search, name.bytes, name.count, last, &version);
+        assert_int_equal(err, expected.commit > 0 ? CR_OK : CR_ERR_NOT_FOUND);
+        if (err != CR_OK) break;
+        assert_version(&version, &expected);
+        last = version.commit - 1;
+    }
+    cr_history_end(search);
+}
+
+/* All keys in order, from a random one on. */
+static void compare_list(struct cr_history *history, uint32_t owner, uint32_t from, uint64_t last)
+{
+    uint32_t sorted[KEYS];
+    struct cr_history_search *search;
+    struct cr_version version;
+    const struct cr_hash account = owner_of(owner);
+    for (uint32_t i = 0; i < KEYS; i++)
+        sorted[i] = i;
+    qsort(sorted, KEYS, sizeof sorted[0], compare_keys);
+    struct cr_history_key key = key_of(sorted[from]);
+    assert_int_equal(cr_history_begin(history, last, &search), CR_OK);
+    for (uint32_t i = from; i < KEYS; i++) {
+        const struct found expected = newest_write(sorted[i], owner, last);
+        if (newest_write(sorted[i], owner, newest).commit == 0) continue;
+        assert_int_equal(
+            cr_history_next_record(search, owner < OWNERS ? &account : NULL, &key, last, &version),
+            CR_OK);
+        const struct cr_history_key name = key_of(sorted[i]);
+        assert_int_equal(key.count, name.count);
+        assert_memory_equal(key.bytes, name.bytes, name.count);
+        const bool is_lost = newest_write(sorted[i], OWNERS, last).commit != expected.commit;
+        if (expected.commit > 0 && (expected.deleted || !is_lost))
+            assert_version(&version, &expected);
+        else
+            assert_int_equal(version.commit, 0);
+        cr_history_key_succeed(&key);
+    }
+    assert_int_equal(
+        cr_history_next_record(search, owner < OWNERS ? &account : NULL, &key, last, &version),
+        CR_ERR_NOT_FOUND);
+    cr_history_end(search);
+}
+
+static void compare_account(struct cr_history *history, uint32_t owner, uint64_t last)
+{
+    struct cr_history_search *search;
+    struct cr_account_tx tx = {.commit = last + 1};
+    const struct cr_hash account = owner_of(owner);
+    assert_int_equal(cr_history_begin(history, last, &search), CR_OK);
+    for (uint64_t commit = last; commit > 0; commit--) {
+        struct write writes[OPS];
+        uint32_t by;
+        (void)writes_of(commit, &by, writes);
+        if (by != owner) continue;
+        assert_int_equal(cr_history_account_tx(search, &account, tx.commit - 1, 5, &tx), CR_OK);
+        assert_int_equal(tx.commit, commit);
+        assert_int_equal(tx.position, commit % 3);
+    }
+    assert_int_equal(cr_history_account_tx(search, &account, tx.commit - 1, 5, &tx),
+                     CR_ERR_NOT_FOUND);
+    cr_history_end(search);
+}
+
+static void compare_some(struct cr_history *history, struct cr_prng *prng, uint32_t times)
+{
+    for (; times > 0; times--) {
+        const uint64_t last = 1 + cr_prng_below(prng, newest);
+        compare_versions(history, (uint32_t)cr_prng_below(prng, KEYS), last);
+        compare_list(history, (uint32_t)cr_prng_below(prng, OWNERS + 1),
+                     (uint32_t)cr_prng_below(prng, KEYS), last);
+        compare_account(history, (uint32_t)cr_prng_below(prng, OWNERS), last);
+    }
+}
+
+/* ---- tests ---- */
+
+/* Searches find the same as the plain list, while rows go from memory to files, these are merged,
+ * and the history is closed and opened. */
+static void searches_find_every_write(void **state)
+{
+    (void)state;
+    struct cr_prng prng = cr_prng_stream(1, 1, 0);
+    struct cr_history *history = open_in(test_files, "index", 0);
+    for (uint64_t commit = 1; commit <= COMMITS; commit++) {
+        put_commit(history, commit);
+        if (commit % 40 == 0) compare_some(history, &prng, 2);
+        if (commit % 150 != 0) continue;
+        cr_history_close(history);
+        history = open_in(test_files, "index", commit);
+        assert_int_equal(newest, commit);
+    }
+    compare_some(history, &prng, 10);
+    cr_history_close(history);
+}
+
+/* A search goes on while later commits write the same keys. */
+static void a_search_goes_on_beside_commits(void **state)
+{
+    (void)state;
+    struct cr_history_search *search;
+    struct cr_version version;
+    struct cr_history *history = open_in(test_files, "index", 0);
+    for (uint64_t commit = 1; commit <= 50; commit++)
+        put_commit(history, commit);
+    assert_int_equal(cr_history_begin(history, 50, &search), CR_OK);
+    for (uint64_t commit = 51; commit <= 300; commit++) /* rows move to files and are merged */
+        put_commit(history, commit);
+    uint32_t live = 0;
+    struct cr_history_key key = {.count = 0};
+    while (cr_history_next_record(search, NULL, &key, 50, &version) == CR_OK) {
+        live += version.commit > 0 && !version.deleted;
+        cr_history_key_succeed(&key);
+    }
+    for (uint32_t i = 0; i < KEYS; i++) {
+        const struct found expected = newest_write(i, OWNERS, 50);
+        live -= expected.commit > 0 && !expected.deleted;
+    }
+    assert_int_equal(live, 0);
+    cr_history_end(search);
+    cr_history_close(history);
+}
+
+/* A process that is killed at any moment, also during a merge, has all rows of the commits that the
+ * next start finds. */
+static void killed_writers_lose_no_row(void **state)
+{
+    (void)state;
+    struct cr_prng prng = cr_prng_stream(2, 1, 0);
+    const struct test_path path = path_of("index");
+    uint64_t before = 0;
+    for (uint32_t turn = 0; turn < 6; turn++) {
+        int ends[2];
+        uint8_t byte;
+        assert_int_equal(pipe(ends), 0);
+        const pid_t child = fork();
+        if (child == 0) {
+            struct cr_history *history = open_in(&cr_files_system, path.text, UINT64_MAX);
+            for (uint64_t commit = newest + 1;; commit++) {
+                while (!cr_rows_has_room(history->rows))
+                    usleep(100);
+                put_commit(history, commit);
+                if (write(ends[1], "", 1) != 1) _exit(1);
+            }
+        }
+        close(ends[1]);
+        for (uint64_t count = 120 + cr_prng_below(&prng, 80); count > 0; count--)
+            assert_int_equal(read(ends[0], &byte, 1), 1);
+        kill(child, SIGKILL);
+        assert_int_equal(waitpid(child, NULL, 0), child);
+        close(ends[0]);
+        struct cr_history *history = open_in(&cr_files_system, path.text, UINT64_MAX);
+        assert_true(newest > before);
+        before = newest;
+        compare_some(history, &prng, 2);
+        cr_history_close(history);
+    }
+}
+
+/* When the log has lost commits, they are added again, also after another restart. */
+static void commits_that_the_log_lost_are_added_again(void **state)
+{
+    (void)state;
+    struct cr_history *history = open_in(test_files, "index", 0);
+    for (uint64_t commit = 1; commit <= 100; commit++)
+        put_commit(history, commit);
+    cr_history_close(history);
+    cr_history_close(open_in(test_files, "index", 60));
+    history = open_in(test_files, "index", 100);
+    assert_int_equal(newest, 60);
+    cr_history_close(history);
+}
+
+/* A search reports the damage that it finds, and the history is then rebuilt. */
+static void damage_is_made_good(void **state)
+{
+    (void)state;
+    static struct test_file file;
+    struct cr_history_search *search;
+    struct cr_version version;
+    struct cr_history_key key = {.count = 0};
+    struct cr_history *history = open_in(test_files, "index", 0);
+    for (uint64_t commit = 1; commit <= 10; commit++)
+        put_commit(history, commit);
+    assert_int_equal(cr_rows_flush(history->rows, &failure), CR_OK);
+    file_load("index/00000001-00000001.run", &file);
+    file.bytes[500] ^= 1;
+    file_save("index/00000001-00000001.run", &file);
+    assert_int_equal(cr_history_begin(history, 10, &search), CR_OK);
+    assert_int_equal(cr_history_next_record(search, NULL, &key, 10, &version), CR_ERR_CORRUPT);
+    cr_history_end(search);
+    assert_int_equal(cr_history_begin(history, 10, &search), CR_ERR_BUSY);
+    assert_int_equal(cr_history_reopen(history, &failure), CR_OK);
+    assert_int_equal(history->newest, 0);
+    for (uint64_t commit = 1; commit <= 10; commit++)
+        put_commit(history, commit);
+    struct cr_prng prng = cr_prng_stream(3, 1, 0);
+    compare_some(history, &prng, 5);
+    cr_history_close(history);
+}
+
+/* An index of 30 commits that was closed after every tenth one. */
+static void make_runs(void)
+{
+    for (uint32_t turn = 0; turn < 3; turn++) {
+        struct cr_history *history = open_in(test_files, "index", UINT64_MAX);
+        for (uint32_t i = 0; i < 10; i++)
+            put_commit(history, newest + 1);
+        cr_history_close(history);
+    }
+}
+
+/* Without one of its older files the index begins again, so that no search leaves rows out. */
+static void a_missing_file_is_damage(void **state)
+{
+    (void)state;
+    make_runs();
+    assert_true(cr_files_remove(test_files, CR_NO_FOLDER, "index/00000002-00000002.run"));
+    cr_history_close(open_in(test_files, "index", 30));
+    assert_int_equal(newest, 0);
+}
+
+/* An operator removes a state that was computed wrongly. No row of its results may stay. */
+static void an_empty_state_has_an_empty_index(void **state)
+{
+    (void)state;
+    make_runs();
+    cr_history_close(open_in(test_files, "index", 0));
+    assert_int_equal(names_with("index", ".run").count, 0);
+}
+
+static struct cr_history *watched;
+static _Atomic uint32_t removals, removals_with_lock;
+
+static int refuse_removal(void *context, int folder, const char *name)
+{
+    (void)context, (void)folder, (void)name;
+    if (pthread_mutex_trylock(&watched->lock) == 0)
+        pthread_mutex_unlock(&watched->lock);
+    else
+        removals_with_lock++;
+    removals++;
+    errno = EROFS;
+    return -1;
+}
+
+/* A damaged index cannot be deleted. The builder pauses before its next attempt, and does not hold
+ * the lock while it uses the disk: the main loop takes that lock. */
+static void a_failing_disk_stops_only_the_index(void **state)
+{
+    (void)state;
+    struct cr_state_db *db;
+    struct cr_ledger_head head;
+    bool rebuilt;
+    struct cr_files files = cr_files_system;
+    files.remove = refuse_removal;
+    assert_int_equal(
+        cr_state_db_open(path_of("state").text, &genesis, &db, &head, &rebuilt, &failure), CR_OK);
+    watched = open_in(&files, path_of("index").text, 0);
+    put_commit(watched, 1);
+    assert_int_equal(cr_rows_flush(watched->rows, &failure), CR_OK);
+    cr_history_condemn(watched);
+    struct cr_log *log;
+    assert_int_equal(cr_log_open(path_of("log").text, &genesis, 0, &log, &failure), CR_OK);
+    struct cr_history_builder *builder = cr_history_builder_start(watched, log, db);
+    for (uint32_t i = 0; removals == 0 && i < 10000; i++)
+        usleep(1000);
+    usleep(50 * 1000);
+    cr_history_builder_stop(builder);
+    cr_log_close(log);
+    assert_int_equal(removals, 1);
+    assert_int_equal(removals_with_lock, 0);
+    cr_history_close(watched);
+    cr_state_db_close(db);
+}
+
+/* The live records after commit `last` are those of the plain list. */
+static void compare_live(struct cr_history *history, uint32_t owner, uint64_t last)
+{
+    const struct cr_hash account = owner_of(owner);
+    for (uint32_t i = 0; i < KEYS; i++) {
+        const struct found expected = newest_write(i, owner, last);
+        const struct cr_history_key name = key_of(i);
+        struct cr_history_key key = name;
+        struct cr_history_search *search;
+        struct cr_version version;
+        assert_int_equal(cr_history_begin(history, last, &search), CR_OK);
+        const bool live = cr_history_next_record(search, owner < OWNERS ? &account : NULL, &key,
+                                                 last, &version) == CR_OK &&
+                          cr_row_compare(key.bytes, key.count, name.bytes, name.count) == 0 &&
+                          version.commit > 0 && !version.deleted;
+        cr_history_end(search);
+        assert_int_equal(live, expected.commit > 0 && !expected.deleted &&
+                                   expected.commit == newest_write(i, OWNERS, last).commit);
+        if (live) assert_version(&version, &expected);
+    }
+}
+
+/* The floor follows the commits, and the files stay small. */
+static void pruning_keeps_live_records(void **state)
+{
+    enum { KEPT = 20, BYTES_MAX = 100 * 1000 };
+    (void)state;
+    struct cr_history *history = open_in(test_files, "index", 0);
+    for (uint64_t commit = 1; commit <= COMMITS; commit++) {
+        put_commit(history, commit);
+        assert_int_equal(cr_rows_flush(history->rows, &failure), CR_OK);
+        if (commit <= KEPT) continue;
+        cr_rows_prune(history->rows, commit - KEPT);
+        if (commit % 25 == 0) compare_live(history, (uint32_t)commit % (OWNERS + 1), commit - KEPT);
+    }
+    for (uint32_t i = 0; i < 20000 && cr_rows_bytes(history->rows) > BYTES_MAX; i++)
+        usleep(1000);
+    assert_in_range(cr_rows_bytes(history->rows), 1, BYTES_MAX);
+    cr_history_close(history);
+    history = open_in(test_files, "index", COMMITS);
+    for (uint32_t owner = 0; owner <= OWNERS; owner++)
+        compare_live(history, owner, COMMITS - KEPT);
+    cr_history_close(history);
+}
+
+/* Eight small runs with old deletions are merged, but not the large one before them. */
+static void a_deletion_stays_while_it_hides_a_row(void **state)
+{
+    const struct cr_history_options options = {.io = test_files, .memory_bytes = 1 << 20};
+    struct cr_history *history;
+    (void)state;
+    assert_int_equal(cr_history_open("index", &genesis, &options, 0, &history, &failure), CR_OK);
+    for (uint32_t i = 0; i < 1000; i++) {
+        const struct cr_entry_record other = {
+            .version = 1, .key = (const uint8_t *)&i, .key_bytes = sizeof i};
+        assert_true(cr_history_put_record(history, &other));
+    }
+    for (uint64_t commit = 1; commit <= 48; commit++) {
+        put_commit(history, commit);
+        cr_rows_prune(history->rows, commit);
+        if (commit >= 40) assert_int_equal(cr_rows_flush(history->rows, &failure), CR_OK);
+    }
+    for (uint32_t i = 0; i < 20000 && names_with("index", ".run").count > 2; i++)
+        usleep(1000);
+    assert_int_equal(names_with("index", ".run").count, 2);
+    compare_live(history, OWNERS, newest);
+    cr_history_close(history);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        DISK_TEST(searches_find_every_write),
+        DISK_TEST(a_search_goes_on_beside_commits),
+        STORE_TEST(killed_writers_lose_no_row),
+        DISK_TEST(commits_that_the_log_lost_are_added_again),
+        DISK_TEST(damage_is_made_good),
+        DISK_TEST(a_missing_file_is_damage),
+        DISK_TEST(an_empty_state_has_an_empty_index),
+        STORE_TEST(a_failing_disk_stops_only_the_index),
+        DISK_TEST(pruning_keeps_live_records),
+        DISK_TEST(a_deletion_stays_while_it_hides_a_row),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

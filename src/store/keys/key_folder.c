@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/keys/key_folder.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "store/keys/guard_internal.h"
+
+struct path {
+    char text[CR_KEY_PATH_BYTES];
+};
+
+static struct path path_of(const struct cr_key_folder *keys, const char *folder, const char *name)
+{
+    struct path path;
+    const int count = snprintf(path.text, sizeof path.text, "%s/%s%s", keys->path, folder, name);
+    CR_ASSERT(count > 0 && (size_t)count < sizeof path.text); /* configured paths are shorter */
+    return path;
+}
+
+/* `name` is empty or begins with a slash. */
+static struct path old_path(const struct cr_key_folder *keys, const struct cr_hash *account,
+                            const char *name)
+{
+    char folder[4 + 16 + 1] = "old/";
+    cr_hex_encode(account->bytes, 8, folder + 4);
+    return path_of(keys, folder, name);
+}
+
+bool cr_key_folder_find_old(const struct cr_key_folder *keys, const struct cr_hash *account,
+                            char out[CR_KEY_PATH_BYTES])
+{
+    const struct path path = old_path(keys, account, "/consensus.key");
+    (void)snprintf(out, CR_KEY_PATH_BYTES, "%s", path.text);
+    return cr_files_has(keys->io, CR_NO_FOLDER, out);
+}
+
+/* After a call that has made `path`. It may have been there, from an attempt before a crash. */
+static enum cr_err sync_new_name(const struct cr_files *io, int result, const char *path,
+                                 struct cr_store_failure *failure)
+{
+    if ((result == 0 || errno == EEXIST) && cr_files_sync_parent(io, path)) return CR_OK;
+    return cr_store_fail_errno(failure, "create", path);
+}
+
+static enum cr_err make_folder(const struct cr_files *io, const char *path,
+                               struct cr_store_failure *failure)
+{
+    return sync_new_name(io, io->make_folder(io->context, path), path, failure);
+}
+
+static enum cr_err keep_key(const struct cr_key_folder *keys, const struct cr_hash *account,
+                            const char *name, struct cr_store_failure *failure)
+{
+    const struct cr_files *io = keys->io;
+    const struct path from = path_of(keys, "", name + 1), to = old_path(keys, account, name);
+    return sync_new_name(io, io->link(io->context, from.text, to.text), to.text, failure);
+}
+
+/* A crash can leave a file under both names. Then rename succeeds and keeps both. */
+static enum cr_err move_up(const struct cr_key_folder *keys, const char *name,
+                           struct cr_store_failure *failure)
+{
+    const struct cr_files *io = keys->io;
+    const struct path from = path_of(keys, "next/", name), to = path_of(keys, "", name);
+    if (!cr_files_has(io, CR_NO_FOLDER, from.text)) return CR_OK;
+    if (io->rename(io->context, CR_NO_FOLDER, from.text, to.text) == 0 &&
+        cr_files_sync_parent(io, to.text) &&
+        (cr_files_remove(io, CR_NO_FOLDER, from.text) || errno == ENOENT) &&
+        cr_files_sync_parent(io, from.text))
+        return CR_OK;
+    return cr_store_fail_errno(failure, "move", from.text);
+}
+
+static enum cr_err move_all_up(const struct cr_key_folder *keys, struct cr_store_failure *failure)
+{
+    enum cr_err err = move_up(keys, "consensus.key", failure);
+    if (err == CR_OK) err = move_up(keys, "transport.key", failure);
+    return err == CR_OK ? move_up(keys, "guard", failure) : err;
+}
+
+enum cr_err cr_key_folder_rotate(const struct cr_key_folder *keys, const struct cr_hash *account,
+                                 struct cr_store_failure *failure)
+{
+    const struct path all = path_of(keys, "", "old"), own = old_path(keys, account, "");
+    enum cr_err err = make_folder(keys->io, all.text, failure);
+    if (err == CR_OK) err = make_folder(keys->io, own.text, failure);
+    if (err == CR_OK) err = keep_key(keys, account, "/consensus.key", failure);
+    if (err == CR_OK) err = keep_key(keys, account, "/transport.key", failure);
+    return err == CR_OK ? move_all_up(keys, failure) : err;
+}
+
+enum cr_err cr_key_folder_recover(const struct cr_key_folder *keys, const struct cr_hash *account,
+                                  struct cr_store_failure *failure)
+{
+    const struct path path = path_of(keys, "next/", "guard");
+    struct cr_store_failure ignored;
+    struct cr_guard_record record;
+    struct cr_guard *guard;
+    bool found;
+    if (!cr_files_has(keys->io, CR_NO_FOLDER, path.text)) return CR_OK;
+    if (cr_guard_open_with(path.text, account, keys->io, &guard, &record, &found, &ignored) !=
+        CR_OK)
+        return CR_OK; /* it guards a key that is not in use yet */
+    const enum cr_err err = move_all_up(keys, failure);
+    cr_guard_close(guard);
+    return err;
+}

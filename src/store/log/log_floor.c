@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* log_floor.c: the file that says where a pruned log begins (docs/storage.md). It is replaced
+ * before any segment is deleted, so a start can tell pruned segments from lost ones. */
+#include <errno.h>
+#include <string.h>
+
+#include "store/log/log_internal.h"
+#include "wire/cursor.h"
+
+enum { VERSION = 1, FLOOR_BYTES = 8 + 4 + 8 + 16 + 8 + 3 * CR_HASH_BYTES };
+static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'L', 'F', 'L'};
+
+static void encode(const struct cr_log_floor *floor, uint32_t version,
+                   const struct cr_hash *genesis_id, uint8_t out[FLOOR_BYTES])
+{
+    struct cr_writer writer = cr_writer_of(out, FLOOR_BYTES);
+    cr_write_bytes(&writer, magic, sizeof magic);
+    cr_write_le(&writer, version, 4);
+    cr_write_le(&writer, floor->commit, 8);
+    cr_write_le(&writer, floor->position.sequence, 8);
+    cr_write_le(&writer, floor->position.segment, 4);
+    cr_write_le(&writer, floor->position.offset, 4);
+    cr_write_le(&writer, floor->trusted.number, 8);
+    cr_write_hash(&writer, &floor->trusted.origin);
+    cr_write_hash(&writer, genesis_id);
+    const struct cr_hash check = cr_hash_of(out, writer.position);
+    cr_write_hash(&writer, &check);
+}
+
+static enum cr_err decode(const uint8_t bytes[FLOOR_BYTES], const struct cr_hash *genesis_id,
+                          struct cr_log_floor *out)
+{
+    uint8_t expected[FLOOR_BYTES];
+    struct cr_reader reader = cr_reader_of(bytes + sizeof magic, FLOOR_BYTES - sizeof magic);
+    const uint32_t version = (uint32_t)cr_read_le(&reader, 4);
+    struct cr_log_floor floor = {.commit = cr_read_le(&reader, 8)};
+    floor.position.sequence = cr_read_le(&reader, 8);
+    floor.position.segment = (uint32_t)cr_read_le(&reader, 4);
+    floor.position.offset = (uint32_t)cr_read_le(&reader, 4);
+    floor.trusted.number = cr_read_le(&reader, 8);
+    floor.trusted.origin = cr_read_hash(&reader);
+    const struct cr_hash chain = cr_read_hash(&reader);
+    encode(&floor, version, &chain, expected);
+    if (memcmp(bytes, expected, FLOOR_BYTES) != 0) return CR_ERR_CORRUPT;
+    if (version != VERSION) return CR_ERR_VERSION;
+    if (!cr_hash_equal(&chain, genesis_id)) return CR_ERR_MISMATCH;
+    *out = floor;
+    return CR_OK;
+}
+
+enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
+                              const struct cr_hash *genesis_id, struct cr_log_floor *out)
+{
+    uint8_t bytes[FLOOR_BYTES] = {0};
+    const int fd = cr_files_open(io, folder, CR_LOG_FLOOR_NAME, O_RDONLY);
+    if (fd < 0 && errno != ENOENT) return CR_ERR_IO;
+    if (fd < 0) {
+        *out = (struct cr_log_floor){.position.sequence = 1};
+        return CR_OK;
+    }
+    const ssize_t got = cr_files_read(io, fd, bytes, sizeof bytes, 0);
+    cr_files_close(io, fd);
+    return got < 0 ? CR_ERR_IO : decode(bytes, genesis_id, out);
+}
+
+struct cr_log_floor cr_log_floor(struct cr_log *log)
+{
+    pthread_mutex_lock(&log->floor_lock);
+    const struct cr_log_floor floor = log->floor;
+    pthread_mutex_unlock(&log->floor_lock);
+    return floor;
+}
+
+void cr_log_delete_pruned(struct cr_log *log)
+{
+    if (log->first_file >= log->floor.position.segment) return;
+    if (!cr_files_sync_folder(log->options.io, log->folder)) return; /* the floor must be durable */
+    for (; log->first_file < log->floor.position.segment; log->first_file++)
+        if (!cr_segment_files_remove(&log->files, log->first_file)) return; /* until next time */
+}
+
+enum cr_err cr_log_prune(struct cr_log *log, const struct cr_log_floor *floor,
+                         struct cr_store_failure *failure)
+{
+    const struct cr_files *io = log->options.io;
+    uint8_t bytes[FLOOR_BYTES];
+    CR_ASSERT(floor->commit >= log->floor.commit);
+    CR_ASSERT(floor->position.sequence >= log->floor.position.sequence);
+    CR_ASSERT(floor->position.sequence <= cr_log_durable(log) + 1);
+    encode(floor, VERSION, &log->genesis_id, bytes);
+    const int fd = cr_files_open(io, log->folder, "floor.new", O_WRONLY | O_CREAT | O_TRUNC);
+    const bool written =
+        fd >= 0 && cr_files_write(io, fd, bytes, sizeof bytes, 0) && cr_files_sync(io, fd);
+    if (fd >= 0) cr_files_close(io, fd);
+    if (!written || io->rename(io->context, log->folder, "floor.new", CR_LOG_FLOOR_NAME) != 0 ||
+        !cr_files_sync_folder(io, log->folder))
+        return cr_store_fail_errno(failure, "write the floor of the log", log->path);
+    pthread_mutex_lock(&log->floor_lock);
+    log->floor = *floor;
+    pthread_mutex_unlock(&log->floor_lock);
+    cr_log_delete_pruned(log);
+    return CR_OK;
+}

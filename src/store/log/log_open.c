@@ -1,0 +1,390 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Opening a log is recovery: check first, refuse what is not ours, and only then cut the torn tail.
+ * Only the newest segments are read, so that the age of a log does not matter. The reasons are in
+ * docs/storage.md, "Recovery". */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "store/log/log_internal.h"
+
+const struct cr_log_options cr_log_options_default = {
+    .segment_bytes = CR_LOG_SEGMENT_BYTES,
+    .buffer_bytes = 8 * 1024 * 1024,
+    .zero_first = true,
+    .io = &cr_files_system,
+};
+_Static_assert(CR_LOG_RECORD_BYTES_MAX + CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEADER_BYTES <=
+                   8 * 1024 * 1024,
+               "the greatest record fits the buffer, behind a segment header");
+
+#define DELETE_GUARD                                                                          \
+    "If the log is lost, delete the file 'guard' beside consensus.key and start again: then " \
+    "the other validators are asked"
+
+struct recovery {
+    struct cr_log *log;
+    uint32_t files_count; /* the segments from the floor to files_count - 1 are there */
+    uint32_t used_count;  /* up to the last one that has a header */
+    uint64_t durable;     /* the guard knows that every record up to here was durable */
+    uint64_t sequence;    /* of the next record */
+    uint8_t *image;       /* of one segment */
+    size_t image_bytes;   /* bytes read from the file; the rest of the image is zero */
+    struct cr_store_failure *failure;
+};
+
+static enum cr_err fail_file(const struct recovery *recovery, const char *what, uint32_t index)
+{
+    char path[512];
+    const int error = errno;
+    cr_log_segment_path(recovery->log, index, path, sizeof path);
+    errno = error;
+    return cr_store_fail_errno(recovery->failure, what, path);
+}
+
+/* The advice works because cr_node_open starts a new log when the folder is missing. */
+enum cr_err cr_log_refuse(const struct cr_log *log, const char *what,
+                          struct cr_store_failure *failure)
+{
+    return cr_store_fail(failure, CR_ERR_CORRUPT,
+                         "%s; move the folder '%s' away and start again: then the log is fetched "
+                         "from the other validators",
+                         what, log->path);
+}
+
+static enum cr_err corrupt(const struct recovery *recovery, uint32_t index, uint32_t offset)
+{
+    char what[160];
+    (void)snprintf(what, sizeof what,
+                   "the log is damaged at byte %" PRIu32 " of its segment %" PRIu32
+                   ": record %" PRIu64 ", which was durable, cannot be read",
+                   offset, index, recovery->sequence);
+    return cr_log_refuse(recovery->log, what, recovery->failure);
+}
+
+static enum cr_err read_floor(struct recovery *recovery)
+{
+    struct cr_log *log = recovery->log;
+    const enum cr_err err =
+        cr_log_floor_read(log->options.io, log->folder, &log->genesis_id, &log->floor);
+    if (err == CR_ERR_IO) return cr_store_fail_errno(recovery->failure, "read files in", log->path);
+    if (err == CR_ERR_CORRUPT)
+        return cr_log_refuse(log, "the file 'floor' of the log is damaged", recovery->failure);
+    if (err != CR_OK) {
+        return cr_store_fail(
+            recovery->failure, err, "the log '%s' %s", log->path,
+            err == CR_ERR_VERSION
+                ? "has a newer format; run a newer program"
+                : "belongs to another genesis: put the genesis.json back that it began with");
+    }
+    recovery->durable = cr_max(recovery->durable, log->floor.position.sequence - 1);
+    return CR_OK;
+}
+
+struct count {
+    uint32_t floor, found, end; /* segments below `floor` are not counted */
+    uint32_t least;
+};
+
+static bool count_file(void *argument, const char *name)
+{
+    struct count *count = argument;
+    uint32_t index;
+    if (!cr_segment_parse_name(name, &index)) return true;
+    if (index < count->least) count->least = index;
+    if (index >= count->floor) count->found++;
+    if (index >= count->end) count->end = index + 1;
+    return true;
+}
+
+/* Segments are numbered without gaps; anything else in the folder is not ours. */
+static enum cr_err count_files(struct recovery *recovery)
+{
+    struct cr_log *log = recovery->log;
+    const uint32_t floor = log->floor.position.segment;
+    struct count count = {.floor = floor, .end = floor > 0 ? floor + 1 : 0, .least = floor};
+    if (!cr_files_list(log->options.io, log->folder, count_file, &count))
+        return cr_store_fail_errno(recovery->failure, "list", log->path);
+    if (count.found != count.end - floor) {
+        char what[100];
+        (void)snprintf(what, sizeof what,
+                       "the log has %" PRIu32 " of its %" PRIu32
+                       " segment files: put the others back, or else",
+                       count.found, count.end - floor);
+        return cr_log_refuse(log, what, recovery->failure);
+    }
+    recovery->files_count = count.end;
+    log->first_file = count.least;
+    return CR_OK;
+}
+
+/* Loads the first `count` bytes of a segment; what the file does not have is zero. */
+static enum cr_err load(struct recovery *recovery, uint32_t index, size_t count)
+{
+    const struct cr_files *io = recovery->log->options.io;
+    const int fd = cr_segment_open(io, recovery->log->folder, index, O_RDONLY);
+    if (fd < 0) return fail_file(recovery, "open", index);
+    CR_ASSERT(recovery->image != NULL);
+    /* Only the newest segments can hold what was never synced: a segment is synced before the next
+     * one gets its header. */
+    const bool is_settled = index + 2 < recovery->files_count || cr_files_settle(io, fd);
+    const ssize_t got = is_settled ? cr_files_read(io, fd, recovery->image, count, 0) : -1;
+    cr_files_close(io, fd);
+    if (got < 0) return fail_file(recovery, is_settled ? "read" : "sync", index);
+    recovery->image_bytes = (size_t)got;
+    memset(recovery->image + got, 0, count - (size_t)got);
+    return CR_OK;
+}
+
+static enum cr_err refuse_genesis(const struct recovery *recovery, const struct cr_hash *theirs)
+{
+    char found[17];
+    char wanted[17];
+    cr_hex_encode(theirs->bytes, 8, found);
+    cr_hex_encode(recovery->log->genesis_id.bytes, 8, wanted);
+    return cr_store_fail(recovery->failure, CR_ERR_MISMATCH,
+                         "the log '%s' belongs to genesis %s..., not to %s...: put the "
+                         "genesis.json back that it began with; a new chain needs a new folder "
+                         "('creto init')",
+                         recovery->log->path, found, wanted);
+}
+
+static enum cr_err check_header(struct recovery *recovery, uint32_t index,
+                                const struct cr_segment_header *header)
+{
+    const struct cr_log *log = recovery->log;
+    if (!cr_hash_equal(&header->genesis_id, &log->genesis_id)) {
+        return refuse_genesis(recovery, &header->genesis_id);
+    }
+    if (header->segment_bytes != log->options.segment_bytes) {
+        return cr_store_fail(recovery->failure, CR_ERR_VERSION,
+                             "the log '%s' has segments of %" PRIu32
+                             " bytes, this program knows %" PRIu32,
+                             log->path, header->segment_bytes, log->options.segment_bytes);
+    }
+    if (header->index != index || header->first_sequence == 0) {
+        return corrupt(recovery, index, 0);
+    }
+    return CR_OK;
+}
+
+/* Finds the last segment in use: from the newest file back to the first header. That header proves
+ * that all records before it were durable, for they were synced before it was written. So no older
+ * segment is read. */
+static enum cr_err find_last(struct recovery *recovery)
+{
+    const uint32_t floor = recovery->log->floor.position.segment;
+    for (uint32_t i = recovery->files_count; i-- > floor;) {
+        const enum cr_err err = load(recovery, i, CR_SEGMENT_HEADER_BYTES);
+        if (err != CR_OK) return err;
+        struct cr_segment_header header;
+        switch (cr_segment_header_decode(recovery->image, &header)) {
+        case CR_SEGMENT_EMPTY:
+        case CR_SEGMENT_BAD: continue;
+        case CR_SEGMENT_NEWER:
+            return cr_store_fail(recovery->failure, CR_ERR_VERSION,
+                                 "the log '%s' has format %" PRIu32
+                                 ", this program knows %d; run a newer program",
+                                 recovery->log->path, header.version, CR_LOG_VERSION);
+        case CR_SEGMENT_VALID: break;
+        }
+        recovery->used_count = i + 1;
+        recovery->sequence = header.first_sequence;
+        return check_header(recovery, i, &header);
+    }
+    return floor > 0 ? corrupt(recovery, floor, 0) : CR_OK;
+}
+
+/* Finds the end of the log. */
+static enum cr_err scan_last(struct recovery *recovery)
+{
+    struct cr_log *log = recovery->log;
+    if (recovery->used_count > 0) {
+        log->index = recovery->used_count - 1;
+        const enum cr_err err = load(recovery, log->index, log->options.segment_bytes);
+        if (err != CR_OK) return err;
+        const struct cr_segment_scan scan = cr_segment_scan(
+            &log->hasher, recovery->image, log->options.segment_bytes, recovery->sequence);
+        recovery->sequence = scan.sequence_next;
+        log->offset = scan.end;
+        log->bytes = (uint64_t)log->index * log->options.segment_bytes + scan.end;
+    }
+    if (recovery->sequence - 1 >= recovery->durable) return CR_OK;
+    if (recovery->used_count > 0) return corrupt(recovery, log->index, log->offset);
+    return cr_store_fail(recovery->failure, CR_ERR_CORRUPT,
+                         "the log '%s' is empty, but the guard knows %" PRIu64
+                         " durable records: is another folder configured? " DELETE_GUARD,
+                         log->path, recovery->durable);
+}
+
+/* Files past the end are empty, or hold the remains of an unsynced write after a power loss. A
+ * header is never torn, so a bad header followed by records means later damage. */
+static enum cr_err check_unused(struct recovery *recovery)
+{
+    const size_t count = recovery->log->options.segment_bytes;
+    for (uint32_t i = recovery->used_count; i < recovery->files_count; i++) {
+        const enum cr_err err = load(recovery, i, count);
+        if (err != CR_OK) return err;
+        const bool has_header = !cr_is_zero(recovery->image, CR_SEGMENT_HEADER_BYTES);
+        const bool has_records =
+            !cr_is_zero(recovery->image + CR_SEGMENT_HEADER_BYTES, count - CR_SEGMENT_HEADER_BYTES);
+        if (has_header && has_records) return corrupt(recovery, i, 0);
+    }
+    return CR_OK;
+}
+
+/* Overwrites everything from `from` on with zeros, durably: an old record behind the end must never
+ * look like the continuation of what will be written before it. */
+static enum cr_err cut(struct recovery *recovery, uint32_t index, uint32_t from)
+{
+    const uint32_t segment_bytes = recovery->log->options.segment_bytes;
+    const struct cr_files *io = recovery->log->options.io;
+    enum cr_err err = load(recovery, index, segment_bytes);
+    if (err != CR_OK) return err;
+    size_t end = segment_bytes;
+    while (end > from && recovery->image[end - 1] == 0)
+        end--;
+    const size_t torn = end - from;
+    if (torn == 0 && recovery->image_bytes == segment_bytes) return CR_OK;
+
+    const int fd = cr_segment_open(io, recovery->log->folder, index, O_RDWR);
+    if (fd < 0) return fail_file(recovery, "open", index);
+    memset(recovery->image, 0, torn);
+    if (!cr_files_write(io, fd, recovery->image, torn, from) ||
+        !cr_files_allocate(io, fd, segment_bytes) || !cr_files_sync(io, fd)) {
+        err = fail_file(recovery, "cut the torn tail of", index);
+    }
+    cr_files_close(io, fd);
+    recovery->log->torn_bytes_cut += torn;
+    return err;
+}
+
+/* Segment 0 gets its header at once: even an empty log belongs to one genesis. */
+static enum cr_err start_empty(struct recovery *recovery)
+{
+    struct cr_log *log = recovery->log;
+    const struct cr_files *io = log->options.io;
+    const int fd = cr_segment_create(io, log->folder, 0, log->options.segment_bytes);
+    if (fd < 0) return fail_file(recovery, "create", 0);
+    struct cr_log_spare first = {.fd = fd};
+    while (log->options.zero_first && cr_log_zero_slice(log, &first))
+        ;
+    cr_log_buffer_header(log, 0);
+    const bool done =
+        cr_files_write(io, fd, log->buffer, log->buffer_count, 0) && cr_files_sync(io, fd);
+    const enum cr_err err = done ? CR_OK : fail_file(recovery, "write", 0);
+    cr_files_close(io, fd);
+    log->offset = log->buffer_count;
+    log->bytes = log->buffer_count;
+    log->buffer_count = 0;
+    return err;
+}
+
+static enum cr_err repair(struct recovery *recovery)
+{
+    for (uint32_t i = recovery->used_count; i < recovery->files_count; i++) {
+        const enum cr_err err = cut(recovery, i, 0);
+        if (err != CR_OK) return err;
+    }
+    if (recovery->used_count == 0) return start_empty(recovery);
+    return cut(recovery, recovery->log->index, recovery->log->offset);
+}
+
+/* Takes over the end of the log for appending. */
+static enum cr_err take_over(struct recovery *recovery)
+{
+    struct cr_log *log = recovery->log;
+    const struct cr_files *io = log->options.io;
+    log->fd = cr_segment_open(io, log->folder, log->index, O_RDWR);
+    if (log->fd < 0) return fail_file(recovery, "open", log->index);
+    if (recovery->files_count > log->index + 1) {
+        log->spare.fd = cr_segment_open(io, log->folder, log->index + 1, O_RDWR);
+        if (log->spare.fd < 0) return fail_file(recovery, "open", log->index + 1);
+        log->spare.zeroed = log->options.segment_bytes; /* skip zeroing */
+    }
+    log->segments = log->index + 1;
+    log->sequence_next = recovery->sequence;
+    log->written = log->durable = recovery->sequence - 1; /* cr_files_settle has synced the rest */
+    return CR_OK;
+}
+
+static enum cr_err recover(struct recovery *recovery)
+{
+    enum cr_err err = read_floor(recovery);
+    if (err == CR_OK) err = count_files(recovery);
+    if (err == CR_OK) err = find_last(recovery);
+    if (err == CR_OK) err = scan_last(recovery);
+    if (err == CR_OK) err = check_unused(recovery);
+    if (err == CR_OK) err = repair(recovery);
+    if (err == CR_OK) err = take_over(recovery);
+    if (err == CR_OK) cr_log_delete_pruned(recovery->log);
+    return err;
+}
+
+static struct cr_log *new_log(const char *path, const struct cr_hash *genesis_id,
+                              const struct cr_log_options *options)
+{
+    struct cr_log *log = calloc(1, sizeof *log);
+    if (log == NULL) return NULL;
+    log->options = *options;
+    log->genesis_id = *genesis_id;
+    log->hasher = cr_record_hasher(genesis_id);
+    log->folder = log->fd = log->spare.fd = -1;
+    log->sequence_next = 1;
+    cr_segment_files_init(&log->files, options->io, -1);
+    pthread_mutex_init(&log->floor_lock, NULL);
+    log->path = strdup(path);
+    log->buffer = malloc(options->buffer_bytes + CR_LOG_PAGE_BYTES);
+    if (log->path != NULL && log->buffer != NULL) return log;
+    cr_log_close(log);
+    return NULL;
+}
+
+enum cr_err cr_log_open_with(const char *path, const struct cr_hash *genesis_id,
+                             uint64_t durable_sequence, const struct cr_log_options *options,
+                             struct cr_log **out, struct cr_store_failure *failure)
+{
+    CR_ASSERT(options->buffer_bytes > CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEADER_BYTES);
+    CR_ASSERT(options->segment_bytes > CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEADER_BYTES);
+    struct cr_log *log = new_log(path, genesis_id, options);
+    struct recovery recovery = {
+        .log = log,
+        .durable = durable_sequence,
+        .sequence = 1,
+        .image = malloc(options->segment_bytes),
+        .failure = failure,
+    };
+    enum cr_err err = CR_OK;
+    if (log == NULL || recovery.image == NULL) {
+        errno = ENOMEM;
+        err = cr_store_fail_errno(failure, "get memory for", path);
+    }
+    if (err == CR_OK && durable_sequence > 0 && !cr_files_has(options->io, CR_NO_FOLDER, path)) {
+        err = cr_store_fail(failure, CR_ERR_NOT_FOUND,
+                            "there is no log '%s', but the guard knows %" PRIu64
+                            " durable records: is its disk mounted? " DELETE_GUARD,
+                            path, durable_sequence);
+    }
+    if (err == CR_OK) err = cr_files_open_folder(options->io, path, &log->folder, failure);
+    if (err == CR_OK) {
+        log->files.folder = log->folder;
+        err = recover(&recovery);
+    }
+    free(recovery.image);
+    if (err != CR_OK) {
+        cr_log_close(log);
+        return err;
+    }
+    *out = log;
+    return CR_OK;
+}
+
+enum cr_err cr_log_open(const char *path, const struct cr_hash *genesis_id,
+                        uint64_t durable_sequence, struct cr_log **out,
+                        struct cr_store_failure *failure)
+{
+    return cr_log_open_with(path, genesis_id, durable_sequence, &cr_log_options_default, out,
+                            failure);
+}

@@ -1,0 +1,825 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/rows/rows.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    RUNS_MAX = 256,
+    MERGED = 8,          /* neighbouring runs that become one */
+    SAMPLED_BLOCKS = 16, /* of a run, to estimate how much of it is old */
+    NAME_BYTES = 32,
+};
+#define MERGED_BYTES_MAX (UINT64_C(4) << 30)
+
+/* ---- new rows ---- */
+
+/* A memtable and its users: this object, and cursors that search it. */
+struct memory {
+    struct cr_memtable *table;
+    uint32_t users;
+};
+
+/* ---- runs ---- */
+
+/* A run: the rows of the memtables with the numbers `from` to `to`. */
+struct piece {
+    uint32_t from, to;
+    struct cr_run *run;
+    uint32_t users; /* searches and merges that read it */
+    bool gone;      /* merged into another one: closed and deleted after its last user */
+    bool replaced;  /* that other one has taken the name of its file */
+};
+
+struct cr_rows {
+    struct cr_rows_options options;
+    struct cr_hash genesis_id;
+    char *path;
+    int folder;
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    pthread_t thread;
+    /* Relaxed: a thread that sees them late works a little longer. */
+    _Atomic bool stopping, merges_end;
+    struct memory *newest;
+    struct memory *frozen;                /* the thread writes it; NULL: there is none */
+    uint64_t frozen_count, written_count; /* how many were frozen, and written */
+    struct piece *pieces[RUNS_MAX];       /* the newest last */
+    uint32_t pieces_count, next;          /* next: number of the next run */
+    uint64_t floor;                       /* 0: nothing is pruned */
+    bool may_prune;                       /* floor or runs have changed since the last estimate */
+    struct cr_store_failure failure;      /* of the thread; err CR_OK: none */
+};
+
+static void name_of(uint32_t from, uint32_t to, char name[NAME_BYTES])
+{
+    (void)snprintf(name, NAME_BYTES, "%08" PRIu32 "-%08" PRIu32 ".run", from, to);
+}
+
+static bool parse_name(const char *name, uint32_t *from, uint32_t *to)
+{
+    char expected[NAME_BYTES];
+    char *end;
+    const unsigned long first = strtoul(name, &end, 10);
+    if (*end != '-') return false;
+    const unsigned long last = strtoul(end + 1, NULL, 10);
+    if (first > last || last > UINT32_MAX) return false;
+    *from = (uint32_t)first;
+    *to = (uint32_t)last;
+    name_of(*from, *to, expected);
+    return strcmp(name, expected) == 0;
+}
+
+static void delete_piece(struct cr_rows *rows, struct piece *piece)
+{
+    char name[NAME_BYTES];
+    name_of(piece->from, piece->to, name);
+    cr_run_close(piece->run);
+    /* If it stays, the next start deletes it. */
+    if (!piece->replaced) (void)cr_files_remove(rows->options.io, rows->folder, name);
+    free(piece);
+}
+
+/* With the lock, but releases it to delete a file: that may take long, and executions put rows. */
+static void leave_piece(struct cr_rows *rows, struct piece *piece)
+{
+    if (--piece->users > 0 || !piece->gone) return;
+    pthread_mutex_unlock(&rows->lock);
+    delete_piece(rows, piece); /* no other thread can reach it */
+    pthread_mutex_lock(&rows->lock);
+}
+
+static struct memory *new_memory(const struct cr_rows *rows)
+{
+    struct memory *memory = calloc(1, sizeof *memory);
+    if (memory == NULL) return NULL;
+    memory->table = cr_memtable_new(rows->options.weigh);
+    memory->users = 1;
+    if (memory->table != NULL) return memory;
+    free(memory);
+    return NULL;
+}
+
+/* With the lock. NULL is allowed. */
+static void leave_memory(struct memory *memory)
+{
+    if (memory == NULL || --memory->users > 0) return;
+    cr_memtable_free(memory->table);
+    free(memory);
+}
+
+/* ---- putting and finding ---- */
+
+/* With the lock: hands the new rows to the thread, unless it still has older ones. False: out of
+ * memory; the rows stay where they are. */
+static bool freeze(struct cr_rows *rows)
+{
+    if (rows->frozen != NULL || cr_memtable_rows(rows->newest->table) == 0) return true;
+    struct memory *memory = new_memory(rows);
+    if (memory == NULL) return false;
+    rows->frozen = rows->newest;
+    rows->newest = memory;
+    rows->frozen_count++;
+    pthread_cond_broadcast(&rows->changed);
+    return true;
+}
+
+bool cr_rows_put(struct cr_rows *rows, const struct cr_batch_record *row)
+{
+    pthread_mutex_lock(&rows->lock);
+    const bool done = cr_memtable_put(rows->newest->table, row);
+    if (cr_memtable_bytes(rows->newest->table) >= rows->options.memory_bytes)
+        (void)freeze(rows); /* else the next row tries again */
+    pthread_mutex_unlock(&rows->lock);
+    return done;
+}
+
+/* Whether no older row can override one of this weight. */
+static bool ends_search(enum cr_row_weight weight)
+{
+    return weight == CR_ROW_PLAIN || weight == CR_ROW_FINAL;
+}
+
+/* True: found, and no older row can override it. */
+static bool find_in_memory(const struct cr_rows *rows, const struct memory *memory,
+                           const uint8_t *key, uint32_t key_bytes, uint8_t *buffer,
+                           struct cr_batch_record *out)
+{
+    const uint8_t *found = memory != NULL ? cr_memtable_find(memory->table, key, key_bytes) : NULL;
+    if (found == NULL) return false;
+    struct cr_batch_record row = cr_memtable_row(found);
+    const enum cr_row_weight weight = rows->options.weigh(&row);
+    if (out->kind != 0 && weight <= rows->options.weigh(out)) return false; /* `out` is newer */
+    const uint32_t bytes = cr_batch_record_bytes(row.key_bytes, row.value_bytes);
+    memcpy(buffer, found, bytes);
+    CR_ASSERT(cr_batch_record_read(buffer, bytes, out) == bytes);
+    return ends_search(weight);
+}
+
+static enum cr_err find_in_runs(struct cr_rows *rows, struct piece **pieces, uint32_t count,
+                                const uint8_t *key, uint32_t key_bytes, uint8_t *buffer,
+                                struct cr_batch_record *out)
+{
+    uint8_t *block = malloc(CR_RUN_BLOCK_BYTES_MAX);
+    if (block == NULL) return CR_ERR_FULL;
+    enum cr_err err = CR_ERR_NOT_FOUND;
+    for (uint32_t i = count; i > 0; i--) {
+        struct cr_batch_record row;
+        err = cr_run_find(pieces[i - 1]->run, key, key_bytes, block, &row);
+        if (err == CR_ERR_NOT_FOUND) continue;
+        if (err != CR_OK) break;
+        const enum cr_row_weight weight = rows->options.weigh(&row);
+        if (out->kind == 0 || weight > rows->options.weigh(out)) {
+            const uint32_t bytes = cr_batch_record_bytes(row.key_bytes, row.value_bytes);
+            cr_batch_record_write(&row, buffer);
+            CR_ASSERT(cr_batch_record_read(buffer, bytes, out) == bytes);
+        }
+        if (ends_search(weight)) break;
+    }
+    free(block);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
+    return out->kind != 0 ? CR_OK : CR_ERR_NOT_FOUND;
+}
+
+enum cr_err cr_rows_find(struct cr_rows *rows, const uint8_t *key, uint32_t key_bytes,
+                         uint8_t *buffer, struct cr_batch_record *out)
+{
+    struct piece *pieces[RUNS_MAX];
+    *out = (struct cr_batch_record){0};
+    pthread_mutex_lock(&rows->lock);
+    const bool over = find_in_memory(rows, rows->newest, key, key_bytes, buffer, out) ||
+                      find_in_memory(rows, rows->frozen, key, key_bytes, buffer, out);
+    const uint32_t count = over ? 0 : rows->pieces_count;
+    for (uint32_t i = 0; i < count; i++) {
+        pieces[i] = rows->pieces[i];
+        pieces[i]->users++;
+    }
+    pthread_mutex_unlock(&rows->lock);
+    if (over) return CR_OK;
+    const enum cr_err err = find_in_runs(rows, pieces, count, key, key_bytes, buffer, out);
+    pthread_mutex_lock(&rows->lock);
+    for (uint32_t i = 0; i < count; i++)
+        leave_piece(rows, pieces[i]);
+    pthread_mutex_unlock(&rows->lock);
+    return err;
+}
+
+/* ---- ordered rows ---- */
+
+struct cr_rows_cursor {
+    struct cr_rows *rows;
+    struct memory *memories[2]; /* the newest first; NULL: there is none */
+    struct piece *pieces[RUNS_MAX];
+    struct cr_run_cursor runs[RUNS_MAX]; /* of each piece; the newest last */
+    uint32_t count;
+    uint8_t *buffers;
+    uint8_t key[CR_ROW_KEY_BYTES_MAX]; /* the last one that was sought */
+    uint32_t key_bytes;
+};
+
+enum cr_err cr_rows_cursor_open(struct cr_rows *rows, struct cr_rows_cursor **out)
+{
+    struct cr_rows_cursor *cursor = calloc(1, sizeof *cursor);
+    if (cursor == NULL) return CR_ERR_FULL;
+    cursor->rows = rows;
+    pthread_mutex_lock(&rows->lock);
+    cursor->memories[0] = rows->newest;
+    cursor->memories[1] = rows->frozen;
+    for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++)
+        if (cursor->memories[i] != NULL) cursor->memories[i]->users++;
+    cursor->count = rows->pieces_count;
+    for (uint32_t i = 0; i < cursor->count; i++) {
+        cursor->pieces[i] = rows->pieces[i];
+        cursor->pieces[i]->users++;
+    }
+    pthread_mutex_unlock(&rows->lock);
+    cursor->buffers = malloc((size_t)cursor->count * CR_RUN_BLOCK_BYTES_MAX + 1);
+    if (cursor->buffers == NULL) {
+        cr_rows_cursor_close(cursor);
+        return CR_ERR_FULL;
+    }
+    for (uint32_t i = 0; i < cursor->count; i++) {
+        cursor->runs[i].run = cursor->pieces[i]->run;
+        cursor->runs[i].buffer = cursor->buffers + (size_t)i * CR_RUN_BLOCK_BYTES_MAX;
+    }
+    *out = cursor;
+    return CR_OK;
+}
+
+void cr_rows_cursor_close(struct cr_rows_cursor *cursor)
+{
+    if (cursor == NULL) return;
+    pthread_mutex_lock(&cursor->rows->lock);
+    for (uint32_t i = 0; i < cursor->count; i++)
+        leave_piece(cursor->rows, cursor->pieces[i]);
+    for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++)
+        leave_memory(cursor->memories[i]);
+    pthread_mutex_unlock(&cursor->rows->lock);
+    free(cursor->buffers);
+    free(cursor);
+}
+
+enum cr_err cr_rows_verify(struct cr_rows *rows)
+{
+    struct cr_rows_cursor *cursor = NULL;
+    enum cr_err err = cr_rows_cursor_open(rows, &cursor);
+    for (uint32_t i = 0; err == CR_OK && i < cursor->count; i++) {
+        while (err == CR_OK)
+            err = cr_run_next(&cursor->runs[i]);
+        err = err == CR_ERR_NOT_FOUND ? CR_OK : CR_ERR_CORRUPT;
+    }
+    cr_rows_cursor_close(cursor);
+    return err;
+}
+
+static bool is_before(const struct cr_batch_record *row, const struct cr_batch_record *other)
+{
+    return other->kind == 0 ||
+           cr_row_compare(row->key, row->key_bytes, other->key, other->key_bytes) < 0;
+}
+
+enum cr_err cr_rows_cursor_seek(struct cr_rows_cursor *cursor, const uint8_t *key,
+                                uint32_t key_bytes, struct cr_batch_record *out)
+{
+    CR_ASSERT(cr_row_compare(cursor->key, cursor->key_bytes, key, key_bytes) < 0);
+    memcpy(cursor->key, key, key_bytes);
+    cursor->key_bytes = key_bytes;
+    *out = (struct cr_batch_record){0};
+    for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++) {
+        if (cursor->memories[i] == NULL) continue;
+        pthread_mutex_lock(&cursor->rows->lock);
+        const uint8_t *found = cr_memtable_seek(cursor->memories[i]->table, key, key_bytes);
+        pthread_mutex_unlock(&cursor->rows->lock);
+        if (found == NULL) continue;
+        const struct cr_batch_record row = cr_memtable_row(found);
+        if (is_before(&row, out)) *out = row;
+    }
+    /* Newest run first: among rows with the same key, the first one found wins. */
+    for (uint32_t i = cursor->count; i > 0; i--) {
+        const enum cr_err err = cr_run_seek(&cursor->runs[i - 1], key, key_bytes);
+        if (err == CR_ERR_NOT_FOUND) continue;
+        if (err != CR_OK) return err;
+        if (is_before(&cursor->runs[i - 1].row, out)) *out = cursor->runs[i - 1].row;
+    }
+    return out->kind != 0 ? CR_OK : CR_ERR_NOT_FOUND;
+}
+
+/* ---- the thread ---- */
+
+/* Renames a run that was written, and opens it. */
+static enum cr_err name_run(struct cr_rows *rows, uint32_t from, uint32_t to, struct piece **out,
+                            struct cr_store_failure *failure)
+{
+    char name[NAME_BYTES];
+    name_of(from, to, name);
+    struct piece *piece = calloc(1, sizeof *piece);
+    if (piece == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    piece->from = from;
+    piece->to = to;
+    enum cr_err err = CR_OK;
+    const struct cr_files *io = rows->options.io;
+    if (io->rename(io->context, rows->folder, "new", name) != 0 ||
+        !cr_files_sync_folder(io, rows->folder))
+        err = cr_store_fail_errno(failure, "name a new file in", rows->path);
+    if (err == CR_OK)
+        err = cr_run_open(io, rows->folder, name, &rows->genesis_id, &piece->run, failure);
+    if (err == CR_OK)
+        *out = piece;
+    else
+        free(piece);
+    return err;
+}
+
+/* The frozen memory does not change, so it is read without the lock. */
+static enum cr_err write_frozen(struct cr_rows *rows, struct piece **out,
+                                struct cr_store_failure *failure)
+{
+    struct cr_memtable *memory = rows->frozen->table;
+    const uint8_t **sorted = malloc(cr_memtable_rows(memory) * sizeof *sorted);
+    struct cr_run_writer *writer;
+    if (sorted == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    const uint32_t count = cr_memtable_sort(memory, sorted);
+    const bool ordered = rows->options.weigh == NULL;
+    const struct cr_run_counts counts = {.rows = count, .filtered = ordered ? 0 : count};
+    enum cr_err err = cr_run_create(rows->options.io, rows->folder, "new", &rows->genesis_id,
+                                    &counts, &writer, failure);
+    if (err == CR_OK) {
+        bool good = true;
+        for (uint32_t i = 0; good && i < count; i++) {
+            const struct cr_batch_record row = cr_memtable_row(sorted[i]);
+            good = cr_run_add(writer, &row);
+        }
+        err = cr_run_finish(writer, failure);
+    }
+    free(sorted);
+    return err == CR_OK ? name_run(rows, rows->next, rows->next, out, failure) : err;
+}
+
+static enum cr_row_weight weigh(const struct cr_rows *rows, const struct cr_batch_record *row)
+{
+    return rows->options.weigh != NULL ? rows->options.weigh(row) : CR_ROW_PLAIN;
+}
+
+/* The cursor with the smallest key. On a tie the heaviest row wins, then the newest. */
+static struct cr_run_cursor *least(const struct cr_rows *rows, struct cr_run_cursor *cursors,
+                                   const bool *open)
+{
+    struct cr_run_cursor *best = NULL;
+    for (uint32_t i = MERGED; i > 0; i--) {
+        struct cr_run_cursor *cursor = &cursors[i - 1];
+        if (!open[i - 1]) continue;
+        const int order = best == NULL ? -1
+                                       : cr_row_compare(cursor->row.key, cursor->row.key_bytes,
+                                                        best->row.key, best->row.key_bytes);
+        if (order < 0 || (order == 0 && weigh(rows, &cursor->row) > weigh(rows, &best->row)))
+            best = cursor;
+    }
+    return best;
+}
+
+/* Neighbouring runs that become one. */
+struct merge {
+    uint32_t first, count;
+    uint64_t floor; /* 0: all rows stay */
+};
+
+static enum cr_err merge_into(struct cr_rows *rows, const struct merge *plan,
+                              struct cr_run_cursor *cursors, struct cr_run_writer *writer)
+{
+    bool open[MERGED] = {false};
+    uint8_t key[CR_ROW_KEY_BYTES_MAX];
+    struct cr_batch_record previous = {.key = key};
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const enum cr_err err = cr_run_next(&cursors[i]);
+        if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
+        open[i] = err == CR_OK;
+    }
+    for (;;) {
+        const struct cr_run_cursor *best = least(rows, cursors, open);
+        if (best == NULL) return CR_OK;
+        if (atomic_load_explicit(&rows->merges_end, memory_order_relaxed)) return CR_ERR_BUSY;
+        const bool stays = plan->floor == 0 ||
+                           rows->options.age(&best->row, &previous, plan->floor) != CR_ROW_OBSOLETE;
+        const uint32_t key_bytes = previous.key_bytes = best->row.key_bytes;
+        memcpy(key, best->row.key, key_bytes);
+        if (stays && !cr_run_add(writer, &best->row)) return CR_OK; /* cr_run_finish says why */
+        for (uint32_t i = 0; i < MERGED; i++) {
+            if (!open[i] ||
+                cr_row_compare(cursors[i].row.key, cursors[i].row.key_bytes, key, key_bytes) != 0)
+                continue;
+            const enum cr_err err = cr_run_next(&cursors[i]);
+            if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
+            open[i] = err == CR_OK;
+        }
+    }
+}
+
+static enum cr_err merge(struct cr_rows *rows, const struct merge *plan, struct piece **out,
+                         struct cr_store_failure *failure)
+{
+    struct piece *const *pieces = &rows->pieces[plan->first]; /* only this thread changes them */
+    struct cr_run_cursor cursors[MERGED] = {0};
+    struct cr_run_writer *writer;
+    struct cr_run_counts most = {0};
+    uint8_t *buffers = malloc((size_t)MERGED * CR_RUN_BLOCK_BYTES_MAX);
+    if (buffers == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    for (uint32_t i = 0; i < plan->count; i++) {
+        cursors[i].run = pieces[i]->run;
+        cursors[i].buffer = buffers + (size_t)i * CR_RUN_BLOCK_BYTES_MAX;
+        const struct cr_run_counts counts = cr_run_counts(pieces[i]->run);
+        most.rows += counts.rows;
+        most.filtered += counts.filtered;
+    }
+    enum cr_err err = cr_run_create(rows->options.io, rows->folder, "new", &rows->genesis_id, &most,
+                                    &writer, failure);
+    if (err == CR_OK) {
+        err = merge_into(rows, plan, cursors, writer);
+        if (err == CR_OK) {
+            err = cr_run_finish(writer, failure);
+        } else {
+            cr_run_give_up(writer);
+            (void)cr_store_fail(failure, err, "a file in '%s' is damaged", rows->path);
+        }
+    }
+    free(buffers);
+    if (err != CR_OK) {
+        /* If it stays, the next run is written over it. */
+        (void)cr_files_remove(rows->options.io, rows->folder, "new");
+        return err;
+    }
+    return name_run(rows, pieces[0]->from, pieces[plan->count - 1]->to, out, failure);
+}
+
+/* With the lock: finds MERGED adjacent runs of which none is larger than the others together, and
+ * returns the index of the first. Failing that, if there are many files, picks the smallest
+ * group. */
+static uint32_t find_merge(const struct cr_rows *rows)
+{
+    uint64_t least = UINT64_MAX;
+    uint32_t smallest = RUNS_MAX;
+    for (uint32_t end = rows->pieces_count; end >= MERGED; end--) {
+        uint64_t sum = 0, most = 0;
+        for (uint32_t i = end - MERGED; i < end; i++) {
+            const uint64_t bytes = cr_run_bytes(rows->pieces[i]->run);
+            sum += bytes;
+            most = bytes > most ? bytes : most;
+        }
+        if (sum <= MERGED_BYTES_MAX && most <= sum - most) return end - MERGED;
+        if (sum >= least) continue;
+        least = sum;
+        smallest = end - MERGED;
+    }
+    return rows->pieces_count > RUNS_MAX / 2 ? smallest : RUNS_MAX;
+}
+
+/* With the lock. The merged file lies beside the old ones for a while, and the log needs space,
+ * too. */
+static bool has_space(const struct cr_rows *rows, uint32_t first, uint32_t count)
+{
+    const struct cr_files *io = rows->options.io;
+    uint64_t bytes = 0;
+    for (uint32_t i = first; i < first + count; i++)
+        bytes += cr_run_bytes(rows->pieces[i]->run);
+    return io->free_bytes(io->context, rows->folder) / 2 > bytes;
+}
+
+static void add_piece(struct cr_rows *rows, struct piece *piece)
+{
+    CR_ASSERT(rows->pieces_count < RUNS_MAX);
+    rows->pieces[rows->pieces_count++] = piece;
+}
+
+/* With the lock, but releases it during the merge. */
+static enum cr_err merge_some(struct cr_rows *rows, uint32_t first, uint32_t count,
+                              struct cr_store_failure *failure)
+{
+    struct piece *old[MERGED];
+    struct piece *merged = NULL;
+    /* A row that is deleted from a later run could uncover one in an earlier run. */
+    const struct merge plan = {first, count, first == 0 ? rows->floor : 0};
+    memcpy(old, &rows->pieces[first], count * sizeof(struct piece *));
+    pthread_mutex_unlock(&rows->lock);
+    const enum cr_err err = merge(rows, &plan, &merged, failure);
+    pthread_mutex_lock(&rows->lock);
+    if (rows->merges_end && err != CR_OK) return CR_OK; /* the next start merges them */
+    if (err != CR_OK) return err;
+    /* No other thread changes the list of runs, so `first` is still valid. */
+    rows->pieces[first] = merged;
+    rows->pieces_count -= count - 1;
+    rows->may_prune = true;
+    memmove(&rows->pieces[first + 1], &rows->pieces[first + count],
+            (rows->pieces_count - first - 1) * sizeof(struct piece *));
+    for (uint32_t i = 0; i < count; i++) {
+        old[i]->gone = true;
+        old[i]->replaced = count == 1;
+        old[i]->users++;
+        leave_piece(rows, old[i]);
+    }
+    return CR_OK;
+}
+
+/* Estimates how many rows of a run have at least this age. Merges report damage. */
+static uint64_t estimate_rows(const struct cr_rows *rows, const struct cr_run *run, uint64_t floor,
+                              enum cr_row_age age)
+{
+    const uint64_t blocks = cr_run_blocks(run), samples = cr_min(blocks, SAMPLED_BLOCKS);
+    uint8_t *buffer = malloc(CR_RUN_BLOCK_BYTES_MAX);
+    uint8_t key[CR_ROW_KEY_BYTES_MAX];
+    uint64_t seen = 0, old = 0;
+    for (uint64_t i = 0; buffer != NULL && i < samples; i++) {
+        struct cr_run_cursor cursor = {
+            .run = run, .buffer = buffer, .block = (uint32_t)(i * blocks / samples)};
+        struct cr_batch_record previous = {.key = key};
+        while (cr_run_next(&cursor) == CR_OK) {
+            seen++;
+            old += rows->options.age(&cursor.row, &previous, floor) >= age;
+            previous.key_bytes = cursor.row.key_bytes;
+            memcpy(key, cursor.row.key, previous.key_bytes);
+            if (cursor.at == cursor.bytes) break;
+        }
+    }
+    free(buffer);
+    return seen == 0 ? 0 : cr_run_counts(run).rows * old / seen;
+}
+
+/* With the lock, but releases it. Rewrites the oldest runs if that can delete a third of their
+ * rows, so the work is proportional to what was put. Old rows of the first run do not count: there
+ * is nothing that they make obsolete. */
+static enum cr_err prune_some(struct cr_rows *rows, struct cr_store_failure *failure)
+{
+    const uint64_t floor = rows->floor;
+    uint64_t all = 0, old = 0;
+    uint32_t count = 0;
+    rows->may_prune = false;
+    pthread_mutex_unlock(&rows->lock);
+    while (3 * old <= all && count < cr_min(rows->pieces_count, MERGED)) {
+        const struct cr_run *run = rows->pieces[count]->run;
+        all += cr_run_counts(run).rows;
+        old += estimate_rows(rows, run, floor, count == 0 ? CR_ROW_OBSOLETE : CR_ROW_OLD);
+        count++;
+    }
+    pthread_mutex_lock(&rows->lock);
+    return 3 * old > all && has_space(rows, 0, count) ? merge_some(rows, 0, count, failure) : CR_OK;
+}
+
+static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *failure)
+{
+    struct piece *piece = NULL;
+    pthread_mutex_unlock(&rows->lock);
+    const enum cr_err err = write_frozen(rows, &piece, failure);
+    pthread_mutex_lock(&rows->lock);
+    if (err != CR_OK) return err;
+    add_piece(rows, piece);
+    leave_memory(rows->frozen);
+    rows->frozen = NULL;
+    rows->next++;
+    rows->written_count++;
+    rows->may_prune = true;
+    pthread_cond_broadcast(&rows->changed);
+    return CR_OK;
+}
+
+/* With the lock. False: there is nothing to do. */
+static bool work_once(struct cr_rows *rows)
+{
+    struct cr_store_failure failure = {.err = CR_OK};
+    enum cr_err err;
+    if (rows->failure.err != CR_OK) return false;
+    const uint32_t first = rows->merges_end ? RUNS_MAX : find_merge(rows);
+    if (rows->frozen != NULL)
+        err = write_some(rows, &failure);
+    else if (first < RUNS_MAX && has_space(rows, first, MERGED))
+        err = merge_some(rows, first, MERGED, &failure);
+    else if (rows->floor > 0 && rows->may_prune && !rows->merges_end)
+        err = prune_some(rows, &failure);
+    else
+        return false;
+    if (err == CR_OK) return true;
+    rows->failure = failure;
+    pthread_cond_broadcast(&rows->changed);
+    return true;
+}
+
+static void *work(void *context)
+{
+    struct cr_rows *rows = context;
+    pthread_mutex_lock(&rows->lock);
+    while (!rows->stopping)
+        if (!work_once(rows)) pthread_cond_wait(&rows->changed, &rows->lock);
+    pthread_mutex_unlock(&rows->lock);
+    return NULL;
+}
+
+void cr_rows_work(struct cr_rows *rows)
+{
+    CR_ASSERT(rows->options.no_thread);
+    pthread_mutex_lock(&rows->lock);
+    (void)work_once(rows);
+    pthread_mutex_unlock(&rows->lock);
+}
+
+/* With the lock. */
+static void await_work(struct cr_rows *rows)
+{
+    if (rows->options.no_thread)
+        (void)work_once(rows);
+    else
+        pthread_cond_wait(&rows->changed, &rows->lock);
+}
+
+bool cr_rows_has_room(struct cr_rows *rows)
+{
+    pthread_mutex_lock(&rows->lock);
+    const bool has_room =
+        rows->frozen == NULL || cr_memtable_bytes(rows->newest->table) < rows->options.memory_bytes;
+    pthread_mutex_unlock(&rows->lock);
+    return has_room;
+}
+
+void cr_rows_prune(struct cr_rows *rows, uint64_t floor)
+{
+    pthread_mutex_lock(&rows->lock);
+    if (floor > rows->floor) {
+        rows->floor = floor;
+        rows->may_prune = true;
+        pthread_cond_broadcast(&rows->changed);
+    }
+    pthread_mutex_unlock(&rows->lock);
+}
+
+void cr_rows_end_merges(struct cr_rows *rows)
+{
+    atomic_store_explicit(&rows->merges_end, true, memory_order_relaxed);
+}
+
+enum cr_err cr_rows_failure(struct cr_rows *rows, struct cr_store_failure *failure)
+{
+    pthread_mutex_lock(&rows->lock);
+    if (rows->failure.err != CR_OK) *failure = rows->failure;
+    const enum cr_err err = rows->failure.err;
+    pthread_mutex_unlock(&rows->lock);
+    return err;
+}
+
+enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_failure *failure)
+{
+    pthread_mutex_lock(&rows->lock);
+    while (rows->frozen != NULL && rows->failure.err == CR_OK)
+        await_work(rows);
+    const bool frozen = freeze(rows);
+    const uint64_t wanted = rows->frozen_count;
+    while (rows->written_count < wanted && rows->failure.err == CR_OK)
+        await_work(rows);
+    if (rows->failure.err != CR_OK) *failure = rows->failure;
+    enum cr_err err = rows->failure.err;
+    if (err == CR_OK && !frozen) err = cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    pthread_mutex_unlock(&rows->lock);
+    return err;
+}
+
+uint64_t cr_rows_bytes(struct cr_rows *rows)
+{
+    uint64_t bytes = 0;
+    pthread_mutex_lock(&rows->lock);
+    for (uint32_t i = 0; i < rows->pieces_count; i++)
+        bytes += cr_run_bytes(rows->pieces[i]->run);
+    pthread_mutex_unlock(&rows->lock);
+    return bytes;
+}
+
+uint32_t cr_rows_newest_run(struct cr_rows *rows)
+{
+    pthread_mutex_lock(&rows->lock);
+    const uint32_t number = rows->next - 1;
+    pthread_mutex_unlock(&rows->lock);
+    return number;
+}
+
+/* ---- opening ---- */
+
+static int compare_pieces(const void *a, const void *b)
+{
+    const struct piece *first = *(struct piece *const *)a, *second = *(struct piece *const *)b;
+    if (first->from != second->from) return first->from < second->from ? -1 : 1;
+    return first->to > second->to ? -1 : first->to < second->to; /* the merged one first */
+}
+
+struct run_list {
+    struct cr_rows *rows;
+    bool is_full;
+};
+
+static bool add_run(void *argument, const char *name)
+{
+    struct run_list *list = argument;
+    struct cr_rows *rows = list->rows;
+    uint32_t from, to;
+    if (!parse_name(name, &from, &to)) return true;
+    struct piece *piece = calloc(1, sizeof *piece);
+    if (piece == NULL || rows->pieces_count == RUNS_MAX) {
+        free(piece);
+        list->is_full = true;
+        return false;
+    }
+    piece->from = from;
+    piece->to = to;
+    add_piece(rows, piece);
+    return true;
+}
+
+static enum cr_err list_runs(struct cr_rows *rows, struct cr_store_failure *failure)
+{
+    struct run_list list = {.rows = rows};
+    if (!cr_files_list(rows->options.io, rows->folder, add_run, &list))
+        return cr_store_fail_errno(failure, "list", rows->path);
+    if (!list.is_full) return CR_OK;
+    return cr_store_fail(failure, CR_ERR_FULL, "'%s' has too many files", rows->path);
+}
+
+/* Deletes merged runs that a crash has left behind. The remaining runs must cover all numbers from
+ * 1 on. */
+static enum cr_err open_runs(struct cr_rows *rows, struct cr_store_failure *failure)
+{
+    uint32_t kept = 0;
+    enum cr_err err = CR_OK;
+    qsort(rows->pieces, rows->pieces_count, sizeof(struct piece *), compare_pieces);
+    for (uint32_t i = 0; i < rows->pieces_count; i++) {
+        struct piece *piece = rows->pieces[i];
+        char name[NAME_BYTES];
+        name_of(piece->from, piece->to, name);
+        if (err == CR_OK && kept > 0 && piece->to <= rows->pieces[kept - 1]->to) {
+            delete_piece(rows, piece);
+            continue;
+        }
+        if (err == CR_OK)
+            err = cr_run_open(rows->options.io, rows->folder, name, &rows->genesis_id, &piece->run,
+                              failure);
+        if (err == CR_OK && piece->from > (kept == 0 ? 0 : rows->pieces[kept - 1]->to) + 1)
+            err = cr_store_fail(failure, CR_ERR_CORRUPT, "a file in '%s' is missing", rows->path);
+        rows->pieces[kept++] = piece;
+    }
+    rows->pieces_count = kept;
+    rows->next = kept == 0 ? 1 : rows->pieces[kept - 1]->to + 1;
+    return err;
+}
+
+static void free_rows(struct cr_rows *rows)
+{
+    for (uint32_t i = 0; i < rows->pieces_count; i++) {
+        cr_run_close(rows->pieces[i]->run);
+        free(rows->pieces[i]);
+    }
+    leave_memory(rows->newest);
+    leave_memory(rows->frozen);
+    if (rows->folder >= 0) cr_files_close(rows->options.io, rows->folder);
+    pthread_mutex_destroy(&rows->lock);
+    pthread_cond_destroy(&rows->changed);
+    free(rows->path);
+    free(rows);
+}
+
+enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
+                         const struct cr_rows_options *options, struct cr_rows **out,
+                         struct cr_store_failure *failure)
+{
+    struct cr_rows *rows = calloc(1, sizeof *rows);
+    if (rows != NULL) rows->path = strdup(path);
+    if (rows == NULL || rows->path == NULL) {
+        free(rows);
+        return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    }
+    rows->options = *options;
+    rows->genesis_id = *genesis_id;
+    rows->folder = -1;
+    pthread_mutex_init(&rows->lock, NULL);
+    pthread_cond_init(&rows->changed, NULL);
+    rows->newest = new_memory(rows);
+    enum cr_err err =
+        rows->newest != NULL ? CR_OK : cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    if (err == CR_OK) err = cr_files_open_folder(options->io, path, &rows->folder, failure);
+    if (err == CR_OK) err = list_runs(rows, failure);
+    if (err == CR_OK) err = open_runs(rows, failure);
+    if (err == CR_OK && !options->no_thread && pthread_create(&rows->thread, NULL, work, rows) != 0)
+        err = cr_store_fail(failure, CR_ERR_FULL, "cannot start a thread");
+    if (err == CR_OK)
+        *out = rows;
+    else
+        free_rows(rows);
+    return err;
+}
+
+void cr_rows_close(struct cr_rows *rows)
+{
+    if (rows == NULL) return;
+    cr_rows_end_merges(rows);
+    pthread_mutex_lock(&rows->lock);
+    rows->stopping = true;
+    pthread_cond_broadcast(&rows->changed);
+    pthread_mutex_unlock(&rows->lock);
+    if (!rows->options.no_thread) pthread_join(rows->thread, NULL);
+    free_rows(rows);
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rows of the history in memory and in runs, against a plain table of what was put. */
+#include "store/disk_testing.h"
+#include "store/rows/rows.h"
+
+enum { KEYS = 3000, VALUE_MAX = 60, MEMORY = 24 * 1024 };
+
+static const struct cr_hash genesis_id = {{9}};
+
+/* The first byte of a value is its weight. */
+static enum cr_row_weight weigh(const struct cr_batch_record *row)
+{
+    return (enum cr_row_weight)row->value[0];
+}
+
+static struct {
+    bool is_there;
+    uint32_t bytes;
+    uint8_t value[VALUE_MAX];
+} model[KEYS];
+
+static struct cr_rows *open_rows(void)
+{
+    const struct cr_rows_options options = {
+        .io = test_files, .memory_bytes = MEMORY, .weigh = weigh};
+    struct cr_rows *rows = NULL;
+    struct cr_store_failure failure;
+    const enum cr_err err = cr_rows_open("rows", &genesis_id, &options, &rows, &failure);
+    if (err != CR_OK) printf("%s\n", failure.text);
+    assert_int_equal(err, CR_OK);
+    return rows;
+}
+
+static void put_some(struct cr_rows *rows, struct cr_prng *prng, uint32_t count)
+{
+    for (; count > 0; count--) {
+        const uint32_t key = (uint32_t)cr_prng_below(prng, KEYS);
+        uint8_t name[8], value[VALUE_MAX];
+        cr_store_le(name, key * UINT64_C(0x9e3779b97f4a7c15), sizeof name);
+        const uint32_t bytes = key % 2 == 0 ? 1 + (uint32_t)cr_prng_below(prng, VALUE_MAX) : 20;
+        for (uint32_t i = 0; i < bytes; i++)
+            value[i] = (uint8_t)cr_prng_below(prng, 256);
+        const uint64_t dice = cr_prng_below(prng, 8);
+        value[0] = key % 2 == 0 ? CR_ROW_PLAIN
+                   : dice == 7  ? CR_ROW_FINAL
+                   : dice == 6  ? CR_ROW_PLACEHOLDER
+                                : CR_ROW_WEAK;
+        if (value[0] == CR_ROW_FINAL) memset(value + 1, (int)key, bytes - 1); /* one per key */
+        const struct cr_batch_record row = {.kind = CR_BATCH_ROW,
+                                            .key = name,
+                                            .key_bytes = sizeof name,
+                                            .value = value,
+                                            .value_bytes = bytes};
+        assert_true(cr_rows_put(rows, &row));
+        if (model[key].is_there && model[key].value[0] > value[0]) continue;
+        model[key].is_there = true;
+        model[key].bytes = bytes;
+        memcpy(model[key].value, value, bytes);
+    }
+}
+
+static void compare_all(struct cr_rows *rows)
+{
+    static uint8_t buffer[CR_RUN_BLOCK_BYTES_MAX];
+    for (uint32_t key = 0; key < KEYS; key++) {
+        uint8_t name[8];
+        struct cr_batch_record row;
+        cr_store_le(name, key * UINT64_C(0x9e3779b97f4a7c15), sizeof name);
+        const enum cr_err err = cr_rows_find(rows, name, sizeof name, buffer, &row);
+        assert_int_equal(err, model[key].is_there ? CR_OK : CR_ERR_NOT_FOUND);
+        if (err != CR_OK) continue;
+        assert_int_equal(row.value_bytes, model[key].bytes);
+        assert_memory_equal(row.value, model[key].value, model[key].bytes);
+    }
+}
+
+/* Everything that was put is found, in memory, in runs, after merges and after a restart. */
+static void rows_are_found_again(void **state)
+{
+    (void)state;
+    struct cr_prng prng = cr_prng_stream(1, 1, 0);
+    struct cr_store_failure failure;
+    memset(model, 0, sizeof model);
+    struct cr_rows *rows = open_rows();
+    for (uint32_t turn = 0; turn < 40; turn++) {
+        put_some(rows, &prng, 700);
+        if (turn % 8 == 0) compare_all(rows);
+        if (turn % 10 != 9) continue;
+        assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+        cr_rows_close(rows);
+        rows = open_rows();
+        compare_all(rows);
+    }
+    assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+    assert_int_equal(cr_rows_failure(rows, &failure), CR_OK);
+    assert_in_range(names_with("rows", ".run").count, 1, 20); /* of more than 60 */
+    cr_rows_close(rows);
+}
+
+/* Runs of very different sizes are merged, too. Method: seven small ones and a large one in turn,
+ * as on a node that restarts often. */
+static void files_stay_few(void **state)
+{
+    (void)state;
+    struct cr_store_failure failure;
+    struct cr_prng prng = cr_prng_stream(3, 1, 0);
+    memset(model, 0, sizeof model);
+    struct cr_rows *rows = open_rows();
+    for (uint32_t file = 0; file < 300; file++) {
+        put_some(rows, &prng, file % 8 == 7 ? 200 : 1);
+        assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+    }
+    compare_all(rows);
+    cr_rows_close(rows);
+    assert_in_range(names_with("rows", ".run").count, 1, 150);
+}
+
+/* Before the node stops, merges end, so that the last rows become durable quickly. */
+static void a_flush_at_the_end_waits_for_no_merge(void **state)
+{
+    (void)state;
+    struct cr_store_failure failure;
+    struct cr_prng prng = cr_prng_stream(5, 1, 0);
+    memset(model, 0, sizeof model);
+    struct cr_rows *rows = open_rows();
+    cr_rows_end_merges(rows);
+    for (uint32_t file = 0; file < 20; file++) {
+        put_some(rows, &prng, 100);
+        assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+    }
+    assert_int_equal(names_with("rows", ".run").count, 20);
+    cr_rows_close(rows);
+    compare_all(rows = open_rows());
+    cr_rows_close(rows);
+}
+
+/* Runs are merged only while that leaves space for the log. */
+static void merges_need_room(void **state)
+{
+    (void)state;
+    struct cr_store_failure failure;
+    struct cr_prng prng = cr_prng_stream(4, 1, 0);
+    memset(model, 0, sizeof model);
+    struct cr_rows *rows = open_rows();
+    for (uint32_t file = 0; file < 30; file++) {
+        fault->bytes_max = cr_memory_disk_bytes(test_disk) + UINT64_C(2) * MEMORY;
+        put_some(rows, &prng, 200);
+        assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+    }
+    assert_int_equal(names_with("rows", ".run").count, 30);
+    fault->bytes_max = 0;
+    put_some(rows, &prng, 200);
+    assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+    cr_rows_close(rows);
+    compare_all(rows = open_rows());
+    cr_rows_close(rows);
+}
+
+/* A damaged byte is found, wherever it is, and never returned as a row. */
+static void damage_is_found(void **state)
+{
+    (void)state;
+    struct cr_prng prng = cr_prng_stream(2, 1, 0);
+    struct cr_store_failure failure;
+    static struct test_file file;
+    memset(model, 0, sizeof model);
+    struct cr_rows *rows = open_rows();
+    put_some(rows, &prng, 200);
+    assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+    cr_rows_close(rows);
+    static const char path[] = "rows/00000001-00000001.run";
+    file_load(path, &file);
+    for (size_t at = 0; at < file.count; at += 97) {
+        file.bytes[at] ^= 1;
+        file_save(path, &file);
+        const struct cr_rows_options options = {
+            .io = test_files, .memory_bytes = MEMORY, .weigh = weigh};
+        const enum cr_err err = cr_rows_open("rows", &genesis_id, &options, &rows, &failure);
+        static uint8_t buffer[CR_RUN_BLOCK_BYTES_MAX];
+        for (uint32_t key = 0; err == CR_OK && key < KEYS; key++) {
+            uint8_t name[8];
+            struct cr_batch_record row;
+            cr_store_le(name, key * UINT64_C(0x9e3779b97f4a7c15), sizeof name);
+            const enum cr_err found = cr_rows_find(rows, name, sizeof name, buffer, &row);
+            if (found == CR_ERR_NOT_FOUND) assert_false(model[key].is_there);
+            if (found == CR_OK) assert_memory_equal(row.value, model[key].value, row.value_bytes);
+        }
+        if (err == CR_OK) cr_rows_close(rows);
+        file.bytes[at] ^= 1;
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        DISK_TEST(rows_are_found_again),
+        DISK_TEST(files_stay_few),
+        DISK_TEST(a_flush_at_the_end_waits_for_no_merge),
+        DISK_TEST(merges_need_room),
+        DISK_TEST(damage_is_found),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,493 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/rows/run.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "wire/cursor.h"
+
+/* File: header, blocks, index (one entry for each block), filter, end. */
+enum {
+    VERSION = 1,
+    HEADER_BYTES = 64,
+    END_BYTES = 64,
+    INDEX_KEY_BYTES = 40, /* the index keeps this prefix of each block's first key */
+    ENTRY_BYTES = 8 + 4 + 4 + INDEX_KEY_BYTES, /* offset, bytes, key bytes, first key */
+    FILTER_BITS_PER_ROW = 10,                  /* about 1 % false positives */
+    FILTER_PROBES = 6,
+    BUFFER_BYTES = 1024 * 1024,
+};
+
+static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'R', 'U', 'N'};
+
+int cr_row_compare(const uint8_t *a, uint32_t a_bytes, const uint8_t *b, uint32_t b_bytes)
+{
+    const int order = memcmp(a, b, a_bytes < b_bytes ? a_bytes : b_bytes);
+    if (order != 0) return order;
+    return a_bytes < b_bytes ? -1 : a_bytes > b_bytes;
+}
+
+/* ---- filter ---- */
+
+/* Keys are hashes or consecutive numbers. */
+static uint64_t spread(const uint8_t *key, uint32_t key_bytes)
+{
+    uint64_t sum = UINT64_C(0x9e3779b97f4a7c15) * key_bytes;
+    for (uint32_t at = 0; at < key_bytes; at += 8) {
+        const uint32_t left = key_bytes - at;
+        sum = (sum ^ cr_load_le(key + at, left < 8 ? left : 8)) * UINT64_C(0x9fb21c651e98df25);
+        sum ^= sum >> 32;
+    }
+    return sum;
+}
+
+static uint64_t filter_bytes_for(uint64_t rows)
+{
+    return (rows * FILTER_BITS_PER_ROW / 64 + 1) * 8;
+}
+
+static uint64_t filter_bit(uint64_t hash, uint32_t probe, uint64_t filter_bytes)
+{
+    return (hash + probe * (hash >> 32 | 1)) % (filter_bytes * 8);
+}
+
+static void filter_add(uint8_t *filter, uint64_t bytes, uint64_t hash)
+{
+    for (uint32_t probe = 0; probe < FILTER_PROBES; probe++) {
+        const uint64_t bit = filter_bit(hash, probe, bytes);
+        filter[bit / 8] |= (uint8_t)(1u << bit % 8);
+    }
+}
+
+static bool filter_may_have(const uint8_t *filter, uint64_t bytes, uint64_t hash)
+{
+    for (uint32_t probe = 0; probe < FILTER_PROBES; probe++) {
+        const uint64_t bit = filter_bit(hash, probe, bytes);
+        if (!(filter[bit / 8] >> bit % 8 & 1)) return false;
+    }
+    return true;
+}
+
+/* ---- checks ---- */
+
+/* The checksum of the genesis id, the offset in the file, and the bytes. */
+static void check_of(const struct cr_hash *genesis_id, uint64_t offset, const uint8_t *bytes,
+                     size_t count, uint8_t out[CR_BATCH_CHECK_BYTES])
+{
+    struct cr_hasher hasher;
+    cr_hasher_init(&hasher);
+    cr_hasher_add(&hasher, magic, sizeof magic);
+    cr_hasher_add(&hasher, genesis_id->bytes, sizeof genesis_id->bytes);
+    cr_hasher_add_le(&hasher, offset, 8);
+    cr_hasher_add(&hasher, bytes, count);
+    const struct cr_hash hash = cr_hasher_end(&hasher);
+    memcpy(out, hash.bytes, CR_BATCH_CHECK_BYTES);
+}
+
+/* ---- writing ---- */
+
+struct cr_run_writer {
+    const struct cr_files *io;
+    int fd;
+    char name[64];
+    struct cr_hash genesis_id;
+    uint64_t at; /* offset of `buffer` in the file */
+    uint8_t *buffer;
+    uint32_t buffered;
+    uint8_t block[CR_RUN_BLOCK_BYTES_MAX];
+    uint32_t block_bytes;
+    uint8_t *index;
+    uint32_t blocks, blocks_max;
+    uint8_t *filter;
+    uint64_t filter_bytes, rows;
+    struct cr_run_counts most;
+    int error; /* errno of the first failure */
+};
+
+static void flush(struct cr_run_writer *writer)
+{
+    if (writer->error == 0 && writer->buffered > 0 &&
+        !cr_files_write(writer->io, writer->fd, writer->buffer, writer->buffered, writer->at))
+        writer->error = errno;
+    writer->at += writer->buffered;
+    writer->buffered = 0;
+}
+
+static void write_bytes(struct cr_run_writer *writer, const uint8_t *bytes, size_t count)
+{
+    while (count > 0) {
+        const size_t room = BUFFER_BYTES - writer->buffered;
+        const size_t part = count < room ? count : room;
+        memcpy(writer->buffer + writer->buffered, bytes, part);
+        writer->buffered += (uint32_t)part;
+        bytes += part;
+        count -= part;
+        if (writer->buffered == BUFFER_BYTES) flush(writer);
+    }
+}
+
+static void write_header(struct cr_run_writer *writer)
+{
+    uint8_t header[HEADER_BYTES] = {0};
+    struct cr_writer cursor = cr_writer_of(header, sizeof header);
+    cr_write_bytes(&cursor, magic, sizeof magic);
+    cr_write_le(&cursor, VERSION, 8);
+    cr_write_hash(&cursor, &writer->genesis_id);
+    check_of(&writer->genesis_id, 0, header, cursor.position, header + cursor.position);
+    write_bytes(writer, header, sizeof header);
+}
+
+static void free_writer(struct cr_run_writer *writer)
+{
+    if (writer->fd >= 0) cr_files_close(writer->io, writer->fd);
+    free(writer->buffer);
+    free(writer->index);
+    free(writer->filter);
+    free(writer);
+}
+
+enum cr_err cr_run_create(const struct cr_files *io, int folder, const char *name,
+                          const struct cr_hash *genesis_id, const struct cr_run_counts *most,
+                          struct cr_run_writer **out, struct cr_store_failure *failure)
+{
+    struct cr_run_writer *writer = calloc(1, sizeof *writer);
+    if (writer == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    writer->io = io;
+    writer->genesis_id = *genesis_id;
+    writer->most = *most;
+    writer->filter_bytes = filter_bytes_for(most->filtered);
+    writer->buffer = malloc(BUFFER_BYTES);
+    writer->filter = calloc(1, writer->filter_bytes);
+    CR_ASSERT(strlen(name) < sizeof writer->name);
+    memcpy(writer->name, name, strlen(name) + 1);
+    writer->fd = cr_files_open(io, folder, name, O_RDWR | O_CREAT | O_TRUNC);
+    if (writer->fd < 0 || writer->buffer == NULL || writer->filter == NULL) {
+        const enum cr_err err = writer->fd < 0
+                                    ? cr_store_fail_errno(failure, "create", name)
+                                    : cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+        free_writer(writer);
+        return err;
+    }
+    write_header(writer);
+    *out = writer;
+    return CR_OK;
+}
+
+static void end_block(struct cr_run_writer *writer)
+{
+    if (writer->block_bytes == 0) return;
+    if (writer->blocks == writer->blocks_max) {
+        const uint32_t max = writer->blocks_max == 0 ? 64 : 2 * writer->blocks_max;
+        uint8_t *index = realloc(writer->index, (size_t)max * ENTRY_BYTES);
+        if (index == NULL) {
+            writer->error = ENOMEM;
+            return;
+        }
+        writer->index = index;
+        writer->blocks_max = max;
+    }
+    struct cr_batch_record first;
+    const uint64_t offset = writer->at + writer->buffered;
+    uint8_t check[CR_BATCH_CHECK_BYTES];
+    CR_ASSERT(cr_batch_record_read(writer->block, writer->block_bytes, &first) > 0);
+    uint8_t *entry = writer->index + (size_t)writer->blocks++ * ENTRY_BYTES;
+    memset(entry, 0, ENTRY_BYTES);
+    cr_store_le(entry, offset, 8);
+    cr_store_le(entry + 8, writer->block_bytes, 4);
+    cr_store_le(entry + 12, first.key_bytes, 4);
+    memcpy(entry + 16, first.key,
+           first.key_bytes < INDEX_KEY_BYTES ? first.key_bytes : INDEX_KEY_BYTES);
+    check_of(&writer->genesis_id, offset, writer->block, writer->block_bytes, check);
+    write_bytes(writer, writer->block, writer->block_bytes);
+    write_bytes(writer, check, sizeof check);
+    writer->block_bytes = 0;
+}
+
+bool cr_run_add(struct cr_run_writer *writer, const struct cr_batch_record *row)
+{
+    const uint32_t bytes = cr_batch_record_bytes(row->key_bytes, row->value_bytes);
+    CR_ASSERT(row->key_bytes <= CR_ROW_KEY_BYTES_MAX && writer->rows < writer->most.rows);
+    cr_batch_record_write(row, writer->block + writer->block_bytes);
+    writer->block_bytes += bytes;
+    if (writer->rows++ < writer->most.filtered)
+        filter_add(writer->filter, writer->filter_bytes, spread(row->key, row->key_bytes));
+    if (writer->block_bytes >= CR_RUN_BLOCK_BYTES) end_block(writer);
+    return writer->error == 0;
+}
+
+enum cr_err cr_run_finish(struct cr_run_writer *writer, struct cr_store_failure *failure)
+{
+    uint8_t end[END_BYTES] = {0};
+    end_block(writer);
+    const uint64_t offset = writer->at + writer->buffered;
+    struct cr_writer cursor = cr_writer_of(end, sizeof end);
+    cr_write_bytes(&cursor, magic, sizeof magic);
+    cr_write_le(&cursor, offset, 8);
+    cr_write_le(&cursor, writer->blocks, 8);
+    cr_write_le(&cursor, writer->filter_bytes, 8);
+    cr_write_le(&cursor, writer->rows, 8);
+    write_bytes(writer, writer->index, (size_t)writer->blocks * ENTRY_BYTES);
+    write_bytes(writer, writer->filter, writer->filter_bytes);
+    struct cr_hasher hasher;
+    cr_hasher_init(&hasher);
+    cr_hasher_add(&hasher, end, cursor.position);
+    cr_hasher_add(&hasher, writer->index, (size_t)writer->blocks * ENTRY_BYTES);
+    cr_hasher_add(&hasher, writer->filter, writer->filter_bytes);
+    const struct cr_hash check = cr_hasher_end(&hasher);
+    cr_write_bytes(&cursor, check.bytes, CR_BATCH_CHECK_BYTES);
+    write_bytes(writer, end, sizeof end);
+    flush(writer);
+    if (writer->error == 0 && !cr_files_sync(writer->io, writer->fd)) writer->error = errno;
+    enum cr_err err = CR_OK;
+    if (writer->error != 0) {
+        errno = writer->error;
+        err = cr_store_fail_errno(failure, "write", writer->name);
+    }
+    free_writer(writer);
+    return err;
+}
+
+void cr_run_give_up(struct cr_run_writer *writer)
+{
+    free_writer(writer);
+}
+
+/* ---- reading ---- */
+
+struct cr_run {
+    const struct cr_files *io;
+    int fd;
+    struct cr_hash genesis_id;
+    uint64_t bytes, rows;
+    uint32_t blocks;
+    uint8_t *index;
+    uint8_t *filter; /* behind the index, in the same memory */
+    uint64_t filter_bytes;
+};
+
+static enum cr_err check_header(const struct cr_run *run)
+{
+    uint8_t header[HEADER_BYTES];
+    uint8_t check[CR_BATCH_CHECK_BYTES];
+    struct cr_hash id;
+    if (cr_files_read(run->io, run->fd, header, sizeof header, 0) != sizeof header)
+        return CR_ERR_CORRUPT;
+    if (memcmp(header, magic, sizeof magic) != 0) return CR_ERR_CORRUPT;
+    memcpy(id.bytes, header + 16, sizeof id.bytes);
+    check_of(&id, 0, header, 16 + sizeof id.bytes, check); /* the same in every version */
+    if (memcmp(check, header + 16 + sizeof id.bytes, sizeof check) != 0) return CR_ERR_CORRUPT;
+    if (cr_load_le(header + 8, 8) > VERSION) return CR_ERR_VERSION;
+    return cr_hash_equal(&id, &run->genesis_id) ? CR_OK : CR_ERR_MISMATCH;
+}
+
+/* The end of the file says where the index begins. */
+static enum cr_err load_index(struct cr_run *run)
+{
+    uint8_t end[END_BYTES];
+    enum { FIELDS = 40 };
+    if (run->bytes < HEADER_BYTES + END_BYTES) return CR_ERR_CORRUPT;
+    const uint64_t end_at = run->bytes - END_BYTES;
+    if (cr_files_read(run->io, run->fd, end, sizeof end, end_at) != sizeof end)
+        return CR_ERR_CORRUPT;
+    if (memcmp(end, magic, sizeof magic) != 0) return CR_ERR_CORRUPT;
+    const uint64_t offset = cr_load_le(end + 8, 8), blocks = cr_load_le(end + 16, 8);
+    run->filter_bytes = cr_load_le(end + 24, 8);
+    run->rows = cr_load_le(end + 32, 8);
+    if (offset > end_at || blocks > (end_at - offset) / ENTRY_BYTES ||
+        run->filter_bytes != end_at - offset - blocks * ENTRY_BYTES || run->filter_bytes == 0)
+        return CR_ERR_CORRUPT;
+    const size_t bytes = end_at - offset;
+    run->blocks = (uint32_t)blocks;
+    run->index = malloc(bytes);
+    if (run->index == NULL) return CR_ERR_FULL;
+    run->filter = run->index + blocks * ENTRY_BYTES;
+    if (cr_files_read(run->io, run->fd, run->index, bytes, offset) != (ssize_t)bytes)
+        return CR_ERR_CORRUPT;
+    struct cr_hasher hasher;
+    cr_hasher_init(&hasher);
+    cr_hasher_add(&hasher, end, FIELDS);
+    cr_hasher_add(&hasher, run->index, bytes);
+    const struct cr_hash check = cr_hasher_end(&hasher);
+    return memcmp(check.bytes, end + FIELDS, CR_BATCH_CHECK_BYTES) == 0 ? CR_OK : CR_ERR_CORRUPT;
+}
+
+enum cr_err cr_run_open(const struct cr_files *io, int folder, const char *name,
+                        const struct cr_hash *genesis_id, struct cr_run **out,
+                        struct cr_store_failure *failure)
+{
+    struct cr_run *run = calloc(1, sizeof *run);
+    if (run == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    run->io = io;
+    run->genesis_id = *genesis_id;
+    run->fd = cr_files_open(io, folder, name, O_RDONLY);
+    const int64_t bytes = run->fd < 0 ? -1 : cr_files_size(io, run->fd);
+    enum cr_err err = bytes < 0 ? cr_store_fail_errno(failure, "open", name) : CR_OK;
+    if (err == CR_OK) {
+        run->bytes = (uint64_t)bytes;
+        err = check_header(run);
+        if (err == CR_OK) err = load_index(run);
+        if (err != CR_OK)
+            (void)cr_store_fail(failure, err, "'%s' cannot be used: %s", name, cr_err_text(err));
+    }
+    if (err == CR_OK)
+        *out = run;
+    else
+        cr_run_close(run);
+    return err;
+}
+
+void cr_run_close(struct cr_run *run)
+{
+    if (run == NULL) return;
+    if (run->fd >= 0) cr_files_close(run->io, run->fd);
+    free(run->index);
+    free(run);
+}
+
+uint64_t cr_run_bytes(const struct cr_run *run)
+{
+    return run->bytes;
+}
+
+uint32_t cr_run_blocks(const struct cr_run *run)
+{
+    return run->blocks;
+}
+
+struct cr_run_counts cr_run_counts(const struct cr_run *run)
+{
+    /* The file does not record how many rows are in the filter, but its size bounds that. */
+    return (struct cr_run_counts){
+        .rows = run->rows,
+        .filtered = cr_min(run->rows, run->filter_bytes * 8 / FILTER_BITS_PER_ROW)};
+}
+
+static const uint8_t *entry_of(const struct cr_run *run, uint32_t block)
+{
+    return run->index + (size_t)block * ENTRY_BYTES;
+}
+
+static enum cr_err read_block(const struct cr_run *run, uint32_t block, uint8_t *buffer,
+                              uint32_t *bytes)
+{
+    const uint8_t *entry = entry_of(run, block);
+    const uint64_t offset = cr_load_le(entry, 8);
+    uint8_t check[CR_BATCH_CHECK_BYTES];
+    uint8_t found[CR_BATCH_CHECK_BYTES];
+    *bytes = (uint32_t)cr_load_le(entry + 8, 4);
+    if (*bytes > CR_RUN_BLOCK_BYTES_MAX) return CR_ERR_CORRUPT;
+    if (cr_files_read(run->io, run->fd, buffer, *bytes, offset) != (ssize_t)*bytes ||
+        cr_files_read(run->io, run->fd, found, sizeof found, offset + *bytes) != sizeof found)
+        return CR_ERR_CORRUPT;
+    check_of(&run->genesis_id, offset, buffer, *bytes, check);
+    return memcmp(check, found, sizeof check) == 0 ? CR_OK : CR_ERR_CORRUPT;
+}
+
+/* Whether the first key of a block is <= `key`. The index has only the beginning of a long key: if
+ * that does not decide, the block is read. */
+static enum cr_err begins_up_to(const struct cr_run *run, uint32_t block, const uint8_t *key,
+                                uint32_t key_bytes, uint8_t *buffer, bool *out)
+{
+    const uint8_t *entry = entry_of(run, block);
+    const uint32_t first_bytes = (uint32_t)cr_load_le(entry + 12, 4);
+    if (first_bytes <= INDEX_KEY_BYTES || key_bytes <= INDEX_KEY_BYTES ||
+        memcmp(entry + 16, key, INDEX_KEY_BYTES) != 0) {
+        const uint32_t kept = first_bytes < INDEX_KEY_BYTES ? first_bytes : INDEX_KEY_BYTES;
+        const int order = cr_row_compare(entry + 16, kept, key, key_bytes);
+        *out = order < 0 || (order == 0 && first_bytes == kept);
+        return CR_OK;
+    }
+    uint32_t bytes;
+    struct cr_batch_record first;
+    const enum cr_err err = read_block(run, block, buffer, &bytes);
+    if (err != CR_OK) return err;
+    if (cr_batch_record_read(buffer, bytes, &first) == 0) return CR_ERR_CORRUPT;
+    *out = cr_row_compare(first.key, first.key_bytes, key, key_bytes) <= 0;
+    return CR_OK;
+}
+
+/* The last block whose first key is <= `key`; `blocks`: none. */
+static enum cr_err find_block(const struct cr_run *run, const uint8_t *key, uint32_t key_bytes,
+                              uint8_t *buffer, uint32_t *out)
+{
+    /* Blocks that begin at or before the key; after it. */
+    uint32_t before = 0, behind = run->blocks;
+    while (before < behind) {
+        const uint32_t middle = before + (behind - before) / 2;
+        bool up_to;
+        const enum cr_err err = begins_up_to(run, middle, key, key_bytes, buffer, &up_to);
+        if (err != CR_OK) return err;
+        if (up_to)
+            before = middle + 1;
+        else
+            behind = middle;
+    }
+    *out = before == 0 ? run->blocks : before - 1;
+    return CR_OK;
+}
+
+enum cr_err cr_run_find(const struct cr_run *run, const uint8_t *key, uint32_t key_bytes,
+                        uint8_t *buffer, struct cr_batch_record *out)
+{
+    uint32_t bytes, block;
+    if (!filter_may_have(run->filter, run->filter_bytes, spread(key, key_bytes)))
+        return CR_ERR_NOT_FOUND;
+    enum cr_err err = find_block(run, key, key_bytes, buffer, &block);
+    if (err != CR_OK) return err;
+    if (block == run->blocks) return CR_ERR_NOT_FOUND;
+    err = read_block(run, block, buffer, &bytes);
+    if (err != CR_OK) return err;
+    for (uint32_t at = 0; at < bytes;) {
+        const uint32_t record = cr_batch_record_read(buffer + at, bytes - at, out);
+        if (record == 0) return CR_ERR_CORRUPT;
+        const int order = cr_row_compare(out->key, out->key_bytes, key, key_bytes);
+        if (order == 0) return CR_OK;
+        if (order > 0) break;
+        at += record;
+    }
+    return CR_ERR_NOT_FOUND;
+}
+
+enum cr_err cr_run_next(struct cr_run_cursor *cursor)
+{
+    if (cursor->at == cursor->bytes) {
+        if (cursor->block == cursor->run->blocks) return CR_ERR_NOT_FOUND;
+        const enum cr_err err =
+            read_block(cursor->run, cursor->block, cursor->buffer, &cursor->bytes);
+        if (err != CR_OK) return err;
+        cursor->block++;
+        cursor->at = 0;
+    }
+    const uint32_t bytes =
+        cr_batch_record_read(cursor->buffer + cursor->at, cursor->bytes - cursor->at, &cursor->row);
+    if (bytes == 0) return CR_ERR_CORRUPT;
+    cursor->at += bytes;
+    return CR_OK;
+}
+
+static bool is_before(const struct cr_run_cursor *cursor, const uint8_t *key, uint32_t key_bytes)
+{
+    return cr_row_compare(cursor->row.key, cursor->row.key_bytes, key, key_bytes) < 0;
+}
+
+enum cr_err cr_run_seek(struct cr_run_cursor *cursor, const uint8_t *key, uint32_t key_bytes)
+{
+    enum cr_err err = CR_OK;
+    if (cursor->row.kind != 0 && !is_before(cursor, key, key_bytes)) return CR_OK;
+    while (cursor->at < cursor->bytes) { /* the row is usually in the same block */
+        err = cr_run_next(cursor);
+        if (err != CR_OK || !is_before(cursor, key, key_bytes)) return err;
+    }
+    if (cursor->block == cursor->run->blocks) return CR_ERR_NOT_FOUND;
+    bool up_to = false; /* usually the next block begins after the key and has the row */
+    cursor->row.kind = (enum cr_batch_kind)0; /* the buffer changes */
+    err = begins_up_to(cursor->run, cursor->block, key, key_bytes, cursor->buffer, &up_to);
+    if (err == CR_OK && up_to)
+        err = find_block(cursor->run, key, key_bytes, cursor->buffer, &cursor->block);
+    if (err != CR_OK) return err;
+    do
+        err = cr_run_next(cursor);
+    while (err == CR_OK && is_before(cursor, key, key_bytes));
+    return err;
+}

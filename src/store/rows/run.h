@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* run.h: an immutable file of rows, sorted by key (docs/storage.md): blocks of records, an index of
+ * the blocks, and a Bloom filter of the keys. Any thread reads. Internal to store/. */
+#ifndef CR_STORE_ROWS_RUN_H
+#define CR_STORE_ROWS_RUN_H
+
+#include "store/batch.h"
+#include "store/files.h"
+
+enum {
+    CR_RUN_BLOCK_BYTES = 16 * 1024, /* a block ends with the record that reaches this */
+    CR_RUN_BLOCK_BYTES_MAX = CR_RUN_BLOCK_BYTES + CR_BATCH_RECORD_BYTES_MAX,
+    CR_ROW_KEY_BYTES_MAX = 560,
+};
+
+/* ---- writing: rows ascending by key, each key once ---- */
+
+struct cr_run_writer;
+
+struct cr_run_counts {
+    uint64_t rows;
+    uint64_t filtered; /* cr_run_find finds only this many leading rows: the filter costs memory */
+};
+
+/* `name`: in this folder, a new file. `most`: how many rows there will be at most. */
+CR_MUST_CHECK enum cr_err cr_run_create(const struct cr_files *io, int folder, const char *name,
+                                        const struct cr_hash *genesis_id,
+                                        const struct cr_run_counts *most,
+                                        struct cr_run_writer **out,
+                                        struct cr_store_failure *failure);
+CR_MUST_CHECK bool cr_run_add(struct cr_run_writer *writer, const struct cr_batch_record *row);
+/* Writes the rest and syncs the file, but not its folder. Frees the writer in any case. */
+CR_MUST_CHECK enum cr_err cr_run_finish(struct cr_run_writer *writer,
+                                        struct cr_store_failure *failure);
+
+/* Abandons the run and frees the writer. */
+void cr_run_give_up(struct cr_run_writer *writer);
+
+/* ---- reading ---- */
+
+struct cr_run;
+
+/* CR_ERR_CORRUPT (also when the disk cannot read it), CR_ERR_VERSION, CR_ERR_MISMATCH */
+CR_MUST_CHECK enum cr_err cr_run_open(const struct cr_files *io, int folder, const char *name,
+                                      const struct cr_hash *genesis_id, struct cr_run **out,
+                                      struct cr_store_failure *failure);
+void cr_run_close(struct cr_run *run);
+uint64_t cr_run_bytes(const struct cr_run *run);
+uint32_t cr_run_blocks(const struct cr_run *run);
+struct cr_run_counts cr_run_counts(const struct cr_run *run);
+
+/* CR_ERR_NOT_FOUND; CR_ERR_CORRUPT: the block is damaged. `buffer` has CR_RUN_BLOCK_BYTES_MAX, and
+ * `out` points into it. */
+CR_MUST_CHECK enum cr_err cr_run_find(const struct cr_run *run, const uint8_t *key,
+                                      uint32_t key_bytes, uint8_t *buffer,
+                                      struct cr_batch_record *out);
+
+/* All rows from `block` on, ascending. */
+struct cr_run_cursor {
+    const struct cr_run *run;
+    uint8_t *buffer; /* CR_RUN_BLOCK_BYTES_MAX */
+    uint32_t block, at, bytes;
+    struct cr_batch_record row; /* after cr_run_next has returned CR_OK */
+};
+CR_MUST_CHECK enum cr_err cr_run_next(struct cr_run_cursor *cursor); /* CR_ERR_NOT_FOUND: the end */
+/* Moves forward to the first row whose key is >= `key`. Do not mix with cr_run_next. */
+CR_MUST_CHECK enum cr_err cr_run_seek(struct cr_run_cursor *cursor, const uint8_t *key,
+                                      uint32_t key_bytes);
+
+int cr_row_compare(const uint8_t *a, uint32_t a_bytes, const uint8_t *b, uint32_t b_bytes);
+
+#endif

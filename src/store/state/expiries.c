@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/state/expiries.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The keys of one commit. The first `taken` are taken out, but stay until that is final and no
+ * save reads them. */
+struct list {
+    uint64_t commit;
+    struct cr_hash *keys;
+    uint32_t count, max, taken;
+    bool sorted;
+    bool changed;                        /* since the last cr_expiries_keep: it is in `changes` */
+    uint32_t count_before, taken_before; /* their values at the last cr_expiries_keep */
+    struct cr_hash *before;              /* the keys as they were, if they were sorted since */
+};
+
+struct cr_expiries {
+    pthread_mutex_t lock; /* for changes during a save */
+    struct list **lists;  /* hash table by commit, at most half full; NULL: free */
+    uint32_t lists_count, lists_max;
+    struct list **changes;
+    uint32_t changes_count, changes_max;
+    uint64_t count, count_before;
+    struct list **saved; /* the lists that a save reads; NULL: there is none */
+    uint32_t saved_count;
+};
+
+enum { LISTS_MIN = 1024, KEYS_MIN = 4 };
+
+struct cr_expiries *cr_expiries_new(void)
+{
+    struct cr_expiries *expiries = calloc(1, sizeof *expiries);
+    if (expiries == NULL) return NULL;
+    expiries->lists = calloc(LISTS_MIN, sizeof(struct list *));
+    if (expiries->lists == NULL) {
+        free(expiries);
+        return NULL;
+    }
+    expiries->lists_max = LISTS_MIN;
+    pthread_mutex_init(&expiries->lock, NULL);
+    return expiries;
+}
+
+static void free_list(struct list *list)
+{
+    free(list->before);
+    free(list->keys);
+    free(list);
+}
+
+void cr_expiries_free(struct cr_expiries *expiries)
+{
+    if (expiries == NULL) return;
+    for (uint32_t i = 0; i < expiries->lists_max; i++)
+        if (expiries->lists[i] != NULL) free_list(expiries->lists[i]);
+    pthread_mutex_destroy(&expiries->lock);
+    free(expiries->lists);
+    free(expiries->changes);
+    free(expiries->saved);
+    free(expiries);
+}
+
+/* ---- the table ---- */
+
+static uint32_t slot_of(const struct cr_expiries *expiries, uint64_t commit)
+{
+    const uint32_t mask = expiries->lists_max - 1;
+    /* Scatter consecutive commits: in adjacent slots, each removal would shift all of them. */
+    uint32_t at = (uint32_t)(commit * UINT64_C(0x9e3779b97f4a7c15) >> 32) & mask;
+    while (expiries->lists[at] != NULL && expiries->lists[at]->commit != commit)
+        at = (at + 1) & mask;
+    return at;
+}
+
+static bool grow_table(struct cr_expiries *expiries)
+{
+    struct cr_expiries grown = *expiries;
+    grown.lists_max *= 2;
+    grown.lists = calloc(grown.lists_max, sizeof(struct list *));
+    if (grown.lists == NULL) return false;
+    for (uint32_t i = 0; i < expiries->lists_max; i++) {
+        struct list *list = expiries->lists[i];
+        if (list != NULL) grown.lists[slot_of(&grown, list->commit)] = list;
+    }
+    free(expiries->lists);
+    expiries->lists = grown.lists;
+    expiries->lists_max = grown.lists_max;
+    return true;
+}
+
+/* Removes a list, and moves those behind it that would no longer be found. */
+static void remove_list(struct cr_expiries *expiries, struct list *gone)
+{
+    const uint32_t mask = expiries->lists_max - 1;
+    uint32_t at = slot_of(expiries, gone->commit);
+    CR_ASSERT(expiries->lists[at] == gone);
+    expiries->lists[at] = NULL;
+    expiries->lists_count--;
+    for (at = (at + 1) & mask; expiries->lists[at] != NULL; at = (at + 1) & mask) {
+        struct list *list = expiries->lists[at];
+        expiries->lists[at] = NULL;
+        expiries->lists[slot_of(expiries, list->commit)] = list;
+    }
+    free_list(gone);
+}
+
+static struct list *list_for(struct cr_expiries *expiries, uint64_t commit)
+{
+    uint32_t at = slot_of(expiries, commit);
+    if (expiries->lists[at] != NULL) return expiries->lists[at];
+    if (2 * (expiries->lists_count + 1) > expiries->lists_max) {
+        if (!grow_table(expiries)) return NULL;
+        at = slot_of(expiries, commit);
+    }
+    struct list *list = calloc(1, sizeof *list);
+    if (list == NULL) return NULL;
+    list->commit = commit;
+    expiries->lists[at] = list;
+    expiries->lists_count++;
+    return list;
+}
+
+static bool note_change(struct cr_expiries *expiries, struct list *list)
+{
+    if (list->changed) return true;
+    if (expiries->changes_count == expiries->changes_max) {
+        const uint32_t max = expiries->changes_max == 0 ? 64 : 2 * expiries->changes_max;
+        struct list **changes = realloc(expiries->changes, max * sizeof(struct list *));
+        if (changes == NULL) return false;
+        expiries->changes = changes;
+        expiries->changes_max = max;
+    }
+    expiries->changes[expiries->changes_count++] = list;
+    list->changed = true;
+    list->count_before = list->count;
+    list->taken_before = list->taken;
+    return true;
+}
+
+/* ---- changes ---- */
+
+static bool add_key(struct list *list, const struct cr_hash *key)
+{
+    if (list->count == list->max) {
+        const uint32_t max = list->max == 0 ? KEYS_MIN : 2 * list->max;
+        struct cr_hash *keys = realloc(list->keys, max * sizeof *keys);
+        if (keys == NULL) return false;
+        list->keys = keys;
+        list->max = max;
+    }
+    list->keys[list->count++] = *key;
+    list->sorted = false;
+    return true;
+}
+
+bool cr_expiries_put(struct cr_expiries *expiries, uint64_t commit, const struct cr_hash *key)
+{
+    pthread_mutex_lock(&expiries->lock);
+    struct list *list = list_for(expiries, commit);
+    const bool done = list != NULL && note_change(expiries, list) && add_key(list, key);
+    expiries->count += done;
+    pthread_mutex_unlock(&expiries->lock);
+    return done;
+}
+
+static int compare(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct cr_hash));
+}
+
+/* Drops duplicates, too. `before` keeps the old keys. */
+static bool sort_keys(struct cr_expiries *expiries, struct list *list)
+{
+    if (list->sorted) return true;
+    if (list->before == NULL) {
+        const size_t bytes = list->count_before * sizeof list->keys[0];
+        list->before = malloc(bytes + 1);
+        if (list->before == NULL) return false;
+        if (bytes > 0) memcpy(list->before, list->keys, bytes);
+    }
+    qsort(list->keys + list->taken, list->count - list->taken, sizeof list->keys[0], compare);
+    uint32_t kept = list->taken;
+    for (uint32_t i = list->taken; i < list->count; i++) {
+        const bool again =
+            kept > list->taken && cr_hash_equal(&list->keys[i], &list->keys[kept - 1]);
+        if (!again) list->keys[kept++] = list->keys[i];
+    }
+    expiries->count -= list->count - kept;
+    list->count = kept;
+    list->sorted = true;
+    return true;
+}
+
+bool cr_expiries_take(struct cr_expiries *expiries, uint64_t commit, struct cr_hash *keys,
+                      uint32_t max, uint32_t *count)
+{
+    pthread_mutex_lock(&expiries->lock);
+    struct list *list = expiries->lists[slot_of(expiries, commit)];
+    *count = 0;
+    const bool done = list == NULL || (note_change(expiries, list) && sort_keys(expiries, list));
+    while (done && list != NULL && *count < max && list->taken < list->count)
+        keys[(*count)++] = list->keys[list->taken++];
+    expiries->count -= *count;
+    pthread_mutex_unlock(&expiries->lock);
+    return done;
+}
+
+void cr_expiries_drop(struct cr_expiries *expiries, uint64_t commit)
+{
+    CR_ASSERT(expiries->saved == NULL && expiries->changes_count == 0);
+    for (uint32_t i = 0; i < expiries->lists_max; i++) {
+        /* Another list may take the place of a removed one. */
+        while (expiries->lists[i] != NULL && expiries->lists[i]->commit < commit) {
+            expiries->count -= expiries->lists[i]->count;
+            remove_list(expiries, expiries->lists[i]);
+        }
+    }
+    expiries->count_before = expiries->count;
+}
+
+uint64_t cr_expiries_count(const struct cr_expiries *expiries)
+{
+    return expiries->count;
+}
+
+/* ---- keep or undo ---- */
+
+/* Forgets the keys that were taken. True: none is left, and the list is gone. */
+static bool forget_taken(struct cr_expiries *expiries, struct list *list)
+{
+    list->count -= list->taken;
+    memmove(list->keys, list->keys + list->taken, list->count * sizeof list->keys[0]);
+    list->taken = 0;
+    if (list->count > 0) return false;
+    remove_list(expiries, list);
+    return true;
+}
+
+void cr_expiries_keep(struct cr_expiries *expiries)
+{
+    pthread_mutex_lock(&expiries->lock);
+    for (uint32_t i = 0; i < expiries->changes_count; i++) {
+        struct list *list = expiries->changes[i];
+        list->changed = false;
+        free(list->before);
+        list->before = NULL;
+        if (expiries->saved == NULL) (void)forget_taken(expiries, list);
+    }
+    expiries->changes_count = 0;
+    expiries->count_before = expiries->count;
+    pthread_mutex_unlock(&expiries->lock);
+}
+
+void cr_expiries_undo(struct cr_expiries *expiries)
+{
+    pthread_mutex_lock(&expiries->lock);
+    for (uint32_t i = 0; i < expiries->changes_count; i++) {
+        struct list *list = expiries->changes[i];
+        if (list->before != NULL) {
+            free(list->keys);
+            list->keys = list->before;
+            list->max = list->count_before;
+            list->before = NULL;
+        }
+        list->count = list->count_before;
+        list->taken = list->taken_before;
+        list->sorted = false;
+        list->changed = false;
+        if (list->count == 0 && expiries->saved == NULL) remove_list(expiries, list);
+    }
+    expiries->changes_count = 0;
+    expiries->count = expiries->count_before;
+    pthread_mutex_unlock(&expiries->lock);
+}
+
+/* ---- saving ---- */
+
+bool cr_expiries_begin_save(struct cr_expiries *expiries)
+{
+    CR_ASSERT(expiries->saved == NULL && expiries->changes_count == 0);
+    expiries->saved = malloc((expiries->lists_count + 1) * sizeof(struct list *));
+    if (expiries->saved == NULL) return false;
+    expiries->saved_count = 0;
+    for (uint32_t i = 0; i < expiries->lists_max; i++)
+        if (expiries->lists[i] != NULL)
+            expiries->saved[expiries->saved_count++] = expiries->lists[i];
+    return true;
+}
+
+bool cr_expiries_save(struct cr_expiries *expiries, cr_expiries_each *each, void *context)
+{
+    bool good = true;
+    for (uint32_t i = 0; good && i < expiries->saved_count; i++) {
+        pthread_mutex_lock(&expiries->lock);
+        const struct list *list = expiries->saved[i];
+        for (uint32_t key = 0; good && key < list->count; key++)
+            good = each(context, list->commit, &list->keys[key]);
+        pthread_mutex_unlock(&expiries->lock);
+    }
+    return good;
+}
+
+void cr_expiries_end_save(struct cr_expiries *expiries)
+{
+    pthread_mutex_lock(&expiries->lock);
+    free(expiries->saved);
+    expiries->saved = NULL;
+    expiries->saved_count = 0;
+    for (uint32_t i = 0; i < expiries->lists_max;) {
+        struct list *list = expiries->lists[i];
+        /* Another list may have taken its place. */
+        if (list == NULL || list->changed || !forget_taken(expiries, list)) i++;
+    }
+    pthread_mutex_unlock(&expiries->lock);
+}

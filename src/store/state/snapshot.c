@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/state/snapshot.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "ledger/tree_save.h"
+#include "store/state/state_internal.h"
+
+enum {
+    DAY_MS = 24 * 60 * 60 * 1000,
+    /* Fewer than entries / ENTRIES_PER_TX transactions cannot have rewritten all entries, so they
+     * do not justify saving the index. */
+    ENTRIES_PER_TX = CR_OPS_MAX,
+};
+
+/* ---- the list of snapshots ---- */
+
+void cr_snapshots_schedule(struct cr_state_db *db, uint64_t genesis_ms, uint64_t period_ms)
+{
+    db->snapshots.genesis_ms = genesis_ms;
+    db->snapshots.period_ms = period_ms;
+}
+
+static uint64_t age_ms(const struct cr_snapshots *snapshots, const struct cr_ledger_head *head)
+{
+    return head->timestamp_ms - cr_min(head->timestamp_ms, snapshots->genesis_ms);
+}
+
+bool cr_snapshot_is_due(const struct cr_state_db *db)
+{
+    static const struct cr_ledger_head none;
+    const struct cr_snapshots *snapshots = &db->snapshots;
+    const struct cr_ledger_head *head = &db->head;
+    const struct cr_ledger_head *last = snapshots->count > 0 ? &snapshots->items[0].head : &none;
+    if (snapshots->period_ms == 0 || head->epoch.index != head->index) return false;
+    if (cr_hash_is_zero(&head->results)) return false; /* protocol 1: no certificate covers it */
+    const bool busy =
+        head->txs_count - last->txs_count >= cr_tree_entries(db->tree) / ENTRIES_PER_TX;
+    const uint64_t period_ms = busy ? snapshots->period_ms : DAY_MS;
+    return age_ms(snapshots, head) / period_ms > age_ms(snapshots, last) / period_ms;
+}
+
+bool cr_snapshot_make(const struct cr_state_db *db, uint64_t commit, struct cr_snapshot *out)
+{
+    struct cr_store_failure failure;
+    if (!cr_save_link(db, commit, CR_STATE_SAVE, CR_STATE_SNAPSHOT) ||
+        !cr_state_index_describe(db, commit, out)) {
+        (void)cr_files_remove(db->options.io, db->folder,
+                              cr_save_name(commit, CR_STATE_SNAPSHOT).text);
+        return false;
+    }
+    const struct cr_saves all = cr_saves_list(db, CR_STATE_SNAPSHOT);
+    (void)!cr_saves_delete(db, &all, CR_SNAPSHOTS, all.count,
+                           &failure); /* the next snapshot retries */
+    return true;
+}
+
+void cr_snapshots_add(struct cr_state_db *db, const struct cr_snapshot *snapshot)
+{
+    struct cr_snapshots *snapshots = &db->snapshots;
+    pthread_mutex_lock(&db->publishing);
+    memmove(snapshots->items + 1, snapshots->items, (CR_SNAPSHOTS - 1) * sizeof *snapshot);
+    snapshots->items[0] = *snapshot;
+    snapshots->count += snapshots->count < CR_SNAPSHOTS;
+    pthread_mutex_unlock(&db->publishing);
+}
+
+enum cr_err cr_snapshots_load(struct cr_state_db *db, struct cr_store_failure *failure)
+{
+    const struct cr_saves all = cr_saves_list(db, CR_STATE_SNAPSHOT);
+    const struct cr_batch_point end = cr_batch_files_point(db->files);
+    struct cr_snapshots *snapshots = &db->snapshots;
+    enum cr_err err = CR_OK;
+    snapshots->count = 0;
+    for (uint32_t i = 0; err == CR_OK && i < all.count; i++) {
+        struct cr_snapshot *next = snapshots->items + snapshots->count;
+        if (snapshots->count < CR_SNAPSHOTS && cr_state_index_describe(db, all.commits[i], next) &&
+            cr_place(next->point.file, next->point.offset, 0) <= cr_place(end.file, end.offset, 0))
+            snapshots->count++;
+        else
+            err = cr_saves_delete(db, &all, i, i + 1, failure);
+    }
+    return err;
+}
+
+uint32_t cr_snapshots_list(struct cr_state_db *db, struct cr_ledger_head out[CR_SNAPSHOTS])
+{
+    pthread_mutex_lock(&db->publishing);
+    const uint32_t count = db->snapshots.count;
+    for (uint32_t i = 0; i < count; i++)
+        out[i] = db->snapshots.items[i].head;
+    pthread_mutex_unlock(&db->publishing);
+    return count;
+}
+
+/* ---- reading for peers ---- */
+
+struct reading {
+    const struct cr_state_db *db;
+    int fd;
+    struct cr_state_entry entry;
+    /* The last node of each level: neighbouring paths share most of them. */
+    struct cached {
+        uint64_t offset;
+        uint64_t words[CR_TREE_NODE_BYTES_MAX / 8];
+    } nodes[UINT8_MAX / CR_SUBTREE_LEVELS + 1];
+};
+
+static const void *read_node(void *context, uint32_t depth, uint64_t offset, size_t count)
+{
+    struct reading *r = context;
+    struct cached *node = &r->nodes[depth / CR_SUBTREE_LEVELS];
+    if (node->offset != offset &&
+        cr_files_read(r->db->options.io, r->fd, node->words, count, offset) != (ssize_t)count)
+        return NULL;
+    node->offset = offset;
+    return node->words;
+}
+
+static struct cr_tree_entry read_entry(void *context, uint64_t place, const struct cr_hash *digest)
+{
+    struct reading *r = context;
+    if (place == 0 || cr_state_read(r->db, place, digest, &r->entry) != CR_OK)
+        return (struct cr_tree_entry){.key = NULL};
+    return (struct cr_tree_entry){.key = &r->entry.key, .value = r->entry.value};
+}
+
+/* Returns the root of a snapshot, and keeps its files of entries. 0: there is none. */
+static uint64_t begin_reading(struct cr_state_db *db, uint64_t commit)
+{
+    uint64_t root = 0;
+    pthread_mutex_lock(&db->publishing);
+    for (uint32_t i = 0; i < db->snapshots.count; i++)
+        if (db->snapshots.items[i].head.index == commit) root = db->snapshots.items[i].root;
+    if (root != 0) atomic_store(&db->snapshots.reading, commit);
+    pthread_mutex_unlock(&db->publishing);
+    return root;
+}
+
+bool cr_snapshot_read(struct cr_state_db *db, uint64_t commit, struct cr_reader *paths,
+                      struct cr_writer *out)
+{
+    struct reading *r = calloc(1, sizeof *r);
+    if (r == NULL) return false;
+    const struct cr_tree_file file = {.source = {.context = r, .read = read_entry},
+                                      .read = read_node,
+                                      .root = begin_reading(db, commit)};
+    r->db = db;
+    r->fd = cr_files_open(db->options.io, db->folder, cr_save_name(commit, CR_STATE_SNAPSHOT).text,
+                          O_RDONLY);
+    bool good = file.root != 0 && r->fd >= 0;
+    while (good && paths->position < paths->count &&
+           out->count_max - out->position >= CR_SUBTREE_BYTES_MAX) {
+        struct cr_subtree_path path;
+        good = cr_subtree_path_read(paths, &path) && cr_tree_file_subtree(&file, &path, out);
+    }
+    atomic_store(&db->snapshots.reading, 0);
+    if (r->fd >= 0) cr_files_close(db->options.io, r->fd);
+    free(r);
+    return good;
+}

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state.h: the result of execution: entries of the state, rows about commits, transactions and
+ * vertices, expiries, the head (docs/storage.md).
+ *
+ * One writer (the executor): begin, execute commits, end, all on one thread. Readers (the API) take
+ * short snapshots of the last completed execution. Neither side blocks the other.
+ * Everything that is read is checked. If anything is damaged, the whole state is condemned (marked
+ * as untrusted): every begin returns CR_ERR_CORRUPT, and the next open goes back to a snapshot
+ * (snapshot.h) or to nothing.
+ *
+ * Durability: the end of an execution is written, not synced. A killed process loses nothing. After
+ * a power loss the state may be behind the log, or ahead of it (cr_state_db_go_back). */
+#ifndef CR_STORE_STATE_STATE_H
+#define CR_STORE_STATE_STATE_H
+
+#include "ledger/ledger.h"
+#include "ledger/state_proof.h"
+#include "store/log/log.h"
+#include "wire/commit.h"
+
+struct cr_state_db;
+
+/* What the node remembers of an executed commit. */
+struct cr_commit_row {
+    uint64_t index;
+    struct cr_hash digest;
+    struct cr_hash effects_digest;
+    struct cr_hash state_root; /* zero: no checkpoint, or not computed yet */
+    uint32_t leader_round;
+    uint32_t gc_round;
+    uint64_t timestamp_ms;
+    uint32_t txs_count;
+    struct cr_log_position position; /* of the COMMIT record in the log */
+};
+
+/* What the node remembers of a transaction. */
+struct cr_tx_row {
+    uint64_t commit_index;
+    uint32_t position;
+    enum cr_result result;
+    uint32_t ops_count;
+    uint32_t ops_results_count; /* stored per-operation results: ops_count, or 0 when none ran */
+    uint8_t ops[CR_OPS_MAX];
+    uint64_t valid_until_commit; /* only if no operation ran; 0: not known */
+};
+/* Whether the row says only that the transaction was executed, at an unknown commit. A snapshot
+ * tells no more about one of protocol 1. */
+bool cr_tx_row_is_placeholder(const struct cr_tx_row *row);
+/* False: the transaction was or may have been executed with a result that this node does not have.
+ * `floor`: of the log, read after the row. */
+bool cr_tx_row_is_outcome(const struct cr_tx_row *row, uint64_t floor);
+
+/* Opens or creates the state in folder `path`. *head: the last executed commit (index 0 and zero
+ * digest: none, run genesis). *rebuilt: the old state was damaged. CR_ERR_BUSY, CR_ERR_MISMATCH
+ * (another genesis), CR_ERR_VERSION (another program): nothing was deleted. */
+CR_MUST_CHECK enum cr_err cr_state_db_open(const char *path, const struct cr_hash *genesis_id,
+                                           struct cr_state_db **out, struct cr_ledger_head *head,
+                                           bool *rebuilt, struct cr_store_failure *failure);
+/* Undoes all executions after this commit. *head: what is left, perhaps nothing. No reader may be
+ * open. After an error the state can only be closed. */
+CR_MUST_CHECK enum cr_err cr_state_db_go_back(struct cr_state_db *db, uint64_t commit,
+                                              struct cr_ledger_head *head,
+                                              struct cr_store_failure *failure);
+/* Saves and closes the state; all readers must be closed. NULL is allowed. */
+void cr_state_db_close(struct cr_state_db *db);
+/* Marks the state as untrusted: the next open does not use it. From any thread. */
+void cr_state_db_condemn(struct cr_state_db *db);
+/* The same in one system call, for the handler of a fatal signal. */
+void cr_state_db_condemn_in_crash(const struct cr_state_db *db);
+
+/* ---- the writer ---- */
+/* The state backend for the ledger. It lives as long as `db`, and may be called only between begin
+ * and end. */
+const struct cr_state *cr_state_db_writer(struct cr_state_db *db);
+CR_MUST_CHECK enum cr_err cr_state_db_begin(struct cr_state_db *db,
+                                            struct cr_store_failure *failure);
+/* A save slows its node for seconds. So that validators do not all save at once, the first one
+ * after a start and after a snapshot comes earlier, by a share that depends on the seat. */
+void cr_state_db_stagger_saves(struct cr_state_db *db, uint32_t seat);
+/* Whether readers of older states hold so much memory that executions should wait for them. */
+bool cr_state_db_is_crowded(const struct cr_state_db *db);
+/* About how many entries are in buckets without a digest; each KiB of them counts as one more. */
+uint64_t cr_state_db_unhashed(const struct cr_state_db *db);
+void cr_state_db_put_commit(struct cr_state_db *db, const struct cr_commit_row *row);
+/* Adds the state root to the row of an earlier commit. */
+void cr_state_db_put_root(struct cr_state_db *db, uint64_t index, const struct cr_hash *root);
+/* The row of an executed transaction (with `ops`) is final. That of a refused one is replaced by a
+ * later result: anybody can send a transaction first with a bad signature. Duplicates are not
+ * stored. */
+void cr_state_db_put_tx(struct cr_state_db *db, const struct cr_ledger_tx_result *result);
+/* Where a vertex of this commit lies in the log, for serving old ranges. */
+void cr_state_db_put_vertex(struct cr_state_db *db, uint64_t commit, const struct cr_hash *digest,
+                            const struct cr_log_position *position);
+/* Writes and publishes the execution. On an error, undoes everything since begin: CR_ERR_NO_SPACE,
+ * CR_ERR_FULL (out of memory), CR_ERR_IO, CR_ERR_CORRUPT (condemned). */
+CR_MUST_CHECK enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head *head,
+                                          struct cr_store_failure *failure);
+/* Undoes everything since begin. */
+void cr_state_db_cancel(struct cr_state_db *db);
+
+/* About how many bytes the state takes on the disk, and how many more it will take when the save
+ * of its index that is under way, or else the next one, is written. For the writer's thread,
+ * between two executions. */
+uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes);
+
+/* Deletes, in the background, rows of commits and vertices below `commit`, and of transactions that
+ * were valid only below it. `commit` is the floor of the log, and durable. From any thread. */
+void cr_state_db_prune(struct cr_state_db *db, uint64_t commit);
+
+/* ---- readers: any thread, one reader object per thread at a time ---- */
+struct cr_state_reader;
+/* CR_ERR_FULL: out of memory. */
+CR_MUST_CHECK enum cr_err cr_state_reader_open(struct cr_state_db *db,
+                                               struct cr_state_reader **out);
+void cr_state_reader_close(struct cr_state_reader *reader);
+/* begin takes a snapshot, end releases it. Be quick: until then, no replaced memory or file is
+ * freed. CR_ERR_FULL: more than 127 at a time. */
+CR_MUST_CHECK enum cr_err cr_state_reader_begin(struct cr_state_reader *reader);
+/* An error means that a read since begin has failed. Its data looked absent, so nothing that was
+ * read may be used: CR_ERR_CORRUPT (condemned), CR_ERR_FULL (out of memory). */
+CR_MUST_CHECK enum cr_err cr_state_reader_end(struct cr_state_reader *reader);
+/* A state backend for the snapshot with get, scan, bucket_get and top; the others are NULL. Values
+ * are valid until cr_state_reader_end. */
+const struct cr_state *cr_state_reader_state(struct cr_state_reader *reader);
+/* Proves to cr_state_proof_check that the snapshot has this entry, or none under `key`. `out` holds
+ * CR_STATE_PROOF_BYTES_MAX; returns the bytes written. 0: the state is damaged. */
+size_t cr_state_reader_prove(struct cr_state_reader *reader, const struct cr_hash *key,
+                             uint8_t *out);
+bool cr_state_reader_head(struct cr_state_reader *reader, struct cr_ledger_head *out);
+bool cr_state_reader_commit(struct cr_state_reader *reader, uint64_t index,
+                            struct cr_commit_row *out);
+bool cr_state_reader_tx(struct cr_state_reader *reader, const struct cr_hash *id,
+                        struct cr_tx_row *out);
+bool cr_state_reader_vertex(struct cr_state_reader *reader, const struct cr_hash *digest,
+                            struct cr_log_position *out);
+
+#endif

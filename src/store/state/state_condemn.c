@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_condemn.c: marks the state as untrusted. The next start rebuilds it from the log. */
+#include "store/state/state_internal.h"
+
+void cr_state_db_condemn_in_crash(const struct cr_state_db *db)
+{
+    (void)cr_files_open(db->options.io, db->folder, CR_STATE_CONDEMNED, O_WRONLY | O_CREAT);
+}
+
+void cr_state_db_condemn(struct cr_state_db *db)
+{
+    if (!atomic_exchange_explicit(&db->condemned, true, memory_order_relaxed))
+        cr_state_db_condemn_in_crash(db);
+}

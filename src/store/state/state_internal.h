@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_internal.h: the insides of the state: entries in files (batch_files.h), found by a Merkle
+ * tree in memory (ledger/tree.h); rows (rows.h); expiries. Internal to store/. */
+#ifndef CR_STORE_STATE_STATE_INTERNAL_H
+#define CR_STORE_STATE_STATE_INTERNAL_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "ledger/tree.h"
+#include "store/rows/rows.h"
+#include "store/state/batch_files.h"
+#include "store/state/changes.h"
+#include "store/state/expiries.h"
+#include "store/state/fingerprint.h"
+#include "store/state/snapshot.h"
+
+/* ---- rows ---- */
+
+enum cr_row_table {
+    CR_ROWS_COMMITS = 1, /* by index, big-endian */
+    CR_ROWS_TXS,         /* by id */
+    CR_ROWS_VERTICES,    /* by digest */
+};
+
+enum {
+    CR_HEAD_ROW_BYTES = 8 + 32 + 32 + 8 + 32 + 8 + 8 + (8 + 8 + 32 + 32 + 32 + 8),
+    CR_HEAD_ROW_BYTES_MAX = CR_HEAD_ROW_BYTES + 32 + 32 + 8 + 32 * CR_TLOG_ROOTS_MAX,
+    CR_POSITION_ROW_BYTES = 8 + 4 + 4,
+    CR_VERTEX_ROW_BYTES = 8 + CR_POSITION_ROW_BYTES,
+    CR_COMMIT_ROW_BYTES = 8 + 3 * 32 + 4 + 4 + 8 + 4 + CR_POSITION_ROW_BYTES,
+    CR_TX_ROW_HEAD_BYTES = 8 + 4 + 1 + 2 + 2,
+    CR_TX_ROW_BYTES_MAX = CR_TX_ROW_HEAD_BYTES + CR_OPS_MAX,
+};
+
+struct cr_row_key {
+    uint8_t bytes[1 + CR_HASH_BYTES];
+    uint32_t count;
+};
+struct cr_row_key cr_row_key_number(enum cr_row_table table, uint64_t number);
+struct cr_row_key cr_row_key_hash(enum cr_row_table table, const struct cr_hash *hash);
+enum cr_row_weight cr_row_weigh(const struct cr_batch_record *row);
+cr_age_of_row cr_row_age;
+
+/* Returns the length: CR_HEAD_ROW_BYTES, or more after a commit of protocol 2. */
+uint32_t cr_row_encode_head(const struct cr_ledger_head *head,
+                            uint8_t bytes[CR_HEAD_ROW_BYTES_MAX]);
+void cr_row_encode_commit(const struct cr_commit_row *row, uint8_t bytes[CR_COMMIT_ROW_BYTES]);
+size_t cr_row_encode_tx(const struct cr_ledger_tx_result *result,
+                        uint8_t bytes[CR_TX_ROW_BYTES_MAX]);
+void cr_row_encode_vertex(uint64_t commit, const struct cr_log_position *position,
+                          uint8_t bytes[CR_VERTEX_ROW_BYTES]);
+/* False when the length is wrong. */
+bool cr_row_decode_head(const struct cr_state_value *value, struct cr_ledger_head *out);
+bool cr_row_decode_commit(const struct cr_state_value *value, struct cr_commit_row *out);
+bool cr_row_decode_tx(const struct cr_state_value *value, struct cr_tx_row *out);
+bool cr_row_decode_vertex(const struct cr_state_value *value, uint64_t *commit,
+                          struct cr_log_position *out);
+/* The format of version 0.1. */
+bool cr_row_decode_position(const struct cr_state_value *value, struct cr_log_position *out);
+
+/* ---- bucket digests of protocol 1 ---- */
+
+/* A digest is valid from the execution that stored it (`since`) until an entry of the bucket
+ * changes. */
+struct cr_state_buckets {
+    pthread_mutex_t lock;
+    struct cr_hash digests[CR_BUCKETS];
+    uint64_t since[CR_BUCKETS]; /* 0: there is none */
+    /* Old values of the buckets that the current execution has changed. */
+    struct cr_bucket_set changed;
+    struct cr_hash digests_before[CR_BUCKETS];
+    uint64_t since_before[CR_BUCKETS];
+};
+
+/* The least key of a bucket. */
+static inline struct cr_hash cr_state_bucket_first(uint32_t bucket)
+{
+    const uint32_t bits = bucket << (16 - CR_BUCKETS_LOG2);
+    return (struct cr_hash){{(uint8_t)(bits >> 8), (uint8_t)bits}};
+}
+
+/* ---- space ---- */
+
+enum { CR_STATE_FILES_MAX = 1 << 16 };
+
+/* A live entry that compaction has written again. */
+struct cr_state_move {
+    struct cr_tree_leaf *leaf;
+    uint64_t place;
+};
+
+/* The arrays are indexed by file number modulo CR_STATE_FILES_MAX. */
+struct cr_state_space {
+    uint64_t live_total, live[CR_STATE_FILES_MAX]; /* bytes of the newest versions of entries */
+    uint64_t changed[CR_STATE_FILES_MAX];          /* last execution to change it */
+    bool skipped[CR_STATE_FILES_MAX];              /* compaction has been through it */
+    /* Records that are known to be dead, so that compaction need not look them up: a bit for each
+     * 32 bytes of the file, which no two entries share. NULL: none is known. Owned. */
+    uint8_t *dead[CR_STATE_FILES_MAX];
+    /* Changes made by the current execution. */
+    int64_t delta[CR_STATE_FILES_MAX];
+    bool touched[CR_STATE_FILES_MAX];
+    uint32_t touched_slots[CR_STATE_FILES_MAX], touched_count;
+    struct cr_batch_cursor cursor; /* in the file that is compacted */
+    bool compacting;
+};
+
+/* ---- the state ---- */
+
+/* An entry as it was read. */
+struct cr_state_entry {
+    uint64_t place;  /* 0: none was read */
+    bool is_checked; /* its digest matches the tree */
+    struct cr_hash key;
+    struct cr_state_value value; /* in `buffer` */
+    uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX];
+};
+
+enum { CR_STATE_SCANNED = 16 }; /* entries that are compared with their digests together */
+
+/* Memory for a scan. It belongs to the reader, because a scan must not fail for lack of memory: the
+ * state root would be wrong. */
+struct cr_state_scan {
+    const struct cr_state_db *db;
+    cr_state_each *each;
+    void *each_context;
+    enum cr_err err; /* the first error */
+    uint32_t count;
+    struct cr_tree_change replayed[CR_STATE_SCANNED];
+    struct cr_hash wanted[CR_STATE_SCANNED];
+    struct cr_hash pairs[CR_STATE_SCANNED][2]; /* parts of a leaf: key, digest of the value */
+    struct cr_state_value values[CR_STATE_SCANNED];
+    /* Without the padding all of them would begin in the same set of the cache. */
+    uint8_t buffers[CR_STATE_SCANNED][CR_BATCH_RECORD_BYTES_MAX + 256];
+};
+
+struct cr_state_options {
+    const struct cr_files *io;
+    uint32_t file_bytes;   /* of the files with entries */
+    uint32_t rows_bytes;   /* in memory */
+    uint64_t saved_bytes;  /* written between two saves */
+    uint32_t files_max;    /* limit on the span of file numbers; 0: the default */
+    bool no_threads;       /* a simulation calls cr_rows_work and cr_state_save_work instead */
+    struct cr_hash secret; /* for fingerprints, unless the folder has one */
+};
+
+struct cr_state_saved {
+    uint64_t execution; /* 0: there is no such save, or it is not known */
+    uint64_t commit;    /* its name */
+    uint32_t file;      /* in which the executions after the save begin */
+};
+
+struct cr_snapshot {
+    struct cr_ledger_head head;
+    uint64_t root; /* of the tree in its file */
+    struct cr_batch_point point;
+    uint32_t newest_run;                   /* of the rows at that time */
+    uint8_t needs[CR_STATE_FILES_MAX / 8]; /* a bit for each file of entries, by its slot */
+};
+
+struct cr_snapshots {
+    uint64_t genesis_ms, period_ms; /* period 0: none are taken */
+    /* The writer changes these under `publishing`. */
+    uint32_t count;
+    struct cr_snapshot items[CR_SNAPSHOTS]; /* the newest first */
+    _Atomic uint64_t reading;               /* commit of the snapshot that a peer reads; 0: none */
+};
+
+/* The commit number in the batches of an import. Replay never applies them: they take effect only
+ * through a save. */
+#define CR_STATE_IMPORTED UINT64_MAX
+
+struct cr_state_db {
+    struct cr_state_options options;
+    char *path;
+    int folder; /* holds the lock */
+    struct cr_hash genesis_id;
+    struct cr_batch_files *files;
+    struct cr_rows *rows;
+    struct cr_expiries *expiries;
+    struct cr_state_buckets buckets;
+    struct cr_tree *tree;
+    void *tree_memory;
+    size_t tree_bytes;
+    _Atomic bool condemned; /* relaxed: it orders no other data */
+    _Atomic uint32_t readers;
+
+    pthread_mutex_t publishing; /* protects the next three members and the tree */
+    struct cr_ledger_head head;
+    bool has_head; /* something was executed: the genesis at least */
+    uint64_t executions;
+    struct cr_snapshots snapshots;
+
+    /* Owned by the writer. */
+    bool executing, importing;
+    bool rows_dropped; /* a snapshot is being loaded without the rows of its past */
+    struct cr_state keeper;
+    struct cr_changes changes;
+    struct cr_fingerprints fingerprints;
+    struct cr_batch_record *new_rows; /* of the execution; their bytes are in `changes` */
+    uint32_t new_rows_count, new_rows_max;
+    struct cr_store_failure failed; /* since begin */
+    struct cr_state_entry read;
+    struct cr_state_scan scan;
+    struct cr_state_space space;
+    struct cr_state_move *moves; /* of the execution */
+    uint32_t moves_count, moves_max;
+    struct cr_state_saved saved[2]; /* the newest first */
+    uint64_t unsaved_bytes;         /* written since the newest save */
+    uint64_t early_bytes; /* by which the next save comes earlier, unless it is staggered already */
+    bool is_staggered;
+    struct cr_state_saver *saver; /* NULL: no save is under way */
+    _Atomic bool saving_tree;     /* that save still reads the tree */
+    /* Relaxed: statistics. */
+    _Atomic uint64_t index_bytes;  /* of the newest save */
+    _Atomic uint64_t saving_bytes; /* that the save under way has written */
+};
+
+CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesis_id,
+                                                const struct cr_state_options *options,
+                                                struct cr_state_db **out,
+                                                struct cr_ledger_head *head, bool *rebuilt,
+                                                struct cr_store_failure *failure);
+
+#define CR_STATE_CONDEMNED "condemned" /* this file marks the state as untrusted */
+#define CR_STATE_SAVING    "saving"    /* a save that is not complete */
+
+void cr_state_writer_init(struct cr_state_db *db);
+
+/* Reads an entry, unless `entry` has it already, and compares it with `digest` from the tree. A
+ * digest of zeros is unknown. */
+CR_MUST_CHECK enum cr_err cr_state_read(const struct cr_state_db *db, uint64_t place,
+                                        const struct cr_hash *digest, struct cr_state_entry *entry);
+
+/* Like cr_state_read, for the writer: reads into db->read and also sees the current execution. */
+CR_MUST_CHECK enum cr_err cr_state_read_newest(struct cr_state_db *db, uint64_t place,
+                                               const struct cr_hash *digest);
+
+/* ---- state_scan.c ---- */
+
+/* Calls `each` for the entries of a bucket, ascending. An error is damage. */
+CR_MUST_CHECK enum cr_err cr_state_scan_bucket(struct cr_state_scan *scan,
+                                               const struct cr_state_db *db,
+                                               const struct cr_tree_view *view, uint32_t bucket,
+                                               cr_state_each *each, void *each_context);
+
+/* Adds these entries to db->changes (read_ahead of ledger/state.h). CR_ERR_FULL: out of memory. */
+CR_MUST_CHECK enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys,
+                                              uint32_t count,
+                                              const struct cr_state_beginning *beginning,
+                                              bool *known);
+
+/* Compares the records that have a match with its digest. An error is damage. */
+CR_MUST_CHECK enum cr_err cr_state_check_records(struct cr_state_db *db,
+                                                 const struct cr_batch_record *records,
+                                                 const struct cr_tree_match *matches,
+                                                 uint32_t count);
+
+/* At a start: collects entries and erasures of the files, and puts them into the tree. */
+void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
+                         const struct cr_batch_record *record);
+void cr_state_replay_flush(struct cr_state_db *db);
+
+/* ---- the writer ---- */
+
+/* Adds a row. Readers find it after the end of the execution. */
+void cr_state_put_row(struct cr_state_db *db, const struct cr_row_key *key, const uint8_t *bytes,
+                      size_t count);
+
+/* ---- state_convert.c: files of version 0.1 ---- */
+
+bool cr_state_has_old(const struct cr_state_db *db);
+/* Imports the old files into an empty state and deletes them. CR_ERR_CORRUPT: they are not
+ * trusted. */
+CR_MUST_CHECK enum cr_err cr_state_convert(struct cr_state_db *db,
+                                           struct cr_store_failure *failure);
+
+/* ---- state_live.c, state_space.c ---- */
+
+/* Counts a new version of an entry as live and the old one as dead. Place 0: none. */
+void cr_state_space_replace(struct cr_state_db *db, uint64_t old_place, uint64_t new_place);
+/* Prepares the replacement of the entry at this place. */
+void cr_state_space_prefetch(const struct cr_state_space *space, uint64_t place);
+void cr_state_space_end(struct cr_state_db *db, bool keep);
+/* False: the record is live, or it died before this start. */
+bool cr_state_is_known_dead(const struct cr_state_space *space, uint64_t place);
+void cr_state_forget_dead(struct cr_state_space *space, uint32_t slot);
+/* If too much space is dead, adds copies of old live entries to the execution. Call it after the
+ * last change of the tree. */
+CR_MUST_CHECK enum cr_err cr_state_compact(struct cr_state_db *db);
+/* Points the tree at these copies, once they are written. */
+void cr_state_use_copies(struct cr_state_db *db);
+void cr_state_remove_files(struct cr_state_db *db);
+
+/* ---- state_index.c: the index as a file ---- */
+
+/* Loads the state from its files, up to commit `newest`. */
+CR_MUST_CHECK enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest,
+                                        struct cr_store_failure *failure);
+/* Reads all of a snapshot but its tree. False: it is damaged. */
+CR_MUST_CHECK bool cr_state_index_describe(const struct cr_state_db *db, uint64_t commit,
+                                           struct cr_snapshot *out);
+
+/* ---- state_names.c: saved indexes in the folder; a snapshot is a hard link to one ---- */
+
+#define CR_STATE_SAVE     ".tree"
+#define CR_STATE_SNAPSHOT ".snapshot"
+
+struct cr_save_name {
+    char text[16 + sizeof CR_STATE_SNAPSHOT];
+};
+struct cr_save_name cr_save_name(uint64_t commit, const char *kind);
+
+struct cr_saves {
+    const char *kind;
+    uint64_t commits[16]; /* the newest first */
+    uint32_t count;
+};
+struct cr_saves cr_saves_list(const struct cr_state_db *db, const char *kind);
+/* Fails if one cannot be opened, unless the disk is at fault. It would be deleted as damaged. */
+CR_MUST_CHECK enum cr_err cr_saves_check_access(const struct cr_state_db *db, const char *kind,
+                                                struct cr_store_failure *failure);
+/* Durably deletes the saves at positions [first, end). */
+CR_MUST_CHECK enum cr_err cr_saves_delete(const struct cr_state_db *db,
+                                          const struct cr_saves *saves, uint32_t first,
+                                          uint32_t end, struct cr_store_failure *failure);
+/* Durably hard-links a saved index under the suffix `to`. False: errno says why. */
+CR_MUST_CHECK bool cr_save_link(const struct cr_state_db *db, uint64_t commit, const char *from,
+                                const char *to);
+
+/* ---- snapshot.c ---- */
+
+/* After cr_state_load. Deletes snapshots that are damaged, or newer than the state. */
+CR_MUST_CHECK enum cr_err cr_snapshots_load(struct cr_state_db *db,
+                                            struct cr_store_failure *failure);
+bool cr_snapshot_is_due(const struct cr_state_db *db);
+/* Makes the save of this commit a snapshot, and deletes the oldest one. From any thread. */
+CR_MUST_CHECK bool cr_snapshot_make(const struct cr_state_db *db, uint64_t commit,
+                                    struct cr_snapshot *out);
+void cr_snapshots_add(struct cr_state_db *db, const struct cr_snapshot *snapshot);
+
+/* ---- state_import.c ---- */
+
+/* Compares all entries with their digests, and puts the results of recent transactions again. */
+CR_MUST_CHECK enum cr_err cr_state_verify(struct cr_state_db *db, struct cr_store_failure *failure);
+
+/* ---- state_save.c: when and how it is saved; between two executions ---- */
+
+/* Ends a save that is done, deletes the files that nothing needs any more, and begins a save if it
+ * is time. One that fails is tried again later. */
+void cr_state_save_now_and_then(struct cr_state_db *db);
+/* With `no_threads`: writes the save that is under way, if there is one. */
+void cr_state_save_work(struct cr_state_db *db);
+/* Saves the current state, and waits. */
+CR_MUST_CHECK enum cr_err cr_state_save(struct cr_state_db *db, struct cr_store_failure *failure);
+void cr_state_save_cancel(struct cr_state_db *db); /* waits for a save that is under way */
+
+/* What a save writes, as it was between two executions. */
+struct cr_state_capture {
+    struct cr_tree_view view;
+    uint64_t entries, execution;
+    struct cr_ledger_head head;
+    struct cr_batch_point point;
+    uint32_t first_file, first_unsynced;
+    struct cr_hash digests[CR_BUCKETS];
+    struct cr_bucket_set has_digest;
+    uint64_t live[CR_STATE_FILES_MAX];
+};
+
+/* A save has two steps, so that it holds its state of the tree only during the first one. */
+struct cr_index_file;
+/* Writes the tree. NULL: `failure` says why. */
+struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
+                                           const struct cr_state_capture *capture,
+                                           struct cr_store_failure *failure);
+/* Writes the rest, and makes the file durable under its name. */
+CR_MUST_CHECK enum cr_err cr_state_index_end(struct cr_state_db *db,
+                                             const struct cr_state_capture *capture,
+                                             struct cr_index_file *file,
+                                             struct cr_store_failure *failure);
+void cr_state_index_close(struct cr_index_file *file); /* NULL is allowed */
+
+#endif

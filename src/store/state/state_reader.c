@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_reader.c: snapshots of the newest execution for any thread. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "store/state/state_internal.h"
+
+struct cr_state_reader {
+    struct cr_state_db *db; /* borrowed */
+    bool is_active;
+    enum cr_err err; /* the first error since begin */
+    struct cr_state keeper;
+    struct cr_tree_view view;
+    struct cr_ledger_head head;
+    bool has_head;
+    uint64_t execution;
+    struct cr_changes values; /* what was read, until the end of the snapshot */
+    struct cr_state_entry read;
+    uint8_t row[CR_RUN_BLOCK_BYTES_MAX];
+    struct cr_state_scan scan;
+};
+
+static enum cr_err read_record(const struct cr_state_db *db, uint64_t place,
+                               struct cr_state_entry *entry)
+{
+    struct cr_batch_record record;
+    entry->place = 0;
+    entry->is_checked = false;
+    const enum cr_err err = cr_batch_files_read(db->files, place, entry->buffer, &record);
+    if (err != CR_OK) return err;
+    if (record.kind != CR_BATCH_ENTRY || record.key_bytes != CR_HASH_BYTES) return CR_ERR_CORRUPT;
+    memcpy(entry->key.bytes, record.key, CR_HASH_BYTES);
+    entry->value = (struct cr_state_value){.bytes = record.value, .count = record.value_bytes};
+    entry->place = place;
+    return CR_OK;
+}
+
+enum cr_err cr_state_read(const struct cr_state_db *db, uint64_t place,
+                          const struct cr_hash *digest, struct cr_state_entry *entry)
+{
+    static const struct cr_hash zeros;
+    const enum cr_err err = entry->place == place ? CR_OK : read_record(db, place, entry);
+    if (err != CR_OK || entry->is_checked || cr_hash_equal(digest, &zeros)) return err;
+    const struct cr_hash pair[2] = {entry->key, cr_state_digest_value(&entry->value)};
+    const uint8_t *const pairs[] = {pair[0].bytes};
+    struct cr_hash found;
+    cr_state_digest_leaves(pairs, 1, &found);
+    entry->is_checked = cr_hash_equal(&found, digest);
+    return entry->is_checked ? CR_OK : CR_ERR_CORRUPT;
+}
+
+/* What cannot be read looks absent. cr_state_reader_end reports it. */
+static void fail(struct cr_state_reader *reader, enum cr_err err)
+{
+    if (reader->err == CR_OK) reader->err = err == CR_ERR_FULL ? err : CR_ERR_CORRUPT;
+    if (err != CR_ERR_FULL) cr_state_db_condemn(reader->db);
+}
+
+/* Reads an entry to compare its key. `read` caches it, since it is usually the one wanted. */
+static struct cr_tree_entry read_for_tree(void *context, uint64_t place,
+                                          const struct cr_hash *digest)
+{
+    struct cr_state_reader *reader = context;
+    const enum cr_err err = cr_state_read(reader->db, place, digest, &reader->read);
+    if (err != CR_OK) {
+        fail(reader, err);
+        return (struct cr_tree_entry){.key = NULL};
+    }
+    return (struct cr_tree_entry){.key = &reader->read.key, .value = reader->read.value};
+}
+
+static bool keeper_get(void *context, const struct cr_hash *key, struct cr_state_value *out)
+{
+    struct cr_state_reader *reader = context;
+    struct cr_hash digest;
+    CR_ASSERT(reader->is_active);
+    const uint64_t place = cr_tree_find(&reader->view, key, &digest);
+    if (place == 0) return false;
+    const enum cr_err err = cr_state_read(reader->db, place, &digest, &reader->read);
+    const struct cr_state_value value = reader->read.value;
+    uint8_t *bytes = err == CR_OK ? cr_changes_room(&reader->values, value.count + 1) : NULL;
+    if (bytes == NULL) {
+        fail(reader, err == CR_OK ? CR_ERR_FULL : err);
+        return false;
+    }
+    memcpy(bytes, value.bytes, value.count);
+    *out = (struct cr_state_value){.bytes = bytes, .count = value.count};
+    return true;
+}
+
+static void keeper_scan(void *context, uint32_t bucket, cr_state_each *each, void *each_context)
+{
+    struct cr_state_reader *reader = context;
+    CR_ASSERT(reader->is_active && bucket < CR_BUCKETS);
+    const enum cr_err err =
+        cr_state_scan_bucket(&reader->scan, reader->db, &reader->view, bucket, each, each_context);
+    if (err != CR_OK) fail(reader, err);
+}
+
+static bool keeper_bucket_get(void *context, uint32_t bucket, struct cr_hash *digest)
+{
+    struct cr_state_reader *reader = context;
+    struct cr_state_buckets *buckets = &reader->db->buckets;
+    CR_ASSERT(bucket < CR_BUCKETS);
+    pthread_mutex_lock(&buckets->lock);
+    const uint64_t since = buckets->since[bucket];
+    const bool holds = since != 0 && since <= reader->execution;
+    if (holds) *digest = buckets->digests[bucket];
+    pthread_mutex_unlock(&buckets->lock);
+    return holds;
+}
+
+static struct cr_hash keeper_top(void *context)
+{
+    const struct cr_state_reader *reader = context;
+    CR_ASSERT(reader->is_active);
+    return cr_tree_view_top(&reader->view);
+}
+
+/* put, erase and the others stay NULL: a write through a snapshot is a bug, and crashes. */
+enum cr_err cr_state_reader_open(struct cr_state_db *db, struct cr_state_reader **out)
+{
+    struct cr_state_reader *reader = calloc(1, sizeof *reader);
+    if (reader == NULL) return CR_ERR_FULL;
+    reader->db = db;
+    reader->keeper = (struct cr_state){.context = reader,
+                                       .get = keeper_get,
+                                       .scan = keeper_scan,
+                                       .bucket_get = keeper_bucket_get,
+                                       .top = keeper_top};
+    atomic_fetch_add_explicit(&db->readers, 1, memory_order_relaxed);
+    *out = reader;
+    return CR_OK;
+}
+
+void cr_state_reader_close(struct cr_state_reader *reader)
+{
+    if (reader == NULL) return;
+    if (reader->is_active) (void)!cr_state_reader_end(reader);
+    atomic_fetch_sub_explicit(&reader->db->readers, 1, memory_order_relaxed);
+    cr_changes_free(&reader->values);
+    free(reader);
+}
+
+enum cr_err cr_state_reader_begin(struct cr_state_reader *reader)
+{
+    struct cr_state_db *db = reader->db;
+    CR_ASSERT(!reader->is_active);
+    if (atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_ERR_CORRUPT;
+    pthread_mutex_lock(&db->publishing);
+    reader->is_active = cr_tree_reader_begin(db->tree, &reader->view);
+    reader->view.source = (struct cr_tree_source){.context = reader, .read = read_for_tree};
+    reader->head = db->head;
+    reader->has_head = db->has_head;
+    reader->execution = db->executions;
+    reader->err = CR_OK;
+    pthread_mutex_unlock(&db->publishing);
+    return reader->is_active ? CR_OK : CR_ERR_FULL;
+}
+
+enum cr_err cr_state_reader_end(struct cr_state_reader *reader)
+{
+    CR_ASSERT(reader->is_active);
+    cr_tree_reader_end(reader->db->tree, &reader->view);
+    cr_changes_clear(&reader->values);
+    reader->is_active = false;
+    return reader->err;
+}
+
+const struct cr_state *cr_state_reader_state(struct cr_state_reader *reader)
+{
+    return &reader->keeper;
+}
+
+size_t cr_state_reader_prove(struct cr_state_reader *reader, const struct cr_hash *key,
+                             uint8_t *out)
+{
+    CR_ASSERT(reader->is_active);
+    return cr_tree_prove(&reader->view, key, out);
+}
+
+bool cr_state_reader_head(struct cr_state_reader *reader, struct cr_ledger_head *out)
+{
+    CR_ASSERT(reader->is_active);
+    *out = reader->head;
+    return reader->has_head;
+}
+
+/* ---- rows ---- */
+
+static bool find_row(struct cr_state_reader *reader, const struct cr_row_key *key,
+                     struct cr_state_value *out)
+{
+    struct cr_batch_record row;
+    CR_ASSERT(reader->is_active);
+    const enum cr_err err =
+        cr_rows_find(reader->db->rows, key->bytes, key->count, reader->row, &row);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) fail(reader, err);
+    if (err != CR_OK) return false;
+    *out = (struct cr_state_value){.bytes = row.value, .count = row.value_bytes};
+    return true;
+}
+
+/* A row with a valid check but an invalid format: a bug of ours. */
+static bool decoded(struct cr_state_reader *reader, bool is_good)
+{
+    if (!is_good) fail(reader, CR_ERR_CORRUPT);
+    return is_good;
+}
+
+bool cr_state_reader_commit(struct cr_state_reader *reader, uint64_t index,
+                            struct cr_commit_row *out)
+{
+    struct cr_state_value value;
+    const struct cr_row_key key = cr_row_key_number(CR_ROWS_COMMITS, index);
+    return index <= reader->head.index && find_row(reader, &key, &value) &&
+           decoded(reader, cr_row_decode_commit(&value, out));
+}
+
+bool cr_state_reader_tx(struct cr_state_reader *reader, const struct cr_hash *id,
+                        struct cr_tx_row *out)
+{
+    struct cr_state_value value;
+    const struct cr_row_key key = cr_row_key_hash(CR_ROWS_TXS, id);
+    return find_row(reader, &key, &value) && decoded(reader, cr_row_decode_tx(&value, out)) &&
+           out->commit_index <= reader->head.index;
+}
+
+bool cr_state_reader_vertex(struct cr_state_reader *reader, const struct cr_hash *digest,
+                            struct cr_log_position *out)
+{
+    struct cr_state_value value;
+    const struct cr_row_key key = cr_row_key_hash(CR_ROWS_VERTICES, digest);
+    uint64_t commit;
+    return find_row(reader, &key, &value) &&
+           decoded(reader, cr_row_decode_vertex(&value, &commit, out)) &&
+           commit <= reader->head.index;
+}

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_save.c: saves the index on a thread of its own, while executions go on. */
+#include <stdlib.h>
+
+#include "ledger/tree_save.h"
+#include "store/state/state_internal.h"
+
+struct cr_state_saver {
+    struct cr_state_db *db;
+    pthread_t thread;
+    _Atomic bool done;
+    struct cr_store_failure failure;
+    struct cr_state_capture capture;
+    bool is_snapshot;
+    struct cr_snapshot snapshot;
+};
+
+static void *work(void *context)
+{
+    struct cr_state_saver *saver = context;
+    struct cr_state_db *db = saver->db;
+    const struct cr_state_capture *capture = &saver->capture;
+    /* First the tree: the nodes that executions replace meanwhile take memory. */
+    struct cr_index_file *file = cr_state_index_begin(db, capture, &saver->failure);
+    cr_tree_reader_end(db->tree, &capture->view);
+    atomic_store_explicit(&db->saving_tree, false, memory_order_release);
+    /* Everything that the index refers to must be durable before it: start-up does not replay rows
+     * from before the save. */
+    enum cr_err err = file == NULL ? saver->failure.err : cr_rows_flush(db->rows, &saver->failure);
+    if (err == CR_OK) {
+        err = cr_batch_files_sync(db->files, capture->first_unsynced, &capture->point,
+                                  &saver->failure);
+        /* The kernel reports lost pages once: the next save would succeed without them. */
+        if (err != CR_OK) cr_state_db_condemn(db);
+    }
+    if (err == CR_OK) err = cr_state_index_end(db, capture, file, &saver->failure);
+    cr_state_index_close(file);
+    saver->is_snapshot = saver->is_snapshot && err == CR_OK &&
+                         cr_snapshot_make(db, capture->head.index, &saver->snapshot);
+    saver->failure.err = err;
+    atomic_store_explicit(&saver->done, true, memory_order_release);
+    return NULL;
+}
+
+void cr_state_save_work(struct cr_state_db *db)
+{
+    CR_ASSERT(db->options.no_threads);
+    if (db->saver != NULL && !db->saver->done) (void)work(db->saver);
+}
+
+static void capture_state(struct cr_state_db *db, struct cr_state_capture *out)
+{
+    out->entries = cr_tree_entries(db->tree);
+    out->execution = db->executions;
+    out->head = db->head;
+    out->point = cr_batch_files_point(db->files);
+    out->first_file = cr_batch_files_first(db->files);
+    out->first_unsynced = db->saved[0].execution > 0 ? db->saved[0].file : out->first_file;
+    memcpy(out->digests, db->buckets.digests, sizeof out->digests);
+    for (uint32_t bucket = 0; bucket < CR_BUCKETS; bucket++)
+        if (db->buckets.since[bucket] != 0) cr_bucket_set_add(&out->has_digest, bucket);
+    memcpy(out->live, db->space.live, sizeof out->live);
+}
+
+static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *failure)
+{
+    struct cr_state_saver *saver = calloc(1, sizeof *saver);
+    if (saver == NULL || !cr_tree_save_begin(db->tree, &saver->capture.view)) {
+        free(saver);
+        return cr_store_fail(failure, CR_ERR_FULL, "cannot save the state: out of memory");
+    }
+    saver->db = db;
+    const bool is_snapshot = db->importing || cr_snapshot_is_due(db);
+    saver->is_snapshot = is_snapshot;
+    capture_state(db, &saver->capture);
+    atomic_store_explicit(&db->saving_tree, true, memory_order_relaxed);
+    const bool begun = cr_expiries_begin_save(db->expiries);
+    if (begun &&
+        (db->options.no_threads || pthread_create(&saver->thread, NULL, work, saver) == 0)) {
+        db->saver = saver;
+        db->unsaved_bytes = 0;
+        db->is_staggered = !is_snapshot;
+        return CR_OK;
+    }
+    if (begun) cr_expiries_end_save(db->expiries);
+    atomic_store_explicit(&db->saving_tree, false, memory_order_relaxed);
+    cr_tree_reader_end(db->tree, &saver->capture.view);
+    free(saver);
+    return cr_store_fail(failure, CR_ERR_FULL, "cannot save the state: out of memory");
+}
+
+static enum cr_err end_save(struct cr_state_db *db, struct cr_store_failure *failure)
+{
+    struct cr_state_saver *saver = db->saver;
+    CR_ASSERT(saver != NULL);
+    if (db->options.no_threads)
+        cr_state_save_work(db);
+    else
+        pthread_join(saver->thread, NULL);
+    cr_expiries_end_save(db->expiries);
+    if (saver->is_snapshot) cr_snapshots_add(db, &saver->snapshot);
+    const enum cr_err err = saver->failure.err;
+    if (err == CR_OK) {
+        /* A save of the same commit replaces the newest save and keeps the older one. */
+        if (db->saved[0].commit != saver->capture.head.index) db->saved[1] = db->saved[0];
+        db->saved[0] = (struct cr_state_saved){.execution = saver->capture.execution,
+                                               .commit = saver->capture.head.index,
+                                               .file = saver->capture.point.file};
+    } else {
+        *failure = saver->failure;
+    }
+    free(saver);
+    db->saver = NULL;
+    return err;
+}
+
+void cr_snapshots_poll(struct cr_state_db *db)
+{
+    struct cr_store_failure failure;
+    if (db->saver != NULL && atomic_load_explicit(&db->saver->done, memory_order_acquire))
+        (void)!end_save(db, &failure);
+}
+
+void cr_state_db_stagger_saves(struct cr_state_db *db, uint32_t seat)
+{
+    db->early_bytes = db->options.saved_bytes / 4 * (seat % 4);
+}
+
+/* A snapshot that is due during another save is taken at the end of the next epoch. */
+void cr_state_save_now_and_then(struct cr_state_db *db)
+{
+    struct cr_store_failure failure;
+    cr_snapshots_poll(db);
+    cr_state_remove_files(db);
+    const uint64_t bytes = db->unsaved_bytes + (db->is_staggered ? 0 : db->early_bytes);
+    if (db->saver == NULL && (bytes >= db->options.saved_bytes || cr_snapshot_is_due(db)))
+        (void)!begin_save(db, &failure);
+}
+
+void cr_state_save_cancel(struct cr_state_db *db)
+{
+    struct cr_store_failure failure;
+    if (db->saver != NULL) (void)!end_save(db, &failure); /* the older one remains */
+}
+
+enum cr_err cr_state_save(struct cr_state_db *db, struct cr_store_failure *failure)
+{
+    CR_ASSERT(!db->executing);
+    cr_state_save_cancel(db);
+    const enum cr_err err = begin_save(db, failure);
+    return err == CR_OK ? end_save(db, failure) : err;
+}

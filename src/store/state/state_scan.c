@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_scan.c: hashes entries of the files many at a time: those of a bucket for a checkpoint,
+ * those of a transaction for its execution, those since the last save for a start. */
+#include <string.h>
+
+#include "store/state/state_internal.h"
+
+enum { READS_MAX = 256 }; /* that the disk works on together */
+
+/* The tag is written over the end of the key, which lies before the value and was copied. */
+static struct cr_hash_input tagged(struct cr_state_scan *scan, uint32_t i)
+{
+    const size_t offset = (size_t)(scan->values[i].bytes - scan->buffers[i]);
+    uint8_t *begin = scan->buffers[i] + offset - CR_STATE_TAG_BYTES;
+    (void)cr_state_tag_value(&(struct cr_state_value){.bytes = NULL}, begin);
+    return (struct cr_hash_input){begin, CR_STATE_TAG_BYTES + scan->values[i].count};
+}
+
+static void hash_entries(struct cr_state_scan *scan, struct cr_hash *digests)
+{
+    struct cr_hash_input inputs[CR_STATE_SCANNED];
+    const uint8_t *pairs[CR_STATE_SCANNED];
+    for (uint32_t i = 0; i < scan->count; i++) {
+        inputs[i] = tagged(scan, i);
+        pairs[i] = scan->pairs[i][0].bytes;
+    }
+    cr_hash_many(inputs, scan->count, digests);
+    for (uint32_t i = 0; i < scan->count; i++)
+        scan->pairs[i][1] = digests[i];
+    cr_state_digest_leaves(pairs, scan->count, digests);
+}
+
+static void give(struct cr_state_scan *scan)
+{
+    struct cr_hash digests[CR_STATE_SCANNED];
+    hash_entries(scan, digests);
+    for (uint32_t i = 0; i < scan->count && scan->err == CR_OK; i++) {
+        if (cr_hash_equal(&digests[i], &scan->wanted[i]))
+            scan->each(scan->each_context, &scan->pairs[i][0], &scan->values[i]);
+        else
+            scan->err = CR_ERR_CORRUPT;
+    }
+    scan->count = 0;
+}
+
+/* The record lies in the next buffer of the scan. */
+static void add_entry(struct cr_state_scan *scan, const struct cr_batch_record *record,
+                      const struct cr_hash *digest)
+{
+    const uint32_t i = scan->count;
+    if (record->kind != CR_BATCH_ENTRY || record->key_bytes != CR_HASH_BYTES) {
+        scan->err = CR_ERR_CORRUPT;
+        return;
+    }
+    scan->wanted[i] = *digest;
+    memcpy(scan->pairs[i][0].bytes, record->key, CR_HASH_BYTES);
+    scan->values[i] = (struct cr_state_value){.bytes = record->value, .count = record->value_bytes};
+    if (++scan->count == CR_STATE_SCANNED) give(scan);
+}
+
+static void read_entry(void *context, uint64_t place, const struct cr_hash *digest)
+{
+    struct cr_state_scan *scan = context;
+    struct cr_batch_record record;
+    if (scan->err != CR_OK) return;
+    scan->err = cr_batch_files_read(scan->db->files, place, scan->buffers[scan->count], &record);
+    if (scan->err == CR_OK) add_entry(scan, &record, digest);
+}
+
+static void begin_scan(struct cr_state_scan *scan, const struct cr_state_db *db,
+                       cr_state_each *each, void *each_context)
+{
+    scan->db = db;
+    scan->each = each;
+    scan->each_context = each_context;
+    scan->err = CR_OK;
+    scan->count = 0;
+}
+
+static enum cr_err end_scan(struct cr_state_scan *scan)
+{
+    if (scan->err == CR_OK && scan->count > 0) give(scan);
+    return scan->err;
+}
+
+enum cr_err cr_state_scan_bucket(struct cr_state_scan *scan, const struct cr_state_db *db,
+                                 const struct cr_tree_view *view, uint32_t bucket,
+                                 cr_state_each *each, void *each_context)
+{
+    const struct cr_hash first = cr_state_bucket_first(bucket);
+    begin_scan(scan, db, each, each_context);
+    cr_tree_scan(view, &first, CR_BUCKETS_LOG2, read_entry, scan);
+    return end_scan(scan);
+}
+
+/* ---- for the writer ---- */
+
+static void keep_entry(void *context, const struct cr_hash *key, const struct cr_state_value *value)
+{
+    struct cr_state_db *db = context;
+    bool found;
+    uint8_t *bytes = cr_changes_room(&db->changes, value->count + 1);
+    struct cr_change *change = bytes != NULL ? cr_changes_at(&db->changes, key, &found) : NULL;
+    if (change == NULL) db->scan.err = CR_ERR_FULL;
+    if (change == NULL || found) return;
+    memcpy(bytes, value->bytes, value->count);
+    change->bytes = bytes;
+    change->count = value->count;
+    change->exists = true;
+}
+
+/* False: the disk has begun to fetch it. */
+static bool try_entry(struct cr_state_scan *scan, const struct cr_tree_match *match)
+{
+    struct cr_batch_record record;
+    const enum cr_err err =
+        cr_batch_files_try_read(scan->db->files, match->place, scan->buffers[scan->count], &record);
+    if (err == CR_ERR_BUSY) return false;
+    scan->err = err;
+    if (err == CR_OK) add_entry(scan, &record, &match->digest);
+    return true;
+}
+
+/* Sets known[i] if the index tells that entry i has this beginning, and the execution has not got
+ * that entry. */
+static void recognize(struct cr_state_db *db, const struct cr_hash *keys,
+                      const struct cr_tree_match *matches, uint32_t count,
+                      const struct cr_state_beginning *beginning, bool *known)
+{
+    uint64_t expected[READS_MAX] __attribute__((uninitialized)); /* set for each match */
+    const struct cr_state_value entry = {beginning->bytes, sizeof beginning->bytes};
+    for (uint32_t i = 0; i < count; i++)
+        if (matches[i].place != 0)
+            cr_fingerprints_add(&db->fingerprints, &keys[i], entry, &expected[i]);
+    cr_fingerprints_flush(&db->fingerprints);
+    for (uint32_t i = 0; i < count; i++) {
+        bool found;
+        if (matches[i].place == 0 || matches[i].fingerprint != expected[i]) continue;
+        struct cr_change *change = cr_changes_at(&db->changes, &keys[i], &found);
+        if (change == NULL) return;
+        if (!found) change->exists = change->unread = true;
+        known[i] = change->unread;
+    }
+}
+
+/* The disk gets all requests before the first one is waited for. An entry that this execution has
+ * written is not in the files yet, but among its changes. */
+static void read_together(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count,
+                          const struct cr_state_beginning *beginning, bool *known)
+{
+    struct cr_tree_match matches[READS_MAX] __attribute__((uninitialized)); /* `count` of them */
+    struct cr_state_scan *scan = &db->scan;
+    uint32_t waiting = 0;
+    bool found;
+    for (uint32_t i = 0; i < count; i++) {
+        matches[i].place = 0;
+        cr_changes_prefetch(&db->changes, &keys[i]);
+    }
+    cr_tree_match(db->tree, keys, count, matches);
+    if (beginning != NULL) recognize(db, keys, matches, count, beginning, known);
+    for (uint32_t i = 0; i < count && scan->err == CR_OK; i++) {
+        const uint64_t place = matches[i].place;
+        if (known[i]) continue;
+        if (place == 0 && cr_changes_at(&db->changes, &keys[i], &found) == NULL)
+            scan->err = CR_ERR_FULL;
+        if (place == 0 || cr_batch_files_is_added(db->files, place)) continue;
+        if (!cr_changes_has(&db->changes, &keys[i]) && !try_entry(scan, &matches[i]))
+            matches[waiting++] = matches[i];
+    }
+    for (uint32_t i = 0; i < waiting; i++)
+        read_entry(scan, matches[i].place, &matches[i].digest);
+}
+
+enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count,
+                                const struct cr_state_beginning *beginning, bool *known)
+{
+    begin_scan(&db->scan, db, keep_entry, db);
+    for (uint32_t at = 0; at < count; at += READS_MAX)
+        read_together(db, keys + at, (uint32_t)cr_min(count - at, READS_MAX), beginning,
+                      known + at);
+    return end_scan(&db->scan);
+}
+
+/* ---- for compaction ---- */
+
+static void ignore_entry(void *context, const struct cr_hash *key,
+                         const struct cr_state_value *value)
+{
+    (void)context, (void)key, (void)value;
+}
+
+enum cr_err cr_state_check_records(struct cr_state_db *db, const struct cr_batch_record *records,
+                                   const struct cr_tree_match *matches, uint32_t count)
+{
+    struct cr_state_scan *scan = &db->scan;
+    begin_scan(scan, db, ignore_entry, NULL);
+    for (uint32_t i = 0; i < count && scan->err == CR_OK; i++) {
+        struct cr_batch_record copy = records[i];
+        if (matches[i].place == 0) continue;
+        copy.value =
+            memcpy(scan->buffers[scan->count] + CR_STATE_TAG_BYTES, copy.value, copy.value_bytes);
+        add_entry(scan, &copy, &matches[i].digest);
+    }
+    return end_scan(scan);
+}
+
+/* ---- for a start ---- */
+
+void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
+                         const struct cr_batch_record *record)
+{
+    struct cr_state_scan *scan = &db->scan;
+    const uint32_t i = scan->count++;
+    uint8_t *value = scan->buffers[i] + CR_STATE_TAG_BYTES;
+    memcpy(value, record->value, record->value_bytes);
+    memcpy(scan->pairs[i][0].bytes, record->key, CR_HASH_BYTES);
+    scan->values[i] = (struct cr_state_value){.bytes = value, .count = record->value_bytes};
+    scan->replayed[i] = (struct cr_tree_change){.key = scan->pairs[i][0],
+                                                .place = record->kind == CR_BATCH_ENTRY ? place : 0,
+                                                .exists = record->replaces};
+    cr_fingerprints_add(&db->fingerprints, &scan->pairs[i][0], scan->values[i],
+                        &scan->replayed[i].fingerprint);
+    cr_state_space_replace(db, 0, scan->replayed[i].place);
+    if (scan->count == CR_STATE_SCANNED) cr_state_replay_flush(db);
+}
+
+void cr_state_replay_flush(struct cr_state_db *db)
+{
+    struct cr_state_scan *scan = &db->scan;
+    struct cr_hash digests[CR_STATE_SCANNED];
+    cr_fingerprints_flush(&db->fingerprints);
+    hash_entries(scan, digests);
+    for (uint32_t i = 0; i < scan->count; i++)
+        scan->replayed[i].digest = digests[i];
+    cr_tree_apply(db->tree, scan->replayed, scan->count);
+    for (uint32_t i = 0; i < scan->count; i++)
+        cr_state_space_replace(db, scan->replayed[i].place, 0);
+    scan->count = 0;
+}

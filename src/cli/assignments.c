@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 
 /* Reads one assignment of `count` bytes. */
 static int read_one(const char *text, size_t count, json_t *out)

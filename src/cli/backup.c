@@ -8,7 +8,7 @@
 
 #include "cli/backup_manifest.h"
 #include "cli/shell.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "store/keys/guard.h"
 
 struct wishes {

@@ -8,7 +8,7 @@
 
 #include "cli/cli.h"
 #include "cli/shell.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "node/start_check.h"
 #include "store/keys/key_folder.h"
 

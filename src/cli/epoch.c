@@ -10,7 +10,7 @@
 #include "cli/requests.h"
 #include "cli/shell.h"
 #include "config/config_text.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 
 /* ---- show ---- */
 

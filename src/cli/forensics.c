@@ -8,7 +8,7 @@
 
 #include "audit/forensics.h"
 #include "cli/epoch.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 
 struct wishes {
     const char *genesis;

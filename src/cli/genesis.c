@@ -8,7 +8,7 @@
 #include "cli/assignments.h"
 #include "cli/genesis_quotas.h"
 #include "cli/shell.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "config/group_json.h"
 #include "ledger/governance/groups.h"
 #include "ledger/governance/settings.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* config.h: the configuration of one node: its folders, addresses and limits. Nodes may differ in
- * it; what all validators must agree on is in the genesis file (config/genesis_file.h).
+ * it; what all validators must agree on is in the genesis file (config/genesis/genesis_file.h).
  *
  * One table (config.c) holds every key with its type, default, range and one line of documentation;
  * `creto config show` and docs/configuration.md are made from it. The file has lines `[section]`

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "crypto/verifier.h"
 #include "node/byz.h"
 #include "node/crash.h"

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "node/byz.h"
 #include "node/crash.h"
 #include "node/files.h"

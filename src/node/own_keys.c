@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "audit/epoch_chain.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "ledger/validators.h"
 #include "node/node_internal.h"
 #include "store/keys/key_folder.h"

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "config/address.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "node/space.h"
 #include "store/epochs.h"
 #include "store/keys/guard.h"

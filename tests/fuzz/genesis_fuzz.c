@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "file.h"
 
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "crypto/hash.h"
 
 /* A genesis is refused with a message, or its id is the BLAKE3 of exactly these bytes. */

@@ -14,7 +14,7 @@
 
 #include "cli/localnet/process.h"
 #include "client/http.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "os/clock.h"
 
 enum { STOP_GRACE_MS = 3000, KILL_GRACE_MS = 5000, POLL_MS = 10, READY_PRESET_S = 30 };

@@ -5,7 +5,7 @@
 
 #include "cli/assignments.h"
 #include "cli/localnet/localnet.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "os/clock.h"
 #include "wire/commit.h"
 

@@ -25,7 +25,7 @@ static void add_people(struct history *h, uint64_t balance)
         add_account(h, new_key(h, HOSTILE), i == 0 ? cr_max(balance, 1000) : balance);
 }
 
-/* As config/genesis_file.c demands, none of four or more is above F. Returns the total. */
+/* As config/genesis/genesis_file.c demands, none of four or more is above F. Returns the total. */
 static uint64_t draw_stakes(struct history *h, uint64_t unit, uint32_t spread)
 {
     struct cr_genesis *genesis = &h->world->genesis;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* genesis_internal.h: the parts of genesis.json that have files of their own. Each part is checked
  * before it is written and after it is read. */
-#ifndef CR_CONFIG_GENESIS_INTERNAL_H
-#define CR_CONFIG_GENESIS_INTERNAL_H
+#ifndef CR_CONFIG_GENESIS_GENESIS_INTERNAL_H
+#define CR_CONFIG_GENESIS_GENESIS_INTERNAL_H
 
 #include <jansson.h>
 
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 
 /* ---- the member `parameters` (genesis_parameters.c) ---- */
 /* Writes the text of the failure and returns `err`. */

@@ -2,7 +2,7 @@
 /* genesis_governance.c: the members of a genesis that say who decides. */
 #include <string.h>
 
-#include "config/genesis_internal.h"
+#include "config/genesis/genesis_internal.h"
 #include "ledger/governance/settings.h"
 #include "ledger/staking/economy.h"
 #include "wire/commit.h"

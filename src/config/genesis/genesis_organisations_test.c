@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "config/genesis_internal.h"
+#include "config/genesis/genesis_internal.h"
 #include "wire/commit.h"
 
 static struct cr_genesis genesis;

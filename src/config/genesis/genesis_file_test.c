@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/prng.h"
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "crypto/hash.h"
 #include "ledger/governance/settings.h"
 #include "wire/commit.h"

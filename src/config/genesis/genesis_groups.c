@@ -2,7 +2,7 @@
 /* genesis_groups.c: the member `groups` of a genesis. */
 #include <string.h>
 
-#include "config/genesis_internal.h"
+#include "config/genesis/genesis_internal.h"
 #include "config/group_json.h"
 #include "ledger/governance/groups.h"
 

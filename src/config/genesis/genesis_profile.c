@@ -2,7 +2,7 @@
 /* genesis_profile.c: parameters and protocols that a new network chooses by name. */
 #include <string.h>
 
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 #include "wire/commit.h"
 
 static const struct {

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/genesis_internal.h"
+#include "config/genesis/genesis_internal.h"
 #include "config/json_members.h"
 #include "ledger/governance/settings.h"
 #include "wire/commit.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/genesis_internal.h"
+#include "config/genesis/genesis_internal.h"
 #include "config/json_members.h"
 #include "ledger/governance/prefixes.h"
 #include "wire/commit.h"

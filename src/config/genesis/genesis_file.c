@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "config/genesis_file.h"
+#include "config/genesis/genesis_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/genesis_internal.h"
+#include "config/genesis/genesis_internal.h"
 #include "config/json_members.h"
 #include "config/text_file.h"
 #include "crypto/hash.h"

@@ -2,7 +2,7 @@
 /* operations_json.c: writes operations as JSON, so that a member can read what it approves. */
 #include <string.h>
 
-#include "api/groups.h"
+#include "api/routes/groups.h"
 #include "ledger/governance/settings.h"
 #include "wire/op_form.h"
 #include "wire/profile.h"

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "api/accounts.h"
-#include "api/groups.h"
 #include "api/request.h"
+#include "api/routes/accounts.h"
+#include "api/routes/groups.h"
 
 static const struct route {
     const char *method, *path; /* '*' stands for anything; only with `prefix` */

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "api/groups.h"
 #include "api/request.h"
+#include "api/routes/groups.h"
 
 enum { TEXT_BYTES = 16 * 1024 };
 

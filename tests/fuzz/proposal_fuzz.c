@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "api/groups.h"
+#include "api/routes/groups.h"
 #include "config/op_json.h"
 
 /* Members and settings are sorted when they are read, and may be such that a user cannot write. */

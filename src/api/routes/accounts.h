@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* accounts.h: keys of accounts, organisations and prefixes (docs/accounts.md). */
-#ifndef CR_API_ACCOUNTS_H
-#define CR_API_ACCOUNTS_H
+#ifndef CR_API_ROUTES_ACCOUNTS_H
+#define CR_API_ROUTES_ACCOUNTS_H
 
 #include "api/request.h"
 

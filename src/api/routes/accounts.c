@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "api/accounts.h"
+#include "api/routes/accounts.h"
 
 #include <string.h>
 
-#include "api/groups.h"
+#include "api/routes/groups.h"
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/organisations.h"
 #include "ledger/governance/prefixes.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* groups.h: groups and proposals in the HTTP interface (docs/groups.md). */
-#ifndef CR_API_GROUPS_H
-#define CR_API_GROUPS_H
+#ifndef CR_API_ROUTES_GROUPS_H
+#define CR_API_ROUTES_GROUPS_H
 
 #include "api/request.h"
 

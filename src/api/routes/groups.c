@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "api/groups.h"
+#include "api/routes/groups.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 /* disk.h: the log and the guard of one node: the product's code (store/log/log.h, store/keys/guard.h) on a
  * disk in memory (store/memory_disk.h).
  *
- * This file takes the place of the disk thread (node/disk.h). It appends all waiting records
+ * This file takes the place of the disk thread (node/pipeline/disk.h). It appends all waiting records
  * together and syncs them, which takes virtual time, while new records wait. Then it writes the
  * guard, before the next sync of the log. In the other order, a power failure of all nodes could
  * leave a round that more than F nodes must not sign again and that no log contains, and the chain

@@ -6,7 +6,7 @@
 #include "cluster.h"
 
 enum {
-    ANSWERS_MAX = 64, /* that wait; a node has room for more (src/node/log_server.h) */
+    ANSWERS_MAX = 64, /* that wait; a node has room for more (src/node/peers/log_server.h) */
     ANSWER_US = 100,  /* of processor time, and for each record: */
     RECORD_US = 12,
 };

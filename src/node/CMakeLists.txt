@@ -1,16 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(node
-    SOURCES backend.c body.c checkpoint.c clocks.c crash.c disk.c executor.c files.c frames.c halt.c host_io.c
-        host_report.c listen.c log_server.c log_source.c mempool.c metrics.c metrics_text.c monitor.c node.c
-        open.c open_state.c own_keys.c peer_address.c peer_keys.c pruner.c recorder.c scrubber.c signaller.c
-        snapshot_server.c space.c start_check.c state_sync_phase.c status.c stop.c tx_message_io.c
-        vertex_signer.c watch_space.c
-        economy/meter.c economy/metric_table.c economy/sample.c
-    TESTS body_test.c checkpoint_test.c disk_test.c epoch_state_test.c evidence_reporter_test.c executor_test.c
-        files_test.c limits_doc_test.c log_server_test.c log_source_test.c mempool_test.c open_state_test.c
-        peer_address_test.c pruned_test.c recorder_test.c scrubber_test.c signaller_test.c space_test.c state_sync_test.c
-        trusted_epoch_test.c vertex_signer_test.c
-        economy/meter_test.c economy/metric_table_golden_test.c
+    SOURCES backend.c crash.c files.c frames.c halt.c host_io.c host_report.c node.c open.c open_state.c
+        signaller.c start_check.c state_sync_phase.c stop.c tx_message_io.c
+        metrics/meter.c metrics/metric_table.c metrics/metrics.c metrics/metrics_text.c metrics/monitor.c
+        metrics/sample.c metrics/status.c
+        peers/clocks.c peers/listen.c peers/log_server.c peers/log_source.c peers/own_keys.c
+        peers/peer_address.c peers/peer_keys.c peers/snapshot_server.c
+        pipeline/body.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c pipeline/mempool.c
+        pipeline/vertex_signer.c
+        upkeep/pruner.c upkeep/recorder.c upkeep/scrubber.c upkeep/space.c upkeep/watch_space.c
+    TESTS epoch_state_test.c evidence_reporter_test.c files_test.c limits_doc_test.c open_state_test.c
+        pruned_test.c signaller_test.c state_sync_test.c trusted_epoch_test.c
+        metrics/meter_test.c metrics/metric_table_golden_test.c
+        peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
+        pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
+        pipeline/mempool_test.c pipeline/vertex_signer_test.c
+        upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
     USES base crypto crypto_ossl wire dag consensus ledger peer core host os store net verify config audit api
     LIBS cr_dep_jansson)
 if(TARGET limits_doc_test)

@@ -4,7 +4,7 @@
 #ifndef CR_NODE_CRASH_H
 #define CR_NODE_CRASH_H
 
-#include "node/recorder.h"
+#include "node/upkeep/recorder.h"
 #include "store/state/state.h"
 
 /* Forbids core dumps. Call it before keys are loaded. Afterwards only root can attach a

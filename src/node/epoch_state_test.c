@@ -3,7 +3,7 @@
 #include "host/host_internal.h"
 
 #include "ledger/validators.h"
-#include "node/log_source.h"
+#include "node/peers/log_source.h"
 #include "store/testing.h"
 
 enum { NODES = 7 };

@@ -5,8 +5,8 @@
 
 #include "crypto/keys.h"
 #include "crypto/verifier.h"
-#include "node/log_source.h"
-#include "node/mempool.h"
+#include "node/peers/log_source.h"
+#include "node/pipeline/mempool.h"
 #include "store/testing.h"
 #include "verify/verify.h"
 #include "wire/payload.h"

@@ -18,7 +18,7 @@ enum {
 };
 _Static_assert(CR_DISK_ITEMS_MAX >= 2 * STORES_PER_STEP_MAX, "a step's stores fit the disk queue");
 _Static_assert(CR_EXECUTOR_COMMITS_MAX >= 3 * CR_ROUND_WINDOW, "a step's commits fit the executor");
-_Static_assert(CR_HOST_NO_BODY == CR_BODY_NONE, "handles are those of node/body.h");
+_Static_assert(CR_HOST_NO_BODY == CR_BODY_NONE, "handles are those of node/pipeline/body.h");
 _Static_assert((int)CR_STREAM_CONSENSUS == (int)CR_NET_CONSENSUS &&
                    (int)CR_STREAM_FETCH == (int)CR_NET_FETCH &&
                    (int)CR_STREAM_SYNC == (int)CR_NET_SYNC,

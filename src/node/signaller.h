@@ -7,7 +7,7 @@
 
 #include "crypto/keys.h"
 #include "ledger/protocol.h"
-#include "node/mempool.h"
+#include "node/pipeline/mempool.h"
 #include "store/state/state.h"
 
 struct cr_signaller_config {

@@ -15,7 +15,7 @@
 
 #include "config/address.h"
 #include "config/genesis/genesis_file.h"
-#include "node/space.h"
+#include "node/upkeep/space.h"
 #include "store/epochs.h"
 #include "store/keys/guard.h"
 #include "store/log/log.h"

@@ -9,7 +9,7 @@
 #include "host/state_sync.h"
 #include "ledger/testing.h"
 #include "ledger/validators.h"
-#include "node/snapshot_server.h"
+#include "node/peers/snapshot_server.h"
 #include "store/epochs_internal.h"
 #include "store/state/state_internal.h"
 

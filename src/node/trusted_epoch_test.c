@@ -3,7 +3,7 @@
  * where it began, and what is said when it is another one. */
 #include "host/host_internal.h"
 #include "ledger/validators.h"
-#include "node/log_source.h"
+#include "node/peers/log_source.h"
 #include "store/testing.h"
 
 enum { SEATS = 4, LAST_EPOCH = 4, COMMITS = 9 };

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether the tables of docs/metrics.md and the dashboard are what the table of metrics makes.
+ * With CR_GOLDEN_REWRITE set (`make golden`), the test writes them. */
+#include "base/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/metrics/metric_table.h"
+
+enum { FILE_BYTES_MAX = 256 * 1024, LISTED_VALUES_MAX = 8 };
+
+static const struct part {
+    const char *title, *prefix;
+    uint32_t count;
+} parts[] = {{"Reputation", "creto_reputation_", 15},
+             {"Stake", "creto_stake_", 13},
+             {"Rewards", "creto_rewards_", 14}};
+
+static bool is_in(const struct part *part, const struct cr_metric *metric)
+{
+    return strncmp(metric->name, part->prefix, strlen(part->prefix)) == 0;
+}
+
+/* ---- files ---- */
+
+static FILE *open_file(const char *name, const char *mode)
+{
+    char path[4096];
+    const char *root = getenv("CRETO_ROOT");
+    (void)snprintf(path, sizeof path, "%s/%s", root ? root : ".", name);
+    FILE *file = fopen(path, mode);
+    assert_non_null(file);
+    return file;
+}
+
+/* Valid until the next call. */
+static const char *read_file(const char *name)
+{
+    static char text[FILE_BYTES_MAX];
+    FILE *file = open_file(name, "r");
+    text[fread(text, 1, sizeof text - 1, file)] = 0;
+    assert_int_equal(fclose(file), 0);
+    return text;
+}
+
+/* Frees `made`. */
+static void expect_file(const char *name, struct cr_text *made)
+{
+    if (getenv("CR_GOLDEN_REWRITE")) {
+        FILE *file = open_file(name, "w");
+        assert_int_equal(fwrite(made->bytes, 1, made->count, file), made->count);
+        assert_int_equal(fclose(file), 0);
+    }
+    const bool is_same = strcmp(read_file(name), made->bytes) == 0;
+    free(made->bytes);
+    if (!is_same) fail_msg("%s differs from the table of metrics: run make golden", name);
+}
+
+/* ---- the manual ---- */
+
+static void print_row(const struct cr_metric *metric, struct cr_text *out)
+{
+    cr_text_print(out, "| `%s", metric->name);
+    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && metric->labels[i]; i++)
+        cr_text_print(out, "%s%s", i == 0 ? "{" : ",", metric->labels[i]->name);
+    cr_text_print(out, "%s` | %s | %s", metric->labels[0] ? "}" : "", cr_metric_type(metric),
+                  metric->help);
+    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && metric->labels[i]; i++) {
+        const struct cr_label *label = metric->labels[i];
+        if (label->count > LISTED_VALUES_MAX) continue;
+        cr_text_print(out, " `%s`:", label->name);
+        for (uint32_t at = 0; at < label->count; at++)
+            cr_text_print(out, " %s%s", label->values ? label->values[at] : label->value(at),
+                          at + 1 < label->count ? "," : ".");
+    }
+    cr_text_print(out, " |\n");
+}
+
+static void the_manual_has_the_table(void **state)
+{
+    (void)state;
+    static const char begin[] = "<!-- `make golden` writes the tables from here on. -->\n";
+    struct cr_text made = {0};
+    const char *old = read_file("docs/metrics.md"), *tables = strstr(old, begin);
+    assert_non_null(tables);
+    cr_text_print(&made, "%.*s%s", (int)(tables - old), old, begin);
+    for (const struct part *part = parts; part < parts + CR_COUNT_OF(parts); part++) {
+        uint32_t count = 0;
+        cr_text_print(&made, "\n## %s\n\n| metric | kind | meaning |\n|---|---|---|\n",
+                      part->title);
+        for (uint32_t i = 0; cr_metric_at(i); i++) {
+            if (!is_in(part, cr_metric_at(i))) continue;
+            print_row(cr_metric_at(i), &made);
+            count++;
+        }
+        assert_int_equal(count, part->count);
+    }
+    assert_null(cr_metric_at(42));
+    expect_file("docs/metrics.md", &made);
+}
+
+/* ---- the dashboard ---- */
+
+static void print_target(const struct cr_metric *metric, struct cr_text *out)
+{
+    static const char node[] = "{instance=\\\"$node\\\"}";
+    const char *type = cr_metric_type(metric);
+    cr_text_print(out, "\"targets\": [{\"refId\": \"A\", \"expr\": \"");
+    if (strcmp(type, "histogram") == 0)
+        cr_text_print(out, "histogram_quantile(0.99, rate(%s_bucket%s[2h]))", metric->name, node);
+    else
+        cr_text_print(out, "%s%s", metric->name, node);
+    cr_text_print(out, "\", \"legendFormat\": \"%s",
+                  strcmp(type, "histogram") == 0 ? "p99"
+                  : metric->labels[0]            ? ""
+                                                 : "$node");
+    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && metric->labels[i]; i++)
+        cr_text_print(out, "%s{{%s}}", i == 0 ? "" : " ", metric->labels[i]->name);
+    cr_text_print(out, "\"}]");
+}
+
+/* Three panels side by side. */
+static void print_panel(const struct cr_metric *metric, uint32_t place, struct cr_text *out)
+{
+    const char *unit = strstr(metric->name, "_ratio")     ? "percentunit"
+                       : strstr(metric->name, "_seconds") ? "s"
+                                                          : "short";
+    cr_text_print(out,
+                  "%s\n  {\"id\": %u, \"type\": \"timeseries\", \"title\": \"%s\",\n"
+                  "   \"description\": \"%s\",\n"
+                  "   \"datasource\": {\"type\": \"prometheus\", \"uid\": \"$source\"},\n"
+                  "   \"gridPos\": {\"x\": %u, \"y\": %u, \"w\": 8, \"h\": 8}, "
+                  "\"fieldConfig\": {\"defaults\": {\"unit\": \"%s\"}},\n   ",
+                  place == 0 ? "" : ",", place + 1, metric->name + strlen("creto_"), metric->help,
+                  place % 3 * 8, place / 3 * 8, unit);
+    print_target(metric, out);
+    cr_text_print(out, "}");
+}
+
+static void the_dashboard_has_a_panel_for_each_metric(void **state)
+{
+    (void)state;
+    struct cr_text made = {0};
+    cr_text_print(&made,
+                  "{\"uid\": \"creto-economy\", \"title\": \"Creto: reputation, stake, rewards\",\n"
+                  " \"schemaVersion\": 36, \"time\": {\"from\": \"now-24h\", \"to\": \"now\"},\n"
+                  " \"templating\": {\"list\": [\n"
+                  "  {\"name\": \"source\", \"type\": \"datasource\", \"query\": \"prometheus\"},\n"
+                  "  {\"name\": \"node\", \"type\": \"query\", \"refresh\": 1,\n"
+                  "   \"query\": \"label_values(creto_stake_epoch, instance)\",\n"
+                  "   \"datasource\": {\"type\": \"prometheus\", \"uid\": \"$source\"}}]},\n"
+                  " \"panels\": [");
+    for (uint32_t i = 0; cr_metric_at(i); i++)
+        print_panel(cr_metric_at(i), i, &made);
+    cr_text_print(&made, "]}\n");
+    expect_file("ops/grafana/economy.json", &made);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_manual_has_the_table),
+        cmocka_unit_test(the_dashboard_has_a_panel_for_each_metric),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/pipeline/body.h"
+
+#include <stdlib.h>
+
+#include "wire/message.h"
+
+bool cr_bodies_init(struct cr_bodies *bodies, uint32_t count_max, uint64_t bytes_max,
+                    struct cr_log *log)
+{
+    *bodies = (struct cr_bodies){.log = log,
+                                 .count_max = count_max,
+                                 .free_first = CR_BODY_NONE,
+                                 .oldest = CR_BODY_NONE,
+                                 .newest = CR_BODY_NONE,
+                                 .bytes_max = bytes_max};
+    bodies->items = calloc(count_max, sizeof bodies->items[0]);
+    return bodies->items != NULL;
+}
+
+/* ---- the cache: blocks of vertices in the log, oldest first ---- */
+
+static void enter_cache(struct cr_bodies *bodies, uint32_t body)
+{
+    struct cr_body *item = &bodies->items[body];
+    if (item->cached || !item->block || item->verifying || item->position.sequence == 0) return;
+    item->cached = true;
+    item->older = bodies->newest;
+    item->newer = CR_BODY_NONE;
+    if (bodies->newest != CR_BODY_NONE)
+        bodies->items[bodies->newest].newer = body;
+    else
+        bodies->oldest = body;
+    bodies->newest = body;
+}
+
+static void leave_cache(struct cr_bodies *bodies, uint32_t body)
+{
+    struct cr_body *item = &bodies->items[body];
+    if (!item->cached) return;
+    item->cached = false;
+    if (item->older != CR_BODY_NONE)
+        bodies->items[item->older].newer = item->newer;
+    else
+        bodies->oldest = item->newer;
+    if (item->newer != CR_BODY_NONE)
+        bodies->items[item->newer].older = item->older;
+    else
+        bodies->newest = item->older;
+}
+
+static void drop_block(struct cr_bodies *bodies, uint32_t body)
+{
+    struct cr_body *item = &bodies->items[body];
+    if (!item->block) return;
+    leave_cache(bodies, body);
+    bodies->bytes_used -= item->block->bytes_count;
+    cr_net_block_give(item->block);
+    item->block = NULL;
+}
+
+bool cr_bodies_have_room(struct cr_bodies *bodies, size_t block_bytes)
+{
+    while (bodies->bytes_used + block_bytes > bodies->bytes_max) {
+        const uint32_t oldest = bodies->oldest;
+        /* Evict only durable vertices: the others cannot be read again. */
+        if (oldest == CR_BODY_NONE ||
+            bodies->items[oldest].position.sequence > cr_log_durable(bodies->log))
+            return false;
+        drop_block(bodies, oldest);
+    }
+    return true;
+}
+
+/* ---- bodies ---- */
+
+static uint32_t take_free(struct cr_bodies *bodies)
+{
+    uint32_t body = bodies->free_first;
+    if (body != CR_BODY_NONE)
+        bodies->free_first = bodies->items[body].older;
+    else if (bodies->fresh_first < bodies->count_max)
+        body = bodies->fresh_first++;
+    else
+        return CR_BODY_NONE;
+    bodies->items[body] = (struct cr_body){.references = 1};
+    bodies->count_used++;
+    return body;
+}
+
+static void empty(struct cr_bodies *bodies, uint32_t body)
+{
+    struct cr_body *item = &bodies->items[body];
+    drop_block(bodies, body);
+    free(item->verdicts);
+    *item = (struct cr_body){.older = bodies->free_first};
+    bodies->free_first = body;
+    bodies->count_used--;
+}
+
+void cr_bodies_deinit(struct cr_bodies *bodies)
+{
+    for (uint32_t i = 0; i < bodies->fresh_first; i++) {
+        if (bodies->items[i].references > 0) empty(bodies, i);
+    }
+    free(bodies->items);
+    *bodies = (struct cr_bodies){0};
+}
+
+uint32_t cr_body_new(struct cr_bodies *bodies, size_t block_bytes)
+{
+    struct cr_net_block *block = cr_net_block_new(block_bytes);
+    const uint32_t body = block ? take_free(bodies) : CR_BODY_NONE;
+    if (body == CR_BODY_NONE) {
+        if (block) cr_net_block_give(block);
+        return CR_BODY_NONE;
+    }
+    bodies->items[body].block = block;
+    bodies->bytes_used += block_bytes;
+    return body;
+}
+
+static void describe(struct cr_body *body, const struct cr_vertex *vertex, uint32_t vertex_bytes)
+{
+    const struct cr_header *header = &vertex->header;
+    body->ref =
+        (struct cr_ref){.round = header->round, .author = header->author, .digest = vertex->digest};
+    body->payload_bytes = header->payload_bytes;
+    body->payload_count = header->payload_count;
+    body->payload_offset = 1 + vertex_bytes - header->payload_bytes;
+}
+
+void cr_body_describe(struct cr_body *body, const struct cr_vertex *vertex)
+{
+    describe(body, vertex, cr_block_vertex_bytes(body->block));
+}
+
+uint32_t cr_body_new_logged(struct cr_bodies *bodies, const struct cr_vertex *vertex,
+                            uint32_t vertex_bytes, const struct cr_log_position *position)
+{
+    const uint32_t body = take_free(bodies);
+    if (body == CR_BODY_NONE) return CR_BODY_NONE;
+    describe(&bodies->items[body], vertex, vertex_bytes);
+    bodies->items[body].position = *position;
+    return body;
+}
+
+struct cr_body *cr_body_get(struct cr_bodies *bodies, uint32_t body)
+{
+    CR_ASSERT(body < bodies->count_max);
+    CR_ASSERT(bodies->items[body].references > 0);
+    return &bodies->items[body];
+}
+
+void cr_body_take(struct cr_bodies *bodies, uint32_t body)
+{
+    cr_body_get(bodies, body)->references++;
+}
+
+void cr_body_give(struct cr_bodies *bodies, uint32_t body)
+{
+    if (--cr_body_get(bodies, body)->references == 0) empty(bodies, body);
+}
+
+void cr_body_logged(struct cr_bodies *bodies, uint32_t body, const struct cr_log_position *position)
+{
+    cr_body_get(bodies, body)->position = *position;
+    enter_cache(bodies, body);
+}
+
+void cr_body_verified(struct cr_bodies *bodies, uint32_t body)
+{
+    cr_body_get(bodies, body)->verifying = false;
+    enter_cache(bodies, body);
+}
+
+static struct cr_net_block *read_log(struct cr_bodies *bodies, const struct cr_body *item)
+{
+    const size_t vertex_bytes = item->payload_offset + item->payload_bytes - 1;
+    struct cr_net_block *block = cr_net_block_new(1 + vertex_bytes);
+    enum cr_log_kind kind;
+    size_t count;
+    if (!block) return NULL;
+    bodies->reads_total++;
+    block->bytes[0] = CR_MESSAGE_VERTEX;
+    if (cr_log_read(bodies->log, &item->position, &kind, block->bytes + 1, vertex_bytes, &count) ==
+            CR_OK &&
+        kind == CR_LOG_VERTEX && count == vertex_bytes)
+        return block;
+    cr_net_block_give(block);
+    return NULL;
+}
+
+struct cr_net_block *cr_body_read(struct cr_bodies *bodies, uint32_t body)
+{
+    struct cr_body *item = cr_body_get(bodies, body);
+    if (!item->block) {
+        struct cr_net_block *block = read_log(bodies, item);
+        if (!block || !cr_bodies_have_room(bodies, block->bytes_count)) return block;
+        item->block = block;
+        bodies->bytes_used += block->bytes_count;
+        enter_cache(bodies, body);
+    }
+    item->block->references++;
+    return item->block;
+}

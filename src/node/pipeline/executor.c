@@ -1,0 +1,568 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/pipeline/executor.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ledger/protocol.h"
+#include "node/pipeline/checkpoint.h"
+#include "os/clock.h"
+#include "verify/verify.h"
+
+enum {
+    PUT_OFF_MAX = 16,     /* commits; a node that catches up must not wait for its chores */
+    COMMITS_PER_RUN = 64, /* in one database transaction */
+    RUN_US = 20 * 1000,   /* after this a run begins no further commit: timers and sockets wait */
+    EXPIRED_PER_RUN = 1024,
+};
+
+struct pending {
+    struct cr_ledger_commit commit; /* its payloads are filled in when it is executed */
+    uint32_t leader_round, gc_round;
+    struct cr_log_position position; /* sequence 0: not in the log yet */
+    uint8_t *record;                 /* owned; the disk thread writes it */
+    uint32_t bodies_count;
+    uint32_t *bodies; /* owned, with a reference to each */
+};
+
+/* The commit that is being executed. Payloads are read one by one, because a commit after a long
+ * pause has more of them than fit into memory. */
+struct running {
+    const uint32_t *bodies;                 /* a commit of the core; NULL: a logged commit */
+    const struct cr_log_position *vertices; /* of a logged commit: the places of its vertices */
+    struct cr_net_block *block;             /* block of the last payload */
+    struct cr_vertex vertex;                /* scratch */
+    bool failed;                            /* a payload could not be read */
+};
+
+struct cr_executor {
+    struct cr_executor_config config;
+    struct running running;
+    struct cr_api *api;
+    struct cr_meter *meter;
+    void *arena_memory;
+    struct cr_ledger *ledger;
+    struct cr_ledger_host host;
+    struct cr_checkpoint *checkpoint;
+    uint64_t first, end; /* pending commits, modulo CR_EXECUTOR_COMMITS_MAX */
+    uint64_t due;        /* those from here on are put off */
+    struct pending pending[CR_EXECUTOR_COMMITS_MAX];
+    struct cr_epoch_counts
+        counts; /* of the closing commit that waits or is replayed: at most one */
+    uint32_t results_count, results_max;
+    struct cr_api_result *results;
+    uint32_t txs_in_commit;
+    struct cr_executor_stats stats;
+};
+
+/* ---- callbacks of the ledger ---- */
+
+static bool verify(void *context, const struct cr_public_key *key, const struct cr_tx *tx)
+{
+    struct cr_executor *e = context;
+    const struct cr_hash account = cr_public_key_account(key);
+    if (cr_hash_equal(&account, &tx->account))
+        return cr_keycache_verify_with(e->config.keycache, key, tx);
+    return cr_keycache_verify_with_changed(e->config.keycache, key, tx);
+}
+
+static void on_key_change(void *context, const struct cr_hash *account)
+{
+    const struct cr_executor *e = context;
+    cr_keycache_on_key_change(e->config.keycache, account);
+}
+
+static bool room_for_result(struct cr_executor *e)
+{
+    if (e->results_count < e->results_max) return true;
+    const uint32_t more = e->results_max ? e->results_max * 2 : 1024;
+    struct cr_api_result *grown = realloc(e->results, more * sizeof *grown);
+    if (!grown) return false;
+    e->results = grown;
+    e->results_max = more;
+    return true;
+}
+
+/* Whether this result is final for the transaction with this id. An invalid signature is not: the
+ * id does not cover the signature, so anybody can have a forged copy ordered first. Expiry is
+ * final, because the id covers its time, unless it was executed before (cr_tx_row_is_outcome). */
+static bool is_definite(const struct cr_ledger_tx_result *result)
+{
+    return result->authentic || result->result == CR_RESULT_EXPIRED;
+}
+
+/* Rarely called: only for evidence. */
+static bool verify_vertex(void *context, const struct cr_public_key *key,
+                          const struct cr_vertex *vertex)
+{
+    struct cr_executor *e = context;
+    e->stats.evidence++;
+    return cr_verify_evidence(vertex, key, &e->config.genesis->id);
+}
+
+static void on_result(void *context, const struct cr_ledger_tx_result *result)
+{
+    struct cr_executor *e = context;
+    e->stats.results[result->result]++;
+    e->stats.operations += result->ops_count;
+    if (e->meter) cr_meter_add_result(e->meter, result);
+    if (result->result == CR_RESULT_DUPLICATE) return;
+    e->txs_in_commit++;
+    if (is_definite(result))
+        cr_state_db_put_tx(e->config.db, result);
+    else if (!cr_mempool_has_copy(e->config.mempool, result->tx))
+        return; /* else it leaves the mempool, and its client can sign or send it again */
+    if (!room_for_result(e)) return;
+    e->results[e->results_count++] = (struct cr_api_result){.id = result->tx->id,
+                                                            .commit_index = result->commit_index,
+                                                            .position = result->position,
+                                                            .result = result->result};
+}
+
+static bool read_body(struct cr_executor *e, uint32_t handle, struct cr_ledger_payload *out)
+{
+    const struct cr_body *body = cr_body_get(e->config.bodies, handle);
+    if (body->payload_count == 0) return true;
+    e->running.block = cr_body_read(e->config.bodies, handle);
+    if (!e->running.block) return false;
+    *out = (struct cr_ledger_payload){.bytes = e->running.block->bytes + body->payload_offset,
+                                      .bytes_count = body->payload_bytes,
+                                      .txs_count = body->payload_count,
+                                      .verdicts = body->verdicts};
+    return true;
+}
+
+static bool read_logged(struct cr_executor *e, const struct cr_log_position *position,
+                        struct cr_ledger_payload *out)
+{
+    struct cr_vertex *vertex = &e->running.vertex;
+    enum cr_log_kind kind;
+    size_t count;
+    struct cr_net_block *block = e->running.block = cr_net_block_new(CR_VERTEX_BYTES_MAX);
+    if (!block || cr_log_read(e->config.log, position, &kind, block->bytes, CR_VERTEX_BYTES_MAX,
+                              &count) != CR_OK)
+        return false;
+    if (kind != CR_LOG_VERTEX || cr_vertex_decode(block->bytes, count, vertex) != CR_OK)
+        return false;
+    *out = (struct cr_ledger_payload){.bytes = vertex->payload,
+                                      .bytes_count = vertex->header.payload_bytes,
+                                      .txs_count = vertex->header.payload_count};
+    return true;
+}
+
+static void end_reading(struct cr_executor *e)
+{
+    if (e->running.block) cr_net_block_give(e->running.block);
+    e->running.block = NULL;
+}
+
+static bool read_payload(void *context, uint32_t place, struct cr_ledger_payload *out)
+{
+    struct cr_executor *e = context;
+    struct running *running = &e->running;
+    end_reading(e);
+    const bool read = running->bodies ? read_body(e, running->bodies[place], out)
+                                      : read_logged(e, &running->vertices[place], out);
+    running->failed = !read;
+    return read;
+}
+
+static struct cr_ledger *make_ledger(struct cr_executor *e)
+{
+    struct cr_arena arena;
+    cr_arena_init_measure(&arena);
+    cr_ledger_init(&arena, e->config.genesis, &e->host);
+    e->arena_memory = aligned_alloc(64, arena.bytes_used);
+    if (!e->arena_memory) return NULL;
+    cr_arena_init(&arena, e->arena_memory, arena.bytes_used);
+    return cr_ledger_init(&arena, e->config.genesis, &e->host);
+}
+
+/* Ends a database transaction. If an epoch with unknown rules has begun in it, the transaction is
+ * discarded, and a newer program executes its commits again. */
+static enum cr_err end_execution(struct cr_executor *e, struct cr_store_failure *failure)
+{
+    const struct cr_ledger_head *head = cr_ledger_head(e->ledger);
+    const uint32_t protocol = cr_ledger_unknown_protocol(e->ledger);
+    if (protocol == 0) return cr_state_db_end(e->config.db, head, failure);
+    cr_state_db_cancel(e->config.db);
+    failure->err = CR_ERR_PROTOCOL;
+    (void)snprintf(failure->text, sizeof failure->text,
+                   "epoch %" PRIu64 " has protocol %" PRIu32 ", this program knows %" PRIu32
+                   ": install a newer one and start it; nothing is lost",
+                   head->epoch.number, protocol, e->config.newest_protocol);
+    return CR_ERR_PROTOCOL;
+}
+
+static enum cr_err start(struct cr_executor *e, const struct cr_ledger_head *head, bool empty,
+                         struct cr_store_failure *failure)
+{
+    enum cr_err err = cr_state_db_begin(e->config.db, failure);
+    if (err != CR_OK) return err;
+    e->host.state = *cr_state_db_writer(e->config.db);
+    if (empty)
+        cr_ledger_start_genesis(e->ledger);
+    else
+        cr_ledger_start_at(e->ledger, head);
+    return end_execution(e, failure);
+}
+
+struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
+                                    const struct cr_ledger_head *head, bool empty,
+                                    struct cr_store_failure *failure)
+{
+    struct cr_executor *e = calloc(1, sizeof *e);
+    if (!e) return NULL;
+    e->config = *config;
+    e->host = (struct cr_ledger_host){.context = e,
+                                      .verify = verify,
+                                      .verify_vertex = verify_vertex,
+                                      .on_result = on_result,
+                                      .newest_protocol = config->newest_protocol,
+                                      .read_payload = read_payload,
+                                      .verify_digest = cr_verify_digest,
+                                      .on_key_change = on_key_change};
+    e->host.state = *cr_state_db_writer(config->db);
+    e->ledger = make_ledger(e);
+    e->checkpoint = cr_checkpoint_new(config->db, config->wake_fd);
+    *failure = (struct cr_store_failure){.err = CR_ERR_FULL, .text = "out of memory"};
+    if (e->ledger && e->checkpoint && start(e, head, empty, failure) == CR_OK) return e;
+    cr_executor_free(e);
+    return NULL;
+}
+
+static void forget(struct cr_executor *e, struct pending *p)
+{
+    for (uint32_t i = 0; i < p->bodies_count; i++)
+        cr_body_give(e->config.bodies, p->bodies[i]);
+    free(p->bodies);
+    free(p->record);
+    *p = (struct pending){0};
+}
+
+void cr_executor_free(struct cr_executor *e)
+{
+    if (!e) return;
+    for (; e->first < e->end; e->first++)
+        forget(e, &e->pending[e->first % CR_EXECUTOR_COMMITS_MAX]);
+    end_reading(e);
+    cr_checkpoint_free(e->checkpoint);
+    free(e->results);
+    free(e->arena_memory);
+    free(e);
+}
+
+void cr_executor_set_api(struct cr_executor *e, struct cr_api *api)
+{
+    e->api = api;
+}
+
+void cr_executor_set_meter(struct cr_executor *e, struct cr_meter *meter)
+{
+    e->meter = meter;
+}
+
+/* ---- commits of the core ---- */
+
+uint32_t cr_executor_room(const struct cr_executor *e)
+{
+    return CR_EXECUTOR_COMMITS_MAX - (uint32_t)(e->end - e->first);
+}
+
+static bool hold(struct cr_executor *e, struct pending *p, const struct cr_effect *effect,
+                 const struct cr_commit_record *record)
+{
+    const struct cr_commit *commit = &effect->commit.record;
+    const size_t bytes = cr_commit_record_bytes(record, commit);
+    p->record = malloc(bytes);
+    p->bodies = malloc((commit->vertices_count + 1) * sizeof p->bodies[0]);
+    if (!p->record || !p->bodies) return false;
+    p->commit = (struct cr_ledger_commit){.index = commit->index,
+                                          .digest = effect->commit.digest,
+                                          .timestamp_ms = commit->timestamp_ms,
+                                          .closing = commit->closing};
+    p->commit.counts =
+        cr_schedule_counts(commit, record->schedule, record->schedule_bytes, &e->counts);
+    p->leader_round = commit->leader_round;
+    p->gc_round = commit->gc_round;
+    for (uint32_t i = 0; i < commit->vertices_count; i++) {
+        p->bodies[i] = effect->commit.bodies[i];
+        cr_body_take(e->config.bodies, p->bodies[i]);
+    }
+    p->bodies_count = commit->vertices_count;
+    return cr_commit_record_encode(record, commit, p->record, bytes) == bytes;
+}
+
+static bool is_awaited(const struct cr_executor *e, const struct pending *p)
+{
+    for (uint32_t i = 0; i < p->bodies_count; i++) {
+        if (cr_body_get(e->config.bodies, p->bodies[i])->payload_count > 0) return true;
+    }
+    return p->commit.closing || e->end - e->due >= PUT_OFF_MAX;
+}
+
+bool cr_executor_put(struct cr_executor *e, const struct cr_effect *effect,
+                     const struct cr_commit_record *record, struct cr_disk *disk)
+{
+    if (cr_executor_room(e) == 0 || cr_disk_room(disk) == 0) return false;
+    const uint32_t tag = (uint32_t)(e->end % CR_EXECUTOR_COMMITS_MAX);
+    struct pending *p = &e->pending[tag];
+    CR_ASSERT(effect->commit.record.index == cr_executor_head(e)->index + (e->end - e->first) + 1);
+    if (!hold(e, p, effect, record)) {
+        forget(e, p);
+        return false;
+    }
+    const struct cr_disk_item item = {.kind = CR_LOG_COMMIT,
+                                      .tag = tag,
+                                      .bytes = p->record,
+                                      .bytes_count =
+                                          cr_commit_record_bytes(record, &effect->commit.record),
+                                      .awaited = is_awaited(e, p)};
+    CR_ASSERT(cr_disk_put(disk, &item));
+    e->end++;
+    if (item.awaited) e->due = e->end;
+    return true;
+}
+
+bool cr_executor_has_put_off(const struct cr_executor *e)
+{
+    return e->due < e->end;
+}
+
+void cr_executor_hurry(struct cr_executor *e)
+{
+    e->due = e->end;
+}
+
+void cr_executor_logged(struct cr_executor *e, uint32_t tag, const struct cr_log_position *position)
+{
+    CR_ASSERT(tag < CR_EXECUTOR_COMMITS_MAX);
+    CR_ASSERT(e->pending[tag].record != NULL);
+    e->pending[tag].position = *position;
+}
+
+static void put_rows(struct cr_executor *e, const struct cr_ledger_commit *commit,
+                     uint32_t leader_round, uint32_t gc_round,
+                     const struct cr_log_position *position)
+{
+    const struct cr_ledger_head *head = cr_ledger_head(e->ledger);
+    struct cr_commit_row row = {.index = commit->index,
+                                .digest = commit->digest,
+                                .effects_digest = head->effects_digest,
+                                .leader_round = leader_round,
+                                .gc_round = gc_round,
+                                .timestamp_ms = commit->timestamp_ms,
+                                .txs_count = e->txs_in_commit,
+                                .position = *position};
+    if (head->checkpoint_index == commit->index) row.state_root = head->state_root;
+    cr_state_db_put_commit(e->config.db, &row);
+}
+
+/* Gives the hash of a finished checkpoint to the ledger and stores it. */
+static void take_checkpoint(struct cr_executor *e)
+{
+    const struct cr_ledger_head *head = cr_ledger_head(e->ledger);
+    e->stats.checkpoint_us = cr_checkpoint_end(e->checkpoint);
+    cr_ledger_take_checkpoint(e->ledger);
+    cr_state_db_put_root(e->config.db, head->checkpoint_index, &head->state_root);
+}
+
+/* False: a payload cannot be read. Then the database transaction must be discarded (cannot_read),
+ * and the ledger must not be used again. */
+static bool execute(struct cr_executor *e, const struct cr_ledger_commit *commit,
+                    const uint32_t *bodies, const struct cr_log_position *vertices)
+{
+    e->running.bodies = bodies;
+    e->running.vertices = vertices;
+    e->running.failed = false;
+    e->txs_in_commit = 0;
+    const uint64_t start_us = cr_now_us();
+    cr_ledger_execute(e->ledger, commit);
+    if (commit->closing && e->meter) cr_meter_add_closing(e->meter, cr_now_us() - start_us);
+    end_reading(e);
+    return !e->running.failed;
+}
+
+static bool is_checkpoint_due(const struct cr_executor *e, uint64_t index, bool blocks)
+{
+    return cr_ledger_is_checkpoint(e->ledger, index) &&
+           !cr_checkpoint_is_under_way(e->checkpoint) &&
+           cr_checkpoint_is_due(index, e->config.genesis->params.checkpoint_commits,
+                                cr_state_db_unhashed(e->config.db), blocks);
+}
+
+static bool execute_pending(struct cr_executor *e, struct pending *p)
+{
+    for (uint32_t i = 0; i < p->bodies_count; i++) {
+        const struct cr_body *body = cr_body_get(e->config.bodies, p->bodies[i]);
+        cr_state_db_put_vertex(e->config.db, p->commit.index, &body->ref.digest, &body->position);
+    }
+    p->commit.payloads_count = p->bodies_count;
+    p->commit.later = true;
+    /* A closing commit may be the last one of protocol 1, which the ledger hashes at once. */
+    p->commit.no_checkpoint = !is_checkpoint_due(e, p->commit.index, p->commit.closing);
+    if (!execute(e, &p->commit, p->bodies, NULL)) return false;
+    put_rows(e, &p->commit, p->leader_round, p->gc_round, &p->position);
+    return true;
+}
+
+/* Reports the result "expired" for transactions in the mempool that can no longer execute. */
+static void expire(struct cr_executor *e)
+{
+    struct cr_mempool_expired list[EXPIRED_PER_RUN];
+    const uint64_t index = cr_ledger_head(e->ledger)->index;
+    const uint32_t count = cr_mempool_expire(e->config.mempool, index, list, EXPIRED_PER_RUN);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cr_tx tx = {.id = list[i].id,
+                                 .valid_until_commit = list[i].valid_until_commit};
+        const struct cr_ledger_tx_result result = {
+            .tx = &tx, .commit_index = index, .result = CR_RESULT_EXPIRED};
+        cr_state_db_put_tx(e->config.db, &result);
+        e->stats.results[CR_RESULT_EXPIRED]++;
+        if (!room_for_result(e)) continue;
+        e->results[e->results_count++] =
+            (struct cr_api_result){.id = tx.id, .commit_index = index, .result = CR_RESULT_EXPIRED};
+    }
+}
+
+static void publish(struct cr_executor *e)
+{
+    for (uint32_t i = 0; i < e->results_count; i++)
+        cr_mempool_remove(e->config.mempool, &e->results[i].id);
+    if (e->api && e->results_count > 0) cr_api_final(e->api, e->results, e->results_count);
+    e->results_count = 0;
+}
+
+/* A commit is ready when its record is in the log and the workers have verified its clients'
+ * signatures. The main loop would have to verify them one by one. */
+static bool is_ready(const struct cr_executor *e, const struct pending *p)
+{
+    for (uint32_t i = 0; i < p->bodies_count; i++) {
+        if (cr_body_get(e->config.bodies, p->bodies[i])->verifying) return false;
+    }
+    return p->position.sequence > 0;
+}
+
+/* Whether commits wait for the checkpoint that is being hashed: its snapshot must not take all
+ * memory. */
+static bool is_paused(const struct cr_executor *e)
+{
+    return cr_checkpoint_is_under_way(e->checkpoint) && !cr_checkpoint_is_done(e->checkpoint) &&
+           cr_state_db_is_crowded(e->config.db);
+}
+
+static uint64_t count_ready(const struct cr_executor *e)
+{
+    uint64_t ready = 0;
+    while (e->first + ready < e->due && ready < COMMITS_PER_RUN) {
+        const struct pending *p = &e->pending[(e->first + ready) % CR_EXECUTOR_COMMITS_MAX];
+        if (!is_ready(e, p) || is_paused(e)) break;
+        ready++;
+    }
+    return ready;
+}
+
+bool cr_executor_is_ready(const struct cr_executor *e)
+{
+    return count_ready(e) > 0;
+}
+
+/* Whether the last commit has opened a checkpoint. Then the database transaction must end, so that
+ * a snapshot has exactly this state. */
+static bool has_new_checkpoint(const struct cr_executor *e)
+{
+    return cr_ledger_has_open_checkpoint(e->ledger) && !cr_checkpoint_is_under_way(e->checkpoint);
+}
+
+static enum cr_err cannot_read(struct cr_executor *e, const struct cr_log_position *commit,
+                               struct cr_store_failure *failure)
+{
+    char what[120];
+    cr_state_db_cancel(e->config.db);
+    (void)snprintf(what, sizeof what,
+                   "the log is damaged: a vertex of the commit at record %" PRIu64
+                   " cannot be read",
+                   commit->sequence);
+    return cr_log_refuse(e->config.log, what, failure);
+}
+
+/* Executes ready commits, always whole ones, and counts them. */
+static enum cr_err execute_ready(struct cr_executor *e, uint64_t ready, uint64_t *count,
+                                 struct cr_store_failure *failure)
+{
+    const uint64_t end_us = cr_now_us() + RUN_US;
+    while (*count < ready && !has_new_checkpoint(e) && (*count == 0 || cr_now_us() < end_us)) {
+        struct pending *p = &e->pending[(e->first + *count) % CR_EXECUTOR_COMMITS_MAX];
+        if (!execute_pending(e, p)) return cannot_read(e, &p->position, failure);
+        ++*count;
+    }
+    return CR_OK;
+}
+
+enum cr_err cr_executor_run(struct cr_executor *e, bool *executed, struct cr_store_failure *failure)
+{
+    const uint64_t ready = count_ready(e);
+    const bool hashed = cr_checkpoint_is_done(e->checkpoint);
+    uint64_t count = 0;
+    *executed = false;
+    if (ready == 0 && !hashed) return CR_OK;
+
+    const uint64_t start_us = cr_now_us();
+    enum cr_err err = cr_state_db_begin(e->config.db, failure);
+    if (err == CR_OK && hashed) take_checkpoint(e);
+    if (err == CR_OK) err = execute_ready(e, ready, &count, failure);
+    if (err != CR_OK) return err;
+    expire(e);
+    err = end_execution(e, failure);
+    if (err != CR_OK) return err;
+
+    for (uint64_t i = 0; i < count; i++, e->first++)
+        forget(e, &e->pending[e->first % CR_EXECUTOR_COMMITS_MAX]);
+    publish(e);
+    cr_histogram_add(&e->stats.commit_us, cr_now_us() - start_us);
+    *executed = true;
+    return has_new_checkpoint(e) ? cr_checkpoint_begin(e->checkpoint, e->ledger, failure) : CR_OK;
+}
+
+/* ---- recovery ---- */
+
+enum cr_err cr_executor_replay(struct cr_executor *e, const struct cr_logged_commit *logged,
+                               const struct cr_log_position *vertices,
+                               struct cr_store_failure *failure)
+{
+    const struct cr_log_position *position = &logged->position;
+    const struct cr_commit_view *commit = &logged->commit;
+    const struct cr_commit *record = &commit->head;
+    const struct cr_epoch_counts *counts = cr_schedule_counts(
+        record, logged->record.schedule, logged->record.schedule_bytes, &e->counts);
+    const struct cr_ledger_commit run = {.index = record->index,
+                                         .digest = logged->digest,
+                                         .timestamp_ms = record->timestamp_ms,
+                                         .closing = record->closing,
+                                         .no_checkpoint =
+                                             !is_checkpoint_due(e, record->index, true),
+                                         .payloads_count = record->vertices_count,
+                                         .counts = counts};
+    const enum cr_err err = cr_state_db_begin(e->config.db, failure);
+    if (err != CR_OK) return err;
+    for (uint32_t i = 0; i < record->vertices_count; i++) {
+        const struct cr_ref vertex = cr_commit_view_vertex(commit, i);
+        cr_state_db_put_vertex(e->config.db, record->index, &vertex.digest, &vertices[i]);
+    }
+    if (!execute(e, &run, NULL, vertices)) return cannot_read(e, position, failure);
+    put_rows(e, &run, record->leader_round, record->gc_round, position);
+    e->results_count = 0;
+    return end_execution(e, failure);
+}
+
+const struct cr_ledger_head *cr_executor_head(const struct cr_executor *e)
+{
+    return cr_ledger_head(e->ledger);
+}
+
+void cr_executor_stats(const struct cr_executor *e, struct cr_executor_stats *out)
+{
+    *out = e->stats;
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* mempool.h: signed transactions that clients have sent to this node and that have no result yet.
+ *
+ * A transaction is WAITING until a vertex of this node takes it. Then it is CARRIED by that vertex
+ * until some vertex with it is executed, until it expires, or until the vertex is dropped without a
+ * commit. Entries, bytes and entries for each account are limited: a full mempool refuses
+ * transactions and never grows. It is thread-safe: API threads add, and the main loop takes, under
+ * one lock. */
+#ifndef CR_NODE_PIPELINE_MEMPOOL_H
+#define CR_NODE_PIPELINE_MEMPOOL_H
+
+#include "base/histogram.h"
+#include "wire/tx.h"
+
+struct cr_mempool;
+
+struct cr_mempool_limits {
+    uint32_t txs_max;
+    uint32_t txs_per_account_max;
+    uint64_t bytes_max;
+    uint32_t payload_bytes_max; /* a transaction that fits into no payload would block all others */
+    uint32_t protocol;          /* a vertex with an operation of a later one would be invalid */
+};
+
+/* NULL: out of memory. */
+struct cr_mempool *cr_mempool_new(const struct cr_mempool_limits *limits);
+void cr_mempool_free(struct cr_mempool *mempool);
+
+/* Sets the limits that depend on the epoch, and drops the transactions that fit into no payload any
+ * more. The protocol never falls. */
+void cr_mempool_begin_epoch(struct cr_mempool *mempool, uint32_t protocol,
+                            uint32_t payload_bytes_max);
+
+/* Copies the transaction. CR_ERR_EXISTS: the mempool has it; CR_ERR_FULL: a limit is reached;
+ * CR_ERR_TOO_BIG: it fits into no payload; CR_ERR_VERSION: it needs a later protocol. */
+CR_MUST_CHECK enum cr_err cr_mempool_add(struct cr_mempool *mempool, const struct cr_tx *tx,
+                                         const uint8_t *bytes);
+bool cr_mempool_find(struct cr_mempool *mempool, const struct cr_hash *id, bool *carried);
+/* Whether the mempool has this transaction with the same signature. */
+bool cr_mempool_has_copy(struct cr_mempool *mempool, const struct cr_tx *tx);
+
+/* Fills a payload (wire/payload.h) with waiting transactions in the order of arrival, at most
+ * bytes_max bytes and CR_PAYLOAD_TXS_MAX transactions. Marks them as carried by `carrier`. Returns
+ * the length of the payload. */
+size_t cr_mempool_take(struct cr_mempool *mempool, uint32_t carrier, uint8_t *payload,
+                       size_t bytes_max, uint32_t *txs_count);
+/* The carrier was dropped without a commit: its transactions wait again, before all others. */
+void cr_mempool_requeue(struct cr_mempool *mempool, uint32_t carrier);
+/* Removes a transaction that has a result, or was refused by the ledger. */
+void cr_mempool_remove(struct cr_mempool *mempool, const struct cr_hash *id);
+
+struct cr_mempool_expired {
+    struct cr_hash id;
+    uint64_t valid_until_commit;
+};
+/* Removes up to `max` transactions that can no longer execute after commit `index`, and returns
+ * them. */
+uint32_t cr_mempool_expire(struct cr_mempool *mempool, uint64_t index,
+                           struct cr_mempool_expired *out, uint32_t max);
+
+struct cr_mempool_stats {
+    uint32_t txs, waiting;
+    uint64_t bytes;
+};
+void cr_mempool_stats(struct cr_mempool *mempool, struct cr_mempool_stats *out);
+
+/* The times since the arrival of transactions. */
+struct cr_mempool_delays {
+    struct cr_histogram proposed_us; /* until a vertex took them */
+    struct cr_histogram final_us;    /* until they had a result; expired ones do not count */
+};
+void cr_mempool_delays(struct cr_mempool *mempool, struct cr_mempool_delays *out);
+
+#endif

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/pipeline/vertex_signer.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "crypto/hash.h"
+#include "os/wake.h"
+
+/* The signer goes from GIVEN to DONE. The main loop takes all other steps: from FREE to GIVEN or
+ * SMALL, from SMALL to DONE, from DONE to FREE. */
+enum phase { FREE = 0, GIVEN, SMALL, DONE };
+
+struct cr_signer {
+    const struct cr_secret_key *key;
+    enum cr_alg alg;
+    uint8_t context[CR_VERTEX_CONTEXT_BYTES];
+    int wake_fd;
+    pthread_t thread;
+    pthread_mutex_t lock;
+    pthread_cond_t more;
+    bool stopping;
+    enum phase phase; /* under the lock */
+    struct cr_signer_job job;
+};
+
+size_t cr_signer_vertex_bytes(const struct cr_header *header, enum cr_alg alg)
+{
+    return cr_header_bytes(header) + 3 + cr_alg_sig_bytes(alg) + header->payload_bytes;
+}
+
+static void sign_vertex(const struct cr_signer *s, struct cr_signer_job *job)
+{
+    uint8_t header[CR_HEADER_BYTES_MAX];
+    uint8_t signature[CR_SIG_BYTES_MAX];
+    size_t signature_bytes = 0;
+    const size_t payload_offset = job->vertex_bytes - job->header.payload_bytes;
+
+    job->header.payload_root = cr_hash_of(job->vertex + payload_offset, job->header.payload_bytes);
+    const size_t header_bytes = cr_header_encode(&job->header, header, sizeof header);
+    job->digest = cr_header_digest(header, header_bytes);
+    job->failed = cr_sign(s->key, s->context, sizeof s->context, job->digest.bytes, CR_HASH_BYTES,
+                          signature, &signature_bytes) != CR_OK;
+    if (job->failed) return;
+    const size_t head_bytes = cr_vertex_encode_head(&job->header, s->alg, signature,
+                                                    signature_bytes, job->vertex, payload_offset);
+    CR_ASSERT(head_bytes == payload_offset);
+}
+
+static void *run_signer(void *context)
+{
+    struct cr_signer *s = context;
+    for (;;) {
+        pthread_mutex_lock(&s->lock);
+        while (s->phase != GIVEN && !s->stopping)
+            pthread_cond_wait(&s->more, &s->lock);
+        const bool stopping = s->stopping;
+        pthread_mutex_unlock(&s->lock);
+        if (stopping) return NULL;
+        sign_vertex(s, &s->job);
+        pthread_mutex_lock(&s->lock);
+        s->phase = DONE;
+        pthread_mutex_unlock(&s->lock);
+        cr_wake(s->wake_fd);
+    }
+}
+
+struct cr_signer *cr_signer_start(const struct cr_secret_key *key, const struct cr_hash *genesis_id,
+                                  int wake_fd)
+{
+    struct cr_public_key public_key;
+    struct cr_signer *s = calloc(1, sizeof *s);
+    if (!s) return NULL;
+    cr_secret_key_public(key, &public_key);
+    s->key = key;
+    s->alg = public_key.alg;
+    s->wake_fd = wake_fd;
+    cr_vertex_context(genesis_id, s->context);
+    pthread_mutex_init(&s->lock, NULL);
+    pthread_cond_init(&s->more, NULL);
+    if (pthread_create(&s->thread, NULL, run_signer, s) == 0) return s;
+    free(s);
+    return NULL;
+}
+
+void cr_signer_stop(struct cr_signer *s)
+{
+    if (!s) return;
+    pthread_mutex_lock(&s->lock);
+    s->stopping = true;
+    pthread_cond_signal(&s->more);
+    pthread_mutex_unlock(&s->lock);
+    pthread_join(s->thread, NULL);
+    pthread_cond_destroy(&s->more);
+    pthread_mutex_destroy(&s->lock);
+    free(s);
+}
+
+static bool is_in_phase(struct cr_signer *s, enum phase phase)
+{
+    pthread_mutex_lock(&s->lock);
+    const bool is = s->phase == phase;
+    pthread_mutex_unlock(&s->lock);
+    return is;
+}
+
+static void set_phase(struct cr_signer *s, enum phase phase)
+{
+    pthread_mutex_lock(&s->lock);
+    s->phase = phase;
+    pthread_mutex_unlock(&s->lock);
+    if (phase == GIVEN) pthread_cond_signal(&s->more);
+}
+
+void cr_signer_use_key(struct cr_signer *s, const struct cr_secret_key *key)
+{
+    CR_ASSERT(is_in_phase(s, FREE));
+    s->key = key;
+}
+
+struct cr_signer_job *cr_signer_new(struct cr_signer *s)
+{
+    CR_ASSERT(is_in_phase(s, FREE));
+    return &s->job;
+}
+
+/* A small job is left to cr_signer_done: the core is in the middle of a step. */
+void cr_signer_submit(struct cr_signer *s)
+{
+    const bool is_small = s->job.header.payload_bytes <= CR_SIGNER_SMALL_BYTES;
+    set_phase(s, is_small ? SMALL : GIVEN);
+}
+
+bool cr_signer_has_small(struct cr_signer *s)
+{
+    return is_in_phase(s, SMALL);
+}
+
+struct cr_signer_job *cr_signer_done(struct cr_signer *s)
+{
+    if (is_in_phase(s, SMALL)) {
+        sign_vertex(s, &s->job);
+        set_phase(s, DONE);
+    }
+    return is_in_phase(s, DONE) ? &s->job : NULL;
+}
+
+void cr_signer_release(struct cr_signer *s)
+{
+    set_phase(s, FREE);
+}

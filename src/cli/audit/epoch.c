@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto epoch show, creto epoch verify: certificates of epochs, fetched and checked
+ * (docs/protocol.md 6.8). */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "audit/epoch_json.h"
+#include "cli/audit/epoch.h"
+#include "cli/requests.h"
+#include "cli/shell.h"
+#include "config/config_text.h"
+#include "config/genesis/genesis_file.h"
+
+/* ---- show ---- */
+
+struct show {
+    struct cr_words words;
+    struct cr_urls urls;
+    const char *api, *out;
+    uint64_t via;
+    bool json, chain, proof;
+};
+
+static int fetch(struct show *show, const char *which, json_t **out)
+{
+    char path[64];
+    (void)snprintf(path, sizeof path, "/v1/epochs/%.40s", which);
+    return cr_cli_get_json(&show->urls, path, out);
+}
+
+static int fetch_number(struct show *show, uint64_t epoch, json_t **out)
+{
+    char which[24];
+    (void)snprintf(which, sizeof which, "%" PRIu64, epoch);
+    return fetch(show, which, out);
+}
+
+/* Fetches all certificates up to `last` as a list. */
+static int fetch_chain(struct show *show, const json_t *last, json_t **out)
+{
+    const uint64_t end = cr_client_number(last, "epoch");
+    json_t *list = json_array();
+    int code = CR_EXIT_OK;
+    for (uint64_t epoch = 2; epoch < end && code == CR_EXIT_OK; epoch++) {
+        json_t *one = NULL;
+        code = fetch_number(show, epoch, &one);
+        if (code == CR_EXIT_OK) json_array_append_new(list, one);
+    }
+    json_array_append_new(list, json_deep_copy(last));
+    *out = list;
+    return code;
+}
+
+static const json_t *seat_of(const json_t *certificate, uint64_t seat)
+{
+    return json_array_get(json_object_get(certificate, "validators"), seat);
+}
+
+/* Whether the signers of `certificate` are a quorum of the epoch `proven`. They have the keys of
+ * the epoch `before` it. A key that is not shown is that of the genesis. */
+static bool is_quorum(const json_t *proven, const json_t *before, const json_t *certificate)
+{
+    const json_t *votes = json_object_get(certificate, "votes");
+    uint64_t stake[CR_VALIDATORS_MAX];
+    uint32_t count = 0;
+    struct cr_authors signers = {0};
+    struct cr_committee committee;
+    for (; count < CR_VALIDATORS_MAX && seat_of(proven, count); count++)
+        stake[count] = cr_client_number(seat_of(proven, count), "stake");
+    for (size_t i = 0; i < json_array_size(votes); i++) {
+        const uint64_t seat = cr_client_number(json_array_get(votes, i), "seat");
+        if (seat < count && strcmp(cr_client_text(seat_of(proven, seat), "consensus_key"),
+                                   cr_client_text(seat_of(before, seat), "consensus_key")) == 0)
+            cr_authors_add(&signers, (uint32_t)seat);
+    }
+    return cr_committee_init(&committee, &(struct cr_hash){{0}}, 1, stake, count) == CR_OK &&
+           cr_committee_stake_of(&committee, &signers) >= committee.quorum;
+}
+
+/* Appends the certificate of epoch *to if the last one of `list`, of epoch `from`, proves it; else
+ * that of the epoch halfway, and so on. Sets *to to its epoch. */
+static int append_step(struct show *show, json_t *list, uint64_t from, uint64_t *to)
+{
+    const json_t *proven = json_array_get(list, json_array_size(list) - 1);
+    for (;; *to = from + (*to - from) / 2) {
+        json_t *certificate = NULL, *before = NULL;
+        int code = fetch_number(show, *to, &certificate);
+        const bool may_skip = *to > from + 1 && cr_client_number(certificate, "protocol") > 1;
+        if (code == CR_EXIT_OK && may_skip) code = fetch_number(show, *to - 1, &before);
+        const bool fits = *to == from + 1 || (may_skip && is_quorum(proven, before, certificate));
+        if (code == CR_EXIT_OK && fits) json_array_append(list, certificate);
+        json_decref(certificate);
+        json_decref(before);
+        if (code != CR_EXIT_OK || fits) return code;
+    }
+}
+
+/* Fetches few certificates that prove `last`. The first is that of epoch 2, because the command
+ * does not know the stakes of the genesis. */
+static int fetch_proof(struct show *show, const json_t *last, json_t **out)
+{
+    const uint64_t end = cr_client_number(last, "epoch");
+    int code = CR_EXIT_OK;
+    if (cr_client_number(last, "protocol") <= CR_PROTOCOL_1) return fetch_chain(show, last, out);
+    *out = json_array();
+    for (uint64_t from = CR_GENESIS_EPOCH; from < end && code == CR_EXIT_OK;) {
+        uint64_t to = from < show->via ? cr_min(show->via, end) : end;
+        if (from == CR_GENESIS_EPOCH) to = from + 1;
+        code = append_step(show, *out, from, &to);
+        from = to;
+    }
+    return code;
+}
+
+static void print_certificate(const json_t *certificate)
+{
+    const json_t *table = json_object_get(certificate, "validators");
+    const json_t *votes = json_object_get(certificate, "votes");
+    printf("epoch       %" PRIu64 "\norigin      %s\nbegins      after commit %" PRIu64 "\n"
+           "commit      %s\neffects     %s\nvalidators  %s\nsigned by   ",
+           cr_client_number(certificate, "epoch"), cr_client_text(certificate, "origin"),
+           cr_client_number(certificate, "commit_index"),
+           cr_client_text(certificate, "commit_digest"),
+           cr_client_text(certificate, "effects_digest"),
+           cr_client_text(certificate, "validators_hash"));
+    for (size_t i = 0; i < json_array_size(votes); i++) {
+        const uint64_t seat = cr_client_number(json_array_get(votes, i), "seat");
+        printf("%s%s", i > 0 ? ", " : "", cr_client_text(json_array_get(table, seat), "name"));
+    }
+    printf("\n\n%-5s %-20s %14s\n", "seat", "validator", "stake");
+    for (size_t i = 0; i < json_array_size(table); i++) {
+        const json_t *v = json_array_get(table, i);
+        printf("%-5" PRIu64 " %-20s %14" PRIu64 "\n", cr_client_number(v, "seat"),
+               cr_client_text(v, "name"), cr_client_number(v, "stake"));
+    }
+}
+
+int cr_cli_epoch_show(const struct cr_command *command, int words, char **word)
+{
+    static struct show show;
+    const struct cr_option list[] = {
+        cr_cli_api_option(&show.api),
+        {.name = "out",
+         .kind = CR_OPTION_TEXT,
+         .value = "FILE",
+         .out = &show.out,
+         .meaning = "write it into a new file"},
+        {.name = "chain",
+         .kind = CR_OPTION_SWITCH,
+         .out = &show.chain,
+         .meaning = "with all certificates before it, so that the genesis proves it"},
+        {.name = "proof",
+         .kind = CR_OPTION_SWITCH,
+         .out = &show.proof,
+         .meaning = "the same, but skip the certificates that are not needed"},
+        {.name = "via",
+         .kind = CR_OPTION_NUMBER,
+         .value = "EPOCH",
+         .out = &show.via,
+         .meaning = "with --proof: do not skip this epoch, for 'epoch verify --trusted'",
+         .least = 1,
+         .most = INT64_MAX},
+        {.name = "json", .kind = CR_OPTION_SWITCH, .out = &show.json, .meaning = "as JSON"},
+    };
+    const struct cr_options options = {.command = command,
+                                       .list = list,
+                                       .count = CR_COUNT_OF(list),
+                                       .words_most = 1,
+                                       .words = &show.words};
+    int code = cr_options_read(&options, words, word);
+    if (code >= 0) return code;
+    json_t *certificate = NULL, *chain = NULL;
+    code = cr_cli_urls(show.api, &show.urls);
+    if (code == CR_EXIT_OK)
+        code = fetch(&show, show.words.count > 0 ? show.words.list[0] : "latest", &certificate);
+    if (code == CR_EXIT_OK && show.chain) code = fetch_chain(&show, certificate, &chain);
+    if (code == CR_EXIT_OK && show.proof && !chain) code = fetch_proof(&show, certificate, &chain);
+    if (code == CR_EXIT_OK && show.out)
+        code = cr_cli_save_proof(show.out, chain ? chain : certificate, "epoch verify",
+                                 "--genesis FILE");
+    if (code == CR_EXIT_OK && show.json)
+        cr_cli_print_json(json_incref(chain ? chain : certificate));
+    else if (code == CR_EXIT_OK && !show.out)
+        print_certificate(certificate);
+    json_decref(chain);
+    json_decref(certificate);
+    return code;
+}
+
+/* ---- verify ---- */
+
+static int read_one(struct cr_roster *roster, struct cr_epoch_proof *proof, const char *path,
+                    const json_t *json)
+{
+    const char *chain = cr_client_text(json, "genesis_id");
+    char own[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(roster->chain.genesis->id.bytes, CR_HASH_BYTES, own);
+    if (chain[0] != 0 && strcmp(chain, own) != 0)
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is of another chain: its genesis is %.64s",
+                           path, chain);
+    if (!cr_epoch_proof_from_json(json, roster->chain.genesis->validators_count, proof))
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is not a certificate: %s", path, proof->text);
+    if (cr_roster_add(roster, proof)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_VERIFICATION,
+                       "%s: the certificate of epoch %" PRIu64 " proves nothing: %s", path,
+                       proof->cert.epoch.number, roster->chain.text);
+}
+
+static int read_all(struct cr_roster *roster, struct cr_epoch_proof *proof, const char *path,
+                    const json_t *json)
+{
+    int code = json_is_array(json) ? CR_EXIT_OK : read_one(roster, proof, path, json);
+    for (size_t i = 0; code == CR_EXIT_OK && i < json_array_size(json); i++)
+        code = read_one(roster, proof, path, json_array_get(json, i));
+    return code;
+}
+
+static int read_file(struct cr_roster *roster, struct cr_epoch_proof *proof, const char *path)
+{
+    int code;
+    json_t *json = cr_cli_load_long_json(path, &code);
+    if (!json) return code;
+    code = read_all(roster, proof, path, json);
+    json_decref(json);
+    return code;
+}
+
+int cr_cli_roster_read(struct cr_roster *roster, const struct cr_words *files)
+{
+    struct cr_epoch_proof *proof = malloc(sizeof *proof);
+    int code = CR_EXIT_OK;
+    if (!proof) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    for (uint32_t i = 0; code == CR_EXIT_OK && i < files->count; i++)
+        code = read_file(roster, proof, files->list[i]);
+    free(proof);
+    return code;
+}
+
+struct check {
+    struct cr_words words;
+    const char *genesis_path, *trusted;
+    bool json;
+    struct cr_genesis genesis;
+    struct cr_roster roster;
+};
+
+static void print_proved(const struct check *check)
+{
+    const struct cr_epoch_chain *chain = &check->roster.chain;
+    const struct cr_committee *committee = &chain->committee;
+    char digest[2 * CR_HASH_BYTES + 1], effects[2 * CR_HASH_BYTES + 1];
+    char origin[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(committee->origin.bytes, CR_HASH_BYTES, origin);
+    cr_hex_encode(chain->began.digest.bytes, CR_HASH_BYTES, digest);
+    cr_hex_encode(chain->began.effects_digest.bytes, CR_HASH_BYTES, effects);
+    if (check->json) {
+        cr_cli_print_json(json_pack(
+            "{s:I,s:s,s:I,s:s,s:s,s:i,s:I,s:I}", "epoch", (json_int_t)chain->epoch, "origin",
+            origin, "commit_index", (json_int_t)chain->began.index, "commit_digest", digest,
+            "effects_digest", effects, "members", (int)cr_authors_count(&committee->members),
+            "total_stake", (json_int_t)committee->total, "quorum", (json_int_t)committee->quorum));
+        return;
+    }
+    printf("proved      epoch %" PRIu64 ", which begins after commit %" PRIu64 "\n"
+           "origin      %s\ncommit      %s\neffects     %s\n\n%-5s %-20s %14s\n",
+           chain->epoch, chain->began.index, origin, digest, effects, "seat", "validator", "stake");
+    for (uint32_t seat = 0; seat < committee->validators_count; seat++)
+        printf("%-5" PRIu32 " %-20s %14" PRIu64 "\n", seat, chain->validators[seat].name,
+               committee->stake[seat]);
+}
+
+/* Verifies the chain from the genesis to the last certificate. It must contain the trusted
+ * checkpoint, if there is one. */
+static int prove(struct check *check)
+{
+    struct cr_epoch_chain *chain = &check->roster.chain;
+    struct cr_config_failure failure;
+    struct cr_trusted_epoch trusted = {0};
+    if (check->trusted && !cr_config_parse_epoch(check->trusted, &trusted)) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--trusted: '%.100s' is not NUMBER:ORIGIN; 'creto epoch show' of "
+                           "somebody you trust prints both",
+                           check->trusted);
+    }
+    const enum cr_err err = cr_genesis_load(check->genesis_path, &check->genesis, &failure);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    if (!cr_roster_init(&check->roster, &check->genesis))
+        return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    chain->trusted = trusted;
+    const int code = cr_cli_roster_read(&check->roster, &check->words);
+    if (code != CR_EXIT_OK) return code;
+    if (chain->epoch == CR_GENESIS_EPOCH)
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "there is no certificate in these files");
+    if (chain->epoch >= trusted.number) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_VERIFICATION,
+                       "the certificates end with epoch %" PRIu64 ", before the trusted one; "
+                       "this fetches all: %s epoch show --chain",
+                       chain->epoch, cr_shell_program());
+}
+
+int cr_cli_epoch_verify(const struct cr_command *command, int words, char **word)
+{
+    static struct check check;
+    const struct cr_option list[] = {
+        {.name = "genesis",
+         .kind = CR_OPTION_TEXT,
+         .value = "FILE",
+         .out = &check.genesis_path,
+         .meaning = "the genesis of the chain"},
+        {.name = "trusted",
+         .kind = CR_OPTION_TEXT,
+         .value = "NUMBER:ORIGIN",
+         .out = &check.trusted,
+         .meaning = "an epoch that somebody you trust has named; another history is refused"},
+        cr_cli_json_option(&check.json),
+    };
+    const struct cr_options options = {.command = command,
+                                       .list = list,
+                                       .count = CR_COUNT_OF(list),
+                                       .words_least = 1,
+                                       .words_most = CR_WORDS_MAX,
+                                       .words = &check.words};
+    int code = cr_options_read(&options, words, word);
+    if (code >= 0) return code;
+    if (!check.genesis_path)
+        return cr_cli_fail(CR_EXIT_USAGE, "certificates are checked against a genesis: "
+                                          "--genesis FILE");
+    code = prove(&check);
+    if (code == CR_EXIT_OK) print_proved(&check);
+    cr_roster_deinit(&check.roster);
+    return code;
+}
+
+/* ---- init --epochs ---- */
+
+static int check_for_node(const struct cr_config *config, const char *path, const json_t *json)
+{
+    static struct cr_genesis genesis;
+    static struct cr_roster roster;
+    static struct cr_epoch_proof proof;
+    struct cr_config_failure failure;
+    const json_t *first = json_is_array(json) ? json_array_get(json, 0) : json;
+    if (!cr_epoch_proof_from_json(first, CR_VALIDATORS_MAX, &proof))
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is not a certificate: %s", path, proof.text);
+    const enum cr_err err = cr_genesis_load(config->genesis, &genesis, &failure);
+    if (err == CR_ERR_NOT_FOUND) return CR_EXIT_OK; /* the node verifies them at each start */
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    const int code = cr_roster_init(&roster, &genesis)
+                         ? read_all(&roster, &proof, path, json)
+                         : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    cr_roster_deinit(&roster);
+    return code;
+}
+
+int cr_cli_install_epochs(const char *home, const char *path)
+{
+    static struct cr_config config;
+    char target[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(target, home, "epochs.json"))
+        return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
+    int code = cr_cli_config_load(home, &config);
+    json_t *json = code == CR_EXIT_OK ? cr_cli_load_long_json(path, &code) : NULL;
+    if (!json) return code;
+    code = check_for_node(&config, path, json);
+    char *text = code == CR_EXIT_OK ? json_dumps(json, JSON_COMPACT) : NULL;
+    json_decref(json);
+    if (code != CR_EXIT_OK) return code;
+    const enum cr_err err = text ? cr_cli_replace_file(target, text) : CR_ERR_FULL;
+    if (err != CR_OK)
+        code = cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", target, cr_cli_reason(err));
+    free(text);
+    return code;
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto protocol: the running protocol number, and the stake that accepts the next one. */
+#include <inttypes.h>
+
+#include "cli/query/query.h"
+#include "wire/commit.h"
+
+static void print_next(const json_t *answer)
+{
+    const json_t *next = json_object_get(answer, "next");
+    const json_t *names = json_object_get(next, "validators");
+    const uint64_t protocol = cr_client_number(next, "protocol");
+    const uint64_t stake = cr_client_number(next, "stake"),
+                   quorum = cr_client_number(next, "quorum");
+    if (json_is_null(next)) {
+        printf("\nThis node runs a draft; a newer program changes over to protocol 2.\n");
+        return;
+    }
+    printf("\nprotocol %" PRIu64 "  signalled by stake %" PRIu64 ", a quorum is %" PRIu64 "%s",
+           protocol, stake, quorum, json_array_size(names) > 0 ? ":" : "\n");
+    for (size_t i = 0; i < json_array_size(names); i++)
+        printf(" %s%s", json_string_value(json_array_get(names, i)),
+               i + 1 == json_array_size(names) ? "\n" : ",");
+    if (stake > 0 && json_is_false(json_object_get(next, "decided"))) {
+        printf("It waits for the deciding account: creto settings set protocol=%" PRIu64 "\n",
+               protocol);
+    } else if (stake >= quorum) {
+        printf("The next epoch has protocol %" PRIu64 ".\n", protocol);
+    }
+    if (stake > 0 && protocol > cr_client_number(answer, "known") && protocol != CR_PROTOCOL_DRAFT)
+        printf("The program of this node does not know it: install a newer one.\n");
+}
+
+static void print_answer(const json_t *answer)
+{
+    printf("epoch       %" PRIu64 "\nprotocol    %" PRIu64 "\nknown here  %" PRIu64 "\n",
+           cr_client_number(answer, "epoch"), cr_client_number(answer, "protocol"),
+           cr_client_number(answer, "known"));
+    print_next(answer);
+}
+
+int cr_cli_protocol(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_query query;
+    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 0);
+    return code >= 0 ? code : cr_cli_show(&query.urls, "/v1/protocol", query.json, print_answer);
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CR_CLI_QUERY_STATUS_H
+#define CR_CLI_QUERY_STATUS_H
+
+#include <jansson.h>
+#include <stddef.h>
+
+/* Describes in one line whether a node is in sync, or how far it is behind and how fast it catches
+ * up. `node` is the answer of GET /v1/node/status. */
+void cr_status_sync(const json_t *node, char *out, size_t out_bytes);
+
+#endif

@@ -1,0 +1,448 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto genesis new|show|id */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/account_word.h"
+#include "cli/assignments.h"
+#include "cli/setup/genesis_quotas.h"
+#include "cli/shell.h"
+#include "config/genesis/genesis_file.h"
+#include "config/group_json.h"
+#include "ledger/governance/groups.h"
+#include "ledger/governance/settings.h"
+#include "os/clock.h"
+#include "wire/commit.h"
+
+/* "FILE=BALANCE" */
+static int add_account(const char *text, struct cr_genesis *genesis)
+{
+    const char *equals = strrchr(text, '=');
+    char path[CR_PATH_BYTES_MAX], *end = NULL;
+    if (equals == NULL || equals == text || equals[1] < '0' || equals[1] > '9') {
+        return cr_cli_fail(CR_EXIT_USAGE, "--account: '%s' is not FILE=BALANCE", text);
+    }
+    const size_t bytes = (size_t)(equals - text);
+    if (bytes >= sizeof path) return cr_cli_fail(CR_EXIT_USAGE, "--account: the path is too long");
+    memcpy(path, text, bytes);
+    path[bytes] = 0;
+    const unsigned long long balance = strtoull(equals + 1, &end, 10);
+    if (*end != 0 || balance > INT64_MAX) {
+        return cr_cli_fail(CR_EXIT_USAGE, "--account: %s is not a balance below 2^63", equals + 1);
+    }
+    if (genesis->accounts_count == CR_GENESIS_ACCOUNTS_MAX) {
+        return cr_cli_fail(CR_EXIT_USAGE, "--account: more than %d", CR_GENESIS_ACCOUNTS_MAX);
+    }
+    struct cr_genesis_account *account = &genesis->accounts[genesis->accounts_count++];
+    account->balance = balance;
+    return cr_cli_public_key_load(path, &account->key);
+}
+
+static int gather(const struct cr_words *validators, const struct cr_words *accounts,
+                  struct cr_genesis *genesis)
+{
+    if (validators->count > CR_VALIDATORS_MAX) {
+        return cr_cli_fail(CR_EXIT_USAGE, "--validator: more than %d", CR_VALIDATORS_MAX);
+    }
+    genesis->validators_count = validators->count;
+    for (uint32_t i = 0; i < validators->count; i++) {
+        const int code = cr_cli_validator_load(validators->list[i], &genesis->validators[i]);
+        if (code != CR_EXIT_OK) return code;
+    }
+    for (uint32_t i = 0; i < accounts->count; i++) {
+        const int code = add_account(accounts->list[i], genesis);
+        if (code != CR_EXIT_OK) return code;
+    }
+    return CR_EXIT_OK;
+}
+
+static int save(struct cr_genesis *genesis, const char *path, bool json)
+{
+    struct cr_config_failure failure;
+    const enum cr_err err = cr_genesis_save(genesis, path, &failure);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    char id[2 * CR_HASH_BYTES + 1], quoted[CR_SHELL_WORD_BYTES];
+    cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
+    if (!cr_genesis_is_open(genesis)) {
+        fputs("warning: no --operator: the validators of this chain can never change, and a lost "
+              "one can never be replaced\n",
+              stderr);
+    }
+    if (json) {
+        cr_cli_print_json(json_pack("{s:s,s:s,s:i}", "file", path, "id", id, "validators",
+                                    (int)genesis->validators_count));
+        return CR_EXIT_OK;
+    }
+    printf("%s  %s\n", id, path);
+    fprintf(stderr, "every member compares this id: creto genesis id %s\n",
+            cr_shell_word(path, quoted));
+    return CR_EXIT_OK;
+}
+
+/* The options of 'genesis new'. */
+struct new_genesis {
+    const char *chain, *profile, *protocol, *operator_key, *registrar;
+    bool json;
+    uint64_t timestamp_ms, epoch_rounds, epoch_ms;
+    struct cr_words out, validators, accounts, settings, groups, organisations, prefixes;
+};
+
+/* Protocol 1 has only accounts with keys. */
+static int read_account(const char *word, uint32_t protocol, struct cr_hash *out)
+{
+    struct cr_public_key key;
+    if (protocol >= CR_PROTOCOL_2) return cr_cli_account_of(word, out);
+    const int code = cr_cli_public_key_load(word, &key);
+    if (code == CR_EXIT_OK) *out = cr_public_key_account(&key);
+    return code;
+}
+
+static int add_groups(const struct cr_words *files, struct cr_genesis *genesis)
+{
+    int code = CR_EXIT_OK;
+    if (files->count > CR_GENESIS_GROUPS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "--group: more than %d", CR_GENESIS_GROUPS_MAX);
+    for (uint32_t i = 0; i < files->count && code == CR_EXIT_OK; i++)
+        code = cr_cli_group_load(files->list[i], &genesis->groups[genesis->groups_count++]);
+    return code;
+}
+
+static int set_deciders(const struct new_genesis *new, struct cr_genesis *genesis)
+{
+    const uint32_t protocol = genesis->protocol;
+    const char *preset = protocol >= CR_PROTOCOL_2 ? CR_VALIDATORS_GROUP_NAME : "none";
+    const char *decider = new->operator_key != NULL ? new->operator_key : preset;
+    int code = CR_EXIT_OK;
+    if (strcmp(decider, "none") != 0)
+        code = read_account(decider, protocol, &genesis->operator_account);
+    if (code == CR_EXIT_OK && new->registrar != NULL)
+        code = read_account(new->registrar, protocol, &genesis->registrar);
+    return code;
+}
+
+/* Epochs end by time. They also end by rounds, in case the clock of the chain stands still. */
+static int set_epochs(const struct new_genesis *new, struct cr_genesis *genesis)
+{
+    struct cr_params *params = &genesis->params;
+    if (new->epoch_ms != UINT64_MAX) {
+        const uint64_t rounds = new->epoch_ms * 1000 / params->round_delay_us;
+        params->epoch_ms = (uint32_t) new->epoch_ms;
+        if (rounds > 0) params->epoch_rounds = rounds < 1u << 30 ? (uint32_t)rounds : 1u << 30;
+    }
+    if (new->epoch_rounds != UINT64_MAX) params->epoch_rounds = (uint32_t) new->epoch_rounds;
+    if (params->epoch_rounds > 0 || params->epoch_ms == 0 || genesis->protocol >= CR_PROTOCOL_2)
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "--epoch-rounds 0: after clocks that were ahead once, no epoch would end by "
+                       "time for as long; leave it out, or let epochs never end by --epoch-ms 0");
+}
+
+static int make_genesis(const struct new_genesis *new)
+{
+    int code;
+    struct cr_genesis *genesis = calloc(1, sizeof *genesis);
+    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    genesis->timestamp_ms = new->timestamp_ms > 0 ? new->timestamp_ms : cr_wall_ms();
+    if (new->chain == NULL || !cr_name_ok(new->chain)) {
+        code = cr_cli_fail(CR_EXIT_USAGE,
+                           "--chain NAME is required: 1 to %d letters, digits, '-', '_', '.'",
+                           CR_NAME_BYTES_MAX);
+    } else if (!cr_genesis_profile(new->profile, &genesis->params)) {
+        code = cr_cli_fail(CR_EXIT_USAGE, "--profile: '%s' is neither lan nor wan", new->profile);
+    } else if (!cr_genesis_protocol(new->protocol, &genesis->protocol)) {
+        code = cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor 2", new->protocol);
+    } else {
+        memcpy(genesis->chain, new->chain, strlen(new->chain) + 1);
+        code = set_epochs(new, genesis);
+        if (code == CR_EXIT_OK) code = cr_assignments_apply(&new->settings, genesis);
+        if (code == CR_EXIT_OK) code = gather(&new->validators, &new->accounts, genesis);
+        if (code == CR_EXIT_OK) code = add_groups(&new->groups, genesis);
+        if (code == CR_EXIT_OK)
+            code = cr_cli_add_quotas(&new->organisations, &new->prefixes, genesis);
+        if (code == CR_EXIT_OK) code = set_deciders(new, genesis);
+    }
+    if (code < 0 || code == CR_EXIT_OK) code = save(genesis, new->out.list[0], new->json);
+    free(genesis);
+    return code;
+}
+
+static struct new_genesis given = {
+    .profile = "wan", .protocol = "2", .epoch_rounds = UINT64_MAX, .epoch_ms = UINT64_MAX};
+
+static const struct cr_option new_options[] = {
+    {.name = "chain",
+     .kind = CR_OPTION_TEXT,
+     .value = "NAME",
+     .out = &given.chain,
+     .meaning = "name of the chain (required)"},
+    {.name = "profile",
+     .kind = CR_OPTION_TEXT,
+     .value = "lan|wan",
+     .out = &given.profile,
+     .meaning = "rhythm: one site, or many (default wan)"},
+    {.name = "protocol",
+     .kind = CR_OPTION_TEXT,
+     .value = "1|2",
+     .out = &given.protocol,
+     .meaning = "the rules; 1 has no governance, stake or pruning (default 2)"},
+    {.name = "validator",
+     .kind = CR_OPTION_LIST,
+     .value = "FILE",
+     .out = &given.validators,
+     .meaning = "validator.json of a member; again for each"},
+    {.name = "account",
+     .kind = CR_OPTION_LIST,
+     .value = "FILE=N",
+     .out = &given.accounts,
+     .meaning = "key and first balance of an account; again for each"},
+    {.name = "operator",
+     .kind = CR_OPTION_TEXT,
+     .value = "FILE",
+     .out = &given.operator_key,
+     .meaning = "key of the deciding account, or none; default: validators, in protocol 1 none"},
+    {.name = "group",
+     .kind = CR_OPTION_LIST,
+     .value = "FILE",
+     .out = &given.groups,
+     .meaning = "a group, as 'creto group id --json' prints it; again for each"},
+    {.name = "registrar",
+     .kind = CR_OPTION_TEXT,
+     .value = "FILE",
+     .out = &given.registrar,
+     .meaning = "key of the account that gives quotas and prefixes; default: the operator"},
+    {.name = "organisation",
+     .kind = CR_OPTION_LIST,
+     .value = "FILE=T,B,A",
+     .out = &given.organisations,
+     .meaning = "an account or group with a quota of transactions, bytes and accounts"},
+    {.name = "prefix",
+     .kind = CR_OPTION_LIST,
+     .value = "PREFIX/=FILE",
+     .out = &given.prefixes,
+     .meaning = "reserve keys of records for an account or group; again for each"},
+    {.name = "timestamp-ms",
+     .kind = CR_OPTION_NUMBER,
+     .value = "N",
+     .out = &given.timestamp_ms,
+     .meaning = "birth of the chain; default now",
+     .least = 1,
+     .most = INT64_MAX},
+    {.name = "epoch-rounds",
+     .kind = CR_OPTION_NUMBER,
+     .value = "N",
+     .out = &given.epoch_rounds,
+     .meaning = "rounds of an epoch; default: as many as fit into its time",
+     .least = 0,
+     .most = 1u << 30},
+    {.name = "epoch-ms",
+     .kind = CR_OPTION_NUMBER,
+     .value = "N",
+     .out = &given.epoch_ms,
+     .meaning = "milliseconds of an epoch, 0: not by this; default of the profile",
+     .least = 0,
+     .most = UINT32_MAX},
+};
+
+int cr_cli_genesis_new(const struct cr_command *command, int words, char **word)
+{
+    struct cr_option list[CR_COUNT_OF(new_options) + 2];
+    memcpy(list, new_options, sizeof new_options);
+    list[CR_COUNT_OF(new_options)] = cr_assignments_option(&given.settings);
+    list[CR_COUNT_OF(new_options) + 1] = cr_cli_json_option(&given.json);
+    const struct cr_options options = {.command = command,
+                                       .list = list,
+                                       .count = CR_COUNT_OF(list),
+                                       .words_least = 1,
+                                       .words_most = 1,
+                                       .words = &given.out};
+    const int code = cr_options_read(&options, words, word);
+    return code >= 0 ? code : make_genesis(&given);
+}
+
+/* ---- show, id ---- */
+
+/* What only format 2 has. */
+static void add_settings(const struct cr_genesis *genesis, json_t *json)
+{
+    const struct cr_settings settings = cr_settings_of_genesis(genesis);
+    const struct cr_setting *setting;
+    char id[2 * CR_HASH_BYTES + 1];
+    for (uint32_t i = CR_SETTINGS_OF_PARAMS; (setting = cr_setting_at(i)) != NULL; i++) {
+        if (!cr_settings_know(&settings, setting)) continue;
+        json_object_set_new(json_object_get(json, "parameters"), setting->name,
+                            json_integer((json_int_t)cr_setting_get(&settings, setting)));
+    }
+    cr_hex_encode(settings.registrar.bytes, CR_HASH_BYTES, id);
+    json_object_set_new(json, "registrar",
+                        cr_hash_is_zero(&settings.registrar) ? json_null() : json_string(id));
+}
+
+static const char *group_id(const struct cr_genesis_group *group, char hex[2 * CR_HASH_BYTES + 1])
+{
+    const struct cr_op op = cr_groups_op_of(group);
+    const struct cr_hash id = cr_groups_id(&op);
+    cr_hex_encode(id.bytes, CR_HASH_BYTES, hex);
+    return hex;
+}
+
+static json_t *groups_json(const struct cr_genesis *genesis)
+{
+    char id[2 * CR_HASH_BYTES + 1];
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < genesis->groups_count; i++) {
+        json_t *group = cr_group_json(&genesis->groups[i]);
+        json_object_set_new(group, "id", json_string(group_id(&genesis->groups[i], id)));
+        json_array_append_new(list, group);
+    }
+    return list;
+}
+
+static json_t *genesis_json(const struct cr_genesis *genesis)
+{
+    char id[2 * CR_HASH_BYTES + 1], account[2 * CR_HASH_BYTES + 1];
+    json_t *validators = json_array(), *accounts = json_array();
+    for (uint32_t i = 0; i < genesis->validators_count; i++) {
+        const struct cr_genesis_validator *v = &genesis->validators[i];
+        json_array_append_new(validators,
+                              json_pack("{s:i,s:s,s:s,s:I}", "index", (int)i, "name", v->name,
+                                        "address", v->address, "stake", (json_int_t)v->stake));
+    }
+    for (uint32_t i = 0; i < genesis->accounts_count; i++) {
+        const struct cr_genesis_account *a = &genesis->accounts[i];
+        const struct cr_hash hash = cr_public_key_account(&a->key);
+        cr_hex_encode(hash.bytes, sizeof hash.bytes, account);
+        json_array_append_new(accounts, json_pack("{s:s,s:s,s:I}", "id", account, "algorithm",
+                                                  cr_alg_name(a->key.alg), "balance",
+                                                  (json_int_t)a->balance));
+    }
+    const struct cr_params *p = &genesis->params;
+    cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
+    cr_hex_encode(genesis->operator_account.bytes, CR_HASH_BYTES, account);
+    const bool has_operator = !cr_hash_is_zero(&genesis->operator_account);
+    json_t *json = json_pack(
+        "{s:s,s:s,s:I,s:I,s:{s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I},s:s?,s:o,s:o}", "id", id, "chain",
+        genesis->chain, "timestamp_ms", (json_int_t)genesis->timestamp_ms, "protocol",
+        (json_int_t)genesis->protocol, "parameters", "gc_depth", (json_int_t)p->gc_depth,
+        "round_delay_us", (json_int_t)p->round_delay_us, "idle_delay_us",
+        (json_int_t)p->idle_delay_us, "checkpoint_commits", (json_int_t)p->checkpoint_commits,
+        "epoch_rounds", (json_int_t)p->epoch_rounds, "epoch_ms", (json_int_t)p->epoch_ms,
+        "score_window", (json_int_t)p->score_window, "tx_ttl_max", (json_int_t)p->tx_ttl_max,
+        "payload_bytes_max", (json_int_t)p->payload_bytes_max, "operator",
+        has_operator ? account : NULL, "validators", validators, "accounts", accounts);
+    if (genesis->protocol >= CR_PROTOCOL_2) add_settings(genesis, json);
+    if (genesis->groups_count > 0) json_object_set_new(json, "groups", groups_json(genesis));
+    (void)cr_genesis_encode_organisations(genesis, json);
+    return json;
+}
+
+static void print_changed_settings(const struct cr_genesis *genesis)
+{
+    static struct cr_genesis plain;
+    plain.protocol = genesis->protocol;
+    plain.params = genesis->params;
+    const struct cr_settings presets = cr_settings_of_genesis(&plain);
+    for (uint32_t i = 0; i < genesis->settings_count; i++) {
+        const struct cr_setting *setting = cr_setting_find(genesis->settings[i].id);
+        if (genesis->settings[i].value != cr_setting_get(&presets, setting))
+            printf("setting   %s=%" PRIu64 "\n", setting->name, genesis->settings[i].value);
+    }
+}
+
+static void print_governance(const struct cr_genesis *genesis)
+{
+    const struct cr_hash validators = cr_validators_group();
+    char id[2 * CR_HASH_BYTES + 1];
+    const char *nobody =
+        cr_genesis_is_open(genesis) ? "none" : "none: the validators can never change";
+    cr_hex_encode(genesis->operator_account.bytes, CR_HASH_BYTES, id);
+    printf("\noperator  %s%s\n", cr_hash_is_zero(&genesis->operator_account) ? nobody : id,
+           cr_hash_equal(&genesis->operator_account, &validators) ? " (the validators)" : "");
+    cr_hex_encode(genesis->registrar.bytes, CR_HASH_BYTES, id);
+    if (!cr_hash_is_zero(&genesis->registrar)) printf("registrar %s\n", id);
+    for (uint32_t i = 0; i < genesis->groups_count; i++) {
+        printf("group     %s  threshold %" PRIu64 ", %u members\n",
+               group_id(&genesis->groups[i], id), genesis->groups[i].threshold,
+               genesis->groups[i].count);
+    }
+    cr_cli_print_quotas(genesis);
+    print_changed_settings(genesis);
+}
+
+static void print_genesis(const struct cr_genesis *genesis)
+{
+    char id[2 * CR_HASH_BYTES + 1], account[2 * CR_HASH_BYTES + 1];
+    const struct cr_params *p = &genesis->params;
+    cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
+    printf("id      %s\nchain   %s\nround   %u us, idle %u us, keeps %u rounds\n", id,
+           genesis->chain, p->round_delay_us, p->idle_delay_us, p->gc_depth);
+    if (genesis->protocol >= CR_PROTOCOL_2) printf("rules   protocol %u\n", genesis->protocol);
+    printf("leaders judged every %u commits\n", p->score_window);
+    printf("state   checkpoint every %u commits\n", p->checkpoint_commits);
+    if (p->epoch_rounds > 0) printf("epoch   ends after %u rounds\n", p->epoch_rounds);
+    if (p->epoch_ms > 0) printf("epoch   ends after %u ms\n", p->epoch_ms);
+    printf("limits  transaction lives %u commits, payload %u bytes\n\n", p->tx_ttl_max,
+           p->payload_bytes_max);
+    printf("%-6s %-20s %-28s %s\n", "index", "validator", "address", "stake");
+    for (uint32_t i = 0; i < genesis->validators_count; i++) {
+        const struct cr_genesis_validator *v = &genesis->validators[i];
+        printf("%-6u %-20s %-28s %" PRIu64 "\n", i, v->name, v->address, v->stake);
+    }
+    print_governance(genesis);
+    if (genesis->accounts_count > 0) printf("\n%-64s  %s\n", "account", "balance");
+    for (uint32_t i = 0; i < genesis->accounts_count; i++) {
+        const struct cr_hash hash = cr_public_key_account(&genesis->accounts[i].key);
+        cr_hex_encode(hash.bytes, sizeof hash.bytes, account);
+        printf("%s  %" PRIu64 "\n", account, genesis->accounts[i].balance);
+    }
+}
+
+static int load(const struct cr_command *command, int words, char **word, bool *json,
+                struct cr_genesis *out)
+{
+    static struct cr_words files;
+    const struct cr_option list[] = {
+        cr_cli_json_option(json),
+    };
+    const struct cr_options options = {.command = command,
+                                       .list = list,
+                                       .count = CR_COUNT_OF(list),
+                                       .words_least = 1,
+                                       .words_most = 1,
+                                       .words = &files};
+    const int code = cr_options_read(&options, words, word);
+    if (code >= 0) return code;
+    struct cr_config_failure failure;
+    const enum cr_err err = cr_genesis_load(files.list[0], out, &failure);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    return -1;
+}
+
+int cr_cli_genesis_show(const struct cr_command *command, int words, char **word)
+{
+    bool json = false;
+    struct cr_genesis *genesis = calloc(1, sizeof *genesis);
+    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    const int code = load(command, words, word, &json, genesis);
+    if (code < 0 && json) cr_cli_print_json(genesis_json(genesis));
+    if (code < 0 && !json) print_genesis(genesis);
+    free(genesis);
+    return code < 0 ? CR_EXIT_OK : code;
+}
+
+int cr_cli_genesis_id(const struct cr_command *command, int words, char **word)
+{
+    bool json = false;
+    char id[2 * CR_HASH_BYTES + 1];
+    struct cr_genesis *genesis = calloc(1, sizeof *genesis);
+    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    const int code = load(command, words, word, &json, genesis);
+    cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
+    free(genesis);
+    if (code >= 0) return code;
+    if (json)
+        cr_cli_print_json(json_pack("{s:s}", "id", id));
+    else
+        puts(id);
+    return CR_EXIT_OK;
+}

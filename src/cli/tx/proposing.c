@@ -1,0 +1,316 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/tx/proposing.h"
+
+#include <string.h>
+
+#include "cli/shell.h"
+#include "config/json_members.h"
+
+enum {
+    ROLES_MAX = 3,    /* that may send one operation */
+    GROUPS_MAX = 256, /* that one search asks for */
+    PATH_BYTES = 32 + 2 * CR_HASH_BYTES,
+};
+
+static struct cr_hash id_of(const json_t *object, const char *name)
+{
+    struct cr_hash id;
+    if (cr_json_read_hex(json_object_get(object, name), id.bytes, CR_HASH_BYTES)) return id;
+    return (struct cr_hash){{0}};
+}
+
+static const char *path_of(const char *folder, const struct cr_hash *id, char out[PATH_BYTES])
+{
+    const int count = snprintf(out, PATH_BYTES, "/v1/%s/", folder);
+    cr_hex_encode(id->bytes, CR_HASH_BYTES, out + count);
+    return out;
+}
+
+/* ---- who may send an operation ---- */
+
+enum role {
+    NOBODY = 0,
+    DECIDER,
+    REGISTRAR,
+    VALIDATORS,
+    OWNER,        /* of the validator that the operation names */
+    ACCOUNT,      /* that it names */
+    RECOVERY,     /* of that account */
+    ORGANISATION, /* the same */
+    APPROVER,     /* a member of the group of the proposal that it names */
+};
+
+static const struct right {
+    const char *op;
+    enum role roles[ROLES_MAX]; /* the preferred one first */
+} rights[] = {
+    {"validator-add", {DECIDER}},
+    {"validator-stake", {DECIDER}},
+    {"validator-standby", {DECIDER}},
+    {"settings", {DECIDER}},
+    {"pardon", {DECIDER}},
+    {"decider", {DECIDER, VALIDATORS}},
+    {"quota", {REGISTRAR}},
+    {"prefix", {REGISTRAR}},
+    {"release", {REGISTRAR}},
+    {"key", {ACCOUNT, ORGANISATION, RECOVERY}},
+    {"leave", {ACCOUNT, ORGANISATION}},
+    {"profile", {OWNER, DECIDER}},
+    {"bond", {OWNER}},
+    {"unbond", {OWNER}},
+    {"withdraw", {OWNER}},
+    {"unjail", {OWNER}},
+    {"claim", {OWNER}},
+    {"commission", {OWNER}},
+    {"approve", {APPROVER}},
+};
+
+/* The registrar gives only prefixes with one slash. */
+static bool is_long_prefix(const json_t *op)
+{
+    const char *prefix = cr_client_text(op, "prefix");
+    return strchr(prefix, '/') != strrchr(prefix, '/');
+}
+
+/* Of the first operation that not every account may send, which is *op. NULL: there is none. */
+static const struct right *find_right(const struct cr_tx_file *file, const json_t **op)
+{
+    const bool many = json_is_array(file->operations);
+    for (size_t i = 0; i < (many ? json_array_size(file->operations) : 1); i++) {
+        *op = many ? json_array_get(file->operations, i) : file->operations;
+        for (size_t k = 0; k < CR_COUNT_OF(rights) && !is_long_prefix(*op); k++)
+            if (strcmp(rights[k].op, cr_client_text(*op, "op")) == 0) return &rights[k];
+    }
+    return NULL;
+}
+
+static struct cr_hash owner_in(const json_t *answer, const json_t *op)
+{
+    const json_t *list = json_object_get(answer, "validators");
+    const struct cr_hash wanted = id_of(op, "validator");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const struct cr_hash id = id_of(json_array_get(list, i), "validator");
+        if (cr_hash_equal(&id, &wanted)) return id_of(json_array_get(list, i), "owner");
+    }
+    return (struct cr_hash){{0}};
+}
+
+/* The account that has a role; for APPROVER its group. Zero: there is none. */
+static int find_holder(struct cr_urls *urls, enum role role, const json_t *op, struct cr_hash *out)
+{
+    const struct cr_hash proposal = id_of(op, "proposal"), account = id_of(op, "account");
+    char path[PATH_BYTES];
+    json_t *answer = NULL;
+    int code = CR_EXIT_OK;
+    switch (role) {
+    case NOBODY: *out = (struct cr_hash){{0}}; break;
+    case VALIDATORS: *out = cr_validators_group(); break;
+    case DECIDER:
+    case OWNER:
+        code = cr_cli_look_up(urls, "/v1/validators", &answer);
+        *out = role == DECIDER ? id_of(answer, "operator") : owner_in(answer, op);
+        break;
+    case REGISTRAR:
+        code = cr_cli_look_up(urls, "/v1/settings", &answer);
+        *out = id_of(answer, "registrar");
+        break;
+    case ACCOUNT: *out = account; break;
+    case RECOVERY:
+    case ORGANISATION:
+        code = cr_cli_look_up(urls, path_of("accounts", &account, path), &answer);
+        *out = id_of(answer, role == RECOVERY ? "recovery" : "organisation");
+        break;
+    case APPROVER:
+        code = cr_cli_look_up(urls, path_of("proposals", &proposal, path), &answer);
+        *out = id_of(answer, "group");
+        break;
+    }
+    json_decref(answer);
+    return code;
+}
+
+/* ---- paths through groups ---- */
+
+/* A breadth-first search, so it finds a shortest path. */
+struct search {
+    uint32_t count;
+    struct cr_group_path paths[GROUPS_MAX]; /* from the top to each group that was met */
+};
+
+static void add_subgroup(struct search *search, const struct cr_group_path *path,
+                         const struct cr_hash *group)
+{
+    if (path->count == CR_EXECUTIONS_MAX || search->count == GROUPS_MAX) return;
+    for (uint32_t i = 0; i < search->count; i++)
+        if (cr_hash_equal(&search->paths[i].groups[search->paths[i].count - 1], group)) return;
+    struct cr_group_path *longer = &search->paths[search->count++];
+    *longer = *path;
+    longer->groups[longer->count++] = *group;
+}
+
+/* Whether `account` is a member. The other members that are groups are searched later. */
+static bool visit_group(struct search *search, const struct cr_group_path *path,
+                        const json_t *group, const struct cr_hash *account)
+{
+    const json_t *members = json_object_get(group, "members");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        const struct cr_hash id = id_of(member, "account");
+        if (cr_hash_equal(&id, account)) return true;
+        if (json_is_true(json_object_get(member, "is_group"))) add_subgroup(search, path, &id);
+    }
+    return false;
+}
+
+/* Where a time ends a proposal, no number of commits shall end it earlier. */
+static uint64_t commits_of_proposal(const json_t *group)
+{
+    const bool is_timed = json_object_get(group, "proposal_ttl_ms") != NULL;
+    return is_timed ? UINT64_C(1) << 40 : cr_client_number(group, "proposal_ttl_max");
+}
+
+/* From `top` down to a group of which `account` is a member. Empty: there is no such path. */
+static int search_groups(struct cr_urls *urls, const struct cr_hash *top,
+                         const struct cr_hash *account, struct cr_group_path *out)
+{
+    static struct search search;
+    int code = CR_EXIT_OK;
+    *out = (struct cr_group_path){0};
+    search.count = 0;
+    if (!cr_hash_is_zero(top)) add_subgroup(&search, out, top);
+    for (uint32_t i = 0; i < search.count && out->count == 0 && code == CR_EXIT_OK; i++) {
+        const struct cr_group_path *path = &search.paths[i];
+        char text[PATH_BYTES];
+        json_t *group;
+        code =
+            cr_cli_look_up(urls, path_of("accounts", &path->groups[path->count - 1], text), &group);
+        if (visit_group(&search, path, group, account)) {
+            *out = *path;
+            out->proposal_ttl_max = commits_of_proposal(group);
+        }
+        json_decref(group);
+    }
+    return code;
+}
+
+/* From an account that may send the operations down to a group of which `actor` is a member. Empty:
+ * the actor sends them itself. */
+static int find_upper_path(struct cr_urls *urls, const struct cr_path_query *query,
+                           const struct cr_hash *actor, struct cr_group_path *out)
+{
+    const json_t *op = NULL;
+    const struct right *right =
+        cr_hash_is_zero(&query->from) ? find_right(&query->file, &op) : NULL;
+    struct cr_hash holders[ROLES_MAX] = {query->from};
+    int code = CR_EXIT_OK;
+    *out = (struct cr_group_path){0};
+    for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK; i++) {
+        if (right != NULL) code = find_holder(urls, right->roles[i], op, &holders[i]);
+        if (cr_hash_equal(&holders[i], actor)) return code;
+    }
+    for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK && out->count == 0; i++)
+        code = search_groups(urls, &holders[i], actor, out);
+    if (out->count > 0 && right != NULL && right->roles[0] == APPROVER)
+        memmove(out->groups, out->groups + 1, --out->count * sizeof out->groups[0]);
+    return code;
+}
+
+static int refuse_stranger(const struct cr_path_query *query)
+{
+    char signer[2 * CR_HASH_BYTES + 1], group[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(query->signer.bytes, CR_HASH_BYTES, signer);
+    cr_hex_encode(query->as.bytes, CR_HASH_BYTES, group);
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "--as: not a group of which %s is a member; nothing was sent. See: %s "
+                       "account %s",
+                       signer, cr_shell_program(), group);
+}
+
+int cr_proposing_find_path(struct cr_urls *urls, const struct cr_path_query *query,
+                           struct cr_group_path *out)
+{
+    struct cr_group_path lower;
+    *out = (struct cr_group_path){0};
+    if (cr_hash_equal(&query->as, &query->signer)) return CR_EXIT_OK;
+    int code = search_groups(urls, &query->as, &query->signer, &lower);
+    if (code != CR_EXIT_OK) return code;
+    if (lower.count == 0 && !cr_hash_is_zero(&query->as)) return refuse_stranger(query);
+    code = find_upper_path(urls, query, lower.count > 0 ? &query->as : &query->signer, out);
+    if (code != CR_EXIT_OK || lower.count == 0) return code;
+    if (out->count + lower.count > CR_EXECUTIONS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "--as: more than %d nested groups", CR_EXECUTIONS_MAX);
+    memcpy(out->groups + out->count, lower.groups, lower.count * sizeof lower.groups[0]);
+    out->count += lower.count;
+    out->proposal_ttl_max = lower.proposal_ttl_max;
+    return CR_EXIT_OK;
+}
+
+/* ---- the transaction ---- */
+
+/* All fields follow from the signer's, so --id and --valid-until repeat the same proposal. The
+ * signer's transaction is valid for at most CR_TX_TTL_MAX commits when it is executed. */
+struct cr_tx cr_proposing_fields(const struct cr_group_path *path, uint32_t step,
+                                 const struct cr_tx *fields)
+{
+    struct cr_tx result = *fields;
+    if (step > 0) result.flags = 0;
+    if (step == path->count) return result;
+    result.account = path->groups[step];
+    result.valid_until_commit += cr_max(path->proposal_ttl_max, CR_TX_TTL_MAX) - CR_TX_TTL_MAX;
+    return result;
+}
+
+int cr_proposing_wrap(const struct cr_group_path *path, const struct cr_tx *fields,
+                      struct cr_tx_builder *builder)
+{
+    uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
+    for (uint32_t step = 1; step <= path->count; step++) {
+        const struct cr_tx outer = cr_proposing_fields(path, step, fields);
+        struct cr_hash id;
+        if (cr_tx_end(builder, &id) != CR_OK || builder->bytes_count > sizeof bytes) {
+            return cr_cli_fail(CR_EXIT_USAGE,
+                               "a proposal has at most %d bytes; split the operations",
+                               CR_PROPOSAL_BYTES_MAX);
+        }
+        const struct cr_op op = {.type = CR_OP_PROPOSE,
+                                 .value = memcpy(bytes, builder->bytes, builder->bytes_count),
+                                 .value_bytes = (uint32_t)builder->bytes_count};
+        cr_tx_begin(builder, builder->bytes, CR_TX_BYTES_MAX, &outer);
+        cr_tx_add(builder, &op);
+    }
+    return CR_EXIT_OK;
+}
+
+/* ---- afterwards ---- */
+
+static json_t *fetch_proposal(struct cr_urls *urls, const struct cr_hash *id)
+{
+    char path[PATH_BYTES];
+    const struct cr_http_request request = {.method = "GET",
+                                            .path = path_of("proposals", id, path)};
+    struct cr_client_failure failure;
+    json_t *answer = NULL;
+    int status = 0;
+    if (cr_client_call(urls, &request, &status, &answer, &failure) == CR_OK && status == 200)
+        return answer;
+    json_decref(answer);
+    return json_pack("{s:s}", "id", strrchr(path, '/') + 1);
+}
+
+json_t *cr_proposing_follow(struct cr_urls *urls, const struct cr_tx *tx)
+{
+    struct cr_op op;
+    size_t position = 0;
+    if (!cr_tx_op_next(tx, &position, &op)) return NULL;
+    if (op.type != CR_OP_PROPOSE && op.type != CR_OP_APPROVE) return NULL;
+    struct cr_hash id = op.type == CR_OP_APPROVE ? op.to : cr_hash_of(op.value, op.value_bytes);
+    json_t *proposal = fetch_proposal(urls, &id);
+    for (uint32_t i = 1; i < CR_EXECUTIONS_MAX; i++) {
+        id = id_of(json_array_get(json_object_get(proposal, "operations"), 0), "proposal");
+        if (cr_hash_is_zero(&id) || strcmp(cr_client_text(proposal, "state"), "executed") != 0)
+            break;
+        json_decref(proposal);
+        proposal = fetch_proposal(urls, &id);
+    }
+    return proposal;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* proposing.h: turns the operations of a command into a proposal if they must come from a group
+ * (docs/groups.md). Functions with an int print a failure and return the exit code. */
+#ifndef CR_CLI_TX_PROPOSING_H
+#define CR_CLI_TX_PROPOSING_H
+
+#include "cli/requests.h"
+#include "client/tx_file.h"
+#include "ledger/governance/approvals.h"
+
+/* The operations come from the first group. Each further one is a member of the one before it, and
+ * the signer is a member of the last. Without groups they come from the signer. */
+struct cr_group_path {
+    uint32_t count;
+    struct cr_hash groups[CR_EXECUTIONS_MAX];
+    uint64_t proposal_ttl_max;
+};
+
+struct cr_path_query {
+    struct cr_tx_file file;
+    struct cr_hash signer;
+    struct cr_hash as;   /* the signer acts as this group; zero: as itself */
+    struct cr_hash from; /* the operations must come from this account; zero: ask the network */
+};
+
+int cr_proposing_find_path(struct cr_urls *urls, const struct cr_path_query *query,
+                           struct cr_group_path *out);
+/* `builder` has the operations, in a transaction of the first group that was begun with
+ * cr_proposing_fields. Afterwards it has the signer's transaction with `fields`, not ended. */
+int cr_proposing_wrap(const struct cr_group_path *path, const struct cr_tx *fields,
+                      struct cr_tx_builder *builder);
+/* The fields for group number `step` of the path; behind the last one, `fields` themselves. */
+struct cr_tx cr_proposing_fields(const struct cr_group_path *path, uint32_t step,
+                                 const struct cr_tx *fields);
+
+/* The proposal that a transaction proposes or approves with its first operation, as a node shows
+ * it. If that was executed and has approved another one, that one. Only "id" if no node knows it.
+ * NULL: there is none. Prints nothing. */
+json_t *cr_proposing_follow(struct cr_urls *urls, const struct cr_tx *tx);
+
+#endif

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/tx/trial.h"
+
+#include <string.h>
+
+#include "cli/tx/tx_report.h"
+#include "ledger/context.h"
+#include "wire/op_form.h"
+
+/* Whether nothing that happens while the members decide can make it succeed. */
+static bool is_lasting(enum cr_result result, const struct cr_tx *tx)
+{
+    switch (result) {
+    case CR_RESULT_ALREADY_REGISTERED:
+    case CR_RESULT_KEY_MISMATCH:
+    case CR_RESULT_NEEDS_PROTOCOL:
+    case CR_RESULT_BAD_SETTING:
+    case CR_RESULT_BAD_GROUP:
+    case CR_RESULT_BAD_PROPOSAL:
+    case CR_RESULT_KNOWN_KEY:
+    case CR_RESULT_BAD_PROOF:
+    case CR_RESULT_BAD_PREFIX:
+    case CR_RESULT_ECONOMY_ON:
+    case CR_RESULT_ZERO_AMOUNT: return true;
+    case CR_RESULT_TOO_MANY: return tx->ops_count > CR_RULE_OPS_MAX;
+    default: return false;
+    }
+}
+
+/* A command that is repeated with its --id may meet the effects of its own proposal. */
+static int refuse_if_new(struct cr_urls *urls, const struct cr_tx *tx, const char *label)
+{
+    char path[32 + 2 * CR_HASH_BYTES] = "/v1/proposals/";
+    json_t *proposal = NULL;
+    cr_hex_encode(tx->id.bytes, CR_HASH_BYTES, path + strlen(path));
+    const int code = cr_cli_look_up(urls, path, &proposal);
+    const bool exists = proposal != NULL;
+    json_decref(proposal);
+    if (code != CR_EXIT_OK || exists) return code;
+    cr_tx_explain(label);
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "this proposal could never be executed (%s); nothing was signed", label);
+}
+
+/* The first failure of the transaction or, if it has independent operations, of one of these. */
+static const char *find_failure(const json_t *answer)
+{
+    const json_t *operations = json_object_get(answer, "operations");
+    const char *label = cr_client_text(answer, "result");
+    for (size_t i = 0; i < json_array_size(operations) && strcmp(label, "ok") == 0; i++) {
+        label = json_is_string(json_array_get(operations, i))
+                    ? json_string_value(json_array_get(operations, i))
+                    : "";
+    }
+    return label;
+}
+
+/* A node of an older version has no trials; then the ledger has the last word. */
+static int try_proposal(struct cr_urls *urls, const struct cr_tx_builder *builder,
+                        const struct cr_tx *tx)
+{
+    const struct cr_http_request request = {.method = "POST",
+                                            .path = "/v1/trials",
+                                            .content_type = "application/octet-stream",
+                                            .body = builder->bytes,
+                                            .body_bytes = builder->bytes_count};
+    json_t *answer = NULL;
+    int status = 0;
+    const int code = cr_cli_call(urls, &request, &status, &answer);
+    const bool fails_whole = strcmp(cr_client_text(answer, "result"), "ok") != 0;
+    const enum cr_result result =
+        status == 200 ? cr_tx_result_named(find_failure(answer)) : CR_RESULT_OK;
+    json_decref(answer);
+    if (code != CR_EXIT_OK || result == CR_RESULT_OK) return code;
+    if (fails_whole && is_lasting(result, tx))
+        return refuse_if_new(urls, tx, cr_result_label(result));
+    fprintf(stderr, "creto: warning: executed now, this proposal would fail (%s): %s\n",
+            cr_result_label(result), cr_result_text(result));
+    return CR_EXIT_OK;
+}
+
+static int check_protocol(struct cr_urls *urls, const struct cr_tx *tx)
+{
+    const char *label = cr_result_label(CR_RESULT_NEEDS_PROTOCOL);
+    uint32_t protocol;
+    const int code = cr_cli_running_protocol(urls, &protocol);
+    if (code != CR_EXIT_OK || cr_tx_fits_protocol(tx, protocol)) return code;
+    cr_tx_explain(label);
+    return cr_cli_fail(CR_EXIT_FAILED, "the chain has protocol %u (%s); nothing was signed",
+                       protocol, label);
+}
+
+int cr_cli_try_out(struct cr_urls *urls, struct cr_tx_builder *builder, bool is_proposal)
+{
+    struct cr_hash id;
+    struct cr_tx tx;
+    if (cr_tx_end(builder, &id) != CR_OK ||
+        cr_tx_decode_unsigned(builder->bytes, builder->bytes_count, &tx) != CR_OK)
+        return CR_EXIT_OK; /* signing says what is wrong */
+    const int code = tx.is_beyond_draft ? check_protocol(urls, &tx) : CR_EXIT_OK;
+    const bool tries = is_proposal && builder->bytes_count <= CR_PROPOSAL_BYTES_MAX;
+    return code == CR_EXIT_OK && tries ? try_proposal(urls, builder, &tx) : code;
+}

@@ -1,0 +1,637 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto tx submit, and other commands that sign. Until the outcome is known, running a command
+ * again continues with the same transaction. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "cli/account_word.h"
+#include "cli/shell.h"
+#include "cli/tx/interrupt.h"
+#include "cli/tx/proposing.h"
+#include "cli/tx/trial.h"
+#include "cli/tx/tx.h"
+#include "cli/tx/tx_report.h"
+#include "client/pending.h"
+#include "client/tx_file.h"
+#include "ledger/ledger.h"
+#include "os/clock.h"
+
+enum {
+    TIMEOUT_PRESET_S = 30,
+    TTL_PRESET = 20000,
+    ATTEMPT_US = 500 * 1000, /* send for at least so long */
+    LOCK_RETRY_US = 20 * 1000,
+};
+
+enum { WITHOUT_FILE = -1, LOOK_AGAIN = -2 }; /* in place of an exit code */
+
+struct submit {
+    const char *api, *key_path, *wait, *client_id, *folder, *as, *account;
+    const char *subject;                  /* of messages: the first word, or the command */
+    uint64_t ttl, valid_until, timeout_s; /* 0: not given */
+    bool registers, again, json;
+    bool keeps; /* saved in a file until the outcome is known */
+    bool folder_given;
+    char name[CR_PENDING_NAME_BYTES];
+    struct cr_words words;
+    struct cr_urls urls;
+
+    struct cr_secret_key *key;
+    struct cr_public_key public;
+    struct cr_path_query sender;
+    struct cr_client_chain chain;
+    uint64_t begin_us;
+    struct cr_tx fields;
+    struct cr_pending pending;
+    size_t bytes_count;
+    uint8_t bytes[CR_TX_BYTES_MAX];
+};
+
+enum { OPTIONS = 13, OWN_OPTIONS_MAX = 8 };
+
+static void list_options(struct submit *s, struct cr_option out[OPTIONS])
+{
+    const struct cr_option list[] = {
+        {.name = "key",
+         .kind = CR_OPTION_TEXT,
+         .value = "FILE",
+         .out = &s->key_path,
+         .meaning = "secret key of the account; default: client.key of the local network"},
+        {.name = "account",
+         .kind = CR_OPTION_TEXT,
+         .value = "ID",
+         .out = &s->account,
+         .meaning = "the account, if its key has changed; default: the hash of the key"},
+        {.name = "as",
+         .kind = CR_OPTION_TEXT,
+         .value = "GROUP",
+         .out = &s->as,
+         .meaning = "propose it for this group; default: the group that must send it, if any"},
+        cr_cli_api_option(&s->api),
+        {.name = "wait",
+         .kind = CR_OPTION_TEXT,
+         .value = "UNTIL",
+         .out = &s->wait,
+         .meaning = "final (default), accepted or none"},
+        {.name = "register",
+         .kind = CR_OPTION_SWITCH,
+         .out = &s->registers,
+         .meaning = "register the account first when it is new"},
+        {.name = "id",
+         .kind = CR_OPTION_TEXT,
+         .value = "HEX",
+         .out = &s->client_id,
+         .meaning = "16 bytes of your own, kept for a retry; default: random"},
+        {.name = "valid-until",
+         .kind = CR_OPTION_NUMBER,
+         .value = "N",
+         .out = &s->valid_until,
+         .meaning =
+             "last commit at which it may execute; a proposal then stays open for its own time",
+         .least = 1,
+         .most = INT64_MAX},
+        {.name = "ttl",
+         .kind = CR_OPTION_NUMBER,
+         .value = "N",
+         .out = &s->ttl,
+         .meaning = "the same, as commits from now; default 20000, or what the chain allows",
+         .least = 1,
+         .most = CR_TX_TTL_MAX},
+        {.name = "timeout",
+         .kind = CR_OPTION_NUMBER,
+         .value = "S",
+         .out = &s->timeout_s,
+         .meaning = "seconds to try; default 30",
+         .least = 1,
+         .most = 86400},
+        {.name = "new",
+         .kind = CR_OPTION_SWITCH,
+         .out = &s->again,
+         .meaning = "sign a new one, although an earlier run of this command was executed"},
+        {.name = "pending",
+         .kind = CR_OPTION_TEXT,
+         .value = "DIR",
+         .out = &s->folder,
+         .meaning = "where transactions are kept until their outcome is known"},
+        cr_cli_json_option(&s->json),
+    };
+    _Static_assert(CR_COUNT_OF(list) == OPTIONS, "all of them are copied");
+    memcpy(out, list, sizeof list);
+}
+
+static int read_options(const struct cr_command *command, int words, char **word,
+                        const struct cr_tx_command *own, struct submit *s)
+{
+    struct cr_option list[OWN_OPTIONS_MAX + OPTIONS];
+    CR_ASSERT(own->options_count <= OWN_OPTIONS_MAX);
+    for (uint32_t i = 0; i < own->options_count; i++)
+        list[i] = own->options[i];
+    list_options(s, list + own->options_count);
+    const struct cr_options options = {.command = command,
+                                       .list = list,
+                                       .count = own->options_count + OPTIONS,
+                                       .words_least = own->words_least,
+                                       .words_most = own->words_most,
+                                       .words = &s->words};
+    int code = cr_options_read(&options, words, word);
+    if (code >= 0) return code;
+    if (strcmp(s->wait, "final") != 0 && strcmp(s->wait, "accepted") != 0 &&
+        strcmp(s->wait, "none") != 0) {
+        return cr_cli_fail(CR_EXIT_USAGE, "--wait: '%s' is none of final, accepted, none", s->wait);
+    }
+    s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
+    code = s->as != NULL ? cr_cli_account_of(s->as, &s->sender.as) : CR_EXIT_OK;
+    const bool asks_home = s->api == NULL && own->home != NULL && *own->home != NULL;
+    if (code == CR_EXIT_OK)
+        code = asks_home ? cr_cli_url_of_home(*own->home, &s->urls) : cr_cli_urls(s->api, &s->urls);
+    return code == CR_EXIT_OK ? -1 : code;
+}
+
+static int load_key(struct submit *s)
+{
+    char path[CR_PATH_BYTES_MAX];
+    const char *chosen =
+        s->key_path != NULL ? s->key_path : getenv("CRETO_KEY"); /* a file's name */
+    if (chosen == NULL) {
+        const bool fits =
+            cr_cli_localnet_home(NULL, path) && cr_path_join(path, path, "client.key");
+        if (!fits || access(path, F_OK) != 0) {
+            return cr_cli_fail(
+                CR_EXIT_USAGE,
+                "--key FILE is missing: the key of the sender. This makes a new one: "
+                "%s keys new client.key",
+                cr_shell_program());
+        }
+        chosen = path;
+    }
+    const int code = cr_cli_secret_key_load(chosen, &s->key);
+    if (code != CR_EXIT_OK) return code;
+    cr_secret_key_public(s->key, &s->public);
+    s->fields.account = cr_public_key_account(&s->public);
+    return s->account != NULL ? cr_cli_account_of(s->account, &s->fields.account) : CR_EXIT_OK;
+}
+
+static int set_client_id(struct submit *s)
+{
+    uint8_t *id = s->fields.client_id;
+    if (s->client_id == NULL) {
+        const ssize_t got = getrandom(id, CR_TX_CLIENT_ID_BYTES, 0);
+        return got == CR_TX_CLIENT_ID_BYTES ? CR_EXIT_OK
+                                            : cr_cli_fail(CR_EXIT_FAILED, "no random bytes");
+    }
+    if (cr_hex_decode(s->client_id, strlen(s->client_id), id, CR_TX_CLIENT_ID_BYTES) == CR_OK) {
+        return CR_EXIT_OK;
+    }
+    return cr_cli_fail(CR_EXIT_USAGE, "--id: not 16 bytes in hexadecimal");
+}
+
+/* ---- signing ---- */
+
+static int sign(struct submit *s, struct cr_tx_builder *builder)
+{
+    uint8_t signature[CR_SIG_BYTES_MAX];
+    size_t signature_bytes = 0;
+    struct cr_hash id;
+    const enum cr_err err = cr_tx_end(builder, &id);
+    if (err != CR_OK) {
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: the transaction is too large: %s", s->subject,
+                           cr_err_text(err));
+    }
+    if (cr_sign(s->key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, id.bytes,
+                sizeof id.bytes, signature, &signature_bytes) != CR_OK) {
+        return cr_cli_fail(CR_EXIT_FAILED, "cannot sign: %s", cr_err_text(CR_ERR_CRYPTO));
+    }
+    s->bytes_count = cr_tx_sign_with(builder, s->public.alg, signature, signature_bytes);
+    if (s->bytes_count == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "the transaction is larger than %d bytes",
+                           CR_TX_BYTES_MAX);
+    return CR_EXIT_OK;
+}
+
+/* The key of the account may have changed since the pending transaction was signed. The id stays.
+ * Returns the bytes of *tx, the old ones if signing fails. */
+static const uint8_t *sign_again(struct submit *s, struct cr_tx *tx)
+{
+    struct cr_tx_builder builder;
+    struct cr_op op;
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, tx);
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
+        cr_tx_add(&builder, &op);
+    struct cr_tx again;
+    if (sign(s, &builder) != CR_EXIT_OK ||
+        cr_tx_decode(s->bytes, s->bytes_count, &again) != CR_OK ||
+        !cr_hash_equal(&again.id, &tx->id))
+        return s->pending.bytes;
+    *tx = again;
+    return s->bytes;
+}
+
+static int build(struct submit *s)
+{
+    struct cr_tx_builder builder;
+    struct cr_tx_file_failure failure;
+    struct cr_group_path path;
+    s->fields.valid_until_commit =
+        s->valid_until > 0 ? s->valid_until : s->chain.commit_index + s->ttl;
+    s->fields.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0;
+    s->sender.signer = s->fields.account;
+    int code = cr_proposing_find_path(&s->urls, &s->sender, &path);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
+    if (cr_tx_file_add(&s->sender.file, &s->public, &builder, &failure) != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
+    code = cr_cli_try_out(&s->urls, &builder, path.count > 0);
+    if (code == CR_EXIT_OK) code = cr_proposing_wrap(&path, &s->fields, &builder);
+    return code == CR_EXIT_OK ? sign(s, &builder) : code;
+}
+
+/* ---- sending ---- */
+
+static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *bytes,
+                    bool sent_before, struct cr_delivery_end *end)
+{
+    static uint8_t framed[4 + CR_TX_BYTES_MAX];
+    const uint64_t least_us = cr_now_us() + ATTEMPT_US;
+    const uint64_t until_us = s->begin_us + s->timeout_s * 1000000;
+    cr_store_le(framed, tx->bytes_count, 4);
+    memcpy(framed + 4, bytes, tx->bytes_count);
+    const struct cr_delivery_order order = {.urls = &s->urls,
+                                            .bytes = framed,
+                                            .bytes_count = 4 + (size_t)tx->bytes_count,
+                                            .id = tx->id,
+                                            .deadline_us =
+                                                until_us > least_us ? until_us : least_us,
+                                            .until_received = strcmp(s->wait, "final") != 0,
+                                            .sent_before = sent_before};
+    cr_deliver(&order, end);
+}
+
+static int report(struct submit *s, const struct cr_tx *tx, const struct cr_delivery_end *end)
+{
+    return cr_tx_report(&(struct cr_tx_report){.tx = tx,
+                                               .end = end,
+                                               .urls = &s->urls,
+                                               .latency_us = cr_now_us() - s->begin_us,
+                                               .json = s->json,
+                                               .received_ok = strcmp(s->wait, "final") != 0,
+                                               .kept = s->pending.fd >= 0,
+                                               .api = s->api});
+}
+
+static int judge_registration(const struct cr_delivery_end *end)
+{
+    const char *result = cr_client_text(end->item, "result");
+    if (end->delivery == CR_DELIVERY_FINAL || strcmp(result, "already-registered") == 0)
+        return CR_EXIT_OK;
+    if (strcmp(result, "known-key") == 0 || strcmp(result, "not-admitted") == 0) {
+        cr_tx_explain(result); /* another attempt would end the same way */
+        return cr_cli_fail(CR_EXIT_FAILED, "the account cannot be registered: %s", result);
+    }
+    const char *why = result[0] != 0 ? result : end->text;
+    return cr_cli_fail(end->delivery == CR_DELIVERY_OPEN ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED,
+                       "the account is not registered yet%s%s; run the same command again",
+                       why[0] != 0 ? ": " : "", why);
+}
+
+/* Registers the account in a separate transaction. So the user's transaction has the same bytes
+ * whether the account is new or not. */
+static int register_account(struct submit *s)
+{
+    char path[32 + 2 * CR_HASH_BYTES] = "/v1/accounts/";
+    const struct cr_op op = {.type = CR_OP_REGISTER, .register_key = s->public};
+    struct cr_tx_builder builder;
+    struct cr_delivery_end end;
+    struct cr_tx tx;
+    json_t *answer = NULL;
+    cr_hex_encode(s->fields.account.bytes, CR_HASH_BYTES, path + strlen(path));
+    int code = cr_cli_look_up(&s->urls, path, &answer);
+    const bool exists = answer != NULL;
+    json_decref(answer);
+    if (code != CR_EXIT_OK || exists) return code;
+
+    s->fields.flags = 0;
+    s->fields.valid_until_commit = s->chain.commit_index + cr_client_fit_ttl(&s->chain, TTL_PRESET);
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &s->fields);
+    cr_tx_add(&builder, &op);
+    code = sign(s, &builder);
+    if (code != CR_EXIT_OK) return code;
+    CR_ASSERT(cr_tx_decode(s->bytes, s->bytes_count, &tx) == CR_OK); /* made by this command */
+    const char *wait = s->wait;
+    s->wait = "final";
+    deliver(s, &tx, s->bytes, false, &end);
+    s->wait = wait;
+    code = judge_registration(&end);
+    json_decref(end.item);
+    return code;
+}
+
+/* ---- the file of an earlier run ---- */
+
+static bool is_payment(const json_t *op)
+{
+    const char *name = cr_client_text(op, "op");
+    return strcmp(name, "transfer") == 0 || strcmp(name, "bond") == 0 ||
+           strcmp(name, "unbond") == 0;
+}
+
+static bool moves_money(const json_t *root)
+{
+    const json_t *operations = json_object_get(root, "operations");
+    const json_t *list = operations != NULL ? operations : root;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (is_payment(json_array_get(list, i))) return true;
+    return is_payment(list);
+}
+
+/* The same operations for another group are another command. */
+static void name_file(const struct submit *s, const char *client_id, const json_t *root,
+                      char name[CR_PENDING_NAME_BYTES])
+{
+    struct cr_tx fields = s->fields;
+    const struct cr_hash senders[] = {fields.account, s->sender.as, s->sender.from};
+    if (s->as != NULL || !cr_hash_is_zero(&s->sender.from))
+        fields.account = cr_hash_of(senders, sizeof senders);
+    json_t *without_proof = json_object_get(root, "proof") != NULL ? json_deep_copy(root) : NULL;
+    json_object_del(without_proof, "proof"); /* a signature differs in each run */
+    cr_pending_name(&fields, client_id, without_proof != NULL ? without_proof : root, name);
+    json_decref(without_proof);
+}
+
+static void finish(struct submit *s, const struct cr_delivery_end *end)
+{
+    const enum cr_err err = cr_pending_finish(&s->pending, end);
+    if (err == CR_OK) return;
+    (void)cr_cli_fail(0, "%s/%s: %s; %s", s->pending.folder, s->pending.name, cr_err_text(err),
+                      s->client_id != NULL
+                          ? "leave it: the same command with this --id pays once all the same"
+                          : "remove this file before you run the same command again");
+}
+
+static int send_and_report(struct submit *s, const struct cr_tx *tx, const uint8_t *bytes)
+{
+    struct cr_delivery_end end;
+    char ask[CR_TX_ASK_BYTES];
+    cr_interrupt_watch(&tx->id, cr_tx_ask(&tx->id, s->api, ask), s->pending.fd >= 0);
+    deliver(s, tx, bytes, false, &end);
+    const int code = report(s, tx, &end);
+    if (code != CR_EXIT_UNKNOWN) finish(s, &end);
+    cr_interrupt_end();
+    json_decref(end.item);
+    return code;
+}
+
+/* Another process holds the file. With --id it has the same transaction, and will leave its outcome
+ * there. Without, a script means a second payment, and a person may have typed the command
+ * twice. */
+static int meet_another(struct submit *s, const json_t *root)
+{
+    const bool is_person = isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+    cr_pending_close(&s->pending);
+    if (s->client_id == NULL && !(moves_money(root) && is_person)) return WITHOUT_FILE;
+    if (s->client_id != NULL && cr_now_us() < s->begin_us + s->timeout_s * 1000000) {
+        (void)usleep(LOCK_RETRY_US);
+        return LOOK_AGAIN;
+    }
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "another process runs the same command at this moment: wait for it, or give "
+                       "this one an --id of its own");
+}
+
+/* The folder cannot be used. That is a failure only if the user has chosen it. */
+static int cannot_keep(struct submit *s, const char *why)
+{
+    cr_pending_close(&s->pending);
+    s->keeps = false;
+    if (s->folder_given)
+        return cr_cli_fail(CR_EXIT_USAGE, "--pending: cannot write into '%s': %s; nothing was sent",
+                           s->folder, why);
+    (void)cr_cli_fail(0,
+                      "cannot write into '%s': %s. If this command is interrupted, it cannot go on "
+                      "with the same transaction; --pending names another folder",
+                      s->folder, why);
+    return WITHOUT_FILE;
+}
+
+static int sign_and_send(struct submit *s, const json_t *root)
+{
+    struct cr_tx tx;
+    int code = build(s);
+    if (code != CR_EXIT_OK) return code;
+    CR_ASSERT(cr_tx_decode(s->bytes, s->bytes_count, &tx) == CR_OK); /* made by this command */
+    if (s->keeps) {
+        const enum cr_err err = cr_pending_create(s->folder, s->name, &tx, s->bytes, root,
+                                                  s->client_id != NULL, &s->pending);
+        code = err == CR_ERR_BUSY ? meet_another(s, root) : WITHOUT_FILE;
+        if (err != CR_OK && err != CR_ERR_BUSY) code = cannot_keep(s, cr_err_text(err));
+        if (code != WITHOUT_FILE) return code;
+    }
+    return send_and_report(s, &tx, s->bytes);
+}
+
+static int start_anew(struct submit *s, const json_t *root)
+{
+    const enum cr_err err = cr_pending_remove(&s->pending);
+    if (err != CR_OK)
+        return cr_cli_fail(cr_cli_exit_of(err), "%s/%s: %s; nothing was sent", s->folder, s->name,
+                           cr_err_text(err));
+    cr_pending_close(&s->pending);
+    return sign_and_send(s, root);
+}
+
+/* Continues with the transaction that an earlier run has signed: its outcome was not reported, or
+ * --id says that it is the same one. */
+static int resume(struct submit *s, const json_t *root)
+{
+    static struct cr_tx tx; /* a copy, because start_anew closes the file */
+    char ask[CR_TX_ASK_BYTES];
+    struct cr_delivery_end end;
+    json_t *outcome = json_object_get(s->pending.json, "outcome");
+    tx = s->pending.tx;
+    const bool passed = s->chain.commit_index > tx.valid_until_commit;
+    cr_interrupt_watch(&tx.id, cr_tx_ask(&tx.id, s->api, ask), true);
+    if (outcome != NULL) {
+        end = (struct cr_delivery_end){.delivery = cr_delivery_judge(200, outcome),
+                                       .item = json_incref(outcome)};
+    } else {
+        const uint8_t *bytes = s->account != NULL ? sign_again(s, &tx) : s->pending.bytes;
+        deliver(s, &tx, bytes, true, &end);
+    }
+    cr_interrupt_end();
+    const bool final = end.delivery == CR_DELIVERY_FINAL;
+    const bool late = final && passed && s->client_id == NULL; /* a retry, or a second payment? */
+    const bool proposes = tx.ops[0] == CR_OP_PROPOSE;
+    int code;
+    if (end.delivery == CR_DELIVERY_EXPIRED || (end.delivery == CR_DELIVERY_REJECTED && passed) ||
+        (final && s->again && s->client_id == NULL) || (late && !moves_money(root) && !proposes)) {
+        code = start_anew(s, root);
+    } else {
+        code = report(s, &tx, &end);
+        if (late) {
+            code = cr_cli_fail(CR_EXIT_CONFLICT,
+                               "an earlier run of this command has made this %s, and nothing "
+                               "was sent now; to %s once more, run it with --new",
+                               proposes ? "proposal" : "payment", proposes ? "propose" : "pay");
+        } else if (code != CR_EXIT_UNKNOWN) {
+            if (outcome == NULL) finish(s, &end);
+            fputs("creto: this is the outcome of an earlier run of the same command; nothing new "
+                  "was sent\n",
+                  stderr);
+        }
+    }
+    json_decref(end.item);
+    return code;
+}
+
+/* An earlier run without --id may have left a transaction that has this id. This command continues
+ * with it, even if its --valid-until is another one. */
+static enum cr_err take_over(struct submit *s, const json_t *root)
+{
+    static struct cr_pending left;
+    char name[CR_PENDING_NAME_BYTES];
+    name_file(s, NULL, root, name);
+    enum cr_err err = cr_pending_open(s->folder, name, &left);
+    const bool same = err == CR_OK &&
+                      memcmp(left.tx.client_id, s->fields.client_id, sizeof left.tx.client_id) == 0;
+    if (same)
+        err = cr_pending_create(s->folder, s->name, &left.tx, left.bytes, root, true, &s->pending);
+    if (same && err == CR_OK)
+        (void)!cr_pending_remove(&left); /* if this fails, the outcome is reported once more */
+    else if (same)
+        memcpy(s->name, name, sizeof name); /* the message names this file */
+    cr_pending_close(&left);
+    return same ? err : CR_ERR_NOT_FOUND;
+}
+
+static int find_folder(struct submit *s, char folder[CR_PATH_BYTES_MAX])
+{
+    const bool fits =
+        s->folder != NULL ? cr_path_copy(folder, s->folder) : cr_cli_data_folder("pending", folder);
+    const enum cr_err err = fits ? cr_cli_make_folder(folder) : CR_ERR_TOO_BIG;
+    s->folder_given = s->folder != NULL;
+    s->folder = folder;
+    s->keeps = err == CR_OK && access(folder, R_OK | W_OK | X_OK) == 0;
+    if (s->keeps) {
+        cr_pending_sweep(folder);
+        return CR_EXIT_OK;
+    }
+    const int code = cannot_keep(s, cr_cli_reason(err == CR_OK ? CR_ERR_IO : err));
+    return code == WITHOUT_FILE ? CR_EXIT_OK : code;
+}
+
+/* With --id the name depends on what the operations are, not on how the JSON spells them. */
+static enum cr_err open_by_id(struct submit *s, const json_t *root)
+{
+    char hex[2 * CR_HASH_BYTES + 1];
+    struct cr_tx_builder builder;
+    struct cr_tx_file_failure failure;
+    const struct cr_tx fields = {.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0};
+    if (json_object_get(root, "proof") != NULL) return CR_ERR_NOT_FOUND; /* a command has made it */
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
+    if (cr_tx_file_add(&s->sender.file, &s->public, &builder, &failure) != CR_OK)
+        return CR_ERR_NOT_FOUND; /* build will say why */
+    const struct cr_hash hash = cr_hash_of(s->bytes, builder.bytes_count);
+    cr_hex_encode(hash.bytes, CR_HASH_BYTES, hex);
+    json_t *operations = json_pack("[s]", hex);
+    name_file(s, s->client_id, operations, s->name);
+    json_decref(operations);
+    return cr_pending_open(s->folder, s->name, &s->pending);
+}
+
+static int use_folder(struct submit *s, const json_t *root)
+{
+    name_file(s, s->client_id, root, s->name);
+    enum cr_err err = cr_pending_open(s->folder, s->name, &s->pending);
+    if (err == CR_ERR_NOT_FOUND && s->client_id != NULL) err = open_by_id(s, root);
+    if (err == CR_ERR_NOT_FOUND && s->client_id != NULL) err = take_over(s, root);
+    if (err == CR_OK) return resume(s, root);
+    if (err == CR_ERR_BUSY) {
+        const int code = meet_another(s, root);
+        if (code != WITHOUT_FILE) return code;
+        s->keeps = false;
+        return sign_and_send(s, root);
+    }
+    cr_pending_close(&s->pending);
+    if (err == CR_ERR_NOT_FOUND) return sign_and_send(s, root);
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "%s/%s: %s; an earlier run of this command has left it, and may have been "
+                       "executed. Nothing was sent: look whether it was, then remove the file",
+                       s->folder, s->name, cr_err_text(err));
+}
+
+static int go_on(struct submit *s, const json_t *root)
+{
+    static char folder[CR_PATH_BYTES_MAX];
+    int code = find_folder(s, folder);
+    if (code != CR_EXIT_OK) return code;
+    do
+        code = s->keeps ? use_folder(s, root) : sign_and_send(s, root);
+    while (code == LOOK_AGAIN);
+    return code;
+}
+
+/* ---- the command ---- */
+
+static json_t *read_file(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    (void)urls;
+    return cr_cli_load_json(words->list[0], code);
+}
+
+static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
+{
+    struct cr_tx_file_failure failure;
+    if (cr_tx_file_read(root, &s->sender.file, &failure) != CR_OK) {
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
+    }
+    int code = load_key(s);
+    if (code == CR_EXIT_OK) code = set_client_id(s);
+    if (code == CR_EXIT_OK && own->complete != NULL)
+        code = own->complete(root, &s->urls, s->as != NULL ? &s->sender.as : &s->fields.account);
+    if (code != CR_EXIT_OK) return code;
+    /* Unknown, not failed: the transaction of an earlier run may have been executed. */
+    if (cr_cli_chain(&s->urls, &s->chain) != CR_EXIT_OK) return CR_EXIT_UNKNOWN;
+    if (s->ttl == 0) s->ttl = cr_client_fit_ttl(&s->chain, TTL_PRESET);
+    memcpy(s->fields.chain, s->chain.chain, sizeof s->fields.chain);
+    if (s->registers) code = register_account(s);
+    return code == CR_EXIT_OK ? go_on(s, root) : code;
+}
+
+int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
+                      const struct cr_tx_command *own)
+{
+    static struct submit s;
+    s.wait = "final";
+    s.timeout_s = TIMEOUT_PRESET_S;
+    s.pending.fd = -1;
+    int code = read_options(command, words, word, own, &s);
+    if (code >= 0) return code;
+    json_t *root = own->make(&s.words, &s.urls, &code);
+    if (root == NULL) return code;
+    if (own->from != NULL) s.sender.from = *own->from;
+    if (s.key_path == NULL && own->key != NULL && own->key[0] != 0) {
+        s.key_path = own->key;
+        s.registers = true;
+    }
+    s.begin_us = cr_now_us();
+    code = run(&s, own, root);
+    cr_pending_close(&s.pending);
+    json_decref(root);
+    cr_secret_key_free(s.key);
+    return code;
+}
+
+int cr_tx_submit(const struct cr_command *command, int words, char **word, uint32_t count,
+                 cr_tx_make *make)
+{
+    const struct cr_tx_command own = {.words_least = count, .words_most = count, .make = make};
+    return cr_tx_submit_with(command, words, word, &own);
+}
+
+int cr_cli_tx_submit(const struct cr_command *command, int words, char **word)
+{
+    return cr_tx_submit(command, words, word, 1, read_file);
+}

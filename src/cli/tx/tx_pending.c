@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto tx pending, creto tx send, creto tx forget: transactions of earlier commands without an
+ * outcome */
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "cli/requests.h"
+#include "cli/shell.h"
+#include "cli/tx/tx_report.h"
+#include "client/pending.h"
+#include "os/clock.h"
+
+enum { TIMEOUT_PRESET_S = 30 };
+
+struct kept {
+    struct cr_words words;
+    const char *api, *folder;
+    uint64_t timeout_s;
+    bool json;
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_pending pending;
+};
+
+static struct cr_option folder_option(struct kept *kept)
+{
+    return (struct cr_option){.name = "pending",
+                              .kind = CR_OPTION_TEXT,
+                              .value = "DIR",
+                              .out = &kept->folder,
+                              .meaning = "where they are kept"};
+}
+
+static bool find_folder(struct kept *kept)
+{
+    return kept->folder != NULL ? cr_path_copy(kept->path, kept->folder)
+                                : cr_cli_data_folder("pending", kept->path);
+}
+
+static int is_name(const struct dirent *entry)
+{
+    uint8_t bytes[CR_HASH_BYTES];
+    return cr_hex_decode(entry->d_name, strlen(entry->d_name), bytes, sizeof bytes) == CR_OK;
+}
+
+/* ---- the list ---- */
+
+static json_t *describe(const char *name, enum cr_err err, const struct cr_pending *pending)
+{
+    const json_t *json = pending->json;
+    if (err != CR_OK) return json_pack("{s:s, s:s}", "file", name, "state", cr_err_text(err));
+    return json_pack("{s:s, s:O, s:s, s:O, s:I, s:O}", "file", name, "id",
+                     json_object_get(json, "id"), "state",
+                     json_object_get(json, "outcome") != NULL ? "settled" : "open", "signed_at",
+                     json_object_get(json, "signed_at"), "valid_until_commit",
+                     (json_int_t)pending->tx.valid_until_commit, "operations",
+                     json_object_get(json, "operations"));
+}
+
+static void print_one(const json_t *item)
+{
+    char when[CR_CLI_TIME_BYTES];
+    char *operations = json_dumps(json_object_get(item, "operations"), JSON_COMPACT);
+    (void)cr_cli_time(cr_client_number(item, "signed_at") * 1000, when);
+    if (operations != NULL)
+        printf("%s  %s  %.100s\n", cr_client_text(item, "id"), when, operations);
+    else
+        printf("%s: %s\n", cr_client_text(item, "file"), cr_client_text(item, "state"));
+    free(operations);
+}
+
+int cr_cli_tx_pending(const struct cr_command *command, int words, char **word)
+{
+    static struct kept kept;
+    const struct cr_option list[] = {
+        folder_option(&kept),
+        cr_cli_json_option(&kept.json),
+    };
+    const struct cr_options options = {
+        .command = command, .list = list, .count = CR_COUNT_OF(list)};
+    int code = cr_options_read(&options, words, word);
+    if (code >= 0) return code;
+    struct dirent **entries = NULL;
+    const int count = find_folder(&kept) ? scandir(kept.path, &entries, is_name, alphasort) : 0;
+    if (count < 0 && errno != ENOENT) { /* an empty list would say that no payment is open */
+        const int error = errno;
+        return cr_cli_fail(cr_cli_exit_of(cr_path_error(error)), "cannot read %s: %s", kept.path,
+                           strerror(error));
+    }
+    json_t *all = json_array();
+    for (int i = 0; i < count; i++) {
+        const enum cr_err err = cr_pending_look(kept.path, entries[i]->d_name, &kept.pending);
+        json_t *item = describe(entries[i]->d_name, err, &kept.pending);
+        cr_pending_close(&kept.pending);
+        /* Files of commands with --id stay for ever; list only those without an outcome. */
+        const bool done = strcmp(cr_client_text(item, "state"), "settled") == 0;
+        if (!done && !kept.json) print_one(item);
+        if (!done) json_array_append(all, item);
+        json_decref(item);
+        free(entries[i]);
+    }
+    free(entries);
+    if (kept.json)
+        cr_cli_print_json(json_pack("{s:o}", "pending", all));
+    else
+        json_decref(all);
+    return CR_EXIT_OK;
+}
+
+/* ---- one of them ---- */
+
+/* Opens the file of a transaction. Prints a failure and returns the exit code. */
+static int open_id(struct kept *kept, const char *id)
+{
+    char word[CR_SHELL_WORD_BYTES];
+    const enum cr_err err =
+        find_folder(kept) ? cr_pending_find(kept->path, id, &kept->pending) : CR_ERR_TOO_BIG;
+    if (err == CR_OK || err == CR_ERR_CORRUPT)
+        return CR_EXIT_OK; /* a damaged one can be forgotten */
+    if (err == CR_ERR_BUSY)
+        return cr_cli_fail(CR_EXIT_CONFLICT, "another process sends '%s' at this moment", id);
+    return cr_cli_fail(CR_EXIT_NOT_FOUND,
+                       "no transaction '%s' is kept here; see: %s tx pending%s%s", id,
+                       cr_shell_program(), kept->folder != NULL ? " --pending " : "",
+                       kept->folder != NULL ? cr_shell_word(kept->folder, word) : "");
+}
+
+int cr_cli_tx_forget(const struct cr_command *command, int words, char **word)
+{
+    static struct kept kept = {.pending.fd = -1};
+    const struct cr_option list[] = {folder_option(&kept)};
+    const struct cr_options options = {.command = command,
+                                       .list = list,
+                                       .count = CR_COUNT_OF(list),
+                                       .words_least = 1,
+                                       .words_most = 1,
+                                       .words = &kept.words};
+    int code = cr_options_read(&options, words, word);
+    if (code >= 0) return code;
+    code = open_id(&kept, kept.words.list[0]);
+    if (code == CR_EXIT_OK) {
+        const enum cr_err err = cr_pending_remove(&kept.pending);
+        if (err != CR_OK)
+            code = cr_cli_fail(cr_cli_exit_of(err), "%s: %s", kept.path, cr_err_text(err));
+    }
+    cr_pending_close(&kept.pending);
+    return code;
+}
+
+/* Without --api the command asks the local network, which may be another chain. */
+static int check_chain(const struct cr_tx *tx, struct cr_urls *urls)
+{
+    struct cr_client_chain chain;
+    const int code = cr_cli_chain(urls, &chain);
+    if (code != CR_EXIT_OK) return CR_EXIT_UNKNOWN;
+    if (memcmp(chain.chain, tx->chain, sizeof chain.chain) == 0) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "%s serves another chain than that of the transaction; "
+                       "--api names its nodes",
+                       urls->list[urls->first]);
+}
+
+static int send_kept(struct kept *kept, struct cr_urls *urls)
+{
+    static uint8_t framed[4 + CR_TX_BYTES_MAX];
+    const struct cr_tx *tx = &kept->pending.tx;
+    const uint64_t begin_us = cr_now_us();
+    struct cr_delivery_end end;
+    if (kept->pending.bytes_count == 0 || tx->bytes_count == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s/%s: %s", kept->path, kept->pending.name,
+                           cr_err_text(CR_ERR_CORRUPT));
+    const int chain_code = check_chain(tx, urls);
+    if (chain_code != CR_EXIT_OK) return chain_code;
+    cr_store_le(framed, tx->bytes_count, 4);
+    memcpy(framed + 4, kept->pending.bytes, tx->bytes_count);
+    const struct cr_delivery_order order = {.urls = urls,
+                                            .bytes = framed,
+                                            .bytes_count = 4 + (size_t)tx->bytes_count,
+                                            .id = tx->id,
+                                            .deadline_us = begin_us + kept->timeout_s * 1000000,
+                                            .sent_before = true};
+    cr_deliver(&order, &end);
+    const int code = cr_tx_report(&(struct cr_tx_report){.tx = tx,
+                                                         .end = &end,
+                                                         .urls = urls,
+                                                         .latency_us = cr_now_us() - begin_us,
+                                                         .json = kept->json,
+                                                         .kept = true});
+    const enum cr_err err =
+        code == CR_EXIT_UNKNOWN ? CR_OK : cr_pending_finish(&kept->pending, &end);
+    if (err != CR_OK)
+        (void)cr_cli_fail(0, "%s/%s: %s", kept->path, kept->pending.name, cr_err_text(err));
+    json_decref(end.item);
+    return code;
+}
+
+int cr_cli_tx_send(const struct cr_command *command, int words, char **word)
+{
+    static struct kept kept = {.pending.fd = -1, .timeout_s = TIMEOUT_PRESET_S};
+    static struct cr_urls urls;
+    const struct cr_option list[] = {
+        cr_cli_api_option(&kept.api),
+        {.name = "timeout",
+         .kind = CR_OPTION_NUMBER,
+         .value = "S",
+         .out = &kept.timeout_s,
+         .meaning = "seconds to try; default 30",
+         .least = 1,
+         .most = 86400},
+        folder_option(&kept),
+        cr_cli_json_option(&kept.json),
+    };
+    const struct cr_options options = {.command = command,
+                                       .list = list,
+                                       .count = CR_COUNT_OF(list),
+                                       .words_least = 1,
+                                       .words_most = 1,
+                                       .words = &kept.words};
+    int code = cr_options_read(&options, words, word);
+    if (code >= 0) return code;
+    code = cr_cli_urls(kept.api, &urls);
+    if (code == CR_EXIT_OK) code = open_id(&kept, kept.words.list[0]);
+    if (code != CR_EXIT_OK) return code;
+    code = send_kept(&kept, &urls);
+    cr_pending_close(&kept.pending);
+    return code;
+}

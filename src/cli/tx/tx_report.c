@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/tx/tx_report.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "cli/cli.h"
+#include "cli/shell.h"
+#include "cli/tx/proposing.h"
+#include "ledger/ledger.h"
+
+void cr_tx_print_operations(const json_t *item)
+{
+    const json_t *labels = json_object_get(item, "operations");
+    for (size_t i = 0; i < json_array_size(labels); i++) {
+        const char *label = json_string_value(json_array_get(labels, i));
+        if (label != NULL && strcmp(label, "ok") != 0) printf("operation %zu: %s\n", i, label);
+    }
+}
+
+/* What the user of a command can do about a result. It continues the text of the result. */
+static const char *way_out(enum cr_result result)
+{
+    switch (result) {
+    case CR_RESULT_UNKNOWN_ACCOUNT:
+        return " (--register), or after a change of its key name it with --account";
+    case CR_RESULT_BAD_SIGNATURE:
+        return "; if the account has a new key, sign with that and name the account with --account";
+    case CR_RESULT_KNOWN_KEY:
+        return ". To sign with the new key of an account, name the account with --account";
+    case CR_RESULT_NEEDS_PROTOCOL: return "; 'creto protocol' shows who is ready for it";
+    case CR_RESULT_NOT_OPERATOR: return "; 'creto validators' names the operator";
+    case CR_RESULT_NOT_INVITED:
+        return ": 'creto validator add FILE'. 'creto validators' shows if it has joined already";
+    case CR_RESULT_ZERO_AMOUNT: return ", or all money of the validator is leaving already";
+    case CR_RESULT_BAD_GROUP: return "; or a change does not come from a member of that group";
+    default: return "";
+    }
+}
+
+enum cr_result cr_tx_result_named(const char *label)
+{
+    for (uint32_t number = 0; number < CR_RESULTS_END; number++) {
+        const char *known = cr_result_label((enum cr_result)number);
+        if (known != NULL && strcmp(known, label) == 0) return (enum cr_result)number;
+    }
+    return CR_RESULT_OK;
+}
+
+void cr_tx_explain(const char *label)
+{
+    const enum cr_result result = cr_tx_result_named(label);
+    if (result != CR_RESULT_OK)
+        fprintf(stderr, "creto: %s%s\n", cr_result_text(result), way_out(result));
+}
+
+const char *cr_tx_ask(const struct cr_hash *id, const char *api, char out[CR_TX_ASK_BYTES])
+{
+    char hex[2 * CR_HASH_BYTES + 1], word[CR_SHELL_WORD_BYTES];
+    cr_hex_encode(id->bytes, CR_HASH_BYTES, hex);
+    (void)snprintf(out, CR_TX_ASK_BYTES, "%s tx status %s%s%s", cr_shell_program(), hex,
+                   api != NULL ? " --api " : "", api != NULL ? cr_shell_word(api, word) : "");
+    return out;
+}
+
+static void print_next_step(const struct cr_tx_report *r, const char *id, const char *client_id,
+                            bool printed)
+{
+    char ask[CR_TX_ASK_BYTES];
+    fprintf(stderr, "creto: the outcome of %s is not %s%s%s\n", id,
+            printed ? "known yet" : "printed", r->end->text[0] != 0 ? ": " : "", r->end->text);
+    if (r->kept) {
+        fputs("       run the same command again: it sends the same transaction, which executes "
+              "once at most\n",
+              stderr);
+    } else {
+        fprintf(stderr,
+                "       run the same command again with --id %s --valid-until %" PRIu64
+                ":\n       it sends the same transaction, which executes once at most; or ask:\n"
+                "       %s\n",
+                client_id, r->tx->valid_until_commit, cr_tx_ask(&r->tx->id, r->api, ask));
+    }
+}
+
+static int exit_of(const struct cr_tx_report *r)
+{
+    switch (r->end->delivery) {
+    case CR_DELIVERY_FINAL: return CR_EXIT_OK;
+    case CR_DELIVERY_RECEIVED: return r->received_ok ? CR_EXIT_OK : CR_EXIT_UNKNOWN;
+    case CR_DELIVERY_OPEN: return CR_EXIT_UNKNOWN;
+    case CR_DELIVERY_REFUSED:
+    case CR_DELIVERY_REJECTED:
+    case CR_DELIVERY_EXPIRED:
+    case CR_DELIVERY_INVALID: return CR_EXIT_FAILED;
+    }
+    CR_UNREACHABLE();
+}
+
+/* Older programs know only these words, so a transaction that every node refused is called
+ * rejected. */
+static const char *state_of(const struct cr_delivery_end *end)
+{
+    const char *state = cr_client_text(end->item, "state");
+    if (end->delivery == CR_DELIVERY_REFUSED || end->delivery == CR_DELIVERY_INVALID)
+        return "rejected";
+    if (end->delivery == CR_DELIVERY_EXPIRED) return "expired";
+    if (end->delivery != CR_DELIVERY_OPEN) return state;
+    return strcmp(state, "received") == 0 ? state : "unknown";
+}
+
+/* ---- groups ---- */
+
+/* {"group": ID} for a new group, {"proposal": ...} for a proposal or an approval. */
+static json_t *describe_effect(const struct cr_tx_report *r)
+{
+    struct cr_op op;
+    size_t position = 0;
+    char hex[2 * CR_HASH_BYTES + 1];
+    if (exit_of(r) != CR_EXIT_OK || !cr_tx_op_next(r->tx, &position, &op)) return NULL;
+    if (op.type == CR_OP_APPROVE && op.flags[0]) return NULL; /* a withdrawal executes nothing */
+    if (op.type != CR_OP_GROUP || op.key == NULL)
+        return json_pack("{s:o*}", "proposal", cr_proposing_follow(r->urls, r->tx));
+    const struct cr_hash group = cr_groups_id(&op);
+    cr_hex_encode(group.bytes, CR_HASH_BYTES, hex);
+    return json_pack("{s:s}", "group", hex);
+}
+
+static uint64_t missing_weight(const json_t *proposal)
+{
+    const uint64_t threshold = cr_client_number(proposal, "threshold");
+    return threshold - cr_min(threshold, cr_client_number(proposal, "weight"));
+}
+
+static void print_effect(const json_t *effect)
+{
+    const json_t *proposal = json_object_get(effect, "proposal");
+    const char *state = cr_client_text(proposal, "state");
+    if (json_object_get(effect, "group") != NULL)
+        printf("group  %s\n", cr_client_text(effect, "group"));
+    if (proposal == NULL) return;
+    printf("proposal  %s%s%s", cr_client_text(proposal, "id"), state[0] != 0 ? "  " : "", state);
+    if (strcmp(state, "open") == 0) {
+        printf("  weight=%" PRIu64 "/%" PRIu64 " missing=%" PRIu64,
+               cr_client_number(proposal, "weight"), cr_client_number(proposal, "threshold"),
+               missing_weight(proposal));
+    }
+    putchar('\n');
+}
+
+/* Says what a proposal needs. Returns the exit code: its execution may have failed. */
+static int advise_on_proposal(const json_t *proposal)
+{
+    const char *id = cr_client_text(proposal, "id");
+    const char *failure = cr_client_text(proposal, "last_result");
+    if (strcmp(cr_client_text(proposal, "state"), "failed") == 0) {
+        cr_tx_explain(failure);
+        return cr_cli_fail(
+            CR_EXIT_FAILED,
+            "the execution has failed (%s), which ends the proposal; to try again, make a new one",
+            failure);
+    }
+    if (strcmp(cr_client_text(proposal, "state"), "open") != 0) return CR_EXIT_OK;
+    if (missing_weight(proposal) > 0 || failure[0] == 0) {
+        fprintf(stderr, "creto: not executed yet; members approve it by: %s approve %s\n",
+                cr_shell_program(), id);
+        return CR_EXIT_OK;
+    }
+    cr_tx_explain(failure);
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "the execution has failed (%s) and the proposal stays open; this executes "
+                       "it again: %s approve %s",
+                       failure, cr_shell_program(), id);
+}
+
+/* ---- the report ---- */
+
+static void print_json(const struct cr_tx_report *r, const char *id, const char *client_id,
+                       json_t *effect)
+{
+    json_t *json = json_pack("{s:s, s:s}", "id", id, "state", state_of(r->end));
+    const char *outcome = exit_of(r) == CR_EXIT_UNKNOWN ? "unknown" : "definite";
+    if (r->end->delivery == CR_DELIVERY_RECEIVED) outcome = "unknown";
+    if (r->end->item != NULL) json_object_update_missing(json, r->end->item);
+    json_object_update(json, effect);
+    json_object_set_new(json, "outcome", json_string(outcome));
+    json_object_set_new(json, "client_id", json_string(client_id));
+    json_object_set_new(json, "valid_until_commit",
+                        json_integer((json_int_t)r->tx->valid_until_commit));
+    json_object_set_new(json, "latency_ms", json_real((double)r->latency_us / 1000.0));
+    cr_cli_print_json(json);
+}
+
+/* An independent transaction is `ok` whatever its operations do, and a node does not name their
+ * results unless it is asked. */
+static void add_operations(const struct cr_tx_report *r, const char *id)
+{
+    char path[32 + 2 * CR_HASH_BYTES];
+    const struct cr_http_request request = {.method = "GET", .path = path};
+    struct cr_client_failure failure;
+    json_t *answer = NULL;
+    int status = 0;
+    if (r->end->delivery != CR_DELIVERY_FINAL || (r->tx->flags & CR_TX_INDEPENDENT) == 0) return;
+    (void)snprintf(path, sizeof path, "/v1/transactions/%s", id);
+    if (cr_client_call(r->urls, &request, &status, &answer, &failure) == CR_OK)
+        json_object_set(r->end->item, "operations", json_object_get(answer, "operations"));
+    json_decref(answer);
+}
+
+int cr_tx_report(const struct cr_tx_report *r)
+{
+    const json_t *item = r->end->item;
+    const char *result = cr_client_text(item, "result");
+    char id[2 * CR_HASH_BYTES + 1], client_id[2 * CR_TX_CLIENT_ID_BYTES + 1];
+    cr_hex_encode(r->tx->id.bytes, CR_HASH_BYTES, id);
+    cr_hex_encode(r->tx->client_id, CR_TX_CLIENT_ID_BYTES, client_id);
+    add_operations(r, id);
+    json_t *effect = describe_effect(r);
+    if (r->json) {
+        print_json(r, id, client_id, effect);
+    } else {
+        printf("%s  tx=%s", state_of(r->end), id);
+        if (json_object_get(item, "commit_index") != NULL) {
+            printf("  commit=%" PRIu64 " pos=%" PRIu64, cr_client_number(item, "commit_index"),
+                   cr_client_number(item, "position"));
+        }
+        if (result[0] != 0 && strcmp(result, "ok") != 0) printf("  result=%s", result);
+        printf("  latency=%" PRIu64 "ms\n", r->latency_us / 1000);
+        cr_tx_print_operations(item);
+        print_effect(effect);
+    }
+    /* Flush before messages on stderr, and before the file of the transaction is removed. */
+    const bool printed = cr_cli_printed();
+    int code = printed ? exit_of(r) : CR_EXIT_UNKNOWN;
+    cr_tx_explain(result);
+    if (code == CR_EXIT_UNKNOWN)
+        print_next_step(r, id, client_id, printed);
+    else if (result[0] == 0 && code != CR_EXIT_OK)
+        fprintf(stderr, "creto: %s\n", r->end->text);
+    if (code == CR_EXIT_OK && r->end->delivery == CR_DELIVERY_FINAL)
+        code = advise_on_proposal(json_object_get(effect, "proposal"));
+    json_decref(effect);
+    return code;
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tx_report.h: prints the outcome of a transaction, and what to do next. */
+#ifndef CR_CLI_TX_TX_REPORT_H
+#define CR_CLI_TX_TX_REPORT_H
+
+#include "cli/shell.h"
+#include "client/deliver.h"
+#include "ledger/ledger.h"
+
+enum { CR_TX_ASK_BYTES = 2 * CR_SHELL_WORD_BYTES + 128 };
+
+/* The command that shows the outcome of a transaction. `api`: --api of the user, or NULL. */
+const char *cr_tx_ask(const struct cr_hash *id, const char *api, char out[CR_TX_ASK_BYTES]);
+
+struct cr_tx_report {
+    const struct cr_tx *tx;
+    const struct cr_delivery_end *end;
+    struct cr_urls *urls; /* are asked what became of a proposal */
+    uint64_t latency_us;
+    bool json;        /* print one object instead of a line */
+    bool received_ok; /* the user only waits until a node has it */
+    bool kept;        /* it is in a file: the same command continues with it */
+    const char *api;  /* --api of the user, or NULL */
+};
+/* Returns the exit code. */
+int cr_tx_report(const struct cr_tx_report *report);
+
+/* Explains a result to people, on stderr; its label is for programs. */
+void cr_tx_explain(const char *label);
+/* A line for each operation of a result that has failed. */
+void cr_tx_print_operations(const json_t *item);
+/* CR_RESULT_OK also for a label that this program does not know. */
+enum cr_result cr_tx_result_named(const char *label);
+
+#endif

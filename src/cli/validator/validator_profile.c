@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto validator rotate, creto validator profile (docs/validator-keys.md) */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/account_word.h"
+#include "cli/shell.h"
+#include "cli/tx/possession.h"
+#include "cli/tx/tx.h"
+#include "cli/validator/validator_name.h"
+#include "config/json_members.h"
+#include "store/files.h"
+#include "store/keys/guard.h"
+
+static struct {
+    const char *home, *owner;
+    struct cr_config config;
+    char signer[CR_PATH_BYTES_MAX]; /* rotate: the consensus key, if its account is the owner */
+    json_t *profile;                /* rotate: with the new keys */
+    uint64_t balance;               /* rotate: of the account of the old consensus key */
+    json_t *item;                   /* profile: the validator, if there is a file */
+    struct cr_public_key key;       /* profile: the consensus key of the file */
+} wishes;
+
+static json_t *account_json(const struct cr_hash *account)
+{
+    char hex[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(account->bytes, CR_HASH_BYTES, hex);
+    return json_string(hex);
+}
+
+static bool names_key(const json_t *item, const char *member, const struct cr_public_key *key)
+{
+    const struct cr_hash account = cr_public_key_account(key);
+    struct cr_hash named;
+    return cr_json_read_hex(json_object_get(item, member), named.bytes, CR_HASH_BYTES) &&
+           cr_hash_equal(&named, &account);
+}
+
+static int fetch_validators(struct cr_urls *urls, json_t **out)
+{
+    const int code = cr_cli_get_json(urls, "/v1/validators", out);
+    if (code != CR_EXIT_OK) return code;
+    if (json_object_get(json_array_get(json_object_get(*out, "validators"), 0), "owner"))
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "in protocol 1 the keys and the address of a validator cannot change; see: "
+                       "%s protocol",
+                       cr_shell_program());
+}
+
+/* `path`: the new consensus key. */
+static int add_proof(json_t *op, struct cr_urls *urls, const char *path)
+{
+    struct cr_hash id;
+    int code = CR_EXIT_OK;
+    if (!cr_json_read_hex(json_object_get(op, "validator"), id.bytes, CR_HASH_BYTES))
+        return cr_cli_fail(CR_EXIT_FAILED, "the node does not name the id of the validator");
+    json_t *proof = cr_cli_prove_possession(urls, path, CR_OP_PROFILE, &id, &code);
+    if (proof != NULL) json_object_set(op, "proof", json_object_get(proof, "proof"));
+    json_decref(proof);
+    return code;
+}
+
+/* A replaced key must lose the seat, too. So an owner that is the account of the consensus key
+ * follows that key. The deciding account builds on the running epoch, unless the pending change is
+ * its own. */
+static void move_owner(json_t *op, const json_t *item, const struct cr_public_key *key,
+                       bool by_owner)
+{
+    const bool keeps_pending = by_owner || json_is_true(json_object_get(item, "next_is_final")) ||
+                               json_object_get(item, "signer") == NULL;
+    const char *signer = keeps_pending ? "next_signer" : "signer";
+    const char *owner = cr_client_text(item, keeps_pending ? "next_owner" : "owner");
+    const struct cr_hash account = cr_public_key_account(key);
+    if (strcmp(owner, cr_client_text(item, signer)) == 0 && !names_key(item, signer, key))
+        json_object_set_new(op, "owner", account_json(&account));
+}
+
+static json_t *finish(json_t *op, json_t *answer, int code)
+{
+    json_decref(answer);
+    if (code == CR_EXIT_OK) return op;
+    json_decref(op);
+    return NULL;
+}
+
+/* ---- rotate ---- */
+
+static bool has_file(const char *name)
+{
+    char path[CR_PATH_BYTES_MAX];
+    return cr_path_join(path, wishes.config.keys, name) && access(path, F_OK) == 0;
+}
+
+/* The chain accepts no key that has signed before. So a key that it has not accepted yet may get a
+ * guard that says "nothing signed". */
+static int make_guard(const struct cr_public_key *key, bool is_accepted)
+{
+    const struct cr_hash owner = cr_public_key_account(key);
+    struct cr_store_failure failure = {0};
+    struct cr_guard_record record;
+    struct cr_guard *guard = NULL;
+    char path[CR_PATH_BYTES_MAX];
+    bool found;
+    if (is_accepted) return CR_EXIT_OK;
+    CR_ASSERT(cr_path_join(path, wishes.config.keys, "next/guard")); /* shorter than the keys' */
+    enum cr_err err = cr_guard_make(path, &owner, &failure);
+    if (err == CR_ERR_EXISTS) err = cr_guard_open(path, &owner, &guard, &record, &found, &failure);
+    cr_guard_close(guard);
+    return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+}
+
+/* Keys that are there already are used, so the command can be repeated. */
+static int make_next_keys(const json_t *item, struct cr_public_key *consensus,
+                          struct cr_public_key *transport)
+{
+    const char *keys = wishes.config.keys;
+    char folder[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(folder, keys, "next"))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: too long", keys);
+    if (has_file("next/guard") && !has_file("next/consensus.key")) {
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "%s has a guard but no consensus.key: start the node, which completes "
+                           "the last rotation; if that folder is still there then, remove it",
+                           folder);
+    }
+    const enum cr_err err = cr_cli_make_folder(folder);
+    if (err != CR_OK)
+        return cr_cli_fail(cr_cli_exit_of(err), "cannot make %s: %s", folder, cr_cli_reason(err));
+    int code = cr_cli_make_key(folder, "consensus.key", CR_ALG_MLDSA65, consensus);
+    if (code == CR_EXIT_OK)
+        code = cr_cli_make_key(folder, "transport.key", CR_ALG_MLDSA65, transport);
+    if (code == CR_EXIT_OK) code = make_guard(consensus, names_key(item, "next_signer", consensus));
+    if (code == CR_EXIT_OK && !cr_files_sync_parent(&cr_files_system, folder))
+        code = cr_cli_fail(CR_EXIT_IO, "cannot sync %s: %s", keys, cr_cli_reason(CR_ERR_IO));
+    return code;
+}
+
+static json_t *profile_json(const json_t *item, const struct cr_public_key *consensus,
+                            const struct cr_public_key *transport)
+{
+    char hex[2][2 * CR_MLDSA65_KEY_BYTES + 1];
+    cr_hex_encode(consensus->bytes, CR_MLDSA65_KEY_BYTES, hex[0]);
+    cr_hex_encode(transport->bytes, CR_MLDSA65_KEY_BYTES, hex[1]);
+    return json_pack("{s:s, s:s, s:I, s:s, s:s}", "name", cr_client_text(item, "name"), "address",
+                     cr_client_text(item, "address"), "stake",
+                     (json_int_t)cr_max(cr_client_number(item, "next_stake"), 1), "consensus_key",
+                     hex[0], "transport_key", hex[1]);
+}
+
+/* The operation names no address, so that it cannot undo a change of the address. */
+static int add_new_keys(json_t *op, struct cr_urls *urls)
+{
+    uint32_t protocol;
+    const int code = cr_cli_running_protocol(urls, &protocol);
+    json_t *profile = json_copy(wishes.profile);
+    if (protocol != CR_PROTOCOL_DRAFT) json_object_del(profile, "address");
+    json_object_set_new(op, "profile", profile);
+    return code;
+}
+
+static int find_balance(struct cr_urls *urls, const char *account)
+{
+    char path[32 + 2 * CR_HASH_BYTES];
+    json_t *answer = NULL;
+    (void)snprintf(path, sizeof path, "/v1/accounts/%.64s", account);
+    const int code = cr_cli_look_up(urls, path, &answer);
+    wishes.balance = cr_client_number(answer, "balance");
+    json_decref(answer);
+    return code;
+}
+
+static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
+{
+    const json_t *list = json_object_get(answer, "validators"), *item = NULL;
+    struct cr_public_key own, consensus = {0}, transport = {0};
+    char path[CR_PATH_BYTES_MAX];
+    int code = cr_cli_validator_key(&wishes.config, "consensus.key", path, &own);
+    if (code != CR_EXIT_OK) return code;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (names_key(json_array_get(list, i), "signer", &own)) item = json_array_get(list, i);
+    if (item == NULL) {
+        return cr_cli_fail(CR_EXIT_NOT_FOUND,
+                           "no validator of the running epoch has the key %s; if the node is "
+                           "behind, let it catch up first",
+                           path);
+    }
+    if (names_key(item, "owner", &own)) memcpy(wishes.signer, path, sizeof wishes.signer);
+    code = make_next_keys(item, &consensus, &transport);
+    if (code != CR_EXIT_OK) return code;
+    wishes.profile = profile_json(item, &consensus, &transport);
+    json_object_set(op, "validator", json_object_get(item, "validator"));
+    move_owner(op, item, &consensus, true);
+    code = add_new_keys(op, urls);
+    if (code == CR_EXIT_OK) code = find_balance(urls, cr_client_text(item, "signer"));
+    if (code != CR_EXIT_OK) return code;
+    CR_ASSERT(cr_path_join(path, wishes.config.keys, "next/consensus.key")); /* it was made */
+    return add_proof(op, urls, path);
+}
+
+static json_t *make_rotation(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    (void)words;
+    json_t *answer = NULL, *op = json_pack("{s:s}", "op", "profile");
+    *code = cr_cli_config_load(wishes.home, &wishes.config);
+    if (*code == CR_EXIT_OK) *code = fetch_validators(urls, &answer);
+    if (*code == CR_EXIT_OK) *code = fill_rotation(op, answer, urls);
+    return finish(op, answer, *code);
+}
+
+/* The keys are on their way to the chain, so a failure here is only reported. */
+static void update_validator_json(void)
+{
+    char path[CR_PATH_BYTES_MAX];
+    char *text = json_dumps(wishes.profile, JSON_INDENT(2));
+    if (text != NULL && cr_path_join(path, wishes.config.home, "validator.json")) {
+        const enum cr_err err = cr_cli_replace_file(path, text);
+        if (err != CR_OK) fprintf(stderr, "%s keeps the old keys: %s\n", path, cr_cli_reason(err));
+    }
+    free(text);
+}
+
+int cr_cli_validator_rotate(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option option = cr_cli_home_option(&wishes.home);
+    const int code = cr_tx_submit_with(command, words, word,
+                                       &(struct cr_tx_command){.options = &option,
+                                                               .options_count = 1,
+                                                               .make = make_rotation,
+                                                               .home = &wishes.home,
+                                                               .key = wishes.signer});
+    if (code == CR_EXIT_OK && wishes.profile != NULL) {
+        update_validator_json();
+        fprintf(stderr,
+                "back up the keys in %s/next; the node changes to them by itself when an epoch "
+                "begins with them\n",
+                wishes.config.keys);
+        if (wishes.balance > 0) {
+            fprintf(stderr,
+                    "the account of the old consensus key keeps its balance of %" PRIu64 " units; "
+                    "transfer them before you delete that key from %s/old\n",
+                    wishes.balance, wishes.config.keys);
+        }
+    } else if (wishes.profile != NULL) {
+        fprintf(stderr,
+                "the next attempt uses the keys in %s/next again; only after the result known-key, "
+                "remove that folder first\n",
+                wishes.config.keys);
+    }
+    json_decref(wishes.profile);
+    return code;
+}
+
+/* ---- profile ---- */
+
+/* Without --home the validator's folder is the one in which the file lies. */
+static int prove_by_folder(json_t *op, struct cr_urls *urls, const char *file,
+                           const struct cr_public_key *wanted)
+{
+    char folder[CR_PATH_BYTES_MAX], path[CR_PATH_BYTES_MAX];
+    const char *slash = strrchr(file, '/');
+    struct cr_public_key key;
+    (void)snprintf(folder, sizeof folder, "%.*s.", slash != NULL ? (int)(slash - file) + 1 : 0,
+                   file);
+    int code = cr_cli_config_load(wishes.home != NULL ? wishes.home : folder, &wishes.config);
+    if (code != CR_EXIT_OK) return code;
+    const char *name = has_file("next/consensus.key") ? "next/consensus.key" : "consensus.key";
+    if (has_file(name)) code = cr_cli_validator_key(&wishes.config, name, path, &key);
+    if (code != CR_EXIT_OK) return code;
+    if (has_file(name) && cr_public_key_equal(&key, wanted)) return add_proof(op, urls, path);
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "%s names a new consensus key, which is not in %s. Name its folder with "
+                       "--home, or make the file on its machine: %s validator offer --owner %s",
+                       file, wishes.config.keys, cr_shell_program(),
+                       cr_client_text(op, "validator"));
+}
+
+/* `json`: a validator.json, or an offer, which has one and the proof. */
+static int fill_profile(json_t *op, const json_t *item, struct cr_urls *urls, const char *file,
+                        json_t *json)
+{
+    json_t *proof = cr_cli_proof_in(json, CR_OP_PROFILE);
+    json_t *profile = proof != NULL ? json_object_get(json, "profile") : json;
+    struct cr_public_key key = {.alg = CR_ALG_MLDSA65};
+    if (!cr_json_read_hex(json_object_get(profile, "consensus_key"), key.bytes,
+                          CR_MLDSA65_KEY_BYTES))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s has no consensus key; is it made by 'creto init'?",
+                           file);
+    if (strcmp(cr_client_text(profile, "name"), cr_client_text(item, "name")) != 0) {
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: \"name\" must be '%s': a validator keeps its name",
+                           file, cr_client_text(item, "name"));
+    }
+    json_object_set(op, "profile", profile);
+    wishes.key = key;
+    wishes.item = json_deep_copy(item);
+    if (proof != NULL) json_object_set(op, "proof", proof);
+    if (proof != NULL || names_key(item, "signer", &key) || names_key(item, "next_signer", &key))
+        return CR_EXIT_OK;
+    return prove_by_folder(op, urls, file, &key);
+}
+
+static json_t *make_profile(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    json_t *answer = NULL, *op = json_pack("{s:s}", "op", "profile");
+    struct cr_hash owner;
+    *code = wishes.owner != NULL ? cr_cli_account_of(wishes.owner, &owner) : CR_EXIT_OK;
+    if (wishes.owner == NULL && words->count < 2)
+        *code = cr_cli_fail(CR_EXIT_USAGE, "nothing would change: give FILE or --owner ACCOUNT");
+    if (*code == CR_EXIT_OK) *code = fetch_validators(urls, &answer);
+    const json_t *item =
+        *code == CR_EXIT_OK ? cr_cli_find_validator(answer, words->list[0], code) : NULL;
+    if (item == NULL) return finish(op, answer, *code);
+    json_object_set(op, "validator", json_object_get(item, "validator"));
+    json_t *json = words->count > 1 ? cr_cli_load_json(words->list[1], code) : NULL;
+    if (json != NULL) *code = fill_profile(op, item, urls, words->list[1], json);
+    if (wishes.owner != NULL) json_object_set_new(op, "owner", account_json(&owner));
+    json_decref(json);
+    return finish(op, answer, *code);
+}
+
+static int complete_profile(json_t *op, struct cr_urls *urls, const struct cr_hash *sender)
+{
+    json_t *account = account_json(sender);
+    (void)urls;
+    if (wishes.item != NULL && wishes.owner == NULL)
+        move_owner(op, wishes.item, &wishes.key,
+                   json_equal(account, json_object_get(wishes.item, "owner")));
+    json_decref(account);
+    return CR_EXIT_OK;
+}
+
+int cr_cli_validator_profile(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option options[] = {
+        {.name = "owner",
+         .kind = CR_OPTION_TEXT,
+         .value = "ACCOUNT",
+         .out = &wishes.owner,
+         .meaning = "the owner from the next epoch on"},
+        {.name = "home",
+         .kind = CR_OPTION_TEXT,
+         .value = "DIR",
+         .out = &wishes.home,
+         .meaning = "folder with a new consensus key; default: that of FILE"}};
+    return cr_tx_submit_with(command, words, word,
+                             &(struct cr_tx_command){.words_least = 1,
+                                                     .words_most = 2,
+                                                     .options = options,
+                                                     .options_count = CR_COUNT_OF(options),
+                                                     .make = make_profile,
+                                                     .complete = complete_profile});
+}

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* disk.h: the log and the guard of one node: the product's code (store/log/log.h, store/keys/guard.h) on a
- * disk in memory (store/memory_disk.h).
+/* disk.h: the log and the guard of one node: the product's code (store/log/log.h,
+ * store/keys/guard.h) on a disk in memory (store/memory_disk.h).
  *
- * This file takes the place of the disk thread (node/pipeline/disk.h). It appends all waiting records
- * together and syncs them, which takes virtual time, while new records wait. Then it writes the
- * guard, before the next sync of the log. In the other order, a power failure of all nodes could
- * leave a round that more than F nodes must not sign again and that no log contains, and the chain
- * would stop for ever. An own vertex may be sent before the guard is written.
+ * This file takes the place of the disk thread (node/pipeline/disk.h). It appends all waiting
+ * records together and syncs them, which takes virtual time, while new records wait. Then it writes
+ * the guard, before the next sync of the log. In the other order, a power failure of all nodes
+ * could leave a round that more than F nodes must not sign again and that no log contains, and the
+ * chain would stop for ever. An own vertex may be sent before the guard is written.
  *
  * The list of records is what the checks and the liars know of a log. After a crash it is cut to
  * what the product finds.

@@ -7,8 +7,8 @@
 /* The ways in which a node comes back; what a plan counts. */
 enum way { EMPTY_DISK, OLD_COPY, NO_LOG, RESTART, WAYS };
 
-/* As src/node/metrics/status.c has it. A node without stake does not sign, but has to know whether it
- * could. */
+/* As src/node/metrics/status.c has it. A node without stake does not sign, but has to know whether
+ * it could. */
 static bool is_ready(const struct cr_sim_node *node, uint64_t epoch)
 {
     const struct cr_core_stats *stats = &node->stats;

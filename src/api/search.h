@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search.h: a request that searches the history (store/history/history.h) in a snapshot of the state, and
- * reads contents from the log. It has limits of its own: other requests must not wait for it. */
+/* search.h: a request that searches the history (store/history/history.h) in a snapshot of the
+ * state, and reads contents from the log. It has limits of its own: other requests must not wait
+ * for it. */
 #ifndef CR_API_SEARCH_H
 #define CR_API_SEARCH_H
 

@@ -7,8 +7,8 @@
  * database transaction executes all ready commits. Then clients, mempool and core (EXECUTED) get
  * the results. A run is short; the next turn of the main loop continues.
  *
- * Checkpoints are hashed in a thread of their own (node/pipeline/checkpoint.h), except during recovery.
- * Those that are due meanwhile are left out; only the last commit of an epoch waits. */
+ * Checkpoints are hashed in a thread of their own (node/pipeline/checkpoint.h), except during
+ * recovery. Those that are due meanwhile are left out; only the last commit of an epoch waits. */
 #ifndef CR_NODE_PIPELINE_EXECUTOR_H
 #define CR_NODE_PIPELINE_EXECUTOR_H
 

@@ -3,9 +3,9 @@
  * and the newest saved state are cut into chunks. Each chunk is a file named by its digest, so the
  * next backup into the same folder writes only chunks that are missing.
  *
- * A `struct cr_backup` lists the files and their chunks. The caller stores it (cli/setup/backup.c) after
- * cr_backup_create, and only then calls cr_backup_clean: so an interrupted backup leaves the one
- * before it complete. */
+ * A `struct cr_backup` lists the files and their chunks. The caller stores it (cli/setup/backup.c)
+ * after cr_backup_create, and only then calls cr_backup_clean: so an interrupted backup leaves the
+ * one before it complete. */
 #ifndef CR_STORE_BACKUP_BACKUP_H
 #define CR_STORE_BACKUP_BACKUP_H
 

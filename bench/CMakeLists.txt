@@ -5,7 +5,7 @@ cr_program(ledger_bench SOURCES ledger_bench.c USES ledger os)
 cr_program(store_bench SOURCES store_bench.c USES os store)
 cr_program(state_bench SOURCES state_bench.c state_stores.c USES os store LIBS cr_dep_lmdb)
 find_library(CR_ROCKSDB rocksdb) # optional: librocksdb-dev
-if(CR_ROCKSDB AND TARGET state_bench)
+if(CR_ROCKSDB)
     target_compile_definitions(state_bench PRIVATE CR_ROCKSDB)
     target_link_libraries(state_bench PRIVATE ${CR_ROCKSDB})
 endif()

@@ -4,27 +4,27 @@
 foreach(name commit_under_load kill_one kill_all catch_up partition advice bad_input saved_files disk_full damage crash
     halt epochs proofs history key_twice pay_once pruned retry names validators amnesia backup maintenance mistakes
     trusted_epoch debug_mldsa http resources last_copy alone)
-    cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto)
+    cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
 endforeach()
 # Governance and economy mostly wait for epochs, so they run beside the others, on ports of their own.
 foreach(name rotation rotation_away settings staking epoch_counts groups consortium accounts metrics economy
     conditions second_validator protocol_1 draft)
-    cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto creto-byz)
+    cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
     set_tests_properties(e2e.${name} PROPERTIES RESOURCE_LOCK e2e_2)
     set_property(TEST e2e.${name} APPEND PROPERTY ENVIRONMENT E2E_API_PORT=7680 E2E_P2P_PORT=7730)
 endforeach()
 # These run once more with protocol 1, in that second group.
 foreach(name commit_under_load kill_one catch_up validators)
-    cr_test(e2e.protocol_1.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto)
+    cr_test(e2e.protocol_1.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
     set_tests_properties(e2e.protocol_1.${name} PROPERTIES RESOURCE_LOCK e2e_2)
     set_property(TEST e2e.protocol_1.${name} APPEND PROPERTY ENVIRONMENT
         E2E_API_PORT=7680 E2E_P2P_PORT=7730 E2E_PROTOCOL=1)
 endforeach()
 foreach(name byzantine greedy lying_server protocol state_sync)
-    cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180 NEEDS creto creto-byz)
+    cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
 endforeach()
 if(NOT CR_SANITIZE) # others link without sanitizers
-    cr_test(e2e.released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/released.sh NEEDS creto)
-    cr_test(e2e.hung_disk COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/hung_disk.sh TIMEOUT 180 NEEDS creto)
-    cr_test(e2e.embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/embed.sh NEEDS creto embed)
+    cr_test(e2e.released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/released.sh)
+    cr_test(e2e.hung_disk COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/hung_disk.sh TIMEOUT 180)
+    cr_test(e2e.embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/embed.sh)
 endif()

@@ -9,8 +9,3 @@ cr_layer(api
         work_test.c
     USES base crypto wire consensus ledger os store config
     LIBS cr_dep_mhd cr_dep_jansson)
-cr_test_libs(tx_json_test cr_dep_jansson)
-cr_test_libs(health_test cr_dep_mhd cr_dep_jansson)
-cr_test_libs(api_test cr_dep_mhd cr_dep_jansson)
-cr_test_libs(governance_test cr_dep_mhd cr_dep_jansson)
-cr_test_libs(work_test cr_dep_mhd cr_dep_jansson)

@@ -3,6 +3,4 @@ cr_layer(consensus SOURCES committee.c schedule.c schedule_state.c score.c valid
     TESTS committee_test.c schedule_test.c validity_test.c decide_test.c chain_test.c oracle_test.c wave_test.c
         protocol_doc_test.c schedule_state_test.c
     USES base crypto wire dag)
-if(TARGET protocol_doc_test)
-    target_compile_definitions(protocol_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-endif()
+target_compile_definitions(protocol_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -10,22 +10,18 @@ cr_layer(crypto
 cr_layer(crypto_ossl FOLDER crypto SOURCES keys.c key_file.c openssl.c verifier.c
     TESTS keys_test.c key_file_test.c sigver_test.c oom_test.c mldsa/verify_test.c mldsa/sign_test.c verifier_test.c
     USES base crypto LIBS cr_dep_openssl)
-if(TARGET sigver_test)
-    target_compile_definitions(sigver_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-endif()
+target_compile_definitions(sigver_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
 # BLAKE3 of many short inputs at once needs functions that its header does not show; an archive has them.
-if(TARGET cr_crypto)
-    include(CheckCSourceCompiles)
-    set(CMAKE_REQUIRED_LIBRARIES PkgConfig::CR_blake3)
-    check_c_source_compiles("#include <stddef.h>
-        void blake3_hash_many(void); void blake3_compress_in_place(void); size_t blake3_simd_degree(void);
-        int main(void) { blake3_hash_many(); blake3_compress_in_place(); return (int)blake3_simd_degree(); }"
-        CR_BLAKE3_LANES)
-    unset(CMAKE_REQUIRED_LIBRARIES)
-    if(CR_BLAKE3_LANES)
-        target_compile_definitions(cr_crypto PRIVATE CR_BLAKE3_LANES)
-    endif()
+include(CheckCSourceCompiles)
+set(CMAKE_REQUIRED_LIBRARIES PkgConfig::CR_blake3)
+check_c_source_compiles("#include <stddef.h>
+    void blake3_hash_many(void); void blake3_compress_in_place(void); size_t blake3_simd_degree(void);
+    int main(void) { blake3_hash_many(); blake3_compress_in_place(); return (int)blake3_simd_degree(); }"
+    CR_BLAKE3_LANES)
+unset(CMAKE_REQUIRED_LIBRARIES)
+if(CR_BLAKE3_LANES)
+    target_compile_definitions(cr_crypto PRIVATE CR_BLAKE3_LANES)
 endif()
 
 # cr_simd(file flag...): a file for instructions that not every processor has. Without the flags, on
@@ -59,10 +55,8 @@ function(cr_simd file)
     set_source_files_properties(${object} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
     target_sources(cr_crypto PRIVATE ${object})
 endfunction()
-if(TARGET cr_crypto)
-    # Hexadecimal text of 9 KB; ISO C promises 4 KB.
-    set_source_files_properties(mldsa/known_cases.c PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
-    cr_simd(mldsa/avx2.c -mavx2 -mbmi -mbmi2)
-    cr_simd(mldsa/avx512.c -mavx2 -mbmi -mbmi2 -mavx512f -mavx512bw -mavx512vl -mavx512dq
-        -mprefer-vector-width=512)
-endif()
+# Hexadecimal text of 9 KB; ISO C promises 4 KB.
+set_source_files_properties(mldsa/known_cases.c PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
+cr_simd(mldsa/avx2.c -mavx2 -mbmi -mbmi2)
+cr_simd(mldsa/avx512.c -mavx2 -mbmi -mbmi2 -mavx512f -mavx512bw -mavx512vl -mavx512dq
+    -mprefer-vector-width=512)

@@ -27,15 +27,11 @@ cr_layer(ledger
         staking/economy_oracle_test.c staking/invariants_test.c staking/quorum_test.c
         staking/reputation_test.c staking/rewards_test.c staking/slashing_test.c staking/votes_test.c
     USES base crypto wire)
-cr_test_libs(economy_oracle_test cr_dep_jansson)
+target_link_libraries(economy_oracle_test PRIVATE cr_dep_jansson)
 foreach(test digest_test summary_test economy_oracle_test)
-    if(TARGET ${test})
-        target_compile_definitions(${test} PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-    endif()
+    target_compile_definitions(${test} PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 endforeach()
-if(TARGET search_test)
-    foreach(part cast choices describe genesis history network operations seat_trials send settings steps theft
-            trials watch_epoch watch_tx)
-        target_sources(search_test PRIVATE search/${part}_testing.c)
-    endforeach()
-endif()
+foreach(part cast choices describe genesis history network operations seat_trials send settings steps theft
+        trials watch_epoch watch_tx)
+    target_sources(search_test PRIVATE search/${part}_testing.c)
+endforeach()

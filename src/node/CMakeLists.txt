@@ -18,13 +18,8 @@ cr_layer(node
         upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
     USES base crypto crypto_ossl wire dag consensus ledger peer core host os store net verify config audit api
     LIBS cr_dep_jansson)
-if(TARGET limits_doc_test)
-    target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-endif()
-if(TARGET peer_address_test) # it is the resolver
-    target_link_options(peer_address_test PRIVATE LINKER:--wrap=getaddrinfo)
-endif()
-cr_test_libs(pruned_test cr_dep_mhd cr_dep_jansson)
-if(TARGET pruned_test) # it prunes the log in the middle of a request
-    target_link_options(pruned_test PRIVATE LINKER:--wrap=cr_log_read)
-endif()
+target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+# peer_address_test is the resolver.
+target_link_options(peer_address_test PRIVATE LINKER:--wrap=getaddrinfo)
+# pruned_test prunes the log in the middle of a request.
+target_link_options(pruned_test PRIVATE LINKER:--wrap=cr_log_read)

@@ -21,6 +21,4 @@ cr_layer(store
         state/state_recovery_test.c state/state_rows_test.c state/state_space_test.c state/state_start_test.c
         state/state_test.c
     USES base crypto wire ledger os LIBS cr_dep_lmdb Threads::Threads)
-if(TARGET expiries_test)
-    target_link_options(expiries_test PRIVATE LINKER:--wrap=malloc)
-endif()
+target_link_options(expiries_test PRIVATE LINKER:--wrap=malloc)

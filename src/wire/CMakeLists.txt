@@ -5,6 +5,4 @@ cr_layer(wire
     TESTS commit_record_test.c commit_test.c cursor_test.c epoch_cert_test.c evidence_test.c message_test.c
         op_form_test.c payload_test.c tx_test.c vertex_test.c wire_doc_test.c
     USES base crypto)
-if(TARGET wire_doc_test)
-    target_compile_definitions(wire_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-endif()
+target_compile_definitions(wire_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

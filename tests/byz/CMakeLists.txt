@@ -5,8 +5,6 @@
 find_package(Threads REQUIRED)
 cr_layers_again(byzantine LAYERS node cli
     DEFINE CR_BYZANTINE _GNU_SOURCE CR_VERSION="${PROJECT_VERSION}-byzantine")
-if(TARGET cr_byzantine)
-    target_sources(cr_byzantine PRIVATE byz.c greedy.c ${CMAKE_SOURCE_DIR}/sim/faults/forge_range.c)
-    target_include_directories(cr_byzantine PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/sim)
-    cr_program(creto-byz SOURCES ${CMAKE_SOURCE_DIR}/src/cli/main.c USES byzantine)
-endif()
+target_sources(cr_byzantine PRIVATE byz.c greedy.c ${CMAKE_SOURCE_DIR}/sim/faults/forge_range.c)
+target_include_directories(cr_byzantine PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/sim)
+cr_program(creto-byz SOURCES ${CMAKE_SOURCE_DIR}/src/cli/main.c USES byzantine)

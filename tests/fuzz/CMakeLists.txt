@@ -9,9 +9,6 @@ function(cr_fuzz name)
         set(arg_RUNS 20000)
     endif()
     cr_program(${name}_replay SOURCES ${name}.c replay.c USES base ${arg_UNPARSED_ARGUMENTS})
-    if(NOT TARGET ${name}_replay)
-        return() # waits for a layer
-    endif()
     set_target_properties(${name}_replay PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     cr_test(fuzz.${name}.replay

@@ -3,7 +3,7 @@
  *
  * Data goes to stdout, messages to stderr. --json prints one JSON object, also for a failure. A
  * secret is never taken from the command line. A message names the thing, the reason and the way
- * out. Exit codes: enum cr_exit in node/node.h.
+ * out. Exit codes: enum cr_exit in os/exit.h.
  */
 #ifndef CR_CLI_CLI_H
 #define CR_CLI_CLI_H

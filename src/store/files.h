@@ -9,7 +9,12 @@
 #include <fcntl.h>
 #include <sys/types.h>
 
-#include "store/log/log.h"
+#include "base/base.h"
+
+struct cr_store_failure {
+    enum cr_err err;
+    char text[1024]; /* "cannot write '/var/lib/creto/log/00000007.seg': No space left on device" */
+};
 
 /* In place of a folder, for a name that is a whole path. */
 enum { CR_NO_FOLDER = AT_FDCWD };

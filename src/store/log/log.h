@@ -20,16 +20,12 @@
 #ifndef CR_STORE_LOG_LOG_H
 #define CR_STORE_LOG_LOG_H
 
+#include "store/files.h"
 #include "wire/log_record.h"
 
 enum { CR_LOG_SEGMENT_BYTES = 16 * 1024 * 1024 };
 
 struct cr_log;
-
-struct cr_store_failure {
-    enum cr_err err;
-    char text[1024]; /* "cannot write '/var/lib/creto/log/00000007.seg': No space left on device" */
-};
 
 /* Opens or creates the log in folder `path` (created with mode 0700), takes a lock on it
  * (CR_ERR_BUSY), finds its end, cuts a torn tail; what it then holds is durable.

@@ -44,7 +44,7 @@ sim: build ## all scenarios and crash points, some minutes; one run: make sim SE
 
 golden: build ## rewrite the expected texts, the tables of metrics and the dashboard; then read the difference
 	@CR_GOLDEN_REWRITE=1 CRETO_ROOT=$(CURDIR) tools/run-tests $(PRESET) -R golden
-	@git --no-pager diff --stat -- tests/golden docs/metrics.md ops/grafana
+	@git --no-pager diff --stat -- tests/golden docs/reference/metrics.md ops/grafana
 
 bench: build ## measure; one line of JSON per result
 	@tools/bench $(PRESET) $(ARGS)

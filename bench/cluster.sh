@@ -88,7 +88,7 @@ ask_catchup() { # seconds until a node that was away for 2,000 commits has them
     until [ "$(commit_of 3)" -ge $goal ]; do sleep 0.05; done
     jq -cn --argjson ns $(($(date +%s%N) - start)) '{catchup_seconds: ($ns / 1e9)}'
 }
-# The planned memory of a node, in bytes: what it has printed, and what else docs/architecture.md lists (*Memory*).
+# The planned memory of a node, in bytes: what it has printed, and what else docs/internals/threads.md lists (*Memory*).
 planned_of() {
     local other=$((256 * 1024 * 1024))
     grep -h 'event=memory-plan' "$home/net/node$1/node.log" | tail -n 1 | tr ' ' '\n' |

@@ -3,7 +3,7 @@
 # bench/peers.sh [RUNS]: Creto beside etcd and Redis on this machine, in turn, RUNS times (3). 128-byte values under
 # random keys, by the 64 and one by one. One JSON line each: operations/s, median and 99th percentile of a
 # request in ms, CPU of all servers for an operation in us. Needs the Debian packages etcd-server, etcd-client,
-# redis-server, redis-tools, wrk, jq. What each does and does not do stands in docs/bench.md.
+# redis-server, redis-tools, wrk, jq. What each does and does not do stands in docs/benchmarks.md.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 

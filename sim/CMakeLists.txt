@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# The deterministic simulator (docs/testing.md): of what lies below the host, only the store is linked.
+# The deterministic simulator (docs/internals/simulator.md): of what lies below the host, only the store is linked.
 cr_layers_again(covered LAYERS dag consensus ledger core host DEFINE CR_COVER_COUNTS)
 cr_layer(sim
     SOURCES cluster.c node.c node_io.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c clients.c counter.c plan.c plan_text.c

@@ -40,7 +40,8 @@ struct cr_sim_options {
     uint32_t shuffles;    /* random orders in which the DAG is decided again; 0: none */
     bool trace;
     uint64_t trace_from_us;
-    uint64_t canary; /* kinds of faults (1 << kind) that must not overlap: docs/testing.md */
+    /* Kinds of faults (1 << kind) that must not overlap: docs/internals/testing.md. */
+    uint64_t canary;
 };
 
 struct cr_sim {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trace.h: prints one fixed-width line for every event of a node (legend: docs/testing.md), and
- * computes a hash of all lines. Equal runs have equal hashes with any compiler. */
+/* trace.h: prints one fixed-width line for every event of a node (legend:
+ * docs/internals/simulator.md), and computes a hash of all lines. Equal runs have equal hashes with
+ * any compiler. */
 #ifndef CR_SIM_TRACE_H
 #define CR_SIM_TRACE_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* amnesia.pml: a validator that has lost log and guard signs no round twice, in this epoch or the
- * next (docs/protocol.md 4.8).
+ * next (docs/spec/signing.md 4.8).
  *
  * Four validators, F = 1: 0 loses its signing state once, 3 lies. The leaders of round CLOSING end the
  * first epoch. After the loss 0 asks the others for the highest round that each has signed in its epoch,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* disks.pml: the disks of all validators can be replaced, one after the other, and the chain goes on
- * (docs/protocol.md 4.8).
+ * (docs/spec/signing.md 4.8).
  *
  * Four validators, F = 1, nobody lies. An operator gives any of them a new disk, again and again, but only
  * while the three others are ready. The newest vertex of the lost disk may have reached nobody.

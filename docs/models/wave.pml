@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wave.pml: the decision rule for one slot (docs/protocol.md 5), in every DAG of its wave.
+/* wave.pml: the decision rule for one slot (docs/spec/decisions.md 5), in every DAG of its wave.
  *
  * Four validators, F = 1. Author 0 leads the slot of round r and runs twice: it has two copies of
  * every vertex. A round is five vertices: bits 0 and 1 are the copies of author 0, bits 2 to 4 the

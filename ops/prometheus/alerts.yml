@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Alerts for the nodes of one chain, scraped as the job "creto". Each has a section in docs/runbooks.md.
+# Alerts for the nodes of one chain, scraped as the job "creto". Each has a section in docs/guides/runbooks.md.
 #
 # A series with labels appears when it first differs from 0, and increase() does not see that first step. So a
 # rule about such a counter also asks whether the series is new: "x unless x offset 1h".
@@ -12,14 +12,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} does not answer'
-          runbook: docs/runbooks.md#cretonodedown
+          runbook: docs/guides/runbooks.md#cretonodedown
 
       - alert: CretoSafetyHalt
         expr: creto_degraded_level == 4
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has halted'
-          runbook: docs/runbooks.md#cretosafetyhalt
+          runbook: docs/guides/runbooks.md#cretosafetyhalt
 
       - alert: CretoChainStalled
         expr: creto_stalled == 1 or (changes(creto_commit_index[5m]) == 0 and creto_commit_index offset 5m)
@@ -27,7 +27,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} commits nothing'
-          runbook: docs/runbooks.md#cretochainstalled
+          runbook: docs/guides/runbooks.md#cretochainstalled
 
       # The votes that are not connected, plus those of the largest validator that is, are a third or more.
       - alert: CretoQuorumAtRisk
@@ -38,7 +38,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has no quorum after one more failure'
-          runbook: docs/runbooks.md#cretoquorumatrisk
+          runbook: docs/guides/runbooks.md#cretoquorumatrisk
 
       - alert: CretoDiskNearlyFull
         expr: creto_disk_used_ratio > 0.9 and creto_disk_free_bytes < 16 * 2^30
@@ -46,7 +46,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'the disk of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
-          runbook: docs/runbooks.md#cretodisknearlyfull
+          runbook: docs/guides/runbooks.md#cretodisknearlyfull
 
       - alert: CretoMachineFaulty
         expr: >-
@@ -55,7 +55,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'memory, processor or disk of {{ $labels.instance }} gives wrong results'
-          runbook: docs/runbooks.md#cretomachinefaulty
+          runbook: docs/guides/runbooks.md#cretomachinefaulty
 
       - alert: CretoProgramTooOld
         expr: creto_protocol_too_old == 1
@@ -63,7 +63,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} does not know the next protocol'
-          runbook: docs/runbooks.md#cretoprogramtooold
+          runbook: docs/guides/runbooks.md#cretoprogramtooold
 
   # All nodes report the same state, so these alerts do not name a node.
   - name: creto-chain
@@ -73,7 +73,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'an epoch has ended with invariant {{ $labels.invariant }} broken'
-          runbook: docs/runbooks.md#cretoinvariantbroken
+          runbook: docs/guides/runbooks.md#cretoinvariantbroken
 
       - alert: CretoValidatorSlashed
         expr: >-
@@ -83,7 +83,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} has lost stake for an offence: {{ $labels.kind }}'
-          runbook: docs/runbooks.md#cretovalidatorslashed
+          runbook: docs/guides/runbooks.md#cretovalidatorslashed
 
       - alert: CretoValidatorTombstoned
         expr: >-
@@ -94,14 +94,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} is tombstoned: {{ $labels.kind }}'
-          runbook: docs/runbooks.md#cretovalidatortombstoned
+          runbook: docs/guides/runbooks.md#cretovalidatortombstoned
 
       - alert: CretoValidatorJailed
         expr: max without (instance, state) (creto_stake_validators{state="jailed"}) > 0
         labels: {severity: warning}
         annotations:
           summary: 'validators in jail: {{ $value }}'
-          runbook: docs/runbooks.md#cretovalidatorjailed
+          runbook: docs/guides/runbooks.md#cretovalidatorjailed
 
       # A new validator begins at 0.25, and one without votes stays there.
       - alert: CretoReputationLow
@@ -110,4 +110,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.validator }} has a reputation of {{ $value }}'
-          runbook: docs/runbooks.md#cretoreputationlow
+          runbook: docs/guides/runbooks.md#cretoreputationlow

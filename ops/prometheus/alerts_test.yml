@@ -14,7 +14,7 @@ tests:
           - exp_labels: {severity: critical, job: creto, instance: a}
             exp_annotations:
               summary: 'a does not answer'
-              runbook: docs/runbooks.md#cretonodedown
+              runbook: docs/guides/runbooks.md#cretonodedown
 
   - name: a node halts, another is read-only
     interval: 1m
@@ -28,7 +28,7 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: 'a has halted'
-              runbook: docs/runbooks.md#cretosafetyhalt
+              runbook: docs/guides/runbooks.md#cretosafetyhalt
 
   - name: commits end; a node that has only just started is not stalled
     interval: 1m
@@ -43,7 +43,7 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: 'a commits nothing'
-              runbook: docs/runbooks.md#cretochainstalled
+              runbook: docs/guides/runbooks.md#cretochainstalled
 
   - name: rounds go on without commits
     interval: 1m
@@ -56,7 +56,7 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: 'a commits nothing'
-              runbook: docs/runbooks.md#cretochainstalled
+              runbook: docs/guides/runbooks.md#cretochainstalled
 
   - name: one of four is down
     interval: 1m
@@ -74,7 +74,7 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: 'a has no quorum after one more failure'
-              runbook: docs/runbooks.md#cretoquorumatrisk
+              runbook: docs/guides/runbooks.md#cretoquorumatrisk
 
   - name: a small validator is down, then also a large one
     interval: 1m
@@ -94,7 +94,7 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: 'a has no quorum after one more failure'
-              runbook: docs/runbooks.md#cretoquorumatrisk
+              runbook: docs/guides/runbooks.md#cretoquorumatrisk
 
   - name: a disk fills; a tenth of a large one is enough
     interval: 1m
@@ -110,7 +110,7 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: 'the disk of a is 95% full'
-              runbook: docs/runbooks.md#cretodisknearlyfull
+              runbook: docs/guides/runbooks.md#cretodisknearlyfull
 
   - name: a machine fails in two ways
     interval: 1m
@@ -125,7 +125,7 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: 'memory, processor or disk of a gives wrong results'
-              runbook: docs/runbooks.md#cretomachinefaulty
+              runbook: docs/guides/runbooks.md#cretomachinefaulty
 
   - name: a program is too old
     interval: 1m
@@ -139,7 +139,7 @@ tests:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: 'a does not know the next protocol'
-              runbook: docs/runbooks.md#cretoprogramtooold
+              runbook: docs/guides/runbooks.md#cretoprogramtooold
 
   - name: two nodes report one broken invariant
     interval: 1m
@@ -154,7 +154,7 @@ tests:
           - exp_labels: {severity: critical, invariant: I1}
             exp_annotations:
               summary: 'an epoch has ended with invariant I1 broken'
-              runbook: docs/runbooks.md#cretoinvariantbroken
+              runbook: docs/guides/runbooks.md#cretoinvariantbroken
 
   - name: the first charge makes the series, and a later one raises it
     interval: 1m
@@ -169,7 +169,7 @@ tests:
           - exp_labels: {severity: critical, validator: c, kind: statement}
             exp_annotations:
               summary: 'c has lost stake for an offence: statement'
-              runbook: docs/runbooks.md#cretovalidatorslashed
+              runbook: docs/guides/runbooks.md#cretovalidatorslashed
       - {eval_time: 90m, alertname: CretoValidatorSlashed, exp_alerts: []}
       - eval_time: 115m
         alertname: CretoValidatorSlashed
@@ -177,7 +177,7 @@ tests:
           - exp_labels: {severity: critical, validator: c, kind: statement}
             exp_annotations:
               summary: 'c has lost stake for an offence: statement'
-              runbook: docs/runbooks.md#cretovalidatorslashed
+              runbook: docs/guides/runbooks.md#cretovalidatorslashed
 
   - name: an equivocation tombstones, a statement does not
     interval: 1m
@@ -193,7 +193,7 @@ tests:
           - exp_labels: {severity: critical, validator: c, kind: equivocation}
             exp_annotations:
               summary: 'c is tombstoned: equivocation'
-              runbook: docs/runbooks.md#cretovalidatortombstoned
+              runbook: docs/guides/runbooks.md#cretovalidatortombstoned
       - {eval_time: 90m, alertname: CretoValidatorTombstoned, exp_alerts: []}
 
   - name: a validator is jailed and returns
@@ -208,7 +208,7 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: 'validators in jail: 1'
-              runbook: docs/runbooks.md#cretovalidatorjailed
+              runbook: docs/guides/runbooks.md#cretovalidatorjailed
       - {eval_time: 2m, alertname: CretoValidatorJailed, exp_alerts: []}
 
   - name: a low reputation; not that of a new validator, or of one without votes
@@ -227,4 +227,4 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'c has a reputation of 0'
-              runbook: docs/runbooks.md#cretoreputationlow
+              runbook: docs/guides/runbooks.md#cretoreputationlow

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* certs.h: checks the votes on the ends of epochs and their certificates (docs/testing.md,
- * "certificates"). */
+/* certs.h: checks the votes on the ends of epochs and their certificates
+ * (docs/internals/simulator-checks.md, "certificates"). */
 #ifndef CR_SIM_CERTS_H
 #define CR_SIM_CERTS_H
 

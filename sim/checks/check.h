@@ -12,7 +12,7 @@
  *   bounds       everything a node keeps has a limit
  *   price        frames and vertices looked at have a limit for each round
  *   counters     a core's counters match its effects
- * docs/testing.md has them all, with their numbers.
+ * docs/internals/simulator-checks.md has them all, with their numbers.
  */
 #ifndef CR_SIM_CHECK_H
 #define CR_SIM_CHECK_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* economy.h: the invariants I1 to I7 of docs/economy.md, in every epoch after protocol 1.
+/* economy.h: the invariants I1 to I7 of docs/spec/economy.md, in every epoch after protocol 1.
  *
  * The ledger checks what one state shows (ledger/staking/invariants.h). This file adds what takes
  * the history of a run, or the knowledge of who lies. The first correct node that executes a commit

@@ -118,7 +118,7 @@ void cr_liveness_begin_calm(struct cr_sim *sim)
 }
 
 /* A node that lost its guard does not sign yet: it waits for answers, and then until the others
- * have committed a leader above the bound (docs/protocol.md 4.8). */
+ * have committed a leader above the bound (docs/spec/signing.md 4.8). */
 static bool somebody_is_silent(const struct cr_sim *sim)
 {
     for (uint32_t i = 0; i < seats_of(sim); i++) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* liveness.h: what must become true after the faults (L1 to L5 of docs/testing.md).
+/* liveness.h: what must become true after the faults (L1 to L5 of
+ * docs/internals/simulator-checks.md).
  *
  * First everything that nodes have accepted becomes final, and the nodes are at most a few commits
  * apart. One second later the calm second begins. Transactions sent in it must soon be final, every

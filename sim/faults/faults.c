@@ -287,7 +287,7 @@ static void restore(struct cr_sim *sim, uint32_t place)
     if (entry->fault == CR_FAULT_ROLLBACK) {
         const struct cr_guard_record *guard = &sim->backup_guards[place];
         /* If the log is lost before the next start, one round more counts as signed: it proves
-         * nothing (docs/protocol.md 4.8; seed 0x1513c8b). */
+         * nothing (docs/spec/signing.md 4.8; seed 0x1513c8b). */
         struct cr_guard_record covered = *guard;
         covered.round++;
         cr_sim_disk_restore_guard(&node->disk, guard,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* operator.h: the operator, who changes the validators (docs/protocol.md 6.7). It is the first
+/* operator.h: the operator, who changes the validators (docs/spec/epochs.md 6.7). It is the first
  * client, if the plan has `changes`. All nodes have a seat from the beginning; with `joiner` the
  * last one is not in the genesis and is added later. Stakes are removed and restored during the
  * faults, so that faults and ends of epochs meet. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* programs.h: the change to protocol 2, with old and new programs (docs/protocol.md 6.9).
+/* programs.h: the change to protocol 2, with old and new programs (docs/spec/upgrades.md 6.9).
  *
  * From `signal_ms` of the plan on, nodes signal protocol 2, and an epoch begins with it when a
  * quorum does. The node of an entry `old-program` runs an older program until the entry ends:

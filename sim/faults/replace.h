@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* replace.h: an operator who replaces the disks of random nodes, one at a time, as in
- * docs/operations.md: the next one only when all nodes are ready. Whatever changes of stake happen
- * meanwhile, every node must be able to sign again. */
+ * docs/guides/incidents.md: the next one only when all nodes are ready. Whatever changes of stake
+ * happen meanwhile, every node must be able to sign again. */
 #ifndef CR_SIM_REPLACE_H
 #define CR_SIM_REPLACE_H
 

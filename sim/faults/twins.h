@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* twins.h: several processes with one key (docs/testing.md, Liars).
+/* twins.h: several processes with one key (docs/internals/simulator-faults.md, Liars).
  *
  * A twin is another process of a liar: an unmodified core that does not know the first one. It runs
  * while its plan entry is active, and begins with a copy of the log, or with an old copy. Each peer
@@ -9,7 +9,8 @@
  * The double of a correct node is a twin that does not lie. It was started by mistake on a copy of
  * the folder, recognises the guard as a copy, and asks the peers before it signs. It must find the
  * first process and end without a signature (check.h). At any time at most F peers are connected to
- * it, in turn, so that the others always hear the first process, as docs/protocol.md 4.8 requires.
+ * it, in turn, so that the others always hear the first process, as docs/spec/signing.md 4.8
+ * requires.
  *
  * Every process has a place in sim->nodes: validators have their own index, and twins follow after
  * them.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* api.h: the HTTP interface of a node (docs/api.md): submit, status, state, commits, health,
- * metrics.
+/* api.h: the HTTP interface of a node (docs/reference/http.md): submit, status, state, commits,
+ * health, metrics.
  *
  * Runs on threads of its own (libmicrohttpd). It never touches the replica: it hands transactions
  * to the node through `submit`, reads the executed state through snapshots of the state database,
@@ -50,7 +50,7 @@ struct cr_node_status {
     bool ready;                                   /* caught up, connected to a quorum, signing */
     bool syncing;
     struct cr_node_sync sync; /* while syncing */
-    bool probing;             /* in signing recovery (docs/protocol.md 4.8) */
+    bool probing;             /* in signing recovery (docs/spec/signing.md 4.8) */
     bool halted;
     uint32_t leaders_absent, leaders_bad; /* validators that may not lead now, and why */
     uint32_t contradicted_by; /* validators whose newest attestation differs from ours */

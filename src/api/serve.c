@@ -91,9 +91,9 @@ static enum MHD_Result refuse_route(struct cr_request *request)
         problem.title = "Method not allowed";
         problem.allow = !post ? "GET, HEAD" : get ? "GET, HEAD, POST" : "POST";
     }
-    return cr_answer_problem(request, &problem,
-                             "%.16s %.200s is not part of this interface; see docs/api.md",
-                             request->method, request->path);
+    return cr_answer_problem(
+        request, &problem, "%.16s %.200s is not part of this interface; see docs/reference/http.md",
+        request->method, request->path);
 }
 
 static enum MHD_Result refuse_crowd(struct cr_request *request, const char *why)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* epoch_chain.h: verifies the chain of epoch certificates from the genesis on, without trust in any
- * node (docs/protocol.md 6.8). */
+ * node (docs/spec/certificates.md 6.8). */
 #ifndef CR_AUDIT_EPOCH_CHAIN_H
 #define CR_AUDIT_EPOCH_CHAIN_H
 

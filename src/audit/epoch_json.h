@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* epoch_json.h: reads an epoch certificate in the JSON of GET /v1/epochs/N (docs/api.md). */
+/* epoch_json.h: reads an epoch certificate in the JSON of GET /v1/epochs/N
+ * (docs/reference/http-validators.md). */
 #ifndef CR_AUDIT_EPOCH_JSON_H
 #define CR_AUDIT_EPOCH_JSON_H
 

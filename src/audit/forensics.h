@@ -2,13 +2,13 @@
 /* forensics.h: finds the validators that caused a fork, in the logs and epoch votes of two nodes
  * that disagree.
  *
- * Both nodes followed the commit rule (docs/protocol.md 5) on the vertices that they have. Together
- * these vertices are one DAG. The rule gives the same result on all parts of a DAG in which
- * validators with at most F stake have equivocated (10). So if the commits differ, validators with
- * more than F stake, a third, have signed two vertices for one round, and each such pair is
+ * Both nodes followed the commit rule (docs/spec/decisions.md 5) on the vertices that they have.
+ * Together these vertices are one DAG. The rule gives the same result on all parts of a DAG in
+ * which validators with at most F stake have equivocated (10). So if the commits differ, validators
+ * with more than F stake, a third, have signed two vertices for one round, and each such pair is
  * evidence. Two different certificates for one epoch have votes of two quorums, so validators with
- * more than F stake have signed both (docs/protocol.md 6.8). No correct validator is accused: it
- * signs one vertex for each round and one end for each epoch. */
+ * more than F stake have signed both (docs/spec/certificates.md 6.8). No correct validator is
+ * accused: it signs one vertex for each round and one end for each epoch. */
 #ifndef CR_AUDIT_FORENSICS_H
 #define CR_AUDIT_FORENSICS_H
 

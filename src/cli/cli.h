@@ -195,7 +195,7 @@ int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out);
 int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out);
 int cr_cli_public_key_load(const char *path, struct cr_public_key *out);
 
-/* ---- for the test that docs/configuration.md is current (config.c) ---- */
+/* ---- for the test that docs/reference/configuration.md is current (config.c) ---- */
 void cr_cli_explain(FILE *out);
 
 #endif

@@ -10,7 +10,7 @@
 #define SECOND_US UINT64_C(1000000)
 enum {
     SLOW_US = 2 * 1000 * 1000, /* after this long, the next node is tried too */
-    WAIT_SECONDS_MAX = 60,     /* the limit that nodes apply (docs/api.md) */
+    WAIT_SECONDS_MAX = 60, /* the limit that nodes apply (docs/reference/http-transactions.md) */
 };
 
 /* ---- what an answer means ---- */

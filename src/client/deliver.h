@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* deliver.h: sends one signed transaction until its outcome is known (docs/api.md, Outcomes).
+/* deliver.h: sends one signed transaction until its outcome is known (docs/guides/payments.md,
+ * Outcomes).
  *
  * Until then it sends the same bytes again, to the same or another node, and never signs anew. This
  * is safe because a transaction executes at most once, however often it is sent. */

@@ -3,7 +3,7 @@
  *
  * The file is written and synced before the transaction is sent. If the same command runs again
  * after a crash, it finds this transaction and sends it instead of signing a new one. A process
- * locks the file while it works on the transaction. Format: docs/storage.md. */
+ * locks the file while it works on the transaction. Format: docs/spec/files.md. */
 #ifndef CR_CLIENT_PENDING_H
 #define CR_CLIENT_PENDING_H
 

@@ -3,9 +3,9 @@
  * it; what all validators must agree on is in the genesis file (config/genesis/genesis_file.h).
  *
  * One table (config.c) holds every key with its type, default, range and one line of documentation;
- * `creto config show` and docs/configuration.md are made from it. The file has lines `[section]`
- * and `key = value` (inih). Later sources override earlier ones: default, file, environment
- * variable CRETO_SECTION_KEY, command line. */
+ * `creto config show` and docs/reference/configuration.md are made from it. The file has lines
+ * `[section]` and `key = value` (inih). Later sources override earlier ones: default, file,
+ * environment variable CRETO_SECTION_KEY, command line. */
 #ifndef CR_CONFIG_CONFIG_H
 #define CR_CONFIG_CONFIG_H
 

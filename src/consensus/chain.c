@@ -191,9 +191,9 @@ static uint64_t agreed_time(const struct cr_chain *chain, const struct cr_dag *d
 }
 
 /* The authors that were in time, judged by the stake of the committed leaders that have the
- * author's vertex as a parent (docs/protocol.md 6.2). An allowed author must be a committed leader
- * and be omitted by at most F, since more would include a correct leader. Any other author must be
- * referenced by more than half of the leaders' stake. */
+ * author's vertex as a parent (docs/spec/commits.md 6.2). An allowed author must be a committed
+ * leader and be omitted by at most F, since more would include a correct leader. Any other author
+ * must be referenced by more than half of the leaders' stake. */
 static struct cr_authors in_time(const struct cr_committee *committee,
                                  const struct cr_schedule *schedule, const struct leaders *leaders)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* chain.h: turns decided leaders into commits: linear order, agreed time, digest (docs/protocol.md
- * 6).
+/* chain.h: turns decided leaders into commits: linear order, agreed time, digest
+ * (docs/spec/commits.md 6).
  *
  * Deterministic: a commit is a function of the commits before it and the causal history of its
  * leaders. Invariants: indices are consecutive, leader rounds rise, time never falls, no vertex is

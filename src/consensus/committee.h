@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* committee.h: who votes in an epoch, with which stake, and the thresholds that follow.
- * Exact integers; docs/protocol.md 2. Immutable for an epoch; borrowed by everything below core.
+ * Exact integers; docs/spec/terms.md 2. Immutable for an epoch; borrowed by everything below core.
  *
  * N total stake, F = (N - 1) / 3 tolerated, Q = N - F quorum, V = F + 1 (at least one correct).
  */

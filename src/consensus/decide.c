@@ -5,7 +5,7 @@
 
 #include "base/cover.h"
 
-/* Rounds from a leader to the first round whose leaders can be its anchor (docs/protocol.md
+/* Rounds from a leader to the first round whose leaders can be its anchor (docs/spec/decisions.md
  * 5.3). */
 enum { WAVE = 3 };
 
@@ -47,7 +47,7 @@ static bool votes_for(const struct cr_dag *dag, const struct cr_dag_vertex *p,
 }
 
 /* The leader clause: the parents of x reference two copies of b's slot, and x still has the
- * equivocator's next vertex among its parents (docs/protocol.md 3.4). */
+ * equivocator's next vertex among its parents (docs/spec/dag.md 3.4). */
 static bool breaks_clause(const struct cr_dag *dag, const struct cr_dag_vertex *x,
                           const struct cr_dag_vertex *b)
 {
@@ -120,7 +120,7 @@ static void conflict(struct cr_decider *decider, const char *why)
     if (decider->conflict == NULL) decider->conflict = why;
 }
 
-/* The direct decision rule (docs/protocol.md 5.2). The next round must have a quorum. */
+/* The direct decision rule (docs/spec/decisions.md 5.2). The next round must have a quorum. */
 static struct cr_leader_slot judge_direct(struct cr_decider *decider, uint32_t round,
                                           uint32_t author)
 {

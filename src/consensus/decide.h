@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* decide.h: which leader vertices are committed and which leader slots are skipped
- * (docs/protocol.md 5).
+ * (docs/spec/decisions.md 5).
  *
  * Deterministic. A decision reads accepted vertices above the last committed leader round, and,
  * where it is indirect, only its anchor's history. It never reads the horizon, time or arrival

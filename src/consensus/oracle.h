@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* oracle.h: a naive reference implementation of docs/protocol.md 5 and 6.
+/* oracle.h: a naive reference implementation of docs/spec/decisions.md 5 and 6.
  *
  * Nothing is cached or precomputed, and no code is shared with decide.c, chain.c and schedule.c. It
  * reads headers only; `known` says which. Slow and short, so that it can be checked against the

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks the example of docs/protocol.md 6.2, which other implementations use as a test vector. */
+/* Checks the example of docs/spec/commits.md 6.2, which other implementations use as a test
+ * vector. */
 #include "base/unit.h"
 
 #include <stdio.h>
@@ -10,14 +11,14 @@ static void assert_documented(const char *expected)
 {
     char line[512];
     bool found = false;
-    FILE *file = fopen(CR_SOURCE_DIR "/docs/protocol.md", "r");
+    FILE *file = fopen(CR_SOURCE_DIR "/docs/spec/commits.md", "r");
     assert_non_null(file);
     while (!found && fgets(line, sizeof line, file)) {
         line[strcspn(line, "\n")] = 0;
         found = strcmp(line, expected) == 0;
     }
     assert_int_equal(fclose(file), 0);
-    if (!found) fail_msg("this line is missing in docs/protocol.md 6.2:\n%s", expected);
+    if (!found) fail_msg("this line is missing in docs/spec/commits.md 6.2:\n%s", expected);
 }
 
 static void assert_hash_documented(const char *name, const struct cr_hash *hash)

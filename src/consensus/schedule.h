@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* schedule.h: which validators may lead, and in which order in each round (docs/protocol.md 6).
+/* schedule.h: which validators may lead, and in which order in each round (docs/spec/commits.md 6).
  *
  * The schedule is a pure function of the epoch and the committed prefix. Nothing local (time,
  * arrival, opinions) enters. A validator leaves the allowed set when it is *absent* (checked after

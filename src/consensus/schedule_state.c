@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* schedule_state.c: what a restart needs to know of the schedule (docs/storage.md). Little-endian,
+/* schedule_state.c: what a restart needs to know of the schedule (docs/spec/log.md). Little-endian,
  * masks of ceil(n / 8) bytes:
  *
  *   version u16

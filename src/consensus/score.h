@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* score.h: how well every validator has served in a window of commits (docs/protocol.md 6.3).
+/* score.h: how well every validator has served in a window of commits (docs/spec/commits.md 6.3).
  *
  * Deterministic: a function of the committed prefix alone, in integers. Two things count: whether
  * others could build on a validator's vertices in time, and whether it voted for the committed

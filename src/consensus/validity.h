@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* validity.h: the validity rules that need no other vertex (docs/protocol.md 3.1).
+/* validity.h: the validity rules that need no other vertex (docs/spec/dag.md 3.1).
  *
  * Validity depends on the header and the epoch alone, never on a horizon, a clock or what has
  * arrived. Two correct nodes can therefore never differ about it.
@@ -10,7 +10,7 @@
 #include "consensus/committee.h"
 
 /* Why a vertex was dropped. Everything above RELEASED is counted per author or peer. SELF and
- * LEADER_CLAUSE do not drop it: the vertex is counted in the statistics and kept (docs/protocol.md
+ * LEADER_CLAUSE do not drop it: the vertex is counted in the statistics and kept (docs/spec/dag.md
  * 3.4: rejecting it would let nodes with different horizons differ). ANCESTOR is unused. */
 #define CR_VERDICTS(X)                                                                          \
     X(CR_VERDICT_OK, 0, "ok")                                                                   \
@@ -36,7 +36,7 @@ enum cr_verdict { CR_VERDICTS(CR_VERDICTS_ENUM) };
 enum { CR_VERDICTS_COUNT = 17 };
 const char *cr_verdict_text(enum cr_verdict verdict);
 
-/* OK, or the first rule of docs/protocol.md 3.1 that the header breaks. */
+/* OK, or the first rule of docs/spec/dag.md 3.1 that the header breaks. */
 enum cr_verdict cr_header_judge(const struct cr_committee *committee,
                                 const struct cr_header *header);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: the three facts behind docs/protocol.md 10 (1-3), for every DAG of one wave. Method:
+/* Goal: the three facts behind docs/spec/safety.md 10 (1-3), for every DAG of one wave. Method:
  * exhaustive. Four validators, F = 1; author 0 leads slot (r, 0) and may have two copies of
  * everything. Every vertex of rounds r + 1 and r + 2 takes every possible set of parents, every
  * vertex of round r + 3 is a possible anchor. Whole DAGs suffice: what a part of one decides, the

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* arrival.c: decides whether a vertex enters the DAG, be it from a peer, from our own log or just
- * signed by us: it must be valid, in the window, and there must be room (docs/protocol.md 3). A
+ * signed by us: it must be valid, in the window, and there must be room (docs/spec/dag.md 3). A
  * second vertex in the same slot is evidence of an equivocation.
  */
 #include "base/cover.h"
@@ -27,7 +27,7 @@ static bool may_refill(const struct cr_core *core, const struct cr_dag_vertex *v
 }
 
 /* Whether its timestamp is ahead of our clock. This matters only in round 1 of protocol 1, where a
- * single leader can set the agreed time; otherwise that is a median over a quorum (docs/protocol.md
+ * single leader can set the agreed time; otherwise that is a median over a quorum (docs/spec/dag.md
  * 3.1). While nothing is committed early vertices are accepted: a quorum may need them. So are
  * those that a vertex here references. */
 static bool is_early(const struct cr_core *core, const struct cr_header *header)
@@ -108,7 +108,7 @@ enum cr_verdict cr_core_admit_requested(const struct cr_core *core, const struct
 
 /* Sends one of two conflicting vertices to all peers. Otherwise half of them may know and reference
  * only the one, half only the other, and the slots of this author stay undecided
- * (docs/protocol.md 3.5). */
+ * (docs/spec/dag.md 3.5). */
 static void send_to_all(struct cr_core *core, uint32_t author, uint32_t body)
 {
     for (uint32_t p = 0; p < core->validators_count; p++) {
@@ -208,7 +208,7 @@ static void note_own(struct cr_core *core, const struct cr_event_vertex *arrival
 }
 
 /* When the vertices of an author that wait for ancestors exceed its share of memory, only their
- * headers are kept. Their bytes are fetched again when the ancestors are here (docs/protocol.md
+ * headers are kept. Their bytes are fetched again when the ancestors are here (docs/spec/dag.md
  * 3.6). */
 static void insert(struct cr_core *core, const struct cr_event_vertex *arrival, uint32_t peer)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* attest.c: compares our own history with what others say about theirs (docs/protocol.md 5.5).
+/* attest.c: compares our own history with what others say about theirs
+ * (docs/spec/decisions.md 5.5).
  *
  * Every vertex attests three chains: (commit index, digest), (executed index, effects digest) and
  * (checkpoint index, state root). Correct nodes attest the same digest for an index. An author

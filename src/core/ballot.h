@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ballot.h: counts the votes of a committee on the end of its epoch (docs/protocol.md 6.8).
+/* ballot.h: counts the votes of a committee on the end of its epoch
+ * (docs/spec/certificates.md 6.8).
  *
  * The caller verifies the votes first, and keeps them. A faulty validator may vote for two ends:
  * then it counts once for each. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* certify.h: votes on the ends of epochs, and the certificates that they make (docs/protocol.md
- * 6.8).
+/* certify.h: votes on the ends of epochs, and the certificates that they make
+ * (docs/spec/certificates.md 6.8).
  *
  * When an epoch begins, each validator of the one before signs its origin, once, and sends the vote
  * to all peers, whatever epoch they are in. A quorum of votes is a certificate, which is stored and

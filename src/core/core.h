@@ -16,8 +16,8 @@
  *      form, signature of the header under the author's key. Only if all are right it becomes
  *      VERTEX.
  *   3. STORE effects are appended to the log in order. When everything up to `sequence` is durable
- *      (first the log, then the guard for own vertices, docs/protocol.md 4.5): STORED. Several
- *      STOREs may share one sync. Only own vertices need a STORED; others may have one.
+ *      (first the log, then the guard for own vertices, docs/spec/proposing.md 4.5): STORED.
+ *      Several STOREs may share one sync. Only own vertices need a STORED; others may have one.
  *   4. Messages of BROADCAST and SEND may be lost; no other effect may. Effects of one step are
  *      performed in order; none waits for those of another step.
  *   5. After each step the host arms its timer for cr_core_deadline_us and sends TICK then.
@@ -32,7 +32,7 @@
  *   9. EXECUTED never names a commit that this core has not ordered (or restored with its head).
  *  10. START says how much this process knows about what its key has signed: KEPT for the first
  *      core of a process, LOST when the guard was missing or is a copy; later cores get what the
- *      statistics of the one before say (docs/protocol.md 4.8).
+ *      statistics of the one before say (docs/spec/signing.md 4.8).
  *  11. A core lives for one epoch. After a COMMIT that is `closing` it proposes and commits
  *      nothing more, but still serves its peers. The host executes that commit. When no SEALED is
  *      outstanding, CLOSE drops all bodies, and a new core starts for the next epoch as in 1: with
@@ -65,7 +65,7 @@ struct cr_core_config {
     uint32_t score_window; /* commits between two judgements of all leaders; 0: CR_SCORE_WINDOW */
     uint32_t round_window; /* 0: CR_ROUND_WINDOW; smaller powers of two stress the rings */
     struct cr_epoch epoch; /* the beginning of this epoch; zeros: the genesis */
-    uint32_t epoch_rounds; /* length of an epoch (docs/protocol.md 6.6); 0: no limit */
+    uint32_t epoch_rounds; /* length of an epoch (docs/spec/epochs.md 6.6); 0: no limit */
     uint32_t epoch_ms;
     uint64_t sequence; /* of the last STORE of the core before in this process */
     uint64_t
@@ -77,7 +77,7 @@ struct cr_core_config {
     uint64_t table_key;      /* a secret of this process (0 in tests): the key of a hash table, so
                               that an attacker cannot cause collisions; no effect depends on it */
     /* Protocol 2: by seat, 0 to 2^32, as the epoch began. It decides who leads first
-     * (docs/protocol.md 6.3), so all nodes must have the same. Zeros: all members lead. */
+     * (docs/spec/commits.md 6.3), so all nodes must have the same. Zeros: all members lead. */
     uint64_t reputation[CR_VALIDATORS_MAX];
 };
 
@@ -105,7 +105,7 @@ enum cr_event_kind {
     CR_EVENT_REFUTED, /* more than F stake has another history than this node (core/certify.h) */
 };
 
-/* What START knows of what this key has signed (docs/protocol.md 4.8). */
+/* What START knows of what this key has signed (docs/spec/signing.md 4.8). */
 enum cr_memory {
     CR_MEMORY_SURE = 0, /* all: this very process has signed it (or nothing can have been signed) */
     CR_MEMORY_KEPT,     /* guard and log look complete, but may be an old copy: ask the peers */
@@ -284,11 +284,11 @@ CR_MUST_CHECK bool cr_core_load(struct cr_core *core, const uint8_t *image, size
 
 /* A hash over the whole state: equal for equal histories (determinism checks). */
 uint64_t cr_core_hash(const struct cr_core *core);
-/* Walks everything and asserts the invariants of docs/protocol.md. Slow: for tests and
+/* Walks everything and asserts the invariants of docs/spec/safety.md. Slow: for tests and
  * simulators. */
 void cr_core_check(const struct cr_core *core);
 
-/* What a vertex attests about its author's history (docs/protocol.md 5.5). */
+/* What a vertex attests about its author's history (docs/spec/decisions.md 5.5). */
 enum cr_attested {
     CR_ATTESTED_COMMIT = 0, /* commit_index, commit_digest */
     CR_ATTESTED_EFFECTS,    /* executed_index, effects_digest */
@@ -302,7 +302,7 @@ struct cr_contradiction {
     struct cr_ref vertex; /* whose signed header claims it; round 0: a RANGE of the author did */
 };
 
-/* Whether this node may sign, after a start (docs/protocol.md 4.8). */
+/* Whether this node may sign, after a start (docs/spec/signing.md 4.8). */
 struct cr_probe_stats {
     enum cr_memory memory;      /* for the START of the next epoch's core in this process */
     bool open;                  /* waits for answers of peers */
@@ -326,8 +326,8 @@ struct cr_core_stats {
     uint64_t commit_index_quorum; /* highest index that more than F stake claims */
     bool syncing;
     bool pausing; /* nothing is to be ordered, and the next round is put off: no commit is due */
-    bool stalled; /* no commit for too long (docs/protocol.md 4.6) */
-    bool twin;    /* another process signs with our key, so we do not (docs/protocol.md 4.7) */
+    bool stalled; /* no commit for too long (docs/spec/proposing.md 4.6) */
+    bool twin;    /* another process signs with our key, so we do not (docs/spec/signing.md 4.7) */
     struct cr_probe_stats probe;
     uint32_t vertices; /* in the window, accepted */
     uint32_t suspended;
@@ -353,8 +353,8 @@ struct cr_core_stats {
 };
 void cr_core_stats(const struct cr_core *core, struct cr_core_stats *out);
 
-/* How the validators serve (docs/protocol.md 6.3). Ratios are fractions of 2^32. Totals count what
- * this core has seen, so they begin at 0 with each epoch and each start. */
+/* How the validators serve (docs/spec/commits.md 6.3). Ratios are fractions of 2^32. Totals count
+ * what this core has seen, so they begin at 0 with each epoch and each start. */
 struct cr_reputation_stats {
     uint32_t validators_count;
     bool scored;     /* this core has scored a window; else all values of the last window are 0 */

@@ -227,15 +227,15 @@ void cr_pacemaker_run(struct cr_core *core);
 void cr_pacemaker_on_commit(struct cr_core *core);
 uint64_t cr_pacemaker_wait_us(const struct cr_core *core); /* for leaders, now */
 
-/* waits.c: how long late leaders may delay our vertices (docs/protocol.md 4.3). */
+/* waits.c: how long late leaders may delay our vertices (docs/spec/proposing.md 4.3). */
 void cr_waits_begin(struct cr_core *core, const struct cr_authors *awaited);
 void cr_waits_end(struct cr_core *core); /* does nothing unless a wait has begun */
 void cr_waits_forgive(struct cr_core *core, uint32_t round); /* when we propose this round */
 /* Leaders that are not waited for. `left_us`: how long the others may be waited for. */
 struct cr_authors cr_waits_given_up(const struct cr_core *core, uint64_t *left_us);
 
-/* parents.c: chooses what our vertex of this round references (docs/protocol.md 4.4). False: there
- * is no quorum of parents without gaps yet. */
+/* parents.c: chooses what our vertex of this round references (docs/spec/proposing.md 4.4). False:
+ * there is no quorum of parents without gaps yet. */
 bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header);
 
 /* fetch.c: requests for missing ancestors, answers to such requests, status. */

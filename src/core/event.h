@@ -2,7 +2,7 @@
 /* event.h: events of a core as bytes, for recordings (core/recording.h). They are never sent to
  * peers, and another version of the program may encode them differently.
  *
- * event = kind u8 | now_us u64 | wall_ms u64 | peer u32 | by kind (docs/storage.md, "Recording")
+ * event = kind u8 | now_us u64 | wall_ms u64 | peer u32 | by kind (docs/spec/files.md, "Recording")
  */
 #ifndef CR_CORE_EVENT_H
 #define CR_CORE_EVENT_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fetch.c: requests missing ancestors, answers such requests, and exchanges status with peers
- * (docs/protocol.md 7). */
+ * (docs/spec/sync.md 7). */
 #include "base/cover.h"
 #include "core/core_internal.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One core of four in a network without transactions: how long the pauses between its rounds are,
- * and what ends them (docs/protocol.md 4.2). */
+ * and what ends them (docs/spec/proposing.md 4.2). */
 #include "base/unit.h"
 
 #include "core/testing.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pacemaker.c: when to propose our next vertex (docs/protocol.md 4). Local code: it changes when
- * this node proposes, never what is valid. */
+/* pacemaker.c: when to propose our next vertex (docs/spec/proposing.md 4). Local code: it changes
+ * when this node proposes, never what is valid. */
 #include "base/cover.h"
 #include "core/core_internal.h"
 #include "core/vertex_memory.h"
@@ -60,7 +60,7 @@ static void check_stall(struct cr_core *core, uint32_t round)
 }
 
 /* The only round that we may propose: the one after our last, or the first one whose parents are
- * above the horizon, because lower ones cannot be referenced (docs/protocol.md 4.1). 0: none
+ * above the horizon, because lower ones cannot be referenced (docs/spec/proposing.md 4.1). 0: none
  * now. */
 static uint32_t next_round(const struct cr_core *core)
 {
@@ -101,7 +101,7 @@ static bool settles_all(const struct cr_core *core, uint32_t round,
 }
 
 /* Whether authors that have not equivocated are a quorum in the round before. References to an
- * equivocator spread its vertices, so it should not be needed (docs/protocol.md 4.2). */
+ * equivocator spread its vertices, so it should not be needed (docs/spec/proposing.md 4.2). */
 static bool trusted_quorum(const struct cr_core *core, const struct cr_authors *present)
 {
     struct cr_authors trusted = *present;

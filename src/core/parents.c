@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* parents.c: chooses the vertices that our next one references (docs/protocol.md 4.4). */
+/* parents.c: chooses the vertices that our next one references (docs/spec/proposing.md 4.4). */
 #include "base/cover.h"
 #include "core/core_internal.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* range.h: checks an answer to SYNC before any of its vertices is used (docs/protocol.md 8.2).
+/* range.h: checks an answer to SYNC before any of its vertices is used (docs/spec/sync.md 8.2).
  *
  * In a consistent answer the records form a chain, and the vertices are those that the records
  * name. No correct node sends any other. A consistent answer may still be invented: then it

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* recording.h: the flight recorder: the last events of a core in a file of fixed size, for `creto
- * replay` with the same program (docs/operations.md). The host writes the bytes to the file.
+ * replay` with the same program (docs/guides/incidents.md). The host writes the bytes to the file.
  *
  * file = CR_RECORDING_SEGMENTS segments of equal size. A segment begins with the configuration
  * of its core and, unless the core is fresh, with the core's image. Records follow until the
  * segment is full; then the oldest segment is overwritten. Each record has a checksum over its
- * number, so that old bytes behind the last record are not taken for records. docs/storage.md,
+ * number, so that old bytes behind the last record are not taken for records. docs/spec/files.md,
  * "Recording", has the format. */
 #ifndef CR_CORE_RECORDING_H
 #define CR_CORE_RECORDING_H

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* signing_recovery.c: which rounds may our key have signed before this start, and is another
- * process signing with it (docs/protocol.md 4.8)? Answered before this node signs its first vertex.
+ * process signing with it (docs/spec/signing.md 4.8)? Answered before this node signs its first
+ * vertex.
  *
  * KEPT: guard and log look complete, but may be an old copy. A quorum that includes this node must
  * answer a probe. That costs no liveness: without a quorum no node can go on. A vertex of ours that

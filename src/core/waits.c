@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* waits.c: limits how long late leaders delay our vertices (docs/protocol.md 4.3). A validator
- * that we wait for is charged for the time, and each vertex of ours forgives a part of the
- * charge. So all waits together are a bounded part of our time, whatever validators are late,
+/* waits.c: limits how long late leaders delay our vertices (docs/spec/proposing.md 4.3). A
+ * validator that we wait for is charged for the time, and each vertex of ours forgives a part of
+ * the charge. So all waits together are a bounded part of our time, whatever validators are late,
  * and when. Local code: it only changes when this node proposes. */
 #include "base/cover.h"
 #include "core/core_internal.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* hash.h: BLAKE3-256 through the official library. Every hashed encoding begins with its own tag,
- * so that no two kinds of object share a digest (docs/wire.md). Pure. */
+ * so that no two kinds of object share a digest (docs/spec/wire.md). Pure. */
 #ifndef CR_CRYPTO_HASH_H
 #define CR_CRYPTO_HASH_H
 

@@ -10,7 +10,7 @@
  * An id is an index and a generation: an id whose vertex has been dropped resolves to NULL, which
  * every reader takes as "below the horizon".
  *
- * Pure; all memory comes from the arena. docs/protocol.md 3 and 4.
+ * Pure; all memory comes from the arena. docs/spec/dag.md 3 and 4.
  *
  * Invariants:
  *   an accepted vertex has every reference accepted or at or below the horizon at its acceptance;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* epochs.c: makes a core for the epoch that the executed state is in, and replaces it when the
- * epoch ends (docs/protocol.md 6.6). */
+ * epoch ends (docs/spec/epochs.md 6.6). */
 #include <string.h>
 
 #include "host/host_internal.h"

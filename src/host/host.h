@@ -227,7 +227,7 @@ struct cr_host_view {
     uint32_t signed_round; /* of the newest vertex that this process has signed */
     uint64_t paused_us;    /* last check for room while a peer was waiting */
     bool halted;
-    bool twin;   /* another process signs with our key (docs/protocol.md 4.7) */
+    bool twin;   /* another process signs with our key (docs/spec/signing.md 4.7) */
     bool spoken; /* this process has signed something ... */
     bool sent;   /* ... and its first vertex is durable and sent */
     struct cr_peers peers;

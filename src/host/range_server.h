@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* range_server.h: reads from the log what peers request: the vertices of old commits in linear
- * order, uncommitted vertices, and single vertices (docs/protocol.md 8.2, 8.4, 8.5). It keeps no
+ * order, uncommitted vertices, and single vertices (docs/spec/sync.md 8.2, 8.4, 8.5). It keeps no
  * state between two answers, so any thread can have a server of its own.
  */
 #ifndef CR_HOST_RANGE_SERVER_H

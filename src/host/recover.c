@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* recover.c: restores the state and the core from the log (docs/storage.md, "Recovery").
+/* recover.c: restores the state and the core from the log (docs/spec/log.md, "Recovery").
  *
  *   1. Roll the executed state forward: execute every commit in the log after the executed
  *      head. An empty or rebuilt state begins at the genesis.

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* snapshot_proof.h: proves the state root of a snapshot to a node that knows only an earlier epoch
- * (docs/protocol.md 8.6). The proof has steps. Each is the certificate of a later epoch, signed by
- * a quorum of the epoch proven so far, so only changes of the validators cost further steps.
+ * (docs/spec/state-sync.md 8.6). The proof has steps. Each is the certificate of a later epoch,
+ * signed by a quorum of the epoch proven so far, so only changes of the validators cost further
+ * steps.
  *
  *   step  certificate | protocol u32 | settings[32] | count u16 | count x {stake u64 | profile}
  *         | only in the last step: summary | roots of the transparency log */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state_sync.h: makes the own state equal to a snapshot of the peers (docs/protocol.md 8.6).
+/* state_sync.h: makes the own state equal to a snapshot of the peers (docs/spec/state-sync.md 8.6).
  *
  * Each peer proves the root of its newest snapshot. The receiver chooses one, compares digests from
  * the root down, and fetches only the subtrees that differ, from several peers at once. It checks

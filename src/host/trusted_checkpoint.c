@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trusted_checkpoint.c: the trusted checkpoint (docs/protocol.md 6.8). With the keys of former
- * validators an attacker can sign another history from their epoch on, and a new node cannot tell
- * it from the real one. So the operator names a later epoch, learned from a trusted source. */
+/* trusted_checkpoint.c: the trusted checkpoint (docs/spec/certificates.md 6.8). With the keys of
+ * former validators an attacker can sign another history from their epoch on, and a new node cannot
+ * tell it from the real one. So the operator names a later epoch, learned from a trusted source. */
 #include "host/host_internal.h"
 #include "ledger/validators.h"
 

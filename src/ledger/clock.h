@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* clock.h: ledger time, in which periods are measured (docs/governance.md).
+/* clock.h: ledger time, in which periods are measured (docs/spec/governance.md).
  *
  *   CLOCK 31   name: epoch u64; the ledger time at its end u64
  *

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* genesis.h: what every node of a chain agrees on before the first commit. The file is canonical
- * JSON (docs/storage.md); its BLAKE3 is the genesis id. This is the decoded form. Pure data. */
+ * JSON (docs/reference/genesis.md); its BLAKE3 is the genesis id. This is the decoded form. Pure
+ * data. */
 #ifndef CR_LEDGER_GENESIS_H
 #define CR_LEDGER_GENESIS_H
 

@@ -218,8 +218,8 @@ struct cr_ledger_host {
     /* Called for every transaction in order, before its writes. Includes duplicates, but not
      * undecodable transactions. May be NULL. */
     void (*on_result)(void *context, const struct cr_ledger_tx_result *result);
-    /* The newest protocol that the host supports (docs/protocol.md 6.9). 0: upgrade signals are
-     * ignored, and every epoch keeps the genesis protocol. */
+    /* The newest protocol that the host supports (docs/spec/upgrades.md 6.9). 0: upgrade signals
+     * are ignored, and every epoch keeps the genesis protocol. */
     uint32_t newest_protocol;
     /* Reads payload number `place` of a commit whose `payloads` is NULL. The result is valid until
      * the next call, so a commit need not fit into memory. False: the read failed, and the host

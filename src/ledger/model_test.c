@@ -86,7 +86,7 @@ struct history {
     uint32_t validators_max;
 };
 
-/* ---- what protocol.md 6.7 says of a VALIDATOR operation ---- */
+/* ---- what docs/spec/epochs.md 6.7 says of a VALIDATOR operation ---- */
 
 static uint64_t total_of(const struct model_stakes *stakes)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* naive_tree.h: the top digest of a state, literally as docs/storage.md defines it. For tests. */
+/* naive_tree.h: the top digest of a state, literally as docs/spec/state-tree.md defines it. For
+ * tests. */
 #ifndef CR_LEDGER_NAIVE_TREE_H
 #define CR_LEDGER_NAIVE_TREE_H
 

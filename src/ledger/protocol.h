@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* protocol.h: selects the protocol version of the next epoch (docs/protocol.md 6.9).
+/* protocol.h: selects the protocol version of the next epoch (docs/spec/upgrades.md 6.9).
  *
  * The result is the same on all nodes. The only local input is `newest`, the newest protocol that
  * this program supports. It never affects the selection, only whether this program can follow. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* signal.h: builds and counts the signals by which validators announce support for the next
- * protocol (docs/protocol.md 6.9).
+ * protocol (docs/spec/upgrades.md 6.9).
  *
  * A signal is a transaction that protocol 1 executes already. All bytes that are signed are
  * prescribed, so every node can compute its id, and the state keeps the ids of executed

@@ -67,8 +67,8 @@ struct cr_state {
      * returns their count. */
     void (*expiry_put)(void *context, uint64_t commit, const struct cr_hash *key);
     uint32_t (*expiry_take)(void *context, uint64_t commit, struct cr_hash *keys, uint32_t max);
-    /* The top digest of the state tree (docs/storage.md) after all writes so far. Protocol 1 does
-     * not ask for it: there it may be NULL. */
+    /* The top digest of the state tree (docs/spec/state-tree.md) after all writes so far. Protocol
+     * 1 does not ask for it: there it may be NULL. */
     struct cr_hash (*top)(void *context);
     /* Advice: `get` will ask for these keys, unless their entries are known to have this beginning,
      * which may be NULL. known[i] is false at the call; the backend may set it if entry i exists

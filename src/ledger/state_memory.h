@@ -28,7 +28,7 @@ void cr_state_memory_clear(struct cr_state_memory *memory);
 struct cr_state cr_state_memory_keeper(struct cr_state_memory *memory);
 uint32_t cr_state_memory_entries(const struct cr_state_memory *memory);
 
-/* The top digest of the state tree (docs/storage.md). */
+/* The top digest of the state tree (docs/spec/state-tree.md). */
 struct cr_hash cr_state_memory_top(struct cr_state_memory *memory);
 /* Proves the entry under `key`, or that there is none, to cr_state_proof_check with the top digest.
  * `out` holds CR_STATE_PROOF_BYTES_MAX; returns the bytes written. 0: no proof exists because

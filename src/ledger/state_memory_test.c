@@ -185,7 +185,8 @@ static struct cr_hash put_record(const struct cr_state *state, const char *name,
     return key;
 }
 
-/* Goal: the example in docs/storage.md holds. Method: its three records, and all that follows. */
+/* Goal: the example in docs/spec/state-tree.md holds. Method: its three records, and all that
+ * follows. */
 static void proofs_are_the_documented_ones(void **unused)
 {
     (void)unused;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_proof.h: digests of the state tree, and verification of inclusion and exclusion proofs.
- * docs/storage.md defines both, byte for byte. Pure. */
+ * docs/spec/state-tree.md defines both, byte for byte. Pure. */
 #ifndef CR_LEDGER_STATE_PROOF_H
 #define CR_LEDGER_STATE_PROOF_H
 

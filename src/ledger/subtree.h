@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* subtree.h: parts of the state tree as they travel in a state sync (docs/wire.md), and their check
- * against a digest that the receiver already trusts.
+/* subtree.h: parts of the state tree as they travel in a state sync (docs/spec/messages.md), and
+ * their check against a digest that the receiver already trusts.
  *
  *   path     divide u8 | depth u8 | `depth` bits of a key, filled up with zeros to whole bytes
  *   subtree  count u8 (0 to 16) | count x {key[32] | bytes u16 | entry}, ascending by key

@@ -193,7 +193,7 @@ static void summaries_are_read_as_written(void **state)
     world_close(world);
 }
 
-/* The example of docs/wire.md, "Summary", ends with the digest of all before it. */
+/* The example of docs/spec/execution.md, "Summary", ends with the digest of all before it. */
 static void the_documented_summary_has_its_digest(void **state)
 {
     (void)state;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tree.h: an index of all entries of the state that is also a Merkle tree. It maps entry keys to
  * places, which are numbers that the caller chooses. Its top digest depends only on the set of
- * entries (docs/storage.md). The caller stores the entries; the tree reads them through a callback.
+ * entries (docs/spec/state-tree.md). The caller stores the entries; the tree reads them through a
+ * callback.
  *
  * One thread changes the tree. After cr_tree_publish, other threads read the state of that moment
  * without a lock, while changes go on: a published node is never changed, but replaced by a new

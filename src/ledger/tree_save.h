@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tree_save.h: saves a published tree in a format that a restart loads into memory unchanged
- * (docs/storage.md). Pure. */
+ * (docs/spec/state.md). Pure. */
 #ifndef CR_LEDGER_TREE_SAVE_H
 #define CR_LEDGER_TREE_SAVE_H
 

@@ -163,9 +163,10 @@ static void assert_map(const struct cr_tree_view *view, const uint64_t *places)
     }
 }
 
-/* Goal: the tree is a sorted map, and its top digest is the one that docs/storage.md defines.
- * Method: random changes in batches, so that it grows and shrinks twice, then nothing is left; with
- * keys that are hashes and with keys that share up to 232 bits; all compared with an array. */
+/* Goal: the tree is a sorted map, and its top digest is the one that docs/spec/state-tree.md
+ * defines. Method: random changes in batches, so that it grows and shrinks twice, then nothing is
+ * left; with keys that are hashes and with keys that share up to 232 bits; all compared with an
+ * array. */
 static void digest_is_the_defined_one(void **unused)
 {
     (void)unused;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* validators.h: the validator set of each epoch (docs/protocol.md 6.7).
+/* validators.h: the validator set of each epoch (docs/spec/epochs.md 6.7).
  *
  * A validator's *seat* is its permanent index: genesis validators first, then the others in the
  * order they were added; governance/seats.h says who holds it. A validator without stake has no

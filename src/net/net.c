@@ -372,7 +372,7 @@ static enum cr_err check_config(const struct cr_net_config *config, struct cr_ne
     if (own.alg != CR_ALG_MLDSA65 || !cr_conn_is_key_of(self, &shown)) {
         snprintf(failure->text, sizeof failure->text,
                  "our transport key is not the one of validator '%s': restore keys/transport.key, "
-                 "or have new keys named (docs/validator-keys.md)",
+                 "or have new keys named (docs/guides/keys.md)",
                  self->name);
         return CR_ERR_CONFIG;
     }

@@ -364,7 +364,7 @@ static void resume(void *context, uint32_t peer)
 
 /* ---- epochs ---- */
 
-/* A validator that was removed stays connected (docs/protocol.md 6.7). */
+/* A validator that was removed stays connected (docs/spec/epochs.md 6.7). */
 static bool begin_epoch(void *context, uint32_t known, const struct cr_core_config *config)
 {
     struct cr_node *node = context;

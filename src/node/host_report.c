@@ -49,14 +49,14 @@ void cr_node_on_twin(void *context, uint32_t round)
             cr_node_refuse(CR_EXIT_TWIN, "key",
                            "another process signs with consensus.key right now; this one has "
                            "signed nothing and ends; end the other one first, see "
-                           "docs/operations.md, Key seen elsewhere");
+                           "docs/guides/incidents.md, Key seen elsewhere");
         return;
     }
     cr_report(
         CR_LOG_LEVEL_ERROR, "consensus", "key-seen-elsewhere",
         "round=%u text=\"another process signs with consensus.key, or this guard is older than "
         "what the key has signed; nothing more is signed, reads go on; end the other one and "
-        "see docs/operations.md, Key seen elsewhere\"",
+        "see docs/guides/incidents.md, Key seen elsewhere\"",
         round);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether docs/limits.md gives each limit the value that the code has. A limit that is added there
- * is added here. */
+/* Whether docs/reference/limits.md gives each limit the value that the code has. A limit that is
+ * added there is added here. */
 #include "base/unit.h"
 
 #include <inttypes.h>
@@ -223,7 +223,7 @@ static bool says_limit(const char *text, const struct limit *limit)
 
 static void read_document(void)
 {
-    FILE *file = fopen(CR_SOURCE_DIR "/docs/limits.md", "r");
+    FILE *file = fopen(CR_SOURCE_DIR "/docs/reference/limits.md", "r");
     assert_non_null(file);
     const size_t count = fread(document, 1, sizeof document - 1, file);
     assert_true(count > 0 && count < sizeof document - 1);
@@ -257,7 +257,7 @@ static void values_are_those_of_the_code(void **state)
     read_document();
     for (size_t i = 0; i < CR_COUNT_OF(limits); i++) {
         if (!is_documented(&limits[i]))
-            fail_msg("docs/limits.md does not say that %s is %" PRIu64, limits[i].name,
+            fail_msg("docs/reference/limits.md does not say that %s is %" PRIu64, limits[i].name,
                      limits[i].value);
     }
 }

@@ -72,7 +72,7 @@ static int refuse_halted(const struct cr_node *node)
     }
     (void)snprintf(text, sizeof text,
                    "this node has halted, and '%s' says why; read it and \"Safety halt\" in "
-                   "docs/operations.md, then move it away",
+                   "docs/guides/incidents.md, then move it away",
                    path);
     return cr_node_refuse(CR_EXIT_HALT, "halted", text);
 }

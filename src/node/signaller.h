@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* signaller.h: the part of a node in the change to the next protocol number (docs/protocol.md 6.9).
- * It signals the number that the operator accepts, once in every window of commits, and warns if
- * others signal a number that this program does not know. Main loop only. */
+/* signaller.h: the part of a node in the change to the next protocol number
+ * (docs/spec/upgrades.md 6.9). It signals the number that the operator accepts, once in every
+ * window of commits, and warns if others signal a number that this program does not know. Main loop
+ * only. */
 #ifndef CR_NODE_SIGNALLER_H
 #define CR_NODE_SIGNALLER_H
 

@@ -159,7 +159,7 @@ static enum cr_exit check_log(const struct cr_config *config, uint64_t log_seque
     if (lstat(log, &status) != 0 && access(state, F_OK) == 0) return CR_EXIT_OK;
     return fail(failure, CR_EXIT_IO,
                 "storage.path: there is no %s, but this validator has had data: is its disk "
-                "mounted? See \"Lost disk, restored backup\" in docs/operations.md",
+                "mounted? See \"Lost disk, restored backup\" in docs/guides/incidents.md",
                 log);
 }
 
@@ -179,7 +179,7 @@ static enum cr_exit check_data(const struct cr_config *config, const struct cr_g
     if (access(path, F_OK) == 0) {
         return fail(failure, CR_EXIT_HALT,
                     "this node has halted, and %s says why: see \"Safety halt\" in "
-                    "docs/operations.md",
+                    "docs/guides/incidents.md",
                     path);
     }
     (void)snprintf(path, sizeof path, "%s/log", config->data);

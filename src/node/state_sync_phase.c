@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_sync_phase.c: when a node fetches a snapshot instead of old commits, and how it goes on
- * afterwards (docs/protocol.md 8.6). */
+ * afterwards (docs/spec/state-sync.md 8.6). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

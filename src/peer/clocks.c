@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "peer/clocks.h"
 
-/* The lower median weighted by stake, as for the agreed time (docs/protocol.md 6.5). */
+/* The lower median weighted by stake, as for the agreed time (docs/spec/commits.md 6.5). */
 static int64_t median(const struct cr_authors *known, const uint64_t *stake,
                       const int64_t *ahead_ms, uint32_t count)
 {

@@ -13,7 +13,7 @@
  *
  * Everything else (too far ahead, over a quota, of another epoch) can come from correct peers that
  * are slow or fast, and is only counted. Conflicting vertices are not counted here: they are
- * evidence against their author (docs/protocol.md 3.5, 5.6).
+ * evidence against their author (docs/spec/dag.md 3.5, 5.6).
  */
 #ifndef CR_PEER_PEER_SCORE_H
 #define CR_PEER_PEER_SCORE_H

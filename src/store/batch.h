@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* batch.h: the format of the files of the state (docs/storage.md): a header, then batches of
+/* batch.h: the format of the files of the state (docs/spec/state.md): a header, then batches of
  * records, one or more for each execution. The checksum of a batch covers that of the batch before
  * it, so old bytes past the end are never mistaken for the next batch. Pure. Internal to store/. */
 #ifndef CR_STORE_BATCH_H

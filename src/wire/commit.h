@@ -16,14 +16,14 @@
 
 enum { CR_COMMIT_VERSION = 1 };
 
-/* The threshold table in force (docs/protocol.md 2). */
+/* The threshold table in force (docs/spec/terms.md 2). */
 enum cr_row {
     CR_ROW_CLASSIC = 1,
 };
 
-/* The protocol version of an epoch (docs/protocol.md 6.9); 0 counts as 1. A chain can have had the
- * draft between 1 and 2. Outside of the ledger's rules the draft is like protocol 2, so
- * `>= CR_PROTOCOL_2` means both. */
+/* The protocol version of an epoch (docs/spec/upgrades.md 6.9); 0 counts as 1. A chain can have had
+ * the draft between 1 and 2. Outside of the ledger's rules the draft is like protocol 2, so `>=
+ * CR_PROTOCOL_2` means both. */
 enum cr_protocol {
     CR_PROTOCOL_1 = 1,
     CR_PROTOCOL_2 = 2,
@@ -45,7 +45,8 @@ struct cr_epoch {
  * id and all of `epoch` but the time. Nodes with different pasts share no vertex. */
 struct cr_hash cr_epoch_origin(const struct cr_hash *genesis_id, const struct cr_epoch *epoch);
 
-/* Trusted checkpoint: an epoch that a trusted party gave the operator (docs/protocol.md 6.8). */
+/* Trusted checkpoint: an epoch that a trusted party gave the operator
+ * (docs/spec/certificates.md 6.8). */
 struct cr_trusted_epoch {
     uint64_t number; /* 0: none. Never 1: the genesis defines that epoch */
     struct cr_hash origin;

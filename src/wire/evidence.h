@@ -14,7 +14,7 @@
 
 #include "wire/vertex.h"
 
-/* How two headers of one author and epoch conflict (docs/protocol.md 5.6). */
+/* How two headers of one author and epoch conflict (docs/spec/decisions.md 5.6). */
 enum cr_conflict {
     CR_CONFLICT_NONE = 0,
     CR_CONFLICT_EQUIVOCATION = 1, /* two vertices for one round */

@@ -13,7 +13,8 @@ struct cr_guard_record {
     bool lost; /* the key may have signed more: this record is a copy or replaces a lost one */
 };
 
-/* False: the record names no vertex and only marks its round as signed (docs/protocol.md 4.5). */
+/* False: the record names no vertex and only marks its round as signed
+ * (docs/spec/proposing.md 4.5). */
 static inline bool cr_guard_names_vertex(const struct cr_guard_record *record)
 {
     return !cr_hash_is_zero(&record->digest);

@@ -8,7 +8,7 @@
  *              | oldest_commit u64 (the first commit this peer can serve)
  *   FETCH   3  count u16 | count x ref {round u32, author u16, digest[32]}
  *   SYNC    4  from_commit u64 | commits u16 | skip u32        (asks for a range of old commits;
- *              0 commits: for the uncommitted vertices of from_commit, docs/protocol.md 8.4)
+ *              0 commits: for the uncommitted vertices of from_commit, docs/spec/sync.md 8.4)
  *   RANGE   5  from_commit u64 | to_commit u64 | count u32 | skip u32 | records u8 | leftovers u8
  *              | records x {bytes u32, commit record} | count x {bytes u32, encoded vertex}
  *              records (wire/commit.h) of commits from..to, and their vertices in linear order;
@@ -53,7 +53,7 @@ struct cr_status {
     uint64_t oldest_commit;
 };
 
-/* A node that has just started asks what it may have signed (docs/protocol.md 4.8). */
+/* A node that has just started asks what it may have signed (docs/spec/signing.md 4.8). */
 struct cr_probe {
     uint64_t nonce; /* new at each start, so that stale replies can be ignored */
     uint64_t epoch; /* the sender's epoch */

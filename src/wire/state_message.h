@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state_message.h: the frames of a state sync (docs/wire.md). They never reach a core, so they are
- * not among the messages of wire/message.h.
+/* state_message.h: the frames of a state sync (docs/spec/messages.md). They never reach a core, so
+ * they are not among the messages of wire/message.h.
  *
  *   type u8 | what u8 | id u32 | number u64 | body
  *

@@ -44,7 +44,7 @@ enum cr_op_type {
     CR_OP_DELETE = 4,    /* deletes a record owned by the signer */
     CR_OP_EVIDENCE = 5,  /* proves that a validator has signed two conflicting vertices */
     CR_OP_VALIDATOR = 6, /* the operator adds a validator or sets the stake of one */
-    /* Protocol 2: docs/governance.md and docs/economy.md. */
+    /* Protocol 2: docs/spec/governance.md and docs/spec/economy.md. */
     CR_OP_CHECK = 7, /* fails, and with it the transaction, unless a record is as expected */
     CR_OP_GROUP = 32,
     CR_OP_PROPOSE,

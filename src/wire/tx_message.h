@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tx_message.h: the frame in which a seat without votes passes a transaction to a member
- * (docs/wire.md). It never reaches a core, so it is not among the messages of wire/message.h.
+ * (docs/spec/messages.md). It never reaches a core, so it is not among the messages of
+ * wire/message.h.
  *
  *   12 u8 | transaction (wire/tx.h) */
 #ifndef CR_WIRE_TX_MESSAGE_H

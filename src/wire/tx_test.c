@@ -184,7 +184,8 @@ static size_t with_one_put(uint32_t key_bytes, uint32_t value_bytes)
                                     .value_bytes = value_bytes});
 }
 
-/* Goal: each rule of form is enforced. Method: one field at a time, at offsets of docs/wire.md. */
+/* Goal: each rule of form is enforced. Method: one field at a time, at offsets of
+ * docs/spec/transactions.md. */
 static void each_rule_is_enforced(void **state)
 {
     (void)state;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* vertex.h: the signed unit of the DAG: header, signature, payload (docs/wire.md, "Vertex").
+/* vertex.h: the signed unit of the DAG: header, signature, payload (docs/spec/objects.md,
+ * "Vertex").
  *
  * encoded vertex = header | sig_alg u8 | sig_bytes u16 | signature | payload
  * The id (digest) is BLAKE3 of the header alone: hedged ML-DSA may sign one header twice, and both

@@ -153,7 +153,7 @@ static size_t small(void)
 }
 
 /* Goal: each rule of form is enforced. Method: one field at a time gets a value that is not
- * allowed; the offsets are those of docs/wire.md. */
+ * allowed; the offsets are those of docs/spec/objects.md. */
 static void each_rule_is_enforced(void **state)
 {
     (void)state;

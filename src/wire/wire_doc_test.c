@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The examples of docs/wire.md that are encodings of one object. */
+/* The examples of docs/spec that are encodings of one object. */
 #include "base/unit.h"
 
 #include "wire/commit.h"
@@ -24,7 +24,7 @@ static void check(const char *name, size_t count)
     if (documented_count == count && memcmp(documented, expected, count) == 0) return;
     static char text[2 * sizeof expected + 1];
     cr_hex_encode(expected, count, text);
-    fail_msg("docs/wire.md, %s: should be\n%s", name, text);
+    fail_msg("docs/spec, %s: should be\n%s", name, text);
 }
 
 static void header_example(void **state)

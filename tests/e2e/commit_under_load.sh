@@ -25,6 +25,6 @@ check 'a record reads back at the node that was asked' \
 check 'a client signature was verified' eval '[ "$(get 0 /metrics | grep -c "result=\"valid\"")" = 1 ]'
 root=$(dirname "$0")/../..
 check 'the docs have every metric, and no other' diff <(get 0 /metrics | awk '/^# TYPE/ {print $3}' | sort -u) \
-    <({ cat "$root/docs/api.md"; grep '^| `creto_' "$root/docs/metrics.md"; } | grep -o 'creto_[a-z0-9_]*' | sort -u)
+    <(grep '^| `creto_' "$root/docs/reference/metrics.md" | grep -o 'creto_[a-z0-9_]*' | sort -u)
 check 'SIGTERM ends the network' localnet down
 check 'the nodes left with exit code 0' eval '[ "$(grep -l "event=stopped" "$home"/node*/node.log | wc -l)" = 4 ]'

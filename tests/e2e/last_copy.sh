@@ -55,8 +55,8 @@ rmdir "$home/node1/data/log/floor.new"
 CRETO_NODE_TRUSTED_EPOCH=$trusted start 1
 must 'the node still passes its trusted epoch' wait_until 30 is_ready 1
 
-# From here on more than F stake is without its log. Each such node retires a round (docs/protocol.md 4.5), so the chain
-# may stand still. The ledger has to survive all the same.
+# From here on more than F stake is without its log. Each such node retires a round (docs/spec/proposing.md 4.5),
+# so the chain may stand still. The ledger has to survive all the same.
 put 0 last x --wait final >/dev/null
 stop 0 1 2 3
 for n in 0 1 2 3; do

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # tests/e2e/maintenance.sh [STEPS [SEED]]
-# Goal: whatever operators do by docs/operations.md, one validator at a time, the network goes on.
+# Goal: whatever operators do by docs/guides/upgrade.md, one validator at a time, the network goes on.
 # Method: a random sequence of steps with real processes under light load: new disks, old copies, moved folders,
 # ends by signal and by force, other stakes, a validator that joins and leaves; meanwhile epochs end. The next step
 # begins when all validators are ready. Afterwards each of them has to make a transaction final.

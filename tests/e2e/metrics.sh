@@ -30,14 +30,15 @@ alerts=$(sed -n 's/^ *- alert: //p' "$rules/alerts.yml")
 check 'the rules are valid' eval 'promtool check rules "$rules/alerts.yml" >/dev/null'
 check 'and pass their tests' promtool test rules "$rules/alerts_test.yml"
 check 'each alert is tested' equal "$(grep -oP '^ *alertname: \K\w+' "$rules/alerts_test.yml" | uniq)" "$alerts"
-check 'each has a runbook' equal "$(sed -n 's/^## //p' "$root/docs/runbooks.md")" "$alerts"
-check 'and names it' equal "$(sed -n 's|^ *runbook: docs/runbooks.md#||p' "$rules/alerts.yml")" "${alerts,,}"
+check 'each has a runbook' equal "$(sed -n 's/^## //p' "$root/docs/guides/runbooks.md")" "$alerts"
+check 'and names it' equal "$(sed -n 's|^ *runbook: docs/guides/runbooks.md#||p' "$rules/alerts.yml")" "${alerts,,}"
 check 'a transaction is final' eval 'put 0 a b --wait final >/dev/null'
 get 0 /v1/state/none
 check 'promtool accepts the metrics' is_clean 0
 check 'alerts, runbooks and dashboard use only metrics that exist' equal \
-    "$(comm -23 <(names_in "$rules/alerts.yml" "$root/docs/runbooks.md" "$root"/ops/grafana/*.json) <(served))" ''
-check 'the manual has every metric' equal "$(comm -13 <(names_in "$root"/docs/{api,metrics}.md) <(served))" ''
+    "$(comm -23 <(names_in "$rules/alerts.yml" "$root/docs/guides/runbooks.md" "$root"/ops/grafana/*.json) \
+        <(served))" ''
+check 'the manual has every metric' equal "$(comm -13 <(names_in "$root/docs/reference/metrics.md") <(served))" ''
 
 # ---- a network at peace ----
 check 'Prometheus scrapes three nodes' has up '1 1 1'

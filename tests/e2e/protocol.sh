@@ -12,7 +12,7 @@ epoch_of() { field "$1" .epoch 2>/dev/null || echo 0; }
 in_epoch() { [ "$(epoch_of "$1")" -ge "$2" ] 2>/dev/null; }
 protocol() { get "$1" /v1/protocol | jq -c "$2"; }
 says() { [ "$(protocol "$1" "$2")" = "$3" ]; }
-accept() { # as docs/operations.md says
+accept() { # as docs/guides/upgrade.md says
     sed -i "s/^# accept_protocol = 1$/accept_protocol = 2/" "$home/node$1/creto.conf"
     localnet restart "$1"
 }

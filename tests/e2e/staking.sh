@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: every command and route of staking does what docs/staking.md says, and names the way out of a mistake.
+# Goal: every command and route of staking does what docs/guides/staking.md says, and names the way out of a mistake.
 # Method: four nodes with short epochs, first without the economy. The validators that join have no node: they stay
 # standbys.
 . "$(dirname "$0")/lib.sh"

@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
             CR_ASSERT(valid == (memcmp(bytes, again, sizeof again) == 0));
         }
     }
-    static const struct cr_hash example = {{1, 2, 3}}; /* as in docs/storage.md, and the seed */
+    static const struct cr_hash example = {{1, 2, 3}}; /* as in docs/spec/log.md, and the seed */
     const struct cr_hasher of_example = cr_record_hasher(&example);
     if (bytes_count >= CR_SEGMENT_HEADER_BYTES) {
         const struct cr_segment_scan scan = cr_segment_scan(&of_example, bytes, bytes_count, 1);

@@ -296,7 +296,7 @@ static void put_epochs(struct cr_prng *prng)
 
 /* ---- what a node keeps on its disk ---- */
 
-/* The example of docs/storage.md: segment 0 with one record. */
+/* The example of docs/spec/log.md: segment 0 with one record. */
 static void put_segment(void)
 {
     const struct cr_hash genesis_id = {{1, 2, 3}};

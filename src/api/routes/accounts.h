@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* accounts.h: keys of accounts, organisations and prefixes (docs/accounts.md). */
+/* accounts.h: keys of accounts, organisations and prefixes (docs/reference/http-governance.md). */
 #ifndef CR_API_ROUTES_ACCOUNTS_H
 #define CR_API_ROUTES_ACCOUNTS_H
 

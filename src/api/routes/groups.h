@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* groups.h: groups and proposals in the HTTP interface (docs/groups.md). */
+/* groups.h: groups and proposals in the HTTP interface (docs/reference/http-governance.md). */
 #ifndef CR_API_ROUTES_GROUPS_H
 #define CR_API_ROUTES_GROUPS_H
 

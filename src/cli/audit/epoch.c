@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto epoch show, creto epoch verify: certificates of epochs, fetched and checked
- * (docs/protocol.md 6.8). */
+ * (docs/spec/certificates.md 6.8). */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto proof get, creto proof verify: records with a proof from the state (docs/storage.md). */
+/* creto proof get, creto proof verify: records with a proof from the state
+ * (docs/spec/state-tree.md). */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -129,8 +130,9 @@ int cr_cli_proof_get(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK) code = cr_cli_get_json(&get.urls, path, &json);
     if (code != CR_EXIT_OK) return code;
     if (json_object_set_new(json, "key", json_string(key)) != 0) {
-        code = cr_cli_fail(CR_EXIT_USAGE, "the key is not UTF-8, and a file with a proof has it as "
-                                          "text: use GET /v1/proofs (docs/api.md)");
+        code =
+            cr_cli_fail(CR_EXIT_USAGE, "the key is not UTF-8, and a file with a proof has it as "
+                                       "text: use GET /v1/proofs (docs/reference/http-state.md)");
     }
     if (code == CR_EXIT_OK) code = check_claim(json, "the node's answer", &claim);
     if (code == CR_EXIT_OK && get.out)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* backup_manifest.h: manifest.json, which lists the files of a backup and their chunks
- * (docs/storage.md, "Backups"). */
+ * (docs/spec/files.md, "Backups"). */
 #ifndef CR_CLI_SETUP_BACKUP_MANIFEST_H
 #define CR_CLI_SETUP_BACKUP_MANIFEST_H
 

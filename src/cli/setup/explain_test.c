@@ -5,8 +5,8 @@
 
 #include "cli/cli.h"
 
-/* Must hold: docs/configuration.md is the output of `creto config explain`. To renew it: creto
- * config explain > docs/configuration.md */
+/* Must hold: docs/reference/configuration.md is the output of `creto config explain`. To renew it:
+ * creto config explain > docs/reference/configuration.md */
 static void the_page_is_current(void **state)
 {
     (void)state;
@@ -14,7 +14,7 @@ static void the_page_is_current(void **state)
     char path[CR_PATH_BYTES_MAX], *wanted = NULL;
     size_t wanted_count = 0;
     if (!root) fail_msg("CRETO_ROOT: set it to the folder of the source");
-    (void)snprintf(path, sizeof path, "%s/docs/configuration.md", root);
+    (void)snprintf(path, sizeof path, "%s/docs/reference/configuration.md", root);
     FILE *file = fopen(path, "r");
     assert_non_null(file);
     FILE *out = open_memstream(&wanted, &wanted_count);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto validator rotate, creto validator profile (docs/validator-keys.md) */
+/* creto validator rotate, creto validator profile (docs/guides/keys.md) */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* genesis_file.h: reads and writes genesis.json. The BLAKE3 hash of the file is the genesis id, so
  * only one form is valid, canonical JSON: sorted keys, no white space between tokens, one newline
- * at the end. docs/storage.md describes the fields. */
+ * at the end. docs/reference/genesis.md describes the fields. */
 #ifndef CR_CONFIG_GENESIS_GENESIS_FILE_H
 #define CR_CONFIG_GENESIS_GENESIS_FILE_H
 

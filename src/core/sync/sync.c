@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sync.c: when to catch up with old commits, whose vertices peers have only in their logs, and when
- * to stop (docs/protocol.md 8).
+ * to stop (docs/spec/sync.md 8).
  *
  * sync_requests.c requests ranges of commits and brings their vertices into the DAG, sync_peers.c
  * chooses the peers, and sync_claims.c finds those that lie. Nothing that they send is believed:
@@ -140,7 +140,7 @@ void cr_sync_on_commit(struct cr_core *core, uint64_t index, const struct cr_has
 /* Only vertices above the last leader round can decide what is still open. A lower one that is
  * missing is either below the horizon of the commit that contains its children, and then perhaps no
  * node has it any more, or in the causal history of a commit, which then waits for it
- * (docs/protocol.md 8.3). */
+ * (docs/spec/sync.md 8.3). */
 void cr_sync_skip_unavailable(struct cr_core *core)
 {
     struct cr_sync *sync = &core->sync;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sync.h: catching up with old commits (docs/protocol.md 8). Only the files of the core include
+/* sync.h: catching up with old commits (docs/spec/sync.md 8). Only the files of the core include
  * this header. Each of the four files below keeps its state in a structure of its own. */
 #ifndef CR_CORE_SYNC_SYNC_H
 #define CR_CORE_SYNC_SYNC_H

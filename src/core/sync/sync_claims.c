@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sync_claims.c: what peers have said about commits, and which peers have lied (docs/protocol.md
+/* sync_claims.c: what peers have said about commits, and which peers have lied (docs/spec/sync.md
  * 8.2).
  *
  * The records of a range claim the digest of each commit. A claim is never believed: it is compared
@@ -106,7 +106,7 @@ bool cr_sync_claims_forget(struct cr_core *core, uint32_t p)
 /* ---- comparison with our own commits ---- */
 
 /* Each contradiction is also counted with those in signed headers: if more than F stake contradicts
- * this node, it is this node that is wrong, and it halts (docs/protocol.md 5.5). */
+ * this node, it is this node that is wrong, and it halts (docs/spec/decisions.md 5.5). */
 bool cr_sync_claims_check(struct cr_core *core, uint32_t peer, const struct cr_claim *claim,
                           uint64_t *wrong)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sync_peers.c: which peer to ask for old commits, for how many, how long to wait for the answer,
- * and which peers are not asked for a while (docs/protocol.md 8.2). */
+ * and which peers are not asked for a while (docs/spec/sync.md 8.2). */
 #include "base/cover.h"
 #include "core/core_internal.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What follows when a peer sends a forged range, or leaves something out of one
- * (docs/protocol.md 8.2 and 8.5). One core of four is behind; only this peer answers its
+ * (docs/spec/sync.md 8.2 and 8.5). One core of four is behind; only this peer answers its
  * requests, and at once. */
 #include "base/unit.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sync_requests.c: requests ranges of old commits and brings them into the DAG (docs/protocol.md
+/* sync_requests.c: requests ranges of old commits and brings them into the DAG (docs/spec/sync.md
  * 8.2).
  *
  * Up to CR_SYNC_LANES consecutive ranges are requested at a time, each from another peer while

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Catching up from several peers (docs/protocol.md 8.2): the order of the ranges, silent peers, and
- * chains that do not fit together. One core of four is behind; the test answers its requests. That
- * whole nodes catch up while peers lie is checked by the simulator (scenario servers). */
+/* Catching up from several peers (docs/spec/sync.md 8.2): the order of the ranges, silent peers,
+ * and chains that do not fit together. One core of four is behind; the test answers its requests.
+ * That whole nodes catch up while peers lie is checked by the simulator (scenario servers). */
 #include "base/unit.h"
 
 #include "core/testing.h"

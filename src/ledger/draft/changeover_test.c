@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a chain of the draft takes along into protocol 2 (docs/draft.md). */
+/* What a chain of the draft takes along into protocol 2 (docs/spec/protocol-1.md). */
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/accounts_testing.h"
 #include "ledger/staking/testing.h"

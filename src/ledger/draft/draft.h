@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* draft.h: where the draft, protocol 1003, has other rules than protocol 2 (docs/draft.md).
+/* draft.h: where the draft, protocol 1003, has other rules than protocol 2
+ * (docs/spec/protocol-1.md).
  *
  * This folder only replays and finishes chains that have had the draft, and its behaviour never
  * changes: draft_digests_test.c holds it to the bit. These rules have known faults, so learn

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* account_keys.h: new keys, locks and guardians of accounts (docs/accounts.md).
+/* account_keys.h: new keys, locks and guardians of accounts (docs/spec/accounts.md).
  *
  *   ACCOUNT_KEYS 22   name: the account; version 2
  *     recovery[32] | locked u8 | may leave from u64

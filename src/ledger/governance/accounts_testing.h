@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* accounts_testing.h: signatures that name their key, and the operations of docs/accounts.md, for
- * the fixture of ledger/testing.h. Person 0 is the deciding account and the registrar. */
+/* accounts_testing.h: signatures that name their key, and the operations of docs/spec/accounts.md,
+ * for the fixture of ledger/testing.h. Person 0 is the deciding account and the registrar. */
 #ifndef CR_LEDGER_GOVERNANCE_ACCOUNTS_TESTING_H
 #define CR_LEDGER_GOVERNANCE_ACCOUNTS_TESTING_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admission.h: whether the account of a correctly signed transaction may send it: new accounts,
- * locks and quotas (docs/accounts.md). All functions use context->cache. Pure. */
+ * locks and quotas (docs/spec/accounts.md). All functions use context->cache. Pure. */
 #ifndef CR_LEDGER_GOVERNANCE_ADMISSION_H
 #define CR_LEDGER_GOVERNANCE_ADMISSION_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* allowance.h: the transactions that no fee and no quota can stop (docs/governance.md).
+/* allowance.h: the transactions that no fee and no quota can stop (docs/spec/governance.md).
  *
  *   ALLOWANCE 35   name: an account; epoch u64 | ledger time u64 | count u64
  *     how many it has sent for free in that epoch, since that time

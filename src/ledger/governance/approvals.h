@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* approvals.h: PROPOSE and APPROVE, and which proposals are executed after a transaction
- * (docs/groups.md). Pure. */
+ * (docs/spec/groups.md). Pure. */
 #ifndef CR_LEDGER_GOVERNANCE_APPROVALS_H
 #define CR_LEDGER_GOVERNANCE_APPROVALS_H
 

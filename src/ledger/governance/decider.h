@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* decider.h: the operations of the deciding account, and how the validators replace one that is
- * lost (docs/governance.md).
+ * lost (docs/spec/governance.md).
  *
  *   DECIDER 17   name: none
  *     deciding account[32] | registrar[32] | epoch u64 | in version 2: ledger time u64

@@ -101,8 +101,8 @@ static enum cr_result set_as(uint32_t sender, const struct value *values, size_t
     set_as(sender, (struct value[]){__VA_ARGS__}, CR_COUNT_OF(((struct value[]){__VA_ARGS__})))
 #define SET(...) SET_AS(DECIDER, __VA_ARGS__)
 
-/* The bounds of docs/governance.md and docs/draft.md, written down apart from the table of the
- * code. */
+/* The bounds of docs/reference/settings.md and docs/spec/protocol-1.md, written down apart from the
+ * table of the code. */
 static const struct bounds {
     const char *name;
     uint32_t id;
@@ -222,8 +222,8 @@ static void open_joining_does_not_go_with_admission(void **state)
     EXPECT(SET({"open_joining", 1}, {"admission", 0}), OK);
 }
 
-/* Must hold: the conversions of docs/draft.md; and a later change of the epochs changes no
- * period. */
+/* Must hold: the conversions of docs/spec/protocol-1.md; and a later change of the epochs changes
+ * no period. */
 static void periods_in_commits_or_epochs_become_times(void **state)
 {
     (void)state;
@@ -331,7 +331,7 @@ static void the_lifetime_of_transactions_follows_the_epoch(void **state)
 }
 
 /* Must hold: the table of an epoch has the hash of the settings in force in it, also after they
- * have changed again; that hash is the one of docs/governance.md. */
+ * have changed again; that hash is the one of docs/reference/settings.md. */
 static void the_table_of_an_epoch_covers_its_settings(void **state)
 {
     (void)state;

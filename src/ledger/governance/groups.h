@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* groups.h: accounts that have a rule instead of a key (docs/groups.md).
+/* groups.h: accounts that have a rule instead of a key (docs/spec/groups.md).
  *
  *   GROUP 18   name: the id of the group
  *     threshold u64 | count u16 | count x {account[32] | weight u32}, ascending by account

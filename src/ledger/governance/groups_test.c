@@ -4,7 +4,7 @@
 #include "ledger/governance/groups_testing.h"
 #include "ledger/signal.h"
 
-/* Goal: ids are the hashes that docs/groups.md defines. */
+/* Goal: ids are the hashes that docs/spec/groups.md defines. */
 static void ids_are_as_documented(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* organisations.h: accounts with a quota, and the accounts that they enrol (docs/accounts.md).
+/* organisations.h: accounts with a quota, and the accounts that they enrol (docs/spec/accounts.md).
  *
  *   ORGANISATION 25   name: its account
  *     quota: transactions u64 | bytes u64 | accounts u64 | enrolled u64

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* prefixes.h: reserved beginnings of keys, and the hand-over of records (docs/accounts.md).
+/* prefixes.h: reserved beginnings of keys, and the hand-over of records (docs/spec/accounts.md).
  *
  *   PREFIX 27    name: the prefix; owner[32] | depth u8
  *   CUSTODY 37   name: the key of a record; the owner of a prefix of it[32], which may take it

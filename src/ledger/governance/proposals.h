@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* proposals.h: the entries of proposals (docs/groups.md); approvals.h has their rules.
+/* proposals.h: the entries of proposals (docs/spec/groups.md); approvals.h has their rules.
  *
  *   PROPOSAL 19    name: its id; the signed part of its transaction
  *   APPROVALS 30   name: the same id

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* seats.h: who holds a seat in an epoch: id, owner and profile (docs/validator-keys.md).
+/* seats.h: who holds a seat in an epoch: id, owner and profile (docs/spec/profiles.md).
  *
  *   SEAT 28      name: seat u16                  count u32, of its PROFILE entries
  *   PROFILE 29   name: seat u16 | number u32     first epoch u64 | id[32] | owner[32] | profile

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* settings.h: the agreed parameters of an epoch of protocol 2 (docs/governance.md).
+/* settings.h: the agreed parameters of an epoch of protocol 2 (docs/spec/governance.md).
  *
  *   SETTINGS 16   name: u8, 0 for the running epoch and 1 for the next; version 2
  *     protocol u32 | deciding account[32] | registrar[32]

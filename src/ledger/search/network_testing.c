@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* network_testing.c: rounds, time and nodes, as docs/protocol.md 6.3 and 6.6 describe them. A round
- * has one commit, but only those with a transaction and the closing one are executed. */
+/* network_testing.c: rounds, time and nodes, as docs/spec/commits.md 6.3 and 6.6 describe them. A
+ * round has one commit, but only those with a transaction and the closing one are executed. */
 #include "ledger/rules.h"
 #include "ledger/search/testing.h"
 
@@ -49,7 +49,7 @@ static uint64_t elapsed_after(const struct network *net, uint32_t rounds, uint64
     return (net->round + rounds) * net->round_us / 1000 + net->outage_ms + outage_ms;
 }
 
-/* Ledger time, by docs/governance.md. */
+/* Ledger time, by docs/spec/governance.md. */
 uint64_t time_after(const struct history *h, uint32_t rounds, uint64_t outage_ms)
 {
     const struct cr_settings *s = &h->view.settings;

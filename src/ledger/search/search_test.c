@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search_test.c: the search for faults in the rules (docs/testing.md).
+/* search_test.c: the search for faults in the rules (docs/internals/search.md).
  *
  *   CR_SEEDS=N          so many histories of protocol 2
  *   CR_SEED=N           prints one, shrunk if it has a violation; draft-N: one of protocol 1003
@@ -155,8 +155,8 @@ static void histories_of_protocol_2_break_no_principle(void **state)
     if (seeds >= SEEDS) expect_reach(seeds);
 }
 
-/* The table of docs/testing.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS lists them,
- * and only reading a history tells which fault it has. */
+/* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS
+ * lists them, and only reading a history tells which fault it has. */
 static void the_faults_of_the_draft_are_found(void **state)
 {
     static const struct {

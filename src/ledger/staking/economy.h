@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* economy.h: the ECONOMY entry: the money of a chain that belongs to no seat, and its running
- * totals. Layout: docs/economy.md. Pure. */
+ * totals. Layout: docs/spec/economy.md. Pure. */
 #ifndef CR_LEDGER_STAKING_ECONOMY_H
 #define CR_LEDGER_STAKING_ECONOMY_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The ledger against tests/models/economy, an independent model of docs/economy.md that prints
+/* The ledger against tests/models/economy, an independent model of docs/spec/economy.md that prints
  * random histories as JSON lines. Each line becomes a genesis, a transaction or a closing commit.
  * Account n of the model is node_key(n). CR_SEEDS sets the number of histories, CR_FIRST_SEED the
  * first one. */

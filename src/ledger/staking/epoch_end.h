@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* epoch_end.h: what the closing commit does to reputation, money and votes (docs/economy.md).
+/* epoch_end.h: what the closing commit does to reputation, money and votes (docs/spec/economy.md).
  * Pure. */
 #ifndef CR_LEDGER_STAKING_EPOCH_END_H
 #define CR_LEDGER_STAKING_EPOCH_END_H

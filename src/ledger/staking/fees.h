@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fees.h: what a transaction costs its account (docs/economy.md). Pure. */
+/* fees.h: what a transaction costs its account (docs/spec/economy.md). Pure. */
 #ifndef CR_LEDGER_STAKING_FEES_H
 #define CR_LEDGER_STAKING_FEES_H
 

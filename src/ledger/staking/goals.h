@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* goals.h: the votes that each seat should have in the next epoch, by its grant or its money
- * (docs/economy.md). Pure. */
+ * (docs/spec/votes.md). Pure. */
 #ifndef CR_LEDGER_STAKING_GOALS_H
 #define CR_LEDGER_STAKING_GOALS_H
 

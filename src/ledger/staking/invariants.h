@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* invariants.h: the invariants I1 to I7 of docs/economy.md, as far as the entries of the seats show
- * them. Each node checks them after every end of an epoch, for its metrics. That `liquid` is the
- * sum of all balances takes a scan of the state: ledger/check.h. Pure. */
+/* invariants.h: the invariants I1 to I7 of docs/spec/economy.md, as far as the entries of the seats
+ * show them. Each node checks them after every end of an epoch, for its metrics. That `liquid` is
+ * the sum of all balances takes a scan of the state: ledger/check.h. Pure. */
 #ifndef CR_LEDGER_STAKING_INVARIANTS_H
 #define CR_LEDGER_STAKING_INVARIANTS_H
 

@@ -28,7 +28,7 @@ static struct cr_entry_committee move(struct cr_entry_committee now,
     return wanted;
 }
 
-/* Goal: the vectors of docs/economy.md, and some more. */
+/* Goal: the vectors of docs/spec/votes.md, and some more. */
 static void moves_have_their_vectors(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reputation.h: the slow reputation of a validator, in integers (docs/economy.md). Pure. */
+/* reputation.h: the slow reputation of a validator, in integers (docs/spec/economy.md). Pure. */
 #ifndef CR_LEDGER_STAKING_REPUTATION_H
 #define CR_LEDGER_STAKING_REPUTATION_H
 

@@ -4,7 +4,7 @@
 
 #include "ledger/staking/testing.h"
 
-/* Goal: the vectors of docs/economy.md. */
+/* Goal: the vectors of docs/spec/economy.md. */
 static void decay_has_its_vectors(void **state)
 {
     (void)state;
@@ -52,7 +52,8 @@ static void add_epoch(struct cr_reputation *reputation, uint64_t score, uint64_t
     cr_reputation_add_penalty(reputation, penalty, 300, 3000);
 }
 
-/* Goal: the vectors of docs/economy.md: five perfect epochs, a penalty, and a perfect epoch. */
+/* Goal: the vectors of docs/spec/economy.md: five perfect epochs, a penalty, and a perfect
+ * epoch. */
 static void reputation_has_its_vectors(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* rewards.h: how the pool of an epoch is split (docs/economy.md). Pure. */
+/* rewards.h: how the pool of an epoch is split (docs/spec/economy.md). Pure. */
 #ifndef CR_LEDGER_STAKING_REWARDS_H
 #define CR_LEDGER_STAKING_REWARDS_H
 

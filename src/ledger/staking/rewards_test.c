@@ -28,7 +28,7 @@ static uint64_t split(const struct reward_vector *v)
     return cr_rewards_split(&service);
 }
 
-/* Goal: the vectors of docs/economy.md. */
+/* Goal: the vectors of docs/spec/economy.md. */
 static void rewards_have_their_vectors(void **state)
 {
     (void)state;

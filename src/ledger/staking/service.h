@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* service.h: the SERVICE entry: who took part in an epoch, how well, and for what reward. The
- * closing commit writes it, and it stays for ever. Layout: docs/economy.md. Pure. */
+ * closing commit writes it, and it stays for ever. Layout: docs/spec/economy.md. Pure. */
 #ifndef CR_LEDGER_STAKING_SERVICE_H
 #define CR_LEDGER_STAKING_SERVICE_H
 

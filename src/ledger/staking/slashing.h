@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* slashing.h: what a violation costs in stake, reputation and time in jail (docs/economy.md).
+/* slashing.h: what a violation costs in stake, reputation and time in jail (docs/spec/stake.md).
  * Pure. */
 #ifndef CR_LEDGER_STAKING_SLASHING_H
 #define CR_LEDGER_STAKING_SLASHING_H

@@ -23,7 +23,7 @@ static uint64_t charged_for(const struct world *world, uint32_t seat, enum cr_co
     return offence.charged;
 }
 
-/* Goal: the vectors of docs/economy.md for shares. */
+/* Goal: the vectors of docs/spec/stake.md for shares. */
 static void shares_have_their_vectors(void **state)
 {
     (void)state;
@@ -38,8 +38,8 @@ static void shares_have_their_vectors(void **state)
     assert_memory_equal(parts, ((uint64_t[]){70000, 20000, 10000}), sizeof parts);
 }
 
-/* Goal: the vector of docs/economy.md for time: only money that stood behind the epoch pays, and a
- * second offence costs only what its target has more. */
+/* Goal: the vector of docs/spec/stake.md for time: only money that stood behind the epoch pays, and
+ * a second offence costs only what its target has more. */
 static void money_pays_for_its_own_epochs(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stake.h: the STAKE entry: money, jail and reputation of one seat. Layout: docs/economy.md.
+/* stake.h: the STAKE entry: money, jail and reputation of one seat. Layout: docs/spec/economy.md.
  * Pure. */
 #ifndef CR_LEDGER_STAKING_STAKE_H
 #define CR_LEDGER_STAKING_STAKE_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* staking.h: the rules that decide who votes, and what it costs and earns (docs/economy.md).
+/* staking.h: the rules that decide who votes, and what it costs and earns (docs/spec/economy.md).
  *
  *   INVITATION 36   name: the id of a validator that may join; the name that it must have
  *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* vacancy.h: the seat that a new validator gets (docs/economy.md). Pure. */
+/* vacancy.h: the seat that a new validator gets (docs/spec/stake.md). Pure. */
 #ifndef CR_LEDGER_STAKING_VACANCY_H
 #define CR_LEDGER_STAKING_VACANCY_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* votes.h: how the table of votes moves towards the goals of the seats (docs/economy.md).
+/* votes.h: how the table of votes moves towards the goals of the seats (docs/spec/votes.md).
  *
  * Each step obeys cr_votes_obey_rules, and the seats that are live must be a quorum of the new
  * table. So no change stops a running chain. A seat that holds another in place, because it would

@@ -399,7 +399,8 @@ static void a_hundred_validators_make_at_most_2000_series(void **state)
 {
     (void)state;
     enum { MEMBERS = 100, OFFENDERS = 10 };
-    /* Of api.md: five histograms of 10, 12 of traffic, 128 types of refusal, 5 of governance. */
+    /* Of docs/reference/metrics.md: five histograms of 10, 12 of traffic, 128 types of refusal, 5
+     * of governance. */
     enum { OTHER_SERIES = 50 + 12 + 128 + 5 };
     struct cr_reputation_stats stats = {.validators_count = MEMBERS, .scored = true};
     struct world *world = watch(paying_chain(MEMBERS));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_table.h: the metrics of reputation, stake and rewards as one table. /metrics is printed
- * from it, and `make golden` writes the tables of docs/metrics.md and the dashboard from it. */
+ * from it, and `make golden` writes the tables of docs/reference/metrics.md and the dashboard from
+ * it. */
 #ifndef CR_NODE_METRICS_METRIC_TABLE_H
 #define CR_NODE_METRICS_METRIC_TABLE_H
 

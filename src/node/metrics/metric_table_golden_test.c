@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether the tables of docs/metrics.md and the dashboard are what the table of metrics makes.
- * With CR_GOLDEN_REWRITE set (`make golden`), the test writes them. */
+/* Whether the tables of docs/reference/metrics.md and the dashboard are what the table of metrics
+ * makes. With CR_GOLDEN_REWRITE set (`make golden`), the test writes them. */
 #include "base/unit.h"
 
 #include <stdio.h>
@@ -83,7 +83,7 @@ static void the_manual_has_the_table(void **state)
     (void)state;
     static const char begin[] = "<!-- `make golden` writes the tables from here on. -->\n";
     struct cr_text made = {0};
-    const char *old = read_file("docs/metrics.md"), *tables = strstr(old, begin);
+    const char *old = read_file("docs/reference/metrics.md"), *tables = strstr(old, begin);
     assert_non_null(tables);
     cr_text_print(&made, "%.*s%s", (int)(tables - old), old, begin);
     for (const struct part *part = parts; part < parts + CR_COUNT_OF(parts); part++) {
@@ -98,7 +98,7 @@ static void the_manual_has_the_table(void **state)
         assert_int_equal(count, part->count);
     }
     assert_null(cr_metric_at(42));
-    expect_file("docs/metrics.md", &made);
+    expect_file("docs/reference/metrics.md", &made);
 }
 
 /* ---- the dashboard ---- */

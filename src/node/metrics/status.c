@@ -39,14 +39,14 @@ static void name_unanswered(const struct cr_node *node, const struct cr_probe_st
     }
 }
 
-/* Explains what the recovery of the signing state waits for (docs/protocol.md 4.8). */
+/* Explains what the recovery of the signing state waits for (docs/spec/signing.md 4.8). */
 static void explain_recovery(const struct cr_node *node, const struct cr_probe_stats *probe,
                              char *text, size_t room)
 {
     if (probe->hopeless) {
         snprintf(text, room,
                  "more than a third of the stake has lost what it signed: see Lost guards in "
-                 "operations.md");
+                 "docs/guides/incidents.md");
     } else if (probe->open) {
         snprintf(text, room, "%s: waits for answers from",
                  probe->memory == CR_MEMORY_LOST ? "does not know what its key has signed"
@@ -113,7 +113,7 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
     } else if (node->rotation.is_stranded) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "handshakes fail: if validators have replaced their keys, see 'creto init "
-                       "--epochs' in docs/validator-keys.md");
+                       "--epochs' in docs/guides/keys.md");
     } else if (node->rotation.seat == CR_NET_NOBODY && cr_node_is_behind_file(node) &&
                cr_authors_is_empty(&node->view->up)) {
         (void)snprintf(
@@ -240,7 +240,7 @@ static void report_recovery(struct cr_node *node, const struct cr_probe_stats *p
         cr_report(CR_LOG_LEVEL_ERROR, "consensus", "signing-recovery-blocked",
                   "text=\"more than a third of the stake has lost what it signed, so the answers "
                   "cannot tell what this node may sign; if the guards were only moved, run 'creto "
-                  "guard adopt'; else see docs/operations.md, Lost guards\"");
+                  "guard adopt'; else see docs/guides/incidents.md, Lost guards\"");
     }
     if (probe->memory != CR_MEMORY_LOST && (found || before.memory == CR_MEMORY_LOST))
         cr_report(CR_LOG_LEVEL_INFO, "consensus", "signing-recovery-done",

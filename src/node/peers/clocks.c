@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* clocks.c: reports validators whose clocks are wrong. Such clocks neither slow the chain down nor
- * change its time, but epochs that end by time need a quorum of correct clocks (docs/protocol.md
+ * change its time, but epochs that end by time need a quorum of correct clocks (docs/spec/dag.md
  * 3.1, 6.5). */
 #include <inttypes.h>
 #include <stdio.h>

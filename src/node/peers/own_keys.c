@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* own_keys.c: loads the keys of this validator, and replaces them by those in keys/next when an
- * epoch begins with these (docs/validator-keys.md). */
+ * epoch begins with these (docs/spec/profiles.md). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

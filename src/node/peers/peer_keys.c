@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* peer_keys.c: which keys the verifier and the net accept for each seat. They are those of the
  * running epoch. The net also accepts those of the next one, or instead the ones that epochs.json
- * proves for a later epoch (docs/validator-keys.md). */
+ * proves for a later epoch (docs/guides/keys.md). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -145,7 +145,7 @@ static void report_lost_seat(const struct cr_node *node)
     cr_report(CR_LOG_LEVEL_ERROR, "node", "key-replaced",
               "epoch=%" PRIu64
               " seat=%u text=\"the seat has a consensus key that is neither in keys "
-              "nor in keys/next, so this node signs nothing; see docs/validator-keys.md\"",
+              "nor in keys/next, so this node signs nothing; see docs/guides/keys.md\"",
               node->view->epoch.number, seat);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pruner.h: deletes the oldest commits, in a thread of its own (docs/storage.md). Everything since
+/* pruner.h: deletes the oldest commits, in a thread of its own (docs/spec/log.md). Everything since
  * the older of two snapshots stays: peers and a damaged state go on from there. */
 #ifndef CR_NODE_UPKEEP_PRUNER_H
 #define CR_NODE_UPKEEP_PRUNER_H

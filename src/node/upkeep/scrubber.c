@@ -43,7 +43,7 @@ static void scrub_log(struct cr_scrubber *s, uint32_t part)
         cr_report(
             CR_LOG_LEVEL_ERROR, "store", "log-damaged",
             "segment=%u text=\"this node cannot serve all of its old commits; check its disk, and "
-            "see docs/operations.md, Lost disk\"",
+            "see docs/guides/incidents.md, Lost disk\"",
             segment);
     }
 }

@@ -177,11 +177,12 @@ static void segment_path(uint32_t index, char path[SEGMENT_PATH_BYTES])
 
 static enum cr_err refuse_log(const struct copy *copy, uint32_t index)
 {
-    return cr_store_fail(copy->failure, CR_ERR_CORRUPT,
-                         "segment %" PRIu32 " of the log in '%s' is damaged: repair the node first "
-                         "(docs/operations.md, \"Lost disk, restored backup\"); the backup before "
-                         "this one is unchanged",
-                         index, copy->path);
+    return cr_store_fail(
+        copy->failure, CR_ERR_CORRUPT,
+        "segment %" PRIu32 " of the log in '%s' is damaged: repair the node first "
+        "(docs/guides/incidents.md, \"Lost disk, restored backup\"); the backup before "
+        "this one is unchanged",
+        index, copy->path);
 }
 
 /* Reads at most `count` bytes of a segment; *got is 0 if there is no such file. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history.c: the rows of the history (docs/storage.md), and searches in them. */
+/* history.c: the rows of the history (docs/spec/rows.md), and searches in them. */
 #include "store/history/history_internal.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* history.h: versions of records, records by prefix and owner, transactions by account. The rows
- * name places in the log; the contents are there (docs/storage.md).
+ * name places in the log; the contents are there (docs/spec/rows.md).
  *
  * The history is derived from log and state. A thread adds each commit soon after its execution
  * (history_builder.c), so that only searches wait for it, and transactions do not. */

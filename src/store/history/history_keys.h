@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history_keys.h: the keys of the rows of the history (docs/storage.md). Only for history.c. */
+/* history_keys.h: the keys of the rows of the history (docs/spec/rows.md). Only for history.c. */
 #ifndef CR_STORE_HISTORY_HISTORY_KEYS_H
 #define CR_STORE_HISTORY_HISTORY_KEYS_H
 

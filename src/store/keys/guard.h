@@ -11,7 +11,7 @@
  * file was copied there: its age is unknown. Nor is anything known when there was no file.
  * The guard is written after the log that holds the vertex is synced, and before the next vertex of
  * ours is sent. So it is at most one vertex behind what peers may have seen, and that vertex is
- * of the next round (docs/storage.md, Order of writes).
+ * of the next round (docs/spec/storage.md, Order of writes).
  *
  * Thread rule: one thread. A failed write is final: every later one returns its error.
  */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* key_folder.h: replaces the keys of a validator by those in KEYS/next (docs/validator-keys.md).
+/* key_folder.h: replaces the keys of a validator by those in KEYS/next (docs/guides/keys.md).
  *
  *   KEYS/           consensus.key, transport.key, guard: in use
  *   KEYS/next/      the same three files, until the chain names these keys

@@ -6,7 +6,7 @@
  * known. Every segment begins with {magic, version, genesis id, first sequence}; every record is
  * {checksum, sequence, length, kind} + body, and never spans two segments. The checksum (BLAKE3, 16
  * bytes) covers kind, length, sequence, the genesis id and the body, so that a record of another
- * place or another chain is not taken for ours. Every byte: docs/storage.md.
+ * place or another chain is not taken for ours. Every byte: docs/spec/log.md.
  *
  * Recovery: the log ends with the valid records of the last segment that has a header. What follows
  * them is a torn tail and is cut off, unless the guard knows that it was durable: CR_ERR_CORRUPT.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* log_floor.c: the file that says where a pruned log begins (docs/storage.md). It is replaced
+/* log_floor.c: the file that says where a pruned log begins (docs/spec/log.md). It is replaced
  * before any segment is deleted, so a start can tell pruned segments from lost ones. */
 #include <errno.h>
 #include <string.h>

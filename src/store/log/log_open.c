@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Opening a log is recovery: check first, refuse what is not ours, and only then cut the torn tail.
  * Only the newest segments are read, so that the age of a log does not matter. The reasons are in
- * docs/storage.md, "Recovery". */
+ * docs/spec/log.md, "Recovery". */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>

@@ -178,7 +178,7 @@ static void round_trip(void **state)
     cr_log_close(log);
 }
 
-/* Goal: the bytes are those of docs/storage.md, in every version of the program. */
+/* Goal: the bytes are those of docs/spec/log.md, in every version of the program. */
 static void documented_bytes(void **state)
 {
     (void)state;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* record.h: the bytes of segment headers and of record headers (docs/storage.md). Pure. Internal to
- * store/. */
+/* record.h: the bytes of segment headers and of record headers (docs/spec/log.md). Pure. Internal
+ * to store/. */
 #ifndef CR_STORE_LOG_RECORD_H
 #define CR_STORE_LOG_RECORD_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* run.h: an immutable file of rows, sorted by key (docs/storage.md): blocks of records, an index of
- * the blocks, and a Bloom filter of the keys. Any thread reads. Internal to store/. */
+/* run.h: an immutable file of rows, sorted by key (docs/spec/rows.md): blocks of records, an index
+ * of the blocks, and a Bloom filter of the keys. Any thread reads. Internal to store/. */
 #ifndef CR_STORE_ROWS_RUN_H
 #define CR_STORE_ROWS_RUN_H
 

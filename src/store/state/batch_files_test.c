@@ -76,7 +76,7 @@ static void flip(const char *name, size_t at)
 
 /* ---- tests ---- */
 
-/* The example of docs/storage.md: the first file after one execution with one entry. */
+/* The example of docs/spec/state.md: the first file after one execution with one entry. */
 static void example_of_the_docs(void **state)
 {
     (void)state;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* snapshot.h: the state at the beginning of an epoch of protocol 2, whose certificate proves it
- * (docs/storage.md). A node keeps two. Peers fetch them instead of old commits, and a damaged state
- * goes back to one. So the log before them can be pruned. */
+ * (docs/spec/state.md). A node keeps two. Peers fetch them instead of old commits, and a damaged
+ * state goes back to one. So the log before them can be pruned. */
 #ifndef CR_STORE_STATE_SNAPSHOT_H
 #define CR_STORE_STATE_SNAPSHOT_H
 

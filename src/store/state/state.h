@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state.h: the result of execution: entries of the state, rows about commits, transactions and
- * vertices, expiries, the head (docs/storage.md).
+ * vertices, expiries, the head (docs/spec/state.md).
  *
  * One writer (the executor): begin, execute commits, end, all on one thread. Readers (the API) take
  * short snapshots of the last completed execution. Neither side blocks the other.

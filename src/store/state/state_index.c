@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_index.c: the index of the state as a file, "<commit>.tree": the tree as it is in memory,
- * records of what else is only in memory, and a trailer with their offsets (docs/storage.md). A
+ * records of what else is only in memory, and a trailer with their offsets (docs/spec/state.md). A
  * start reads the newest one, and then what was written since. */
 #include <errno.h>
 #include <stdlib.h>

@@ -388,7 +388,7 @@ static uint64_t files_with_live_entries(const struct cr_state_db *db)
 }
 
 /* Set up: random writes to a small and to a large state. Must hold: their files grow to the limit
- * of docs/storage.md, and not beyond it. */
+ * of docs/spec/state.md, and not beyond it. */
 static void dead_bytes_have_a_limit(void **state)
 {
     (void)state;

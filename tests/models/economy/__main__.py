@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A model of docs/economy.md that shares nothing with the ledger.
+"""A model of docs/spec/economy.md that shares nothing with the ledger.
 
 python3 -B tests/models/economy FIRST COUNT
 

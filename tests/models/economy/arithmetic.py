@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The formulas of docs/economy.md: Reputation, Rewards, and How much."""
+"""The formulas of docs/spec/economy.md: Reputation, Rewards, and How much."""
 from decimal import Context, Decimal
 
 ONE = 1 << 32

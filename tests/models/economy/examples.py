@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The model must reproduce the examples of docs/economy.md."""
+"""The model must reproduce the examples of docs/spec/economy.md."""
 import votes
 from arithmetic import ONE, exp2neg, reputation, rewards, slash_bps
 from state import Seat

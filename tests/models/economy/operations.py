@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Transactions: their fees, and the operations of docs/economy.md. An operation returns its result."""
+"""Transactions: their fees, and the operations of docs/spec/stake.md. An operation returns its result."""
 import settings
 import votes
 from arithmetic import MONEY_MAX, ONE

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/economy.md, Votes. A table is a list of votes by seat; `live` is a list of booleans."""
+"""docs/spec/votes.md, Votes. A table is a list of votes by seat; `live` is a list of booleans."""
 from arithmetic import MONEY_MAX, ONE
 from cases import reach
 
@@ -74,7 +74,7 @@ def target_of(goals, seats, running, live, is_open):
 
 
 def obeys_rules(running, table):
-    """Rules 3 to 6 of docs/protocol.md 6.7."""
+    """Rules 3 to 6 of docs/spec/epochs.md 6.7."""
     if sum(table) > MONEY_MAX or members(table) < min(4, members(running)):
         return False
     if members(table) >= 4 and max(table) > faulty(table):

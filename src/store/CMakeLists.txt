@@ -3,7 +3,7 @@ find_package(Threads REQUIRED)
 cr_layer(store
     SOURCES batch.c epochs.c files.c memory_disk.c
         backup/backup.c backup/backup_create.c
-        history/history.c history/history_builder.c
+        history/commit_walk.c history/history.c history/history_builder.c
         keys/guard.c keys/key_folder.c
         log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
         rows/memtable.c rows/rows.c rows/run.c

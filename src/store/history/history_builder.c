@@ -8,12 +8,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "ledger/governance/approvals.h"
 #include "os/cond.h"
 #include "os/report.h"
+#include "store/history/commit_walk.h"
 #include "store/history/history_internal.h"
-#include "wire/commit_record.h"
-#include "wire/payload.h"
 
 enum {
     PART_US = 5 * 1000,      /* work between two checks for CPU contention */
@@ -43,33 +41,17 @@ struct cr_history_builder {
     } scan;
     uint64_t told_us;
     bool failed; /* a failure has been reported */
-    struct cr_vertex vertex;
-    struct cr_tx_row row;
-    struct cr_approved approved;
-    uint8_t proposal_bytes[CR_PROPOSAL_BYTES_MAX];
-    uint8_t commit_bytes[CR_LOG_RECORD_BYTES_MAX], vertex_bytes[CR_VERTEX_BYTES_MAX];
+    struct cr_commit_walk walk;
 };
 
 /* ---- one commit ---- */
 
-/* Loads the results into b->row. CR_ERR_NOT_FOUND: the transaction had no effect at this position.
- * CR_ERR_CORRUPT: its result is lost, so the history would be incomplete. */
-static enum cr_err find_execution(struct cr_history_builder *b, const struct cr_hash *id,
-                                  uint64_t commit, uint32_t position)
+static enum cr_err add_tx(struct cr_commit_walk *walk, const struct cr_tx *tx,
+                          const struct cr_tx_place *place)
 {
-    const struct cr_tx_row *row = &b->row;
-    if (!cr_state_reader_tx(b->reader, id, &b->row) || row->ops_results_count == 0)
-        return CR_ERR_NOT_FOUND;
-    /* In a pruned log this is a copy of a transaction that was executed up to the floor. */
-    if (cr_tx_row_is_placeholder(row) && cr_log_floor(b->log).commit == 0) return CR_ERR_CORRUPT;
-    return row->commit_index == commit && row->position == position ? CR_OK : CR_ERR_NOT_FOUND;
-}
-
-/* With the results in b->row. False: out of memory. */
-static bool put_tx(struct cr_history_builder *b, const struct cr_tx *tx,
-                   const struct cr_tx_place *place)
-{
-    const struct cr_tx_row *row = &b->row;
+    const struct cr_tx_row *row = &walk->row;
+    const enum cr_err err = cr_commit_walk_results(walk, tx);
+    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
     const struct cr_ledger_tx_result result = {.tx = tx,
                                                .commit_index = row->commit_index,
                                                .position = row->position,
@@ -77,78 +59,16 @@ static bool put_tx(struct cr_history_builder *b, const struct cr_tx *tx,
                                                .authentic = true,
                                                .ops_count = row->ops_count,
                                                .ops = row->ops};
-    if (tx->needs_protocol_2) cr_approved_add(&b->approved, tx, row->ops);
-    return cr_history_put_tx(b->history, &result, place);
-}
-
-/* Also adds the proposals that were executed after it: they are not in the log, but have the next
- * positions. *position ends at the last of them. */
-static enum cr_err add_tx(struct cr_history_builder *b, const uint8_t *bytes, uint32_t count,
-                          struct cr_tx_place place, uint64_t commit, uint32_t *position)
-{
-    struct cr_approved *approved = &b->approved;
-    struct cr_tx tx;
-    if (cr_tx_decode(bytes, count, &tx) != CR_OK) return CR_OK;
-    const enum cr_err err = find_execution(b, &tx.id, commit, *position);
-    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
-    approved->first = approved->end = 0;
-    if (!put_tx(b, &tx, &place)) return CR_ERR_FULL;
-    while (approved->first < approved->end) {
-        place.proposal = approved->ids[approved->first++];
-        if (find_execution(b, &place.proposal, commit, *position + 1) != CR_OK) continue;
-        ++*position;
-        if (!cr_proposals_find_tx(cr_state_reader_state(b->reader), &place.proposal,
-                                  b->proposal_bytes, &tx))
-            return CR_ERR_CORRUPT;
-        if (!put_tx(b, &tx, &place)) return CR_ERR_FULL;
-    }
-    return CR_OK;
-}
-
-/* *position: of the next transaction in the commit. */
-static enum cr_err add_vertex(struct cr_history_builder *b, const struct cr_hash *digest,
-                              uint64_t commit, uint32_t *position)
-{
-    struct cr_tx_place place = {.number = 0};
-    enum cr_log_kind kind;
-    size_t count;
-    if (!cr_state_reader_vertex(b->reader, digest, &place.vertex)) return CR_ERR_CORRUPT;
-    enum cr_err err =
-        cr_log_read(b->log, &place.vertex, &kind, b->vertex_bytes, sizeof b->vertex_bytes, &count);
-    if (err != CR_OK) return err;
-    if (kind != CR_LOG_VERTEX || cr_vertex_decode(b->vertex_bytes, count, &b->vertex) != CR_OK)
-        return CR_ERR_CHECKSUM;
-    const struct cr_header *header = &b->vertex.header;
-    struct cr_payload payload =
-        cr_payload_begin(b->vertex.payload, header->payload_bytes, header->payload_count);
-    const uint8_t *tx;
-    uint32_t tx_bytes;
-    for (; err == CR_OK && cr_payload_next(&payload, &tx, &tx_bytes); place.number++, ++*position)
-        err = add_tx(b, tx, tx_bytes, place, commit, position);
-    return err;
+    return cr_history_put_tx(walk->context, &result, place) ? CR_OK : CR_ERR_FULL;
 }
 
 static enum cr_err add_commit(struct cr_history_builder *b, uint64_t index)
 {
-    struct cr_commit_row row;
-    struct cr_commit_record record;
-    struct cr_commit_view commit;
-    enum cr_log_kind kind;
-    size_t count;
-    uint32_t position = 0;
-    if (!cr_state_reader_commit(b->reader, index, &row)) return CR_ERR_CORRUPT;
-    if (row.txs_count == 0) return CR_OK;
-    enum cr_err err =
-        cr_log_read(b->log, &row.position, &kind, b->commit_bytes, sizeof b->commit_bytes, &count);
-    if (err != CR_OK) return err;
-    if (kind != CR_LOG_COMMIT ||
-        cr_commit_record_open(b->commit_bytes, count, &record, &commit) != CR_OK)
-        return CR_ERR_CHECKSUM;
-    for (uint32_t i = 0; err == CR_OK && i < commit.head.vertices_count; i++) {
-        const struct cr_ref vertex = cr_commit_view_vertex(&commit, i);
-        err = add_vertex(b, &vertex.digest, index, &position);
-    }
-    return err;
+    b->walk.log = b->log;
+    b->walk.reader = b->reader;
+    b->walk.visit = add_tx;
+    b->walk.context = b->history;
+    return cr_commit_walk(&b->walk, index);
 }
 
 /* ---- records whose commits are not in the log ---- */

@@ -227,6 +227,18 @@ enum MHD_Result cr_answer_pruned_tx(struct cr_request *request, const struct cr_
         "sign nothing new, and ask an archive node");
 }
 
+enum MHD_Result cr_answer_unreadable(struct cr_request *request)
+{
+    const struct cr_problem problem = {.status = MHD_HTTP_SERVICE_UNAVAILABLE,
+                                       .label = "unavailable",
+                                       .title = "The log cannot be read",
+                                       .outcome = "unknown",
+                                       .retry_after = 2};
+    return cr_answer_problem(request, &problem,
+                             "a record in the log of this node is damaged or its disk does not "
+                             "answer; ask another node");
+}
+
 const char *cr_state_of_result(enum cr_result result)
 {
     if (result == CR_RESULT_OK) return "final";

@@ -164,3 +164,19 @@ json_t *cr_json_operations(const struct cr_tx *tx)
         if (op.type == CR_OP_PROPOSE) add_proposal(&op, json_array_get(list, i));
     return list;
 }
+
+json_t *cr_json_tx(const struct cr_tx *tx)
+{
+    json_t *json =
+        json_pack("{s:o, s:o, s:o, s:I, s:s, s:o}", "chain",
+                  cr_json_hex(tx->chain, sizeof tx->chain), "account", id_json(&tx->account),
+                  "client_id", cr_json_hex(tx->client_id, sizeof tx->client_id),
+                  "valid_until_commit", (json_int_t)tx->valid_until_commit, "mode",
+                  (tx->flags & CR_TX_INDEPENDENT) != 0 ? "independent" : "atomic", "operations",
+                  list_operations(tx));
+    if (tx->signature == NULL) return json;
+    json_object_set_new(json, "signature",
+                        json_pack("{s:s, s:o}", "algorithm", cr_alg_name(tx->sig_alg), "hex",
+                                  cr_json_hex(tx->signature, tx->signature_bytes)));
+    return json;
+}

@@ -66,9 +66,15 @@ bool cr_param_part(const char **text, size_t *count, const char **part, size_t *
     return dot != NULL;
 }
 
+bool cr_param_id_between(const struct cr_request *request, const char *prefix, const char *suffix,
+                         struct cr_hash *out)
+{
+    const size_t at = strlen(prefix), digits = (size_t)2 * CR_HASH_BYTES;
+    return request->path_count == at + digits + strlen(suffix) &&
+           cr_hex_decode(request->path + at, digits, out->bytes, CR_HASH_BYTES) == CR_OK;
+}
+
 bool cr_param_id(const struct cr_request *request, const char *prefix, struct cr_hash *out)
 {
-    const size_t at = strlen(prefix);
-    return cr_hex_decode(request->path + at, request->path_count - at, out->bytes, CR_HASH_BYTES) ==
-           CR_OK;
+    return cr_param_id_between(request, prefix, "", out);
 }

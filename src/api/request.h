@@ -28,6 +28,8 @@ struct cr_submitted {
     struct cr_wait_entry *wait; /* in the request's waiter */
     enum cr_submit answer;
     bool malformed; /* its bytes do not decode: no id */
+    bool has_time;
+    uint64_t timestamp_ms; /* of its commit */
 };
 
 struct cr_request;
@@ -101,6 +103,9 @@ const char *cr_outcome_of_absence(struct cr_request *request);
 
 /* The id that follows `prefix` in the path. False: it is not 64 hexadecimal digits. */
 bool cr_param_id(const struct cr_request *request, const char *prefix, struct cr_hash *out);
+/* The same for a path that ends with `suffix`. */
+bool cr_param_id_between(const struct cr_request *request, const char *prefix, const char *suffix,
+                         struct cr_hash *out);
 struct cr_param {
     const char *name;
     const char *text; /* NULL: it was not given */
@@ -162,6 +167,8 @@ uint64_t cr_request_floor(const struct cr_request *request);
 enum MHD_Result cr_answer_pruned(struct cr_request *request, uint64_t first_commit);
 /* 410: the outcome of this transaction is not known here. */
 enum MHD_Result cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id);
+/* 503: a record of the log is damaged. */
+enum MHD_Result cr_answer_unreadable(struct cr_request *request);
 
 /* Maps a result to the state shown to users: "final", "rejected" or "expired". */
 const char *cr_state_of_result(enum cr_result result);
@@ -172,7 +179,7 @@ cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve
     cr_serve_history, cr_serve_offences, cr_serve_epoch, cr_serve_validators, cr_serve_status,
     cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics, cr_serve_protocol,
     cr_serve_settings, cr_serve_proof, cr_serve_list, cr_serve_account_txs;
-cr_serve cr_serve_rewards, cr_serve_service, cr_serve_trial;
+cr_serve cr_serve_rewards, cr_serve_service, cr_serve_trial, cr_serve_contents;
 /* A record as it was after a commit. */
 enum MHD_Result cr_serve_record_at(struct cr_request *request, const uint8_t *key,
                                    uint32_t key_bytes, uint64_t commit);
@@ -187,6 +194,8 @@ CR_MUST_CHECK enum cr_err cr_tx_from_json(const json_t *json, uint8_t *bytes, si
 
 /* The results of its operations, as a list. NULL: not known here. Takes a snapshot itself. */
 json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id);
+/* The agreed time of a commit. NULL: it is pruned. */
+json_t *cr_commit_time_json(struct cr_state_reader *reader, uint64_t commit);
 /* A snapshot of the state in the API's reader, for one request at a time. False: no memory. */
 bool cr_read_begin(struct cr_request *request);
 /* That snapshot as the rules would see it now. False: the state is empty. */

@@ -151,18 +151,6 @@ bool cr_search_operation(struct cr_search *search, const struct cr_version *vers
     return true;
 }
 
-enum MHD_Result cr_search_unreadable(struct cr_search *search)
-{
-    const struct cr_problem problem = {.status = MHD_HTTP_SERVICE_UNAVAILABLE,
-                                       .label = "unavailable",
-                                       .title = "The log cannot be read",
-                                       .outcome = "unknown",
-                                       .retry_after = 2};
-    return cr_answer_problem(search->request, &problem,
-                             "a record in the log of this node is damaged or its disk does not "
-                             "answer; ask another node");
-}
-
 enum MHD_Result cr_search_too_early(struct cr_search *search, uint64_t commit)
 {
     const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,

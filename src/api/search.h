@@ -42,7 +42,6 @@ bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t ke
                        const struct cr_version *version, struct cr_record *out);
 /* Answers with a page of a history, and says where that begins if it is pruned. */
 enum MHD_Result cr_search_answer(struct cr_search *search, json_t *page);
-enum MHD_Result cr_search_unreadable(struct cr_search *search);
 /* Answers a request for a commit that this node has not executed yet. */
 enum MHD_Result cr_search_too_early(struct cr_search *search, uint64_t commit);
 

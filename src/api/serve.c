@@ -24,6 +24,7 @@ static const struct route {
 } routes[] = {
     {"POST", "/v1/transactions", false, false, SHORT, cr_serve_submit},
     {"POST", "/v1/transactions/query", false, false, LONG, cr_serve_query},
+    {"GET", "/v1/transactions/*/contents", true, true, LONG, cr_serve_contents},
     {"GET", "/v1/transactions/", true, false, SHORT, cr_serve_tx},
     {"GET", "/v1/accounts/*/transactions", true, true, LONG, cr_serve_account_txs},
     {"GET", "/v1/accounts/", true, true, SHORT, cr_serve_account},

@@ -89,6 +89,8 @@ for path in 'proposals?state=executed' 'proposals?limit=0' 'proposals?cursor=x' 
 done
 check '404: an unknown proposal' equal "$(exit_of "$creto" proposal show "$pair")" 3
 check 'an approval executes the first' equal "$(by bob approve "$first" | progress)" executed
+check 'its contents are those of the group, without a signature' answers 0 "/v1/transactions/$first/contents" \
+    '[.result, .proposal, .account, .transaction.signature, .timestamp_ms > 0]' "[\"ok\",true,\"$pair\",null,true]"
 
 # Without a quorum node 0 stops at a round, so that all it takes meanwhile goes into one vertex.
 stands() {

@@ -63,6 +63,24 @@ for path in '/v1/state?cursor=1.2' '/v1/state?owner=x' '/v1/state?cursor=1...&pr
     check "refused: $path" equal "$(status_of "$path")" 400
 done
 
+# ---- times, and the contents of transactions ----
+answer=$(put 0 dated 'a value')
+id=$(jq -r .id <<<"$answer") commit=$(jq -r .commit_index <<<"$answer")
+time=$(get 0 "/v1/commits?from=$commit&limit=1" | jq '.commits[0].timestamp_ms')
+must 'a commit has a time' test "$time" -gt 0
+for path in "transactions/$id" "transactions/$id/contents" state/dated "state/dated?at=$commit" state?prefix=dated \
+    history/dated "accounts/$account/transactions?limit=1"; do
+    check "that time is in $path" contains "$(get 0 "/v1/$path")" "\"timestamp_ms\":$time"
+done
+contents=$(get 0 "/v1/transactions/$id/contents")
+check 'the contents name sender and operations' equal "$(jq -c '[.account, .transaction.operations]' <<<"$contents")" \
+    "[\"$account\",[{\"op\":\"put\",\"key\":\"dated\",\"value\":\"a value\"}]]"
+again=$(jq .transaction <<<"$contents" |
+    curl --silent --header 'Content-Type: application/json' --data-binary @- "$(url 0)/v1/transactions")
+check 'sent again, they are the same transaction' equal "$(jq -r '"\(.id) \(.timestamp_ms)"' <<<"$again")" "$id $time"
+check 'an unknown one has no contents' equal "$(status_of "/v1/transactions/$(printf %064d 1)/contents")" 404
+check 'refused: contents without an id' equal "$(status_of /v1/transactions/12/contents)" 400
+
 # ---- nodes that start again ----
 localnet kill 1
 localnet restart 1
@@ -84,6 +102,9 @@ written=$(for i in 1 2 3 4 5; do for n in 0 1 3; do echo "p/$i$n value $i$n"; do
 for n in 0 2; do
     found=$(get $n "/v1/history/p/{1,2,3,4,5}{0,1,3}" | jq -r '"\(.key) \(.versions[].value)"')
     check "node $n finds transactions of all vertices" equal "$found" "$written"
+    ids=$(get $n "/v1/history/p/{1,2,3,4,5}{0,1,3}" | jq -r '.versions[].transaction' | paste -sd,)
+    found=$(get $n "/v1/transactions/{$ids}/contents" | jq -r '.transaction.operations[] | "\(.key) \(.value)"')
+    check 'and their contents' equal "$found" "$written"
 done
 
 # ---- another log under the same index: the places in its rows are wrong ----

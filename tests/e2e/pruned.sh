@@ -38,6 +38,10 @@ ask() { "$creto" "$@" --api "$(url 2)" 2>&1; echo "code $?"; }
 lists_it() { [[ $(ask list) = *'"old"  "paid"'* ]]; }
 check 'lists have the old record' wait_until 20 lists_it
 check 'a history says where it begins' contains "$(ask history old)" "begins with commit $first"
+check 'the old record has no time' equal "$(get 2 /v1/state/old | jq -c '[.value, .timestamp_ms]')" '["paid",null]'
+contents=/v1/transactions/$(get 0 /v1/history/old | jq -r '.versions[0].transaction')/contents
+check 'an archive has the contents of its transaction' contains "$(get 0 "$contents")" '"value":"paid"'
+check 'this node says where its history begins' contains "$(curl --silent "$(url 2)$contents")" "commit $first"
 check 'old commits are gone' contains "$(ask commits --from 1)" 'code 5'
 check 'but not at the next node' eval '"$creto" commits --from 1 --api "$(urls 2 0)" >/dev/null'
 check 'the newest commits are those that it has' contains "$(ask commits --limit 1000)" 'code 0'

@@ -37,9 +37,11 @@ static enum MHD_Result answer_txs(struct cr_search *search, const struct cr_hash
         if (err != CR_OK) break;
         more = cr_search_add(
             search, list,
-            json_pack("{s:o, s:s, s:s, s:I, s:i}", "id", cr_json_hex(tx.id.bytes, CR_HASH_BYTES),
-                      "state", cr_state_of_result(tx.result), "result", cr_result_label(tx.result),
-                      "commit_index", (json_int_t)tx.commit, "position", (int)tx.position));
+            json_pack(
+                "{s:o, s:s, s:s, s:I, s:o*, s:i}", "id", cr_json_hex(tx.id.bytes, CR_HASH_BYTES),
+                "state", cr_state_of_result(tx.result), "result", cr_result_label(tx.result),
+                "commit_index", (json_int_t)tx.commit, "timestamp_ms",
+                cr_commit_time_json(search->reader, tx.commit), "position", (int)tx.position));
     }
     json_t *json = json_pack("{s:o}", "transactions", list);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
@@ -56,14 +58,11 @@ static enum MHD_Result answer_txs(struct cr_search *search, const struct cr_hash
 
 enum MHD_Result cr_serve_account_txs(struct cr_request *request)
 {
-    const size_t at = strlen("/v1/accounts/"), end = strlen("/transactions");
     struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}};
     uint64_t limit, commit, position;
     struct cr_hash account;
     enum MHD_Result result;
-    if (request->path_count != at + (size_t)2 * CR_HASH_BYTES + end ||
-        cr_hex_decode(request->path + at, (size_t)2 * CR_HASH_BYTES, account.bytes,
-                      CR_HASH_BYTES) != CR_OK)
+    if (!cr_param_id_between(request, "/v1/accounts/", "/transactions", &account))
         return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !cr_param_limit(&params[0], &limit) || !read_place(&params[1], &commit, &position))

@@ -13,7 +13,8 @@ static json_t *given_json(struct cr_search *search, const struct cr_version *ver
     struct cr_op op;
     const bool has_value = cr_search_operation(search, version, &tx, &op);
     if (!has_value && version->value_commit > search->floor) return NULL;
-    return json_pack("{s:I, s:o*, s:o, s:b, s:o}", "version", (json_int_t)version->commit, "value",
+    return json_pack("{s:I, s:o*, s:o*, s:o, s:b, s:o}", "version", (json_int_t)version->commit,
+                     "timestamp_ms", cr_commit_time_json(search->reader, version->commit), "value",
                      has_value ? cr_json_bytes(op.value, op.value_bytes) : NULL, "owner",
                      cr_json_hex(version->given_to.bytes, CR_HASH_BYTES), "given", true,
                      "transaction", cr_json_hex(version->given_by_tx.bytes, CR_HASH_BYTES));
@@ -27,7 +28,8 @@ static json_t *version_json(struct cr_search *search, const struct cr_version *v
     if (!cr_hash_is_zero(&version->given_to) && version->commit > search->floor)
         return given_json(search, version);
     if (!cr_search_operation(search, version, &tx, &op)) return NULL;
-    json_t *json = json_pack("{s:I}", "version", (json_int_t)version->commit);
+    json_t *json = json_pack("{s:I, s:o*}", "version", (json_int_t)version->commit, "timestamp_ms",
+                             cr_commit_time_json(search->reader, version->commit));
     if (version->deleted) {
         json_object_set_new(json, "deleted", json_true());
     } else {
@@ -44,7 +46,9 @@ static void add_if_current(struct cr_search *search, const uint8_t *key, uint32_
 {
     struct cr_record record;
     if (!cr_search_current(search, key, key_bytes, version, &record)) return;
-    json_array_append_new(list, json_pack("{s:I, s:o, s:o}", "version", (json_int_t)record.version,
+    json_array_append_new(list, json_pack("{s:I, s:o*, s:o, s:o}", "version",
+                                          (json_int_t)record.version, "timestamp_ms",
+                                          cr_commit_time_json(search->reader, record.version),
                                           "value", cr_json_bytes(record.value, record.value_bytes),
                                           "owner", cr_json_hex(record.owner.bytes, CR_HASH_BYTES)));
 }
@@ -70,7 +74,7 @@ static enum MHD_Result answer_versions(struct cr_search *search, const uint8_t *
         }
         if (!item) {
             json_decref(list);
-            return cr_search_unreadable(search);
+            return cr_answer_unreadable(search->request);
         }
         more = cr_search_add(search, list, item);
     }

@@ -7,30 +7,32 @@
 
 #include "api/request.h"
 
-static json_t *offence_json(const char *name, const struct cr_entry_offence *o)
+static json_t *offence_json(struct cr_state_reader *reader, const char *name,
+                            const struct cr_entry_offence *o)
 {
     return json_pack(
-        "{s:s, s:i, s:s, s:o, s:I, s:i, s:[o, o], s:I, s:o, s:I}", "validator", name,
+        "{s:s, s:i, s:s, s:o, s:I, s:i, s:[o, o], s:I, s:o*, s:o, s:I}", "validator", name,
         "validator_index", (int)o->author, "conflict", cr_conflict_name(o->conflict), "account",
         cr_json_hex(o->validator.bytes, CR_HASH_BYTES), "epoch", (json_int_t)o->epoch, "round",
         (int)o->round, "vertices", cr_json_hex(o->first.bytes, CR_HASH_BYTES),
         cr_json_hex(o->second.bytes, CR_HASH_BYTES), "commit_index", (json_int_t)o->commit_index,
-        "reporter", cr_json_hex(o->reporter.bytes, CR_HASH_BYTES), "charged",
-        (json_int_t)o->charged);
+        "timestamp_ms", cr_commit_time_json(reader, o->commit_index), "reporter",
+        cr_json_hex(o->reporter.bytes, CR_HASH_BYTES), "charged", (json_int_t)o->charged);
 }
 
 /* The node knows the epoch. The entries are read again, because a charge can rise later. */
-static void add_offences(json_t *list, const struct cr_state *state,
+static void add_offences(json_t *list, struct cr_state_reader *reader,
                          const struct cr_api_offence *known)
 {
+    const struct cr_state *state = cr_state_reader_state(reader);
     const struct cr_entry_offence *newest = &known->offence;
     for (uint32_t kind = CR_CONFLICT_EQUIVOCATION; kind <= CR_CONFLICT_EPOCH; kind++) {
         struct cr_entry_offence offence;
         if (cr_offences_find(state, &newest->validator, newest->epoch, (enum cr_conflict)kind,
                              &offence))
-            json_array_append_new(list, offence_json(known->validator, &offence));
+            json_array_append_new(list, offence_json(reader, known->validator, &offence));
         else if (kind == newest->conflict) /* the API's snapshot can be older than the node's */
-            json_array_append_new(list, offence_json(known->validator, newest));
+            json_array_append_new(list, offence_json(reader, known->validator, newest));
     }
 }
 
@@ -45,7 +47,7 @@ enum MHD_Result cr_serve_offences(struct cr_request *request)
     }
     json_t *list = json_array();
     for (uint32_t i = 0; i < count; i++)
-        add_offences(list, cr_state_reader_state(request->api->reader), &known[i]);
+        add_offences(list, request->api->reader, &known[i]);
     free(known);
     if (cr_read_end(request))
         return cr_answer_json(request, MHD_HTTP_OK, json_pack("{s:o}", "offences", list));

@@ -34,20 +34,21 @@ static bool prove(struct cr_state_reader *reader, const struct cr_hash *key, str
     return true;
 }
 
-static json_t *proven_json(const struct cr_request *request, const struct proven *proven)
+static json_t *proven_json(const struct cr_request *request, const struct proven *proven,
+                           const uint8_t *key, size_t key_bytes)
 {
     const struct cr_genesis *genesis = request->api->config.backend.genesis;
     const struct cr_hash effects = cr_summary_digest(&proven->summary);
     uint8_t summary[CR_SUMMARY_BYTES];
     cr_summary_encode(&proven->summary, summary);
-    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o}", "genesis_id",
+    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o}", "genesis_id",
                      cr_json_hex(genesis->id.bytes, CR_HASH_BYTES), "commit_index",
                      (json_int_t)proven->summary.index, "effects_digest",
                      cr_json_hex(effects.bytes, CR_HASH_BYTES), "entry",
                      proven->has_entry ? cr_json_hex(proven->entry.bytes, proven->entry.count)
                                        : json_null(),
                      "proof", cr_json_hex(proven->proof, proven->proof_bytes), "summary",
-                     cr_json_hex(summary, sizeof summary));
+                     cr_json_hex(summary, sizeof summary), "key", cr_json_bytes(key, key_bytes));
 }
 
 enum MHD_Result cr_serve_proof(struct cr_request *request)
@@ -57,15 +58,15 @@ enum MHD_Result cr_serve_proof(struct cr_request *request)
     if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX)
         return refuse(request, MHD_HTTP_BAD_REQUEST, "malformed",
                       "a key has 1 to 256 bytes, percent-encoded");
-    const struct cr_hash key =
-        cr_entry_key(CR_ENTRY_RECORD, (const uint8_t *)request->path + at, key_bytes);
+    const uint8_t *name = (const uint8_t *)request->path + at;
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, name, key_bytes);
     struct proven *proven = calloc(1, sizeof *proven);
     if (!proven || !cr_read_begin(request)) {
         free(proven);
         return MHD_NO;
     }
     const bool is_provable = prove(request->api->reader, &key, proven);
-    json_t *json = proven->proof_bytes > 0 ? proven_json(request, proven) : NULL;
+    json_t *json = proven->proof_bytes > 0 ? proven_json(request, proven, name, key_bytes) : NULL;
     const bool good = cr_read_end(request);
     free(proven);
     if (!good) {

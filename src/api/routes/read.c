@@ -1,168 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* read.c: the read-only routes. */
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "api/request.h"
-#include "os/clock.h"
 #include "wire/commit_record.h"
-
-enum {
-    QUERY_ROW_BYTES = 24, /* state u8, result u8, 0 u16, position u32, commit u64, 0 u64 */
-    QUERY_UNKNOWN = 0,
-    QUERY_PENDING = 1,
-    QUERY_EXECUTED = 2,
-};
-
-/* The API's reader serves one request at a time. */
-bool cr_read_begin(struct cr_request *request)
-{
-    pthread_mutex_lock(&request->api->lock);
-    if (cr_state_reader_begin(request->api->reader) == CR_OK) return true;
-    pthread_mutex_unlock(&request->api->lock);
-    return false;
-}
-
-bool cr_read_view(struct cr_request *request, struct cr_view *out)
-{
-    struct cr_ledger_head head;
-    if (!cr_state_reader_head(request->api->reader, &head)) return false;
-    cr_view_init(out, request->api->config.backend.genesis,
-                 cr_state_reader_state(request->api->reader), &head, cr_wall_ms());
-    return true;
-}
-
-bool cr_read_end(struct cr_request *request)
-{
-    const enum cr_err err = cr_state_reader_end(request->api->reader);
-    pthread_mutex_unlock(&request->api->lock);
-    return err == CR_OK;
-}
-
-/* NULL: its operations did not run. */
-static json_t *op_results_json(const struct cr_tx_row *row)
-{
-    json_t *ops = row->ops_results_count > 0 ? json_array() : NULL;
-    for (uint32_t i = 0; ops && i < row->ops_results_count; i++)
-        json_array_append_new(ops, json_string(cr_result_label((enum cr_result)row->ops[i])));
-    return ops;
-}
-
-json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id)
-{
-    struct cr_tx_row *row = malloc(sizeof *row);
-    json_t *ops = NULL;
-    if (row && cr_read_begin(request)) {
-        const bool found = cr_state_reader_tx(request->api->reader, id, row);
-        if (cr_read_end(request) && found) ops = op_results_json(row);
-    }
-    free(row);
-    return ops;
-}
-
-static json_t *row_json(const struct cr_hash *id, const struct cr_tx_row *row)
-{
-    return json_pack("{s:o, s:s, s:s, s:I, s:i, s:s, s:o*}", "id",
-                     cr_json_hex(id->bytes, CR_HASH_BYTES), "state",
-                     cr_state_of_result(row->result), "result", cr_result_label(row->result),
-                     "commit_index", (json_int_t)row->commit_index, "position", (int)row->position,
-                     "outcome", "definite", "operations", op_results_json(row));
-}
-
-static enum MHD_Result answer_pending(struct cr_request *request, const struct cr_hash *id)
-{
-    const struct cr_api_backend *backend = &request->api->config.backend;
-    bool ordered = false;
-    if (backend->pending(backend->context, id, &ordered)) {
-        return cr_answer_json(request, MHD_HTTP_OK,
-                              json_pack("{s:o, s:s, s:s}", "id",
-                                        cr_json_hex(id->bytes, CR_HASH_BYTES), "state",
-                                        ordered ? "ordered" : "received", "outcome", "unknown"));
-    }
-    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
-                                       .label = "unknown-transaction",
-                                       .title = "Not known here",
-                                       .outcome = "unknown",
-                                       .id = id,
-                                       .extra_name = "state",
-                                       .extra_value = "unknown"};
-    const uint64_t floor = cr_request_floor(request);
-    if (floor > 0) {
-        return cr_answer_problem(
-            request, &problem,
-            "this node has not seen the transaction since commit %" PRIu64
-            ", where its history begins; it may be older, or at another validator: "
-            "sending the same one again is safe",
-            floor + 1);
-    }
-    return cr_answer_problem(request, &problem,
-                             "this node has not seen the transaction; it may be at another "
-                             "validator: sending it again is safe");
-}
-
-enum MHD_Result cr_serve_tx(struct cr_request *request)
-{
-    struct cr_hash id;
-    if (!cr_param_id(request, "/v1/transactions/", &id))
-        return cr_answer_malformed(request, "a transaction id is 64 hexadecimal digits");
-    struct cr_tx_row *row = malloc(sizeof *row);
-    if (!row || !cr_read_begin(request)) {
-        free(row);
-        return MHD_NO;
-    }
-    const bool found = cr_state_reader_tx(request->api->reader, &id, row);
-    const bool good = cr_read_end(request);
-    const bool pruned = found && !cr_tx_row_is_outcome(row, cr_request_floor(request));
-    json_t *json = found && !pruned ? row_json(&id, row) : NULL;
-    free(row);
-    if (!good) {
-        json_decref(json);
-        return MHD_NO;
-    }
-    if (pruned) return cr_answer_pruned_tx(request, &id);
-    if (found) return cr_answer_json(request, MHD_HTTP_OK, json);
-    return answer_pending(request, &id);
-}
-
-enum MHD_Result cr_serve_query(struct cr_request *request)
-{
-    const struct cr_api_backend *backend = &request->api->config.backend;
-    const size_t count = request->body_count / CR_HASH_BYTES;
-    if (count == 0 || request->body_count % CR_HASH_BYTES != 0)
-        return cr_answer_malformed(request, "the body must be transaction ids of 32 bytes each");
-    uint8_t *rows = calloc(count, QUERY_ROW_BYTES);
-    struct cr_tx_row *row = malloc(sizeof *row);
-    if (!rows || !row || !cr_read_begin(request)) {
-        free(rows);
-        free(row);
-        return MHD_NO;
-    }
-    for (size_t i = 0; i < count; i++) {
-        struct cr_hash id;
-        bool ordered;
-        uint8_t *out = rows + i * QUERY_ROW_BYTES;
-        memcpy(id.bytes, request->body + i * CR_HASH_BYTES, CR_HASH_BYTES);
-        if (cr_state_reader_tx(request->api->reader, &id, row) &&
-            cr_tx_row_is_outcome(row, cr_request_floor(request))) {
-            out[0] = QUERY_EXECUTED;
-            out[1] = (uint8_t)row->result;
-            cr_store_le(out + 4, row->position, 4);
-            cr_store_le(out + 8, row->commit_index, 8);
-        } else if (backend->pending(backend->context, &id, &ordered)) {
-            out[0] = QUERY_PENDING;
-        }
-    }
-    const enum MHD_Result result =
-        cr_read_end(request) ? cr_answer_text(request, MHD_HTTP_OK, "application/octet-stream",
-                                              (const char *)rows, count * QUERY_ROW_BYTES)
-                             : MHD_NO;
-    free(rows);
-    free(row);
-    return result;
-}
 
 static bool take_number(struct cr_request *request, const char *name, uint64_t preset,
                         uint64_t *out)
@@ -196,11 +40,12 @@ enum MHD_Result cr_serve_state(struct cr_request *request)
     if (!cr_read_begin(request)) return MHD_NO;
     const bool found = cr_ledger_find_record(cr_state_reader_state(request->api->reader),
                                              (const uint8_t *)key, (uint32_t)key_bytes, &record);
-    json_t *json = found ? json_pack("{s:o, s:o, s:o, s:I}", "key",
+    json_t *json = found ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key",
                                      cr_json_bytes((const uint8_t *)key, key_bytes), "value",
                                      cr_json_bytes(record.value, record.value_bytes), "owner",
                                      cr_json_hex(record.owner.bytes, CR_HASH_BYTES), "version",
-                                     (json_int_t)record.version)
+                                     (json_int_t)record.version, "timestamp_ms",
+                                     cr_commit_time_json(request->api->reader, record.version))
                          : NULL;
     if (!cr_read_end(request)) {
         json_decref(json);

@@ -98,10 +98,11 @@ static json_t *record_json(struct cr_search *search, const struct cr_history_key
             .owner = tx.account, .value = op.value, .value_bytes = op.value_bytes};
         if (!cr_hash_is_zero(&version->given_to)) record.owner = version->given_to;
     }
-    return json_pack("{s:o, s:o, s:o, s:I}", "key", cr_json_bytes(key->bytes, count), "value",
+    return json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key", cr_json_bytes(key->bytes, count), "value",
                      cr_json_bytes(record.value, record.value_bytes), "owner",
                      cr_json_hex(record.owner.bytes, CR_HASH_BYTES), "version",
-                     (json_int_t)version->commit);
+                     (json_int_t)version->commit, "timestamp_ms",
+                     cr_commit_time_json(search->reader, version->commit));
 }
 
 static bool has_prefix(const struct list *list)
@@ -125,7 +126,8 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
         more = !cr_search_is_late(search);
         if (version.commit > 0 && !version.deleted) {
             json_t *item = record_json(search, &list->key, &version);
-            /* Replaced since the first page. With a 410, a long list might never end. */
+            /* The old value is pruned. Mark the record and go on: after a 410 the client would
+             * start again. */
             if (!item && version.value_commit <= search->floor) {
                 item = json_pack("{s:o, s:I, s:b}", "key",
                                  cr_json_bytes(list->key.bytes, list->key.count), "version",
@@ -149,7 +151,7 @@ static enum MHD_Result answer_list(struct cr_search *search, struct list *list, 
     const enum cr_err err = find_records(search, list, limit, records);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
         json_decref(records);
-        return err == CR_ERR_UNAVAILABLE ? cr_search_unreadable(search) : MHD_NO;
+        return err == CR_ERR_UNAVAILABLE ? cr_answer_unreadable(search->request) : MHD_NO;
     }
     json_t *json =
         json_pack("{s:I, s:o}", "commit_index", (json_int_t)list->commit, "records", records);
@@ -193,7 +195,7 @@ static enum MHD_Result answer_record(struct cr_search *search, const struct cr_h
     json_t *json = record_json(search, key, &version);
     if (!json && version.value_commit <= search->floor)
         return cr_answer_pruned(search->request, search->floor + 1);
-    if (!json) return cr_search_unreadable(search);
+    if (!json) return cr_answer_unreadable(search->request);
     json_object_set_new(json, "at", json_integer((json_int_t)commit));
     return cr_answer_json(search->request, MHD_HTTP_OK, json);
 }

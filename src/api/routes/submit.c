@@ -149,6 +149,9 @@ static json_t *describe(struct cr_request *request, const struct cr_submitted *s
         json_object_set_new(json, "published", json_true());
     } else if (wait->done && wait->commit_index > 0) {
         json_object_set_new(json, "commit_index", json_integer((json_int_t)wait->commit_index));
+        if (submitted->has_time)
+            json_object_set_new(json, "timestamp_ms",
+                                json_integer((json_int_t)submitted->timestamp_ms));
         json_object_set_new(json, "position", json_integer((json_int_t)wait->position));
     }
     if (wait->done && wait->result == CR_RESULT_CHECK_FAILED)
@@ -202,9 +205,31 @@ static enum MHD_Result answer_single(struct cr_request *request)
                           describe(request, s));
 }
 
+/* Neighbours in a batch mostly share their commit, so a few rows are read. If the state cannot be
+ * read, the results go out without times. */
+static void find_times(struct cr_request *request)
+{
+    struct cr_commit_row row = {0};
+    uint64_t commit = 0; /* of `row` */
+    bool found = false;
+    for (uint32_t i = 0; i < request->waiter.entries_count; i++) {
+        struct cr_submitted *submitted = &request->submitted[i];
+        if (submitted->wait->commit_index == 0) continue;
+        if (submitted->wait->commit_index != commit) {
+            commit = submitted->wait->commit_index;
+            if (!cr_read_begin(request)) return;
+            found = cr_state_reader_commit(request->api->reader, commit, &row);
+            if (!cr_read_end(request)) return;
+        }
+        submitted->has_time = found;
+        submitted->timestamp_ms = row.timestamp_ms;
+    }
+}
+
 static enum MHD_Result answer(struct cr_request *request)
 {
     cr_request_leave(request);
+    find_times(request);
     if (request->single) return answer_single(request);
     json_t *list = json_array();
     bool all = true;

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* transactions.c: the results of transactions, and their contents. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/routes/groups.h"
+#include "store/history/commit_walk.h"
+
+enum {
+    QUERY_ROW_BYTES = 24, /* state u8, result u8, 0 u16, position u32, commit u64, 0 u64 */
+    QUERY_UNKNOWN = 0,
+    QUERY_PENDING = 1,
+    QUERY_EXECUTED = 2,
+};
+
+/* NULL: its operations did not run. */
+static json_t *op_results_json(const struct cr_tx_row *row)
+{
+    json_t *ops = row->ops_results_count > 0 ? json_array() : NULL;
+    for (uint32_t i = 0; ops && i < row->ops_results_count; i++)
+        json_array_append_new(ops, json_string(cr_result_label((enum cr_result)row->ops[i])));
+    return ops;
+}
+
+json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id)
+{
+    struct cr_tx_row *row = malloc(sizeof *row);
+    json_t *ops = NULL;
+    if (row && cr_read_begin(request)) {
+        const bool found = cr_state_reader_tx(request->api->reader, id, row);
+        if (cr_read_end(request) && found) ops = op_results_json(row);
+    }
+    free(row);
+    return ops;
+}
+
+static json_t *row_json(struct cr_state_reader *reader, const struct cr_hash *id,
+                        const struct cr_tx_row *row)
+{
+    return json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i, s:s, s:o*}", "id",
+                     cr_json_hex(id->bytes, CR_HASH_BYTES), "state",
+                     cr_state_of_result(row->result), "result", cr_result_label(row->result),
+                     "commit_index", (json_int_t)row->commit_index, "timestamp_ms",
+                     cr_commit_time_json(reader, row->commit_index), "position", (int)row->position,
+                     "outcome", "definite", "operations", op_results_json(row));
+}
+
+static enum MHD_Result answer_unknown(struct cr_request *request, const struct cr_hash *id)
+{
+    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+                                       .label = "unknown-transaction",
+                                       .title = "Not known here",
+                                       .outcome = "unknown",
+                                       .id = id,
+                                       .extra_name = "state",
+                                       .extra_value = "unknown"};
+    const uint64_t floor = cr_request_floor(request);
+    if (floor > 0) {
+        return cr_answer_problem(
+            request, &problem,
+            "this node has not seen the transaction since commit %" PRIu64
+            ", where its history begins; it may be older, or at another validator: "
+            "sending the same one again is safe",
+            floor + 1);
+    }
+    return cr_answer_problem(request, &problem,
+                             "this node has not seen the transaction; it may be at another "
+                             "validator: sending it again is safe");
+}
+
+static enum MHD_Result answer_pending(struct cr_request *request, const struct cr_hash *id)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    bool ordered;
+    if (!backend->pending(backend->context, id, &ordered)) return answer_unknown(request, id);
+    return cr_answer_json(request, MHD_HTTP_OK,
+                          json_pack("{s:o, s:s, s:s}", "id", cr_json_hex(id->bytes, CR_HASH_BYTES),
+                                    "state", "received", "outcome", "unknown"));
+}
+
+enum MHD_Result cr_serve_tx(struct cr_request *request)
+{
+    struct cr_hash id;
+    if (!cr_param_id(request, "/v1/transactions/", &id))
+        return cr_answer_malformed(request, "a transaction id is 64 hexadecimal digits");
+    struct cr_tx_row *row = malloc(sizeof *row);
+    if (!row || !cr_read_begin(request)) {
+        free(row);
+        return MHD_NO;
+    }
+    const bool found = cr_state_reader_tx(request->api->reader, &id, row);
+    const bool pruned = found && !cr_tx_row_is_outcome(row, cr_request_floor(request));
+    json_t *json = found && !pruned ? row_json(request->api->reader, &id, row) : NULL;
+    const bool good = cr_read_end(request);
+    free(row);
+    if (!good) {
+        json_decref(json);
+        return MHD_NO;
+    }
+    if (pruned) return cr_answer_pruned_tx(request, &id);
+    if (found) return cr_answer_json(request, MHD_HTTP_OK, json);
+    return answer_pending(request, &id);
+}
+
+enum MHD_Result cr_serve_query(struct cr_request *request)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    const size_t count = request->body_count / CR_HASH_BYTES;
+    if (count == 0 || request->body_count % CR_HASH_BYTES != 0)
+        return cr_answer_malformed(request, "the body must be transaction ids of 32 bytes each");
+    uint8_t *rows = calloc(count, QUERY_ROW_BYTES);
+    struct cr_tx_row *row = malloc(sizeof *row);
+    if (!rows || !row || !cr_read_begin(request)) {
+        free(rows);
+        free(row);
+        return MHD_NO;
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct cr_hash id;
+        bool ordered;
+        uint8_t *out = rows + i * QUERY_ROW_BYTES;
+        memcpy(id.bytes, request->body + i * CR_HASH_BYTES, CR_HASH_BYTES);
+        if (cr_state_reader_tx(request->api->reader, &id, row) &&
+            cr_tx_row_is_outcome(row, cr_request_floor(request))) {
+            out[0] = QUERY_EXECUTED;
+            out[1] = (uint8_t)row->result;
+            cr_store_le(out + 4, row->position, 4);
+            cr_store_le(out + 8, row->commit_index, 8);
+        } else if (backend->pending(backend->context, &id, &ordered)) {
+            out[0] = QUERY_PENDING;
+        }
+    }
+    const enum MHD_Result result =
+        cr_read_end(request) ? cr_answer_text(request, MHD_HTTP_OK, "application/octet-stream",
+                                              (const char *)rows, count * QUERY_ROW_BYTES)
+                             : MHD_NO;
+    free(rows);
+    free(row);
+    return result;
+}
+
+/* ---- GET /v1/transactions/{id}/contents ---- */
+
+struct contents {
+    struct cr_hash id;
+    bool has_row;
+    struct cr_tx_row row;
+    struct cr_tx tx; /* its views point into `walk` */
+    struct cr_group_proposal proposal;
+    struct cr_commit_walk walk;
+};
+
+/* The position counts: a copy in the same commit may have a false signature. */
+static enum cr_err compare_tx(struct cr_commit_walk *walk, const struct cr_tx *tx,
+                              const struct cr_tx_place *place)
+{
+    struct contents *contents = walk->context;
+    (void)place;
+    if (walk->position != contents->row.position || !cr_hash_equal(&tx->id, &contents->id))
+        return CR_OK;
+    contents->tx = *tx;
+    return CR_ERR_EXISTS;
+}
+
+/* The state keeps an executed proposal for ever, also when its row is pruned. */
+static bool find_proposal(struct cr_state_reader *reader, struct contents *c)
+{
+    const struct cr_state *state = cr_state_reader_state(reader);
+    if (!cr_proposals_find(state, &c->id, &c->proposal) || c->proposal.executed_at == 0 ||
+        !cr_proposals_find_tx(state, &c->id, c->walk.proposal_bytes, &c->tx))
+        return false;
+    if (!c->has_row || c->row.result != CR_RESULT_OK) {
+        c->row = (struct cr_tx_row){.commit_index = c->proposal.executed_at,
+                                    .position = c->proposal.position,
+                                    .result = CR_RESULT_OK};
+    }
+    return true;
+}
+
+/* CR_ERR_EXISTS: it is in c->tx. CR_OK: no commit has it. */
+static enum cr_err find_tx(struct cr_request *request, struct contents *c)
+{
+    c->has_row = cr_state_reader_tx(request->api->reader, &c->id, &c->row);
+    if (find_proposal(request->api->reader, c)) return CR_ERR_EXISTS;
+    if (!c->has_row || c->row.commit_index <= cr_request_floor(request)) return CR_OK;
+    c->walk.log = request->api->config.backend.log;
+    c->walk.reader = request->api->reader;
+    c->walk.visit = compare_tx;
+    c->walk.context = c;
+    return cr_commit_walk(&c->walk, c->row.commit_index);
+}
+
+static json_t *contents_json(struct cr_state_reader *reader, struct contents *c)
+{
+    json_t *json = row_json(reader, &c->id, &c->row);
+    json_object_set_new(json, "account", cr_json_hex(c->tx.account.bytes, CR_HASH_BYTES));
+    if (c->tx.signature == NULL) json_object_set_new(json, "proposal", json_true());
+    json_object_set_new(json, "transaction", cr_json_tx(&c->tx));
+    return json;
+}
+
+static enum MHD_Result answer_no_contents(struct cr_request *request, const struct contents *c)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    bool ordered;
+    if (!c->has_row && !backend->pending(backend->context, &c->id, &ordered))
+        return answer_unknown(request, &c->id);
+    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+                                       .label = "no-contents",
+                                       .title = "Not in a commit",
+                                       .outcome = c->has_row ? "definite" : "unknown",
+                                       .id = &c->id,
+                                       .retry_after = c->has_row ? 0 : 1,
+                                       .extra_name = "state",
+                                       .extra_value = c->has_row ? cr_state_of_result(c->row.result)
+                                                                 : "received"};
+    return cr_answer_problem(request, &problem, "%s",
+                             c->has_row ? "the transaction expired before a commit took it, so its "
+                                          "contents are not kept"
+                                        : "the transaction waits for a commit; ask again");
+}
+
+static enum MHD_Result answer_contents(struct cr_request *request, struct contents *c)
+{
+    if (!cr_read_begin(request)) return MHD_NO;
+    const enum cr_err err = find_tx(request, c);
+    json_t *json = err == CR_ERR_EXISTS ? contents_json(request->api->reader, c) : NULL;
+    if (!cr_read_end(request)) {
+        json_decref(json);
+        return MHD_NO;
+    }
+    if (err == CR_ERR_EXISTS) return cr_answer_json(request, MHD_HTTP_OK, json);
+    const uint64_t floor = cr_request_floor(request); /* it may have risen meanwhile */
+    if (c->has_row && !cr_tx_row_is_outcome(&c->row, floor))
+        return cr_answer_pruned_tx(request, &c->id);
+    if (c->has_row && floor > 0 && c->row.commit_index <= floor)
+        return cr_answer_pruned(request, floor + 1);
+    return err == CR_OK ? answer_no_contents(request, c) : cr_answer_unreadable(request);
+}
+
+enum MHD_Result cr_serve_contents(struct cr_request *request)
+{
+    struct cr_hash id;
+    if (!cr_param_id_between(request, "/v1/transactions/", "/contents", &id))
+        return cr_answer_malformed(request, "a transaction id is 64 hexadecimal digits");
+    struct contents *contents = malloc(sizeof *contents);
+    if (!contents) return MHD_NO;
+    contents->id = id;
+    const enum MHD_Result result = answer_contents(request, contents);
+    free(contents);
+    return result;
+}

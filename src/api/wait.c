@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/wait.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
-#include "os/cond.h"
+#include "os/clock.h"
+#include "os/thread.h"
 
 enum {
     BUCKETS = 1 << 14,
@@ -12,11 +12,9 @@ enum {
 };
 
 struct cr_waiters {
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
-    pthread_t clock; /* wakes requests that time out; sleeps while none waits */
-    bool stopping, closing;
-    bool shedding; /* the next tick wakes requests whose clients have left */
+    struct cr_thread thread; /* wakes requests that time out; sleeps while none waits */
+    bool stopping;           /* no request is parked any more */
+    bool shedding;           /* the next tick wakes requests whose clients have left */
     uint32_t ids_count;
     void (*wake)(void *);
     bool (*has_left)(void *);
@@ -39,14 +37,13 @@ static void unpark(struct cr_waiters *w, struct cr_waiter *waiter)
 static void *watch_clock(void *context)
 {
     struct cr_waiters *w = context;
-    pthread_mutex_lock(&w->lock);
-    while (!w->closing) {
+    cr_thread_lock(&w->thread);
+    while (!w->thread.stopping) {
         if (!w->first) {
-            pthread_cond_wait(&w->changed, &w->lock);
+            cr_thread_wait(&w->thread);
             continue;
         }
-        const struct timespec until = cr_timespec_of_us(cr_now_us() + TICK_US);
-        pthread_cond_timedwait(&w->changed, &w->lock, &until);
+        (void)cr_thread_wait_until(&w->thread, cr_now_us() + TICK_US);
         const uint64_t now = cr_now_us();
         for (struct cr_waiter *i = w->first; i; i = i->next) {
             const bool shed = w->shedding && i->parked && w->has_left(i->wake_context);
@@ -54,7 +51,7 @@ static void *watch_clock(void *context)
         }
         w->shedding = false;
     }
-    pthread_mutex_unlock(&w->lock);
+    cr_thread_unlock(&w->thread);
     return NULL;
 }
 
@@ -65,9 +62,8 @@ struct cr_waiters *cr_waiters_new(void (*wake)(void *wake_context),
     if (!w) return NULL;
     w->wake = wake;
     w->has_left = has_left;
-    pthread_mutex_init(&w->lock, NULL);
-    cr_cond_init(&w->changed);
-    if (pthread_create(&w->clock, NULL, watch_clock, w) == 0) return w;
+    cr_thread_init(&w->thread);
+    if (cr_thread_start(&w->thread, "cr-api-clock", watch_clock, w)) return w;
     free(w);
     return NULL;
 }
@@ -75,20 +71,15 @@ struct cr_waiters *cr_waiters_new(void (*wake)(void *wake_context),
 void cr_waiters_free(struct cr_waiters *w)
 {
     if (!w) return;
-    pthread_mutex_lock(&w->lock);
+    cr_thread_stop(&w->thread);
     CR_ASSERT(w->first == NULL);
-    w->closing = true;
-    pthread_cond_signal(&w->changed);
-    pthread_mutex_unlock(&w->lock);
-    pthread_join(w->clock, NULL);
-    pthread_cond_destroy(&w->changed);
-    pthread_mutex_destroy(&w->lock);
+    cr_thread_deinit(&w->thread);
     free(w);
 }
 
 bool cr_waiters_join(struct cr_waiters *w, struct cr_waiter *waiter)
 {
-    pthread_mutex_lock(&w->lock);
+    cr_thread_lock(&w->thread);
     const bool room = waiter->entries_count <= CR_WAIT_IDS_MAX - w->ids_count;
     if (room) {
         for (uint32_t i = 0; i < waiter->entries_count; i++) {
@@ -103,9 +94,9 @@ bool cr_waiters_join(struct cr_waiters *w, struct cr_waiter *waiter)
         if (w->first) w->first->previous = waiter;
         w->first = waiter;
         w->ids_count += waiter->entries_count;
-        pthread_cond_signal(&w->changed);
+        cr_thread_wake(&w->thread);
     }
-    pthread_mutex_unlock(&w->lock);
+    cr_thread_unlock(&w->thread);
     return room;
 }
 
@@ -124,31 +115,31 @@ static void settle(struct cr_waiters *w, struct cr_wait_entry *entry,
 void cr_waiters_settle(struct cr_waiters *w, struct cr_wait_entry *entry,
                        const struct cr_api_result *result)
 {
-    pthread_mutex_lock(&w->lock);
+    cr_thread_lock(&w->thread);
     if (entry->done && entry->result == CR_RESULT_EXPIRED) {
         entry->done = false;
         entry->waiter->open++;
     }
     settle(w, entry, result);
-    pthread_mutex_unlock(&w->lock);
+    cr_thread_unlock(&w->thread);
 }
 
 bool cr_waiters_park(struct cr_waiters *w, struct cr_waiter *waiter,
                      void (*park)(void *wake_context))
 {
-    pthread_mutex_lock(&w->lock);
+    cr_thread_lock(&w->thread);
     const bool sleeps = waiter->open > 0 && !w->stopping && waiter->deadline_us > cr_now_us();
     if (sleeps) {
         waiter->parked = true;
         park(waiter->wake_context);
     }
-    pthread_mutex_unlock(&w->lock);
+    cr_thread_unlock(&w->thread);
     return sleeps;
 }
 
 void cr_waiters_leave(struct cr_waiters *w, struct cr_waiter *waiter)
 {
-    pthread_mutex_lock(&w->lock);
+    cr_thread_lock(&w->thread);
     for (uint32_t i = 0; i < waiter->entries_count; i++) {
         struct cr_wait_entry **link = &w->buckets[bucket_of(&waiter->entries[i].id)];
         while (*link != &waiter->entries[i])
@@ -161,33 +152,33 @@ void cr_waiters_leave(struct cr_waiters *w, struct cr_waiter *waiter)
         w->first = waiter->next;
     if (waiter->next) waiter->next->previous = waiter->previous;
     w->ids_count -= waiter->entries_count;
-    pthread_mutex_unlock(&w->lock);
+    cr_thread_unlock(&w->thread);
 }
 
 void cr_waiters_final(struct cr_waiters *w, const struct cr_api_result *results, uint32_t count)
 {
-    pthread_mutex_lock(&w->lock);
+    cr_thread_lock(&w->thread);
     for (uint32_t i = 0; i < count; i++) {
         const struct cr_api_result *result = &results[i];
         for (struct cr_wait_entry *e = w->buckets[bucket_of(&result->id)]; e; e = e->next) {
             if (cr_hash_equal(&e->id, &result->id)) settle(w, e, result);
         }
     }
-    pthread_mutex_unlock(&w->lock);
+    cr_thread_unlock(&w->thread);
 }
 
 void cr_waiters_shed(struct cr_waiters *w)
 {
-    pthread_mutex_lock(&w->lock);
+    cr_thread_lock(&w->thread);
     w->shedding = true;
-    pthread_mutex_unlock(&w->lock);
+    cr_thread_unlock(&w->thread);
 }
 
 void cr_waiters_stop(struct cr_waiters *w)
 {
-    pthread_mutex_lock(&w->lock);
+    cr_thread_lock(&w->thread);
     w->stopping = true;
     for (struct cr_waiter *i = w->first; i; i = i->next)
         unpark(w, i);
-    pthread_mutex_unlock(&w->lock);
+    cr_thread_unlock(&w->thread);
 }

@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/work.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
 #include "api/request.h"
+#include "os/thread.h"
 
 enum { TURNS = 8 }; /* one turn in TURNS goes to a long request */
 
 struct cr_work {
     void (*serve)(struct cr_request *request);
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
-    pthread_t thread;
-    bool stopping;
+    struct cr_thread thread;
     uint32_t turn; /* 0: the long queue's turn */
     struct queue {
         struct cr_request *first, *last;
@@ -23,15 +20,15 @@ struct cr_work {
 /* NULL: the queues are empty and the worker is stopping. */
 static struct cr_request *take(struct cr_work *work)
 {
-    pthread_mutex_lock(&work->lock);
-    while (!work->queues[0].first && !work->queues[1].first && !work->stopping)
-        pthread_cond_wait(&work->changed, &work->lock);
+    cr_thread_lock(&work->thread);
+    while (!work->queues[0].first && !work->queues[1].first && !work->thread.stopping)
+        cr_thread_wait(&work->thread);
     struct queue *queue = &work->queues[work->turn == 0];
     if (!queue->first) queue = &work->queues[work->turn != 0];
     struct cr_request *request = queue->first;
     if (request) queue->first = request->next;
     work->turn = (work->turn + 1) % TURNS;
-    pthread_mutex_unlock(&work->lock);
+    cr_thread_unlock(&work->thread);
     return request;
 }
 
@@ -49,18 +46,16 @@ struct cr_work *cr_work_start(void (*serve)(struct cr_request *request))
     struct cr_work *work = calloc(1, sizeof *work);
     if (!work) return NULL;
     work->serve = serve;
-    pthread_mutex_init(&work->lock, NULL);
-    pthread_cond_init(&work->changed, NULL);
-    if (pthread_create(&work->thread, NULL, run, work) == 0) return work;
-    work->stopping = true;
+    cr_thread_init(&work->thread);
+    if (cr_thread_start(&work->thread, "cr-api-work", run, work)) return work;
     cr_work_free(work);
     return NULL;
 }
 
 bool cr_work_put(struct cr_work *work, struct cr_request *request)
 {
-    pthread_mutex_lock(&work->lock);
-    const bool open = !work->stopping;
+    cr_thread_lock(&work->thread);
+    const bool open = !work->thread.stopping;
     if (open) {
         struct queue *queue = &work->queues[request->is_long];
         request->next = NULL;
@@ -69,26 +64,21 @@ bool cr_work_put(struct cr_work *work, struct cr_request *request)
         else
             queue->first = request;
         queue->last = request;
-        pthread_cond_signal(&work->changed);
+        cr_thread_wake(&work->thread);
     }
-    pthread_mutex_unlock(&work->lock);
+    cr_thread_unlock(&work->thread);
     return open;
 }
 
 void cr_work_stop(struct cr_work *work)
 {
     if (!work) return;
-    pthread_mutex_lock(&work->lock);
-    work->stopping = true;
-    pthread_cond_signal(&work->changed);
-    pthread_mutex_unlock(&work->lock);
-    pthread_join(work->thread, NULL);
+    cr_thread_stop(&work->thread);
 }
 
 void cr_work_free(struct cr_work *work)
 {
     if (!work) return;
-    pthread_cond_destroy(&work->changed);
-    pthread_mutex_destroy(&work->lock);
+    cr_thread_deinit(&work->thread);
     free(work);
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/attempts.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "os/cond.h"
+#include "os/clock.h"
+#include "os/thread.h"
 
 struct ended {
     struct ended *next;
@@ -119,17 +119,13 @@ static void *run_attempt(void *context)
 void cr_attempts_begin(struct cr_attempts *a, uint32_t node, uint32_t wait_seconds)
 {
     struct begun *begun = malloc(sizeof *begun);
-    pthread_t thread;
     CR_ASSERT(begun != NULL);
     *begun = (struct begun){.attempts = a, .node = node, .wait_seconds = wait_seconds};
     memcpy(begun->url, a->urls->list[node], sizeof begun->url);
     pthread_mutex_lock(&a->lock);
     a->references++;
     pthread_mutex_unlock(&a->lock);
-    if (pthread_create(&thread, NULL, run_attempt, begun) == 0) {
-        pthread_detach(thread);
-        return;
-    }
+    if (cr_thread_create(NULL, "cr-attempt", run_attempt, begun)) return;
     run_attempt(begun); /* no thread could be started: wait for this node */
 }
 

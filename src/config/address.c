@@ -2,11 +2,12 @@
 #include "config/address.h"
 
 #include <netdb.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "os/thread.h"
 
 static bool split(const char *text, char host[CR_ADDRESS_BYTES_MAX], const char **port)
 {
@@ -133,16 +134,11 @@ static void *look_up(void *context)
 struct cr_lookup *cr_lookup_start(const char *text, int family)
 {
     struct cr_lookup *lookup = calloc(1, sizeof *lookup);
-    pthread_t thread;
     if (!lookup) return NULL;
     snprintf(lookup->text, sizeof lookup->text, "%s", text);
     lookup->family = family;
     atomic_init(&lookup->holders, 2);
-    if (pthread_create(&thread, NULL, look_up, lookup) == 0) {
-        (void)pthread_setname_np(thread, "cr-lookup");
-        (void)pthread_detach(thread);
-        return lookup;
-    }
+    if (cr_thread_create(NULL, "cr-lookup", look_up, lookup)) return lookup;
     free(lookup);
     return NULL;
 }

@@ -3,11 +3,11 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <pthread.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "os/cond.h"
+#include "os/clock.h"
+#include "os/thread.h"
 
 static struct {
     pthread_mutex_t lock;
@@ -72,12 +72,11 @@ static void *write_queued_lines(void *context)
 
 bool cr_log_lines_start(int fd)
 {
-    pthread_t thread;
     CR_ASSERT(!lines.started);
     lines.fd = fd;
     cr_cond_init(&lines.written);
-    if (pthread_create(&thread, NULL, write_queued_lines, NULL) != 0) return false;
-    pthread_detach(thread); /* a write may hang for ever, so nobody joins it */
+    /* Detached, because a write may hang for ever. */
+    if (!cr_thread_create(NULL, "cr-log-lines", write_queued_lines, NULL)) return false;
     lines.started = true;
     return true;
 }

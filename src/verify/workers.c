@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "verify/workers.h"
 
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/deque.h"
+#include "os/thread.h"
 #include "verify/park.h"
 
 struct cr_worker {
@@ -96,12 +96,10 @@ static void *run_tasks(void *context)
 
 static bool start_one(struct cr_workers *all, uint32_t index)
 {
-    char name[16];
+    char name[CR_THREAD_NAME_BYTES_MAX + 1];
     struct cr_worker *worker = &all->workers[index];
-    if (pthread_create(&worker->thread, NULL, run_tasks, worker) != 0) return false;
     snprintf(name, sizeof name, "cr-worker-%u", index % 1000);
-    (void)pthread_setname_np(worker->thread, name);
-    return true;
+    return cr_thread_create(&worker->thread, name, run_tasks, worker);
 }
 
 uint32_t cr_workers_count(uint32_t configured, long cores)

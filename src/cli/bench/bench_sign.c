@@ -6,6 +6,7 @@
 #include "base/prng.h"
 #include "cli/bench/bench.h"
 #include "crypto/hash.h"
+#include "os/thread.h"
 
 enum {
     REGISTER_BATCH = 128, /* 4 kB each: half a request's limit */
@@ -198,7 +199,7 @@ bool cr_bench_sign_start(struct cr_bench *bench)
         if (signer != NULL) {
             signer->bench = bench;
             signer->index = i;
-            if (pthread_create(&bench->signers[i], NULL, run_signer, signer) == 0) continue;
+            if (cr_thread_create(&bench->signers[i], "cr-bench-sign", run_signer, signer)) continue;
         }
         free(signer);
         atomic_store(&bench->stop_signing, true);

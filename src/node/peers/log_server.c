@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peers/log_server.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 
 #include "host/range_server.h"
 #include "node/byz.h"
 #include "node/peers/log_source.h"
-#include "os/cond.h"
+#include "os/clock.h"
+#include "os/thread.h"
 #include "os/wake.h"
 #include "peer/budget.h"
 
@@ -42,12 +42,9 @@ struct cr_log_server {
     struct cr_snapshot_server snapshots;
     void *memory;
     int wake_fd;
-    pthread_t thread;
-    pthread_mutex_t lock; /* protects the members below */
-    pthread_cond_t more;
-    bool stopping;
-    uint32_t turn;  /* the peer that was served last */
-    uint32_t taken; /* the peer whose answer was taken last */
+    struct cr_thread thread; /* its lock protects the members below */
+    uint32_t turn;           /* the peer that was served last */
+    uint32_t taken;          /* the peer whose answer was taken last */
     uint32_t answers;
     struct request *requests; /* memory of all queues; pages that are never used cost nothing */
     struct queue queues[CR_VALIDATORS_MAX];
@@ -87,16 +84,11 @@ static struct queue *next_queue(struct cr_log_server *s, uint64_t now_us, uint64
 /* Waits for a request that can be served. NULL: the thread must end. */
 static struct queue *await_queue(struct cr_log_server *s)
 {
-    while (!s->stopping) {
+    while (!s->thread.stopping) {
         uint64_t wake_us;
         struct queue *queue = next_queue(s, cr_now_us(), &wake_us);
         if (queue) return queue;
-        if (wake_us == UINT64_MAX) {
-            pthread_cond_wait(&s->more, &s->lock);
-            continue;
-        }
-        const struct timespec until = cr_timespec_of_us(wake_us);
-        pthread_cond_timedwait(&s->more, &s->lock, &until);
+        (void)cr_thread_wait_until(&s->thread, wake_us);
     }
     return NULL;
 }
@@ -143,7 +135,7 @@ static void serve(struct cr_log_server *s, struct queue *queue)
     const uint32_t connection = queue->connection;
     queue->first = (queue->first + 1) % CR_LOG_SERVER_REQUESTS_MAX;
     queue->count--;
-    pthread_mutex_unlock(&s->lock);
+    cr_thread_unlock(&s->thread);
 
     const uint64_t bytes_before = s->ranges->bytes_read;
     const uint64_t busy_before_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID);
@@ -151,7 +143,7 @@ static void serve(struct cr_log_server *s, struct queue *queue)
         request.state ? read_snapshot(s, request.state) : read_answer(s->ranges, &request);
     const uint64_t busy_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID) - busy_before_us;
 
-    pthread_mutex_lock(&s->lock);
+    cr_thread_lock(&s->thread);
     const uint64_t now_us = cr_now_us();
     cr_budget_charge(&queue->budget, CR_COST_REQUESTS, 1, now_us);
     cr_budget_charge(&queue->budget, CR_COST_BYTES_READ, s->ranges->bytes_read - bytes_before,
@@ -173,10 +165,10 @@ static void *work(void *context)
     struct cr_log_server *s = context;
     struct queue *queue;
     (void)setpriority(PRIO_PROCESS, 0, NICE); /* on Linux this changes only this thread */
-    pthread_mutex_lock(&s->lock);
+    cr_thread_lock(&s->thread);
     while ((queue = await_queue(s)) != NULL)
         serve(s, queue);
-    pthread_mutex_unlock(&s->lock);
+    cr_thread_unlock(&s->thread);
     return NULL;
 }
 
@@ -201,6 +193,7 @@ static bool open_ranges(struct cr_log_server *s, struct cr_log *log, struct cr_s
 static void free_server(struct cr_log_server *s)
 {
     cr_state_reader_close(s->source.reader);
+    cr_thread_deinit(&s->thread);
     free(s->memory);
     free(s->requests);
     free(s);
@@ -217,10 +210,9 @@ struct cr_log_server *cr_log_server_start(struct cr_log *log,
         s->queues[peer].requests = s->requests + peer * CR_LOG_SERVER_REQUESTS_MAX;
     s->snapshots = *state;
     s->wake_fd = wake_fd;
-    pthread_mutex_init(&s->lock, NULL);
-    cr_cond_init(&s->more);
+    cr_thread_init(&s->thread);
     if (s->requests && open_ranges(s, log, state->db) &&
-        pthread_create(&s->thread, NULL, work, s) == 0)
+        cr_thread_start(&s->thread, "cr-log-server", work, s))
         return s;
     free_server(s);
     return NULL;
@@ -229,15 +221,9 @@ struct cr_log_server *cr_log_server_start(struct cr_log *log,
 void cr_log_server_stop(struct cr_log_server *s)
 {
     if (!s) return;
-    pthread_mutex_lock(&s->lock);
-    s->stopping = true;
-    pthread_cond_signal(&s->more);
-    pthread_mutex_unlock(&s->lock);
-    pthread_join(s->thread, NULL);
+    cr_thread_stop(&s->thread);
     for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++)
         cr_log_server_forget(s, peer);
-    pthread_cond_destroy(&s->more);
-    pthread_mutex_destroy(&s->lock);
     free_server(s);
 }
 
@@ -246,15 +232,15 @@ void cr_log_server_stop(struct cr_log_server *s)
 static bool put(struct cr_log_server *s, uint32_t peer, const struct request *request)
 {
     struct queue *queue = &s->queues[peer];
-    pthread_mutex_lock(&s->lock);
+    cr_thread_lock(&s->thread);
     const bool room =
         queue->count < (request->state ? (uint32_t)STATE_REQUESTS_MAX : CR_LOG_SERVER_REQUESTS_MAX);
     if (room) {
         queue->requests[(queue->first + queue->count) % CR_LOG_SERVER_REQUESTS_MAX] = *request;
         queue->count++;
-        pthread_cond_signal(&s->more);
+        cr_thread_wake(&s->thread);
     }
-    pthread_mutex_unlock(&s->lock);
+    cr_thread_unlock(&s->thread);
     return room;
 }
 
@@ -287,7 +273,7 @@ bool cr_log_server_request_state(struct cr_log_server *s, uint32_t peer, const u
 void cr_log_server_forget(struct cr_log_server *s, uint32_t peer)
 {
     struct queue *queue = &s->queues[peer];
-    pthread_mutex_lock(&s->lock);
+    cr_thread_lock(&s->thread);
     queue->connection++;
     for (uint32_t i = 0; i < queue->count; i++) {
         const struct request *request =
@@ -300,13 +286,13 @@ void cr_log_server_forget(struct cr_log_server *s, uint32_t peer)
         queue->answer = NULL;
         s->answers--;
     }
-    pthread_mutex_unlock(&s->lock);
+    cr_thread_unlock(&s->thread);
 }
 
 bool cr_log_server_take(struct cr_log_server *s, struct cr_log_answer *out)
 {
     bool taken = false;
-    pthread_mutex_lock(&s->lock);
+    cr_thread_lock(&s->thread);
     for (uint32_t i = 1; s->answers > 0 && !taken; i++) {
         const uint32_t peer = (s->taken + i) % CR_VALIDATORS_MAX;
         struct queue *queue = &s->queues[peer];
@@ -316,8 +302,8 @@ bool cr_log_server_take(struct cr_log_server *s, struct cr_log_answer *out)
         queue->answer = NULL;
         s->answers--;
         taken = true;
-        pthread_cond_signal(&s->more);
+        cr_thread_wake(&s->thread);
     }
-    pthread_mutex_unlock(&s->lock);
+    cr_thread_unlock(&s->thread);
     return taken;
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/pipeline/checkpoint.h"
 
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include "os/clock.h"
+#include "os/thread.h"
 #include "os/wake.h"
 
 enum {
@@ -93,7 +93,7 @@ enum cr_err cr_checkpoint_begin(struct cr_checkpoint *c, struct cr_ledger *ledge
     c->ledger = ledger;
     c->is_under_way = true;
     atomic_store_explicit(&c->done, false, memory_order_relaxed);
-    c->has_thread = pthread_create(&c->thread, NULL, work, c) == 0;
+    c->has_thread = cr_thread_create(&c->thread, "cr-checkpoint", work, c);
     if (!c->has_thread) hash(c); /* slow: the main loop hashes itself */
     return CR_OK;
 }

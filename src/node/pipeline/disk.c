@@ -2,7 +2,6 @@
 #include "node/pipeline/disk.h"
 
 #include <poll.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -10,6 +9,7 @@
 
 #include "base/ring.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "os/wake.h"
 
 #define NEVER UINT64_MAX
@@ -196,7 +196,7 @@ struct cr_disk *cr_disk_start(struct cr_log *log, struct cr_guard *guard, int wa
     pthread_mutex_init(&d->guard_lock, NULL);
     pthread_mutex_init(&d->stats_lock, NULL);
     d->kick_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (d->kick_fd >= 0 && pthread_create(&d->thread, NULL, work, d) == 0) return d;
+    if (d->kick_fd >= 0 && cr_thread_create(&d->thread, "cr-disk", work, d)) return d;
     if (d->kick_fd >= 0) close(d->kick_fd);
     free(d);
     return NULL;

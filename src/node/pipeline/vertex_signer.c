@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/pipeline/vertex_signer.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
 #include "crypto/hash.h"
+#include "os/thread.h"
 #include "os/wake.h"
 
 /* The signer goes from GIVEN to DONE. The main loop takes all other steps: from FREE to GIVEN or
@@ -16,10 +16,7 @@ struct cr_signer {
     enum cr_alg alg;
     uint8_t context[CR_VERTEX_CONTEXT_BYTES];
     int wake_fd;
-    pthread_t thread;
-    pthread_mutex_t lock;
-    pthread_cond_t more;
-    bool stopping;
+    struct cr_thread thread;
     enum phase phase; /* under the lock */
     struct cr_signer_job job;
 };
@@ -51,16 +48,16 @@ static void *run_signer(void *context)
 {
     struct cr_signer *s = context;
     for (;;) {
-        pthread_mutex_lock(&s->lock);
-        while (s->phase != GIVEN && !s->stopping)
-            pthread_cond_wait(&s->more, &s->lock);
-        const bool stopping = s->stopping;
-        pthread_mutex_unlock(&s->lock);
+        cr_thread_lock(&s->thread);
+        while (s->phase != GIVEN && !s->thread.stopping)
+            cr_thread_wait(&s->thread);
+        const bool stopping = s->thread.stopping;
+        cr_thread_unlock(&s->thread);
         if (stopping) return NULL;
         sign_vertex(s, &s->job);
-        pthread_mutex_lock(&s->lock);
+        cr_thread_lock(&s->thread);
         s->phase = DONE;
-        pthread_mutex_unlock(&s->lock);
+        cr_thread_unlock(&s->thread);
         cr_wake(s->wake_fd);
     }
 }
@@ -76,9 +73,8 @@ struct cr_signer *cr_signer_start(const struct cr_secret_key *key, const struct 
     s->alg = public_key.alg;
     s->wake_fd = wake_fd;
     cr_vertex_context(genesis_id, s->context);
-    pthread_mutex_init(&s->lock, NULL);
-    pthread_cond_init(&s->more, NULL);
-    if (pthread_create(&s->thread, NULL, run_signer, s) == 0) return s;
+    cr_thread_init(&s->thread);
+    if (cr_thread_start(&s->thread, "cr-signer", run_signer, s)) return s;
     free(s);
     return NULL;
 }
@@ -86,30 +82,25 @@ struct cr_signer *cr_signer_start(const struct cr_secret_key *key, const struct 
 void cr_signer_stop(struct cr_signer *s)
 {
     if (!s) return;
-    pthread_mutex_lock(&s->lock);
-    s->stopping = true;
-    pthread_cond_signal(&s->more);
-    pthread_mutex_unlock(&s->lock);
-    pthread_join(s->thread, NULL);
-    pthread_cond_destroy(&s->more);
-    pthread_mutex_destroy(&s->lock);
+    cr_thread_stop(&s->thread);
+    cr_thread_deinit(&s->thread);
     free(s);
 }
 
 static bool is_in_phase(struct cr_signer *s, enum phase phase)
 {
-    pthread_mutex_lock(&s->lock);
+    cr_thread_lock(&s->thread);
     const bool is = s->phase == phase;
-    pthread_mutex_unlock(&s->lock);
+    cr_thread_unlock(&s->thread);
     return is;
 }
 
 static void set_phase(struct cr_signer *s, enum phase phase)
 {
-    pthread_mutex_lock(&s->lock);
+    cr_thread_lock(&s->thread);
     s->phase = phase;
-    pthread_mutex_unlock(&s->lock);
-    if (phase == GIVEN) pthread_cond_signal(&s->more);
+    cr_thread_unlock(&s->thread);
+    if (phase == GIVEN) cr_thread_wake(&s->thread);
 }
 
 void cr_signer_use_key(struct cr_signer *s, const struct cr_secret_key *key)

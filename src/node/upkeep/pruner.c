@@ -2,10 +2,10 @@
 #include "node/upkeep/pruner.h"
 
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdlib.h>
 
 #include "os/report.h"
+#include "os/thread.h"
 #include "store/state/snapshot.h"
 #include "wire/commit_record.h"
 
@@ -14,11 +14,9 @@ struct cr_pruner {
     struct cr_state_db *db;
     struct cr_state_reader *reader;
     struct cr_epochs *epochs;
-    bool failed; /* the last attempt did, and the log has said so */
-    pthread_t thread;
-    pthread_mutex_t lock; /* protects the members below it, up to `retention` */
-    pthread_cond_t changed;
-    bool due, stopping;
+    bool failed;             /* the last attempt did, and the log has said so */
+    struct cr_thread thread; /* its lock protects the next two members */
+    bool due;
     struct cr_retention retention;
     uint8_t record[CR_LOG_RECORD_BYTES_MAX];
 };
@@ -89,27 +87,26 @@ static void prune(struct cr_pruner *p, const struct cr_retention *retention)
 static void *work(void *context)
 {
     struct cr_pruner *p = context;
-    pthread_mutex_lock(&p->lock);
+    cr_thread_lock(&p->thread);
     for (;;) {
-        while (!p->due && !p->stopping)
-            pthread_cond_wait(&p->changed, &p->lock);
-        if (p->stopping) break;
+        while (!p->due && !p->thread.stopping)
+            cr_thread_wait(&p->thread);
+        if (p->thread.stopping) break;
         const struct cr_retention retention = p->retention;
         p->due = false;
-        pthread_mutex_unlock(&p->lock);
+        cr_thread_unlock(&p->thread);
         prune(p, &retention);
         cr_state_db_prune(p->db, cr_log_floor(p->log).commit); /* the index follows by itself */
-        pthread_mutex_lock(&p->lock);
+        cr_thread_lock(&p->thread);
     }
-    pthread_mutex_unlock(&p->lock);
+    cr_thread_unlock(&p->thread);
     return NULL;
 }
 
 static void free_pruner(struct cr_pruner *p)
 {
     cr_state_reader_close(p->reader);
-    pthread_cond_destroy(&p->changed);
-    pthread_mutex_destroy(&p->lock);
+    cr_thread_deinit(&p->thread);
     free(p);
 }
 
@@ -121,10 +118,9 @@ struct cr_pruner *cr_pruner_start(struct cr_log *log, struct cr_state_db *db,
     p->log = log;
     p->db = db;
     p->epochs = epochs;
-    pthread_mutex_init(&p->lock, NULL);
-    pthread_cond_init(&p->changed, NULL);
+    cr_thread_init(&p->thread);
     if (cr_state_reader_open(db, &p->reader) == CR_OK &&
-        pthread_create(&p->thread, NULL, work, p) == 0)
+        cr_thread_start(&p->thread, "cr-pruner", work, p))
         return p;
     free_pruner(p);
     return NULL;
@@ -133,19 +129,15 @@ struct cr_pruner *cr_pruner_start(struct cr_log *log, struct cr_state_db *db,
 void cr_pruner_stop(struct cr_pruner *p)
 {
     if (!p) return;
-    pthread_mutex_lock(&p->lock);
-    p->stopping = true;
-    pthread_cond_signal(&p->changed);
-    pthread_mutex_unlock(&p->lock);
-    pthread_join(p->thread, NULL);
+    cr_thread_stop(&p->thread);
     free_pruner(p);
 }
 
 void cr_pruner_wake(struct cr_pruner *p, const struct cr_retention *retention)
 {
-    pthread_mutex_lock(&p->lock);
+    cr_thread_lock(&p->thread);
     p->retention = *retention;
     p->due = true;
-    pthread_cond_signal(&p->changed);
-    pthread_mutex_unlock(&p->lock);
+    cr_thread_wake(&p->thread);
+    cr_thread_unlock(&p->thread);
 }

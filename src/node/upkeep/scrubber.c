@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/upkeep/scrubber.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
-#include "os/cond.h"
+#include "os/clock.h"
 #include "os/report.h"
+#include "os/thread.h"
 
 enum { PARTS = CR_BUCKETS }; /* part k: bucket k, and the segments k, k + PARTS, ... */
 
@@ -13,10 +13,7 @@ struct cr_scrubber {
     struct cr_log *log;
     struct cr_state_reader *reader;
     uint64_t part_us;
-    pthread_t thread;
-    pthread_mutex_t lock; /* protects `stopping` */
-    pthread_cond_t changed;
-    bool stopping;
+    struct cr_thread thread;
     uint8_t record[CR_LOG_RECORD_BYTES_MAX];
 };
 
@@ -51,12 +48,12 @@ static void scrub_log(struct cr_scrubber *s, uint32_t part)
 /* False: the thread must end. */
 static bool await_turn(struct cr_scrubber *s)
 {
-    const struct timespec until = cr_timespec_of_us(cr_now_us() + s->part_us);
-    pthread_mutex_lock(&s->lock);
-    while (!s->stopping && pthread_cond_timedwait(&s->changed, &s->lock, &until) != ETIMEDOUT)
+    const uint64_t until_us = cr_now_us() + s->part_us;
+    cr_thread_lock(&s->thread);
+    while (!s->thread.stopping && cr_thread_wait_until(&s->thread, until_us))
         continue;
-    const bool stopping = s->stopping;
-    pthread_mutex_unlock(&s->lock);
+    const bool stopping = s->thread.stopping;
+    cr_thread_unlock(&s->thread);
     return !stopping;
 }
 
@@ -74,8 +71,7 @@ static void *work(void *context)
 static void free_scrubber(struct cr_scrubber *s)
 {
     cr_state_reader_close(s->reader);
-    pthread_cond_destroy(&s->changed);
-    pthread_mutex_destroy(&s->lock);
+    cr_thread_deinit(&s->thread);
     free(s);
 }
 
@@ -86,10 +82,9 @@ struct cr_scrubber *cr_scrubber_start(struct cr_log *log, struct cr_state_db *db
     if (!s) return NULL;
     s->log = log;
     s->part_us = period_us / PARTS + 1;
-    pthread_mutex_init(&s->lock, NULL);
-    cr_cond_init(&s->changed);
+    cr_thread_init(&s->thread);
     if (cr_state_reader_open(db, &s->reader) == CR_OK &&
-        pthread_create(&s->thread, NULL, work, s) == 0)
+        cr_thread_start(&s->thread, "cr-scrubber", work, s))
         return s;
     free_scrubber(s);
     return NULL;
@@ -98,10 +93,6 @@ struct cr_scrubber *cr_scrubber_start(struct cr_log *log, struct cr_state_db *db
 void cr_scrubber_stop(struct cr_scrubber *s)
 {
     if (!s) return;
-    pthread_mutex_lock(&s->lock);
-    s->stopping = true;
-    pthread_cond_signal(&s->changed);
-    pthread_mutex_unlock(&s->lock);
-    pthread_join(s->thread, NULL);
+    cr_thread_stop(&s->thread);
     free_scrubber(s);
 }

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "os/cond.h"
+#include "os/clock.h"
+#include "os/thread.h"
 #include "store/history/history_keys.h"
 #include "wire/cursor.h"
 
@@ -209,19 +210,19 @@ static bool put_extent(struct cr_history *history, uint64_t commit)
 bool cr_history_put_commit(struct cr_history *history, uint64_t commit)
 {
     if (!put_extent(history, commit)) return false;
-    pthread_mutex_lock(&history->lock);
+    cr_thread_lock(&history->thread);
     history->newest = commit;
-    pthread_cond_broadcast(&history->changed);
-    pthread_mutex_unlock(&history->lock);
+    cr_thread_wake(&history->thread);
+    cr_thread_unlock(&history->thread);
     return true;
 }
 
 void cr_history_wake(struct cr_history *history)
 {
-    pthread_mutex_lock(&history->lock);
+    cr_thread_lock(&history->thread);
     history->executed = true;
-    pthread_cond_broadcast(&history->changed);
-    pthread_mutex_unlock(&history->lock);
+    cr_thread_wake(&history->thread);
+    cr_thread_unlock(&history->thread);
 }
 
 /* ---- opening ---- */
@@ -312,8 +313,7 @@ enum cr_err cr_history_open(const char *path, const struct cr_hash *genesis_id,
     }
     history->options = *options;
     history->genesis_id = *genesis_id;
-    pthread_mutex_init(&history->lock, NULL);
-    cr_cond_init(&history->changed);
+    cr_thread_init(&history->thread);
     const enum cr_err err = open_or_replace(history, newest, failure);
     if (err == CR_OK)
         *out = history;
@@ -327,22 +327,22 @@ enum cr_err cr_history_reopen(struct cr_history *history, struct cr_store_failur
 {
     struct cr_history next = {
         .options = history->options, .genesis_id = history->genesis_id, .path = history->path};
-    pthread_mutex_lock(&history->lock);
+    cr_thread_lock(&history->thread);
     struct cr_rows *old = history->rows;
     history->rows = NULL;
     while (history->searches > 0)
-        pthread_cond_wait(&history->changed, &history->lock);
+        cr_thread_wait(&history->thread);
     if (history->damaged) history->newest = 0;
     history->damaged = false;
-    pthread_mutex_unlock(&history->lock);
+    cr_thread_unlock(&history->thread);
     cr_rows_close(old);
     const enum cr_err err = open_or_replace(&next, history->newest, failure);
     if (err != CR_OK) return err;
-    pthread_mutex_lock(&history->lock);
+    cr_thread_lock(&history->thread);
     history->rows = next.rows;
     history->newest = next.newest;
     history->complete_from = next.complete_from;
-    pthread_mutex_unlock(&history->lock);
+    cr_thread_unlock(&history->thread);
     return CR_OK;
 }
 
@@ -356,26 +356,25 @@ void cr_history_close(struct cr_history *history)
         (void)!cr_rows_flush(history->rows, &failure); /* what is missing is added again */
     }
     cr_rows_close(history->rows);
-    pthread_cond_destroy(&history->changed);
-    pthread_mutex_destroy(&history->lock);
+    cr_thread_deinit(&history->thread);
     free(history->path);
     free(history);
 }
 
 void cr_history_stats(struct cr_history *history, struct cr_history_stats *out)
 {
-    pthread_mutex_lock(&history->lock);
+    cr_thread_lock(&history->thread);
     *out = (struct cr_history_stats){.newest = history->newest};
     if (history->rows != NULL) out->bytes = cr_rows_bytes(history->rows);
-    pthread_mutex_unlock(&history->lock);
+    cr_thread_unlock(&history->thread);
 }
 
 void cr_history_condemn(struct cr_history *history)
 {
-    pthread_mutex_lock(&history->lock);
+    cr_thread_lock(&history->thread);
     history->damaged = true;
-    pthread_cond_broadcast(&history->changed);
-    pthread_mutex_unlock(&history->lock);
+    cr_thread_wake(&history->thread);
+    cr_thread_unlock(&history->thread);
 }
 
 /* ---- searches ---- */
@@ -384,14 +383,13 @@ void cr_history_condemn(struct cr_history *history)
 static bool wait_for(struct cr_history *history, uint64_t commit)
 {
     const uint64_t now_us = cr_now_us();
-    const struct timespec end = cr_timespec_of_us(now_us + WAIT_US);
     if (history->newest >= commit) return true;
     history->asked_us = now_us;
     history->executed = true; /* the node says so only now and then */
     if (now_us < history->given_up_us + IMPATIENT_US) return false;
-    pthread_cond_broadcast(&history->changed);
+    cr_thread_wake(&history->thread);
     while (history->newest < commit)
-        if (pthread_cond_timedwait(&history->changed, &history->lock, &end) == ETIMEDOUT) break;
+        if (!cr_thread_wait_until(&history->thread, now_us + WAIT_US)) break;
     if (history->newest < commit) history->given_up_us = cr_now_us();
     return history->newest >= commit;
 }
@@ -402,14 +400,14 @@ enum cr_err cr_history_begin(struct cr_history *history, uint64_t commit,
     struct cr_history_search *search = calloc(1, sizeof *search);
     if (search == NULL) return CR_ERR_FULL;
     search->history = history;
-    pthread_mutex_lock(&history->lock);
+    cr_thread_lock(&history->thread);
     enum cr_err err = CR_ERR_BUSY;
     if (wait_for(history, commit) && history->rows != NULL && !history->damaged)
         err = cr_rows_cursor_open(history->rows, &search->cursor);
     history->searches += err == CR_OK;
     search->complete_from = history->complete_from;
     search->rows = history->rows;
-    pthread_mutex_unlock(&history->lock);
+    cr_thread_unlock(&history->thread);
     if (err == CR_OK)
         *out = search;
     else
@@ -423,10 +421,10 @@ void cr_history_end(struct cr_history_search *search)
     struct cr_history *history = search->history;
     cr_rows_cursor_close(search->cursor);
     cr_rows_cursor_close(search->records);
-    pthread_mutex_lock(&history->lock);
+    cr_thread_lock(&history->thread);
     history->searches--;
-    pthread_cond_broadcast(&history->changed);
-    pthread_mutex_unlock(&history->lock);
+    cr_thread_wake(&history->thread);
+    cr_thread_unlock(&history->thread);
     free(search);
 }
 

@@ -8,8 +8,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "os/cond.h"
+#include "os/clock.h"
 #include "os/report.h"
+#include "os/thread.h"
 #include "store/history/commit_walk.h"
 #include "store/history/history_internal.h"
 
@@ -30,7 +31,6 @@ struct cr_history_builder {
     struct cr_history *history;
     struct cr_log *log;
     struct cr_state_reader *reader;
-    pthread_t thread;
     int use_fd;
     struct use use;    /* at the last check for contention */
     uint64_t executed; /* the last commit of the state */
@@ -94,9 +94,9 @@ static enum cr_err add_buckets(struct cr_history_builder *b, uint64_t end_us, ui
         state->scan(state->context, b->scan.bucket, add_entry, b);
         if (b->scan.out_of_memory) return CR_ERR_FULL;
     }
-    pthread_mutex_lock(&b->history->lock);
+    cr_thread_lock(&b->history->thread);
     b->history->complete_from = b->executed;
-    pthread_mutex_unlock(&b->history->lock);
+    cr_thread_unlock(&b->history->thread);
     *newest = b->scan.floor;
     b->scan.floor = 0;
     return CR_OK;
@@ -164,10 +164,9 @@ static bool is_wanted(const struct cr_history *history)
 static void pause_for(struct cr_history *history, uint64_t us, bool unless_wanted)
 {
     const uint64_t end_us = cr_now_us() + us;
-    const struct timespec end = cr_timespec_of_us(end_us);
-    while (!history->stopping && !history->damaged && cr_now_us() < end_us &&
+    while (!history->thread.stopping && !history->damaged && cr_now_us() < end_us &&
            !(unless_wanted && is_wanted(history)))
-        (void)pthread_cond_timedwait(&history->changed, &history->lock, &end);
+        (void)cr_thread_wait_until(&history->thread, end_us);
 }
 
 static struct use read_use(const struct cr_history_builder *b)
@@ -215,10 +214,10 @@ static void recover(struct cr_history_builder *b, enum cr_err err)
     }
     b->scan.floor = 0; /* its rows are lost */
     pause_for(history, RETRY_US, false);
-    if (history->stopping) return;
-    pthread_mutex_unlock(&history->lock);
+    if (history->thread.stopping) return;
+    cr_thread_unlock(&history->thread);
     (void)!cr_history_reopen(history, &failure); /* the next turn finds the same error */
-    pthread_mutex_lock(&history->lock);
+    cr_thread_lock(&history->thread);
 }
 
 static void *work(void *context)
@@ -227,16 +226,16 @@ static void *work(void *context)
     struct cr_history *history = b->history;
     b->use_fd = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
     b->told_us = cr_now_us();
-    pthread_mutex_lock(&history->lock);
-    while (!history->stopping) {
-        while (!history->executed && history->newest == b->executed && !history->stopping &&
+    cr_thread_lock(&history->thread);
+    while (!history->thread.stopping) {
+        while (!history->executed && history->newest == b->executed && !history->thread.stopping &&
                !history->damaged)
-            pthread_cond_wait(&history->changed, &history->lock);
+            cr_thread_wait(&history->thread);
         history->executed = false;
-        pthread_mutex_unlock(&history->lock);
+        cr_thread_unlock(&history->thread);
         const enum cr_err err = add_some(b);
         report_progress(b);
-        pthread_mutex_lock(&history->lock);
+        cr_thread_lock(&history->thread);
         if (err == CR_ERR_BUSY)
             pause_for(history, PART_US, false); /* files are being written */
         else if (err != CR_OK || history->damaged)
@@ -245,7 +244,7 @@ static void *work(void *context)
             make_way(b);
         b->failed = b->failed && err != CR_OK;
     }
-    pthread_mutex_unlock(&history->lock);
+    cr_thread_unlock(&history->thread);
     if (b->use_fd >= 0) close(b->use_fd);
     return NULL;
 }
@@ -259,7 +258,7 @@ struct cr_history_builder *cr_history_builder_start(struct cr_history *history, 
     b->log = log;
     history->executed = true;
     if (cr_state_reader_open(db, &b->reader) == CR_OK &&
-        pthread_create(&b->thread, NULL, work, b) == 0)
+        cr_thread_start(&history->thread, "cr-index", work, b))
         return b;
     cr_state_reader_close(b->reader);
     free(b);
@@ -269,11 +268,7 @@ struct cr_history_builder *cr_history_builder_start(struct cr_history *history, 
 void cr_history_builder_stop(struct cr_history_builder *b)
 {
     if (b == NULL) return;
-    pthread_mutex_lock(&b->history->lock);
-    b->history->stopping = true;
-    pthread_cond_broadcast(&b->history->changed);
-    pthread_mutex_unlock(&b->history->lock);
-    pthread_join(b->thread, NULL);
+    cr_thread_stop(&b->history->thread);
     cr_state_reader_close(b->reader);
     free(b);
 }

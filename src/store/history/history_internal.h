@@ -3,9 +3,8 @@
 #ifndef CR_STORE_HISTORY_HISTORY_INTERNAL_H
 #define CR_STORE_HISTORY_HISTORY_INTERNAL_H
 
-#include <pthread.h>
-
 #include "ledger/entry.h"
+#include "os/thread.h"
 #include "store/history/history.h"
 #include "store/rows/rows.h"
 
@@ -14,16 +13,15 @@ struct cr_history {
     struct cr_hash genesis_id;
     char *path;
 
-    pthread_mutex_t lock; /* protects the members below */
-    pthread_cond_t changed;
-    struct cr_rows *rows;   /* NULL: they could not be opened again */
-    uint64_t newest;        /* the last commit that was added */
-    uint64_t complete_from; /* cr_history_complete_from */
+    struct cr_thread thread; /* of the builder; its lock protects the members below */
+    struct cr_rows *rows;    /* NULL: they could not be opened again */
+    uint64_t newest;         /* the last commit that was added */
+    uint64_t complete_from;  /* cr_history_complete_from */
     uint32_t searches;
-    bool damaged;            /* a search has found damage */
-    bool executed, stopping; /* for the builder: there may be new commits; it must end */
-    uint64_t asked_us;       /* when a search last had to wait */
-    uint64_t given_up_us;    /* when such a wait last timed out */
+    bool damaged;         /* a search has found damage */
+    bool executed;        /* for the builder: there may be new commits */
+    uint64_t asked_us;    /* when a search last had to wait */
+    uint64_t given_up_us; /* when such a wait last timed out */
 };
 
 /* Adds a transaction whose operations were executed. One thread only. False: out of memory. */

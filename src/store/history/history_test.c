@@ -380,8 +380,8 @@ static _Atomic uint32_t removals, removals_with_lock;
 static int refuse_removal(void *context, int folder, const char *name)
 {
     (void)context, (void)folder, (void)name;
-    if (pthread_mutex_trylock(&watched->lock) == 0)
-        pthread_mutex_unlock(&watched->lock);
+    if (pthread_mutex_trylock(&watched->thread.lock) == 0)
+        pthread_mutex_unlock(&watched->thread.lock);
     else
         removals_with_lock++;
     removals++;

@@ -2,11 +2,12 @@
 #include "store/rows/rows.h"
 
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "os/thread.h"
 
 enum {
     RUNS_MAX = 256,
@@ -40,11 +41,8 @@ struct cr_rows {
     struct cr_hash genesis_id;
     char *path;
     int folder;
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
-    pthread_t thread;
-    /* Relaxed: a thread that sees them late works a little longer. */
-    _Atomic bool stopping, merges_end;
+    struct cr_thread thread;
+    _Atomic bool merges_end; /* relaxed: a thread that sees it late works a little longer */
     struct memory *newest;
     struct memory *frozen;                /* the thread writes it; NULL: there is none */
     uint64_t frozen_count, written_count; /* how many were frozen, and written */
@@ -88,9 +86,9 @@ static void delete_piece(struct cr_rows *rows, struct piece *piece)
 static void leave_piece(struct cr_rows *rows, struct piece *piece)
 {
     if (--piece->users > 0 || !piece->gone) return;
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     delete_piece(rows, piece); /* no other thread can reach it */
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
 }
 
 static struct memory *new_memory(const struct cr_rows *rows)
@@ -124,17 +122,17 @@ static bool freeze(struct cr_rows *rows)
     rows->frozen = rows->newest;
     rows->newest = memory;
     rows->frozen_count++;
-    pthread_cond_broadcast(&rows->changed);
+    cr_thread_wake(&rows->thread);
     return true;
 }
 
 bool cr_rows_put(struct cr_rows *rows, const struct cr_batch_record *row)
 {
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     const bool done = cr_memtable_put(rows->newest->table, row);
     if (cr_memtable_bytes(rows->newest->table) >= rows->options.memory_bytes)
         (void)freeze(rows); /* else the next row tries again */
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     return done;
 }
 
@@ -190,7 +188,7 @@ enum cr_err cr_rows_find(struct cr_rows *rows, const uint8_t *key, uint32_t key_
 {
     struct piece *pieces[RUNS_MAX];
     *out = (struct cr_batch_record){0};
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     const bool over = find_in_memory(rows, rows->newest, key, key_bytes, buffer, out) ||
                       find_in_memory(rows, rows->frozen, key, key_bytes, buffer, out);
     const uint32_t count = over ? 0 : rows->pieces_count;
@@ -198,13 +196,13 @@ enum cr_err cr_rows_find(struct cr_rows *rows, const uint8_t *key, uint32_t key_
         pieces[i] = rows->pieces[i];
         pieces[i]->users++;
     }
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     if (over) return CR_OK;
     const enum cr_err err = find_in_runs(rows, pieces, count, key, key_bytes, buffer, out);
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     for (uint32_t i = 0; i < count; i++)
         leave_piece(rows, pieces[i]);
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     return err;
 }
 
@@ -226,7 +224,7 @@ enum cr_err cr_rows_cursor_open(struct cr_rows *rows, struct cr_rows_cursor **ou
     struct cr_rows_cursor *cursor = calloc(1, sizeof *cursor);
     if (cursor == NULL) return CR_ERR_FULL;
     cursor->rows = rows;
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     cursor->memories[0] = rows->newest;
     cursor->memories[1] = rows->frozen;
     for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++)
@@ -236,7 +234,7 @@ enum cr_err cr_rows_cursor_open(struct cr_rows *rows, struct cr_rows_cursor **ou
         cursor->pieces[i] = rows->pieces[i];
         cursor->pieces[i]->users++;
     }
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     cursor->buffers = malloc((size_t)cursor->count * CR_RUN_BLOCK_BYTES_MAX + 1);
     if (cursor->buffers == NULL) {
         cr_rows_cursor_close(cursor);
@@ -253,12 +251,12 @@ enum cr_err cr_rows_cursor_open(struct cr_rows *rows, struct cr_rows_cursor **ou
 void cr_rows_cursor_close(struct cr_rows_cursor *cursor)
 {
     if (cursor == NULL) return;
-    pthread_mutex_lock(&cursor->rows->lock);
+    cr_thread_lock(&cursor->rows->thread);
     for (uint32_t i = 0; i < cursor->count; i++)
         leave_piece(cursor->rows, cursor->pieces[i]);
     for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++)
         leave_memory(cursor->memories[i]);
-    pthread_mutex_unlock(&cursor->rows->lock);
+    cr_thread_unlock(&cursor->rows->thread);
     free(cursor->buffers);
     free(cursor);
 }
@@ -291,9 +289,9 @@ enum cr_err cr_rows_cursor_seek(struct cr_rows_cursor *cursor, const uint8_t *ke
     *out = (struct cr_batch_record){0};
     for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++) {
         if (cursor->memories[i] == NULL) continue;
-        pthread_mutex_lock(&cursor->rows->lock);
+        cr_thread_lock(&cursor->rows->thread);
         const uint8_t *found = cr_memtable_seek(cursor->memories[i]->table, key, key_bytes);
-        pthread_mutex_unlock(&cursor->rows->lock);
+        cr_thread_unlock(&cursor->rows->thread);
         if (found == NULL) continue;
         const struct cr_batch_record row = cr_memtable_row(found);
         if (is_before(&row, out)) *out = row;
@@ -502,9 +500,9 @@ static enum cr_err merge_some(struct cr_rows *rows, uint32_t first, uint32_t cou
     /* A row that is deleted from a later run could uncover one in an earlier run. */
     const struct merge plan = {first, count, first == 0 ? rows->floor : 0};
     memcpy(old, &rows->pieces[first], count * sizeof(struct piece *));
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     const enum cr_err err = merge(rows, &plan, &merged, failure);
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     if (rows->merges_end && err != CR_OK) return CR_OK; /* the next start merges them */
     if (err != CR_OK) return err;
     /* No other thread changes the list of runs, so `first` is still valid. */
@@ -555,23 +553,23 @@ static enum cr_err prune_some(struct cr_rows *rows, struct cr_store_failure *fai
     uint64_t all = 0, old = 0;
     uint32_t count = 0;
     rows->may_prune = false;
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     while (3 * old <= all && count < cr_min(rows->pieces_count, MERGED)) {
         const struct cr_run *run = rows->pieces[count]->run;
         all += cr_run_counts(run).rows;
         old += estimate_rows(rows, run, floor, count == 0 ? CR_ROW_OBSOLETE : CR_ROW_OLD);
         count++;
     }
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     return 3 * old > all && has_space(rows, 0, count) ? merge_some(rows, 0, count, failure) : CR_OK;
 }
 
 static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *failure)
 {
     struct piece *piece = NULL;
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     const enum cr_err err = write_frozen(rows, &piece, failure);
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     if (err != CR_OK) return err;
     add_piece(rows, piece);
     leave_memory(rows->frozen);
@@ -579,7 +577,7 @@ static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *fai
     rows->next++;
     rows->written_count++;
     rows->may_prune = true;
-    pthread_cond_broadcast(&rows->changed);
+    cr_thread_wake(&rows->thread);
     return CR_OK;
 }
 
@@ -600,26 +598,26 @@ static bool work_once(struct cr_rows *rows)
         return false;
     if (err == CR_OK) return true;
     rows->failure = failure;
-    pthread_cond_broadcast(&rows->changed);
+    cr_thread_wake(&rows->thread);
     return true;
 }
 
 static void *work(void *context)
 {
     struct cr_rows *rows = context;
-    pthread_mutex_lock(&rows->lock);
-    while (!rows->stopping)
-        if (!work_once(rows)) pthread_cond_wait(&rows->changed, &rows->lock);
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_lock(&rows->thread);
+    while (!rows->thread.stopping)
+        if (!work_once(rows)) cr_thread_wait(&rows->thread);
+    cr_thread_unlock(&rows->thread);
     return NULL;
 }
 
 void cr_rows_work(struct cr_rows *rows)
 {
     CR_ASSERT(rows->options.no_thread);
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     (void)work_once(rows);
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
 }
 
 /* With the lock. */
@@ -628,27 +626,27 @@ static void await_work(struct cr_rows *rows)
     if (rows->options.no_thread)
         (void)work_once(rows);
     else
-        pthread_cond_wait(&rows->changed, &rows->lock);
+        cr_thread_wait(&rows->thread);
 }
 
 bool cr_rows_has_room(struct cr_rows *rows)
 {
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     const bool has_room =
         rows->frozen == NULL || cr_memtable_bytes(rows->newest->table) < rows->options.memory_bytes;
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     return has_room;
 }
 
 void cr_rows_prune(struct cr_rows *rows, uint64_t floor)
 {
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     if (floor > rows->floor) {
         rows->floor = floor;
         rows->may_prune = true;
-        pthread_cond_broadcast(&rows->changed);
+        cr_thread_wake(&rows->thread);
     }
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
 }
 
 void cr_rows_end_merges(struct cr_rows *rows)
@@ -658,16 +656,16 @@ void cr_rows_end_merges(struct cr_rows *rows)
 
 enum cr_err cr_rows_failure(struct cr_rows *rows, struct cr_store_failure *failure)
 {
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     if (rows->failure.err != CR_OK) *failure = rows->failure;
     const enum cr_err err = rows->failure.err;
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     return err;
 }
 
 enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_failure *failure)
 {
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     while (rows->frozen != NULL && rows->failure.err == CR_OK)
         await_work(rows);
     const bool frozen = freeze(rows);
@@ -677,25 +675,25 @@ enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_failure *failure
     if (rows->failure.err != CR_OK) *failure = rows->failure;
     enum cr_err err = rows->failure.err;
     if (err == CR_OK && !frozen) err = cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     return err;
 }
 
 uint64_t cr_rows_bytes(struct cr_rows *rows)
 {
     uint64_t bytes = 0;
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     for (uint32_t i = 0; i < rows->pieces_count; i++)
         bytes += cr_run_bytes(rows->pieces[i]->run);
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     return bytes;
 }
 
 uint32_t cr_rows_newest_run(struct cr_rows *rows)
 {
-    pthread_mutex_lock(&rows->lock);
+    cr_thread_lock(&rows->thread);
     const uint32_t number = rows->next - 1;
-    pthread_mutex_unlock(&rows->lock);
+    cr_thread_unlock(&rows->thread);
     return number;
 }
 
@@ -776,8 +774,7 @@ static void free_rows(struct cr_rows *rows)
     leave_memory(rows->newest);
     leave_memory(rows->frozen);
     if (rows->folder >= 0) cr_files_close(rows->options.io, rows->folder);
-    pthread_mutex_destroy(&rows->lock);
-    pthread_cond_destroy(&rows->changed);
+    cr_thread_deinit(&rows->thread);
     free(rows->path);
     free(rows);
 }
@@ -795,15 +792,15 @@ enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
     rows->options = *options;
     rows->genesis_id = *genesis_id;
     rows->folder = -1;
-    pthread_mutex_init(&rows->lock, NULL);
-    pthread_cond_init(&rows->changed, NULL);
+    cr_thread_init(&rows->thread);
     rows->newest = new_memory(rows);
     enum cr_err err =
         rows->newest != NULL ? CR_OK : cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     if (err == CR_OK) err = cr_files_open_folder(options->io, path, &rows->folder, failure);
     if (err == CR_OK) err = list_runs(rows, failure);
     if (err == CR_OK) err = open_runs(rows, failure);
-    if (err == CR_OK && !options->no_thread && pthread_create(&rows->thread, NULL, work, rows) != 0)
+    if (err == CR_OK && !options->no_thread &&
+        !cr_thread_start(&rows->thread, "cr-rows", work, rows))
         err = cr_store_fail(failure, CR_ERR_FULL, "cannot start a thread");
     if (err == CR_OK)
         *out = rows;
@@ -816,10 +813,6 @@ void cr_rows_close(struct cr_rows *rows)
 {
     if (rows == NULL) return;
     cr_rows_end_merges(rows);
-    pthread_mutex_lock(&rows->lock);
-    rows->stopping = true;
-    pthread_cond_broadcast(&rows->changed);
-    pthread_mutex_unlock(&rows->lock);
-    if (!rows->options.no_thread) pthread_join(rows->thread, NULL);
+    cr_thread_stop(&rows->thread);
     free_rows(rows);
 }

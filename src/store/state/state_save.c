@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "ledger/tree_save.h"
+#include "os/thread.h"
 #include "store/state/state_internal.h"
 
 struct cr_state_saver {
@@ -76,7 +77,7 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
     atomic_store_explicit(&db->saving_tree, true, memory_order_relaxed);
     const bool begun = cr_expiries_begin_save(db->expiries);
     if (begun &&
-        (db->options.no_threads || pthread_create(&saver->thread, NULL, work, saver) == 0)) {
+        (db->options.no_threads || cr_thread_create(&saver->thread, "cr-save", work, saver))) {
         db->saver = saver;
         db->unsaved_bytes = 0;
         db->is_staggered = !is_snapshot;

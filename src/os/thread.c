@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "os/thread.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "os/clock.h"
+
+bool cr_thread_create(pthread_t *id, const char *name, void *(*run)(void *), void *context)
+{
+    pthread_t created;
+    CR_ASSERT(strlen(name) <= CR_THREAD_NAME_BYTES_MAX);
+    if (pthread_create(&created, NULL, run, context) != 0) return false; /* lint: allow, the one */
+    (void)pthread_setname_np(created, name); /* fails without /proc, or if it has ended already */
+    if (id)
+        *id = created;
+    else
+        pthread_detach(created);
+    return true;
+}
+
+void cr_cond_init(pthread_cond_t *cond)
+{
+    pthread_condattr_t attributes;
+    pthread_condattr_init(&attributes);
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    pthread_cond_init(cond, &attributes);
+    pthread_condattr_destroy(&attributes);
+}
+
+void cr_thread_init(struct cr_thread *thread)
+{
+    *thread = (struct cr_thread){.stopping = false};
+    pthread_mutex_init(&thread->lock, NULL);
+    cr_cond_init(&thread->changed);
+}
+
+void cr_thread_deinit(struct cr_thread *thread)
+{
+    CR_ASSERT(!thread->is_started);
+    pthread_cond_destroy(&thread->changed);
+    pthread_mutex_destroy(&thread->lock);
+}
+
+bool cr_thread_start(struct cr_thread *thread, const char *name, void *(*run)(void *),
+                     void *context)
+{
+    CR_ASSERT(!thread->is_started);
+    thread->is_started = cr_thread_create(&thread->id, name, run, context);
+    return thread->is_started;
+}
+
+void cr_thread_stop(struct cr_thread *thread)
+{
+    cr_thread_lock(thread);
+    thread->stopping = true;
+    cr_thread_wake(thread);
+    cr_thread_unlock(thread);
+    if (thread->is_started) pthread_join(thread->id, NULL);
+    thread->is_started = false;
+}
+
+void cr_thread_wait(struct cr_thread *thread)
+{
+    pthread_cond_wait(&thread->changed, &thread->lock);
+}
+
+bool cr_thread_wait_until(struct cr_thread *thread, uint64_t until_us)
+{
+    if (until_us == UINT64_MAX) {
+        cr_thread_wait(thread);
+        return true;
+    }
+    const struct timespec until = cr_timespec_of_us(until_us);
+    return pthread_cond_timedwait(&thread->changed, &thread->lock, &until) != ETIMEDOUT;
+}
+
+void cr_thread_wake(struct cr_thread *thread)
+{
+    pthread_cond_broadcast(&thread->changed);
+}

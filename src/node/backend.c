@@ -161,8 +161,8 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     enum cr_submit may = may_submit(node);
     bool any = false;
     pthread_mutex_lock(&node->status_lock);
-    struct progress now = {node->status.executed_index, node->status.protocol,
-                           node->status.tx_ttl_max};
+    struct progress now = {node->figures.status.executed_index, node->figures.status.protocol,
+                           node->figures.status.tx_ttl_max};
     pthread_mutex_unlock(&node->status_lock);
     CR_ASSERT(count <= CR_SUBMISSIONS_MAX);
     for (uint32_t i = 0; i < count; i++)
@@ -190,7 +190,7 @@ static void status(void *context, struct cr_node_status *out)
 {
     struct cr_node *node = context;
     pthread_mutex_lock(&node->status_lock);
-    *out = node->status;
+    *out = node->figures.status;
     pthread_mutex_unlock(&node->status_lock);
     const uint64_t turned_us = atomic_load_explicit(&node->turned_us, memory_order_relaxed);
     out->live = cr_now_us() < turned_us + 2000000;
@@ -208,10 +208,10 @@ static uint32_t offences(void *context, struct cr_api_offence *out)
 {
     struct cr_node *node = context;
     pthread_mutex_lock(&node->status_lock);
-    const uint32_t count = node->offences_count;
+    const uint32_t count = node->figures.offences_count;
     for (uint32_t i = 0; i < count; i++) {
-        out[i].offence = node->offences[i];
-        out[i].validator = cr_node_seat_name(node, node->offences[i].author);
+        out[i].offence = node->figures.offences[i];
+        out[i].validator = cr_node_seat_name(node, node->figures.offences[i].author);
     }
     pthread_mutex_unlock(&node->status_lock);
     return count;

@@ -123,6 +123,26 @@ static bool has_chores(const struct cr_node *node)
            node->history_is_behind || is_status_due(node);
 }
 
+/* Tells the host if evidence was executed since the last status. */
+static void watch_evidence(struct cr_node *node)
+{
+    struct cr_executor_stats executor;
+    cr_executor_stats(node->executor, &executor);
+    if (executor.evidence != node->figures.executor.evidence) cr_host_on_evidence(node->host);
+}
+
+/* The status comes last, because it shows the results of the others. */
+static void do_periodic_chores(struct cr_node *node)
+{
+    const struct cr_host_view *view = node->view;
+    cr_node_watch_space(node);
+    cr_monitor_update(node);
+    watch_evidence(node);
+    cr_signaller_run(&node->signaller, node->now_us,
+                     view->spoken && cr_host_is_member(view) && !view->halted);
+    cr_node_update_status(node);
+}
+
 static void do_chores(struct cr_node *node)
 {
     if (cr_disk_has_put_off(node->disk)) cr_disk_kick(node->disk);
@@ -133,7 +153,7 @@ static void do_chores(struct cr_node *node)
         cr_recorder_flush(node->recorder);
         cr_node_look_up_peers(node);
         cr_node_watch_keys(node);
-        cr_node_update_status(node);
+        do_periodic_chores(node);
     }
     node->chores_us = node->status_us + IDLE_STATUS_PERIOD_US;
 }
@@ -218,7 +238,7 @@ static int loop(struct cr_node *node)
         return cr_node_refuse(CR_EXIT_FAILED, "randomness", "the system has no random numbers");
     cr_state_db_stagger_saves(node->db, node->view->self);
     cr_node_look_up_peers(node);
-    cr_node_update_status(node);
+    do_periodic_chores(node);
     atomic_store_explicit(&node->accepting, true, memory_order_release);
     turn_until_stop(node, turn);
     atomic_store_explicit(&node->accepting, false, memory_order_release);
@@ -254,7 +274,7 @@ static int run_phase(const struct cr_config *config, uint32_t before, enum cr_ph
     node->phase = *phase;
     node->phases_before = before;
     node->wake_fd = node->signal_fd = -1;
-    snprintf(node->status.not_ready_because, sizeof node->status.not_ready_because,
+    snprintf(node->figures.status.not_ready_because, sizeof node->figures.status.not_ready_because,
              "recovering the log"); /* until the first cr_node_update_status */
     pthread_mutex_init(&node->submit_lock, NULL);
     pthread_mutex_init(&node->status_lock, NULL);

@@ -14,6 +14,7 @@
 #include "host/host.h"
 #include "ledger/governance/rule_cache.h"
 #include "net/net.h"
+#include "node/metrics/figures.h"
 #include "node/metrics/monitor.h"
 #include "node/node.h"
 #include "node/peers/log_server.h"
@@ -39,14 +40,6 @@
  * (core/vertex_memory.h). */
 #define CR_NODE_BODY_BYTES_MIN (UINT64_C(128) * 1024 * 1024)
 #define CR_NODE_BODY_BYTES_MAX (UINT64_C(512) * 1024 * 1024)
-
-struct cr_node_counters {
-    uint64_t body_bytes, body_bytes_max, bodies_read; /* copied from `bodies` for other threads */
-    uint64_t ranges_served;
-    uint64_t wakeups;
-    uint64_t state_bytes, state_bytes_max; /* on the disk; the same and what is free there */
-    uint64_t disk_bytes, disk_free_bytes;
-};
 
 /* Name resolution for one peer. The address that is dialled is in `net_peers`. */
 struct cr_node_peer {
@@ -134,7 +127,6 @@ struct cr_node {
     struct cr_node_rotation rotation;
     struct cr_guard *guard;
     struct cr_guard_record guard_record; /* as read at the start */
-    struct cr_probe_stats probe;         /* as last reported in the log */
     struct cr_log *log;
     struct cr_state_db *db;
     struct cr_history *history; /* NULL: storage.index = none */
@@ -183,6 +175,7 @@ struct cr_node {
     uint32_t workers; /* threads that check signatures */
     struct cr_node_counters counters;
     struct cr_monitor monitor;
+    struct cr_node_figures next_figures; /* scratch: filled without the lock */
     uint64_t sign_failures_told;
     struct cr_report_limit report_limit, equivocation_limit, forgery_limit;
     uint64_t space_us; /* last check of the free space */
@@ -194,21 +187,10 @@ struct cr_node {
     pthread_mutex_t submit_lock; /* protects the two members below it */
     struct cr_state_reader *submit_reader;
     struct cr_node_submitted *submitted;
-    pthread_mutex_t status_lock; /* protects the members below it, up to `offences` */
-    struct cr_node_status status;
-    struct cr_core_stats core_stats;
-    struct cr_executor_stats executor_stats;
-    struct cr_node_counters counters_shown;
-    struct cr_measures measures_shown;
-    struct cr_peers peers_shown;
-    struct cr_certify_stats certify_shown;
-    struct cr_net_stats net_stats;
-    struct cr_net_peer_stats peer_stats[CR_VALIDATORS_MAX];
-    struct cr_protocol_outlook outlook_shown;
-    int64_t ahead_ms[CR_VALIDATORS_MAX]; /* each validator's clock, from the median */
-    uint32_t offences_count;
-    struct cr_entry_offence offences[CR_VALIDATORS_MAX]; /* recorded on the chain, by seat */
-    uint64_t status_us;                                  /* when the status was made */
+    /* Only the main loop writes `figures`, so it reads them without the lock. */
+    pthread_mutex_t status_lock;
+    struct cr_node_figures figures;
+    uint64_t status_us;         /* when they were made */
     uint64_t commit_us;         /* when the last commit came, or the first transaction after it */
     _Atomic uint64_t turned_us; /* last turn of the loop: shows that it runs */
     _Atomic uint64_t quota_refused; /* transactions of clients; relaxed */
@@ -328,7 +310,7 @@ void cr_node_backend(struct cr_node *node, struct cr_api_backend *out);
 /* watch_space.c: watches the free space of the disk. */
 void cr_node_watch_space(struct cr_node *node);
 /* status.c */
-void cr_node_update_status(struct cr_node *node);
+void cr_node_update_status(struct cr_node *node); /* renews `figures`, and logs what has changed */
 void cr_node_print_plan(const struct cr_node *node);
 void cr_node_print_memory(const struct cr_node *node);
 /* metrics.c; any thread */

@@ -67,7 +67,7 @@ static int begin(void **state)
     pthread_mutex_init(&node.status_lock, NULL);
     pthread_mutex_init(&node.submit_lock, NULL);
     node.genesis = &world->genesis;
-    node.status.started = true;
+    node.figures.status.started = true;
     node.submitted = &submitted;
     node.mempool = cr_mempool_new(&limits);
     assert_int_equal(cr_log_open(path_of("log").text, id, 0, &node.log, &failure), CR_OK);
@@ -139,7 +139,7 @@ static void execute(void)
     world_commit(world);
     assert_int_equal(cr_state_db_end(node.db, world_head(world), &failure), CR_OK);
     pthread_mutex_lock(&node.status_lock);
-    node.status.executed_index = world_head(world)->index;
+    node.figures.status.executed_index = world_head(world)->index;
     pthread_mutex_unlock(&node.status_lock);
     if (node.history && !is_silent) cr_history_wake(node.history);
 }

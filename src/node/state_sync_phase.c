@@ -60,7 +60,7 @@ static uint64_t unserved_until_us(const struct cr_node *node)
     if (cr_authors_count(&node->view->pruned) == cr_authors_count(&node->view->up))
         return since_us + UNSERVED_US;
     /* A node that may not sign yet cannot tell a stall from an idle pause. */
-    if (!node->status.probing) since_us = cr_max(since_us, node->commit_us);
+    if (!node->figures.status.probing) since_us = cr_max(since_us, node->commit_us);
     return since_us +
            ((uint64_t)UNSERVED_US << cr_min(node->phases_before / 2, UNSERVED_DOUBLINGS_MAX));
 }
@@ -220,7 +220,7 @@ static enum cr_err finish(struct cr_node *node, const struct cr_state_sync_view 
 
 static void show_progress(struct cr_node *node, const struct cr_state_sync_view *view)
 {
-    struct cr_node_status *status = &node->status;
+    struct cr_node_status *status = &node->figures.status;
     pthread_mutex_lock(&node->status_lock);
     status->syncing = true;
     status->peers_up = cr_authors_count(&node->view->up);

@@ -12,25 +12,8 @@
 /* The first buckets of histograms. */
 enum { WORK_BUCKET_US = 256, DELAY_BUCKET_US = 4096 };
 
-/* Copy the values under the lock, and print them without it. */
-struct figures {
-    struct cr_node_status status;
-    struct cr_core_stats core;
-    struct cr_executor_stats executor;
-    struct cr_node_counters counters;
-    struct cr_measures measures;
-    struct cr_mempool_delays delays;
-    struct cr_peers records;
-    struct cr_certify_stats certify;
-    struct cr_authors offenders;
-    struct cr_protocol_outlook outlook;
-    struct cr_net_stats net;
-    struct cr_net_peer_stats peers[CR_VALIDATORS_MAX];
-    int64_t ahead_ms[CR_VALIDATORS_MAX];
-};
-
 /* Unlike its name, the label of a seat is unique. */
-static const char *label_of(const struct figures *f, uint32_t seat)
+static const char *label_of(const struct cr_node_figures *f, uint32_t seat)
 {
     return f->measures.meter.seats[seat].label;
 }
@@ -118,24 +101,24 @@ static void faults(struct cr_text *out, const char *name, const struct cr_peer_s
     }
 }
 
-static void peers(struct cr_text *out, const struct figures *f, uint32_t count)
+static void peers(struct cr_text *out, const struct cr_node_figures *f, uint32_t count)
 {
     cr_metrics_head(out, "creto_peer_up", "gauge", "1 when connected.");
     for (uint32_t i = 0; i < count; i++) {
         const char *name = label_of(f, i);
         if (i == f->status.validator_index) continue;
-        cr_text_print(out, "creto_peer_up{validator=\"%s\"} %d\n", name, f->peers[i].up);
+        cr_text_print(out, "creto_peer_up{validator=\"%s\"} %d\n", name, f->connections[i].up);
     }
     cr_metrics_head(out, "creto_peer_rtt_seconds", "gauge", "Smoothed round-trip time.");
     for (uint32_t i = 0; i < count; i++) {
         if (i == f->status.validator_index) continue;
         cr_text_print(out, "creto_peer_rtt_seconds{validator=\"%s\"} %.6f\n", label_of(f, i),
-                      (double)f->peers[i].rtt_us / 1e6);
+                      (double)f->connections[i].rtt_us / 1e6);
     }
     cr_metrics_head(out, "creto_peer_faults_total", "counter",
                     "What a peer sent and should not have, by reason; reasons that occurred.");
     for (uint32_t i = 0; i < count; i++)
-        faults(out, label_of(f, i), &f->records.items[i].score);
+        faults(out, label_of(f, i), &f->peers.items[i].score);
     cr_metrics_head(out, "creto_validator_last_round", "gauge",
                     "Highest accepted round of each validator.");
     for (uint32_t i = 0; i < count; i++)
@@ -143,7 +126,7 @@ static void peers(struct cr_text *out, const struct figures *f, uint32_t count)
                       f->core.last_round[i]);
 }
 
-static void clocks(struct cr_text *out, const struct figures *f, uint32_t count)
+static void clocks(struct cr_text *out, const struct cr_node_figures *f, uint32_t count)
 {
     cr_metrics_head(out, "creto_validator_clock_ahead_seconds", "gauge",
                     "How far a validator's clock is ahead of the median one.");
@@ -152,7 +135,7 @@ static void clocks(struct cr_text *out, const struct figures *f, uint32_t count)
                       label_of(f, i), (double)f->ahead_ms[i] / 1e3);
 }
 
-static void leaders(struct cr_text *out, const struct figures *f, uint32_t count)
+static void leaders(struct cr_text *out, const struct cr_node_figures *f, uint32_t count)
 {
     cr_metrics_head(out, "creto_validator_suspended", "gauge",
                     "1 when it may not lead now, by reason.");
@@ -166,16 +149,19 @@ static void leaders(struct cr_text *out, const struct figures *f, uint32_t count
     }
 }
 
-static void accused(struct cr_text *out, const struct figures *f, uint32_t count)
+static void accused(struct cr_text *out, const struct cr_node_figures *f, uint32_t count)
 {
     static const char *const about[CR_ATTESTED_COUNT] = {"commit", "effects", "state-root"};
     static const char *const refusals[CR_CERTIFY_REFUSALS] = {"malformed", "forged", "unasked",
                                                               "too-many"};
     cr_metrics_head(out, "creto_validator_offence", "gauge",
                     "1 when an offence of it is recorded on the chain.");
+    struct cr_authors offenders = {0};
+    for (uint32_t i = 0; i < f->offences_count; i++)
+        cr_authors_add(&offenders, f->offences[i].author);
     for (uint32_t i = 0; i < count; i++)
         cr_text_print(out, "creto_validator_offence{validator=\"%s\"} %d\n", label_of(f, i),
-                      cr_authors_has(&f->offenders, i));
+                      cr_authors_has(&offenders, i));
     cr_metrics_head(out, "creto_validator_contradicts", "gauge",
                     "1 when its newest attestation differs from our own value.");
     for (uint32_t kind = 0; kind < CR_ATTESTED_COUNT; kind++) {
@@ -303,8 +289,8 @@ static void client_keys(struct cr_text *out, const struct cr_keycache_stats *key
         "Valid signatures of clients that came again and were not verified again.", keys->repeated);
 }
 
-static void inputs(struct cr_text *out, const struct cr_net_stats *net,
-                   const struct cr_node_counters *counters, struct cr_keycache *keycache)
+static void inputs(struct cr_text *out, const struct cr_node_figures *f,
+                   struct cr_keycache *keycache)
 {
     struct cr_keycache_stats keys;
     cr_keycache_stats(keycache, &keys);
@@ -328,22 +314,24 @@ static void inputs(struct cr_text *out, const struct cr_net_stats *net,
         "Cross-checks in which OpenSSL had another verdict.", verifier.mismatches);
     one(out, "creto_sign_failures_total", "counter",
         "Own signatures that were wrong and were not given away.", cr_sign_failures());
-    one(out, "creto_vertex_memory_bytes", "gauge", "Vertices in memory.", counters->body_bytes);
+    one(out, "creto_vertex_memory_bytes", "gauge", "Vertices in memory.", f->body_bytes);
     one(out, "creto_vertex_memory_bytes_max", "gauge", "Most that they may take.",
-        counters->body_bytes_max);
+        f->body_bytes_max);
     one(out, "creto_vertices_read_total", "counter", "Vertices read back from the log.",
-        counters->bodies_read);
+        f->bodies_read);
     one(out, "creto_ranges_served_total", "counter", "Ranges of old commits served.",
-        counters->ranges_served);
+        f->counters.ranges_served);
     one(out, "creto_datagrams_bad_total", "counter",
-        "Datagrams that belong to no connection or do not decrypt.", net->datagrams_bad);
+        "Datagrams that belong to no connection or do not decrypt.", f->net.datagrams_bad);
     one(out, "creto_handshakes_bad_total", "counter",
-        "Connections refused: wrong key, wrong genesis, not a validator.", net->handshakes_bad);
-    one(out, "creto_loop_wakeups_total", "counter", "Turns of the main loop.", counters->wakeups);
+        "Connections refused: wrong key, wrong genesis, not a validator.", f->net.handshakes_bad);
+    one(out, "creto_loop_wakeups_total", "counter", "Turns of the main loop.", f->counters.wakeups);
 }
 
-static void delays(struct cr_text *out, const struct figures *f)
+static void delays(struct cr_text *out, const struct cr_node_figures *f, struct cr_mempool *mempool)
 {
+    struct cr_mempool_delays delays;
+    cr_mempool_delays(mempool, &delays);
     cr_metrics_head(out, "creto_commit_seconds", "histogram",
                     "From the proposal of an own vertex to its commit.");
     cr_metrics_histogram(out, "creto_commit_seconds", "", &f->measures.commit_us, DELAY_BUCKET_US);
@@ -353,11 +341,11 @@ static void delays(struct cr_text *out, const struct figures *f)
                          WORK_BUCKET_US);
     cr_metrics_head(out, "creto_final_seconds", "histogram",
                     "From the arrival of a transaction at this node to a stage.");
-    if (f->delays.proposed_us.count > 0)
-        cr_metrics_histogram(out, "creto_final_seconds", "stage=\"proposed\"",
-                             &f->delays.proposed_us, DELAY_BUCKET_US);
-    if (f->delays.final_us.count > 0)
-        cr_metrics_histogram(out, "creto_final_seconds", "stage=\"final\"", &f->delays.final_us,
+    if (delays.proposed_us.count > 0)
+        cr_metrics_histogram(out, "creto_final_seconds", "stage=\"proposed\"", &delays.proposed_us,
+                             DELAY_BUCKET_US);
+    if (delays.final_us.count > 0)
+        cr_metrics_histogram(out, "creto_final_seconds", "stage=\"final\"", &delays.final_us,
                              DELAY_BUCKET_US);
 }
 
@@ -384,35 +372,14 @@ static void traffic(struct cr_text *out, const struct cr_net_class_stats *classe
     }
 }
 
-static void copy_figures(struct cr_node *node, struct figures *f)
-{
-    pthread_mutex_lock(&node->status_lock);
-    f->status = node->status;
-    f->core = node->core_stats;
-    f->executor = node->executor_stats;
-    f->counters = node->counters_shown;
-    f->measures = node->measures_shown;
-    f->records = node->peers_shown;
-    f->certify = node->certify_shown;
-    f->offenders = (struct cr_authors){0};
-    for (uint32_t i = 0; i < node->offences_count; i++)
-        cr_authors_add(&f->offenders, node->offences[i].author);
-    f->outlook = node->outlook_shown;
-    f->net = node->net_stats;
-    for (uint32_t i = 0; i < CR_VALIDATORS_MAX; i++) {
-        f->peers[i] = node->peer_stats[i];
-        f->ahead_ms[i] = node->ahead_ms[i];
-    }
-    pthread_mutex_unlock(&node->status_lock);
-    cr_mempool_delays(node->mempool, &f->delays);
-}
-
 void cr_node_metrics(void *context, struct cr_text *out)
 {
     struct cr_node *node = context;
-    struct figures *f = malloc(sizeof *f);
+    struct cr_node_figures *f = malloc(sizeof *f);
     if (!f) return;
-    copy_figures(node, f);
+    pthread_mutex_lock(&node->status_lock);
+    *f = node->figures;
+    pthread_mutex_unlock(&node->status_lock);
     consensus(out, &f->core);
     ledger(out, &f->executor);
     protocol(out, &f->outlook);
@@ -455,9 +422,9 @@ void cr_node_metrics(void *context, struct cr_text *out)
     accused(out, f, count);
     storage(out, node);
     workers(out, node->verify);
-    inputs(out, &f->net, &f->counters, node->keycache);
+    inputs(out, f, node->keycache);
     traffic(out, f->net.classes);
-    delays(out, f);
+    delays(out, f, node->mempool);
     cr_meter_print(&f->measures.meter, out);
     free(f);
 }

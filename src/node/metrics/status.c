@@ -141,7 +141,7 @@ static void fill_sync(struct cr_node *node, const struct cr_core_stats *core,
                       struct cr_node_sync *sync)
 {
     if (!core->syncing) return;
-    if (!node->status.syncing) {
+    if (!node->figures.status.syncing) {
         node->sync_began_us = node->now_us;
         node->sync_began_index = core->commit_index;
     }
@@ -226,9 +226,8 @@ static void fill(struct cr_node *node, const struct cr_core_stats *core, struct 
  * happened since the last call. */
 static void report_recovery(struct cr_node *node, const struct cr_probe_stats *probe)
 {
-    const struct cr_probe_stats before = node->probe;
+    const struct cr_probe_stats before = node->figures.core.probe;
     const bool found = probe->lost && !before.lost;
-    node->probe = *probe;
     if (found) {
         cr_report(CR_LOG_LEVEL_WARN, "consensus", "signing-state-lost",
                   "guard=%s text=\"this node does not know what consensus.key has signed; it signs "
@@ -258,57 +257,55 @@ static void report_wrong_signatures(struct cr_node *node)
               failures);
 }
 
-void cr_node_update_status(struct cr_node *node)
+static void report_readiness(const struct cr_node_status *before, const struct cr_node_status *now)
 {
-    struct cr_core_stats core;
-    struct cr_node_status status = {0};
-    struct cr_executor_stats executor;
-    int64_t ahead_ms[CR_VALIDATORS_MAX];
-    cr_core_stats(node->view->core, &core);
-    cr_executor_stats(node->executor, &executor);
-    if (core.pausing) node->commit_us = node->now_us; /* pauses between commits are no fault */
-    report_recovery(node, &core.probe);
-    report_wrong_signatures(node);
-    cr_node_watch_space(node);
-    cr_monitor_update(node);
-    fill(node, &core, &status);
-    cr_node_compare_clocks(node, &core, ahead_ms, status.wrong_clocks, sizeof status.wrong_clocks);
-    if (executor.evidence != node->executor_stats.evidence) cr_host_on_evidence(node->host);
-    cr_signaller_run(&node->signaller, node->now_us,
-                     node->view->spoken && cr_host_is_member(node->view) && !node->view->halted);
-    pthread_mutex_lock(&node->status_lock);
-    const bool was_ready = node->status.ready;
-    const bool differs = strcmp(node->status.not_ready_because, status.not_ready_because) != 0;
-    node->status = status;
-    node->core_stats = core;
-    memcpy(node->ahead_ms, ahead_ms, sizeof node->ahead_ms);
-    node->executor_stats = executor;
-    node->counters_shown = node->counters;
-    node->counters_shown.body_bytes = node->bodies.bytes_used;
-    node->counters_shown.body_bytes_max = node->bodies.bytes_max;
-    node->counters_shown.bodies_read = node->bodies.reads_total;
-    node->measures_shown = node->monitor.measures;
-    node->peers_shown = node->view->peers;
-    node->certify_shown = cr_certify_stats(node->view->certify);
-    node->outlook_shown = node->signaller.outlook;
-    node->offences_count = 0;
+    if (now->ready && !before->ready) {
+        cr_crash_note_ready();
+        cr_report(CR_LOG_LEVEL_INFO, "node", "ready", "round=%u commit=%" PRIu64, now->round,
+                  now->commit_index);
+    } else if (!now->ready && strcmp(before->not_ready_because, now->not_ready_because) != 0) {
+        cr_report(CR_LOG_LEVEL_INFO, "node", "not-ready", "because=\"%s\"", now->not_ready_because);
+    }
+}
+
+static void gather_figures(struct cr_node *node, struct cr_node_figures *f)
+{
+    cr_core_stats(node->view->core, &f->core);
+    cr_executor_stats(node->executor, &f->executor);
+    if (f->core.pausing) node->commit_us = node->now_us; /* pauses between commits are no fault */
+    f->status = (struct cr_node_status){0};
+    fill(node, &f->core, &f->status);
+    cr_node_compare_clocks(node, &f->core, f->ahead_ms, f->status.wrong_clocks,
+                           sizeof f->status.wrong_clocks);
+    f->counters = node->counters;
+    f->body_bytes = node->bodies.bytes_used;
+    f->body_bytes_max = node->bodies.bytes_max;
+    f->bodies_read = node->bodies.reads_total;
+    f->measures = node->monitor.measures;
+    f->peers = node->view->peers;
+    f->certify = cr_certify_stats(node->view->certify);
+    f->outlook = node->signaller.outlook;
+    if (node->net) cr_net_stats(node->net, &f->net);
+    f->offences_count = 0;
     for (uint32_t i = 0; i < node->view->committee.validators_count; i++) {
         const struct cr_entry_offence *offence = cr_host_offence(node->host, i);
-        if (offence) node->offences[node->offences_count++] = *offence;
+        if (offence) f->offences[f->offences_count++] = *offence;
+        if (node->net) cr_net_peer_stats(node->net, i, &f->connections[i]);
     }
-    if (node->net) cr_net_stats(node->net, &node->net_stats);
-    for (uint32_t i = 0; node->net && i < node->view->committee.validators_count; i++)
-        cr_net_peer_stats(node->net, i, &node->peer_stats[i]);
+}
+
+void cr_node_update_status(struct cr_node *node)
+{
+    struct cr_node_figures *next = &node->next_figures;
+    const struct cr_node_status before = node->figures.status;
+    gather_figures(node, next);
+    report_recovery(node, &next->core.probe);
+    report_wrong_signatures(node);
+    pthread_mutex_lock(&node->status_lock);
+    node->figures = *next;
     pthread_mutex_unlock(&node->status_lock);
     node->status_us = node->now_us;
-    if (status.ready && !was_ready) {
-        cr_crash_note_ready();
-        cr_report(CR_LOG_LEVEL_INFO, "node", "ready", "round=%u commit=%" PRIu64, status.round,
-                  status.commit_index);
-    } else if (!status.ready && differs) {
-        cr_report(CR_LOG_LEVEL_INFO, "node", "not-ready", "because=\"%s\"",
-                  status.not_ready_because);
-    }
+    report_readiness(&before, &next->status); /* afterwards: /readyz agrees with the line */
 }
 
 /* ---- memory and threads, for the log ---- */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* payment.pml: a payment that is repeated until it has an outcome is made once (docs/guides/payments.md, Outcomes).
+/* payment.pml: a payment that is repeated until it has an outcome is made once (docs/guides/payments.md).
  *
  * A command stores the signed transaction, sends it to one of two nodes, and forgets it when the
  * outcome is known; then the payment is over, or, if the transaction has expired, the next run signs

@@ -137,16 +137,16 @@ void cr_core_reputation_stats(const struct cr_core *core, struct cr_reputation_s
 void cr_core_check(const struct cr_core *core)
 {
     const struct cr_dag *dag = &core->dag;
-    CR_ASSERT(dag->gc_round == core->chain.gc_round);               /* I7 */
-    CR_ASSERT(core->chain.leader_round == core->decider.delivered); /* I5 */
-    CR_ASSERT(core->stored <= core->sequence);                      /* I1 */
-    CR_ASSERT(core->own.round <= core->own.proposed);               /* I1 */
-    CR_ASSERT(dag->ready_count == 0);                               /* I2 */
+    CR_ASSERT(dag->gc_round == core->chain.gc_round);               /* P7 */
+    CR_ASSERT(core->chain.leader_round == core->decider.delivered); /* P5 */
+    CR_ASSERT(core->stored <= core->sequence);                      /* P1 */
+    CR_ASSERT(core->own.round <= core->own.proposed);               /* P1 */
+    CR_ASSERT(dag->ready_count == 0);                               /* P2 */
     CR_ASSERT(core->executed_index <= core->chain.index);
     CR_ASSERT(cr_committee_stake_of(core->committee, &core->schedule.allowed) >=
-              core->committee->quorum);          /* I8 */
-    cr_dag_check(dag, core->chain.leader_round); /* I2, I3, I9 */
-    cr_decider_check(&core->decider);            /* I4 */
+              core->committee->quorum);          /* P8 */
+    cr_dag_check(dag, core->chain.leader_round); /* P2, P3, P9 */
+    cr_decider_check(&core->decider);            /* P4 */
     const uint64_t waiting_max = core->config.waiting_bytes_max;
     for (uint32_t a = 0; waiting_max > 0 && a < core->validators_count; a++)
         CR_ASSERT(dag->memory_by[a] <= waiting_max);

@@ -159,8 +159,9 @@ static void effects_digest_is_as_documented(void **unused)
     world_close(world);
 }
 
-/* Goal: the example of docs/spec/execution.md, "Effects digest", is what the ledger hashes. Method:
- * execute the commit that it describes; the example ends with the digest of all before it. */
+/* Goal: the example of docs/spec/protocol-1.md, "Effects digest", is what the ledger hashes.
+ * Method: execute the commit that it describes; the example ends with the digest of all before
+ * it. */
 static void documented_commit_has_its_digest(void **unused)
 {
     (void)unused;

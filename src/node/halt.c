@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* halt.c: the safety halt (docs/spec/decisions.md 5.4, docs/reference/exit-codes.md). The node
+/* halt.c: the safety halt (docs/spec/decisions.md 5.4, docs/guides/incidents.md). The node
  * signs nothing more and writes what it knows of the reason to DATA/halted.json. While that file
  * exists, the node does not start, so an operator has to read it first. */
 #include <errno.h>

@@ -331,7 +331,7 @@ static void the_lifetime_of_transactions_follows_the_epoch(void **state)
 }
 
 /* Must hold: the table of an epoch has the hash of the settings in force in it, also after they
- * have changed again; that hash is the one of docs/reference/settings.md. */
+ * have changed again; that hash is the one of docs/spec/governance.md. */
 static void the_table_of_an_epoch_covers_its_settings(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/reference/settings.md, Settings and Ledger time, as far as the economy depends on them."""
+"""docs/reference/settings.md and ledger time, as far as the economy depends on them."""
 from cases import reach
 
 YEAR = 366 * 24 * 3600 * 1000

@@ -125,8 +125,7 @@ enum MHD_Result cr_answer_problem(struct cr_request *request, const struct cr_pr
     json_t *json =
         json_pack("{s:s, s:s, s:i, s:o, s:s}", "type", type, "title", problem->title, "status",
                   (int)problem->status, "detail", detail_json(text), "outcome", problem->outcome);
-    if (json && problem->id)
-        json_object_set_new(json, "id", cr_json_hex(problem->id->bytes, CR_HASH_BYTES));
+    if (json && problem->id) json_object_set_new(json, "id", cr_json_id(problem->id));
     if (json && problem->extra_name) {
         json_object_set_new(json, problem->extra_name,
                             problem->extra_value ? json_string(problem->extra_value)
@@ -138,26 +137,6 @@ enum MHD_Result cr_answer_problem(struct cr_request *request, const struct cr_pr
     struct MHD_Response *response = response_of(json);
     add_headers(response, problem);
     return answer(request, problem->status, "application/problem+json", response);
-}
-
-json_t *cr_json_hex(const uint8_t *bytes, size_t count)
-{
-    char *text = malloc(2 * count + 1);
-    if (!text) {
-        out_of_memory = true;
-        return NULL;
-    }
-    cr_hex_encode(bytes, count, text);
-    json_t *json = json_string(text);
-    free(text);
-    return json;
-}
-
-json_t *cr_json_bytes(const uint8_t *bytes, size_t count)
-{
-    json_t *text = json_stringn((const char *)bytes, count);
-    if (text) return text;
-    return json_pack("{s:o}", "hex", cr_json_hex(bytes, count));
 }
 
 void cr_request_node_status(struct cr_request *request, struct cr_node_status *out)

@@ -6,7 +6,6 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include <jansson.h>
 #include <microhttpd.h>
 
 #include "api/api.h"
@@ -15,6 +14,7 @@
 #include "api/wait.h"
 #include "api/work.h"
 #include "ledger/view.h"
+#include "json/value.h"
 
 enum {
     CR_BODY_BYTES_MAX = 1024 * 1024,
@@ -150,14 +150,11 @@ struct cr_problem {
 };
 enum MHD_Result cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,
                                   const char *detail, ...) __attribute__((format(printf, 3, 4)));
-json_t *cr_json_hex(const uint8_t *bytes, size_t count);
 /* A fraction of 2^32, as a number from 0 to 1. */
 static inline json_t *cr_json_ratio(uint64_t fraction)
 {
     return json_real((double)fraction / (double)(UINT64_C(1) << 32));
 }
-/* A string where the bytes are UTF-8, {"hex"} otherwise. */
-json_t *cr_json_bytes(const uint8_t *bytes, size_t count);
 enum MHD_Result cr_answer_malformed(struct cr_request *request, const char *why);
 /* 404; the outcome is "unknown" while this node may be behind. */
 enum MHD_Result cr_answer_missing(struct cr_request *request, const char *label, const char *what);
@@ -186,12 +183,7 @@ enum MHD_Result cr_serve_record_at(struct cr_request *request, const uint8_t *ke
 void cr_request_park(void *context);
 void cr_request_leave(struct cr_request *request);
 
-/* ---- JSON form of a transaction (tx_json.c) ---- */
-/* Encodes the JSON into `bytes` (CR_TX_BYTES_MAX). CR_ERR_FULL: out of memory. After another
- * failure `why` names the field. */
-CR_MUST_CHECK enum cr_err cr_tx_from_json(const json_t *json, uint8_t *bytes, size_t bytes_max,
-                                          size_t *count, char why[160]);
-
+/* ---- reading the state ---- */
 /* The results of its operations, as a list. NULL: not known here. Takes a snapshot itself. */
 json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id);
 /* The agreed time of a commit. NULL: it is pruned. */

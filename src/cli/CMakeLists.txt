@@ -19,5 +19,5 @@ cr_layer(cli
     TESTS options_test.c shell_test.c
         query/status_test.c
         setup/explain_test.c
-    USES base crypto crypto_ossl wire consensus ledger core os store config audit client node
+    USES base crypto crypto_ossl wire consensus ledger core os json store config audit client node
     LIBS cr_dep_jansson cr_dep_openssl Threads::Threads)

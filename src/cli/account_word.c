@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/group_json.h"
 #include "ledger/governance/groups.h"
+#include "json/group.h"
 
 static int read_group(const char *path, json_t *json, struct cr_genesis_group *out)
 {

@@ -105,6 +105,7 @@ bool cr_cli_localnet_home(const char *flag, char *out)
 const char *cr_cli_reason(enum cr_err err)
 {
     if (err == CR_ERR_NOT_FOUND) return "its folder does not exist";
+    if (err == CR_ERR_TOO_BIG) return "the path is too long";
     return err == CR_ERR_IO && errno != 0 ? strerror(errno) : cr_err_text(err);
 }
 

@@ -15,6 +15,7 @@
 #include "crypto/keys.h"
 #include "ledger/genesis.h"
 #include "node/node.h"
+#include "json/tx_file.h"
 
 #define CR_API_PRESET "http://127.0.0.1:7080"
 
@@ -151,6 +152,8 @@ CR_MUST_CHECK enum cr_err cr_cli_replace_file(const char *path, const char *text
 /* Reads a JSON file, or standard input if `path` is "-". NULL: printed the failure and set the exit
  * code. */
 json_t *cr_cli_load_json(const char *path, int *code);
+/* The same for a file of operations (json/tx_file.h). */
+json_t *cr_cli_load_operations(const char *path, cr_account_finder *find, int *code);
 /* The same for files that grow with a chain or a committee: certificates, and the proof of a
  * fork. */
 json_t *cr_cli_load_long_json(const char *path, int *code);

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
-#include "config/json_members.h"
+#include "json/members.h"
 
 static bool decode_key(const json_t *hex, enum cr_alg alg, struct cr_public_key *out)
 {

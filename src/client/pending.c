@@ -14,9 +14,17 @@
 #include <unistd.h>
 
 #include "config/path.h"
+#include "config/text_file.h"
 #include "crypto/hash.h"
+#include "json/parse.h"
 
-enum { FORMAT = 1 };
+enum { FORMAT = 1, FILE_BYTES_MAX = 8 << 20 }; /* twice the largest file of operations */
+
+const char *cr_pending_error_text(enum cr_err err)
+{
+    return err == CR_ERR_TOO_BIG ? "it has more than 8 MiB, or its path is too long"
+                                 : cr_err_text(err);
+}
 
 void cr_pending_name(const struct cr_tx *fields, const char *client_id, const json_t *operations,
                      char name[CR_PENDING_NAME_BYTES])
@@ -72,23 +80,22 @@ static bool is_current(int fd, const char *path)
            ours.st_dev == named.st_dev;
 }
 
-/* NFS locks only a file that is open for writing. */
+/* NFS locks only a file that is open for writing. A FIFO in its place must not block. */
 static int open_to_lock(const char *path, int flags)
 {
-    const int fd = open(path, O_RDWR | O_CLOEXEC | flags);
+    const int fd = open(path, O_RDWR | O_CLOEXEC | O_NONBLOCK | flags);
     const bool is_read_only = fd < 0 && (errno == EACCES || errno == EROFS);
-    return is_read_only ? open(path, O_RDONLY | O_CLOEXEC | flags) : fd;
-}
-
-/* json_loadfd would make a system call for each byte. */
-static size_t read_part(void *buffer, size_t bytes_max, void *fd)
-{
-    return (size_t)read(*(int *)fd, buffer, bytes_max);
+    return is_read_only ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | flags) : fd;
 }
 
 static enum cr_err load(struct cr_pending *p)
 {
-    p->json = json_load_callback(read_part, &p->fd, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
+    char why[CR_JSON_WHY_BYTES];
+    struct cr_text_file file;
+    if (!cr_text_file_read(p->fd, FILE_BYTES_MAX, &file))
+        return errno == EFBIG ? CR_ERR_TOO_BIG : CR_ERR_CORRUPT;
+    p->json = cr_json_parse(file.text, file.count, JSON_ALLOW_NUL, why);
+    cr_text_file_free(&file);
     return p->json != NULL && decode(p) ? CR_OK : CR_ERR_CORRUPT;
 }
 
@@ -96,7 +103,7 @@ enum cr_err cr_pending_look(const char *folder, const char *name, struct cr_pend
 {
     char path[CR_PATH_BYTES_MAX];
     if (!set_names(out, folder, name) || !path_of(out, path)) return CR_ERR_TOO_BIG;
-    out->fd = open(path, O_RDONLY | O_CLOEXEC);
+    out->fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     return out->fd < 0 ? cr_path_error(errno) : load(out);
 }
 
@@ -213,16 +220,12 @@ enum cr_err cr_pending_create(const char *folder, const char *name, const struct
                               const uint8_t *bytes, const json_t *operations, bool once,
                               struct cr_pending *out)
 {
-    char path[CR_PATH_BYTES_MAX], aside[CR_PATH_BYTES_MAX], id[2 * CR_HASH_BYTES + 1];
+    char path[CR_PATH_BYTES_MAX], aside[CR_PATH_BYTES_MAX];
     if (!set_names(out, folder, name) || !path_of(out, path)) return CR_ERR_TOO_BIG;
-    char *hex = malloc(2 * (size_t)tx->bytes_count + 1);
-    if (hex == NULL) return CR_ERR_FULL;
-    cr_hex_encode(bytes, tx->bytes_count, hex);
-    cr_hex_encode(tx->id.bytes, CR_HASH_BYTES, id);
-    out->json = json_pack("{s:i, s:s, s:I, s:b, s:O, s:s}", "format", FORMAT, "id", id, "signed_at",
-                          (json_int_t)time(NULL), "once", once, "operations", operations,
-                          "transaction", hex);
-    free(hex);
+    out->json =
+        json_pack("{s:i, s:o, s:I, s:b, s:O, s:o}", "format", FORMAT, "id", cr_json_id(&tx->id),
+                  "signed_at", (json_int_t)time(NULL), "once", once, "operations", operations,
+                  "transaction", cr_json_hex(bytes, tx->bytes_count));
     if (out->json == NULL || !decode(out)) return CR_ERR_FULL;
     enum cr_err err = write_temporary(out, aside, &out->fd);
     if (err != CR_OK) return err;

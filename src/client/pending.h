@@ -56,4 +56,7 @@ CR_MUST_CHECK enum cr_err cr_pending_finish(struct cr_pending *pending,
 CR_MUST_CHECK enum cr_err cr_pending_remove(struct cr_pending *pending);
 void cr_pending_close(struct cr_pending *pending);
 
+/* What an error of these functions means, for a message that names the file. */
+const char *cr_pending_error_text(enum cr_err err);
+
 #endif

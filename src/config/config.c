@@ -487,6 +487,8 @@ static enum cr_err load_file(struct cr_config *config, struct cr_config_failure 
     (void)snprintf(path, sizeof path, "%s/creto.conf", config->home);
     if (!cr_text_file_open(path, FILE_BYTES_MAX, &text)) {
         if (errno == ENOENT) return CR_OK;
+        if (errno == EFBIG)
+            return fail(failure, "%s is too large: it may have %d MiB", path, FILE_BYTES_MAX >> 20);
         return fail(failure, "cannot read %s: %s", path, strerror(errno));
     }
     struct file file = {.config = config, .failure = failure, .path = path, .at = text.text};

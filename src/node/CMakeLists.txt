@@ -16,7 +16,7 @@ cr_layer(node
         pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/vertex_signer_test.c
         upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
-    USES base crypto crypto_ossl wire dag consensus ledger peer core host os store net verify config audit api
+    USES base crypto crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
     LIBS cr_dep_jansson)
 target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 # peer_address_test is the resolver.

@@ -14,6 +14,7 @@
 #include "ledger/validators.h"
 #include "node/halt.h"
 #include "wire/evidence.h"
+#include "json/value.h"
 
 enum {
     COMMITS_SHOWN = 8,
@@ -22,12 +23,8 @@ enum {
 
 static json_t *hex(const uint8_t *bytes, size_t count)
 {
-    char *text = malloc(2 * count + 1);
-    if (!text) return json_null();
-    cr_hex_encode(bytes, count, text);
-    json_t *json = json_string(text);
-    free(text);
-    return json;
+    json_t *json = cr_json_hex(bytes, count);
+    return json ? json : json_null();
 }
 
 static json_t *hash(const struct cr_hash *digest)

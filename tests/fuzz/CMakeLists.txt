@@ -44,8 +44,8 @@ cr_fuzz(guard_fuzz store)
 cr_fuzz(state_fuzz store)
 cr_fuzz(state_open_fuzz store RUNS 500) # each opens a state
 cr_fuzz(inbox_fuzz net)
-cr_fuzz(tx_json_fuzz api)
-cr_fuzz(proposal_fuzz api)
+cr_fuzz(tx_json_fuzz json)
+cr_fuzz(proposal_fuzz json)
 cr_fuzz(prefer_fuzz api)
 cr_fuzz(request_fuzz api RUNS 4000) # each opens a connection
 cr_fuzz(genesis_fuzz config RUNS 4000) # each clears three megabytes
@@ -56,6 +56,6 @@ cr_fuzz(key_file_fuzz cli RUNS 4000) # OpenSSL makes the keys
 cr_fuzz(manifest_fuzz cli)
 cr_fuzz(proof_file_fuzz cli)
 cr_fuzz(pending_fuzz client RUNS 4000)
-cr_fuzz(tx_file_fuzz client)
+cr_fuzz(tx_file_fuzz json)
 
 cr_program(fuzz_seeds SOURCES seeds.c operation_seeds.c USES wire consensus core store)

@@ -3,8 +3,7 @@
 
 #include <string.h>
 
-#include "api/routes/groups.h"
-#include "config/op_json.h"
+#include "json/op.h"
 
 /* Members and settings are sorted when they are read, and may be such that a user cannot write. */
 static void check_operation(const struct cr_op_form *form, const struct cr_op *op, json_t *json)
@@ -17,7 +16,7 @@ static void check_operation(const struct cr_op_form *form, const struct cr_op *o
         json_object_del(json, "group");
         json_object_del(json, "operations");
     }
-    CR_ASSERT(cr_op_json_form(json) == form && cr_op_json_read(form, json, &read, why));
+    CR_ASSERT(cr_op_json_read(json, NULL, 0, &read, why) && read.op.type == form->type);
     for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
         const struct cr_field_value a = cr_op_field(op, field->kind);
         const struct cr_field_value b = cr_op_field(&read.op, field->kind);
@@ -34,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     if (bytes_count > CR_PROPOSAL_BYTES_MAX ||
         cr_tx_decode_unsigned(bytes, bytes_count, &tx) != CR_OK)
         return 0;
-    json_t *list = cr_json_operations(&tx);
+    json_t *list = cr_json_operations_opened(&tx);
     CR_ASSERT(json_array_size(list) == tx.ops_count);
     for (size_t i = 0, position = 0; cr_tx_op_next(&tx, &position, &op); i++) {
         const struct cr_op_form *form = cr_op_form_find(op.type);

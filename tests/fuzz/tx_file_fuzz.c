@@ -1,7 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "fuzz.h"
 
-#include "client/tx_file.h"
+#include <stdlib.h>
+#include <string.h>
+
+#include "json/tx_file.h"
+
+static bool find_account(const char *word, struct cr_hash *out)
+{
+    *out = cr_hash_of(word, strlen(word));
+    return word[0] == 'k';
+}
 
 /* Operations written by users are refused with a message, or give a transaction that either decodes
  * or exceeds a limit of the binary form. */
@@ -16,7 +25,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     struct cr_tx_builder builder;
     struct cr_hash id;
     struct cr_tx tx;
-    json_t *root = json_loadb((const char *)bytes, bytes_count, JSON_ALLOW_NUL, NULL);
+    char *text = calloc(1, bytes_count + 1);
+    CR_ASSERT(text != NULL);
+    if (bytes_count > 0) memcpy(text, bytes, bytes_count);
+    json_t *root = cr_tx_file_parse(text, bytes_count, find_account, &failure);
+    free(text);
+    CR_ASSERT(root != NULL || failure.text[0] != 0);
     if (!root) return 0;
     cr_tx_begin(&builder, tx_bytes, sizeof tx_bytes, &fields);
     if (cr_tx_file_read(root, &file, &failure) != CR_OK ||

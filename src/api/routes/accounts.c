@@ -11,7 +11,7 @@
 /* NULL for zeros: json_pack leaves such a member out. */
 static json_t *id_json(const struct cr_hash *id)
 {
-    return cr_hash_is_zero(id) ? NULL : cr_json_hex(id->bytes, CR_HASH_BYTES);
+    return cr_hash_is_zero(id) ? NULL : cr_json_id(id);
 }
 
 /* ---- GET /v1/accounts/{id} ---- */
@@ -54,8 +54,8 @@ static json_t *keys_json(const struct cr_view *view, const struct cr_hash *id,
 static json_t *account_json(const struct cr_hash *id, const struct cr_account *account)
 {
     const struct cr_public_key *key = &account->key;
-    return json_pack("{s:o, s:s*, s:o*, s:I, s:I}", "id", cr_json_hex(id->bytes, CR_HASH_BYTES),
-                     "algorithm", cr_alg_name(key->alg), "key",
+    return json_pack("{s:o, s:s*, s:o*, s:I, s:I}", "id", cr_json_id(id), "algorithm",
+                     cr_alg_name(key->alg), "key",
                      key->alg != 0 ? cr_json_hex(key->bytes, cr_alg_key_bytes(key->alg)) : NULL,
                      "balance", (json_int_t)account->balance, "registered_at",
                      (json_int_t)account->registered_at);
@@ -110,9 +110,9 @@ static json_t *organisation_json(const struct cr_view *view, const struct cr_has
 {
     const struct cr_quota *quota = &organisation->quota;
     const struct cr_usage usage = cr_usage_at(&organisation->usage, &view->context);
-    return json_pack("{s:o, s:o, s:o, s:o, s:I}", "id", cr_json_hex(id->bytes, CR_HASH_BYTES),
-                     "quota", amounts_json(quota->transactions, quota->bytes, quota->accounts),
-                     "used", amounts_json(usage.transactions, usage.bytes, organisation->enrolled),
+    return json_pack("{s:o, s:o, s:o, s:o, s:I}", "id", cr_json_id(id), "quota",
+                     amounts_json(quota->transactions, quota->bytes, quota->accounts), "used",
+                     amounts_json(usage.transactions, usage.bytes, organisation->enrolled),
                      "window", window_json(view, &usage), "commit_index",
                      (json_int_t)view->context.commit_index - 1);
 }
@@ -149,7 +149,7 @@ enum MHD_Result cr_serve_prefix(struct cr_request *request)
     if (!cr_read_end(request)) return MHD_NO;
     if (count == 0)
         return cr_answer_missing(request, "no-such-prefix", "it begins with no reserved prefix");
-    return cr_answer_json(request, MHD_HTTP_OK,
-                          json_pack("{s:o, s:o}", "prefix", cr_json_bytes(key, count), "owner",
-                                    cr_json_hex(owner.bytes, CR_HASH_BYTES)));
+    return cr_answer_json(
+        request, MHD_HTTP_OK,
+        json_pack("{s:o, s:o}", "prefix", cr_json_bytes(key, count), "owner", cr_json_id(&owner)));
 }

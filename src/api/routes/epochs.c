@@ -66,7 +66,7 @@ static bool add_table(struct cr_request *request, uint64_t epoch, json_t *json)
     json_object_set_new(json, "validators", table);
     json_object_set_new(json, "protocol", json_integer(committee.protocol));
     if (committee.protocol < CR_PROTOCOL_2) return true;
-    json_object_set_new(json, "settings", cr_json_hex(committee.settings.bytes, CR_HASH_BYTES));
+    json_object_set_new(json, "settings", cr_json_id(&committee.settings));
     return true;
 }
 
@@ -89,11 +89,9 @@ static enum MHD_Result answer(struct cr_request *request, const struct cr_epoch_
     const struct cr_hash origin = cr_epoch_origin(genesis_id, epoch);
     json_t *json = json_pack(
         "{s:I, s:o, s:o, s:I, s:o, s:o, s:o}", "epoch", (json_int_t)epoch->number, "origin",
-        cr_json_hex(origin.bytes, CR_HASH_BYTES), "genesis_id",
-        cr_json_hex(genesis_id->bytes, CR_HASH_BYTES), "commit_index", (json_int_t)epoch->index,
-        "commit_digest", cr_json_hex(epoch->digest.bytes, CR_HASH_BYTES), "effects_digest",
-        cr_json_hex(epoch->effects_digest.bytes, CR_HASH_BYTES), "validators_hash",
-        cr_json_hex(epoch->committee.bytes, CR_HASH_BYTES));
+        cr_json_id(&origin), "genesis_id", cr_json_id(genesis_id), "commit_index",
+        (json_int_t)epoch->index, "commit_digest", cr_json_id(&epoch->digest), "effects_digest",
+        cr_json_id(&epoch->effects_digest), "validators_hash", cr_json_id(&epoch->committee));
     if (!add_table(request, epoch->number, json)) {
         json_decref(json);
         return MHD_NO;

@@ -6,13 +6,9 @@
 #include <string.h>
 
 #include "ledger/governance/approvals.h"
+#include "json/op.h"
 
 enum { PAGE_MAX = 100 }; /* proposals: each may have 8 KiB of operations and 128 approvals */
-
-static json_t *id_json(const struct cr_hash *id)
-{
-    return cr_json_hex(id->bytes, CR_HASH_BYTES);
-}
 
 /* ---- groups ---- */
 
@@ -21,7 +17,7 @@ static json_t *member_json(const struct cr_state *state, const struct cr_member 
     struct cr_account account;
     const bool is_group =
         cr_ledger_find_account(state, &member->account, &account) && account.key.alg == 0;
-    return json_pack("{s:o, s:I, s:b}", "account", id_json(&member->account), "weight",
+    return json_pack("{s:o, s:I, s:b}", "account", cr_json_id(&member->account), "weight",
                      (json_int_t)member->weight, "is_group", is_group);
 }
 
@@ -50,7 +46,7 @@ static json_t *approvals_json(struct cr_state_reader *reader,
     for (uint32_t i = 0; i < proposal->approvals_count; i++) {
         const struct cr_approval *approval = &proposal->approvals[i];
         json_array_append_new(list, json_pack("{s:o, s:I, s:o*}", "account",
-                                              id_json(&approval->account), "commit_index",
+                                              cr_json_id(&approval->account), "commit_index",
                                               (json_int_t)approval->commit_index, "timestamp_ms",
                                               cr_commit_time_json(reader, approval->commit_index)));
     }
@@ -91,10 +87,10 @@ static json_t *proposal_json(struct cr_state_reader *reader, const struct cr_vie
     struct cr_tx tx;
     if (!cr_proposals_find_tx(view->context.state, &proposal->id, bytes, &tx)) return NULL;
     json_t *json =
-        json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:I}", "id", id_json(&proposal->id), "group",
-                  id_json(&proposal->group), "proposer", id_json(&proposal->proposer), "mode",
+        json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:I}", "id", cr_json_id(&proposal->id), "group",
+                  cr_json_id(&proposal->group), "proposer", cr_json_id(&proposal->proposer), "mode",
                   (tx.flags & CR_TX_INDEPENDENT) != 0 ? "independent" : "atomic", "operations",
-                  cr_json_operations(&tx), "approvals", approvals_json(reader, proposal),
+                  cr_json_operations_opened(&tx), "approvals", approvals_json(reader, proposal),
                   "valid_until_commit", (json_int_t)proposal->valid_until_commit);
     if (json_object_update_new(json, progress_json(reader, view, proposal)) == 0) return json;
     json_decref(json);

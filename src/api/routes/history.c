@@ -16,8 +16,8 @@ static json_t *given_json(struct cr_search *search, const struct cr_version *ver
     return json_pack("{s:I, s:o*, s:o*, s:o, s:b, s:o}", "version", (json_int_t)version->commit,
                      "timestamp_ms", cr_commit_time_json(search->reader, version->commit), "value",
                      has_value ? cr_json_bytes(op.value, op.value_bytes) : NULL, "owner",
-                     cr_json_hex(version->given_to.bytes, CR_HASH_BYTES), "given", true,
-                     "transaction", cr_json_hex(version->given_by_tx.bytes, CR_HASH_BYTES));
+                     cr_json_id(&version->given_to), "given", true, "transaction",
+                     cr_json_id(&version->given_by_tx));
 }
 
 /* NULL: the version is pruned, or the log cannot be read there. */
@@ -34,9 +34,9 @@ static json_t *version_json(struct cr_search *search, const struct cr_version *v
         json_object_set_new(json, "deleted", json_true());
     } else {
         json_object_set_new(json, "value", cr_json_bytes(op.value, op.value_bytes));
-        json_object_set_new(json, "owner", cr_json_hex(tx.account.bytes, CR_HASH_BYTES));
+        json_object_set_new(json, "owner", cr_json_id(&tx.account));
     }
-    json_object_set_new(json, "transaction", cr_json_hex(tx.id.bytes, CR_HASH_BYTES));
+    json_object_set_new(json, "transaction", cr_json_id(&tx.id));
     return json;
 }
 
@@ -50,7 +50,7 @@ static void add_if_current(struct cr_search *search, const uint8_t *key, uint32_
                                           (json_int_t)record.version, "timestamp_ms",
                                           cr_commit_time_json(search->reader, record.version),
                                           "value", cr_json_bytes(record.value, record.value_bytes),
-                                          "owner", cr_json_hex(record.owner.bytes, CR_HASH_BYTES)));
+                                          "owner", cr_json_id(&record.owner)));
 }
 
 /* ---- GET /v1/history/{key} ---- */

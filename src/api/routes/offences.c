@@ -13,11 +13,10 @@ static json_t *offence_json(struct cr_state_reader *reader, const char *name,
     return json_pack(
         "{s:s, s:i, s:s, s:o, s:I, s:i, s:[o, o], s:I, s:o*, s:o, s:I}", "validator", name,
         "validator_index", (int)o->author, "conflict", cr_conflict_name(o->conflict), "account",
-        cr_json_hex(o->validator.bytes, CR_HASH_BYTES), "epoch", (json_int_t)o->epoch, "round",
-        (int)o->round, "vertices", cr_json_hex(o->first.bytes, CR_HASH_BYTES),
-        cr_json_hex(o->second.bytes, CR_HASH_BYTES), "commit_index", (json_int_t)o->commit_index,
-        "timestamp_ms", cr_commit_time_json(reader, o->commit_index), "reporter",
-        cr_json_hex(o->reporter.bytes, CR_HASH_BYTES), "charged", (json_int_t)o->charged);
+        cr_json_id(&o->validator), "epoch", (json_int_t)o->epoch, "round", (int)o->round,
+        "vertices", cr_json_id(&o->first), cr_json_id(&o->second), "commit_index",
+        (json_int_t)o->commit_index, "timestamp_ms", cr_commit_time_json(reader, o->commit_index),
+        "reporter", cr_json_id(&o->reporter), "charged", (json_int_t)o->charged);
 }
 
 /* The node knows the epoch. The entries are read again, because a charge can rise later. */

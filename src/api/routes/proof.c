@@ -41,10 +41,9 @@ static json_t *proven_json(const struct cr_request *request, const struct proven
     const struct cr_hash effects = cr_summary_digest(&proven->summary);
     uint8_t summary[CR_SUMMARY_BYTES];
     cr_summary_encode(&proven->summary, summary);
-    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o}", "genesis_id",
-                     cr_json_hex(genesis->id.bytes, CR_HASH_BYTES), "commit_index",
-                     (json_int_t)proven->summary.index, "effects_digest",
-                     cr_json_hex(effects.bytes, CR_HASH_BYTES), "entry",
+    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o}", "genesis_id", cr_json_id(&genesis->id),
+                     "commit_index", (json_int_t)proven->summary.index, "effects_digest",
+                     cr_json_id(&effects), "entry",
                      proven->has_entry ? cr_json_hex(proven->entry.bytes, proven->entry.count)
                                        : json_null(),
                      "proof", cr_json_hex(proven->proof, proven->proof_bytes), "summary",

@@ -40,13 +40,13 @@ enum MHD_Result cr_serve_state(struct cr_request *request)
     if (!cr_read_begin(request)) return MHD_NO;
     const bool found = cr_ledger_find_record(cr_state_reader_state(request->api->reader),
                                              (const uint8_t *)key, (uint32_t)key_bytes, &record);
-    json_t *json = found ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key",
-                                     cr_json_bytes((const uint8_t *)key, key_bytes), "value",
-                                     cr_json_bytes(record.value, record.value_bytes), "owner",
-                                     cr_json_hex(record.owner.bytes, CR_HASH_BYTES), "version",
-                                     (json_int_t)record.version, "timestamp_ms",
-                                     cr_commit_time_json(request->api->reader, record.version))
-                         : NULL;
+    json_t *json =
+        found ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key",
+                          cr_json_bytes((const uint8_t *)key, key_bytes), "value",
+                          cr_json_bytes(record.value, record.value_bytes), "owner",
+                          cr_json_id(&record.owner), "version", (json_int_t)record.version,
+                          "timestamp_ms", cr_commit_time_json(request->api->reader, record.version))
+              : NULL;
     if (!cr_read_end(request)) {
         json_decref(json);
         return MHD_NO;
@@ -73,10 +73,9 @@ static json_t *leaders_json(struct cr_request *request, const struct cr_commit_r
         leaders = json_array();
         for (uint32_t i = 0; leaders && i < commit.head.leaders_count; i++) {
             const struct cr_ref leader = cr_commit_view_leader(&commit, i);
-            json_array_append_new(leaders,
-                                  json_pack("{s:i, s:I, s:o}", "validator", (int)leader.author,
-                                            "round", (json_int_t)leader.round, "digest",
-                                            cr_json_hex(leader.digest.bytes, CR_HASH_BYTES)));
+            json_array_append_new(
+                leaders, json_pack("{s:i, s:I, s:o}", "validator", (int)leader.author, "round",
+                                   (json_int_t)leader.round, "digest", cr_json_id(&leader.digest)));
         }
     }
     return leaders;
@@ -87,14 +86,13 @@ static json_t *commit_json(struct cr_request *request, const struct cr_commit_ro
 {
     json_t *json =
         json_pack("{s:I, s:o, s:o, s:i, s:I, s:i}", "index", (json_int_t)row->index, "digest",
-                  cr_json_hex(row->digest.bytes, CR_HASH_BYTES), "effects_digest",
-                  cr_json_hex(row->effects_digest.bytes, CR_HASH_BYTES), "leader_round",
-                  (int)row->leader_round, "timestamp_ms", (json_int_t)row->timestamp_ms,
-                  "transactions", (int)row->txs_count);
+                  cr_json_id(&row->digest), "effects_digest", cr_json_id(&row->effects_digest),
+                  "leader_round", (int)row->leader_round, "timestamp_ms",
+                  (json_int_t)row->timestamp_ms, "transactions", (int)row->txs_count);
     json_t *leaders = leaders_json(request, row, buffer);
     if (json && leaders) json_object_set_new(json, "leaders", leaders);
     if (json && !cr_hash_is_zero(&row->state_root))
-        json_object_set_new(json, "state_root", cr_json_hex(row->state_root.bytes, CR_HASH_BYTES));
+        json_object_set_new(json, "state_root", cr_json_id(&row->state_root));
     return json;
 }
 
@@ -148,9 +146,9 @@ static json_t *status_json(const struct cr_node_status *s, const char *version)
 {
     json_t *json =
         json_pack("{s:s, s:o, s:s, s:i, s:i, s:I, s:i}", "chain", s->chain, "genesis_id",
-                  cr_json_hex(s->genesis_id.bytes, CR_HASH_BYTES), "validator", s->validator,
-                  "validator_index", (int)s->validator_index, "validators",
-                  (int)s->validators_count, "epoch", (json_int_t)s->epoch, "round", (int)s->round);
+                  cr_json_id(&s->genesis_id), "validator", s->validator, "validator_index",
+                  (int)s->validator_index, "validators", (int)s->validators_count, "epoch",
+                  (json_int_t)s->epoch, "round", (int)s->round);
     if (!json) return NULL;
     if (s->validator[0] == 0) { /* no seat in this epoch */
         json_object_set_new(json, "validator", json_null());
@@ -164,10 +162,9 @@ static json_t *status_json(const struct cr_node_status *s, const char *version)
     /* commit_index is what clients can see: ordered and executed. */
     json_object_set_new(json, "commit_index", json_integer((json_int_t)s->executed_index));
     json_object_set_new(json, "ordered_index", json_integer((json_int_t)s->commit_index));
-    json_object_set_new(json, "effects_digest",
-                        cr_json_hex(s->effects_digest.bytes, CR_HASH_BYTES));
+    json_object_set_new(json, "effects_digest", cr_json_id(&s->effects_digest));
     json_object_set_new(json, "checkpoint_index", json_integer((json_int_t)s->checkpoint_index));
-    json_object_set_new(json, "state_root", cr_json_hex(s->state_root.bytes, CR_HASH_BYTES));
+    json_object_set_new(json, "state_root", cr_json_id(&s->state_root));
     json_object_set_new(json, "degraded_level", json_integer((json_int_t)s->degraded_level));
     json_object_set_new(json, "peers_up", json_integer((json_int_t)s->peers_up));
     json_object_set_new(json, "stake_up", json_integer((json_int_t)s->stake_up));
@@ -206,7 +203,7 @@ static void add_commit_digest(struct cr_request *request, const struct cr_node_s
         found = true;
     }
     if (!cr_read_end(request) || !found) return;
-    json_object_set_new(json, "commit_digest", cr_json_hex(row.digest.bytes, CR_HASH_BYTES));
+    json_object_set_new(json, "commit_digest", cr_json_id(&row.digest));
 }
 
 enum MHD_Result cr_serve_status(struct cr_request *request)

@@ -100,9 +100,8 @@ static json_t *record_json(struct cr_search *search, const struct cr_history_key
     }
     return json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key", cr_json_bytes(key->bytes, count), "value",
                      cr_json_bytes(record.value, record.value_bytes), "owner",
-                     cr_json_hex(record.owner.bytes, CR_HASH_BYTES), "version",
-                     (json_int_t)version->commit, "timestamp_ms",
-                     cr_commit_time_json(search->reader, version->commit));
+                     cr_json_id(&record.owner), "version", (json_int_t)version->commit,
+                     "timestamp_ms", cr_commit_time_json(search->reader, version->commit));
 }
 
 static bool has_prefix(const struct list *list)

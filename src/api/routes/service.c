@@ -68,7 +68,7 @@ static json_t *describe(const struct view *view, const struct cr_genesis *genesi
         struct cr_seat holder;
         if (!cr_seats_find(genesis, state, service->epoch, seat, &holder)) continue;
         json_t *item = json_pack("{s:i, s:s, s:o}", "seat", (int)seat, "name", holder.profile.name,
-                                 "validator", cr_json_hex(holder.id.bytes, CR_HASH_BYTES));
+                                 "validator", cr_json_id(&holder.id));
         json_object_update_new(item, view->describe_seat(service, seat));
         json_array_append_new(list, item);
     }

@@ -8,7 +8,7 @@
 
 static json_t *account_json(const struct cr_hash *id)
 {
-    return cr_hash_is_zero(id) ? json_null() : cr_json_hex(id->bytes, CR_HASH_BYTES);
+    return cr_hash_is_zero(id) ? json_null() : cr_json_id(id);
 }
 
 static json_t *settings_json(uint64_t epoch, const struct cr_settings *settings)
@@ -24,7 +24,7 @@ static json_t *settings_json(uint64_t epoch, const struct cr_settings *settings)
     return json_pack("{s:I, s:o, s:o, s:o, s:o}", "epoch", (json_int_t)epoch, "decider",
                      account_json(&settings->decider), "registrar",
                      account_json(&settings->registrar), "settings", values, "hash",
-                     cr_json_hex(hash.bytes, CR_HASH_BYTES));
+                     cr_json_id(&hash));
 }
 
 static json_t *takeover_json(const struct cr_view *view)

@@ -12,6 +12,7 @@
 #include "ledger/governance/admission.h"
 #include "os/clock.h"
 #include "wire/payload.h"
+#include "json/tx.h"
 
 struct wish {
     bool found;
@@ -129,7 +130,7 @@ static json_t *describe(struct cr_request *request, const struct cr_submitted *s
     if (submitted->malformed)
         return json_pack("{s:s, s:s, s:s}", "state", "rejected", "result",
                          cr_result_label(CR_RESULT_MALFORMED), "outcome", "definite");
-    json_t *json = json_pack("{s:o}", "id", cr_json_hex(wait->id.bytes, CR_HASH_BYTES));
+    json_t *json = json_pack("{s:o}", "id", cr_json_id(&wait->id));
     json_object_set_new(json, "state", json_string(state_of(submitted)));
     if (submitted->answer == CR_SUBMIT_FULL)
         json_object_set_new(json, "result", json_string("overloaded"));
@@ -284,29 +285,31 @@ static bool join(struct cr_request *request)
     return request->counted;
 }
 
-static enum MHD_Result submit_json(struct cr_request *request)
+/* Returns the count of `bytes`. 0: see `why`. */
+static size_t read_json(const struct cr_request *request, uint8_t *bytes, struct cr_tx *tx,
+                        char why[CR_JSON_WHY_BYTES])
 {
-    char why[160];
     json_error_t error;
-    size_t count = 0;
-    struct cr_tx tx;
-    uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
+    if (request->body_count == 0) return cr_json_refuse(why, "the body is empty");
     json_t *json = json_loadb((const char *)request->body, request->body_count,
                               JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
-    enum cr_err err = bytes && make_room(request, 1) ? CR_OK : CR_ERR_FULL;
-    snprintf(why, sizeof why, "line %d: %.120s", error.line, error.text);
-    if (request->body_count == 0) snprintf(why, sizeof why, "the body is empty");
-    if (err == CR_OK && !json) err = CR_ERR_MALFORMED;
-    if (err == CR_OK) err = cr_tx_from_json(json, bytes, CR_TX_BYTES_MAX, &count, why);
+    if (!json) return cr_json_refuse(why, "line %d: %.120s", error.line, error.text);
+    const size_t count = cr_tx_json_read(json, bytes, why);
     json_decref(json);
-    if (err == CR_OK && cr_tx_decode(bytes, count, &tx) != CR_OK) {
-        err = CR_ERR_MALFORMED;
-        snprintf(why, sizeof why, "the transaction breaks a limit of the binary form");
-    }
+    if (count == 0 || cr_tx_decode(bytes, count, tx) == CR_OK) return count;
+    return cr_json_refuse(why, "the transaction breaks a limit of the binary form");
+}
+
+static enum MHD_Result submit_json(struct cr_request *request)
+{
+    char why[CR_JSON_WHY_BYTES];
+    struct cr_tx tx = {0};
     request->single = true;
-    if (err != CR_OK) {
+    uint8_t *bytes = make_room(request, 1) ? malloc(CR_TX_BYTES_MAX) : NULL;
+    if (!bytes) return MHD_NO;
+    const size_t count = read_json(request, bytes, &tx, why);
+    if (count == 0) {
         free(bytes);
-        if (err == CR_ERR_FULL) return MHD_NO;
         return refuse(request, MHD_HTTP_BAD_REQUEST, "malformed", why);
     }
     request->waiter.entries[0].id = tx.id;

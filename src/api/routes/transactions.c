@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/routes/groups.h"
+#include "api/request.h"
 #include "store/history/commit_walk.h"
+#include "json/tx.h"
 
 enum {
     QUERY_ROW_BYTES = 24, /* state u8, result u8, 0 u16, position u32, commit u64, 0 u64 */
@@ -38,8 +39,7 @@ json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id)
 static json_t *row_json(struct cr_state_reader *reader, const struct cr_hash *id,
                         const struct cr_tx_row *row)
 {
-    return json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i, s:s, s:o*}", "id",
-                     cr_json_hex(id->bytes, CR_HASH_BYTES), "state",
+    return json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i, s:s, s:o*}", "id", cr_json_id(id), "state",
                      cr_state_of_result(row->result), "result", cr_result_label(row->result),
                      "commit_index", (json_int_t)row->commit_index, "timestamp_ms",
                      cr_commit_time_json(reader, row->commit_index), "position", (int)row->position,
@@ -75,8 +75,8 @@ static enum MHD_Result answer_pending(struct cr_request *request, const struct c
     bool ordered;
     if (!backend->pending(backend->context, id, &ordered)) return answer_unknown(request, id);
     return cr_answer_json(request, MHD_HTTP_OK,
-                          json_pack("{s:o, s:s, s:s}", "id", cr_json_hex(id->bytes, CR_HASH_BYTES),
-                                    "state", "received", "outcome", "unknown"));
+                          json_pack("{s:o, s:s, s:s}", "id", cr_json_id(id), "state", "received",
+                                    "outcome", "unknown"));
 }
 
 enum MHD_Result cr_serve_tx(struct cr_request *request)
@@ -148,6 +148,7 @@ struct contents {
     struct cr_tx_row row;
     struct cr_tx tx; /* its views point into `walk` */
     struct cr_group_proposal proposal;
+    uint8_t binary[CR_TX_BYTES_MAX];
     struct cr_commit_walk walk;
 };
 
@@ -194,9 +195,12 @@ static enum cr_err find_tx(struct cr_request *request, struct contents *c)
 static json_t *contents_json(struct cr_state_reader *reader, struct contents *c)
 {
     json_t *json = row_json(reader, &c->id, &c->row);
-    json_object_set_new(json, "account", cr_json_hex(c->tx.account.bytes, CR_HASH_BYTES));
+    json_object_set_new(json, "account", cr_json_id(&c->tx.account));
     if (c->tx.signature == NULL) json_object_set_new(json, "proposal", json_true());
-    json_object_set_new(json, "transaction", cr_json_tx(&c->tx));
+    json_t *transaction = cr_tx_json(&c->tx);
+    const size_t count = cr_tx_json_find_loss(transaction, &c->tx, c->binary);
+    json_object_set_new(json, "transaction", transaction);
+    if (count > 0) json_object_set_new(json, "binary", cr_json_hex(c->binary, count));
     return json;
 }
 

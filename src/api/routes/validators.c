@@ -29,7 +29,7 @@ static void set_number(json_t *json, const char *name, uint64_t number)
 
 static void set_id(json_t *json, const char *name, const struct cr_hash *id)
 {
-    json_object_set_new(json, name, cr_json_hex(id->bytes, CR_HASH_BYTES));
+    json_object_set_new(json, name, cr_json_id(id));
 }
 
 /* The end of an epoch frees it, once its time has passed. */

@@ -5,8 +5,8 @@
 
 #include "cli/account_word.h"
 #include "cli/tx/tx.h"
-#include "config/group_json.h"
 #include "ledger/governance/groups.h"
+#include "json/group.h"
 
 static struct {
     uint64_t threshold;

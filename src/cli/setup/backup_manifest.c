@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/json_members.h"
 #include "config/text_file.h"
+#include "json/members.h"
 
 enum { FORMAT = 1 };
 #define MANIFEST "manifest.json"

@@ -9,11 +9,11 @@
 #include "cli/setup/genesis_quotas.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
-#include "config/group_json.h"
 #include "ledger/governance/groups.h"
 #include "ledger/governance/settings.h"
 #include "os/clock.h"
 #include "wire/commit.h"
+#include "json/group.h"
 
 /* "FILE=BALANCE" */
 static int add_account(const char *text, struct cr_genesis *genesis)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cli/shell.h"
-#include "config/json_members.h"
+#include "json/members.h"
 
 enum {
     ROLES_MAX = 3,    /* that may send one operation */

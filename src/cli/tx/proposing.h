@@ -5,8 +5,8 @@
 #define CR_CLI_TX_PROPOSING_H
 
 #include "cli/requests.h"
-#include "client/tx_file.h"
 #include "ledger/governance/approvals.h"
+#include "json/tx_file.h"
 
 /* The operations come from the first group. Each further one is a member of the one before it, and
  * the signer is a member of the last. Without groups they come from the signer. */

@@ -15,9 +15,9 @@
 #include "cli/tx/tx.h"
 #include "cli/tx/tx_report.h"
 #include "client/pending.h"
-#include "client/tx_file.h"
 #include "ledger/ledger.h"
 #include "os/clock.h"
+#include "json/tx_file.h"
 
 enum {
     TIMEOUT_PRESET_S = 30,
@@ -197,7 +197,7 @@ static int sign(struct submit *s, struct cr_tx_builder *builder)
     struct cr_hash id;
     const enum cr_err err = cr_tx_end(builder, &id);
     if (err != CR_OK) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: the transaction is too large: %s", s->subject,
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: the transaction cannot be encoded: %s", s->subject,
                            cr_err_text(err));
     }
     if (cr_sign(s->key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, id.bytes,
@@ -206,8 +206,9 @@ static int sign(struct submit *s, struct cr_tx_builder *builder)
     }
     s->bytes_count = cr_tx_sign_with(builder, s->public.alg, signature, signature_bytes);
     if (s->bytes_count == 0)
-        return cr_cli_fail(CR_EXIT_USAGE, "the transaction is larger than %d bytes",
-                           CR_TX_BYTES_MAX);
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "with its signature the transaction exceeds %d KiB; split it",
+                           CR_TX_BYTES_MAX / 1024);
     return CR_EXIT_OK;
 }
 
@@ -559,7 +560,7 @@ static int use_folder(struct submit *s, const json_t *root)
     return cr_cli_fail(CR_EXIT_USAGE,
                        "%s/%s: %s; an earlier run of this command has left it, and may have been "
                        "executed. Nothing was sent: look whether it was, then remove the file",
-                       s->folder, s->name, cr_err_text(err));
+                       s->folder, s->name, cr_pending_error_text(err));
 }
 
 static int go_on(struct submit *s, const json_t *root)
@@ -575,10 +576,15 @@ static int go_on(struct submit *s, const json_t *root)
 
 /* ---- the command ---- */
 
+static bool find_account(const char *word, struct cr_hash *out)
+{
+    return cr_cli_account_of(word, out) == CR_EXIT_OK;
+}
+
 static json_t *read_file(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
     (void)urls;
-    return cr_cli_load_json(words->list[0], code);
+    return cr_cli_load_operations(words->list[0], find_account, code);
 }
 
 static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)

@@ -5,7 +5,7 @@
 
 #include "cli/requests.h"
 
-/* Makes the operations (client/tx_file.h) of a command from its words. NULL: printed what is wrong,
+/* Makes the operations (json/tx_file.h) of a command from its words. NULL: printed what is wrong,
  * and *code is the exit code. */
 typedef json_t *cr_tx_make(const struct cr_words *words, struct cr_urls *urls, int *code);
 

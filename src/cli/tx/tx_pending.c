@@ -51,7 +51,8 @@ static int is_name(const struct dirent *entry)
 static json_t *describe(const char *name, enum cr_err err, const struct cr_pending *pending)
 {
     const json_t *json = pending->json;
-    if (err != CR_OK) return json_pack("{s:s, s:s}", "file", name, "state", cr_err_text(err));
+    if (err != CR_OK)
+        return json_pack("{s:s, s:s}", "file", name, "state", cr_pending_error_text(err));
     return json_pack("{s:s, s:O, s:s, s:O, s:I, s:O}", "file", name, "id",
                      json_object_get(json, "id"), "state",
                      json_object_get(json, "outcome") != NULL ? "settled" : "open", "signed_at",
@@ -144,7 +145,8 @@ int cr_cli_tx_forget(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK) {
         const enum cr_err err = cr_pending_remove(&kept.pending);
         if (err != CR_OK)
-            code = cr_cli_fail(cr_cli_exit_of(err), "%s: %s", kept.path, cr_err_text(err));
+            code =
+                cr_cli_fail(cr_cli_exit_of(err), "%s: %s", kept.path, cr_pending_error_text(err));
     }
     cr_pending_close(&kept.pending);
     return code;

@@ -11,7 +11,7 @@
 #include "cli/shell.h"
 #include "cli/tx/possession.h"
 #include "cli/tx/tx.h"
-#include "config/json_members.h"
+#include "json/members.h"
 
 static struct {
     const char *file, *home;

@@ -10,9 +10,9 @@
 #include "cli/tx/possession.h"
 #include "cli/tx/tx.h"
 #include "cli/validator/validator_name.h"
-#include "config/json_members.h"
 #include "store/files.h"
 #include "store/keys/guard.h"
+#include "json/members.h"
 
 static struct {
     const char *home, *owner;

@@ -12,10 +12,11 @@
 #include <unistd.h>
 
 #include "config/genesis/genesis_internal.h"
-#include "config/json_members.h"
 #include "config/text_file.h"
 #include "crypto/hash.h"
 #include "wire/commit.h"
+#include "json/members.h"
+#include "json/parse.h"
 
 enum {
     FORMAT_1 = 1, /* protocol 1 */
@@ -191,9 +192,7 @@ static enum cr_err check(const struct cr_genesis *genesis, struct cr_config_fail
 
 static json_t *hex_of(const struct cr_public_key *key)
 {
-    char text[2 * CR_KEY_BYTES_MAX + 1];
-    cr_hex_encode(key->bytes, cr_alg_key_bytes(key->alg), text);
-    return json_string(text);
+    return cr_json_hex(key->bytes, cr_alg_key_bytes(key->alg));
 }
 
 static json_t *validator_json(const struct cr_genesis_validator *v)
@@ -436,12 +435,9 @@ static enum cr_err check_form(const struct cr_text_file *file, const struct cr_g
 static enum cr_err load(const struct cr_text_file *file, struct cr_genesis *out,
                         struct cr_config_failure *failure)
 {
-    json_error_t error;
-    if (file->count == 0) return cr_genesis_fail(failure, CR_ERR_CONFIG, "the file is empty");
-    json_t *root = json_loadb(file->text, file->count, JSON_REJECT_DUPLICATES, &error);
-    if (root == NULL) {
-        return cr_genesis_fail(failure, CR_ERR_CONFIG, "line %d: %s", error.line, error.text);
-    }
+    char why[CR_JSON_WHY_BYTES];
+    json_t *root = cr_json_parse(file->text, file->count, 0, why);
+    if (root == NULL) return cr_genesis_fail(failure, CR_ERR_CONFIG, "%s", why);
     enum cr_err err = decode(root, out, failure);
     json_decref(root);
     if (err == CR_OK) err = check(out, failure);
@@ -464,9 +460,13 @@ enum cr_err cr_genesis_load(const char *path, struct cr_genesis *out,
 {
     struct cr_text_file file;
     if (!cr_text_file_open(path, FILE_BYTES_MAX, &file)) {
-        const enum cr_err err = errno == ENOENT  ? CR_ERR_NOT_FOUND
-                                : errno == EFBIG ? CR_ERR_CONFIG
-                                                 : CR_ERR_IO;
+        if (errno == EFBIG) {
+            return cr_genesis_fail(
+                failure, CR_ERR_CONFIG,
+                "%s is too large: a genesis has at most %d MiB; is it the right file?", path,
+                FILE_BYTES_MAX >> 20);
+        }
+        const enum cr_err err = errno == ENOENT ? CR_ERR_NOT_FOUND : CR_ERR_IO;
         return with_path(cr_genesis_fail(failure, err, "cannot read: %s", strerror(errno)), path,
                          failure);
     }

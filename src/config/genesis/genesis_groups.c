@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "config/genesis/genesis_internal.h"
-#include "config/group_json.h"
 #include "ledger/governance/groups.h"
+#include "json/group.h"
 
 enum { ACCOUNTS_MAX = CR_GENESIS_GROUPS_MAX + 1 + CR_GENESIS_ACCOUNTS_MAX + CR_VALIDATORS_MAX };
 

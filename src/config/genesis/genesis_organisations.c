@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "config/genesis/genesis_internal.h"
-#include "config/json_members.h"
 #include "ledger/governance/prefixes.h"
 #include "wire/commit.h"
+#include "json/members.h"
 
 /* ---- checks ---- */
 
@@ -63,11 +63,9 @@ enum cr_err cr_genesis_check_organisations(const struct cr_genesis *genesis,
 
 static bool append(json_t *root, const char *name, const struct cr_hash *account, json_t *item)
 {
-    char hex[2 * CR_HASH_BYTES + 1];
-    cr_hex_encode(account->bytes, CR_HASH_BYTES, hex);
     if (json_object_get(root, name) == NULL) (void)json_object_set_new(root, name, json_array());
     return json_array_append_new(json_object_get(root, name), item) == 0 &&
-           json_object_set_new(item, "account", json_string(hex)) == 0;
+           json_object_set_new(item, "account", cr_json_id(account)) == 0;
 }
 
 bool cr_genesis_encode_organisations(const struct cr_genesis *genesis, json_t *root)

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "config/genesis/genesis_internal.h"
-#include "config/json_members.h"
 #include "ledger/governance/settings.h"
 #include "wire/commit.h"
+#include "json/members.h"
 
 struct param {
     const char *name;

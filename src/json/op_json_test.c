@@ -2,13 +2,18 @@
 /* op_json_test.c: each operation of protocol 2, from JSON to the wire and back. */
 #include "base/unit.h"
 
-#include "config/op_json.h"
 #include "wire/profile.h"
+#include "json/tx.h"
 
 enum { FORMS = 22 };
 
 static struct cr_json_op parsed;
 static char why[CR_JSON_WHY_BYTES];
+
+static bool read_op(const json_t *json)
+{
+    return cr_op_json_read(json, NULL, 0, &parsed, why);
+}
 
 static json_t *hex_of(char digit, size_t bytes)
 {
@@ -59,7 +64,6 @@ static json_t *json_of(const struct cr_op_form *form)
     json_t *json = json_pack("{ss}", "op", form->name);
     for (const struct cr_field *field = form->fields; field->name != NULL; field++)
         json_object_set_new(json, field->name, largest(field->kind, 0));
-    assert_ptr_equal(cr_op_json_form(json), form);
     return json;
 }
 
@@ -92,13 +96,13 @@ static void expect_same_fields(const struct cr_op_form *form, const struct cr_op
 
 static void check_wire(const struct cr_op_form *form, json_t *json)
 {
-    static uint8_t bytes[2 * CR_PROPOSAL_BYTES_MAX];
+    static uint8_t bytes[2 * CR_PROPOSAL_BYTES_MAX], again[CR_TX_BYTES_MAX];
     struct cr_tx_builder builder;
     struct cr_hash id;
     struct cr_tx tx;
     struct cr_op op;
     size_t position = 0;
-    assert_true(cr_op_json_read(form, json, &parsed, why));
+    assert_true(read_op(json));
     cr_tx_begin(&builder, bytes, sizeof bytes, &(struct cr_tx){.valid_until_commit = 1});
     cr_tx_add(&builder, &parsed.op);
     assert_int_equal(cr_tx_end(&builder, &id), CR_OK);
@@ -107,6 +111,9 @@ static void check_wire(const struct cr_op_form *form, json_t *json)
     assert_true(cr_tx_op_next(&tx, &position, &op));
     assert_int_equal(op.type, form->type);
     expect_same_fields(form, &op);
+    json_t *shown = cr_tx_json(&tx);
+    assert_int_equal(cr_tx_json_find_loss(shown, &tx, again), 0);
+    json_decref(shown);
 
     const size_t count = cr_op_form_bytes(form, &parsed.op);
     for (size_t cut = 0; cut < count; cut++) {
@@ -127,16 +134,15 @@ static void check_members(const struct cr_op_form *form, json_t *json)
         json_t *wrong[] = {largest(field->kind, 1), json_null(), json_string(""), json_array()};
         for (size_t i = 0; i < CR_COUNT_OF(wrong); i++) {
             json_object_set_new(json, field->name, wrong[i]);
-            assert_false(cr_op_json_read(form, json, &parsed, why));
+            assert_false(read_op(json));
             assert_non_null(strstr(why, field->name));
         }
         json_object_del(json, field->name);
-        assert_int_equal(cr_op_json_read(form, json, &parsed, why),
-                         field->is_optional || field->may_stay);
+        assert_int_equal(read_op(json), field->is_optional || field->may_stay);
         json_object_set_new(json, field->name, largest(field->kind, 0));
     }
     json_object_set_new(json, "colour", json_true());
-    assert_false(cr_op_json_read(form, json, &parsed, why));
+    assert_false(read_op(json));
 }
 
 static void wrong_missing_and_unknown_members_are_refused(void **unused)
@@ -153,8 +159,7 @@ static bool read_text(const char *text)
     for (size_t i = 0; i <= strlen(text); i++)
         copy[i] = text[i] == '\'' ? '"' : text[i];
     json_t *json = json_loads(copy, 0, NULL);
-    assert_non_null(cr_op_json_form(json));
-    const bool is_read = cr_op_json_read(cr_op_json_form(json), json, &parsed, why);
+    const bool is_read = read_op(json);
     json_decref(json);
     return is_read;
 }
@@ -199,10 +204,10 @@ static void a_check_names_its_wrong_member(void **unused)
     for (const struct cr_field *field = form->fields + 1; field->name != NULL; field++) {
         json_t *json = json_pack("{sssoso}", "op", "check", "key", largest(CR_FIELD_NAME, 0),
                                  field->name, largest(field->kind, 0));
-        assert_true(cr_op_json_read(form, json, &parsed, why));
+        assert_true(read_op(json));
         assert_true(cr_op_form_bytes(form, &parsed.op) > 0);
         json_object_set_new(json, field->name, largest(field->kind, 1));
-        assert_false(cr_op_json_read(form, json, &parsed, why));
+        assert_false(read_op(json));
         assert_non_null(strstr(why, field->name));
         assert_non_null(strstr(why, "must be"));
         json_decref(json);
@@ -212,15 +217,14 @@ static void a_check_names_its_wrong_member(void **unused)
 static void a_quota_keeps_the_numbers_that_it_does_not_name(void **unused)
 {
     (void)unused;
-    const struct cr_op_form *form = cr_op_form_find(CR_OP_QUOTA);
     json_t *json =
         json_pack("{sssosi}", "op", "quota", "account", largest(CR_FIELD_TO, 0), "bytes", 0);
-    assert_true(cr_op_json_read(form, json, &parsed, why));
+    assert_true(read_op(json));
     assert_int_equal(parsed.op.amount, CR_NUMBER_STAYS);
     assert_int_equal(parsed.op.numbers[0], 0);
     assert_int_equal(parsed.op.numbers[1], CR_NUMBER_STAYS);
     json_object_set_new(json, "acounts", json_integer(1)); /* a typing error must not pass */
-    assert_false(cr_op_json_read(form, json, &parsed, why));
+    assert_false(read_op(json));
     json_decref(json);
 }
 
@@ -232,7 +236,7 @@ static bool read_profile_with(enum cr_op_type type, const char *member, json_t *
     json_t *json = json_of(form), *profile = json_object_get(json, "profile");
     assert_int_equal(
         value ? json_object_set_new(profile, member, value) : json_object_del(profile, member), 0);
-    const bool is_read = cr_op_json_read(form, json, &parsed, why);
+    const bool is_read = read_op(json);
     json_decref(json);
     if (is_read)
         assert_int_equal(cr_profile_decode(parsed.op.value, parsed.op.value_bytes, out), CR_OK);

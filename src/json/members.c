@@ -1,26 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "config/json_members.h"
+#include "json/members.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include "base/base.h"
-
-static const char *type_name(json_type type)
-{
-    switch (type) {
-    case JSON_OBJECT: return "an object";
-    case JSON_ARRAY: return "a list";
-    case JSON_STRING: return "text";
-    case JSON_INTEGER: return "a whole number";
-    case JSON_REAL: return "a number with a fraction or exponent";
-    case JSON_TRUE:
-    case JSON_FALSE: return "true or false";
-    case JSON_NULL: break;
-    }
-    return "null";
-}
 
 __attribute__((format(printf, 4, 5))) static bool refuse(char *why, const char *where,
                                                          const char *name, const char *format, ...)
@@ -41,7 +24,7 @@ bool cr_json_has(const json_t *json, const char *where, const struct cr_json_mem
 {
     if (!json_is_object(json)) {
         return refuse(why, where, where[0] != 0 ? "" : "it", " is %s, not an object",
-                      type_name(json_typeof(json)));
+                      cr_json_type_name(json_typeof(json)));
     }
     for (uint32_t i = 0; i < count; i++) {
         const struct cr_json_member *member = &members[i];
@@ -49,8 +32,8 @@ bool cr_json_has(const json_t *json, const char *where, const struct cr_json_mem
         if (value == NULL && !member->is_optional)
             return refuse(why, where, member->name, " is missing");
         if (value != NULL && json_typeof(value) != member->type) {
-            return refuse(why, where, member->name, " is %s, not %s", type_name(json_typeof(value)),
-                          type_name(member->type));
+            return refuse(why, where, member->name, " is %s, not %s",
+                          cr_json_type_name(json_typeof(value)), cr_json_type_name(member->type));
         }
         if (json_string_length(value) > 0 &&
             strlen(json_string_value(value)) != json_string_length(value))
@@ -75,14 +58,21 @@ bool cr_json_has_only(json_t *json, const char *where, const struct cr_json_memb
     return true;
 }
 
-bool cr_json_read_hex(const json_t *text, uint8_t *out, size_t count)
+const char *cr_json_find_unknown(const json_t *json, const char *const *names)
 {
-    static const char blanks[] = " \t\n";
-    const char *hex = json_string_value(text);
-    if (hex == NULL) return false;
-    const char *end = hex + json_string_length(text); /* the text may contain NUL */
-    hex += strspn(hex, blanks);
-    const size_t digits = strcspn(hex, blanks);
-    return hex + digits + strspn(hex + digits, blanks) == end &&
-           cr_hex_decode(hex, digits, out, count) == CR_OK;
+    /* Iterating changes nothing, but jansson's parameter is not const. */
+    const union {
+        const json_t *given;
+        json_t *iterated;
+    } object = {.given = json};
+    const char *name;
+    json_t *value;
+    json_object_foreach(object.iterated, name, value)
+    {
+        const char *const *known = names;
+        while (*known != NULL && strcmp(*known, name) != 0)
+            known++;
+        if (*known == NULL) return name;
+    }
+    return NULL;
 }

@@ -1,16 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* operations_json.c: writes operations as JSON, so that a member can read what it approves. */
-#include <string.h>
-
-#include "api/routes/groups.h"
 #include "ledger/governance/settings.h"
 #include "wire/op_form.h"
 #include "wire/profile.h"
-
-static json_t *id_json(const struct cr_hash *id)
-{
-    return cr_json_hex(id->bytes, CR_HASH_BYTES);
-}
+#include "json/op.h"
 
 /* ---- the fields of protocol 2 ---- */
 
@@ -27,15 +19,18 @@ static json_t *profile_json(struct cr_reader reader)
                      cr_json_hex(profile.transport_key, CR_MLDSA65_KEY_BYTES));
 }
 
-static json_t *members_json(struct cr_reader reader)
+json_t *cr_json_group_members(const uint8_t *bytes, size_t count)
 {
+    struct cr_reader reader = cr_reader_of(bytes, count * CR_MEMBER_BYTES);
     json_t *list = json_array();
-    for (size_t i = 0; i < reader.count / CR_MEMBER_BYTES; i++) {
+    for (size_t i = 0; i < count; i++) {
         const struct cr_hash account = cr_read_hash(&reader);
-        json_array_append_new(list, json_pack("{s:o, s:I}", "account", id_json(&account), "weight",
-                                              (json_int_t)cr_read_le(&reader, 4)));
+        json_array_append_new(list, json_pack("{s:o, s:I}", "account", cr_json_id(&account),
+                                              "weight", (json_int_t)cr_read_le(&reader, 4)));
     }
-    return list;
+    if (json_array_size(list) == count) return list;
+    json_decref(list);
+    return NULL;
 }
 
 /* An unknown or repeated setting cannot be written by name; then all are {"hex": ...}. */
@@ -63,13 +58,13 @@ static json_t *field_json(enum cr_field_kind kind, const struct cr_field_value *
     case CR_FIELD_FLAG_0:
     case CR_FIELD_FLAG_1: return json_boolean(value->number);
     case CR_FIELD_NAME:
-    case CR_FIELD_VALUE:
-        return value->count > 0 ? cr_json_bytes(value->bytes, value->count) : json_string("");
+    case CR_FIELD_VALUE: return cr_json_bytes(value->bytes, value->count);
     case CR_FIELD_PUBLIC_KEY:
         return json_pack("{s:s, s:o}", "algorithm", cr_alg_name((enum cr_alg)value->bytes[0]),
                          "hex", cr_json_hex(value->bytes + 1, value->count - 1));
     case CR_FIELD_PROFILE: return profile_json(reader);
-    case CR_FIELD_MEMBERS: return members_json(reader);
+    case CR_FIELD_MEMBERS:
+        return cr_json_group_members(value->bytes, value->count / CR_MEMBER_BYTES);
     case CR_FIELD_SETTINGS: return settings_json(reader);
     case CR_FIELD_TO:
     case CR_FIELD_OTHER:
@@ -105,7 +100,7 @@ static json_t *validator_json(const struct cr_op *op)
     if (op->value != NULL)
         json_object_update_new(json, profile_json(cr_reader_of(op->value, op->value_bytes)));
     else
-        json_object_set_new(json, "validator", id_json(&op->to));
+        json_object_set_new(json, "validator", cr_json_id(&op->to));
     return json;
 }
 
@@ -117,10 +112,8 @@ static json_t *operation_json(const struct cr_op *op)
         return json_pack("{s:s, s:s, s:o}", "op", "register", "algorithm", cr_alg_name(key->alg),
                          "key", cr_json_hex(key->bytes, cr_alg_key_bytes(key->alg)));
     case CR_OP_TRANSFER:
-        /* No balance reaches 2^63, and a JSON integer cannot hold more. */
-        return json_pack("{s:s, s:o, s:o}", "op", "transfer", "to", id_json(&op->to), "amount",
-                         op->amount <= INT64_MAX ? json_integer((json_int_t)op->amount)
-                                                 : json_real((double)op->amount));
+        return json_pack("{s:s, s:o, s:o}", "op", "transfer", "to", cr_json_id(&op->to), "amount",
+                         cr_json_number(op->amount));
     case CR_OP_PUT:
         return json_pack("{s:s, s:o, s:o}", "op", "put", "key",
                          cr_json_bytes(op->key, op->key_bytes), "value",
@@ -137,7 +130,7 @@ static json_t *operation_json(const struct cr_op *op)
     return form_json(cr_op_form_find(op->type), op);
 }
 
-static json_t *list_operations(const struct cr_tx *tx)
+json_t *cr_json_operations(const struct cr_tx *tx)
 {
     json_t *list = json_array();
     struct cr_op op;
@@ -151,32 +144,16 @@ static void add_proposal(const struct cr_op *op, json_t *json)
 {
     struct cr_tx tx;
     if (cr_tx_decode_unsigned(op->value, op->value_bytes, &tx) != CR_OK) return;
-    json_object_set_new(json, "proposal", id_json(&tx.id));
-    json_object_set_new(json, "group", id_json(&tx.account));
-    json_object_set_new(json, "operations", list_operations(&tx));
+    json_object_set_new(json, "proposal", cr_json_id(&tx.id));
+    json_object_set_new(json, "group", cr_json_id(&tx.account));
+    json_object_set_new(json, "operations", cr_json_operations(&tx));
 }
 
-json_t *cr_json_operations(const struct cr_tx *tx)
+json_t *cr_json_operations_opened(const struct cr_tx *tx)
 {
-    json_t *list = list_operations(tx);
+    json_t *list = cr_json_operations(tx);
     struct cr_op op;
     for (size_t i = 0, position = 0; cr_tx_op_next(tx, &position, &op); i++)
         if (op.type == CR_OP_PROPOSE) add_proposal(&op, json_array_get(list, i));
     return list;
-}
-
-json_t *cr_json_tx(const struct cr_tx *tx)
-{
-    json_t *json =
-        json_pack("{s:o, s:o, s:o, s:I, s:s, s:o}", "chain",
-                  cr_json_hex(tx->chain, sizeof tx->chain), "account", id_json(&tx->account),
-                  "client_id", cr_json_hex(tx->client_id, sizeof tx->client_id),
-                  "valid_until_commit", (json_int_t)tx->valid_until_commit, "mode",
-                  (tx->flags & CR_TX_INDEPENDENT) != 0 ? "independent" : "atomic", "operations",
-                  list_operations(tx));
-    if (tx->signature == NULL) return json;
-    json_object_set_new(json, "signature",
-                        json_pack("{s:s, s:o}", "algorithm", cr_alg_name(tx->sig_alg), "hex",
-                                  cr_json_hex(tx->signature, tx->signature_bytes)));
-    return json;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* group_json.h: the first rule of a group in JSON, for a genesis and for the files of users:
+/* group.h: the first rule of a group in JSON, for a genesis and for the files of users:
  * {"salt": HEX, "threshold": N, "members": [{"account": HEX, "weight": N}]} */
-#ifndef CR_CONFIG_GROUP_JSON_H
-#define CR_CONFIG_GROUP_JSON_H
+#ifndef CR_JSON_GROUP_H
+#define CR_JSON_GROUP_H
 
-#include "config/json_members.h"
 #include "ledger/genesis.h"
+#include "json/members.h"
 
 /* Sorts the members. False: `why` says what is wrong with the form or with the rule. */
 bool cr_group_json_read(json_t *json, struct cr_genesis_group *out, char why[CR_JSON_WHY_BYTES]);

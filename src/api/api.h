@@ -99,6 +99,18 @@ struct cr_api_offence {
     struct cr_entry_offence offence;
 };
 
+/* Every result is a type of problem, and the interface has fewer than 32 of its own. */
+enum { CR_API_PROBLEMS_MAX = CR_RESULTS_END + 32 };
+
+/* What the API has counted, for /metrics. */
+struct cr_api_figures {
+    uint64_t requests[4]; /* answered with 2xx to 5xx */
+    struct {
+        const char *label; /* static; NULL: unused */
+        uint64_t count;
+    } refusals[CR_API_PROBLEMS_MAX];
+};
+
 struct cr_api_backend {
     void *context;
     /* Any API thread. Up to CR_SUBMISSIONS_MAX; their signatures are checked together. */
@@ -106,7 +118,7 @@ struct cr_api_backend {
     void (*status)(void *context, struct cr_node_status *out);
     /* Whether a transaction is known but not final: received (false: unknown) or ordered. */
     bool (*pending)(void *context, const struct cr_hash *id, bool *ordered);
-    void (*metrics)(void *context, struct cr_text *out);
+    void (*metrics)(void *context, const struct cr_api_figures *api, struct cr_text *out);
     /* Fills in up to CR_VALIDATORS_MAX offences, sorted by author; returns how many. */
     uint32_t (*offences)(void *context, struct cr_api_offence *out);
     struct cr_ledger_host trials;     /* checks signatures for /v1/trials; it has no state */

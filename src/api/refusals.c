@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/refusals.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 void cr_refusals_count(struct cr_refusals *refusals, const char *label)
@@ -17,15 +16,11 @@ void cr_refusals_count(struct cr_refusals *refusals, const char *label)
     }
 }
 
-void cr_refusals_print(struct cr_refusals *refusals, struct cr_text *out)
+void cr_refusals_copy(struct cr_refusals *refusals, struct cr_api_figures *out)
 {
-    cr_text_print(out, "# HELP creto_api_refused_total Answers that are problems, by their type.\n"
-                       "# TYPE creto_api_refused_total counter\n");
     for (size_t i = 0; i < CR_COUNT_OF(refusals->items); i++) {
         struct cr_refusal *item = &refusals->items[i];
-        const char *label = atomic_load(&item->label);
-        if (!label) return;
-        cr_text_print(out, "creto_api_refused_total{reason=\"%s\"} %" PRIu64 "\n", label,
-                      atomic_load_explicit(&item->count, memory_order_relaxed));
+        out->refusals[i].label = atomic_load(&item->label);
+        out->refusals[i].count = atomic_load_explicit(&item->count, memory_order_relaxed);
     }
 }

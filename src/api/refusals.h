@@ -9,15 +9,14 @@
 #include "api/api.h"
 
 struct cr_refusals {
-    /* Every result is a type, and the interface has fewer than 32 of its own. */
     struct cr_refusal {
         _Atomic(const char *) label;
         _Atomic uint64_t count;
-    } items[CR_RESULTS_END + 32];
+    } items[CR_API_PROBLEMS_MAX];
 };
 
 /* `label` is static. */
 void cr_refusals_count(struct cr_refusals *refusals, const char *label);
-void cr_refusals_print(struct cr_refusals *refusals, struct cr_text *out);
+void cr_refusals_copy(struct cr_refusals *refusals, struct cr_api_figures *out);
 
 #endif

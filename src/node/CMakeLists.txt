@@ -11,7 +11,7 @@ cr_layer(node
         upkeep/pruner.c upkeep/recorder.c upkeep/scrubber.c upkeep/space.c upkeep/watch_space.c
     TESTS epoch_state_test.c evidence_reporter_test.c files_test.c limits_doc_test.c open_state_test.c
         pruned_test.c signaller_test.c state_sync_test.c trusted_epoch_test.c
-        metrics/meter_test.c metrics/metric_table_golden_test.c
+        metrics/meter_test.c metrics/metric_table_golden_test.c metrics/metrics_text_test.c
         peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
         pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/vertex_signer_test.c

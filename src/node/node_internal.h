@@ -314,6 +314,6 @@ void cr_node_update_status(struct cr_node *node); /* renews `figures`, and logs 
 void cr_node_print_plan(const struct cr_node *node);
 void cr_node_print_memory(const struct cr_node *node);
 /* metrics.c; any thread */
-void cr_node_metrics(void *context, struct cr_text *out);
+void cr_node_metrics(void *context, const struct cr_api_figures *api, struct cr_text *out);
 
 #endif

@@ -249,17 +249,12 @@ enum MHD_Result cr_serve_metrics(struct cr_request *request)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
     struct cr_text text = {0};
-    backend->metrics(backend->context, &text);
-    cr_text_print(&text, "# HELP creto_api_requests_total Answered HTTP requests by class.\n"
-                         "# TYPE creto_api_requests_total counter\n");
-    for (int i = 2; i < 6; i++)
-        cr_text_print(&text, "creto_api_requests_total{code=\"%dxx\"} %" PRIu64 "\n", i,
-                      atomic_load_explicit(&request->api->requests[i], memory_order_relaxed));
-    cr_refusals_print(&request->api->refusals, &text);
-    cr_text_print(&text,
-                  "# HELP creto_build_info The running program.\n"
-                  "# TYPE creto_build_info gauge\ncreto_build_info{version=\"%s\"} 1\n",
-                  request->api->config.version);
+    struct cr_api_figures api;
+    for (size_t i = 0; i < CR_COUNT_OF(api.requests); i++)
+        api.requests[i] =
+            atomic_load_explicit(&request->api->requests[2 + i], memory_order_relaxed);
+    cr_refusals_copy(&request->api->refusals, &api);
+    backend->metrics(backend->context, &api, &text);
     const enum MHD_Result result =
         cr_answer_text(request, MHD_HTTP_OK, "text/plain; version=0.0.4; charset=utf-8",
                        text.bytes ? text.bytes : "", text.count);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* meter.h: the values of the metrics of reputation, stake and rewards; metric_table.h names and
- * prints them. They have three sources: samples of the state, the results of transactions, and the
+/* meter.h: the values of the metrics of reputation, stake and rewards; metric_table.c names
+ * them. They have three sources: samples of the state, the results of transactions, and the
  * core. A meter begins as all zeros, has no pointers, and is copied for other threads. */
 #ifndef CR_NODE_METRICS_METER_H
 #define CR_NODE_METRICS_METER_H

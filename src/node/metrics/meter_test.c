@@ -3,7 +3,7 @@
 #include "base/unit.h"
 
 #include "ledger/staking/testing.h"
-#include "node/metrics/metric_table.h"
+#include "node/metrics/metrics_text.h"
 
 static struct cr_meter meter;
 static struct cr_economy_sample sample;
@@ -17,8 +17,10 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
 
 static void print_page(void)
 {
+    static struct cr_scrape values;
+    values.node.measures.meter = meter;
     page.count = 0;
-    cr_meter_print(&meter, &page);
+    cr_metrics_print(&values, &page);
     assert_false(page.truncated);
 }
 
@@ -85,8 +87,9 @@ static void an_empty_meter_names_all_metrics(void **state)
     (void)state;
     memset(&meter, 0, sizeof meter);
     print_page();
-    assert_int_equal(count_lines("# HELP creto_"), 42);
-    assert_int_equal(count_lines("# TYPE creto_"), 42);
+    assert_int_equal(count_lines("# TYPE creto_reputation_"), 15);
+    assert_int_equal(count_lines("# TYPE creto_stake_"), 13);
+    assert_int_equal(count_lines("# TYPE creto_rewards_"), 14);
     assert_int_equal(count_lines("creto_reputation_update_seconds_bucket"), 8);
     assert_null(strstr(page.bytes, "validator="));
     EXPECT_SERIES("rewards_pool_tokens", "0");
@@ -424,8 +427,10 @@ static void a_hundred_validators_make_at_most_2000_series(void **state)
     end_epochs(world, 1);
     cr_meter_add_core(&meter, &stats);
     scrape(world);
-    print_message("%u series\n", count_lines("creto_"));
-    assert_in_range(count_lines("creto_"), 16 * MEMBERS, 2000 - OTHER_SERIES);
+    const uint32_t series = count_lines("creto_reputation_") + count_lines("creto_stake_") +
+                            count_lines("creto_rewards_");
+    print_message("%u series\n", series);
+    assert_in_range(series, 16 * MEMBERS, 2000 - OTHER_SERIES);
     world_close(world);
 }
 

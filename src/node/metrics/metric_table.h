@@ -1,35 +1,51 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metric_table.h: the metrics of reputation, stake and rewards as one table. /metrics is printed
- * from it, and `make golden` writes the tables of docs/reference/metrics.md and the dashboard from
- * it. */
+/* metric_table.h: all metrics as one table. /metrics is printed from it, and `make golden` writes
+ * the tables of docs/reference/metrics.md and the dashboard from it. A new metric is one row, which
+ * names a member of struct cr_scrape. */
 #ifndef CR_NODE_METRICS_METRIC_TABLE_H
 #define CR_NODE_METRICS_METRIC_TABLE_H
 
-#include "api/api.h"
-#include "node/metrics/meter.h"
+#include "node/metrics/scrape.h"
 
 enum { CR_METRIC_LABELS_MAX = 2 };
 
+/* It has one of the four sources of values. A value that is NULL has no series. */
 struct cr_label {
     const char *name;
     uint32_t count;
-    const char *const *values;         /* or else: */
-    const char *(*value)(uint32_t at); /* neither: the validators */
+    const char *const *values;
+    const char *(*value)(uint32_t at);
+    const char *(*value_in)(const struct cr_scrape *scrape, uint32_t at);
+    size_t text_offset; /* of its only value, in struct cr_scrape */
 };
 
-/* Type and unit follow from the name: _seconds is a histogram, _total a counter, and anything else
- * a gauge; _ratio is a fraction of 2^32, and _tokens are units. */
+/* The C type of a value. */
+enum cr_metric_source {
+    CR_METRIC_BOOL,
+    CR_METRIC_U32,
+    CR_METRIC_U64,
+    CR_METRIC_I64,
+    CR_METRIC_SERIES,    /* a name with _ratio is a fraction of 2^32, one with _tokens units */
+    CR_METRIC_HISTOGRAM, /* of microseconds */
+};
+
 struct cr_metric {
-    const char *name;
-    size_t offset; /* in struct cr_meter: of the histogram, or of the first series */
-    const struct cr_label *labels[CR_METRIC_LABELS_MAX];
+    const char *name; /* NULL: the row is the title of those that follow, in `help` */
     const char *help;
+    enum cr_metric_source source;
+    size_t offset; /* of the first value in struct cr_scrape */
+    struct cr_metric_axis {
+        const struct cr_label *label; /* NULL: there is no further label */
+        uint32_t count;
+        size_t stride; /* bytes from one value to the next */
+    } axes[CR_METRIC_LABELS_MAX];
+    uint32_t decimals;        /* of an integer: 6 shows microseconds as seconds */
+    uint32_t first_bucket_us; /* of a histogram: a power of two; 0 makes it a summary */
+    bool hides_zero;          /* a series appears when it differs from 0 */
+    bool (*exists)(const struct cr_scrape *scrape); /* NULL: always */
 };
 
-/* NULL behind the last one. */
-const struct cr_metric *cr_metric_at(uint32_t i);
-/* "counter", "gauge", "histogram". */
-const char *cr_metric_type(const struct cr_metric *metric);
-void cr_meter_print(const struct cr_meter *meter, struct cr_text *out);
+extern const struct cr_metric cr_metrics[];
+extern const uint32_t cr_metrics_count;
 
 #endif

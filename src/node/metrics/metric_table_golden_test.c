@@ -7,21 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/metrics/metric_table.h"
+#include "node/metrics/metrics_text.h"
 
 enum { FILE_BYTES_MAX = 256 * 1024, LISTED_VALUES_MAX = 8 };
-
-static const struct part {
-    const char *title, *prefix;
-    uint32_t count;
-} parts[] = {{"Reputation", "creto_reputation_", 15},
-             {"Stake", "creto_stake_", 13},
-             {"Rewards", "creto_rewards_", 14}};
-
-static bool is_in(const struct part *part, const struct cr_metric *metric)
-{
-    return strncmp(metric->name, part->prefix, strlen(part->prefix)) == 0;
-}
 
 /* ---- files ---- */
 
@@ -60,21 +48,27 @@ static void expect_file(const char *name, struct cr_text *made)
 
 /* ---- the manual ---- */
 
+/* Lists the values of a label, unless they are many or depend on the node. */
+static void print_values(const struct cr_label *label, struct cr_text *out)
+{
+    if (!(label->values || label->value) || label->count > LISTED_VALUES_MAX) return;
+    cr_text_print(out, " `%s`:", label->name);
+    for (uint32_t at = 0; at < label->count; at++) {
+        const char *value = label->values ? label->values[at] : label->value(at);
+        if (value) cr_text_print(out, " %s%s", value, at + 1 < label->count ? "," : ".");
+    }
+}
+
 static void print_row(const struct cr_metric *metric, struct cr_text *out)
 {
+    const struct cr_metric_axis *axes = metric->axes;
     cr_text_print(out, "| `%s", metric->name);
-    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && metric->labels[i]; i++)
-        cr_text_print(out, "%s%s", i == 0 ? "{" : ",", metric->labels[i]->name);
-    cr_text_print(out, "%s` | %s | %s", metric->labels[0] ? "}" : "", cr_metric_type(metric),
+    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && axes[i].label; i++)
+        cr_text_print(out, "%s%s", i == 0 ? "{" : ",", axes[i].label->name);
+    cr_text_print(out, "%s` | %s | %s", axes[0].label ? "}" : "", cr_metric_type(metric),
                   metric->help);
-    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && metric->labels[i]; i++) {
-        const struct cr_label *label = metric->labels[i];
-        if (label->count > LISTED_VALUES_MAX) continue;
-        cr_text_print(out, " `%s`:", label->name);
-        for (uint32_t at = 0; at < label->count; at++)
-            cr_text_print(out, " %s%s", label->values ? label->values[at] : label->value(at),
-                          at + 1 < label->count ? "," : ".");
-    }
+    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && axes[i].label; i++)
+        print_values(axes[i].label, out);
     cr_text_print(out, " |\n");
 }
 
@@ -86,18 +80,13 @@ static void the_manual_has_the_table(void **state)
     const char *old = read_file("docs/reference/metrics.md"), *tables = strstr(old, begin);
     assert_non_null(tables);
     cr_text_print(&made, "%.*s%s", (int)(tables - old), old, begin);
-    for (const struct part *part = parts; part < parts + CR_COUNT_OF(parts); part++) {
-        uint32_t count = 0;
-        cr_text_print(&made, "\n## %s\n\n| metric | kind | meaning |\n|---|---|---|\n",
-                      part->title);
-        for (uint32_t i = 0; cr_metric_at(i); i++) {
-            if (!is_in(part, cr_metric_at(i))) continue;
-            print_row(cr_metric_at(i), &made);
-            count++;
-        }
-        assert_int_equal(count, part->count);
+    for (const struct cr_metric *m = cr_metrics; m < cr_metrics + cr_metrics_count; m++) {
+        if (m->name)
+            print_row(m, &made);
+        else
+            cr_text_print(&made, "\n## %s\n\n| metric | kind | meaning |\n|---|---|---|\n",
+                          m->help);
     }
-    assert_null(cr_metric_at(42));
     expect_file("docs/reference/metrics.md", &made);
 }
 
@@ -114,10 +103,10 @@ static void print_target(const struct cr_metric *metric, struct cr_text *out)
         cr_text_print(out, "%s%s", metric->name, node);
     cr_text_print(out, "\", \"legendFormat\": \"%s",
                   strcmp(type, "histogram") == 0 ? "p99"
-                  : metric->labels[0]            ? ""
+                  : metric->axes[0].label        ? ""
                                                  : "$node");
-    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && metric->labels[i]; i++)
-        cr_text_print(out, "%s{{%s}}", i == 0 ? "" : " ", metric->labels[i]->name);
+    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && metric->axes[i].label; i++)
+        cr_text_print(out, "%s{{%s}}", i == 0 ? "" : " ", metric->axes[i].label->name);
     cr_text_print(out, "\"}]");
 }
 
@@ -139,7 +128,13 @@ static void print_panel(const struct cr_metric *metric, uint32_t place, struct c
     cr_text_print(out, "}");
 }
 
-static void the_dashboard_has_a_panel_for_each_metric(void **state)
+static bool is_of_economy(const char *name)
+{
+    return name && (strstr(name, "creto_reputation_") || strstr(name, "creto_stake_") ||
+                    strstr(name, "creto_rewards_"));
+}
+
+static void the_dashboard_has_a_panel_for_each_metric_of_the_economy(void **state)
 {
     (void)state;
     struct cr_text made = {0};
@@ -152,8 +147,8 @@ static void the_dashboard_has_a_panel_for_each_metric(void **state)
                   "   \"query\": \"label_values(creto_stake_epoch, instance)\",\n"
                   "   \"datasource\": {\"type\": \"prometheus\", \"uid\": \"$source\"}}]},\n"
                   " \"panels\": [");
-    for (uint32_t i = 0; cr_metric_at(i); i++)
-        print_panel(cr_metric_at(i), i, &made);
+    for (uint32_t i = 0, place = 0; i < cr_metrics_count; i++)
+        if (is_of_economy(cr_metrics[i].name)) print_panel(&cr_metrics[i], place++, &made);
     cr_text_print(&made, "]}\n");
     expect_file("ops/grafana/economy.json", &made);
 }
@@ -162,7 +157,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_manual_has_the_table),
-        cmocka_unit_test(the_dashboard_has_a_panel_for_each_metric),
+        cmocka_unit_test(the_dashboard_has_a_panel_for_each_metric_of_the_economy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,6 +20,7 @@ build: deps ## compile; programs appear in build/bin (PRESET=release|debug|clang
 	@tools/build $(PRESET)
 
 test: build ## run every test (PRESET=..., ARGS="-R name" for some of them)
+	@tools/deps --test
 	@tools/run-tests $(PRESET) $(ARGS)
 
 check: ## all that continuous integration checks on top: format, lint, layers, purity, sanitizers
@@ -44,7 +45,7 @@ sim: build ## all scenarios and crash points, some minutes; one run: make sim SE
 
 golden: build ## rewrite the expected texts, the tables of metrics and the dashboard; then read the difference
 	@CR_GOLDEN_REWRITE=1 CRETO_ROOT=$(CURDIR) tools/run-tests $(PRESET) -R golden
-	@git --no-pager diff --stat -- tests/golden docs/reference/metrics.md ops/grafana
+	@git --no-pager diff --stat -- tests/golden docs/reference ops/grafana
 
 bench: build ## measure; one line of JSON per result
 	@tools/bench $(PRESET) $(ARGS)

@@ -97,9 +97,14 @@ size_t cr_text_plain(const uint8_t *bytes, size_t count, char *out)
 /* Control characters, bidirectional marks and invalid code points. */
 static bool is_hidden(uint32_t point)
 {
-    return point < 0x20 || (point >= 0x7f && point < 0xa0) || point == 0x200e || point == 0x200f ||
-           (point >= 0x2028 && point < 0x202f) || (point >= 0x2066 && point < 0x206a) ||
-           (point >= 0xd800 && point < 0xe000) || point > 0x10ffff;
+    static const uint32_t ranges[][2] = {
+        {0, 0x1f},        {0x7f, 0x9f},                                          /* controls */
+        {0x61c, 0x61c},   {0x200e, 0x200f},  {0x2028, 0x202e}, {0x2060, 0x206f}, /* direction */
+        {0xad, 0xad},     {0x200b, 0x200b},  {0xfeff, 0xfeff}, {0xfff9, 0xfffb}, /* invisible */
+        {0xd800, 0xdfff}, {0xe0000, 0xe007f}};                                   /* halves, tags */
+    for (size_t i = 0; i < CR_COUNT_OF(ranges); i++)
+        if (point >= ranges[i][0] && point <= ranges[i][1]) return true;
+    return point > 0x10ffff;
 }
 
 size_t cr_text_visible(const char *text)

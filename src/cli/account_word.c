@@ -65,3 +65,11 @@ int cr_cli_account_of(const char *word, struct cr_hash *out)
     json_decref(json);
     return code;
 }
+
+int cr_cli_account_hex(const char *word, char out[2 * CR_HASH_BYTES + 1])
+{
+    struct cr_hash id = {{0}};
+    const int code = cr_cli_account_of(word, &id);
+    cr_hex_encode(id.bytes, CR_HASH_BYTES, out);
+    return code;
+}

@@ -1,30 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/assignments.h"
 
-#include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "cli/quantity.h"
 #include "config/genesis/genesis_file.h"
 
 /* Reads one assignment of `count` bytes. */
 static int read_one(const char *text, size_t count, json_t *out)
 {
-    char name[64], *end = NULL;
+    char name[64];
+    uint64_t value;
     const size_t name_bytes = strspn(text, "abcdefghijklmnopqrstuvwxyz_");
     if (name_bytes == 0 || name_bytes >= sizeof name || text[name_bytes] != '=')
         return cr_cli_fail(CR_EXIT_USAGE, "'%.*s' is not NAME=VALUE", (int)count, text);
     const char *digits = text + name_bytes + 1;
     memcpy(name, text, name_bytes);
     name[name_bytes] = 0;
-    errno = 0;
-    const long long value = strtoll(digits, &end, 10);
-    if (*digits < '0' || *digits > '9' || end != text + count || errno != 0)
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: the value is not a whole number from 0 to 2^63 - 1",
-                           name);
+    const uint64_t unit_us = cr_quantity_unit_of(name);
+    if (!cr_quantity_read(digits, count - name_bytes - 1, unit_us, &value))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: the value is not %s", name,
+                           cr_quantity_form(unit_us));
     if (json_object_get(out, name) != NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "%s is given twice", name);
-    if (json_object_set_new(out, name, json_integer(value)) != 0)
+    if (json_object_set_new(out, name, json_integer((json_int_t)value)) != 0)
         return cr_cli_fail(CR_EXIT_USAGE, "out of memory");
     return CR_EXIT_OK;
 }
@@ -52,12 +51,8 @@ json_t *cr_assignments_read(const struct cr_words *words)
 
 struct cr_option cr_assignments_option(struct cr_words *out)
 {
-    return (struct cr_option){.name = "set",
-                              .kind = CR_OPTION_LIST,
-                              .value = "NAME=N",
-                              .out = out,
-                              .meaning =
-                                  "a setting of the new network; again for each, or with commas"};
+    return (struct cr_option)CR_OPT_LIST(
+        "set", "NAME=VALUE", out, "a setting of the new network; again for each, or with commas");
 }
 
 int cr_assignments_apply(const struct cr_words *words, struct cr_genesis *genesis)

@@ -5,7 +5,8 @@
 
 #include "cli/cli.h"
 
-/* Reads words of the form NAME=VALUE[,NAME=VALUE]... into an object of whole numbers. NULL: it has
+/* Reads words of the form NAME=VALUE[,NAME=VALUE]... into an object of whole numbers; a
+ * setting that is a time may be written as "10m". NULL: it has
  * printed what is wrong, and the exit code is CR_EXIT_USAGE. */
 json_t *cr_assignments_read(const struct cr_words *words);
 

@@ -12,32 +12,6 @@
 
 #include "cli/shell.h"
 
-struct cr_option cr_cli_json_option(bool *out)
-{
-    return (struct cr_option){
-        .name = "json", .kind = CR_OPTION_SWITCH, .meaning = "one JSON object", .out = out};
-}
-
-struct cr_option cr_cli_home_option(const char **out)
-{
-    return (struct cr_option){
-        .name = "home",
-        .kind = CR_OPTION_TEXT,
-        .value = "DIR",
-        .out = out,
-        .meaning =
-            "folder of the validator; default $CRETO_NODE_HOME, or below ~/.local/share/creto"};
-}
-
-struct cr_option cr_cli_api_option(const char **out)
-{
-    return (struct cr_option){.name = "api",
-                              .kind = CR_OPTION_TEXT,
-                              .value = "URL[,URL]",
-                              .out = out,
-                              .meaning = "nodes to try in turn; default: the local network"};
-}
-
 int cr_cli_exit_of(enum cr_err err)
 {
     switch (err) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cli.h: the command `creto`: one row in a table (main.c) and one function per command.
+/* cli.h: what the commands of `creto` share. Each is a function and a row in a table (commands.h).
  *
  * Data goes to stdout, messages to stderr. --json prints one JSON object, also for a failure. A
  * secret is never taken from the command line. A message names the thing, the reason and the way
@@ -19,100 +19,11 @@
 
 #define CR_API_PRESET "http://127.0.0.1:7080"
 
-/* One function for each command. It gets its row of the table and the words after its name, and
- * returns the exit code. */
-int cr_cli_init(const struct cr_command *command, int words, char **word);
-int cr_cli_keys_new(const struct cr_command *command, int words, char **word);
-int cr_cli_keys_show(const struct cr_command *command, int words, char **word);
-int cr_cli_keys_list(const struct cr_command *command, int words, char **word);
-int cr_cli_genesis_new(const struct cr_command *command, int words, char **word);
-int cr_cli_genesis_show(const struct cr_command *command, int words, char **word);
-int cr_cli_genesis_id(const struct cr_command *command, int words, char **word);
-int cr_cli_localnet_up(const struct cr_command *command, int words, char **word);
-int cr_cli_localnet_down(const struct cr_command *command, int words, char **word);
-int cr_cli_localnet_status(const struct cr_command *command, int words, char **word);
-int cr_cli_localnet_kill(const struct cr_command *command, int words, char **word);
-int cr_cli_localnet_pause(const struct cr_command *command, int words, char **word);
-int cr_cli_localnet_resume(const struct cr_command *command, int words, char **word);
-int cr_cli_localnet_restart(const struct cr_command *command, int words, char **word);
-int cr_cli_guard_show(const struct cr_command *command, int words, char **word);
-int cr_cli_guard_adopt(const struct cr_command *command, int words, char **word);
-int cr_cli_backup_create(const struct cr_command *command, int words, char **word);
-int cr_cli_backup_verify(const struct cr_command *command, int words, char **word);
-int cr_cli_backup_restore(const struct cr_command *command, int words, char **word);
-int cr_cli_start(const struct cr_command *command, int words, char **word);
-int cr_cli_status(const struct cr_command *command, int words, char **word);
-int cr_cli_tx_submit(const struct cr_command *command, int words, char **word);
-int cr_cli_tx_status(const struct cr_command *command, int words, char **word);
-int cr_cli_tx_pending(const struct cr_command *command, int words, char **word);
-int cr_cli_tx_send(const struct cr_command *command, int words, char **word);
-int cr_cli_tx_forget(const struct cr_command *command, int words, char **word);
-int cr_cli_get(const struct cr_command *command, int words, char **word);
-int cr_cli_list(const struct cr_command *command, int words, char **word);
-int cr_cli_tx_list(const struct cr_command *command, int words, char **word);
-int cr_cli_history(const struct cr_command *command, int words, char **word);
-int cr_cli_account(const struct cr_command *command, int words, char **word);
-int cr_cli_account_key(const struct cr_command *command, int words, char **word);
-int cr_cli_account_lock(const struct cr_command *command, int words, char **word);
-int cr_cli_account_leave(const struct cr_command *command, int words, char **word);
-int cr_cli_account_cancel(const struct cr_command *command, int words, char **word);
-int cr_cli_account_recovery(const struct cr_command *command, int words, char **word);
-int cr_cli_account_enrol(const struct cr_command *command, int words, char **word);
-int cr_cli_account_prove(const struct cr_command *command, int words, char **word);
-int cr_cli_organisation_set(const struct cr_command *command, int words, char **word);
-int cr_cli_organisation_show(const struct cr_command *command, int words, char **word);
-int cr_cli_prefix_release(const struct cr_command *command, int words, char **word);
-int cr_cli_prefix_set(const struct cr_command *command, int words, char **word);
-int cr_cli_prefix_show(const struct cr_command *command, int words, char **word);
-int cr_cli_record_give(const struct cr_command *command, int words, char **word);
-int cr_cli_commits(const struct cr_command *command, int words, char **word);
-int cr_cli_offences(const struct cr_command *command, int words, char **word);
-int cr_cli_proof_get(const struct cr_command *command, int words, char **word);
-int cr_cli_proof_verify(const struct cr_command *command, int words, char **word);
-int cr_cli_settings(const struct cr_command *command, int words, char **word);
-int cr_cli_settings_set(const struct cr_command *command, int words, char **word);
-int cr_cli_decider_set(const struct cr_command *command, int words, char **word);
-int cr_cli_protocol(const struct cr_command *command, int words, char **word);
-int cr_cli_epoch_show(const struct cr_command *command, int words, char **word);
-int cr_cli_epoch_verify(const struct cr_command *command, int words, char **word);
-int cr_cli_validators(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_add(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_stake(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_remove(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_show(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_standby(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_offer(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_join(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_bond(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_unbond(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_exit(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_withdraw(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_claim(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_commission(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_unjail(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_pardon(const struct cr_command *command, int words, char **word);
-int cr_cli_service(const struct cr_command *command, int words, char **word);
-int cr_cli_rewards(const struct cr_command *command, int words, char **word);
-int cr_cli_group_new(const struct cr_command *command, int words, char **word);
-int cr_cli_group_change(const struct cr_command *command, int words, char **word);
-int cr_cli_group_id(const struct cr_command *command, int words, char **word);
-int cr_cli_proposals(const struct cr_command *command, int words, char **word);
-int cr_cli_proposal_show(const struct cr_command *command, int words, char **word);
-int cr_cli_approve(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_rotate(const struct cr_command *command, int words, char **word);
-int cr_cli_validator_profile(const struct cr_command *command, int words, char **word);
-int cr_cli_config_check(const struct cr_command *command, int words, char **word);
-int cr_cli_config_show(const struct cr_command *command, int words, char **word);
-int cr_cli_config_explain(const struct cr_command *command, int words, char **word);
-int cr_cli_replay(const struct cr_command *command, int words, char **word);
-int cr_cli_forensics(const struct cr_command *command, int words, char **word);
-int cr_cli_debug_mldsa(const struct cr_command *command, int words, char **word);
-int cr_cli_bench(const struct cr_command *command, int words, char **word);
-
-/* Options of several commands, for their tables. */
-struct cr_option cr_cli_json_option(bool *out);
-struct cr_option cr_cli_home_option(const char **out); /* of the validator */
-struct cr_option cr_cli_api_option(const char **out);  /* for cr_cli_urls */
+/* The folder of the validator on which a command works. */
+#define CR_OPT_HOME(out)    \
+    CR_OPT_TEXT(            \
+        "home", "DIR", out, \
+        "folder of the validator; default: $CRETO_NODE_HOME, or ~/.local/share/creto/node")
 
 /* Prints "creto: " and the message to stderr; returns `code`. */
 int cr_cli_fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -127,6 +38,9 @@ int cr_cli_exit_of(enum cr_err err);
 const char *cr_cli_reason(enum cr_err err);
 /* Prints a JSON object as one line to stdout and releases it. */
 void cr_cli_print_json(json_t *json);
+/* Prints what a user has written, such as a key, a value or operations: as compact JSON, in which
+ * control, direction and invisible characters are escaped. Returns the bytes printed. */
+size_t cr_cli_print_quoted(const json_t *json);
 /* A Unix time as "2026-01-31T12:00:00Z"; empty if it is 0. Returns `out`. */
 enum { CR_CLI_TIME_BYTES = 32 };
 const char *cr_cli_time(uint64_t unix_ms, char out[CR_CLI_TIME_BYTES]);

@@ -53,8 +53,8 @@ int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
     if (err == CR_OK) return CR_EXIT_OK;
     if (err == CR_ERR_PERMISSION) return explain_permission(path);
     if (err == CR_ERR_NOT_FOUND) {
-        return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s: no such key; this makes it: %s keys new %s",
-                           path, cr_shell_program(), cr_shell_word(path, word));
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s: no such key; this makes it: %s key new %s", path,
+                           cr_shell_program(), cr_shell_word(path, word));
     }
     if (err == CR_ERR_MALFORMED && stat(path, &status) == 0 && status.st_size == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "%s is empty", path);

@@ -1,25 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* options.h: reads the command line by a table, which also prints --help. Options are --name VALUE,
- * --name=VALUE or -n VALUE. "--" ends the options; "-" is a normal word. */
+/* options.h: reads the command line by a table, from which help, manual pages and completion are
+ * made, too. Options are --name VALUE, --name=VALUE or -n VALUE. "--" ends the options; "-" is a
+ * normal word. */
 #ifndef CR_CLI_OPTIONS_H
 #define CR_CLI_OPTIONS_H
 
 #include "base/base.h"
 
+/* A row in the table at the end of the file that has the command. */
 struct cr_command {
-    const char *name;    /* "tx submit" */
-    const char *words;   /* "FILE|-": words that are no options */
-    const char *meaning; /* one line */
-    const char *example; /* lines for --help, with prompts and a final newline */
+    const char *name;  /* "tx submit" */
+    const char *words; /* that are no options; this sets their number: "NAME [FILE]", "FILE..." */
+    /* Gets the words after the name and returns the exit code. It calls cr_options_read before it
+     * does anything else. */
     int (*run)(const struct cr_command *command, int words, char **word);
+    const char *meaning; /* one line */
+    const char *example; /* lines with prompts; after an empty line, notes */
+    const char *alias;   /* another name that works, or NULL */
 };
 
 enum cr_option_kind {
-    CR_OPTION_SWITCH = 1, /* bool */
-    CR_OPTION_TEXT,       /* const char * */
-    CR_OPTION_NUMBER,     /* uint64_t in [least, most] */
-    CR_OPTION_LIST,       /* struct cr_words: may be repeated */
+    CR_OPTION_SWITCH = 1,
+    CR_OPTION_TEXT,
+    CR_OPTION_NUMBER,
+    CR_OPTION_LIST, /* may be repeated */
+    CR_OPTION_WORD, /* not shown: a released way to give the last word, as in --amount N */
 };
+
+/* Options that many commands share are explained once, by `creto help options`. */
+enum cr_option_group { CR_OPTIONS_OWN = 0, CR_OPTIONS_NODES, CR_OPTIONS_SIGNING };
 
 enum { CR_WORDS_MAX = 1280 };
 
@@ -29,24 +38,66 @@ struct cr_words {
 };
 
 struct cr_option {
-    const char *name; /* "home" */
-    char letter;      /* 'n', or 0 */
+    const char *name;  /* "home" */
+    const char *alias; /* not shown, or NULL */
+    char letter;       /* 'n', or 0 */
     enum cr_option_kind kind;
+    enum cr_option_group group;
     const char *value;   /* "DIR"; NULL for a switch */
     const char *meaning; /* one line */
-    void *out;           /* type by kind; unchanged if the option is missing */
+    union {              /* unchanged if the option is missing */
+        bool *on;        /* of a switch, and of CR_OPTION_WORD */
+        const char **text;
+        uint64_t *number;
+        struct cr_words *list;
+    } out;
     uint64_t least, most;
+    uint64_t unit_us; /* of a number that is a time, which may be written as "10m"; else 0 */
 };
 
-struct cr_options {
-    const struct cr_command *command;
-    const struct cr_option *list;
-    uint32_t count;
-    uint32_t words_least, words_most;
-    struct cr_words *words; /* may be NULL if words_most is 0 */
-};
+/* Each macro ends with the meaning. Members such as `.letter = 'n'` may follow it. */
+#define CR_OPT_SWITCH(n, to, ...)                                                     \
+    {                                                                                 \
+        .name = (n), .kind = CR_OPTION_SWITCH, .out.on = (to), .meaning = __VA_ARGS__ \
+    }
+#define CR_OPT_TEXT(n, v, to, ...)                                           \
+    {                                                                        \
+        .name = (n), .kind = CR_OPTION_TEXT, .value = (v), .out.text = (to), \
+        .meaning = __VA_ARGS__                                               \
+    }
+#define CR_OPT_LIST(n, v, to, ...)                                           \
+    {                                                                        \
+        .name = (n), .kind = CR_OPTION_LIST, .value = (v), .out.list = (to), \
+        .meaning = __VA_ARGS__                                               \
+    }
+#define CR_OPT_NUMBER(n, v, to, min, max, ...)                                                   \
+    {                                                                                            \
+        .name = (n), .kind = CR_OPTION_NUMBER, .value = (v), .out.number = (to), .least = (min), \
+        .most = (max), .meaning = __VA_ARGS__                                                    \
+    }
+#define CR_OPT_SECONDS(n, to, min, max, ...) \
+    CR_OPT_NUMBER(n, "TIME", to, min, max, __VA_ARGS__, .unit_us = 1000000)
+#define CR_OPT_WORD(n, given)                                                \
+    {                                                                        \
+        .name = (n), .kind = CR_OPTION_WORD, .value = "N", .out.on = (given) \
+    }
+#define CR_OPT_JSON(to) CR_OPT_SWITCH("json", to, "print JSON")
 
-/* -1: go on. Else the exit code: it has printed --help or a failure. */
-int cr_options_read(const struct cr_options *options, int words, char **word);
+/* -1: go on. Else the exit code: it has printed --help or a failure. Of two options with one name
+ * the first counts. `out` may be NULL if the command takes no words. */
+int cr_options_read(const struct cr_command *command, int words, char **word,
+                    const struct cr_option *list, size_t count, struct cr_words *out);
+
+/* Calls `visit` with the options of a command that users are to see. The command does nothing. */
+typedef void cr_options_visit(const struct cr_command *command, const struct cr_option *list,
+                              size_t count, void *context);
+void cr_options_of(const struct cr_command *command, cr_options_visit *visit, void *context);
+
+/* The --help of a command, to stdout. */
+void cr_options_print_help(const struct cr_command *command, const struct cr_option *list,
+                           size_t count, void *context);
+/* "-n, --nodes N". Returns `out`. */
+enum { CR_OPTION_FORM_BYTES = 48 };
+const char *cr_option_form(const struct cr_option *option, char out[CR_OPTION_FORM_BYTES]);
 
 #endif

@@ -10,37 +10,17 @@ static const char *text;
 static uint64_t number;
 static bool flag;
 
-static const struct cr_command command = {"test", "FILE...", "Test", "  $ creto test\n", NULL};
+static const struct cr_command command = {"test", "FILE [FILE]",      NULL,
+                                          "Test", "  $ creto test\n", NULL};
 
 static int read_words(int count, const char *const *given)
 {
     const struct cr_option table[] = {
-        {.name = "name",
-         .kind = CR_OPTION_TEXT,
-         .value = "TEXT",
-         .meaning = "a text",
-         .out = &text},
-        {.name = "count",
-         .letter = 'n',
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &number,
-         .meaning = "a number",
-         .least = 2,
-         .most = 10},
-        {.name = "flag",
-         .letter = 'f',
-         .kind = CR_OPTION_SWITCH,
-         .meaning = "a flag",
-         .out = &flag},
-        {.name = "many", .kind = CR_OPTION_LIST, .value = "X", .meaning = "a list", .out = &list},
+        CR_OPT_TEXT("name", "TEXT", &text, "a text"),
+        CR_OPT_NUMBER("count", "N", &number, 2, 10, "a number", .letter = 'n'),
+        CR_OPT_SWITCH("flag", &flag, "a flag", .letter = 'f'),
+        CR_OPT_LIST("many", "X", &list, "a list"),
     };
-    const struct cr_options options = {.command = &command,
-                                       .list = table,
-                                       .count = CR_COUNT_OF(table),
-                                       .words_least = 1,
-                                       .words_most = 2,
-                                       .words = &words};
     char *copies[16], store[16][64];
     for (int i = 0; i < count; i++) {
         (void)snprintf(store[i], sizeof store[i], "%s", given[i]);
@@ -50,7 +30,7 @@ static int read_words(int count, const char *const *given)
     text = NULL;
     number = 0;
     flag = false;
-    const int code = cr_options_read(&options, count, copies);
+    const int code = cr_options_read(&command, count, copies, table, CR_COUNT_OF(table), &words);
     static char kept[64]; /* the words are valid only in this function */
     if (text != NULL) {
         (void)snprintf(kept, sizeof kept, "%s", text);

@@ -62,7 +62,7 @@ static int read_public_key(const char *path, const json_t *json, struct cr_publi
                                                     {"key", JSON_STRING, false}};
     char why[CR_JSON_WHY_BYTES];
     if (!cr_json_has(json, "", members, CR_COUNT_OF(members), why)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto keys show --json'?", path,
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto key show --json'?", path,
                            why);
     }
     const enum cr_alg alg = cr_alg_parse(text_of(json, "algorithm"));
@@ -71,7 +71,7 @@ static int read_public_key(const char *path, const json_t *json, struct cr_publi
     return CR_EXIT_OK;
 }
 
-/* Reads the output of `creto keys show --json`, or a file with a secret key. */
+/* Reads the output of `creto key show --json`, or a file with a secret key. */
 int cr_cli_public_key_load(const char *path, struct cr_public_key *out)
 {
     bool is_key;

@@ -23,12 +23,12 @@ static int add_url(struct cr_urls *urls, const char *text, size_t count)
     return CR_EXIT_OK;
 }
 
-/* Adds the nodes of this user's local network, if there is one. */
-static void add_localnet(struct cr_urls *urls)
+/* Adds the nodes of a local network, if there is one. `flag` as for cr_cli_localnet_home. */
+static void add_localnet(const char *flag, struct cr_urls *urls)
 {
     struct cr_localnet net = {0};
     char path[CR_PATH_BYTES_MAX];
-    if (!cr_cli_localnet_home(NULL, net.home) || !cr_path_join(path, net.home, "localnet.json") ||
+    if (!cr_cli_localnet_home(flag, net.home) || !cr_path_join(path, net.home, "localnet.json") ||
         access(path, R_OK) != 0 || cr_localnet_read(&net) != CR_EXIT_OK) {
         return;
     }
@@ -38,7 +38,8 @@ static void add_localnet(struct cr_urls *urls)
     }
 }
 
-int cr_cli_url_of_home(const char *flag, struct cr_urls *out)
+/* From the creto.conf of a home folder. `flag` as for cr_cli_home. */
+static int add_home(const char *flag, struct cr_urls *out)
 {
     static const struct {
         const char *all, *here; /* a node on all addresses is reached at this one */
@@ -46,7 +47,6 @@ int cr_cli_url_of_home(const char *flag, struct cr_urls *out)
     static struct cr_config config;
     char url[CR_URL_BYTES_MAX];
     const char *host = "";
-    *out = (struct cr_urls){.count = 0};
     int code = cr_cli_config_load(flag, &config);
     if (code == CR_EXIT_OK && flag != NULL) code = cr_cli_find_home(config.home, CR_EXIT_NOT_FOUND);
     if (code != CR_EXIT_OK) return code;
@@ -61,14 +61,15 @@ int cr_cli_url_of_home(const char *flag, struct cr_urls *out)
     return add_url(out, url, (size_t)count);
 }
 
-int cr_cli_urls(const char *flag, struct cr_urls *out)
+int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out)
 {
     *out = (struct cr_urls){.count = 0};
-    const char *at = flag != NULL ? flag : getenv("CRETO_API");
+    cr_network_use(out);
+    const char *at = nodes->api != NULL || nodes->home != NULL ? nodes->api : getenv("CRETO_API");
     if (at == NULL) {
         const char *home = getenv("CRETO_NODE_HOME");
-        if (home == NULL || home[0] == 0) add_localnet(out);
-        return out->count > 0 ? CR_EXIT_OK : cr_cli_url_of_home(NULL, out);
+        if (nodes->home != NULL || home == NULL || home[0] == 0) add_localnet(nodes->home, out);
+        return out->count > 0 ? CR_EXIT_OK : add_home(nodes->home, out);
     }
     for (;;) {
         const size_t count = strcspn(at, ",");
@@ -102,7 +103,9 @@ int cr_cli_chain(struct cr_urls *urls, struct cr_client_chain *out)
 int cr_cli_problem(int status, json_t *problem)
 {
     const char *title = cr_client_text(problem, "title");
-    const char *detail = cr_client_text(problem, "detail");
+    const char *detail =
+        json_string_value(json_object_get(problem, "detail")); /* may quote a key */
+    if (detail == NULL) detail = "";
     const bool both = title[0] != 0 && detail[0] != 0;
     int code = CR_EXIT_FAILED;
     if (status == 401 || status == 403) code = CR_EXIT_AUTH;

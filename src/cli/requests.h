@@ -4,16 +4,26 @@
 #define CR_CLI_REQUESTS_H
 
 #include "cli/cli.h"
-#include "client/client.h"
+#include "cli/network.h"
 
 /* All of these print what is wrong and return the exit code, CR_EXIT_OK (0) on success. If no node
  * answers, it is CR_EXIT_UNKNOWN. */
 
-/* Reads --api (URL[,URL...]) or $CRETO_API. Without either: the nodes of this user's local network,
- * unless $CRETO_NODE_HOME is set or there is no such network; else the node of the home folder. */
-int cr_cli_urls(const char *flag, struct cr_urls *out);
-/* The address of the node of a home folder, from its creto.conf. `flag` as for cr_cli_home. */
-int cr_cli_url_of_home(const char *flag, struct cr_urls *out);
+/* The options that name nodes; NULL: not given. */
+struct cr_nodes {
+    const char *api, *home;
+};
+#define CR_OPT_NODES(nodes)                                                                  \
+    CR_OPT_TEXT("api", "URL[,URL]", &(nodes)->api,                                           \
+                "nodes to ask; default: $CRETO_API, the local network, or this user's node", \
+                .group = CR_OPTIONS_NODES),                                                  \
+        CR_OPT_TEXT("home", "DIR", &(nodes)->home,                                           \
+                    "ask the node, or the local network, of this folder",                    \
+                    .group = CR_OPTIONS_NODES)
+
+/* The first that there is of: --api, --home, $CRETO_API, $CRETO_NODE_HOME, this user's local
+ * network, this user's node. `out` must last until the command ends. */
+int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out);
 
 /* cr_client_call. An answer with an error status is a success here; see cr_cli_problem. */
 int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int *status,

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "client/attempts.h"
 #include "os/clock.h"
 
@@ -21,10 +22,19 @@ fail(struct cr_client_failure *failure, enum cr_err err, const char *format, ...
     return err;
 }
 
+const char *cr_client_word(const json_t *string)
+{
+    const char *text = json_string_value(string);
+    for (size_t at = 0, bytes; at < json_string_length(string); at += bytes) {
+        bytes = cr_text_visible(text + at);
+        if (bytes == 0) return "?";
+    }
+    return text == NULL ? "" : text;
+}
+
 const char *cr_client_text(const json_t *object, const char *name)
 {
-    const char *text = json_string_value(json_object_get(object, name));
-    return text == NULL ? "" : text;
+    return cr_client_word(json_object_get(object, name));
 }
 
 uint64_t cr_client_number(const json_t *object, const char *name)

@@ -35,7 +35,10 @@ CR_MUST_CHECK enum cr_err cr_client_call(struct cr_urls *urls,
 CR_MUST_CHECK enum cr_err cr_client_prefer_ready(struct cr_urls *urls,
                                                  struct cr_client_failure *failure);
 
-/* A member as text or number; "" and 0 if it is missing. */
+/* A string of a node's answer, safe to print: "" if it is missing, and "?" if it could control a
+ * terminal. Keys and values of records may have any character, and are not read with these. */
+const char *cr_client_word(const json_t *string);
+/* A member as such a string or as a number; "" and 0 if it is missing. */
 const char *cr_client_text(const json_t *object, const char *name);
 uint64_t cr_client_number(const json_t *object, const char *name);
 

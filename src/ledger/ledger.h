@@ -65,7 +65,7 @@
     X(CR_RESULT_UNKNOWN_VALIDATOR, 19, "unknown-validator",                                       \
       "there is no such validator in that epoch")                                                 \
     X(CR_RESULT_NOT_OPERATOR, 20, "not-operator",                                                 \
-      "only the operator, or for a quota the registrar, may do this")                             \
+      "only the decider, or for a quota the registrar, may do this")                              \
     X(CR_RESULT_KNOWN_VALIDATOR, 21, "known-validator",                                           \
       "a validator, perhaps a former one, has this name, address or key; a former one comes "     \
       "back by a stake")                                                                          \
@@ -133,9 +133,9 @@
       "the validator is not jailed, or for a pardon: neither tombstoned nor expelled")            \
     X(CR_RESULT_NOTHING_TO_CLAIM, 73, "nothing-to-claim", "the validator has no pending rewards") \
     X(CR_RESULT_NOT_INVITED, 74, "not-invited",                                                   \
-      "this chain is closed: the deciding account must add a validator before it can join")       \
+      "this chain is closed: the decider must add a validator before it can join")                \
     X(CR_RESULT_EXPELLED, 75, "expelled",                                                         \
-      "the deciding account has removed the validator, and only a pardon brings it back")
+      "the decider has removed the validator, and only a pardon brings it back")
 
 #define CR_RESULTS_ENUM(name, code, label, text) name = (code),
 enum cr_result { CR_RESULTS(CR_RESULTS_ENUM) };

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
+#include "cli/commands.h"
 
 /* The file of `creto proof verify`. If it is accepted with the digest of the seed "record", it
  * names the commit of that seed, and an entry belongs to its key. */
@@ -16,7 +17,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     FILE *const out = stdout, *const said = stderr;
     (void)fuzz_file_set(&file, bytes, bytes_count);
     stdout = stderr = fuzz_nowhere();
-    int code = cr_cli_proof_verify(&(struct cr_command){.name = "proof verify"}, 3, words);
+    const struct cr_command *verify = cr_command_find("proof", "verify");
+    int code = verify->run(verify, 3, words);
     stdout = out;
     stderr = said;
     if (code != CR_EXIT_OK) return 0;
@@ -24,7 +26,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     const json_t *key = json_object_get(json, "key");
     CR_ASSERT(json_integer_value(json_object_get(json, "commit_index")) == 3);
     if (json_is_string(json_object_get(json, "entry")))
-        CR_ASSERT(json_string_length(key) == 1 && strcmp(json_string_value(key), "k") == 0);
+        CR_ASSERT(json_is_object(key) ||
+                  (json_string_length(key) == 1 && strcmp(json_string_value(key), "k") == 0));
     json_decref(json);
     return 0;
 }

@@ -142,24 +142,17 @@ static int filter(struct batch *batch)
     return code;
 }
 
-int cr_cli_debug_mldsa(const struct cr_command *command, int words, char **word)
+static int run_debug_mldsa(const struct cr_command *command, int words, char **word)
 {
     static struct batch batch;
     const char *backend = NULL;
     bool in_batches = false;
     const struct cr_option list[] = {
-        {.name = "backend",
-         .kind = CR_OPTION_TEXT,
-         .value = "NAME",
-         .meaning = "avx512, avx2, neon, scalar, reference or openssl; default: the fastest",
-         .out = &backend},
-        {.name = "batch",
-         .kind = CR_OPTION_SWITCH,
-         .meaning = "up to 256 lines in one call, instead of each alone",
-         .out = &in_batches},
+        CR_OPT_TEXT("backend", "NAME", &backend,
+                    "avx512, avx2, neon, scalar, reference or openssl; default: the fastest"),
+        CR_OPT_SWITCH("batch", &in_batches, "up to 256 lines in one call, instead of each alone"),
     };
-    const struct cr_options options = {.command = command, .list = list, .count = 2};
-    const int code = cr_options_read(&options, words, word);
+    const int code = cr_options_read(command, words, word, list, 2, NULL);
     if (code >= 0) return code;
     batch.most = in_batches ? BATCH_MAX : 1;
     if (!backend || strcmp(backend, "reference") != 0) {
@@ -170,3 +163,13 @@ int cr_cli_debug_mldsa(const struct cr_command *command, int words, char **word)
     }
     return filter(&batch);
 }
+
+const struct cr_command cr_debug_commands[] = {
+    {"debug mldsa-verify", "", run_debug_mldsa,
+     "Verify ML-DSA signatures, a JSON line each, from stdin",
+     "  $ creto debug mldsa-verify --batch < claims.jsonl\n"
+     "\nA line: {\"level\":65,\"pk\":HEX,\"msg\":HEX,\"ctx\":HEX,\"sig\":HEX}\n"
+     "The answer to each is a line 'accept' or 'reject', as FIPS 204, algorithm 3 says.\n",
+     NULL},
+    {0},
+};

@@ -17,7 +17,8 @@
 struct show {
     struct cr_words words;
     struct cr_urls urls;
-    const char *api, *out;
+    struct cr_nodes nodes;
+    const char *out;
     uint64_t via;
     bool json, chain, proof;
 };
@@ -136,42 +137,24 @@ static void print_certificate(const json_t *certificate)
     }
 }
 
-int cr_cli_epoch_show(const struct cr_command *command, int words, char **word)
+static int run_epoch_show(const struct cr_command *command, int words, char **word)
 {
     static struct show show;
     const struct cr_option list[] = {
-        cr_cli_api_option(&show.api),
-        {.name = "out",
-         .kind = CR_OPTION_TEXT,
-         .value = "FILE",
-         .out = &show.out,
-         .meaning = "write it into a new file"},
-        {.name = "chain",
-         .kind = CR_OPTION_SWITCH,
-         .out = &show.chain,
-         .meaning = "with all certificates before it, so that the genesis proves it"},
-        {.name = "proof",
-         .kind = CR_OPTION_SWITCH,
-         .out = &show.proof,
-         .meaning = "the same, but skip the certificates that are not needed"},
-        {.name = "via",
-         .kind = CR_OPTION_NUMBER,
-         .value = "EPOCH",
-         .out = &show.via,
-         .meaning = "with --proof: do not skip this epoch, for 'epoch verify --trusted'",
-         .least = 1,
-         .most = INT64_MAX},
-        {.name = "json", .kind = CR_OPTION_SWITCH, .out = &show.json, .meaning = "as JSON"},
+        CR_OPT_NODES(&show.nodes),
+        CR_OPT_TEXT("out", "FILE", &show.out, "write it into a new file"),
+        CR_OPT_SWITCH("chain", &show.chain,
+                      "with all certificates before it, so that the genesis proves it"),
+        CR_OPT_SWITCH("proof", &show.proof,
+                      "the same, but skip the certificates that are not needed"),
+        CR_OPT_NUMBER("via", "EPOCH", &show.via, 1, INT64_MAX,
+                      "with --proof: do not skip this epoch, for 'epoch verify --trusted'"),
+        CR_OPT_JSON(&show.json),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_most = 1,
-                                       .words = &show.words};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &show.words);
     if (code >= 0) return code;
     json_t *certificate = NULL, *chain = NULL;
-    code = cr_cli_urls(show.api, &show.urls);
+    code = cr_cli_urls(&show.nodes, &show.urls);
     if (code == CR_EXIT_OK)
         code = fetch(&show, show.words.count > 0 ? show.words.list[0] : "latest", &certificate);
     if (code == CR_EXIT_OK && show.chain) code = fetch_chain(&show, certificate, &chain);
@@ -299,29 +282,16 @@ static int prove(struct check *check)
                        chain->epoch, cr_shell_program());
 }
 
-int cr_cli_epoch_verify(const struct cr_command *command, int words, char **word)
+static int run_epoch_verify(const struct cr_command *command, int words, char **word)
 {
     static struct check check;
     const struct cr_option list[] = {
-        {.name = "genesis",
-         .kind = CR_OPTION_TEXT,
-         .value = "FILE",
-         .out = &check.genesis_path,
-         .meaning = "the genesis of the chain"},
-        {.name = "trusted",
-         .kind = CR_OPTION_TEXT,
-         .value = "NUMBER:ORIGIN",
-         .out = &check.trusted,
-         .meaning = "an epoch that somebody you trust has named; another history is refused"},
-        cr_cli_json_option(&check.json),
+        CR_OPT_TEXT("genesis", "FILE", &check.genesis_path, "the genesis of the chain"),
+        CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &check.trusted,
+                    "an epoch that somebody you trust has named; another history is refused"),
+        CR_OPT_JSON(&check.json),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = CR_WORDS_MAX,
-                                       .words = &check.words};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &check.words);
     if (code >= 0) return code;
     if (!check.genesis_path)
         return cr_cli_fail(CR_EXIT_USAGE, "certificates are checked against a genesis: "
@@ -372,3 +342,17 @@ int cr_cli_install_epochs(const char *home, const char *path)
     free(text);
     return code;
 }
+
+const struct cr_command cr_epoch_commands[] = {
+    {"epoch show", "[N]", run_epoch_show, "Show the certificate of an epoch, the newest without N",
+     "  $ creto epoch show 12\n"
+     "  $ creto epoch show --chain --out epochs.json\n"
+     "  $ creto epoch show --proof --out epochs.json\n",
+     NULL},
+    {"epoch verify", "FILE...", run_epoch_verify,
+     "Check certificates of epochs, from the genesis on and offline",
+     "  $ creto epoch verify epochs.json --genesis genesis.json\n"
+     "\nThe certificates of epochs 2, 3 and so on, in order, in as many files as you like.\n",
+     NULL},
+    {0},
+};

@@ -281,34 +281,18 @@ static int judge(const struct wishes *wishes, const struct cr_genesis *genesis)
     return code;
 }
 
-int cr_cli_forensics(const struct cr_command *command, int words, char **word)
+static int run_forensics(const struct cr_command *command, int words, char **word)
 {
     static struct wishes wishes;
     const struct cr_option list[] = {
-        {.name = "genesis",
-         .kind = CR_OPTION_TEXT,
-         .value = "FILE",
-         .meaning = "the genesis of the chain; default: that of node A",
-         .out = &wishes.genesis},
-        {.name = "epochs",
-         .kind = CR_OPTION_LIST,
-         .value = "FILE",
-         .meaning = "certificates of epochs, for validators and keys that came later",
-         .out = &wishes.epochs},
-        {.name = "out",
-         .kind = CR_OPTION_TEXT,
-         .value = "FILE",
-         .meaning = "write the proof into a new file",
-         .out = &wishes.out},
-        cr_cli_json_option(&wishes.json),
+        CR_OPT_TEXT("genesis", "FILE", &wishes.genesis,
+                    "the genesis of the chain; default: that of node A"),
+        CR_OPT_LIST("epochs", "FILE", &wishes.epochs,
+                    "certificates of epochs, for validators and keys that came later"),
+        CR_OPT_TEXT("out", "FILE", &wishes.out, "write the proof into a new file"),
+        CR_OPT_JSON(&wishes.json),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 2,
-                                       .words = &wishes.words};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &wishes.words);
     if (code >= 0) return code;
     char path[CR_PATH_BYTES_MAX];
     if (wishes.genesis == NULL && wishes.words.count == 1)
@@ -323,3 +307,15 @@ int cr_cli_forensics(const struct cr_command *command, int words, char **word)
     free(genesis);
     return code;
 }
+
+const struct cr_command cr_forensics_commands[] = {
+    {"forensics", "A|PROOF [B]", run_forensics,
+     "Name the validators that made two nodes disagree, and prove it",
+     "  $ creto forensics /evidence/node-0 /evidence/node-1 --out proof.json\n"
+     "  $ creto forensics proof.json --genesis genesis.json\n"
+     "\nA and B: home folders of two nodes, or copies of them; nothing in them is changed.\n"
+     "With one word, a file that --out wrote, it is checked: all that takes is the genesis, and\n"
+     "--epochs epochs.json (of 'creto epoch show --chain') when a validator was added later.\n",
+     NULL},
+    {0},
+};

@@ -12,7 +12,7 @@
 
 /* What a file with a proof says. */
 struct claim {
-    const char *key; /* of the record */
+    struct cr_record_key key;
     struct cr_summary summary;
     struct cr_hash effects;
     bool has_entry;
@@ -21,19 +21,33 @@ struct claim {
     uint8_t entry_bytes[CR_ENTRY_BYTES_MAX], proof[CR_STATE_PROOF_BYTES_MAX];
 };
 
-/* "" if it contains a zero byte: what follows that would not be checked. */
-static const char *read_text(const json_t *json, const char *name)
-{
-    const char *text = cr_client_text(json, name);
-    return strlen(text) == json_string_length(json_object_get(json, name)) ? text : "";
-}
-
 /* Hexadecimal digits of at most `max` bytes; returns how many, 0: none. */
 static size_t read_hex(const json_t *json, const char *name, uint8_t *out, size_t max)
 {
-    const char *hex = read_text(json, name);
+    const char *hex = cr_client_text(json, name);
     const size_t count = strlen(hex) / 2;
     return count <= max && cr_hex_decode(hex, strlen(hex), out, count) == CR_OK ? count : 0;
+}
+
+/* Text, or {"hex": ...}. */
+static bool read_key(const json_t *key, struct cr_record_key *out)
+{
+    out->count = json_string_length(key);
+    if (out->count > sizeof out->bytes) return false;
+    if (out->count > 0)
+        memcpy(out->bytes, json_string_value(key), out->count);
+    else
+        out->count = read_hex(key, "hex", out->bytes, sizeof out->bytes);
+    return out->count > 0;
+}
+
+static void print_bytes(const char *label, const uint8_t *bytes, size_t count)
+{
+    json_t *json = cr_record_json(bytes, count);
+    printf("%-8s ", label);
+    (void)cr_cli_print_quoted(json);
+    putchar('\n');
+    json_decref(json);
 }
 
 /* Returns the name of a member that is missing or wrong, or NULL. */
@@ -41,8 +55,7 @@ static const char *read_claim(const json_t *json, struct claim *out)
 {
     uint8_t summary[CR_SUMMARY_BYTES];
     struct cr_hash effects;
-    out->key = read_text(json, "key");
-    if (out->key[0] == 0 || strlen(out->key) > CR_STATE_KEY_BYTES_MAX) return "key";
+    if (!read_key(json_object_get(json, "key"), &out->key)) return "key";
     out->has_entry = json_is_string(json_object_get(json, "entry"));
     const size_t entry_bytes = read_hex(json, "entry", out->entry_bytes, sizeof out->entry_bytes);
     if (out->has_entry && entry_bytes == 0) return "entry";
@@ -66,14 +79,13 @@ static int check_claim(const json_t *json, const char *name, struct claim *claim
     if (wrong != NULL)
         return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is not a proof: '%s' is missing or wrong",
                            name, wrong);
-    const struct cr_hash key =
-        cr_entry_key(CR_ENTRY_RECORD, (const uint8_t *)claim->key, strlen(claim->key));
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, claim->key.bytes, claim->key.count);
     const struct cr_state_value *entry = claim->has_entry ? &claim->entry : NULL;
     if (cr_state_proof_check(&claim->summary.top, &key, entry, claim->proof, claim->proof_bytes) ==
         CR_OK)
         return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_VERIFICATION, "%s does not prove what it says about '%s'", name,
-                       claim->key);
+    return cr_cli_fail(CR_EXIT_VERIFICATION, "%s does not prove what it says about '%.*s'", name,
+                       (int)claim->key.count, (const char *)claim->key.bytes);
 }
 
 static void print_claim(const struct claim *claim)
@@ -81,63 +93,44 @@ static void print_claim(const struct claim *claim)
     char effects[2 * CR_HASH_BYTES + 1], owner[2 * CR_HASH_BYTES + 1];
     struct cr_entry_record record;
     cr_hex_encode(claim->effects.bytes, CR_HASH_BYTES, effects);
-    printf("commit   %" PRIu64 "\neffects  %s\nkey      %s\n", claim->summary.index, effects,
-           claim->key);
+    printf("commit   %" PRIu64 "\neffects  %s\n", claim->summary.index, effects);
+    print_bytes("key", claim->key.bytes, claim->key.count);
     if (!claim->has_entry ||
         cr_entry_decode_record(claim->entry.bytes, claim->entry.count, &record) != CR_OK) {
         printf("there is no record under this key\n");
         return;
     }
     cr_hex_encode(record.owner.bytes, CR_HASH_BYTES, owner);
-    printf("owner    %s\nversion  %" PRIu64 "\nvalue    ", owner, record.version);
-    (void)fwrite(record.value, 1, record.value_bytes, stdout);
-    putchar('\n');
+    printf("owner    %s\nversion  %" PRIu64 "\n", owner, record.version);
+    print_bytes("value", record.value, record.value_bytes);
 }
 
 /* ---- get ---- */
 
-struct get {
-    struct cr_words words;
-    struct cr_urls urls;
-    const char *api, *out;
-};
-
-int cr_cli_proof_get(const struct cr_command *command, int words, char **word)
+static int run_proof_get(const struct cr_command *command, int words, char **word)
 {
-    static struct get get;
+    static struct cr_query query;
     static struct claim claim;
-    const struct cr_option list[] = {
-        cr_cli_api_option(&get.api),
-        {.name = "out",
-         .kind = CR_OPTION_TEXT,
-         .value = "FILE",
-         .out = &get.out,
-         .meaning = "write it into a new file"},
-    };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &get.words};
-    int code = cr_options_read(&options, words, word);
-    if (code >= 0) return code;
-    const char *key = get.words.list[0];
+    const char *out = NULL;
+    const struct cr_option more[] = {CR_OPT_TEXT("out", "FILE", &out, "write it into a new file"),
+                                     CR_OPT_HEX(&query.hex)};
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/proofs/";
-    if (!cr_cli_add_key(key, path, sizeof path)) return CR_EXIT_USAGE;
     json_t *json = NULL;
-    code = cr_cli_urls(get.api, &get.urls);
-    if (code == CR_EXIT_OK) code = cr_cli_get_json(&get.urls, path, &json);
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    if (!cr_record_key_read(query.words.list[0], query.hex, &claim.key)) return CR_EXIT_USAGE;
+    cr_record_key_add(&claim.key, path, sizeof path);
+    code = cr_cli_get_json(&query.urls, path, &json);
     if (code != CR_EXIT_OK) return code;
-    if (json_object_set_new(json, "key", json_string(key)) != 0) {
-        code =
-            cr_cli_fail(CR_EXIT_USAGE, "the key is not UTF-8, and a file with a proof has it as "
-                                       "text: use GET /v1/proofs (docs/reference/http-state.md)");
-    }
-    if (code == CR_EXIT_OK) code = check_claim(json, "the node's answer", &claim);
-    if (code == CR_EXIT_OK && get.out)
-        code = cr_cli_save_proof(get.out, json, "proof verify", "--effects DIGEST");
-    if (code == CR_EXIT_OK) print_claim(&claim);
+    /* The proof must be for the key that was asked for, whichever the node names. */
+    json_object_set_new(json, "key", cr_record_json(claim.key.bytes, claim.key.count));
+    code = check_claim(json, "the node's answer", &claim);
+    if (code == CR_EXIT_OK && out)
+        code = cr_cli_save_proof(out, json, "proof verify", "--effects DIGEST");
+    if (code == CR_EXIT_OK && query.json)
+        cr_cli_print_json(json_incref(json));
+    else if (code == CR_EXIT_OK)
+        print_claim(&claim);
     json_decref(json);
     return code;
 }
@@ -160,29 +153,20 @@ static int check_effects(const struct claim *claim, const char *text)
                        "the proof is not of the state with this effects digest");
 }
 
-int cr_cli_proof_verify(const struct cr_command *command, int words, char **word)
+static int run_proof_verify(const struct cr_command *command, int words, char **word)
 {
     struct verify verify = {0};
     static struct claim claim;
     const struct cr_option list[] = {
-        {.name = "effects",
-         .kind = CR_OPTION_TEXT,
-         .value = "DIGEST",
-         .out = &verify.effects,
-         .meaning = "the effects digest of its commit, from nodes that you trust"},
+        CR_OPT_TEXT("effects", "DIGEST", &verify.effects,
+                    "the effects digest of its commit, from nodes that you trust"),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &verify.words};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &verify.words);
     if (code >= 0) return code;
     const char *path = verify.words.list[0];
     if (!verify.effects)
         return cr_cli_fail(CR_EXIT_USAGE, "name the effects digest of its commit: --effects DIGEST "
-                                          "('creto commits --json' shows it)");
+                                          "('creto commit list --json' shows it)");
     json_t *json = cr_cli_load_json(path, &code);
     if (!json) return code;
     code = check_claim(json, path, &claim);
@@ -191,3 +175,17 @@ int cr_cli_proof_verify(const struct cr_command *command, int words, char **word
     json_decref(json);
     return code;
 }
+
+const struct cr_command cr_proof_commands[] = {
+    {"proof get", "KEY", run_proof_get,
+     "Get a record with a proof that the state has it, or that it has none",
+     "  $ creto proof get invoice/42 --out invoice-42.json\n"
+     "\nThe newest commit must have the rules of protocol 2.\n",
+     NULL},
+    {"proof verify", "FILE", run_proof_verify, "Check the proof of a record, offline",
+     "  $ creto proof verify invoice-42.json --effects 098dcf09...\n"
+     "\nTake the effects digest of the commit from nodes that you trust: 'creto commit list "
+     "--json'.\n",
+     NULL},
+    {0},
+};

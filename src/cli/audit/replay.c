@@ -199,28 +199,15 @@ static int run(struct replay *replay, const uint8_t *file, uint64_t bytes)
     return CR_EXIT_OK;
 }
 
-int cr_cli_replay(const struct cr_command *command, int words, char **word)
+static int run_replay(const struct cr_command *command, int words, char **word)
 {
     static struct replay replay;
     struct cr_words files = {0};
     replay.until = UINT64_MAX;
-    const struct cr_option list[] = {{.name = "until",
-                                      .kind = CR_OPTION_NUMBER,
-                                      .value = "N",
-                                      .out = &replay.until,
-                                      .most = UINT64_MAX,
-                                      .meaning = "stop before event N"},
-                                     {.name = "trace",
-                                      .kind = CR_OPTION_SWITCH,
-                                      .out = &replay.trace,
-                                      .meaning = "a line for every event and every commit"}};
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &files};
-    int code = cr_options_read(&options, words, word);
+    const struct cr_option list[] = {
+        CR_OPT_NUMBER("until", "N", &replay.until, 0, UINT64_MAX, "stop before event N"),
+        CR_OPT_SWITCH("trace", &replay.trace, "a line for every event and every commit")};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
     if (code >= 0) return code;
 
     struct stat stat;
@@ -242,3 +229,12 @@ int cr_cli_replay(const struct cr_command *command, int words, char **word)
     close(fd);
     return code;
 }
+
+const struct cr_command cr_replay_commands[] = {
+    {"replay", "FILE", run_replay,
+     "Go through the recorded events of a node again and check its state",
+     "  $ creto replay /var/lib/creto/data/recording\n"
+     "  $ gdb --args creto replay recording --until 81234 --trace\n",
+     NULL},
+    {0},
+};

@@ -82,113 +82,41 @@ static int size_plan(struct cr_bench_plan *plan)
 }
 
 static struct cr_bench bench;
-static const char *api, *keys, *rate = "100";
+static struct cr_nodes nodes;
+static const char *keys, *rate = "100";
 static bool json;
 
 static const struct cr_option list[] = {
-    {.name = "api",
-     .kind = CR_OPTION_TEXT,
-     .value = "URL[,URL]",
-     .out = &api,
-     .meaning = "all nodes of the network; default: the local one"},
-    {.name = "rate",
-     .kind = CR_OPTION_TEXT,
-     .value = "N|max",
-     .out = &rate,
-     .meaning = "transactions per second, or max; default 100"},
-    {.name = "pause",
-     .kind = CR_OPTION_NUMBER,
-     .value = "S",
-     .out = &bench.plan.pause_s,
-     .meaning = "instead of a rate: one transaction after every S seconds",
-     .least = 1,
-     .most = 86400},
-    {.name = "seconds",
-     .kind = CR_OPTION_NUMBER,
-     .value = "S",
-     .out = &bench.plan.seconds,
-     .meaning = "of submission; default 10",
-     .least = 1,
-     .most = 86400},
-    {.name = "clients",
-     .kind = CR_OPTION_NUMBER,
-     .value = "C",
-     .out = &bench.plan.clients,
-     .meaning = "accounts that sign; default 16",
-     .least = 1,
-     .most = 4096},
-    {.name = "ops-per-tx",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &bench.plan.ops_per_tx,
-     .meaning = "put operations under one signature; default 1",
-     .least = 1,
-     .most = CR_OPS_MAX},
-    {.name = "op-bytes",
-     .kind = CR_OPTION_NUMBER,
-     .value = "B",
-     .out = &bench.plan.op_bytes,
-     .meaning = "bytes of each value; default 128",
-     .least = 0,
-     .most = CR_STATE_VALUE_BYTES_MAX},
-    {.name = "rewrite",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &bench.plan.rewrite,
-     .meaning = "after N transactions a client writes its first records again; default: never",
-     .least = 1,
-     .most = 10000000},
-    {.name = "keys",
-     .kind = CR_OPTION_TEXT,
-     .value = "N[k|M]",
-     .out = &keys,
-     .meaning = "each put writes one of so many records, at random; default: a new one"},
-    {.name = "in-flight",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &bench.plan.in_flight,
-     .meaning = "with --rate max: open per client; default 32",
-     .least = 1,
-     .most = 4096},
-    {.name = "txs",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &bench.plan.txs_count,
-     .meaning = "with --rate max: sign so many; default 2000/s",
-     .least = 1,
-     .most = 10000000},
-    {.name = "batch",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &bench.plan.batch_txs,
-     .meaning = "at most so many transactions per request; default 64",
-     .least = 1,
-     .most = 4096},
-    {.name = "connections",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &bench.plan.connections,
-     .meaning = "at most so many per node; default 200",
-     .least = 1,
-     .most = 1000},
-    {.name = "ttl",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &bench.plan.ttl,
-     .meaning = "last valid commit of all transactions, counted from the start; default 60000",
-     .least = 16,
-     .most = CR_TX_TTL_MAX},
-    {.name = "sign-live",
-     .kind = CR_OPTION_SWITCH,
-     .out = &bench.plan.sign_live,
-     .meaning = "sign while the clock runs, not before"},
-    {.name = "json", .kind = CR_OPTION_SWITCH, .meaning = "one JSON object", .out = &json},
+    CR_OPT_NODES(&nodes),
+    CR_OPT_TEXT("rate", "N|max", &rate, "transactions per second, or max; default 100"),
+    CR_OPT_SECONDS("pause", &bench.plan.pause_s, 1, 86400,
+                   "instead of a rate: one transaction after each such pause"),
+    CR_OPT_SECONDS("seconds", &bench.plan.seconds, 1, 86400, "of submission; default 10s"),
+    CR_OPT_NUMBER("clients", "C", &bench.plan.clients, 1, 4096, "accounts that sign; default 16"),
+    CR_OPT_NUMBER("ops-per-tx", "N", &bench.plan.ops_per_tx, 1, CR_OPS_MAX,
+                  "put operations under one signature; default 1"),
+    CR_OPT_NUMBER("op-bytes", "B", &bench.plan.op_bytes, 0, CR_STATE_VALUE_BYTES_MAX,
+                  "bytes of each value; default 128"),
+    CR_OPT_NUMBER("rewrite", "N", &bench.plan.rewrite, 1, 10000000,
+                  "after N transactions a client writes its first records again; default: never"),
+    CR_OPT_TEXT("keys", "N[k|M]", &keys,
+                "each put writes one of so many records, at random; default: a new one"),
+    CR_OPT_NUMBER("in-flight", "N", &bench.plan.in_flight, 1, 4096,
+                  "with --rate max: open per client; default 32"),
+    CR_OPT_NUMBER("txs", "N", &bench.plan.txs_count, 1, 10000000,
+                  "with --rate max: sign so many; default 2000/s"),
+    CR_OPT_NUMBER("batch", "N", &bench.plan.batch_txs, 1, 4096,
+                  "at most so many transactions per request; default 64"),
+    CR_OPT_NUMBER("connections", "N", &bench.plan.connections, 1, 1000,
+                  "at most so many per node; default 200"),
+    CR_OPT_NUMBER("ttl", "N", &bench.plan.ttl, 16, CR_TX_TTL_MAX,
+                  "last valid commit of all transactions, counted from the start; default 60000"),
+    CR_OPT_SWITCH("sign-live", &bench.plan.sign_live, "sign while the clock runs, not before"),
+    CR_OPT_JSON(&json),
 };
 
 static int read_plan(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
     bench.plan = (struct cr_bench_plan){.clients = 16,
                                         .ops_per_tx = 1,
                                         .op_bytes = 128,
@@ -196,12 +124,12 @@ static int read_plan(const struct cr_command *command, int words, char **word)
                                         .in_flight = 32,
                                         .batch_txs = 64,
                                         .connections = 200};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     code = read_rate(rate, &bench.plan.rate);
     if (code == CR_EXIT_OK && keys != NULL) code = read_keys(keys, &bench.plan);
     if (code == CR_EXIT_OK) code = size_plan(&bench.plan);
-    if (code == CR_EXIT_OK) code = cr_cli_urls(api, &bench.urls);
+    if (code == CR_EXIT_OK) code = cr_cli_urls(&nodes, &bench.urls);
     return code == CR_EXIT_OK ? -1 : code;
 }
 
@@ -249,7 +177,7 @@ static int run(void)
                        bench.unknown);
 }
 
-int cr_cli_bench(const struct cr_command *command, int words, char **word)
+static int run_bench(const struct cr_command *command, int words, char **word)
 {
     int code = read_plan(command, words, word);
     if (code >= 0) return code;
@@ -261,3 +189,10 @@ int cr_cli_bench(const struct cr_command *command, int words, char **word)
     free(bench.clients);
     return code;
 }
+
+const struct cr_command cr_bench_commands[] = {
+    {"bench", "", run_bench, "Load a network, measure it and check every node's answer",
+     "  $ creto bench --api http://127.0.0.1:7080,http://127.0.0.1:7081 --rate 500 --seconds 10\n",
+     NULL},
+    {0},
+};

@@ -17,15 +17,9 @@ static struct {
 } given;
 
 static const struct cr_option options[] = {
-    {.name = "for",
-     .kind = CR_OPTION_TEXT,
-     .value = "ACCOUNT",
-     .out = &given.ward,
-     .meaning = "do it for this account, as its recovery account or organisation"},
-    {.name = "lock",
-     .kind = CR_OPTION_SWITCH,
-     .out = &given.locks,
-     .meaning = "refuse the old key at once: it may be stolen"},
+    CR_OPT_TEXT("for", "ACCOUNT", &given.ward,
+                "do it for this account, as its recovery account or organisation"),
+    CR_OPT_SWITCH("lock", &given.locks, "refuse the old key at once: it may be stolen"),
 };
 
 /* Each of these operations depends on its sender, so it is completed later. */
@@ -40,10 +34,7 @@ static json_t *make_empty(const struct cr_words *words, struct cr_urls *urls, in
 static int submit(const struct cr_command *command, int words, char **word, uint32_t options_count,
                   int (*complete)(json_t *op, struct cr_urls *urls, const struct cr_hash *sender))
 {
-    const uint32_t count = command->words[0] != 0;
-    const struct cr_tx_command own = {.words_least = count,
-                                      .words_most = count,
-                                      .options = options,
+    const struct cr_tx_command own = {.options = options,
                                       .options_count = options_count,
                                       .make = make_empty,
                                       .complete = complete};
@@ -82,14 +73,14 @@ static int add_proven_key(json_t *op, struct cr_urls *urls, enum cr_op_type purp
                        given.word, cr_shell_program(), hex);
 }
 
-int cr_cli_account_prove(const struct cr_command *command, int words, char **word)
+static int run_account_prove(const struct cr_command *command, int words, char **word)
 {
     static const enum cr_op_type either[] = {CR_OP_KEY, CR_OP_ENROL, CR_OP_KEY};
     static struct cr_query query;
     char path[32 + 2 * CR_HASH_BYTES] = "/v1/organisations/";
     json_t *organisation = NULL;
     struct cr_hash holder;
-    int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 2);
+    int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
     code = cr_cli_account_of(query.words.list[1], &holder);
     if (code != CR_EXIT_OK) return code;
@@ -112,7 +103,7 @@ static int complete_enrol(json_t *op, struct cr_urls *urls, const struct cr_hash
     return add_proven_key(op, urls, CR_OP_ENROL, sender);
 }
 
-int cr_cli_account_enrol(const struct cr_command *command, int words, char **word)
+static int run_account_enrol(const struct cr_command *command, int words, char **word)
 {
     return submit(command, words, word, 0, complete_enrol);
 }
@@ -203,29 +194,80 @@ static void print_notice(void)
     json_decref(account);
 }
 
-int cr_cli_account_leave(const struct cr_command *command, int words, char **word)
+static int run_account_leave(const struct cr_command *command, int words, char **word)
 {
     const int code = submit(command, words, word, 1, complete_leave);
     if (code == CR_EXIT_OK && given.urls != NULL) print_notice();
     return code;
 }
 
-int cr_cli_account_key(const struct cr_command *command, int words, char **word)
+static int run_account_key(const struct cr_command *command, int words, char **word)
 {
     return submit(command, words, word, 2, complete_key);
 }
 
-int cr_cli_account_lock(const struct cr_command *command, int words, char **word)
+static int run_account_lock(const struct cr_command *command, int words, char **word)
 {
     return submit(command, words, word, 1, complete_lock);
 }
 
-int cr_cli_account_cancel(const struct cr_command *command, int words, char **word)
+static int run_account_cancel(const struct cr_command *command, int words, char **word)
 {
     return submit(command, words, word, 1, complete_cancel);
 }
 
-int cr_cli_account_recovery(const struct cr_command *command, int words, char **word)
+static int run_account_recovery(const struct cr_command *command, int words, char **word)
 {
     return submit(command, words, word, 1, complete_recovery);
 }
+
+static json_t *make_register(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    (void)words, (void)urls;
+    *code = CR_EXIT_OK;
+    return json_pack("{s:s}", "op", "register");
+}
+
+static int run_account_register(const struct cr_command *command, int words, char **word)
+{
+    return cr_tx_submit(command, words, word, make_register);
+}
+
+const struct cr_command cr_account_keys_commands[] = {
+    {"account register", "", run_account_register,
+     "Make the account of a new key, so that it can write and be paid",
+     "  $ creto key new shop.key\n  $ creto account register --key shop.key\n", NULL},
+    {"account key", "FILE", run_account_key,
+     "Give an account a new key from the next epoch on; its id stays",
+     "  $ creto account key new.key --key old.key\n"
+     "  $ creto account key proof.json --for fc6a... --lock --key recovery.key\n"
+     "\nFILE: the new secret key, or what 'creto account prove' has printed. With --for it takes\n"
+     "two ends of epochs. Afterwards sign with --key new.key --account ID.\n",
+     NULL},
+    {"account lock", "", run_account_lock,
+     "Refuse the key of an account at once, until it has a new one",
+     "  $ creto account lock --for fc6a... --key recovery.key\n", NULL},
+    {"account cancel", "", run_account_cancel,
+     "Cancel a change of key or recovery account; with --for also a lock",
+     "  $ creto account cancel --key client.key\n", NULL},
+    {"account recovery", "ACCOUNT|none", run_account_recovery,
+     "Name the account that may replace a lost or stolen key",
+     "  $ creto account recovery safe.json --key client.key\n", NULL},
+    {"account enrol", "FILE", run_account_enrol,
+     "As an organisation, create an account that belongs to it",
+     "  $ creto account enrol proof.json --as bank-a.json --key admin.key\n"
+     "\nFILE: the secret key of the new account, or what 'creto account prove' has printed.\n",
+     NULL},
+    {"account leave", "", run_account_leave, "Take an account out of its organisation",
+     "  $ creto account leave --for fc6a... --as bank-a.json --key admin.key\n"
+     "  $ creto account leave --key clerk.key\n"
+     "\nThe organisation can do it at once. The account itself gives notice, and runs the command\n"
+     "again when the time of the setting recovery_ms has passed.\n",
+     NULL},
+    {"account prove", "KEY ACCOUNT", run_account_prove,
+     "Let an account take a key, or an organisation enrol it",
+     "  $ creto account prove new.key fc6a... > proof.json\n"
+     "\nThe proof has no secret. It is for 'creto account key' and 'creto account enrol'.\n",
+     NULL},
+    {0},
+};

@@ -18,23 +18,12 @@ static struct {
 
 /* `group change` takes the first two options, and `group new` the first three. */
 static const struct cr_option rule_options[] = {
-    {.name = "threshold",
-     .kind = CR_OPTION_NUMBER,
-     .value = "K",
-     .out = &given.threshold,
-     .meaning = "the weight that must approve a proposal (required)",
-     .least = 1,
-     .most = INT64_MAX},
-    {.name = "member",
-     .kind = CR_OPTION_LIST,
-     .value = "ACCOUNT[=W]",
-     .out = &given.members,
-     .meaning = "id or file of a member, and its weight (default 1); again for each"},
-    {.name = "salt",
-     .kind = CR_OPTION_TEXT,
-     .value = "HEX",
-     .out = &given.salt,
-     .meaning = "16 bytes that tell groups with the same first rule apart; default: zeros"},
+    CR_OPT_NUMBER("threshold", "K", &given.threshold, 1, INT64_MAX,
+                  "the weight that must approve a proposal (required)"),
+    CR_OPT_LIST("member", "ACCOUNT[=W]", &given.members,
+                "id or file of a member, and its weight (default 1); again for each"),
+    CR_OPT_TEXT("salt", "HEX", &given.salt,
+                "16 bytes that tell groups with the same first rule apart; default: zeros"),
 };
 
 /* "ACCOUNT" or "ACCOUNT=WEIGHT" */
@@ -92,33 +81,27 @@ static json_t *make_change(const struct cr_words *words, struct cr_urls *urls, i
     return op;
 }
 
-int cr_cli_group_new(const struct cr_command *command, int words, char **word)
+static int run_group_new(const struct cr_command *command, int words, char **word)
 {
     const struct cr_tx_command new = {
         .options = rule_options, .options_count = 3, .make = make_new};
     return cr_tx_submit_with(command, words, word, &new);
 }
 
-int cr_cli_group_change(const struct cr_command *command, int words, char **word)
+static int run_group_change(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_tx_command change = {.words_least = 1,
-                                         .words_most = 1,
-                                         .options = rule_options,
-                                         .options_count = 2,
-                                         .make = make_change,
-                                         .from = &given.group};
+    const struct cr_tx_command change = {
+        .options = rule_options, .options_count = 2, .make = make_change, .from = &given.group};
     return cr_tx_submit_with(command, words, word, &change);
 }
 
-int cr_cli_group_id(const struct cr_command *command, int words, char **word)
+static int run_group_id(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option list[] = {rule_options[0], rule_options[1], rule_options[2],
-                                     cr_cli_json_option(&given.json)};
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
+                                     CR_OPT_JSON(&given.json)};
     struct cr_genesis_group group = {0};
     char hex[2 * CR_HASH_BYTES + 1];
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     code = read_rule(&group);
     if (code != CR_EXIT_OK) return code;
@@ -134,3 +117,19 @@ int cr_cli_group_id(const struct cr_command *command, int words, char **word)
     cr_cli_print_json(json);
     return CR_EXIT_OK;
 }
+
+const struct cr_command cr_group_commands[] = {
+    {"group new", "", run_group_new,
+     "Create an account that acts when enough of its members approve",
+     "  $ creto group new --threshold 2 --member a.json --member b.json --member c.json\n", NULL},
+    {"group change", "GROUP", run_group_change,
+     "Propose other members or another threshold for a group",
+     "  $ creto group change 77a0... --threshold 2 --member a.json=2 --member d.json --key a.key\n"
+     "\nName all members that the group is to have.\n",
+     NULL},
+    {"group id", "", run_group_id, "Print the id that a group with this first rule has, offline",
+     "  $ creto group id --threshold 2 --member a.json --member b.json --json > board.json\n"
+     "\nThe file names the group in other commands, and in 'creto genesis new --group'.\n",
+     NULL},
+    {0},
+};

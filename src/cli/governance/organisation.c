@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto organisation set, show; creto prefix set, release, show; creto record give */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/account_word.h"
 #include "cli/query/query.h"
+#include "cli/record_word.h"
 #include "cli/tx/tx.h"
 #include "ledger/governance/prefixes.h"
 
@@ -13,11 +13,8 @@
 static json_t *begin_op(const char *name, const char *word, int *code)
 {
     char hex[2 * CR_HASH_BYTES + 1];
-    struct cr_hash account;
-    *code = cr_cli_account_of(word, &account);
-    if (*code != CR_EXIT_OK) return NULL;
-    cr_hex_encode(account.bytes, CR_HASH_BYTES, hex);
-    return json_pack("{s:s, s:s}", "op", name, "account", hex);
+    *code = cr_cli_account_hex(word, hex);
+    return *code == CR_EXIT_OK ? json_pack("{s:s, s:s}", "op", name, "account", hex) : NULL;
 }
 
 /* ---- organisations ---- */
@@ -26,24 +23,11 @@ static json_t *begin_op(const char *name, const char *word, int *code)
 static struct cr_quota quota = {NOT_GIVEN, NOT_GIVEN, NOT_GIVEN};
 
 static const struct cr_option quota_options[] = {
-    {.name = "transactions",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &quota.transactions,
-     .meaning = "of all its accounts in one window of quota_window_ms; 0 suspends it",
-     .most = INT64_MAX},
-    {.name = "bytes",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &quota.bytes,
-     .meaning = "of these transactions, with their signatures",
-     .most = INT64_MAX},
-    {.name = "accounts",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &quota.accounts,
-     .meaning = "that it may enrol in all",
-     .most = INT64_MAX},
+    CR_OPT_NUMBER("transactions", "N", &quota.transactions, 0, INT64_MAX,
+                  "of all its accounts in one window of quota_window_ms; 0 suspends it"),
+    CR_OPT_NUMBER("bytes", "N", &quota.bytes, 0, INT64_MAX,
+                  "of these transactions, with their signatures"),
+    CR_OPT_NUMBER("accounts", "N", &quota.accounts, 0, INT64_MAX, "that it may enrol in all"),
 };
 
 /* Amounts that are not given stay as they are. Only the draft needs them repeated. */
@@ -57,7 +41,7 @@ static json_t *make_quota(const struct cr_words *words, struct cr_urls *urls, in
     if (*code == CR_EXIT_OK) *code = cr_cli_running_protocol(urls, &protocol);
     for (size_t i = 0; i < CR_COUNT_OF(quota_options) && *code == CR_EXIT_OK; i++) {
         const char *name = quota_options[i].name;
-        const uint64_t given = *(const uint64_t *)quota_options[i].out;
+        const uint64_t given = *quota_options[i].out.number;
         json_t *old = json_object_get(json_object_get(answer, "quota"), name);
         if (given != NOT_GIVEN)
             json_object_set_new(op, name, json_integer((json_int_t)given));
@@ -72,13 +56,10 @@ static json_t *make_quota(const struct cr_words *words, struct cr_urls *urls, in
     return NULL;
 }
 
-int cr_cli_organisation_set(const struct cr_command *command, int words, char **word)
+static int run_organisation_set(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_tx_command own = {.words_least = 1,
-                                      .words_most = 1,
-                                      .options = quota_options,
-                                      .options_count = CR_COUNT_OF(quota_options),
-                                      .make = make_quota};
+    const struct cr_tx_command own = {
+        .options = quota_options, .options_count = CR_COUNT_OF(quota_options), .make = make_quota};
     return cr_tx_submit_with(command, words, word, &own);
 }
 
@@ -91,7 +72,7 @@ static void print_organisation(const json_t *answer)
     if (cr_cli_time(cr_client_number(window, "ends_ms"), when)[0] != 0)
         printf(" until %s\n", when);
     else
-        printf(" to %" PRIu64 "\n", cr_client_number(window, "last_commit"));
+        printf(" to %s\n", cr_network_future_commit(cr_client_number(window, "last_commit")).text);
     for (size_t i = 0; i < CR_COUNT_OF(quota_options); i++) {
         const char *name = quota_options[i].name;
         printf("%-13s %" PRIu64 " of %" PRIu64 "\n", name,
@@ -100,16 +81,14 @@ static void print_organisation(const json_t *answer)
     }
 }
 
-int cr_cli_organisation_show(const struct cr_command *command, int words, char **word)
+static int run_organisation_show(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     char path[32 + 2 * CR_HASH_BYTES] = "/v1/organisations/";
-    struct cr_hash id;
-    int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 1);
+    int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
-    code = cr_cli_account_of(query.words.list[0], &id);
+    code = cr_cli_account_hex(query.words.list[0], path + strlen(path));
     if (code != CR_EXIT_OK) return code;
-    cr_hex_encode(id.bytes, CR_HASH_BYTES, path + strlen(path));
     return cr_cli_show(&query.urls, path, query.json, print_organisation);
 }
 
@@ -119,19 +98,13 @@ int cr_cli_organisation_show(const struct cr_command *command, int words, char *
 static json_t *make_on_key(const char *name, const char *member, const struct cr_words *words,
                            int *code)
 {
-    char hex[2 * CR_STATE_KEY_BYTES_MAX + 1];
-    const char *key = words->list[0];
-    if (key[0] == 0 || strlen(key) > CR_STATE_KEY_BYTES_MAX) {
-        *code =
-            cr_cli_fail(CR_EXIT_USAGE, "a %s has 1 to %d bytes", member, CR_STATE_KEY_BYTES_MAX);
-        return NULL;
-    }
+    struct cr_record_key key;
+    *code = cr_record_key_read(words->list[0], false, &key) ? CR_EXIT_OK : CR_EXIT_USAGE;
+    if (*code != CR_EXIT_OK) return NULL;
     json_t *op =
         words->count > 1 ? begin_op(name, words->list[1], code) : json_pack("{s:s}", "op", name);
     if (op == NULL) return NULL;
-    json_t *text = json_string(key); /* NULL: it is not UTF-8 */
-    cr_hex_encode((const uint8_t *)key, strlen(key), hex);
-    json_object_set_new(op, member, text != NULL ? text : json_pack("{s:s}", "hex", hex));
+    json_object_set_new(op, member, cr_record_json(key.bytes, key.count));
     return op;
 }
 
@@ -151,35 +124,59 @@ static json_t *make_give(const struct cr_words *words, struct cr_urls *urls, int
     return make_on_key("give", "key", words, code);
 }
 
-int cr_cli_prefix_set(const struct cr_command *command, int words, char **word)
+static int run_prefix_set(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, 2, make_prefix);
+    return cr_tx_submit(command, words, word, make_prefix);
 }
 
-int cr_cli_prefix_release(const struct cr_command *command, int words, char **word)
+static int run_prefix_release(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, 1, make_prefix);
+    return cr_tx_submit(command, words, word, make_prefix);
 }
 
-int cr_cli_record_give(const struct cr_command *command, int words, char **word)
+static int run_record_give(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, 2, make_give);
+    return cr_tx_submit(command, words, word, make_give);
 }
 
 static void print_prefix(const json_t *answer)
 {
-    char *prefix = json_dumps(json_object_get(answer, "prefix"), JSON_ENCODE_ANY | JSON_COMPACT);
-    printf("prefix  %s\nowner   %s\n", prefix != NULL ? prefix : "",
-           cr_client_text(answer, "owner"));
-    free(prefix);
+    printf("prefix  ");
+    (void)cr_cli_print_quoted(json_object_get(answer, "prefix"));
+    printf("\nowner   %s\n", cr_network_account(cr_client_text(answer, "owner")).text);
 }
 
-int cr_cli_prefix_show(const struct cr_command *command, int words, char **word)
+static int run_prefix_show(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/prefixes/";
-    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 1);
+    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
-    if (!cr_cli_add_key(query.words.list[0], path, sizeof path)) return CR_EXIT_USAGE;
+    if (!cr_cli_add_key(&query, path, sizeof path)) return CR_EXIT_USAGE;
     return cr_cli_show(&query.urls, path, query.json, print_prefix);
 }
+
+const struct cr_command cr_organisation_commands[] = {
+    {"organisation set", "ACCOUNT", run_organisation_set,
+     "As the registrar, give an account a quota or change it",
+     "  $ creto organisation set bank-a.json --transactions 5000 --bytes 50000000 --accounts 200\n",
+     NULL},
+    {"organisation show", "ACCOUNT", run_organisation_show,
+     "Show the quota of an organisation, and how much is used",
+     "  $ creto organisation show bank-a.json\n", NULL},
+    {"prefix set", "PREFIX ACCOUNT", run_prefix_set,
+     "Reserve the keys that begin with PREFIX for an account",
+     "  $ creto prefix set bank-a/ bank-a.json --key registrar.key\n"
+     "  $ creto prefix set bank-a/loans/ loans.json --as bank-a.json --key admin.key\n",
+     NULL},
+    {"prefix release", "PREFIX", run_prefix_release,
+     "End the reservation of a prefix; its records keep their owners",
+     "  $ creto prefix release bank-a/ --key registrar.key\n", NULL},
+    {"prefix show", "KEY", run_prefix_show,
+     "Show the longest reserved prefix of a key, and its owner",
+     "  $ creto prefix show bank-a/loans/42\n", NULL},
+    {"record give", "KEY ACCOUNT", run_record_give,
+     "Pass a record to another account, as its or its prefix's owner",
+     "  $ creto record give invoice/42 fc6a...\n", NULL},
+    {0},
+};

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto proposals, creto proposal show, creto approve */
+/* creto proposal list, creto proposal show, creto proposal approve */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/query/query.h"
@@ -18,21 +17,21 @@ static void print_line(const json_t *proposal)
 {
     const json_t *operations = json_object_get(proposal, "operations");
     const char *failure = cr_client_text(proposal, "last_result");
-    printf("%s  group=%.16s  weight=%" PRIu64 "/%" PRIu64 "  %s", cr_client_text(proposal, "id"),
-           cr_client_text(proposal, "group"), cr_client_number(proposal, "weight"),
-           cr_client_number(proposal, "threshold"),
+    printf("%s  group=%s  weight=%" PRIu64 "/%" PRIu64 "  %s", cr_client_text(proposal, "id"),
+           cr_network_account_word(cr_client_text(proposal, "group")),
+           cr_client_number(proposal, "weight"), cr_client_number(proposal, "threshold"),
            cr_client_text(json_array_get(operations, 0), "op"));
     if (json_array_size(operations) > 1) printf(" and %zu more", json_array_size(operations) - 1);
     if (strcmp(cr_client_text(proposal, "state"), "expired") == 0) printf("  expired");
     printf("%s%s\n", failure[0] != 0 ? "  failed=" : "", failure);
 }
 
-int cr_cli_proposals(const struct cr_command *command, int words, char **word)
+static int run_proposals(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = INT64_MAX;
     const struct cr_option more[] = {cr_cli_limit_option(&query)};
-    const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 0);
+    const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     return cr_cli_print_pages(&query, "/v1/proposals?state=open", "proposals", print_line);
 }
@@ -44,8 +43,9 @@ static void print_state(const json_t *proposal)
     const char *failure = cr_client_text(proposal, "last_result");
     char when[CR_CLI_TIME_BYTES];
     if (json_object_get(proposal, "commit_index") != NULL) {
-        printf("state       executed in commit %" PRIu64 " at position %" PRIu64 "\n",
-               cr_client_number(proposal, "commit_index"), cr_client_number(proposal, "position"));
+        printf("state       executed in %s, position %" PRIu64 "\n",
+               cr_network_commit(proposal, "commit_index").text,
+               cr_client_number(proposal, "position"));
         return;
     }
     printf("state       %s", cr_client_text(proposal, "state"));
@@ -56,36 +56,34 @@ static void print_state(const json_t *proposal)
     if (cr_cli_time(cr_client_number(proposal, "expires_ms"), when)[0] != 0)
         printf(", valid until %s\n", when);
     else
-        printf(" until commit %" PRIu64 "\n", cr_client_number(proposal, "valid_until_commit"));
+        printf(" until %s\n",
+               cr_network_future_commit(cr_client_number(proposal, "valid_until_commit")).text);
     printf("weight      %" PRIu64 " of %" PRIu64 "\n", cr_client_number(proposal, "weight"),
            cr_client_number(proposal, "threshold"));
     if (failure[0] != 0) printf("failed      %s, at its last execution\n", failure);
 }
 
-/* Nothing is shortened: a member must see all that it approves. */
 static void print_proposal(const json_t *proposal)
 {
     const json_t *approvals = json_object_get(proposal, "approvals");
-    char *operations =
-        json_dumps(json_object_get(proposal, "operations"), JSON_INDENT(2) | JSON_ENSURE_ASCII);
     printf("proposal    %s\ngroup       %s\nproposer    %s\n", cr_client_text(proposal, "id"),
-           cr_client_text(proposal, "group"), cr_client_text(proposal, "proposer"));
+           cr_network_account(cr_client_text(proposal, "group")).text,
+           cr_network_account(cr_client_text(proposal, "proposer")).text);
     print_state(proposal);
     for (size_t i = 0; i < json_array_size(approvals); i++) {
         const json_t *approval = json_array_get(approvals, i);
-        printf("approved    %s in commit %" PRIu64 "\n", cr_client_text(approval, "account"),
-               cr_client_number(approval, "commit_index"));
+        printf("approved    %s in %s\n",
+               cr_network_account(cr_client_text(approval, "account")).text,
+               cr_network_commit(approval, "commit_index").text);
     }
-    printf("operations  %s\n%s\n", cr_client_text(proposal, "mode"),
-           operations != NULL ? operations : "");
-    free(operations);
+    cr_cli_print_operations(proposal, NULL);
 }
 
-int cr_cli_proposal_show(const struct cr_command *command, int words, char **word)
+static int run_proposal_show(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     char path[32 + 2 * CR_HASH_BYTES];
-    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 1);
+    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
     if (!cr_cli_is_id(query.words.list[0])) return refuse_id(query.words.list[0]);
     (void)snprintf(path, sizeof path, "/v1/proposals/%.64s", query.words.list[0]);
@@ -106,17 +104,22 @@ static json_t *make_approve(const struct cr_words *words, struct cr_urls *urls, 
     return NULL;
 }
 
-int cr_cli_approve(const struct cr_command *command, int words, char **word)
+static int run_approve(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option option = {
-        .name = "withdraw",
-        .kind = CR_OPTION_SWITCH,
-        .out = &withdraws,
-        .meaning = "take the approval back; the proposer ends the proposal by that"};
-    const struct cr_tx_command approve = {.words_least = 1,
-                                          .words_most = 1,
-                                          .options = &option,
-                                          .options_count = 1,
-                                          .make = make_approve};
+    const struct cr_option option = CR_OPT_SWITCH(
+        "withdraw", &withdraws, "take the approval back; the proposer ends the proposal by that");
+    const struct cr_tx_command approve = {
+        .options = &option, .options_count = 1, .make = make_approve};
     return cr_tx_submit_with(command, words, word, &approve);
 }
+
+const struct cr_command cr_proposal_commands[] = {
+    {"proposal list", "", run_proposals, "List the open proposals of all groups",
+     "  $ creto proposal list\n", "proposals"},
+    {"proposal show", "ID", run_proposal_show,
+     "Show the operations of a proposal, and who has approved it",
+     "  $ creto proposal show 9d02...\n", NULL},
+    {"proposal approve", "ID", run_approve, "Approve a proposal; at its threshold it is executed",
+     "  $ creto proposal approve 9d02... --key b.key\n", "approve"},
+    {0},
+};

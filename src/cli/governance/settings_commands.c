@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto settings, creto settings set, creto decider set */
+/* creto settings show, creto settings set, creto decider set */
 #include <inttypes.h>
 #include <string.h>
 
 #include "cli/account_word.h"
 #include "cli/assignments.h"
+#include "cli/quantity.h"
 #include "cli/query/query.h"
 #include "cli/shell.h"
 #include "cli/tx/tx.h"
@@ -14,11 +15,7 @@
 
 static const char *account_of(const json_t *json, const char *name)
 {
-    const struct cr_hash validators = cr_validators_group();
-    char id[2 * CR_HASH_BYTES + 1];
-    const char *text = cr_client_text(json, name);
-    cr_hex_encode(validators.bytes, CR_HASH_BYTES, id);
-    if (strcmp(text, id) == 0) return CR_VALIDATORS_GROUP_NAME;
+    const char *text = cr_network_account_word(cr_client_text(json, name));
     return text[0] != 0 ? text : "nobody";
 }
 
@@ -33,13 +30,11 @@ static void print_account(const json_t *answer, const char *name)
 static void print_takeover(const json_t *answer)
 {
     const json_t *takeover = json_object_get(answer, "takeover");
-    char when[CR_CLI_TIME_BYTES];
     if (!json_is_object(takeover)) return;
-    (void)cr_cli_time(cr_client_number(takeover, "from_ms"), when);
-    printf("\nFrom epoch %" PRIu64 " on%s%s, the validators replace the decider by %s.\n"
-           "The present one can object: %s decider set %s\n",
-           cr_client_number(takeover, "epoch"), when[0] != 0 ? ", not before " : "", when,
-           account_of(takeover, "decider"), cr_shell_program(), account_of(answer, "decider"));
+    printf("\nThe validators replace the decider by %s %s.\nThe present one can object: %s decider "
+           "set %s\n",
+           account_of(takeover, "decider"), cr_network_from(takeover, "epoch", "from_ms").text,
+           cr_shell_program(), account_of(answer, "decider"));
 }
 
 /* Protocol 2 still answers to the names that it has replaced by times. */
@@ -62,18 +57,24 @@ static void print_settings(const json_t *answer)
     printf("\n%-18s %20s %20s\n", "setting", "now", "next epoch");
     json_object_foreach(running, name, value)
     {
-        if (is_replaced(running, name)) continue;
+        if (!cr_name_ok(name) || is_replaced(running, name)) continue;
+        const bool changes = !json_equal(value, json_object_get(next, name));
+        const uint64_t unit_us = cr_quantity_unit_of(name);
+        char text[CR_QUANTITY_BYTES];
         printf("%-18s %20" PRIu64, name, cr_client_number(running, name));
-        if (!json_equal(value, json_object_get(next, name)))
-            printf(" %20" PRIu64, cr_client_number(next, name));
-        putchar('\n');
+        if (changes) printf(" %20" PRIu64, cr_client_number(next, name));
+        if (unit_us > 0)
+            printf("  (%s", cr_quantity_text(cr_client_number(running, name), unit_us, text));
+        if (unit_us > 0 && changes)
+            printf(", then %s", cr_quantity_text(cr_client_number(next, name), unit_us, text));
+        puts(unit_us > 0 ? ")" : "");
     }
 }
 
-int cr_cli_settings(const struct cr_command *command, int words, char **word)
+static int run_settings(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
-    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 0);
+    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     return code >= 0 ? code : cr_cli_show(&query.urls, "/v1/settings", query.json, print_settings);
 }
 
@@ -89,12 +90,14 @@ static int check_bounds(json_t *values)
         const struct cr_setting *setting = cr_setting_named(name);
         if (setting == NULL) {
             return cr_cli_fail(CR_EXIT_USAGE,
-                               "'%s' is not a setting that can change; see: %s settings", name,
+                               "'%s' is not a setting that can change; see: %s settings show", name,
                                cr_shell_program());
         }
         if (cr_setting_allows(setting, cr_client_number(values, name))) continue;
-        return cr_cli_fail(CR_EXIT_USAGE, "%s is out of range; it must be %" PRIu64 " to %" PRIu64,
-                           name, setting->least, setting->most);
+        char least[CR_QUANTITY_BYTES], most[CR_QUANTITY_BYTES];
+        return cr_cli_fail(CR_EXIT_USAGE, "%s is out of range; it must be %s to %s", name,
+                           cr_quantity_text(setting->least, cr_quantity_unit_of(name), least),
+                           cr_quantity_text(setting->most, cr_quantity_unit_of(name), most));
     }
     return CR_EXIT_OK;
 }
@@ -114,8 +117,8 @@ static int check_known(const struct cr_settings *running, const json_t *values)
     for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++) {
         if (json_object_get(values, setting->name) == NULL || cr_settings_know(running, setting))
             continue;
-        return cr_cli_fail(CR_EXIT_USAGE, "%s needs protocol %u; see: %s protocol", setting->name,
-                           setting->since, cr_shell_program());
+        return cr_cli_fail(CR_EXIT_USAGE, "%s needs protocol %u; see: %s protocol show",
+                           setting->name, setting->since, cr_shell_program());
     }
     return CR_EXIT_OK;
 }
@@ -147,10 +150,9 @@ static json_t *make_settings(const struct cr_words *words, struct cr_urls *urls,
     return NULL;
 }
 
-int cr_cli_settings_set(const struct cr_command *command, int words, char **word)
+static int run_settings_set(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_tx_command own = {
-        .words_least = 1, .words_most = CR_WORDS_MAX, .make = make_settings};
+    const struct cr_tx_command own = {.make = make_settings};
     return cr_tx_submit_with(command, words, word, &own);
 }
 
@@ -161,12 +163,9 @@ static const char *registrar;
 static int add_account(json_t *op, const char *name, const char *word)
 {
     char text[2 * CR_HASH_BYTES + 1];
-    struct cr_hash id;
-    const int code = cr_cli_account_of(word, &id);
-    if (code != CR_EXIT_OK) return code;
-    cr_hex_encode(id.bytes, CR_HASH_BYTES, text);
+    const int code = cr_cli_account_hex(word, text);
     json_object_set_new(op, name, json_string(text));
-    return CR_EXIT_OK;
+    return code;
 }
 
 static json_t *make_decider(const struct cr_words *words, struct cr_urls *urls, int *code)
@@ -180,18 +179,26 @@ static json_t *make_decider(const struct cr_words *words, struct cr_urls *urls, 
     return NULL;
 }
 
-int cr_cli_decider_set(const struct cr_command *command, int words, char **word)
+static int run_decider_set(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option option = {
-        .name = "registrar",
-        .kind = CR_OPTION_TEXT,
-        .value = "ACCOUNT",
-        .out = &registrar,
-        .meaning = "gives quotas and prefixes; default: it stays, or follows if it is the decider"};
-    const struct cr_tx_command own = {.words_least = 1,
-                                      .words_most = 1,
-                                      .options = &option,
-                                      .options_count = 1,
-                                      .make = make_decider};
+    const struct cr_option option = CR_OPT_TEXT(
+        "registrar", "ACCOUNT", &registrar,
+        "gives quotas and prefixes; default: it stays, or follows if it is the decider");
+    const struct cr_tx_command own = {.options = &option, .options_count = 1, .make = make_decider};
     return cr_tx_submit_with(command, words, word, &own);
 }
+
+const struct cr_command cr_settings_commands[] = {
+    {"settings set", "NAME=VALUE...", run_settings_set,
+     "As the decider, change settings from the next epoch on",
+     "  $ creto settings set epoch_ms=10m tx_ttl_max=30000 --key decider.key\n", NULL},
+    {"settings show", "", run_settings,
+     "Show who decides, and the settings now and in the next epoch",
+     "  $ creto settings show --api http://127.0.0.1:7080\n", "settings"},
+    {"decider set", "ACCOUNT", run_decider_set, "Name the decider of the next epoch",
+     "  $ creto decider set validators --key decider.key\n\n"
+     "If the decider is lost, the validators name another with --as validators.\n"
+     "That takes effect after the time of the setting takeover_ms.\n",
+     NULL},
+    {0},
+};

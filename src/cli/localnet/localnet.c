@@ -327,62 +327,27 @@ static int bring_up(const struct up_flags *flags, struct cr_localnet *net)
     return CR_EXIT_OK;
 }
 
-int cr_cli_localnet_up(const struct cr_command *command, int words, char **word)
+static int run_localnet_up(const struct cr_command *command, int words, char **word)
 {
     struct up_flags flags = {.timeout_s = READY_PRESET_S};
     const struct cr_option list[] = {
-        {.name = "nodes",
-         .letter = 'n',
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &flags.nodes,
-         .meaning = "how many validators; default 4",
-         .least = 1,
-         .most = CR_VALIDATORS_MAX},
-        {.name = "home",
-         .kind = CR_OPTION_TEXT,
-         .value = "DIR",
-         .out = &flags.home,
-         .meaning = "folder of the network; default below ~/.local/share/creto"},
-        {.name = "api-port",
-         .kind = CR_OPTION_NUMBER,
-         .value = "P",
-         .out = &flags.api_port,
-         .meaning = "HTTP port of node 0; default 7080",
-         .least = 1,
-         .most = 65535},
-        {.name = "p2p-port",
-         .kind = CR_OPTION_NUMBER,
-         .value = "P",
-         .out = &flags.p2p_port,
-         .meaning = "UDP port of node 0; default 7000",
-         .least = 1,
-         .most = 65535},
-        {.name = "epoch-rounds",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &flags.epoch_rounds,
-         .meaning = "of a new network: rounds of an epoch; default 20000",
-         .least = 1,
-         .most = 1u << 30},
-        {.name = "protocol",
-         .kind = CR_OPTION_TEXT,
-         .value = "1|2",
-         .out = &flags.protocol,
-         .meaning = "of a new network; default 2"},
+        CR_OPT_NUMBER("nodes", "N", &flags.nodes, 1, CR_VALIDATORS_MAX,
+                      "how many validators; default 4", .letter = 'n'),
+        CR_OPT_TEXT("home", "DIR", &flags.home,
+                    "folder of the network; default below ~/.local/share/creto"),
+        CR_OPT_NUMBER("api-port", "P", &flags.api_port, 1, 65535,
+                      "HTTP port of node 0; default 7080"),
+        CR_OPT_NUMBER("p2p-port", "P", &flags.p2p_port, 1, 65535,
+                      "UDP port of node 0; default 7000"),
+        CR_OPT_NUMBER("epoch-rounds", "N", &flags.epoch_rounds, 1, 1u << 30,
+                      "of a new network: rounds of an epoch; default 20000"),
+        CR_OPT_TEXT("protocol", "1|2", &flags.protocol, "of a new network; default 2"),
         cr_assignments_option(&flags.settings),
-        {.name = "timeout",
-         .kind = CR_OPTION_NUMBER,
-         .value = "S",
-         .out = &flags.timeout_s,
-         .meaning = "seconds to wait until all are ready; default 30",
-         .least = 1,
-         .most = 3600},
-        cr_cli_json_option(&flags.json),
+        CR_OPT_SECONDS("timeout", &flags.timeout_s, 1, 3600,
+                       "how long to wait until all are ready; default 30s"),
+        CR_OPT_JSON(&flags.json),
     };
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     struct cr_localnet net = {.standard_home = flags.home == NULL};
     if (!cr_cli_localnet_home(flags.home, net.home)) {
@@ -401,20 +366,11 @@ static int read_flags(const struct cr_command *command, int words, char **word, 
     const char *home = NULL;
     static struct cr_words numbers;
     const struct cr_option list[] = {
-        {.name = "home",
-         .kind = CR_OPTION_TEXT,
-         .value = "DIR",
-         .out = &home,
-         .meaning = "folder of the network; default below ~/.local/share/creto"},
-        cr_cli_json_option(json),
+        CR_OPT_TEXT("home", "DIR", &home,
+                    "folder of the network; default below ~/.local/share/creto"),
+        CR_OPT_JSON(json),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = node ? 1 : 0,
-                                       .words_most = node ? 1 : 0,
-                                       .words = &numbers};
-    const int code = cr_options_read(&options, words, word);
+    const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &numbers);
     if (code >= 0) return code;
     *net = (struct cr_localnet){.standard_home = home == NULL};
     if (!cr_cli_localnet_home(home, net->home)) {
@@ -506,7 +462,7 @@ static uint32_t end_orphans(const struct cr_localnet *net)
     return count;
 }
 
-int cr_cli_localnet_down(const struct cr_command *command, int words, char **word)
+static int run_localnet_down(const struct cr_command *command, int words, char **word)
 {
     bool json = false;
     struct cr_localnet net;
@@ -525,7 +481,7 @@ int cr_cli_localnet_down(const struct cr_command *command, int words, char **wor
     return say("ended", ended, json);
 }
 
-int cr_cli_localnet_status(const struct cr_command *command, int words, char **word)
+static int run_localnet_status(const struct cr_command *command, int words, char **word)
 {
     bool json = false;
     struct cr_localnet net;
@@ -558,22 +514,22 @@ static int signal_node(const struct cr_command *command, int words, char **word,
     return CR_EXIT_OK;
 }
 
-int cr_cli_localnet_kill(const struct cr_command *command, int words, char **word)
+static int run_localnet_kill(const struct cr_command *command, int words, char **word)
 {
     return signal_node(command, words, word, SIGKILL, "killed");
 }
 
-int cr_cli_localnet_pause(const struct cr_command *command, int words, char **word)
+static int run_localnet_pause(const struct cr_command *command, int words, char **word)
 {
     return signal_node(command, words, word, SIGSTOP, "paused");
 }
 
-int cr_cli_localnet_resume(const struct cr_command *command, int words, char **word)
+static int run_localnet_resume(const struct cr_command *command, int words, char **word)
 {
     return signal_node(command, words, word, SIGCONT, "resumed");
 }
 
-int cr_cli_localnet_restart(const struct cr_command *command, int words, char **word)
+static int run_localnet_restart(const struct cr_command *command, int words, char **word)
 {
     bool json = false;
     uint32_t node = 0;
@@ -593,3 +549,23 @@ int cr_cli_localnet_restart(const struct cr_command *command, int words, char **
         printf("node%u ready\n", node);
     return CR_EXIT_OK;
 }
+
+const struct cr_command cr_localnet_commands[] = {
+    {"localnet up", "", run_localnet_up, "Make and start a network of validators on this machine",
+     "  $ creto localnet up -n 4\n", NULL},
+    {"localnet down", "", run_localnet_down,
+     "End the processes of the local network; its data stays", "  $ creto localnet down\n", NULL},
+    {"localnet status", "", run_localnet_status,
+     "Say which validators of the local network run and are ready", "  $ creto localnet status\n",
+     NULL},
+    {"localnet kill", "N", run_localnet_kill, "Kill validator N as a crash would (SIGKILL)",
+     "  $ creto localnet kill 2\n", NULL},
+    {"localnet pause", "N", run_localnet_pause, "Freeze validator N (SIGSTOP)",
+     "  $ creto localnet pause 2\n", NULL},
+    {"localnet resume", "N", run_localnet_resume, "Let a frozen validator N go on (SIGCONT)",
+     "  $ creto localnet resume 2\n", NULL},
+    {"localnet restart", "N", run_localnet_restart,
+     "Start validator N again, ending it first when it runs", "  $ creto localnet restart 2\n",
+     NULL},
+    {0},
+};

@@ -2,22 +2,17 @@
 /* creto history, creto list, creto tx list */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "cli/account_word.h"
 #include "cli/query/query.h"
 
-enum { PAGE_MAX = 1000, PATH_MAX_BYTES = 8192 };
+enum { PAGE_MAX = 1000, PATH_MAX_BYTES = 8192, VALUE_COLUMNS = 16 };
 
 struct cr_option cr_cli_limit_option(struct cr_query *query)
 {
-    return (struct cr_option){.name = "limit",
-                              .kind = CR_OPTION_NUMBER,
-                              .value = "N",
-                              .out = &query->limit,
-                              .meaning = "how many at most; default: all",
-                              .least = 1,
-                              .most = INT64_MAX};
+    return (struct cr_option)CR_OPT_NUMBER("limit", "N", &query->limit, 1, INT64_MAX,
+                                           "how many at most; default: all");
 }
 
 int cr_cli_print_pages(struct cr_query *query, const char *path, const char *list,
@@ -56,43 +51,31 @@ int cr_cli_print_pages(struct cr_query *query, const char *path, const char *lis
     return CR_EXIT_OK;
 }
 
-/* In quotation marks, with line breaks and other special characters as in JSON. */
-static void print_text(const json_t *text)
-{
-    char *quoted = json_dumps(text, JSON_ENCODE_ANY | JSON_COMPACT);
-    for (const char *at = quoted; at != NULL && *at != 0; at++) {
-        if (*at == 0x7f)
-            printf("\\u007f");
-        else if ((unsigned char)at[0] == 0xc2 && (unsigned char)at[1] < 0xa0)
-            printf("\\u%04x", (unsigned char)*++at); /* U+0080 to U+009F: terminals obey them */
-        else
-            putchar(*at);
-    }
-    free(quoted);
-}
-
 static void print_version(const json_t *version)
 {
-    printf("%10" PRIu64 "  %-16.16s  ", cr_client_number(version, "version"),
+    char when[CR_CLI_TIME_BYTES];
+    int width;
+    printf("%10" PRIu64 "  %s  ", cr_client_number(version, "version"),
            cr_client_text(version, "transaction"));
     if (json_is_true(json_object_get(version, "deleted")))
-        printf("deleted");
+        width = printf("deleted");
     else if (json_is_true(json_object_get(version, "given")))
-        printf("given to %s", cr_client_text(version, "owner"));
+        width = printf("given to %s", cr_client_text(version, "owner"));
     else
-        print_text(json_object_get(version, "value"));
-    putchar('\n');
+        width = (int)cr_cli_print_quoted(json_object_get(version, "value"));
+    printf("%*s  %s\n", width < VALUE_COLUMNS ? VALUE_COLUMNS - width : 0, "",
+           cr_cli_time(cr_client_number(version, "timestamp_ms"), when));
 }
 
-int cr_cli_history(const struct cr_command *command, int words, char **word)
+static int run_history(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = INT64_MAX;
-    const struct cr_option more[] = {cr_cli_limit_option(&query)};
-    const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 1);
+    const struct cr_option more[] = {cr_cli_limit_option(&query), CR_OPT_HEX(&query.hex)};
+    const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/";
-    if (!cr_cli_add_key(query.words.list[0], path, sizeof path)) return CR_EXIT_USAGE;
+    if (!cr_cli_add_key(&query, path, sizeof path)) return CR_EXIT_USAGE;
     return cr_cli_print_pages(&query, path, "versions", print_version);
 }
 
@@ -100,37 +83,33 @@ int cr_cli_history(const struct cr_command *command, int words, char **word)
 
 static void print_record(const json_t *record)
 {
-    print_text(json_object_get(record, "key"));
+    (void)cr_cli_print_quoted(json_object_get(record, "key"));
     printf("  ");
     if (json_is_true(json_object_get(record, "pruned")))
         printf("(changed meanwhile; the earlier value is pruned)");
     else
-        print_text(json_object_get(record, "value"));
+        (void)cr_cli_print_quoted(json_object_get(record, "value"));
     putchar('\n');
 }
 
-int cr_cli_list(const struct cr_command *command, int words, char **word)
+static int run_list(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = INT64_MAX;
-    const struct cr_option more[] = {cr_cli_limit_option(&query),
-                                     {.name = "owner",
-                                      .kind = CR_OPTION_TEXT,
-                                      .value = "ID",
-                                      .out = &query.owner,
-                                      .meaning = "only records of this account"}};
-    const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 1);
+    const struct cr_option more[] = {
+        cr_cli_limit_option(&query),
+        CR_OPT_TEXT("owner", "ACCOUNT", &query.owner, "only records of this account")};
+    const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 2 * CR_HASH_BYTES + 64] = "/v1/state?prefix=";
+    char owner[2 * CR_HASH_BYTES + 1];
     if (query.words.count == 1 &&
-        !cr_cli_add_key(query.words.list[0], path, sizeof path - (size_t)2 * CR_HASH_BYTES - 16))
+        !cr_cli_add_key(&query, path, sizeof path - (size_t)2 * CR_HASH_BYTES - 16))
         return CR_EXIT_USAGE;
-    if (query.owner != NULL && !cr_cli_is_id(query.owner))
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not an account id of 64 hexadecimal digits",
-                           query.owner);
+    if (query.owner != NULL && cr_cli_account_hex(query.owner, owner) != CR_EXIT_OK)
+        return CR_EXIT_USAGE;
     const size_t end = strlen(path);
-    if (query.owner != NULL)
-        (void)snprintf(path + end, sizeof path - end, "&owner=%.64s", query.owner);
+    if (query.owner != NULL) (void)snprintf(path + end, sizeof path - end, "&owner=%s", owner);
     return cr_cli_print_pages(&query, path, "records", print_record);
 }
 
@@ -138,23 +117,32 @@ int cr_cli_list(const struct cr_command *command, int words, char **word)
 
 static void print_tx(const json_t *tx)
 {
-    printf("%10" PRIu64 " %6" PRIu64 "  %s  %s\n", cr_client_number(tx, "commit_index"),
-           cr_client_number(tx, "position"), cr_client_text(tx, "id"),
-           cr_client_text(tx, "result"));
+    char when[CR_CLI_TIME_BYTES];
+    printf("%10" PRIu64 " %6" PRIu64 "  %s  %s  %s\n", cr_client_number(tx, "commit_index"),
+           cr_client_number(tx, "position"), cr_client_text(tx, "id"), cr_client_text(tx, "result"),
+           cr_cli_time(cr_client_number(tx, "timestamp_ms"), when));
 }
 
-int cr_cli_tx_list(const struct cr_command *command, int words, char **word)
+static int run_tx_list(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = INT64_MAX;
     const struct cr_option more[] = {cr_cli_limit_option(&query)};
-    const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 1);
+    const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
-    char path[2 * CR_HASH_BYTES + 64];
-    const char *account = query.words.list[0];
-    if (!cr_cli_is_id(account))
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not an account id of 64 hexadecimal digits",
-                           account);
+    char path[2 * CR_HASH_BYTES + 64], account[2 * CR_HASH_BYTES + 1];
+    if (cr_cli_account_hex(query.words.list[0], account) != CR_EXIT_OK) return CR_EXIT_USAGE;
     (void)snprintf(path, sizeof path, "/v1/accounts/%.64s/transactions", account);
     return cr_cli_print_pages(&query, path, "transactions", print_tx);
 }
+
+const struct cr_command cr_history_commands[] = {
+    {"tx list", "ACCOUNT", run_tx_list,
+     "List what an account has signed or received, the newest first",
+     "  $ creto tx list fc6a... --limit 10\n", NULL},
+    {"list", "[PREFIX]", run_list, "List the records whose keys begin with PREFIX",
+     "  $ creto list invoice/ --owner fc6a...\n", "record list"},
+    {"history", "KEY", run_history, "List the versions of a record, the newest first",
+     "  $ creto history invoice/42 --limit 10\n", "record history"},
+    {0},
+};

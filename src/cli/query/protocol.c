@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto protocol: the running protocol number, and the stake that accepts the next one. */
+/* creto protocol show: the running protocol number, and the stake that accepts the next one. */
 #include <inttypes.h>
 
 #include "cli/query/query.h"
@@ -19,11 +19,10 @@ static void print_next(const json_t *answer)
     printf("\nprotocol %" PRIu64 "  signalled by stake %" PRIu64 ", a quorum is %" PRIu64 "%s",
            protocol, stake, quorum, json_array_size(names) > 0 ? ":" : "\n");
     for (size_t i = 0; i < json_array_size(names); i++)
-        printf(" %s%s", json_string_value(json_array_get(names, i)),
+        printf(" %s%s", cr_client_word(json_array_get(names, i)),
                i + 1 == json_array_size(names) ? "\n" : ",");
     if (stake > 0 && json_is_false(json_object_get(next, "decided"))) {
-        printf("It waits for the deciding account: creto settings set protocol=%" PRIu64 "\n",
-               protocol);
+        printf("It waits for the decider: creto settings set protocol=%" PRIu64 "\n", protocol);
     } else if (stake >= quorum) {
         printf("The next epoch has protocol %" PRIu64 ".\n", protocol);
     }
@@ -39,9 +38,16 @@ static void print_answer(const json_t *answer)
     print_next(answer);
 }
 
-int cr_cli_protocol(const struct cr_command *command, int words, char **word)
+static int run_protocol(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
-    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 0);
+    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     return code >= 0 ? code : cr_cli_show(&query.urls, "/v1/protocol", query.json, print_answer);
 }
+
+const struct cr_command cr_protocol_commands[] = {
+    {"protocol show", "", run_protocol,
+     "Show the protocol number, and which validators are ready for the next",
+     "  $ creto protocol show --api http://127.0.0.1:7080\n", "protocol"},
+    {0},
+};

@@ -1,35 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto get, creto account, creto commits, creto offences, creto tx status */
+/* creto get, creto account show, creto commit list, creto offence list */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/text.h"
 #include "cli/account_word.h"
 #include "cli/query/query.h"
-#include "cli/tx/tx_report.h"
-#include "ledger/governance/settings.h"
+#include "cli/signer.h"
 
 int cr_cli_open_query(const struct cr_command *command, int words, char **word,
-                      struct cr_query *query, const struct cr_option *more, uint32_t more_count,
-                      uint32_t words_most)
+                      struct cr_query *query, const struct cr_option *more, size_t more_count)
 {
-    struct cr_option list[8] = {
-        cr_cli_api_option(&query->api),
-        cr_cli_json_option(&query->json),
-    };
-    CR_ASSERT(more_count + 2 <= CR_COUNT_OF(list));
-    for (uint32_t i = 0; i < more_count; i++)
-        list[i + 2] = more[i];
-    const bool optional = command->words[0] == '['; /* "[ID]" */
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = more_count + 2,
-                                       .words_least = optional ? 0 : words_most,
-                                       .words_most = words_most,
-                                       .words = &query->words};
-    int code = cr_options_read(&options, words, word);
+    const struct cr_option shared[] = {CR_OPT_JSON(&query->json), CR_OPT_NODES(&query->nodes)};
+    struct cr_option list[8];
+    CR_ASSERT(more_count + CR_COUNT_OF(shared) <= CR_COUNT_OF(list));
+    for (size_t i = 0; i < more_count; i++)
+        list[i] = more[i];
+    memcpy(list + more_count, shared, sizeof shared);
+    int code = cr_options_read(command, words, word, list, more_count + CR_COUNT_OF(shared),
+                               &query->words);
     if (code >= 0) return code;
-    code = cr_cli_urls(query->api, &query->urls);
+    code = cr_cli_urls(&query->nodes, &query->urls);
     return code == CR_EXIT_OK ? -1 : code;
 }
 
@@ -41,10 +34,25 @@ bool cr_cli_is_id(const char *text)
 
 /* ---- get ---- */
 
-/* Prints the value of a record: text as it is, {"hex": ...} as bytes. */
+static bool is_plain(const json_t *value)
+{
+    const char *text = json_string_value(value);
+    for (size_t at = 0, bytes; at < json_string_length(value); at += bytes) {
+        bytes = text[at] == '\n' || text[at] == '\t' ? 1 : cr_text_visible(text + at);
+        if (bytes == 0) return false;
+    }
+    return text != NULL;
+}
+
+/* Text as it is, {"hex": ...} as bytes. On a terminal all but plain text is quoted. */
 static void print_value(const json_t *record)
 {
     const json_t *value = json_object_get(record, "value");
+    if (!is_plain(value) && isatty(STDOUT_FILENO)) {
+        (void)cr_cli_print_quoted(value);
+        putchar('\n');
+        return;
+    }
     if (json_is_string(value)) {
         (void)fwrite(json_string_value(value), 1, json_string_length(value), stdout);
         putchar('\n');
@@ -59,32 +67,39 @@ static void print_value(const json_t *record)
     free(bytes);
 }
 
-bool cr_cli_add_key(const char *key, char *path, size_t path_bytes)
+static void print_details(const json_t *record)
 {
-    const size_t base = strlen(path), key_bytes = strlen(key);
-    if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX) {
-        (void)cr_cli_fail(CR_EXIT_USAGE, "a key has 1 to %d bytes", CR_STATE_KEY_BYTES_MAX);
-        return false;
-    }
-    CR_ASSERT(cr_http_escape(key, key_bytes, path + base, path_bytes - base));
+    printf("owner    %s\nversion  %" PRIu64 "\nwritten  in %s\nvalue    ",
+           cr_network_account(cr_client_text(record, "owner")).text,
+           cr_client_number(record, "version"), cr_network_commit(record, "version").text);
+    (void)cr_cli_print_quoted(json_object_get(record, "value"));
+    putchar('\n');
+}
+
+bool cr_cli_add_key(const struct cr_query *query, char *path, size_t path_bytes)
+{
+    struct cr_record_key key;
+    if (!cr_record_key_read(query->words.list[0], query->hex, &key)) return false;
+    cr_record_key_add(&key, path, path_bytes);
     return true;
 }
 
-int cr_cli_get(const struct cr_command *command, int words, char **word)
+static int run_get(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
+    bool details = false;
     query.at = UINT64_MAX;
-    const struct cr_option more[] = {{.name = "at",
-                                      .kind = CR_OPTION_NUMBER,
-                                      .value = "N",
-                                      .out = &query.at,
-                                      .meaning = "as it was after commit N",
-                                      .most = INT64_MAX}};
-    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 1);
+    const struct cr_option more[] = {
+        CR_OPT_NUMBER("at", "N", &query.at, 0, INT64_MAX, "as it was after commit N"),
+        CR_OPT_SWITCH("details", &details, "with its owner, version and time"),
+        CR_OPT_HEX(&query.hex),
+    };
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 64] = "/v1/state/";
-    if (!cr_cli_add_key(query.words.list[0], path, sizeof path - 32)) return CR_EXIT_USAGE;
-    if (query.at == UINT64_MAX) return cr_cli_show(&query.urls, path, query.json, print_value);
+    if (!cr_cli_add_key(&query, path, sizeof path - 32)) return CR_EXIT_USAGE;
+    void (*print)(const json_t *record) = details ? print_details : print_value;
+    if (query.at == UINT64_MAX) return cr_cli_show(&query.urls, path, query.json, print);
     const size_t end = strlen(path);
     (void)snprintf(path + end, sizeof path - end, "?at=%" PRIu64, query.at);
     json_t *record = NULL;
@@ -99,7 +114,7 @@ int cr_cli_get(const struct cr_command *command, int words, char **word)
         cr_cli_print_json(record);
         return CR_EXIT_OK;
     }
-    print_value(record);
+    print(record);
     json_decref(record);
     return CR_EXIT_OK;
 }
@@ -112,7 +127,8 @@ static void print_rule(const json_t *group)
     printf("threshold   %" PRIu64 "\n", cr_client_number(group, "threshold"));
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
-        printf("member      %s  weight %" PRIu64 "%s\n", cr_client_text(member, "account"),
+        printf("member      %s  weight %" PRIu64 "%s\n",
+               cr_network_account(cr_client_text(member, "account")).text,
                cr_client_number(member, "weight"),
                json_is_true(json_object_get(member, "is_group")) ? ", a group" : "");
     }
@@ -132,12 +148,11 @@ static void print_keys(const json_t *account)
     if (json_is_true(json_object_get(account, "locked")))
         printf("locked      until it has a new key\n");
     if (json_object_get(change, "key") != NULL)
-        printf("change      a new key from epoch %" PRIu64 "%s\n", epoch, by);
+        printf("change      a new key from %s%s\n", cr_network_future_epoch(epoch).text, by);
     if (next[0] != 0) {
-        (void)cr_cli_time(cr_client_number(change, "recovery_from_ms"), when);
-        printf("change      recovery %s from epoch %" PRIu64 "%s%s%s\n",
-               strcmp(next, cr_client_text(account, "id")) == 0 ? "none" : next, epoch,
-               when[0] != 0 ? ", not before " : "", when, by);
+        printf("change      recovery %s %s%s\n",
+               strcmp(next, cr_client_text(account, "id")) == 0 ? "none" : next,
+               cr_network_from(change, "from_epoch", "recovery_from_ms").text, by);
     }
     if (cr_cli_time(cr_client_number(account, "may_leave_from_ms"), when)[0] != 0)
         printf("notice      it may leave its organisation from %s on\n", when);
@@ -145,44 +160,33 @@ static void print_keys(const json_t *account)
 
 static void print_account(const json_t *account)
 {
-    printf("account     %s\n", cr_client_text(account, "id"));
+    printf("account     %s\n", cr_network_account(cr_client_text(account, "id")).text);
     if (json_object_get(account, "members") != NULL)
         print_rule(account);
     else
         printf("algorithm   %s\n", cr_client_text(account, "algorithm"));
-    printf("balance     %" PRIu64 "\nregistered  commit %" PRIu64 "\n",
-           cr_client_number(account, "balance"), cr_client_number(account, "registered_at"));
+    printf("balance     %s\nregistered  %s\n", cr_network_money(account, "balance").text,
+           cr_network_commit(account, "registered_at").text);
     print_keys(account);
 }
 
-int cr_cli_account(const struct cr_command *command, int words, char **word)
+static int run_account(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     const struct cr_option more[] = {
-        {.name = "key",
-         .kind = CR_OPTION_TEXT,
-         .value = "FILE",
-         .out = &query.key,
-         .meaning = "the account of this key"},
+        CR_OPT_TEXT("key", "FILE", &query.key,
+                    "the account of this key; default: the key that would sign"),
     };
-    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 1);
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     char path[32 + 2 * CR_HASH_BYTES] = "/v1/accounts/";
-    char *hex = path + strlen(path);
-    if ((query.words.count == 1) == (query.key != NULL)) {
+    const bool is_named = query.words.count == 1;
+    if (is_named && query.key != NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "name one account: by ID or by --key FILE");
-    }
-    struct cr_hash id;
-    if (query.key != NULL) {
-        struct cr_public_key key;
-        code = cr_cli_public_key_load(query.key, &key);
-        if (code != CR_EXIT_OK) return code;
-        id = cr_public_key_account(&key);
-    } else {
-        code = cr_cli_account_of(query.words.list[0], &id);
-        if (code != CR_EXIT_OK) return CR_EXIT_USAGE;
-    }
-    cr_hex_encode(id.bytes, sizeof id.bytes, hex);
+    const char *key = is_named ? NULL : cr_cli_signer(query.key, &query.nodes, NULL);
+    if (!is_named && key == NULL) return CR_EXIT_USAGE;
+    code = cr_cli_account_hex(is_named ? query.words.list[0] : key, path + strlen(path));
+    if (code != CR_EXIT_OK) return is_named ? CR_EXIT_USAGE : code;
     return cr_cli_show(&query.urls, path, query.json, print_account);
 }
 
@@ -190,27 +194,16 @@ int cr_cli_account(const struct cr_command *command, int words, char **word)
 
 enum { LIMIT_MAX = 1000, NEWER_MAX = 500 };
 
-int cr_cli_commits(const struct cr_command *command, int words, char **word)
+static int run_commits(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = 20;
     const struct cr_option more[] = {
-        {.name = "from",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &query.from,
-         .meaning = "first commit; default: the newest ones",
-         .least = 1,
-         .most = INT64_MAX},
-        {.name = "limit",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &query.limit,
-         .meaning = "how many; default 20",
-         .least = 1,
-         .most = LIMIT_MAX},
+        CR_OPT_NUMBER("from", "N", &query.from, 1, INT64_MAX,
+                      "first commit; default: the newest ones"),
+        CR_OPT_NUMBER("limit", "N", &query.limit, 1, LIMIT_MAX, "how many; default 20"),
     };
-    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 0);
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     uint64_t asked = query.limit;
     if (query.from == 0) {
@@ -235,12 +228,14 @@ int cr_cli_commits(const struct cr_command *command, int words, char **word)
         cr_cli_print_json(answer);
         return CR_EXIT_OK;
     }
-    printf("%10s %10s %6s  %s\n", "commit", "round", "txs", "digest");
+    printf("%10s %10s %6s  %-64s  %s\n", "commit", "round", "txs", "digest", "time");
     for (size_t i = 0; i < json_array_size(commits); i++) {
         const json_t *commit = json_array_get(commits, i);
-        printf("%10" PRIu64 " %10" PRIu64 " %6" PRIu64 "  %s\n", cr_client_number(commit, "index"),
-               cr_client_number(commit, "leader_round"), cr_client_number(commit, "transactions"),
-               cr_client_text(commit, "digest"));
+        char when[CR_CLI_TIME_BYTES];
+        printf("%10" PRIu64 " %10" PRIu64 " %6" PRIu64 "  %s  %s\n",
+               cr_client_number(commit, "index"), cr_client_number(commit, "leader_round"),
+               cr_client_number(commit, "transactions"), cr_client_text(commit, "digest"),
+               cr_cli_time(cr_client_number(commit, "timestamp_ms"), when));
     }
     json_decref(answer);
     return CR_EXIT_OK;
@@ -250,62 +245,40 @@ int cr_cli_commits(const struct cr_command *command, int words, char **word)
 
 static void print_offences(const json_t *answer)
 {
+    char when[CR_CLI_TIME_BYTES];
     const json_t *offences = json_object_get(answer, "offences");
-    printf("%-12s %-12s %6s %10s %10s  %-33s %12s\n", "validator", "conflict", "epoch", "round",
-           "commit", "vertices", "charged");
+    printf("%-12s %-12s %6s %10s %10s  %-33s %12s  %s\n", "validator", "conflict", "epoch", "round",
+           "commit", "vertices", "charged", "time");
     for (size_t i = 0; i < json_array_size(offences); i++) {
         const json_t *offence = json_array_get(offences, i);
         const json_t *vertices = json_object_get(offence, "vertices");
-        printf("%-12s %-12s %6" PRIu64 " %10" PRIu64 " %10" PRIu64 "  %.16s %.16s %12" PRIu64 "\n",
-               cr_client_text(offence, "validator"), cr_client_text(offence, "conflict"),
-               cr_client_number(offence, "epoch"), cr_client_number(offence, "round"),
-               cr_client_number(offence, "commit_index"),
-               json_string_value(json_array_get(vertices, 0)),
-               json_string_value(json_array_get(vertices, 1)),
-               cr_client_number(offence, "charged"));
+        printf(
+            "%-12s %-12s %6" PRIu64 " %10" PRIu64 " %10" PRIu64 "  %.16s %.16s %12s  %s\n",
+            cr_client_text(offence, "validator"), cr_client_text(offence, "conflict"),
+            cr_client_number(offence, "epoch"), cr_client_number(offence, "round"),
+            cr_client_number(offence, "commit_index"), cr_client_word(json_array_get(vertices, 0)),
+            cr_client_word(json_array_get(vertices, 1)), cr_network_money(offence, "charged").text,
+            cr_cli_time(cr_client_number(offence, "timestamp_ms"), when));
     }
 }
 
-int cr_cli_offences(const struct cr_command *command, int words, char **word)
+static int run_offences(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
-    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 0);
+    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     return code >= 0 ? code : cr_cli_show(&query.urls, "/v1/offences", query.json, print_offences);
 }
 
-/* ---- tx status ---- */
-
-int cr_cli_tx_status(const struct cr_command *command, int words, char **word)
-{
-    static struct cr_query query;
-    int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 1);
-    if (code >= 0) return code;
-    const char *id = query.words.list[0];
-    if (!cr_cli_is_id(id)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not a transaction id of 64 hexadecimal digits",
-                           id);
-    }
-    char path[32 + 2 * CR_HASH_BYTES];
-    (void)snprintf(path, sizeof path, "/v1/transactions/%.64s", id);
-    json_t *tx = NULL;
-    code = cr_cli_get_json(&query.urls, path, &tx);
-    if (code != CR_EXIT_OK) return code;
-    const char *state = cr_client_text(tx, "state"), *result = cr_client_text(tx, "result");
-    if (strcmp(state, "unknown") == 0) code = CR_EXIT_NOT_FOUND;
-    if (strcmp(state, "rejected") == 0 || strcmp(state, "expired") == 0) code = CR_EXIT_FAILED;
-    if (strcmp(state, "final") == 0 && strcmp(result, "ok") != 0) code = CR_EXIT_FAILED;
-    if (query.json) {
-        cr_cli_print_json(tx);
-        return code;
-    }
-    printf("%s", state);
-    if (result[0] != 0) printf("  result=%s", result);
-    if (json_object_get(tx, "commit_index") != NULL) {
-        printf("  commit=%" PRIu64 " pos=%" PRIu64, cr_client_number(tx, "commit_index"),
-               cr_client_number(tx, "position"));
-    }
-    putchar('\n');
-    cr_tx_print_operations(tx);
-    json_decref(tx);
-    return code;
-}
+const struct cr_command cr_query_commands[] = {
+    {"get", "KEY", run_get, "Print the value of a record",
+     "  $ creto get invoice/42\n"
+     "  $ creto get invoice/42 --at 118\n",
+     "record get"},
+    {"account show", "[ACCOUNT]", run_account, "Show the balance, keys or members of an account",
+     "  $ creto account show client.key\n", "account"},
+    {"commit list", "", run_commits, "List commits, the newest last",
+     "  $ creto commit list --limit 5\n", "commits"},
+    {"offence list", "", run_offences, "List the validators that are proven to have equivocated",
+     "  $ creto offence list --api http://127.0.0.1:7080\n", "offences"},
+    {0},
+};

@@ -3,24 +3,30 @@
 #ifndef CR_CLI_QUERY_QUERY_H
 #define CR_CLI_QUERY_QUERY_H
 
+#include "cli/record_word.h"
 #include "cli/requests.h"
 
 struct cr_query {
     struct cr_words words;
     struct cr_urls urls;
-    const char *api, *key, *owner;
+    struct cr_nodes nodes;
+    const char *key, *owner;
     uint64_t from, limit, at;
-    bool json;
+    bool json, hex;
 };
 
-/* Reads --api, --json and `count` more options. -1: go on; else the exit code. */
+/* Reads the options in `more`, --json and those that name nodes. -1: go on; else the exit code. */
 int cr_cli_open_query(const struct cr_command *command, int words, char **word,
-                      struct cr_query *query, const struct cr_option *more, uint32_t more_count,
-                      uint32_t words_most);
+                      struct cr_query *query, const struct cr_option *more, size_t more_count);
 /* 64 hexadecimal digits. */
 bool cr_cli_is_id(const char *text);
-/* Adds a key to a path, percent-encoded. False: it has no valid length; printed a failure. */
-bool cr_cli_add_key(const char *key, char *path, size_t path_bytes);
+/* Adds the first word to a path, as a key. False: it is none; printed a failure. */
+bool cr_cli_add_key(const struct cr_query *query, char *path, size_t path_bytes);
+
+/* ---- operations.c ---- */
+/* The "mode" and "operations" of a transaction or proposal. `results`: a label for each, or
+ * NULL. */
+void cr_cli_print_operations(const json_t *tx, const json_t *results);
 
 /* ---- lists (history.c) ---- */
 struct cr_option cr_cli_limit_option(struct cr_query *query);

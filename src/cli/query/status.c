@@ -71,8 +71,8 @@ void cr_status_sync(const json_t *node, char *out, size_t out_bytes)
         add(out, out_bytes, ", ", number);
     }
     for (size_t i = 0; i < json_array_size(from); i++) {
-        const char *name = json_string_value(json_array_get(from, i));
-        add(out, out_bytes, i == 0 ? ", from " : " ", name != NULL ? name : "?");
+        const char *name = cr_client_word(json_array_get(from, i));
+        add(out, out_bytes, i == 0 ? ", from " : " ", name);
     }
     if (forged == 0) return;
     (void)snprintf(number, sizeof number, "%" PRIu64 " forged range%s", forged,
@@ -120,11 +120,12 @@ static void print_one(json_t *node)
     for (at = json_object_iter(node); at != NULL; at = json_object_iter_next(node, at)) {
         name = json_object_iter_key(at);
         value = json_object_iter_value(at);
+        if (!cr_name_ok(name)) continue;
         if (strcmp(name, "syncing") == 0) {
             cr_status_sync(node, sync, sizeof sync);
             printf("%-20s %s\n", "sync", sync);
         } else if (json_is_string(value) && json_string_length(value) > 0) {
-            printf("%-20s %s\n", name, json_string_value(value));
+            printf("%-20s %s\n", name, cr_client_word(value));
         } else if (json_is_integer(value)) {
             printf("%-20s %" JSON_INTEGER_FORMAT "\n", name, json_integer_value(value));
         } else if (json_is_boolean(value)) {
@@ -190,36 +191,21 @@ static void watch(struct cr_urls *urls, bool json)
     }
 }
 
-int cr_cli_status(const struct cr_command *command, int words, char **word)
+static int run_status(const struct cr_command *command, int words, char **word)
 {
-    const char *api = NULL, *home = NULL;
+    struct cr_nodes named = {0};
     bool json = false, watching = false;
     static struct cr_urls urls;
     const struct cr_option list[] = {
-        {.name = "api",
-         .kind = CR_OPTION_TEXT,
-         .value = "URL[,URL]",
-         .out = &api,
-         .meaning = "nodes to ask; default: the local network, or the node of this user"},
-        {.name = "home",
-         .kind = CR_OPTION_TEXT,
-         .value = "DIR",
-         .out = &home,
-         .meaning = "ask the node of this folder, where its creto.conf says that it listens"},
-        {.name = "watch",
-         .letter = 'w',
-         .kind = CR_OPTION_SWITCH,
-         .out = &watching,
-         .meaning = "ask again and again, until Ctrl-C"},
-        cr_cli_json_option(&json),
+        CR_OPT_NODES(&named),
+        CR_OPT_SWITCH("watch", &watching, "ask again and again, until Ctrl-C", .letter = 'w'),
+        CR_OPT_JSON(&json),
     };
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
-    if (api != NULL && home != NULL)
+    if (named.api != NULL && named.home != NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "name nodes by --api or by --home, not by both");
-    code = home != NULL ? cr_cli_url_of_home(home, &urls) : cr_cli_urls(api, &urls);
+    code = cr_cli_urls(&named, &urls);
     if (code != CR_EXIT_OK) return code;
     if (watching) {
         watch(&urls, json);
@@ -239,3 +225,11 @@ int cr_cli_status(const struct cr_command *command, int words, char **word)
     json_decref(nodes);
     return code;
 }
+
+const struct cr_command cr_status_commands[] = {
+    {"status", "", run_status, "Show what a node says about itself",
+     "  $ creto status --api http://127.0.0.1:7080 --watch\n"
+     "  $ creto status --home /var/lib/creto\n",
+     NULL},
+    {0},
+};

@@ -21,15 +21,8 @@ struct wishes {
 static int read_options(const struct cr_command *command, int words, char **word, bool has_home,
                         struct wishes *out)
 {
-    const struct cr_option list[] = {cr_cli_json_option(&out->json),
-                                     cr_cli_home_option(&out->home)};
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = has_home ? 2 : 1,
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &out->words};
-    return cr_options_read(&options, words, word);
+    const struct cr_option list[] = {CR_OPT_JSON(&out->json), CR_OPT_HOME(&out->home)};
+    return cr_options_read(command, words, word, list, has_home ? 2 : 1, &out->words);
 }
 
 static int load_node(const struct wishes *wishes, struct cr_config *config, struct cr_hash *id)
@@ -115,7 +108,7 @@ static int create(const struct wishes *wishes, const char *data, struct cr_backu
     return CR_EXIT_OK;
 }
 
-int cr_cli_backup_create(const struct cr_command *command, int words, char **word)
+static int run_backup_create(const struct cr_command *command, int words, char **word)
 {
     struct wishes wishes = {0};
     static struct cr_config config;
@@ -147,7 +140,7 @@ static void report(void *context, const char *file, const struct cr_hash *chunk,
                       wishes->words.list[0], cr_chunk_name(chunk).text, file, what);
 }
 
-int cr_cli_backup_verify(const struct cr_command *command, int words, char **word)
+static int run_backup_verify(const struct cr_command *command, int words, char **word)
 {
     struct wishes wishes = {0};
     struct cr_backup backup = {0};
@@ -211,7 +204,7 @@ static int restore(const struct wishes *wishes, const struct cr_config *config,
     return CR_EXIT_OK;
 }
 
-int cr_cli_backup_restore(const struct cr_command *command, int words, char **word)
+static int run_backup_restore(const struct cr_command *command, int words, char **word)
 {
     struct wishes wishes = {0};
     static struct cr_config config;
@@ -229,3 +222,17 @@ int cr_cli_backup_restore(const struct cr_command *command, int words, char **wo
     close_backup(&backup, lock);
     return code;
 }
+
+const struct cr_command cr_backup_commands[] = {
+    {"backup new", "FOLDER", run_backup_create,
+     "Back up the data of a node, which may run; keys are not included",
+     "  $ creto backup new --home /var/lib/creto /backup/creto\n"
+     "\nThe next backup into the same folder writes only what is new.\n",
+     "backup create"},
+    {"backup verify", "FOLDER", run_backup_verify, "Check that a backup is complete and undamaged",
+     "  $ creto backup verify /backup/creto\n", NULL},
+    {"backup restore", "FOLDER", run_backup_restore,
+     "Restore a backup into the folder of a node without data",
+     "  $ creto backup restore /backup/creto --home /var/lib/creto\n", NULL},
+    {0},
+};

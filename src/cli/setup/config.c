@@ -23,18 +23,13 @@ static int load(const struct cr_command *command, int words, char **word, struct
                 struct cr_config *config)
 {
     const struct cr_option list[] = {
-        cr_cli_home_option(&flags->home),
-        {.name = "set",
-         .kind = CR_OPTION_LIST,
-         .value = "KEY=VALUE",
-         .out = flags->sets,
-         .meaning = "change one value, as section.key=value"},
-        cr_cli_json_option(&flags->json),
+        CR_OPT_HOME(&flags->home),
+        CR_OPT_LIST("set", "KEY=VALUE", flags->sets, "change one value, as section.key=value"),
+        CR_OPT_JSON(&flags->json),
     };
     const bool starts = strcmp(command->name, "start") == 0; /* its output is its log */
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list) - (starts ? 1 : 0)};
-    int code = cr_options_read(&options, words, word);
+    int code =
+        cr_options_read(command, words, word, list, CR_COUNT_OF(list) - (starts ? 1 : 0), NULL);
     if (code >= 0) return code;
     code = cr_cli_config_load(flags->home, config);
     if (code != CR_EXIT_OK) return code;
@@ -56,7 +51,7 @@ static int load(const struct cr_command *command, int words, char **word, struct
     return code == CR_EXIT_OK ? -1 : code;
 }
 
-int cr_cli_start(const struct cr_command *command, int words, char **word)
+static int run_start(const struct cr_command *command, int words, char **word)
 {
     static struct cr_words sets;
     static struct cr_config config;
@@ -133,7 +128,7 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
     return CR_EXIT_OK;
 }
 
-int cr_cli_config_check(const struct cr_command *command, int words, char **word)
+static int run_config_check(const struct cr_command *command, int words, char **word)
 {
     static struct cr_words sets;
     static struct cr_config config;
@@ -195,7 +190,7 @@ static void show_json(const struct cr_config *config)
     cr_cli_print_json(all);
 }
 
-int cr_cli_config_show(const struct cr_command *command, int words, char **word)
+static int run_config_show(const struct cr_command *command, int words, char **word)
 {
     static struct cr_words sets;
     static struct cr_config config;
@@ -287,19 +282,14 @@ static json_t *key_json(const struct cr_config_key *key)
                      "meaning", key->meaning);
 }
 
-int cr_cli_config_explain(const struct cr_command *command, int words, char **word)
+static int run_config_explain(const struct cr_command *command, int words, char **word)
 {
     bool json = false;
     static struct cr_words names;
     const struct cr_option list[] = {
-        cr_cli_json_option(&json),
+        CR_OPT_JSON(&json),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_most = 1,
-                                       .words = &names};
-    const int code = cr_options_read(&options, words, word);
+    const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &names);
     if (code >= 0) return code;
     if (names.count == 0 && !json) {
         cr_cli_explain(stdout);
@@ -327,3 +317,16 @@ int cr_cli_config_explain(const struct cr_command *command, int words, char **wo
     return cr_cli_fail(CR_EXIT_NOT_FOUND, "no key '%s'; this lists all: %s config explain",
                        names.list[0], cr_shell_program());
 }
+
+const struct cr_command cr_config_commands[] = {
+    {"start", "", run_start, "Run the validator of a folder until SIGTERM",
+     "  $ creto start --home /var/lib/creto --set log.level=debug\n", NULL},
+    {"config check", "", run_config_check, "Check the configuration of a folder",
+     "  $ creto config check --home /var/lib/creto\n", NULL},
+    {"config show", "", run_config_show, "Show every value in force and where it comes from",
+     "  $ creto config show --home /var/lib/creto\n", NULL},
+    {"config explain", "[KEY]", run_config_explain,
+     "Print the reference of all keys (Markdown), or of one",
+     "  $ creto config explain api.listen\n", NULL},
+    {0},
+};

@@ -65,7 +65,7 @@ static int save(struct cr_genesis *genesis, const char *path, bool json)
     char id[2 * CR_HASH_BYTES + 1], quoted[CR_SHELL_WORD_BYTES];
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
     if (!cr_genesis_is_open(genesis)) {
-        fputs("warning: no --operator: the validators of this chain can never change, and a lost "
+        fputs("warning: no --decider: the validators of this chain can never change, and a lost "
               "one can never be replaced\n",
               stderr);
     }
@@ -135,7 +135,7 @@ static int set_epochs(const struct new_genesis *new, struct cr_genesis *genesis)
         return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE,
                        "--epoch-rounds 0: after clocks that were ahead once, no epoch would end by "
-                       "time for as long; leave it out, or let epochs never end by --epoch-ms 0");
+                       "time for as long; leave it out, or let epochs never end by --epoch-time 0");
 }
 
 static int make_genesis(const struct new_genesis *new)
@@ -171,92 +171,42 @@ static struct new_genesis given = {
     .profile = "wan", .protocol = "2", .epoch_rounds = UINT64_MAX, .epoch_ms = UINT64_MAX};
 
 static const struct cr_option new_options[] = {
-    {.name = "chain",
-     .kind = CR_OPTION_TEXT,
-     .value = "NAME",
-     .out = &given.chain,
-     .meaning = "name of the chain (required)"},
-    {.name = "profile",
-     .kind = CR_OPTION_TEXT,
-     .value = "lan|wan",
-     .out = &given.profile,
-     .meaning = "rhythm: one site, or many (default wan)"},
-    {.name = "protocol",
-     .kind = CR_OPTION_TEXT,
-     .value = "1|2",
-     .out = &given.protocol,
-     .meaning = "the rules; 1 has no governance, stake or pruning (default 2)"},
-    {.name = "validator",
-     .kind = CR_OPTION_LIST,
-     .value = "FILE",
-     .out = &given.validators,
-     .meaning = "validator.json of a member; again for each"},
-    {.name = "account",
-     .kind = CR_OPTION_LIST,
-     .value = "FILE=N",
-     .out = &given.accounts,
-     .meaning = "key and first balance of an account; again for each"},
-    {.name = "operator",
-     .kind = CR_OPTION_TEXT,
-     .value = "FILE",
-     .out = &given.operator_key,
-     .meaning = "key of the deciding account, or none; default: validators, in protocol 1 none"},
-    {.name = "group",
-     .kind = CR_OPTION_LIST,
-     .value = "FILE",
-     .out = &given.groups,
-     .meaning = "a group, as 'creto group id --json' prints it; again for each"},
-    {.name = "registrar",
-     .kind = CR_OPTION_TEXT,
-     .value = "FILE",
-     .out = &given.registrar,
-     .meaning = "key of the account that gives quotas and prefixes; default: the operator"},
-    {.name = "organisation",
-     .kind = CR_OPTION_LIST,
-     .value = "FILE=T,B,A",
-     .out = &given.organisations,
-     .meaning = "an account or group with a quota of transactions, bytes and accounts"},
-    {.name = "prefix",
-     .kind = CR_OPTION_LIST,
-     .value = "PREFIX/=FILE",
-     .out = &given.prefixes,
-     .meaning = "reserve keys of records for an account or group; again for each"},
-    {.name = "timestamp-ms",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &given.timestamp_ms,
-     .meaning = "birth of the chain; default now",
-     .least = 1,
-     .most = INT64_MAX},
-    {.name = "epoch-rounds",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &given.epoch_rounds,
-     .meaning = "rounds of an epoch; default: as many as fit into its time",
-     .least = 0,
-     .most = 1u << 30},
-    {.name = "epoch-ms",
-     .kind = CR_OPTION_NUMBER,
-     .value = "N",
-     .out = &given.epoch_ms,
-     .meaning = "milliseconds of an epoch, 0: not by this; default of the profile",
-     .least = 0,
-     .most = UINT32_MAX},
+    CR_OPT_TEXT("chain", "NAME", &given.chain, "name of the chain (required)"),
+    CR_OPT_TEXT("profile", "lan|wan", &given.profile, "rhythm: one site, or many (default wan)"),
+    CR_OPT_TEXT("protocol", "1|2", &given.protocol,
+                "the rules; 1 has no governance, stake or pruning (default 2)"),
+    CR_OPT_LIST("validator", "FILE", &given.validators,
+                "validator.json of a member; again for each"),
+    CR_OPT_LIST("account", "FILE=N", &given.accounts,
+                "key and first balance of an account; again for each"),
+    CR_OPT_TEXT(
+        "decider", "ACCOUNT", &given.operator_key,
+        "decides on validators and settings, or none; default: validators, in protocol 1 none",
+        .alias = "operator"),
+    CR_OPT_LIST("group", "FILE", &given.groups,
+                "a group, as 'creto group id --json' prints it; again for each"),
+    CR_OPT_TEXT("registrar", "FILE", &given.registrar,
+                "key of the account that gives quotas and prefixes; default: the decider"),
+    CR_OPT_LIST("organisation", "FILE=T,B,A", &given.organisations,
+                "an account or group with a quota of transactions, bytes and accounts"),
+    CR_OPT_LIST("prefix", "PREFIX/=FILE", &given.prefixes,
+                "reserve keys of records for an account or group; again for each"),
+    CR_OPT_NUMBER("timestamp-ms", "N", &given.timestamp_ms, 1, INT64_MAX,
+                  "birth of the chain; default now"),
+    CR_OPT_NUMBER("epoch-rounds", "N", &given.epoch_rounds, 0, 1u << 30,
+                  "rounds of an epoch; default: as many as fit into its time"),
+    CR_OPT_NUMBER("epoch-time", "TIME", &given.epoch_ms, 0, UINT32_MAX,
+                  "length of an epoch, 0: not by time; default of the profile", .unit_us = 1000,
+                  .alias = "epoch-ms"),
 };
 
-int cr_cli_genesis_new(const struct cr_command *command, int words, char **word)
+static int run_genesis_new(const struct cr_command *command, int words, char **word)
 {
     struct cr_option list[CR_COUNT_OF(new_options) + 2];
     memcpy(list, new_options, sizeof new_options);
     list[CR_COUNT_OF(new_options)] = cr_assignments_option(&given.settings);
-    list[CR_COUNT_OF(new_options) + 1] = cr_cli_json_option(&given.json);
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &given.out};
-    const int code = cr_options_read(&options, words, word);
+    list[CR_COUNT_OF(new_options) + 1] = (struct cr_option)CR_OPT_JSON(&given.json);
+    const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.out);
     return code >= 0 ? code : make_genesis(&given);
 }
 
@@ -356,7 +306,7 @@ static void print_governance(const struct cr_genesis *genesis)
     const char *nobody =
         cr_genesis_is_open(genesis) ? "none" : "none: the validators can never change";
     cr_hex_encode(genesis->operator_account.bytes, CR_HASH_BYTES, id);
-    printf("\noperator  %s%s\n", cr_hash_is_zero(&genesis->operator_account) ? nobody : id,
+    printf("\ndecider   %s%s\n", cr_hash_is_zero(&genesis->operator_account) ? nobody : id,
            cr_hash_equal(&genesis->operator_account, &validators) ? " (the validators)" : "");
     cr_hex_encode(genesis->registrar.bytes, CR_HASH_BYTES, id);
     if (!cr_hash_is_zero(&genesis->registrar)) printf("registrar %s\n", id);
@@ -402,15 +352,9 @@ static int load(const struct cr_command *command, int words, char **word, bool *
 {
     static struct cr_words files;
     const struct cr_option list[] = {
-        cr_cli_json_option(json),
+        CR_OPT_JSON(json),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &files};
-    const int code = cr_options_read(&options, words, word);
+    const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
     if (code >= 0) return code;
     struct cr_config_failure failure;
     const enum cr_err err = cr_genesis_load(files.list[0], out, &failure);
@@ -418,7 +362,7 @@ static int load(const struct cr_command *command, int words, char **word, bool *
     return -1;
 }
 
-int cr_cli_genesis_show(const struct cr_command *command, int words, char **word)
+static int run_genesis_show(const struct cr_command *command, int words, char **word)
 {
     bool json = false;
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
@@ -430,7 +374,7 @@ int cr_cli_genesis_show(const struct cr_command *command, int words, char **word
     return code < 0 ? CR_EXIT_OK : code;
 }
 
-int cr_cli_genesis_id(const struct cr_command *command, int words, char **word)
+static int run_genesis_id(const struct cr_command *command, int words, char **word)
 {
     bool json = false;
     char id[2 * CR_HASH_BYTES + 1];
@@ -446,3 +390,21 @@ int cr_cli_genesis_id(const struct cr_command *command, int words, char **word)
         puts(id);
     return CR_EXIT_OK;
 }
+
+const struct cr_command cr_genesis_commands[] = {
+    {"genesis new", "OUT", run_genesis_new,
+     "Write the genesis of a chain from what its members have sent",
+     "  $ creto genesis new genesis.json --chain trade-1 --profile wan \\\n"
+     "        --validator a.json --validator b.json --account client.json=1000000 \\\n"
+     "        --decider board.json\n"
+     "\na.json: validator.json made by 'creto init';\n"
+     "client.json, board.json: what 'creto key show --json' printed, or a key file.\n"
+     "Without --decider the validators decide together.\n",
+     NULL},
+    {"genesis show", "FILE", run_genesis_show, "Check a genesis file and show what it says",
+     "  $ creto genesis show genesis.json\n", NULL},
+    {"genesis id", "FILE", run_genesis_id,
+     "Check a genesis file and print its id, the BLAKE3 of its bytes",
+     "  $ creto genesis id genesis.json\n", NULL},
+    {0},
+};

@@ -46,12 +46,10 @@ static int run(const struct cr_command *command, int words, char **word, bool ad
     const char *flag = NULL;
     bool json = false;
     const struct cr_option list[] = {
-        cr_cli_home_option(&flag),
-        cr_cli_json_option(&json),
+        CR_OPT_HOME(&flag),
+        CR_OPT_JSON(&json),
     };
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     char path[CR_PATH_BYTES_MAX];
     struct cr_guard *guard = NULL;
@@ -69,12 +67,23 @@ static int run(const struct cr_command *command, int words, char **word, bool ad
     return code;
 }
 
-int cr_cli_guard_show(const struct cr_command *command, int words, char **word)
+static int run_guard_show(const struct cr_command *command, int words, char **word)
 {
     return run(command, words, word, false);
 }
 
-int cr_cli_guard_adopt(const struct cr_command *command, int words, char **word)
+static int run_guard_adopt(const struct cr_command *command, int words, char **word)
 {
     return run(command, words, word, true);
 }
+
+const struct cr_command cr_guard_commands[] = {
+    {"guard show", "", run_guard_show, "Show what a validator's key has signed last",
+     "  $ creto guard show --home /var/lib/creto\n", NULL},
+    {"guard adopt", "", run_guard_adopt, "Vouch for a guard that was moved here",
+     "  $ creto guard adopt --home /var/lib/creto\n"
+     "\nOnly for the newest copy, whose original will never be started again: from then on it is\n"
+     "the guard. A mistake lets the key sign a round twice.\n",
+     NULL},
+    {0},
+};

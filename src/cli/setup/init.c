@@ -211,7 +211,7 @@ static int renew_epochs(const char *home, const char *file, bool json)
     return code;
 }
 
-int cr_cli_init(const struct cr_command *command, int words, char **word)
+static int run_init(const struct cr_command *command, int words, char **word)
 {
     char host[CR_NAME_BYTES_MAX + 1], home[CR_PATH_BYTES_MAX], path[CR_PATH_BYTES_MAX];
     host_name(host);
@@ -219,33 +219,16 @@ int cr_cli_init(const struct cr_command *command, int words, char **word)
     bool json = false;
     struct cr_validator_plan plan = {.name = host, .address = "127.0.0.1:7000", .stake = 1};
     const struct cr_option list[] = {
-        cr_cli_home_option(&flag),
-        {.name = "name",
-         .kind = CR_OPTION_TEXT,
-         .value = "NAME",
-         .out = &plan.name,
-         .meaning = "name of the validator; default: of this host"},
-        {.name = "address",
-         .kind = CR_OPTION_TEXT,
-         .value = "HOST:PORT",
-         .out = &plan.address,
-         .meaning = "where other validators reach it"},
-        {.name = "stake",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &plan.stake,
-         .meaning = "its weight; default 1. 0 is for one that is added later, as an observer",
-         .most = INT64_MAX},
-        {.name = "epochs",
-         .kind = CR_OPTION_TEXT,
-         .value = "FILE",
-         .out = &epochs,
-         .meaning = "the newest keys of the peers, from 'epoch show --proof'"},
-        cr_cli_json_option(&json),
+        CR_OPT_HOME(&flag),
+        CR_OPT_TEXT("name", "NAME", &plan.name, "name of the validator; default: of this host"),
+        CR_OPT_TEXT("address", "HOST:PORT", &plan.address, "where other validators reach it"),
+        CR_OPT_NUMBER("stake", "N", &plan.stake, 0, INT64_MAX,
+                      "its weight; default 1. 0 is for one that is added later, as an observer"),
+        CR_OPT_TEXT("epochs", "FILE", &epochs,
+                    "the newest keys of the peers, from 'epoch show --proof'"),
+        CR_OPT_JSON(&json),
     };
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     if (!cr_cli_home(flag, home) || !cr_path_join(path, home, "validator.json")) {
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
@@ -259,3 +242,9 @@ int cr_cli_init(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK) print_made(home, path, &made, json);
     return code;
 }
+
+const struct cr_command cr_init_commands[] = {
+    {"init", "", run_init, "Make the folder of a validator: keys, configuration, validator.json",
+     "  $ creto init --home /var/lib/creto --name bank-a --address a.example:7000\n", NULL},
+    {0},
+};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto keys new|show|list */
+/* creto key new|show|list */
 #include "cli/cli.h"
 
 static json_t *key_json(const struct cr_public_key *key)
@@ -28,26 +28,17 @@ static void print_key(const struct cr_public_key *key, bool with_bytes, bool jso
     json_decref(object);
 }
 
-int cr_cli_keys_new(const struct cr_command *command, int words, char **word)
+static int run_keys_new(const struct cr_command *command, int words, char **word)
 {
     const char *name = "ml-dsa-44";
     bool json = false;
     static struct cr_words files;
     const struct cr_option list[] = {
-        {.name = "alg",
-         .kind = CR_OPTION_TEXT,
-         .value = "NAME",
-         .out = &name,
-         .meaning = "ml-dsa-44 (default, for clients), ml-dsa-65 or ml-dsa-87"},
-        cr_cli_json_option(&json),
+        CR_OPT_TEXT("alg", "NAME", &name,
+                    "ml-dsa-44 (default, for clients), ml-dsa-65 or ml-dsa-87"),
+        CR_OPT_JSON(&json),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &files};
-    const int code = cr_options_read(&options, words, word);
+    const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
     if (code >= 0) return code;
     const enum cr_alg alg = cr_alg_parse(name);
     if (alg == 0) {
@@ -74,20 +65,14 @@ int cr_cli_keys_new(const struct cr_command *command, int words, char **word)
     return CR_EXIT_OK;
 }
 
-int cr_cli_keys_show(const struct cr_command *command, int words, char **word)
+static int run_keys_show(const struct cr_command *command, int words, char **word)
 {
     bool json = false;
     static struct cr_words files;
     const struct cr_option list[] = {
-        cr_cli_json_option(&json),
+        CR_OPT_JSON(&json),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &files};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
     if (code >= 0) return code;
     struct cr_secret_key *key = NULL;
     code = cr_cli_secret_key_load(files.list[0], &key);
@@ -99,18 +84,16 @@ int cr_cli_keys_show(const struct cr_command *command, int words, char **word)
     return CR_EXIT_OK;
 }
 
-int cr_cli_keys_list(const struct cr_command *command, int words, char **word)
+static int run_keys_list(const struct cr_command *command, int words, char **word)
 {
     static const char *const roles[] = {"consensus", "transport"};
     const char *flag = NULL;
     bool json = false;
     const struct cr_option list[] = {
-        cr_cli_home_option(&flag),
-        cr_cli_json_option(&json),
+        CR_OPT_HOME(&flag),
+        CR_OPT_JSON(&json),
     };
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     struct cr_config config;
     code = cr_cli_config_load(flag, &config);
@@ -136,3 +119,13 @@ int cr_cli_keys_list(const struct cr_command *command, int words, char **word)
         json_decref(all);
     return code;
 }
+
+const struct cr_command cr_keys_commands[] = {
+    {"key new", "FILE", run_keys_new, "Make a secret key in a new file with mode 0600",
+     "  $ creto key new client.key --alg ml-dsa-44\n", "keys new"},
+    {"key show", "FILE", run_keys_show, "Show algorithm, account id and public key of a key file",
+     "  $ creto key show client.key --json > client.json\n", "keys show"},
+    {"key list", "", run_keys_list, "List the keys of a validator's folder",
+     "  $ creto key list --home /var/lib/creto\n", "keys list"},
+    {0},
+};

@@ -68,8 +68,8 @@ static const struct right {
 /* The registrar gives only prefixes with one slash. */
 static bool is_long_prefix(const json_t *op)
 {
-    const char *prefix = cr_client_text(op, "prefix");
-    return strchr(prefix, '/') != strrchr(prefix, '/');
+    const char *prefix = json_string_value(json_object_get(op, "prefix"));
+    return prefix != NULL && strchr(prefix, '/') != strrchr(prefix, '/');
 }
 
 /* Of the first operation that not every account may send, which is *op. NULL: there is none. */
@@ -222,7 +222,7 @@ static int refuse_stranger(const struct cr_path_query *query)
     cr_hex_encode(query->as.bytes, CR_HASH_BYTES, group);
     return cr_cli_fail(CR_EXIT_FAILED,
                        "--as: not a group of which %s is a member; nothing was sent. See: %s "
-                       "account %s",
+                       "account show %s",
                        signer, cr_shell_program(), group);
 }
 
@@ -283,34 +283,27 @@ int cr_proposing_wrap(const struct cr_group_path *path, const struct cr_tx *fiel
 
 /* ---- afterwards ---- */
 
-static json_t *fetch_proposal(struct cr_urls *urls, const struct cr_hash *id)
+static json_t *fetch_proposal(const struct cr_hash *id)
 {
     char path[PATH_BYTES];
-    const struct cr_http_request request = {.method = "GET",
-                                            .path = path_of("proposals", id, path)};
-    struct cr_client_failure failure;
-    json_t *answer = NULL;
-    int status = 0;
-    if (cr_client_call(urls, &request, &status, &answer, &failure) == CR_OK && status == 200)
-        return answer;
-    json_decref(answer);
-    return json_pack("{s:s}", "id", strrchr(path, '/') + 1);
+    json_t *answer = cr_network_ask(path_of("proposals", id, path));
+    return answer != NULL ? answer : json_pack("{s:s}", "id", strrchr(path, '/') + 1);
 }
 
-json_t *cr_proposing_follow(struct cr_urls *urls, const struct cr_tx *tx)
+json_t *cr_proposing_follow(const struct cr_tx *tx)
 {
     struct cr_op op;
     size_t position = 0;
     if (!cr_tx_op_next(tx, &position, &op)) return NULL;
     if (op.type != CR_OP_PROPOSE && op.type != CR_OP_APPROVE) return NULL;
     struct cr_hash id = op.type == CR_OP_APPROVE ? op.to : cr_hash_of(op.value, op.value_bytes);
-    json_t *proposal = fetch_proposal(urls, &id);
+    json_t *proposal = fetch_proposal(&id);
     for (uint32_t i = 1; i < CR_EXECUTIONS_MAX; i++) {
         id = id_of(json_array_get(json_object_get(proposal, "operations"), 0), "proposal");
         if (cr_hash_is_zero(&id) || strcmp(cr_client_text(proposal, "state"), "executed") != 0)
             break;
         json_decref(proposal);
-        proposal = fetch_proposal(urls, &id);
+        proposal = fetch_proposal(&id);
     }
     return proposal;
 }

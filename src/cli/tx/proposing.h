@@ -36,6 +36,6 @@ struct cr_tx cr_proposing_fields(const struct cr_group_path *path, uint32_t step
 /* The proposal that a transaction proposes or approves with its first operation, as a node shows
  * it. If that was executed and has approved another one, that one. Only "id" if no node knows it.
  * NULL: there is none. Prints nothing. */
-json_t *cr_proposing_follow(struct cr_urls *urls, const struct cr_tx *tx);
+json_t *cr_proposing_follow(const struct cr_tx *tx);
 
 #endif

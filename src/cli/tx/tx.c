@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "cli/account_word.h"
+#include "cli/quantity.h"
 #include "cli/shell.h"
+#include "cli/signer.h"
 #include "cli/tx/interrupt.h"
 #include "cli/tx/proposing.h"
 #include "cli/tx/trial.h"
@@ -29,12 +31,14 @@ enum {
 enum { WITHOUT_FILE = -1, LOOK_AGAIN = -2 }; /* in place of an exit code */
 
 struct submit {
-    const char *api, *key_path, *wait, *client_id, *folder, *as, *account;
-    const char *subject;                  /* of messages: the first word, or the command */
-    uint64_t ttl, valid_until, timeout_s; /* 0: not given */
+    const struct cr_tx_command *own;
+    struct cr_nodes nodes;
+    const char *key_path, *wait, *client_id, *folder, *as, *account, *lifetime;
+    const char *subject;                          /* of messages: the first word, or the command */
+    uint64_t ttl, ttl_ms, valid_until, timeout_s; /* 0: not given */
     bool registers, again, json;
     bool keeps; /* saved in a file until the outcome is known */
-    bool folder_given;
+    bool folder_given, key_is_local;
     char name[CR_PENDING_NAME_BYTES];
     struct cr_words words;
     struct cr_urls urls;
@@ -42,6 +46,7 @@ struct submit {
     struct cr_secret_key *key;
     struct cr_public_key public;
     struct cr_path_query sender;
+    struct cr_hash from; /* the sender of the operations; zero: an earlier run has signed them */
     struct cr_client_chain chain;
     uint64_t begin_us;
     struct cr_tx fields;
@@ -50,123 +55,74 @@ struct submit {
     uint8_t bytes[CR_TX_BYTES_MAX];
 };
 
-enum { OPTIONS = 13, OWN_OPTIONS_MAX = 8 };
+enum { OWN_OPTIONS_MAX = 8 };
 
-static void list_options(struct submit *s, struct cr_option out[OPTIONS])
+static bool read_lifetime(struct submit *s)
 {
-    const struct cr_option list[] = {
-        {.name = "key",
-         .kind = CR_OPTION_TEXT,
-         .value = "FILE",
-         .out = &s->key_path,
-         .meaning = "secret key of the account; default: client.key of the local network"},
-        {.name = "account",
-         .kind = CR_OPTION_TEXT,
-         .value = "ID",
-         .out = &s->account,
-         .meaning = "the account, if its key has changed; default: the hash of the key"},
-        {.name = "as",
-         .kind = CR_OPTION_TEXT,
-         .value = "GROUP",
-         .out = &s->as,
-         .meaning = "propose it for this group; default: the group that must send it, if any"},
-        cr_cli_api_option(&s->api),
-        {.name = "wait",
-         .kind = CR_OPTION_TEXT,
-         .value = "UNTIL",
-         .out = &s->wait,
-         .meaning = "final (default), accepted or none"},
-        {.name = "register",
-         .kind = CR_OPTION_SWITCH,
-         .out = &s->registers,
-         .meaning = "register the account first when it is new"},
-        {.name = "id",
-         .kind = CR_OPTION_TEXT,
-         .value = "HEX",
-         .out = &s->client_id,
-         .meaning = "16 bytes of your own, kept for a retry; default: random"},
-        {.name = "valid-until",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &s->valid_until,
-         .meaning =
-             "last commit at which it may execute; a proposal then stays open for its own time",
-         .least = 1,
-         .most = INT64_MAX},
-        {.name = "ttl",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &s->ttl,
-         .meaning = "the same, as commits from now; default 20000, or what the chain allows",
-         .least = 1,
-         .most = CR_TX_TTL_MAX},
-        {.name = "timeout",
-         .kind = CR_OPTION_NUMBER,
-         .value = "S",
-         .out = &s->timeout_s,
-         .meaning = "seconds to try; default 30",
-         .least = 1,
-         .most = 86400},
-        {.name = "new",
-         .kind = CR_OPTION_SWITCH,
-         .out = &s->again,
-         .meaning = "sign a new one, although an earlier run of this command was executed"},
-        {.name = "pending",
-         .kind = CR_OPTION_TEXT,
-         .value = "DIR",
-         .out = &s->folder,
-         .meaning = "where transactions are kept until their outcome is known"},
-        cr_cli_json_option(&s->json),
-    };
-    _Static_assert(CR_COUNT_OF(list) == OPTIONS, "all of them are copied");
-    memcpy(out, list, sizeof list);
+    const size_t count = strlen(s->lifetime);
+    if (cr_quantity_read(s->lifetime, count, 0, &s->ttl))
+        return s->ttl > 0 && s->ttl <= CR_TX_TTL_MAX;
+    return cr_quantity_read(s->lifetime, count, 1000, &s->ttl_ms) && s->ttl_ms > 0;
 }
 
 static int read_options(const struct cr_command *command, int words, char **word,
                         const struct cr_tx_command *own, struct submit *s)
 {
-    struct cr_option list[OWN_OPTIONS_MAX + OPTIONS];
+    struct cr_option shared[] = {
+        CR_OPT_JSON(&s->json),
+        CR_OPT_NODES(&s->nodes),
+        CR_OPT_TEXT("key", "FILE", &s->key_path,
+                    "the key that signs; default: $CRETO_KEY, or client.key of the local network"),
+        CR_OPT_TEXT("account", "ACCOUNT", &s->account,
+                    "the account, if its key has changed; default: the hash of the key"),
+        CR_OPT_TEXT("as", "GROUP", &s->as,
+                    "propose it for this group; default: the group that must send it, if any"),
+        CR_OPT_SWITCH("register", &s->registers, "register the account first when it is new"),
+        CR_OPT_TEXT("wait", "UNTIL", &s->wait, "final (default), accepted or none"),
+        CR_OPT_SECONDS("timeout", &s->timeout_s, 1, 86400, "how long to try; default 30s"),
+        CR_OPT_TEXT("id", "HEX", &s->client_id,
+                    "16 bytes of your own, kept for a retry; default: random"),
+        CR_OPT_NUMBER(
+            "valid-until", "N", &s->valid_until, 1, INT64_MAX,
+            "last commit that may execute it; a proposal then stays open for its own time"),
+        CR_OPT_TEXT(
+            "ttl", "N|TIME", &s->lifetime,
+            "the same in commits from now, or as a time at their recent pace; default 20000"),
+        CR_OPT_SWITCH("new", &s->again,
+                      "sign a new one, although an earlier run of this command was executed"),
+        CR_OPT_TEXT("pending", "DIR", &s->folder,
+                    "where transactions are kept until their outcome is known"),
+    };
+    struct cr_option list[OWN_OPTIONS_MAX + CR_COUNT_OF(shared)];
     CR_ASSERT(own->options_count <= OWN_OPTIONS_MAX);
+    for (size_t i = 3; i < CR_COUNT_OF(shared); i++) /* those after --json, --api and --home */
+        shared[i].group = CR_OPTIONS_SIGNING;
     for (uint32_t i = 0; i < own->options_count; i++)
         list[i] = own->options[i];
-    list_options(s, list + own->options_count);
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = own->options_count + OPTIONS,
-                                       .words_least = own->words_least,
-                                       .words_most = own->words_most,
-                                       .words = &s->words};
-    int code = cr_options_read(&options, words, word);
+    memcpy(list + own->options_count, shared, sizeof shared);
+    int code = cr_options_read(command, words, word, list, own->options_count + CR_COUNT_OF(shared),
+                               &s->words);
     if (code >= 0) return code;
     if (strcmp(s->wait, "final") != 0 && strcmp(s->wait, "accepted") != 0 &&
         strcmp(s->wait, "none") != 0) {
         return cr_cli_fail(CR_EXIT_USAGE, "--wait: '%s' is none of final, accepted, none", s->wait);
     }
+    if (s->lifetime != NULL && !read_lifetime(s)) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--ttl: '%s' is neither 1 to %d commits nor a time such as 10m",
+                           s->lifetime, CR_TX_TTL_MAX);
+    }
     s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
     code = s->as != NULL ? cr_cli_account_of(s->as, &s->sender.as) : CR_EXIT_OK;
-    const bool asks_home = s->api == NULL && own->home != NULL && *own->home != NULL;
-    if (code == CR_EXIT_OK)
-        code = asks_home ? cr_cli_url_of_home(*own->home, &s->urls) : cr_cli_urls(s->api, &s->urls);
+    if (own->home != NULL) s->nodes.home = *own->home;
+    if (code == CR_EXIT_OK) code = cr_cli_urls(&s->nodes, &s->urls);
     return code == CR_EXIT_OK ? -1 : code;
 }
 
 static int load_key(struct submit *s)
 {
-    char path[CR_PATH_BYTES_MAX];
-    const char *chosen =
-        s->key_path != NULL ? s->key_path : getenv("CRETO_KEY"); /* a file's name */
-    if (chosen == NULL) {
-        const bool fits =
-            cr_cli_localnet_home(NULL, path) && cr_path_join(path, path, "client.key");
-        if (!fits || access(path, F_OK) != 0) {
-            return cr_cli_fail(
-                CR_EXIT_USAGE,
-                "--key FILE is missing: the key of the sender. This makes a new one: "
-                "%s keys new client.key",
-                cr_shell_program());
-        }
-        chosen = path;
-    }
+    const char *chosen = cr_cli_signer(s->key_path, &s->nodes, &s->key_is_local);
+    if (chosen == NULL) return CR_EXIT_USAGE;
     const int code = cr_cli_secret_key_load(chosen, &s->key);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(s->key, &s->public);
@@ -242,6 +198,7 @@ static int build(struct submit *s)
     int code = cr_proposing_find_path(&s->urls, &s->sender, &path);
     if (code != CR_EXIT_OK) return code;
     const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
+    s->from = fields.account;
     cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
     if (cr_tx_file_add(&s->sender.file, &s->public, &builder, &failure) != CR_OK)
         return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
@@ -273,14 +230,24 @@ static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *byt
 
 static int report(struct submit *s, const struct cr_tx *tx, const struct cr_delivery_end *end)
 {
-    return cr_tx_report(&(struct cr_tx_report){.tx = tx,
-                                               .end = end,
-                                               .urls = &s->urls,
-                                               .latency_us = cr_now_us() - s->begin_us,
-                                               .json = s->json,
-                                               .received_ok = strcmp(s->wait, "final") != 0,
-                                               .kept = s->pending.fd >= 0,
-                                               .api = s->api});
+    bool is_executed = false;
+    const int code =
+        cr_tx_report(&(struct cr_tx_report){.tx = tx,
+                                            .operations = s->sender.file.operations,
+                                            .is_executed = &is_executed,
+                                            .end = end,
+                                            .latency_us = cr_now_us() - s->begin_us,
+                                            .json = s->json,
+                                            .received_ok = strcmp(s->wait, "final") != 0,
+                                            .kept = s->pending.fd >= 0,
+                                            .nodes = &s->nodes});
+    const bool is_new = !cr_hash_is_zero(&s->from);
+    const struct cr_tx_outcome outcome = {.result = cr_client_text(end->item, "result"),
+                                          .sender = is_new ? &s->from : &tx->account,
+                                          .is_executed = is_executed && is_new,
+                                          .prints = !s->json};
+    return s->own->conclude != NULL && code != CR_EXIT_UNKNOWN ? s->own->conclude(&outcome, code)
+                                                               : code;
 }
 
 static int judge_registration(const struct cr_delivery_end *end)
@@ -376,7 +343,7 @@ static int send_and_report(struct submit *s, const struct cr_tx *tx, const uint8
 {
     struct cr_delivery_end end;
     char ask[CR_TX_ASK_BYTES];
-    cr_interrupt_watch(&tx->id, cr_tx_ask(&tx->id, s->api, ask), s->pending.fd >= 0);
+    cr_interrupt_watch(&tx->id, cr_tx_ask(&tx->id, &s->nodes, ask), s->pending.fd >= 0);
     deliver(s, tx, bytes, false, &end);
     const int code = report(s, tx, &end);
     if (code != CR_EXIT_UNKNOWN) finish(s, &end);
@@ -390,9 +357,8 @@ static int send_and_report(struct submit *s, const struct cr_tx *tx, const uint8
  * twice. */
 static int meet_another(struct submit *s, const json_t *root)
 {
-    const bool is_person = isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
     cr_pending_close(&s->pending);
-    if (s->client_id == NULL && !(moves_money(root) && is_person)) return WITHOUT_FILE;
+    if (s->client_id == NULL && !(moves_money(root) && cr_cli_is_person())) return WITHOUT_FILE;
     if (s->client_id != NULL && cr_now_us() < s->begin_us + s->timeout_s * 1000000) {
         (void)usleep(LOCK_RETRY_US);
         return LOOK_AGAIN;
@@ -453,7 +419,7 @@ static int resume(struct submit *s, const json_t *root)
     json_t *outcome = json_object_get(s->pending.json, "outcome");
     tx = s->pending.tx;
     const bool passed = s->chain.commit_index > tx.valid_until_commit;
-    cr_interrupt_watch(&tx.id, cr_tx_ask(&tx.id, s->api, ask), true);
+    cr_interrupt_watch(&tx.id, cr_tx_ask(&tx.id, &s->nodes, ask), true);
     if (outcome != NULL) {
         end = (struct cr_delivery_end){.delivery = cr_delivery_judge(200, outcome),
                                        .item = json_incref(outcome)};
@@ -600,7 +566,12 @@ static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
     if (code != CR_EXIT_OK) return code;
     /* Unknown, not failed: the transaction of an earlier run may have been executed. */
     if (cr_cli_chain(&s->urls, &s->chain) != CR_EXIT_OK) return CR_EXIT_UNKNOWN;
-    if (s->ttl == 0) s->ttl = cr_client_fit_ttl(&s->chain, TTL_PRESET);
+    if (s->key_is_local) code = cr_cli_check_local_signer(&s->nodes, &s->chain.genesis_id);
+    if (code != CR_EXIT_OK) return code;
+    const uint64_t by_time = s->ttl_ms > 0 ? cr_network_commits_in(s->ttl_ms) : 0;
+    if (s->ttl == 0)
+        s->ttl =
+            cr_client_fit_ttl(&s->chain, by_time > 0 ? cr_min(by_time, CR_TX_TTL_MAX) : TTL_PRESET);
     memcpy(s->fields.chain, s->chain.chain, sizeof s->fields.chain);
     if (s->registers) code = register_account(s);
     return code == CR_EXIT_OK ? go_on(s, root) : code;
@@ -610,6 +581,7 @@ int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
                       const struct cr_tx_command *own)
 {
     static struct submit s;
+    s.own = own;
     s.wait = "final";
     s.timeout_s = TIMEOUT_PRESET_S;
     s.pending.fd = -1;
@@ -630,14 +602,31 @@ int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
     return code;
 }
 
-int cr_tx_submit(const struct cr_command *command, int words, char **word, uint32_t count,
-                 cr_tx_make *make)
+int cr_tx_submit(const struct cr_command *command, int words, char **word, cr_tx_make *make)
 {
-    const struct cr_tx_command own = {.words_least = count, .words_most = count, .make = make};
-    return cr_tx_submit_with(command, words, word, &own);
+    return cr_tx_submit_with(command, words, word, &(struct cr_tx_command){.make = make});
 }
 
-int cr_cli_tx_submit(const struct cr_command *command, int words, char **word)
+static int run_tx_submit(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, 1, read_file);
+    return cr_tx_submit(command, words, word, read_file);
 }
+
+const struct cr_command cr_tx_commands[] = {
+    {"tx submit", "FILE|-", run_tx_submit,
+     "Sign operations, send them and wait until they are final",
+     "  $ echo '{\"op\":\"put\",\"key\":\"invoice/42\",\"value\":\"paid\"}' | creto tx submit -\n"
+     "  $ creto tx submit ops.json --key client.key --api http://a:7080,http://b:7080\n\n"
+     "FILE holds one operation, a list of them, or\n"
+     "  {\"mode\":\"independent\",\"operations\":[...]}\n"
+     "  {\"op\":\"put\",\"key\":K,\"value\":V}    K and V: text, or {\"hex\":\"00ff\"}\n"
+     "  {\"op\":\"delete\",\"key\":K}\n"
+     "  {\"op\":\"check\",\"key\":K,\"version\":N}  or \"value\":V, or \"absent\":true;\n"
+     "                                      unless it holds, nothing is executed\n"
+     "  {\"op\":\"transfer\",\"to\":HEX,\"amount\":N}\n"
+     "  {\"op\":\"register\"}\n"
+     "  {\"op\":\"validator-stake\",\"validator\":HEX,\"stake\":N}\n"
+     "  {\"op\":\"validator-add\", and what a validator.json has}\n",
+     NULL},
+    {0},
+};

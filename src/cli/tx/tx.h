@@ -9,13 +9,19 @@
  * and *code is the exit code. */
 typedef json_t *cr_tx_make(const struct cr_words *words, struct cr_urls *urls, int *code);
 
-/* Takes the options of `tx submit` and `count` words; returns the exit code. */
-int cr_tx_submit(const struct cr_command *command, int words, char **word, uint32_t count,
-                 cr_tx_make *make);
+/* Takes the options of `tx submit`; returns the exit code. */
+int cr_tx_submit(const struct cr_command *command, int words, char **word, cr_tx_make *make);
+
+/* A definite outcome, which has been printed. */
+struct cr_tx_outcome {
+    const char *result;           /* its label */
+    const struct cr_hash *sender; /* of the operations: the signer's account, or a group */
+    bool is_executed;             /* by this run; false also for a proposal that is open */
+    bool prints;                  /* the output is text, so more lines may follow */
+};
 
 /* A command with options of its own. */
 struct cr_tx_command {
-    uint32_t words_least, words_most;
     const struct cr_option *options; /* besides those of `tx submit`; at most 8 */
     uint32_t options_count;
     cr_tx_make *make;
@@ -25,11 +31,14 @@ struct cr_tx_command {
     /* May be NULL. Adds to the operations what depends on their sender: the signer's account, or
      * the group of --as. Prints a failure and returns the exit code. */
     int (*complete)(json_t *root, struct cr_urls *urls, const struct cr_hash *sender);
-    /* May be NULL. The value of an option --home: without --api the command asks that node. */
+    /* May be NULL. The value of an own option --home, whose node is asked as with the shared
+     * one. */
     const char *const *home;
     /* May be NULL. `make` can put here the path of the key that signs without --key. Its account is
      * registered if need be. */
     const char *key;
+    /* May be NULL. Says what the outcome means for this command, and returns the exit code. */
+    int (*conclude)(const struct cr_tx_outcome *outcome, int code);
 };
 int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
                       const struct cr_tx_command *own);

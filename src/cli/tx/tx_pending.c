@@ -18,7 +18,8 @@ enum { TIMEOUT_PRESET_S = 30 };
 
 struct kept {
     struct cr_words words;
-    const char *api, *folder;
+    struct cr_nodes nodes;
+    const char *folder;
     uint64_t timeout_s;
     bool json;
     char path[CR_PATH_BYTES_MAX];
@@ -27,11 +28,7 @@ struct kept {
 
 static struct cr_option folder_option(struct kept *kept)
 {
-    return (struct cr_option){.name = "pending",
-                              .kind = CR_OPTION_TEXT,
-                              .value = "DIR",
-                              .out = &kept->folder,
-                              .meaning = "where they are kept"};
+    return (struct cr_option)CR_OPT_TEXT("pending", "DIR", &kept->folder, "where they are kept");
 }
 
 static bool find_folder(struct kept *kept)
@@ -64,25 +61,24 @@ static json_t *describe(const char *name, enum cr_err err, const struct cr_pendi
 static void print_one(const json_t *item)
 {
     char when[CR_CLI_TIME_BYTES];
-    char *operations = json_dumps(json_object_get(item, "operations"), JSON_COMPACT);
-    (void)cr_cli_time(cr_client_number(item, "signed_at") * 1000, when);
-    if (operations != NULL)
-        printf("%s  %s  %.100s\n", cr_client_text(item, "id"), when, operations);
-    else
+    if (json_object_get(item, "operations") == NULL) {
         printf("%s: %s\n", cr_client_text(item, "file"), cr_client_text(item, "state"));
-    free(operations);
+        return;
+    }
+    printf("%s  %s  ", cr_client_text(item, "id"),
+           cr_cli_time(cr_client_number(item, "signed_at") * 1000, when));
+    (void)cr_cli_print_quoted(json_object_get(item, "operations"));
+    putchar('\n');
 }
 
-int cr_cli_tx_pending(const struct cr_command *command, int words, char **word)
+static int run_tx_pending(const struct cr_command *command, int words, char **word)
 {
     static struct kept kept;
     const struct cr_option list[] = {
         folder_option(&kept),
-        cr_cli_json_option(&kept.json),
+        CR_OPT_JSON(&kept.json),
     };
-    const struct cr_options options = {
-        .command = command, .list = list, .count = CR_COUNT_OF(list)};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     struct dirent **entries = NULL;
     const int count = find_folder(&kept) ? scandir(kept.path, &entries, is_name, alphasort) : 0;
@@ -129,17 +125,11 @@ static int open_id(struct kept *kept, const char *id)
                        kept->folder != NULL ? cr_shell_word(kept->folder, word) : "");
 }
 
-int cr_cli_tx_forget(const struct cr_command *command, int words, char **word)
+static int run_tx_forget(const struct cr_command *command, int words, char **word)
 {
     static struct kept kept = {.pending.fd = -1};
     const struct cr_option list[] = {folder_option(&kept)};
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &kept.words};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &kept.words);
     if (code >= 0) return code;
     code = open_id(&kept, kept.words.list[0]);
     if (code == CR_EXIT_OK) {
@@ -187,10 +177,10 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     cr_deliver(&order, &end);
     const int code = cr_tx_report(&(struct cr_tx_report){.tx = tx,
                                                          .end = &end,
-                                                         .urls = urls,
                                                          .latency_us = cr_now_us() - begin_us,
                                                          .json = kept->json,
-                                                         .kept = true});
+                                                         .kept = true,
+                                                         .nodes = &kept->nodes});
     const enum cr_err err =
         code == CR_EXIT_UNKNOWN ? CR_OK : cr_pending_finish(&kept->pending, &end);
     if (err != CR_OK)
@@ -199,34 +189,33 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     return code;
 }
 
-int cr_cli_tx_send(const struct cr_command *command, int words, char **word)
+static int run_tx_send(const struct cr_command *command, int words, char **word)
 {
     static struct kept kept = {.pending.fd = -1, .timeout_s = TIMEOUT_PRESET_S};
     static struct cr_urls urls;
     const struct cr_option list[] = {
-        cr_cli_api_option(&kept.api),
-        {.name = "timeout",
-         .kind = CR_OPTION_NUMBER,
-         .value = "S",
-         .out = &kept.timeout_s,
-         .meaning = "seconds to try; default 30",
-         .least = 1,
-         .most = 86400},
+        CR_OPT_NODES(&kept.nodes),
+        CR_OPT_SECONDS("timeout", &kept.timeout_s, 1, 86400, "how long to try; default 30s"),
         folder_option(&kept),
-        cr_cli_json_option(&kept.json),
+        CR_OPT_JSON(&kept.json),
     };
-    const struct cr_options options = {.command = command,
-                                       .list = list,
-                                       .count = CR_COUNT_OF(list),
-                                       .words_least = 1,
-                                       .words_most = 1,
-                                       .words = &kept.words};
-    int code = cr_options_read(&options, words, word);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &kept.words);
     if (code >= 0) return code;
-    code = cr_cli_urls(kept.api, &urls);
+    code = cr_cli_urls(&kept.nodes, &urls);
     if (code == CR_EXIT_OK) code = open_id(&kept, kept.words.list[0]);
     if (code != CR_EXIT_OK) return code;
     code = send_kept(&kept, &urls);
     cr_pending_close(&kept.pending);
     return code;
 }
+
+const struct cr_command cr_tx_pending_commands[] = {
+    {"tx pending", "", run_tx_pending, "List signed transactions whose outcome was never reported",
+     "  $ creto tx pending\n", NULL},
+    {"tx send", "ID", run_tx_send, "Send a pending transaction until its outcome is known",
+     "  $ creto tx send 5f1c...\n", NULL},
+    {"tx forget", "ID", run_tx_forget,
+     "Forget a pending transaction: the same command then signs a new one",
+     "  $ creto tx forget 5f1c...\n", NULL},
+    {0},
+};

@@ -13,8 +13,8 @@ void cr_tx_print_operations(const json_t *item)
 {
     const json_t *labels = json_object_get(item, "operations");
     for (size_t i = 0; i < json_array_size(labels); i++) {
-        const char *label = json_string_value(json_array_get(labels, i));
-        if (label != NULL && strcmp(label, "ok") != 0) printf("operation %zu: %s\n", i, label);
+        const char *label = cr_client_word(json_array_get(labels, i));
+        if (label[0] != 0 && strcmp(label, "ok") != 0) printf("operation %zu: %s\n", i, label);
     }
 }
 
@@ -28,10 +28,12 @@ static const char *way_out(enum cr_result result)
         return "; if the account has a new key, sign with that and name the account with --account";
     case CR_RESULT_KNOWN_KEY:
         return ". To sign with the new key of an account, name the account with --account";
-    case CR_RESULT_NEEDS_PROTOCOL: return "; 'creto protocol' shows who is ready for it";
-    case CR_RESULT_NOT_OPERATOR: return "; 'creto validators' names the operator";
+    case CR_RESULT_UNKNOWN_RECEIVER:
+        return "; its holder registers it with: creto account register";
+    case CR_RESULT_NEEDS_PROTOCOL: return "; see who is ready for it: creto protocol show";
+    case CR_RESULT_NOT_OPERATOR: return "; 'creto validator list' names the decider";
     case CR_RESULT_NOT_INVITED:
-        return ": 'creto validator add FILE'. 'creto validators' shows if it has joined already";
+        return ": 'creto validator add FILE'. Has it joined already? See: creto validator list";
     case CR_RESULT_ZERO_AMOUNT: return ", or all money of the validator is leaving already";
     case CR_RESULT_BAD_GROUP: return "; or a change does not come from a member of that group";
     default: return "";
@@ -54,12 +56,15 @@ void cr_tx_explain(const char *label)
         fprintf(stderr, "creto: %s%s\n", cr_result_text(result), way_out(result));
 }
 
-const char *cr_tx_ask(const struct cr_hash *id, const char *api, char out[CR_TX_ASK_BYTES])
+const char *cr_tx_ask(const struct cr_hash *id, const struct cr_nodes *nodes,
+                      char out[CR_TX_ASK_BYTES])
 {
     char hex[2 * CR_HASH_BYTES + 1], word[CR_SHELL_WORD_BYTES];
+    const char *named = nodes->api != NULL ? nodes->api : nodes->home;
+    const char *option = nodes->api != NULL ? " --api " : " --home ";
     cr_hex_encode(id->bytes, CR_HASH_BYTES, hex);
     (void)snprintf(out, CR_TX_ASK_BYTES, "%s tx status %s%s%s", cr_shell_program(), hex,
-                   api != NULL ? " --api " : "", api != NULL ? cr_shell_word(api, word) : "");
+                   named != NULL ? option : "", named != NULL ? cr_shell_word(named, word) : "");
     return out;
 }
 
@@ -78,7 +83,7 @@ static void print_next_step(const struct cr_tx_report *r, const char *id, const 
                 "       run the same command again with --id %s --valid-until %" PRIu64
                 ":\n       it sends the same transaction, which executes once at most; or ask:\n"
                 "       %s\n",
-                client_id, r->tx->valid_until_commit, cr_tx_ask(&r->tx->id, r->api, ask));
+                client_id, r->tx->valid_until_commit, cr_tx_ask(&r->tx->id, r->nodes, ask));
     }
 }
 
@@ -119,7 +124,7 @@ static json_t *describe_effect(const struct cr_tx_report *r)
     if (exit_of(r) != CR_EXIT_OK || !cr_tx_op_next(r->tx, &position, &op)) return NULL;
     if (op.type == CR_OP_APPROVE && op.flags[0]) return NULL; /* a withdrawal executes nothing */
     if (op.type != CR_OP_GROUP || op.key == NULL)
-        return json_pack("{s:o*}", "proposal", cr_proposing_follow(r->urls, r->tx));
+        return json_pack("{s:o*}", "proposal", cr_proposing_follow(r->tx));
     const struct cr_hash group = cr_groups_id(&op);
     cr_hex_encode(group.bytes, CR_HASH_BYTES, hex);
     return json_pack("{s:s}", "group", hex);
@@ -161,14 +166,14 @@ static int advise_on_proposal(const json_t *proposal)
     }
     if (strcmp(cr_client_text(proposal, "state"), "open") != 0) return CR_EXIT_OK;
     if (missing_weight(proposal) > 0 || failure[0] == 0) {
-        fprintf(stderr, "creto: not executed yet; members approve it by: %s approve %s\n",
+        fprintf(stderr, "creto: not executed yet; members approve it by: %s proposal approve %s\n",
                 cr_shell_program(), id);
         return CR_EXIT_OK;
     }
     cr_tx_explain(failure);
     return cr_cli_fail(CR_EXIT_FAILED,
                        "the execution has failed (%s) and the proposal stays open; this executes "
-                       "it again: %s approve %s",
+                       "it again: %s proposal approve %s",
                        failure, cr_shell_program(), id);
 }
 
@@ -195,14 +200,40 @@ static void print_json(const struct cr_tx_report *r, const char *id, const char 
 static void add_operations(const struct cr_tx_report *r, const char *id)
 {
     char path[32 + 2 * CR_HASH_BYTES];
-    const struct cr_http_request request = {.method = "GET", .path = path};
-    struct cr_client_failure failure;
-    json_t *answer = NULL;
-    int status = 0;
     if (r->end->delivery != CR_DELIVERY_FINAL || (r->tx->flags & CR_TX_INDEPENDENT) == 0) return;
     (void)snprintf(path, sizeof path, "/v1/transactions/%s", id);
-    if (cr_client_call(r->urls, &request, &status, &answer, &failure) == CR_OK)
-        json_object_set(r->end->item, "operations", json_object_get(answer, "operations"));
+    json_t *answer = cr_network_ask(path);
+    json_object_set(r->end->item, "operations", json_object_get(answer, "operations"));
+    json_decref(answer);
+}
+
+static bool waits_for_epoch(const json_t *op)
+{
+    static const char *const names[] = {"validator-add",
+                                        "validator-stake",
+                                        "validator-standby",
+                                        "settings",
+                                        "decider",
+                                        "profile",
+                                        "join",
+                                        "bond",
+                                        "unbond",
+                                        "unjail"};
+    const char *name = cr_client_text(op, "op");
+    for (size_t i = 0; i < CR_COUNT_OF(names); i++)
+        if (strcmp(name, names[i]) == 0) return true;
+    return strcmp(name, "key") == 0 && json_object_get(op, "key") != NULL;
+}
+
+static void say_from_when(const json_t *operations)
+{
+    bool waits = waits_for_epoch(operations);
+    for (size_t i = 0; i < json_array_size(operations); i++)
+        waits |= waits_for_epoch(json_array_get(operations, i));
+    json_t *answer = waits ? cr_network_ask("/v1/validators") : NULL;
+    if (answer == NULL) return;
+    fprintf(stderr, "creto: this takes effect at the earliest with %s\n",
+            cr_network_future_epoch(cr_client_number(answer, "epoch") + 1).text);
     json_decref(answer);
 }
 
@@ -210,11 +241,17 @@ int cr_tx_report(const struct cr_tx_report *r)
 {
     const json_t *item = r->end->item;
     const char *result = cr_client_text(item, "result");
-    char id[2 * CR_HASH_BYTES + 1], client_id[2 * CR_TX_CLIENT_ID_BYTES + 1];
+    char id[2 * CR_HASH_BYTES + 1], client_id[2 * CR_TX_CLIENT_ID_BYTES + 1],
+        when[CR_CLI_TIME_BYTES];
     cr_hex_encode(r->tx->id.bytes, CR_HASH_BYTES, id);
     cr_hex_encode(r->tx->client_id, CR_TX_CLIENT_ID_BYTES, client_id);
     add_operations(r, id);
     json_t *effect = describe_effect(r);
+    const json_t *proposal = json_object_get(effect, "proposal");
+    const bool is_executed =
+        r->end->delivery == CR_DELIVERY_FINAL &&
+        (proposal == NULL || strcmp(cr_client_text(proposal, "state"), "executed") == 0);
+    if (r->is_executed != NULL) *r->is_executed = is_executed;
     if (r->json) {
         print_json(r, id, client_id, effect);
     } else {
@@ -224,7 +261,9 @@ int cr_tx_report(const struct cr_tx_report *r)
                    cr_client_number(item, "position"));
         }
         if (result[0] != 0 && strcmp(result, "ok") != 0) printf("  result=%s", result);
-        printf("  latency=%" PRIu64 "ms\n", r->latency_us / 1000);
+        printf("  latency=%" PRIu64 "ms", r->latency_us / 1000);
+        if (cr_cli_time(cr_client_number(item, "timestamp_ms"), when)[0] != 0) printf("  %s", when);
+        putchar('\n');
         cr_tx_print_operations(item);
         print_effect(effect);
     }
@@ -237,7 +276,9 @@ int cr_tx_report(const struct cr_tx_report *r)
     else if (result[0] == 0 && code != CR_EXIT_OK)
         fprintf(stderr, "creto: %s\n", r->end->text);
     if (code == CR_EXIT_OK && r->end->delivery == CR_DELIVERY_FINAL)
-        code = advise_on_proposal(json_object_get(effect, "proposal"));
+        code = advise_on_proposal(proposal);
+    if (code == CR_EXIT_OK && is_executed && !r->json)
+        say_from_when(proposal != NULL ? json_object_get(proposal, "operations") : r->operations);
     json_decref(effect);
     return code;
 }

@@ -3,24 +3,27 @@
 #ifndef CR_CLI_TX_TX_REPORT_H
 #define CR_CLI_TX_TX_REPORT_H
 
+#include "cli/requests.h"
 #include "cli/shell.h"
 #include "client/deliver.h"
 #include "ledger/ledger.h"
 
 enum { CR_TX_ASK_BYTES = 2 * CR_SHELL_WORD_BYTES + 128 };
 
-/* The command that shows the outcome of a transaction. `api`: --api of the user, or NULL. */
-const char *cr_tx_ask(const struct cr_hash *id, const char *api, char out[CR_TX_ASK_BYTES]);
+/* The command that shows the outcome of a transaction. */
+const char *cr_tx_ask(const struct cr_hash *id, const struct cr_nodes *nodes,
+                      char out[CR_TX_ASK_BYTES]);
 
 struct cr_tx_report {
     const struct cr_tx *tx;
     const struct cr_delivery_end *end;
-    struct cr_urls *urls; /* are asked what became of a proposal */
+    const json_t *operations; /* one or a list, as the user gave them; may be NULL */
+    bool *is_executed;        /* is set: they have taken effect; may be NULL */
     uint64_t latency_us;
-    bool json;        /* print one object instead of a line */
-    bool received_ok; /* the user only waits until a node has it */
-    bool kept;        /* it is in a file: the same command continues with it */
-    const char *api;  /* --api of the user, or NULL */
+    bool json;                    /* print one object instead of a line */
+    bool received_ok;             /* the user only waits until a node has it */
+    bool kept;                    /* it is in a file: the same command continues with it */
+    const struct cr_nodes *nodes; /* as the user has named them */
 };
 /* Returns the exit code. */
 int cr_tx_report(const struct cr_tx_report *report);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto validator add, stake, remove, standby: the deciding account gives votes. */
+/* creto validator add, stake, remove, standby: the decider gives votes. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -45,22 +45,43 @@ static json_t *make_standby(const struct cr_words *words, struct cr_urls *urls, 
     return make_votes("validator-standby", words->list[0], words->list[1], urls, code);
 }
 
-int cr_cli_validator_add(const struct cr_command *command, int words, char **word)
+static int run_validator_add(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, 1, make_add);
+    return cr_tx_submit(command, words, word, make_add);
 }
 
-int cr_cli_validator_stake(const struct cr_command *command, int words, char **word)
+static int run_validator_stake(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, 2, make_stake);
+    return cr_tx_submit(command, words, word, make_stake);
 }
 
-int cr_cli_validator_remove(const struct cr_command *command, int words, char **word)
+static int run_validator_remove(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, 1, make_remove);
+    return cr_tx_submit(command, words, word, make_remove);
 }
 
-int cr_cli_validator_standby(const struct cr_command *command, int words, char **word)
+static int run_validator_standby(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, 2, make_standby);
+    return cr_tx_submit(command, words, word, make_standby);
 }
+
+const struct cr_command cr_validator_commands[] = {
+    {"validator add", "FILE", run_validator_add,
+     "As the decider, let a validator join with the next epoch",
+     "  $ creto validator add bank-e/validator.json --key decider.key\n"
+     "\nWith the economy on this is an invitation, and its owner goes on with 'validator join'.\n",
+     NULL},
+    {"validator stake", "NAME N", run_validator_stake,
+     "As the decider, set the stake that a validator has next",
+     "  $ creto validator stake bank-b 20 --key decider.key\n", NULL},
+    {"validator remove", "NAME", run_validator_remove,
+     "As the decider, remove a validator (sets its stake to 0)",
+     "  $ creto validator remove bank-b --key decider.key\n\n"
+     "Its node goes on as an observer; 'creto validator stake' brings it back. With the economy\n"
+     "on its money unbonds, and only 'creto validator pardon' lets it bond again.\n",
+     NULL},
+    {"validator standby", "NAME N", run_validator_standby,
+     "As the decider, give N votes while a member is jailed",
+     "  $ creto validator standby bank-e 10 --key decider.key\n", NULL},
+    {0},
+};

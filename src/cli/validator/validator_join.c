@@ -15,7 +15,7 @@
 
 static struct {
     const char *file, *home;
-    uint64_t amount;
+    bool in_units;        /* --amount */
     struct cr_hash owner; /* that an offer names; else zero */
 } join;
 
@@ -63,18 +63,15 @@ static int prove(json_t *json, const struct cr_config *config, struct cr_urls *u
 
 /* ---- offer ---- */
 
-int cr_cli_validator_offer(const struct cr_command *command, int words, char **word)
+static int run_validator_offer(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     static struct cr_config config;
     char home[CR_PATH_BYTES_MAX], path[CR_PATH_BYTES_MAX], hex[2 * CR_HASH_BYTES + 1];
-    const struct cr_option more[] = {cr_cli_home_option(&join.home),
-                                     {.name = "owner",
-                                      .kind = CR_OPTION_TEXT,
-                                      .value = "ACCOUNT",
-                                      .out = &query.owner,
-                                      .meaning = "the account that will join and bond"}};
-    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more), 0);
+    const struct cr_option more[] = {
+        CR_OPT_HOME(&join.home),
+        CR_OPT_TEXT("owner", "ACCOUNT", &query.owner, "the account that will join and bond")};
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     if (query.owner == NULL) return cr_cli_fail(CR_EXIT_USAGE, "--owner ACCOUNT is missing");
     code = cr_cli_account_of(query.owner, &join.owner);
@@ -98,13 +95,12 @@ static json_t *make_join(const struct cr_words *words, struct cr_urls *urls, int
 {
     (void)urls;
     join.file = words->list[0];
-    if (join.amount == UINT64_MAX) {
-        *code = cr_cli_fail(CR_EXIT_USAGE, "--amount N is missing: the units to bond");
-        return NULL;
-    }
+    uint64_t amount;
+    *code = cr_network_read_amount(words->list[1], join.in_units, &amount);
+    if (*code != CR_EXIT_OK) return NULL;
     json_t *file = cr_cli_load_json(join.file, code);
     if (file == NULL) return NULL;
-    json_t *root = json_pack("{s:s, s:I}", "op", "join", "amount", (json_int_t)join.amount);
+    json_t *root = json_pack("{s:s, s:I}", "op", "join", "amount", (json_int_t)amount);
     json_t *proof = cr_cli_proof_in(file, CR_OP_JOIN);
     json_object_set(root, "profile", proof != NULL ? json_object_get(file, "profile") : file);
     if (proof != NULL) json_object_set(root, "proof", proof);
@@ -134,27 +130,28 @@ static int complete_join(json_t *root, struct cr_urls *urls, const struct cr_has
     return code == CR_EXIT_OK ? prove(root, &config, urls, sender) : code;
 }
 
-int cr_cli_validator_join(const struct cr_command *command, int words, char **word)
+static int run_validator_join(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
-        {.name = "amount",
-         .kind = CR_OPTION_NUMBER,
-         .value = "N",
-         .out = &join.amount,
-         .meaning = "units to bond",
-         .most = INT64_MAX},
-        {.name = "home",
-         .kind = CR_OPTION_TEXT,
-         .value = "DIR",
-         .out = &join.home,
-         .meaning = "folder of the validator; default: that of FILE"}};
-    join.amount = UINT64_MAX;
+        CR_OPT_WORD("amount", &join.in_units),
+        CR_OPT_TEXT("home", "DIR", &join.home, "folder of the validator; default: that of FILE")};
     return cr_tx_submit_with(command, words, word,
-                             &(struct cr_tx_command){.words_least = 1,
-                                                     .words_most = 1,
-                                                     .options = options,
+                             &(struct cr_tx_command){.options = options,
                                                      .options_count = CR_COUNT_OF(options),
                                                      .make = make_join,
                                                      .from = &join.owner,
                                                      .complete = complete_join});
 }
+
+const struct cr_command cr_validator_join_commands[] = {
+    {"validator join", "FILE AMOUNT", run_validator_join,
+     "Take a seat and bond money; the sender becomes the owner",
+     "  $ creto validator join /var/lib/creto/validator.json 5000 --key owner.key\n"
+     "\nFILE: the validator.json in the folder of the node, or what 'validator offer' printed.\n"
+     "Unless the setting open_joining is 1, the decider must have run 'validator add' with it.\n",
+     NULL},
+    {"validator offer", "", run_validator_offer,
+     "Print the file with which an owner on another machine can join",
+     "  $ creto validator offer --home /var/lib/creto --owner fc6a... > offer.json\n", NULL},
+    {0},
+};

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto validators, creto validator show */
+/* creto validator list, creto validator show */
 #include <inttypes.h>
 
+#include "cli/quantity.h"
 #include "cli/query/query.h"
 #include "cli/validator/validator_name.h"
 
@@ -13,19 +14,22 @@ static double reputation_of(const json_t *item)
 /* ---- the list ---- */
 
 /* Changes take effect with the next epoch. */
-static void print_next_epoch(struct cr_urls *urls)
+static void print_next_epoch(void)
 {
-    json_t *status = NULL;
-    if (cr_cli_get_json(urls, "/v1/node/status", &status) != CR_EXIT_OK) return;
+    char text[CR_QUANTITY_BYTES];
+    json_t *status = cr_network_ask("/v1/node/status");
     const json_t *seconds = json_object_get(status, "next_epoch_s");
     const json_t *rounds = json_object_get(status, "next_epoch_rounds");
     if (seconds != NULL || rounds != NULL) printf("\nthe next epoch begins after");
-    if (seconds != NULL) printf(" %" PRIu64 " s", cr_client_number(status, "next_epoch_s"));
+    if (seconds != NULL)
+        printf(" %s", cr_quantity_text(cr_max(cr_client_number(status, "next_epoch_s"), 1), 1000000,
+                                       text));
     if (seconds != NULL && rounds != NULL) printf(" or");
     if (rounds != NULL)
         printf(" %" PRIu64 " rounds", cr_client_number(status, "next_epoch_rounds"));
     if (seconds != NULL && rounds != NULL) printf(", whichever comes first");
-    if (seconds != NULL || rounds != NULL) putchar('\n');
+    if (seconds != NULL || rounds != NULL)
+        printf(" (%s)\n", cr_network_future_epoch(cr_client_number(status, "epoch") + 1).text);
     json_decref(status);
 }
 
@@ -53,8 +57,8 @@ static void print_states(const json_t *list, bool has_money)
                cr_client_text(item, "state"), reputation_of(item), cr_client_number(item, "stake"),
                cr_client_number(item, "next_stake"));
         if (!has_money) continue;
-        printf(" %12" PRIu64 " %12" PRIu64, cr_client_number(item, "bonded"),
-               cr_client_number(item, "pending"));
+        printf(" %12s %12s", cr_network_money(item, "bonded").text,
+               cr_network_money(item, "pending").text);
     }
     putchar('\n');
 }
@@ -62,57 +66,51 @@ static void print_states(const json_t *list, bool has_money)
 static void print_list(const json_t *answer)
 {
     const json_t *list = json_object_get(answer, "validators");
-    const char *operator_account = cr_client_text(answer, "operator");
+    const char *decider = cr_network_account_word(cr_client_text(answer, "operator"));
     const bool has_states = json_object_get(json_array_get(list, 0), "state") != NULL;
     const char *nobody = has_states ? "none" : "none: the validators never change";
-    printf("epoch %" PRIu64 ", operator %s\n\n", cr_client_number(answer, "epoch"),
-           operator_account[0] != 0 ? operator_account : nobody);
+    printf("epoch %" PRIu64 ", decider %s\n\n", cr_client_number(answer, "epoch"),
+           decider[0] != 0 ? decider : nobody);
     if (has_states)
         print_states(list, json_object_get(answer, "supply") != NULL);
     else
         print_stakes(list);
 }
 
-int cr_cli_validators(const struct cr_command *command, int words, char **word)
+static int run_validators(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
-    int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 0);
+    int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
     code = cr_cli_show(&query.urls, "/v1/validators", query.json, print_list);
-    if (code == CR_EXIT_OK && !query.json) print_next_epoch(&query.urls);
+    if (code == CR_EXIT_OK && !query.json) print_next_epoch();
     return code;
 }
 
 /* ---- one validator ---- */
 
-/* Where a time decides, the epoch is an estimate. */
-static void print_from(const json_t *json, const char *epoch, const char *time)
+void cr_cli_print_bonds(const json_t *item)
 {
-    char when[CR_CLI_TIME_BYTES];
-    if (cr_cli_time(cr_client_number(json, time), when)[0] != 0)
-        printf(" after %s, from about epoch %" PRIu64 " on", when, cr_client_number(json, epoch));
-    else
-        printf(" from epoch %" PRIu64 " on", cr_client_number(json, epoch));
+    const json_t *unbondings = json_object_get(item, "unbondings");
+    printf("bonded      %s, of which %s is leaving\n", cr_network_money(item, "bonded").text,
+           cr_network_money(item, "leaving").text);
+    for (size_t i = 0; i < json_array_size(unbondings); i++) {
+        const json_t *unbonding = json_array_get(unbondings, i);
+        printf("unbonding   %s, can be withdrawn %s\n", cr_network_money(unbonding, "amount").text,
+               cr_network_from(unbonding, "withdraw_epoch", "withdraw_from_ms").text);
+    }
 }
 
 static void print_money(const json_t *item)
 {
-    const json_t *unbondings = json_object_get(item, "unbondings");
     const json_t *commission = json_object_get(item, "commission");
-    printf("bonded      %" PRIu64 ", of which %" PRIu64 " is leaving\n",
-           cr_client_number(item, "bonded"), cr_client_number(item, "leaving"));
-    for (size_t i = 0; i < json_array_size(unbondings); i++) {
-        const json_t *unbonding = json_array_get(unbondings, i);
-        printf("unbonding   %" PRIu64 ", can be withdrawn", cr_client_number(unbonding, "amount"));
-        print_from(unbonding, "withdraw_epoch", "withdraw_from_ms");
-        putchar('\n');
-    }
-    printf("slashed     %" PRIu64 "\nrewards     %" PRIu64 " to claim\n",
-           cr_client_number(item, "slashed"), cr_client_number(item, "pending"));
+    cr_cli_print_bonds(item);
+    printf("slashed     %s\nrewards     %s to claim\n", cr_network_money(item, "slashed").text,
+           cr_network_money(item, "pending").text);
     if (commission == NULL) return;
-    printf("commission  %.2f %% for %s, %" PRIu64 " to claim\n",
+    printf("commission  %.2f %% for %s, %s to claim\n",
            (double)cr_client_number(commission, "share_bps") / 100,
-           cr_client_text(commission, "account"), cr_client_number(commission, "pending"));
+           cr_client_text(commission, "account"), cr_network_money(commission, "pending").text);
 }
 
 static void print_changes(const json_t *item)
@@ -139,11 +137,10 @@ static void print_validator(const json_t *item, uint64_t epoch)
     printf("owner       %s\nstate       %s", cr_client_text(item, "owner"),
            cr_client_text(item, "state"));
     if (json_object_get(item, "jailed_for") != NULL) {
-        printf(" (%s), can be unjailed", cr_client_text(item, "jailed_for"));
-        print_from(item, "unjail_epoch", "unjail_from_ms");
+        printf(" (%s), can be unjailed %s", cr_client_text(item, "jailed_for"),
+               cr_network_from(item, "unjail_epoch", "unjail_from_ms").text);
     }
-    if (json_is_true(json_object_get(item, "expelled")))
-        printf(", removed by the deciding account");
+    if (json_is_true(json_object_get(item, "expelled"))) printf(", removed by the decider");
     printf("\nreputation  %.3f\n", reputation_of(item));
     print_changes(item);
     if (json_object_get(item, "bonded") != NULL)
@@ -152,11 +149,11 @@ static void print_validator(const json_t *item, uint64_t epoch)
         printf("granted     %" PRIu64 " votes\n", cr_client_number(item, "granted"));
 }
 
-int cr_cli_validator_show(const struct cr_command *command, int words, char **word)
+static int run_validator_show(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     json_t *answer = NULL;
-    int code = cr_cli_open_query(command, words, word, &query, NULL, 0, 1);
+    int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
     code = cr_cli_get_json(&query.urls, "/v1/validators", &answer);
     if (code != CR_EXIT_OK) return code;
@@ -168,3 +165,13 @@ int cr_cli_validator_show(const struct cr_command *command, int words, char **wo
     json_decref(answer);
     return code;
 }
+
+const struct cr_command cr_validator_list_commands[] = {
+    {"validator list", "", run_validators,
+     "List the validators, their stakes now and in the next epoch",
+     "  $ creto validator list --api http://127.0.0.1:7080\n", "validators"},
+    {"validator show", "NAME", run_validator_show,
+     "Show the state, reputation and money of a validator", "  $ creto validator show bank-b\n",
+     NULL},
+    {0},
+};

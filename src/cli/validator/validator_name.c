@@ -22,13 +22,13 @@ json_t *cr_cli_find_validator(const json_t *answer, const char *name, int *code)
     }
     if (count == 1) return found;
     if (count == 0) {
-        *code = cr_cli_fail(CR_EXIT_NOT_FOUND, "'%s' is not a validator; see: %s validators", name,
-                            cr_shell_program());
+        *code = cr_cli_fail(CR_EXIT_NOT_FOUND, "'%s' is not a validator; see: %s validator list",
+                            name, cr_shell_program());
     } else {
-        *code =
-            cr_cli_fail(CR_EXIT_USAGE,
-                        "%u validators are called '%s'; name one by its id: %s validators --json",
-                        count, name, cr_shell_program());
+        *code = cr_cli_fail(
+            CR_EXIT_USAGE,
+            "%u validators are called '%s'; name one by its id: %s validator list --json", count,
+            name, cr_shell_program());
     }
     return NULL;
 }

@@ -11,4 +11,7 @@ json_t *cr_cli_find_validator(const json_t *answer, const char *name, int *code)
 /* {"op": op, "validator": its id}. NULL: failed. */
 json_t *cr_cli_validator_op(const char *op, const char *name, struct cr_urls *urls, int *code);
 
+/* The lines of `validator show` about bonded and unbonding money (validator_list.c). */
+void cr_cli_print_bonds(const json_t *item);
+
 #endif

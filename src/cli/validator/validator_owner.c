@@ -1,30 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto validator bond, unbond, exit, withdraw, claim, commission, unjail, pardon: the commands
  * that send one operation about a validator that has a seat. */
+#include <inttypes.h>
+#include <string.h>
+
 #include "cli/account_word.h"
+#include "cli/quantity.h"
 #include "cli/tx/tx.h"
 #include "cli/validator/validator_name.h"
+#include "ledger/ledger.h"
 #include "ledger/staking/amounts.h"
 
 static struct {
-    const char *op;
-    const struct cr_option *option; /* required; NULL: none */
-    uint64_t number;                /* its value; UINT64_MAX: not given */
+    const char *op, *name;
+    bool by_option; /* the last word was given as --amount or --share-bps */
+    uint64_t amount;
+    json_t *before; /* the answer of /v1/validators */
 } wanted;
 
 static json_t *make_plain(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
-    if (wanted.option == NULL || wanted.number != UINT64_MAX)
-        return cr_cli_validator_op(wanted.op, words->list[0], urls, code);
-    *code = cr_cli_fail(CR_EXIT_USAGE, "--%s N is missing: %s", wanted.option->name,
-                        wanted.option->meaning);
-    return NULL;
+    wanted.name = words->list[0];
+    json_t *root = cr_cli_validator_op(wanted.op, wanted.name, urls, code);
+    if (root != NULL) wanted.before = cr_network_ask("/v1/validators");
+    return root;
 }
 
 static json_t *make_amount(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
-    json_t *root = make_plain(words, urls, code);
-    json_object_set_new(root, "amount", json_integer((json_int_t)wanted.number));
+    *code = cr_network_read_amount(words->list[1], wanted.by_option, &wanted.amount);
+    json_t *root = *code == CR_EXIT_OK ? make_plain(words, urls, code) : NULL;
+    json_object_set_new(root, "amount", json_integer((json_int_t)wanted.amount));
     return root;
 }
 
@@ -37,81 +43,178 @@ static json_t *make_exit(const struct cr_words *words, struct cr_urls *urls, int
 
 static json_t *make_commission(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
-    struct cr_hash account;
     char hex[2 * CR_HASH_BYTES + 1];
-    *code = cr_cli_account_of(words->list[1], &account);
-    if (*code != CR_EXIT_OK) return NULL;
-    cr_hex_encode(account.bytes, CR_HASH_BYTES, hex);
-    json_t *root = make_plain(words, urls, code);
+    const char *share = words->list[2];
+    uint64_t bps;
+    if (!cr_quantity_read(share, strlen(share), 0, &bps) || bps > CR_BPS_ALL) {
+        *code = cr_cli_fail(CR_EXIT_USAGE, "'%s' is not a share from 0 to %d; 100 is 1 %%", share,
+                            CR_BPS_ALL);
+        return NULL;
+    }
+    *code = cr_cli_account_hex(words->list[1], hex);
+    json_t *root = *code == CR_EXIT_OK ? make_plain(words, urls, code) : NULL;
     json_object_set_new(root, "account", json_string(hex));
-    json_object_set_new(root, "share_bps", json_integer((json_int_t)wanted.number));
+    json_object_set_new(root, "share_bps", json_integer((json_int_t)bps));
     return root;
 }
 
+/* ---- what has moved ---- */
+
+/* A result has no amount, so it is what the validator had before and has no more. The end of an
+ * epoch in between adds to these sums, and then the difference says nothing. */
+static void print_taken(const json_t *before, const json_t *after, const char *label,
+                        const char *sum)
+{
+    const uint64_t had = cr_client_number(before, sum), has = cr_client_number(after, sum);
+    if (had > has) printf("%-11s %s\n", label, cr_network_amount(had - has).text);
+}
+
+static void print_balance(const struct cr_hash *account)
+{
+    char path[32 + 2 * CR_HASH_BYTES] = "/v1/accounts/";
+    cr_hex_encode(account->bytes, CR_HASH_BYTES, path + strlen(path));
+    json_t *answer = cr_network_ask(path);
+    if (answer != NULL) printf("balance     %s\n", cr_network_money(answer, "balance").text);
+    json_decref(answer);
+}
+
+static void print_moved(const struct cr_tx_outcome *outcome, const json_t *before,
+                        const json_t *after)
+{
+    const bool bonds = strcmp(wanted.op, "bond") == 0;
+    if (bonds) printf("added       %s\n", cr_network_amount(wanted.amount).text);
+    if (strcmp(wanted.op, "claim") == 0) {
+        print_taken(before, after, "claimed", "pending");
+        print_taken(json_object_get(before, "commission"), json_object_get(after, "commission"),
+                    "commission", "pending");
+    } else {
+        print_taken(before, after, "withdrawn", "unbonding");
+        cr_cli_print_bonds(after);
+    }
+    print_balance(outcome->sender);
+    if (!bonds && strcmp(wanted.op, "unbond") != 0) return;
+    printf("stake       %" PRIu64 " now, %" PRIu64 " in the next epoch\n",
+           cr_client_number(after, "stake"), cr_client_number(after, "next_stake"));
+    if (bonds && cr_client_number(after, "next_stake") <
+                     cr_client_number(after, "bonded") - cr_client_number(after, "leaving"))
+        puts("            less than is bonded: stake grows over several epochs, and stays below a "
+             "third of all");
+    if (!bonds)
+        puts("            what leaves can be withdrawn unbonding_ms after its last vote; 'creto "
+             "validator show' says when");
+}
+
+static int tell_money(const struct cr_tx_outcome *outcome, int code)
+{
+    const bool too_early = strcmp(outcome->result, cr_result_label(CR_RESULT_TOO_EARLY)) == 0;
+    if (!outcome->prints || (!outcome->is_executed && !too_early)) return code;
+    json_t *answer = cr_network_ask("/v1/validators");
+    const bool same_epoch =
+        json_equal(json_object_get(answer, "epoch"), json_object_get(wanted.before, "epoch"));
+    int ignored;
+    const json_t *after =
+        answer != NULL ? cr_cli_find_validator(answer, wanted.name, &ignored) : NULL;
+    if (after != NULL && too_early)
+        cr_cli_print_bonds(after);
+    else if (after != NULL)
+        print_moved(outcome,
+                    same_epoch ? cr_cli_find_validator(wanted.before, wanted.name, &ignored) : NULL,
+                    after);
+    json_decref(answer);
+    return code;
+}
+
+/* ---- the commands ---- */
+
 static int send_op(const struct cr_command *command, int words, char **word, const char *op,
-                   const struct cr_option *option, cr_tx_make *make)
+                   struct cr_tx_command own)
 {
-    const uint32_t count = make == make_commission ? 2 : 1;
     wanted.op = op;
-    wanted.option = option;
-    wanted.number = UINT64_MAX;
-    return cr_tx_submit_with(command, words, word,
-                             &(struct cr_tx_command){.words_least = count,
-                                                     .words_most = count,
-                                                     .options = option,
-                                                     .options_count = option != NULL,
-                                                     .make = make});
+    own.options_count = own.options != NULL;
+    const int code = cr_tx_submit_with(command, words, word, &own);
+    json_decref(wanted.before);
+    return code;
 }
 
-static const struct cr_option amount = {.name = "amount",
-                                        .kind = CR_OPTION_NUMBER,
-                                        .value = "N",
-                                        .out = &wanted.number,
-                                        .meaning = "how many units",
-                                        .most = INT64_MAX};
-static const struct cr_option share = {.name = "share-bps",
-                                       .kind = CR_OPTION_NUMBER,
-                                       .value = "N",
-                                       .out = &wanted.number,
-                                       .meaning = "its share of the rewards; 100 is 1 %",
-                                       .most = CR_BPS_ALL};
+static const struct cr_option amount = CR_OPT_WORD("amount", &wanted.by_option);
+static const struct cr_option share = CR_OPT_WORD("share-bps", &wanted.by_option);
 
-int cr_cli_validator_bond(const struct cr_command *command, int words, char **word)
+static int run_validator_bond(const struct cr_command *command, int words, char **word)
 {
-    return send_op(command, words, word, "bond", &amount, make_amount);
+    return send_op(
+        command, words, word, "bond",
+        (struct cr_tx_command){.options = &amount, .make = make_amount, .conclude = tell_money});
 }
 
-int cr_cli_validator_unbond(const struct cr_command *command, int words, char **word)
+static int run_validator_unbond(const struct cr_command *command, int words, char **word)
 {
-    return send_op(command, words, word, "unbond", &amount, make_amount);
+    return send_op(
+        command, words, word, "unbond",
+        (struct cr_tx_command){.options = &amount, .make = make_amount, .conclude = tell_money});
 }
 
-int cr_cli_validator_exit(const struct cr_command *command, int words, char **word)
+static int run_validator_exit(const struct cr_command *command, int words, char **word)
 {
-    return send_op(command, words, word, "unbond", NULL, make_exit);
+    return send_op(command, words, word, "unbond",
+                   (struct cr_tx_command){.make = make_exit, .conclude = tell_money});
 }
 
-int cr_cli_validator_withdraw(const struct cr_command *command, int words, char **word)
+static int run_validator_withdraw(const struct cr_command *command, int words, char **word)
 {
-    return send_op(command, words, word, "withdraw", NULL, make_plain);
+    return send_op(command, words, word, "withdraw",
+                   (struct cr_tx_command){.make = make_plain, .conclude = tell_money});
 }
 
-int cr_cli_validator_claim(const struct cr_command *command, int words, char **word)
+static int run_validator_claim(const struct cr_command *command, int words, char **word)
 {
-    return send_op(command, words, word, "claim", NULL, make_plain);
+    return send_op(command, words, word, "claim",
+                   (struct cr_tx_command){.make = make_plain, .conclude = tell_money});
 }
 
-int cr_cli_validator_commission(const struct cr_command *command, int words, char **word)
+static int run_validator_commission(const struct cr_command *command, int words, char **word)
 {
-    return send_op(command, words, word, "commission", &share, make_commission);
+    return send_op(command, words, word, "commission",
+                   (struct cr_tx_command){.options = &share, .make = make_commission});
 }
 
-int cr_cli_validator_unjail(const struct cr_command *command, int words, char **word)
+static int run_validator_unjail(const struct cr_command *command, int words, char **word)
 {
-    return send_op(command, words, word, "unjail", NULL, make_plain);
+    return send_op(command, words, word, "unjail", (struct cr_tx_command){.make = make_plain});
 }
 
-int cr_cli_validator_pardon(const struct cr_command *command, int words, char **word)
+static int run_validator_pardon(const struct cr_command *command, int words, char **word)
 {
-    return send_op(command, words, word, "pardon", NULL, make_plain);
+    return send_op(command, words, word, "pardon", (struct cr_tx_command){.make = make_plain});
 }
+
+const struct cr_command cr_validator_owner_commands[] = {
+    {"validator bond", "NAME AMOUNT", run_validator_bond,
+     "As its owner, put more money behind a validator",
+     "  $ creto validator bond bank-e 1000 --key owner.key\n", NULL},
+    {"validator unbond", "NAME AMOUNT", run_validator_unbond,
+     "As its owner, begin to take money out",
+     "  $ creto validator unbond bank-e 1000 --key owner.key\n", NULL},
+    {"validator exit", "NAME", run_validator_exit, "As its owner, unbond everything",
+     "  $ creto validator exit bank-e --key owner.key\n"
+     "\nLet the node run until 'creto validator show' says that its stake is 0.\n",
+     NULL},
+    {"validator withdraw", "NAME", run_validator_withdraw,
+     "As its owner, take the money whose unbonding time is over",
+     "  $ creto validator withdraw bank-e --key owner.key\n", NULL},
+    {"validator claim", "NAME", run_validator_claim,
+     "Move the rewards of a validator to the balance",
+     "  $ creto validator claim bank-e --key owner.key\n", NULL},
+    {"validator commission", "NAME ACCOUNT SHARE", run_validator_commission,
+     "As its owner, give an account a share of the rewards",
+     "  $ creto validator commission bank-e host.json 500 --key owner.key\n\nSHARE is in "
+     "1/10,000: 500 is 5 %.\n",
+     NULL},
+    {"validator unjail", "NAME", run_validator_unjail, "As its owner, end the jail of a validator",
+     "  $ creto validator unjail bank-e --key owner.key\n"
+     "\nAfter an absence the node does this by itself.\n",
+     NULL},
+    {"validator pardon", "NAME", run_validator_pardon,
+     "As the decider, let a tombstoned or removed validator return",
+     "  $ creto validator pardon bank-e --key decider.key\n", NULL},
+    {0},
+};

@@ -47,7 +47,7 @@ static int fetch_validators(struct cr_urls *urls, json_t **out)
         return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE,
                        "in protocol 1 the keys and the address of a validator cannot change; see: "
-                       "%s protocol",
+                       "%s protocol show",
                        cr_shell_program());
 }
 
@@ -65,7 +65,7 @@ static int add_proof(json_t *op, struct cr_urls *urls, const char *path)
 }
 
 /* A replaced key must lose the seat, too. So an owner that is the account of the consensus key
- * follows that key. The deciding account builds on the running epoch, unless the pending change is
+ * follows that key. The decider builds on the running epoch, unless the pending change is
  * its own. */
 static void move_owner(json_t *op, const json_t *item, const struct cr_public_key *key,
                        bool by_owner)
@@ -223,9 +223,9 @@ static void update_validator_json(void)
     free(text);
 }
 
-int cr_cli_validator_rotate(const struct cr_command *command, int words, char **word)
+static int run_validator_rotate(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option option = cr_cli_home_option(&wishes.home);
+    const struct cr_option option = CR_OPT_HOME(&wishes.home);
     const int code = cr_tx_submit_with(command, words, word,
                                        &(struct cr_tx_command){.options = &option,
                                                                .options_count = 1,
@@ -240,9 +240,9 @@ int cr_cli_validator_rotate(const struct cr_command *command, int words, char **
                 wishes.config.keys);
         if (wishes.balance > 0) {
             fprintf(stderr,
-                    "the account of the old consensus key keeps its balance of %" PRIu64 " units; "
-                    "transfer them before you delete that key from %s/old\n",
-                    wishes.balance, wishes.config.keys);
+                    "the account of the old consensus key keeps its balance of %s; "
+                    "transfer it before you delete that key from %s/old\n",
+                    cr_network_amount(wishes.balance).text, wishes.config.keys);
         }
     } else if (wishes.profile != NULL) {
         fprintf(stderr,
@@ -332,24 +332,30 @@ static int complete_profile(json_t *op, struct cr_urls *urls, const struct cr_ha
     return CR_EXIT_OK;
 }
 
-int cr_cli_validator_profile(const struct cr_command *command, int words, char **word)
+static int run_validator_profile(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
-        {.name = "owner",
-         .kind = CR_OPTION_TEXT,
-         .value = "ACCOUNT",
-         .out = &wishes.owner,
-         .meaning = "the owner from the next epoch on"},
-        {.name = "home",
-         .kind = CR_OPTION_TEXT,
-         .value = "DIR",
-         .out = &wishes.home,
-         .meaning = "folder with a new consensus key; default: that of FILE"}};
+        CR_OPT_TEXT("owner", "ACCOUNT", &wishes.owner, "the owner from the next epoch on"),
+        CR_OPT_TEXT("home", "DIR", &wishes.home,
+                    "folder with a new consensus key; default: that of FILE")};
     return cr_tx_submit_with(command, words, word,
-                             &(struct cr_tx_command){.words_least = 1,
-                                                     .words_most = 2,
-                                                     .options = options,
+                             &(struct cr_tx_command){.options = options,
                                                      .options_count = CR_COUNT_OF(options),
                                                      .make = make_profile,
                                                      .complete = complete_profile});
 }
+
+const struct cr_command cr_validator_profile_commands[] = {
+    {"validator rotate", "", run_validator_rotate,
+     "Replace both keys of a running validator with the next epoch",
+     "  $ creto validator rotate --home /var/lib/creto\n"
+     "\nIts consensus key signs. If another account owns the validator, give --key.\n",
+     NULL},
+    {"validator profile", "NAME [FILE]", run_validator_profile,
+     "Change the address, keys or owner of a validator",
+     "  $ creto validator profile bank-b /var/lib/creto/validator.json --key owner.key\n"
+     "  $ creto validator profile bank-b --owner board.json --key owner.key\n"
+     "\nThe decider can do it, too: for keys that are lost.\n",
+     NULL},
+    {0},
+};

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/commands.h"
+
+#include <string.h>
+
+extern const struct cr_command cr_record_commands[], cr_query_commands[], cr_history_commands[],
+    cr_tx_commands[], cr_transaction_commands[], cr_tx_pending_commands[], cr_status_commands[],
+    cr_protocol_commands[], cr_rewards_commands[], cr_localnet_commands[], cr_init_commands[],
+    cr_config_commands[], cr_keys_commands[], cr_genesis_commands[], cr_guard_commands[],
+    cr_backup_commands[], cr_account_keys_commands[], cr_organisation_commands[],
+    cr_group_commands[], cr_proposal_commands[], cr_settings_commands[],
+    cr_validator_list_commands[], cr_validator_commands[], cr_validator_join_commands[],
+    cr_validator_owner_commands[], cr_validator_profile_commands[], cr_proof_commands[],
+    cr_epoch_commands[], cr_forensics_commands[], cr_replay_commands[], cr_debug_commands[],
+    cr_bench_commands[], cr_version_commands[];
+
+/* In the order of the help. Each ends with a row of zeros. */
+static const struct cr_command *const tables[] = {cr_record_commands,
+                                                  cr_query_commands,
+                                                  cr_history_commands,
+                                                  cr_tx_commands,
+                                                  cr_transaction_commands,
+                                                  cr_tx_pending_commands,
+                                                  cr_status_commands,
+                                                  cr_protocol_commands,
+                                                  cr_rewards_commands,
+                                                  cr_localnet_commands,
+                                                  cr_init_commands,
+                                                  cr_config_commands,
+                                                  cr_keys_commands,
+                                                  cr_genesis_commands,
+                                                  cr_guard_commands,
+                                                  cr_backup_commands,
+                                                  cr_account_keys_commands,
+                                                  cr_organisation_commands,
+                                                  cr_group_commands,
+                                                  cr_proposal_commands,
+                                                  cr_settings_commands,
+                                                  cr_validator_list_commands,
+                                                  cr_validator_commands,
+                                                  cr_validator_join_commands,
+                                                  cr_validator_owner_commands,
+                                                  cr_validator_profile_commands,
+                                                  cr_proof_commands,
+                                                  cr_epoch_commands,
+                                                  cr_forensics_commands,
+                                                  cr_replay_commands,
+                                                  cr_debug_commands,
+                                                  cr_bench_commands,
+                                                  cr_version_commands};
+
+const struct cr_subject cr_subjects[] = {
+    {"Try it", "localnet", "A network of validators on this machine"},
+    {"Write and read", "put", NULL},
+    {NULL, "get", NULL},
+    {NULL, "delete", NULL},
+    {NULL, "list", NULL},
+    {NULL, "history", NULL},
+    {NULL, "transfer", NULL},
+    {NULL, "tx", "Transactions: send several operations as one, and look them up"},
+    {NULL, "record", "Records: the commands above, and passing one to another account"},
+    {"Accounts", "key", "Key files"},
+    {NULL, "account", "Balances, new keys, locks and recovery"},
+    {NULL, "group", "Accounts that several members control together"},
+    {NULL, "organisation", "Quotas of organisations"},
+    {NULL, "prefix", "Keys of records that are reserved for an account"},
+    {"Found a network and run a node", "init", NULL},
+    {NULL, "genesis", "The file with which a network begins"},
+    {NULL, "start", NULL},
+    {NULL, "status", NULL},
+    {NULL, "config", "The configuration of a node"},
+    {NULL, "backup", "Backups of a node's data"},
+    {NULL, "guard", "The file that keeps a validator from signing a round twice"},
+    {"Govern", "validator", "Who validates: seats, keys, stake and rewards"},
+    {NULL, "proposal", "Votes of the validators and of other groups"},
+    {NULL, "settings", "The rules that the network can change"},
+    {NULL, "decider", "The account that decides on validators and settings"},
+    {NULL, "protocol", "The version of the rules"},
+    {"Audit", "proof", "Proofs of records"},
+    {NULL, "epoch", "Certificates, service and rewards of epochs"},
+    {NULL, "commit", "The agreed order"},
+    {NULL, "offence", "Proven equivocations"},
+    {NULL, "forensics", NULL},
+    {"Tools", "bench", NULL},
+    {NULL, "replay", NULL},
+    {NULL, "debug", "Checks of the program itself"},
+    {NULL, "version", NULL},
+    {0},
+};
+
+const struct cr_command *cr_command_at(size_t index)
+{
+    for (size_t i = 0; i < CR_COUNT_OF(tables); i++) {
+        for (const struct cr_command *command = tables[i]; command->name != NULL; command++)
+            if (index-- == 0) return command;
+    }
+    return NULL;
+}
+
+static const char *verb_in(const char *name, const char *noun)
+{
+    const size_t count = strlen(noun);
+    if (name == NULL || strncmp(name, noun, count) != 0 || name[count] != ' ') return NULL;
+    return name + count + 1;
+}
+
+static bool is_called(const char *name, const char *first, const char *second)
+{
+    const char *last = second != NULL ? verb_in(name, first) : name;
+    return last != NULL && strcmp(last, second != NULL ? second : first) == 0;
+}
+
+const struct cr_command *cr_command_find(const char *first, const char *second)
+{
+    const struct cr_command *command;
+    for (size_t i = 0; (command = cr_command_at(i)) != NULL; i++) {
+        if (is_called(command->name, first, second) || is_called(command->alias, first, second))
+            break;
+    }
+    return command;
+}
+
+const char *cr_command_verb(const struct cr_command *command, const char *noun)
+{
+    const char *verb = verb_in(command->name, noun);
+    return verb != NULL ? verb : verb_in(command->alias, noun);
+}
+
+bool cr_command_is_noun(const char *word)
+{
+    const struct cr_command *command;
+    for (size_t i = 0; (command = cr_command_at(i)) != NULL; i++)
+        if (cr_command_verb(command, word) != NULL) return true;
+    return false;
+}

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/network.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "cli/cli.h"
+#include "cli/quantity.h"
+#include "ledger/governance/settings.h"
+#include "os/clock.h"
+
+enum { DECIMALS_MAX = 9, PACE_COMMITS = 64 };
+
+static struct cr_urls *nodes;
+
+void cr_network_use(struct cr_urls *urls)
+{
+    nodes = urls;
+}
+
+json_t *cr_network_ask(const char *path)
+{
+    const struct cr_http_request request = {.method = "GET", .path = path};
+    struct cr_client_failure failure;
+    json_t *answer = NULL;
+    int status = 0;
+    if (cr_client_call(nodes, &request, &status, &answer, &failure) == CR_OK && status == 200)
+        return answer;
+    json_decref(answer);
+    return NULL;
+}
+
+static const json_t *ask_once(const char *path, json_t **kept)
+{
+    if (*kept == NULL) *kept = cr_network_ask(path);
+    if (*kept == NULL) *kept = json_null();
+    return *kept;
+}
+
+static uint64_t setting(const char *name)
+{
+    static json_t *answer;
+    return cr_client_number(json_object_get(ask_once("/v1/settings", &answer), "settings"), name);
+}
+
+/* ---- amounts ---- */
+
+static uint32_t decimals(void)
+{
+    return (uint32_t)cr_min(setting("token_decimals"), DECIMALS_MAX);
+}
+
+struct cr_phrase cr_network_amount(uint64_t units)
+{
+    struct cr_phrase phrase;
+    (void)cr_amount_text(units, decimals(), phrase.text);
+    return phrase;
+}
+
+struct cr_phrase cr_network_money(const json_t *json, const char *name)
+{
+    return cr_network_amount(cr_client_number(json, name));
+}
+
+int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
+{
+    uint32_t written = 0;
+    struct cr_client_failure failure;
+    const bool is_amount = cr_amount_read(word, units, &written);
+    if (is_amount && written == 0 && or_units) return CR_EXIT_OK;
+    if (is_amount && cr_client_prefer_ready(nodes, &failure) != CR_OK)
+        return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", failure.text);
+    if (is_amount && written == decimals()) return CR_EXIT_OK;
+    if (!is_amount)
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "'%s' is not an amount: write digits, such as 250, or 10.50 on a network with decimals",
+            word);
+    if (decimals() == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s': amounts on this network are whole numbers", word);
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "'%s': amounts on this network have exactly %u decimals, as in 10.%.*s",
+                       word, decimals(), (int)decimals(), "500000000");
+}
+
+/* ---- names ---- */
+
+const char *cr_network_account_word(const char *id)
+{
+    const struct cr_hash group = cr_validators_group();
+    char hex[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(group.bytes, CR_HASH_BYTES, hex);
+    return strcmp(id, hex) == 0 ? CR_VALIDATORS_GROUP_NAME : id;
+}
+
+static const json_t *validators(void)
+{
+    static json_t *answer;
+    return ask_once("/v1/validators", &answer);
+}
+
+/* Of the first validator that has this id as its `member`, or "". */
+static const char *name_by(const char *member, const char *id)
+{
+    const json_t *list = json_object_get(validators(), "validators");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        if (strcmp(id, cr_client_text(item, member)) == 0) return cr_client_text(item, "name");
+    }
+    return "";
+}
+
+static struct cr_phrase named(const char *id, const char *role, const char *name)
+{
+    struct cr_phrase phrase;
+    const bool has_name = id[0] != 0 && name[0] != 0;
+    (void)snprintf(phrase.text, sizeof phrase.text, has_name ? "%s (%s%s)" : "%s", id, role, name);
+    return phrase;
+}
+
+struct cr_phrase cr_network_validator(const char *id)
+{
+    return named(id, "", name_by("validator", id));
+}
+
+struct cr_phrase cr_network_account(const char *id)
+{
+    const char *owned = name_by("owner", id);
+    if (cr_network_account_word(id) != id) return named(id, "", CR_VALIDATORS_GROUP_NAME);
+    if (owned[0] != 0) return named(id, "owner of ", owned);
+    if (strcmp(id, cr_client_text(validators(), "operator")) == 0) return named(id, "", "decider");
+    return named(id, "consensus key of ", name_by("signer", id));
+}
+
+/* ---- dates ---- */
+
+static struct cr_phrase dated(const char *noun, uint64_t number, const char *link, uint64_t unix_ms)
+{
+    char when[CR_CLI_TIME_BYTES];
+    struct cr_phrase phrase;
+    const bool is_known = cr_cli_time(unix_ms, when)[0] != 0;
+    (void)snprintf(phrase.text, sizeof phrase.text, "%s %" PRIu64 "%s%s", noun, number,
+                   is_known ? link : "", when);
+    return phrase;
+}
+
+/* The Unix time after so long. 0: not in this century. */
+static uint64_t from_now(double ms)
+{
+    return ms >= 0 && ms < 100 * 366 * 86400e3 ? cr_wall_ms() + (uint64_t)ms : 0;
+}
+
+struct cr_phrase cr_network_commit(const json_t *json, const char *name)
+{
+    return dated("commit", cr_client_number(json, name), " at ",
+                 cr_client_number(json, "timestamp_ms"));
+}
+
+/* Milliseconds between the recent commits; negative if unknown. Sets the newest one. */
+static double pace_ms(uint64_t *newest)
+{
+    struct cr_client_chain chain;
+    struct cr_client_failure failure;
+    char path[96];
+    *newest = 0;
+    if (cr_client_chain(nodes, &chain, &failure) != CR_OK) return -1;
+    *newest = chain.commit_index;
+    const uint64_t from = *newest > PACE_COMMITS ? *newest - PACE_COMMITS : 1;
+    (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=%d",
+                   cr_max(from, chain.first_commit), PACE_COMMITS);
+    json_t *answer = cr_network_ask(path);
+    const json_t *list = json_object_get(answer, "commits");
+    const size_t count = json_array_size(list);
+    const uint64_t first_ms = cr_client_number(json_array_get(list, 0), "timestamp_ms");
+    const uint64_t last_ms = cr_client_number(json_array_get(list, count - 1), "timestamp_ms");
+    json_decref(answer);
+    return last_ms > first_ms ? (double)(last_ms - first_ms) / (double)(count - 1) : -1;
+}
+
+uint64_t cr_network_commits_in(uint64_t ms)
+{
+    uint64_t newest;
+    const double pace = pace_ms(&newest), commits = (double)ms / pace + 1;
+    return pace < 0 ? 0 : commits < UINT32_MAX ? (uint64_t)commits : UINT32_MAX;
+}
+
+struct cr_phrase cr_network_future_commit(uint64_t index)
+{
+    uint64_t newest;
+    const double pace = pace_ms(&newest);
+    return dated("commit", index, ", about ",
+                 index > newest ? from_now((double)(index - newest) * pace) : 0);
+}
+
+/* An epoch ends by time or by rounds, whichever comes first; a negative limit is none. Rounds are
+ * taken to be idle ones, as they mostly are. */
+static double earlier_ms(double ms, double rounds)
+{
+    const double by_rounds = rounds * (double)setting("idle_delay_us") / 1000;
+    return ms < 0 || (by_rounds > 0 && by_rounds < ms) ? by_rounds : ms;
+}
+
+static double limit_in(const json_t *status, const char *name)
+{
+    return json_object_get(status, name) != NULL ? (double)cr_client_number(status, name) : -1;
+}
+
+struct cr_phrase cr_network_future_epoch(uint64_t epoch)
+{
+    json_t *status = cr_network_ask("/v1/node/status");
+    const uint64_t running = cr_client_number(status, "epoch"), ms = setting("epoch_ms");
+    const double left_ms =
+        earlier_ms(1000 * limit_in(status, "next_epoch_s"), limit_in(status, "next_epoch_rounds"));
+    const double each_ms = earlier_ms(ms > 0 ? (double)ms : -1, (double)setting("epoch_rounds"));
+    json_decref(status);
+    const bool is_known = epoch > running && left_ms >= 0;
+    return dated("epoch", epoch, ", about ",
+                 is_known ? from_now(left_ms + (double)(epoch - running - 1) * each_ms) : 0);
+}
+
+struct cr_phrase cr_network_from(const json_t *json, const char *epoch, const char *time)
+{
+    char when[CR_CLI_TIME_BYTES];
+    struct cr_phrase phrase;
+    const uint64_t number = cr_client_number(json, epoch);
+    if (cr_cli_time(cr_client_number(json, time), when)[0] != 0)
+        (void)snprintf(phrase.text, sizeof phrase.text, "after %s, from about epoch %" PRIu64, when,
+                       number);
+    else
+        (void)snprintf(phrase.text, sizeof phrase.text, "from %.100s",
+                       cr_network_future_epoch(number).text);
+    return phrase;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* network.h: what makes ids and numbers readable: names, decimals, dates. The nodes of cr_cli_urls
+ * are asked when it is first needed. If they do not answer, the id or number stands alone. */
+#ifndef CR_CLI_NETWORK_H
+#define CR_CLI_NETWORK_H
+
+#include "client/client.h"
+
+/* For the arguments of printf: `cr_network_amount(5).text`. */
+struct cr_phrase {
+    char text[160];
+};
+
+/* Borrows `urls` until the command ends. */
+void cr_network_use(struct cr_urls *urls);
+/* The answer to a GET, or NULL. Prints nothing. */
+json_t *cr_network_ask(const char *path);
+
+/* "10.50" */
+struct cr_phrase cr_network_amount(uint64_t units);
+/* The same for a member. */
+struct cr_phrase cr_network_money(const json_t *json, const char *name);
+/* Reads an AMOUNT, which must have the decimals of the network; with `or_units` it may also have
+ * none. Prints a failure and returns the exit code. */
+int cr_network_read_amount(const char *word, bool or_units, uint64_t *units);
+
+/* "ID (owner of bank-a)", or the id of an account that has no role. */
+struct cr_phrase cr_network_account(const char *id);
+/* "ID (bank-a)" */
+struct cr_phrase cr_network_validator(const char *id);
+/* "validators", or the id: what a command takes as ACCOUNT. */
+const char *cr_network_account_word(const char *id);
+
+/* "commit 7 at 2026-01-31T12:00:00Z", from the member `name` and "timestamp_ms". */
+struct cr_phrase cr_network_commit(const json_t *json, const char *name);
+/* "commit 7", and if it is still to come, ", about 2026-01-31T12:00:00Z". */
+struct cr_phrase cr_network_future_commit(uint64_t index);
+/* The same for the beginning of an epoch. */
+struct cr_phrase cr_network_future_epoch(uint64_t epoch);
+/* "from epoch 7, about DATE", from a member with an epoch. If the member `time` has a Unix time,
+ * that decides and the epoch is an estimate: "after DATE, from about epoch 7". */
+struct cr_phrase cr_network_from(const json_t *json, const char *epoch, const char *time);
+/* How many commits the network makes in this time, at its recent pace. 0: unknown. */
+uint64_t cr_network_commits_in(uint64_t ms);
+
+#endif

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* operations.c: prints operations for people. Nothing is left out or shortened: a member must see
+ * all that it approves. */
+#include <string.h>
+
+#include "base/name.h"
+#include "cli/quantity.h"
+#include "cli/query/query.h"
+
+static bool is_one_of(const char *name, const char *const *names)
+{
+    while (*names != NULL && strcmp(name, *names) != 0)
+        names++;
+    return *names != NULL;
+}
+
+static void print_value(const char *name, const json_t *value)
+{
+    static const char *const accounts[] = {"to",        "account",   "owner", "recovery",
+                                           "registrar", "validator", NULL};
+    const uint64_t number = (uint64_t)json_integer_value(value);
+    char text[CR_QUANTITY_BYTES];
+    if (json_is_integer(value) && strcmp(name, "amount") == 0)
+        fputs(cr_network_amount(number).text, stdout);
+    else if (json_is_integer(value))
+        fputs(cr_quantity_text(number, cr_quantity_unit_of(name), text), stdout);
+    else if (is_one_of(name, accounts) && cr_cli_is_id(cr_client_word(value)))
+        fputs(strcmp(name, "validator") == 0 ? cr_network_validator(cr_client_word(value)).text
+                                             : cr_network_account(cr_client_word(value)).text,
+              stdout);
+    else
+        (void)cr_cli_print_quoted(value);
+}
+
+static void print_member(const char *name, const json_t *value)
+{
+    printf("    %-14s ", cr_name_ok(name) ? name : "?");
+    print_value(name, value);
+    putchar('\n');
+}
+
+static void print_members(json_t *op)
+{
+    static const char *const flat[] = {"settings", "profile", NULL};
+    const char *name, *inner_name;
+    json_t *value, *inner;
+    json_object_foreach(op, name, value)
+    {
+        if (is_one_of(name, flat) && json_is_object(value)) {
+            json_object_foreach(value, inner_name, inner) print_member(inner_name, inner);
+        } else if (strcmp(name, "op") != 0) {
+            print_member(name, value);
+        }
+    }
+}
+
+void cr_cli_print_operations(const json_t *tx, const json_t *results)
+{
+    const json_t *operations = json_object_get(tx, "operations");
+    printf("operations  %s\n", cr_client_text(tx, "mode"));
+    for (size_t i = 0; i < json_array_size(operations); i++) {
+        json_t *op = json_array_get(operations, i);
+        const char *result = cr_client_word(json_array_get(results, i));
+        const bool failed = result[0] != 0 && strcmp(result, "ok") != 0;
+        printf("  %s%s%s\n", cr_client_text(op, "op"), failed ? ", failed: " : "",
+               failed ? result : "");
+        print_members(op);
+    }
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* record_word.h: keys and values of records, as users give them. The functions print a failure. */
+#ifndef CR_CLI_RECORD_WORD_H
+#define CR_CLI_RECORD_WORD_H
+
+#include "cli/cli.h"
+
+#define CR_OPT_HEX(to) CR_OPT_SWITCH("hex", to, "the key is written in hexadecimal")
+
+struct cr_record_key {
+    size_t count;
+    uint8_t bytes[CR_STATE_KEY_BYTES_MAX];
+};
+
+/* False: the exit code is CR_EXIT_USAGE. */
+bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out);
+/* Appends it to the path of a request, percent-encoded. That takes three times its bytes. */
+void cr_record_key_add(const struct cr_record_key *key, char *path, size_t path_bytes);
+/* Text, or {"hex": ...} if the bytes are no text. */
+json_t *cr_record_json(const uint8_t *bytes, size_t count);
+/* The word itself, or the bytes of "@FILE" or of "-", standard input. NULL: it has set *code. */
+json_t *cr_record_value_read(const char *word, int *code);
+
+#endif

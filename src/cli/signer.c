@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/signer.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/shell.h"
+#include "config/genesis/genesis_file.h"
+
+static bool find_in(const char *home, const char *name, char *out)
+{
+    return cr_cli_localnet_home(home, out) && cr_path_join(out, out, name) &&
+           access(out, F_OK) == 0;
+}
+
+static bool find_local(const struct cr_nodes *nodes, const char *name, char *out)
+{
+    const bool is_named = nodes->home != NULL && find_in(nodes->home, "localnet.json", out);
+    return find_in(is_named ? nodes->home : NULL, name, out);
+}
+
+const char *cr_cli_signer(const char *flag, const struct cr_nodes *nodes, bool *is_local)
+{
+    static char path[CR_PATH_BYTES_MAX];
+    const char *named = flag != NULL ? flag : getenv("CRETO_KEY");
+    if (is_local != NULL) *is_local = named == NULL;
+    if (named != NULL) return named;
+    if (find_local(nodes, "client.key", path)) return path;
+    (void)cr_cli_fail(
+        CR_EXIT_USAGE,
+        "--key FILE is missing: the key of the account; CRETO_KEY can name it, too. This makes a "
+        "new one: %s key new client.key",
+        cr_shell_program());
+    return NULL;
+}
+
+bool cr_cli_is_person(void)
+{
+    return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+}
+
+int cr_cli_check_local_signer(const struct cr_nodes *nodes, const struct cr_hash *genesis_id)
+{
+    static struct cr_genesis genesis;
+    struct cr_config_failure failure;
+    char path[CR_PATH_BYTES_MAX];
+    if (find_local(nodes, "genesis.json", path) &&
+        cr_genesis_load(path, &genesis, &failure) == CR_OK &&
+        cr_hash_equal(&genesis.id, genesis_id))
+        return CR_EXIT_OK;
+    const char *key = cr_cli_signer(NULL, nodes, NULL);
+    if (cr_cli_is_person()) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--key FILE is missing: these nodes are not the local network, so its key %s does "
+            "not sign here",
+            key);
+    }
+    return cr_cli_fail(
+        CR_EXIT_OK,
+        "warning: signing with %s, the key of the local network, for another chain; name the "
+        "right key with --key or CRETO_KEY",
+        key);
+}

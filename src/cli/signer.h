@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* signer.h: which key signs. */
+#ifndef CR_CLI_SIGNER_H
+#define CR_CLI_SIGNER_H
+
+#include "cli/requests.h"
+
+/* The path of the key: `flag`, $CRETO_KEY, or client.key of the local network (that of --home, if
+ * it is one). Sets *is_local in the last case; it may be NULL. NULL: there is none, and it has
+ * printed that; the exit code is CR_EXIT_USAGE. */
+const char *cr_cli_signer(const char *flag, const struct cr_nodes *nodes, bool *is_local);
+/* The key of a local network is not meant for other chains. A person is stopped; a script, which
+ * may rely on it, gets a warning. Returns the exit code. */
+int cr_cli_check_local_signer(const struct cr_nodes *nodes, const struct cr_hash *genesis_id);
+/* Whether somebody types this command and reads its messages. */
+bool cr_cli_is_person(void);
+
+#endif

@@ -27,64 +27,58 @@ void cr_answers_init(void)
     json_set_alloc_funcs(allocate, release);
 }
 
-enum MHD_Result cr_request_send(struct cr_request *request, unsigned status,
-                                struct MHD_Response *response)
+static void add_header(struct cr_answer *answer, const char *name, const char *value)
 {
-    if (request->at_work) {
-        request->response = response;
-        request->status = status;
-        request->at_work = false;
-        MHD_resume_connection(request->connection);
-        return MHD_YES;
-    }
-    cr_clients_move(&request->api->clients, cr_client_of(request), CR_CLIENT_SENDING);
-    const enum MHD_Result queued = MHD_queue_response(request->connection, status, response);
-    MHD_destroy_response(response);
-    return queued;
+    CR_ASSERT(answer->headers_count < CR_COUNT_OF(answer->headers));
+    answer->headers[answer->headers_count].name = name;
+    answer->headers[answer->headers_count++].value = value;
 }
 
-static enum MHD_Result answer(struct cr_request *request, unsigned status, const char *type,
-                              struct MHD_Response *response)
+/* Completes request->answer, which has its body. The request may be freed afterwards. On the worker
+ * thread, it holds the answer until the server resumes it. */
+static enum cr_served deliver(struct cr_request *request, unsigned status, const char *type)
 {
-    if (!response) return MHD_NO;
-    MHD_add_response_header(response, "Content-Type", type);
-    MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
-    MHD_add_response_header(response, "Cache-Control", "no-store");
+    struct cr_answer *answer = &request->answer;
+    if (!answer->body) return CR_NOT_SERVED;
+    answer->status = status;
+    add_header(answer, "Content-Type", type);
+    add_header(answer, "X-Content-Type-Options", "nosniff");
+    add_header(answer, "Cache-Control", "no-store");
     atomic_fetch_add_explicit(&request->api->requests[status / 100 % 6], 1, memory_order_relaxed);
-    return cr_request_send(request, status, response);
+    if (!request->at_work) return request->transport->send(request) ? CR_SERVED : CR_NOT_SERVED;
+    request->at_work = false;
+    request->transport->resume(request);
+    return CR_SERVED;
 }
 
-/* A line of JSON. NULL: out of memory. */
-static struct MHD_Response *response_of(json_t *json)
+/* A line of JSON. It has no body if memory has run out. */
+static struct cr_answer answer_of(json_t *json)
 {
     char *text = json ? json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
     json_decref(json);
-    const size_t count = text ? strlen(text) : 0;
-    char *line = text && !out_of_memory ? realloc(text, count + 2) : NULL;
+    const bool is_complete = text && !out_of_memory;
     out_of_memory = false;
-    if (!line) {
+    if (!is_complete) {
         free(text);
-        return NULL;
+        return (struct cr_answer){0};
     }
-    memcpy(line + count, "\n", 2);
-    return MHD_create_response_from_buffer(count + 1, line, MHD_RESPMEM_MUST_FREE);
+    const size_t count = strlen(text);
+    text[count] = '\n';
+    return (struct cr_answer){.body = text, .body_count = count + 1};
 }
 
-enum MHD_Result cr_answer_json(struct cr_request *request, unsigned status, json_t *json)
+enum cr_served cr_answer_json(struct cr_request *request, unsigned status, json_t *json)
 {
-    return answer(request, status, "application/json", response_of(json));
+    request->answer = answer_of(json);
+    return deliver(request, status, "application/json");
 }
 
-enum MHD_Result cr_answer_text(struct cr_request *request, unsigned status, const char *type,
-                               const char *text, size_t count)
+enum cr_served cr_answer_text(struct cr_request *request, unsigned status, const char *type,
+                              const char *text, size_t count)
 {
-    /* The library copies the text; its parameter is not const because other modes need that. */
-    union {
-        const char *text;
-        void *bytes;
-    } copied = {.text = text};
-    return answer(request, status, type,
-                  MHD_create_response_from_buffer(count, copied.bytes, MHD_RESPMEM_MUST_COPY));
+    request->answer = (struct cr_answer){.body = malloc(count + 1), .body_count = count};
+    if (request->answer.body) memcpy(request->answer.body, text, count);
+    return deliver(request, status, type);
 }
 
 /* The text may contain client input, and JSON cannot hold bytes that are not UTF-8. */
@@ -98,20 +92,18 @@ static json_t *detail_json(char *text)
 }
 
 /* Adds the headers that RFC 9110 calls for with some status codes. */
-static void add_headers(struct MHD_Response *response, const struct cr_problem *problem)
+static void add_headers(struct cr_answer *answer, const struct cr_problem *problem)
 {
-    char seconds[16];
-    if (!response) return;
-    if (problem->allow) MHD_add_response_header(response, "Allow", problem->allow);
-    if (problem->status == MHD_HTTP_UNAUTHORIZED)
-        MHD_add_response_header(response, "WWW-Authenticate", "Creto realm=\"transactions\"");
+    if (problem->allow) add_header(answer, "Allow", problem->allow);
+    if (problem->status == CR_HTTP_UNAUTHORIZED)
+        add_header(answer, "WWW-Authenticate", "Creto realm=\"transactions\"");
     if (problem->retry_after == 0) return;
-    snprintf(seconds, sizeof seconds, "%u", problem->retry_after);
-    MHD_add_response_header(response, "Retry-After", seconds);
+    snprintf(answer->retry_after, sizeof answer->retry_after, "%u", problem->retry_after);
+    add_header(answer, "Retry-After", answer->retry_after);
 }
 
-enum MHD_Result cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,
-                                  const char *detail, ...)
+enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,
+                                 const char *detail, ...)
 {
     char type[80];
     char text[400];
@@ -134,9 +126,9 @@ enum MHD_Result cr_answer_problem(struct cr_request *request, const struct cr_pr
     if (json && problem->retry_after > 0)
         json_object_set_new(json, "retry_after_seconds",
                             json_integer((json_int_t)problem->retry_after));
-    struct MHD_Response *response = response_of(json);
-    add_headers(response, problem);
-    return answer(request, problem->status, "application/problem+json", response);
+    request->answer = answer_of(json);
+    add_headers(&request->answer, problem);
+    return deliver(request, problem->status, "application/problem+json");
 }
 
 void cr_request_node_status(struct cr_request *request, struct cr_node_status *out)
@@ -146,9 +138,9 @@ void cr_request_node_status(struct cr_request *request, struct cr_node_status *o
     backend->status(backend->context, out);
 }
 
-enum MHD_Result cr_answer_malformed(struct cr_request *request, const char *why)
+enum cr_served cr_answer_malformed(struct cr_request *request, const char *why)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_BAD_REQUEST,
+    const struct cr_problem problem = {.status = CR_HTTP_BAD_REQUEST,
                                        .label = "malformed",
                                        .title = "The request is refused",
                                        .outcome = "definite"};
@@ -162,9 +154,9 @@ const char *cr_outcome_of_absence(struct cr_request *request)
     return status.syncing || status.stake_up < status.stake_quorum ? "unknown" : "definite";
 }
 
-enum MHD_Result cr_answer_missing(struct cr_request *request, const char *label, const char *what)
+enum cr_served cr_answer_missing(struct cr_request *request, const char *label, const char *what)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                        .label = label,
                                        .title = "Not found",
                                        .outcome = cr_outcome_of_absence(request)};
@@ -179,7 +171,7 @@ uint64_t cr_request_floor(const struct cr_request *request)
 
 static struct cr_problem pruned(uint64_t first_commit, const struct cr_hash *id)
 {
-    return (struct cr_problem){.status = MHD_HTTP_GONE,
+    return (struct cr_problem){.status = CR_HTTP_GONE,
                                .label = "pruned",
                                .title = "Not kept at this node",
                                .outcome = "unknown",
@@ -188,7 +180,7 @@ static struct cr_problem pruned(uint64_t first_commit, const struct cr_hash *id)
                                .extra_number = first_commit};
 }
 
-enum MHD_Result cr_answer_pruned(struct cr_request *request, uint64_t first_commit)
+enum cr_served cr_answer_pruned(struct cr_request *request, uint64_t first_commit)
 {
     const struct cr_problem problem = pruned(first_commit, NULL);
     return cr_answer_problem(request, &problem,
@@ -197,7 +189,7 @@ enum MHD_Result cr_answer_pruned(struct cr_request *request, uint64_t first_comm
                              first_commit);
 }
 
-enum MHD_Result cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id)
+enum cr_served cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id)
 {
     const struct cr_problem problem = pruned(cr_request_floor(request) + 1, id);
     return cr_answer_problem(
@@ -206,9 +198,9 @@ enum MHD_Result cr_answer_pruned_tx(struct cr_request *request, const struct cr_
         "sign nothing new, and ask an archive node");
 }
 
-enum MHD_Result cr_answer_unreadable(struct cr_request *request)
+enum cr_served cr_answer_unreadable(struct cr_request *request)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_SERVICE_UNAVAILABLE,
+    const struct cr_problem problem = {.status = CR_HTTP_SERVICE_UNAVAILABLE,
                                        .label = "unavailable",
                                        .title = "The log cannot be read",
                                        .outcome = "unknown",

@@ -2,7 +2,7 @@
 /* api.h: the HTTP interface of a node (docs/reference/http.md): submit, status, state, commits,
  * health, metrics.
  *
- * Runs on threads of its own (libmicrohttpd). It never touches the replica: it hands transactions
+ * Runs on threads of its own. It never touches the replica: it hands transactions
  * to the node through `submit`, reads the executed state through snapshots of the state database,
  * and is told of results by cr_api_final. Everything a client can send is bounded.
  */
@@ -85,13 +85,7 @@ struct cr_submission {
     uint32_t position;
 };
 
-struct cr_text { /* a growing text for /metrics; appended by cr_text_print */
-    char *bytes;
-    size_t count, count_max;
-    bool truncated;
-};
-void cr_text_print(struct cr_text *text, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+struct cr_text; /* api/text.h */
 
 /* An offence that is recorded on the chain. */
 struct cr_api_offence {
@@ -116,8 +110,8 @@ struct cr_api_backend {
     /* Any API thread. Up to CR_SUBMISSIONS_MAX; their signatures are checked together. */
     void (*submit)(void *context, struct cr_submission *list, uint32_t count);
     void (*status)(void *context, struct cr_node_status *out);
-    /* Whether a transaction is known but not final: received (false: unknown) or ordered. */
-    bool (*pending)(void *context, const struct cr_hash *id, bool *ordered);
+    /* Whether a transaction was received, and has no result yet. */
+    bool (*pending)(void *context, const struct cr_hash *id);
     void (*metrics)(void *context, const struct cr_api_figures *api, struct cr_text *out);
     /* Fills in up to CR_VALIDATORS_MAX offences, sorted by author; returns how many. */
     uint32_t (*offences)(void *context, struct cr_api_offence *out);

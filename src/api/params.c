@@ -1,8 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* params.c: the parameters behind the '?' of a request. */
 #include <string.h>
+#include <strings.h>
 
 #include "api/request.h"
+
+static bool compare_name(void *context, const struct cr_pair *pair)
+{
+    struct cr_pair *wanted = context;
+    if (pair->name_count != wanted->name_count || strcasecmp(pair->name, wanted->name) != 0)
+        return true;
+    *wanted = *pair;
+    return false;
+}
+
+struct cr_pair cr_request_find(struct cr_request *request, enum cr_pairs which, const char *name)
+{
+    struct cr_pair pair = {.name = name, .name_count = strlen(name)};
+    request->transport->visit(request, which, compare_name, &pair);
+    return pair;
+}
 
 struct search {
     struct cr_param *list;
@@ -10,28 +27,26 @@ struct search {
     bool good;
 };
 
-static enum MHD_Result take(void *context, enum MHD_ValueKind kind, const char *name,
-                            size_t name_count, const char *value, size_t value_count)
+static bool take(void *context, const struct cr_pair *pair)
 {
     struct search *search = context;
-    (void)kind;
     for (uint32_t i = 0; i < search->count; i++) {
         struct cr_param *param = &search->list[i];
-        if (strlen(param->name) != name_count || memcmp(param->name, name, name_count) != 0)
+        if (strlen(param->name) != pair->name_count || strcmp(param->name, pair->name) != 0)
             continue;
-        search->good = param->text == NULL && value != NULL;
-        param->text = value;
-        param->count = value_count;
-        return search->good ? MHD_YES : MHD_NO;
+        search->good = param->text == NULL && pair->value != NULL;
+        param->text = pair->value;
+        param->count = pair->value_count;
+        return search->good;
     }
     search->good = false;
-    return MHD_NO;
+    return false;
 }
 
 bool cr_request_params(struct cr_request *request, struct cr_param *list, uint32_t count)
 {
     struct search search = {.list = list, .count = count, .good = true};
-    (void)MHD_get_connection_values_n(request->connection, MHD_GET_ARGUMENT_KIND, take, &search);
+    request->transport->visit(request, CR_PARAMETERS, take, &search);
     return search.good;
 }
 

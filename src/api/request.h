@@ -6,11 +6,9 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include <microhttpd.h>
-
 #include "api/api.h"
-#include "api/clients.h"
 #include "api/refusals.h"
+#include "api/transport.h"
 #include "api/wait.h"
 #include "api/work.h"
 #include "ledger/view.h"
@@ -32,12 +30,12 @@ struct cr_submitted {
     uint64_t timestamp_ms; /* of its commit */
 };
 
-struct cr_request;
-typedef enum MHD_Result cr_serve(struct cr_request *request);
+typedef enum cr_served cr_serve(struct cr_request *request);
 
 struct cr_request {
     struct cr_api *api;
-    struct MHD_Connection *connection;
+    const struct cr_transport *transport;
+    void *server, *connection; /* of the transport */
     int fd;             /* the connection's socket, for threads that may not call the server */
     const char *method; /* NULL until its headers are there */
     uint8_t *body;      /* upload.c; owned */
@@ -51,20 +49,18 @@ struct cr_request {
     struct cr_submitted *submitted; /* waiter.entries_count of them */
     /* serve.c and work.c */
     cr_serve *serve;
-    bool is_long; /* goes to the queue for long requests */
-    bool at_work; /* its connection is suspended until it has an answer */
-    bool failed;  /* out of memory: the connection closes */
-    unsigned status;
-    struct MHD_Response *response; /* made by the worker, not sent yet; owned */
-    struct cr_request *next;       /* in the work queue */
+    bool is_long;            /* goes to the queue for long requests */
+    bool at_work;            /* its connection is suspended until it has an answer */
+    bool failed;             /* out of memory: the connection closes */
+    struct cr_answer answer; /* until it is sent */
+    struct cr_request *next; /* in the work queue */
     size_t path_count;
     char path[]; /* decoded, without the query; zero-terminated, but may contain zero bytes */
 };
 
 struct cr_api {
     struct cr_api_config config;
-    struct MHD_Daemon *daemon;
-    struct cr_clients clients; /* server thread only */
+    struct cr_server *server;
     _Atomic size_t bodies_bytes;
     struct cr_work *work;
     struct cr_waiters *waiters;
@@ -75,22 +71,15 @@ struct cr_api {
     _Atomic bool stopping; /* only requests that were parked are still served */
 };
 
-/* NULL: allocation failed when the connection was accepted. */
-static inline struct cr_client *cr_client_of(const struct cr_request *request)
-{
-    return MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
-        ->socket_context;
-}
-
-/* ---- the life of a request (serve.c) ---- */
-void *cr_on_uri(void *context, const char *uri, struct MHD_Connection *connection);
-enum MHD_Result cr_on_access(void *context, struct MHD_Connection *connection, const char *path,
-                             const char *method, const char *version, const char *data,
-                             size_t *data_count, void **state);
-void cr_on_completed(void *context, struct MHD_Connection *connection, void **state,
-                     enum MHD_RequestTerminationCode code);
-void cr_on_connection(void *context, struct MHD_Connection *connection, void **socket_context,
-                      enum MHD_ConnectionNotificationCode code);
+/* ---- the life of a request (serve.c) ----
+ * A server calls new; begin when it has set the method and has the headers; cr_upload_take for the
+ * body; serve after the body and after each `resume`; free.
+ * CR_NOT_SERVED closes the connection. */
+struct cr_request *cr_request_new(struct cr_api *api, const struct cr_transport *transport,
+                                  const char *path, size_t path_count);
+enum cr_served cr_request_begin(struct cr_request *request);
+enum cr_served cr_request_serve(struct cr_request *request);
+void cr_request_free(struct cr_request *request);
 /* On the worker thread: serves one request, or refuses it because the node is stopping. */
 void cr_request_work(struct cr_request *request);
 
@@ -101,6 +90,8 @@ const char *cr_outcome_of_absence(struct cr_request *request);
 
 /* ---- parameters (params.c) ---- */
 
+/* The first one with this name, in upper or lower case. Its value is NULL if there is none. */
+struct cr_pair cr_request_find(struct cr_request *request, enum cr_pairs which, const char *name);
 /* The id that follows `prefix` in the path. False: it is not 64 hexadecimal digits. */
 bool cr_param_id(const struct cr_request *request, const char *prefix, struct cr_hash *out);
 /* The same for a path that ends with `suffix`. */
@@ -129,13 +120,10 @@ void cr_upload_free(struct cr_request *request);
 /* Call it before other threads use jansson. From then on no answer is sent that is incomplete
  * because an allocation has failed. */
 void cr_answers_init(void);
-/* Takes ownership of the response. The request may be freed afterwards. On the worker thread, the
- * request holds the response until the server resumes the connection. */
-enum MHD_Result cr_request_send(struct cr_request *request, unsigned status,
-                                struct MHD_Response *response);
-enum MHD_Result cr_answer_json(struct cr_request *request, unsigned status, json_t *json);
-enum MHD_Result cr_answer_text(struct cr_request *request, unsigned status, const char *type,
-                               const char *text, size_t count);
+/* Takes ownership of `json`. After an answer the request may be freed at any time. */
+enum cr_served cr_answer_json(struct cr_request *request, unsigned status, json_t *json);
+enum cr_served cr_answer_text(struct cr_request *request, unsigned status, const char *type,
+                              const char *text, size_t count);
 /* RFC 9457: `label` names the problem ("urn:creto:problem:<label>"), `outcome` is "definite"
  * (nothing was done, and nothing will be) or "unknown". `id` may be NULL. retry_after in seconds,
  * 0: none. */
@@ -148,38 +136,38 @@ struct cr_problem {
     uint64_t extra_number;                /* its value, if extra_value is NULL */
     const char *allow;                    /* with 405: the methods of the path */
 };
-enum MHD_Result cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,
-                                  const char *detail, ...) __attribute__((format(printf, 3, 4)));
+enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,
+                                 const char *detail, ...) __attribute__((format(printf, 3, 4)));
 /* A fraction of 2^32, as a number from 0 to 1. */
 static inline json_t *cr_json_ratio(uint64_t fraction)
 {
     return json_real((double)fraction / (double)(UINT64_C(1) << 32));
 }
-enum MHD_Result cr_answer_malformed(struct cr_request *request, const char *why);
+enum cr_served cr_answer_malformed(struct cr_request *request, const char *why);
 /* 404; the outcome is "unknown" while this node may be behind. */
-enum MHD_Result cr_answer_missing(struct cr_request *request, const char *label, const char *what);
+enum cr_served cr_answer_missing(struct cr_request *request, const char *label, const char *what);
 /* The last commit that this node has pruned or skipped; 0: none. It may rise at any time. */
 uint64_t cr_request_floor(const struct cr_request *request);
 /* 410: the answer needs commits before `first_commit`. */
-enum MHD_Result cr_answer_pruned(struct cr_request *request, uint64_t first_commit);
+enum cr_served cr_answer_pruned(struct cr_request *request, uint64_t first_commit);
 /* 410: the outcome of this transaction is not known here. */
-enum MHD_Result cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id);
+enum cr_served cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id);
 /* 503: a record of the log is damaged. */
-enum MHD_Result cr_answer_unreadable(struct cr_request *request);
+enum cr_served cr_answer_unreadable(struct cr_request *request);
 
 /* Maps a result to the state shown to users: "final", "rejected" or "expired". */
 const char *cr_state_of_result(enum cr_result result);
 
 /* ---- what each path serves ---- */
-enum MHD_Result cr_serve_submit(struct cr_request *request); /* also after it was parked */
+enum cr_served cr_serve_submit(struct cr_request *request); /* also after it was parked */
 cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve_commits,
     cr_serve_history, cr_serve_offences, cr_serve_epoch, cr_serve_validators, cr_serve_status,
     cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics, cr_serve_protocol,
     cr_serve_settings, cr_serve_proof, cr_serve_list, cr_serve_account_txs;
 cr_serve cr_serve_rewards, cr_serve_service, cr_serve_trial, cr_serve_contents;
 /* A record as it was after a commit. */
-enum MHD_Result cr_serve_record_at(struct cr_request *request, const uint8_t *key,
-                                   uint32_t key_bytes, uint64_t commit);
+enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key,
+                                  uint32_t key_bytes, uint64_t commit);
 void cr_request_park(void *context);
 void cr_request_leave(struct cr_request *request);
 

@@ -13,9 +13,9 @@ enum {
     ANSWER_BYTES = 1024 * 1024,
 };
 
-static enum MHD_Result refuse_unindexed(struct cr_request *request)
+static enum cr_served refuse_unindexed(struct cr_request *request)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                        .label = "not-indexed",
                                        .title = "Not available at this node",
                                        .outcome = "unknown"};
@@ -24,10 +24,10 @@ static enum MHD_Result refuse_unindexed(struct cr_request *request)
                              "(storage.index); ask another one");
 }
 
-static enum MHD_Result refuse_late(struct cr_request *request, uint64_t newest)
+static enum cr_served refuse_late(struct cr_request *request, uint64_t newest)
 {
     struct cr_history_stats stats;
-    const struct cr_problem problem = {.status = MHD_HTTP_SERVICE_UNAVAILABLE,
+    const struct cr_problem problem = {.status = CR_HTTP_SERVICE_UNAVAILABLE,
                                        .label = "unavailable",
                                        .title = "The index is behind",
                                        .outcome = "unknown",
@@ -54,9 +54,9 @@ static enum cr_err begin(struct cr_search *search)
     return CR_OK;
 }
 
-struct cr_search *cr_search_open(struct cr_request *request, enum MHD_Result *result)
+struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *result)
 {
-    *result = MHD_NO;
+    *result = CR_NOT_SERVED;
     if (!request->api->config.backend.history) {
         *result = refuse_unindexed(request);
         return NULL;
@@ -91,11 +91,11 @@ bool cr_search_add(struct cr_search *search, json_t *list, json_t *item)
     return search->bytes < ANSWER_BYTES && !cr_search_is_late(search);
 }
 
-enum MHD_Result cr_search_answer(struct cr_search *search, json_t *page)
+enum cr_served cr_search_answer(struct cr_search *search, json_t *page)
 {
     if (search->floor > 0)
         json_object_set_new(page, "first_commit", json_integer((json_int_t)search->floor + 1));
-    return cr_answer_json(search->request, MHD_HTTP_OK, page);
+    return cr_answer_json(search->request, CR_HTTP_OK, page);
 }
 
 bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
@@ -151,9 +151,9 @@ bool cr_search_operation(struct cr_search *search, const struct cr_version *vers
     return true;
 }
 
-enum MHD_Result cr_search_too_early(struct cr_search *search, uint64_t commit)
+enum cr_served cr_search_too_early(struct cr_search *search, uint64_t commit)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                        .label = "no-such-commit",
                                        .title = "Not found",
                                        .outcome = "unknown",

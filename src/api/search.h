@@ -25,7 +25,7 @@ struct cr_search {
 };
 
 /* NULL: the request was answered, with *result. */
-struct cr_search *cr_search_open(struct cr_request *request, enum MHD_Result *result);
+struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *result);
 void cr_search_close(struct cr_search *search);
 
 /* Adds an item to a list. False: the answer is long enough, or took long enough. */
@@ -41,8 +41,8 @@ bool cr_search_operation(struct cr_search *search, const struct cr_version *vers
 bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                        const struct cr_version *version, struct cr_record *out);
 /* Answers with a page of a history, and says where that begins if it is pruned. */
-enum MHD_Result cr_search_answer(struct cr_search *search, json_t *page);
+enum cr_served cr_search_answer(struct cr_search *search, json_t *page);
 /* Answers a request for a commit that this node has not executed yet. */
-enum MHD_Result cr_search_too_early(struct cr_search *search, uint64_t commit);
+enum cr_served cr_search_too_early(struct cr_search *search, uint64_t commit);
 
 #endif

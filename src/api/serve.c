@@ -5,7 +5,6 @@
  * the worker (work.h) runs. The request holds the answer until the connection resumes. */
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "api/request.h"
 #include "api/routes/accounts.h"
@@ -72,9 +71,9 @@ static bool is_method(const struct route *route, const char *method)
            (strcmp(route->method, "GET") == 0 && strcmp(method, "HEAD") == 0);
 }
 
-static enum MHD_Result refuse_route(struct cr_request *request)
+static enum cr_served refuse_route(struct cr_request *request)
 {
-    struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+    struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                  .label = "no-such-resource",
                                  .title = "Not found",
                                  .outcome = "definite"};
@@ -87,7 +86,7 @@ static enum MHD_Result refuse_route(struct cr_request *request)
             post = true;
     }
     if (get || post) {
-        problem.status = MHD_HTTP_METHOD_NOT_ALLOWED;
+        problem.status = CR_HTTP_METHOD_NOT_ALLOWED;
         problem.label = "method";
         problem.title = "Method not allowed";
         problem.allow = !post ? "GET, HEAD" : get ? "GET, HEAD, POST" : "POST";
@@ -97,9 +96,9 @@ static enum MHD_Result refuse_route(struct cr_request *request)
         request->method, request->path);
 }
 
-static enum MHD_Result refuse_crowd(struct cr_request *request, const char *why)
+static enum cr_served refuse_crowd(struct cr_request *request, const char *why)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_TOO_MANY_REQUESTS,
+    const struct cr_problem problem = {.status = CR_HTTP_TOO_MANY_REQUESTS,
                                        .label = "overloaded",
                                        .title = "Too many requests",
                                        /* The transaction may have been sent before. */
@@ -108,9 +107,9 @@ static enum MHD_Result refuse_crowd(struct cr_request *request, const char *why)
     return cr_answer_problem(request, &problem, "%s; try again later", why);
 }
 
-static enum MHD_Result refuse_for_now(struct cr_request *request, const char *title)
+static enum cr_served refuse_for_now(struct cr_request *request, const char *title)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_SERVICE_UNAVAILABLE,
+    const struct cr_problem problem = {.status = CR_HTTP_SERVICE_UNAVAILABLE,
                                        .label = "unavailable",
                                        .title = title,
                                        .outcome = "unknown",
@@ -118,12 +117,11 @@ static enum MHD_Result refuse_for_now(struct cr_request *request, const char *ti
     return cr_answer_problem(request, &problem, "ask another one, or later");
 }
 
-/* A route that cannot answer returns MHD_NO: out of memory, or the state is damaged. */
-static enum MHD_Result serve(struct cr_request *request, cr_serve *serve_route)
+static enum cr_served serve(struct cr_request *request, cr_serve *serve_route)
 {
     const bool late = atomic_load_explicit(&request->api->stopping, memory_order_relaxed);
     if (late && !request->parked_once) return refuse_for_now(request, "The node stops");
-    if (serve_route(request) == MHD_YES) return MHD_YES;
+    if (serve_route(request) == CR_SERVED) return CR_SERVED;
     return refuse_for_now(request, "The node cannot read its state");
 }
 
@@ -134,7 +132,7 @@ static bool has_started(struct cr_request *request)
     return status.started;
 }
 
-static enum MHD_Result dispatch(struct cr_request *request)
+static enum cr_served dispatch(struct cr_request *request)
 {
     struct cr_api *api = request->api;
     const struct route *route = NULL;
@@ -148,38 +146,36 @@ static enum MHD_Result dispatch(struct cr_request *request)
         return refuse_for_now(request, "The node starts and reads its log");
     if (atomic_load_explicit(&api->stopping, memory_order_relaxed))
         return serve(request, route->serve);
-    if (!cr_clients_wait(&api->clients, cr_client_of(request))) {
+    if (!request->transport->suspend(request)) {
         cr_waiters_shed(api->waiters);
         return refuse_crowd(request, "most connections of this node wait for answers");
     }
-    MHD_suspend_connection(request->connection);
     request->serve = route->serve;
     /* GET /v1/state/{key}?at=N reads the log, too. */
     request->is_long =
-        route->work == LONG ||
-        MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, "at") != NULL;
+        route->work == LONG || cr_request_find(request, CR_PARAMETERS, "at").value != NULL;
     request->at_work = true;
-    if (cr_work_put(api->work, request)) return MHD_YES;
+    if (cr_work_put(api->work, request)) return CR_SERVED;
     request->at_work = false; /* the node just began to stop: the server retries this request */
-    MHD_resume_connection(request->connection);
-    return MHD_YES;
+    request->transport->resume(request);
+    return CR_SERVED;
 }
 
 /* A request that was answered or parked no longer belongs to this thread. Only a failed one may be
  * touched. */
 void cr_request_work(struct cr_request *request)
 {
-    if (serve(request, request->serve) == MHD_YES) return;
+    if (serve(request, request->serve) == CR_SERVED) return;
     request->failed = true;
     request->at_work = false;
-    MHD_resume_connection(request->connection);
+    request->transport->resume(request);
 }
 
 /* ---- what the server calls, on its thread ---- */
 
-static enum MHD_Result refuse_size(struct cr_request *request)
+static enum cr_served refuse_size(struct cr_request *request)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_CONTENT_TOO_LARGE,
+    const struct cr_problem problem = {.status = CR_HTTP_CONTENT_TOO_LARGE,
                                        .label = "too-large",
                                        .title = "The body is too large",
                                        .outcome = "definite"};
@@ -187,90 +183,41 @@ static enum MHD_Result refuse_size(struct cr_request *request)
                              CR_BODY_BYTES_MAX);
 }
 
-/* Decodes the path here, because the server's copy ends at the first zero byte. A proxy may send
- * the whole URL (RFC 9112, 3.2.2). */
-void *cr_on_uri(void *context, const char *uri, struct MHD_Connection *connection)
+struct cr_request *cr_request_new(struct cr_api *api, const struct cr_transport *transport,
+                                  const char *path, size_t path_count)
 {
-    if (!uri) return NULL; /* the line has one word: that is not HTTP */
-    if (strncasecmp(uri, "http://", 7) == 0) uri += 7 + strcspn(uri + 7, "/?");
-    const size_t count = strcspn(uri, "?");
-    struct cr_request *request = calloc(1, sizeof *request + count + 1);
+    struct cr_request *request = calloc(1, sizeof *request + path_count + 1);
     if (!request) return NULL;
-    request->api = context;
-    request->connection = connection;
-    memcpy(request->path, uri, count);
-    request->path_count = MHD_http_unescape(request->path);
+    request->api = api;
+    request->transport = transport;
+    request->path_count = path_count;
+    memcpy(request->path, path, path_count);
     return request;
 }
 
-/* NOLINTNEXTLINE(readability-function-size): the parameters are libmicrohttpd's */
-enum MHD_Result cr_on_access(void *context, struct MHD_Connection *connection, const char *path,
-                             const char *method, const char *version, const char *data,
-                             size_t *data_count, void **state)
+/* A declared length above the limit is refused before a byte of it is read. */
+enum cr_served cr_request_begin(struct cr_request *request)
 {
-    struct cr_request *request = *state;
-    (void)context;
-    (void)path;
-    (void)version;
-    if (!request || request->failed) return MHD_NO;
-    if (request->response) {
-        struct MHD_Response *response = request->response;
-        request->response = NULL;
-        return cr_request_send(request, request->status, response);
-    }
-    if (!request->method) {
-        /* A declared length above the limit is refused before a byte of it is read. */
-        const char *length =
-            MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
-        if (!cr_client_of(request)) return MHD_NO; /* out of memory */
-        request->method = method;
-        request->fd = cr_client_of(request)->fd;
-        request->too_big = length && strtoull(length, NULL, 10) > CR_BODY_BYTES_MAX;
-        return request->too_big ? refuse_size(request) : MHD_YES;
-    }
-    request->method = method;
-    if (*data_count > 0) {
-        cr_upload_take(request, data, *data_count);
-        *data_count = 0;
-        return MHD_YES;
-    }
+    const char *length = cr_request_find(request, CR_HEADERS, "Content-Length").value;
+    request->too_big = length && strtoull(length, NULL, 10) > CR_BODY_BYTES_MAX;
+    return request->too_big ? refuse_size(request) : CR_SERVED;
+}
+
+enum cr_served cr_request_serve(struct cr_request *request)
+{
+    if (request->failed) return CR_NOT_SERVED;
+    if (request->answer.body) return request->transport->send(request) ? CR_SERVED : CR_NOT_SERVED;
     if (request->too_big) return refuse_size(request);
     if (request->no_room) return refuse_crowd(request, "the memory for large requests is in use");
     return dispatch(request);
 }
 
-void cr_on_completed(void *context, struct MHD_Connection *connection, void **state,
-                     enum MHD_RequestTerminationCode code)
+void cr_request_free(struct cr_request *request)
 {
-    struct cr_request *request = *state;
-    (void)context;
-    (void)connection;
-    (void)code;
-    if (!request) return;
-    if (cr_client_of(request))
-        cr_clients_move(&request->api->clients, cr_client_of(request), CR_CLIENT_ANSWERED);
     cr_request_leave(request);
-    if (request->response) MHD_destroy_response(request->response);
+    free(request->answer.body);
     free(request->waiter.entries);
     free(request->submitted);
     cr_upload_free(request);
     free(request);
-    *state = NULL;
-}
-
-void cr_on_connection(void *context, struct MHD_Connection *connection, void **socket_context,
-                      enum MHD_ConnectionNotificationCode code)
-{
-    struct cr_api *api = context;
-    struct cr_client *client = *socket_context;
-    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
-        *socket_context = client = calloc(1, sizeof *client);
-        const int fd =
-            MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-        if (client) cr_clients_add(&api->clients, client, fd);
-    } else if (client) {
-        cr_clients_remove(&api->clients, client);
-        free(client);
-        *socket_context = NULL;
-    }
 }

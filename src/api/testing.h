@@ -11,6 +11,8 @@
 
 #include "api/api.h"
 
+enum { CONNECTIONS = 8 };
+
 static struct cr_node_status said; /* by the mock node */
 static struct cr_state_db *db;
 static struct cr_api *api;
@@ -54,8 +56,10 @@ static inline void start_server(struct cr_api_backend backend)
         close(fd);
         port = address.sin_port;
         snprintf(listen, sizeof listen, "127.0.0.1:%u", (unsigned)ntohs(port));
-        const struct cr_api_config config = {
-            .listen = listen, .connections_max = 8, .version = "test", .backend = backend};
+        const struct cr_api_config config = {.listen = listen,
+                                             .connections_max = CONNECTIONS,
+                                             .version = "test",
+                                             .backend = backend};
         err = cr_api_open(&config, &api, &failure);
     }
     assert_int_equal(err, CR_OK);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "api/text.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#include "api/api.h"
 
 enum { TEXT_BYTES_MAX = 4 * 1024 * 1024 };
 

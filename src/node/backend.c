@@ -196,11 +196,10 @@ static void status(void *context, struct cr_node_status *out)
     out->live = cr_now_us() < turned_us + 2000000;
 }
 
-static bool pending(void *context, const struct cr_hash *id, bool *ordered)
+static bool pending(void *context, const struct cr_hash *id)
 {
     struct cr_node *node = context;
     bool carried;
-    *ordered = false; /* a commit is executed within the same turn of the main loop */
     return cr_mempool_find(node->mempool, id, &carried);
 }
 

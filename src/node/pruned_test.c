@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "api/request.h"
+#include "api/server/server.h"
 #include "node/node_internal.h"
 #include "wire/commit_record.h"
 
@@ -17,8 +18,8 @@ static struct cr_node node;
 static struct cr_store_failure failure;
 static struct sockaddr_in address;
 static bool skipping;
-static bool is_silent;    /* the builder of the index is not told of executions */
-static char answer[8192]; /* with ' in place of " */
+static bool is_silent;     /* the builder of the index is not told of executions */
+static char answer[16384]; /* with ' in place of " */
 
 /* ---- the node ---- */
 
@@ -33,7 +34,7 @@ static void start(void)
     node.history_builder = cr_history_builder_start(node.history, node.log, node.db);
     cr_node_backend(&node, &config.backend);
     assert_int_equal(cr_api_open(&config, &node.api, &failure), CR_OK);
-    const int fd = MHD_get_daemon_info(node.api->daemon, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd;
+    const int fd = cr_server_socket(node.api->server);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &bytes), 0);
 }
 
@@ -55,7 +56,7 @@ static int begin(void **state)
 {
     static struct cr_node_submitted submitted;
     const struct cr_mempool_limits limits = {
-        .txs_max = 4, .txs_per_account_max = 4, .bytes_max = 1 << 20};
+        .txs_max = 4, .txs_per_account_max = 4, .bytes_max = 1 << 20, .payload_bytes_max = 1 << 16};
     struct cr_ledger_head head;
     bool rebuilt;
     (void)state;
@@ -101,7 +102,8 @@ static void log_commit(uint32_t index)
     static const uint8_t signature[CR_MLDSA44_SIG_BYTES];
     static uint8_t bytes[CR_HEADER_BYTES_MAX + CR_SIG_BYTES_MAX];
     static struct cr_header header = {.epoch = 1, .validators_count = 1, .parent_digests = {{{1}}}};
-    struct cr_commit_row row = {.index = index, .txs_count = world->txs_count};
+    struct cr_commit_row row = {
+        .index = index, .timestamp_ms = index + 7000, .txs_count = world->txs_count};
     header.round = index + 1;
     header.payload_bytes = world->payload_bytes;
     header.payload_count = world->txs_count;
@@ -300,9 +302,50 @@ static void a_forgotten_payment_is_never_expired(void **state)
     submit(&paid, unknown);
     get(with_id("/v1/transactions/", paid.id, ""), PRUNED);
     has("'outcome':'unknown'");
+    get(with_id("/v1/transactions/", paid.id, "/contents"), PRUNED);
+    get(with_id("/v1/transactions/", known.id, "/contents"), PRUNED);
     get(with_id("/v1/transactions/", unpaid.id, ""), "'state':'expired'");
     assert_int_equal(call("/v1/transactions/query", &paid.id, CR_HASH_BYTES)[0], 0);
     assert_int_equal(call("/v1/transactions/query", &unpaid.id, CR_HASH_BYTES)[0], 2);
+}
+
+/* Copies with a false signature stand before and after the payment in its commit. */
+static void contents_have_the_signature_that_was_executed(void **state)
+{
+    static struct cr_log_floor floor;
+    const struct payment paid = sign_payment(2);
+    struct payment forged = paid;
+    (void)state;
+    forged.framed[paid.count - cr_alg_sig_bytes(test_key(0).alg)] = 'X';
+    get(with_id("/v1/transactions/", paid.id, "/contents"), "unknown-transaction");
+    tx_raw(world, forged.framed + 4, forged.count - 4);
+    tx_raw(world, paid.framed + 4, paid.count - 4);
+    order(&forged);
+    get(with_id("/v1/transactions/", paid.id, "/contents"), "'timestamp_ms':7001,'position':1,");
+    has("'amount':5}");
+    has("'hex':'56"); /* V */
+    submit(&paid, "'commit_index':1,'timestamp_ms':7001,");
+    floor = next_floor();
+    rising = &floor;
+    get(with_id("/v1/transactions/", paid.id, "/contents"), PRUNED);
+}
+
+static void a_transaction_in_no_commit_has_no_contents(void **state)
+{
+    const struct payment late = sign_payment(1);
+    struct cr_tx tx;
+    (void)state;
+    assert_int_equal(cr_tx_decode(late.framed + 4, late.count - 4, &tx), CR_OK);
+    assert_int_equal(cr_mempool_add(node.mempool, &tx, late.framed + 4), CR_OK);
+    get(with_id("/v1/transactions/", late.id, "/contents"), "no-contents");
+    has("'outcome':'unknown'");
+    write_record("another", "at position 0");
+    assert_int_equal(cr_state_db_begin(node.db, &failure), CR_OK);
+    cr_state_db_put_tx(node.db, &(struct cr_ledger_tx_result){
+                                    .tx = &tx, .commit_index = 1, .result = CR_RESULT_EXPIRED});
+    assert_int_equal(cr_state_db_end(node.db, world_head(world), &failure), CR_OK);
+    get(with_id("/v1/transactions/", late.id, "/contents"), "no-contents");
+    has("'state':'expired'");
 }
 
 static void write_old_records(void)
@@ -326,13 +369,14 @@ static void check_records(void)
     get("/v1/state/kept?at=3", PRUNED);
     get("/v1/state/changed?at=4", PRUNED);
     get("/v1/state/deleted?at=5", "no-such-key");
-    get("/v1/history/kept", "[{'version':2,'value':'2'");
-    get("/v1/history/changed", "[{'version':5,'value':'5'");
+    get("/v1/history/kept", "[{'version':2,'timestamp_ms':7002,'value':'2'");
+    get("/v1/history/changed", "[{'version':5,'timestamp_ms':7005,'value':'5'");
     has("}],'first_commit':5}");
     has_no("'version':3");
     get("/v1/history/changed?cursor=3", PRUNED);
     get("/v1/history/deleted", PRUNED);
-    get(with_id("/v1/accounts/", account, "/transactions"), "5,'position':0}],'first_commit':5}");
+    get(with_id("/v1/accounts/", account, "/transactions"),
+        "5,'timestamp_ms':7005,'position':0}],'first_commit':5}");
     get(with_id("/v1/accounts/", account, "/transactions?cursor=4.0"), PRUNED);
     get("/v1/commits", "[{'index':5,");
     get("/v1/commits?from=4", PRUNED);
@@ -418,6 +462,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_forgotten_payment_is_never_expired, begin, end),
+        cmocka_unit_test_setup_teardown(contents_have_the_signature_that_was_executed, begin, end),
+        cmocka_unit_test_setup_teardown(a_transaction_in_no_commit_has_no_contents, begin, end),
         cmocka_unit_test_setup_teardown(records_outlive_their_commits, begin, end),
         cmocka_unit_test_setup_teardown(the_index_is_made_from_the_state, begin, end),
         cmocka_unit_test_setup_teardown(the_floor_rises_during_a_read, begin, end),

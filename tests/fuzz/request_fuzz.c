@@ -30,10 +30,9 @@ static void on_submit(void *context, struct cr_submission *list, uint32_t count)
         list[i].answer = CR_SUBMIT_FULL;
 }
 
-static bool on_pending(void *context, const struct cr_hash *id, bool *ordered)
+static bool on_pending(void *context, const struct cr_hash *id)
 {
     (void)context;
-    *ordered = false;
     return id->bytes[0] % 2 == 0;
 }
 

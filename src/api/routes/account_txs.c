@@ -19,8 +19,8 @@ static bool read_place(const struct cr_param *param, uint64_t *commit, uint64_t 
            cr_param_number(text, count, CR_POSITION_MAX, position);
 }
 
-static enum MHD_Result answer_txs(struct cr_search *search, const struct cr_hash *account,
-                                  uint64_t commit, uint64_t position, uint64_t limit)
+static enum cr_served answer_txs(struct cr_search *search, const struct cr_hash *account,
+                                 uint64_t commit, uint64_t position, uint64_t limit)
 {
     json_t *list = json_array();
     struct cr_account_tx tx = {.commit = commit, .position = (uint32_t)position};
@@ -46,7 +46,7 @@ static enum MHD_Result answer_txs(struct cr_search *search, const struct cr_hash
     json_t *json = json_pack("{s:o}", "transactions", list);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
         json_decref(json);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     if (err == CR_OK) {
         char next[48];
@@ -56,12 +56,12 @@ static enum MHD_Result answer_txs(struct cr_search *search, const struct cr_hash
     return cr_search_answer(search, json);
 }
 
-enum MHD_Result cr_serve_account_txs(struct cr_request *request)
+enum cr_served cr_serve_account_txs(struct cr_request *request)
 {
     struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}};
     uint64_t limit, commit, position;
     struct cr_hash account;
-    enum MHD_Result result;
+    enum cr_served result;
     if (!cr_param_id_between(request, "/v1/accounts/", "/transactions", &account))
         return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||

@@ -61,14 +61,14 @@ static json_t *account_json(const struct cr_hash *id, const struct cr_account *a
                      (json_int_t)account->registered_at);
 }
 
-enum MHD_Result cr_serve_account(struct cr_request *request)
+enum cr_served cr_serve_account(struct cr_request *request)
 {
     struct cr_hash id;
     struct cr_account account;
     struct cr_view view;
     if (!cr_param_id(request, "/v1/accounts/", &id))
         return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const bool found =
         cr_read_view(request, &view) && cr_ledger_find_account(view.context.state, &id, &account);
     json_t *keys = found ? keys_json(&view, &id, &account.key) : NULL;
@@ -77,9 +77,9 @@ enum MHD_Result cr_serve_account(struct cr_request *request)
     if (found) json_object_update_new(json, keys);
     if (!cr_read_end(request)) {
         json_decref(json);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
-    if (found) return cr_answer_json(request, MHD_HTTP_OK, json);
+    if (found) return cr_answer_json(request, CR_HTTP_OK, json);
     return cr_answer_missing(request, "unknown-account",
                              "no such account is registered; a register operation makes it known");
 }
@@ -117,39 +117,39 @@ static json_t *organisation_json(const struct cr_view *view, const struct cr_has
                      (json_int_t)view->context.commit_index - 1);
 }
 
-enum MHD_Result cr_serve_organisation(struct cr_request *request)
+enum cr_served cr_serve_organisation(struct cr_request *request)
 {
     struct cr_organisation organisation;
     struct cr_view view;
     struct cr_hash id;
     if (!cr_param_id(request, "/v1/organisations/", &id))
         return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const bool found = cr_read_view(request, &view) &&
                        cr_organisations_find(view.context.state, &id, &organisation);
-    if (!cr_read_end(request)) return MHD_NO;
+    if (!cr_read_end(request)) return CR_NOT_SERVED;
     if (!found)
         return cr_answer_missing(request, "no-such-organisation",
                                  "the registrar has given this account no quota");
-    return cr_answer_json(request, MHD_HTTP_OK, organisation_json(&view, &id, &organisation));
+    return cr_answer_json(request, CR_HTTP_OK, organisation_json(&view, &id, &organisation));
 }
 
 /* ---- GET /v1/prefixes/{prefix} ---- */
 
-enum MHD_Result cr_serve_prefix(struct cr_request *request)
+enum cr_served cr_serve_prefix(struct cr_request *request)
 {
     const size_t at = strlen("/v1/prefixes/"), key_bytes = request->path_count - at;
     const uint8_t *key = (const uint8_t *)request->path + at;
     struct cr_hash owner;
     if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX)
         return cr_answer_malformed(request, "a prefix has 1 to 256 bytes, percent-encoded");
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const struct cr_context context = {.state = cr_state_reader_state(request->api->reader)};
     const uint32_t count = cr_prefixes_find(&context, key, (uint32_t)key_bytes, &owner);
-    if (!cr_read_end(request)) return MHD_NO;
+    if (!cr_read_end(request)) return CR_NOT_SERVED;
     if (count == 0)
         return cr_answer_missing(request, "no-such-prefix", "it begins with no reserved prefix");
     return cr_answer_json(
-        request, MHD_HTTP_OK,
+        request, CR_HTTP_OK,
         json_pack("{s:o, s:o}", "prefix", cr_json_bytes(key, count), "owner", cr_json_id(&owner)));
 }

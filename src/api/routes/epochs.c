@@ -8,9 +8,9 @@
 #include "consensus/committee.h"
 #include "ledger/validators.h"
 
-static enum MHD_Result missing(struct cr_request *request, const char *what)
+static enum cr_served missing(struct cr_request *request, const char *what)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                        .label = "no-such-epoch",
                                        .title = "Not found",
                                        .outcome = cr_outcome_of_absence(request)};
@@ -82,7 +82,7 @@ static json_t *votes_json(const struct cr_epoch_cert *cert)
     return votes;
 }
 
-static enum MHD_Result answer(struct cr_request *request, const struct cr_epoch_cert *cert)
+static enum cr_served answer(struct cr_request *request, const struct cr_epoch_cert *cert)
 {
     const struct cr_epoch *epoch = &cert->epoch;
     const struct cr_hash *genesis_id = &request->api->config.backend.genesis->id;
@@ -94,10 +94,10 @@ static enum MHD_Result answer(struct cr_request *request, const struct cr_epoch_
         cr_json_id(&epoch->effects_digest), "validators_hash", cr_json_id(&epoch->committee));
     if (!add_table(request, epoch->number, json)) {
         json_decref(json);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     json_object_set_new(json, "votes", votes_json(cert));
-    return cr_answer_json(request, MHD_HTTP_OK, json);
+    return cr_answer_json(request, CR_HTTP_OK, json);
 }
 
 /* The newest epoch for which this node has a certificate; 0: none. */
@@ -127,7 +127,7 @@ static bool take_number(struct cr_request *request, uint64_t *out)
     return text[0] >= '0' && text[0] <= '9' && *end == 0;
 }
 
-enum MHD_Result cr_serve_epoch(struct cr_request *request)
+enum cr_served cr_serve_epoch(struct cr_request *request)
 {
     uint64_t number;
     struct cr_epoch_cert cert;
@@ -137,11 +137,11 @@ enum MHD_Result cr_serve_epoch(struct cr_request *request)
     if (number == CR_GENESIS_EPOCH)
         return missing(request, "the first epoch begins with the genesis: nobody has to prove it");
     uint8_t *bytes = malloc(CR_EPOCH_CERT_BYTES_MAX);
-    if (!bytes) return MHD_NO;
+    if (!bytes) return CR_NOT_SERVED;
     struct cr_reader reader =
         cr_reader_of(bytes, cr_epochs_get(request->api->config.backend.epochs, number, bytes));
     const bool found = cr_epoch_cert_read(&reader, &cert) == CR_OK;
-    const enum MHD_Result result =
+    const enum cr_served result =
         found ? answer(request, &cert)
               : missing(request, "this node has no certificate of that epoch; one comes within "
                                  "seconds after the epoch has begun");

@@ -97,24 +97,24 @@ static json_t *proposal_json(struct cr_state_reader *reader, const struct cr_vie
     return NULL;
 }
 
-static enum MHD_Result answer_read(struct cr_request *request, json_t *json)
+static enum cr_served answer_read(struct cr_request *request, json_t *json)
 {
-    if (cr_read_end(request) && json != NULL) return cr_answer_json(request, MHD_HTTP_OK, json);
+    if (cr_read_end(request) && json != NULL) return cr_answer_json(request, CR_HTTP_OK, json);
     json_decref(json);
-    return MHD_NO;
+    return CR_NOT_SERVED;
 }
 
-enum MHD_Result cr_serve_proposal(struct cr_request *request)
+enum cr_served cr_serve_proposal(struct cr_request *request)
 {
     struct cr_group_proposal proposal;
     struct cr_hash id;
     struct cr_view view;
     if (!cr_param_id(request, "/v1/proposals/", &id))
         return cr_answer_malformed(request, "a proposal id is 64 hexadecimal digits");
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     if (cr_read_view(request, &view) && cr_proposals_find(view.context.state, &id, &proposal))
         return answer_read(request, proposal_json(request->api->reader, &view, &proposal));
-    if (!cr_read_end(request)) return MHD_NO;
+    if (!cr_read_end(request)) return CR_NOT_SERVED;
     return cr_answer_missing(request, "no-such-proposal",
                              "there is no such proposal; it may have expired or been withdrawn");
 }
@@ -145,7 +145,7 @@ static bool is_open_or_absent(const struct cr_param *state)
     return state->text == NULL || (state->count == 4 && memcmp(state->text, "open", 4) == 0);
 }
 
-enum MHD_Result cr_serve_proposals(struct cr_request *request)
+enum cr_served cr_serve_proposals(struct cr_request *request)
 {
     struct cr_param params[] = {{.name = "state"}, {.name = "limit"}, {.name = "cursor"}};
     uint64_t limit, cursor = INT64_MAX;
@@ -158,7 +158,7 @@ enum MHD_Result cr_serve_proposals(struct cr_request *request)
                                    "the parameters are 'state', which is 'open', 'limit', from 1 "
                                    "to 1000, and 'cursor', which is the 'next' of an answer");
     }
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     return answer_read(request,
                        cr_read_view(request, &view)
                            ? page_json(request->api->reader, &view, cursor, cr_min(limit, PAGE_MAX))

@@ -55,8 +55,8 @@ static void add_if_current(struct cr_search *search, const uint8_t *key, uint32_
 
 /* ---- GET /v1/history/{key} ---- */
 
-static enum MHD_Result answer_versions(struct cr_search *search, const uint8_t *key,
-                                       uint32_t key_bytes, uint64_t newest, uint64_t limit)
+static enum cr_served answer_versions(struct cr_search *search, const uint8_t *key,
+                                      uint32_t key_bytes, uint64_t newest, uint64_t limit)
 {
     if (newest < search->floor) return cr_answer_pruned(search->request, search->floor + 1);
     json_t *list = json_array();
@@ -80,7 +80,7 @@ static enum MHD_Result answer_versions(struct cr_search *search, const uint8_t *
     }
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
         json_decref(list);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     if (json_array_size(list) == 0 && newest == search->newest) {
         json_decref(list);
@@ -97,13 +97,13 @@ static enum MHD_Result answer_versions(struct cr_search *search, const uint8_t *
     return cr_search_answer(search, json);
 }
 
-enum MHD_Result cr_serve_history(struct cr_request *request)
+enum cr_served cr_serve_history(struct cr_request *request)
 {
     const size_t at = strlen("/v1/history/");
     const size_t key_bytes = request->path_count - at;
     struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}};
     uint64_t limit, cursor = INT64_MAX;
-    enum MHD_Result result;
+    enum cr_served result;
     if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX)
         return cr_answer_malformed(request, "a key has 1 to 256 bytes, percent-encoded");
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||

@@ -35,21 +35,21 @@ static void add_offences(json_t *list, struct cr_state_reader *reader,
     }
 }
 
-enum MHD_Result cr_serve_offences(struct cr_request *request)
+enum cr_served cr_serve_offences(struct cr_request *request)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
     struct cr_api_offence *known = calloc(CR_VALIDATORS_MAX, sizeof *known);
     const uint32_t count = known ? backend->offences(backend->context, known) : 0;
     if (!known || !cr_read_begin(request)) {
         free(known);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     json_t *list = json_array();
     for (uint32_t i = 0; i < count; i++)
         add_offences(list, request->api->reader, &known[i]);
     free(known);
     if (cr_read_end(request))
-        return cr_answer_json(request, MHD_HTTP_OK, json_pack("{s:o}", "offences", list));
+        return cr_answer_json(request, CR_HTTP_OK, json_pack("{s:o}", "offences", list));
     json_decref(list);
-    return MHD_NO;
+    return CR_NOT_SERVED;
 }

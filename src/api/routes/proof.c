@@ -15,8 +15,8 @@ struct proven {
     struct cr_state_value entry; /* points into the reader */
 };
 
-static enum MHD_Result refuse(struct cr_request *request, unsigned status, const char *label,
-                              const char *why)
+static enum cr_served refuse(struct cr_request *request, unsigned status, const char *label,
+                             const char *why)
 {
     const struct cr_problem problem = {
         .status = status, .label = label, .title = "There is no proof", .outcome = "definite"};
@@ -50,19 +50,19 @@ static json_t *proven_json(const struct cr_request *request, const struct proven
                      cr_json_hex(summary, sizeof summary), "key", cr_json_bytes(key, key_bytes));
 }
 
-enum MHD_Result cr_serve_proof(struct cr_request *request)
+enum cr_served cr_serve_proof(struct cr_request *request)
 {
     const size_t at = strlen("/v1/proofs/");
     const size_t key_bytes = request->path_count - at;
     if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX)
-        return refuse(request, MHD_HTTP_BAD_REQUEST, "malformed",
+        return refuse(request, CR_HTTP_BAD_REQUEST, "malformed",
                       "a key has 1 to 256 bytes, percent-encoded");
     const uint8_t *name = (const uint8_t *)request->path + at;
     const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, name, key_bytes);
     struct proven *proven = calloc(1, sizeof *proven);
     if (!proven || !cr_read_begin(request)) {
         free(proven);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     const bool is_provable = prove(request->api->reader, &key, proven);
     json_t *json = proven->proof_bytes > 0 ? proven_json(request, proven, name, key_bytes) : NULL;
@@ -70,10 +70,10 @@ enum MHD_Result cr_serve_proof(struct cr_request *request)
     free(proven);
     if (!good) {
         json_decref(json);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
-    if (is_provable) return cr_answer_json(request, MHD_HTTP_OK, json);
-    return refuse(request, MHD_HTTP_NOT_FOUND, "no-proof",
+    if (is_provable) return cr_answer_json(request, CR_HTTP_OK, json);
+    return refuse(request, CR_HTTP_NOT_FOUND, "no-proof",
                   "the newest commit has the rules of protocol 1, whose digests prove no single "
                   "record");
 }

@@ -29,13 +29,13 @@ static json_t *next_json(const struct cr_protocol_outlook *outlook, json_t *name
     return json;
 }
 
-enum MHD_Result cr_serve_protocol(struct cr_request *request)
+enum cr_served cr_serve_protocol(struct cr_request *request)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
     struct cr_protocol_outlook outlook = {0};
     struct cr_ledger_head head;
     json_t *names = NULL;
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const struct cr_state *state = cr_state_reader_state(request->api->reader);
     if (cr_state_reader_head(request->api->reader, &head)) {
         outlook = cr_protocol_look(backend->genesis, state, &head, backend->newest_protocol);
@@ -43,12 +43,12 @@ enum MHD_Result cr_serve_protocol(struct cr_request *request)
     }
     if (!cr_read_end(request) || outlook.epoch == 0) {
         json_decref(names);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     /* `draft` is the protocol that `--protocol draft` chooses. */
     json_t *json = json_pack(
         "{s:I, s:I, s:I, s:I, s:o}", "epoch", (json_int_t)outlook.epoch, "protocol",
         (json_int_t)outlook.running, "known", (json_int_t)backend->newest_protocol, "draft",
         (json_int_t)backend->newest_protocol, "next", next_json(&outlook, names));
-    return cr_answer_json(request, MHD_HTTP_OK, json);
+    return cr_answer_json(request, CR_HTTP_OK, json);
 }

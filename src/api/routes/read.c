@@ -6,25 +6,22 @@
 #include <string.h>
 
 #include "api/request.h"
+#include "api/text.h"
 #include "wire/commit_record.h"
 
 static bool take_number(struct cr_request *request, const char *name, uint64_t preset,
                         uint64_t *out)
 {
-    const char *text;
-    size_t count;
+    const struct cr_pair pair = cr_request_find(request, CR_PARAMETERS, name);
     char *rest;
     *out = preset;
-    if (MHD_lookup_connection_value_n(request->connection, MHD_GET_ARGUMENT_KIND, name,
-                                      strlen(name), &text, &count) == MHD_NO ||
-        !text)
-        return true;
-    if (text[0] < '0' || text[0] > '9') return false;
-    *out = strtoull(text, &rest, 10);
-    return rest == text + count;
+    if (!pair.value) return true;
+    if (pair.value[0] < '0' || pair.value[0] > '9') return false;
+    *out = strtoull(pair.value, &rest, 10);
+    return rest == pair.value + pair.value_count;
 }
 
-enum MHD_Result cr_serve_state(struct cr_request *request)
+enum cr_served cr_serve_state(struct cr_request *request)
 {
     const size_t at = strlen("/v1/state/");
     const char *key = request->path + at;
@@ -37,7 +34,7 @@ enum MHD_Result cr_serve_state(struct cr_request *request)
         return cr_answer_malformed(request, "'at' is not the index of a commit");
     if (commit != UINT64_MAX)
         return cr_serve_record_at(request, (const uint8_t *)key, (uint32_t)key_bytes, commit);
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const bool found = cr_ledger_find_record(cr_state_reader_state(request->api->reader),
                                              (const uint8_t *)key, (uint32_t)key_bytes, &record);
     json_t *json =
@@ -49,11 +46,11 @@ enum MHD_Result cr_serve_state(struct cr_request *request)
               : NULL;
     if (!cr_read_end(request)) {
         json_decref(json);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     if (!found)
         return cr_answer_missing(request, "no-such-key", "there is no record under this key");
-    return cr_answer_json(request, MHD_HTTP_OK, json);
+    return cr_answer_json(request, CR_HTTP_OK, json);
 }
 
 /* ---- commits ---- */
@@ -96,7 +93,7 @@ static json_t *commit_json(struct cr_request *request, const struct cr_commit_ro
     return json;
 }
 
-enum MHD_Result cr_serve_commits(struct cr_request *request)
+enum cr_served cr_serve_commits(struct cr_request *request)
 {
     uint64_t from, limit;
     struct cr_commit_row row;
@@ -110,7 +107,7 @@ enum MHD_Result cr_serve_commits(struct cr_request *request)
     if (!buffer || !list || !cr_read_begin(request)) {
         free(buffer);
         json_decref(list);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     uint64_t index = from;
     while (index - from < limit && cr_state_reader_commit(request->api->reader, index, &row)) {
@@ -123,11 +120,11 @@ enum MHD_Result cr_serve_commits(struct cr_request *request)
     const uint64_t floor = cr_request_floor(request); /* it may have risen meanwhile */
     if (!good || from <= floor) {
         json_decref(list);
-        return good ? cr_answer_pruned(request, floor + 1) : MHD_NO;
+        return good ? cr_answer_pruned(request, floor + 1) : CR_NOT_SERVED;
     }
     json_t *json = json_pack("{s:o}", "commits", list);
     if (json && more) json_object_set_new(json, "next", json_integer((json_int_t)index));
-    return cr_answer_json(request, MHD_HTTP_OK, json);
+    return cr_answer_json(request, CR_HTTP_OK, json);
 }
 
 /* ---- the node itself ---- */
@@ -206,7 +203,7 @@ static void add_commit_digest(struct cr_request *request, const struct cr_node_s
     json_object_set_new(json, "commit_digest", cr_json_id(&row.digest));
 }
 
-enum MHD_Result cr_serve_status(struct cr_request *request)
+enum cr_served cr_serve_status(struct cr_request *request)
 {
     struct cr_node_status status;
     cr_request_node_status(request, &status);
@@ -214,38 +211,38 @@ enum MHD_Result cr_serve_status(struct cr_request *request)
     add_commit_digest(request, &status, json);
     json_object_set_new(json, "first_commit",
                         json_integer((json_int_t)cr_request_floor(request) + 1));
-    return cr_answer_json(request, MHD_HTTP_OK, json);
+    return cr_answer_json(request, CR_HTTP_OK, json);
 }
 
-static enum MHD_Result health(struct cr_request *request, bool good, const char *because)
+static enum cr_served health(struct cr_request *request, bool good, const char *because)
 {
     json_t *json = json_pack("{s:s}", "status", good ? "ok" : "failing");
     if (json && !good) json_object_set_new(json, "because", json_string(because));
-    return cr_answer_json(request, good ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, json);
+    return cr_answer_json(request, good ? CR_HTTP_OK : CR_HTTP_SERVICE_UNAVAILABLE, json);
 }
 
-enum MHD_Result cr_serve_startupz(struct cr_request *request)
+enum cr_served cr_serve_startupz(struct cr_request *request)
 {
     struct cr_node_status status;
     cr_request_node_status(request, &status);
     return health(request, status.started, status.not_ready_because);
 }
 
-enum MHD_Result cr_serve_livez(struct cr_request *request)
+enum cr_served cr_serve_livez(struct cr_request *request)
 {
     struct cr_node_status status;
     cr_request_node_status(request, &status);
     return health(request, status.live || !status.started, "the main loop does not turn");
 }
 
-enum MHD_Result cr_serve_readyz(struct cr_request *request)
+enum cr_served cr_serve_readyz(struct cr_request *request)
 {
     struct cr_node_status status;
     cr_request_node_status(request, &status);
     return health(request, status.ready, status.not_ready_because);
 }
 
-enum MHD_Result cr_serve_metrics(struct cr_request *request)
+enum cr_served cr_serve_metrics(struct cr_request *request)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
     struct cr_text text = {0};
@@ -255,8 +252,8 @@ enum MHD_Result cr_serve_metrics(struct cr_request *request)
             atomic_load_explicit(&request->api->requests[2 + i], memory_order_relaxed);
     cr_refusals_copy(&request->api->refusals, &api);
     backend->metrics(backend->context, &api, &text);
-    const enum MHD_Result result =
-        cr_answer_text(request, MHD_HTTP_OK, "text/plain; version=0.0.4; charset=utf-8",
+    const enum cr_served result =
+        cr_answer_text(request, CR_HTTP_OK, "text/plain; version=0.0.4; charset=utf-8",
                        text.bytes ? text.bytes : "", text.count);
     free(text.bytes);
     return result;

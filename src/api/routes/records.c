@@ -140,7 +140,7 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
     return CR_OK;
 }
 
-static enum MHD_Result answer_list(struct cr_search *search, struct list *list, uint64_t limit)
+static enum cr_served answer_list(struct cr_search *search, struct list *list, uint64_t limit)
 {
     if (list->commit == UINT64_MAX) list->commit = search->newest;
     if (list->commit > search->newest) return cr_search_too_early(search, list->commit);
@@ -150,19 +150,19 @@ static enum MHD_Result answer_list(struct cr_search *search, struct list *list, 
     const enum cr_err err = find_records(search, list, limit, records);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
         json_decref(records);
-        return err == CR_ERR_UNAVAILABLE ? cr_answer_unreadable(search->request) : MHD_NO;
+        return err == CR_ERR_UNAVAILABLE ? cr_answer_unreadable(search->request) : CR_NOT_SERVED;
     }
     json_t *json =
         json_pack("{s:I, s:o}", "commit_index", (json_int_t)list->commit, "records", records);
     if (err == CR_OK) json_object_set_new(json, "next", cursor_json(list));
-    return cr_answer_json(search->request, MHD_HTTP_OK, json);
+    return cr_answer_json(search->request, CR_HTTP_OK, json);
 }
 
-enum MHD_Result cr_serve_list(struct cr_request *request)
+enum cr_served cr_serve_list(struct cr_request *request)
 {
     struct list list = {0};
     uint64_t limit;
-    enum MHD_Result result;
+    enum cr_served result;
     if (!read_list(request, &list, &limit)) {
         return cr_answer_malformed(
             request, "the parameters are 'prefix', 'owner' (an account id) and 'limit', from 1 to "
@@ -177,15 +177,15 @@ enum MHD_Result cr_serve_list(struct cr_request *request)
 
 /* ---- GET /v1/state/{key}?at=N ---- */
 
-static enum MHD_Result answer_record(struct cr_search *search, const struct cr_history_key *key,
-                                     uint64_t commit)
+static enum cr_served answer_record(struct cr_search *search, const struct cr_history_key *key,
+                                    uint64_t commit)
 {
     struct cr_version version = {0};
     if (commit > search->newest) return cr_search_too_early(search, commit);
     if (commit < search->floor) return cr_answer_pruned(search->request, search->floor + 1);
     const enum cr_err err =
         cr_history_version(search->history, key->bytes, key->count, commit, &version);
-    if (err != CR_OK && err != CR_ERR_NOT_FOUND) return MHD_NO;
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) return CR_NOT_SERVED;
     if (err == CR_ERR_NOT_FOUND && commit < search->complete_from)
         return cr_answer_pruned(search->request, search->complete_from + 1);
     if (err == CR_ERR_NOT_FOUND || version.deleted)
@@ -196,14 +196,14 @@ static enum MHD_Result answer_record(struct cr_search *search, const struct cr_h
         return cr_answer_pruned(search->request, search->floor + 1);
     if (!json) return cr_answer_unreadable(search->request);
     json_object_set_new(json, "at", json_integer((json_int_t)commit));
-    return cr_answer_json(search->request, MHD_HTTP_OK, json);
+    return cr_answer_json(search->request, CR_HTTP_OK, json);
 }
 
-enum MHD_Result cr_serve_record_at(struct cr_request *request, const uint8_t *key,
-                                   uint32_t key_bytes, uint64_t commit)
+enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key,
+                                  uint32_t key_bytes, uint64_t commit)
 {
     struct cr_history_key copy = {.count = key_bytes};
-    enum MHD_Result result;
+    enum cr_served result;
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
     memcpy(copy.bytes, key, key_bytes);

@@ -86,16 +86,16 @@ static bool take_epoch(const struct cr_request *request, const struct view *view
     return cr_param_number(text, count, INT64_MAX, out) && *out > 0;
 }
 
-static enum MHD_Result refuse(struct cr_request *request, const char *label, const char *detail)
+static enum cr_served refuse(struct cr_request *request, const char *label, const char *detail)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                        .label = label,
                                        .title = "Not found",
                                        .outcome = cr_outcome_of_absence(request)};
     return cr_answer_problem(request, &problem, "%s", detail);
 }
 
-static enum MHD_Result serve(struct cr_request *request, const struct view *view)
+static enum cr_served serve(struct cr_request *request, const struct view *view)
 {
     const struct cr_genesis *genesis = request->api->config.backend.genesis;
     struct cr_ledger_head head = {0};
@@ -104,7 +104,7 @@ static enum MHD_Result serve(struct cr_request *request, const struct view *view
     uint64_t epoch;
     if (!take_epoch(request, view, &epoch))
         return cr_answer_malformed(request, "an epoch is named by its number from 1, or 'latest'");
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const struct cr_state *state = cr_state_reader_state(request->api->reader);
     const bool known = cr_state_reader_head(request->api->reader, &head) &&
                        cr_validators_stakes(genesis, state, head.epoch.number, &committee);
@@ -115,9 +115,9 @@ static enum MHD_Result serve(struct cr_request *request, const struct view *view
     json_t *json = found && !is_unpaid ? describe(view, genesis, state, &service) : NULL;
     if (!cr_read_end(request) || !known) {
         json_decref(json);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
-    if (found && !is_unpaid) return cr_answer_json(request, MHD_HTTP_OK, json);
+    if (found && !is_unpaid) return cr_answer_json(request, CR_HTTP_OK, json);
     if (committee.protocol == CR_PROTOCOL_1)
         return refuse(request, "needs-protocol",
                       "protocol 1 keeps no record of service and pays no rewards");
@@ -132,13 +132,13 @@ static enum MHD_Result serve(struct cr_request *request, const struct view *view
                       : "that epoch has not ended yet");
 }
 
-enum MHD_Result cr_serve_service(struct cr_request *request)
+enum cr_served cr_serve_service(struct cr_request *request)
 {
     return serve(request,
                  &(struct view){"/v1/service/", false, describe_service, describe_seat_service});
 }
 
-enum MHD_Result cr_serve_rewards(struct cr_request *request)
+enum cr_served cr_serve_rewards(struct cr_request *request)
 {
     return serve(request,
                  &(struct view){"/v1/rewards/", true, describe_rewards, describe_seat_rewards});

@@ -51,9 +51,9 @@ static json_t *describe(const struct cr_view *view)
     return json;
 }
 
-static enum MHD_Result refuse_protocol_1(struct cr_request *request)
+static enum cr_served refuse_protocol_1(struct cr_request *request)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_BAD_REQUEST,
+    const struct cr_problem problem = {.status = CR_HTTP_BAD_REQUEST,
                                        .label = cr_result_label(CR_RESULT_NEEDS_PROTOCOL),
                                        .title = "The request is refused",
                                        .outcome = cr_outcome_of_absence(request)};
@@ -63,19 +63,19 @@ static enum MHD_Result refuse_protocol_1(struct cr_request *request)
         "hold, which 'creto genesis show' prints");
 }
 
-enum MHD_Result cr_serve_settings(struct cr_request *request)
+enum cr_served cr_serve_settings(struct cr_request *request)
 {
     struct cr_entry_committee committee;
     struct cr_view view;
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const bool known = cr_read_view(request, &view) &&
                        cr_validators_stakes(view.context.genesis, view.context.state,
                                             view.epoch.number, &committee);
     json_t *json = known && committee.protocol >= CR_PROTOCOL_2 ? describe(&view) : NULL;
     if (!cr_read_end(request) || !known) {
         json_decref(json);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     if (committee.protocol < CR_PROTOCOL_2) return refuse_protocol_1(request);
-    return cr_answer_json(request, MHD_HTTP_OK, json);
+    return cr_answer_json(request, CR_HTTP_OK, json);
 }

@@ -20,20 +20,18 @@ struct wish {
 };
 
 /* There may be several headers; the first `wait` counts. */
-static enum MHD_Result on_header(void *context, enum MHD_ValueKind kind, const char *name,
-                                 const char *value)
+static bool on_header(void *context, const struct cr_pair *header)
 {
     struct wish *wish = context;
-    (void)kind;
-    if (value && strcasecmp(name, "Prefer") == 0)
-        wish->found = cr_prefer_find_wait(value, &wish->seconds);
-    return wish->found ? MHD_NO : MHD_YES; /* MHD_NO stops the iteration */
+    if (header->value && strcasecmp(header->name, "Prefer") == 0)
+        wish->found = cr_prefer_find_wait(header->value, &wish->seconds);
+    return !wish->found;
 }
 
 static uint64_t wait_us(struct cr_request *request)
 {
     struct wish wish = {0};
-    (void)MHD_get_connection_values(request->connection, MHD_HEADER_KIND, on_header, &wish);
+    request->transport->visit(request, CR_HEADERS, on_header, &wish);
     return (wish.seconds < CR_WAIT_SECONDS_MAX ? wish.seconds : CR_WAIT_SECONDS_MAX) *
            UINT64_C(1000000);
 }
@@ -162,21 +160,21 @@ static json_t *describe(struct cr_request *request, const struct cr_submitted *s
 
 static unsigned status_of_rejection(enum cr_result result)
 {
-    if (result == CR_RESULT_BAD_SIGNATURE) return MHD_HTTP_UNAUTHORIZED;
+    if (result == CR_RESULT_BAD_SIGNATURE) return CR_HTTP_UNAUTHORIZED;
     if (result == CR_RESULT_MALFORMED || result == CR_RESULT_NEEDS_PROTOCOL)
-        return MHD_HTTP_BAD_REQUEST;
-    if (result == CR_RESULT_OVER_QUOTA) return MHD_HTTP_TOO_MANY_REQUESTS;
-    return 422;
+        return CR_HTTP_BAD_REQUEST;
+    if (result == CR_RESULT_OVER_QUOTA) return CR_HTTP_TOO_MANY_REQUESTS;
+    return CR_HTTP_UNPROCESSABLE_CONTENT;
 }
 
-static enum MHD_Result answer_single(struct cr_request *request)
+static enum cr_served answer_single(struct cr_request *request)
 {
     const struct cr_submitted *s = &request->submitted[0];
     const struct cr_api_backend *backend = &request->api->config.backend;
     struct cr_problem problem = {.outcome = outcome_of(s), .id = &s->wait->id};
     if (s->answer == CR_SUBMIT_PRUNED) return cr_answer_pruned_tx(request, &s->wait->id);
     if (s->answer == CR_SUBMIT_FULL) {
-        problem.status = MHD_HTTP_TOO_MANY_REQUESTS;
+        problem.status = CR_HTTP_TOO_MANY_REQUESTS;
         problem.label = "overloaded";
         problem.title = "Too many transactions wait";
         problem.retry_after = 1;
@@ -187,7 +185,7 @@ static enum MHD_Result answer_single(struct cr_request *request)
     if (s->answer == CR_SUBMIT_UNAVAILABLE) {
         struct cr_node_status status;
         backend->status(backend->context, &status);
-        problem.status = MHD_HTTP_SERVICE_UNAVAILABLE;
+        problem.status = CR_HTTP_SERVICE_UNAVAILABLE;
         problem.label = "unavailable";
         problem.title = "The node takes no transactions now";
         problem.retry_after = 2;
@@ -202,7 +200,7 @@ static enum MHD_Result answer_single(struct cr_request *request)
         problem.title = "The transaction is rejected";
         return cr_answer_problem(request, &problem, "%s", cr_result_text(s->wait->result));
     }
-    return cr_answer_json(request, s->wait->done ? MHD_HTTP_OK : MHD_HTTP_ACCEPTED,
+    return cr_answer_json(request, s->wait->done ? CR_HTTP_OK : CR_HTTP_ACCEPTED,
                           describe(request, s));
 }
 
@@ -227,7 +225,7 @@ static void find_times(struct cr_request *request)
     }
 }
 
-static enum MHD_Result answer(struct cr_request *request)
+static enum cr_served answer(struct cr_request *request)
 {
     cr_request_leave(request);
     find_times(request);
@@ -238,7 +236,7 @@ static enum MHD_Result answer(struct cr_request *request)
         json_array_append_new(list, describe(request, &request->submitted[i]));
         all = all && (request->waiter.entries[i].done || request->submitted[i].malformed);
     }
-    return cr_answer_json(request, all ? MHD_HTTP_OK : MHD_HTTP_ACCEPTED,
+    return cr_answer_json(request, all ? CR_HTTP_OK : CR_HTTP_ACCEPTED,
                           json_pack("{s:o}", "results", list));
 }
 
@@ -256,18 +254,18 @@ void cr_request_park(void *context)
     request->at_work = false;
 }
 
-static enum MHD_Result wait_or_answer(struct cr_request *request)
+static enum cr_served wait_or_answer(struct cr_request *request)
 {
     request->parked_once = true;
     cr_upload_free(request); /* it may wait for a minute */
-    if (cr_waiters_park(request->api->waiters, &request->waiter, cr_request_park)) return MHD_YES;
+    if (cr_waiters_park(request->api->waiters, &request->waiter, cr_request_park)) return CR_SERVED;
     return answer(request);
 }
 
-static enum MHD_Result refuse(struct cr_request *request, unsigned status, const char *label,
-                              const char *why)
+static enum cr_served refuse(struct cr_request *request, unsigned status, const char *label,
+                             const char *why)
 {
-    const bool full = status == MHD_HTTP_TOO_MANY_REQUESTS; /* it may have been sent before */
+    const bool full = status == CR_HTTP_TOO_MANY_REQUESTS; /* it may have been sent before */
     const struct cr_problem problem = {.status = status,
                                        .label = label,
                                        .title = "The request is refused",
@@ -300,22 +298,22 @@ static size_t read_json(const struct cr_request *request, uint8_t *bytes, struct
     return cr_json_refuse(why, "the transaction breaks a limit of the binary form");
 }
 
-static enum MHD_Result submit_json(struct cr_request *request)
+static enum cr_served submit_json(struct cr_request *request)
 {
     char why[CR_JSON_WHY_BYTES];
     struct cr_tx tx = {0};
     request->single = true;
     uint8_t *bytes = make_room(request, 1) ? malloc(CR_TX_BYTES_MAX) : NULL;
-    if (!bytes) return MHD_NO;
+    if (!bytes) return CR_NOT_SERVED;
     const size_t count = read_json(request, bytes, &tx, why);
     if (count == 0) {
         free(bytes);
-        return refuse(request, MHD_HTTP_BAD_REQUEST, "malformed", why);
+        return refuse(request, CR_HTTP_BAD_REQUEST, "malformed", why);
     }
     request->waiter.entries[0].id = tx.id;
     if (!join(request)) {
         free(bytes);
-        return refuse(request, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
+        return refuse(request, CR_HTTP_TOO_MANY_REQUESTS, "overloaded",
                       "too many requests wait; try again later");
     }
     struct cr_submission one;
@@ -358,15 +356,15 @@ static void decode_batch(struct cr_request *request, struct cr_tx *txs, struct c
     }
 }
 
-static enum MHD_Result submit_batch(struct cr_request *request)
+static enum cr_served submit_batch(struct cr_request *request)
 {
     const uint32_t count = count_batch(request);
     if (count == 0) {
-        return refuse(request, MHD_HTTP_BAD_REQUEST, "malformed",
+        return refuse(request, CR_HTTP_BAD_REQUEST, "malformed",
                       "the body must be {length u32 little-endian, transaction} repeated 1 to 4096 "
                       "times, with nothing left over");
     }
-    if (!make_room(request, count)) return MHD_NO;
+    if (!make_room(request, count)) return CR_NOT_SERVED;
     struct cr_tx *txs = calloc(count, sizeof *txs);
     struct cr_hash_input *views = calloc(count, sizeof *views);
     struct cr_submission *list = calloc(count, sizeof *list);
@@ -377,21 +375,20 @@ static enum MHD_Result submit_batch(struct cr_request *request)
     free(list);
     free(views);
     free(txs);
-    if (!room) return MHD_NO;
+    if (!room) return CR_NOT_SERVED;
     if (!joined)
-        return refuse(request, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
+        return refuse(request, CR_HTTP_TOO_MANY_REQUESTS, "overloaded",
                       "too many transactions wait; try again later");
     return wait_or_answer(request);
 }
 
-enum MHD_Result cr_serve_submit(struct cr_request *request)
+enum cr_served cr_serve_submit(struct cr_request *request)
 {
     if (request->parked_once) return answer(request);
-    const char *type =
-        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, "Content-Type");
+    const char *type = cr_request_find(request, CR_HEADERS, "Content-Type").value;
     if (type && strncasecmp(type, "application/octet-stream", 24) == 0)
         return submit_batch(request);
     if (type && strncasecmp(type, "application/json", 16) == 0) return submit_json(request);
-    return refuse(request, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE, "media-type",
+    return refuse(request, CR_HTTP_UNSUPPORTED_MEDIA_TYPE, "media-type",
                   "Content-Type must be application/json or application/octet-stream");
 }

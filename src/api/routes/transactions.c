@@ -46,9 +46,9 @@ static json_t *row_json(struct cr_state_reader *reader, const struct cr_hash *id
                      "outcome", "definite", "operations", op_results_json(row));
 }
 
-static enum MHD_Result answer_unknown(struct cr_request *request, const struct cr_hash *id)
+static enum cr_served answer_unknown(struct cr_request *request, const struct cr_hash *id)
 {
-    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                        .label = "unknown-transaction",
                                        .title = "Not known here",
                                        .outcome = "unknown",
@@ -69,17 +69,16 @@ static enum MHD_Result answer_unknown(struct cr_request *request, const struct c
                              "validator: sending it again is safe");
 }
 
-static enum MHD_Result answer_pending(struct cr_request *request, const struct cr_hash *id)
+static enum cr_served answer_pending(struct cr_request *request, const struct cr_hash *id)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
-    bool ordered;
-    if (!backend->pending(backend->context, id, &ordered)) return answer_unknown(request, id);
-    return cr_answer_json(request, MHD_HTTP_OK,
+    if (!backend->pending(backend->context, id)) return answer_unknown(request, id);
+    return cr_answer_json(request, CR_HTTP_OK,
                           json_pack("{s:o, s:s, s:s}", "id", cr_json_id(id), "state", "received",
                                     "outcome", "unknown"));
 }
 
-enum MHD_Result cr_serve_tx(struct cr_request *request)
+enum cr_served cr_serve_tx(struct cr_request *request)
 {
     struct cr_hash id;
     if (!cr_param_id(request, "/v1/transactions/", &id))
@@ -87,7 +86,7 @@ enum MHD_Result cr_serve_tx(struct cr_request *request)
     struct cr_tx_row *row = malloc(sizeof *row);
     if (!row || !cr_read_begin(request)) {
         free(row);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     const bool found = cr_state_reader_tx(request->api->reader, &id, row);
     const bool pruned = found && !cr_tx_row_is_outcome(row, cr_request_floor(request));
@@ -96,14 +95,14 @@ enum MHD_Result cr_serve_tx(struct cr_request *request)
     free(row);
     if (!good) {
         json_decref(json);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     if (pruned) return cr_answer_pruned_tx(request, &id);
-    if (found) return cr_answer_json(request, MHD_HTTP_OK, json);
+    if (found) return cr_answer_json(request, CR_HTTP_OK, json);
     return answer_pending(request, &id);
 }
 
-enum MHD_Result cr_serve_query(struct cr_request *request)
+enum cr_served cr_serve_query(struct cr_request *request)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
     const size_t count = request->body_count / CR_HASH_BYTES;
@@ -114,11 +113,10 @@ enum MHD_Result cr_serve_query(struct cr_request *request)
     if (!rows || !row || !cr_read_begin(request)) {
         free(rows);
         free(row);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
     for (size_t i = 0; i < count; i++) {
         struct cr_hash id;
-        bool ordered;
         uint8_t *out = rows + i * QUERY_ROW_BYTES;
         memcpy(id.bytes, request->body + i * CR_HASH_BYTES, CR_HASH_BYTES);
         if (cr_state_reader_tx(request->api->reader, &id, row) &&
@@ -127,14 +125,14 @@ enum MHD_Result cr_serve_query(struct cr_request *request)
             out[1] = (uint8_t)row->result;
             cr_store_le(out + 4, row->position, 4);
             cr_store_le(out + 8, row->commit_index, 8);
-        } else if (backend->pending(backend->context, &id, &ordered)) {
+        } else if (backend->pending(backend->context, &id)) {
             out[0] = QUERY_PENDING;
         }
     }
-    const enum MHD_Result result =
-        cr_read_end(request) ? cr_answer_text(request, MHD_HTTP_OK, "application/octet-stream",
+    const enum cr_served result =
+        cr_read_end(request) ? cr_answer_text(request, CR_HTTP_OK, "application/octet-stream",
                                               (const char *)rows, count * QUERY_ROW_BYTES)
-                             : MHD_NO;
+                             : CR_NOT_SERVED;
     free(rows);
     free(row);
     return result;
@@ -179,12 +177,15 @@ static bool find_proposal(struct cr_state_reader *reader, struct contents *c)
     return true;
 }
 
-/* CR_ERR_EXISTS: it is in c->tx. CR_OK: no commit has it. */
+/* CR_ERR_EXISTS: it is in c->tx. CR_OK: no commit has it, or it is pruned. */
 static enum cr_err find_tx(struct cr_request *request, struct contents *c)
 {
     c->has_row = cr_state_reader_tx(request->api->reader, &c->id, &c->row);
     if (find_proposal(request->api->reader, c)) return CR_ERR_EXISTS;
-    if (!c->has_row || c->row.commit_index <= cr_request_floor(request)) return CR_OK;
+    const uint64_t floor = cr_request_floor(request);
+    /* The log may have an expired copy of a transaction that was executed before the floor. */
+    if (!c->has_row || c->row.commit_index <= floor || !cr_tx_row_is_outcome(&c->row, floor))
+        return CR_OK;
     c->walk.log = request->api->config.backend.log;
     c->walk.reader = request->api->reader;
     c->walk.visit = compare_tx;
@@ -204,13 +205,12 @@ static json_t *contents_json(struct cr_state_reader *reader, struct contents *c)
     return json;
 }
 
-static enum MHD_Result answer_no_contents(struct cr_request *request, const struct contents *c)
+static enum cr_served answer_no_contents(struct cr_request *request, const struct contents *c)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
-    bool ordered;
-    if (!c->has_row && !backend->pending(backend->context, &c->id, &ordered))
+    if (!c->has_row && !backend->pending(backend->context, &c->id))
         return answer_unknown(request, &c->id);
-    const struct cr_problem problem = {.status = MHD_HTTP_NOT_FOUND,
+    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                        .label = "no-contents",
                                        .title = "Not in a commit",
                                        .outcome = c->has_row ? "definite" : "unknown",
@@ -225,16 +225,16 @@ static enum MHD_Result answer_no_contents(struct cr_request *request, const stru
                                         : "the transaction waits for a commit; ask again");
 }
 
-static enum MHD_Result answer_contents(struct cr_request *request, struct contents *c)
+static enum cr_served answer_contents(struct cr_request *request, struct contents *c)
 {
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const enum cr_err err = find_tx(request, c);
     json_t *json = err == CR_ERR_EXISTS ? contents_json(request->api->reader, c) : NULL;
     if (!cr_read_end(request)) {
         json_decref(json);
-        return MHD_NO;
+        return CR_NOT_SERVED;
     }
-    if (err == CR_ERR_EXISTS) return cr_answer_json(request, MHD_HTTP_OK, json);
+    if (err == CR_ERR_EXISTS) return cr_answer_json(request, CR_HTTP_OK, json);
     const uint64_t floor = cr_request_floor(request); /* it may have risen meanwhile */
     if (c->has_row && !cr_tx_row_is_outcome(&c->row, floor))
         return cr_answer_pruned_tx(request, &c->id);
@@ -243,15 +243,15 @@ static enum MHD_Result answer_contents(struct cr_request *request, struct conten
     return err == CR_OK ? answer_no_contents(request, c) : cr_answer_unreadable(request);
 }
 
-enum MHD_Result cr_serve_contents(struct cr_request *request)
+enum cr_served cr_serve_contents(struct cr_request *request)
 {
     struct cr_hash id;
     if (!cr_param_id_between(request, "/v1/transactions/", "/contents", &id))
         return cr_answer_malformed(request, "a transaction id is 64 hexadecimal digits");
     struct contents *contents = malloc(sizeof *contents);
-    if (!contents) return MHD_NO;
+    if (!contents) return CR_NOT_SERVED;
     contents->id = id;
-    const enum MHD_Result result = answer_contents(request, contents);
+    const enum cr_served result = answer_contents(request, contents);
     free(contents);
     return result;
 }

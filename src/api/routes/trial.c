@@ -54,16 +54,16 @@ static json_t *try_proposal(struct cr_request *request, struct cr_view *view,
     return run(&context);
 }
 
-enum MHD_Result cr_serve_trial(struct cr_request *request)
+enum cr_served cr_serve_trial(struct cr_request *request)
 {
     struct cr_view view;
     struct cr_tx tx;
     if (request->body_count == 0 ||
         cr_tx_decode_unsigned(request->body, request->body_count, &tx) != CR_OK)
         return cr_answer_malformed(request, "the body must be the signed part of a transaction");
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     json_t *json = cr_read_view(request, &view) ? try_proposal(request, &view, &tx) : NULL;
-    if (cr_read_end(request) && json != NULL) return cr_answer_json(request, MHD_HTTP_OK, json);
+    if (cr_read_end(request) && json != NULL) return cr_answer_json(request, CR_HTTP_OK, json);
     json_decref(json);
-    return MHD_NO;
+    return CR_NOT_SERVED;
 }

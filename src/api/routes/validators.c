@@ -176,12 +176,12 @@ static json_t *describe(const struct cr_view *view)
     return json;
 }
 
-enum MHD_Result cr_serve_validators(struct cr_request *request)
+enum cr_served cr_serve_validators(struct cr_request *request)
 {
     struct cr_view view;
-    if (!cr_read_begin(request)) return MHD_NO;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
     json_t *json = cr_read_view(request, &view) ? describe(&view) : NULL;
-    if (cr_read_end(request) && json) return cr_answer_json(request, MHD_HTTP_OK, json);
+    if (cr_read_end(request) && json) return cr_answer_json(request, CR_HTTP_OK, json);
     json_decref(json);
-    return MHD_NO;
+    return CR_NOT_SERVED;
 }

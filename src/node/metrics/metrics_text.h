@@ -3,6 +3,7 @@
 #ifndef CR_NODE_METRICS_METRICS_TEXT_H
 #define CR_NODE_METRICS_METRICS_TEXT_H
 
+#include "api/text.h"
 #include "node/metrics/metric_table.h"
 
 /* "histogram", "summary", "counter" if its name ends with _total, or else "gauge". */

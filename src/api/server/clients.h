@@ -5,13 +5,13 @@
  * answered. Connections that wait for an answer are never evicted, and may fill at most three
  * quarters of the slots. So a thousand idle or demanding clients cannot lock out a health check.
  * Only the server thread calls these functions. */
-#ifndef CR_API_CLIENTS_H
-#define CR_API_CLIENTS_H
+#ifndef CR_API_SERVER_CLIENTS_H
+#define CR_API_SERVER_CLIENTS_H
 
 #include "base/base.h"
 
 /* In eviction order. */
-enum cr_client_state {
+enum cr_api_client_state {
     CR_CLIENT_ANSWERED = 0,
     CR_CLIENT_NEW,     /* has sent no whole request yet */
     CR_CLIENT_SENDING, /* its answer is being sent */
@@ -19,26 +19,26 @@ enum cr_client_state {
     CR_CLIENT_STATES,
 };
 
-struct cr_client {
+struct cr_api_client {
     int fd;
-    enum cr_client_state state;
-    struct cr_client *older, *newer;
+    enum cr_api_client_state state;
+    struct cr_api_client *older, *newer;
 };
 
 struct cr_clients {
     uint32_t max; /* set by the owner, at least 4 */
     uint32_t count, waiting;
     struct {
-        struct cr_client *oldest, *newest;
+        struct cr_api_client *oldest, *newest;
     } lists[CR_CLIENT_STATES];
 };
 
 /* A new connection; may close another one. */
-void cr_clients_add(struct cr_clients *clients, struct cr_client *client, int fd);
-void cr_clients_remove(struct cr_clients *clients, struct cr_client *client);
+void cr_clients_add(struct cr_clients *clients, struct cr_api_client *client, int fd);
+void cr_clients_remove(struct cr_clients *clients, struct cr_api_client *client);
 /* False: too many wait already, and nothing has changed. */
-CR_MUST_CHECK bool cr_clients_wait(struct cr_clients *clients, struct cr_client *client);
-void cr_clients_move(struct cr_clients *clients, struct cr_client *client,
-                     enum cr_client_state state);
+CR_MUST_CHECK bool cr_clients_wait(struct cr_clients *clients, struct cr_api_client *client);
+void cr_clients_move(struct cr_clients *clients, struct cr_api_client *client,
+                     enum cr_api_client_state state);
 
 #endif

@@ -6,12 +6,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "api/clients.h"
+#include "api/server/clients.h"
 
 enum { MAX = 8, ALL = MAX + 2 };
 
 static struct cr_clients clients;
-static struct cr_client members[ALL];
+static struct cr_api_client members[ALL];
 static int ours[ALL], theirs[ALL];
 
 static void connect_one(uint32_t i)

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "api/clients.h"
+#include "api/server/clients.h"
 
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
-static void append(struct cr_clients *clients, struct cr_client *client, enum cr_client_state state)
+static void append(struct cr_clients *clients, struct cr_api_client *client,
+                   enum cr_api_client_state state)
 {
     client->state = state;
     client->newer = NULL;
@@ -17,9 +18,9 @@ static void append(struct cr_clients *clients, struct cr_client *client, enum cr
     if (state == CR_CLIENT_WAITING) clients->waiting++;
 }
 
-static void take_out(struct cr_clients *clients, struct cr_client *client)
+static void take_out(struct cr_clients *clients, struct cr_api_client *client)
 {
-    const enum cr_client_state state = client->state;
+    const enum cr_api_client_state state = client->state;
     if (client->older)
         client->older->newer = client->newer;
     else
@@ -32,7 +33,7 @@ static void take_out(struct cr_clients *clients, struct cr_client *client)
 }
 
 /* Whether the client has sent bytes that the server has not read yet. */
-static bool has_sent(const struct cr_client *client)
+static bool has_sent(const struct cr_api_client *client)
 {
     int bytes = 0;
     return ioctl(client->fd, FIONREAD, &bytes) == 0 && bytes > 0;
@@ -42,7 +43,7 @@ static bool has_sent(const struct cr_client *client)
 static void close_one(struct cr_clients *clients)
 {
     for (uint32_t state = 0; state < CR_CLIENT_WAITING; state++) {
-        struct cr_client *client = clients->lists[state].oldest;
+        struct cr_api_client *client = clients->lists[state].oldest;
         while (client && has_sent(client))
             client = client->newer;
         if (!client) continue;
@@ -53,7 +54,7 @@ static void close_one(struct cr_clients *clients)
     }
 }
 
-void cr_clients_add(struct cr_clients *clients, struct cr_client *client, int fd)
+void cr_clients_add(struct cr_clients *clients, struct cr_api_client *client, int fd)
 {
     if (clients->count >= clients->max) close_one(clients);
     clients->count++;
@@ -61,13 +62,13 @@ void cr_clients_add(struct cr_clients *clients, struct cr_client *client, int fd
     append(clients, client, CR_CLIENT_NEW);
 }
 
-void cr_clients_remove(struct cr_clients *clients, struct cr_client *client)
+void cr_clients_remove(struct cr_clients *clients, struct cr_api_client *client)
 {
     take_out(clients, client);
     clients->count--;
 }
 
-bool cr_clients_wait(struct cr_clients *clients, struct cr_client *client)
+bool cr_clients_wait(struct cr_clients *clients, struct cr_api_client *client)
 {
     if (client->state == CR_CLIENT_WAITING) return true;
     if (clients->waiting >= clients->max - clients->max / 4) return false;
@@ -75,8 +76,8 @@ bool cr_clients_wait(struct cr_clients *clients, struct cr_client *client)
     return true;
 }
 
-void cr_clients_move(struct cr_clients *clients, struct cr_client *client,
-                     enum cr_client_state state)
+void cr_clients_move(struct cr_clients *clients, struct cr_api_client *client,
+                     enum cr_api_client_state state)
 {
     take_out(clients, client);
     append(clients, client, state);

@@ -12,22 +12,34 @@
 enum { DECIMALS_MAX = 9, PACE_COMMITS = 64 };
 
 static struct cr_urls *nodes;
+static json_t *settings;
 
 void cr_network_use(struct cr_urls *urls)
 {
     nodes = urls;
 }
 
-json_t *cr_network_ask(const char *path)
+/* False: no node has answered. *answer is NULL also if there is no such thing. */
+static bool call(const char *path, json_t **answer, struct cr_client_failure *failure)
 {
     const struct cr_http_request request = {.method = "GET", .path = path};
-    struct cr_client_failure failure;
-    json_t *answer = NULL;
     int status = 0;
-    if (cr_client_call(nodes, &request, &status, &answer, &failure) == CR_OK && status == 200)
-        return answer;
-    json_decref(answer);
-    return NULL;
+    *answer = NULL;
+    if (cr_client_call(nodes, &request, &status, answer, failure) != CR_OK) return false;
+    if (status == 200) return true;
+    json_decref(*answer);
+    *answer = NULL;
+    (void)snprintf(failure->text, sizeof failure->text, "the node answers %d to GET %s", status,
+                   path);
+    return status == 404;
+}
+
+json_t *cr_network_ask(const char *path)
+{
+    struct cr_client_failure failure;
+    json_t *answer;
+    (void)call(path, &answer, &failure);
+    return answer;
 }
 
 static const json_t *ask_once(const char *path, json_t **kept)
@@ -39,8 +51,7 @@ static const json_t *ask_once(const char *path, json_t **kept)
 
 static uint64_t setting(const char *name)
 {
-    static json_t *answer;
-    return cr_client_number(json_object_get(ask_once("/v1/settings", &answer), "settings"), name);
+    return cr_client_number(json_object_get(ask_once("/v1/settings", &settings), "settings"), name);
 }
 
 /* ---- amounts ---- */
@@ -66,16 +77,16 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
 {
     uint32_t written = 0;
     struct cr_client_failure failure;
-    const bool is_amount = cr_amount_read(word, units, &written);
-    if (is_amount && written == 0 && or_units) return CR_EXIT_OK;
-    if (is_amount && cr_client_prefer_ready(nodes, &failure) != CR_OK)
-        return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", failure.text);
-    if (is_amount && written == decimals()) return CR_EXIT_OK;
-    if (!is_amount)
+    if (!cr_amount_read(word, units, &written))
         return cr_cli_fail(
             CR_EXIT_USAGE,
             "'%s' is not an amount: write digits, such as 250, or 10.50 on a network with decimals",
             word);
+    if (written == 0 && or_units) return CR_EXIT_OK;
+    if (cr_client_prefer_ready(nodes, &failure) != CR_OK ||
+        !call("/v1/settings", &settings, &failure))
+        return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", failure.text);
+    if (written == decimals()) return CR_EXIT_OK;
     if (decimals() == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "'%s': amounts on this network are whole numbers", word);
     return cr_cli_fail(CR_EXIT_USAGE,

@@ -18,13 +18,15 @@ check 'a record comes with a proof' eval '"$creto" proof get a --out "$proof" --
 at=$(jq .commit_index "$proof")
 check 'another node has the commit' wait_until 10 eval '[ "$(effects_of $at)" != null ]'
 effects=$(effects_of "$at")
-check 'the proof holds for its digest' contains "$(verify "$proof" "$effects")" 'value    b'
+check 'the proof holds for its digest' contains "$(verify "$proof" "$effects")" 'value    "b"'
 verify "$proof" "${effects//[0-4]/5}" >/dev/null
 check 'and for no other' equal $? 4
 jq -c '.entry |= sub("62$"; "63")' "$proof" >"$home/forged.json"
 verify "$home/forged.json" "$effects" >/dev/null
 check 'another value is not proven' equal $? 4
-for change in 'key += "\u0000b"' 'commit_index += 1' 'effects_digest = .genesis_id' 'entry += " "'; do
+jq -c '.key += "\u0000b"' "$proof" >"$home/forged.json"
+check 'nor is a key that goes on after a zero byte' contains "$(verify "$home/forged.json" "$effects")" 'does not prove'
+for change in 'key = ""' 'commit_index += 1' 'effects_digest = .genesis_id' 'entry += " "'; do
     jq -c ".$change" "$proof" >"$home/forged.json"
     check "a changed ${change%% *} is named" contains "$(verify "$home/forged.json" "$effects")" "'${change%% *}' is"
 done

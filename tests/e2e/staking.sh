@@ -49,7 +49,7 @@ check 'then the same command works' equal "$(echo '{"op":"put","key":"k","value"
 check 'for the fee' equal "$(balance host)" 7
 
 cp "$home/late/validator.json" "$home/copy.json"
-check 'join needs an amount' contains "$(owner join "$home/copy.json")" '--amount N is missing'
+check 'join needs an amount' contains "$(owner join "$home/copy.json")" 'missing: FILE AMOUNT'
 check 'and the key, or an offer' contains "$(owner join "$home/copy.json" --amount 100)" 'validator offer'
 check 'the right key' contains "$(owner join "$home/copy.json" --amount 100 --home "$home/spare")" 'is not the key'
 ask validator offer --home "$home/late" --owner "$host" >"$home/other.json"
@@ -100,7 +100,7 @@ claimed=$(balance node2)
 check 'and has them' test "$claimed" -gt 0
 check 'a rotation says what stays with the old key' contains \
     "$(ask validator rotate --home "$home/node2" --pending "$home/pending" 2>&1)" \
-    "keeps its balance of $claimed units"
+    "keeps its balance of $claimed;"
 
 is_free() { get 0 /v1/validators | jq -e '.epoch as $e | .validators[] | select(.name == "late") |
     .bonded == 0 and all(.unbondings[]; .withdraw_epoch <= $e)' >/dev/null; }

@@ -11,6 +11,7 @@
 #include "audit/epoch_json.h"
 #include "ledger/validators.h"
 #include "node/node_internal.h"
+#include "node/peers/list_file.h"
 
 enum {
     SECOND_US = 1000 * 1000,
@@ -27,25 +28,15 @@ enum {
 struct reading {
     struct cr_epoch_chain chain;
     struct cr_epoch_proof proof;
-    json_error_t error;
+    uint32_t genesis_seats;
+    char why[CR_JSON_WHY_BYTES];
 };
 
-/* Returns why the file proves nothing; NULL: it does. */
-static const char *read_chain(const struct cr_genesis *genesis, const char *path, struct reading *r)
+static const char *add_certificate(void *context, const json_t *item)
 {
-    json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, &r->error);
-    const char *why = json ? NULL : r->error.text;
-    const size_t count = json_is_array(json) ? json_array_size(json) : 1;
-    cr_epoch_chain_begin(&r->chain, genesis);
-    for (size_t i = 0; !why && i < count; i++) {
-        const json_t *item = json_is_array(json) ? json_array_get(json, i) : json;
-        if (!cr_epoch_proof_from_json(item, genesis->validators_count, &r->proof))
-            why = r->proof.text;
-        else if (!cr_epoch_chain_add(&r->chain, &r->proof))
-            why = r->chain.text;
-    }
-    json_decref(json);
-    return why;
+    struct reading *r = context;
+    if (!cr_epoch_proof_from_json(item, r->genesis_seats, &r->proof)) return r->proof.text;
+    return cr_epoch_chain_add(&r->chain, &r->proof) ? NULL : r->chain.text;
 }
 
 int cr_node_read_epochs_file(struct cr_node *node)
@@ -56,7 +47,9 @@ int cr_node_read_epochs_file(struct cr_node *node)
     if (access(path, F_OK) != 0) return CR_EXIT_OK;
     struct reading *r = calloc(1, sizeof *r);
     if (!r) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
-    const char *why = read_chain(node->genesis, path, r);
+    r->genesis_seats = node->genesis->validators_count;
+    cr_epoch_chain_begin(&r->chain, node->genesis);
+    const char *why = cr_list_file_read(path, add_certificate, r, r->why) ? NULL : r->why;
     if (why) {
         (void)snprintf(text, sizeof text,
                        "'%s' proves nothing: %.200s; remove it, or replace it by the output of "

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/peers/list_file.h"
+
+enum { ITEM_BYTES_MAX = CR_LIST_ITEM_MIB_MAX << 20 };
+
+static char path[] = "/tmp/creto-list-XXXXXX";
+
+static int make_file(void **state)
+{
+    (void)state;
+    return close(mkstemp(path));
+}
+
+static int remove_file(void **state)
+{
+    (void)state;
+    return unlink(path);
+}
+
+static const char *count_item(void *context, const json_t *item)
+{
+    ++*(uint32_t *)context;
+    return json_object_get(item, "bad") ? "it is bad" : NULL;
+}
+
+/* The number of items as text, or why the file is refused. */
+static const char *read_file(const char *name)
+{
+    static char why[CR_JSON_WHY_BYTES];
+    uint32_t count = 0;
+    if (cr_list_file_read(name, count_item, &count, why))
+        (void)snprintf(why, sizeof why, "%u", count);
+    return why;
+}
+
+static const char *read_text(const char *text)
+{
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    assert_int_equal(fwrite(text, 1, strlen(text), file), strlen(text));
+    assert_int_equal(fclose(file), 0);
+    return read_file(path);
+}
+
+static void brackets_and_commas_within_an_item_do_not_end_it(void **state)
+{
+    (void)state;
+    assert_string_equal(read_text(" [ ]\n"), "0");
+    assert_string_equal(read_text("{\"a\": [1, 2]}\n"), "1");
+    assert_string_equal(read_text("\r\n[{\"a\": [{}, {}]},\n {\"}],\": \"\\\"}],\\\\\"}, {}]"),
+                        "3");
+}
+
+static void mistakes_are_named(void **state)
+{
+    (void)state;
+    assert_string_equal(read_text(""), "item 1: it is empty");
+    assert_string_equal(read_text("[{},]"), "item 2: it is empty");
+    assert_string_equal(read_text("[{}, {}"), "it ends within item 2");
+    assert_string_equal(read_text("{} [{}]"), "there is text before its list");
+    assert_string_equal(read_text("[{}] {}"), "there is text behind its list");
+    assert_string_equal(read_text("[{}, {\"bad\": 1}, {}]"), "item 2: it is bad");
+    assert_non_null(strstr(read_text("[{\"a\": 1, \"a\": 2}]"), "item 1: line 1: duplicate"));
+    assert_string_equal(read_file("/"), "Is a directory");
+}
+
+/* Three items of the largest size are read; one more byte in an item is too much. */
+static void the_limit_is_for_an_item_and_not_for_the_list(void **state)
+{
+    (void)state;
+    static char text[3 * (ITEM_BYTES_MAX + 1) + 2];
+    memset(text, ' ', sizeof text - 1);
+    for (size_t i = 0; i < 3; i++)
+        memcpy(text + i * (ITEM_BYTES_MAX + 1), i == 0 ? "[{}" : ",{}", 3);
+    text[sizeof text - 2] = ']';
+    assert_string_equal(read_text(text), "3");
+    memcpy(text + ITEM_BYTES_MAX + 1, " ,{}", 4);
+    assert_string_equal(read_text(text), "item 1 is larger than 4 MiB");
+}
+
+static void files_without_an_end_are_refused(void **state)
+{
+    (void)state;
+    assert_string_equal(read_file("/dev/zero"), "item 1 is larger than 4 MiB");
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(mkfifo(path, 0600), 0);
+    assert_string_equal(read_file(path), "item 1: it is empty");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(brackets_and_commas_within_an_item_do_not_end_it),
+        cmocka_unit_test(mistakes_are_named),
+        cmocka_unit_test(the_limit_is_for_an_item_and_not_for_the_list),
+        cmocka_unit_test(files_without_an_end_are_refused),
+    };
+    return cmocka_run_group_tests(tests, make_file, remove_file);
+}

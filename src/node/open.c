@@ -31,6 +31,19 @@ enum {
 _Static_assert((int)CR_CONFIG_WORKERS_MAX <= (int)CR_WORKERS_MAX,
                "any configured number of workers can start");
 
+/* The first epoch begins at the time of the genesis, and does not end by time before that. */
+static void report_future_genesis(const struct cr_genesis *genesis)
+{
+    const uint64_t ahead_s =
+        (genesis->timestamp_ms - cr_min(genesis->timestamp_ms, cr_wall_ms())) / 1000;
+    if (ahead_s == 0) return;
+    cr_report(CR_LOG_LEVEL_WARN, "node", "genesis-in-future",
+              "ahead_s=%" PRIu64 " text=\"the time of the genesis is %" PRIu64 "d%" PRIu64
+              "h%" PRIu64 "m%" PRIu64 "s in the future, and no epoch ends by time before that; "
+              "correct the clock of this machine, or make the genesis again\"",
+              ahead_s, ahead_s / 86400, ahead_s / 3600 % 24, ahead_s / 60 % 60, ahead_s % 60);
+}
+
 static int open_genesis(struct cr_node *node)
 {
     struct cr_config_failure failure = {0};
@@ -48,6 +61,7 @@ static int open_genesis(struct cr_node *node)
         return cr_node_refuse(CR_EXIT_USAGE, "genesis", text);
     }
     if (err != CR_OK) return cr_node_refuse(CR_EXIT_USAGE, "genesis", failure.text);
+    if (node->phases_before == 0) report_future_genesis(node->genesis);
     return CR_EXIT_OK;
 }
 

@@ -65,6 +65,17 @@ check 'a node without its data does not start' eval '! localnet restart 0 2>/dev
 text=$(grep event=failed "$home/node0/node.log" | sed 's/\\\(.\)/\1/g') # as logfmt has it
 check 'its log names the folder as it is' contains "$text" "there is no log '$home/node0/data/log'"
 mv "$top/away" "$home/node0/data"
+ln -s /dev/zero "$home/node0/epochs.json"
+check 'an endless epochs.json is refused' says 2 'larger than 4 MiB' "$creto" start --home "$home/node0"
+rm "$home/node0/epochs.json"
+check 'a genesis of the past is no reason to warn' eval '! grep -q genesis-in-future "$home/node0/node.log"'
+"$creto" init --home early --name early --address "127.0.0.1:$((p2p_port + 2))" >/dev/null
+"$creto" genesis new --chain early --validator early/validator.json early/genesis.json \
+    --timestamp-ms $((($(date +%s) + 400 * 86400 + 5400) * 1000)) >/dev/null 2>&1
+"$creto" start --home early --set api.listen="127.0.0.1:$((api_port + 2))" 2>early.log &
+started+=($!)
+check 'one of the future is, and the log says how far ahead it is' \
+    wait_until 10 grep -q 'event=genesis-in-future ahead_s=3456.* is 400d1h[23][09]m' early.log
 
 # ---- a damaged list of the network ----
 check 'node 0 starts again' localnet restart 0

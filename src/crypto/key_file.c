@@ -18,7 +18,7 @@
 #include "crypto/keys.h"
 #include "crypto/openssl.h"
 
-/* An ML-DSA-87 key with its seed is 6.8 KiB of PEM. */
+/* An ML-DSA-87 key with seed and expanded form is 6.8 KiB of PEM. */
 enum { FILE_BYTES_MAX = 16 * 1024, PATH_BYTES_MAX = 4096 };
 
 static enum cr_err err_of_errno(void)

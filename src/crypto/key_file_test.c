@@ -2,6 +2,7 @@
 #include "base/unit.h"
 
 #include <fcntl.h>
+#include <openssl/core_names.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <stdio.h>
@@ -151,17 +152,70 @@ static void only_regular_files(void **state)
     cr_secret_key_free(key);
 }
 
-/* Goal: a damaged file is refused or, at worst, still the same key. Method: every prefix, every
- * character replaced. */
+static void write_bio(BIO *bio)
+{
+    char *bytes = NULL;
+    const long count = BIO_get_mem_data(bio, &bytes);
+    assert_true(count > 0);
+    write_file(bytes, (size_t)count);
+    BIO_free(bio);
+}
+
+/* Writes the key of key_of with its seed and its expanded form, as OpenSSL does by default and as
+ * version 0.1.0 did. */
+static void write_both_forms(enum cr_alg alg)
+{
+    uint8_t seed[32] = {9};
+    const OSSL_PARAM params[] = {
+        OSSL_PARAM_octet_string(OSSL_PKEY_PARAM_ML_DSA_SEED, seed, sizeof seed), OSSL_PARAM_END};
+    EVP_PKEY_CTX *context = EVP_PKEY_CTX_new_from_name(NULL, cr_alg_name(alg), NULL);
+    EVP_PKEY *key = NULL;
+    assert_int_equal(EVP_PKEY_keygen_init(context), 1);
+    assert_int_equal(EVP_PKEY_CTX_set_params(context, params), 1);
+    assert_int_equal(EVP_PKEY_generate(context, &key), 1);
+    BIO *bio = BIO_new(BIO_s_mem());
+    assert_int_equal(PEM_write_bio_PKCS8PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL), 1);
+    write_bio(bio);
+    assert_in_range(read_file(), 3000, 8000);
+    EVP_PKEY_free(key);
+    EVP_PKEY_CTX_free(context);
+}
+
+/* Goal: files with both forms load, and a saved file has only the seed. Method: the expected text
+ * is what Python's `cryptography` writes for this seed. */
+static void both_forms_are_loaded_and_the_seed_is_saved(void **state)
+{
+    (void)state;
+    static const char *const lines[] = {
+        "MDQCAQAwCwYJYIZIAWUDBAMRBCKAIAkAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
+        "MDQCAQAwCwYJYIZIAWUDBAMSBCKAIAkAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
+        "MDQCAQAwCwYJYIZIAWUDBAMTBCKAIAkAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"};
+    for (enum cr_alg alg = CR_ALG_MLDSA44; alg <= CR_ALG_MLDSA87; alg++) {
+        struct cr_secret_key *key = NULL;
+        char expected[200];
+        write_both_forms(alg);
+        assert_int_equal(cr_secret_key_load(path, &key), CR_OK);
+        assert_int_equal(unlink(path), 0);
+        assert_int_equal(cr_secret_key_save(key, path), CR_OK);
+        cr_secret_key_free(key);
+        (void)read_file();
+        (void)snprintf(expected, sizeof expected,
+                       "-----BEGIN %s-----\n%s\nAAAAAAAA\n-----END %s-----\n", PEM_STRING_PKCS8INF,
+                       lines[alg - CR_ALG_MLDSA44], PEM_STRING_PKCS8INF);
+        assert_string_equal(text, expected);
+    }
+}
+
+/* Goal: a damaged file with both forms is refused or, at worst, still the same key. A seed alone
+ * has no such check: any 32 bytes are a key. Method: prefixes, and replaced characters. */
 static void damaged_files(void **state)
 {
     (void)state;
     struct cr_secret_key *key = key_of(CR_ALG_MLDSA44);
     static struct cr_public_key expected, got;
     cr_secret_key_public(key, &expected);
-    (void)unlink(path);
-    assert_int_equal(cr_secret_key_save(key, path), CR_OK);
     cr_secret_key_free(key);
+    write_both_forms(CR_ALG_MLDSA44);
     const size_t count = read_file();
     for (size_t cut = 0; cut + 1 < count; cut += 13) {
         write_file(text, cut);
@@ -182,15 +236,6 @@ static void damaged_files(void **state)
         assert_memory_equal(&got, &expected, sizeof got);
         cr_secret_key_free(loaded);
     }
-}
-
-static void write_bio(BIO *bio)
-{
-    char *bytes = NULL;
-    const long count = BIO_get_mem_data(bio, &bytes);
-    assert_true(count > 0);
-    write_file(bytes, (size_t)count);
-    BIO_free(bio);
 }
 
 /* Goal: other keys and other forms are refused, and nobody is asked for a pass phrase. */
@@ -234,7 +279,7 @@ static void write_pem(const struct cr_secret_key *key, const char *name, const c
     uint8_t der[8192] = {0};
     uint8_t *end = der;
     const int count = i2d_PKCS8_PRIV_KEY_INFO(info, &end);
-    assert_in_range(count, 1000, 8000);
+    assert_in_range(count, 32, 8000);
     BIO *bio = BIO_new(BIO_s_mem());
     assert_true(PEM_write_bio(bio, name, header, der, count + extra) > 0);
     PKCS8_PRIV_KEY_INFO_free(info);
@@ -321,6 +366,7 @@ int main(void)
         cmocka_unit_test(saved_keys_are_loaded),
         cmocka_unit_test(only_private_modes),
         cmocka_unit_test(only_regular_files),
+        cmocka_unit_test(both_forms_are_loaded_and_the_seed_is_saved),
         cmocka_unit_test(damaged_files),
         cmocka_unit_test(other_contents),
         cmocka_unit_test(strict_wrapping),

@@ -20,7 +20,11 @@ static void start(void)
     OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
     OSSL_LIB_CTX *made = OSSL_LIB_CTX_new();
     if (!made) return;
-    if (!OSSL_PROVIDER_load(made, "default")) {
+    OSSL_PROVIDER *provider = OSSL_PROVIDER_load(made, "default");
+    /* Key files hold only the seed, because some libraries read no other form. A key that was
+     * loaded without its seed is written expanded. */
+    if (!provider || !OSSL_PROVIDER_add_conf_parameter(
+                         provider, OSSL_PKEY_PARAM_ML_DSA_OUTPUT_FORMATS, "seed-only,priv-only")) {
         OSSL_LIB_CTX_free(made);
         return;
     }

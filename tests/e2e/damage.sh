@@ -71,6 +71,7 @@ follow() { # follow FILE
         *"move the folder '"*) mv "$(sed "s/.*move the folder '\([^']*\)'.*/\1/" <<<"$text")" "$home/away.$RANDOM" ;;
         *"move it away"*) mv "$(sed "s/.*text=\"[^']*'\([^']*\)'.*/\1/" <<<"$text")" "$home/away.$RANDOM" ;;
         *"delete the file 'guard'"*) rm "$node/keys/guard" ;;
+        *"put your backup"*) cp -p "$home/kept/${1##*/}" "$node/$1" ;;
         *"start again"* | *"restart: "*) ;;
         *) cp -p "$home/kept/${1##*/}" "$node/$1" ;;
     esac

@@ -103,11 +103,12 @@ static enum cr_err refuse_owner(const struct cr_guard *guard, const struct cr_ha
     char wanted[17];
     cr_hex_encode(theirs->bytes, 8, found);
     cr_hex_encode(guard->owner.bytes, 8, wanted);
-    return cr_store_fail(failure, CR_ERR_MISMATCH,
-                         "'%s' guards key %s..., not this key %s...; if this key is the right one, "
-                         "put back from a backup, remove that file and start again: then the other "
-                         "validators are asked what it has signed",
-                         guard->path, found, wanted);
+    return cr_store_fail(
+        failure, CR_ERR_MISMATCH,
+        "'%s' guards key %s..., not this key %s...; if the key file is damaged or "
+        "the wrong one, put your backup of it in its place. If it is the right "
+        "one, remove that guard and start again: then the other validators are asked what it has signed",
+        guard->path, found, wanted);
 }
 
 static enum cr_err load(struct cr_guard *guard, struct cr_store_failure *failure)

@@ -85,6 +85,7 @@ struct cr_validator_plan {
     const char *name;
     const char *address;      /* for other validators */
     const char *api_listen;   /* NULL: the default */
+    const char *p2p_listen;   /* NULL: the default */
     const char *genesis_path; /* NULL: the default */
     uint64_t stake;
 };

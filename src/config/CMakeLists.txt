@@ -3,7 +3,8 @@ find_package(Threads REQUIRED)
 cr_layer(config
     SOURCES address.c config.c config_text.c path.c text_file.c
         genesis/genesis_file.c genesis/genesis_governance.c genesis/genesis_groups.c
-        genesis/genesis_organisations.c genesis/genesis_parameters.c genesis/genesis_profile.c
+        genesis/genesis_organisations.c genesis/genesis_owners.c genesis/genesis_parameters.c
+        genesis/genesis_profile.c
     TESTS config_test.c
         genesis/genesis_file_test.c genesis/genesis_organisations_test.c
     USES base crypto wire ledger os json LIBS cr_dep_inih cr_dep_jansson Threads::Threads)

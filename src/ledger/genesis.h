@@ -94,6 +94,7 @@ struct cr_genesis {
     uint32_t organisations_count, prefixes_count;
     struct cr_genesis_organisation organisations[CR_GENESIS_ORGANISATIONS_MAX];
     struct cr_genesis_prefix prefixes[CR_GENESIS_PREFIXES_MAX];
+    struct cr_hash owners[CR_VALIDATORS_MAX]; /* by seat; zero: the account of the consensus key */
 };
 
 #endif

@@ -6,6 +6,8 @@
 
 #include "cli/account_word.h"
 #include "cli/assignments.h"
+#include "cli/quantity.h"
+#include "cli/setup/genesis_accounts.h"
 #include "cli/setup/genesis_quotas.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
@@ -14,33 +16,9 @@
 #include "os/clock.h"
 #include "wire/commit.h"
 #include "json/group.h"
+#include "json/members.h"
 
-/* "FILE=BALANCE" */
-static int add_account(const char *text, struct cr_genesis *genesis)
-{
-    const char *equals = strrchr(text, '=');
-    char path[CR_PATH_BYTES_MAX], *end = NULL;
-    if (equals == NULL || equals == text || equals[1] < '0' || equals[1] > '9') {
-        return cr_cli_fail(CR_EXIT_USAGE, "--account: '%s' is not FILE=BALANCE", text);
-    }
-    const size_t bytes = (size_t)(equals - text);
-    if (bytes >= sizeof path) return cr_cli_fail(CR_EXIT_USAGE, "--account: the path is too long");
-    memcpy(path, text, bytes);
-    path[bytes] = 0;
-    const unsigned long long balance = strtoull(equals + 1, &end, 10);
-    if (*end != 0 || balance > INT64_MAX) {
-        return cr_cli_fail(CR_EXIT_USAGE, "--account: %s is not a balance below 2^63", equals + 1);
-    }
-    if (genesis->accounts_count == CR_GENESIS_ACCOUNTS_MAX) {
-        return cr_cli_fail(CR_EXIT_USAGE, "--account: more than %d", CR_GENESIS_ACCOUNTS_MAX);
-    }
-    struct cr_genesis_account *account = &genesis->accounts[genesis->accounts_count++];
-    account->balance = balance;
-    return cr_cli_public_key_load(path, &account->key);
-}
-
-static int gather(const struct cr_words *validators, const struct cr_words *accounts,
-                  struct cr_genesis *genesis)
+static int add_validators(const struct cr_words *validators, struct cr_genesis *genesis)
 {
     if (validators->count > CR_VALIDATORS_MAX) {
         return cr_cli_fail(CR_EXIT_USAGE, "--validator: more than %d", CR_VALIDATORS_MAX);
@@ -50,11 +28,18 @@ static int gather(const struct cr_words *validators, const struct cr_words *acco
         const int code = cr_cli_validator_load(validators->list[i], &genesis->validators[i]);
         if (code != CR_EXIT_OK) return code;
     }
-    for (uint32_t i = 0; i < accounts->count; i++) {
-        const int code = add_account(accounts->list[i], genesis);
-        if (code != CR_EXIT_OK) return code;
-    }
     return CR_EXIT_OK;
+}
+
+/* A minute is more than clocks that are set differ by. */
+static void warn_of_future(const struct cr_genesis *genesis)
+{
+    char time[CR_CLI_TIME_BYTES];
+    if (genesis->timestamp_ms <= cr_wall_ms() + 60000) return;
+    fprintf(stderr,
+            "warning: the time of this genesis, %s, is in the future; until then no epoch ends by "
+            "time. Check --timestamp-ms, and the clocks of this machine and of its maker\n",
+            cr_cli_time(genesis->timestamp_ms, time));
 }
 
 static int save(struct cr_genesis *genesis, const char *path, bool json)
@@ -69,6 +54,8 @@ static int save(struct cr_genesis *genesis, const char *path, bool json)
               "one can never be replaced\n",
               stderr);
     }
+    cr_cli_warn_of_owners(genesis);
+    warn_of_future(genesis);
     if (json) {
         cr_cli_print_json(json_pack("{s:s,s:s,s:i}", "file", path, "id", id, "validators",
                                     (int)genesis->validators_count));
@@ -85,7 +72,7 @@ struct new_genesis {
     const char *chain, *profile, *protocol, *operator_key, *registrar;
     bool json;
     uint64_t timestamp_ms, epoch_rounds, epoch_ms;
-    struct cr_words out, validators, accounts, settings, groups, organisations, prefixes;
+    struct cr_words out, validators, owners, accounts, settings, groups, organisations, prefixes;
 };
 
 /* Protocol 1 has only accounts with keys. */
@@ -156,8 +143,9 @@ static int make_genesis(const struct new_genesis *new)
         memcpy(genesis->chain, new->chain, strlen(new->chain) + 1);
         code = set_epochs(new, genesis);
         if (code == CR_EXIT_OK) code = cr_assignments_apply(&new->settings, genesis);
-        if (code == CR_EXIT_OK) code = gather(&new->validators, &new->accounts, genesis);
+        if (code == CR_EXIT_OK) code = add_validators(&new->validators, genesis);
         if (code == CR_EXIT_OK) code = add_groups(&new->groups, genesis);
+        if (code == CR_EXIT_OK) code = cr_cli_add_accounts(&new->accounts, &new->owners, genesis);
         if (code == CR_EXIT_OK)
             code = cr_cli_add_quotas(&new->organisations, &new->prefixes, genesis);
         if (code == CR_EXIT_OK) code = set_deciders(new, genesis);
@@ -177,7 +165,9 @@ static const struct cr_option new_options[] = {
                 "the rules; 1 has no governance, stake or pruning (default 2)"),
     CR_OPT_LIST("validator", "FILE", &given.validators,
                 "validator.json of a member; again for each"),
-    CR_OPT_LIST("account", "FILE=N", &given.accounts,
+    CR_OPT_LIST("owner", "NAME=FILE", &given.owners,
+                "key or group that votes for validator NAME and has its money; again for each"),
+    CR_OPT_LIST("account", "FILE=AMOUNT", &given.accounts,
                 "key and first balance of an account; again for each"),
     CR_OPT_TEXT(
         "decider", "ACCOUNT", &given.operator_key,
@@ -254,9 +244,14 @@ static json_t *genesis_json(const struct cr_genesis *genesis)
     json_t *validators = json_array(), *accounts = json_array();
     for (uint32_t i = 0; i < genesis->validators_count; i++) {
         const struct cr_genesis_validator *v = &genesis->validators[i];
-        json_array_append_new(validators,
-                              json_pack("{s:i,s:s,s:s,s:I}", "index", (int)i, "name", v->name,
-                                        "address", v->address, "stake", (json_int_t)v->stake));
+        const struct cr_hash own = cr_public_key_account(&v->consensus_key);
+        const struct cr_hash transport = cr_public_key_account(&v->transport_key);
+        const struct cr_hash *owner = &genesis->owners[i];
+        json_array_append_new(
+            validators, json_pack("{s:i,s:s,s:s,s:I,s:o,s:o,s:o}", "index", (int)i, "name", v->name,
+                                  "address", v->address, "stake", (json_int_t)v->stake, "validator",
+                                  cr_json_id(&own), "transport", cr_json_id(&transport), "owner",
+                                  cr_json_id(cr_hash_is_zero(owner) ? &own : owner)));
     }
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_genesis_account *a = &genesis->accounts[i];
@@ -294,9 +289,58 @@ static void print_changed_settings(const struct cr_genesis *genesis)
     const struct cr_settings presets = cr_settings_of_genesis(&plain);
     for (uint32_t i = 0; i < genesis->settings_count; i++) {
         const struct cr_setting *setting = cr_setting_find(genesis->settings[i].id);
-        if (genesis->settings[i].value != cr_setting_get(&presets, setting))
-            printf("setting   %s=%" PRIu64 "\n", setting->name, genesis->settings[i].value);
+        char text[CR_QUANTITY_BYTES];
+        if (genesis->settings[i].value == cr_setting_get(&presets, setting)) continue;
+        printf(
+            "setting   %s=%s\n", setting->name,
+            cr_quantity_text(genesis->settings[i].value, cr_quantity_unit_of(setting->name), text));
     }
+}
+
+/* Prints the id of an account, and the first validator that it owns. */
+static void print_account(const struct cr_genesis *genesis, const uint8_t *account,
+                          const char *rest)
+{
+    char id[2 * CR_HASH_BYTES + 1];
+    uint32_t seat = 0;
+    while (seat < genesis->validators_count &&
+           memcmp(genesis->owners[seat].bytes, account, CR_HASH_BYTES) != 0)
+        seat++;
+    cr_hex_encode(account, CR_HASH_BYTES, id);
+    printf("%s  %s", id, rest);
+    if (seat < genesis->validators_count) printf("  (owner of %s)", genesis->validators[seat].name);
+    putchar('\n');
+}
+
+static void print_group(const struct cr_genesis *genesis, const struct cr_genesis_group *group)
+{
+    char id[2 * CR_HASH_BYTES + 1], weight[32];
+    printf("group     %s  threshold %" PRIu64 "\n", group_id(group, id), group->threshold);
+    for (uint32_t i = 0; i < group->count; i++) {
+        const uint8_t *member = group->members + (size_t)i * CR_MEMBER_BYTES;
+        (void)snprintf(weight, sizeof weight, "weight %" PRIu64,
+                       cr_load_le(member + CR_HASH_BYTES, 4));
+        fputs("  member  ", stdout);
+        print_account(genesis, member, weight);
+    }
+}
+
+/* A key is shown by its account, as 'creto key list' does for the folder of a validator. */
+static void print_validator(const struct cr_genesis *genesis, uint32_t seat)
+{
+    const struct cr_genesis_validator *v = &genesis->validators[seat];
+    const struct cr_hash own = cr_public_key_account(&v->consensus_key);
+    const struct cr_hash transport = cr_public_key_account(&v->transport_key);
+    char id[2 * CR_HASH_BYTES + 1];
+    printf("%-6u %-20s %-28s %" PRIu64 "\n", seat, v->name, v->address, v->stake);
+    cr_hex_encode(own.bytes, CR_HASH_BYTES, id);
+    printf("       consensus  %s  (its id)\n", id);
+    cr_hex_encode(transport.bytes, CR_HASH_BYTES, id);
+    printf("       transport  %s\n", id);
+    cr_hex_encode(genesis->owners[seat].bytes, CR_HASH_BYTES, id);
+    if (genesis->protocol < CR_PROTOCOL_2) return;
+    printf("       owner      %s\n",
+           cr_hash_is_zero(&genesis->owners[seat]) ? "its consensus key" : id);
 }
 
 static void print_governance(const struct cr_genesis *genesis)
@@ -310,40 +354,40 @@ static void print_governance(const struct cr_genesis *genesis)
            cr_hash_equal(&genesis->operator_account, &validators) ? " (the validators)" : "");
     cr_hex_encode(genesis->registrar.bytes, CR_HASH_BYTES, id);
     if (!cr_hash_is_zero(&genesis->registrar)) printf("registrar %s\n", id);
-    for (uint32_t i = 0; i < genesis->groups_count; i++) {
-        printf("group     %s  threshold %" PRIu64 ", %u members\n",
-               group_id(&genesis->groups[i], id), genesis->groups[i].threshold,
-               genesis->groups[i].count);
-    }
+    for (uint32_t i = 0; i < genesis->groups_count; i++)
+        print_group(genesis, &genesis->groups[i]);
     cr_cli_print_quotas(genesis);
     print_changed_settings(genesis);
 }
 
 static void print_genesis(const struct cr_genesis *genesis)
 {
-    char id[2 * CR_HASH_BYTES + 1], account[2 * CR_HASH_BYTES + 1];
+    char id[2 * CR_HASH_BYTES + 1], time[CR_CLI_TIME_BYTES];
+    char text[CR_QUANTITY_BYTES], idle[CR_QUANTITY_BYTES];
+    const uint32_t decimals = (uint32_t)cr_settings_of_genesis(genesis).token_decimals;
     const struct cr_params *p = &genesis->params;
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
-    printf("id      %s\nchain   %s\nround   %u us, idle %u us, keeps %u rounds\n", id,
-           genesis->chain, p->round_delay_us, p->idle_delay_us, p->gc_depth);
+    printf("id      %s\nchain   %s\ntime    %s\n", id, genesis->chain,
+           cr_cli_time(genesis->timestamp_ms, time));
+    printf("round   %s, idle %s, keeps %u rounds\n", cr_quantity_text(p->round_delay_us, 1, text),
+           cr_quantity_text(p->idle_delay_us, 1, idle), p->gc_depth);
     if (genesis->protocol >= CR_PROTOCOL_2) printf("rules   protocol %u\n", genesis->protocol);
     printf("leaders judged every %u commits\n", p->score_window);
     printf("state   checkpoint every %u commits\n", p->checkpoint_commits);
     if (p->epoch_rounds > 0) printf("epoch   ends after %u rounds\n", p->epoch_rounds);
-    if (p->epoch_ms > 0) printf("epoch   ends after %u ms\n", p->epoch_ms);
+    if (p->epoch_ms > 0)
+        printf("epoch   ends after %s\n", cr_quantity_text(p->epoch_ms, 1000, text));
     printf("limits  transaction lives %u commits, payload %u bytes\n\n", p->tx_ttl_max,
            p->payload_bytes_max);
     printf("%-6s %-20s %-28s %s\n", "index", "validator", "address", "stake");
-    for (uint32_t i = 0; i < genesis->validators_count; i++) {
-        const struct cr_genesis_validator *v = &genesis->validators[i];
-        printf("%-6u %-20s %-28s %" PRIu64 "\n", i, v->name, v->address, v->stake);
-    }
+    for (uint32_t i = 0; i < genesis->validators_count; i++)
+        print_validator(genesis, i);
     print_governance(genesis);
     if (genesis->accounts_count > 0) printf("\n%-64s  %s\n", "account", "balance");
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_hash hash = cr_public_key_account(&genesis->accounts[i].key);
-        cr_hex_encode(hash.bytes, sizeof hash.bytes, account);
-        printf("%s  %" PRIu64 "\n", account, genesis->accounts[i].balance);
+        print_account(genesis, hash.bytes,
+                      cr_amount_text(genesis->accounts[i].balance, decimals, text));
     }
 }
 
@@ -370,6 +414,7 @@ static int run_genesis_show(const struct cr_command *command, int words, char **
     const int code = load(command, words, word, &json, genesis);
     if (code < 0 && json) cr_cli_print_json(genesis_json(genesis));
     if (code < 0 && !json) print_genesis(genesis);
+    if (code < 0) warn_of_future(genesis);
     free(genesis);
     return code < 0 ? CR_EXIT_OK : code;
 }
@@ -394,12 +439,13 @@ static int run_genesis_id(const struct cr_command *command, int words, char **wo
 const struct cr_command cr_genesis_commands[] = {
     {"genesis new", "OUT", run_genesis_new,
      "Write the genesis of a chain from what its members have sent",
-     "  $ creto genesis new genesis.json --chain trade-1 --profile wan \\\n"
-     "        --validator a.json --validator b.json --account client.json=1000000 \\\n"
-     "        --decider board.json\n"
+     "  $ creto genesis new genesis.json --chain trade-1 --account a-owner.json=1000000 \\\n"
+     "        --validator a.json --owner bank-a=a-owner.json \\\n"
+     "        --validator b.json --owner bank-b=b-owner.json\n"
      "\na.json: validator.json made by 'creto init';\n"
-     "client.json, board.json: what 'creto key show --json' printed, or a key file.\n"
-     "Without --decider the validators decide together.\n",
+     "a-owner.json: what 'creto key show --json' printed, or a key file.\n"
+     "Without --decider the validators decide together, each with the key of its owner.\n"
+     "An AMOUNT has the decimals of --set token_decimals, or counts the smallest units.\n",
      NULL},
     {"genesis show", "FILE", run_genesis_show, "Check a genesis file and show what it says",
      "  $ creto genesis show genesis.json\n", NULL},

@@ -9,11 +9,23 @@
 
 #include "cli/audit/epoch.h"
 #include "cli/shell.h"
+#include "config/address.h"
+#include "config/genesis/genesis_file.h"
+#include "config/text_file.h"
+#include "crypto/hash.h"
 #include "store/keys/guard.h"
 
-/* The text of creto.conf: all keys as comments, and lines for the two arguments, unless they are
- * NULL. The caller frees it. */
-static char *make_config_text(const char *api_listen, const char *genesis_path)
+/* NULL: the key keeps its default. */
+static const char *planned_value(const struct cr_validator_plan *plan, const char *key)
+{
+    if (strcmp(key, "api.listen") == 0) return plan->api_listen;
+    if (strcmp(key, "p2p.listen") == 0) return plan->p2p_listen;
+    return strcmp(key, "node.genesis") == 0 ? plan->genesis_path : NULL;
+}
+
+/* The text of creto.conf: all keys as comments, and lines for what the plan sets. The caller frees
+ * it. */
+static char *make_config_text(const struct cr_validator_plan *plan)
 {
     char *text = NULL;
     size_t bytes = 0;
@@ -38,10 +50,8 @@ static char *make_config_text(const char *api_listen, const char *genesis_path)
         /* Relative paths begin in the home folder, so the file needs no HOME. */
         const bool below = strncmp(keys[i].preset, "HOME/", 5) == 0;
         fprintf(out, "# %s\n# %s = %s\n", keys[i].meaning, key, keys[i].preset + (below ? 5 : 0));
-        const bool is_api = strcmp(keys[i].name, "api.listen") == 0;
-        const bool is_genesis = strcmp(keys[i].name, "node.genesis") == 0;
-        if (is_api && api_listen != NULL) fprintf(out, "%s = %s\n", key, api_listen);
-        if (is_genesis && genesis_path != NULL) fprintf(out, "%s = %s\n", key, genesis_path);
+        const char *value = planned_value(plan, keys[i].name);
+        if (value != NULL) fprintf(out, "%s = %s\n", key, value);
     }
     return fclose(out) == 0 ? text : NULL;
 }
@@ -114,9 +124,11 @@ int cr_cli_make_validator(const struct cr_validator_plan *plan, struct cr_genesi
                            "'%s' is not a name: 1 to %d letters, digits, '-', '_', '.'", plan->name,
                            CR_NAME_BYTES_MAX);
     }
-    if (!cr_address_ok(plan->address)) {
+    const char *const addresses[] = {plan->address, plan->api_listen, plan->p2p_listen};
+    for (uint32_t i = 0; i < CR_COUNT_OF(addresses); i++) {
+        if (addresses[i] == NULL || cr_address_ok(addresses[i])) continue;
         return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not an address; write it like a.example:7000",
-                           plan->address);
+                           addresses[i]);
     }
     if (!cr_path_join(keys, plan->home, "keys")) {
         return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", plan->home);
@@ -139,7 +151,7 @@ int cr_cli_make_validator(const struct cr_validator_plan *plan, struct cr_genesi
             cr_cli_make_key(plan->home, "keys/transport.key", CR_ALG_MLDSA65, &out->transport_key);
     if (code != CR_EXIT_OK) return code;
 
-    char *config = make_config_text(plan->api_listen, plan->genesis_path);
+    char *config = make_config_text(plan);
     code = make_file(plan->home, "creto.conf", config);
     free(config);
     if (code != CR_EXIT_OK) return code;
@@ -182,22 +194,106 @@ static int make_locked(const struct cr_validator_plan *plan, const char *validat
     return code;
 }
 
-static void print_made(const char *home, const char *path, const struct cr_genesis_validator *made,
-                       bool json)
+/* ---- the address ---- */
+
+enum reach { REACH_ANYBODY, REACH_THIS_MACHINE, REACH_NOBODY };
+
+static enum reach reach_of(const char *address)
 {
-    char home_word[CR_SHELL_WORD_BYTES];
-    if (json) {
-        cr_cli_print_json(
-            json_pack("{s:s,s:s,s:s}", "home", home, "name", made->name, "validator", path));
-        return;
+    struct cr_addresses found;
+    struct sockaddr_in ipv4;
+    struct sockaddr_in6 ipv6;
+    if (strncmp(address, "localhost:", strlen("localhost:")) == 0) return REACH_THIS_MACHINE;
+    cr_address_parse(address, AF_UNSPEC, &found);
+    if (found.error != 0) return REACH_ANYBODY; /* a host name */
+    memcpy(&ipv4, &found.items[0].storage, sizeof ipv4);
+    memcpy(&ipv6, &found.items[0].storage, sizeof ipv6);
+    if (found.items[0].storage.ss_family == AF_INET) {
+        const uint32_t number = ntohl(ipv4.sin_addr.s_addr);
+        if (number == INADDR_ANY) return REACH_NOBODY;
+        return number >> 24 == IN_LOOPBACKNET ? REACH_THIS_MACHINE : REACH_ANYBODY;
     }
-    printf("made %s for validator '%s' at %s, stake %" PRIu64 "\n"
-           "next: send %s to whoever runs 'creto genesis new',\n"
-           "      or 'creto validator add' when the chain runs already,\n"
-           "      put the genesis.json you get into %s, then:\n"
-           "      %s start --home %s\n",
-           home, made->name, made->address, made->stake, path, home, cr_shell_program(),
-           cr_shell_word(home, home_word));
+    if (IN6_IS_ADDR_UNSPECIFIED(&ipv6.sin6_addr)) return REACH_NOBODY;
+    return IN6_IS_ADDR_LOOPBACK(&ipv6.sin6_addr) ? REACH_THIS_MACHINE : REACH_ANYBODY;
+}
+
+static void warn_of_address(const char *address)
+{
+    const enum reach reach = reach_of(address);
+    if (reach == REACH_ANYBODY) return;
+    fprintf(stderr,
+            "warning: no other machine can reach %s%s. For a network of several machines, put the "
+            "public HOST:PORT into validator.json (--address)\n",
+            address, reach == REACH_NOBODY ? ": it is an address to listen on, not to dial" : "");
+}
+
+/* A node without a seat has no address in the chain, so it needs p2p.listen. Its public address may
+ * be that of a router. Returns `out` or `address`. */
+static const char *listen_address_of(const char *address, char out[CR_ADDRESS_BYTES_MAX])
+{
+    if (!cr_address_ok(address) || reach_of(address) != REACH_ANYBODY) return address;
+    (void)snprintf(out, CR_ADDRESS_BYTES_MAX, "%s%s", address[0] == '[' ? "[::]" : "0.0.0.0",
+                   strrchr(address, ':'));
+    return out;
+}
+
+/* ---- the command ---- */
+
+/* Reads a genesis that is valid. Prints a failure and returns the exit code. */
+static int read_genesis(const char *path, struct cr_text_file *out)
+{
+    static struct cr_genesis genesis;
+    struct cr_config_failure failure;
+    const enum cr_err err = cr_genesis_load(path, &genesis, &failure);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    if (cr_text_file_open(path, CR_GENESIS_FILE_BYTES_MAX, out)) {
+        const struct cr_hash id = cr_hash_of(out->text, out->count);
+        if (cr_hash_equal(&id, &genesis.id)) return CR_EXIT_OK;
+        cr_text_file_free(out);
+    }
+    return cr_cli_fail(CR_EXIT_USAGE, "--genesis: %s cannot be read again; name a regular file",
+                       path);
+}
+
+static int make_with_genesis(const struct cr_validator_plan *plan, const char *validator_json,
+                             const char *genesis, struct cr_genesis_validator *made)
+{
+    struct cr_text_file file;
+    if (genesis == NULL) return make_locked(plan, validator_json, made);
+    int code = read_genesis(genesis, &file);
+    if (code != CR_EXIT_OK) return code;
+    code = make_locked(plan, validator_json, made);
+    if (code == CR_EXIT_OK) code = make_file(plan->home, "genesis.json", file.text);
+    cr_text_file_free(&file);
+    return code;
+}
+
+static void print_made(const char *home, const char *path, const struct cr_genesis_validator *made,
+                       bool joins)
+{
+    char word[CR_SHELL_WORD_BYTES];
+    const char *creto = cr_shell_program(), *name = made->name;
+    printf("made %s for validator '%s' at %s, stake %" PRIu64 "\n\nnext:\n"
+           "  1. make the key with which its owner votes, best on another machine:\n"
+           "       %s key new %s.key\n"
+           "       %s key show %s.key --json > %s.json\n",
+           home, name, made->address, made->stake, creto, name, creto, name, name);
+    (void)cr_shell_word(home, word);
+    if (joins) {
+        printf("  2. register that key at the node of a member, and start this node:\n"
+               "       %s account register --key %s.key --api URL\n"
+               "       %s start --home %s\n"
+               "  3. send %s and %s.json to a member, who runs:\n"
+               "       creto validator add validator.json --owner %s.json\n"
+               "     the node follows the chain once that is decided\n",
+               creto, name, creto, word, path, name, name);
+    } else {
+        printf("  2. send %s and %s.json to whoever runs:\n"
+               "       creto genesis new ... --validator validator.json --owner %s=%s.json\n"
+               "  3. put the genesis.json that you get into %s, then:\n"
+               "       %s start --home %s\n",
+               path, name, name, name, home, creto, word);
+    }
 }
 
 /* For a folder that has its validator already. */
@@ -215,13 +311,19 @@ static int run_init(const struct cr_command *command, int words, char **word)
 {
     char host[CR_NAME_BYTES_MAX + 1], home[CR_PATH_BYTES_MAX], path[CR_PATH_BYTES_MAX];
     host_name(host);
-    const char *flag = NULL, *epochs = NULL;
+    const char *flag = NULL, *epochs = NULL, *genesis = NULL;
+    char listen[CR_ADDRESS_BYTES_MAX];
     bool json = false;
     struct cr_validator_plan plan = {.name = host, .address = "127.0.0.1:7000", .stake = 1};
     const struct cr_option list[] = {
         CR_OPT_HOME(&flag),
         CR_OPT_TEXT("name", "NAME", &plan.name, "name of the validator; default: of this host"),
-        CR_OPT_TEXT("address", "HOST:PORT", &plan.address, "where other validators reach it"),
+        CR_OPT_TEXT("address", "HOST:PORT", &plan.address,
+                    "where other validators reach it; default 127.0.0.1:7000"),
+        CR_OPT_TEXT("api-listen", "HOST:PORT", &plan.api_listen,
+                    "where it answers HTTP; default 127.0.0.1:7080"),
+        CR_OPT_TEXT("genesis", "FILE", &genesis,
+                    "of a chain that runs already, and that it is to join"),
         CR_OPT_NUMBER("stake", "N", &plan.stake, 0, INT64_MAX,
                       "its weight; default 1. 0 is for one that is added later, as an observer"),
         CR_OPT_TEXT("epochs", "FILE", &epochs,
@@ -236,15 +338,26 @@ static int run_init(const struct cr_command *command, int words, char **word)
     if (epochs != NULL && access(path, F_OK) == 0) return renew_epochs(home, epochs, json);
     plan.home = home;
     struct cr_genesis_validator made = {0};
-    code = make_locked(&plan, path, &made);
+    if (genesis != NULL) plan.p2p_listen = listen_address_of(plan.address, listen);
+    code = make_with_genesis(&plan, path, genesis, &made);
     if (code != CR_EXIT_OK) return code;
     if (epochs != NULL) code = cr_cli_install_epochs(home, epochs);
-    if (code == CR_EXIT_OK) print_made(home, path, &made, json);
+    if (code != CR_EXIT_OK) return code;
+    warn_of_address(plan.address);
+    if (json)
+        cr_cli_print_json(
+            json_pack("{s:s,s:s,s:s}", "home", home, "name", made.name, "validator", path));
+    else
+        print_made(home, path, &made, genesis != NULL);
     return code;
 }
 
 const struct cr_command cr_init_commands[] = {
     {"init", "", run_init, "Make the folder of a validator: keys, configuration, validator.json",
-     "  $ creto init --home /var/lib/creto --name bank-a --address a.example:7000\n", NULL},
+     "  $ creto init --home /var/lib/creto --name bank-a --address a.example:7000\n"
+     "  $ creto init --home f --name bank-f --address f.example:7000 --genesis genesis.json\n"
+     "\nThe first founds a chain ('genesis new'), the second joins one ('validator add').\n"
+     "Nodes on one machine each need their own --address and --api-listen.\n",
+     NULL},
     {0},
 };

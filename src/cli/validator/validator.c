@@ -3,15 +3,36 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cli/account_word.h"
 #include "cli/tx/tx.h"
 #include "cli/validator/validator_name.h"
+#include "json/members.h"
+
+static const char *owner_word; /* of `validator add` */
+
+/* The PROFILE that follows in the same transaction, so one decision covers seat and owner. */
+static json_t *make_owner(const char *file, int *code)
+{
+    struct cr_genesis_validator newcomer;
+    struct cr_hash owner;
+    *code = cr_cli_validator_load(file, &newcomer);
+    if (*code == CR_EXIT_OK) *code = cr_cli_account_of(owner_word, &owner);
+    if (*code != CR_EXIT_OK) return NULL;
+    const struct cr_hash id = cr_public_key_account(&newcomer.consensus_key);
+    return json_pack("{s:s, s:o, s:o}", "op", "profile", "validator", cr_json_id(&id), "owner",
+                     cr_json_id(&owner));
+}
 
 static json_t *make_add(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
     (void)urls;
     json_t *root = cr_cli_load_json(words->list[0], code);
     if (root != NULL) json_object_set_new(root, "op", json_string("validator-add"));
-    return root;
+    if (root == NULL || owner_word == NULL) return root;
+    json_t *profile = make_owner(words->list[0], code);
+    if (profile != NULL) return json_pack("[o, o]", root, profile);
+    json_decref(root);
+    return NULL;
 }
 
 static json_t *make_votes(const char *op, const char *name, const char *votes, struct cr_urls *urls,
@@ -47,7 +68,12 @@ static json_t *make_standby(const struct cr_words *words, struct cr_urls *urls, 
 
 static int run_validator_add(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, make_add);
+    const struct cr_option owner =
+        CR_OPT_TEXT("owner", "ACCOUNT", &owner_word,
+                    "votes for the validator and has its money; default: its consensus key");
+    return cr_tx_submit_with(
+        command, words, word,
+        &(struct cr_tx_command){.options = &owner, .options_count = 1, .make = make_add});
 }
 
 static int run_validator_stake(const struct cr_command *command, int words, char **word)
@@ -68,8 +94,9 @@ static int run_validator_standby(const struct cr_command *command, int words, ch
 const struct cr_command cr_validator_commands[] = {
     {"validator add", "FILE", run_validator_add,
      "As the decider, let a validator join with the next epoch",
-     "  $ creto validator add bank-e/validator.json --key decider.key\n"
-     "\nWith the economy on this is an invitation, and its owner goes on with 'validator join'.\n",
+     "  $ creto validator add bank-e/validator.json --owner bank-e.json --key decider.key\n"
+     "\nFirst the newcomer runs 'init --genesis' and 'start', and its owner 'account register'.\n"
+     "With the economy on, invite it without --owner; its owner runs 'validator join'.\n",
      NULL},
     {"validator stake", "NAME N", run_validator_stake,
      "As the decider, set the stake that a validator has next",

@@ -22,8 +22,7 @@ enum {
     FORMAT_1 = 1, /* protocol 1 */
     FORMAT_2 = 2, /* the draft: the member `protocol` has its number */
     FORMAT_3 = 3, /* the same with the settings of protocol 2 */
-    /* 1024 accounts of 5.3 kB and 128 validators of 8.2 kB of text, and slack. */
-    FILE_BYTES_MAX = 8 * 1024 * 1024,
+    FORMAT_4 = 4, /* the same, and a validator has an owner */
 };
 /* Sums of stakes and of balances stay below 2^63: JSON integers are signed here. */
 static const uint64_t sum_max = INT64_MAX;
@@ -44,9 +43,9 @@ static const char *find_shared_field(const struct cr_genesis_validator *a,
     return NULL;
 }
 
-static int by_consensus_key(const void *a, const void *b)
+static int by_consensus_key(const struct cr_genesis_validator *left,
+                            const struct cr_genesis_validator *right)
 {
-    const struct cr_genesis_validator *left = a, *right = b;
     return memcmp(left->consensus_key.bytes, right->consensus_key.bytes, CR_MLDSA65_KEY_BYTES);
 }
 
@@ -208,11 +207,11 @@ static json_t *account_json(const struct cr_genesis_account *account)
                      hex_of(&account->key), "balance", (json_int_t)account->balance);
 }
 
-static int format_of(uint32_t protocol)
+static int format_of(const struct cr_genesis *genesis)
 {
-    return protocol <= CR_PROTOCOL_1       ? FORMAT_1
-           : protocol == CR_PROTOCOL_DRAFT ? FORMAT_2
-                                           : FORMAT_3;
+    if (genesis->protocol <= CR_PROTOCOL_1) return FORMAT_1;
+    if (genesis->protocol == CR_PROTOCOL_DRAFT) return FORMAT_2;
+    return cr_genesis_has_owners(genesis) ? FORMAT_4 : FORMAT_3;
 }
 
 /* The canonical bytes with the newline; the caller frees them. NULL: out of memory. */
@@ -224,10 +223,10 @@ static char *encode(const struct cr_genesis *genesis, size_t *count)
         ok &= json_array_append_new(validators, validator_json(&genesis->validators[i])) == 0;
     for (uint32_t i = 0; i < genesis->accounts_count; i++)
         ok &= json_array_append_new(accounts, account_json(&genesis->accounts[i])) == 0;
-    json_t *root = json_pack(
-        "{s:i,s:s,s:I,s:o,s:o,s:o}", "format", format_of(genesis->protocol), "chain",
-        genesis->chain, "timestamp_ms", (json_int_t)genesis->timestamp_ms, "parameters",
-        cr_genesis_encode_parameters(genesis), "validators", validators, "accounts", accounts);
+    json_t *root = json_pack("{s:i,s:s,s:I,s:o,s:o,s:o}", "format", format_of(genesis), "chain",
+                             genesis->chain, "timestamp_ms", (json_int_t)genesis->timestamp_ms,
+                             "parameters", cr_genesis_encode_parameters(genesis), "validators",
+                             validators, "accounts", accounts);
     if (genesis->protocol > CR_PROTOCOL_1)
         ok &= json_object_set_new(root, "protocol", json_integer(genesis->protocol)) == 0;
     ok = ok && root != NULL && cr_genesis_encode_governance(genesis, root);
@@ -291,11 +290,10 @@ static json_int_t number_of(const json_t *json, const char *name)
 static enum cr_err decode_validator(json_t *json, uint32_t index, struct cr_genesis_validator *out,
                                     struct cr_config_failure *failure)
 {
-    static const struct cr_json_member members[] = {{"name", JSON_STRING, false},
-                                                    {"address", JSON_STRING, false},
-                                                    {"stake", JSON_INTEGER, false},
-                                                    {"consensus_key", JSON_STRING, false},
-                                                    {"transport_key", JSON_STRING, false}};
+    static const struct cr_json_member members[] = {
+        {"name", JSON_STRING, false},          {"address", JSON_STRING, false},
+        {"stake", JSON_INTEGER, false},        {"consensus_key", JSON_STRING, false},
+        {"transport_key", JSON_STRING, false}, {"owner", JSON_STRING, true}};
     char where[32];
     (void)snprintf(where, sizeof where, "validators[%" PRIu32 "]", index);
     enum cr_err err = check_members(json, where, members, CR_COUNT_OF(members), failure);
@@ -370,18 +368,24 @@ static enum cr_err decode_protocol(const json_t *root, struct cr_genesis *out,
     const json_t *member = json_object_get(root, "protocol");
     const json_int_t format = number_of(root, "format");
     const json_int_t protocol = member == NULL ? CR_PROTOCOL_1 : json_integer_value(member);
-    if (format < FORMAT_1 || format > FORMAT_3) {
+    if (format < FORMAT_1 || format > FORMAT_4) {
         return cr_genesis_fail(failure, CR_ERR_CONFIG,
                                "format %" JSON_INTEGER_FORMAT " is not known here, only %d to %d",
-                               format, FORMAT_1, FORMAT_3);
+                               format, FORMAT_1, FORMAT_4);
     }
     if (protocol < CR_PROTOCOL_1 || protocol > UINT32_MAX)
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "protocol: out of range");
     out->protocol = (uint32_t)protocol;
-    const enum cr_err err = check_protocol(out, failure);
-    if (err != CR_OK || format == format_of(out->protocol)) return err;
-    return cr_genesis_fail(failure, CR_ERR_CONFIG, "protocol: %" PRIu32 " needs format %d",
-                           out->protocol, format_of(out->protocol));
+    return check_protocol(out, failure);
+}
+
+static enum cr_err check_format(const json_t *root, const struct cr_genesis *genesis,
+                                struct cr_config_failure *failure)
+{
+    if (number_of(root, "format") == format_of(genesis)) return CR_OK;
+    return cr_genesis_fail(failure, CR_ERR_CONFIG, "protocol: %" PRIu32 " needs format %d%s",
+                           genesis->protocol, format_of(genesis),
+                           format_of(genesis) == FORMAT_4 ? " if a validator has an owner" : "");
 }
 
 static enum cr_err decode(json_t *root, struct cr_genesis *out, struct cr_config_failure *failure)
@@ -401,12 +405,14 @@ static enum cr_err decode(json_t *root, struct cr_genesis *out, struct cr_config
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "timestamp_ms: out of range");
     out->timestamp_ms = (uint64_t)timestamp;
     err = copy_text(out->chain, sizeof out->chain, text_of(root, "chain"), "chain", failure);
-    if (err == CR_OK)
-        err = cr_genesis_decode_parameters(json_object_get(root, "parameters"), out, failure);
+    if (err == CR_OK) {
+        err = decode_lists(json_object_get(root, "validators"), json_object_get(root, "accounts"),
+                           out, failure);
+    }
     if (err == CR_OK) err = cr_genesis_decode_governance(root, out, failure);
+    if (err == CR_OK) err = check_format(root, out, failure);
     if (err != CR_OK) return err;
-    return decode_lists(json_object_get(root, "validators"), json_object_get(root, "accounts"), out,
-                        failure);
+    return cr_genesis_decode_parameters(json_object_get(root, "parameters"), out, failure);
 }
 
 /* ---- files ---- */
@@ -459,12 +465,12 @@ enum cr_err cr_genesis_load(const char *path, struct cr_genesis *out,
                             struct cr_config_failure *failure)
 {
     struct cr_text_file file;
-    if (!cr_text_file_open(path, FILE_BYTES_MAX, &file)) {
+    if (!cr_text_file_open(path, CR_GENESIS_FILE_BYTES_MAX, &file)) {
         if (errno == EFBIG) {
             return cr_genesis_fail(
                 failure, CR_ERR_CONFIG,
                 "%s is too large: a genesis has at most %d MiB; is it the right file?", path,
-                FILE_BYTES_MAX >> 20);
+                CR_GENESIS_FILE_BYTES_MAX >> 20);
         }
         const enum cr_err err = errno == ENOENT ? CR_ERR_NOT_FOUND : CR_ERR_IO;
         return with_path(cr_genesis_fail(failure, err, "cannot read: %s", strerror(errno)), path,
@@ -479,6 +485,23 @@ enum cr_err cr_genesis_load(const char *path, struct cr_genesis *out,
     return with_path(err, path, failure);
 }
 
+/* Each takes its owner along. */
+static void sort_validators(struct cr_genesis *genesis)
+{
+    struct cr_genesis_validator *validators = genesis->validators;
+    for (uint32_t i = 1; i < genesis->validators_count; i++) {
+        const struct cr_genesis_validator validator = validators[i];
+        const struct cr_hash owner = genesis->owners[i];
+        uint32_t at = i;
+        for (; at > 0 && by_consensus_key(&validators[at - 1], &validator) > 0; at--) {
+            validators[at] = validators[at - 1];
+            genesis->owners[at] = genesis->owners[at - 1];
+        }
+        validators[at] = validator;
+        genesis->owners[at] = owner;
+    }
+}
+
 static enum cr_err sort(struct cr_genesis *genesis, struct cr_config_failure *failure)
 {
     if (genesis->validators_count > CR_VALIDATORS_MAX ||
@@ -487,8 +510,7 @@ static enum cr_err sort(struct cr_genesis *genesis, struct cr_config_failure *fa
                                CR_VALIDATORS_MAX, CR_GENESIS_ACCOUNTS_MAX);
     }
     const uint32_t count = genesis->accounts_count;
-    qsort(genesis->validators, genesis->validators_count, sizeof genesis->validators[0],
-          by_consensus_key);
+    sort_validators(genesis);
     if (count == 0) return CR_OK;
 
     struct ranked *ranks = calloc(count, sizeof *ranks);
@@ -516,7 +538,7 @@ static enum cr_err publish(const char *path, const char *bytes, size_t count,
     if (length < 0 || (size_t)length >= sizeof temporary) {
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "the path is too long");
     }
-    const int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    const int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (fd < 0) return cr_genesis_fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
 
     enum cr_err err = CR_OK;

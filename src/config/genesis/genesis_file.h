@@ -10,6 +10,9 @@
 #include "config/config.h"
 #include "ledger/genesis.h"
 
+/* 1024 accounts of 5.3 kB and 128 validators of 8.2 kB of text, and slack. */
+enum { CR_GENESIS_FILE_BYTES_MAX = 8 * 1024 * 1024 };
+
 /* Reads and checks a genesis file. Refuses JSON that is not canonical, unknown or missing fields,
  * invalid names, validators that are repeated or not sorted by key, accounts that are repeated or
  * not sorted by id, stakes outside the limits, and parameters out of range. Returns

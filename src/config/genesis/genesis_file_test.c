@@ -356,6 +356,54 @@ static void make_with_protocol(uint32_t protocol)
     made->operator_account = cr_validators_group();
 }
 
+static uint32_t seat_of(const struct cr_genesis *genesis, const char *name)
+{
+    uint32_t seat = 0;
+    while (strcmp(genesis->validators[seat].name, name) != 0)
+        seat++;
+    return seat;
+}
+
+/* Must hold: an owner stays with its validator when they are sorted, only a file with an owner has
+ * format 4, and an owner is an account that exists or the validator's own key, as for PROFILE. */
+static void format_4_has_owners(void **state)
+{
+    (void)state;
+    for (uint32_t owned = 0; owned < 4; owned++) {
+        char name[CR_NAME_BYTES_MAX + 1];
+        make_with_protocol(CR_PROTOCOL_2);
+        const struct cr_hash owner = cr_public_key_account(&made->accounts[0].key);
+        memcpy(name, made->validators[owned].name, sizeof name);
+        made->owners[owned] = owner;
+        assert_int_equal(save(), CR_OK);
+        assert_int_equal(load(), CR_OK);
+        for (uint32_t seat = 0; seat < 4; seat++)
+            assert_int_equal(cr_hash_equal(&loaded->owners[seat], &owner),
+                             seat == seat_of(loaded, name));
+    }
+    replace_in_made("\"format\":4", "\"format\":3", "needs format 4 if a validator has an owner");
+    replace_in_made("\"owner\":\"", "\"owner\":\"0", "its owner is not 64 hexadecimal digits");
+
+    memset(made->owners, 0, sizeof made->owners);
+    replace_in_made("\"format\":3", "\"format\":4", "needs format 3");
+    const struct cr_hash strangers[] = {{{1}},
+                                        cr_validators_group(),
+                                        cr_public_key_account(&made->validators[1].consensus_key),
+                                        cr_public_key_account(&made->validators[0].transport_key)};
+    for (uint32_t i = 0; i < CR_COUNT_OF(strangers); i++) {
+        made->owners[0] = strangers[i];
+        assert_int_equal(save(), CR_ERR_CONFIG);
+        assert_non_null(strstr(failure.text, "is not among the accounts or groups"));
+    }
+    made->owners[0] = cr_public_key_account(&made->validators[0].consensus_key);
+    assert_int_equal(save(), CR_OK);
+    made->protocol = CR_PROTOCOL_DRAFT;
+    assert_int_equal(save(), CR_ERR_CONFIG);
+    made->protocol = CR_PROTOCOL_1;
+    assert_int_equal(save(), CR_ERR_CONFIG);
+    assert_non_null(strstr(failure.text, "need protocol 2"));
+}
+
 static void set(const char *name, uint64_t value)
 {
     assert_int_equal(cr_genesis_set(made, name, value, &failure), CR_OK);
@@ -473,7 +521,7 @@ static void wrong_files_are_explained(void **state)
     replace("\"chain\":\"test-1\"", "\"chain\":\"test-1\",\"chains\":1", "chains");
     replace("\"chain\":\"test-1\"", "\"chain\":\"test-1\",\"chain\":\"test-1\"", "duplicate");
     replace("\"chain\":\"test-1\"", "\"chain\":\"12345678901234567890123456789012x\"", "too long");
-    replace("\"format\":1", "\"format\":4", "format 4 is not known");
+    replace("\"format\":1", "\"format\":5", "format 5 is not known");
     replace("\"format\":1", "\"format\":2", "protocol: 1 needs format 1");
     replace("\"format\":1", "\"format\":3", "protocol: 1 needs format 1");
     replace("\"format\":1", "\"format\":1,\"protocol\":2", "protocol: 2 needs format 3");
@@ -570,6 +618,7 @@ int main(void)
         cmocka_unit_test(format_1_names_no_protocol),
         cmocka_unit_test(format_3_has_settings_and_deciders),
         cmocka_unit_test(format_3_keeps_every_setting_at_its_bounds),
+        cmocka_unit_test(format_4_has_owners),
         cmocka_unit_test(old_names_of_periods_are_converted),
         cmocka_unit_test(the_order_of_settings_does_not_matter),
         cmocka_unit_test(a_genesis_of_the_draft_keeps_its_bytes),

@@ -19,6 +19,7 @@ enum cr_err cr_genesis_check_governance(const struct cr_genesis *genesis,
 {
     enum cr_err err = cr_genesis_check_groups(genesis, failure);
     if (err == CR_OK) err = cr_genesis_check_organisations(genesis, failure);
+    if (err == CR_OK) err = cr_genesis_check_owners(genesis, failure);
     if (err != CR_OK) return err;
     if (genesis->protocol <= CR_PROTOCOL_1) {
         if (cr_hash_is_zero(&genesis->registrar)) return CR_OK;
@@ -47,7 +48,7 @@ bool cr_genesis_encode_governance(const struct cr_genesis *genesis, json_t *root
 {
     return encode_account(genesis, root, "operator", &genesis->operator_account) &&
            encode_account(genesis, root, "registrar", &genesis->registrar) &&
-           cr_genesis_encode_groups(genesis, root) &&
+           cr_genesis_encode_groups(genesis, root) && cr_genesis_encode_owners(genesis, root) &&
            cr_genesis_encode_organisations(genesis, root);
 }
 
@@ -74,5 +75,6 @@ enum cr_err cr_genesis_decode_governance(json_t *root, struct cr_genesis *out,
         err = decode_account(root, "registrar", out->protocol, &out->registrar, failure);
     if (err == CR_OK) err = cr_genesis_decode_groups(root, out, failure);
     if (err == CR_OK) err = cr_genesis_decode_organisations(root, out, failure);
+    if (err == CR_OK) err = cr_genesis_decode_owners(root, out, failure);
     return err;
 }

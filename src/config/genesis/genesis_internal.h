@@ -42,4 +42,13 @@ enum cr_err cr_genesis_check_organisations(const struct cr_genesis *genesis,
 enum cr_err cr_genesis_decode_organisations(json_t *root, struct cr_genesis *out,
                                             struct cr_config_failure *failure);
 
+/* ---- the member `owner` of each validator (genesis_owners.c) ---- */
+bool cr_genesis_has_owners(const struct cr_genesis *genesis);
+enum cr_err cr_genesis_check_owners(const struct cr_genesis *genesis,
+                                    struct cr_config_failure *failure);
+bool cr_genesis_encode_owners(const struct cr_genesis *genesis, json_t *root);
+/* After the validators were decoded. */
+enum cr_err cr_genesis_decode_owners(const json_t *root, struct cr_genesis *out,
+                                     struct cr_config_failure *failure);
+
 #endif

@@ -146,6 +146,8 @@ bool cr_seats_find(const struct cr_genesis *genesis, const struct cr_state *stat
     if (low == 0) {
         if (!read_first(genesis, state, seat, &found) || found.since_epoch > epoch) return false;
         found.id = found.owner = cr_seats_key_account(found.profile.consensus_key);
+        if (seat < genesis->validators_count && !cr_hash_is_zero(&genesis->owners[seat]))
+            found.owner = genesis->owners[seat];
     }
     *out = found;
     return true;

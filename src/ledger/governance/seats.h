@@ -6,8 +6,9 @@
  *                                                | in version 2: flags u8, 1 final, 2 limited
  *
  * The PROFILE entries of a seat are numbered from 0, by ascending first epoch, and stay for ever.
- * Before the first one, the genesis or the VALIDATOR entry of protocol 1 holds; there id and owner
- * are the account of the consensus key. Seats without stake may repeat a name. Pure. */
+ * Before the first one, the genesis or the VALIDATOR entry of protocol 1 holds; there the id is the
+ * account of the consensus key, and so is the owner unless the genesis names one. Seats without
+ * stake may repeat a name. Pure. */
 #ifndef CR_LEDGER_GOVERNANCE_SEATS_H
 #define CR_LEDGER_GOVERNANCE_SEATS_H
 

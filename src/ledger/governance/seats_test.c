@@ -3,6 +3,7 @@
 #include "ledger/governance/seats_testing.h"
 
 #include "ledger/governance/accounts_testing.h"
+#include "ledger/governance/groups.h"
 #include "ledger/governance/used_keys.h"
 #include "ledger/signal.h"
 
@@ -98,6 +99,36 @@ static void only_the_owner_and_the_decider_change_a_profile(void **state)
     assert_int_equal(run_as(world, node_key(1), op), CR_RESULT_NOT_OWNER);
     assert_int_equal(run_as(world, test_key(DECIDER), op), CR_RESULT_OK);
     assert_int_equal(by_decider(world, CR_OP_PROFILE, MEMBERS, 0), CR_RESULT_UNKNOWN_VALIDATOR);
+}
+
+/* The genesis gives two seats to one account. Must hold: it has their rights and votes at once, the
+ * keys of the nodes have none, and it stays the owner when the keys change. */
+static void the_genesis_names_owners(void **state)
+{
+    (void)state;
+    struct world *world = chain_new(MEMBERS, VOTES, 0);
+    const struct cr_hash owner = test_account(STRANGER), validators = cr_validators_group();
+    world->genesis.owners[0] = world->genesis.owners[3] = owner;
+    chain_start(world);
+    const struct cr_context context = {.genesis = &world->genesis,
+                                       .state = &world->host.state,
+                                       .epoch = &world_head(world)->epoch};
+    struct cr_group group;
+    assert_true(cr_groups_find(&context, &validators, &group));
+    assert_int_equal(group.count, MEMBERS - 1);
+    assert_int_equal(cr_group_weight(&group, &owner), 2 * VOTES);
+
+    assert_int_equal(rotate(world, 0, FRESH), CR_RESULT_NOT_OWNER);
+    assert_int_equal(
+        run_as(world, test_key(STRANGER), op_profile(world, 0, profile_with_keys(0, FRESH))),
+        CR_RESULT_OK);
+    assert_int_equal(rotate(world, 1, FRESH + 1), CR_RESULT_OK);
+    end_epochs(world, 1);
+    expect_keys(world, 2, 0, FRESH);
+    const struct cr_seat holder = seat_in(world, 2, 0);
+    assert_true(cr_hash_equal(&holder.owner, &owner));
+    cr_ledger_check(world->ledger);
+    world_close(world);
 }
 
 static void the_owner_changes_with_the_next_epoch(void **state)
@@ -385,6 +416,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(no_key_is_used_twice, open_chain, close_chain),
         cmocka_unit_test_setup_teardown(names_stay_and_are_free_without_stake, open_chain,
                                         close_chain),
+        cmocka_unit_test(the_genesis_names_owners),
         cmocka_unit_test_setup_teardown(no_member_can_veto_a_newcomer, open_chain, close_chain),
         cmocka_unit_test_setup_teardown(a_proof_to_join_does_not_serve_for_a_profile, open_chain,
                                         close_chain),

@@ -40,8 +40,8 @@ static uint64_t draw_stakes(struct history *h, uint64_t unit, uint32_t spread)
     }
 }
 
-/* At most F is hostile. */
-static void add_validators(struct history *h, uint64_t balance)
+/* At most F is hostile. Returns a bit for each hostile seat. */
+static uint32_t add_validators(struct history *h, uint64_t balance)
 {
     static const uint32_t sizes[] = {1, 2, 3, 4, 4, 4, 4, 4, 5, 5, 5, 6, 7, 7, 7, 10};
     static const uint64_t units[] = {1, 1, 1, 1, 10, 100, 100, UINT64_C(1) << 24};
@@ -50,6 +50,7 @@ static void add_validators(struct history *h, uint64_t balance)
     const uint32_t spread = one_in(h, 3) ? 2 + draw(h, 8) : 1;
     const bool have_accounts = !one_in(h, 3);
     uint64_t hostile = 0;
+    uint32_t hostile_seats = 0;
     genesis->validators_count = sizes[draw(h, CR_COUNT_OF(sizes))];
     const uint64_t total = draw_stakes(h, unit, spread);
     for (uint32_t seat = 0; seat < genesis->validators_count; seat++) {
@@ -58,10 +59,12 @@ static void add_validators(struct history *h, uint64_t balance)
         const struct identity identity = new_identity(h, is_hostile ? HOSTILE : HONEST, true);
         const struct cr_profile profile = profile_of(h, identity);
         hostile += is_hostile ? v->stake : 0;
+        hostile_seats |= (uint32_t)is_hostile << seat;
         cr_validator_of(&profile, v->stake, v);
         if (have_accounts) add_account(h, identity.consensus, balance);
         if (is_hostile) note(h, "  v%u is hostile", identity.name);
     }
+    return hostile_seats;
 }
 
 static struct cr_hash add_group(struct history *h, uint64_t threshold,
@@ -104,6 +107,23 @@ static void add_roles(struct history *h)
                                                          : &genesis->registrar)
              .text,
          name_of(h, &organisation->account).text, organisation->quota.transactions);
+}
+
+/* A hostile validator gets a hostile owner, and an honest one an honest owner, so that at most F
+ * stays hostile. One person may get several seats. */
+static void add_owners(struct history *h, uint32_t hostile_seats)
+{
+    struct cr_genesis *genesis = &h->world->genesis;
+    for (uint32_t seat = 0; seat < genesis->validators_count; seat++) {
+        const struct cr_hash id = cr_public_key_account(&genesis->validators[seat].consensus_key);
+        const bool is_hostile = hostile_seats >> seat & 1;
+        if (one_in(h, 4)) continue;
+        genesis->owners[seat] =
+            account_of_key(is_hostile ? FIRST_HOSTILE + draw(h, HOSTILE_PEOPLE)
+                                      : RESERVE + 1 + draw(h, FIRST_HOSTILE - RESERVE - 1));
+        note(h, "  %s owns the seat of %s", name_of(h, &genesis->owners[seat]).text,
+             name_of(h, &id).text);
+    }
 }
 
 /* ---- settings ---- */
@@ -190,13 +210,16 @@ void start_chain(struct history *h)
 
     note(h, "genesis");
     add_people(h, balance);
-    add_validators(h, balance);
+    const uint32_t hostile_seats = add_validators(h, balance);
     add_person(h, cr_validators_group(), NO_KEY);
     if (genesis->protocol == CR_PROTOCOL_1)
         genesis->operator_account = account_of_key(1);
     else
         add_roles(h);
     add_settings(h);
+    const struct cr_prng rest = h->prng; /* the owners do not change what else a seed draws */
+    if (genesis->protocol == CR_PROTOCOL_2 && one_in(h, 3)) add_owners(h, hostile_seats);
+    h->prng = rest;
     cr_ledger_start_genesis(world->ledger);
     h->net.agreed_ms = genesis->timestamp_ms;
     refresh_view(h);

@@ -26,8 +26,11 @@ test: build ## run every test (PRESET=..., ARGS="-R name" for some of them)
 check: ## all that continuous integration checks on top: format, lint, layers, purity, sanitizers
 	@tools/check $(STEPS)
 
-install: build ## bin/creto, and library and headers of the core, below PREFIX=/usr/local (docs/embedding.md)
+install: deps ## build and install the command, manual pages, completions and library below PREFIX=/usr/local
 	@tools/install $(PREFIX) $(PRESET)
+
+uninstall: ## remove what make install has put below PREFIX
+	@tools/install --remove $(PREFIX)
 
 demo: deps ## four nodes on this machine, load, a crash, a recovery; ends by itself
 	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
@@ -35,6 +38,7 @@ demo: deps ## four nodes on this machine, load, a crash, a recovery; ends by its
 	@tools/demo $(ARGS)
 
 demo-economy: deps ## members vote; a crash, a standby, an equivocator, rewards, Prometheus; ends by itself
+	@command -v prometheus >/dev/null || echo 'demo: installing the package prometheus; its service is not started'
 	@tools/deps --prometheus
 	@echo 'demo: building build/bin/creto and creto-byz; the first time this takes about a minute'
 	@tools/build release creto creto-byz
@@ -72,4 +76,5 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
+.PHONY: uninstall
 .PHONY: help deps build install test check demo demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean

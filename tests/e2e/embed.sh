@@ -6,7 +6,10 @@
 root=$(cd "$(dirname "$0")/../.." && pwd)
 preset=$(basename "$(dirname "$CRETO_BIN_DIR")")
 
-must 'it installs' "$root/tools/install" "$home/usr" "$preset"
+said=$("$root/tools/install" "$home/usr" "$preset")
+must 'it installs, and says what' contains "$said" 'manual pages: man creto'
+check 'a manual page' grep -q 'creto validator bond' "$home/usr/share/man/man1/creto-validator.1"
+check 'a completion' grep -q compdef "$home/usr/share/zsh/site-functions/_creto"
 check 'the program runs from there' contains "$("$home/usr/bin/creto" version)" 'ML-DSA is verified by'
 
 cp "$root/examples/embed.c" "$home/"
@@ -27,3 +30,7 @@ done
 check 'headers stand alone' true
 
 check 'a prefix that is not absolute is refused' eval '! "$root/tools/install" usr "$preset" 2>/dev/null'
+
+echo mine >"$home/usr/include/creto/mine.h"
+check 'it is removed' works "$root/tools/install" --remove "$home/usr"
+check 'all of it, and nothing else' equal "$(find "$home/usr" -type f)" "$home/usr/include/creto/mine.h"

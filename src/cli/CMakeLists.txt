@@ -4,7 +4,7 @@
 find_package(Threads REQUIRED)
 cr_layer(cli
     SOURCES account_word.c assignments.c cli.c commands.c json_file.c load.c network.c options.c output.c
-        public_files.c quantity.c record_word.c requests.c shell.c signer.c version.c
+        progress.c public_files.c quantity.c record_word.c requests.c shell.c signer.c version.c
         audit/debug.c audit/epoch.c audit/forensics.c audit/proof.c audit/replay.c
         bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_report.c bench/bench_sign.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c

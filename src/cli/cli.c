@@ -3,7 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include "cli/shell.h"
+#include "os/clock.h"
+#include "store/files.h"
 
 int cr_cli_exit_of(enum cr_err err)
 {
@@ -136,12 +138,17 @@ enum cr_err cr_cli_write_new(const char *path, const char *text)
 
 enum cr_err cr_cli_replace_file(const char *path, const char *text)
 {
-    char unnamed[CR_PATH_BYTES_MAX + 8];
-    (void)snprintf(unnamed, sizeof unnamed, "%s.new", path);
-    (void)unlink(unnamed); /* of a command that was killed */
-    const enum cr_err err = cr_cli_write_new(unnamed, text);
+    char aside[CR_PATH_BYTES_MAX + 64]; /* a name of its own: PATH.new may be a user's file */
+    (void)snprintf(aside, sizeof aside, "%s.creto-%" PRIu64 "-%d", path, cr_wall_ms(),
+                   (int)getpid());
+    const enum cr_err err = cr_cli_write_new(aside, text);
     if (err != CR_OK) return err;
-    return rename(unnamed, path) == 0 ? CR_OK : cr_path_error(errno);
+    if (rename(aside, path) == 0)
+        return cr_files_sync_parent(&cr_files_system, path) ? CR_OK : CR_ERR_IO;
+    const int number = errno;
+    (void)unlink(aside); /* made above */
+    errno = number;
+    return cr_path_error(number);
 }
 
 int cr_cli_save_proof(const char *path, const json_t *json, const char *checker, const char *option)

@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "cli/options.h"
+#include "cli/progress.h"
 #include "config/path.h"
 #include "crypto/keys.h"
 #include "ledger/genesis.h"

@@ -29,7 +29,13 @@ static bool read_text(const char *path, size_t mib_max, struct cr_text_file *out
     const char *name = name_of(path);
     const bool ok = strcmp(path, "-") == 0 ? cr_text_file_read(STDIN_FILENO, mib_max << 20, out)
                                            : cr_text_file_open(path, mib_max << 20, out);
-    if (!ok && errno == EFBIG) {
+    if (!ok && errno == EFBIG && mib_max > MIB_MAX) {
+        *code = cr_cli_fail(
+            CR_EXIT_USAGE,
+            "%s is too large: this command reads at most %zu MiB of certificates or proofs, and "
+            "8 MiB of anything else. Is it the right file?",
+            name, mib_max);
+    } else if (!ok && errno == EFBIG) {
         *code = cr_cli_fail(CR_EXIT_USAGE,
                             "%s is too large: this command reads at most %zu MiB. Is it the right "
                             "file? Operations can be split into several transactions",
@@ -58,6 +64,7 @@ json_t *cr_cli_load_json(const char *path, int *code)
 
 json_t *cr_cli_load_long_json(const char *path, int *code)
 {
+    if (strcmp(path, "-") != 0) cr_progress("checking %s", path);
     return load(path, LONG_MIB_MAX, code);
 }
 

@@ -83,6 +83,7 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
             "'%s' is not an amount: write digits, such as 250, or 10.50 on a network with decimals",
             word);
     if (written == 0 && or_units) return CR_EXIT_OK;
+    cr_progress("looking for a node that is ready");
     if (cr_client_prefer_ready(nodes, &failure) != CR_OK ||
         !call("/v1/settings", &settings, &failure))
         return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", failure.text);

@@ -97,6 +97,7 @@ bool cr_cli_printed(void)
 
 int cr_cli_finish(int code, int words, char **word)
 {
+    cr_progress_end();
     const bool lost = !cr_cli_printed();
     if (code == CR_EXIT_OK && lost) return CR_EXIT_UNKNOWN; /* the command itself has succeeded */
     if (code == CR_EXIT_OK || printed || !wants_json(words, word)) return code;

@@ -89,6 +89,7 @@ int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int
                 json_t **out)
 {
     struct cr_client_failure failure;
+    cr_progress("asking for %s", request->path);
     const enum cr_err err = cr_client_call(urls, request, status, out, &failure);
     return err == CR_OK ? CR_EXIT_OK : fail(err, &failure);
 }
@@ -96,6 +97,7 @@ int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int
 int cr_cli_chain(struct cr_urls *urls, struct cr_client_chain *out)
 {
     struct cr_client_failure failure;
+    cr_progress("looking for a node that is ready");
     const enum cr_err err = cr_client_chain(urls, out, &failure);
     return err == CR_OK ? CR_EXIT_OK : fail(err, &failure);
 }
@@ -143,6 +145,7 @@ int cr_cli_get_json(struct cr_urls *urls, const char *path, json_t **out)
     struct cr_client_failure failure;
     int status = 0;
     *out = NULL;
+    if (!urls->chosen) cr_progress("looking for a node that is ready");
     const enum cr_err err = cr_client_prefer_ready(urls, &failure);
     if (err != CR_OK) return fail(err, &failure);
     const struct cr_http_request request = {.method = "GET", .path = path};

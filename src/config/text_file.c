@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config/text_file.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/text.h"
 
-enum { FIRST_BYTES = 64 * 1024 };
+enum { FIRST_BYTES = 64 * 1024, SHORT_BYTES_MAX = 8 << 20 };
 
 struct buffer {
     uint8_t *bytes;
@@ -34,20 +36,36 @@ static bool grow(struct buffer *buffer)
     return true;
 }
 
+/* UTF-16 has zeros between the digits. */
+static bool has_digest(const struct buffer *buffer)
+{
+    size_t digits = 0;
+    for (size_t i = 0; i < buffer->count && digits < (size_t)2 * CR_HASH_BYTES; i++)
+        if (buffer->bytes[i] != 0) digits = isxdigit(buffer->bytes[i]) ? digits + 1 : 0;
+    return digits == (size_t)2 * CR_HASH_BYTES;
+}
+
+static bool too_large(void)
+{
+    errno = EFBIG;
+    return false;
+}
+
 /* False: errno says why. */
 static bool read_all(int fd, size_t bytes_max, struct buffer *buffer)
 {
+    struct stat status;
+    if (fstat(fd, &status) == 0 && S_ISREG(status.st_mode) && (uint64_t)status.st_size > bytes_max)
+        return too_large();
     for (;;) {
+        if (buffer->count == SHORT_BYTES_MAX && !has_digest(buffer)) return too_large();
         if (buffer->count == buffer->room && !grow(buffer)) return false;
         const ssize_t got = read(fd, buffer->bytes + buffer->count, buffer->room - buffer->count);
         if (got == 0) return true;
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return false;
         buffer->count += (size_t)got;
-        if (buffer->count > bytes_max) {
-            errno = EFBIG;
-            return false;
-        }
+        if (buffer->count > bytes_max) return too_large();
     }
 }
 

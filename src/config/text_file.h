@@ -13,7 +13,9 @@ struct cr_text_file {
     bool is_edited; /* the file has other bytes than `text` */
 };
 
-/* False: errno says why; EFBIG: it has more than `bytes_max` bytes. */
+/* False: errno says why; EFBIG: it has more than `bytes_max` bytes, or its first 8 MiB have no
+ * digest in hexadecimal. All files that are longer by right are full of these, so a wrong or
+ * endless one is refused early. */
 bool cr_text_file_open(const char *path, size_t bytes_max, struct cr_text_file *out);
 /* The same for a file that is already open: reads it to its end. */
 bool cr_text_file_read(int fd, size_t bytes_max, struct cr_text_file *out);

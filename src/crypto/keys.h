@@ -29,7 +29,8 @@ CR_MUST_CHECK enum cr_err cr_secret_key_load(const char *path, struct cr_secret_
  * this process; else NULL. Not thread-safe. */
 enum { CR_USER_NAME_BYTES = 64 };
 const char *cr_secret_key_other_user(const char *path, char out[CR_USER_NAME_BYTES]);
-/* Writes the seed to a new file with mode 0600, and syncs it. CR_ERR_EXISTS when there is one already. */
+/* Writes the seed to a new file with mode 0600, and syncs it. CR_ERR_EXISTS when there is one
+ * already. */
 CR_MUST_CHECK enum cr_err cr_secret_key_save(const struct cr_secret_key *key, const char *path);
 void cr_secret_key_free(struct cr_secret_key *key); /* NULL is allowed */
 

@@ -87,3 +87,32 @@ cp "$home/shop.key" "$XDG_DATA_HOME/creto/localnet/client.key"
 check 'is refused for a person' fails_with 2 'not the local network' on_terminal put a b --api "$(url 0)"
 check 'and named for a script' fails_with 0 localnet/client.key "$creto" put a b --api "$(url 0)"
 check 'its own network needs no word' equal "$(c put b c 2>&1 >/dev/null)" ''
+
+# ---- progress ----
+localnet pause 0
+waited=$(TERM=xterm on_terminal get b --home "$home" --json)
+check 'a slow command says what it waits for' matches "$waited" 'state/b \.\.\. 2s'
+check 'and erases that before its message' contains "$waited" $'\r\e[Kcreto: '
+check 'not in a pipe' equal "$(c put b d --timeout 1s 2>&1 | grep -c $'\e')" 0
+localnet resume 0
+
+# ---- files of others, and endless ones ----
+mkdir -p "$home/backup/chunks"
+theirs=$home/backup/chunks/$(printf %064d 7)
+echo theirs | tee "$theirs" "$home/backup/chunks/new" >"$home/backup/manifest.json.new"
+back_up() { "$creto" backup new "$home/backup" --home "$home/node0"; }
+check 'a backup keeps out of the chunks of another program' fails_with 7 'another folder' back_up
+rm "$theirs"
+check 'other files do not hinder it' works back_up
+check 'and stay' equal "$(cat "$home/backup/chunks/new" "$home/backup/manifest.json.new")" $'theirs\ntheirs'
+rm "$home/backup/manifest.json"
+check 'its own chunks do not either' works back_up
+ln -sf /dev/zero "$home/backup/manifest.json"
+truncate -s 10G "$home/sparse"
+for file in /dev/zero "$home/sparse"; do
+    for command in 'epoch verify' forensics; do
+        check "$command $file" fails_with 2 'too large' "$creto" $command "$file" --genesis "$home/genesis.json"
+    done
+    check "debug mldsa-verify $file" fails_with 2 'too large' "$creto" debug mldsa-verify <"$file"
+done
+check 'an endless manifest' fails_with 4 'too large' "$creto" backup verify "$home/backup"

@@ -118,14 +118,20 @@ static void finish(struct batch *batch)
     (void)fflush(stdout); /* a program that sends one line waits for its answer */
 }
 
+enum { LINE_BYTES_MAX = 8 << 20 };
+
 /* A malformed line ends the command. Without an answer to it, all later answers would belong to
  * other lines. */
 static int filter(struct batch *batch)
 {
-    char *line = NULL;
-    size_t room = 0;
+    static char line[LINE_BYTES_MAX + 2]; /* with the line end and a zero */
     int code = CR_EXIT_OK;
-    for (uint32_t number = 1; code == CR_EXIT_OK && getline(&line, &room, stdin) >= 0; number++) {
+    line[sizeof line - 1] = 1; /* fgets overwrites it only if it fills the buffer */
+    for (uint32_t number = 1; code == CR_EXIT_OK && fgets(line, sizeof line, stdin); number++) {
+        if (line[sizeof line - 1] == 0) {
+            code = cr_cli_fail(CR_EXIT_USAGE, "line %u is too large: 8 MiB at most", number);
+            break;
+        }
         json_error_t error;
         json_t *json = json_loads(line, 0, &error);
         if (json && read_claim(json, &batch->claims[batch->count])) {
@@ -138,7 +144,6 @@ static int filter(struct batch *batch)
         if (batch->count == batch->most) finish(batch);
     }
     finish(batch);
-    free(line);
     return code;
 }
 

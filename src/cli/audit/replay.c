@@ -170,6 +170,7 @@ static int run_segment(struct replay *replay, const struct cr_recording_segment 
         cr_core_step(replay->core, &event, &replay->effects);
         if (replay->trace) print_event(replay, &event);
         print_effects(replay);
+        if (replay->replayed % 4096 == 0) cr_progress("replaying event %" PRIu64, replay->event);
         replay->event++;
         replay->replayed++;
     }

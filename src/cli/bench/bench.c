@@ -160,17 +160,20 @@ static int run(void)
     int code = prepare();
     if (code != CR_EXIT_OK) return code;
     const uint64_t begin_us = cr_now_us();
+    cr_progress("signing %" PRIu64 " transactions", bench.plan.txs_count);
     if (!cr_bench_sign_start(&bench)) return cr_cli_fail(CR_EXIT_FAILED, "cannot start threads");
     if (!bench.plan.sign_live) {
         if (!cr_bench_sign_join(&bench)) return cr_cli_fail(CR_EXIT_FAILED, "cannot sign");
         fprintf(stderr, "creto: signed %" PRIu64 " transactions in %.1f s\n", bench.plan.txs_count,
                 (double)(cr_now_us() - begin_us) / 1e6);
     }
+    cr_progress("sending them");
     code = cr_bench_load(&bench);
     if (bench.plan.sign_live) {
         atomic_store(&bench.stop_signing, true);
         if (!cr_bench_sign_join(&bench)) return cr_cli_fail(CR_EXIT_FAILED, "cannot sign");
     }
+    cr_progress("checking the answers of all nodes");
     if (code == CR_EXIT_OK) code = cr_bench_check(&bench);
     if (code != CR_EXIT_OK || bench.unknown == 0) return code;
     return cr_cli_fail(CR_EXIT_UNKNOWN, "the outcome of %" PRIu64 " transactions is unknown",

@@ -119,6 +119,7 @@ static int await_ready(const struct cr_localnet *net, uint32_t from, uint32_t un
 {
     const uint64_t deadline_us = cr_now_us() + timeout_s * 1000000;
     for (uint32_t node = from; node < until;) {
+        cr_progress("waiting until node%u is ready", node);
         if (is_ready(net, node)) {
             node++;
             continue;
@@ -409,6 +410,7 @@ static void await_end(const struct cr_localnet *net, uint32_t from, uint32_t unt
         uint32_t alive = 0;
         for (uint32_t i = from; i < until; i++)
             alive += process_of(net, i).state != CR_PROCESS_NONE;
+        cr_progress("waiting until %u nodes have ended", alive);
         if (alive == 0 || cr_now_us() >= deadline_us) return;
         sleep_ms(POLL_MS);
     }

@@ -95,6 +95,13 @@ static int create(const struct wishes *wishes, const char *data, struct cr_backu
     if (code != CR_EXIT_OK && code != CR_EXIT_NOT_FOUND) return code;
     if (code == CR_EXIT_OK && !cr_hash_equal(&older->genesis_id, &backup->genesis_id))
         return refuse_chain(folder);
+    if (code == CR_EXIT_NOT_FOUND && !cr_backup_owns_chunks(folder)) {
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "%s/" CR_BACKUP_CHUNKS
+                           " has files that are no chunks of a backup; choose another folder",
+                           folder);
+    }
+    cr_progress("backing up into %s", folder);
     const enum cr_err err =
         cr_backup_create(&cr_files_system, data, folder, older, backup, &new_bytes, &failure);
     /* Chunks that only the failed backup has would keep the disk full. */
@@ -149,6 +156,7 @@ static int run_backup_verify(const struct cr_command *command, int words, char *
     if (code >= 0) return code;
     const char *folder = wishes.words.list[0];
     code = open_backup(folder, &backup, &lock);
+    cr_progress("verifying the backup in %s", folder);
     const uint64_t bad =
         code == CR_EXIT_OK ? cr_backup_verify(folder, &backup, report, &wishes) : 0;
     if (bad > 0) {
@@ -190,6 +198,7 @@ static int restore(const struct wishes *wishes, const struct cr_config *config,
     struct cr_guard *guard = NULL;
     int code = prepare_guard(config, &guard);
     if (code != CR_EXIT_OK) return code;
+    cr_progress("restoring the backup in %s", folder);
     enum cr_err err = cr_backup_restore(&cr_files_system, folder, backup, config->data, &failure);
     if (err == CR_OK && guard != NULL) err = cr_guard_forget_log(guard, &failure);
     cr_guard_close(guard);

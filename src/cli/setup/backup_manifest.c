@@ -100,6 +100,7 @@ int cr_cli_manifest_load(const char *folder, struct cr_backup *out)
     if (access(path, F_OK) != 0 && errno == ENOENT) return CR_EXIT_NOT_FOUND;
     struct cr_text_file file;
     if (!cr_text_file_open(path, INT32_MAX, &file)) {
+        if (errno == EFBIG) return refuse(path, "it is too large: 2 GiB of digests at most");
         const enum cr_err err = cr_path_error(errno);
         return cr_cli_fail(cr_cli_exit_of(err), "cannot read %s: %s", path, strerror(errno));
     }
@@ -146,18 +147,13 @@ static char *text_of(const struct cr_backup *backup)
 
 int cr_cli_manifest_save(const char *folder, const struct cr_backup *backup)
 {
-    char path[CR_PATH_BYTES_MAX], new_path[CR_PATH_BYTES_MAX];
-    if (!cr_path_join(path, folder, MANIFEST) || !cr_path_join(new_path, folder, MANIFEST ".new"))
+    char path[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, folder, MANIFEST))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", folder);
     char *text = text_of(backup);
     if (text == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
-    (void)unlink(new_path); /* of a backup that was interrupted */
-    const enum cr_err err = cr_cli_write_new(new_path, text);
+    const enum cr_err err = cr_cli_replace_file(path, text);
     free(text);
-    if (err != CR_OK)
-        return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", new_path,
-                           cr_cli_reason(err));
-    if (rename(new_path, path) == 0 && cr_files_sync_parent(&cr_files_system, path))
-        return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_FAILED, "cannot write %s: %s", path, strerror(errno));
+    if (err == CR_OK) return CR_EXIT_OK;
+    return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));
 }

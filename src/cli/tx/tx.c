@@ -225,6 +225,7 @@ static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *byt
                                                 until_us > least_us ? until_us : least_us,
                                             .until_received = strcmp(s->wait, "final") != 0,
                                             .sent_before = sent_before};
+    cr_progress("waiting for the outcome of the transaction");
     cr_deliver(&order, end);
 }
 
@@ -360,6 +361,7 @@ static int meet_another(struct submit *s, const json_t *root)
     cr_pending_close(&s->pending);
     if (s->client_id == NULL && !(moves_money(root) && cr_cli_is_person())) return WITHOUT_FILE;
     if (s->client_id != NULL && cr_now_us() < s->begin_us + s->timeout_s * 1000000) {
+        cr_progress("waiting for another process with this --id");
         (void)usleep(LOCK_RETRY_US);
         return LOOK_AGAIN;
     }

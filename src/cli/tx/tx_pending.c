@@ -174,6 +174,7 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
                                             .id = tx->id,
                                             .deadline_us = begin_us + kept->timeout_s * 1000000,
                                             .sent_before = true};
+    cr_progress("waiting for the outcome of the transaction");
     cr_deliver(&order, &end);
     const int code = cr_tx_report(&(struct cr_tx_report){.tx = tx,
                                                          .end = &end,

@@ -176,6 +176,33 @@ void cr_backup_clean(const char *folder, const struct cr_backup *backup)
     free(list);
 }
 
+static bool is_chunk(int chunks, const char *name, uint8_t *buffer)
+{
+    struct cr_hash digest;
+    struct stat status;
+    return cr_hex_decode(name, strlen(name), digest.bytes, CR_HASH_BYTES) == CR_OK &&
+           fstatat(chunks, name, &status, 0) == 0 && status.st_size <= CR_BACKUP_CHUNK_BYTES &&
+           read_chunk(chunks, &digest, buffer, (size_t)status.st_size) == CR_OK;
+}
+
+bool cr_backup_owns_chunks(const char *folder)
+{
+    const int fd = open_chunks(folder);
+    if (fd < 0) return true; /* there is nothing that it could delete */
+    DIR *chunks = fdopendir(fd);
+    uint8_t *buffer = malloc(CR_BACKUP_CHUNK_BYTES + 1);
+    const struct dirent *entry;
+    bool owns = chunks != NULL && buffer != NULL;
+    while (owns && (entry = readdir(chunks)) != NULL) {
+        if (strlen(entry->d_name) == (size_t)2 * CR_HASH_BYTES)
+            owns = is_chunk(fd, entry->d_name, buffer);
+    }
+    if (chunks != NULL) closedir(chunks);
+    if (chunks == NULL) close(fd);
+    free(buffer);
+    return owns;
+}
+
 /* ---- restoring ---- */
 
 #define RESTORING "restoring" /* staging folder inside the data folder */

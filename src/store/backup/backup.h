@@ -55,6 +55,9 @@ CR_MUST_CHECK enum cr_err cr_backup_create(const struct cr_files *io, const char
                                            struct cr_store_failure *failure);
 /* Deletes chunks that this backup does not have. */
 void cr_backup_clean(const char *folder, const struct cr_backup *backup);
+/* For a folder without a manifest: whether a backup has written all that look like chunks.
+ * Cleaning would delete those of another program, too. */
+bool cr_backup_owns_chunks(const char *folder);
 
 /* Reads all chunks. Calls `report` for each that is missing (CR_ERR_NOT_FOUND), damaged
  * (CR_ERR_CHECKSUM) or unreadable (CR_ERR_IO), and returns how many there are. */

@@ -53,13 +53,14 @@ static enum cr_err put_chunk(struct copy *copy, const uint8_t *bytes, size_t cou
 {
     *digest = cr_hash_of(bytes, count);
     if (has_chunk(copy, digest, count)) return CR_OK;
-    const int fd = openat(copy->chunks, "new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    const bool done = fd >= 0 && cr_files_write(copy->io, fd, bytes, count, 0) &&
-                      cr_files_sync(copy->io, fd) &&
-                      renameat(copy->chunks, "new", copy->chunks, cr_chunk_name(digest).text) == 0;
+    const int fd =
+        openat(copy->chunks, ".creto-new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    const bool done =
+        fd >= 0 && cr_files_write(copy->io, fd, bytes, count, 0) && cr_files_sync(copy->io, fd) &&
+        renameat(copy->chunks, ".creto-new", copy->chunks, cr_chunk_name(digest).text) == 0;
     const int error = errno;
     if (fd >= 0) close(fd);
-    if (!done) (void)unlinkat(copy->chunks, "new", 0); /* it may have filled the disk */
+    if (!done) (void)unlinkat(copy->chunks, ".creto-new", 0); /* it may have filled the disk */
     errno = error;
     if (!done) return cr_store_fail_errno(copy->failure, "write to the backup", copy->folder);
     copy->new_bytes += count;

@@ -200,7 +200,7 @@ static void an_interrupted_backup_leaves_the_older_one(void **state)
         fault->error = ENOSPC;
         err = create(&first, &second, &new_bytes);
         if (err != CR_OK) assert_int_equal(err, CR_ERR_NO_SPACE);
-        assert_false(is_there("backup/chunks/new"));
+        assert_false(is_there("backup/chunks/.creto-new"));
         assert_int_equal(verify(&first, &found), 0);
         if (err != CR_OK) cr_backup_free(&second);
     }

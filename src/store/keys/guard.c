@@ -107,7 +107,8 @@ static enum cr_err refuse_owner(const struct cr_guard *guard, const struct cr_ha
         failure, CR_ERR_MISMATCH,
         "'%s' guards key %s..., not this key %s...; if the key file is damaged or "
         "the wrong one, put your backup of it in its place. If it is the right "
-        "one, remove that guard and start again: then the other validators are asked what it has signed",
+        "one, remove that guard and start again: then the other validators are asked what it has "
+        "signed",
         guard->path, found, wanted);
 }
 

@@ -32,6 +32,11 @@ install: deps ## build and install the command, manual pages, completions and li
 uninstall: ## remove what make install has put below PREFIX
 	@tools/install --remove $(PREFIX)
 
+localnet: deps ## compile only build/bin/creto, and start four validators that stay (docs/start.md)
+	@echo 'localnet: building build/bin/creto; the first time this takes about a minute'
+	@tools/build release creto
+	@build/bin/creto localnet up $(ARGS)
+
 demo: deps ## four nodes on this machine, load, a crash, a recovery; ends by itself
 	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
 	@tools/build release creto
@@ -77,4 +82,4 @@ clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
 .PHONY: uninstall
-.PHONY: help deps build install test check demo demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install test check localnet demo demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean

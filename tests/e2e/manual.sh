@@ -1,0 +1,110 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: the transcripts of the manual are true, and it stays short. manual.sh PAGE... tries only these pages.
+# Method: the `console` blocks of a page are typed into one shell, in a clone that is built already, with an empty HOME.
+# - A command begins with "$ " and goes on with "> ". It must succeed, unless the next one is `echo $?`.
+# - Its output must be the lines below it, but for blanks and what `steady` replaces. "..." stands for any lines, or for
+#   any text within a line.
+# - Eight hexadecimal digits and "..." stand for an id: the same one on the whole page, also in later commands.
+. "$(dirname "$0")/lib.sh"
+cd "${CRETO_ROOT:?set it to the folder of the sources}" || exit 1
+unset XDG_DATA_HOME CRETO_API CRETO_KEY CRETO_NODE_HOME MAKEFLAGS MAKELEVEL
+
+steady() { # takes out what differs from run to run: times, numbers of commits and rounds, process ids
+    sed -E 's/[0-9-]{10}T[0-9:]{8}Z/TIME/g; s/(latency=|ready in |after )[0-9][0-9.hms]*/\1N/
+        s/\b(commit|epoch|version|pos|position|p50|p99)([ =]+)[0-9.]+/\1\2N/g; s/[0-9.]+ (ms|rounds)\b/N \1/g
+        s/^ +[0-9]+ (.* TIME)$/N \1/; s/(running +yes +)[0-9]+$/\1N/; s/ +/ /g; s/^ //; s/ $//'
+}
+own_ports() { # the reader's local network may be running
+    sed -E "s/:7[01]8([0-9]\b|\\$)/:${api_port%0}\1/g; s/:7[01]0([0-9]\b|\\$)/:${p2p_port%0}\1/g"
+}
+short_id='([0-9a-f]{8})\.\.\.'
+
+agrees() { # agrees EXPECTED GOT: notes the ids in `ids`
+    local line word pattern= groups=() i
+    while IFS= read -r line; do
+        if [ "$line" = ... ]; then
+            pattern+=$'(.*\n)?' groups+=('')
+            continue
+        fi
+        while [[ $line == *...* ]]; do
+            word=${line%%...*} line=${line#*...}
+            if [[ $word... =~ $short_id ]]; then
+                groups+=("${BASH_REMATCH[1]}")
+                pattern+="$(literal "${word%????????}")([0-9a-f]{64})"
+            else
+                pattern+=$(literal "$word")$'[^\n]*'
+            fi
+        done
+        pattern+=$(literal "$line")$'\n'
+    done < <(printf %s "$1" | own_ports | steady)
+    [[ $(steady <<<"$2")${2:+$'\n'} =~ ^$pattern$ ]] || return 1
+    for i in "${!groups[@]}"; do
+        word=${groups[i]}
+        [ -z "$word" ] || equal "${BASH_REMATCH[i + 1]}" "${ids[$word]:=${BASH_REMATCH[i + 1]}}" || return 1
+    done
+}
+literal() { sed 's/[][\\.*^$+?(){}|]/\\&/g' <<<"$1"; }
+
+make_clone() { # make_clone FOLDER: the real Makefile and demo; the build only checks what it is asked for
+    mkdir -p "$1/tools" "$1/build/bin"
+    cp Makefile "$1/" && cp tools/demo "$1/tools/" && ln -s "$creto" "$1/build/bin/creto"
+    printf '#!/bin/sh\n' >"$1/tools/deps"
+    printf '#!/bin/sh\n[ "$*" = "release creto" ]\n' >"$1/tools/build"
+    chmod +x "$1"/tools/*
+}
+
+is_true() ( # is_true PAGE
+    local -A ids
+    local commands=() outputs=() line step status=0 typed ports="--api-port $api_port --p2p-port $p2p_port"
+    while IFS= read -r line; do
+        case $line in
+            '$ '*) commands+=("${line#??}") outputs+=('') ;;
+            '> '*) commands[-1]+=$'\n'${line#??} ;;
+            *) outputs[-1]+=$line$'\n' ;;
+        esac
+    done < <(awk '/^```/ {inside = $0 == "```console"; next} inside' "$1")
+    [ ${#commands[@]} != 0 ] || return 1
+
+    export HOME=$home/${1//\//-} DEMO_API_PORT=$api_port DEMO_P2P_PORT=$p2p_port
+    make_clone "$HOME/creto" && cd "$HOME/creto" || return 1
+    [ "$1" = README.md ] || [ "$1" = docs/start.md ] || PATH=$PWD/build/bin:$PATH # these two begin without it
+    trap 'kill $(jobs -p) 2>/dev/null; wait; "$creto" localnet down &>/dev/null' EXIT
+    local deadline=$((SECONDS + 120))
+    sleep() { [ $SECONDS -lt $deadline ] && command sleep "$@" || { echo "      no end: $typed" >&3; exit 1; }; }
+
+    for step in "${!commands[@]}"; do
+        typed=$(own_ports <<<"${commands[step]}" | sed "s/localnet up/& $ports/; s/^make localnet/& ARGS='$ports'/")
+        for line in "${!ids[@]}"; do typed=${typed//$line.../${ids[$line]}}; done
+        eval "(exit $status); $typed" 3>&1 &>"$home/output" </dev/null
+        status=$?
+        if ! agrees "${outputs[step]}" "$(<"$home/output")" ||
+            { [ $status != 0 ] && [ "${commands[step + 1]:-}" != 'echo $?' ]; }; then
+            printf '$ %s\n%s\n--- with exit code %d; the page says:\n%s' "$typed" "$(<"$home/output")" $status \
+                "${outputs[step]}"
+            return 1
+        fi
+    done
+)
+
+pages=("$@")
+[ $# != 0 ] || mapfile -t pages < <(grep -rlx '```console' README.md docs | sort)
+for page in "${pages[@]}"; do check "$page is true" is_true "$page"; done
+[ $# = 0 ] || exit
+
+for page in README.md docs/start.md docs/guides/network.md; do
+    check "$page has a transcript" contains "${pages[*]}" $page
+done
+at_most() { [ "$1" -le "$2" ] || { echo "      $1 bytes, more than $2"; false; }; }
+check 'the README is short' at_most "$(wc -c <README.md)" 5000
+check 'start page and guides are short' at_most "$(cat docs/start.md docs/guides/*.md | wc -c)" 150000
+mapfile -t sizes < <(find docs -name '*.md' -printf '%s\n' | sort -n)
+check 'the median page is short' at_most "${sizes[${#sizes[@]} / 2]}" 8000
+indexed() { # the pages that an index links to; three more only serve the messages of released versions
+    local index
+    for index in docs/README.md docs/spec/README.md; do
+        grep -oP '\]\(\K[^)#]+' $index | sed "s|^|${index%README.md}|"
+    done
+    printf 'docs/%s.md\n' README api operations validator-keys
+}
+check 'every page is in an index' equal "$(find docs -name '*.md' | grep -vxFf <(indexed))" ''

@@ -4,7 +4,7 @@
 find_package(Threads REQUIRED)
 cr_layer(cli
     SOURCES account_word.c assignments.c cli.c commands.c json_file.c load.c network.c options.c output.c
-        progress.c public_files.c quantity.c record_word.c requests.c shell.c signer.c version.c
+        progress.c public_files.c record_word.c requests.c shell.c signer.c version.c
         audit/debug.c audit/epoch.c audit/forensics.c audit/proof.c audit/replay.c
         bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_report.c bench/bench_sign.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
@@ -19,7 +19,7 @@ cr_layer(cli
         tx/tx_report.c
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c
         validator/validator_owner.c validator/validator_profile.c
-    TESTS options_test.c quantity_test.c shell_test.c
+    TESTS options_test.c shell_test.c
         help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "cli/quantity.h"
 #include "config/genesis/genesis_file.h"
+#include "config/quantity.h"
 
 /* Reads one assignment of `count` bytes. */
 static int read_one(const char *text, size_t count, json_t *out)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
-#include "cli/quantity.h"
+#include "config/quantity.h"
 #include "ledger/governance/settings.h"
 #include "os/clock.h"
 

@@ -7,8 +7,8 @@
 
 #include "base/text.h"
 #include "cli/cli.h"
-#include "cli/quantity.h"
 #include "cli/shell.h"
+#include "config/quantity.h"
 
 enum { OPTIONS_MAX = 32, COLUMNS = 100 };
 

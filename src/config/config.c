@@ -13,6 +13,7 @@
 
 #include "base/text.h"
 #include "config/config_text.h"
+#include "config/quantity.h"
 #include "config/text_file.h"
 #include "ledger/protocol.h"
 
@@ -211,20 +212,26 @@ static enum cr_err set_path(struct cr_config *config, const struct cr_config_key
     return CR_OK;
 }
 
+/* NULL: it is read. Else the form that `value` should have. */
+static const char *read_number(const struct cr_config_key *key, const char *value, uint64_t *out)
+{
+    const uint64_t unit_us = cr_quantity_unit_of(key->name);
+    if (key->kind == CR_CONFIG_AUTO && strcmp(value, "auto") == 0) value = "0";
+    if (key->kind == CR_CONFIG_SIZE)
+        return cr_config_parse_size(value, out) ? NULL
+                                                : "a size; write it like 4096, 32MiB or 8GiB";
+    if (cr_quantity_read(value, strlen(value), unit_us, out)) return NULL;
+    return unit_us != 0 ? cr_quantity_form(unit_us) : "a whole number";
+}
+
 static enum cr_err set_number(struct cr_config *config, const struct cr_config_key *key,
                               const char *value, const struct origin *from,
                               struct cr_config_failure *failure)
 {
     uint64_t number = 0;
-    const bool automatic = key->kind == CR_CONFIG_AUTO && strcmp(value, "auto") == 0;
-    const bool parsed = automatic || (key->kind == CR_CONFIG_SIZE
-                                          ? cr_config_parse_size(value, &number)
-                                          : cr_config_parse_digits(value, strlen(value), &number));
-    if (!parsed) {
-        return fail(failure, "%s%s: '%s' is not %s", from->where, key->name, value,
-                    key->kind == CR_CONFIG_SIZE ? "a size; write it like 4096, 32MiB or 8GiB"
-                                                : "a whole number");
-    }
+    const char *form = read_number(key, value, &number);
+    if (form != NULL)
+        return fail(failure, "%s%s: '%s' is not %s", from->where, key->name, value, form);
     if (number < key->least || number > key->most) {
         char least[32], most[32];
         print_number(key, key->least, least, sizeof least);

@@ -94,6 +94,16 @@ static void later_sources_win(void **state)
     assert_value("api.listen", "a:3", CR_CONFIG_FLAG);
 }
 
+static void times_are_read_with_or_without_a_unit(void **state)
+{
+    (void)state;
+    assert_int_equal(load("[storage]\nsnapshot_seconds = 1h10m\nkeep_days = 48h\nscrub_days = 3\n"),
+                     CR_OK);
+    assert_int_equal(config.snapshot_seconds, 4200);
+    assert_int_equal(config.keep_days, 2);
+    assert_int_equal(config.scrub_days, 3);
+}
+
 static void peers_are_read(void **state)
 {
     (void)state;
@@ -158,6 +168,9 @@ static void mistakes_are_explained(void **state)
         {"[api]\nconnections_max = -1\n", "is not a whole number"},
         {"[api]\nconnections_max = 1\n", "it must be 4 to 65536"},
         {"[api]\nconnections_max = 99999999999999999999\n", "is not a whole number"},
+        {"[api]\nconnections_max = 10m\n", "is not a whole number"},
+        {"[storage]\nkeep_days = 10m\n", "is not a time in whole days"},
+        {"[storage]\nsnapshot_seconds = 2d\n", "it must be 1 to 86400"},
         {"[storage]\nmap_bytes = 8GB\n", "is not a size"},
         {"[storage]\nmap_bytes = 1KiB\n", "it must be 16MiB to 1TiB"},
         {"[storage]\npath =\n", "the path is empty"},
@@ -290,6 +303,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_key_has_its_documented_default),
         cmocka_unit_test(later_sources_win),
+        cmocka_unit_test(times_are_read_with_or_without_a_unit),
         cmocka_unit_test(peers_are_read),
         cmocka_unit_test(trusted_epochs_are_read),
         cmocka_unit_test(accepting_the_draft_means_protocol_2),

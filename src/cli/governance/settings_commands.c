@@ -5,10 +5,10 @@
 
 #include "cli/account_word.h"
 #include "cli/assignments.h"
-#include "cli/quantity.h"
 #include "cli/query/query.h"
 #include "cli/shell.h"
 #include "cli/tx/tx.h"
+#include "config/quantity.h"
 #include "ledger/governance/settings.h"
 
 /* ---- the list ---- */

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/name.h"
-#include "cli/quantity.h"
 #include "cli/query/query.h"
+#include "config/quantity.h"
 
 static bool is_one_of(const char *name, const char *const *names)
 {

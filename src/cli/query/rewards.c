@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/quantity.h"
 #include "cli/query/query.h"
+#include "config/quantity.h"
 
 static void print_service(const json_t *answer)
 {

@@ -246,7 +246,7 @@ void cr_cli_explain(FILE *out)
         "value and a\n"
         "space. Values may be in double quotes. An unknown key is an error. Relative "
         "paths begin at the\n"
-        "home folder.\n\n"
+        "home folder. Keys of seconds or days also take a time such as `10m` or `7d`.\n\n"
         "Each source overrides those above it:\n\n"
         "| source | example |\n"
         "|---|---|\n"

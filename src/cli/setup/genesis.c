@@ -6,11 +6,11 @@
 
 #include "cli/account_word.h"
 #include "cli/assignments.h"
-#include "cli/quantity.h"
 #include "cli/setup/genesis_accounts.h"
 #include "cli/setup/genesis_quotas.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
+#include "config/quantity.h"
 #include "ledger/governance/groups.h"
 #include "ledger/governance/settings.h"
 #include "os/clock.h"

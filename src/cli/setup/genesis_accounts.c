@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cli/account_word.h"
-#include "cli/quantity.h"
+#include "config/quantity.h"
 #include "ledger/governance/groups.h"
 #include "ledger/governance/settings.h"
 

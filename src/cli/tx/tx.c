@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "cli/account_word.h"
-#include "cli/quantity.h"
 #include "cli/shell.h"
 #include "cli/signer.h"
 #include "cli/tx/interrupt.h"
@@ -17,6 +16,7 @@
 #include "cli/tx/tx.h"
 #include "cli/tx/tx_report.h"
 #include "client/pending.h"
+#include "config/quantity.h"
 #include "ledger/ledger.h"
 #include "os/clock.h"
 #include "json/tx_file.h"

@@ -2,9 +2,9 @@
 /* creto validator list, creto validator show */
 #include <inttypes.h>
 
-#include "cli/quantity.h"
 #include "cli/query/query.h"
 #include "cli/validator/validator_name.h"
+#include "config/quantity.h"
 
 static double reputation_of(const json_t *item)
 {

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "cli/account_word.h"
-#include "cli/quantity.h"
 #include "cli/tx/tx.h"
 #include "cli/validator/validator_name.h"
+#include "config/quantity.h"
 #include "ledger/ledger.h"
 #include "ledger/staking/amounts.h"
 

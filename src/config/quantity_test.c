@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/prng.h"
-#include "cli/quantity.h"
+#include "config/quantity.h"
 
 enum { MS = 1000, SECOND = 1000000 };
 #define REFUSED UINT64_MAX

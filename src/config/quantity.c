@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/quantity.h"
+#include "config/quantity.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #define SECOND_US UINT64_C(1000000)
+#define DAY_US    (86400 * SECOND_US)
 
 static const struct {
     const char *name;
     uint64_t us;
-} times[] = {{"d", 86400 * SECOND_US},
-             {"h", 3600 * SECOND_US},
-             {"m", 60 * SECOND_US},
-             {"s", SECOND_US},
-             {"ms", 1000},
-             {"us", 1}};
+} times[] = {{"d", DAY_US},         {"h", 3600 * SECOND_US},
+             {"m", 60 * SECOND_US}, {"s", SECOND_US},
+             {"ms", 1000},          {"us", 1}};
 
 /* Appends the digits at *at to *number. False: there are none, or it reaches 2^63. */
 static bool read_digits(const char **at, const char *end, uint64_t *number)
@@ -80,6 +78,7 @@ const char *cr_quantity_form(uint64_t unit_us)
 {
     if (unit_us == 0) return "a whole number from 0 to 2^63 - 1";
     if (unit_us == SECOND_US) return "a time in whole seconds, such as 45s, 10m or 1h30m";
+    if (unit_us == DAY_US) return "a time in whole days, such as 7d";
     return "a time such as 500ms, 45s, 10m, 1h30m or 7d";
 }
 
@@ -87,6 +86,8 @@ uint64_t cr_quantity_unit_of(const char *name)
 {
     const char *end = strrchr(name, '_');
     if (end == NULL) return 0;
+    if (strcmp(end, "_days") == 0) return DAY_US;
+    if (strcmp(end, "_seconds") == 0) return SECOND_US;
     return strcmp(end, "_ms") == 0 ? 1000 : strcmp(end, "_us") == 0;
 }
 

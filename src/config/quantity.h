@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* quantity.h: numbers, durations and amounts of money, as people write and read them. Each text
  * that is written here is read back as the same value. */
-#ifndef CR_CLI_QUANTITY_H
-#define CR_CLI_QUANTITY_H
+#ifndef CR_CONFIG_QUANTITY_H
+#define CR_CONFIG_QUANTITY_H
 
 #include "base/base.h"
 
@@ -15,7 +15,7 @@ bool cr_quantity_read(const char *text, size_t count, uint64_t unit_us, uint64_t
 const char *cr_quantity_text(uint64_t number, uint64_t unit_us, char out[CR_QUANTITY_BYTES]);
 /* What cr_quantity_read wants, for a message: "a whole number". */
 const char *cr_quantity_form(uint64_t unit_us);
-/* The unit of a setting, by the end of its name. */
+/* The unit of a setting or of a key of the configuration, by the end of its name. */
 uint64_t cr_quantity_unit_of(const char *name);
 
 /* "10.50" is 1050 units with 2 decimals. The units are always the digits that were written, so

@@ -76,6 +76,7 @@ is_true() ( # is_true PAGE
     for step in "${!commands[@]}"; do
         typed=$(own_ports <<<"${commands[step]}" | sed "s/localnet up/& $ports/; s/^make localnet/& ARGS='$ports'/")
         for line in "${!ids[@]}"; do typed=${typed//$line.../${ids[$line]}}; done
+        [[ $typed != *--@(home|api)\ * ]] || sleep 0.25 # a reader is slower than the delay between two nodes
         eval "(exit $status); $typed" 3>&1 &>"$home/output" </dev/null
         status=$?
         if ! agrees "${outputs[step]}" "$(<"$home/output")" ||

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -43,6 +44,23 @@ int cr_cli_exit_of(enum cr_err err)
     CR_UNREACHABLE();
 }
 
+static bool below_home(const char *home, const char *name, char *out)
+{
+    return cr_path_join(out, home, ".local/share/creto") && cr_path_join(out, out, name);
+}
+
+/* Services run without HOME. One that has its data in /var/lib/creto keeps it there. */
+static bool without_home(const char *name, char *out)
+{
+    static const char shared[] = "/var/lib/creto";
+    if (cr_path_join(out, shared, name) && access(out, F_OK) == 0) return true;
+    const struct passwd *user = getpwuid(geteuid());
+    if (user != NULL && user->pw_dir[0] == '/' && below_home(user->pw_dir, name, out) &&
+        (access(out, F_OK) == 0 || access(user->pw_dir, W_OK) == 0))
+        return true;
+    return cr_path_join(out, shared, name);
+}
+
 bool cr_cli_data_folder(const char *name, char *out)
 {
     const char *data = getenv("XDG_DATA_HOME");
@@ -50,8 +68,7 @@ bool cr_cli_data_folder(const char *name, char *out)
         return cr_path_join(out, data, "creto") && cr_path_join(out, out, name);
     }
     const char *home = getenv("HOME");
-    if (home == NULL || home[0] != '/') return cr_path_join(out, "/var/lib/creto", name);
-    return cr_path_join(out, home, ".local/share/creto") && cr_path_join(out, out, name);
+    return home != NULL && home[0] == '/' ? below_home(home, name, out) : without_home(name, out);
 }
 
 bool cr_cli_home(const char *flag, char *out)

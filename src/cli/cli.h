@@ -46,8 +46,9 @@ size_t cr_cli_print_quoted(const json_t *json);
 enum { CR_CLI_TIME_BYTES = 32 };
 const char *cr_cli_time(uint64_t unix_ms, char out[CR_CLI_TIME_BYTES]);
 
-/* The folder `name` below the data of this user (XDG base directory specification), or below
- * /var/lib if the user has no home. False: the path is too long. */
+/* The folder `name` below the data of this user (XDG base directory specification). Without HOME
+ * it is /var/lib/creto/NAME if that exists, or if the user has no home to write to. False: the path
+ * is too long. */
 bool cr_cli_data_folder(const char *name, char *out);
 /* The folder of the validator: --home, $CRETO_NODE_HOME, or a folder below the data of this user.
  * False: the path is too long. */

@@ -40,7 +40,7 @@ both() {
 }
 must 'two commands at the same moment use one network' both
 check 'a first transaction is final' eval 'put 0 first yes --wait final >/dev/null'
-proposed=$(grep -E 'tx submit|get invoice' "$top/up1")
+proposed=$(grep -E '(put|get) invoice' "$top/up1")
 check 'the commands that it proposes work' eval "{ $proposed; } >/dev/null"
 
 for words in frobnicate 'status x' get 'config explain x' 'tx send 00' "keys show $top/none.key"; do

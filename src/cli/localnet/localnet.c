@@ -188,22 +188,21 @@ static bool print_nodes(const struct cr_localnet *net, bool json)
 
 static void print_next(const struct cr_localnet *net)
 {
-    char key[CR_SHELL_WORD_BYTES + 32] = "", api[64] = "", path[CR_PATH_BYTES_MAX];
-    char word[CR_SHELL_WORD_BYTES], command[CR_LOCALNET_COMMAND_BYTES], kill[32];
+    char home[CR_SHELL_WORD_BYTES + 8] = "", word[CR_SHELL_WORD_BYTES];
+    char command[CR_LOCALNET_COMMAND_BYTES], kill[32];
     const char *creto = cr_shell_program();
-    if (!net->standard_home && cr_path_join(path, net->home, "client.key"))
-        (void)snprintf(key, sizeof key, " --key %s", cr_shell_word(path, word));
-    if (!net->standard_home || net->api_port != 7080)
-        (void)snprintf(api, sizeof api, " --api http://127.0.0.1:%u", net->api_port);
-    (void)snprintf(kill, sizeof kill, "kill %u", net->nodes - 1);
+    /* These variables would send a command without --home to other nodes. */
+    if (!net->standard_home || getenv("CRETO_API") != NULL || getenv("CRETO_NODE_HOME") != NULL)
+        (void)snprintf(home, sizeof home, " --home %s", cr_shell_word(net->home, word));
+    (void)snprintf(kill, sizeof kill, "kill node%u", net->nodes - 1);
     printf("\nnext:\n"
-           "  echo '{\"op\":\"put\",\"key\":\"invoice/42\",\"value\":\"paid\"}' |"
-           " %s tx submit -%s%s\n"
+           "  %s put invoice/42 paid%s\n"
            "  %s get invoice/42%s\n"
            "  %s status --watch%s\n",
-           creto, key, api, creto, api, creto, api);
+           creto, home, creto, home, creto, home);
     printf("  %s\n", cr_localnet_command(net, kill, command));
     printf("  %s\n", cr_localnet_command(net, "down", command));
+    printf("\nits keys and data are in %s\n", net->home);
 }
 
 struct up_flags {
@@ -228,7 +227,8 @@ static int use_network(const struct up_flags *flags, struct cr_localnet *net)
                            net->home, net->nodes, net->api_port, net->p2p_port,
                            cr_localnet_command(net, "down", command));
     }
-    if (cr_path_join(path, net->home, "genesis.json") && access(path, F_OK) == 0) return CR_EXIT_OK;
+    if (cr_path_join(path, net->home, "genesis.json") && access(path, F_OK) == 0)
+        return cr_localnet_check_rules(net, path);
     if (!cr_path_join(path, net->home, "node0/data") || access(path, F_OK) != 0)
         return cr_localnet_make(net); /* an earlier command was interrupted */
     return cr_cli_fail(CR_EXIT_CONFLICT,
@@ -240,11 +240,6 @@ static int use_network(const struct up_flags *flags, struct cr_localnet *net)
 static int plan_network(const struct up_flags *flags, struct cr_localnet *net)
 {
     char command[CR_LOCALNET_COMMAND_BYTES], path[CR_PATH_BYTES_MAX];
-    if (flags->protocol && !cr_genesis_protocol(flags->protocol, &net->protocol)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor 2", flags->protocol);
-    }
-    net->settings = &flags->settings;
-    net->epoch_rounds = (uint32_t)flags->epoch_rounds;
     net->nodes = flags->nodes > 0 ? (uint32_t)flags->nodes : 4;
     net->api_port = flags->api_port > 0 ? (uint32_t)flags->api_port : 7080;
     net->p2p_port = flags->p2p_port > 0 ? (uint32_t)flags->p2p_port : 7000;
@@ -258,12 +253,11 @@ static int plan_network(const struct up_flags *flags, struct cr_localnet *net)
                            "%s is there already, and is of no local network; choose another --home",
                            path);
     }
-    const uint32_t left = cr_process_signal_below(net->home, 0);
-    if (left > 0) {
+    if (cr_process_signal_below(net->home, 0) > 0) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
-                           "%u validators of a network still run whose folder was removed from "
+                           "validators of a network still run whose folder was removed from "
                            "here; this ends them: %s",
-                           left, cr_localnet_command(net, "down", command));
+                           cr_localnet_command(net, "down", command));
     }
     for (uint32_t i = 0; i < net->nodes; i++) {
         const int code = check_ports(net, i);
@@ -279,7 +273,7 @@ static int start_absent(const struct cr_localnet *net)
         const enum cr_process_state state = process_of(net, i).state;
         if (state == CR_PROCESS_STOPPED) {
             char command[CR_LOCALNET_COMMAND_BYTES], resume[32];
-            (void)snprintf(resume, sizeof resume, "resume %u", i);
+            (void)snprintf(resume, sizeof resume, "resume node%u", i);
             return cr_cli_fail(CR_EXIT_CONFLICT, "node%u is paused; first: %s", i,
                                cr_localnet_command(net, resume, command));
         }
@@ -320,8 +314,8 @@ static int bring_up(const struct up_flags *flags, struct cr_localnet *net)
     if (code != CR_EXIT_OK) return code;
     const uint64_t took_ms = (cr_now_us() - begin_us) / 1000;
     if (!flags->json) {
-        printf("%u validators ready in %u.%u s\n\n", net->nodes, (unsigned)(took_ms / 1000),
-               (unsigned)(took_ms % 1000 / 100));
+        printf("%u validator%s ready in %u.%u s\n\n", net->nodes, net->nodes == 1 ? "" : "s",
+               (unsigned)(took_ms / 1000), (unsigned)(took_ms % 1000 / 100));
     }
     (void)print_nodes(net, flags->json); /* all were ready just before */
     if (!flags->json) print_next(net);
@@ -350,7 +344,11 @@ static int run_localnet_up(const struct cr_command *command, int words, char **w
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
-    struct cr_localnet net = {.standard_home = flags.home == NULL};
+    struct cr_localnet net = {.standard_home = flags.home == NULL,
+                              .settings = &flags.settings,
+                              .epoch_rounds = (uint32_t)flags.epoch_rounds};
+    if (flags.protocol != NULL && !cr_genesis_protocol(flags.protocol, &net.protocol))
+        return cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor 2", flags.protocol);
     if (!cr_cli_localnet_home(flags.home, net.home)) {
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
     }
@@ -393,9 +391,10 @@ static int open_network(const struct cr_command *command, int words, char **word
     if (code != CR_EXIT_OK) return code;
     if (node == NULL || text == NULL) return -1;
     char *end = NULL;
-    const unsigned long number = strtoul(text, &end, 10);
-    if (text[0] < '0' || text[0] > '9' || *end != 0 || number >= net->nodes) {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not a node: there are 0 to %u", text,
+    const char *digits = strncmp(text, "node", 4) == 0 ? text + 4 : text;
+    const unsigned long number = strtoul(digits, &end, 10);
+    if (digits[0] < '0' || digits[0] > '9' || *end != 0 || number >= net->nodes) {
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not a node: there are node0 to node%u", text,
                            net->nodes - 1);
     }
     *node = (uint32_t)number;
@@ -504,7 +503,7 @@ static int signal_node(const struct cr_command *command, int words, char **word,
     cr_localnet_folder(&net, node, folder);
     if (!cr_process_signal(folder, signal)) {
         char full[CR_LOCALNET_COMMAND_BYTES], restart[32];
-        (void)snprintf(restart, sizeof restart, "restart %u", node);
+        (void)snprintf(restart, sizeof restart, "restart node%u", node);
         return cr_cli_fail(CR_EXIT_NOT_FOUND, "node%u does not run; this starts it: %s", node,
                            cr_localnet_command(&net, restart, full));
     }
@@ -554,20 +553,22 @@ static int run_localnet_restart(const struct cr_command *command, int words, cha
 
 const struct cr_command cr_localnet_commands[] = {
     {"localnet up", "", run_localnet_up, "Make and start a network of validators on this machine",
-     "  $ creto localnet up -n 4\n", NULL},
+     "  $ creto localnet up -n 4\n"
+     "\nA network that exists is started again. An option that differs from it is refused.\n",
+     NULL},
     {"localnet down", "", run_localnet_down,
      "End the processes of the local network; its data stays", "  $ creto localnet down\n", NULL},
     {"localnet status", "", run_localnet_status,
      "Say which validators of the local network run and are ready", "  $ creto localnet status\n",
      NULL},
-    {"localnet kill", "N", run_localnet_kill, "Kill validator N as a crash would (SIGKILL)",
-     "  $ creto localnet kill 2\n", NULL},
-    {"localnet pause", "N", run_localnet_pause, "Freeze validator N (SIGSTOP)",
-     "  $ creto localnet pause 2\n", NULL},
-    {"localnet resume", "N", run_localnet_resume, "Let a frozen validator N go on (SIGCONT)",
-     "  $ creto localnet resume 2\n", NULL},
-    {"localnet restart", "N", run_localnet_restart,
-     "Start validator N again, ending it first when it runs", "  $ creto localnet restart 2\n",
+    {"localnet kill", "NODE", run_localnet_kill, "Kill a validator as a crash would (SIGKILL)",
+     "  $ creto localnet kill node2\n", NULL},
+    {"localnet pause", "NODE", run_localnet_pause, "Freeze a validator (SIGSTOP)",
+     "  $ creto localnet pause node2\n", NULL},
+    {"localnet resume", "NODE", run_localnet_resume, "Let a frozen validator go on (SIGCONT)",
+     "  $ creto localnet resume node2\n", NULL},
+    {"localnet restart", "NODE", run_localnet_restart,
+     "Start a validator again, ending it first when it runs", "  $ creto localnet restart node2\n",
      NULL},
     {0},
 };

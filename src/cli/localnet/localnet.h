@@ -15,7 +15,7 @@ struct cr_localnet {
     uint32_t nodes;
     uint32_t epoch_rounds;           /* of a new network; 0: from the profile */
     uint32_t protocol;               /* likewise; 0: the newest */
-    const struct cr_words *settings; /* likewise: of --set; may be NULL */
+    const struct cr_words *settings; /* likewise: of --set */
     uint32_t api_port, p2p_port;     /* of node 0; node i adds i */
 };
 
@@ -26,6 +26,9 @@ int cr_localnet_read(struct cr_localnet *net);
 /* Makes the files that are missing: localnet.json, keys, configurations, the client key, and the
  * genesis last. Prints a failure and returns the exit code. */
 int cr_localnet_make(const struct cr_localnet *net);
+/* Refuses a protocol, a length of epochs or a setting of `net` that the genesis in `path` does not
+ * have. Prints a failure and returns the exit code. */
+int cr_localnet_check_rules(const struct cr_localnet *net, const char *path);
 /* The command "creto localnet WORDS" for this network, quoted for a shell. Returns `out`. */
 const char *cr_localnet_command(const struct cr_localnet *net, const char *words,
                                 char out[CR_LOCALNET_COMMAND_BYTES]);

@@ -6,6 +6,7 @@
 #include "cli/assignments.h"
 #include "cli/localnet/localnet.h"
 #include "config/genesis/genesis_file.h"
+#include "ledger/governance/settings.h"
 #include "os/clock.h"
 #include "wire/commit.h"
 
@@ -37,7 +38,7 @@ static int choose_rules(const struct cr_localnet *net, struct cr_genesis *genesi
     CR_ASSERT(cr_genesis_profile("lan", &genesis->params));
     if (net->epoch_rounds > 0) genesis->params.epoch_rounds = net->epoch_rounds;
     genesis->protocol = net->protocol != 0 ? net->protocol : CR_PROTOCOL_2;
-    const int code = net->settings ? cr_assignments_apply(net->settings, genesis) : CR_EXIT_OK;
+    const int code = cr_assignments_apply(net->settings, genesis);
     struct cr_config_failure failure;
     if (code != CR_EXIT_OK || cr_genesis_check_parameters(genesis, &failure) == CR_OK) return code;
     return cr_cli_fail(CR_EXIT_USAGE, "--set: %s", failure.text);
@@ -81,5 +82,71 @@ int cr_localnet_make(const struct cr_localnet *net)
     if (code == CR_EXIT_OK) code = make_list(net);
     if (code == CR_EXIT_OK) code = make_genesis(net, genesis);
     free(genesis);
+    return code;
+}
+
+/* ---- a network that exists ---- */
+
+static int refuse_option(const struct cr_localnet *net, const char *option, const char *name)
+{
+    char command[CR_LOCALNET_COMMAND_BYTES];
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "%s holds a network that was made with another %s%s; leave that out, choose "
+                       "another --home, or end that network and remove its folder: %s",
+                       net->home, option, name, cr_localnet_command(net, "down", command));
+}
+
+/* Sets the value as for a new network, so that older names of periods are converted as well. */
+static int check_setting(const struct cr_localnet *net, const struct cr_genesis *made,
+                         const char *name, uint64_t value)
+{
+    static struct cr_genesis wanted;
+    struct cr_config_failure failure;
+    wanted.protocol = made->protocol == CR_PROTOCOL_1 ? CR_PROTOCOL_2 : made->protocol;
+    wanted.params = made->params;
+    wanted.settings_count = 0;
+    if (cr_genesis_set(&wanted, name, value, &failure) != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "--set: %s", failure.text);
+    bool same = memcmp(&wanted.params, &made->params, sizeof made->params) == 0;
+    if (wanted.settings_count > 0) {
+        const struct cr_setting *setting = cr_setting_named(name);
+        const struct cr_settings before = cr_settings_of_genesis(made);
+        const struct cr_settings after = cr_settings_of_genesis(&wanted);
+        same = made->protocol > CR_PROTOCOL_1 &&
+               cr_setting_get(&before, setting) == cr_setting_get(&after, setting);
+    }
+    return same ? CR_EXIT_OK : refuse_option(net, "--set ", name);
+}
+
+static int compare_rules(const struct cr_localnet *net, json_t *values,
+                         const struct cr_genesis *made)
+{
+    const char *name;
+    json_t *value;
+    /* `--protocol draft` means 2, and has also made the networks of the draft. */
+    if (net->protocol != 0 && (net->protocol == CR_PROTOCOL_1) != (made->protocol == CR_PROTOCOL_1))
+        return refuse_option(net, "--protocol", "");
+    if (net->epoch_rounds != 0 && net->epoch_rounds != made->params.epoch_rounds &&
+        json_object_get(values, "epoch_rounds") == NULL)
+        return refuse_option(net, "--epoch-rounds", "");
+    json_object_foreach(values, name, value)
+    {
+        const int code = check_setting(net, made, name, (uint64_t)json_integer_value(value));
+        if (code != CR_EXIT_OK) return code;
+    }
+    return CR_EXIT_OK;
+}
+
+int cr_localnet_check_rules(const struct cr_localnet *net, const char *path)
+{
+    static struct cr_genesis made;
+    struct cr_config_failure failure;
+    if (net->protocol == 0 && net->epoch_rounds == 0 && net->settings->count == 0)
+        return CR_EXIT_OK;
+    const enum cr_err err = cr_genesis_load(path, &made, &failure);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    json_t *values = cr_assignments_read(net->settings);
+    const int code = values != NULL ? compare_rules(net, values, &made) : CR_EXIT_USAGE;
+    json_decref(values);
     return code;
 }

@@ -538,6 +538,7 @@ static enum cr_err publish(const char *path, const char *bytes, size_t count,
     if (length < 0 || (size_t)length >= sizeof temporary) {
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "the path is too long");
     }
+    (void)unlink(temporary); /* of a killed command that had the same process id */
     const int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (fd < 0) return cr_genesis_fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
 

@@ -79,6 +79,18 @@ int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out)
     }
 }
 
+void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls)
+{
+    static struct cr_urls own;
+    if (home == NULL || nodes->api != NULL || getenv("CRETO_API") != NULL) return;
+    if (access(home, F_OK) != 0 || add_home(home, &own) != CR_EXIT_OK) return;
+    cr_network_use(&own);
+    json_t *status = cr_network_ask("/v1/node/status");
+    if (status != NULL && !json_is_true(json_object_get(status, "syncing"))) *urls = own;
+    cr_network_use(urls);
+    json_decref(status);
+}
+
 static int fail(enum cr_err err, const struct cr_client_failure *failure)
 {
     return cr_cli_fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED, "%s",

@@ -25,6 +25,10 @@ struct cr_nodes {
  * network, this user's node. `out` must last until the command ends. */
 int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out);
 
+/* For commands whose --home has the keys of a newcomer, whose node may not run yet: if no option
+ * or variable names nodes, and that node runs and is in sync, it replaces *urls. */
+void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls);
+
 /* cr_client_call. An answer with an error status is a success here; see cr_cli_problem. */
 int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int *status,
                 json_t **out);

@@ -64,6 +64,8 @@ check 'a bond says what has moved' matches "$(c validator bond node0 20.00 --key
     'added +20\.00.*bonded +20\.01.*balance +80\.00'
 check '--amount still counts units' contains "$(c validator bond node0 --amount 5 --key "$owner")" 'added       0.05'
 check 'the owner has a name' contains "$(c account show "$owner")" '(owner of node0)'
+check 'a command with a --home of its own asks that node' \
+    works "$creto" validator profile node0 --owner "$owner" --key "$owner" --home "$home/node0"
 
 # ---- what users write stays text ----
 key=$'k\nvalue    paid' value=$'\e[2K\xc2\x9b\xe2\x80\xae\xd8\x9c\xf3\xa0\x81\x81'

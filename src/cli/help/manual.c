@@ -35,6 +35,7 @@ static const char *const exit_codes[][2] = {
     {"6", "no permission"},
     {"7", "exists or is in use; a condition of put, delete or transfer does not hold"},
     {"8", "the node has halted for safety"},
+    {"9", "start: an epoch has rules that this program does not know"},
     {"74", "start: the disk fails"},
     {"77", "start: the key of this validator signs elsewhere"},
     {0},

@@ -114,8 +114,10 @@ static int read_options(const struct cr_command *command, int words, char **word
     }
     s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
     code = s->as != NULL ? cr_cli_account_of(s->as, &s->sender.as) : CR_EXIT_OK;
-    if (own->home != NULL) s->nodes.home = *own->home;
+    if (own->home != NULL && !own->home_may_be_down) s->nodes.home = *own->home;
     if (code == CR_EXIT_OK) code = cr_cli_urls(&s->nodes, &s->urls);
+    if (code == CR_EXIT_OK && own->home != NULL && own->home_may_be_down)
+        cr_cli_prefer_home(&s->nodes, *own->home, &s->urls);
     return code == CR_EXIT_OK ? -1 : code;
 }
 

@@ -34,6 +34,7 @@ struct cr_tx_command {
     /* May be NULL. The value of an own option --home, whose node is asked as with the shared
      * one. */
     const char *const *home;
+    bool home_may_be_down; /* see cr_cli_prefer_home */
     /* May be NULL. `make` can put here the path of the key that signs without --key. Its account is
      * registered if need be. */
     const char *key;

@@ -73,6 +73,7 @@ static int run_validator_offer(const struct cr_command *command, int words, char
         CR_OPT_TEXT("owner", "ACCOUNT", &query.owner, "the account that will join and bond")};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
+    cr_cli_prefer_home(&query.nodes, join.home, &query.urls);
     if (query.owner == NULL) return cr_cli_fail(CR_EXIT_USAGE, "--owner ACCOUNT is missing");
     code = cr_cli_account_of(query.owner, &join.owner);
     if (code == CR_EXIT_OK) code = cr_cli_config_load(join.home, &config);
@@ -134,11 +135,15 @@ static int run_validator_join(const struct cr_command *command, int words, char 
 {
     const struct cr_option options[] = {
         CR_OPT_WORD("amount", &join.in_units),
-        CR_OPT_TEXT("home", "DIR", &join.home, "folder of the validator; default: that of FILE")};
+        CR_OPT_TEXT(
+            "home", "DIR", &join.home,
+            "folder of the validator, whose node is asked if it runs; default: that of FILE")};
     return cr_tx_submit_with(command, words, word,
                              &(struct cr_tx_command){.options = options,
                                                      .options_count = CR_COUNT_OF(options),
                                                      .make = make_join,
+                                                     .home = &join.home,
+                                                     .home_may_be_down = true,
                                                      .from = &join.owner,
                                                      .complete = complete_join});
 }

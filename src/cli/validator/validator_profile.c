@@ -336,12 +336,16 @@ static int run_validator_profile(const struct cr_command *command, int words, ch
 {
     const struct cr_option options[] = {
         CR_OPT_TEXT("owner", "ACCOUNT", &wishes.owner, "the owner from the next epoch on"),
-        CR_OPT_TEXT("home", "DIR", &wishes.home,
-                    "folder with a new consensus key; default: that of FILE")};
+        CR_OPT_TEXT(
+            "home", "DIR", &wishes.home,
+            "folder with a new consensus key, whose node is asked if it runs; default: that of "
+            "FILE")};
     return cr_tx_submit_with(command, words, word,
                              &(struct cr_tx_command){.options = options,
                                                      .options_count = CR_COUNT_OF(options),
                                                      .make = make_profile,
+                                                     .home = &wishes.home,
+                                                     .home_may_be_down = true,
                                                      .complete = complete_profile});
 }
 

@@ -344,11 +344,12 @@ static int run_init(const struct cr_command *command, int words, char **word)
     if (epochs != NULL) code = cr_cli_install_epochs(home, epochs);
     if (code != CR_EXIT_OK) return code;
     warn_of_address(plan.address);
-    if (json)
+    if (json) {
         cr_cli_print_json(
             json_pack("{s:s,s:s,s:s}", "home", home, "name", made.name, "validator", path));
-    else
+    } else {
         print_made(home, path, &made, genesis != NULL);
+    }
     return code;
 }
 

@@ -79,6 +79,8 @@ check 'list' contains "$(c list k)" "\"k\\nvalue    paid\"  $escaped"
 check 'history' contains "$(c history "$key")" "$escaped"
 check 'tx show' contains "$(c tx show "$id")" "$escaped"
 check 'proof get' equal "$(c proof get "$key" | grep ^value)" "value    $escaped"
+c put quoted '"paid"' >/dev/null
+check 'text that looks quoted is quoted' equal "$(c proof get quoted | grep ^value)" 'value    "\"paid\""'
 get 0 /v1/proofs/%00%ff >"$home/proof.json"
 check 'a saved answer of HTTP is a proof' contains \
     "$("$creto" proof verify "$home/proof.json" --effects "$(jq -r .effects_digest "$home/proof.json")")" '"@text\n"'

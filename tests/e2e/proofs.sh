@@ -18,7 +18,7 @@ check 'a record comes with a proof' eval '"$creto" proof get a --out "$proof" --
 at=$(jq .commit_index "$proof")
 check 'another node has the commit' wait_until 10 eval '[ "$(effects_of $at)" != null ]'
 effects=$(effects_of "$at")
-check 'the proof holds for its digest' contains "$(verify "$proof" "$effects")" 'value    "b"'
+check 'the proof holds for its digest' contains "$(verify "$proof" "$effects")" 'value    b'
 verify "$proof" "${effects//[0-4]/5}" >/dev/null
 check 'and for no other' equal $? 4
 jq -c '.entry |= sub("62$"; "63")' "$proof" >"$home/forged.json"

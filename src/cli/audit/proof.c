@@ -41,11 +41,23 @@ static bool read_key(const json_t *key, struct cr_record_key *out)
     return out->count > 0;
 }
 
+/* Programs read plain text here, so it is quoted only if it could mislead or look quoted. */
+static bool is_plain(const json_t *json)
+{
+    const char *text = cr_client_word(json);
+    const size_t count = strlen(text);
+    return count > 0 && text == json_string_value(json) && text[0] != '"' && text[0] != ' ' &&
+           text[count - 1] != ' ' && strncmp(text, "{\"hex\":", 7) != 0;
+}
+
 static void print_bytes(const char *label, const uint8_t *bytes, size_t count)
 {
     json_t *json = cr_record_json(bytes, count);
     printf("%-8s ", label);
-    (void)cr_cli_print_quoted(json);
+    if (is_plain(json))
+        fputs(json_string_value(json), stdout);
+    else
+        (void)cr_cli_print_quoted(json);
     putchar('\n');
     json_decref(json);
 }

@@ -77,11 +77,12 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
 {
     uint32_t written = 0;
     struct cr_client_failure failure;
-    if (!cr_amount_read(word, units, &written))
+    if (!cr_amount_read(word, units, &written)) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
             "'%s' is not an amount: write digits, such as 250, or 10.50 on a network with decimals",
             word);
+    }
     if (written == 0 && or_units) return CR_EXIT_OK;
     cr_progress("looking for a node that is ready");
     if (cr_client_prefer_ready(nodes, &failure) != CR_OK ||
@@ -235,11 +236,12 @@ struct cr_phrase cr_network_from(const json_t *json, const char *epoch, const ch
     char when[CR_CLI_TIME_BYTES];
     struct cr_phrase phrase;
     const uint64_t number = cr_client_number(json, epoch);
-    if (cr_cli_time(cr_client_number(json, time), when)[0] != 0)
+    if (cr_cli_time(cr_client_number(json, time), when)[0] != 0) {
         (void)snprintf(phrase.text, sizeof phrase.text, "after %s, from about epoch %" PRIu64, when,
                        number);
-    else
+    } else {
         (void)snprintf(phrase.text, sizeof phrase.text, "from %.100s",
                        cr_network_future_epoch(number).text);
+    }
     return phrase;
 }

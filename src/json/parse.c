@@ -69,7 +69,7 @@ static json_t *load(const struct cr_json_parser *parser, size_t flags, json_erro
     const size_t count = parser->count - parser->at;
     json_t *json = json_loadb(text, count, parser->flags | flags | JSON_REJECT_DUPLICATES, error);
     if (json != NULL) return json;
-    /* A line of JSON Lines that lacks its end is noticed only in the next one. */
+    /* A line of JSON Lines without its end is noticed only in the next one. */
     const bool is_unclosed = error->line == 2 && strstr(error->text, "expected near '{'") != NULL;
     if (error->line < 1) {
         (void)cr_json_refuse(why, "out of memory");

@@ -82,7 +82,7 @@ static void a_wait_ends_by_the_monotonic_clock(void **state)
 {
     (void)state;
     struct cr_thread thread;
-    const uint64_t until_us = cr_now_us() + 20 * 1000;
+    const uint64_t until_us = cr_now_us() + 20000;
     cr_thread_init(&thread);
     cr_thread_lock(&thread);
     while (cr_thread_wait_until(&thread, until_us))

@@ -24,12 +24,13 @@ static void print_value(const char *name, const json_t *value)
         fputs(cr_network_amount(number).text, stdout);
     else if (json_is_integer(value))
         fputs(cr_quantity_text(number, cr_quantity_unit_of(name), text), stdout);
-    else if (is_one_of(name, accounts) && cr_cli_is_id(cr_client_word(value)))
+    else if (is_one_of(name, accounts) && cr_cli_is_id(cr_client_word(value))) {
         fputs(strcmp(name, "validator") == 0 ? cr_network_validator(cr_client_word(value)).text
                                              : cr_network_account(cr_client_word(value)).text,
               stdout);
-    else
+    } else {
         (void)cr_cli_print_quoted(value);
+    }
 }
 
 static void print_member(const char *name, const json_t *value)

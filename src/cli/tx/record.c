@@ -130,11 +130,12 @@ static int explain_condition(const struct cr_tx_outcome *outcome, int code)
     json_t *once = fetch(&given.once_key), *record = once == NULL ? fetch(&given.key) : NULL;
     if (once != NULL)
         code = explain_once(once, outcome->sender);
-    else if (record != NULL)
+    else if (record != NULL) {
         code = cr_cli_fail(CR_EXIT_CONFLICT, "nothing was done; the record was last written in %s",
                            cr_network_commit(record, "version").text);
-    else if (given.once == NULL)
+    } else if (given.once == NULL) {
         code = cr_cli_fail(CR_EXIT_CONFLICT, "nothing was done; no such record is found");
+    }
     json_decref(once);
     json_decref(record);
     return code;

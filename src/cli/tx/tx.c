@@ -163,10 +163,11 @@ static int sign(struct submit *s, struct cr_tx_builder *builder)
         return cr_cli_fail(CR_EXIT_FAILED, "cannot sign: %s", cr_err_text(CR_ERR_CRYPTO));
     }
     s->bytes_count = cr_tx_sign_with(builder, s->public.alg, signature, signature_bytes);
-    if (s->bytes_count == 0)
+    if (s->bytes_count == 0) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "with its signature the transaction exceeds %d KiB; split it",
                            CR_TX_BYTES_MAX / 1024);
+    }
     return CR_EXIT_OK;
 }
 

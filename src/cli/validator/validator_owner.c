@@ -116,10 +116,11 @@ static int tell_money(const struct cr_tx_outcome *outcome, int code)
         answer != NULL ? cr_cli_find_validator(answer, wanted.name, &ignored) : NULL;
     if (after != NULL && too_early)
         cr_cli_print_bonds(after);
-    else if (after != NULL)
+    else if (after != NULL) {
         print_moved(outcome,
                     same_epoch ? cr_cli_find_validator(wanted.before, wanted.name, &ignored) : NULL,
                     after);
+    }
     json_decref(answer);
     return code;
 }

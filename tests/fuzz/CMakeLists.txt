@@ -55,7 +55,7 @@ cr_fuzz(http_fuzz client)
 cr_fuzz(key_file_fuzz cli RUNS 4000) # OpenSSL makes the keys
 cr_fuzz(manifest_fuzz cli)
 cr_fuzz(proof_file_fuzz cli)
-cr_fuzz(quantity_fuzz cli)
+cr_fuzz(quantity_fuzz config)
 cr_fuzz(pending_fuzz client RUNS 4000)
 cr_fuzz(tx_file_fuzz json)
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/quantity.h"
+#include "config/quantity.h"
 
 /* What is read as a duration or an amount is below 2^63, and its text is read as the same. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)

@@ -11,9 +11,19 @@
 static int read_group(const char *path, json_t *json, struct cr_genesis_group *out)
 {
     char why[CR_JSON_WHY_BYTES];
+    json_t *named = json_incref(json_object_get(json, "id"));
+    int code;
     json_object_del(json, "id"); /* it follows from the rest */
-    if (cr_group_json_read(json, out, why)) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto group id --json'?", path, why);
+    if (cr_group_json_read(json, out, why)) {
+        const struct cr_op op = cr_groups_op_of(out);
+        const struct cr_hash id = cr_groups_id(&op);
+        code = cr_cli_check_named_id(path, named, &id);
+    } else {
+        code =
+            cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto group id --json'?", path, why);
+    }
+    json_decref(named);
+    return code;
 }
 
 int cr_cli_group_load(const char *path, struct cr_genesis_group *out)

@@ -113,6 +113,8 @@ int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out);
 
 /* ---- validator.json and public keys (public_files.c) ---- */
 int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out);
+/* People compare the id that a file names, so it must be that of the key or rule beside it. */
+int cr_cli_check_named_id(const char *path, const json_t *named, const struct cr_hash *id);
 int cr_cli_public_key_load(const char *path, struct cr_public_key *out);
 
 /* ---- for the test that docs/reference/configuration.md is current (config.c) ---- */

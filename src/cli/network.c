@@ -34,17 +34,23 @@ static bool call(const char *path, json_t **answer, struct cr_client_failure *fa
     return status == 404;
 }
 
-json_t *cr_network_ask(const char *path)
+bool cr_network_look_up(const char *path, json_t **answer)
 {
     struct cr_client_failure failure;
+    return call(path, answer, &failure);
+}
+
+json_t *cr_network_ask(const char *path)
+{
     json_t *answer;
-    (void)call(path, &answer, &failure);
+    (void)cr_network_look_up(path, &answer);
     return answer;
 }
 
+/* Asks once. The JSON is false if no node has answered, and null if there is no such thing. */
 static const json_t *ask_once(const char *path, json_t **kept)
 {
-    if (*kept == NULL) *kept = cr_network_ask(path);
+    if (*kept == NULL && !cr_network_look_up(path, kept)) *kept = json_false();
     if (*kept == NULL) *kept = json_null();
     return *kept;
 }
@@ -65,6 +71,8 @@ struct cr_phrase cr_network_amount(uint64_t units)
 {
     struct cr_phrase phrase;
     (void)cr_amount_text(units, decimals(), phrase.text);
+    if (json_is_false(settings))
+        (void)snprintf(phrase.text, sizeof phrase.text, "%" PRIu64 " units", units);
     return phrase;
 }
 
@@ -112,37 +120,44 @@ static const json_t *validators(void)
     return ask_once("/v1/validators", &answer);
 }
 
-/* Of the first validator that has this id as its `member`, or "". */
-static const char *name_by(const char *member, const char *id)
+/* Of the first validator that has this id as its `member`, and how many more do; or "". */
+static struct cr_phrase name_by(const char *member, const char *id)
 {
     const json_t *list = json_object_get(validators(), "validators");
+    const char *name = "";
+    uint32_t count = 0;
+    struct cr_phrase phrase;
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *item = json_array_get(list, i);
-        if (strcmp(id, cr_client_text(item, member)) == 0) return cr_client_text(item, "name");
+        if (strcmp(id, cr_client_text(item, member)) == 0 && count++ == 0)
+            name = cr_client_text(item, "name");
     }
-    return "";
+    (void)snprintf(phrase.text, sizeof phrase.text, count > 1 ? "%s and %u more" : "%s", name,
+                   count - 1);
+    return phrase;
 }
 
 static struct cr_phrase named(const char *id, const char *role, const char *name)
 {
     struct cr_phrase phrase;
     const bool has_name = id[0] != 0 && name[0] != 0;
-    (void)snprintf(phrase.text, sizeof phrase.text, has_name ? "%s (%s%s)" : "%s", id, role, name);
+    (void)snprintf(phrase.text, sizeof phrase.text, has_name ? "%.64s (%.20s%.70s)" : "%.64s", id,
+                   role, name);
     return phrase;
 }
 
 struct cr_phrase cr_network_validator(const char *id)
 {
-    return named(id, "", name_by("validator", id));
+    return named(id, "", name_by("validator", id).text);
 }
 
 struct cr_phrase cr_network_account(const char *id)
 {
-    const char *owned = name_by("owner", id);
+    const struct cr_phrase owned = name_by("owner", id);
     if (cr_network_account_word(id) != id) return named(id, "", CR_VALIDATORS_GROUP_NAME);
-    if (owned[0] != 0) return named(id, "owner of ", owned);
+    if (owned.text[0] != 0) return named(id, "owner of ", owned.text);
     if (strcmp(id, cr_client_text(validators(), "operator")) == 0) return named(id, "", "decider");
-    return named(id, "consensus key of ", name_by("signer", id));
+    return named(id, "consensus key of ", name_by("signer", id).text);
 }
 
 /* ---- dates ---- */

@@ -15,8 +15,10 @@ struct cr_phrase {
 void cr_network_use(struct cr_urls *urls);
 /* The answer to a GET, or NULL. Prints nothing. */
 json_t *cr_network_ask(const char *path);
+/* The same. False: no node has answered. True and NULL: there is no such thing. */
+bool cr_network_look_up(const char *path, json_t **answer);
 
-/* "10.50" */
+/* "10.50", or "1050 units" if the decimals are unknown. */
 struct cr_phrase cr_network_amount(uint64_t units);
 /* The same for a member. */
 struct cr_phrase cr_network_money(const json_t *json, const char *name);

@@ -56,6 +56,19 @@ int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out)
     return code;
 }
 
+int cr_cli_check_named_id(const char *path, const json_t *named, const struct cr_hash *id)
+{
+    struct cr_hash given;
+    if (named == NULL ||
+        (cr_json_read_hex(named, given.bytes, CR_HASH_BYTES) && cr_hash_equal(&given, id)))
+        return CR_EXIT_OK;
+    return cr_cli_fail(
+        CR_EXIT_VERIFICATION,
+        "%s was changed: the id in it belongs to another key or group than it has; ask for a new "
+        "copy",
+        path);
+}
+
 static int read_public_key(const char *path, const json_t *json, struct cr_public_key *out)
 {
     static const struct cr_json_member members[] = {{"algorithm", JSON_STRING, false},
@@ -68,7 +81,8 @@ static int read_public_key(const char *path, const json_t *json, struct cr_publi
     const enum cr_alg alg = cr_alg_parse(text_of(json, "algorithm"));
     if (alg == 0 || !decode_key(json_object_get(json, "key"), alg, out))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: no ML-DSA key in hexadecimal", path);
-    return CR_EXIT_OK;
+    const struct cr_hash id = cr_public_key_account(out);
+    return cr_cli_check_named_id(path, json_object_get(json, "account"), &id);
 }
 
 /* Reads the output of `creto key show --json`, or a file with a secret key. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "client/http.h"
 
 bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out)
@@ -51,9 +52,15 @@ static int read_file(const char *path, uint8_t *out, size_t *count)
         number == ENOENT ? "; a value that begins with @ is given as -, on standard input" : "");
 }
 
+static bool is_secret_key(const uint8_t *bytes, size_t count)
+{
+    static const char mark[] = "PRIVATE KEY-----";
+    static char text[CR_TEXT_PLAIN_BYTES(CR_STATE_VALUE_BYTES_MAX)];
+    return memmem(text, cr_text_plain(bytes, count, text), mark, sizeof mark - 1) != NULL;
+}
+
 json_t *cr_record_value_read(const char *word, int *code)
 {
-    static const char secret[] = "PRIVATE KEY-----";
     static uint8_t buffer[CR_STATE_VALUE_BYTES_MAX + 1];
     const bool is_file = word[0] == '@' || strcmp(word, "-") == 0;
     const uint8_t *bytes = is_file ? buffer : (const uint8_t *)word;
@@ -66,7 +73,7 @@ json_t *cr_record_value_read(const char *word, int *code)
             "the value is too large: a record has at most %d bytes. Keep the file elsewhere and "
             "put its hash",
             CR_STATE_VALUE_BYTES_MAX);
-    } else if (is_file && memmem(bytes, count, secret, sizeof secret - 1) != NULL) {
+    } else if (is_secret_key(bytes, count)) {
         *code = cr_cli_fail(
             CR_EXIT_USAGE,
             "the value is a secret key, and every node would show it for ever; nothing was sent");

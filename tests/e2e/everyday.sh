@@ -52,6 +52,44 @@ check 'the payment is read back' matches "$(c tx show "tx=$paid")" "sender +$pay
 check 'the receiver finds it' matches "$(c tx list "$home/shop.key")" "$paid  ok  $utc"
 check 'the receiver takes the next key' works c put rent/2 transfer --key "$home/shop.key"
 check 'which does not pass for a payment' fails_with 1 'another account' c transfer "$home/shop.key" 1.00 --once rent/2
+c put rent/3 transfer --key "$home/shop.key" >/dev/null
+c record give rent/3 "$payer" --key "$home/shop.key" >/dev/null
+check 'nor if it gives it away' fails_with 1 'another account' c transfer "$home/shop.key" 1.00 --once rent/3
+id=$(printf %032d 1)
+check '--as the signer itself is the same payment' equal \
+    "$(c transfer "$home/shop.key" 1.00 --id "$id" --json | jq .id)" \
+    "$(c transfer "$home/shop.key" 1.00 --id "$id" --as "$payer" --json 2>/dev/null | jq .id)"
+
+# ---- files of strangers ----
+"$creto" key show "$home/shop.key" --json | jq ".account = \"$payer\"" >"$home/forged.json"
+check 'a key beside the id of another' fails_with 4 'was changed' c transfer "$home/forged.json" 1.00
+theft="{\"op\":\"transfer\",\"to\":\"$payer\",\"amount\":1}"
+for file in "[$theft]" "{\"operations\":[$theft]}"; do
+    check 'operations as a validator.json' fails_with 2 'not a validator.json' c validator add - <<<"$file"
+done
+
+# ---- payments of groups ----
+group() { # group NAME OPTION...: a group with money
+    "$creto" group id "${@:2}" --json >"$home/$1.json"
+    c group new "${@:2}" >/dev/null && c transfer "$home/$1.json" 50.00 >/dev/null
+}
+must 'a pair' group pair --threshold 2 --member "$payer" --member "$home/shop.key"
+must 'a group of that pair' group upper --threshold 1 --member "$home/pair.json"
+must 'and one above it' group top --threshold 1 --member "$home/upper.json"
+jq '.threshold = 1' "$home/pair.json" >"$home/forged.json"
+check 'a rule beside the id of another' fails_with 4 'was changed' c transfer "$home/forged.json" 1.00
+propose() { c "$@" --json 2>/dev/null | jq -r .proposal.id; }
+pay=(transfer "$home/shop.key" 2.50 --as "$home/pair.json")
+check 'the pair pays' works c proposal approve "$(propose "${pay[@]}" --once fee/1)" --key "$home/shop.key"
+check 'once' fails_with 7 'was used in commit' c "${pay[@]}" --once fee/1
+c proposal approve "$(propose "${pay[@]}" --id "$id")" --withdraw >/dev/null
+check 'a withdrawn proposal is no success' fails_with 1 withdrawn c "${pay[@]}" --id "$id"
+check 'nested proposals are opened' matches \
+    "$(c proposal show "$(propose transfer "$home/shop.key" 7.25 --as "$home/top.json")")" 'transfer.*amount +7\.25'
+echo "{\"mode\":\"independent\",\"operations\":[${theft/:1/:999999}]}" >"$home/much.json"
+much=$(propose tx submit "$home/much.json" --as "$home/pair.json")
+check 'an operation that fails alone is named' fails_with 0 overdraft c proposal approve "$much" --key "$home/shop.key"
+check 'also later' contains "$(c proposal show "$much")" 'transfer, failed: overdraft'
 
 # ---- settings and stake ----
 check 'a change names its epoch and date' matches "$(c settings set jail_ms=1h30m 2>&1)" "epoch 2, about $utc"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/query/query.h"
+#include "cli/tx/proposing.h"
 #include "cli/tx/tx.h"
 
 static int refuse_id(const char *word)
@@ -76,7 +77,9 @@ static void print_proposal(const json_t *proposal)
                cr_network_account(cr_client_text(approval, "account")).text,
                cr_network_commit(approval, "commit_index").text);
     }
-    cr_cli_print_operations(proposal, NULL);
+    json_t *status = cr_proposing_results(proposal);
+    cr_cli_print_operations(proposal, json_object_get(status, "operations"));
+    json_decref(status);
 }
 
 static int run_proposal_show(const struct cr_command *command, int words, char **word)

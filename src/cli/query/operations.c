@@ -6,6 +6,9 @@
 #include "base/name.h"
 #include "cli/query/query.h"
 #include "config/quantity.h"
+#include "wire/op_form.h"
+#include "json/members.h"
+#include "json/tx.h"
 
 static bool is_one_of(const char *name, const char *const *names)
 {
@@ -33,14 +36,14 @@ static void print_value(const char *name, const json_t *value)
     }
 }
 
-static void print_member(const char *name, const json_t *value)
+static void print_member(int indent, const char *name, const json_t *value)
 {
-    printf("    %-14s ", cr_name_ok(name) ? name : "?");
+    printf("%*s%-14s ", indent, "", cr_name_ok(name) ? name : "?");
     print_value(name, value);
     putchar('\n');
 }
 
-static void print_members(json_t *op)
+static void print_members(int indent, json_t *op)
 {
     static const char *const flat[] = {"settings", "profile", NULL};
     const char *name, *inner_name;
@@ -48,23 +51,53 @@ static void print_members(json_t *op)
     json_object_foreach(op, name, value)
     {
         if (is_one_of(name, flat) && json_is_object(value)) {
-            json_object_foreach(value, inner_name, inner) print_member(inner_name, inner);
+            json_object_foreach(value, inner_name, inner) print_member(indent, inner_name, inner);
         } else if (strcmp(name, "op") != 0) {
-            print_member(name, value);
+            print_member(indent, name, value);
         }
+    }
+}
+
+/* The transaction of a PROPOSE, with its id. NULL: there is none. */
+static json_t *open_proposal(const json_t *op)
+{
+    static uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
+    const char *hex = cr_client_text(op, "transaction");
+    const size_t count = strlen(hex) / 2;
+    struct cr_tx tx;
+    if (strcmp(cr_client_text(op, "op"), "propose") != 0 || count > sizeof bytes ||
+        cr_hex_decode(hex, strlen(hex), bytes, count) != CR_OK ||
+        cr_tx_decode_unsigned(bytes, count, &tx) != CR_OK)
+        return NULL;
+    json_t *json = cr_tx_json(&tx);
+    json_object_set_new(json, "id", cr_json_id(&tx.id));
+    return json;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): each level has a header within CR_PROPOSAL_BYTES_MAX */
+static void print_list(int indent, const json_t *tx, const json_t *results)
+{
+    const json_t *operations = json_object_get(tx, "operations");
+    for (size_t i = 0; i < json_array_size(operations); i++) {
+        json_t *op = json_array_get(operations, i), *inner = open_proposal(op);
+        const char *result = cr_client_word(json_array_get(results, i));
+        const bool failed = result[0] != 0 && strcmp(result, "ok") != 0;
+        printf("%*s%s%s%s\n", indent, "", cr_client_text(op, "op"), failed ? ", failed: " : "",
+               failed ? result : "");
+        if (inner == NULL) {
+            print_members(indent + 2, op);
+            continue;
+        }
+        printf("%*sproposal       %s\n", indent + 2, "", cr_client_text(inner, "id"));
+        print_member(indent + 2, "account", json_object_get(inner, "account"));
+        printf("%*soperations     %s\n", indent + 2, "", cr_client_text(inner, "mode"));
+        print_list(indent + 4, inner, NULL);
+        json_decref(inner);
     }
 }
 
 void cr_cli_print_operations(const json_t *tx, const json_t *results)
 {
-    const json_t *operations = json_object_get(tx, "operations");
     printf("operations  %s\n", cr_client_text(tx, "mode"));
-    for (size_t i = 0; i < json_array_size(operations); i++) {
-        json_t *op = json_array_get(operations, i);
-        const char *result = cr_client_word(json_array_get(results, i));
-        const bool failed = result[0] != 0 && strcmp(result, "ok") != 0;
-        printf("  %s%s%s\n", cr_client_text(op, "op"), failed ? ", failed: " : "",
-               failed ? result : "");
-        print_members(op);
-    }
+    print_list(2, tx, results);
 }

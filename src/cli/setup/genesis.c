@@ -297,19 +297,19 @@ static void print_changed_settings(const struct cr_genesis *genesis)
     }
 }
 
-/* Prints the id of an account, and the first validator that it owns. */
+/* Prints the id of an account, and the validators that it owns. */
 static void print_account(const struct cr_genesis *genesis, const uint8_t *account,
                           const char *rest)
 {
     char id[2 * CR_HASH_BYTES + 1];
-    uint32_t seat = 0;
-    while (seat < genesis->validators_count &&
-           memcmp(genesis->owners[seat].bytes, account, CR_HASH_BYTES) != 0)
-        seat++;
+    uint32_t owned = 0;
     cr_hex_encode(account, CR_HASH_BYTES, id);
     printf("%s  %s", id, rest);
-    if (seat < genesis->validators_count) printf("  (owner of %s)", genesis->validators[seat].name);
-    putchar('\n');
+    for (uint32_t seat = 0; seat < genesis->validators_count; seat++) {
+        if (memcmp(genesis->owners[seat].bytes, account, CR_HASH_BYTES) != 0) continue;
+        printf("%s%s", owned++ == 0 ? "  (owner of " : ", ", genesis->validators[seat].name);
+    }
+    puts(owned > 0 ? ")" : "");
 }
 
 static void print_group(const struct cr_genesis *genesis, const struct cr_genesis_group *group)
@@ -414,6 +414,7 @@ static int run_genesis_show(const struct cr_command *command, int words, char **
     const int code = load(command, words, word, &json, genesis);
     if (code < 0 && json) cr_cli_print_json(genesis_json(genesis));
     if (code < 0 && !json) print_genesis(genesis);
+    if (code < 0) cr_cli_warn_of_owners(genesis);
     if (code < 0) warn_of_future(genesis);
     free(genesis);
     return code < 0 ? CR_EXIT_OK : code;

@@ -283,11 +283,32 @@ int cr_proposing_wrap(const struct cr_group_path *path, const struct cr_tx *fiel
 
 /* ---- afterwards ---- */
 
-static json_t *fetch_proposal(const struct cr_hash *id)
+/* That a node has no such proposal means something only if it has executed `tx`. */
+static json_t *fetch_proposal(const struct cr_tx *tx, const struct cr_hash *id)
+{
+    char path[PATH_BYTES], tx_path[PATH_BYTES];
+    json_t *answer = cr_network_ask(path_of("proposals", id, path));
+    if (answer != NULL) return answer;
+    json_t *status = cr_network_ask(path_of("transactions", &tx->id, tx_path));
+    const bool is_known =
+        json_object_get(status, "commit_index") != NULL && cr_network_look_up(path, &answer);
+    json_decref(status);
+    if (answer != NULL) return answer;
+    return json_pack("{s:s, s:s*}", "id", strrchr(path, '/') + 1, "state",
+                     is_known ? "gone" : NULL);
+}
+
+json_t *cr_proposing_results(const json_t *proposal)
 {
     char path[PATH_BYTES];
-    json_t *answer = cr_network_ask(path_of("proposals", id, path));
-    return answer != NULL ? answer : json_pack("{s:s}", "id", strrchr(path, '/') + 1);
+    const struct cr_hash id = id_of(proposal, "id");
+    if (strcmp(cr_client_text(proposal, "state"), "executed") != 0 ||
+        strcmp(cr_client_text(proposal, "mode"), "independent") != 0)
+        return NULL;
+    json_t *status = cr_network_ask(path_of("transactions", &id, path));
+    if (status == NULL)
+        (void)cr_cli_fail(0, "warning: no node says which of its operations have failed");
+    return status;
 }
 
 json_t *cr_proposing_follow(const struct cr_tx *tx)
@@ -297,13 +318,13 @@ json_t *cr_proposing_follow(const struct cr_tx *tx)
     if (!cr_tx_op_next(tx, &position, &op)) return NULL;
     if (op.type != CR_OP_PROPOSE && op.type != CR_OP_APPROVE) return NULL;
     struct cr_hash id = op.type == CR_OP_APPROVE ? op.to : cr_hash_of(op.value, op.value_bytes);
-    json_t *proposal = fetch_proposal(&id);
+    json_t *proposal = fetch_proposal(tx, &id);
     for (uint32_t i = 1; i < CR_EXECUTIONS_MAX; i++) {
         id = id_of(json_array_get(json_object_get(proposal, "operations"), 0), "proposal");
         if (cr_hash_is_zero(&id) || strcmp(cr_client_text(proposal, "state"), "executed") != 0)
             break;
         json_decref(proposal);
-        proposal = fetch_proposal(&id);
+        proposal = fetch_proposal(tx, &id);
     }
     return proposal;
 }

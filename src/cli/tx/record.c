@@ -96,49 +96,67 @@ static json_t *make_transfer(const struct cr_words *words, struct cr_urls *urls,
 
 /* ---- a condition that does not hold ---- */
 
-static json_t *fetch(const struct cr_record_key *key)
+static json_t *fetch(const char *route, const struct cr_record_key *key, const char *query)
 {
-    char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/state/";
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 32];
     if (key->count == 0) return NULL;
+    (void)snprintf(path, sizeof path, "/v1/%s/", route);
     cr_record_key_add(key, path, sizeof path);
+    (void)snprintf(path + strlen(path), sizeof path - strlen(path), "%s", query);
     return cr_network_ask(path);
 }
 
-/* Anybody can write a key that is not reserved, so the record alone does not say "paid". */
-static int explain_once(const json_t *record, const struct cr_hash *sender)
+/* Anybody can write a free key, and give that record to the sender. Only its history tells. */
+static bool has_written(const json_t *record, const struct cr_hash *sender)
 {
-    char own[2 * CR_HASH_BYTES + 1], word[CR_SHELL_WORD_BYTES];
-    const char *owner = cr_client_text(record, "owner");
+    char own[2 * CR_HASH_BYTES + 1];
+    json_t *history = fetch("history", &given.once_key, "?limit=1");
+    const json_t *newest = json_array_get(json_object_get(history, "versions"), 0);
     cr_hex_encode(sender->bytes, CR_HASH_BYTES, own);
-    if (strcmp(owner, own) == 0) {
+    const bool has =
+        json_equal(json_object_get(newest, "version"), json_object_get(record, "version")) &&
+        json_object_get(newest, "transaction") != NULL &&
+        json_object_get(newest, "given") == NULL &&
+        strcmp(cr_client_text(newest, "owner"), own) == 0;
+    json_decref(history);
+    return has;
+}
+
+/* CR_EXIT_OK: the key of --once is free. */
+static int check_once(const struct cr_hash *sender)
+{
+    char word[CR_SHELL_WORD_BYTES];
+    json_t *record = fetch("state", &given.once_key, "");
+    if (record == NULL) return CR_EXIT_OK;
+    const struct cr_phrase written = cr_network_commit(record, "version");
+    const bool is_own = has_written(record, sender);
+    json_decref(record);
+    if (is_own) {
         return cr_cli_fail(
             CR_EXIT_CONFLICT,
             "--once: this key was used in %s, so nothing was done now; see: %s history %s",
-            cr_network_commit(record, "version").text, cr_shell_program(),
-            cr_shell_word(given.once, word));
+            written.text, cr_shell_program(), cr_shell_word(given.once, word));
     }
     return cr_cli_fail(
         CR_EXIT_FAILED,
-        "--once: the record '%s' belongs to another account, %s. Nothing was done now; use keys "
-        "under a prefix that is reserved for the sender",
-        given.once, owner);
+        "--once: nothing was done now. The key is taken, but another account has written it, or "
+        "this node no longer knows who; see: %s history %s",
+        cr_shell_program(), cr_shell_word(given.once, word));
 }
 
 static int explain_condition(const struct cr_tx_outcome *outcome, int code)
 {
-    if (strcmp(outcome->result, cr_result_label(CR_RESULT_CHECK_FAILED)) != 0) return code;
-    json_t *once = fetch(&given.once_key), *record = once == NULL ? fetch(&given.key) : NULL;
-    if (once != NULL)
-        code = explain_once(once, outcome->sender);
-    else if (record != NULL) {
-        code = cr_cli_fail(CR_EXIT_CONFLICT, "nothing was done; the record was last written in %s",
-                           cr_network_commit(record, "version").text);
-    } else if (given.once == NULL) {
-        code = cr_cli_fail(CR_EXIT_CONFLICT, "nothing was done; no such record is found");
-    }
-    json_decref(once);
+    if (outcome->result != CR_RESULT_CHECK_FAILED) return code;
+    const int once_code = check_once(outcome->sender);
+    if (once_code != CR_EXIT_OK) return once_code;
+    if (!given.if_absent && given.if_version == 0 && given.if_value == NULL) return code;
+    json_t *record = fetch("state", &given.key, "");
+    if (record == NULL)
+        return cr_cli_fail(CR_EXIT_CONFLICT, "nothing was done; no such record is found");
+    const struct cr_phrase written = cr_network_commit(record, "version");
     json_decref(record);
-    return code;
+    return cr_cli_fail(CR_EXIT_CONFLICT, "nothing was done; the record was last written in %s",
+                       written.text);
 }
 
 /* ---- the commands ---- */
@@ -149,6 +167,7 @@ static int submit(const struct cr_command *command, int words, char **word, uint
     const struct cr_tx_command own = {.options = options,
                                       .options_count = options_count,
                                       .make = make,
+                                      .check_proposal = check_once,
                                       .conclude = explain_condition};
     return cr_tx_submit_with(command, words, word, &own);
 }

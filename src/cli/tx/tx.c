@@ -205,7 +205,8 @@ static int build(struct submit *s)
     cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
     if (cr_tx_file_add(&s->sender.file, &s->public, &builder, &failure) != CR_OK)
         return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
-    code = cr_cli_try_out(&s->urls, &builder, path.count > 0);
+    if (path.count > 0 && s->own->check_proposal != NULL) code = s->own->check_proposal(&s->from);
+    if (code == CR_EXIT_OK) code = cr_cli_try_out(&s->urls, &builder, path.count > 0);
     if (code == CR_EXIT_OK) code = cr_proposing_wrap(&path, &s->fields, &builder);
     return code == CR_EXIT_OK ? sign(s, &builder) : code;
 }
@@ -234,22 +235,20 @@ static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *byt
 
 static int report(struct submit *s, const struct cr_tx *tx, const struct cr_delivery_end *end)
 {
-    bool is_executed = false;
+    const bool is_new = !cr_hash_is_zero(&s->from);
+    const struct cr_hash *named = s->as != NULL ? &s->sender.as : &tx->account;
+    struct cr_tx_outcome outcome = {.sender = is_new ? &s->from : named, .prints = !s->json};
     const int code =
         cr_tx_report(&(struct cr_tx_report){.tx = tx,
                                             .operations = s->sender.file.operations,
-                                            .is_executed = &is_executed,
+                                            .outcome = &outcome,
                                             .end = end,
                                             .latency_us = cr_now_us() - s->begin_us,
                                             .json = s->json,
                                             .received_ok = strcmp(s->wait, "final") != 0,
                                             .kept = s->pending.fd >= 0,
                                             .nodes = &s->nodes});
-    const bool is_new = !cr_hash_is_zero(&s->from);
-    const struct cr_tx_outcome outcome = {.result = cr_client_text(end->item, "result"),
-                                          .sender = is_new ? &s->from : &tx->account,
-                                          .is_executed = is_executed && is_new,
-                                          .prints = !s->json};
+    outcome.is_executed &= is_new;
     return s->own->conclude != NULL && code != CR_EXIT_UNKNOWN ? s->own->conclude(&outcome, code)
                                                                : code;
 }
@@ -508,6 +507,10 @@ static enum cr_err open_by_id(struct submit *s, const json_t *root)
     const struct cr_hash hash = cr_hash_of(s->bytes, builder.bytes_count);
     cr_hex_encode(hash.bytes, CR_HASH_BYTES, hex);
     json_t *operations = json_pack("[s]", hex);
+    if (cr_hash_equal(&s->sender.as, &s->fields.account)) { /* as itself: the same command */
+        s->as = NULL;
+        s->sender.as = (struct cr_hash){{0}};
+    }
     name_file(s, s->client_id, operations, s->name);
     json_decref(operations);
     return cr_pending_open(s->folder, s->name, &s->pending);

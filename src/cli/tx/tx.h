@@ -3,7 +3,7 @@
 #ifndef CR_CLI_TX_TX_H
 #define CR_CLI_TX_TX_H
 
-#include "cli/requests.h"
+#include "cli/tx/tx_report.h"
 
 /* Makes the operations (json/tx_file.h) of a command from its words. NULL: printed what is wrong,
  * and *code is the exit code. */
@@ -11,14 +11,6 @@ typedef json_t *cr_tx_make(const struct cr_words *words, struct cr_urls *urls, i
 
 /* Takes the options of `tx submit`; returns the exit code. */
 int cr_tx_submit(const struct cr_command *command, int words, char **word, cr_tx_make *make);
-
-/* A definite outcome, which has been printed. */
-struct cr_tx_outcome {
-    const char *result;           /* its label */
-    const struct cr_hash *sender; /* of the operations: the signer's account, or a group */
-    bool is_executed;             /* by this run; false also for a proposal that is open */
-    bool prints;                  /* the output is text, so more lines may follow */
-};
 
 /* A command with options of its own. */
 struct cr_tx_command {
@@ -38,6 +30,9 @@ struct cr_tx_command {
     /* May be NULL. `make` can put here the path of the key that signs without --key. Its account is
      * registered if need be. */
     const char *key;
+    /* May be NULL. Is asked before a proposal is signed, which would fail only after all have
+     * approved. Prints a failure and returns the exit code. */
+    int (*check_proposal)(const struct cr_hash *sender);
     /* May be NULL. Says what the outcome means for this command, and returns the exit code. */
     int (*conclude)(const struct cr_tx_outcome *outcome, int code);
 };

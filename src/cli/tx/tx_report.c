@@ -150,6 +150,9 @@ static void print_effect(const json_t *effect)
                missing_weight(proposal));
     }
     putchar('\n');
+    json_t *status = cr_proposing_results(proposal);
+    cr_tx_print_operations(status);
+    json_decref(status);
 }
 
 /* Says what a proposal needs. Returns the exit code: its execution may have failed. */
@@ -157,14 +160,24 @@ static int advise_on_proposal(const json_t *proposal)
 {
     const char *id = cr_client_text(proposal, "id");
     const char *failure = cr_client_text(proposal, "last_result");
-    if (strcmp(cr_client_text(proposal, "state"), "failed") == 0) {
+    const char *state = cr_client_text(proposal, "state");
+    if (proposal != NULL && state[0] == 0) {
+        return cr_cli_fail(
+            CR_EXIT_UNKNOWN,
+            "no node says what became of the proposal; run the same command again, or ask: %s "
+            "proposal show %s",
+            cr_shell_program(), id);
+    }
+    if (strcmp(state, "gone") == 0 || strcmp(state, "expired") == 0)
+        return cr_cli_fail(CR_EXIT_FAILED, "the proposal was withdrawn or has expired");
+    if (strcmp(state, "failed") == 0) {
         cr_tx_explain(failure);
         return cr_cli_fail(
             CR_EXIT_FAILED,
             "the execution has failed (%s), which ends the proposal; to try again, make a new one",
             failure);
     }
-    if (strcmp(cr_client_text(proposal, "state"), "open") != 0) return CR_EXIT_OK;
+    if (strcmp(state, "open") != 0) return CR_EXIT_OK;
     if (missing_weight(proposal) > 0 || failure[0] == 0) {
         fprintf(stderr, "creto: not executed yet; members approve it by: %s proposal approve %s\n",
                 cr_shell_program(), id);
@@ -186,6 +199,8 @@ static void print_json(const struct cr_tx_report *r, const char *id, const char 
     const char *outcome = exit_of(r) == CR_EXIT_UNKNOWN ? "unknown" : "definite";
     if (r->end->delivery == CR_DELIVERY_RECEIVED) outcome = "unknown";
     if (r->end->item != NULL) json_object_update_missing(json, r->end->item);
+    const json_t *proposal = json_object_get(effect, "proposal");
+    if (proposal != NULL && json_object_get(proposal, "state") == NULL) outcome = "unknown";
     json_object_update(json, effect);
     json_object_set_new(json, "outcome", json_string(outcome));
     json_object_set_new(json, "client_id", json_string(client_id));
@@ -251,7 +266,12 @@ int cr_tx_report(const struct cr_tx_report *r)
     const bool is_executed =
         r->end->delivery == CR_DELIVERY_FINAL &&
         (proposal == NULL || strcmp(cr_client_text(proposal, "state"), "executed") == 0);
-    if (r->is_executed != NULL) *r->is_executed = is_executed;
+    if (r->outcome != NULL) {
+        const bool has_failed = strcmp(cr_client_text(proposal, "state"), "failed") == 0;
+        r->outcome->result =
+            cr_tx_result_named(has_failed ? cr_client_text(proposal, "last_result") : result);
+        r->outcome->is_executed = is_executed;
+    }
     if (r->json) {
         print_json(r, id, client_id, effect);
     } else {

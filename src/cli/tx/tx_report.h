@@ -14,11 +14,19 @@ enum { CR_TX_ASK_BYTES = 2 * CR_SHELL_WORD_BYTES + 128 };
 const char *cr_tx_ask(const struct cr_hash *id, const struct cr_nodes *nodes,
                       char out[CR_TX_ASK_BYTES]);
 
+/* A definite outcome, which has been printed. */
+struct cr_tx_outcome {
+    enum cr_result result;        /* also of a proposal that has failed */
+    const struct cr_hash *sender; /* of the operations: the signer's account, or a group */
+    bool is_executed;             /* by this run; false also for a proposal that is open */
+    bool prints;                  /* the output is text, so more lines may follow */
+};
+
 struct cr_tx_report {
     const struct cr_tx *tx;
     const struct cr_delivery_end *end;
-    const json_t *operations; /* one or a list, as the user gave them; may be NULL */
-    bool *is_executed;        /* is set: they have taken effect; may be NULL */
+    const json_t *operations;      /* one or a list, as the user gave them; may be NULL */
+    struct cr_tx_outcome *outcome; /* gets its result and is_executed; may be NULL */
     uint64_t latency_us;
     bool json;                    /* print one object instead of a line */
     bool received_ok;             /* the user only waits until a node has it */

@@ -27,8 +27,17 @@ static json_t *make_add(const struct cr_words *words, struct cr_urls *urls, int 
 {
     (void)urls;
     json_t *root = cr_cli_load_json(words->list[0], code);
-    if (root != NULL) json_object_set_new(root, "op", json_string("validator-add"));
-    if (root == NULL || owner_word == NULL) return root;
+    if (root == NULL) return NULL;
+    /* The file comes from a stranger, and a list of operations would be signed as it is. */
+    if (!json_is_object(root) || json_object_get(root, "operations") != NULL) {
+        *code =
+            cr_cli_fail(CR_EXIT_USAGE, "%s is not a validator.json; is it made by 'creto init'?",
+                        words->list[0]);
+        json_decref(root);
+        return NULL;
+    }
+    json_object_set_new(root, "op", json_string("validator-add"));
+    if (owner_word == NULL) return root;
     json_t *profile = make_owner(words->list[0], code);
     if (profile != NULL) return json_pack("[o, o]", root, profile);
     json_decref(root);

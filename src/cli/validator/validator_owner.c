@@ -106,7 +106,7 @@ static void print_moved(const struct cr_tx_outcome *outcome, const json_t *befor
 
 static int tell_money(const struct cr_tx_outcome *outcome, int code)
 {
-    const bool too_early = strcmp(outcome->result, cr_result_label(CR_RESULT_TOO_EARLY)) == 0;
+    const bool too_early = outcome->result == CR_RESULT_TOO_EARLY;
     if (!outcome->prints || (!outcome->is_executed && !too_early)) return code;
     json_t *answer = cr_network_ask("/v1/validators");
     const bool same_epoch =

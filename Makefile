@@ -81,5 +81,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: uninstall
-.PHONY: help deps build install test check localnet demo demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install uninstall test check localnet demo demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean

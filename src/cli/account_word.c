@@ -7,6 +7,7 @@
 
 #include "ledger/governance/groups.h"
 #include "json/group.h"
+#include "json/members.h"
 
 static int read_group(const char *path, json_t *json, struct cr_genesis_group *out)
 {
@@ -52,6 +53,13 @@ static int account_of_key(const char *path, struct cr_hash *out)
     return code;
 }
 
+/* What `creto group new --json` has printed. */
+static bool names_new_group(const json_t *json, struct cr_hash *out)
+{
+    return json_object_get(json, "client_id") != NULL && json_object_get(json, "account") == NULL &&
+           cr_json_read_hex(json_object_get(json, "group"), out->bytes, CR_HASH_BYTES);
+}
+
 int cr_cli_account_of(const char *word, struct cr_hash *out)
 {
     bool is_key;
@@ -70,7 +78,7 @@ int cr_cli_account_of(const char *word, struct cr_hash *out)
     json_t *json = cr_cli_json_or_key(word, &is_key, &code);
     if (json_object_get(json, "threshold") != NULL)
         code = account_of_group(word, json, out);
-    else if (json != NULL || is_key)
+    else if (is_key || (json != NULL && !names_new_group(json, out)))
         code = account_of_key(word, out);
     json_decref(json);
     return code;

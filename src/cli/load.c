@@ -45,12 +45,28 @@ static int explain_permission(const char *path)
                        path, cr_shell_word(path, word));
 }
 
+static bool is_json(const char *path)
+{
+    struct stat status;
+    FILE *file = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : NULL;
+    const bool begins_so = file != NULL && fgetc(file) == '{';
+    if (file != NULL) (void)fclose(file);
+    return begins_so;
+}
+
 int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
 {
     struct stat status;
     char word[CR_SHELL_WORD_BYTES];
     const enum cr_err err = cr_secret_key_load(path, out);
     if (err == CR_OK) return CR_EXIT_OK;
+    if (is_json(path)) {
+        return cr_cli_fail(
+            err == CR_ERR_PERMISSION ? CR_EXIT_AUTH : CR_EXIT_USAGE,
+            "%s is JSON, such as the public file of a key; name the secret key that 'creto key "
+            "new' has made",
+            path);
+    }
     if (err == CR_ERR_PERMISSION) return explain_permission(path);
     if (err == CR_ERR_NOT_FOUND) {
         return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s: no such key; this makes it: %s key new %s", path,

@@ -74,12 +74,14 @@ static int read_public_key(const char *path, const json_t *json, struct cr_publi
     static const struct cr_json_member members[] = {{"algorithm", JSON_STRING, false},
                                                     {"key", JSON_STRING, false}};
     char why[CR_JSON_WHY_BYTES];
-    if (!cr_json_has(json, "", members, CR_COUNT_OF(members), why)) {
+    const json_t *proven = json_object_get(json, "key"); /* an object, from `creto account prove` */
+    const bool is_proof = json_is_string(json_object_get(proven, "algorithm"));
+    if (!is_proof && !cr_json_has(json, "", members, CR_COUNT_OF(members), why)) {
         return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto key show --json'?", path,
                            why);
     }
-    const enum cr_alg alg = cr_alg_parse(text_of(json, "algorithm"));
-    if (alg == 0 || !decode_key(json_object_get(json, "key"), alg, out))
+    const enum cr_alg alg = cr_alg_parse(text_of(is_proof ? proven : json, "algorithm"));
+    if (alg == 0 || !decode_key(is_proof ? json_object_get(proven, "hex") : proven, alg, out))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: no ML-DSA key in hexadecimal", path);
     const struct cr_hash id = cr_public_key_account(out);
     return cr_cli_check_named_id(path, json_object_get(json, "account"), &id);

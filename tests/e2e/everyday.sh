@@ -67,6 +67,13 @@ theft="{\"op\":\"transfer\",\"to\":\"$payer\",\"amount\":1}"
 for file in "[$theft]" "{\"operations\":[$theft]}"; do
     check 'operations as a validator.json' fails_with 2 'not a validator.json' c validator add - <<<"$file"
 done
+check 'a public file does not sign' fails_with 6 'public file' c put a b --key "$home/forged.json"
+check 'no --owner with the economy on' fails_with 2 'leave out --owner' \
+    c validator add "$home/node0/validator.json" --owner "$payer"
+jq '.transport_key |= (.[0:900] + (if .[900:901] == "1" then "2" else "1" end) + .[901:])' \
+    "$home/node0/validator.json" >"$home/node0/edited.json"
+check 'a damaged transport key' fails_with 2 'transport key that is not in' \
+    on_terminal validator profile node0 "$home/node0/edited.json" --key "$home/client.key" --api "$(url 0)"
 
 # ---- payments of groups ----
 group() { # group NAME OPTION...: a group with money
@@ -84,6 +91,12 @@ check 'the pair pays' works c proposal approve "$(propose "${pay[@]}" --once fee
 check 'once' fails_with 7 'was used in commit' c "${pay[@]}" --once fee/1
 c proposal approve "$(propose "${pay[@]}" --id "$id")" --withdraw >/dev/null
 check 'a withdrawn proposal is no success' fails_with 1 withdrawn c "${pay[@]}" --id "$id"
+propose "${pay[@]}" >/dev/null
+check 'an equal proposal is named' fails_with 0 'an equal proposal is open' c "${pay[@]}"
+c group new --threshold 1 --member "$payer" --json >"$home/made.json"
+check 'what group new prints is an account' contains "$(c account show "$home/made.json")" 'threshold   1'
+c account prove "$home/shop.key" "$payer" >"$home/proven.json"
+check 'and so is a proof of a key' equal "$(c account show "$home/proven.json")" "$(c account show "$home/shop.key")"
 check 'nested proposals are opened' matches \
     "$(c proposal show "$(propose transfer "$home/shop.key" 7.25 --as "$home/top.json")")" 'transfer.*amount +7\.25'
 echo "{\"mode\":\"independent\",\"operations\":[${theft/:1/:999999}]}" >"$home/much.json"

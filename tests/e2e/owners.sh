@@ -36,8 +36,9 @@ check 'and one that cannot pay for a vote' fails_with 0 'cannot pay' \
 check 'and a time in the future' fails_with 0 'in the future' found 4.txt --timestamp-ms $(($(date +%s) + 3600))000
 check 'which genesis show repeats' fails_with 0 'in the future' "$creto" genesis show 4.txt
 check 'an owner needs its validator' fails_with 2 "has the name 'bank'" found no.txt --owner bank=0.json
-check 'the reader of a genesis is warned, too' fails_with 0 'alone can stop' eval \
-    'found two.txt --owner=bank{0,1}=0.json &>/dev/null; "$creto" genesis show two.txt'
+check 'and so is the reader of that genesis' fails_with 0 'can stop the chain' "$creto" genesis show 2.txt
+check 'a balance without decimals is shown' fails_with 0 'the balance is 10.00' found 6.txt --account 0.json=1000
+check 'a folder is told how to join' fails_with 7 '[p2p]' "$creto" init --home node0 --genesis 1.txt
 check 'a validator has one owner' fails_with 2 twice found no.txt --owner=bank0={0,1}.json
 check 'a group must be in the genesis' fails_with 2 '--group' found no.txt --owner bank0=pair.json
 check 'then it can own' works found 5.txt --owner bank0=pair.json --group pair.json --account={3,4}.json=0

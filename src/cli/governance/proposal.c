@@ -24,6 +24,8 @@ static void print_line(const json_t *proposal)
            cr_client_text(json_array_get(operations, 0), "op"));
     if (json_array_size(operations) > 1) printf(" and %zu more", json_array_size(operations) - 1);
     if (strcmp(cr_client_text(proposal, "state"), "expired") == 0) printf("  expired");
+    const char *name = cr_client_text(json_array_get(operations, 0), "name");
+    if (name[0] != 0) printf("  name=%s", name);
     printf("%s%s\n", failure[0] != 0 ? "  failed=" : "", failure);
 }
 

@@ -98,7 +98,7 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
     if (own == NULL && first != NULL) return CR_EXIT_OK;
     const bool may_change = genesis->protocol >= CR_PROTOCOL_2;
     const bool may_join = may_change || cr_genesis_is_open(genesis);
-    if (own == NULL && may_join && config->p2p_listen[0] == 0) {
+    if (own == NULL && may_join && config->p2p_listen[0] == 0 && !knows_later_epochs(config)) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "this validator joins a chain that runs: set p2p.listen to the UDP "
                            "address where the others will reach it, such as 0.0.0.0:7000");

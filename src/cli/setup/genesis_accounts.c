@@ -58,6 +58,13 @@ static int add_account(const char *text, struct cr_genesis *genesis)
                            "it, or --set token_decimals=%u",
                            equals + 1, wanted, decimals);
     }
+    char shown[CR_QUANTITY_BYTES];
+    if (decimals != wanted && balance > 0) {
+        (void)cr_cli_fail(
+            CR_EXIT_OK,
+            "warning: --account: %s without decimals counts units, so the balance is %s",
+            equals + 1, cr_amount_text(balance, wanted, shown));
+    }
     (void)snprintf(path, sizeof path, "%.*s", (int)(equals - text), text);
     return append_account(path, balance, genesis);
 }

@@ -336,6 +336,13 @@ static int run_init(const struct cr_command *command, int words, char **word)
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
     }
     if (epochs != NULL && access(path, F_OK) == 0) return renew_epochs(home, epochs, json);
+    if (genesis != NULL && access(path, F_OK) == 0) {
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "%s holds a validator already. To let it join that chain, copy %s there as "
+            "genesis.json, and set listen under [p2p] in its creto.conf, such as 0.0.0.0:7000",
+            home, genesis);
+    }
     plan.home = home;
     struct cr_genesis_validator made = {0};
     if (genesis != NULL) plan.p2p_listen = listen_address_of(plan.address, listen);

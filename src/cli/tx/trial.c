@@ -6,6 +6,8 @@
 #include "cli/tx/tx_report.h"
 #include "ledger/context.h"
 #include "wire/op_form.h"
+#include "json/members.h"
+#include "json/op.h"
 
 /* Whether nothing that happens while the members decide can make it succeed. */
 static bool is_lasting(enum cr_result result, const struct cr_tx *tx)
@@ -79,6 +81,31 @@ static int try_proposal(struct cr_urls *urls, const struct cr_tx_builder *builde
     return CR_EXIT_OK;
 }
 
+/* Two equal proposals split the votes, and each can be executed. */
+static void warn_of_twin(const struct cr_tx *tx)
+{
+    json_t *answer = cr_network_ask("/v1/proposals?state=open"),
+           *own = cr_json_operations_opened(tx);
+    json_t *group = cr_json_id(&tx->account);
+    const json_t *list = json_object_get(answer, "proposals");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *open = json_array_get(list, i);
+        if (!json_equal(json_object_get(open, "group"), group) ||
+            !json_equal(json_object_get(open, "operations"), own) ||
+            strcmp(cr_client_text(open, "state"), "open") != 0)
+            continue;
+        (void)cr_cli_fail(
+            CR_EXIT_OK,
+            "warning: an equal proposal is open: %s. To vote for that one, approve it, and take "
+            "this one back: %s proposal approve --withdraw ID",
+            cr_client_text(open, "id"), cr_shell_program());
+        break;
+    }
+    json_decref(group);
+    json_decref(own);
+    json_decref(answer);
+}
+
 static int check_protocol(struct cr_urls *urls, const struct cr_tx *tx)
 {
     const char *label = cr_result_label(CR_RESULT_NEEDS_PROTOCOL);
@@ -98,6 +125,7 @@ int cr_cli_try_out(struct cr_urls *urls, struct cr_tx_builder *builder, bool is_
         cr_tx_decode_unsigned(builder->bytes, builder->bytes_count, &tx) != CR_OK)
         return CR_EXIT_OK; /* signing says what is wrong */
     const int code = tx.is_beyond_draft ? check_protocol(urls, &tx) : CR_EXIT_OK;
+    if (code == CR_EXIT_OK && is_proposal) warn_of_twin(&tx);
     const bool tries = is_proposal && builder->bytes_count <= CR_PROPOSAL_BYTES_MAX;
     return code == CR_EXIT_OK && tries ? try_proposal(urls, builder, &tx) : code;
 }

@@ -85,6 +85,9 @@ static void print_next_step(const struct cr_tx_report *r, const char *id, const 
                 "       %s\n",
                 client_id, r->tx->valid_until_commit, cr_tx_ask(&r->tx->id, r->nodes, ask));
     }
+    if (printed && r->nodes->api == NULL && r->nodes->home != NULL)
+        fputs("       if that node is not ready, or is no member yet, name another with --api\n",
+              stderr);
 }
 
 static int exit_of(const struct cr_tx_report *r)
@@ -237,7 +240,20 @@ static bool waits_for_epoch(const json_t *op)
     const char *name = cr_client_text(op, "op");
     for (size_t i = 0; i < CR_COUNT_OF(names); i++)
         if (strcmp(name, names[i]) == 0) return true;
-    return strcmp(name, "key") == 0 && json_object_get(op, "key") != NULL;
+    return false;
+}
+
+/* A guardian's change waits longer than the account's own, so the node is asked. 0: none. */
+static uint64_t epoch_of_new_key(const json_t *op)
+{
+    char path[32 + 2 * CR_HASH_BYTES];
+    if (strcmp(cr_client_text(op, "op"), "key") != 0 || json_object_get(op, "key") == NULL)
+        return 0;
+    (void)snprintf(path, sizeof path, "/v1/accounts/%.64s", cr_client_text(op, "account"));
+    json_t *account = cr_network_ask(path);
+    const uint64_t epoch = cr_client_number(json_object_get(account, "change"), "from_epoch");
+    json_decref(account);
+    return epoch;
 }
 
 static void say_from_when(const json_t *operations)
@@ -246,10 +262,14 @@ static void say_from_when(const json_t *operations)
     for (size_t i = 0; i < json_array_size(operations); i++)
         waits |= waits_for_epoch(json_array_get(operations, i));
     json_t *answer = waits ? cr_network_ask("/v1/validators") : NULL;
-    if (answer == NULL) return;
-    fprintf(stderr, "creto: this takes effect at the earliest with %s\n",
-            cr_network_future_epoch(cr_client_number(answer, "epoch") + 1).text);
+    const uint64_t epoch =
+        answer != NULL ? cr_client_number(answer, "epoch") + 1
+                       : epoch_of_new_key(json_is_array(operations) ? json_array_get(operations, 0)
+                                                                    : operations);
     json_decref(answer);
+    if (epoch == 0) return;
+    fprintf(stderr, "creto: this takes effect at the earliest with %s\n",
+            cr_network_future_epoch(epoch).text);
 }
 
 int cr_tx_report(const struct cr_tx_report *r)

@@ -15,6 +15,16 @@ static json_t *make_owner(const char *file, int *code)
 {
     struct cr_genesis_validator newcomer;
     struct cr_hash owner;
+    json_t *answer = cr_network_ask("/v1/validators");
+    const bool has_economy = json_object_get(answer, "supply") != NULL;
+    json_decref(answer);
+    if (has_economy) {
+        *code = cr_cli_fail(
+            CR_EXIT_USAGE,
+            "leave out --owner: with the economy on, the account that runs 'creto validator "
+            "join' becomes the owner");
+        return NULL;
+    }
     *code = cr_cli_validator_load(file, &newcomer);
     if (*code == CR_EXIT_OK) *code = cr_cli_account_of(owner_word, &owner);
     if (*code != CR_EXIT_OK) return NULL;

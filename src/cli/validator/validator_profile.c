@@ -7,6 +7,7 @@
 
 #include "cli/account_word.h"
 #include "cli/shell.h"
+#include "cli/signer.h"
 #include "cli/tx/possession.h"
 #include "cli/tx/tx.h"
 #include "cli/validator/validator_name.h"
@@ -257,15 +258,59 @@ static int run_validator_rotate(const struct cr_command *command, int words, cha
 /* ---- profile ---- */
 
 /* Without --home the validator's folder is the one in which the file lies. */
+static const char *folder_of(const char *file, char out[CR_PATH_BYTES_MAX])
+{
+    const char *slash = strrchr(file, '/');
+    (void)snprintf(out, CR_PATH_BYTES_MAX, "%.*s.", slash != NULL ? (int)(slash - file) + 1 : 0,
+                   file);
+    return wishes.home != NULL ? wishes.home : out;
+}
+
+/* Whether this user can read a key of that name, in use or next, and it is that of the profile. */
+static bool folder_has(const json_t *profile, const char *role)
+{
+    struct cr_public_key named = {.alg = CR_ALG_MLDSA65}, found;
+    char name[32], path[CR_PATH_BYTES_MAX];
+    bool has = false;
+    (void)snprintf(name, sizeof name, "%s_key", role);
+    if (!cr_json_read_hex(json_object_get(profile, name), named.bytes, CR_MLDSA65_KEY_BYTES))
+        return false;
+    for (int is_next = 0; is_next < 2 && !has; is_next++) {
+        struct cr_secret_key *key = NULL;
+        (void)snprintf(name, sizeof name, "%s%s.key", is_next ? "next/" : "", role);
+        if (!cr_path_join(path, wishes.config.keys, name) ||
+            cr_secret_key_load(path, &key) != CR_OK)
+            continue;
+        cr_secret_key_public(key, &found);
+        cr_secret_key_free(key);
+        has = cr_public_key_equal(&found, &named);
+    }
+    return has;
+}
+
+/* No proof covers the transport key, and with a wrong one the node cannot start. A script may put
+ * the key there later. */
+static int check_transport_key(const char *file, const json_t *profile)
+{
+    char folder[CR_PATH_BYTES_MAX];
+    struct cr_config_failure failure;
+    if (cr_config_load(folder_of(file, folder), &wishes.config, &failure) != CR_OK ||
+        !folder_has(profile, "consensus") || folder_has(profile, "transport"))
+        return CR_EXIT_OK;
+    const bool stops = cr_cli_is_person();
+    return cr_cli_fail(
+        stops ? CR_EXIT_USAGE : CR_EXIT_OK,
+        "%s%s names a transport key that is not in %s, so that node would stop when the next "
+        "epoch begins; was the file damaged by an edit?",
+        stops ? "" : "warning: ", file, wishes.config.keys);
+}
+
 static int prove_by_folder(json_t *op, struct cr_urls *urls, const char *file,
                            const struct cr_public_key *wanted)
 {
     char folder[CR_PATH_BYTES_MAX], path[CR_PATH_BYTES_MAX];
-    const char *slash = strrchr(file, '/');
     struct cr_public_key key;
-    (void)snprintf(folder, sizeof folder, "%.*s.", slash != NULL ? (int)(slash - file) + 1 : 0,
-                   file);
-    int code = cr_cli_config_load(wishes.home != NULL ? wishes.home : folder, &wishes.config);
+    int code = cr_cli_config_load(folder_of(file, folder), &wishes.config);
     if (code != CR_EXIT_OK) return code;
     const char *name = has_file("next/consensus.key") ? "next/consensus.key" : "consensus.key";
     if (has_file(name)) code = cr_cli_validator_key(&wishes.config, name, path, &key);
@@ -293,6 +338,8 @@ static int fill_profile(json_t *op, const json_t *item, struct cr_urls *urls, co
         return cr_cli_fail(CR_EXIT_USAGE, "%s: \"name\" must be '%s': a validator keeps its name",
                            file, cr_client_text(item, "name"));
     }
+    const int code = check_transport_key(file, profile);
+    if (code != CR_EXIT_OK) return code;
     json_object_set(op, "profile", profile);
     wishes.key = key;
     wishes.item = json_deep_copy(item);

@@ -77,7 +77,8 @@ static enum cr_err read_floor(struct recovery *recovery)
             recovery->failure, err, "the log '%s' %s", log->path,
             err == CR_ERR_VERSION
                 ? "has a newer format; run a newer program"
-                : "belongs to another genesis: put the genesis.json back that it began with");
+                : "belongs to another genesis: put the genesis.json back that it began with; or, "
+                  "if that one was a mistake, move the data folder away");
     }
     recovery->durable = cr_max(recovery->durable, log->floor.position.sequence - 1);
     return CR_OK;

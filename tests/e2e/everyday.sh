@@ -58,7 +58,7 @@ check 'nor if it gives it away' fails_with 1 'another account' c transfer "$home
 id=$(printf %032d 1)
 check '--as the signer itself is the same payment' equal \
     "$(c transfer "$home/shop.key" 1.00 --id "$id" --json | jq .id)" \
-    "$(c transfer "$home/shop.key" 1.00 --id "$id" --as "$payer" --json 2>/dev/null | jq .id)"
+    "$(c transfer "$home/shop.key" 1.00 --id "$id" --ttl 999 --as "$payer" --json 2>/dev/null | jq .id)"
 
 # ---- files of strangers ----
 "$creto" key show "$home/shop.key" --json | jq ".account = \"$payer\"" >"$home/forged.json"

@@ -5,7 +5,7 @@
 export XDG_DATA_HOME=$home/data
 unset CRETO_API CRETO_KEY CRETO_NODE_HOME
 c() { "$creto" "$@" --home "$home"; } # the nodes and the key of that network
-on_terminal() { script --quiet --return --command "$(printf '%q ' "$creto" "$@")" /dev/null; }
+on_terminal() { SHELL=$BASH script --quiet --return --command "$(printf '%q ' "$creto" "$@")" /dev/null; }
 matches() { [[ $1 =~ $2 ]] || { printf '      got      %s\n      without  %s\n' "$1" "$2"; false; }; }
 utc='20[0-9-]{8}T[0-9:]{8}Z'
 must 'a network with two decimals' up 1 --set token_decimals=2,economy=1,epoch_ms=20m

@@ -52,6 +52,7 @@ static void mix_facts(struct cr_trace *trace, const struct cr_event *event)
     case CR_EVENT_STORED:
     case CR_EVENT_WAITING:
     case CR_EVENT_PEER:
+    case CR_EVENT_PEER_STATE:
     case CR_EVENT_STATUS:
     case CR_EVENT_FETCH:
     case CR_EVENT_RANGE:
@@ -95,6 +96,11 @@ static const char *describe(const struct cr_event *event, char *out)
         return "exec";
     case CR_EVENT_WAITING: snprintf(out, room, "%" PRIu32 " tx", event->waiting); return "waiting";
     case CR_EVENT_PEER: snprintf(out, room, "%s", event->up ? "up" : "down"); return "peer";
+    case CR_EVENT_PEER_STATE:
+        snprintf(out, room, "%s%s%s", event->health.suspected ? "suspected" : "alive",
+                 event->health.fails_fetches ? " -fetch" : "",
+                 event->health.fails_ranges ? " -range" : "");
+        return "health";
     case CR_EVENT_STATUS:
         snprintf(out, room, "r%" PRIu32 " has r%" PRIu32 " commit %" PRIu64, event->status.round,
                  event->status.round_of_receiver, event->status.commit_index);
@@ -180,6 +186,7 @@ void cr_trace_step(struct cr_sim_node *node, const struct cr_event *event,
     switch (event->kind) {
     case CR_EVENT_VERTEX:
     case CR_EVENT_PEER:
+    case CR_EVENT_PEER_STATE:
     case CR_EVENT_STATUS:
     case CR_EVENT_FETCH:
     case CR_EVENT_PROBE:

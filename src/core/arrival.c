@@ -228,6 +228,21 @@ static void refill(struct cr_core *core, const struct cr_event_vertex *arrival,
     cr_dag_refill(&core->dag, v, arrival->body, memory_of(arrival->header));
 }
 
+/* Under load a vertex may wait in queues for seconds. So a clock that seems to be behind counts as
+ * such only as far as that is proven: the vertex was signed after ours that it references. */
+static int32_t discount_delay(const struct cr_core *core, const struct cr_header *header,
+                              int32_t least_ms)
+{
+    int64_t ms = core->peers[header->author].ahead_ms;
+    if (core->self < core->validators_count && cr_authors_has(&header->parents, core->self)) {
+        const uint64_t sent_us = core->sent_us[(header->round - 1) % CR_ROUND_WINDOW];
+        const int64_t most_ms = least_ms + (int64_t)((core->now_us - sent_us) / 1000);
+        if (sent_us > 0 && ms > most_ms) ms = most_ms;
+    }
+    if (ms > 0) ms = 0;
+    return ms > least_ms ? (int32_t)ms : least_ms;
+}
+
 /* How far the author's clock is ahead of ours, by its newest vertex. A vertex that another peer
  * sends, or that comes late, may have been signed long ago and says nothing. */
 static void note_clock(struct cr_core *core, const struct cr_event *event)
@@ -237,7 +252,9 @@ static void note_clock(struct cr_core *core, const struct cr_event *event)
     const uint64_t theirs = header->timestamp_ms, ours = core->wall_ms;
     const uint64_t apart = theirs > ours ? theirs - ours : ours - theirs;
     const int32_t ms = apart < INT32_MAX ? (int32_t)apart : INT32_MAX;
-    core->peers[event->peer].ahead_ms = theirs > ours ? ms : -ms;
+    const int32_t ahead_ms = theirs > ours ? ms : -ms;
+    const bool is_idle = cr_core_is_idle(core) && header->payload_count == 0;
+    core->peers[event->peer].ahead_ms = is_idle ? ahead_ms : discount_delay(core, header, ahead_ms);
     core->peers[event->peer].shows_time = true;
 }
 

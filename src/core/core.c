@@ -395,6 +395,21 @@ static void on_peer(struct cr_core *core, const struct cr_event *event)
     cr_signing_recovery_on_peer(core, event->peer);
 }
 
+/* If more than F stake is suspected, the fault is probably that of this node: none of it counts. */
+static void on_peer_state(struct cr_core *core, const struct cr_event *event)
+{
+    CR_ASSERT(event->peer < core->validators_count);
+    struct cr_peer *peer = &core->peers[event->peer];
+    struct cr_authors all = {0};
+    if (!peer->health.suspected) peer->suspected_round = core->dag.last_round[event->peer];
+    peer->health = event->health;
+    for (uint32_t p = 0; p < core->validators_count; p++) {
+        if (core->peers[p].health.suspected) cr_authors_add(&all, p);
+    }
+    const bool too_many = cr_committee_stake_of(core->committee, &all) > core->committee->faulty;
+    core->suspected = too_many ? (struct cr_authors){0} : all;
+}
+
 /* Gives all bodies back to the host. Own vertices that are not committed never will be. */
 static void on_close(struct cr_core *core)
 {
@@ -426,6 +441,7 @@ static void dispatch(struct cr_core *core, const struct cr_event *event)
     case CR_EVENT_EXECUTED: on_executed(core, event); return;
     case CR_EVENT_WAITING: core->waiting = event->waiting; return;
     case CR_EVENT_PEER: on_peer(core, event); return;
+    case CR_EVENT_PEER_STATE: on_peer_state(core, event); return;
     case CR_EVENT_STATUS: cr_status_receive(core, event->peer, &event->status); return;
     case CR_EVENT_FETCH: cr_fetch_answer(core, event); return;
     case CR_EVENT_RANGE: cr_sync_requests_on_range(core, event); return;

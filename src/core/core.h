@@ -38,6 +38,8 @@
  *      outstanding, CLOSE drops all bodies, and a new core starts for the next epoch as in 1: with
  *      the vertices of that epoch that the log has (after a restart), no head, START, and a PEER
  *      for each connection.
+ *  12. Optional: PEER_STATE says what a failure detector and circuit breakers know about a peer.
+ *      It changes whom the core asks first and waits for, so a wrong one costs only time.
  */
 #ifndef CR_CORE_CORE_H
 #define CR_CORE_CORE_H
@@ -102,7 +104,15 @@ enum cr_event_kind {
     CR_EVENT_PROBE,       /* peer, probe: from a peer that has started */
     CR_EVENT_PROBE_REPLY, /* peer, probe_reply */
     CR_EVENT_GIVEN, /* range.lane, range.forged: the vertices of the lane have been VERTEX events */
-    CR_EVENT_REFUTED, /* more than F stake has another history than this node (core/certify.h) */
+    CR_EVENT_REFUTED,    /* more than F stake has another history than this node (core/certify.h) */
+    CR_EVENT_PEER_STATE, /* peer, health: holds until the next one */
+};
+
+/* All zeros until the host says otherwise (docs/spec/peers.md). */
+struct cr_peer_health {
+    bool suspected;
+    bool fails_fetches, fails_ranges; /* it is asked only when no other peer can be */
+    uint32_t range_timeout_us;        /* 0: the core keeps one timeout for all peers */
 };
 
 /* What START knows of what this key has signed (docs/spec/signing.md 4.8). */
@@ -133,7 +143,7 @@ struct cr_event {
     enum cr_event_kind kind;
     uint64_t now_us;  /* monotonic */
     uint64_t wall_ms; /* Unix time: only for the timestamp of own vertices and to hold early ones */
-    uint32_t peer;    /* VERTEX, PEER, STATUS, FETCH, RANGE */
+    uint32_t peer;    /* VERTEX, PEER, PEER_STATE, STATUS, FETCH, RANGE */
     union {
         const struct cr_core_head *head; /* RESTORE_HEAD; borrowed for the step */
         struct {
@@ -155,6 +165,7 @@ struct cr_event {
         } executed;
         uint32_t waiting;
         bool up;
+        struct cr_peer_health health;
         struct cr_status status;
         struct {
             const struct cr_ref *refs; /* borrowed */
@@ -217,6 +228,7 @@ struct cr_effect {
         struct {
             const struct cr_ref *refs; /* valid until the next step */
             uint32_t refs_count;
+            uint32_t refs_owed; /* a bit for each that the peer has built on */
         };
         struct {
             uint64_t from_commit;

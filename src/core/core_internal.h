@@ -72,6 +72,8 @@ struct cr_peer {
     uint64_t answered_us;   /* when a STATUS of it was last answered with one of ours */
     bool shows_time;        /* a new vertex of it has come ... */
     int32_t ahead_ms;       /* ... whose time was so far ahead of our clock */
+    struct cr_peer_health health;
+    uint32_t suspected_round; /* of its newest vertex when the suspicion began */
 };
 
 /* The answer of a peer to our probe. */
@@ -160,6 +162,7 @@ struct cr_core {
     struct cr_sync_claims sync_claims;
     struct cr_attest attest;
     struct cr_peer peers[CR_VALIDATORS_MAX];
+    struct cr_authors suspected;         /* the suspicions that count */
     uint32_t exposed[CR_VALIDATORS_MAX]; /* round whose two vertices were last sent to all peers */
     uint64_t sent_us[CR_ROUND_WINDOW];   /* when own vertices were broadcast, by round */
     uint64_t fetch_us;

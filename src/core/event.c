@@ -117,6 +117,14 @@ static void status(struct codec *codec, struct cr_status *status)
     u64(codec, &status->oldest_commit, 8);
 }
 
+static void health(struct codec *codec, struct cr_peer_health *health)
+{
+    flag(codec, &health->suspected);
+    flag(codec, &health->fails_fetches);
+    flag(codec, &health->fails_ranges);
+    u32(codec, &health->range_timeout_us);
+}
+
 static void start(struct codec *codec, struct cr_event *event)
 {
     uint64_t memory = (uint64_t)event->memory;
@@ -204,6 +212,7 @@ static void fields(struct codec *codec, struct cr_event *event)
     case CR_EVENT_EXECUTED: executed(codec, event); return;
     case CR_EVENT_WAITING: u32(codec, &event->waiting); return;
     case CR_EVENT_PEER: flag(codec, &event->up); return;
+    case CR_EVENT_PEER_STATE: health(codec, &event->health); return;
     case CR_EVENT_STATUS: status(codec, &event->status); return;
     case CR_EVENT_FETCH: refs(codec, event); return;
     case CR_EVENT_RANGE: range(codec, event); return;
@@ -272,6 +281,7 @@ const char *cr_event_kind_text(enum cr_event_kind kind)
     case CR_EVENT_PROBE_REPLY: return "PROBE_REPLY";
     case CR_EVENT_GIVEN: return "GIVEN";
     case CR_EVENT_REFUTED: return "REFUTED";
+    case CR_EVENT_PEER_STATE: return "PEER_STATE";
     }
     return "?";
 }

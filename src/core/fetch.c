@@ -61,19 +61,33 @@ static uint32_t next_peer(const struct cr_core *core, const struct cr_authors *s
     return n;
 }
 
+/* Peers that are suspected, or whose breaker is open. */
+static struct cr_authors find_avoided(const struct cr_core *core)
+{
+    struct cr_authors avoided = core->suspected;
+    for (uint32_t p = 0; p < core->validators_count; p++) {
+        if (core->peers[p].health.fails_fetches) cr_authors_add(&avoided, p);
+    }
+    return avoided;
+}
+
 /* The peer to ask for a missing vertex: first the one that sent a reference to it, then the authors
- * of vertices that reference it, because correct ones have it, then all others in turn.
- * validators_count: no peer is connected. */
+ * of vertices that reference it, because correct ones have it, then all others in turn. Avoided
+ * peers come last. validators_count: no peer is connected. */
 static uint32_t choose_peer(const struct cr_core *core, const struct cr_dag_vertex *v)
 {
     const struct cr_authors *members = &core->committee->members;
-    if (v->asks == 0 && can_ask(core, v->source)) return v->source;
+    const struct cr_authors avoided = find_avoided(core);
+    if (v->asks == 0 && can_ask(core, v->source) && !cr_authors_has(&avoided, v->source))
+        return v->source;
     const struct cr_authors builders = cr_authors_without(v->backers, &v->asked);
-    uint32_t peer = next_peer(core, &builders, v->author);
-    if (peer < core->validators_count) return peer;
     const struct cr_authors others = cr_authors_without(*members, &v->asked);
-    peer = next_peer(core, &others, v->author);
-    if (peer < core->validators_count) return peer;
+    const struct cr_authors choices[] = {cr_authors_without(builders, &avoided),
+                                         cr_authors_without(others, &avoided), builders, others};
+    for (size_t i = 0; i < CR_COUNT_OF(choices); i++) {
+        const uint32_t peer = next_peer(core, &choices[i], v->author);
+        if (peer < core->validators_count) return peer;
+    }
     return next_peer(core, members, v->author + v->asks); /* all were asked: again in turn */
 }
 
@@ -97,6 +111,21 @@ static uint64_t request_vertex(struct cr_core *core, struct cr_dag_vertex *v)
     cr_authors_add(&v->asked, peer);
     v->ask_at_us = core->now_us + retry_us(core, v->asks);
     return v->ask_at_us;
+}
+
+/* Only its own reference obliges a peer: a faulty author can reference a vertex of that peer
+ * that does not exist. */
+static uint32_t find_owed(const struct cr_core *core, const struct cr_effect *fetch)
+{
+    _Static_assert(CR_FETCH_REFS_MAX <= 32, "refs_owed has a bit for each");
+    uint32_t owed = 0;
+    for (uint32_t i = 0; i < fetch->refs_count; i++) {
+        const struct cr_ref *ref = &fetch->refs[i];
+        const struct cr_dag_vertex *v =
+            cr_dag_find(&core->dag, ref->round, ref->author, &ref->digest);
+        if (v != NULL && cr_authors_has(&v->backers, fetch->peer)) owed |= 1u << i;
+    }
+    return owed;
 }
 
 /* Vertices of which only the bytes are missing come first. Then the lowest rounds, because the
@@ -130,6 +159,7 @@ void cr_fetch_run(struct cr_core *core)
         fetch->peer = p;
         fetch->refs = core->fetch_refs + (size_t)p * CR_FETCH_REFS_MAX;
         fetch->refs_count = core->fetch_counts[p];
+        fetch->refs_owed = find_owed(core, fetch);
         core->fetches_total++;
     }
 }

@@ -185,14 +185,16 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
     HASH(hasher, core->waits.since_us);
     hash_sync(hasher, core);
     for (uint32_t p = 0; p < core->validators_count; p++) {
-        WHOLE(struct cr_peer, 56);
+        WHOLE(struct cr_peer, 72);
         WHOLE(struct cr_sync_peer, 40);
         const struct cr_peer *peer = &core->peers[p];
         const struct cr_sync_peer *sync_peer = &core->sync_peers.peers[p];
         HASH(hasher, peer->up, peer->fresh, peer->epoch, peer->claimed_index, peer->oldest,
              peer->answered_us, peer->down_us, peer->shows_time, (uint64_t)peer->ahead_ms,
              sync_peer->answer_us, sync_peer->commits_max, sync_peer->not_before_us,
-             sync_peer->pause_us, sync_peer->exclusion_us, core->exposed[p]);
+             sync_peer->pause_us, sync_peer->exclusion_us, core->exposed[p], peer->health.suspected,
+             peer->health.fails_fetches, peer->health.fails_ranges, peer->health.range_timeout_us,
+             peer->suspected_round);
     }
     for (uint32_t i = 0; i < CR_ROUND_WINDOW; i++)
         if (core->sent_us[i] != 0) HASH(hasher, i, core->sent_us[i]);
@@ -201,7 +203,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 166192);
+    WHOLE(struct cr_core, 168256);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

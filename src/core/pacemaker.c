@@ -292,6 +292,13 @@ static bool is_away(const struct cr_core *core, uint32_t a)
     return a != core->self && !peer->up && core->now_us - peer->down_us >= AWAY_US;
 }
 
+/* A new vertex refutes the suspicion, so a false one costs a leader one round at most. */
+static bool seems_dead(const struct cr_core *core, uint32_t a)
+{
+    return cr_authors_has(&core->suspected, a) &&
+           core->dag.last_round[a] == core->peers[a].suspected_round;
+}
+
 /* Whether to wait for leaders before this round is proposed. In a stall every validator that still
  * sends vertices is waited for. */
 static bool waits_for_leaders(struct cr_core *core, uint32_t round)
@@ -303,7 +310,7 @@ static bool waits_for_leaders(struct cr_core *core, uint32_t round)
     uint64_t latest_us = pacemaker->since_us + timeout_us(core, round);
     if (!pacemaker->stalled) latest_us = cr_min(latest_us, core->now_us + left_us);
     for (uint32_t a = 0; a < dag->validators_count; a++) {
-        if (is_away(core, a)) cr_authors_add(&given_up, a);
+        if (is_away(core, a) || seems_dead(core, a)) cr_authors_add(&given_up, a);
         const bool sends = dag->last_round[a] + QUIET_ROUNDS >= round;
         if (pacemaker->stalled && sends) cr_authors_remove(&given_up, a);
     }

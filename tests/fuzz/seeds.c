@@ -224,6 +224,8 @@ static void put_events(struct cr_prng *prng)
     put_event("given", &event);
     event = (struct cr_event){.kind = CR_EVENT_REFUTED};
     put_event("refuted", &event);
+    event = (struct cr_event){.kind = CR_EVENT_PEER_STATE, .health = {true, false, true, 200000}};
+    put_event("peer_state", &event);
 }
 
 /* ---- certificates of epochs ---- */

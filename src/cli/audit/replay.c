@@ -115,6 +115,7 @@ static void print_event(const struct replay *replay, const struct cr_event *even
     case CR_EVENT_EXECUTED:
     case CR_EVENT_WAITING:
     case CR_EVENT_PEER:
+    case CR_EVENT_PEER_STATE:
     case CR_EVENT_STATUS:
     case CR_EVENT_FETCH:
     case CR_EVENT_RANGE:

@@ -99,7 +99,7 @@ struct cr_sync_peer {
 
 struct cr_sync_peers {
     struct cr_sync_peer peers[CR_VALIDATORS_MAX];
-    uint64_t timeout_us; /* how long an answer may take */
+    uint64_t timeout_us; /* how long an answer may take, if the host does not say it */
     bool answered;       /* a peer has answered since the last timeout */
     uint32_t turn;       /* the last one that cr_sync_peers_next returned */
 };
@@ -109,6 +109,9 @@ void cr_sync_peers_start(struct cr_core *core);
  * asked now. */
 uint32_t cr_sync_peers_fastest(const struct cr_core *core, uint64_t from);
 uint32_t cr_sync_peers_next(struct cr_core *core, uint64_t from); /* the same, each in turn */
+bool cr_sync_peers_is_avoided(const struct cr_core *core, uint32_t p);
+/* For the newest request to `p`, which waits behind the others. */
+uint64_t cr_sync_peers_timeout_us(const struct cr_core *core, uint32_t p);
 bool cr_sync_peers_any(const struct cr_core *core, uint64_t from);
 uint64_t cr_sync_peers_wake_us(const struct cr_core *core); /* when another one can be asked */
 /* The last commit to request from `p` in a range that begins with `from`; at most `to`. */

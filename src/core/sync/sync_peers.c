@@ -56,7 +56,20 @@ static uint32_t requests_to(const struct cr_core *core, uint32_t p)
     return count;
 }
 
-/* Fast peers get more requests. A peer that was never asked counts as fast, so that it is tried. */
+uint64_t cr_sync_peers_timeout_us(const struct cr_core *core, uint32_t p)
+{
+    const uint64_t each_us = core->peers[p].health.range_timeout_us;
+    if (each_us == 0) return core->sync_peers.timeout_us;
+    return cr_min(each_us * requests_to(core, p), TIMEOUT_US_MAX);
+}
+
+bool cr_sync_peers_is_avoided(const struct cr_core *core, uint32_t p)
+{
+    return cr_authors_has(&core->suspected, p) || core->peers[p].health.fails_ranges;
+}
+
+/* Fast peers get more requests. A peer that was never asked counts as fast, so that it is tried,
+ * and an avoided one as slower than all others. */
 uint32_t cr_sync_peers_fastest(const struct cr_core *core, uint64_t from)
 {
     const uint32_t n = core->validators_count;
@@ -67,7 +80,8 @@ uint32_t cr_sync_peers_fastest(const struct cr_core *core, uint64_t from)
         const uint32_t p = (core->self + i) % n;
         if (!can_be_asked(core, p, from)) continue;
         const uint64_t wait_us =
-            (requests_to(core, p) + 1) * (core->sync_peers.peers[p].answer_us + 1);
+            (requests_to(core, p) + 1) * (core->sync_peers.peers[p].answer_us + 1) +
+            (cr_sync_peers_is_avoided(core, p) ? UINT64_MAX / 2 : 0);
         if (wait_us >= best_us) continue;
         best = p;
         best_us = wait_us;

@@ -24,7 +24,7 @@ static void send_request(struct cr_core *core, struct cr_sync_request *request, 
     request->state = CR_SYNC_REQUEST_SENT;
     request->peer = peer;
     request->sent_us = core->now_us;
-    request->deadline_us = core->now_us + core->sync_peers.timeout_us;
+    request->deadline_us = core->now_us + cr_sync_peers_timeout_us(core, peer);
     struct cr_effect *sync = cr_core_emit(core, CR_EFFECT_SYNC);
     sync->peer = peer;
     sync->range.lane = lane_of(core, request);
@@ -70,19 +70,26 @@ void cr_sync_requests_exclude(struct cr_core *core, uint32_t p, uint64_t index)
 
 /* ---- requests ---- */
 
-/* When a peer does not answer in time or has disconnected, another one is asked. The answer that
- * comes first is taken. */
+static bool has_better_peer(const struct cr_core *core, const struct cr_sync_request *request)
+{
+    if (!cr_authors_has(&core->suspected, request->peer)) return false;
+    const uint32_t other = cr_sync_peers_fastest(core, request->from);
+    return other < core->validators_count && !cr_sync_peers_is_avoided(core, other);
+}
+
+/* When a peer does not answer in time, is suspected or has disconnected, another one is asked. The
+ * answer that comes first is taken. */
 static void reassign_late_requests(struct cr_core *core)
 {
     for (uint32_t i = 0; i < CR_SYNC_LANES; i++) {
         struct cr_sync_request *request = &core->sync_requests.items[i];
         if (request->state != CR_SYNC_REQUEST_SENT) continue;
-        const bool gone = !core->peers[request->peer].up;
+        const bool gone = !core->peers[request->peer].up || has_better_peer(core, request);
         if (!gone && core->now_us < request->deadline_us) continue;
         if (!gone) cr_sync_peers_on_timeout(core, request);
         const uint32_t other = cr_sync_peers_fastest(core, request->from);
         if (other == core->validators_count) {
-            request->deadline_us = core->now_us + core->sync_peers.timeout_us;
+            request->deadline_us = core->now_us + cr_sync_peers_timeout_us(core, request->peer);
             if (gone) request->state = CR_SYNC_REQUEST_FREE;
             continue;
         }

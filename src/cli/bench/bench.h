@@ -76,6 +76,8 @@ struct cr_bench {
     uint64_t submitted, final, rejected, unknown;
     uint64_t elapsed_us; /* from the first intended submission to the last final answer */
     uint32_t nodes_verified;
+    uint64_t refusals;               /* attempts that a node did not take */
+    struct cr_histogram accepted_us; /* from the last attempt of a transaction to its result */
     struct cr_histogram latency_us;
 };
 

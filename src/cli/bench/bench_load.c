@@ -25,6 +25,9 @@ enum {
     CONNECT_MS = 250,
     DOWN_US = 500000,   /* pause after a node has refused a connection */
     REFUSED_US = 50000, /* pause after a node has reported overload */
+    /* For a second after that, between two requests. Sending the whole queue again each time would
+     * offer a hundred times the chosen rate. */
+    CAREFUL_US = 20000,
     SWEEP_US = 1000000,
     EVENTS_MAX = 256,
 };
@@ -51,6 +54,7 @@ struct node {
     struct connection *idle;
     uint64_t head, tail;       /* queue of due transactions: index + 1 */
     uint64_t blocked_until_us; /* overloaded, or down */
+    uint64_t careful_until_us;
     bool down;
 };
 
@@ -281,6 +285,8 @@ static void flush_node(struct load *load, struct node *node)
             return;
         }
         send_some(load, node, c);
+        if (load->now_us < node->careful_until_us)
+            node->blocked_until_us = load->now_us + CAREFUL_US;
     }
 }
 
@@ -292,7 +298,7 @@ static void complain(struct load *load, const char *what, const char *why)
     load->told = true;
 }
 
-static void settle(struct load *load, uint64_t index, const json_t *item)
+static void settle(struct load *load, uint64_t index, const json_t *item, uint64_t sent_us)
 {
     struct cr_bench *bench = load->bench;
     struct cr_bench_tx *tx = &bench->txs[index];
@@ -305,6 +311,7 @@ static void settle(struct load *load, uint64_t index, const json_t *item)
         bench->final++;
         load->last_final_us = load->now_us;
         cr_histogram_add(&bench->latency_us, load->now_us - tx->due_us);
+        cr_histogram_add(&bench->accepted_us, load->now_us - sent_us);
     } else if (strcmp(state, "rejected") == 0 || strcmp(state, "expired") == 0) {
         tx->state = CR_BENCH_REJECTED;
         bench->rejected++;
@@ -337,8 +344,10 @@ static void on_answer(struct load *load, struct connection *c, int status, const
     for (uint32_t i = 0; i < count; i++) {
         const json_t *item = json_array_get(results, i);
         const bool full = strcmp(cr_client_text(item, "state"), "unknown") == 0;
+        load->bench->refusals += full || refused;
+        if (full || refused) node->careful_until_us = load->now_us + 1000000;
         if (full || status / 100 != 2) node->blocked_until_us = load->now_us + REFUSED_US;
-        settle(load, c->txs[i], item);
+        settle(load, c->txs[i], item, c->sent_us);
     }
     json_decref(answer);
 }

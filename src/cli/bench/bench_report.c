@@ -8,6 +8,11 @@ static double ms(const struct cr_bench *bench, uint32_t per_100000)
     return (double)cr_histogram_quantile(&bench->latency_us, per_100000) / 1000.0;
 }
 
+static double accepted_p99_ms(const struct cr_bench *bench)
+{
+    return (double)cr_histogram_quantile(&bench->accepted_us, 99000) / 1000.0;
+}
+
 static json_t *report_json(const struct cr_bench *bench, double seconds, double tps)
 {
     const struct cr_bench_plan *plan = &bench->plan;
@@ -19,14 +24,16 @@ static json_t *report_json(const struct cr_bench *bench, double seconds, double 
     json_t *latency = json_pack("{s:f,s:f,s:f,s:f,s:f}", "p50", ms(bench, 50000), "p90",
                                 ms(bench, 90000), "p99", ms(bench, 99000), "p999", ms(bench, 99900),
                                 "max", (double)bench->latency_us.max / 1000.0);
-    return json_pack(
-        "{s:f,s:f,s:o,s:I,s:I,s:I,s:I,s:f,s:I,s:I,s:I,s:o,s:b,s:i,s:i}", "transactions_per_second",
-        tps, "operations_per_second", tps * (double)plan->ops_per_tx, "latency_ms", latency,
-        "submitted", (json_int_t)bench->submitted, "final", (json_int_t)bench->final, "rejected",
-        (json_int_t)bench->rejected, "unknown", (json_int_t)bench->unknown, "seconds", seconds,
-        "clients", (json_int_t)plan->clients, "ops_per_tx", (json_int_t)plan->ops_per_tx,
-        "op_bytes", (json_int_t)plan->op_bytes, "rate", rate, "sign_live", plan->sign_live,
-        "verified_nodes", (int)bench->nodes_verified, "nodes", (int)bench->urls.count);
+    return json_pack("{s:f,s:f,s:o,s:I,s:I,s:I,s:I,s:f,s:I,s:I,s:I,s:o,s:b,s:i,s:i,s:I,s:f}",
+                     "transactions_per_second", tps, "operations_per_second",
+                     tps * (double)plan->ops_per_tx, "latency_ms", latency, "submitted",
+                     (json_int_t)bench->submitted, "final", (json_int_t)bench->final, "rejected",
+                     (json_int_t)bench->rejected, "unknown", (json_int_t)bench->unknown, "seconds",
+                     seconds, "clients", (json_int_t)plan->clients, "ops_per_tx",
+                     (json_int_t)plan->ops_per_tx, "op_bytes", (json_int_t)plan->op_bytes, "rate",
+                     rate, "sign_live", plan->sign_live, "verified_nodes",
+                     (int)bench->nodes_verified, "nodes", (int)bench->urls.count, "refusals",
+                     (json_int_t)bench->refusals, "accepted_p99_ms", accepted_p99_ms(bench));
 }
 
 void cr_bench_report(const struct cr_bench *bench, bool json)
@@ -47,6 +54,10 @@ void cr_bench_report(const struct cr_bench *bench, bool json)
     printf("submitted       %" PRIu64 "  final %" PRIu64 "  rejected %" PRIu64 "  unknown %" PRIu64
            "\n",
            bench->submitted, bench->final, bench->rejected, bench->unknown);
+    if (bench->refusals > 0)
+        printf("refusals        %" PRIu64
+               ", sent again; p99 %.1f ms from the attempt that was accepted\n",
+               bench->refusals, accepted_p99_ms(bench));
     printf("took            %.2f s, %" PRIu64 " clients, ", seconds, plan->clients);
     if (plan->pause_s > 0)
         printf("one transaction every %" PRIu64 " s\n", plan->pause_s);

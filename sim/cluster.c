@@ -15,6 +15,7 @@
 #include "faults/owners.h"
 #include "faults/programs.h"
 #include "faults/strategies.h"
+#include "heartbeats.h"
 
 enum {
     /* A node may spend this share of its time waiting for distant leaders. Above it, a short
@@ -353,6 +354,8 @@ void cr_cluster_run(struct cr_sim *sim)
     run_until_back(sim, healed_us);
     run_until_upgraded(sim);
     run_until_unjailed(sim);
+    while (cr_scenario_is_suspicious(sim->plan.scenario) && !cr_heartbeats_have_recovered(sim))
+        cr_cluster_run_until(sim, sim->now_us + 50000);
     if (cr_liveness_has_calm(sim)) run_calm(sim);
     const uint64_t newest = cr_certs_newest(sim);
     while (!cr_certs_are_complete(sim, newest, sim->now_us >= healed_us + CR_SIM_CERTS_US))

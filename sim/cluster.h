@@ -59,6 +59,8 @@ struct cr_sim {
 
     uint64_t now_us;
     uint64_t happenings_total;
+    uint64_t
+        trusting_us; /* since when no heartbeat is lost on purpose (heartbeats.h); 0: not yet */
     struct cr_heap heap;
     struct cr_network network;
     struct cr_genesis *genesis;

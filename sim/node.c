@@ -7,6 +7,7 @@
 #include "cluster.h"
 #include "faults/fault_coverage.h"
 #include "faults/programs.h"
+#include "heartbeats.h"
 
 /* ---- clocks ---- */
 
@@ -252,6 +253,7 @@ void cr_sim_node_run(struct cr_sim_node *node)
         while (node->pending_crash == CR_CRASH_NONE && take_verified(node))
             ;
         if (node->pending_crash != CR_CRASH_NONE) return;
+        cr_heartbeats_run(node);
         cr_host_on_waiting(node->host, node->mempool_count);
         if (node->pending_crash == CR_CRASH_NONE && cr_host_run(node->host, &failure) != CR_OK)
             cr_run_fail("node %u cannot begin the next epoch", node->self);

@@ -121,6 +121,7 @@ struct cr_sim_node {
     bool executing; /* an EXECUTE is scheduled */
     uint64_t executed_index;
     uint64_t proposals_total;
+    uint64_t level_us; /* virtual time at which its degraded level was renewed */
 
     uint32_t *mempool; /* transactions by number, oldest first */
     uint32_t mempool_count, mempool_max;

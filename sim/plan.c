@@ -68,6 +68,7 @@ _Static_assert(CR_FAULTS_END <= 64, "a set of kinds is one word");
     (COPIES | TWINS | BIT(LIE_DIGEST) | BIT(LIE_EPOCH) | BIT(FALSE_EVIDENCE) | BIT(MUTE) | \
      BIT(CENSOR) | DEATHS | MEMORY | BIT(ISOLATE) | BIT(PAUSE) | BIT(DELAY))
 #define ABSENCES (BIT(CRASH) | BIT(POWER) | BIT(ISOLATE) | BIT(DELAY))
+#define DOUBTS   (SERVERS | BIT(WITHHOLD) | BIT(FLAP) | BIT(LOSS) | BIT(DELAY) | BIT(RESET))
 #define COUNTER  (CUTS | DEATHS | STALLS | COPIES | BIT(JUNK) | BIT(DUPLICATE) | BIT(DELAY))
 
 static const struct cr_scenario scenarios[] = {
@@ -114,6 +115,8 @@ static const struct cr_scenario scenarios[] = {
      false, CR_EXPECT_HELD},
     {"servers", "who falls behind is lied to when it catches up", SERVERS, false, false, false,
      CR_EXPECT_HELD},
+    {"suspicions", "nodes suspect some peers, all or none at random, while others really fail",
+     DOUBTS, true, false, false, CR_EXPECT_HELD},
     {"changes", "the operator changes the validators, and one of them lies",
      LIES | BIT(CRASH) | BIT(ISOLATE) | BIT(DELAY) | BIT(POWER), true, false, true, CR_EXPECT_HELD},
     {"programs", "the protocol changes while some nodes run old programs, and die",
@@ -279,6 +282,11 @@ bool cr_scenario_is_gain(const struct cr_scenario *scenario)
 bool cr_scenario_is_late(const struct cr_scenario *scenario)
 {
     return scenario->faults == LATE;
+}
+
+bool cr_scenario_is_suspicious(const struct cr_scenario *scenario)
+{
+    return scenario->faults == DOUBTS;
 }
 
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario)

@@ -41,6 +41,7 @@ enum cr_purpose {
     CR_PURPOSE_STATE,          /* by node */
     CR_PURPOSE_COUNTER,        /* by time and client */
     CR_PURPOSE_ABSENCE,        /* by node */
+    CR_PURPOSE_SUSPICION,      /* by time and node */
 };
 
 /* kind, name, entries at most, interval in ms (least, most), value (least, most), what it is */
@@ -226,6 +227,8 @@ bool cr_plan_keeps_protocol_1(const struct cr_plan *plan);
 /* Whether this is `late`, which compares the number of commits while liars are late and while they
  * are silent. */
 bool cr_scenario_is_late(const struct cr_scenario *scenario);
+/* Whether nodes suspect peers at random (heartbeats.h). */
+bool cr_scenario_is_suspicious(const struct cr_scenario *scenario);
 /* Whether clients send more than the payloads can carry. */
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario);
 /* Whether owners and the deciding account send operations of the economy (faults/owners.h). */

@@ -38,12 +38,15 @@ static void add_header(struct cr_answer *answer, const char *name, const char *v
  * thread, it holds the answer until the server resumes it. */
 static enum cr_served deliver(struct cr_request *request, unsigned status, const char *type)
 {
+    static const char *const levels[] = {"0", "1", "2", "3", "4"};
     struct cr_answer *answer = &request->answer;
     if (!answer->body) return CR_NOT_SERVED;
     answer->status = status;
     add_header(answer, "Content-Type", type);
     add_header(answer, "X-Content-Type-Options", "nosniff");
     add_header(answer, "Cache-Control", "no-store");
+    add_header(answer, "Creto-Level",
+               levels[atomic_load_explicit(&request->api->level, memory_order_relaxed)]);
     atomic_fetch_add_explicit(&request->api->requests[status / 100 % 6], 1, memory_order_relaxed);
     if (!request->at_work) return request->transport->send(request) ? CR_SERVED : CR_NOT_SERVED;
     request->at_work = false;

@@ -11,6 +11,8 @@
 
 #include "ledger/entry.h"
 #include "ledger/ledger.h"
+#include "peer/degraded.h"
+#include "peer/peers.h"
 #include "store/epochs.h"
 #include "store/history/history.h"
 #include "store/state/state.h"
@@ -23,6 +25,27 @@ struct cr_node_sync {
     uint64_t forged;        /* ranges proven wrong, of all peers, since the start */
     uint32_t from_count;
     const char *from[CR_SYNC_LANES]; /* validators being asked; the names stay valid */
+};
+
+/* The degraded level (docs/reference/degraded.md). */
+struct cr_node_degraded {
+    uint32_t level;    /* enum cr_degraded */
+    uint64_t since_ms; /* Unix time */
+    struct cr_node_cause {
+        bool active;
+        uint64_t ended_ms; /* Unix time; 0: it is active, or does not explain the level */
+        char text[128];    /* a sentence, as of the last time that it held */
+    } causes[CR_CAUSES];
+};
+
+/* Another validator, as this node sees it. */
+struct cr_node_peer_status {
+    const char *name; /* stays valid; NULL: this seat is no peer */
+    uint32_t state;   /* enum cr_peer_state */
+    uint32_t rtt_us;
+    uint64_t silent_ms;                   /* while it is suspected or down */
+    uint8_t breakers[CR_REQUEST_CLASSES]; /* enum cr_breaker_state */
+    bool member, leads;
 };
 
 /* What a node says about itself; a copy, taken under the node's lock. */
@@ -43,7 +66,8 @@ struct cr_node_status {
     struct cr_hash effects_digest;
     uint64_t checkpoint_index;
     struct cr_hash state_root;
-    uint32_t degraded_level;                      /* 0 normal .. 4 halted */
+    struct cr_node_degraded degraded;
+    struct cr_node_peer_status peers[CR_VALIDATORS_MAX];
     uint32_t peers_up;                            /* other validators connected */
     uint64_t stake_up, stake_total, stake_quorum; /* connected stake, own included */
     bool started;                                 /* log recovered, state loaded */
@@ -68,8 +92,8 @@ enum cr_submit {
     CR_SUBMIT_PENDING,      /* the same id is already pending */
     CR_SUBMIT_EXECUTED,     /* the same id has a result already */
     CR_SUBMIT_REJECTED,     /* `result` says why; nothing was changed */
-    CR_SUBMIT_FULL,         /* mempool or the account's share is full: retry later */
-    CR_SUBMIT_UNAVAILABLE, /* stopping, halted, not started, no member of this epoch, or no space */
+    CR_SUBMIT_FULL,         /* too much waits, of all or of this account: retry later */
+    CR_SUBMIT_UNAVAILABLE,  /* stopping, not started, no member of this epoch, or level 3 or 4 */
     CR_SUBMIT_PRUNED, /* it may have been executed, with a result that this node does not have */
 };
 
@@ -140,6 +164,9 @@ CR_MUST_CHECK enum cr_err cr_api_open(const struct cr_api_config *config, struct
                                       struct cr_store_failure *failure);
 /* Refuses new requests with 503, answers waiting ones ("outcome unknown"), closes. NULL allowed. */
 void cr_api_close(struct cr_api *api);
+
+/* For the header Creto-Level of all answers. Any thread. */
+void cr_api_set_level(struct cr_api *api, enum cr_degraded level);
 
 struct cr_api_result {
     struct cr_hash id;

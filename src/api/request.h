@@ -49,7 +49,7 @@ struct cr_request {
     struct cr_submitted *submitted; /* waiter.entries_count of them */
     /* serve.c and work.c */
     cr_serve *serve;
-    bool is_long;            /* goes to the queue for long requests */
+    enum cr_work_queue queue;
     bool at_work;            /* its connection is suspended until it has an answer */
     bool failed;             /* out of memory: the connection closes */
     struct cr_answer answer; /* until it is sent */
@@ -68,7 +68,8 @@ struct cr_api {
     struct cr_state_reader *reader;
     _Atomic uint64_t requests[6]; /* by class of status: [2] counts 2xx */
     struct cr_refusals refusals;
-    _Atomic bool stopping; /* only requests that were parked are still served */
+    _Atomic uint32_t level; /* enum cr_degraded */
+    _Atomic bool stopping;  /* only requests that were parked are still served */
 };
 
 /* ---- the life of a request (serve.c) ----
@@ -162,8 +163,8 @@ const char *cr_state_of_result(enum cr_result result);
 enum cr_served cr_serve_submit(struct cr_request *request); /* also after it was parked */
 cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve_commits,
     cr_serve_history, cr_serve_offences, cr_serve_epoch, cr_serve_validators, cr_serve_status,
-    cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics, cr_serve_protocol,
-    cr_serve_settings, cr_serve_proof, cr_serve_list, cr_serve_account_txs;
+    cr_serve_short_status, cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics,
+    cr_serve_protocol, cr_serve_settings, cr_serve_proof, cr_serve_list, cr_serve_account_txs;
 cr_serve cr_serve_rewards, cr_serve_service, cr_serve_trial, cr_serve_contents;
 /* A record as it was after a commit. */
 enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key,

@@ -16,12 +16,13 @@ static const struct route {
     bool state;                /* serves chain data, so it needs log recovery to be complete */
     enum {
         QUICK, /* reads neither the state nor the log, and checks no signature */
+        WRITE,
         SHORT,
         LONG, /* reads up to thousands of rows */
     } work;
     cr_serve *serve;
 } routes[] = {
-    {"POST", "/v1/transactions", false, false, SHORT, cr_serve_submit},
+    {"POST", "/v1/transactions", false, false, WRITE, cr_serve_submit},
     {"POST", "/v1/transactions/query", false, false, LONG, cr_serve_query},
     {"GET", "/v1/transactions/*/contents", true, true, LONG, cr_serve_contents},
     {"GET", "/v1/transactions/", true, false, SHORT, cr_serve_tx},
@@ -45,6 +46,7 @@ static const struct route {
     {"GET", "/v1/service/", true, true, SHORT, cr_serve_service},
     {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},
     {"GET", "/v1/node/status", false, false, SHORT, cr_serve_status},
+    {"GET", "/v1/status", false, false, QUICK, cr_serve_short_status},
     {"GET", "/startupz", false, false, QUICK, cr_serve_startupz},
     {"GET", "/livez", false, false, QUICK, cr_serve_livez},
     {"GET", "/readyz", false, false, QUICK, cr_serve_readyz},
@@ -132,6 +134,15 @@ static bool has_started(struct cr_request *request)
     return status.started;
 }
 
+static enum cr_work_queue queue_of(const struct route *route, struct cr_request *request)
+{
+    if (route->work == WRITE) return CR_WORK_TRANSACTIONS;
+    /* GET /v1/state/{key}?at=N reads the log, too. */
+    const bool is_long =
+        route->work == LONG || cr_request_find(request, CR_PARAMETERS, "at").value != NULL;
+    return is_long ? CR_WORK_LONG : CR_WORK_SHORT;
+}
+
 static enum cr_served dispatch(struct cr_request *request)
 {
     struct cr_api *api = request->api;
@@ -151,9 +162,7 @@ static enum cr_served dispatch(struct cr_request *request)
         return refuse_crowd(request, "most connections of this node wait for answers");
     }
     request->serve = route->serve;
-    /* GET /v1/state/{key}?at=N reads the log, too. */
-    request->is_long =
-        route->work == LONG || cr_request_find(request, CR_PARAMETERS, "at").value != NULL;
+    request->queue = queue_of(route, request);
     request->at_work = true;
     if (cr_work_put(api->work, request)) return CR_SERVED;
     request->at_work = false; /* the node just began to stop: the server retries this request */

@@ -42,7 +42,7 @@ struct cr_answer {
     uint32_t headers_count;
     struct {
         const char *name, *value;
-    } headers[6];
+    } headers[7];
     char retry_after[16]; /* the value of that header */
     char *body;           /* from malloc; NULL: there is no answer */
     size_t body_count;

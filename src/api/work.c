@@ -6,28 +6,38 @@
 #include "api/request.h"
 #include "os/thread.h"
 
-enum { TURNS = 8 }; /* one turn in TURNS goes to a long request */
+/* The other turns are those of transactions. */
+static const enum cr_work_queue turns[8] = {
+    [0] = CR_WORK_LONG, [3] = CR_WORK_SHORT, [6] = CR_WORK_SHORT};
 
 struct cr_work {
     void (*serve)(struct cr_request *request);
     struct cr_thread thread;
-    uint32_t turn; /* 0: the long queue's turn */
+    size_t turn;
     struct queue {
         struct cr_request *first, *last;
-    } queues[2]; /* [1]: long ones */
+    } queues[CR_WORK_QUEUES];
 };
+
+/* The queue whose turn it is, or else the most urgent one that has a request. */
+static struct queue *next_queue(struct cr_work *work)
+{
+    struct queue *queue = &work->queues[turns[work->turn]];
+    for (uint32_t i = 0; i < CR_WORK_QUEUES && !queue->first; i++)
+        queue = &work->queues[i];
+    return queue;
+}
 
 /* NULL: the queues are empty and the worker is stopping. */
 static struct cr_request *take(struct cr_work *work)
 {
     cr_thread_lock(&work->thread);
-    while (!work->queues[0].first && !work->queues[1].first && !work->thread.stopping)
+    while (!next_queue(work)->first && !work->thread.stopping)
         cr_thread_wait(&work->thread);
-    struct queue *queue = &work->queues[work->turn == 0];
-    if (!queue->first) queue = &work->queues[work->turn != 0];
+    struct queue *queue = next_queue(work);
     struct cr_request *request = queue->first;
     if (request) queue->first = request->next;
-    work->turn = (work->turn + 1) % TURNS;
+    work->turn = (work->turn + 1) % CR_COUNT_OF(turns);
     cr_thread_unlock(&work->thread);
     return request;
 }
@@ -57,7 +67,7 @@ bool cr_work_put(struct cr_work *work, struct cr_request *request)
     cr_thread_lock(&work->thread);
     const bool open = !work->thread.stopping;
     if (open) {
-        struct queue *queue = &work->queues[request->is_long];
+        struct queue *queue = &work->queues[request->queue];
         request->next = NULL;
         if (queue->first)
             queue->last->next = request;

@@ -19,16 +19,16 @@ static void serve(struct cr_request *request)
     sem_wait(&may_go_on);
 }
 
-/* Goal: a short request does not wait for long ones that came before it, and each kind is served
+/* Goal: a quick request does not wait for slow ones that came before it, and each kind is served
  * in order. Method: all are put while the first one is being served. */
-static void short_ones_pass_long_ones(void **state)
+static void expect_passing(enum cr_work_queue quick, enum cr_work_queue slow)
 {
-    (void)state;
+    served_count = 0;
     struct cr_request *requests = calloc(ALL, sizeof *requests);
     struct cr_work *work = cr_work_start(serve);
     assert_true(sem_init(&begun, 0, 0) == 0 && sem_init(&may_go_on, 0, 0) == 0);
     for (uint32_t i = 0; i < ALL; i++) {
-        requests[i].is_long = i < ALL - 1;
+        requests[i].queue = i < ALL - 1 ? slow : quick;
         assert_true(cr_work_put(work, &requests[i]));
         if (i == 0) sem_wait(&begun);
     }
@@ -44,8 +44,21 @@ static void short_ones_pass_long_ones(void **state)
     free(requests);
 }
 
+static void short_ones_pass_long_ones(void **state)
+{
+    (void)state;
+    expect_passing(CR_WORK_SHORT, CR_WORK_LONG);
+}
+
+static void transactions_pass_reads(void **state)
+{
+    (void)state;
+    expect_passing(CR_WORK_TRANSACTIONS, CR_WORK_SHORT);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(short_ones_pass_long_ones)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(transactions_pass_reads),
+                                       cmocka_unit_test(short_ones_pass_long_ones)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

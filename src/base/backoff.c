@@ -15,6 +15,7 @@ static const struct rule {
     [CR_BACKOFF_FORGED] = {10 * SECOND, 2, 600 * SECOND, NEVER, 0},
     [CR_BACKOFF_FAULT] = {CR_BACKOFF_FAULT_US, 2, 600 * SECOND, 600 * SECOND, 0},
     [CR_BACKOFF_DELIVERY] = {50 * MS, 2, 2 * SECOND, NEVER, 0},
+    [CR_BACKOFF_BREAKER] = {300 * MS, 3, 30 * SECOND, 30 * SECOND, 100 * MS},
 };
 
 uint64_t cr_backoff_next(enum cr_backoff kind, uint64_t last_us, uint64_t well_us,

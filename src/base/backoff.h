@@ -12,6 +12,7 @@ enum cr_backoff {
     CR_BACKOFF_FORGED,   /* old commits that are not those of the chain */
     CR_BACKOFF_FAULT,    /* any other input that no correct peer sends */
     CR_BACKOFF_DELIVERY, /* of a client: the node gave no final result for a transaction */
+    CR_BACKOFF_BREAKER,  /* a circuit breaker has opened */
     CR_BACKOFFS,
 };
 
@@ -22,8 +23,8 @@ enum {
 };
 
 /* Returns the next pause. `last_us`: the previous pause, or 0 to start over. `well_us`: how long
- * the peer has since been connected (DIAL) or free of faults (FAULT). Only DIAL adds jitter, so
- * that nodes do not dial in step; the other kinds need no `prng`. */
+ * the peer has since been connected (DIAL) or free of faults (FAULT, BREAKER). DIAL and BREAKER add
+ * jitter, so that nodes do not retry in step; the other kinds need no `prng`. */
 uint64_t cr_backoff_next(enum cr_backoff kind, uint64_t last_us, uint64_t well_us,
                          struct cr_prng *prng);
 

@@ -153,7 +153,8 @@ static enum cr_delivery confirm_expired(const struct sending *s, uint32_t node, 
 
 static void explain(const struct sending *s, const struct cr_attempt *attempt)
 {
-    const char *detail = cr_client_text(attempt->answer, "detail");
+    const json_t *item = item_of(attempt->answer);
+    const char *detail = cr_client_text(item, "detail");
     const char *url = s->order->urls->list[attempt->node];
     char *text = s->end->text;
     text[0] = 0;
@@ -166,6 +167,10 @@ static void explain(const struct sending *s, const struct cr_attempt *attempt)
                        url);
     } else if (attempt->status >= 300) {
         (void)snprintf(text, sizeof s->end->text, "%s answers %d%s%s", url, attempt->status,
+                       detail[0] != 0 ? ": " : "", detail);
+    } else if (strcmp(result_of(item), "unavailable") == 0 ||
+               strcmp(result_of(item), "overloaded") == 0) {
+        (void)snprintf(text, sizeof s->end->text, "%s is %s%s%s", url, result_of(item),
                        detail[0] != 0 ? ": " : "", detail);
     }
 }

@@ -42,7 +42,11 @@ static void request_vertices(struct cr_host *host, const struct cr_effect *effec
     struct cr_message message = {.type = CR_MESSAGE_FETCH, .refs_count = effect->refs_count};
     CR_ASSERT(effect->refs_count <= CR_FETCH_REFS_MAX);
     memcpy(message.refs, effect->refs, effect->refs_count * sizeof message.refs[0]);
-    (void)!host->io.send(host->io.context, effect->peer, CR_STREAM_FETCH, &message);
+    const bool sent = host->io.send(host->io.context, effect->peer, CR_STREAM_FETCH, &message);
+    if (!sent || effect->refs_owed == 0) return;
+    /* The last one has the highest round, so the peer is least likely to have forgotten it. */
+    const struct cr_ref *timed = &effect->refs[31 - __builtin_clz(effect->refs_owed)];
+    cr_host_time_request(host, effect->peer, CR_REQUEST_FETCH, cr_host_vertex_tag(&timed->digest));
 }
 
 void cr_host_note_position(struct cr_host *host, uint32_t round,

@@ -122,6 +122,7 @@ static enum cr_err begin_committee(struct cr_host *host, uint32_t known,
     CR_ASSERT(err == CR_OK); /* the genesis and all later changes were validated */
     committee->protocol = stakes.protocol;
     committee->payload_bytes_max = host->view.params.payload_bytes_max;
+    cr_peers_begin_epoch(&host->view.peers, committee->stake, stakes.count, committee->faulty);
     return CR_OK;
 }
 
@@ -193,6 +194,7 @@ enum cr_err cr_host_begin_epoch(struct cr_host *host, struct cr_host_failure *fa
     const bool may_sign = !view->halted && !view->twin && !cr_host_awaits_trusted(host);
     err = cr_certify_begin(view->certify, &view->epoch, view->self, may_sign);
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
+    memset(host->health_told, 0, sizeof host->health_told);
     /* The positions are indexed by round, and rounds begin again. */
     memset(host->first_of_round, 0, sizeof host->first_of_round);
     memset(host->round_of_first, 0, sizeof host->round_of_first);
@@ -206,6 +208,7 @@ bool cr_host_start_core(struct cr_host *host, uint32_t signed_round, enum cr_mem
     struct cr_event start = {
         .kind = CR_EVENT_START, .signed_round = signed_round, .memory = memory};
     if (!host->io.random(host->io.context, &start.nonce, sizeof start.nonce)) return false;
+    host->view.peers.prng = cr_prng_stream(start.nonce, 0, 0);
     cr_host_step(host, &start);
     return true;
 }

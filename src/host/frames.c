@@ -108,6 +108,7 @@ static void on_message(struct cr_host *host, uint32_t peer, const struct cr_mess
 static bool pause_peer(struct cr_host *host, uint32_t peer)
 {
     cr_authors_add(&host->paused, peer);
+    cr_peers_excuse(&host->view.peers, peer);
     return false;
 }
 
@@ -157,10 +158,13 @@ void cr_host_on_peer(struct cr_host *host, uint32_t peer, bool up)
 {
     struct cr_event event = {.kind = CR_EVENT_PEER, .peer = peer, .up = up};
     struct cr_authors *set = cr_host_is_peer(host, peer) ? &host->view.up : &host->view.seatless;
-    if (up)
+    if (up) {
         cr_authors_add(set, peer);
-    else
+        cr_peers_connected(&host->view.peers, peer, cr_host_now_us(host));
+    } else {
         cr_authors_remove(set, peer);
+        cr_peers_disconnected(&host->view.peers, peer, cr_host_now_us(host));
+    }
     host->ranges.owed[peer] = 0;
     note_status(host, peer, NULL);
     if (host->state_sync)

@@ -93,6 +93,7 @@ enum cr_err cr_host_run(struct cr_host *host, struct cr_host_failure *failure)
         cr_host_step(host, &tick);
     const enum cr_err err = cr_host_end_epoch(host, failure);
     if (err != CR_OK) return err;
+    cr_host_watch_peers(host, now_us);
     if (cr_certify_is_due(host->view.certify, now_us))
         cr_certify_run(host->view.certify, &host->view.up, now_us);
     if (now_us >= host->evidence_us + EVIDENCE_PERIOD_US) {
@@ -105,7 +106,7 @@ enum cr_err cr_host_run(struct cr_host *host, struct cr_host_failure *failure)
 uint64_t cr_host_deadline_us(const struct cr_host *host)
 {
     const uint64_t core_us = cr_core_deadline_us(host->view.core), room_us = retry_us(host);
-    return core_us < room_us ? core_us : room_us;
+    return cr_min(cr_min(core_us, room_us), cr_peers_deadline_us(&host->view.peers));
 }
 
 /* ---- start ---- */

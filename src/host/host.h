@@ -21,6 +21,7 @@
 #include "host/state_sync.h"
 #include "ledger/entry.h"
 #include "ledger/genesis.h"
+#include "peer/degraded.h"
 #include "peer/peers.h"
 #include "wire/commit_record.h"
 #include "wire/guard_record.h"
@@ -231,6 +232,11 @@ struct cr_host_view {
     bool spoken; /* this process has signed something ... */
     bool sent;   /* ... and its first vertex is durable and sent */
     struct cr_peers peers;
+    /* As of the last cr_host_update_level. */
+    struct cr_degraded_state degraded;
+    struct cr_authors unreachable; /* members */
+    struct cr_authors mute;        /* other members, or this one, whose vertices have stopped */
+    uint64_t progress_us;          /* when a commit was last executed, or none was due */
 };
 
 /* Why the start or the beginning of an epoch has failed. */
@@ -317,5 +323,9 @@ void cr_host_on_waiting(struct cr_host *host, uint32_t transactions);
  * over. */
 CR_MUST_CHECK enum cr_err cr_host_run(struct cr_host *host, struct cr_host_failure *failure);
 uint64_t cr_host_deadline_us(const struct cr_host *host); /* when cr_host_run is due again */
+/* Renews the degraded level. The caller fills in the readings of its machine; this adds those of
+ * the peers and the chain. */
+void cr_host_update_level(struct cr_host *host, const struct cr_core_stats *core,
+                          enum cr_reading readings[CR_CAUSES]);
 
 #endif

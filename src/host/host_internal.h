@@ -57,6 +57,11 @@ struct cr_host {
     uint32_t round_of_first[CR_ROUND_WINDOW];
     struct cr_log_position newest; /* position of the vertex logged last */
     struct cr_authors paused;      /* peers whose frame was refused for want of room */
+    struct cr_peer_health health_told[CR_VALIDATORS_MAX]; /* to the running core */
+    struct {
+        uint64_t us, executed_index;
+        uint32_t rounds[CR_VALIDATORS_MAX];
+    } last_level; /* what cr_host_update_level saw */
     struct cr_range_requests ranges;
     struct cr_own_sender sender;
     struct cr_bucket peer_txs[CR_VALIDATORS_MAX]; /* limits the messages TRANSACTION */
@@ -91,6 +96,26 @@ static inline void cr_host_tell(const struct cr_host *host, const struct cr_host
 void cr_host_step(struct cr_host *host, struct cr_event *event);
 void cr_host_note_position(struct cr_host *host, uint32_t round,
                            const struct cr_log_position *position);
+
+/* What identifies the answer to a request (peer/peers.h). */
+static inline uint64_t cr_host_vertex_tag(const struct cr_hash *digest)
+{
+    return cr_load_le(digest->bytes, 8);
+}
+static inline uint64_t cr_host_range_tag(const struct cr_message *sync_or_range)
+{
+    return sync_or_range->from_commit ^ (uint64_t)sync_or_range->skip << 40;
+}
+
+static inline void cr_host_time_request(struct cr_host *host, uint32_t peer,
+                                        enum cr_request_class class, uint64_t tag)
+{
+    if (cr_authors_has(&host->paused, peer)) return; /* its answer would not be read */
+    cr_peers_asked(&host->view.peers, peer, class, tag, cr_host_now_us(host));
+}
+
+/* health.c: runs the table of peers, and tells the core what has changed in it. */
+void cr_host_watch_peers(struct cr_host *host, uint64_t now_us);
 
 /* blame.c */
 /* Counts faults of a peer, and cuts it off if a correct peer would not have made them. */

@@ -38,6 +38,8 @@ void cr_ranges_on_answer(struct cr_host *host, uint32_t peer, const struct cr_me
     event.range.skip = range->skip;
     event.range.vertices = range->range_count;
     const bool refusal = cr_range_is_refusal(range);
+    cr_peers_ended(&host->view.peers, peer, CR_REQUEST_RANGE, cr_host_range_tag(range),
+                   refusal ? CR_REQUEST_REFUSED : CR_REQUEST_ANSWERED, cr_host_now_us(host));
     event.range.forged = !refusal && !cr_range_check(range, host->config.record_bytes_max,
                                                      &ranges->vertex, &ranges->claim);
     struct cr_range_request *request = find_request(ranges, range);

@@ -42,8 +42,9 @@ void cr_ranges_request(struct cr_host *host, const struct cr_effect *effect)
     request->from_commit = message.from_commit;
     request->skip = message.skip;
     request->uncommitted = effect->range.commits == 0;
-    if (host->io.send(host->io.context, effect->peer, CR_STREAM_SYNC, &message))
-        host->ranges.owed[effect->peer]++;
+    if (!host->io.send(host->io.context, effect->peer, CR_STREAM_SYNC, &message)) return;
+    host->ranges.owed[effect->peer]++;
+    cr_host_time_request(host, effect->peer, CR_REQUEST_RANGE, cr_host_range_tag(&message));
 }
 
 void cr_ranges_take(struct cr_host *host, uint32_t lane)

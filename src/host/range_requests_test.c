@@ -31,6 +31,12 @@ static struct cr_event told[TOLD_MAX]; /* events for the core; of a VERTEX only 
 static uint32_t told_count, blamed[CR_BLAMES_COUNT], requests_count;
 static struct cr_message request; /* the last one sent */
 
+static uint64_t now_us(void *context)
+{
+    (void)context;
+    return 1;
+}
+
 static bool has_room(void *context)
 {
     (void)context;
@@ -105,6 +111,7 @@ static int set_up(void **state)
     (void)state;
     struct cr_arena arena;
     memset(&requester, 0, sizeof requester);
+    requester.io.now_us = now_us;
     requester.io.has_room = has_room;
     requester.io.send = send_message;
     requester.config.record_bytes_max = CR_SYNC_RECORD_BYTES_MAX;

@@ -8,7 +8,7 @@ enum {
     RESERVE = (UINT8_MAX + 1) * CR_SUBTREE_PARTS,
     CHOICE_US = 500 * 1000,       /* from the first offer on, for those of other peers */
     OFFER_US = 2 * 1000 * 1000,   /* between two requests for the offer of a peer */
-    TIMEOUT_US = 4 * 1000 * 1000, /* doubles each time that a peer misses it */
+    TIMEOUT_US = 4 * 1000 * 1000, /* for a proof; doubles each time that a peer misses it */
     TIMEOUT_DOUBLINGS_MAX = 4,
     /* While another peer has nothing to do, a request waits for this many of its answer times. */
     STRAGGLER_FACTOR = 8,
@@ -25,8 +25,9 @@ struct provider {
     uint64_t proof_us;  /* when the next one is due */
     uint32_t requests;  /* open ones for subtrees */
     uint64_t since_us;  /* since when an answer is due */
+    uint64_t due_us;    /* its timeout */
     uint64_t answer_us; /* what its last answer took; 0: none has come */
-    uint32_t timeouts;
+    uint32_t timeouts;  /* of proofs */
 };
 
 struct request {
@@ -118,6 +119,15 @@ static void drop_provider(struct cr_state_sync *s, uint32_t peer, uint64_t proof
     p->proof_us = proof_us;
 }
 
+/* The answers of a peer come one after the other, so the time from one to the next counts. */
+static void await_answer(struct cr_state_sync *s, uint32_t peer, uint64_t now_us)
+{
+    struct provider *p = &s->providers[peer];
+    p->since_us = now_us;
+    p->due_us = now_us + cr_peers_timeout_us(s->config.peers, peer, CR_REQUEST_STATE);
+    if (p->requests > 0) cr_peers_asked(s->config.peers, peer, CR_REQUEST_STATE, 0, now_us);
+}
+
 static void refuse_provider(struct cr_state_sync *s, uint32_t peer, bool untrusted)
 {
     drop_provider(s, peer, 0);
@@ -201,15 +211,20 @@ static void on_subtrees(struct cr_state_sync *s, struct request *request, struct
         return;
     }
     p->answer_us = now_us - p->since_us + 1;
-    p->since_us = s->view.progress_us = now_us;
+    s->view.progress_us = now_us;
+    await_answer(s, peer, now_us);
     s->view.bytes += body.count;
 }
 
-/* An answer to a request that was given up is ignored. */
+/* An answer to a request that was given up counts only for the breaker and the timeout. */
 void cr_state_sync_on_answer(struct cr_state_sync *s, uint32_t peer,
                              const struct cr_state_message *answer, uint64_t now_us)
 {
     if (answer->id == 0) return;
+    if (answer->what == CR_STATE_SUBTREES) {
+        cr_peers_ended(s->config.peers, peer, CR_REQUEST_STATE, 0,
+                       answer->body.count > 0 ? CR_REQUEST_ANSWERED : CR_REQUEST_REFUSED, now_us);
+    }
     if (answer->id == s->providers[peer].proof_id) on_proof(s, peer, answer->body, now_us);
     for (uint32_t i = 0; i < REQUESTS_MAX; i++) {
         struct request *request = &s->requests[i];
@@ -270,7 +285,7 @@ static void choose_snapshot(struct cr_state_sync *s)
 
 /* ---- requests ---- */
 
-static uint64_t timeout_us(const struct provider *p)
+static uint64_t proof_timeout_us(const struct provider *p)
 {
     return (uint64_t)TIMEOUT_US << cr_min(p->timeouts, TIMEOUT_DOUBLINGS_MAX);
 }
@@ -295,7 +310,7 @@ static void request_proof(struct cr_state_sync *s, uint32_t peer, uint64_t now_u
     if (may_have(p, s->view.target.index)) return;
     p->timeouts += p->proof_id != 0;
     p->proof_id = begin_request(s, CR_STATE_EPOCH, proven_by(s, p)->number, &frame);
-    p->proof_us = now_us + timeout_us(p);
+    p->proof_us = now_us + proof_timeout_us(p);
     cr_write_le(&frame, s->config.checker.trusted.number, 8);
     s->config.send(s->config.context, peer, bytes, frame.position);
 }
@@ -323,17 +338,37 @@ static void request_subtrees(struct cr_state_sync *s, uint32_t peer, struct requ
         cr_subtree_path_write(&frame, &request->subtrees[request->count++].path);
         s->requested++;
     }
-    if (p->requests++ == 0) p->since_us = now_us;
+    if (p->requests++ == 0) await_answer(s, peer, now_us);
     s->config.send(s->config.context, peer, bytes, frame.position);
+}
+
+static bool is_suspected(const struct cr_state_sync *s, uint32_t peer)
+{
+    return s->config.peers->items[peer].suspected_us != 0;
+}
+
+static bool is_healthy(const struct cr_state_sync *s, uint32_t peer)
+{
+    return !is_suspected(s, peer) && cr_peers_may_request(s->config.peers, peer, CR_REQUEST_STATE);
+}
+
+/* Without one, suspicions and breakers are ignored. */
+static bool has_healthy_provider(const struct cr_state_sync *s)
+{
+    for (uint32_t peer = 0; peer < s->config.peers_count; peer++)
+        if (may_have(&s->providers[peer], s->view.target.index) && is_healthy(s, peer)) return true;
+    return false;
 }
 
 /* The peer with the fewest open requests; of those an untried one, or else the quickest. */
 static const struct provider *choose_provider(const struct cr_state_sync *s)
 {
     const struct provider *best = NULL;
+    const bool has_choice = has_healthy_provider(s);
     for (uint32_t peer = 0; peer < s->config.peers_count; peer++) {
         const struct provider *p = &s->providers[peer];
         if (!may_have(p, s->view.target.index) || p->requests == CR_STATE_SYNC_WINDOW) continue;
+        if (has_choice && !is_healthy(s, peer)) continue;
         if (!best || p->requests < best->requests ||
             (p->requests == best->requests && p->answer_us < best->answer_us))
             best = p;
@@ -350,6 +385,14 @@ static void send_requests(struct cr_state_sync *s, uint64_t now_us)
     }
 }
 
+/* Answers grow from a few digests to full frames, and one that is given up is wasted. So a short
+ * timeout counts only if another peer has answered meanwhile. */
+static bool is_overdue(const struct cr_state_sync *s, const struct provider *p, uint64_t now_us)
+{
+    return now_us >= p->due_us &&
+           (s->view.progress_us > p->since_us || now_us - p->since_us >= TIMEOUT_US);
+}
+
 static void drop_stragglers(struct cr_state_sync *s, uint64_t now_us)
 {
     const struct provider *idle = choose_provider(s);
@@ -361,10 +404,13 @@ static void drop_stragglers(struct cr_state_sync *s, uint64_t now_us)
     }
     for (uint32_t peer = 0; peer < s->config.peers_count; peer++) {
         struct provider *p = &s->providers[peer];
-        const uint64_t waited_us = now_us - p->since_us;
-        if (p->requests == 0 || waited_us < cr_min(patience_us, timeout_us(p))) continue;
-        p->timeouts += waited_us >= timeout_us(p);
-        drop_provider(s, peer, now_us + OFFER_US);
+        if (p->requests == 0) continue;
+        if (now_us - p->since_us >= patience_us || is_overdue(s, p, now_us))
+            drop_provider(s, peer, now_us + OFFER_US);
+        else if (is_suspected(s, peer) && has_healthy_provider(s))
+            drop_provider(s, peer, now_us);
+        else /* after a timeout: the next one is longer */
+            cr_peers_asked(s->config.peers, peer, CR_REQUEST_STATE, 0, p->since_us);
     }
 }
 
@@ -372,6 +418,7 @@ void cr_state_sync_run(struct cr_state_sync *s, uint64_t now_us)
 {
     s->view.done = s->view.target.index > 0 && s->stack_count == 0 && s->requested == 0;
     if (s->view.done) return;
+    cr_peers_run(s->config.peers, now_us);
     for (uint32_t peer = 0; peer < s->config.peers_count; peer++)
         request_proof(s, peer, now_us);
     if (awaits_offers(s, now_us)) return;

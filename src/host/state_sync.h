@@ -10,6 +10,7 @@
 
 #include "host/snapshot_proof.h"
 #include "ledger/subtree.h"
+#include "peer/peers.h"
 #include "wire/state_message.h"
 
 enum { CR_STATE_SYNC_WINDOW = 4 }; /* open requests for subtrees at one peer */
@@ -17,6 +18,7 @@ enum { CR_STATE_SYNC_WINDOW = 4 }; /* open requests for subtrees at one peer */
 struct cr_state_sync_config {
     struct cr_snapshot_checker checker;
     const struct cr_proven_epoch *own; /* of the own state; its seats are the peers. Borrowed */
+    struct cr_peers *peers;            /* suspicions, breakers and timeouts. Borrowed */
     uint32_t peers_count;              /* if there are more peers than seats in that epoch */
     uint64_t commit_min;               /* older snapshots are of no use */
     uint32_t subtrees_max;             /* that are known to differ at a time; 72 bytes each */
@@ -48,7 +50,8 @@ const struct cr_state_sync_view *cr_state_sync_view(const struct cr_state_sync *
 void cr_state_sync_on_peer(struct cr_state_sync *sync, uint32_t peer, bool up);
 void cr_state_sync_on_answer(struct cr_state_sync *sync, uint32_t peer,
                              const struct cr_state_message *answer, uint64_t now_us);
-/* Sends requests. Call it after events, and at least ten times a second. */
+/* Runs the table of peers and sends requests. Call it after events, and at least ten times a
+ * second. */
 void cr_state_sync_run(struct cr_state_sync *sync, uint64_t now_us);
 
 #endif

@@ -14,6 +14,9 @@ enum cr_host_taken cr_host_verify_vertex(struct cr_host *host, uint32_t peer, co
         cr_host_blame(host, peer, CR_BLAME_FRAME, 1);
         return CR_HOST_REFUSED;
     }
+    /* An answer counts even if that of another peer came first. */
+    cr_peers_ended(&host->view.peers, peer, CR_REQUEST_FETCH, cr_host_vertex_tag(&vertex->digest),
+                   CR_REQUEST_ANSWERED, cr_host_now_us(host));
     const bool requested = lane < CR_SYNC_LANES;
     const enum cr_verdict verdict =
         requested ? cr_core_admit_requested(host->view.core, &vertex->header, &vertex->digest)

@@ -376,6 +376,21 @@ static void read_expiry(struct cr_conn *conn)
     conn->expiry_us = expiry == UINT64_MAX ? UINT64_MAX : expiry / NGTCP2_MICROSECONDS + 1;
 }
 
+/* Every authentic packet is a heartbeat. Without traffic QUIC sends a PING, which the peer
+ * acknowledges, whatever its version. A suspected peer is probed more often. */
+static void keep_heartbeat(struct cr_conn *conn, uint64_t now_us)
+{
+    struct cr_peers *peers = conn->shared->config->records;
+    ngtcp2_conn_info info;
+    ngtcp2_conn_get_conn_info(conn->quic, &info);
+    if (info.pkt_recv != conn->heard_packets_in) cr_peers_heard(peers, conn->peer, now_us);
+    conn->heard_packets_in = info.pkt_recv;
+    uint64_t heartbeat_us =
+        cr_peers_measured(peers, conn->peer, info.smoothed_rtt / NGTCP2_MICROSECONDS);
+    if (peers->items[conn->peer].state == CR_PEER_SUSPECTED) heartbeat_us /= 2;
+    ngtcp2_conn_set_keep_alive_timeout(conn->quic, ns(heartbeat_us));
+}
+
 void cr_conn_tick(struct cr_conn *conn, uint64_t now_us, bool all_read)
 {
     if (conn->over != CR_CONN_ENDS_NOT) return;
@@ -389,6 +404,7 @@ void cr_conn_tick(struct cr_conn *conn, uint64_t now_us, bool all_read)
     if (conn->phase == CR_CONN_HELLO && now_us >= conn->opened_us + CR_CONN_HELLO_US) {
         cr_conn_stop(conn, CR_CONN_REFUSED, CR_CONN_CODE_HELLO, "it sends no hello");
     }
+    if (conn->phase == CR_CONN_UP && conn->dirty) keep_heartbeat(conn, now_us);
     if (!all_read) return;
     judge_silence(conn, now_us);
     judge_progress(conn, now_us);

@@ -12,7 +12,8 @@
 enum {
     CONNS_MAX = CR_GATE_HALF_OPEN_MAX + 2 * CR_VALIDATORS_MAX, /* replaced ones last one more run */
     RECEIVES_PER_RUN = 8,
-    LATE_US = 100 * 1000,         /* shorter delays are normal loop jitter */
+    LATE_US = 10 * 1000,          /* shorter delays are normal loop jitter */
+    VERY_LATE_US = 100 * 1000,    /* shorter ones endanger no connection */
     RENEWAL_US_MIN = 1000 * 1000, /* between two connections that are dialled without a pause */
     SEATLESS_TURN_US = 10 * 1000 * 1000, /* see refuse_if_connected */
     REPORTS_PER_S = 3,
@@ -487,6 +488,8 @@ uint64_t cr_net_deadline_us(const struct cr_net *net)
  * all connections would only add work. */
 static void forgive(struct cr_net *net, uint64_t late_us)
 {
+    cr_peers_own_delay(net->config.records, late_us);
+    if (late_us <= VERY_LATE_US) return;
     for (uint32_t i = 0; i < net->slots_used; i++) {
         struct cr_conn *conn = net->slots[i];
         if (conn && conn->silent_since_us != 0) conn->silent_since_us += late_us;

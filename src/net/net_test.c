@@ -439,9 +439,38 @@ static void cut_off_and_back(void **state)
     stop();
 }
 
+/* Returns the milliseconds until node 0 suspects node 1, or `ms_max`. */
+static uint64_t ms_until_suspicion(uint64_t ms_max)
+{
+    struct cr_peers *peers = &world.nodes[0].records;
+    const uint64_t began_us = now_us;
+    while (peers->items[1].suspicions_total == 0 && now_us < began_us + ms_max * 1000) {
+        turn(1);
+        cr_peers_run(peers, now_us);
+    }
+    return cr_min((now_us - began_us) / 1000, ms_max);
+}
+
+/* Goal: an idle connection feeds the failure detector. A pause of both nodes is not suspicious,
+ * the death of one is. The time is virtual. */
+static void heartbeats_end_with_the_peer(void **state)
+{
+    (void)state;
+    start(2);
+    run_until(all_up, "pair is up");
+    cr_peers_connected(&world.nodes[0].records, 1, now_us);
+    assert_int_equal(ms_until_suspicion(2000), 2000);
+    now_us += 500000;
+    assert_int_equal(ms_until_suspicion(200), 200);
+    kill_node(&world.nodes[1]);
+    assert_in_range(ms_until_suspicion(1000), 50, 100);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(heartbeats_end_with_the_peer),
         cmocka_unit_test(frames_of_all_sizes_arrive),
         cmocka_unit_test(frames_arrive_without_gso),
         cmocka_unit_test(many_dial_at_once),

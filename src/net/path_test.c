@@ -280,6 +280,12 @@ static void narrower_paths_are_noticed(void **state)
     fail_msg("the connection never ended because large packets were lost");
 }
 
+/* With so many validators no heartbeat comes between the datagrams that a test counts. */
+static void make_heartbeats_rare(void)
+{
+    world.nodes[0].records.count = world.nodes[1].records.count = CR_VALIDATORS_MAX;
+}
+
 /* Node `from` sends one frame. Returns the datagrams that the other one sends within `ms`. */
 static uint32_t answers_to_a_frame(uint32_t from, uint64_t ms)
 {
@@ -301,6 +307,7 @@ static void frames_carry_acknowledgements(void **state)
     start(2);
     open_line();
     run_until(all_up, "pair is up");
+    make_heartbeats_rare();
     run_for(200); /* the size of packets is found */
     world.nodes[0].sizes = world.nodes[1].sizes = &small;
     world.nodes[0].sizes_count = world.nodes[1].sizes_count = 1;
@@ -320,6 +327,7 @@ static void far_peers_are_not_kept_waiting(void **state)
     (void)state;
     static const size_t small = 1000;
     start_far_pair(&small, 5000);
+    make_heartbeats_rare();
     run_for(300);
     assert_int_equal(answers_to_a_frame(0, 5 + 3), 1);
     stop();

@@ -140,9 +140,32 @@ static enum cr_submit may_submit(const struct cr_node *node)
     struct cr_verify_stats stats;
     if (!atomic_load_explicit(&node->accepting, memory_order_acquire)) return CR_SUBMIT_UNAVAILABLE;
     if (!atomic_load_explicit(&node->member, memory_order_acquire)) return CR_SUBMIT_UNAVAILABLE;
-    if (atomic_load_explicit(&node->refusing, memory_order_acquire)) return CR_SUBMIT_UNAVAILABLE;
+    if (atomic_load_explicit(&node->degraded.read_only, memory_order_relaxed))
+        return CR_SUBMIT_UNAVAILABLE;
     cr_verify_stats(node->verify, &stats);
     return stats.backlog_us > BACKLOG_US_MAX ? CR_SUBMIT_FULL : CR_SUBMIT_RECEIVED;
+}
+
+/* Refuses what does not fit into the window (peer/inflow.h), before its signatures cost time. */
+static void limit_inflow(struct cr_node *node, struct cr_submission *list, uint32_t count)
+{
+    struct cr_degraded_mode *mode = &node->degraded;
+    const uint64_t window_bytes = atomic_load_explicit(&mode->window_bytes, memory_order_relaxed);
+    struct cr_mempool_stats mempool;
+    bool is_first = true; /* of the request, and of its account */
+    if (window_bytes == 0) return;
+    cr_mempool_stats(node->mempool, &mempool);
+    for (struct cr_submission *s = list; s < list + count; s++) {
+        if (s->answer != CR_SUBMIT_RECEIVED) continue;
+        is_first = is_first && !cr_mempool_has_account(node->mempool, &s->tx->account);
+        if (cr_inflow_admits(window_bytes, mempool.bytes, is_first)) {
+            mempool.bytes += s->tx->bytes_count;
+        } else {
+            s->answer = CR_SUBMIT_FULL;
+            atomic_fetch_add_explicit(&mode->refused_total, 1, memory_order_relaxed);
+        }
+        is_first = false;
+    }
 }
 
 static enum cr_submit take(struct cr_mempool *mempool, struct cr_submission *s)
@@ -175,6 +198,7 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         if (list[i].answer == CR_SUBMIT_RECEIVED) list[i].answer = judge_new(&now, may, &list[i]);
     }
+    limit_inflow(node, list, count);
     check_signatures(node, list, count);
     check_accounts(node, list, count);
     pthread_mutex_unlock(&node->submit_lock);

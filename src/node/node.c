@@ -119,8 +119,9 @@ static bool is_status_due(const struct cr_node *node)
  * nor wakes another thread each time. */
 static bool has_chores(const struct cr_node *node)
 {
+    const bool has_stepped = node->monitor.step_began_us >= node->now_us; /* not for a heartbeat */
     return cr_disk_has_put_off(node->disk) || cr_executor_has_put_off(node->executor) ||
-           node->history_is_behind || is_status_due(node);
+           node->history_is_behind || (has_stepped && is_status_due(node));
 }
 
 /* Tells the host if evidence was executed since the last status. */
@@ -171,6 +172,7 @@ static void turn(struct cr_node *node)
     run_commits(node);
     if (!node->stopping) run_host(node);
     cr_node_watch_peers(node);
+    cr_node_report_peers(node);
     cr_byz_turn(node);
     cr_disk_kick_if_urgent(node->disk);
     cr_net_flush(node->net, cr_now_us()); /* not node->now_us: the turn would count as delay */
@@ -183,6 +185,7 @@ static void turn_without_core(struct cr_node *node)
     cr_net_run(node->net, node->now_us);
     send_answers(node);
     cr_node_run_state_sync(node);
+    cr_node_report_peers(node);
     cr_net_flush(node->net, cr_now_us());
     cr_node_look_up_peers(node);
     cr_node_watch_keys(node);

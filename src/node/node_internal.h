@@ -25,6 +25,7 @@
 #include "node/pipeline/mempool.h"
 #include "node/pipeline/vertex_signer.h"
 #include "node/signaller.h"
+#include "node/upkeep/degraded_mode.h"
 #include "node/upkeep/pruner.h"
 #include "node/upkeep/recorder.h"
 #include "node/upkeep/scrubber.h"
@@ -41,13 +42,20 @@
 #define CR_NODE_BODY_BYTES_MIN (UINT64_C(128) * 1024 * 1024)
 #define CR_NODE_BODY_BYTES_MAX (UINT64_C(512) * 1024 * 1024)
 
-/* Name resolution for one peer. The address that is dialled is in `net_peers`. */
+/* What the log has last said about something. */
+struct cr_node_told {
+    bool is_bad;
+    uint64_t us;
+};
+
+/* Name resolution and log lines for one peer. The address that is dialled is in `net_peers`. */
 struct cr_node_peer {
     struct cr_lookup *lookup; /* running lookup of its host name; NULL: none */
     uint64_t lookup_due_us;   /* next lookup; UINT64_MAX: never, it is an IP address */
     struct cr_hash address;   /* hash of the address as text, to notice a change */
     bool was_up;              /* connected since the last successful lookup */
     bool unresolved;          /* its name has no address, and the log has reported that */
+    struct cr_node_told suspicion, breakers[CR_REQUEST_CLASSES];
 };
 
 /* Transactions of one request, while their signatures are checked. */
@@ -180,6 +188,8 @@ struct cr_node {
     struct cr_report_limit report_limit, equivocation_limit, forgery_limit;
     uint64_t space_us; /* last check of the free space */
     enum cr_space space;
+    enum cr_space space_near; /* with a third less free space */
+    struct cr_degraded_mode degraded;
     struct cr_space_warning space_warned;
     uint64_t clocks_agreed_us, clocks_told_us; /* last time no clock was wrong; last report */
 
@@ -195,8 +205,7 @@ struct cr_node {
     _Atomic uint64_t turned_us; /* last turn of the loop: shows that it runs */
     _Atomic uint64_t quota_refused; /* transactions of clients; relaxed */
     _Atomic bool accepting;
-    _Atomic bool refusing; /* the disk is nearly full */
-    _Atomic bool member;   /* of the running epoch, so it can propose clients' transactions */
+    _Atomic bool member; /* of the running epoch, so it can propose clients' transactions */
 };
 
 /* open.c: opens and closes the node. Returns an exit code (enum cr_exit); each failure is logged in
@@ -278,6 +287,9 @@ void cr_node_add_peer(struct cr_node *node, uint32_t peer); /* again if its addr
  * change. */
 void cr_node_look_up_peers(struct cr_node *node);
 void cr_node_end_lookups(struct cr_node *node);
+/* peer_report.c */
+void cr_node_report_peers(struct cr_node *node); /* in each turn of the loop */
+void cr_node_gather_peers(const struct cr_node *node, struct cr_node_figures *figures);
 /* open_state.c: opens the state. The log is open. */
 CR_MUST_CHECK enum cr_err cr_node_open_state(struct cr_node *node, bool *rebuilt,
                                              struct cr_store_failure *failure);

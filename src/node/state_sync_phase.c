@@ -144,6 +144,7 @@ int cr_node_open_state_sync(struct cr_node *node)
     const struct cr_state_sync_config config = {
         .checker = {node->genesis->id, node->config->trusted_epoch, cr_epoch_vote_valid},
         .own = s->own,
+        .peers = cr_host_peers(node->host),
         .peers_count = node->rotation.later_count,
         .commit_min = cr_max(node->recovered_head.index + 1, cr_log_floor(node->log).commit),
         .subtrees_max = SUBTREES_MAX,
@@ -232,6 +233,9 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
                        "fetches the snapshot of commit %" PRIu64 ": %" PRIu64 " entries so far",
                        view->target.index, view->entries);
     }
+    cr_degraded_mode_without_core(node, status->not_ready_because);
+    status->degraded = node->degraded.shown;
+    cr_node_gather_peers(node, &node->figures);
     pthread_mutex_unlock(&node->status_lock);
     if (node->now_us < node->state_sync.told_us + REPORT_US) return;
     node->state_sync.told_us = node->now_us;

@@ -230,6 +230,7 @@ struct network {
     uint32_t flights_count, answers;
     bool refused[PEERS], untrusted[PEERS];
     struct cr_state_sync_view view;
+    struct cr_peers peers;
 };
 static struct network net;
 
@@ -334,6 +335,7 @@ static enum cr_err sync_state(void)
     const struct cr_state_sync_config config = {
         .checker = {r->world->genesis.id, net.trusted, verify},
         .own = &own,
+        .peers = &net.peers,
         .commit_min = r->db->head.index + 1,
         .subtrees_max = net.subtrees_max,
         .context = r->db,
@@ -345,6 +347,7 @@ static enum cr_err sync_state(void)
     (void)cr_state_sync_init(&arena, &config);
     cr_arena_init(&arena, aligned_alloc(64, arena.bytes_used), arena.bytes_used);
     struct cr_state_sync *sync = cr_state_sync_init(&arena, &config);
+    net.peers.count = PEERS;
     for (uint32_t peer = 0; peer < PEERS; peer++)
         cr_state_sync_on_peer(sync, peer, true);
     const enum cr_err err = exchange(sync);
@@ -687,9 +690,31 @@ static void indexes_that_may_not_be_read_are_not_deleted(void **state)
     close_replica(&r);
 }
 
+/* Peer 0 is suspected, and the breaker of peer 1 is open. */
+static void failing_peers_are_asked_only_if_no_other_serves(void **state)
+{
+    (void)state;
+    for (uint32_t others_serve = 0; others_serve < 2; others_serve++) {
+        struct replica provider = replica_at(2, 9), receiver = replica_at(2, 0);
+        const struct cr_peer_record *records = net.peers.items;
+        connect_to(&provider, &receiver, 0);
+        net.peers.items[0].suspected_us = 1;
+        net.peers.items[1].requests[CR_REQUEST_STATE].breaker =
+            (struct cr_breaker){.state = CR_BREAKER_OPEN, .pause_us = net.end_us};
+        net.manners[2] = net.manners[3] = others_serve ? HONEST : FLAPS;
+        assert_int_equal(sync_state(), CR_OK);
+        const uint32_t answers = records[0].requests[CR_REQUEST_STATE].times.count +
+                                 records[1].requests[CR_REQUEST_STATE].times.count;
+        assert_int_equal(answers == 0, others_serve);
+        close_replica(&provider);
+        close_replica(&receiver);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(failing_peers_are_asked_only_if_no_other_serves),
         cmocka_unit_test(any_older_state_reaches_the_snapshot),
         cmocka_unit_test(only_differences_travel_and_stragglers_are_passed),
         cmocka_unit_test(a_peer_that_reconnects_does_not_displace_slow_ones),

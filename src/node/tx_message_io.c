@@ -18,7 +18,7 @@ void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes
     struct cr_node *node = context;
     enum cr_sig_verdict verdict = CR_SIG_UNKNOWN;
     if (!atomic_load_explicit(&node->accepting, memory_order_acquire) ||
-        atomic_load_explicit(&node->refusing, memory_order_acquire))
+        node->space >= CR_SPACE_REFUSES)
         return;
     cr_keycache_verify(node->keycache, node->reader, tx, 1, &verdict);
     if (verdict == CR_SIG_VALID) (void)!cr_mempool_add(node->mempool, tx, bytes);

@@ -1,4 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-cr_layer(peer SOURCES budget.c clocks.c degraded.c peer_score.c peers.c
-    TESTS budget_test.c clocks_test.c degraded_test.c peer_score_test.c peers_test.c
+cr_layer(peer
+    SOURCES breaker.c budget.c clocks.c degraded.c detector.c inflow.c peer_score.c peers.c requests.c timeouts.c
+    TESTS breaker_test.c budget_test.c clocks_test.c degraded_test.c detector_test.c peer_score_test.c
+        inflow_test.c peers_test.c timeouts_test.c
     USES base)

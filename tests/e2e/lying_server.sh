@@ -47,6 +47,9 @@ lie() { # lie STRATEGY FAULTS: which ones node 2 shall know of node 3 (a pattern
 
 lie range-silent ''
 check 'range-silent: somebody else was asked' eval '[ "$(metric 2 creto_sync_handovers_total)" -gt 0 ]'
+has_counted() { [ -n "$(metric 2 "creto_requests_total{class=\"range\",result=\"$1\"}")" ]; }
+check 'range-silent: its requests count as failures' wait_until 10 eval 'has_counted timed-out || has_counted lost'
+check 'range-silent: and those of the others do not' has_counted answered
 lie range-cut forged-range
 lie range-swapped forged-range
 lie range-chain forged-range

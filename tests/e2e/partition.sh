@@ -37,11 +37,11 @@ must 'all nodes are ready' wait_until 20 eval 'is_ready 0 && is_ready 1 && is_re
 check 'a transaction is final' eval 'submit 0 before final >/dev/null'
 
 unplug
+id=$(submit 0 during accepted | jq -r .id)
+submit 3 during3 accepted >/dev/null # before the halves become read-only
 sleep 3 # what was under way when the cable went has settled
 before=$(for n in 0 1 2 3; do commit_of $n; done)
-id=$(submit 0 during accepted | jq -r .id)
-submit 3 during3 accepted >/dev/null
-sleep 5
+sleep 3
 check 'neither half commits anything' equal "$(for n in 0 1 2 3; do commit_of $n; done)" "$before"
 check 'the transaction is received, and no more' equal "$(get 0 "/v1/transactions/$id" | jq -r .state)" received
 check 'the halves say that they are not ready' eval '! is_ready 0 && ! is_ready 3'

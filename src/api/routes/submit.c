@@ -122,6 +122,14 @@ static const char *state_of(const struct cr_submitted *submitted)
     return here && !is_turned_away(submitted) ? "received" : "unknown";
 }
 
+/* The text may lie in `status`. */
+static const char *why_unavailable(struct cr_request *request, struct cr_node_status *status)
+{
+    cr_request_node_status(request, status);
+    return status->not_ready_because[0] ? status->not_ready_because
+                                        : "the node is starting or stopping";
+}
+
 static json_t *describe(struct cr_request *request, const struct cr_submitted *submitted)
 {
     const struct cr_wait_entry *wait = submitted->wait;
@@ -170,7 +178,6 @@ static unsigned status_of_rejection(enum cr_result result)
 static enum cr_served answer_single(struct cr_request *request)
 {
     const struct cr_submitted *s = &request->submitted[0];
-    const struct cr_api_backend *backend = &request->api->config.backend;
     struct cr_problem problem = {.outcome = outcome_of(s), .id = &s->wait->id};
     if (s->answer == CR_SUBMIT_PRUNED) return cr_answer_pruned_tx(request, &s->wait->id);
     if (s->answer == CR_SUBMIT_FULL) {
@@ -184,14 +191,12 @@ static enum cr_served answer_single(struct cr_request *request)
     }
     if (s->answer == CR_SUBMIT_UNAVAILABLE) {
         struct cr_node_status status;
-        backend->status(backend->context, &status);
         problem.status = CR_HTTP_SERVICE_UNAVAILABLE;
         problem.label = "unavailable";
         problem.title = "The node takes no transactions now";
         problem.retry_after = 2;
         return cr_answer_problem(request, &problem, "%s; ask another validator",
-                                 status.not_ready_because[0] ? status.not_ready_because
-                                                             : "the node is starting or stopping");
+                                 why_unavailable(request, &status));
     }
     if (s->answer == CR_SUBMIT_REJECTED || is_turned_away(s)) {
         problem.retry_after = s->wait->result == CR_RESULT_OVER_QUOTA ? 1 : 0;
@@ -235,6 +240,11 @@ static enum cr_served answer(struct cr_request *request)
     for (uint32_t i = 0; list && i < request->waiter.entries_count; i++) {
         json_array_append_new(list, describe(request, &request->submitted[i]));
         all = all && (request->waiter.entries[i].done || request->submitted[i].malformed);
+    }
+    if (request->submitted[0].answer == CR_SUBMIT_UNAVAILABLE) {
+        struct cr_node_status status;
+        json_object_set_new(json_array_get(list, 0), "detail",
+                            json_string(why_unavailable(request, &status)));
     }
     return cr_answer_json(request, all ? CR_HTTP_OK : CR_HTTP_ACCEPTED,
                           json_pack("{s:o}", "results", list));

@@ -8,7 +8,7 @@
 #include "cli/query/status.h"
 #include "cli/requests.h"
 
-enum { WATCH_MS = 500, ASK_MS = 1000, SYNC_BYTES = 512 };
+enum { WATCH_MS = 500, ASK_MS = 1000, SYNC_BYTES = 512, REMARK_BYTES = 1024 };
 
 /* Asks one node for its status. Returns {"error": "..."} if it does not answer, never NULL. */
 static json_t *ask(const char *url)
@@ -17,10 +17,14 @@ static json_t *ask(const char *url)
     int status = 0;
     const uint8_t *body = NULL;
     size_t body_bytes = 0;
-    const struct cr_http_request request = {.method = "GET", .path = "/v1/node/status"};
+    struct cr_http_request request = {.method = "GET", .path = "/v1/node/status"};
     json_t *answer = NULL;
     CR_ASSERT(cr_http_open(&http, url, ASK_MS)); /* valid in any struct cr_urls */
-    const enum cr_err err = cr_http_call(&http, &request, &status, &body, &body_bytes);
+    enum cr_err err = cr_http_call(&http, &request, &status, &body, &body_bytes);
+    if (err == CR_OK && status == 429) { /* the short form needs no place in a queue */
+        request.path = "/v1/status";
+        err = cr_http_call(&http, &request, &status, &body, &body_bytes);
+    }
     if (err == CR_OK && status == 200) answer = json_loadb((const char *)body, body_bytes, 0, NULL);
     if (answer == NULL) {
         char text[sizeof http.text] = "it answers without a status";
@@ -80,11 +84,38 @@ void cr_status_sync(const json_t *node, char *out, size_t out_bytes)
     add(out, out_bytes, ", ", number);
 }
 
+/* "impaired: node3 has been silent for 12 s". Empty at level 0. */
+static void describe_level(const json_t *node, char *out, size_t out_bytes)
+{
+    const json_t *degraded = json_object_get(node, "degraded");
+    const json_t *causes = json_object_get(degraded, "causes"),
+                 *ended = json_object_get(degraded, "ended");
+    const uint64_t level = cr_client_number(degraded, "level");
+    (void)snprintf(out, out_bytes, "%s", level > 0 ? cr_client_text(degraded, "name") : "");
+    for (size_t i = 0; i < json_array_size(causes); i++)
+        add(out, out_bytes, i == 0 ? ": " : "; ",
+            cr_client_text(json_array_get(causes, i), "text"));
+    if (cr_client_number(json_array_get(causes, 0), "level") == level) return;
+    add(out, out_bytes, json_array_size(causes) > 0 ? "; " : ": ", "recovering from");
+    for (size_t i = 0; i < json_array_size(ended); i++)
+        add(out, out_bytes, i == 0 ? " " : ", ", cr_client_text(json_array_get(ended, i), "cause"));
+}
+
+void cr_status_remark(const json_t *node, char *out, size_t out_bytes)
+{
+    char sync[SYNC_BYTES];
+    cr_status_sync(node, sync, sizeof sync);
+    describe_level(node, out, out_bytes);
+    const char *more = is_syncing(node) ? sync : cr_client_text(node, "not_ready_because");
+    if (more[0] == 0) more = cr_client_text(node, "advice");
+    if (strstr(out, more) == NULL) add(out, out_bytes, out[0] != 0 ? "; " : "", more);
+}
+
 static void print_row(const json_t *node)
 {
     const bool down = json_object_get(node, "error") != NULL;
-    char sync[SYNC_BYTES];
-    cr_status_sync(node, sync, sizeof sync);
+    char remark[REMARK_BYTES];
+    cr_status_remark(node, remark, sizeof remark);
     if (down) {
         printf("%-24s %-10s %s\n", cr_client_text(node, "api"), "down",
                cr_client_text(node, "error"));
@@ -96,17 +127,57 @@ static void print_row(const json_t *node)
            cr_client_number(node, "round"), cr_client_number(node, "ordered_index"),
            cr_client_number(node, "commit_index"), cr_client_number(node, "mempool_transactions"),
            cr_client_number(node, "peers_up"), cr_client_number(node, "stake_up"),
-           cr_client_number(node, "stake_quorum"),
-           is_syncing(node) ? sync
-           : json_object_get(node, "not_ready_because") != NULL
-               ? cr_client_text(node, "not_ready_because")
-               : cr_client_text(node, "advice"));
+           cr_client_number(node, "stake_quorum"), remark);
 }
 
 static void print_header(void)
 {
     printf("%-24s %-10s %-12s %9s %9s %9s %7s %5s %s\n", "api", "state", "validator", "round",
            "ordered", "executed", "mempool", "peers", "stake up/quorum");
+}
+
+static void print_level(const json_t *degraded)
+{
+    const json_t *causes = json_object_get(degraded, "causes"),
+                 *ended = json_object_get(degraded, "ended");
+    char time[CR_CLI_TIME_BYTES];
+    printf("%-20s %s since %s\n", "level", cr_client_text(degraded, "name"),
+           cr_cli_time(cr_client_number(degraded, "since_ms"), time));
+    for (size_t i = 0; i < json_array_size(causes); i++) {
+        const json_t *cause = json_array_get(causes, i);
+        printf("%-20s %s: %s\n", "cause", cr_client_text(cause, "cause"),
+               cr_client_text(cause, "text"));
+    }
+    for (size_t i = 0; i < json_array_size(ended); i++) {
+        const json_t *cause = json_array_get(ended, i);
+        printf("%-20s %s, until %s: %s\n", "earlier", cr_client_text(cause, "cause"),
+               cr_cli_time(cr_client_number(cause, "ended_ms"), time),
+               cr_client_text(cause, "text"));
+    }
+}
+
+static void print_peer(const json_t *peer)
+{
+    json_t *breakers = json_object_get(peer, "breakers");
+    const uint64_t silent_ms = cr_client_number(peer, "silent_ms"),
+                   rtt_us = cr_client_number(peer, "rtt_us");
+    printf("%-20s %s %s", "peer", cr_client_text(peer, "validator"), cr_client_text(peer, "state"));
+    if (silent_ms > 0)
+        printf(", silent for %.1f s", (double)silent_ms / 1e3);
+    else if (rtt_us > 0)
+        printf(", round trip %.1f ms", (double)rtt_us / 1e3);
+    if (json_is_false(json_object_get(peer, "member")))
+        printf(", has no votes");
+    else if (json_is_false(json_object_get(peer, "leads")))
+        printf(", was late and does not lead");
+    for (void *at = json_object_iter(breakers); at != NULL;
+         at = json_object_iter_next(breakers, at)) {
+        const char *class = json_object_iter_key(at),
+                   *state = cr_client_word(json_object_iter_value(at));
+        if (cr_name_ok(class) && strcmp(state, "closed") != 0)
+            printf(", %s breaker %s", class, state);
+    }
+    printf("\n");
 }
 
 /* Prints every member of the status on a line of its own. */
@@ -124,6 +195,11 @@ static void print_one(json_t *node)
         if (strcmp(name, "syncing") == 0) {
             cr_status_sync(node, sync, sizeof sync);
             printf("%-20s %s\n", "sync", sync);
+        } else if (strcmp(name, "degraded") == 0) {
+            print_level(value);
+        } else if (strcmp(name, "peers") == 0) {
+            for (size_t i = 0; i < json_array_size(value); i++)
+                print_peer(json_array_get(value, i));
         } else if (json_is_string(value) && json_string_length(value) > 0) {
             printf("%-20s %s\n", name, cr_client_word(value));
         } else if (json_is_integer(value)) {
@@ -172,17 +248,17 @@ static void print_table(const json_t *nodes)
         print_row(json_array_get(nodes, i));
 }
 
-/* Repeats the table until the user interrupts it. On a terminal it stays in place. */
+/* Repeats the table until the user interrupts it. On a terminal it stays at the top. */
 static void watch(struct cr_urls *urls, bool json)
 {
     const struct timespec pause = {.tv_nsec = WATCH_MS * 1000000L};
     const bool tty = isatty(STDOUT_FILENO) == 1;
-    for (bool first = true;; first = false) {
+    for (;;) {
         json_t *nodes = ask_all(urls);
         if (json) {
             print_json(nodes);
         } else {
-            if (tty && !first) printf("\033[%zuA\033[J", json_array_size(nodes) + 1);
+            if (tty) printf("\033[H\033[J"); /* lines may wrap, so they cannot be counted */
             print_table(nodes);
         }
         json_decref(nodes);

@@ -8,5 +8,7 @@
 /* Describes in one line whether a node is in sync, or how far it is behind and how fast it catches
  * up. `node` is the answer of GET /v1/node/status. */
 void cr_status_sync(const json_t *node, char *out, size_t out_bytes);
+/* The last column of the table: the level with its causes, and why the node is not ready. */
+void cr_status_remark(const json_t *node, char *out, size_t out_bytes);
 
 #endif

@@ -35,8 +35,31 @@ static void the_line_is_as_written(void **state)
            "9 commits behind, 10/s, 1 s left, from node1, 3 forged ranges");
 }
 
+static void expect_remark(const char *degraded, const char *because, const char *remark)
+{
+    char text[512];
+    json_t *node = json_pack("{s:o*, s:s*}", "degraded", json_loads(degraded, 0, NULL),
+                             "not_ready_because", because);
+    cr_status_remark(node, text, sizeof text);
+    assert_string_equal(text, remark);
+    json_decref(node);
+}
+
+static void the_remark_says_each_thing_once(void **state)
+{
+    (void)state;
+    expect_remark("", "of an older version", "of an older version");
+    expect_remark("{\"level\":0,\"name\":\"normal\"}", NULL, "");
+    expect_remark("{\"level\":3,\"name\":\"read-only\",\"causes\":"
+                  "[{\"level\":3,\"text\":\"no quorum\"},{\"level\":2,\"text\":\"\\u001b[2J\"}]}",
+                  "no quorum", "read-only: no quorum; ?");
+    expect_remark("{\"level\":1,\"name\":\"strained\",\"ended\":[{\"cause\":\"unreachable\"}]}",
+                  "no member", "strained: recovering from unreachable; no member");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_line_is_as_written)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_remark_says_each_thing_once),
+                                       cmocka_unit_test(the_line_is_as_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

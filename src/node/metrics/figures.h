@@ -9,6 +9,7 @@
 #include "node/metrics/monitor.h"
 #include "node/pipeline/executor.h"
 #include "node/signaller.h"
+#include "peer/inflow.h"
 
 struct cr_node_counters {
     uint64_t ranges_served;
@@ -24,7 +25,12 @@ struct cr_node_figures {
     struct cr_node_counters counters;
     uint64_t body_bytes, body_bytes_max, bodies_read;
     struct cr_measures measures;
-    struct cr_peers peers;
+    struct cr_node_peer_figures {
+        struct cr_peer_score score;
+        uint64_t suspicions, breakers_open;
+    } peers[CR_VALIDATORS_MAX];
+    uint64_t requests[CR_REQUEST_CLASSES][CR_REQUEST_ENDS], timeouts_us[CR_REQUEST_CLASSES];
+    struct cr_inflow inflow;
     struct cr_certify_stats certify;
     struct cr_protocol_outlook outlook;
     struct cr_net_stats net;

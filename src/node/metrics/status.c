@@ -13,13 +13,12 @@
 #include "node/crash.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
-#include "peer/degraded.h"
 
 enum { LAG_COMMITS_READY_MAX = 64 };
 
 static uint64_t stake_up(const struct cr_node *node)
 {
-    struct cr_authors up = node->view->up;
+    struct cr_authors up = cr_authors_without(node->view->up, &node->view->unreachable);
     if (node->view->self != CR_NET_NOBODY) cr_authors_add(&up, node->view->self);
     return cr_committee_stake_of(&node->view->committee, &up);
 }
@@ -75,12 +74,12 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
                     struct cr_node_status *s)
 {
     const char *because = "";
-    if (s->halted)
-        because = "halted: see the log and halted.json in the data folder";
-    else if (node->view->twin)
-        because = "its key was seen signing elsewhere: see the log";
-    else if (node->space >= CR_SPACE_REFUSES)
-        because = "its disk is nearly full";
+    const struct cr_node_cause *causes = s->degraded.causes;
+    uint32_t worst = 0;
+    while (worst < CR_CAUSES && !causes[worst].active)
+        worst++;
+    if (worst <= CR_CAUSE_DISK_FULL)
+        because = causes[worst].text;
     else if (is_left_behind(node))
         because = explain_left_behind(node);
     else if (!cr_host_is_member(node->view))
@@ -95,6 +94,8 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
         because = "behind the other validators";
     else if (!node->view->sent && !s->probing)
         because = "has not signed a vertex since its start";
+    else if (s->degraded.level >= CR_DEGRADED_READ_ONLY && !s->probing)
+        because = causes[CR_CAUSE_NO_COMMITS].text;
     snprintf(s->not_ready_because, sizeof s->not_ready_because, "%s", because);
     if (because[0] == 0 && s->probing)
         explain_recovery(node, &core->probe, s->not_ready_because, sizeof s->not_ready_because);
@@ -207,17 +208,7 @@ static void fill(struct cr_node *node, const struct cr_core_stats *core, struct 
     s->mempool_txs = mempool.txs;
     s->mempool_bytes = mempool.bytes;
     s->started = true;
-    const struct cr_degraded_signals signals = {
-        .stake_up = s->stake_up,
-        .stake_total = s->stake_total,
-        .stake_quorum = s->stake_quorum,
-        .commit_age_us = node->now_us - node->commit_us,
-        .queue_percent = (uint32_t)(mempool.bytes * 100 / node->config->mempool_bytes),
-        .syncing = core->syncing,
-        .disk_short = node->space >= CR_SPACE_SHORT,
-        .refusing = node->space >= CR_SPACE_REFUSES,
-        .halted = node->view->halted};
-    s->degraded_level = (uint32_t)cr_degraded_level(&signals);
+    s->degraded = node->degraded.shown;
     explain(node, core, s);
     advise(node, s);
 }
@@ -273,6 +264,7 @@ static void gather_figures(struct cr_node *node, struct cr_node_figures *f)
     cr_core_stats(node->view->core, &f->core);
     cr_executor_stats(node->executor, &f->executor);
     if (f->core.pausing) node->commit_us = node->now_us; /* pauses between commits are no fault */
+    cr_degraded_mode_update(node, &f->core);
     f->status = (struct cr_node_status){0};
     fill(node, &f->core, &f->status);
     cr_node_compare_clocks(node, &f->core, f->ahead_ms, f->status.wrong_clocks,
@@ -282,7 +274,8 @@ static void gather_figures(struct cr_node *node, struct cr_node_figures *f)
     f->body_bytes_max = node->bodies.bytes_max;
     f->bodies_read = node->bodies.reads_total;
     f->measures = node->monitor.measures;
-    f->peers = node->view->peers;
+    cr_node_gather_peers(node, f);
+    f->inflow = node->degraded.inflow;
     f->certify = cr_certify_stats(node->view->certify);
     f->outlook = node->signaller.outlook;
     if (node->net) cr_net_stats(node->net, &f->net);

@@ -46,6 +46,7 @@ struct cr_log_server {
     uint32_t turn;           /* the peer that was served last */
     uint32_t taken;          /* the peer whose answer was taken last */
     uint32_t answers;
+    bool slow_snapshots;
     struct request *requests; /* memory of all queues; pages that are never used cost nothing */
     struct queue queues[CR_VALIDATORS_MAX];
 };
@@ -145,10 +146,11 @@ static void serve(struct cr_log_server *s, struct queue *queue)
 
     cr_thread_lock(&s->thread);
     const uint64_t now_us = cr_now_us();
-    cr_budget_charge(&queue->budget, CR_COST_REQUESTS, 1, now_us);
-    cr_budget_charge(&queue->budget, CR_COST_BYTES_READ, s->ranges->bytes_read - bytes_before,
-                     now_us);
-    cr_budget_charge(&queue->budget, CR_COST_BUSY_US, busy_us, now_us);
+    const uint64_t weight = request.state && s->slow_snapshots ? 4 : 1;
+    cr_budget_charge(&queue->budget, CR_COST_REQUESTS, weight, now_us);
+    cr_budget_charge(&queue->budget, CR_COST_BYTES_READ,
+                     weight * (s->ranges->bytes_read - bytes_before), now_us);
+    cr_budget_charge(&queue->budget, CR_COST_BUSY_US, weight * busy_us, now_us);
     if (answer && connection != queue->connection) {
         cr_net_block_give(answer);
         return;
@@ -286,6 +288,13 @@ void cr_log_server_forget(struct cr_log_server *s, uint32_t peer)
         queue->answer = NULL;
         s->answers--;
     }
+    cr_thread_unlock(&s->thread);
+}
+
+void cr_log_server_slow_snapshots(struct cr_log_server *s, bool slow)
+{
+    cr_thread_lock(&s->thread);
+    s->slow_snapshots = slow;
     cr_thread_unlock(&s->thread);
 }
 

@@ -39,6 +39,8 @@ CR_MUST_CHECK bool cr_log_server_request_state(struct cr_log_server *server, uin
                                                const uint8_t *frame, size_t count);
 /* Drops the requests of a peer whose connection has ended. */
 void cr_log_server_forget(struct cr_log_server *server, uint32_t peer);
+/* While `slow`, snapshots get a quarter of the budget. */
+void cr_log_server_slow_snapshots(struct cr_log_server *server, bool slow);
 
 struct cr_log_answer {
     uint32_t peer;

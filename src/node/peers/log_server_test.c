@@ -9,6 +9,7 @@
 #include "node/ranges_sample.h"
 #include "os/clock.h"
 #include "peer/budget.h"
+#include "wire/state_message.h"
 
 enum { GREEDY = 1, OTHER = 3, PATIENCE_MS = 60 * 1000 };
 
@@ -52,7 +53,7 @@ static enum cr_message_type next_answer(uint32_t *peer)
         assert_int_equal(read(wake_fd, &ignored, sizeof ignored), sizeof ignored);
     }
     const enum cr_message_type type = (enum cr_message_type)answer.frame->bytes[0];
-    assert_int_equal(answer.class, type == CR_MESSAGE_RANGE ? CR_NET_SYNC : CR_NET_FETCH);
+    assert_int_equal(answer.class, type == CR_MESSAGE_VERTEX ? CR_NET_FETCH : CR_NET_SYNC);
     *peer = answer.peer;
     cr_net_block_give(answer.frame);
     return type;
@@ -114,6 +115,21 @@ static void answers_stay_within_the_budget(void **state)
     assert_true(answers > 0 && answers <= allowed_ms * CR_BUDGET_REQUESTS_PER_S / 1000 + 1);
 }
 
+static void slow_snapshots_get_a_quarter_of_the_budget(void **state)
+{
+    static const uint8_t request[CR_STATE_HEAD_BYTES] = {CR_STATE_GET, CR_STATE_SUBTREES};
+    const uint64_t start_us = cr_now_us();
+    uint32_t peer;
+    (void)state;
+    cr_log_server_slow_snapshots(server, true);
+    for (uint64_t answers = 0; answers < 560; answers++) {
+        assert_true(cr_log_server_request_state(server, GREEDY, request, sizeof request));
+        (void)next_answer(&peer);
+        const uint64_t allowed_ms = CR_BUDGET_BURST_MS + (cr_now_us() - start_us) / 1000 + 1;
+        assert_true(4 * answers <= allowed_ms * CR_BUDGET_REQUESTS_PER_S / 1000);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +137,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_greedy_peer_holds_up_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(answers_end_with_the_connection, set_up, tear_down),
         cmocka_unit_test_setup_teardown(answers_stay_within_the_budget, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(slow_snapshots_get_a_quarter_of_the_budget, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

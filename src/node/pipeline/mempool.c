@@ -18,6 +18,7 @@ struct entry {
     uint32_t bytes_count;
     uint32_t carrier;        /* the vertex that carries it; NONE: it is waiting */
     uint32_t next, previous; /* neighbours in the list of waiting or unused entries */
+    uint32_t older, newer;   /* neighbours among all, by arrival */
     uint32_t id_next;        /* next entry in the bucket of the id */
     uint32_t account_next;   /* next entry in the bucket of the account */
 };
@@ -29,6 +30,8 @@ struct cr_mempool {
     uint64_t bytes;
     uint64_t oldest_valid_until; /* lower bound: no transaction expires before this commit */
     uint32_t first, last, free_first;
+    uint32_t oldest, newest;
+    uint64_t final_bytes_total;
     uint32_t buckets_mask;
     uint32_t *id_buckets;
     uint32_t *account_buckets;
@@ -52,7 +55,7 @@ struct cr_mempool *cr_mempool_new(const struct cr_mempool_limits *limits)
         buckets *= 2;
     m->limits = *limits;
     m->buckets_mask = buckets - 1;
-    m->first = m->last = NONE;
+    m->first = m->last = m->oldest = m->newest = NONE;
     m->oldest_valid_until = UINT64_MAX;
     pthread_mutex_init(&m->lock, NULL);
     m->entries = calloc(limits->txs_max, sizeof m->entries[0]);
@@ -151,9 +154,13 @@ static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8
                         .arrived_us = cr_now_us(),
                         .bytes = copy,
                         .bytes_count = tx->bytes_count,
+                        .older = m->newest,
+                        .newer = NONE,
                         .id_next = *id_bucket,
                         .account_next = *account_bucket};
     *id_bucket = *account_bucket = i;
+    *(m->newest != NONE ? &m->entries[m->newest].newer : &m->oldest) = i;
+    m->newest = i;
     link_waiting(m, i, false);
     m->count++;
     m->bytes += tx->bytes_count;
@@ -172,6 +179,8 @@ static void discard(struct cr_mempool *m, uint32_t i)
     while (*link != i)
         link = &m->entries[*link].account_next;
     *link = e->account_next;
+    *(e->older != NONE ? &m->entries[e->older].newer : &m->oldest) = e->newer;
+    *(e->newer != NONE ? &m->entries[e->newer].older : &m->newest) = e->older;
     if (e->carrier == NONE) unlink_waiting(m, i);
     m->count--;
     m->bytes -= e->bytes_count;
@@ -206,6 +215,16 @@ bool cr_mempool_find(struct cr_mempool *m, const struct cr_hash *id, bool *carri
     pthread_mutex_lock(&m->lock);
     const uint32_t i = find(m, id);
     if (i != NONE) *carried = m->entries[i].carrier != NONE;
+    pthread_mutex_unlock(&m->lock);
+    return i != NONE;
+}
+
+bool cr_mempool_has_account(struct cr_mempool *m, const struct cr_hash *account)
+{
+    pthread_mutex_lock(&m->lock);
+    uint32_t i = m->account_buckets[bucket_of(m, account)];
+    while (i != NONE && !cr_hash_equal(&m->entries[i].account, account))
+        i = m->entries[i].account_next;
     pthread_mutex_unlock(&m->lock);
     return i != NONE;
 }
@@ -260,6 +279,7 @@ void cr_mempool_remove(struct cr_mempool *m, const struct cr_hash *id)
     const uint32_t i = find(m, id);
     if (i != NONE) {
         cr_histogram_add(&m->delays.final_us, cr_now_us() - m->entries[i].arrived_us);
+        m->final_bytes_total += m->entries[i].bytes_count;
         discard(m, i);
     }
     pthread_mutex_unlock(&m->lock);
@@ -297,7 +317,12 @@ uint32_t cr_mempool_expire(struct cr_mempool *m, uint64_t index, struct cr_mempo
 void cr_mempool_stats(struct cr_mempool *m, struct cr_mempool_stats *out)
 {
     pthread_mutex_lock(&m->lock);
-    *out = (struct cr_mempool_stats){.txs = m->count, .waiting = m->waiting, .bytes = m->bytes};
+    *out = (struct cr_mempool_stats){
+        .txs = m->count,
+        .waiting = m->waiting,
+        .bytes = m->bytes,
+        .final_bytes_total = m->final_bytes_total,
+        .oldest_us = m->oldest != NONE ? m->entries[m->oldest].arrived_us : UINT64_MAX};
     pthread_mutex_unlock(&m->lock);
 }
 

@@ -36,6 +36,7 @@ void cr_mempool_begin_epoch(struct cr_mempool *mempool, uint32_t protocol,
 CR_MUST_CHECK enum cr_err cr_mempool_add(struct cr_mempool *mempool, const struct cr_tx *tx,
                                          const uint8_t *bytes);
 bool cr_mempool_find(struct cr_mempool *mempool, const struct cr_hash *id, bool *carried);
+bool cr_mempool_has_account(struct cr_mempool *mempool, const struct cr_hash *account);
 /* Whether the mempool has this transaction with the same signature. */
 bool cr_mempool_has_copy(struct cr_mempool *mempool, const struct cr_tx *tx);
 
@@ -61,6 +62,8 @@ uint32_t cr_mempool_expire(struct cr_mempool *mempool, uint64_t index,
 struct cr_mempool_stats {
     uint32_t txs, waiting;
     uint64_t bytes;
+    uint64_t oldest_us;         /* when the oldest one arrived; UINT64_MAX: there is none */
+    uint64_t final_bytes_total; /* of those that were removed with a result */
 };
 void cr_mempool_stats(struct cr_mempool *mempool, struct cr_mempool_stats *out);
 

@@ -3,6 +3,7 @@
 
 #include "base/prng.h"
 #include "node/pipeline/mempool.h"
+#include "os/clock.h"
 #include "wire/commit.h"
 
 enum { TX_BYTES = 100 };
@@ -228,9 +229,39 @@ static void a_copy_has_the_same_signature(void **state)
     cr_mempool_free(m);
 }
 
+/* Set up: eight transactions come and go at random. Must hold: the oldest one is known. */
+static void the_oldest_transaction_is_known(void **state)
+{
+    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_prng prng = {1};
+    struct cr_mempool_stats stats;
+    uint64_t before_us[8] = {0}, after_us[8] = {0}, removed = 0;
+    (void)state;
+    for (uint32_t step = 0; step < 2000; step++) {
+        const uint8_t id = (uint8_t)cr_prng_below(&prng, 8);
+        const struct cr_tx tx = tx_of(id, id, 10);
+        uint64_t least_us = UINT64_MAX, most_us = UINT64_MAX;
+        assert_int_equal(cr_mempool_has_account(m, &tx.account), after_us[id] != 0);
+        before_us[id] = cr_now_us();
+        after_us[id] = add(m, id, id, 10) == CR_OK ? cr_now_us() : 0;
+        if (after_us[id] == 0) cr_mempool_remove(m, &tx.id);
+        removed += after_us[id] == 0;
+        for (uint32_t i = 0; i < 8; i++) {
+            if (after_us[i] == 0) continue;
+            least_us = cr_min(least_us, before_us[i]);
+            most_us = cr_min(most_us, after_us[i]);
+        }
+        cr_mempool_stats(m, &stats);
+        assert_in_range(stats.oldest_us, least_us, most_us);
+        assert_int_equal(stats.final_bytes_total, removed * TX_BYTES);
+    }
+    cr_mempool_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_oldest_transaction_is_known),
         cmocka_unit_test(full_mempool_refuses_transactions),
         cmocka_unit_test(a_copy_has_the_same_signature),
         cmocka_unit_test(new_operations_wait_for_their_protocol),

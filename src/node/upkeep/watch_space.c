@@ -52,7 +52,6 @@ static void act(struct cr_node *node)
 {
     char text[CR_PATH_BYTES_MAX + 256], quoted[sizeof text + 16];
     const enum cr_space space = node->space;
-    atomic_store_explicit(&node->refusing, space >= CR_SPACE_REFUSES, memory_order_release);
     if (space < CR_SPACE_NONE && !cr_space_is_due(&node->space_warned, space, node->now_us)) return;
     describe(node, text, sizeof text);
     if (space < CR_SPACE_NONE) {
@@ -87,5 +86,6 @@ void cr_node_watch_space(struct cr_node *node)
     /* A save of the index must not take the space that the log needs. */
     const uint64_t spare = c->disk_free_bytes > save_bytes ? c->disk_free_bytes - save_bytes : 0;
     node->space = cr_space_of(spare, c->disk_bytes);
+    node->space_near = cr_space_of(spare / 3 * 2, c->disk_bytes);
     act(node);
 }

@@ -9,6 +9,7 @@ if(CR_ROCKSDB)
     target_compile_definitions(state_bench PRIVATE CR_ROCKSDB)
     target_link_libraries(state_bench PRIVATE ${CR_ROCKSDB})
 endif()
+cr_program(peer_bench SOURCES peer_bench.c USES base peer os)
 cr_program(net_bench SOURCES net_bench.c USES base crypto crypto_ossl os net)
 cr_program(bench-mldsa SOURCES bench_mldsa.c USES base crypto crypto_ossl os)
 cr_program(core_bench SOURCES core_bench.c USES base crypto wire dag consensus core os

@@ -11,6 +11,13 @@
 #   slow4            one of four becomes slow under load: 30 ms more for each vertex. Commits/s before, until the others
 #                    have suspended it, and after that
 #   silent10 equivocate10    three of ten are creto-byz: differing commits (none may), who is on record where
+#   detect4          idle: CPU of a node; the time from SIGKILL to the suspicion at the last of the others, 50 times
+#                    ($TRIALS)
+#   stops4           idle: false suspicions in 1,000 ($TRIALS) stops of 50 ms, of each node in turn
+#   join4            one of four is cut off until it has missed 10,000 vertices: the time from the repair until it is
+#                    two commits behind at most
+#   overload4        twice the highest rate is offered for 10 s: p99 from the attempt that a node has accepted.
+#                    OPS: operations in a transaction (64)
 #   epoch4           epochs end under load, with a state of 640,000 entries and more: the agreed time from each closing
 #                    commit to the next one with a later time (in protocol 2 the first commit of an epoch has none of
 #                    its own), and the longest between two other commits of these seconds
@@ -30,7 +37,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 bin=$PWD/build/release/bin
 creto=$bin/creto
 questions=("$@")
-[ ${#questions[@]} -gt 0 ] || questions=(kill4 kill10 slow4 heal4 heal10 silent10 equivocate10 epoch4)
+[ ${#questions[@]} -gt 0 ] ||
+    questions=(kill4 kill10 slow4 detect4 stops4 join4 overload4 heal4 heal10 silent10 equivocate10 epoch4)
 apart=${SECONDS_APART:-60}
 home=$(mktemp -d "${TMPDIR:-/tmp}/creto-faults.XXXXXX")
 net=$home/net
@@ -147,6 +155,83 @@ ask_slow() { # ask_slow N
     printf '{"n":%d,"commits_per_s_before":%d,"until_suspended_ms":%d,"commits_per_s_after":%d}\n' "$1" "$before" \
         "$during" "$(rate 0 4)"
     wait $bench || { echo 'faults: the load lost something' >&2; return 1; }
+}
+
+# ---- the failure detector ----
+pid_of() { cut -d' ' -f1 "$net/node$1/node.pid"; }
+cpu_ns() { cat /proc/"$(pid_of "$1")"/task/*/schedstat | awk '{sum += $1} END {printf "%.0f", sum}'; }
+total() { get "$1" /metrics | awk -v name="$2" 'index($1, name) == 1 {sum += $2} END {print sum + 0}'; }
+ask_detect() { # ask_detect TRIALS
+    local trial pid at cpu last
+    up 4
+    sleep 8
+    cpu=$(cpu_ns 0)
+    sleep 10
+    cpu=$(($(cpu_ns 0) - cpu))
+    for ((trial = 0; trial < $1; trial++)); do
+        pid=$(pid_of 3) at=${EPOCHREALTIME/[.,]/}
+        kill -KILL "$pid"
+        sleep 0.5
+        last=$(for i in 0 1 2; do grep 'peer-suspected validator=node3' "$net/node$i/node.log" | tail -n 1; done | sort)
+        [ "$(date -d "${last%% *}" +%s%6N)" -gt "$at" ] || complain 'a node has no new suspicion' || return
+        last=${last##*$'\n'}
+        echo $(($(date -d "${last%% *}" +%s%3N) - at / 1000))
+        "$creto" localnet restart 3 --home "$net" >/dev/null
+        sleep 2.$((RANDOM % 90 + 10))
+    done >"$home/trials"
+    jq -sc --argjson cpu $cpu 'sort | {trials: length, least_ms: .[0], median_ms: .[length / 2 | floor], most_ms: .[-1],
+        above_100_ms: map(select(. > 100)) | length, idle_cpu_percent: ($cpu / 1e6 | round / 100)}' "$home/trials"
+}
+suspicions() { for i in 0 1 2 3; do total $i creto_peer_suspicions_total; done | jq -s add; }
+ask_stops() { # ask_stops STOPS
+    local stop at took longest=0 before pids never
+    up 4
+    sleep 8
+    pids=("$(pid_of 0)" "$(pid_of 1)" "$(pid_of 2)" "$(pid_of 3)") before=$(suspicions)
+    exec {never}<> <(:) # reading it waits more exactly than a new process
+    for ((stop = 0; stop < $1; stop++)); do
+        at=${EPOCHREALTIME/[.,]/}
+        kill -STOP "${pids[stop % 4]}"
+        read -rt 0.05 -u $never || kill -CONT "${pids[stop % 4]}"
+        took=$((${EPOCHREALTIME/[.,]/} - at))
+        longest=$((took > longest ? took : longest))
+        read -rt 0.1$((RANDOM % 50 + 10)) -u $never || true
+    done
+    sleep 1
+    printf '{"stops":%d,"longest_stop_ms":%d,"suspicions":%d}\n' "$1" $((longest / 1000)) $(($(suspicions) - before))
+}
+
+# ---- one of four is cut off ----
+ask_join() {
+    local missed at goal
+    "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$home/inject.so" tests/e2e/inject.c -ldl
+    LD_PRELOAD=$home/inject.so up 4
+    "$creto" bench --api "$(urls 3)" --clients 3 --rate 100 --seconds 120 &>/dev/null &
+    started+=($!)
+    sleep 3
+    echo $p2p $((p2p + 1)) $((p2p + 2)) >"$net/node3/cut-ports"
+    echo $((p2p + 3)) | tee "$net"/node{0,1,2}/cut-ports >/dev/null
+    missed() { echo $(($(total 0 creto_vertices_accepted_total) - $(total 3 creto_vertices_accepted_total))); }
+    until missed=$(missed) && [ "$missed" -ge 10000 ]; do sleep 0.1; done
+    rm "$net"/node?/cut-ports
+    at=$(now_ms)
+    index_of() { [[ $(status "$1") =~ \"commit_index\":([0-9]+) ]] && echo "${BASH_REMATCH[1]}"; }
+    until goal=$(index_of 0) && [ "$(index_of 3)" -ge $((goal - 2)) ]; do sleep 0.03; done
+    printf '{"missed_vertices":%d,"joined_ms":%d}\n' "$missed" $(($(now_ms) - at))
+}
+
+# ---- more than the network can take ----
+ask_overload() { # ask_overload OPERATIONS
+    local shape=(--clients 16 --ops-per-tx "$1" --op-bytes 128) rate
+    up 4
+    rate=$(load 4 "${shape[@]}" --rate max --seconds 4 --txs $(($1 > 8 ? 20000 : 100000)) |
+        jq '.transactions_per_second | floor')
+    down
+    up 4
+    load 4 "${shape[@]}" --rate $((2 * rate)) --seconds 10 >"$home/load" || complain 'the load lost something' || return
+    jq -c --argjson rate "$rate" --argjson clocks "$(cat "$net"/node?/node.log | grep -c clock-wrong)" \
+        '{ops_per_tx, highest_per_s: $rate, offered_per_s: .rate, final_per_s: (.transactions_per_second | floor),
+          refusals, accepted_p99_ms, clock_warnings: $clocks}' "$home/load"
 }
 
 # ---- two halves ----
@@ -320,6 +405,10 @@ for question in "${questions[@]}"; do
     kill4) ask=(ask_kill 4 --clients 8 --ops-per-tx 64 --rate max) ;;
     kill10) ask=(ask_kill 10 --clients 4 --ops-per-tx 8 --rate 30) ;;
     slow4) ask=(ask_slow 4) ;;
+    detect4) ask=(ask_detect "${TRIALS:-50}") ;;
+    stops4) ask=(ask_stops "${TRIALS:-1000}") ;;
+    join4) ask=(ask_join) ;;
+    overload4) ask=(ask_overload "${OPS:-64}") ;;
     heal4) ask=(ask_heal 4) ;;
     heal10) ask=(ask_heal 10) ;;
     silent10) ask=(ask_byz silent) ;;

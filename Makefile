@@ -42,6 +42,11 @@ demo: deps ## four nodes on this machine, load, a crash, a recovery; ends by its
 	@tools/build release creto
 	@tools/demo $(ARGS)
 
+demo-faults: deps ## validators are stalled, slowed, partitioned and killed under load; ends by itself
+	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
+	@tools/build release creto
+	@tools/demo-faults
+
 demo-economy: deps ## members vote; a crash, a standby, an equivocator, rewards, Prometheus; ends by itself
 	@command -v prometheus >/dev/null || echo 'demo: installing the package prometheus; its service is not started'
 	@tools/deps --prometheus
@@ -81,4 +86,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install uninstall test check localnet demo demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install uninstall test check localnet demo demo-faults demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean

@@ -345,6 +345,7 @@ void cr_conn_resume(struct cr_conn *conn)
 
 static uint64_t silence_max(const struct cr_conn *conn)
 {
+    if (conn->patience_us > 0 && conn->silent_packets_in == 0) return conn->patience_us;
     const bool unanswered = conn->phase == CR_CONN_HANDSHAKE && conn->silent_packets_in == 0;
     return unanswered ? CR_CONN_UNANSWERED_US : CR_CONN_SILENCE_US;
 }

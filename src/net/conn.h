@@ -109,6 +109,7 @@ struct cr_conn {
     uint32_t own_seat;    /* in our hello; CR_CONN_PEER_NONE: none was queued yet */
     struct cr_hash shown; /* hash of the key that the peer has shown; zero: none yet */
     uint64_t opened_us, up_us;
+    uint64_t patience_us;       /* for the first answer to a dial; 0: CR_CONN_UNANSWERED_US */
     uint64_t expiry_us;         /* of ngtcp2 */
     uint64_t hold_until_us;     /* until then only new frames make it send; 0: no such wait */
     uint64_t held_bytes;        /* of frames, received since it has last written */

@@ -16,6 +16,10 @@ enum {
     VERY_LATE_US = 100 * 1000,    /* shorter ones endanger no connection */
     RENEWAL_US_MIN = 1000 * 1000, /* between two connections that are dialled without a pause */
     SEATLESS_TURN_US = 10 * 1000 * 1000, /* see refuse_if_connected */
+    /* A peer that was just lost may be restarting, and is replaced if that takes too long. So it
+     * is dialled without the growing pauses, which would cost it up to a second. */
+    RESTART_US = 3000 * 1000,
+    RESTART_DIAL_US = 150 * 1000,
     REPORTS_PER_S = 3,
     REPORT_AGAIN_US = 10 * 1000 * 1000,
 };
@@ -24,6 +28,7 @@ struct peer {
     struct cr_conn *conn; /* dialled, or up */
     enum cr_conn_end reported;
     uint64_t reported_us;
+    uint64_t restart_until_us;
 };
 
 struct cr_net {
@@ -120,6 +125,7 @@ static void set_down(struct cr_net *net, uint32_t index, const char *reason)
 {
     const struct cr_net_callbacks *node = &net->config.callbacks;
     record_of(net, index)->up_us = 0;
+    net->peers[index].restart_until_us = net->now_us + RESTART_US;
     net->peers[index].conn = NULL;
     node->on_peer(node->context, index, false, reason);
 }
@@ -186,6 +192,10 @@ static void bury(struct cr_net *net, struct cr_conn *conn)
     if (peer && peer->conn == conn) {
         const bool silent = conn->over == CR_CONN_LOST && conn->phase == CR_CONN_HANDSHAKE;
         cr_peer_plan_dial(record_of(net, conn->peer), silent, &net->prng, net->now_us);
+        if (silent && conn->patience_us > 0) {
+            record_of(net, conn->peer)->dial_us = net->now_us;
+            record_of(net, conn->peer)->dial_pause_us = 0;
+        }
         if (is_renewed(net, conn)) record_of(net, conn->peer)->dial_us = net->now_us;
         peer->conn = NULL;
         if (is_up(net, conn->peer)) set_down(net, conn->peer, conn->reason);
@@ -214,6 +224,9 @@ static void dial(struct cr_net *net, uint32_t index)
     if (!is_address_taken(net, &remote) && find_slot(net, &place.slot))
         peer->conn = cr_conn_dial(&net->shared, &place, index);
     if (peer->conn) {
+        if (net->now_us < peer->restart_until_us)
+            peer->conn->patience_us =
+                cr_min(RESTART_DIAL_US + 2 * net->stats[index].rtt_us, CR_CONN_UNANSWERED_US);
         net->slots[place.slot] = peer->conn;
     } else {
         cr_peer_plan_dial(record_of(net, index), false, &net->prng, net->now_us);

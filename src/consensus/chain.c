@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "consensus/chain.h"
 
+#include <string.h>
+
 #include "base/cover.h"
 
 void cr_chain_init(struct cr_chain *chain, const struct cr_committee *committee, uint32_t gc_depth)
@@ -14,6 +16,8 @@ void cr_chain_init(struct cr_chain *chain, const struct cr_committee *committee,
 enum {
     EPOCH_ROUNDS_MAX = 1 << 30,
     EPOCH_MS_MAX = 7 * 24 * 60 * 60 * 1000,
+    SILENT_COMMITS_LEAST = 64, /* to reach the limit */
+    ALARM_DIVISOR = 4,         /* the rest of the limit is the time for standbys to answer */
 };
 
 static uint32_t bounded_ms(uint32_t ms)
@@ -47,9 +51,47 @@ void cr_chain_begin(struct cr_chain *chain, const struct cr_epoch *epoch, uint32
     if (ms > 0) chain->end_ms = epoch->timestamp_ms + ms;
 }
 
+void cr_chain_watch(struct cr_chain *chain, const struct cr_silence_rule *rule,
+                    struct cr_silence *silence)
+{
+    if (rule->limit_ms == 0) return;
+    chain->rule = rule;
+    chain->silence = silence;
+    silence->alarm_index = 0;
+    memcpy(silence->ms, rule->carried_ms, sizeof silence->ms);
+}
+
+bool cr_chain_has_silent(const struct cr_chain *chain, uint32_t divisor)
+{
+    if (chain->rule == NULL) return false;
+    const struct cr_authors silent = cr_silence_find(chain->rule, chain->silence, divisor);
+    return !cr_authors_is_empty(&silent);
+}
+
+/* One commit counts for a small share of the limit at most. The agreed time jumps after an idle
+ * pause, an outage or a change of the clocks, and no member had a commit to miss in that time. */
+static void count_silence(const struct cr_chain *chain, const struct cr_commit *commit)
+{
+    struct cr_silence *silence = chain->silence;
+    const uint64_t limit_ms = chain->rule->limit_ms;
+    const uint64_t step_ms =
+        cr_min(commit->timestamp_ms - chain->timestamp_ms, limit_ms / SILENT_COMMITS_LEAST);
+    for (uint32_t a = 0; a < chain->committee->validators_count; a++) {
+        if (chain->committee->stake[a] > 0)
+            silence->ms[a] = (uint32_t)cr_min(silence->ms[a] + step_ms, limit_ms);
+    }
+    for (uint32_t i = 0; i < commit->vertices_count; i++)
+        silence->ms[commit->vertices[i].author] = 0;
+    if (!cr_chain_has_silent(chain, ALARM_DIVISOR))
+        silence->alarm_index = 0;
+    else if (silence->alarm_index == 0)
+        silence->alarm_index = commit->index;
+}
+
 bool cr_chain_ends(const struct cr_chain *chain, uint32_t leader_round, uint64_t timestamp_ms)
 {
     if (leader_round < CR_EPOCH_ROUNDS_MIN) return false;
+    if (cr_chain_has_silent(chain, 1)) return true;
     return leader_round >= chain->end_round || timestamp_ms >= chain->end_ms;
 }
 
@@ -244,8 +286,9 @@ bool cr_chain_append(struct cr_chain *chain, struct cr_dag *dag, const struct cr
         .leaders_count = leaders.count,
         .leaders = out->refs,
     };
-    out->record.closing = cr_chain_ends(chain, round, out->record.timestamp_ms);
     list(dag, stamp, lowest, round, out);
+    if (chain->rule != NULL) count_silence(chain, &out->record);
+    out->record.closing = cr_chain_ends(chain, round, out->record.timestamp_ms);
     out->digest = cr_commit_digest(&out->record);
     out->in_time = in_time(chain->committee, decider->schedule, &leaders);
 

@@ -20,6 +20,8 @@ struct cr_chain {
     uint32_t gc_depth;
     uint32_t end_round; /* the first commit to reach end_round or end_ms closes the epoch */
     uint64_t end_ms;
+    const struct cr_silence_rule *rule; /* borrowed; NULL: silence is not counted */
+    struct cr_silence *silence;         /* borrowed */
     /* The last commit. */
     uint64_t index;
     struct cr_hash digest;
@@ -38,7 +40,13 @@ uint32_t cr_chain_rounds(const struct cr_committee *committee, uint32_t rounds, 
  * protocol 2 on an epoch lasts at most a week. */
 void cr_chain_begin(struct cr_chain *chain, const struct cr_epoch *epoch, uint32_t rounds,
                     uint32_t ms);
-/* Whether a commit with these values is the last one of the epoch. */
+/* Before the first commit: counts the silence of the members in `silence`, and lets it end the
+ * epoch (docs/spec/replacement.md). Both are borrowed, and outlive the chain. */
+void cr_chain_watch(struct cr_chain *chain, const struct cr_silence_rule *rule,
+                    struct cr_silence *silence);
+/* Whether a watched member has been silent for the limit / `divisor`, or longer. */
+bool cr_chain_has_silent(const struct cr_chain *chain, uint32_t divisor);
+/* Whether a commit with these values, and the silence counted so far, is the last of the epoch. */
 bool cr_chain_ends(const struct cr_chain *chain, uint32_t leader_round, uint64_t timestamp_ms);
 
 /* Where a commit is written. The arrays are the caller's; `refs` takes leaders, then vertices. */

@@ -13,6 +13,8 @@ static struct cr_ref refs[2 * SCENE_VERTICES_MAX];
 static uint32_t bodies[SCENE_VERTICES_MAX];
 static char text[4096];
 static struct cr_authors in_time[64]; /* by leader round */
+static struct cr_silence_rule rule;
+static struct cr_silence silence;
 
 __attribute__((format(printf, 1, 2))) static void add(const char *format, ...)
 {
@@ -30,9 +32,10 @@ static const char *deliver_all(uint32_t gc_depth)
 {
     text[0] = 0;
     cr_chain_init(&chain, &scene.committee, gc_depth);
+    cr_chain_watch(&chain, &rule, &silence);
     for (;;) {
         const uint32_t round = cr_decider_run(&scene.decider);
-        if (round == 0) return text;
+        if (round == 0 || chain.closed) return text;
         struct cr_chain_commit made = {
             .refs = refs, .refs_max = (uint32_t)CR_COUNT_OF(refs), .bodies = bodies};
         assert_true(cr_chain_append(&chain, &scene.dag, &scene.decider, round, &made));
@@ -230,6 +233,55 @@ static void every_epoch_of_protocol_2_ends(void **state)
     assert_int_equal(cr_chain_rounds(&scene.committee, 0, 500, 25000), 0);
 }
 
+/* Ten commits, with the times 101, 101, 201, 301 and so on. d has a vertex only in `rest`. */
+static void play_without_d(uint64_t limit_ms, uint32_t carried_ms, uint32_t watched,
+                           const char *rest)
+{
+    char dag[256];
+    snprintf(dag, sizeof dag,
+             "r1: a b c; r2: a b c; r3: a b c; r4: a b c; r5: a b c; r6: a b c; r7: a b c %s;"
+             "r8: a b c; r9: a b c; r10: a b c; r11: a b c; r12: a b c",
+             rest);
+    rule = (struct cr_silence_rule){.limit_ms = limit_ms, .carried_ms[3] = carried_ms};
+    cr_authors_add(&rule.watched, watched);
+    play(dag, 60);
+    rule = (struct cr_silence_rule){0};
+}
+
+/* Goal: the first commit at the limit closes the epoch, if the member is watched. */
+static void a_silent_member_ends_the_epoch(void **state)
+{
+    (void)state;
+    play_without_d(10000, 10000 - 801, 3, "");
+    assert_true(chain.closed);
+    assert_int_equal(chain.leader_round, 9);
+    play_without_d(10000, 10000 - 802, 3, "");
+    assert_int_equal(chain.leader_round, 10);
+    play_without_d(10000, 10000 - 801, 0, "");
+    assert_false(chain.closed);
+    assert_int_equal(silence.ms[3], 10000);
+}
+
+/* Goal: the alarm begins at a quarter of the limit, and one vertex ends it and the silence. */
+static void a_vertex_ends_silence_and_alarm(void **state)
+{
+    (void)state;
+    play_without_d(10000, 2500 - 301, 3, "");
+    assert_int_equal(silence.alarm_index, 4);
+    play_without_d(10000, 2500 - 301, 3, "d");
+    assert_int_equal(silence.alarm_index, 0);
+    assert_int_equal(silence.ms[3], 200);
+}
+
+/* Goal: nine steps of 100 ms count for a 64th of the limit each. */
+static void a_jump_of_the_time_is_no_silence(void **state)
+{
+    (void)state;
+    play_without_d(1024, 500, 3, "");
+    assert_false(chain.closed);
+    assert_int_equal(silence.ms[3], 500 + 9 * 16);
+}
+
 static int free_scene(void **state)
 {
     (void)state;
@@ -249,6 +301,9 @@ int main(void)
         cmocka_unit_test(an_epoch_ends_at_its_limits),
         cmocka_unit_test(a_false_first_leader_sets_no_time),
         cmocka_unit_test(every_epoch_of_protocol_2_ends),
+        cmocka_unit_test(a_silent_member_ends_the_epoch),
+        cmocka_unit_test(a_vertex_ends_silence_and_alarm),
+        cmocka_unit_test(a_jump_of_the_time_is_no_silence),
     };
     return cmocka_run_group_tests(tests, NULL, free_scene);
 }

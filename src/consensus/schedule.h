@@ -17,7 +17,7 @@ enum {
     CR_SCHEDULE_STATE_BYTES = 6144,
 };
 
-/* The schedule after a commit, saved for a restart. Its size grows with the committee: 5.1 KiB for
+/* The schedule after a commit, saved for a restart. Its size grows with the committee: 5.9 KiB for
  * 128 validators, 0.2 KiB for 4, then zeros. Opaque; all zero means "before the first commit". */
 struct cr_schedule_state {
     uint8_t bytes[CR_SCHEDULE_STATE_BYTES];

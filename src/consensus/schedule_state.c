@@ -3,7 +3,8 @@
  * masks of ceil(n / 8) bytes:
  *
  *   version u16
- *   | from version 3 on: n u16 | windows u32 | n x {score sum u64, seen u32, in 4: last seen u32}
+ *   | from version 3: n u16 | windows u32 | n x {score sum u64, seen u32, from 4: last seen u32}
+ *   | from version 5: alarm index u64 | n x silence u24
  *   | number u64 | commits u32 | began_round u32 | slots u32
  *   | absent | bad | copied
  *   | n x {present u8, stay u8, stays u8, since u8, votes u32, support 12 bytes}
@@ -17,13 +18,16 @@ enum {
     VERSION_PLAIN = 2,
     VERSION_DRAFT = 3,
     VERSION_WITH_COUNTS = 4,
-    AUTHOR_BYTES = 16 + 20,
-    FIXED_BYTES = 2 + 6 + 8 + 3 * 4,
+    VERSION_WITH_SILENCE = 5,
+    SILENCE_BYTES = 3,
+    AUTHOR_BYTES = 16 + SILENCE_BYTES + 20,
+    FIXED_BYTES = 2 + 6 + 8 + 8 + 3 * 4,
     MASK_BYTES = CR_VALIDATORS_MAX / 8,
 };
 _Static_assert(FIXED_BYTES + (3 + CR_GC_DEPTH) * MASK_BYTES + CR_VALIDATORS_MAX * AUTHOR_BYTES <=
                    CR_SCHEDULE_STATE_BYTES,
                "the saved state fits");
+_Static_assert(CR_SILENCE_MS_MAX < 1 << 8 * SILENCE_BYTES, "the longest silence fits");
 
 static uint8_t *put(uint8_t *at, uint64_t value, size_t bytes)
 {
@@ -61,7 +65,13 @@ static struct cr_authors *leaders_at(const struct cr_score *score, uint32_t roun
 static uint32_t version_of(const struct cr_committee *committee)
 {
     if (committee->protocol == CR_PROTOCOL_DRAFT) return VERSION_DRAFT;
-    return committee->protocol >= CR_PROTOCOL_2 ? VERSION_WITH_COUNTS : VERSION_PLAIN;
+    return committee->protocol >= CR_PROTOCOL_2 ? VERSION_WITH_SILENCE : VERSION_PLAIN;
+}
+
+static bool is_version_of(const struct cr_committee *committee, uint64_t version)
+{
+    return (version == VERSION_WITH_COUNTS ? VERSION_WITH_SILENCE : version) ==
+           version_of(committee);
 }
 
 static uint8_t *put_counts(uint8_t *at, uint32_t version, const struct cr_epoch_counts *counts,
@@ -74,6 +84,10 @@ static uint8_t *put_counts(uint8_t *at, uint32_t version, const struct cr_epoch_
         at = put(at, counts->seen[a], 4);
         if (version != VERSION_DRAFT) at = put(at, counts->last_seen[a], 4);
     }
+    if (version < VERSION_WITH_SILENCE) return at;
+    at = put(at, counts->silence.alarm_index, 8);
+    for (uint32_t a = 0; a < validators; a++)
+        at = put(at, counts->silence.ms[a], SILENCE_BYTES);
     return at;
 }
 
@@ -89,6 +103,10 @@ static uint32_t take_counts(const uint8_t **at, uint64_t version, struct cr_epoc
         if (version != VERSION_DRAFT) out->last_seen[a] = (uint32_t)take(at, 4);
         if (out->score_sums[a] > out->windows * CR_SCORE_ONE) return 0;
     }
+    if (version < VERSION_WITH_SILENCE) return validators;
+    out->silence.alarm_index = take(at, 8);
+    for (uint32_t a = 0; a < validators; a++)
+        out->silence.ms[a] = (uint32_t)take(at, SILENCE_BYTES);
     return validators;
 }
 
@@ -101,7 +119,7 @@ const struct cr_epoch_counts *cr_schedule_counts(const struct cr_commit *commit,
     memcpy(whole.bytes, state, cr_min(state_bytes, sizeof whole.bytes));
     const uint8_t *at = whole.bytes;
     const uint64_t version = take(&at, 2);
-    if (version != VERSION_WITH_COUNTS && version != VERSION_DRAFT) return NULL;
+    if (version < VERSION_DRAFT || version > VERSION_WITH_SILENCE) return NULL;
     if (take_counts(&at, version, out) == 0) return NULL;
     out->rounds = commit->leader_round - 1;
     return out;
@@ -167,7 +185,7 @@ enum cr_err cr_schedule_load(struct cr_schedule *schedule, struct cr_score *scor
     const struct cr_authors all = loaded.allowed;
     const uint64_t version = take(&at, 2);
     if (version == 0) return CR_OK; /* all zero: before the first commit */
-    if (version != version_of(committee) || leader_round < gc_round ||
+    if (!is_version_of(committee, version) || leader_round < gc_round ||
         leader_round - gc_round > CR_GC_DEPTH)
         return CR_ERR_CORRUPT;
     if (version == VERSION_PLAIN)

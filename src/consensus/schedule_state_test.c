@@ -93,21 +93,24 @@ static void save_counts(uint32_t protocol, struct cr_schedule_state *out)
     scene_init(&scene, 4, NULL);
     scene.committee.protocol = protocol;
     init_score();
-    score.counts = (struct cr_epoch_counts){
-        .windows = 1, .score_sums = {5, 0, 0, 6}, .seen = {7, 0, 0, 8}, .last_seen = {9, 0, 0, 10}};
+    score.counts = (struct cr_epoch_counts){.windows = 1,
+                                            .score_sums = {5, 0, 0, 6},
+                                            .seen = {7, 0, 0, 8},
+                                            .last_seen = {9, 0, 0, 10},
+                                            .silence = {11, {12, 0, 0, 13 << 16}}};
     cr_schedule_save(&scene.schedule, &score, out);
 }
 
-/* Goal: protocol 2 saves version 4, with the last round of each author. The draft saves version 3
+/* Goal: protocol 2 saves version 5, with the last rounds and the silence. The draft saves version 3
  * as it always has. Both give their counts, but an epoch loads only its own version. */
-static void only_version_4_has_the_last_rounds(void **state)
+static void only_protocol_2_saves_the_last_rounds(void **state)
 {
     (void)state;
     static const struct cr_schedule_state expected[] = {
         {{3, 0, 4, 0, 1, [8] = 5, [16] = 7, [44] = 6, [52] = 8, [56] = 1, [79] = 0xff, [99] = 0xff,
           [119] = 0xff, [139] = 0xff}},
-        {{4, 0, 4, 0, 1, [8] = 5, [16] = 7, [20] = 9, [56] = 6, [64] = 8, [68] = 10, [72] = 1,
-          [95] = 0xff, [115] = 0xff, [135] = 0xff, [155] = 0xff}}};
+        {{5, 0, 4, 0, 1, [8] = 5, [16] = 7, [20] = 9, [56] = 6, [64] = 8, [68] = 10, [72] = 11,
+          [80] = 12, [91] = 13, [92] = 1, [115] = 0xff, [135] = 0xff, [155] = 0xff, [175] = 0xff}}};
     const struct cr_commit closing = {.leader_round = 11, .closing = true};
     for (uint32_t is_new = 0; is_new < 2; is_new++) {
         struct cr_schedule_state saved;
@@ -122,7 +125,21 @@ static void only_version_4_has_the_last_rounds(void **state)
                          CR_ERR_CORRUPT);
         assert_int_equal(cr_schedule_load(&scene.schedule, &score, 0, 0, &saved), CR_OK);
         assert_int_equal(score.counts.last_seen[0], is_new ? 9 : 0);
+        assert_int_equal(counts.silence.alarm_index, is_new ? 11 : 0);
+        assert_int_equal(score.counts.silence.ms[3], is_new ? 13 << 16 : 0);
     }
+}
+
+static void version_4_loads_without_silence(void **state)
+{
+    (void)state;
+    static const struct cr_schedule_state old = {{4, 0, 4, 0, 1, [68] = 3, [72] = 2}};
+    struct cr_schedule_state saved;
+    save_counts(CR_PROTOCOL_2, &saved);
+    assert_int_equal(cr_schedule_load(&scene.schedule, &score, 0, 0, &old), CR_OK);
+    assert_int_equal(score.counts.last_seen[3], 3);
+    assert_int_equal(score.counts.silence.ms[3], 0);
+    assert_int_equal(scene.schedule.number, 2);
 }
 
 int main(void)
@@ -131,7 +148,8 @@ int main(void)
         cmocka_unit_test(foreign_states_are_refused),
         cmocka_unit_test(protocol_1_keeps_its_saved_state),
         cmocka_unit_test(impossible_counts_are_refused),
-        cmocka_unit_test(only_version_4_has_the_last_rounds),
+        cmocka_unit_test(only_protocol_2_saves_the_last_rounds),
+        cmocka_unit_test(version_4_loads_without_silence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -62,6 +62,7 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
                    cr_chain_rounds(core->committee, config->epoch_rounds, config->epoch_ms,
                                    config->round_delay_us),
                    config->epoch_ms);
+    cr_chain_watch(&core->chain, &core->config.silence, &core->score.counts.silence);
     cr_attest_own(core, CR_ATTESTED_COMMIT, core->chain.index, &core->chain.digest);
     core->recovery.wake_us = CR_NEVER;
     cr_pacemaker_init(core);
@@ -250,13 +251,13 @@ static void on_restore_head(struct cr_core *core, const struct cr_core_head *hea
     core->chain.leader_round = head->leader_round;
     core->chain.gc_round = head->gc_round;
     core->chain.timestamp_ms = head->timestamp_ms;
-    core->chain.closed = cr_chain_ends(&core->chain, head->leader_round, head->timestamp_ms);
     core->decider.delivered = head->leader_round;
     cr_attest_own(core, CR_ATTESTED_COMMIT, head->commit_index, &head->commit_digest);
     cr_dag_start_at(&core->dag, head->gc_round);
     const enum cr_err err = cr_schedule_load(&core->schedule, &core->score, head->leader_round,
                                              head->gc_round, &head->schedule);
     CR_ASSERT(err == CR_OK); /* what we saved, under the checksum of the host */
+    core->chain.closed = cr_chain_ends(&core->chain, head->leader_round, head->timestamp_ms);
 }
 
 /* The log must hold all committed vertices above the horizon. If some were missing, this node would

@@ -81,6 +81,7 @@ struct cr_core_config {
     /* Protocol 2: by seat, 0 to 2^32, as the epoch began. It decides who leads first
      * (docs/spec/commits.md 6.3), so all nodes must have the same. Zeros: all members lead. */
     uint64_t reputation[CR_VALIDATORS_MAX];
+    struct cr_silence_rule silence; /* docs/spec/replacement.md; the same on all nodes */
 };
 
 /* ---- events: facts ---- */
@@ -381,6 +382,9 @@ struct cr_reputation_stats {
     } seats[CR_VALIDATORS_MAX];
 };
 void cr_core_reputation_stats(const struct cr_core *core, struct cr_reputation_stats *out);
+
+/* The commit since which standbys are asked for READY (docs/spec/replacement.md); 0: none. */
+uint64_t cr_core_alarm_index(const struct cr_core *core);
 
 /* How `author` contradicts us now; false when it does not. For the report of a halt. */
 bool cr_core_contradiction(const struct cr_core *core, enum cr_attested kind, uint32_t author,

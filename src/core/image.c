@@ -33,6 +33,8 @@ static void keep_pointers(struct cr_core *core, const struct cr_core *of)
 {
     core->config.committee = core->committee = of->committee;
     keep_dag_pointers(&core->dag, &of->dag);
+    core->chain.rule = of->chain.rule;
+    core->chain.silence = of->chain.silence;
     core->schedule.committee = of->committee;
     core->score.committee = of->committee;
     core->score.rounds = of->score.rounds;

@@ -61,8 +61,9 @@ static const struct number numbers[] = {
     NUMBER(table_key),
     NUMBER(twin_expected),
     NUMBER(reputation),
+    NUMBER(silence),
 };
-_Static_assert(sizeof(struct cr_core_config) == 1240,
+_Static_assert(sizeof(struct cr_core_config) == 1776,
                "the configuration of a core has changed: its numbers stand in the list above");
 
 static size_t write_config(const struct cr_core_config *config, uint8_t *bytes, size_t bytes_max)

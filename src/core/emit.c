@@ -5,6 +5,8 @@
 
 #include "core/core_internal.h"
 
+enum { AWAKE_DIVISOR = 8 }; /* this share of `replace_ms` without a vertex ends the pauses */
+
 struct cr_effect *cr_core_emit(struct cr_core *core, enum cr_effect_kind kind)
 {
     struct cr_effects *effects = core->effects;
@@ -41,10 +43,33 @@ bool cr_core_quorum(const struct cr_core *core, const struct cr_authors *set)
     return cr_committee_stake_of(core->committee, set) >= core->committee->quorum;
 }
 
-/* Nothing to order that we know of: neither at our host nor in the DAG. */
+/* For `replace_ms` at most. By then the commits show whether the member is silent, and one broken
+ * link must not keep the network busy for ever. */
+static bool is_newly_suspected(const struct cr_core *core, uint32_t p)
+{
+    return !core->peers[p].up &&
+           core->now_us - core->peers[p].down_us < 1000 * core->config.silence.limit_ms;
+}
+
+/* Only commits can show that a member is silent, and an idle network makes two in a minute. */
+static bool awaits_replacement(const struct cr_core *core)
+{
+    const struct cr_authors *watched = &core->config.silence.watched;
+    for (uint32_t p = cr_authors_next(watched, 0); p < core->validators_count;
+         p = cr_authors_next(watched, p + 1))
+        if (p != core->self && is_newly_suspected(core, p)) return true;
+    return cr_chain_has_silent(&core->chain, AWAKE_DIVISOR);
+}
+
+uint64_t cr_core_alarm_index(const struct cr_core *core)
+{
+    return core->score.counts.silence.alarm_index;
+}
+
+/* Nothing to order that we know of, neither at our host nor in the DAG, and nobody to replace. */
 bool cr_core_is_idle(const struct cr_core *core)
 {
-    return core->waiting == 0 && core->payload_pending == 0;
+    return core->waiting == 0 && core->payload_pending == 0 && !awaits_replacement(core);
 }
 
 bool cr_sync_is_behind(const struct cr_core *core)

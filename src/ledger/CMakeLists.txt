@@ -12,7 +12,7 @@ cr_layer(ledger
         staking/amounts.c staking/economy.c staking/epoch_end.c staking/evidence_rule.c staking/fees.c
         staking/goals.c staking/invariants.c staking/member_rules.c staking/money_rules.c staking/offences.c
         staking/reputation.c staking/rewards.c staking/service.c staking/slashing.c staking/stake.c
-        staking/target.c staking/vacancy.c staking/votes.c
+        staking/replacement.c staking/target.c staking/vacancy.c staking/votes.c
     TESTS bulk_test.c check_test.c conditions_test.c digest_test.c entry_test.c journal_test.c
         ledger_test.c ledger_time_test.c model_test.c offence_test.c ops_test.c protocol_test.c
         released_digests_test.c signal_test.c state_memory_test.c subtree_test.c summary_test.c tlog_test.c
@@ -24,7 +24,7 @@ cr_layer(ledger
         governance/prefixes_test.c governance/random_operations_test.c governance/rule_cost_test.c
         governance/seats_test.c
         search/search_test.c
-        staking/economy_oracle_test.c staking/invariants_test.c staking/quorum_test.c
+        staking/economy_oracle_test.c staking/invariants_test.c staking/quorum_test.c staking/replacement_test.c
         staking/reputation_test.c staking/rewards_test.c staking/slashing_test.c staking/votes_test.c
     USES base crypto wire)
 target_link_libraries(economy_oracle_test PRIVATE cr_dep_jansson)

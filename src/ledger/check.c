@@ -7,6 +7,7 @@
 #include "ledger/named_entry.h"
 #include "ledger/root.h"
 #include "ledger/staking/invariants.h"
+#include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
 #include "ledger/validators.h"
 
@@ -82,10 +83,12 @@ static void check_named(const struct cr_state_value *value)
     struct cr_reader body;
     struct cr_stake stake;
     struct cr_service service;
+    struct cr_replacement replacement;
     struct cr_economy economy;
     const enum cr_err err = cr_named_open(value->bytes, value->count, &name, &body);
     CR_ASSERT(err == CR_OK);
     CR_ASSERT(name.kind != CR_ENTRY_STAKE || cr_stake_read(&body, &stake));
+    CR_ASSERT(name.kind != CR_ENTRY_REPLACEMENT || cr_replacement_read(&body, &replacement));
     CR_ASSERT(name.kind != CR_ENTRY_SERVICE || cr_service_read(&body, &service));
     CR_ASSERT(name.kind != CR_ENTRY_ECONOMY || cr_economy_read(&body, &economy));
 }

@@ -39,6 +39,7 @@ struct cr_genesis_validator {
     uint64_t stake;
     struct cr_public_key consensus_key; /* ML-DSA-65: signs vertices */
     struct cr_public_key transport_key; /* ML-DSA-65: the QUIC certificate */
+    uint64_t standby_votes; /* only in a genesis of protocol 2, in the place of `stake` */
 };
 
 struct cr_genesis_account {

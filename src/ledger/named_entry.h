@@ -34,6 +34,7 @@ enum cr_named_kind {
     CR_ENTRY_ALLOWANCE = 35,
     CR_ENTRY_INVITATION = 36,
     CR_ENTRY_CUSTODY = 37,
+    CR_ENTRY_REPLACEMENT = 38,
     CR_NAMED_KINDS_END = 40,
 };
 

@@ -68,6 +68,7 @@ void cr_rules_write_genesis(const struct cr_context *context)
     cr_groups_begin(context);
     cr_organisations_write_genesis(context);
     cr_prefixes_write_genesis(context);
+    cr_replacement_write_genesis(context);
 }
 
 /* All other entries of the draft stay as they are until they change. */

@@ -58,6 +58,7 @@ void cr_validator_of(const struct cr_profile *profile, uint64_t stake,
     memcpy(out->name, profile->name, sizeof out->name);
     memcpy(out->address, profile->address, sizeof out->address);
     out->stake = stake;
+    out->standby_votes = 0;
     out->consensus_key.alg = out->transport_key.alg = CR_ALG_MLDSA65;
     memcpy(out->consensus_key.bytes, profile->consensus_key, CR_MLDSA65_KEY_BYTES);
     memcpy(out->transport_key.bytes, profile->transport_key, CR_MLDSA65_KEY_BYTES);

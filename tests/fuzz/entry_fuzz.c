@@ -6,6 +6,7 @@
 #include "ledger/entry.h"
 #include "ledger/named_entry.h"
 #include "ledger/staking/economy.h"
+#include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
 
 static void expect_input(void *input, const struct cr_hash *key, const uint8_t *bytes,
@@ -24,6 +25,7 @@ static bool is_named(const uint8_t *bytes, size_t count)
     struct cr_reader body;
     struct cr_stake stake;
     struct cr_economy economy;
+    struct cr_replacement replacement;
     const struct cr_state state = {.context = &body, .put = expect_input};
     if (cr_named_open(bytes, count, &name, &body) != CR_OK) return false;
     if (name.kind == CR_ENTRY_STAKE && name.count == 2 && cr_stake_read(&body, &stake))
@@ -34,6 +36,9 @@ static bool is_named(const uint8_t *bytes, size_t count)
     }
     if (name.kind == CR_ENTRY_ECONOMY && name.count == 0 && cr_economy_read(&body, &economy))
         cr_economy_put(&state, &economy);
+    if (name.kind == CR_ENTRY_REPLACEMENT && name.count == 0 &&
+        cr_replacement_read(&body, &replacement))
+        cr_replacement_put(&state, &replacement);
     return true;
 }
 

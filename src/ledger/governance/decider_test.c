@@ -143,6 +143,7 @@ static const struct bounds {
     {"jail_ms", 49, 1, 31622400000},
     {"half_life_ms", 50, 1000, 31622400000},
     {"emission_ms", 51, 1, 31622400000},
+    {"replace_ms", 52, 0, 3600000},
 };
 
 static void run_at_bound(const struct cr_setting *setting, uint64_t bound, uint64_t beyond,

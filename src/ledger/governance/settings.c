@@ -138,6 +138,8 @@ const char *cr_settings_conflict(const struct cr_settings *running, const struct
     const bool has_fees = next->fee_transaction > 0 || next->fee_operation > 0 || next->fee_kib > 0;
     if (next->epoch_rounds > 0 && next->epoch_rounds < CR_EPOCH_ROUNDS_LEAST)
         return "epoch_rounds must be 0, or at least 8";
+    if (next->replace_ms > 0 && next->replace_ms < CR_SILENCE_MS_LEAST)
+        return "replace_ms must be 0, or at least 1s";
     if (next->idle_delay_us < next->round_delay_us)
         return "idle_delay_us must be at least round_delay_us";
     if (running->economy && !next->economy) return "economy cannot go back to 0";

@@ -13,6 +13,7 @@
 #include "ledger/genesis.h"
 #include "ledger/state.h"
 #include "wire/commit.h"
+#include "wire/silence.h"
 
 #define CR_DAY_MS  UINT64_C(86400000)
 #define CR_YEAR_MS (366 * CR_DAY_MS)
@@ -57,7 +58,8 @@
     X(unbonding_ms, 48, 5000, CR_YEAR_MS, 0, 2, 0)                              \
     X(jail_ms, 49, 1, CR_YEAR_MS, 0, 2, 0)                                      \
     X(half_life_ms, 50, 1000, CR_YEAR_MS, CR_DAY_MS / 4, 2, 0)                  \
-    X(emission_ms, 51, 1, CR_YEAR_MS, 0, 2, 0)
+    X(emission_ms, 51, 1, CR_YEAR_MS, 0, 2, 0)                                  \
+    X(replace_ms, 52, 0, CR_SILENCE_MS_MAX, 30000, 2, 0)
 
 enum {
     CR_SETTINGS_OF_PARAMS = 8, /* the first rows: `protocol`, and those of struct cr_params */

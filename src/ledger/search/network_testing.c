@@ -3,6 +3,7 @@
  * round has one commit, but only those with a transaction and the closing one are executed. */
 #include "ledger/rules.h"
 #include "ledger/search/testing.h"
+#include "ledger/staking/replacement.h"
 
 #define PAUSE_US_MAX UINT64_C(30000000) /* between the rounds of an idle chain */
 
@@ -141,6 +142,30 @@ static void count_service(struct history *h)
     }
 }
 
+/* Epochs keep their planned length. One counts as ended early if a member is silent at its end. */
+static struct cr_silence raise_alarm(struct history *h)
+{
+    struct network *net = &h->net;
+    const struct cr_silence_rule rule = cr_replacement_get(state_of(h)).rule;
+    const uint64_t step_ms = cr_min(net->round_us / 1000, rule.limit_ms / 64);
+    struct cr_silence silence = {.alarm_index = world_head(h->world)->index + 1};
+    for (uint32_t seat = 0; seat < net->votes.count; seat++) {
+        const struct node *node = &net->nodes[seat];
+        if (!node->runs && net->votes.stake[seat] > 0)
+            silence.ms[seat] =
+                (uint32_t)cr_min((net->round - node->last_seen) * step_ms, rule.limit_ms);
+    }
+    const struct cr_authors silent = cr_silence_find(&rule, &silence, 1);
+    net->ends_early = !cr_authors_is_empty(&silent);
+    for (uint32_t seat = 0; seat < net->votes.count && net->ends_early; seat++) {
+        const struct node *node = &net->nodes[seat];
+        if (node->runs && net->votes.stake[seat] == 0)
+            send_report(h, node->identity.consensus,
+                        &(struct cr_op){.type = CR_OP_READY, .to = node->id});
+    }
+    return silence;
+}
+
 void finish_epoch(struct history *h, enum pace next)
 {
     struct network *net = &h->net;
@@ -148,11 +173,15 @@ void finish_epoch(struct history *h, enum pace next)
     h->interfere(h);
     for (uint32_t seat = 0; seat < net->votes.count; seat++)
         if (net->nodes[seat].runs) report_for_node(h, seat);
+    const struct cr_silence silence = raise_alarm(h);
     for (uint32_t seat = 0; seat < net->votes.count && h->signals && !is_judged(h); seat++)
         if (net->nodes[seat].runs && net->votes.stake[seat] > 0)
             add_signal(h, net->nodes[seat].identity.consensus);
     pass_rounds(h, 1, 0);
     count_service(h);
+    h->world->counts.silence = silence;
     watch_closing(h);
+    const struct cr_authors replaced = cr_replacement_get(state_of(h)).replaced;
+    h->tally->replaced += cr_authors_count(&replaced);
     begin_epoch(h, next);
 }

@@ -132,6 +132,7 @@ static void expect_reach(uint32_t seeds)
     for (size_t i = 0; i < CR_COUNT_OF(trials); i++)
         assert_true(tally.passed[trials[i]] > seeds / 4);
     assert_true(tally.changeovers > seeds / 8);
+    assert_true(tally.replaced > 0);
     assert_true(tally.reconciled < seeds / 4);
     assert_true(tally.undecided < seeds / 50);
     assert_int_equal(count_unmet_pairs(), PAIRS_IN_CONFLICT);

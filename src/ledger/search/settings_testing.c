@@ -10,8 +10,9 @@ static bool is_named(const struct cr_setting *setting, const char *name)
 /* A bound, a value beside one, or a small multiple of the least value. */
 uint64_t draw_setting(struct history *h, const struct cr_setting *setting)
 {
-    const uint64_t unit =
-        is_named(setting, "epoch_rounds") ? CR_EPOCH_ROUNDS_LEAST : cr_max(1, setting->least);
+    const uint64_t unit = is_named(setting, "epoch_rounds") ? CR_EPOCH_ROUNDS_LEAST
+                          : is_named(setting, "replace_ms") ? CR_SILENCE_MS_LEAST
+                                                            : cr_max(1, setting->least);
     const uint32_t choice = draw(h, 16);
     if (choice < 3) return setting->least;
     if (choice < 6) return setting->most;
@@ -22,6 +23,9 @@ uint64_t draw_setting(struct history *h, const struct cr_setting *setting)
 
 void draw_bound(struct history *h, const struct cr_setting *setting, struct cr_settings *settings)
 {
+    /* A setting that is added to protocol 2 must not change the histories of the draft. */
+    if (cr_settings_are_draft(settings) && setting->id > cr_setting_named("emission_ms")->id)
+        return;
     uint64_t value = one_in(h, 2) ? setting->least : setting->most;
     if (is_named(setting, "epoch_rounds") && one_in(h, 3)) value = CR_EPOCH_ROUNDS_LEAST;
     if (cr_settings_store(settings, setting) && !is_named(setting, "protocol"))

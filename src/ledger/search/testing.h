@@ -103,6 +103,7 @@ struct network {
     uint32_t round, rounds;
     struct cr_entry_committee votes;
     struct node nodes[CR_VALIDATORS_MAX];
+    bool ends_early; /* because a member is silent */
 };
 
 struct attempt {
@@ -138,7 +139,7 @@ struct focus {
 
 /* Counted over all histories. */
 struct tally {
-    uint64_t transactions, epochs, changeovers, reconciled, undecided;
+    uint64_t transactions, epochs, changeovers, replaced, reconciled, undecided;
     uint64_t successes[OP_TYPES_END];
     uint64_t passed[ORACLES_END]; /* trials */
 };

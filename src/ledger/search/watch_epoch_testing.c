@@ -82,8 +82,9 @@ static void check_jail(struct history *h, const struct ended *ended, uint32_t se
     const bool is_member = h->net.votes.stake[seat] > 0;
     const uint64_t absences = stake.totals.penalties[CR_VIOLATION_ABSENT];
     node->absent_epochs =
-        is_member && node->seen == 0 && is_judged(h) ? node->absent_epochs + 1 : 0;
-    if (limit > 0 && node->absent_epochs >= limit && !cr_stake_is_barred(&stake))
+        is_member && node->seen == 0 && is_judged(h) ? node->absent_epochs + !h->net.ends_early : 0;
+    if (limit > 0 && !h->net.ends_early && node->absent_epochs >= limit &&
+        !cr_stake_is_barred(&stake))
         violate(h, ORACLE_JAIL, "v%u is not jailed after %" PRIu64 " epochs of absence",
                 node->identity.name, node->absent_epochs);
     if (absences > node->absences && (!is_member || node->seen == h->net.rounds))

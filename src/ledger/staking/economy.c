@@ -43,7 +43,7 @@ static cr_u128 genesis_votes(const struct cr_genesis *genesis)
 {
     cr_u128 total = 0;
     for (uint32_t seat = 0; seat < genesis->validators_count; seat++)
-        total += genesis->validators[seat].stake;
+        total += (cr_u128)genesis->validators[seat].stake + genesis->validators[seat].standby_votes;
     return total;
 }
 

@@ -3,6 +3,7 @@
  * random histories as JSON lines. Each line becomes a genesis, a transaction or a closing commit.
  * Account n of the model is node_key(n). CR_SEEDS sets the number of histories, CR_FIRST_SEED the
  * first one. */
+#include "ledger/staking/replacement.h"
 #include "ledger/staking/testing.h"
 
 #include <fcntl.h>
@@ -264,11 +265,14 @@ static void compare_state(const struct world *world, const json_t *model)
     const json_t *seats = json_object_get(model, "seats");
     const json_t *balances = json_object_get(model, "balances");
     const struct cr_entry_committee votes = votes_in(world, chain_epoch(world));
+    const struct cr_silence_rule rule = cr_replacement_get(&world->host.state).rule;
     compare_totals(world, json_object_get(model, "totals"));
     assert_int_equal(votes.count, json_array_size(seats));
     for (uint32_t seat = 0; seat < votes.count; seat++) {
         const struct cr_stake stake = stake_at(world, seat);
         expect_member(json_array_get(seats, seat), "votes", votes.stake[seat]);
+        expect_member(json_array_get(seats, seat), "watched", cr_authors_has(&rule.watched, seat));
+        expect_member(json_array_get(seats, seat), "carried_ms", rule.carried_ms[seat]);
         compare_seat(&stake, json_array_get(seats, seat));
     }
     for (size_t i = 0; i < json_array_size(balances); i++) {
@@ -280,10 +284,13 @@ static void compare_state(const struct world *world, const json_t *model)
 static void end_epoch(struct world *world, const json_t *line)
 {
     const json_t *seen = json_object_get(line, "seen");
-    world->counts = (struct cr_epoch_counts){.rounds = (uint32_t)member(line, "rounds"),
-                                             .windows = (uint32_t)member(line, "windows")};
+    world->counts =
+        (struct cr_epoch_counts){.rounds = (uint32_t)member(line, "rounds"),
+                                 .windows = (uint32_t)member(line, "windows"),
+                                 .silence.alarm_index = world->counts.silence.alarm_index};
     for (size_t seat = 0; seat < json_array_size(seen); seat++) {
         world->counts.score_sums[seat] = item(json_object_get(line, "score_sums"), seat);
+        world->counts.silence.ms[seat] = (uint32_t)item(json_object_get(line, "silence"), seat);
         world->counts.seen[seat] = (uint32_t)item(seen, seat);
         world->counts.last_seen[seat] = (uint32_t)item(json_object_get(line, "last_seen"), seat);
     }
@@ -347,6 +354,8 @@ static json_t *run_history(json_t *line)
         if (is_op(line, "genesis") || is_op(line, "cases")) break;
         if (is_op(line, "end"))
             end_epoch(world, line);
+        else if (is_op(line, "alarm"))
+            world->counts.silence.alarm_index = world_head(world)->index + 1;
         else
             run_transaction(world, line);
     }

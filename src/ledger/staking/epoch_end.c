@@ -71,6 +71,17 @@ static void charge_again(const struct cr_context *context, struct cr_slashing *s
     cr_offences_put(context->state, &entry);
 }
 
+/* An epoch that ends early adds no other absence. A member can choose the moment of that end by
+ * falling silent, and could have another one jailed that is just restarting. */
+static void judge_absence(const struct cr_closing *c, uint32_t seat, struct cr_stake *stake)
+{
+    const bool is_absent = cr_authors_has(&c->absent, seat);
+    if (cr_authors_has(&c->early.replaced, seat))
+        cr_slashing_jail_silent(&c->slashing, stake);
+    else if (!is_absent || cr_authors_is_empty(&c->early.silent))
+        cr_slashing_judge_absence(&c->slashing, stake, is_absent);
+}
+
 static void rate_seat(struct cr_closing *c, uint32_t seat)
 {
     struct cr_service_seat *own = &c->service.seats[seat];
@@ -78,7 +89,7 @@ static void rate_seat(struct cr_closing *c, uint32_t seat)
     if (own->votes == 0) {
         cr_reputation_add_score(&stake.reputation, CR_REPUTATION_NEW, c->elapsed, c->half_life);
     } else if (c->has_scores) {
-        cr_slashing_judge_absence(&c->slashing, &stake, cr_authors_has(&c->absent, seat));
+        judge_absence(c, seat, &stake);
         cr_reputation_add_score(&stake.reputation, own->score, c->elapsed, c->half_life);
     }
     cr_reputation_add_penalty(&stake.reputation, stake.new_penalty, c->elapsed, c->half_life);
@@ -266,7 +277,8 @@ bool cr_staking_next_votes(const struct cr_genesis *genesis, const struct cr_sta
     return true;
 }
 
-static void fix_votes(const struct cr_context *context, struct cr_authors live)
+static void fix_votes(const struct cr_context *context, struct cr_authors live,
+                      const struct cr_early_end *early)
 {
     const uint64_t epoch = context->epoch->number;
     struct cr_election e;
@@ -274,6 +286,8 @@ static void fix_votes(const struct cr_context *context, struct cr_authors live)
     struct cr_vote_goals goals;
     if (!cr_election_begin(&e, context->genesis, context->state, epoch, &next))
         return; /* the backend has failed */
+    e.passed_over = early->passed_over;
+    live = cr_authors_without(live, &early->silent);
     for (uint32_t seat = 0; seat < e.now.count; seat++) {
         const struct cr_stake stake = stake_of(context, seat);
         if (is_ready(&e, seat, &stake)) cr_authors_add(&live, seat);
@@ -296,6 +310,7 @@ void cr_staking_close_epoch(const struct cr_context *context, const struct cr_ep
     if (!cr_closing_begin(&closing, context, counts)) return;
     closing.elapsed = context->now_ms - began_ms;
     closing.half_life = settings->half_life_ms;
+    closing.early = cr_replacement_decide(context, &counts->silence);
     const struct cr_authors live = judge_members(&closing, counts);
     cr_closing_rate_seats(&closing);
     if (settings->economy)
@@ -305,5 +320,6 @@ void cr_staking_close_epoch(const struct cr_context *context, const struct cr_ep
     cr_economy_close_epochs(economy, context);
     cr_service_put(context->state, &closing.service);
     cr_economy_put(context->state, economy);
-    fix_votes(context, live);
+    fix_votes(context, live, &closing.early);
+    cr_replacement_close_epoch(context, &counts->silence, &closing.early);
 }

@@ -4,6 +4,7 @@
 #ifndef CR_LEDGER_STAKING_EPOCH_END_H
 #define CR_LEDGER_STAKING_EPOCH_END_H
 
+#include "ledger/staking/replacement.h"
 #include "ledger/staking/slashing.h"
 #include "ledger/staking/votes.h"
 
@@ -25,6 +26,7 @@ struct cr_closing {
     uint64_t elapsed, half_life; /* in the same unit */
     bool has_scores;             /* false: the members are not judged */
     struct cr_authors absent;
+    struct cr_early_end early;
 };
 
 /* False: the backend has failed. */

@@ -37,10 +37,11 @@ static struct cr_stake stake_of(const struct cr_election *e, uint32_t seat)
 static void find_granted_goals(const struct cr_election *e, struct cr_vote_goals *goals)
 {
     bool is_standby[CR_VALIDATORS_MAX] = {0};
+    cr_u128 merits[CR_VALIDATORS_MAX] = {0};
     uint32_t vacancies = 0;
     for (uint32_t seat = 0; seat < e->now.count; seat++) {
         const struct cr_stake stake = stake_of(e, seat);
-        goals->order[seat] = seat;
+        merits[seat] = !cr_authors_has(&e->passed_over, seat);
         goals->is_barred[seat] = cr_stake_is_barred(&stake);
         goals->goal[seat] = goals->is_barred[seat] ? 0 : stake.granted;
         is_standby[seat] = stake.is_standby;
@@ -48,11 +49,12 @@ static void find_granted_goals(const struct cr_election *e, struct cr_vote_goals
     }
     for (uint32_t seat = 0; seat < e->now.count; seat++) {
         if (!is_standby[seat] || goals->goal[seat] == 0) continue;
-        if (vacancies > 0)
+        if (vacancies > 0 && !cr_authors_has(&e->passed_over, seat))
             vacancies--;
         else
             goals->goal[seat] = 0;
     }
+    cr_rank(merits, e->now.count, goals->order);
 }
 
 void cr_election_rank(const struct cr_election *e, const cr_u128 *merits,
@@ -87,6 +89,7 @@ static void find_bonded_goals(const struct cr_election *e, struct cr_vote_goals 
     for (uint32_t seat = 0; seat < e->now.count; seat++) {
         const bool is_spared = reached < CR_VALIDATORS_LEAST && e->now.stake[seat] > 0;
         if (!has_minimum[seat] && !is_spared) goals->goal[seat] = 0;
+        if (cr_authors_has(&e->passed_over, seat)) merits[seat] = 0;
     }
     goals->is_open = e->settings.open_joining;
     cr_election_rank(e, merits, goals);

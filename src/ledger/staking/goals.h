@@ -14,6 +14,8 @@ struct cr_election {
     struct cr_settings settings;   /* of the next epoch */
     struct cr_entry_committee now; /* in the units and with the seats of the next epoch */
     uint64_t starting_value; /* `vote_value` if the economy starts with the next epoch, or 0 */
+    struct cr_authors
+        passed_over; /* at an early end: ranked last, and no standby of them is called */
 };
 
 /* `next` gets the COMMITTEE entry of the epoch after the running one. False: that is not known. */

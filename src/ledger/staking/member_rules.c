@@ -243,6 +243,7 @@ enum cr_result cr_rule_ready(const struct cr_context *context, const struct cr_o
     if (!cr_target_find(context, &op->to, &target)) return CR_RESULT_UNKNOWN_VALIDATOR;
     if (!is_sent_by_node(context, target.seat)) return CR_RESULT_NOT_OWNER;
     target.stake.ready_epoch = context->epoch->number;
+    target.stake.ready_commit = context->commit_index;
     cr_target_save(context, &target);
     return CR_RESULT_OK;
 }

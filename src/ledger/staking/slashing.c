@@ -146,6 +146,12 @@ uint64_t cr_slashing_punish(struct cr_slashing *slashing, struct cr_stake *stake
     return amount;
 }
 
+void cr_slashing_jail_silent(const struct cr_slashing *slashing, struct cr_stake *stake)
+{
+    stake->absent_epochs++;
+    if (stake->jailed_until == 0) jail(stake, CR_VIOLATION_ABSENT, slashing->epoch + 1);
+}
+
 void cr_slashing_judge_absence(const struct cr_slashing *slashing, struct cr_stake *stake,
                                bool was_absent)
 {

@@ -27,6 +27,8 @@ uint64_t cr_slashing_charge_again(struct cr_slashing *slashing, struct cr_stake 
 /* At the end of an epoch in which the seat had votes. */
 void cr_slashing_judge_absence(const struct cr_slashing *slashing, struct cr_stake *stake,
                                bool was_absent);
+/* Instead of that, for a member that a standby replaces: jails it as absent at once. */
+void cr_slashing_jail_silent(const struct cr_slashing *slashing, struct cr_stake *stake);
 
 /* The share of its votes that an offender pays if `others` of `total` votes offended with it. */
 uint64_t cr_slashing_bps(uint64_t base_bps, cr_u128 others, uint64_t total, uint64_t cap_bps);

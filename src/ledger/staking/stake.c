@@ -73,6 +73,7 @@ bool cr_stake_read(struct cr_reader *body, struct cr_stake *out)
     if (cr_named_is_version_2(body)) {
         out->jailed_until_ms = cr_read_le(body, 8);
         out->ready_epoch = cr_read_le(body, 8);
+        out->ready_commit = cr_read_le(body, 8);
     }
     if (cr_named_is_version_2(body) != needs_version_2(out)) return false;
     return flags <= (STANDBY | TOMBSTONED | EXPELLED) && out->commission_bps <= CR_BPS_ALL &&
@@ -103,6 +104,7 @@ void cr_stake_put(const struct cr_state *state, uint32_t seat, const struct cr_s
         cr_named_set_version_2(&entry);
         cr_write_le(&entry, stake->jailed_until_ms, 8);
         cr_write_le(&entry, stake->ready_epoch, 8);
+        cr_write_le(&entry, stake->ready_commit, 8);
     }
     cr_named_put(state, &entry);
 }

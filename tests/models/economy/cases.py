@@ -8,6 +8,8 @@ CASES = {
                "member within 80 % of min_stake", "min_stake waived", "large member waits"],
     "votes": ["target follows", "held back by the live quorum", "step 1", "step 2", "step 3", "step 4",
               "multiplied", "no step", "READY lets a newcomer in", "newcomer waits for READY"],
+    "replacement": ["replaced", "no standby is ready", "READY before the alarm", "other absence not counted",
+                    "third early end", "silence carried"],
     "seats": ["invited", "invitation ended", "joins by invitation", "joins openly", "deciding account joins",
               "not invited", "expelled", "expulsion pardoned", "tombstone pardoned", "name used again",
               "gives way", "gives way with money", "none gives way"],

@@ -60,6 +60,7 @@ class History(Dice):
             "min_stake": (1, 1, scale, 9 * scale, 11 * scale, 30 * scale),
             "committee_max": (4, 5, 6, 128),
             "slash_cap_bps": (3000, 5000, 10_000),
+            "replace_ms": (0, 1000, 3001, 30_000),
             "absent_epochs": (0, 1, 2, 4),
             "emission": (0, 1, 7, scale),
             "burn_bps": (0, 1, 3333, 5000, 10_000),
@@ -261,12 +262,29 @@ class History(Dice):
         last = max(0, self.pick(0, 0, edge, edge + 1, rounds, self.between(0, rounds)))
         return min(last, self.pick(1, rounds // 20, rounds // 20 + 1, rounds // 2, rounds) or 1), last
 
+    def send_readies(self, chance):
+        for seat, has in list(zip(self.ledger.seats, self.ledger.running()))[:16]:
+            if not has and self.chance(chance):
+                self.send("ready", seat.validator, validator=seat.validator)
+
+    def silence(self):
+        """By seat. If one of them ends the epoch, there is an alarm, and some standbys answer it."""
+        ledger, limit = self.ledger, self.ledger.settings["replace_ms"]
+        silence = [self.pick(0, max(0, limit - 1), limit, limit) if has and seat.validator in self.down else 0
+                   for seat, has in zip(ledger.seats, ledger.running())]
+        if any(seat.watched and ms == limit for seat, ms in zip(ledger.seats, silence)):
+            self.send_readies(0.3)
+            ledger.raise_alarm()
+            self.write({"op": "alarm"})
+            self.send_readies(0.4)
+        return silence
+
     def end_epoch(self):
         ledger = self.ledger
         rounds = self.pick(self.between(1, 40), 100, self.between(8, 3000))
         windows = self.pick(0, 1, self.between(1, 30))
         service = [self.service(seat, rounds) if has else (0, 0) for seat, has in zip(ledger.seats, ledger.running())]
-        counts = {"rounds": rounds, "windows": windows,
+        counts = {"rounds": rounds, "windows": windows, "silence": self.silence(),
                   "score_sums": [self.between(9, 10) * ONE * windows * seen // (10 * rounds) for seen, _ in service],
                   "seen": [seen for seen, _ in service], "last_seen": [last for _, last in service]}
         ledger.end_epoch(**counts)

@@ -229,6 +229,7 @@ class Ledger(State):
 
     def op_ready(self, sender, seat):
         seat.ready_epoch = self.epoch
+        seat.answered = True
 
     # ---- money ----
 
@@ -306,6 +307,7 @@ class Ledger(State):
             reach("slashing: charged begins at 0", seat.charged)
             seat.charged = 0
         seat.last_offence = self.epoch
+        seat.jailed_for_offence = True
         seat.penalties = min(ONE, seat.penalties + OFFENCES[offence.kind][1])
         seat.jailed_until = self.epoch + 2
         seat.jailed_until_ms = max(seat.jailed_until_ms, self.now() + self.settings["jail_ms"])

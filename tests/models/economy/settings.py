@@ -10,6 +10,7 @@ TABLE = {
     "epoch_rounds": (8, 1 << 30, None),  # 0 is left out
     "round_delay_us": (500, 10_000_000, None),
     "idle_delay_us": (1000, 60_000_000, None),
+    "replace_ms": (0, 3_600_000, 30_000),
     "economy": (0, 1, 0),
     "vote_value": (1, 1 << 32, 1),
     "min_stake": (1, 1 << 62, 1),
@@ -44,6 +45,7 @@ def with_defaults(genesis):
 def are_valid(settings):
     has_fees = settings["fee_transaction"] or settings["fee_operation"] or settings["fee_kib"]
     return (all(least <= settings[name] <= greatest for name, (least, greatest, _) in TABLE.items())
+            and not 0 < settings["replace_ms"] < 1000
             and settings["idle_delay_us"] >= settings["round_delay_us"]
             and (settings["economy"] or not has_fees))
 

@@ -42,6 +42,11 @@ class Seat:
     jailed_until: int = 0
     jailed_until_ms: int = 0
     ready_epoch: int = 0
+    answered: bool = False  # READY since the last alarm
+    passed_over: bool = False
+    watched: bool = False
+    carried_ms: int = 0
+    jailed_for_offence: bool = False
     absent_epochs: int = 0
     bonded: int = 0
     leaving: int = 0
@@ -84,6 +89,7 @@ class State:
         self.agreed_ms = self.epoch_began_ms = genesis["time"]
         self.ends = [1]  # the ledger time at the end of each epoch
         self.first_punishable = 1
+        self.early_ends = 0
         self.since = 0  # the first epoch of the economy
         self.first_units = 1  # of a vote in the table of epoch 1
         self.pool = self.minted = self.fees = self.burned_fees = self.burned_slashes = self.treasury = 0
@@ -126,9 +132,45 @@ class State:
         self.burned_slashes += charge
         return charge
 
+    # ---- replacement ----
+
+    def raise_alarm(self):
+        for seat in self.seats:
+            seat.answered = False
+
+    def is_spare(self, seat, has):
+        return (not has and not seat.tombstoned and not (seat.jailed_until and seat.jailed_for_offence)
+                and (seat.granted > 0 or seat.staying() >= self.next_settings["min_stake"]))
+
+    def choose_replaced(self, silent):
+        ready = 0
+        for seat, has in zip(self.seats, self.running()):
+            is_eligible = self.is_spare(seat, has) and not seat.jailed_until
+            reach("replacement: READY before the alarm",
+                  silent and is_eligible and seat.ready_epoch == self.epoch and not seat.answered)
+            seat.passed_over = bool(silent) and not has and not (is_eligible and seat.answered)
+            ready += is_eligible and seat.answered
+        reach("replacement: replaced", silent and ready)
+        reach("replacement: no standby is ready", len(silent) > ready)
+        return silent[:ready]
+
+    def watch_members(self, is_early, silence):
+        table, limit = self.tables[self.epoch + 1], self.next_settings["replace_ms"]
+        is_on = limit > 0 and self.next_settings["absent_epochs"] > 0 and votes.members(table) >= 4
+        has_spare = any(self.is_spare(seat, has) for seat, has in zip(self.seats, table))
+        self.early_ends = self.early_ends + 1 if is_early and is_on else 0
+        reach("replacement: third early end", self.early_ends == 3)
+        for seat, has, ms in zip(self.seats, table, silence):
+            counts = is_on and has > 0 and not seat.jailed_until and not seat.tombstoned
+            seat.watched = counts and has_spare and self.early_ends < 3
+            seat.carried_ms = min(ms, limit * 3 // 4) if counts and (has_spare or is_early) else 0
+            reach("replacement: silence carried", seat.carried_ms)
+
     # ---- the end of an epoch ----
 
-    def end_epoch(self, rounds, windows, score_sums, seen, last_seen):
+    def end_epoch(self, rounds, windows, score_sums, seen, last_seen, silence):
+        silent = [i for i, seat in enumerate(self.seats) if seat.watched and silence[i] >= self.settings["replace_ms"]]
+        replaced = self.choose_replaced(silent)
         duration = settings.epoch_duration(self.settings, self.agreed_ms - self.epoch_began_ms, rounds)
         self.ends.append(self.ends[-1] + duration)
         uptimes = [min(10000, 10000 * count // max(1, rounds)) for count in seen]
@@ -138,7 +180,7 @@ class State:
             score = ONE // 4
             if self.running()[i]:
                 score = score_sums[i] // windows if windows else ONE * uptimes[i] // 10000
-                self.count_absence(seat, live[i], uptimes[i])
+                self.count_absence(seat, live[i], uptimes[i], bool(silent), i in replaced)
             seat.p, seat.q = arithmetic.reputation(seat.p, seat.q, score, seat.penalties, duration,
                                                    self.settings["half_life_ms"])
             seat.penalties = 0
@@ -151,17 +193,23 @@ class State:
         elif self.next_settings["economy"]:
             running = self.start_economy()
         self.move_first_punishable()
-        self.fix_votes(running, live)
+        self.fix_votes(running, [is_live and i not in silent for i, is_live in enumerate(live)])
+        self.watch_members(bool(silent), silence)
         self.epoch += 1
         self.seats_at_start = len(self.seats)
         self.epoch_began_ms = self.agreed_ms
         self.settings = dict(self.next_settings)
 
-    def count_absence(self, seat, is_live, uptime):
+    def count_absence(self, seat, is_live, uptime, is_early, is_replaced):
         reach("service: seen, but not live", uptime >= 500 and not is_live)
         reach("service: live, but absent", uptime < 500 and is_live)
-        seat.absent_epochs = 0 if is_live and uptime >= 500 else seat.absent_epochs + 1
-        if 0 < self.settings["absent_epochs"] <= seat.absent_epochs and not seat.jailed_until:
+        is_absent = is_replaced or not is_live or uptime < 500
+        if is_absent and is_early and not is_replaced:
+            reach("replacement: other absence not counted")
+            return
+        seat.absent_epochs = seat.absent_epochs + 1 if is_absent else 0
+        if (is_replaced or 0 < self.settings["absent_epochs"] <= seat.absent_epochs) and not seat.jailed_until:
+            seat.jailed_for_offence = False
             reach("service: jailed for absence")
             seat.penalties = min(ONE, seat.penalties + ONE // 8)
             seat.jailed_until = self.epoch + 1

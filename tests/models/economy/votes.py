@@ -14,13 +14,17 @@ def members(table):
 
 
 def ranking(seats):
-    return sorted(range(len(seats)), key=lambda i: (-seats[i].staying() * (ONE + seats[i].reputation()), i))
+    has_money = any(seat.bonded for seat in seats)
+    merits = [0 if s.passed_over else s.staying() * (ONE + s.reputation()) if has_money else 1 for s in seats]
+    return sorted(range(len(seats)), key=lambda i: (-merits[i], i))
 
 
 def goals_by_grants(seats):
     vacancies = sum(s.granted > 0 and s.is_barred() and not s.standby for s in seats)
     goals = [0 if s.is_barred() else s.granted for s in seats]
     for i, seat in enumerate(seats):
+        if seat.standby and seat.passed_over:
+            goals[i] = 0
         if seat.standby and goals[i]:
             reach("target: standby replaces", vacancies > 0)
             goals[i] = goals[i] if vacancies > 0 else 0

@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the ledger does about silent members. The first seats are members, the last two standbys. */
+#include "ledger/staking/replacement.h"
+
+#include "base/unit.h"
+
+#include "ledger/staking/testing.h"
+
+enum { LIMIT_MS = 3000 };
+
+static struct world *network_new(uint32_t members, bool has_economy)
+{
+    struct world *world = chain_new(members + 2, 1, 0);
+    for (uint32_t seat = members; seat < members + 2; seat++) {
+        world->genesis.validators[seat].stake = 0;
+        world->genesis.validators[seat].standby_votes = 1;
+    }
+    chain_set(world, "replace_ms", LIMIT_MS);
+    chain_set(world, "economy", has_economy);
+    chain_set(world, "committee_max", members);
+    return world;
+}
+
+/* The alarm begins with the next commit. */
+static void fall_silent(struct world *world, uint32_t seat)
+{
+    set_running(world, seat, false);
+    world->counts.silence.ms[seat] = LIMIT_MS;
+    world->counts.silence.alarm_index = world_head(world)->index + 1;
+}
+
+static void say_ready(struct world *world, uint32_t seat)
+{
+    assert_int_equal(by_owner(world, CR_OP_READY, seat, 0), CR_RESULT_OK);
+}
+
+static uint32_t count_watched(const struct world *world)
+{
+    const struct cr_replacement entry = cr_replacement_get(&world->host.state);
+    return cr_authors_count(&entry.rule.watched);
+}
+
+/* Goal: in one step, with the economy off and on. The better standby has died after its READY. */
+static void the_standby_that_answers_gets_the_votes(void **state)
+{
+    (void)state;
+    for (uint32_t has_economy = 0; has_economy < 2; has_economy++) {
+        struct world *world = chain_start(network_new(4, has_economy));
+        say_ready(world, 4);
+        fall_silent(world, 3);
+        say_ready(world, 5);
+        end_epochs(world, 1);
+        EXPECT_VOTES(world, 1, 1, 1, 0, 0, 1);
+        assert_int_equal(stake_at(world, 3).jailed_until, 2);
+        assert_int_equal(stake_at(world, 3).bonded, has_economy);
+        world_close(world);
+    }
+}
+
+/* Goal: without an answer nobody is jailed, and the fourth epoch has its full length. */
+static void at_most_three_epochs_in_a_row_end_early(void **state)
+{
+    (void)state;
+    struct world *world = chain_start(network_new(4, false));
+    say_ready(world, 4);
+    for (uint32_t i = 0; i < 3; i++) {
+        assert_int_equal(count_watched(world), 4);
+        fall_silent(world, 3);
+        end_epochs(world, 1);
+    }
+    EXPECT_VOTES(world, 1, 1, 1, 1, 0, 0);
+    assert_int_equal(count_watched(world), 0);
+    end_epochs(world, 1);
+    assert_int_equal(count_watched(world), 4);
+    assert_int_equal(stake_at(world, 3).absent_epochs, 1);
+    world_close(world);
+}
+
+/* Goal: a member cannot have a restarting one jailed by ending the epoch at that moment. */
+static void an_early_end_jails_no_other_member(void **state)
+{
+    (void)state;
+    struct world *world = network_new(7, false);
+    chain_set(world, "absent_epochs", 1);
+    chain_start(world);
+    fall_silent(world, 6);
+    set_running(world, 0, false);
+    say_ready(world, 7);
+    say_ready(world, 8);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 1, 1, 1, 0, 1, 0);
+    world_close(world);
+}
+
+static void each_standby_replaces_one_member(void **state)
+{
+    (void)state;
+    for (uint32_t both = 0; both < 2; both++) {
+        struct world *world = chain_start(network_new(7, false));
+        fall_silent(world, 5);
+        fall_silent(world, 6);
+        say_ready(world, 7);
+        if (both) say_ready(world, 8);
+        end_epochs(world, 1);
+        EXPECT_VOTES(world, 1, 1, 1, 1, 1, 0, !both, 1, both);
+        world_close(world);
+    }
+}
+
+/* Goal: READY is only a promise, so the members that run stay a quorum without the standby. */
+static void a_large_standby_is_not_needed_for_the_quorum(void **state)
+{
+    (void)state;
+    struct world *world = network_new(4, false);
+    world->genesis.validators[4].standby_votes = 100;
+    fall_silent(chain_start(world), 3);
+    say_ready(world, 4);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 0, 1, 0);
+    world_close(world);
+}
+
+static void a_member_that_has_returned_replaces_its_standby(void **state)
+{
+    (void)state;
+    struct world *world = chain_start(network_new(4, false));
+    fall_silent(world, 3);
+    say_ready(world, 4);
+    end_epochs(world, 1);
+    assert_int_equal(by_owner(world, CR_OP_UNJAIL, 3, 0), CR_RESULT_OK);
+    fall_silent(world, 4);
+    say_ready(world, 3);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 1, 0, 0);
+    world_close(world);
+}
+
+static void silence_is_carried_over_an_ordinary_end(void **state)
+{
+    (void)state;
+    struct world *world = chain_start(network_new(4, false));
+    world->counts.silence = (struct cr_silence){1, {0, 0, 500, LIMIT_MS - 1}};
+    say_ready(world, 4);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 1, 0, 0);
+    const struct cr_replacement entry = cr_replacement_get(&world->host.state);
+    assert_int_equal(entry.rule.carried_ms[2], 500);
+    assert_int_equal(entry.rule.carried_ms[3], 2250);
+    world_close(world);
+}
+
+static void either_setting_turns_the_rule_off_from_the_next_epoch(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"replace_ms", "absent_epochs"};
+    for (size_t i = 0; i < CR_COUNT_OF(names); i++) {
+        struct world *world = chain_start(network_new(4, false));
+        assert_int_equal(change_setting(world, "replace_ms", 999), CR_RESULT_BAD_SETTING);
+        assert_int_equal(change_setting(world, names[i], 0), CR_RESULT_OK);
+        assert_int_equal(count_watched(world), 4);
+        end_epochs(world, 1);
+        assert_int_equal(count_watched(world), 0);
+        world_close(world);
+    }
+}
+
+static void members_are_watched_only_beside_a_standby(void **state)
+{
+    (void)state;
+    struct world *world = chain_start(chain_new(4, 1, 0));
+    assert_int_equal(add_validator(world, 4, 0), CR_RESULT_OK);
+    end_epochs(world, 1);
+    assert_int_equal(count_watched(world), 0);
+    assert_int_equal(name_standby(world, 4, 1), CR_RESULT_OK);
+    end_epochs(world, 1);
+    assert_int_equal(count_watched(world), 4);
+    world_close(world);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_standby_that_answers_gets_the_votes),
+        cmocka_unit_test(at_most_three_epochs_in_a_row_end_early),
+        cmocka_unit_test(an_early_end_jails_no_other_member),
+        cmocka_unit_test(each_standby_replaces_one_member),
+        cmocka_unit_test(a_large_standby_is_not_needed_for_the_quorum),
+        cmocka_unit_test(a_member_that_has_returned_replaces_its_standby),
+        cmocka_unit_test(silence_is_carried_over_an_ordinary_end),
+        cmocka_unit_test(either_setting_turns_the_rule_off_from_the_next_epoch),
+        cmocka_unit_test(members_are_watched_only_beside_a_standby),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

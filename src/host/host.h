@@ -71,6 +71,8 @@ enum cr_host_news_kind {
     CR_HOST_JAILED,         /* seat, reason: enum cr_conflict, none for an absence */
     CR_HOST_TOMBSTONED,     /* seat */
     CR_HOST_RETURNED,       /* seat: it is not jailed any more */
+    CR_HOST_REPLACED,       /* seat: its silence has ended the epoch, and a standby was ready */
+    CR_HOST_NOT_REPLACED,   /* seat: the same, but none was */
 };
 struct cr_host_news {
     enum cr_host_news_kind kind;

@@ -28,6 +28,19 @@ static void report_offence(const char *name, const struct cr_entry_offence *offe
               offence->commit_index, offence->conflict == CR_CONFLICT_EPOCH ? "votes" : "vertices");
 }
 
+static void report_replaced(const char *name)
+{
+    cr_report(CR_LOG_LEVEL_WARN, "ledger", "replaced",
+              "validator=%s text=\"it was silent for replace_ms; a standby takes its place\"",
+              name);
+}
+
+static void report_not_replaced(const char *name)
+{
+    cr_report(CR_LOG_LEVEL_WARN, "ledger", "not-replaced",
+              "validator=%s text=\"it was silent for replace_ms, but no standby was ready\"", name);
+}
+
 static void report_jailed(const char *name, uint32_t violation)
 {
     cr_report(CR_LOG_LEVEL_WARN, "ledger", "jailed", "validator=%s reason=%s text=\"%s\"", name,
@@ -145,6 +158,8 @@ void cr_node_on_news(void *context, const struct cr_host_news *news)
         cr_report(CR_LOG_LEVEL_WARN, "ledger", "tombstoned",
                   "validator=%s text=\"it loses its votes until it is pardoned\"", name);
         return;
+    case CR_HOST_REPLACED: report_replaced(name); return;
+    case CR_HOST_NOT_REPLACED: report_not_replaced(name); return;
     case CR_HOST_RETURNED:
         cr_report(CR_LOG_LEVEL_INFO, "ledger", "unjailed", "validator=%s", name);
         return;

@@ -93,7 +93,10 @@ static void sample_seat(struct cr_seat_meter *meter, const struct cr_economy_sam
 
 static void count_validators(struct cr_meter *meter, const struct cr_economy_sample *sample)
 {
-    uint64_t states[CR_SEAT_STATES] = {0}, eligible = 0, bonus = 0;
+    uint64_t states[CR_SEAT_STATES] = {0}, eligible = 0, bonus = 0, ready = 0;
+    for (uint32_t i = 0; i < sample->seats_count; i++)
+        ready += sample->seats[i].is_ready;
+    set(&meter->standbys_ready, ready);
     for (uint32_t i = 0; i < sample->seats_count; i++)
         states[cr_seat_state_of(&sample->seats[i].stake, sample->seats[i].votes)]++;
     for (uint32_t state = 0; state < CR_SEAT_STATES; state++)

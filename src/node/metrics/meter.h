@@ -69,7 +69,7 @@ struct cr_meter {
     struct cr_series slashes[CR_VIOLATIONS], evidence[CR_VIOLATIONS][CR_EVIDENCE_FATES];
     struct cr_series failures[CR_INVARIANTS];
     struct cr_series components[CR_REWARD_COMPONENTS], claims[CR_RESULTS_END], pool, fees, emission;
-    struct cr_series burned[CR_BURNS], eligible, bonus;
+    struct cr_series burned[CR_BURNS], eligible, bonus, standbys_ready;
     struct cr_histogram scoring_us, distribution_us;
     struct cr_seat_meter seats[CR_VALIDATORS_MAX];
 };

@@ -376,6 +376,8 @@ const struct cr_metric cr_metrics[] = {
      EACH(money_state, METER.money)},
     {"creto_stake_quorum_tokens", "Quorum Q.", ONE(METER.quorum)},
     {"creto_stake_validators", "Validators by state.", EACH(seat_state, METER.validators)},
+    {"creto_standby_ready", "Standbys that are ready to replace a silent member in this epoch.",
+     ONE(METER.standbys_ready)},
     {"creto_stake_epoch", "Running epoch.", ONE(METER.epoch)},
     {"creto_stake_operations_total", "Executed operations on stake.",
      MATRIX(operation, result, METER.operations)},

@@ -6,6 +6,7 @@
 #include "ledger/governance/seats.h"
 #include "ledger/rules.h"
 #include "ledger/staking/invariants.h"
+#include "ledger/staking/replacement.h"
 
 static void read_money(const struct cr_genesis *genesis, const struct cr_state *state,
                        struct cr_economy_sample *out)
@@ -53,6 +54,7 @@ bool cr_economy_sample_read(const struct cr_genesis *genesis, const struct cr_st
         if (!read_seat(genesis, state, out->epoch, i, seat)) return false;
         seat->votes = i < committee->validators_count ? committee->stake[i] : 0;
         seat->goal = goals.goal[i];
+        seat->is_ready = cr_standby_is_ready(genesis, state, out->epoch, &seat->stake, seat->votes);
         /* Protocol 1 has no STAKE entries: the operator writes the votes of the next epoch. */
         if (out->protocol < CR_PROTOCOL_2) seat->stake.granted = seat->goal;
     }

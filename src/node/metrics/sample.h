@@ -12,6 +12,7 @@ struct cr_seat_sample {
     char name[CR_NAME_BYTES_MAX + 1];
     uint64_t votes; /* of the running epoch */
     uint64_t goal;  /* the votes towards which it moves */
+    bool is_ready;  /* as a standby */
     struct cr_stake stake;
 };
 

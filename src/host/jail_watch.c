@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "host/jail_watch.h"
 
+#include "ledger/governance/allowance.h"
 #include "ledger/governance/seats.h"
 #include "ledger/rules.h"
 #include "ledger/staking/amounts.h"
+#include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
 #include "ledger/validators.h"
+
+/* In an epoch. A flapping member must not use up the free transactions of a standby. */
+enum { READIES_MAX = CR_ALLOWANCE / 2 };
 
 /* What one snapshot of the state shows. It is used only if all of it could be read. */
 struct reading {
@@ -14,6 +19,8 @@ struct reading {
     bool is_waiting;
     enum cr_op_type request;
     struct cr_hash id;
+    uint64_t ready_commit;
+    struct cr_replacement replacement;
 };
 
 static void read_seats(const struct cr_own_sender *s, const struct cr_state *state,
@@ -68,6 +75,34 @@ static void read_own_seat(const struct cr_own_sender *s, const struct cr_state *
     }
 }
 
+/* Call it after read_own_seat. Members are watched only if there are four or more. */
+static void read_standby(const struct cr_jail_watch *watch, const struct cr_own_sender *s,
+                         const struct cr_state *state, struct reading *out)
+{
+    const struct cr_host_view *view = s->view;
+    if (view->self == CR_VALIDATORS_MAX || cr_host_is_member(view) ||
+        cr_authors_is_empty(&out->replacement.rule.watched))
+        return;
+    const uint64_t epoch = view->epoch.number;
+    const struct cr_stake stake = cr_stake_get(s->config->genesis, state, epoch, view->self);
+    const struct cr_settings settings = cr_settings_next(s->config->genesis, state);
+    const bool is_asked = stake.ready_commit < watch->alarm_index && watch->readies < READIES_MAX;
+    out->is_waiting = true;
+    out->ready_commit = stake.ready_commit;
+    if ((stake.ready_epoch < epoch || is_asked) && cr_standby_is_eligible(&stake, 0, &settings))
+        out->request = CR_OP_READY;
+}
+
+static void report_early_end(const struct cr_host_io *io, const struct cr_replacement *entry)
+{
+    for (uint32_t seat = cr_authors_next(&entry->silent, 0); seat < CR_VALIDATORS_MAX;
+         seat = cr_authors_next(&entry->silent, seat + 1)) {
+        const enum cr_host_news_kind kind =
+            cr_authors_has(&entry->replaced, seat) ? CR_HOST_REPLACED : CR_HOST_NOT_REPLACED;
+        io->report(io->context, &(struct cr_host_news){.kind = kind, .seat = seat});
+    }
+}
+
 static void report_changes(const struct cr_host_io *io, uint32_t seat,
                            const struct cr_watched_seat *before, const struct reading *reading)
 {
@@ -96,7 +131,11 @@ static void take_seats(struct cr_jail_watch *watch, const struct cr_own_sender *
         report_changes(s->io, seat, &watch->seats[seat], reading);
         watch->seats[seat] = reading->seats[seat];
     }
-    if (watch->epoch != s->view->epoch.number) watch->sent = (struct cr_own_tx){0};
+    if (watch->epoch != s->view->epoch.number) {
+        if (watch->epoch != 0) report_early_end(s->io, &reading->replacement);
+        watch->sent = (struct cr_own_tx){0};
+        watch->readies = 0;
+    }
     watch->epoch = s->view->epoch.number;
     watch->has_evidence = false;
 }
@@ -111,9 +150,14 @@ void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *
     if (log->begin(log->context) != CR_OK) return;
     if (reads_all) read_seats(s, log->state(log->context), &reading);
     read_own_seat(s, log->state(log->context), &reading);
+    reading.replacement = cr_replacement_get(log->state(log->context));
+    read_standby(watch, s, log->state(log->context), &reading);
     if (log->end(log->context) != CR_OK) return;
     if (reads_all) take_seats(watch, s, &reading);
-    if (watch->request != reading.request) watch->sent = (struct cr_own_tx){0};
+    const bool is_executed = watch->ready_commit != reading.ready_commit;
+    if (watch->request != reading.request || is_executed) watch->sent = (struct cr_own_tx){0};
+    watch->readies += is_executed;
+    watch->ready_commit = reading.ready_commit;
     watch->is_waiting = reading.is_waiting;
     watch->request = reading.request;
     watch->id = reading.id;

@@ -2,7 +2,8 @@
 /* jail_watch.h: follows the STAKE entries of protocol 2. It reports who is slashed, jailed and
  * back, and sends UNJAIL if this node was jailed for an absence. After an offence it sends nothing:
  * an operator has to find the cause first. It sends READY if this node waits for votes in a
- * committee that is too small to do without it. */
+ * committee that is too small to do without it. A standby sends READY in each epoch, and again
+ * after each alarm (docs/spec/replacement.md). */
 #ifndef CR_HOST_JAIL_WATCH_H
 #define CR_HOST_JAIL_WATCH_H
 
@@ -17,9 +18,12 @@ struct cr_watched_seat {
 struct cr_jail_watch {
     uint64_t epoch;          /* in which the entries were last read; 0: never */
     bool has_evidence;       /* evidence was executed since then */
-    bool is_waiting;         /* for our UNJAIL, or for votes that need READY */
+    bool is_waiting;         /* for our UNJAIL, or for a reason to send READY */
     enum cr_op_type request; /* UNJAIL or READY, if the ledger would accept it; else 0 */
     struct cr_hash id;       /* of our validator, while there is a request */
+    uint64_t alarm_index;    /* cr_core_alarm_index; the caller sets it before each run */
+    uint64_t ready_commit;   /* of our last READY */
+    uint32_t readies;        /* of ours that were executed in this epoch */
     struct cr_own_tx sent;
     struct cr_watched_seat seats[CR_VALIDATORS_MAX];
 };

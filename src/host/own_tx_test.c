@@ -412,6 +412,34 @@ static void a_newcomer_behind_an_absent_one_says_that_it_is_ready(void **state)
     EXPECT_VOTES(world, VOTES, 0, VOTES);
 }
 
+/* Goal: a standby sends one READY in an epoch and one after each alarm, also after an alarm that
+ * directly follows a READY. A flapping member gets 16 out of it in an epoch. */
+static void a_standby_answers_each_alarm_once(void **state)
+{
+    (void)state;
+    world = chain_new(MEMBERS, VOTES, 0);
+    world->genesis.validators[SELF].stake = 0;
+    world->genesis.validators[SELF].standby_votes = VOTES;
+    chain_start(world);
+    (void)open_host();
+    for (uint32_t i = 0; i < 16; i++) {
+        assert_int_equal(run(), 1);
+        execute();
+        if (i % 2 == 1) assert_int_equal(run(), 0);
+        host->jail.alarm_index = world_head(world)->index + 1;
+    }
+    assert_int_equal(run(), 0);
+    world->counts.silence = (struct cr_silence){host->jail.alarm_index, {[1] = CR_SILENCE_MS_MAX}};
+    next_epochs(1);
+    assert_int_equal(run(), 1);
+    execute();
+    next_epochs(1);
+    assert_int_equal(run(), 0);
+    assert_true(cr_host_is_member(&host->view));
+    expect_news(0, CR_HOST_NOT_REPLACED, 1);
+    expect_news(2, CR_HOST_REPLACED, 1);
+}
+
 /* ---- the message TRANSACTION ---- */
 
 /* Goal: a node without votes passes evidence on, but never where version 0.1 may receive it. */
@@ -478,6 +506,7 @@ int main(void)
         TEST(an_offender_does_not_unjail_itself),
         cmocka_unit_test_teardown(a_newcomer_to_a_small_committee_says_that_it_is_ready, tear_down),
         cmocka_unit_test_teardown(a_newcomer_behind_an_absent_one_says_that_it_is_ready, tear_down),
+        cmocka_unit_test_teardown(a_standby_answers_each_alarm_once, tear_down),
         TEST(nothing_is_forwarded_in_protocol_1),
         TEST(a_member_takes_one_own_transaction_a_second),
     };

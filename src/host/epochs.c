@@ -5,6 +5,7 @@
 
 #include "host/host_internal.h"
 #include "ledger/governance/settings.h"
+#include "ledger/staking/replacement.h"
 #include "ledger/staking/service.h"
 #include "ledger/validators.h"
 
@@ -137,7 +138,8 @@ enum cr_err cr_host_start_state_sync(struct cr_host *host, struct cr_state_sync 
 }
 
 /* Reads the reputation with which the epoch before has ended. That entry never changes, so a
- * restart finds the same first leaders. Without it all validators are new, and equal. */
+ * restart finds the same first leaders. Without it all validators are new, and equal. The rule
+ * for silent members is as constant during the epoch. */
 static enum cr_err read_reputation(const struct cr_host *host, struct cr_core_config *config,
                                    struct cr_host_failure *failure)
 {
@@ -147,6 +149,7 @@ static enum cr_err read_reputation(const struct cr_host *host, struct cr_core_co
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_OUTSIDE);
     const bool found =
         cr_service_find(log->state(log->context), config->epoch.number - 1, &service);
+    config->silence = cr_replacement_get(log->state(log->context)).rule;
     err = log->end(log->context);
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
     for (uint32_t seat = 0; found && seat < service.count; seat++)

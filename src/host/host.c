@@ -53,10 +53,20 @@ static bool has_caught_up(const struct cr_host *host)
            core.commit_index_quorum <= host->io.head(host->io.context)->index + LAG_COMMITS_MAX;
 }
 
+/* Whether this node may send READY, and so take the place of a silent member. */
+static bool is_fit_standby(const struct cr_host *host)
+{
+    struct cr_core_stats core;
+    cr_core_stats(host->view.core, &core);
+    return has_caught_up(host) && core.probe.memory != CR_MEMORY_LOST;
+}
+
 static void send_own_txs(struct cr_host *host)
 {
     cr_evidence_run(host->evidence, !host->view.halted);
+    host->jail.alarm_index = cr_core_alarm_index(host->view.core);
     cr_jail_watch_run(&host->jail, &host->sender);
+    if (host->jail.request == CR_OP_READY && !is_fit_standby(host)) return;
     if (host->jail.request != 0 && has_caught_up(host))
         cr_jail_watch_send(&host->jail, &host->sender);
 }

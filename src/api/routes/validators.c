@@ -10,6 +10,7 @@
 #include "ledger/rules.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/economy.h"
+#include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
 
 struct listing {
@@ -19,6 +20,7 @@ struct listing {
     uint64_t epoch;
     struct cr_entry_committee now, next;
     struct cr_economy economy;
+    struct cr_replacement replacement;
     uint64_t bonded, unbonding, pending; /* sums over the seats that were described */
 };
 
@@ -100,6 +102,10 @@ static void add_standing(struct listing *l, uint32_t seat, uint64_t votes, json_
             cr_max(stake.jailed_until, has_time_left ? cr_view_epoch_at(l->view, until_ms) : 0));
         if (until_ms > 0) set_number(json, "unjail_from_ms", cr_view_unix_ms(l->view, until_ms));
     }
+    if (cr_standby_is_ready(l->genesis, l->state, l->epoch, &stake, votes))
+        json_object_set_new(json, "ready", json_true());
+    if (cr_authors_has(&l->replacement.replaced, seat))
+        json_object_set_new(json, "replaced", json_true());
     if (stake.is_expelled) json_object_set_new(json, "expelled", json_true());
     if (l->economy.since > 0)
         add_money(l, &stake, json);
@@ -167,11 +173,14 @@ static json_t *describe(const struct cr_view *view)
     if (!cr_validators_stakes(genesis, state, epoch, &l.now) ||
         !cr_rules_next_votes(genesis, state, epoch, &l.next, NULL))
         return NULL;
+    l.replacement = cr_replacement_get(state);
     l.economy = cr_economy_get(genesis, state);
     json_t *json =
         json_pack("{s:I, s:o}", "epoch", (json_int_t)epoch, "validators", describe_seats(&l));
     if (!cr_hash_is_zero(&view->settings.decider))
         set_id(json, "operator", &view->settings.decider);
+    if (!cr_authors_is_empty(&l.replacement.rule.watched))
+        set_number(json, "replace_ms", l.replacement.rule.limit_ms);
     if (l.economy.since > 0) json_object_set_new(json, "supply", describe_supply(&l));
     return json;
 }

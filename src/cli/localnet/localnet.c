@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/localnet/process.h"
+#include "client/client.h"
 #include "client/http.h"
 #include "config/genesis/genesis_file.h"
 #include "os/clock.h"
@@ -32,19 +33,49 @@ static struct cr_process process_of(const struct cr_localnet *net, uint32_t node
     return cr_process_find(folder);
 }
 
-static bool is_ready(const struct cr_localnet *net, uint32_t node)
+/* Whether the node answers with 200. `json` may be NULL; else the caller frees what it gets. */
+static bool request_path(const struct cr_localnet *net, uint32_t node, const char *path,
+                         json_t **json)
 {
     char url[64];
     struct cr_http http;
     (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", net->api_port + node);
     if (!cr_http_open(&http, url, 500)) return false;
-    const struct cr_http_request request = {.method = "GET", .path = "/readyz"};
+    const struct cr_http_request request = {.method = "GET", .path = path};
     int status = 0;
     const uint8_t *body = NULL;
     size_t body_bytes = 0;
     const bool answered = cr_http_call(&http, &request, &status, &body, &body_bytes) == CR_OK;
+    if (answered && json != NULL) *json = json_loadb((const char *)body, body_bytes, 0, NULL);
     cr_http_close(&http);
     return answered && status == 200;
+}
+
+/* A node without votes is never ready for clients. It is ready here when it has sent READY, or
+ * when the epoch has no use for that. */
+static bool is_standing_by(const struct cr_localnet *net, uint32_t node)
+{
+    char name[32];
+    json_t *answer = NULL;
+    bool stands_by = false;
+    (void)snprintf(name, sizeof name, "node%u", node);
+    (void)request_path(net, node, "/v1/validators", &answer); /* an error has no list */
+    const json_t *list = json_object_get(answer, "validators");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        if (strcmp(cr_client_text(item, "name"), name) != 0 || cr_client_number(item, "stake") > 0)
+            continue;
+        stands_by = json_is_true(json_object_get(item, "ready")) ||
+                    cr_client_number(answer, "replace_ms") == 0;
+    }
+    json_decref(answer);
+    return stands_by;
+}
+
+static bool is_ready(const struct cr_localnet *net, uint32_t node)
+{
+    return request_path(net, node, "/readyz", NULL) ||
+           (net->standbys > 0 && is_standing_by(net, node));
 }
 
 /* ---- up, restart ---- */
@@ -194,7 +225,7 @@ static void print_next(const struct cr_localnet *net)
     /* These variables would send a command without --home to other nodes. */
     if (!net->standard_home || getenv("CRETO_API") != NULL || getenv("CRETO_NODE_HOME") != NULL)
         (void)snprintf(home, sizeof home, " --home %s", cr_shell_word(net->home, word));
-    (void)snprintf(kill, sizeof kill, "kill node%u", net->nodes - 1);
+    (void)snprintf(kill, sizeof kill, "kill node%u", net->nodes - net->standbys - 1);
     printf("\nnext:\n"
            "  %s put invoice/42 paid%s\n"
            "  %s get invoice/42%s\n"
@@ -207,7 +238,7 @@ static void print_next(const struct cr_localnet *net)
 
 struct up_flags {
     const char *home, *protocol;
-    uint64_t nodes, api_port, p2p_port, epoch_rounds, timeout_s; /* 0: not given */
+    uint64_t nodes, standbys, api_port, p2p_port, epoch_rounds, timeout_s; /* 0: not given */
     struct cr_words settings;
     bool json;
 };
@@ -217,14 +248,20 @@ static int use_network(const struct up_flags *flags, struct cr_localnet *net)
     char command[CR_LOCALNET_COMMAND_BYTES], path[CR_PATH_BYTES_MAX];
     const int code = cr_localnet_read(net);
     if (code != CR_EXIT_OK) return code;
-    const bool same = (flags->nodes == 0 || flags->nodes == net->nodes) &&
+    const bool same = (flags->nodes == 0 || flags->nodes == net->nodes - net->standbys) &&
                       (flags->api_port == 0 || flags->api_port == net->api_port) &&
                       (flags->p2p_port == 0 || flags->p2p_port == net->p2p_port);
+    if (flags->standbys != 0 && flags->standbys != net->standbys) {
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "%s holds a network with --standbys %u; choose another --home, or end "
+                           "that network and remove its folder: %s",
+                           net->home, net->standbys, cr_localnet_command(net, "down", command));
+    }
     if (!same) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
                            "%s holds a network of %u with API ports from %u and P2P ports from %u; "
                            "choose another --home, or end that network and remove its folder: %s",
-                           net->home, net->nodes, net->api_port, net->p2p_port,
+                           net->home, net->nodes - net->standbys, net->api_port, net->p2p_port,
                            cr_localnet_command(net, "down", command));
     }
     if (cr_path_join(path, net->home, "genesis.json") && access(path, F_OK) == 0)
@@ -241,6 +278,12 @@ static int plan_network(const struct up_flags *flags, struct cr_localnet *net)
 {
     char command[CR_LOCALNET_COMMAND_BYTES], path[CR_PATH_BYTES_MAX];
     net->nodes = flags->nodes > 0 ? (uint32_t)flags->nodes : 4;
+    net->standbys = (uint32_t)flags->standbys;
+    if (net->standbys > 0 && (net->nodes < 4 || net->protocol == CR_PROTOCOL_1))
+        return cr_cli_fail(CR_EXIT_USAGE, "--standbys needs protocol 2 and four members or more");
+    net->nodes += net->standbys;
+    if (net->nodes > CR_VALIDATORS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "--standbys: more than %d seats", CR_VALIDATORS_MAX);
     net->api_port = flags->api_port > 0 ? (uint32_t)flags->api_port : 7080;
     net->p2p_port = flags->p2p_port > 0 ? (uint32_t)flags->p2p_port : 7000;
     if (net->api_port + net->nodes > 65536 || net->p2p_port + net->nodes > 65536) {
@@ -328,6 +371,8 @@ static int run_localnet_up(const struct cr_command *command, int words, char **w
     const struct cr_option list[] = {
         CR_OPT_NUMBER("nodes", "N", &flags.nodes, 1, CR_VALIDATORS_MAX,
                       "how many validators; default 4", .letter = 'n'),
+        CR_OPT_NUMBER("standbys", "N", &flags.standbys, 0, CR_VALIDATORS_MAX,
+                      "further nodes, each ready to replace a validator that fails; default 0"),
         CR_OPT_TEXT("home", "DIR", &flags.home,
                     "folder of the network; default below ~/.local/share/creto"),
         CR_OPT_NUMBER("api-port", "P", &flags.api_port, 1, 65535,

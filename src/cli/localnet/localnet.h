@@ -13,6 +13,7 @@ struct cr_localnet {
     char home[CR_PATH_BYTES_MAX];
     bool standard_home; /* no --home was needed */
     uint32_t nodes;
+    uint32_t standbys;               /* of these, the last ones */
     uint32_t epoch_rounds;           /* of a new network; 0: from the profile */
     uint32_t protocol;               /* likewise; 0: the newest */
     const struct cr_words *settings; /* likewise: of --set */

@@ -26,8 +26,12 @@ static int make_nodes(const struct cr_localnet *net, struct cr_genesis *genesis)
                                                .genesis_path = "../genesis.json"};
         const int code = cr_cli_make_validator(&plan, &genesis->validators[i]);
         if (code != CR_EXIT_OK) return code;
+        if (i < net->nodes - net->standbys) continue;
+        genesis->validators[i].standby_votes = plan.stake;
+        genesis->validators[i].stake = 0;
     }
     genesis->validators_count = net->nodes;
+    cr_genesis_keep_standbys(genesis);
     return CR_EXIT_OK;
 }
 
@@ -38,6 +42,7 @@ static int choose_rules(const struct cr_localnet *net, struct cr_genesis *genesi
     CR_ASSERT(cr_genesis_profile("lan", &genesis->params));
     if (net->epoch_rounds > 0) genesis->params.epoch_rounds = net->epoch_rounds;
     genesis->protocol = net->protocol != 0 ? net->protocol : CR_PROTOCOL_2;
+    cr_genesis_profile_settings("lan", genesis);
     const int code = cr_assignments_apply(net->settings, genesis);
     struct cr_config_failure failure;
     if (code != CR_EXIT_OK || cr_genesis_check_parameters(genesis, &failure) == CR_OK) return code;
@@ -67,8 +72,9 @@ static int make_list(const struct cr_localnet *net)
     if (!cr_localnet_home_fits(net) || !cr_path_join(path, net->home, "localnet.json")) {
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
     }
-    (void)snprintf(text, sizeof text, "{\"nodes\":%u,\"api_port\":%u,\"p2p_port\":%u}\n",
-                   net->nodes, net->api_port, net->p2p_port);
+    (void)snprintf(text, sizeof text,
+                   "{\"nodes\":%u,\"api_port\":%u,\"p2p_port\":%u,\"standbys\":%u}\n", net->nodes,
+                   net->api_port, net->p2p_port, net->standbys);
     const enum cr_err err = cr_cli_write_new(path, text);
     if (err == CR_OK || err == CR_ERR_EXISTS) return CR_EXIT_OK;
     return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));

@@ -31,6 +31,22 @@ static int add_validators(const struct cr_words *validators, struct cr_genesis *
     return CR_EXIT_OK;
 }
 
+/* The stake in the file of a standby is the votes that it gets when it replaces a member. */
+static int add_standbys(const struct cr_words *files, struct cr_genesis *genesis)
+{
+    if (files->count > CR_VALIDATORS_MAX - genesis->validators_count)
+        return cr_cli_fail(CR_EXIT_USAGE, "--standby: more than %d seats", CR_VALIDATORS_MAX);
+    for (uint32_t i = 0; i < files->count; i++) {
+        struct cr_genesis_validator *v = &genesis->validators[genesis->validators_count++];
+        const int code = cr_cli_validator_load(files->list[i], v);
+        if (code != CR_EXIT_OK) return code;
+        v->standby_votes = v->stake;
+        v->stake = 0;
+    }
+    cr_genesis_keep_standbys(genesis);
+    return CR_EXIT_OK;
+}
+
 /* A minute is more than clocks that are set differ by. */
 static void warn_of_future(const struct cr_genesis *genesis)
 {
@@ -73,6 +89,7 @@ struct new_genesis {
     bool json;
     uint64_t timestamp_ms, epoch_rounds, epoch_ms;
     struct cr_words out, validators, owners, accounts, settings, groups, organisations, prefixes;
+    struct cr_words standbys;
 };
 
 /* Protocol 1 has only accounts with keys. */
@@ -141,9 +158,11 @@ static int make_genesis(const struct new_genesis *new)
         code = cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor 2", new->protocol);
     } else {
         memcpy(genesis->chain, new->chain, strlen(new->chain) + 1);
+        cr_genesis_profile_settings(new->profile, genesis);
         code = set_epochs(new, genesis);
         if (code == CR_EXIT_OK) code = cr_assignments_apply(&new->settings, genesis);
         if (code == CR_EXIT_OK) code = add_validators(&new->validators, genesis);
+        if (code == CR_EXIT_OK) code = add_standbys(&new->standbys, genesis);
         if (code == CR_EXIT_OK) code = add_groups(&new->groups, genesis);
         if (code == CR_EXIT_OK) code = cr_cli_add_accounts(&new->accounts, &new->owners, genesis);
         if (code == CR_EXIT_OK)
@@ -165,6 +184,8 @@ static const struct cr_option new_options[] = {
                 "the rules; 1 has no governance, stake or pruning (default 2)"),
     CR_OPT_LIST("validator", "FILE", &given.validators,
                 "validator.json of a member; again for each"),
+    CR_OPT_LIST("standby", "FILE", &given.standbys,
+                "validator.json of a standby, which replaces a silent member; again for each"),
     CR_OPT_LIST("owner", "NAME=FILE", &given.owners,
                 "key or group that votes for validator NAME and has its money; again for each"),
     CR_OPT_LIST("account", "FILE=AMOUNT", &given.accounts,
@@ -252,6 +273,9 @@ static json_t *genesis_json(const struct cr_genesis *genesis)
                                   "address", v->address, "stake", (json_int_t)v->stake, "validator",
                                   cr_json_id(&own), "transport", cr_json_id(&transport), "owner",
                                   cr_json_id(cr_hash_is_zero(owner) ? &own : owner)));
+        if (v->standby_votes == 0) continue;
+        json_object_set_new(json_array_get(validators, i), "standby",
+                            json_integer((json_int_t)v->standby_votes));
     }
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_genesis_account *a = &genesis->accounts[i];
@@ -333,6 +357,8 @@ static void print_validator(const struct cr_genesis *genesis, uint32_t seat)
     const struct cr_hash transport = cr_public_key_account(&v->transport_key);
     char id[2 * CR_HASH_BYTES + 1];
     printf("%-6u %-20s %-28s %" PRIu64 "\n", seat, v->name, v->address, v->stake);
+    if (v->standby_votes > 0)
+        printf("       standby    with the stake %" PRIu64 "\n", v->standby_votes);
     cr_hex_encode(own.bytes, CR_HASH_BYTES, id);
     printf("       consensus  %s  (its id)\n", id);
     cr_hex_encode(transport.bytes, CR_HASH_BYTES, id);

@@ -11,6 +11,17 @@ static double reputation_of(const json_t *item)
     return json_number_value(json_object_get(item, "reputation"));
 }
 
+/* What the state does not say about a replacement; NULL: nothing. */
+static const char *remark_of(const json_t *item)
+{
+    if (json_is_true(json_object_get(item, "ready"))) return "ready to replace a silent member";
+    if (json_is_true(json_object_get(item, "replaced"))) return "replaced because it was silent";
+    if (strcmp(cr_client_text(item, "state"), "standby") != 0 ||
+        cr_client_number(item, "next_stake") > 0)
+        return NULL;
+    return "not ready to replace a member in this epoch";
+}
+
 /* ---- the list ---- */
 
 /* Changes take effect with the next epoch. */
@@ -63,6 +74,18 @@ static void print_states(const json_t *list, bool has_money)
     putchar('\n');
 }
 
+static void print_remarks(const json_t *list)
+{
+    const char *gap = "\n";
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        const char *remark = remark_of(item);
+        if (remark == NULL) continue;
+        printf("%s%s: %s\n", gap, cr_client_text(item, "name"), remark);
+        gap = "";
+    }
+}
+
 static void print_list(const json_t *answer)
 {
     const json_t *list = json_object_get(answer, "validators");
@@ -75,6 +98,7 @@ static void print_list(const json_t *answer)
         print_states(list, json_object_get(answer, "supply") != NULL);
     else
         print_stakes(list);
+    print_remarks(list);
 }
 
 static int run_validators(const struct cr_command *command, int words, char **word)
@@ -141,6 +165,8 @@ static void print_validator(const json_t *item, uint64_t epoch)
                cr_network_from(item, "unjail_epoch", "unjail_from_ms").text);
     }
     if (json_is_true(json_object_get(item, "expelled"))) printf(", removed by the decider");
+    const char *remark = remark_of(item);
+    if (remark != NULL) printf(", %s", remark);
     printf("\nreputation  %.3f\n", reputation_of(item));
     print_changes(item);
     if (json_object_get(item, "bonded") != NULL)

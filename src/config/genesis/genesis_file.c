@@ -63,7 +63,12 @@ static enum cr_err check_validator(const struct cr_genesis *genesis, uint32_t in
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': '%s' is no host:port",
                                v->name, v->address);
     }
-    if (v->stake == 0)
+    if (v->standby_votes > 0 && (v->stake > 0 || genesis->protocol != CR_PROTOCOL_2)) {
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "validator '%s': a standby needs protocol 2, and the stake 0",
+                               v->name);
+    }
+    if (v->stake == 0 && v->standby_votes == 0)
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': no stake", v->name);
     if (v->consensus_key.alg != CR_ALG_MLDSA65 || v->transport_key.alg != CR_ALG_MLDSA65) {
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': keys must be ML-DSA-65",
@@ -95,17 +100,25 @@ static enum cr_err check_validators(const struct cr_genesis *genesis,
                                "validators: %u of them; there must be 1 to %d", count,
                                CR_VALIDATORS_MAX);
     }
-    uint64_t total = 0, largest = 0;
+    uint64_t total = 0, largest = 0, spare = 0;
+    uint32_t members = 0;
     for (uint32_t i = 0; i < count; i++) {
         const enum cr_err err = check_validator(genesis, i, failure);
         if (err != CR_OK) return err;
         const uint64_t stake = genesis->validators[i].stake;
-        if (stake > sum_max - total) {
+        const uint64_t standby_votes = genesis->validators[i].standby_votes;
+        if (stake + standby_votes > sum_max - total - spare) { /* one of the two is 0 */
             return cr_genesis_fail(failure, CR_ERR_CONFIG,
                                    "the sum of the stakes exceeds 2^63 - 1");
         }
         total += stake;
+        spare += standby_votes;
+        members += stake > 0;
         if (stake > largest) largest = stake;
+    }
+    if (spare > 0 && members < 4) {
+        return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                               "standbys need four members: fewer stop when one of them fails");
     }
     if (count > 3 && largest > (total - 1) / 3) {
         return cr_genesis_fail(
@@ -196,9 +209,10 @@ static json_t *hex_of(const struct cr_public_key *key)
 
 static json_t *validator_json(const struct cr_genesis_validator *v)
 {
-    return json_pack("{s:s,s:I,s:s,s:o,s:o}", "name", v->name, "stake", (json_int_t)v->stake,
+    json_t *standby = v->standby_votes > 0 ? json_integer((json_int_t)v->standby_votes) : NULL;
+    return json_pack("{s:s,s:I,s:s,s:o,s:o,s:o*}", "name", v->name, "stake", (json_int_t)v->stake,
                      "address", v->address, "consensus_key", hex_of(&v->consensus_key),
-                     "transport_key", hex_of(&v->transport_key));
+                     "transport_key", hex_of(&v->transport_key), "standby", standby);
 }
 
 static json_t *account_json(const struct cr_genesis_account *account)
@@ -293,16 +307,18 @@ static enum cr_err decode_validator(json_t *json, uint32_t index, struct cr_gene
     static const struct cr_json_member members[] = {
         {"name", JSON_STRING, false},          {"address", JSON_STRING, false},
         {"stake", JSON_INTEGER, false},        {"consensus_key", JSON_STRING, false},
-        {"transport_key", JSON_STRING, false}, {"owner", JSON_STRING, true}};
+        {"transport_key", JSON_STRING, false}, {"owner", JSON_STRING, true},
+        {"standby", JSON_INTEGER, true}};
     char where[32];
     (void)snprintf(where, sizeof where, "validators[%" PRIu32 "]", index);
     enum cr_err err = check_members(json, where, members, CR_COUNT_OF(members), failure);
     if (err != CR_OK) return err;
     const char *name = text_of(json, "name");
-    const json_int_t stake = number_of(json, "stake");
-    if (stake <= 0)
+    const json_int_t stake = number_of(json, "stake"), standby = number_of(json, "standby");
+    if (stake < 0 || standby < 0 || (stake == 0 && standby == 0))
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': no stake", name);
     out->stake = (uint64_t)stake;
+    out->standby_votes = (uint64_t)standby;
     err = copy_text(out->name, sizeof out->name, name, "name", failure);
     if (err == CR_OK) {
         err = copy_text(out->address, sizeof out->address, text_of(json, "address"), "address",

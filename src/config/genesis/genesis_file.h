@@ -37,6 +37,12 @@ bool cr_genesis_encode_organisations(const struct cr_genesis *genesis, json_t *r
 bool cr_genesis_is_open(const struct cr_genesis *genesis);
 /* Parameters of a profile: "lan" or "wan". False: no such profile. */
 bool cr_genesis_profile(const char *name, struct cr_params *out);
+/* The settings of that profile, for a new genesis that has its protocol. Call it before the user's
+ * settings are applied. */
+void cr_genesis_profile_settings(const char *name, struct cr_genesis *genesis);
+/* With the economy on, only a full committee keeps a seat with money a standby. So if the genesis
+ * has standbys and does not set `committee_max`, this sets it to the number of members. */
+void cr_genesis_keep_standbys(struct cr_genesis *genesis);
 /* The number of a protocol: "1", "2", or "draft" for the newest. False: no such protocol. */
 bool cr_genesis_protocol(const char *name, uint32_t *out);
 

@@ -103,6 +103,25 @@ enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name, uint64_
     return CR_OK;
 }
 
+/* A restart takes up to 2 s. Between sites the default holds: routes take longer to heal. */
+void cr_genesis_profile_settings(const char *name, struct cr_genesis *genesis)
+{
+    if (genesis->protocol == CR_PROTOCOL_2 && strcmp(name, "lan") == 0)
+        set_extra(genesis, cr_setting_named("replace_ms")->id, 3000);
+}
+
+void cr_genesis_keep_standbys(struct cr_genesis *genesis)
+{
+    const struct cr_setting *setting = cr_setting_named("committee_max");
+    uint32_t members = 0;
+    for (uint32_t i = 0; i < genesis->settings_count; i++)
+        if (genesis->settings[i].id == setting->id) return;
+    for (uint32_t i = 0; i < genesis->validators_count; i++)
+        members += genesis->validators[i].stake > 0;
+    if (members < genesis->validators_count && cr_settings_of_genesis(genesis).economy)
+        set_extra(genesis, setting->id, cr_max(members, setting->least));
+}
+
 /* ---- checks ---- */
 
 static enum cr_err check_params(const struct cr_params *p, struct cr_config_failure *failure)

@@ -7,6 +7,7 @@
 #include "cluster.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/invariants.h"
+#include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
 #include "ledger/validators.h"
 
@@ -55,11 +56,14 @@ void cr_sim_economy_on_commit(struct cr_sim *sim, const struct cr_commit *commit
         uint32_t *last = &all->committed[vertex->author][vertex->round % CR_ROUND_WINDOW];
         epoch->seen[vertex->author] += *last != vertex->round;
         *last = vertex->round;
+        all->heard_ms[vertex->author] = commit->timestamp_ms;
         epoch->last_seen[vertex->author] =
             cr_max32(epoch->last_seen[vertex->author], vertex->round);
     }
     if (!commit->closing) return;
     epoch->closing_round = commit->leader_round;
+    for (uint32_t seat = 0; seat < sim->nodes_count; seat++)
+        epoch->unheard_ms[seat] = commit->timestamp_ms - all->heard_ms[seat];
     memset(all->committed, 0, sim->nodes_count * sizeof all->committed[0]);
 }
 
@@ -213,9 +217,9 @@ static void check_removal(const struct audit *audit)
     }
     for (uint32_t seat = 0; seat < audit->seats; seat++) {
         const struct cr_stake *stake = &stakes[seat];
-        const bool stays =
-            !cr_stake_is_barred(stake) && (stake->granted > 0 || cr_stake_staying(stake) > 0);
-        large += stays && 3 * votes_in(audit, audit->epoch, seat) >= before;
+        const uint64_t goal = stake->granted + cr_stake_staying(stake);
+        large += !cr_stake_is_barred(stake) &&
+                 3 * cr_min(goal, votes_in(audit, audit->epoch, seat)) >= before;
     }
     if (before <= CR_VALIDATORS_LEAST || total == 2 + 2 + 2 + 1 || after < before || large < 3 ||
         (cr_u128)after * total < (cr_u128)before * next_total)
@@ -256,6 +260,17 @@ static void check_service(const struct audit *audit)
     cr_gain_on_service(audit->sim, &service);
 }
 
+static void check_replacement(const struct audit *audit)
+{
+    const struct cr_replacement entry = cr_replacement_get(audit->state);
+    const struct cr_sim_epoch *ended = epoch_at(audit->sim, audit->epoch - 1);
+    for (uint32_t seat = 0; seat < audit->seats; seat++) {
+        if (!cr_authors_has(&entry.silent, seat)) continue;
+        require(audit, ended->replace_ms > 0 && ended->unheard_ms[seat] >= ended->replace_ms, seat,
+                "it counts as silent, but had a committed vertex within replace_ms");
+    }
+}
+
 static void check_new_epoch(const struct audit *audit)
 {
     struct cr_sim *sim = audit->sim;
@@ -263,6 +278,7 @@ static void check_new_epoch(const struct audit *audit)
     if (audit->protocol == CR_PROTOCOL_2) {
         check_live_quorum(audit);
         check_removal(audit);
+        check_replacement(audit);
     }
     check_service(audit);
     for (uint32_t seat = 0; seat < audit->seats; seat++) {
@@ -318,6 +334,8 @@ void cr_sim_economy_check(const struct cr_sim_executor *executor)
     all->running = audit.epoch;
     all->protocol = audit.is_epoch_new ? note_votes(&audit, audit.epoch) : audit.protocol;
     all->totals.upgrades = all->protocol != sim->genesis->protocol;
+    epoch_at(sim, audit.epoch)->replace_ms =
+        cr_settings_running(sim->genesis, audit.state).replace_ms;
     if (audit.protocol < CR_PROTOCOL_2) return;
 
     const struct cr_settings settings = cr_settings_running(sim->genesis, audit.state);

@@ -21,6 +21,8 @@ struct cr_sim_epoch {
     uint64_t reputation[CR_SIM_NODES_MAX]; /* as it began; zeros before the first end of one */
     uint32_t seen[CR_SIM_NODES_MAX];       /* counted here from the commits */
     uint32_t last_seen[CR_SIM_NODES_MAX];  /* the same: the last round with a vertex */
+    uint64_t unheard_ms[CR_SIM_NODES_MAX]; /* at its end: agreed time since the last vertex */
+    uint64_t replace_ms;                   /* the setting */
     uint32_t closing_round;                /* the leader round of its closing commit */
     uint32_t holders;                      /* bit mask: had money or claims as it began */
 };
@@ -34,6 +36,7 @@ struct cr_sim_economy {
     uint32_t protocol;  /* ... and its protocol */
     uint64_t txs_count; /* at the last check */
     uint64_t first_punishable;
+    uint64_t heard_ms[CR_SIM_NODES_MAX]; /* the time of the last commit with a vertex of the seat */
     /* Bit masks of seats. */
     uint32_t tombstoned, jailed; /* at the last check */
     uint32_t pardoned;           /* since the last check */

@@ -20,7 +20,7 @@ void cr_operator_init(struct cr_sim *sim)
         v->transport_key = v->consensus_key;
         v->transport_key.bytes[1] = 1; /* no key plays two roles */
     }
-    genesis->validators_count -= sim->plan.setup.joiner; /* the entry stays, and is not read */
+    genesis->validators_count -= sim->plan.setup.joiner != 0; /* the entry stays, and is not read */
 }
 
 struct cr_op cr_operator_add_joiner(const struct cr_sim *sim)
@@ -33,7 +33,7 @@ struct cr_op cr_operator_add_joiner(const struct cr_sim *sim)
     memcpy(profile.name, v->name, sizeof profile.name);
     memcpy(profile.address, v->address, sizeof profile.address);
     return (struct cr_op){.type = CR_OP_VALIDATOR,
-                          .amount = v->stake,
+                          .amount = sim->committee.stake[sim->nodes_count - 1],
                           .value = bytes,
                           .value_bytes = cr_profile_encode(&profile, bytes)};
 }
@@ -45,11 +45,11 @@ static struct cr_op set_stake(const struct cr_sim *sim, uint32_t node, struct cr
     const struct cr_genesis_validator *v = &sim->genesis->validators[node];
     uint64_t kind = cr_prng_below(prng, STAKES);
     if (cr_scenario_is_economy(sim->plan.scenario) && cr_prng_below(prng, 4) > 0) kind %= 2;
-    const uint64_t other = 1 + cr_prng_below(prng, 2 * v->stake);
+    const uint64_t other = 1 + cr_prng_below(prng, 2 * sim->committee.stake[node]);
     return (struct cr_op){.type = CR_OP_VALIDATOR,
                           .to = cr_public_key_account(&v->consensus_key),
                           .amount = kind == 0   ? other
-                                    : kind == 1 ? v->stake
+                                    : kind == 1 ? sim->committee.stake[node]
                                                 : 0};
 }
 
@@ -109,6 +109,8 @@ void cr_operator_schedule(struct cr_sim *sim, uint64_t until_us)
         const uint32_t node = adds ? last : (uint32_t)cr_prng_below(&prng, sim->nodes_count);
         struct cr_op op = adds ? cr_operator_add_joiner(sim) : set_stake(sim, node, &prng);
         stay_bounded(sim, &span, node, &op);
+        op.flags[0] = !adds && sim->genesis->validators[node].standby_votes > 0;
+        if (op.flags[0]) op.amount = sim->committee.stake[node]; /* it stays a standby */
         struct cr_client_tx tx = {.submit_us = 1 + cr_prng_below(&prng, until_us - 1)};
         cr_operator_make_tx(sim, &sim->clients.keys[CR_SIM_OPERATOR], i, &op, 1, &tx);
         cr_sim_clients_send(sim, &tx, (uint32_t)cr_prng_below(&prng, sim->nodes_count));

@@ -70,6 +70,18 @@ static void init_economy(struct cr_sim *sim, struct cr_prng *prng)
     set(genesis, "fee_kib", DRAW(prng, 0, 3));
 }
 
+/* With `joiner 2` in the plan, the joiner is a standby of the genesis. */
+static bool add_standby(struct cr_sim *sim)
+{
+    struct cr_genesis *genesis = sim->genesis;
+    if (sim->plan.setup.joiner != 2 || genesis->protocol != CR_PROTOCOL_2 || !may_votes_move(sim))
+        return false;
+    struct cr_genesis_validator *v = &genesis->validators[genesis->validators_count++];
+    v->standby_votes = v->stake;
+    v->stake = 0;
+    return true;
+}
+
 void cr_owners_init(struct cr_sim *sim)
 {
     struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_SETUP, 9);
@@ -80,8 +92,16 @@ void cr_owners_init(struct cr_sim *sim)
         set(genesis, "emission", 1000000);
         return;
     }
+    const bool has_standby = add_standby(sim);
     set(genesis, "absent_epochs", may_votes_move(sim) ? DRAW(&prng, 0, 1, 1, 2, 4) : 0);
     if (cr_scenario_is_economy(sim->plan.scenario)) init_economy(sim, &prng);
+    if (genesis->protocol == CR_PROTOCOL_2)
+        set(genesis, "replace_ms", DRAW(&prng, 0, 1000, 1000, 1000));
+    if (!has_standby) return;
+    /* The last value of a setting holds. Epochs are so short that absences would jail first. */
+    set(genesis, "absent_epochs", 1000);
+    set(genesis, "replace_ms", 1000);
+    set(genesis, "committee_max", sim->nodes_count - 1);
 }
 
 /* ---- the deciding account ---- */
@@ -94,7 +114,9 @@ static uint64_t draw_value(const struct cr_sim *sim, const struct cr_setting *se
     const char *name = setting->name;
     if (strcmp(name, "round_delay_us") == 0) return DRAW(prng, 5000, 20000, 50000);
     if (strcmp(name, "idle_delay_us") == 0) return DRAW(prng, 5000, 50000, 200000);
-    if (strcmp(name, "epoch_rounds") == 0) return DRAW(prng, 7, 8, 8, 20, 60, setting->most);
+    if (strcmp(name, "epoch_rounds") == 0) /* a change of the protocol needs the end of an epoch */
+        return DRAW(prng, 7, 8, 8, 20, 60, sim->plan.signal_ms > 0 ? 60 : setting->most);
+    if (strcmp(name, "replace_ms") == 0) return DRAW(prng, 0, 999, 1000, 1500, setting->most);
     if (strcmp(name, "payload_bytes_max") == 0)
         return DRAW(prng, setting->least, sim->genesis->params.payload_bytes_max);
     const uint64_t usual = cr_min(setting->most, setting->least + cr_prng_below(prng, 20));

@@ -33,6 +33,10 @@ cr_sim(economy 25 --scenario economy --nodes 5)
 cr_sim(economy_seven 10 --scenario economy --nodes 7)
 cr_sim(absent 25 --scenario absent --nodes 5)
 cr_sim(absent_seven 10 --scenario absent --nodes 7)
+# --cover fails for the marks of other scenarios, so the output decides.
+cr_test(sim.standbys COMMAND creto-sim --scenario absent --nodes 5 --seed 100 --count 30 --cover TIMEOUT 900)
+set_tests_properties(sim.standbys PROPERTIES PASS_REGULAR_EXPRESSION
+    "held, 0 failed.* [1-9][0-9]* +[^ ]+ silent_member_replaced")
 cr_sim(counter 15 --scenario counter)
 cr_sim(gain 12 --scenario gain --nodes 7)
 cr_sim(replace 20 --scenario replace)

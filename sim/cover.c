@@ -37,6 +37,8 @@ static const struct {
     {"core_without_a_voice", "needs five nodes: sim.seven"},
     {"validator_added", "needs five nodes: sim.seven"},
     {"offence_of_one_who_left", "needs five nodes: sim.changes"},
+    {"silent_member_replaced", "needs five nodes: sim.standbys"},
+    {"silent_member_without_a_standby", "needs five nodes: sim.standbys"},
     {"range_in_too_many_parts", RARE},
     {"uncommitted_requested", RARE},
     {"lie-range 0", RARE},

@@ -494,6 +494,10 @@ static void draw_changes(struct cr_plan *plan)
     if (setup->epoch_rounds == 0 && setup->epoch_ms == 0) return;
     setup->changes = changes;
     setup->joiner = joiner && plan->nodes_count > CR_SIM_NODES_MIN;
+    if (setup->joiner && plan->scenario->operated && cr_prng_below(&prng, 2) == 0) {
+        setup->joiner = 2;                 /* a standby: faults/owners.c */
+        setup->changes = 1 + changes / 16; /* with more, it seldom stays one */
+    }
 }
 
 /* The joiner, if there is one, and up to F others. */
@@ -501,7 +505,7 @@ static void draw_absent(struct cr_plan *plan)
 {
     struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 11);
     if (plan->scenario->faults != ABSENCES) return;
-    plan->absent = plan->setup.joiner << (plan->nodes_count - 1);
+    plan->absent = (uint32_t)(plan->setup.joiner == 1) << (plan->nodes_count - 1);
     for (uint32_t left = 1 + (plan->nodes_count - 1) / 3; left > 0; left--)
         plan->absent |= 1u << cr_prng_below(&prng, plan->nodes_count);
 }

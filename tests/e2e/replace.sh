@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a standby replaces a member that is down, under load and on an idle network, and no transaction is lost.
+# Method: the default local network with one standby. Its epochs are too long for any other rule to jail a member.
+. "$(dirname "$0")/lib.sh"
+ask() { "$creto" "$@" --api "$(url 0)"; }
+shown() { get 0 /v1/validators | jq -r ".validators[] | select(.name == \"node$1\") | $2"; }
+shows() { [ "$(shown "$1" "$2")" = true ]; }
+genesis() { # genesis OPTION...: of nodes 0 to 2, with node 4 as a standby
+    "$creto" genesis new "$home/other.json" --chain other --standby "$home/node4/validator.json" \
+        --validator="$home"/node{0,1,2}/validator.json "$@"
+}
+
+check 'three members get no standby' fails_with 2 'four members' "$creto" localnet up -n 3 --standbys 1 --home "$home"
+must 'four members and a standby come up' up 4 --standbys 1
+check 'the standby is ready' wait_until 30 shows 4 .ready
+check 'the list says so' contains "$(ask validator list)" 'node4: ready to replace'
+check 'and the metric' wait_until 30 eval '[ "$(metric 0 creto_standby_ready)" = 1 ]'
+
+"$creto" bench --api "$(urls 0 1 2)" --clients 3 --rate 60 --seconds 4 --json >"$home/bench.json" &
+bench=$!
+started+=($bench)
+must 'node 3 is killed under load' localnet kill 3
+must 'the standby gets its votes' wait_until 60 shows 4 '.stake == 1'
+check 'node 3 is jailed' equal "$(shown 3 '"\(.stake) \(.jailed_for) \(.replaced)"')" '0 absent true'
+check 'the log names it' wait_until 30 grep -q 'event=replaced .*validator=node3' "$home/node0/node.log"
+wait $bench
+check 'no transaction is lost' equal "$? $(jq '.final > 0 and .final == .submitted' "$home/bench.json")" '0 true'
+must 'the standby becomes ready for clients' wait_until 30 is_ready 4
+check 'and proposes their transactions' works put 4 by standby --wait final
+
+must 'node 3 restarts' localnet restart 3
+must 'it leaves the jail and is ready' wait_until 30 shows 3 .ready
+must 'node 2 is killed while the network is idle' localnet kill 2
+must 'node 3 gets votes again' wait_until 60 shows 3 '.stake == 1'
+check 'and the standby keeps its own' equal "$(shown 2 .stake) $(shown 4 .stake)" '0 1'
+check 'all agree' agree 0 1 3 4
+
+check 'a genesis needs four members for a standby' fails_with 2 'four members' genesis
+fourth=(--validator "$home/node3/validator.json")
+check 'and protocol 2' fails_with 2 'needs protocol 2' genesis "${fourth[@]}" --protocol 1
+check 'with both it is made' works genesis "${fourth[@]}" --set economy=1
+check 'and its committee is full' equal "$("$creto" genesis show "$home/other.json" --json |
+    jq -c '[.parameters.committee_max, (.validators[] | select(.standby) | .name, .stake, .standby)]')" \
+    '[4,"node4",0,1]'

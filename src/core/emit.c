@@ -43,12 +43,12 @@ bool cr_core_quorum(const struct cr_core *core, const struct cr_authors *set)
     return cr_committee_stake_of(core->committee, set) >= core->committee->quorum;
 }
 
-/* For `replace_ms` at most. By then the commits show whether the member is silent, and one broken
- * link must not keep the network busy for ever. */
+/* A lost connection counts for `replace_ms` at most. By then the commits show whether the member is
+ * silent, and one broken link must not keep the network busy for ever. */
 static bool is_newly_suspected(const struct cr_core *core, uint32_t p)
 {
-    return !core->peers[p].up &&
-           core->now_us - core->peers[p].down_us < 1000 * core->config.silence.limit_ms;
+    if (core->peers[p].up) return cr_authors_has(&core->suspected, p);
+    return core->now_us - core->peers[p].down_us < 1000 * core->config.silence.limit_ms;
 }
 
 /* Only commits can show that a member is silent, and an idle network makes two in a minute. */

@@ -24,6 +24,8 @@ static void a_lost_connection_ends_the_pauses_for_the_limit(void **state)
 {
     (void)state;
     assert_true(cr_core_is_idle(&core));
+    cr_authors_add(&core.suspected, WATCHED);
+    assert_false(cr_core_is_idle(&core));
     core.peers[WATCHED].up = false;
     core.now_us = 1000 * LIMIT_MS - 1;
     assert_false(cr_core_is_idle(&core));

@@ -53,12 +53,14 @@ static bool has_caught_up(const struct cr_host *host)
            core.commit_index_quorum <= host->io.head(host->io.context)->index + LAG_COMMITS_MAX;
 }
 
-/* Whether this node may send READY, and so take the place of a silent member. */
+/* Whether this node may send READY, and so take the place of a silent member. A slow standby is
+ * better than none. */
 static bool is_fit_standby(const struct cr_host *host)
 {
     struct cr_core_stats core;
     cr_core_stats(host->view.core, &core);
-    return has_caught_up(host) && core.probe.memory != CR_MEMORY_LOST;
+    return has_caught_up(host) && core.probe.memory != CR_MEMORY_LOST &&
+           host->view.degraded.level < CR_DEGRADED_READ_ONLY;
 }
 
 static void send_own_txs(struct cr_host *host)

@@ -16,8 +16,8 @@ enum {
     VERY_LATE_US = 100 * 1000,    /* shorter ones endanger no connection */
     RENEWAL_US_MIN = 1000 * 1000, /* between two connections that are dialled without a pause */
     SEATLESS_TURN_US = 10 * 1000 * 1000, /* see refuse_if_connected */
-    /* A peer that was just lost may be restarting, and is replaced if that takes too long. So it
-     * is dialled without the growing pauses, which would cost it up to a second. */
+    /* A peer that was just lost may be restarting, and is replaced if that takes too long. So the
+     * attempts to dial it end before the pauses between their retransmissions have grown. */
     RESTART_US = 3000 * 1000,
     RESTART_DIAL_US = 150 * 1000,
     REPORTS_PER_S = 3,
@@ -192,10 +192,6 @@ static void bury(struct cr_net *net, struct cr_conn *conn)
     if (peer && peer->conn == conn) {
         const bool silent = conn->over == CR_CONN_LOST && conn->phase == CR_CONN_HANDSHAKE;
         cr_peer_plan_dial(record_of(net, conn->peer), silent, &net->prng, net->now_us);
-        if (silent && conn->patience_us > 0) {
-            record_of(net, conn->peer)->dial_us = net->now_us;
-            record_of(net, conn->peer)->dial_pause_us = 0;
-        }
         if (is_renewed(net, conn)) record_of(net, conn->peer)->dial_us = net->now_us;
         peer->conn = NULL;
         if (is_up(net, conn->peer)) set_down(net, conn->peer, conn->reason);

@@ -76,7 +76,8 @@ static bool read_seats(struct cr_host *host, uint32_t known, struct cr_entry_com
     return true;
 }
 
-/* Finds our seat, if need be with our next key. */
+/* Finds our seat, if need be with our next key. If the guard is lost, that of the next key may be
+ * as old, and an earlier run may have signed with that key already. */
 static enum cr_err take_seat(struct cr_host *host, const struct cr_entry_committee *stakes)
 {
     const struct cr_host_io *io = &host->io;
@@ -84,8 +85,10 @@ static enum cr_err take_seat(struct cr_host *host, const struct cr_entry_committ
     if (host->view.self != CR_VALIDATORS_MAX || stakes->protocol < CR_PROTOCOL_2 ||
         !io->rotate_keys)
         return CR_OK;
+    host->config.guard.lost = host->guard_lost;
     const enum cr_err err = io->rotate_keys(io->context, stakes->count, &host->config.guard);
     if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    host->config.guard.lost |= host->guard_lost;
     host->guard_lost = host->config.guard.lost;
     host->has_new_key = true;
     host->view.self = find_seat(host, stakes->count);

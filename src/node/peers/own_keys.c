@@ -137,7 +137,8 @@ static bool load_next(const struct cr_node *node, uint32_t seats, struct next_ke
            load_key(node, "next/transport.key", &next->transport) == CR_EXIT_OK;
 }
 
-static enum cr_err move_files(struct cr_node *node, struct next_keys *next)
+/* The mark comes first: the move replaces the only file that shows the loss. */
+static enum cr_err move_files(struct cr_node *node, struct next_keys *next, bool is_lost)
 {
     const struct cr_key_folder folder = folder_of(node);
     const struct cr_hash old = cr_public_key_account(&node->own_key);
@@ -146,6 +147,7 @@ static enum cr_err move_files(struct cr_node *node, struct next_keys *next)
     bool found;
     enum cr_err err = cr_guard_open(path_of(node, "next/guard", path), &owner, &next->guard,
                                     &next->record, &found, &node->failure);
+    if (err == CR_OK && is_lost) err = cr_guard_mark_lost(next->guard, &node->failure);
     if (err == CR_OK) err = cr_key_folder_rotate(&folder, &old, &node->failure);
     if (err == CR_OK) (void)rmdir(path_of(node, "next", path)); /* unless it has other files */
     return err;
@@ -184,7 +186,7 @@ enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_r
     struct cr_node *node = context;
     struct next_keys next = {0};
     const enum cr_err err =
-        load_next(node, seats, &next) ? move_files(node, &next) : CR_ERR_NOT_FOUND;
+        load_next(node, seats, &next) ? move_files(node, &next, guard->lost) : CR_ERR_NOT_FOUND;
     if (err == CR_OK) {
         *guard = next.record;
         use_next(node, &next);

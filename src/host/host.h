@@ -179,7 +179,8 @@ struct cr_host_io {
     bool (*verify_epoch)(void *context, uint64_t epoch, uint32_t seat, const struct cr_hash *origin,
                          const uint8_t *signature);
     /* Waits. None of the `seats` of the epoch that begins has our key. If one has our next key,
-     * this puts it into config.key and reads its guard. CR_ERR_NOT_FOUND: none has. May be NULL. */
+     * this puts it into config.key and reads its guard. CR_ERR_NOT_FOUND: none has. May be NULL.
+     * If guard->lost is set at the call, it first marks the guard of the next key as lost. */
     enum cr_err (*rotate_keys)(void *context, uint32_t seats, struct cr_guard_record *guard);
 
     /* ---- reports ---- */

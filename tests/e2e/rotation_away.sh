@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a node comes back that was down during its own rotation, or during those of all its peers; and a validator
 # whose machine is lost gets new keys from the operator, and a snapshot from a validator that joined later.
+# A rollback over a rotation leaves the new key without a trusted guard.
 # Method: four nodes, later five, with epochs of 40 rounds and no jail.
 . "$(dirname "$0")/lib.sh"
 in_epoch() { [ "$(field "$1" .epoch 2>/dev/null || echo 0)" -ge "$2" ] 2>/dev/null; }
@@ -27,9 +28,28 @@ check 'node 0 is killed' localnet kill 0
 check 'its rotation is sent meanwhile' equal "$(rotate 0 --api "$(url 1)")" ok
 check 'the others begin the epoch of its new keys' wait_until 30 eval \
     '[ "$(about 1 node0 ".signer != .validator")" = true ]'
+keys=$home/node0/keys
+cp -a "$keys" "$home/copy"
 start 0
 check 'it finds its way back by itself' wait_until 40 is_ready 0
 check 'with the new keys' test ! -e "$home/node0/keys/next"
+
+# A volume that is rolled back has the same files with their old bytes. The operator deletes keys/guard.
+stop 0
+cat "$home/copy/next/guard" >"$keys/guard"
+mv "$keys/guard" "$home/copy/next/guard"
+rm -r "$keys" "$home/copy/guard"
+mv "$home/copy" "$keys"
+must 'node 1 is killed, so that node 0 cannot recover' localnet kill 1
+for when in 'when it rotates again' 'at the next start'; do
+    : >"$home/node0/node.log"
+    start 0
+    check "after a rollback its signing state is lost $when" \
+        wait_until 20 grep -q event=signing-state-lost "$home/node0/node.log"
+    stop 0
+done
+start 0
+check 'it recovers with node 1' eval 'localnet restart 1 && wait_until 40 is_ready 0'
 
 check 'node 3 is killed' localnet kill 3
 check 'the other three rotate' equal "$(rotate 0; rotate 1; rotate 2)" $'ok\nok\nok'

@@ -27,7 +27,9 @@ enum cr_host_taken cr_host_verify_vertex(struct cr_host *host, uint32_t peer, co
             cr_host_blame(host, peer, verdict, 1);
         return CR_HOST_REFUSED;
     }
-    if (io->is_verifying(io->context, &vertex->digest)) return CR_HOST_REFUSED;
+    /* A copy that came unasked reaches the core before its ancestors, and may be dropped there. A
+     * range must not depend on it (sim/plans/range-overtaken.plan). */
+    if (!requested && io->is_verifying(io->context, &vertex->digest)) return CR_HOST_REFUSED;
     /* Requested vertices need no limit: their number is limited by the requests. */
     if (!requested &&
         !cr_blame_may_check(&host->view.peers.items[peer].score, cr_host_now_us(host))) {

@@ -189,6 +189,9 @@ static void announce(struct cr_core *core, const struct cr_chain_commit *commit,
     effect->commit.ends_window = core->score.commits == 0;
     for (uint32_t i = 0; i < commit->record.vertices_count; i++) {
         if (committed(core, &commit->record.vertices[i])->payload) core->payload_pending--;
+        const struct cr_ref *ref = &commit->record.vertices[i];
+        const bool in_time = commit->record.leader_round - ref->round <= core->config.gc_depth / 2;
+        if (ref->author == core->self && in_time) core->own.unserved = 0;
     }
 }
 

@@ -341,6 +341,7 @@ struct cr_core_stats {
     bool pausing; /* nothing is to be ordered, and the next round is put off: no commit is due */
     bool stalled; /* no commit for too long (docs/spec/proposing.md 4.6) */
     bool twin;    /* another process signs with our key, so we do not (docs/spec/signing.md 4.7) */
+    bool lagging; /* our vertices come too late to be committed (docs/spec/proposing.md 4.1) */
     struct cr_probe_stats probe;
     uint32_t vertices; /* in the window, accepted */
     uint32_t suspended;

@@ -39,6 +39,7 @@ struct cr_own {
     uint32_t pending;   /* id of our vertex that is not durable yet ... */
     uint64_t sequence;  /* ... and of its STORE */
     uint64_t proposed_us; /* when the last one was proposed */
+    uint32_t unserved; /* first round proposed since one of ours was committed in time; 0: none */
 };
 
 struct cr_pacemaker {
@@ -48,6 +49,7 @@ struct cr_pacemaker {
     uint64_t timeout_us;      /* for leaders; grows while nothing is committed */
     uint32_t grown_round;     /* the round in which it grew last */
     uint64_t committed_us;    /* when the last commit was made, or the core started */
+    uint64_t behind_us;       /* since when our rounds are behind the commits; 0: they are not */
     uint32_t idle_rounds;     /* own rounds since there was something to order, or a peer came */
     uint32_t announced_round; /* a member has said that it proposes this one */
     bool stalled;
@@ -240,6 +242,7 @@ struct cr_authors cr_waits_given_up(const struct cr_core *core, uint64_t *left_u
 /* parents.c: chooses what our vertex of this round references (docs/spec/proposing.md 4.4). False:
  * there is no quorum of parents without gaps yet. */
 bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header);
+bool cr_parents_have_quorum(const struct cr_core *core, uint32_t round); /* the same, only asked */
 
 /* fetch.c: requests for missing ancestors, answers to such requests, status. */
 void cr_fetch_expect(struct cr_core *core, uint64_t ask_at_us);

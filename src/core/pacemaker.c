@@ -59,7 +59,7 @@ static void check_stall(struct cr_core *core, uint32_t round)
     }
 }
 
-/* The only round that we may propose: the one after our last, or the first one whose parents are
+/* The lowest round that we may propose: the one after our last, or the first one whose parents are
  * above the horizon, because lower ones cannot be referenced (docs/spec/proposing.md 4.1). 0: none
  * now. */
 static uint32_t next_round(const struct cr_core *core)
@@ -71,6 +71,35 @@ static uint32_t next_round(const struct cr_core *core)
         round = gc_round + 2;
     }
     return round - gc_round < core->dag.window - 1 ? round : 0;
+}
+
+/* Whether the others have gone on without waiting for our vertex of this round. */
+static bool is_behind(const struct cr_core *core, uint32_t round)
+{
+    return core->chain.leader_round > 0 && round <= core->chain.leader_round + 1;
+}
+
+/* The round to propose in place of `next`. Missing rounds are signed one by one for a timeout,
+ * because each counts for our uptime. A disk that has not caught up by then may never do so.
+ *
+ * A vertex of round r votes for round r - 1 and certifies round r - 2. It may be left out only if
+ * round r - 2 is decided: otherwise no leader might ever get a quorum of certificates. */
+static uint32_t skip_decided_rounds(struct cr_core *core, uint32_t next)
+{
+    struct cr_pacemaker *pacemaker = &core->pacemaker;
+    if (!is_behind(core, next)) {
+        pacemaker->behind_us = 0;
+        return next;
+    }
+    if (pacemaker->behind_us == 0) pacemaker->behind_us = core->now_us;
+    const bool has_time = core->now_us - pacemaker->behind_us < core->config.round_timeout_us;
+    if (has_time && core->own.proposed >= core->dag.gc_round) return next;
+    if (core->dag.gap_round > core->dag.gc_round) cr_dag_mark_gaps(&core->dag);
+    uint32_t round = core->chain.leader_round + 3;
+    while (round > next && !cr_parents_have_quorum(core, round))
+        round--;
+    if (round > next) CR_COVER(decided_rounds_skipped);
+    return round;
 }
 
 /* Whether a vertex with these parents would certify or skip this leader vertex. */
@@ -198,7 +227,7 @@ static uint64_t earliest_us(const struct cr_core *core, uint32_t round)
 static uint32_t payload_max(const struct cr_core *core, uint32_t round)
 {
     const struct cr_dag *dag = &core->dag;
-    const bool behind = dag->highest > round + 2;
+    const bool behind = is_behind(core, round) && dag->highest > round + 2;
     if (behind) CR_COVER(empty_round_to_catch_up);
     if (behind || core->pacemaker.stalled) return 0;
     uint64_t open_bytes = 0;
@@ -261,6 +290,7 @@ static void propose(struct cr_core *core, uint32_t round)
     core->own.proposal = CR_PROPOSAL_SEALING;
     core->own.proposed = round;
     core->own.proposed_us = core->now_us;
+    if (core->own.unserved == 0) core->own.unserved = round;
     core->proposed_total++;
     cr_core_emit(core, CR_EFFECT_PROPOSE)->header = header;
     /* The others then sign and sync their vertices while we do, and not after ours has come. */
@@ -313,6 +343,7 @@ static bool waits_for_leaders(struct cr_core *core, uint32_t round)
         if (is_away(core, a) || seems_dead(core, a)) cr_authors_add(&given_up, a);
         const bool sends = dag->last_round[a] + QUIET_ROUNDS >= round;
         if (pacemaker->stalled && sends) cr_authors_remove(&given_up, a);
+        if (dag->last_round[a] >= round) cr_authors_add(&given_up, a); /* it has skipped */
     }
     const struct cr_authors awaited = awaited_for(core, round, &given_up);
     if (cr_authors_is_empty(&awaited)) return false;
@@ -334,13 +365,14 @@ void cr_pacemaker_run(struct cr_core *core)
     if (core->halted || core->chain.closed || core->config.observer) return;
     if (core->own.twin || !cr_signing_recovery_is_over(core) || cr_sync_is_behind(core)) return;
     if (core->own.proposal != CR_PROPOSAL_NONE) return;
-    const uint32_t round = next_round(core);
-    if (round == 0) return;
+    const uint32_t next = next_round(core);
+    if (next == 0) return;
+    const uint32_t round = skip_decided_rounds(core, next);
     if (round > 1 && !cr_core_quorum(core, &cr_dag_round(&core->dag, round - 1)->present)) return;
 
     note_quorum(core, round);
     check_stall(core, round);
-    if (cr_core_quorum(core, &cr_dag_round(&core->dag, round)->present)) {
+    if (round > next || cr_core_quorum(core, &cr_dag_round(&core->dag, round)->present)) {
         CR_COVER(others_have_moved_on);
         propose(core, round);
         return;

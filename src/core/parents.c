@@ -99,6 +99,15 @@ static const struct cr_dag_vertex *find_own(const struct cr_core *core, uint32_t
     return NULL;
 }
 
+bool cr_parents_have_quorum(const struct cr_core *core, uint32_t round)
+{
+    struct cr_authors complete = {0};
+    for (uint32_t a = 0; a < core->validators_count; a++) {
+        if (find_vertex(core, round - 1, a) != NULL) cr_authors_add(&complete, a);
+    }
+    return cr_core_quorum(core, &complete);
+}
+
 bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header)
 {
     if (round == 1) {

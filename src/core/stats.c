@@ -66,6 +66,7 @@ void cr_core_stats(const struct cr_core *core, struct cr_core_stats *out)
         .pausing = is_pausing(core),
         .stalled = core->pacemaker.stalled,
         .twin = core->own.twin,
+        .lagging = core->own.unserved != 0 && core->own.unserved <= core->dag.gc_round,
         .vertices = core->dag.accepted,
         .suspended = core->dag.suspended,
         .missing = core->dag.missing,

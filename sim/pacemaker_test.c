@@ -216,13 +216,16 @@ static void idle_networks_forgive_late_leaders(void **state)
 
 static uint64_t ring_delay_us;
 
-/* The vertices of each node reach the next one in the ring too late, unless others send them. So
- * every slot has a quorum of votes, but hardly any vertex two rounds later sees all of them. No
- * network that loses nothing can do worse. */
+/* The vertices of each node reach the next one in the ring too late for its vote, whoever sends
+ * them. So every slot has a quorum of votes, but hardly any vertex two rounds later sees all of
+ * them. No network that loses nothing can do worse. */
 static uint64_t ring_delay(struct cr_sim *in, uint32_t from, uint32_t to, struct cr_frame *frame)
 {
-    const bool next = from == (to + 1) % in->nodes_count;
-    return next && frame->bytes[0] == CR_MESSAGE_VERTEX ? ring_delay_us : 0;
+    const uint32_t next = (to + 1) % in->nodes_count;
+    const struct cr_header *vertex = cr_testing_vertex(in, frame);
+    if (vertex == NULL) return 0;
+    const bool could_vote = vertex->author == next && in->nodes[to].stats.round <= vertex->round;
+    return from == next || could_vote ? ring_delay_us : 0;
 }
 
 /* In such a network, with delays above every configured timeout, the window of rounds does not

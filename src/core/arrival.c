@@ -161,7 +161,6 @@ struct cr_dag_vertex *cr_arrival_take(struct cr_core *core, const struct cr_even
     const uint32_t gc_round = core->dag.gc_round;
     /* These need no memory of their own: they are in the log, or on their way there. */
     const bool passes = holds > 0 || !core->started;
-    const uint32_t leader_round = core->chain.leader_round;
     const struct cr_dag_arrival in = {
         .header = arrival->header,
         .digest = &arrival->digest,
@@ -169,12 +168,11 @@ struct cr_dag_vertex *cr_arrival_take(struct cr_core *core, const struct cr_even
         .memory_bytes = passes ? 0 : memory_of(arrival->header),
         .source = source,
         .ask_at_us = core->now_us + cr_fetch_first_us(core),
-        /* In sync, ancestors that no undecided slot can need may be missing (protocol 8.3). */
-        .wait_above = core->sync.active && leader_round > gc_round ? leader_round : gc_round,
+        .wait_above = cr_max32(gc_round, cr_sync_wait_above(core)),
         .holds = holds,
         .returning = !core->started,
     };
-    if (in.wait_above > gc_round) CR_COVER(relaxed_wait);
+    if (core->sync.active && in.wait_above > gc_round) CR_COVER(relaxed_wait);
     const uint32_t missing = core->dag.missing;
     struct cr_dag_vertex *v = cr_dag_insert(&core->dag, &in);
     if (core->dag.missing > missing) CR_COVER(ancestor_missing);

@@ -77,7 +77,7 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
 static uint32_t effects_max(uint32_t n, uint32_t window, uint32_t pool)
 {
     return 2 * pool + 2 * window + pool / n + 6 * n + CR_STATUS_PUSH_MAX + CR_HELP_MAX +
-           CR_FETCH_REFS_MAX + CR_SYNC_CLAIMS_KEPT + 5 * CR_SYNC_LANES + 18;
+           CR_FETCH_REFS_MAX + CR_UNASKED_MAX + CR_SYNC_CLAIMS_KEPT + 5 * CR_SYNC_LANES + 18;
 }
 
 void cr_effects_init(struct cr_arena *arena, struct cr_effects *effects,
@@ -126,6 +126,7 @@ static void accept(struct cr_core *core, struct cr_dag_vertex *v)
     }
     if (core->dag.refetch != 0) cr_fetch_expect(core, core->now_us);
     if (core->started) cr_fetch_help(core, v);
+    if (core->started) cr_fetch_relay(core, v);
 }
 
 static void release(struct cr_core *core, struct cr_dag_vertex *v)

@@ -16,10 +16,11 @@
 #define CR_NEVER UINT64_MAX
 
 enum {
-    CR_STATUS_PUSH_MAX = 16, /* own vertices sent in answer to one STATUS */
-    CR_HELP_MAX = 32,        /* vertices of other authors pushed in one step */
-    CR_HELPERS = 2,          /* nodes that push the same vertex to the same peer */
-    CR_CLOCK_DRIFT_MS = 500, /* a vertex of round 1 may be so far ahead of our clock ... */
+    CR_STATUS_PUSH_MAX = 16,      /* own vertices sent in answer to one STATUS */
+    CR_HELP_MAX = 32,             /* vertices of other authors pushed in one step */
+    CR_UNASKED_MAX = CR_GC_DEPTH, /* vertices added to the answer to one FETCH */
+    CR_HELPERS = 2,               /* nodes that push the same vertex to the same peer */
+    CR_CLOCK_DRIFT_MS = 500,      /* a vertex of round 1 may be so far ahead of our clock ... */
     CR_CLOCK_PATIENCE_US = 2 * 1000 * 1000, /* ... unless nothing was committed for so long */
     CR_ATTEST_KEPT = 256, /* own digests of each kind that statements are compared with */
 };
@@ -76,6 +77,12 @@ struct cr_peer {
     int32_t ahead_ms;       /* ... whose time was so far ahead of our clock */
     struct cr_peer_health health;
     uint32_t suspected_round; /* of its newest vertex when the suspicion began */
+};
+
+/* What is passed on to one peer (docs/spec/sync.md 7). */
+struct cr_relay {
+    struct cr_authors authors; /* their vertices ... */
+    uint32_t end_round;        /* ... until this round is the highest accepted one */
 };
 
 /* The answer of a peer to our probe. */
@@ -165,6 +172,7 @@ struct cr_core {
     struct cr_attest attest;
     struct cr_peer peers[CR_VALIDATORS_MAX];
     struct cr_authors suspected;         /* the suspicions that count */
+    struct cr_relay relays[CR_VALIDATORS_MAX];
     uint32_t exposed[CR_VALIDATORS_MAX]; /* round whose two vertices were last sent to all peers */
     uint64_t sent_us[CR_ROUND_WINDOW];   /* when own vertices were broadcast, by round */
     uint64_t fetch_us;
@@ -201,6 +209,8 @@ bool cr_core_quorum(const struct cr_core *core, const struct cr_authors *set);
 bool cr_core_is_idle(const struct cr_core *core); /* no transaction waits to be ordered */
 /* Catching up with old commits: nothing is proposed meanwhile. */
 bool cr_sync_is_behind(const struct cr_core *core);
+/* Ancestors up to this round are fetched, but not waited for (docs/spec/sync.md 8.3). */
+uint32_t cr_sync_wait_above(const struct cr_core *core);
 
 /* arrival.c: how a vertex gets into the DAG. */
 void cr_arrival_receive(struct cr_core *core, const struct cr_event *event);
@@ -251,6 +261,8 @@ void cr_fetch_run(struct cr_core *core);
 void cr_fetch_answer(struct cr_core *core, const struct cr_event *event);
 /* Sends the author of a new vertex what it was missing when it signed. */
 void cr_fetch_help(struct cr_core *core, const struct cr_dag_vertex *v);
+/* Passes a new vertex on to the peers that have lately requested one of its author from us. */
+void cr_fetch_relay(struct cr_core *core, const struct cr_dag_vertex *v);
 void cr_status_run(struct cr_core *core);
 void cr_status_send_all(struct cr_core *core);
 void cr_status_send(struct cr_core *core, uint32_t peer);

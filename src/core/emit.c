@@ -76,3 +76,12 @@ bool cr_sync_is_behind(const struct cr_core *core)
 {
     return core->sync.active && !core->sync.rescue;
 }
+
+/* A peer that is a few commits ahead has forgotten the lowest rounds, and we may need its vertex to
+ * make these commits. In sync the same holds for all rounds that no undecided slot can need. */
+uint32_t cr_sync_wait_above(const struct cr_core *core)
+{
+    const uint32_t depth = core->config.gc_depth, leader_round = core->chain.leader_round;
+    if (core->sync.active) return leader_round;
+    return leader_round + depth / 4 > depth ? leader_round + depth / 4 - depth : 0;
+}

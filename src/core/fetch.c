@@ -12,6 +12,8 @@ enum {
     STATUS_IDLE_US = 1000 * 1000,
     ANSWER_AGAIN_US = 20 * 1000,
     PUSH_AGAIN_US = 100 * 1000, /* a vertex that was sent since then may still be on its way */
+    RELAY_ROUNDS = 32,
+    LOADED_BYTES = 32 * 1024, /* with larger own payloads our links have no room for relaying */
 };
 
 /* How long a message takes, approximately: as long as the vertices of a quorum after our own,
@@ -171,15 +173,126 @@ static void send(struct cr_core *core, uint32_t peer, const struct cr_dag_vertex
     effect->body = v->body;
 }
 
+/* The peer has had to request a vertex of this author from us. If that happens with more than F
+ * stake, the cause lies with the peer. */
+static void start_relay(struct cr_core *core, uint32_t peer, uint32_t author)
+{
+    const struct cr_committee *committee = core->committee;
+    struct cr_relay *relay = &core->relays[peer];
+    if (author == core->self || author == peer) return;
+    if (core->dag.highest >= relay->end_round)
+        *relay = (struct cr_relay){.end_round = core->dag.highest + RELAY_ROUNDS};
+    const uint64_t stake = cr_committee_stake_of(committee, &relay->authors);
+    if (stake + committee->stake[author] <= committee->faulty)
+        cr_authors_add(&relay->authors, author);
+}
+
+static bool is_loaded(const struct cr_core *core)
+{
+    if (!cr_dag_in_window(&core->dag, core->own.round)) return false;
+    const struct cr_dag_vertex *own = cr_dag_slot_first(&core->dag, core->own.round, core->self);
+    return own != NULL && own->payload_bytes > LOADED_BYTES;
+}
+
+/* An author that reaches only some nodes would cost the others a round trip in every round. */
+void cr_fetch_relay(struct cr_core *core, const struct cr_dag_vertex *v)
+{
+    const struct cr_dag *dag = &core->dag;
+    if (dag->equivocal[v->author] > dag->gc_round || is_loaded(core)) return;
+    for (uint32_t p = 0; p < core->validators_count && core->helped < CR_HELP_MAX; p++) {
+        const struct cr_relay *relay = &core->relays[p];
+        if (dag->highest >= relay->end_round || !cr_authors_has(&relay->authors, v->author))
+            continue;
+        if (!core->peers[p].up || cr_authors_has(&v->backers, p)) continue;
+        CR_COVER(vertex_relayed);
+        core->helped++;
+        send(core, p, v);
+    }
+}
+
+/* The vertices that one FETCH gets. Each has `stamp`, so that none is sent twice. */
+struct answer {
+    uint32_t peer, stamp, count;
+    const struct cr_dag_vertex *vertices[CR_FETCH_REFS_MAX + CR_UNASKED_MAX];
+};
+
+static void add_vertex(struct answer *answer, struct cr_dag_vertex *v)
+{
+    if (v->stamp == answer->stamp || answer->count == CR_COUNT_OF(answer->vertices)) return;
+    v->stamp = answer->stamp;
+    answer->vertices[answer->count++] = v;
+}
+
+/* Whether the peer has signed a later round without `v`, and shows no sign of it since. Our own
+ * vertices were sent to it already. */
+static bool is_missed_by(const struct cr_core *core, const struct cr_dag_vertex *v, uint32_t peer)
+{
+    const struct cr_dag *dag = &core->dag;
+    if (v->author == peer || v->author == core->self) return false;
+    if (v->committed || dag->last_round[peer] <= v->round) return false;
+    const uint32_t lowest = cr_max32(v->round + 1, core->chain.leader_round);
+    for (uint32_t r = lowest; r <= dag->last_round[peer]; r++) {
+        const struct cr_dag_vertex *theirs = cr_dag_slot_first(dag, r, peer);
+        if (theirs != NULL && cr_dag_ref(dag, theirs, v->author) == v) return false;
+    }
+    return true;
+}
+
+/* An author may show a long chain of vertices to this node alone. Peers that need our vertex would
+ * discover that chain link by link, with a round trip for each. */
+static void add_missed_ancestors(struct cr_core *core, struct answer *answer)
+{
+    for (uint32_t i = 0; i < answer->count; i++) {
+        for (uint32_t a = 0; a < core->validators_count; a++) {
+            struct cr_dag_vertex *to = cr_dag_ref(&core->dag, answer->vertices[i], a);
+            if (to == NULL || to->state != CR_DAG_ACCEPTED || to->stamp == answer->stamp) continue;
+            if (is_missed_by(core, to, answer->peer)) add_vertex(answer, to);
+            to->stamp = answer->stamp; /* judged once */
+        }
+    }
+}
+
+/* The peer requests a vertex below our horizon, so it needs our newest commit instead. Vertices
+ * that have decided it may have reached only us, and the peer cannot request them before we
+ * reference them. */
+static void add_deciding_vertices(struct cr_core *core, struct answer *answer)
+{
+    struct cr_dag *dag = &core->dag;
+    for (uint32_t r = core->chain.leader_round + 1; r <= dag->highest; r++) {
+        for (uint32_t i = cr_dag_round(dag, r)->first; i != 0; i = dag->pool[i].round_next) {
+            struct cr_dag_vertex *v = &dag->pool[i];
+            if (v->state == CR_DAG_ACCEPTED && !v->in_own_history && v->author != answer->peer)
+                add_vertex(answer, v);
+        }
+    }
+}
+
+/* Lowest rounds first, so that the peer can accept each vertex as it arrives. */
+static void send_answer(struct cr_core *core, struct answer *answer)
+{
+    const struct cr_dag_vertex **vertices = answer->vertices;
+    for (uint32_t i = 1; i < answer->count; i++) {
+        const struct cr_dag_vertex *v = vertices[i];
+        uint32_t at = i;
+        for (; at > 0 && vertices[at - 1]->round > v->round; at--)
+            vertices[at] = vertices[at - 1];
+        vertices[at] = v;
+    }
+    for (uint32_t i = 0; i < answer->count; i++)
+        send(core, answer->peer, vertices[i]);
+}
+
 /* All vertices of an equivocation are served: the peer needs the one that others reference. Our own
  * vertex is served only when it is durable. */
 void cr_fetch_answer(struct cr_core *core, const struct cr_event *event)
 {
     CR_ASSERT(event->peer < core->validators_count);
+    struct answer answer = {.peer = event->peer, .stamp = cr_dag_new_stamp(&core->dag)};
+    bool is_forgotten = false;
     for (uint32_t i = 0; i < event->refs_count && i < CR_FETCH_REFS_MAX; i++) {
         const struct cr_ref *ref = &event->refs[i];
-        const struct cr_dag_vertex *v =
-            cr_dag_find(&core->dag, ref->round, ref->author, &ref->digest);
+        is_forgotten |= ref->round <= core->dag.gc_round;
+        struct cr_dag_vertex *v = cr_dag_find(&core->dag, ref->round, ref->author, &ref->digest);
         if (v == NULL || !cr_dag_has_bytes(v)) {
             CR_COVER(fetch_miss);
             continue;
@@ -188,8 +301,14 @@ void cr_fetch_answer(struct cr_core *core, const struct cr_event *event)
             CR_COVER(fetch_of_what_is_not_durable);
             continue;
         }
-        send(core, event->peer, v);
+        add_vertex(&answer, v);
+        start_relay(core, event->peer, v->author);
     }
+    /* A peer that is further behind catches up by sync. */
+    if (is_forgotten && core->dag.last_round[event->peer] > core->chain.leader_round)
+        add_deciding_vertices(core, &answer);
+    add_missed_ancestors(core, &answer);
+    send_answer(core, &answer);
 }
 
 /* If a new vertex does not reference a vertex of the round before that is here, its author was

@@ -195,6 +195,9 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
              sync_peer->pause_us, sync_peer->exclusion_us, core->exposed[p], peer->health.suspected,
              peer->health.fails_fetches, peer->health.fails_ranges, peer->health.range_timeout_us,
              peer->suspected_round);
+        WHOLE(struct cr_relay, 24);
+        HASH(hasher, core->relays[p].end_round);
+        hash_authors(hasher, &core->relays[p].authors);
     }
     for (uint32_t i = 0; i < CR_ROUND_WINDOW; i++)
         if (core->sent_us[i] != 0) HASH(hasher, i, core->sent_us[i]);
@@ -203,7 +206,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 169344);
+    WHOLE(struct cr_core, 172416);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

@@ -55,6 +55,7 @@ void cr_dag_mark_own(struct cr_dag *dag, struct cr_dag_vertex *own)
 
 static bool has_gap(const struct cr_dag *dag, const struct cr_dag_vertex *v)
 {
+    if (v->committed) return false; /* its commit has waited for all ancestors */
     for (uint32_t a = 0; a < dag->validators_count; a++) {
         const struct cr_dag_vertex *to = cr_dag_ref(dag, v, a);
         if (to != NULL && (to->state != CR_DAG_ACCEPTED || to->gap)) return true;

@@ -144,7 +144,7 @@ void cr_sync_on_commit(struct cr_core *core, uint64_t index, const struct cr_has
 void cr_sync_skip_unavailable(struct cr_core *core)
 {
     struct cr_sync *sync = &core->sync;
-    if (!sync->active || core->chain.leader_round <= sync->skipped_round) return;
-    cr_dag_stop_waiting(&core->dag, sync->skipped_round + 1, core->chain.leader_round);
-    sync->skipped_round = core->chain.leader_round;
+    const uint32_t round = cr_sync_wait_above(core);
+    cr_dag_stop_waiting(&core->dag, sync->skipped_round + 1, round);
+    sync->skipped_round = round;
 }

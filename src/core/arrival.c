@@ -52,6 +52,8 @@ static enum cr_verdict judge_round(const struct cr_core *core, const struct cr_h
     if (v != NULL && v->state != CR_DAG_MISSING)
         return may_refill(core, v, header) ? CR_VERDICT_OK : CR_VERDICT_KNOWN;
     if (!core->started) return CR_VERDICT_OK; /* it comes from our own log */
+    /* It can decide nothing, and the next epoch would wait until it is durable. */
+    if (core->chain.closed) return CR_VERDICT_OLD;
     if (header->round - dag->gc_round > dag->highest - dag->gc_round + core->rounds_ahead) {
         CR_COVER(arrival_far_ahead);
         return CR_VERDICT_FAR;

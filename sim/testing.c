@@ -112,6 +112,19 @@ void cr_testing_stop(struct cr_sim *sim, uint32_t node)
     cr_sim_node_crash(&sim->nodes[node], false);
 }
 
+void cr_testing_run_without(struct cr_sim *sim, uint32_t first, uint64_t until_us)
+{
+    CR_ASSERT(sim->plan.entries_count == 0);
+    for (uint32_t i = first; i < sim->nodes_count; i++) {
+        cr_plan_add(&sim->plan, CR_FAULT_PAUSE, i, 1, sim->now_us, until_us);
+        sim->active[i - first] = sim->nodes[i].paused = true;
+    }
+    cr_cluster_run_until(sim, until_us);
+    for (uint32_t i = first; i < sim->nodes_count; i++)
+        sim->active[i - first] = sim->nodes[i].paused = false;
+    sim->plan.entries_count = 0;
+}
+
 void cr_testing_submit(struct cr_sim *sim, uint32_t count)
 {
     cr_sim_clients_schedule(sim, count, sim->now_us, sim->now_us + 1);

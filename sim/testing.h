@@ -37,6 +37,8 @@ void cr_testing_start(struct cr_sim *sim, uint32_t node);
 void cr_testing_start_all(struct cr_sim *sim);
 /* Kills its process. */
 void cr_testing_stop(struct cr_sim *sim, uint32_t node);
+/* Runs until this time, while the nodes from `first` on stand still. */
+void cr_testing_run_without(struct cr_sim *sim, uint32_t first, uint64_t until_us);
 /* Clients send so many transactions to any nodes. */
 void cr_testing_submit(struct cr_sim *sim, uint32_t count);
 /* The vertex in a frame; NULL: it has none. Valid until the next call. */

@@ -16,15 +16,39 @@ static void late_validators_cost_less_than_half(void **state)
         uint32_t nodes;
         struct timing timing;
     } cases[] = {
-        {13, {{47914, 47914}, 1, 1, 0, 8, 1, 32, 0}},
-        {10, {{58734, 47446}, 1, 1, 0, 2, 1, 28, 0}},
-        {4, {{34037, 34037}, 1, 2, 0, 3, 0, 5, 44}},
+        {13, {{47914, 47914}, 1, 1, 0, 8, 1, 32, 0, 0, 0, 0, 0}},
+        {10, {{58734, 47446}, 1, 1, 0, 2, 1, 28, 0, 0, 0, 0, 0}},
+        {4, {{34037, 34037}, 1, 2, 0, 3, 0, 5, 44, 0, 0, 0, 0}},
     };
     for (size_t i = 0; i < CR_COUNT_OF(cases); i++) {
-        const uint64_t normal = commits_per_minute(cases[i].nodes, false, &nobody);
-        const uint64_t late = commits_per_minute(cases[i].nodes, false, &cases[i].timing);
+        const uint64_t normal = measure_speed(cases[i].nodes, false, &nobody).commits_per_minute;
+        const uint64_t late =
+            measure_speed(cases[i].nodes, false, &cases[i].timing).commits_per_minute;
         assert_true(late * 100 >= normal * 60);
     }
+}
+
+/* One of four validators sends to one peer only, in bursts of 50 or of 75 rounds. The others must
+ * fetch each burst from that peer, and the longer ones reach down to the horizon. They keep 85 % of
+ * their 15,000 commits a minute, and never wait longer than for one leader. */
+static void hidden_chains_do_not_stop_the_others(void **state)
+{
+    (void)state;
+    for (uint32_t us = 200000; us <= 300000; us += 100000) {
+        const struct timing bursts = {.period = 1, .ignored = 2, .burst_us = us};
+        const struct speed speed = measure_speed(4, false, &bursts);
+        assert_in_range(speed.commits_per_minute, 12750, 15100);
+        assert_in_range(speed.pause_us, 0, cr_testing_lan.round_timeout_us);
+    }
+}
+
+/* In a wide network one of four validators is 200 ms late for two others. The third relays its
+ * vertices, so 75 % of the 890 commits a minute remain. */
+static void a_validator_that_is_late_for_some_is_relayed(void **state)
+{
+    (void)state;
+    const struct timing late = {.late_us = {200000, 200000}, .late = 1, .period = 1, .victims = 2};
+    assert_in_range(measure_speed(4, true, &late).commits_per_minute, 668, 950);
 }
 
 enum { LATE = 9, RECEIVERS = 3 };
@@ -88,6 +112,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(late_validators_cost_less_than_half),
+        cmocka_unit_test(hidden_chains_do_not_stop_the_others),
+        cmocka_unit_test(a_validator_that_is_late_for_some_is_relayed),
         cmocka_unit_test(nodes_that_receive_late_remain_leaders),
         cmocka_unit_test(clocks_that_are_ahead_cost_no_speed),
     };

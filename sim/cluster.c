@@ -8,6 +8,7 @@
 
 #include "checks/distance.h"
 #include "checks/reorder.h"
+#include "checks/service.h"
 #include "crypto/hash.h"
 #include "faults/absences.h"
 #include "faults/faults.h"
@@ -324,6 +325,18 @@ static void run_late(struct cr_sim *sim)
                     late, silent);
 }
 
+static void run_minority(struct cr_sim *sim)
+{
+    const uint64_t until_us = sim->plan.faults_until_us;
+    struct cr_sim_service service;
+    cr_cluster_run_until(sim, cr_min(CR_SERVICE_FROM_US, until_us));
+    cr_sim_service_init(&service, sim);
+    while (sim->now_us + CR_SERVICE_STEP_US <= until_us) {
+        cr_cluster_run_until(sim, sim->now_us + CR_SERVICE_STEP_US);
+        cr_sim_service_check(&service, sim);
+    }
+}
+
 void cr_cluster_run(struct cr_sim *sim)
 {
     const uint64_t faults_until_us = sim->plan.faults_until_us;
@@ -339,6 +352,7 @@ void cr_cluster_run(struct cr_sim *sim)
     cr_faults_apply(sim); /* starts all nodes */
 
     if (cr_scenario_is_late(sim->plan.scenario)) run_late(sim);
+    if (cr_scenario_is_minority(sim->plan.scenario)) run_minority(sim);
     cr_cluster_run_until(sim, faults_until_us + 1);
     for (uint32_t i = 0; i < sim->plan.entries_count; i++)
         CR_ASSERT(!sim->active[i] || cr_sim_byz_goes_on(sim, i));

@@ -236,6 +236,8 @@ static void store(void *context, const struct cr_host_vertex *vertex)
 static bool write_guard(void *context, const struct cr_guard_record *record)
 {
     struct cr_sim_node *node = context;
+    if (node->disk.guard.lost)
+        cr_run_fail("node %u takes the mark from its lost guard before it has signed", node->self);
     cr_sim_disk_write_guard(&node->disk, record);
     return true;
 }

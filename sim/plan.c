@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "faults/minority.h"
 #include "faults/strategies.h"
 #include "wire/commit.h"
 
@@ -69,6 +70,7 @@ _Static_assert(CR_FAULTS_END <= 64, "a set of kinds is one word");
      BIT(CENSOR) | DEATHS | MEMORY | BIT(ISOLATE) | BIT(PAUSE) | BIT(DELAY))
 #define ABSENCES (BIT(CRASH) | BIT(POWER) | BIT(ISOLATE) | BIT(DELAY))
 #define DOUBTS   (SERVERS | BIT(WITHHOLD) | BIT(FLAP) | BIT(LOSS) | BIT(DELAY) | BIT(RESET))
+#define MINORITY (BIT(MUTE) | BIT(WITHHOLD) | BIT(ONE_LISTENER) | BIT(BRIDGE) | BIT(CRASH) | STALLS)
 #define COUNTER  (CUTS | DEATHS | STALLS | COPIES | BIT(JUNK) | BIT(DUPLICATE) | BIT(DELAY))
 
 static const struct cr_scenario scenarios[] = {
@@ -100,6 +102,8 @@ static const struct cr_scenario scenarios[] = {
      false, CR_EXPECT_HELD},
     {"late", "liars that are late by turns: no worse than silent ones", LATE, false, false, false,
      CR_EXPECT_HELD},
+    {"minority", "F nodes fail and disks are slow: commits and transactions go on meanwhile",
+     MINORITY, false, false, false, CR_EXPECT_HELD},
     {"sleeps", "nodes that stand still for minutes (with --seconds 200)", BIT(SLEEP) | BIT(CRASH),
      false, false, false, CR_EXPECT_HELD},
     {"byz", "a random half of all lies", LIES, true, false, false, CR_EXPECT_HELD},
@@ -287,6 +291,11 @@ bool cr_scenario_is_late(const struct cr_scenario *scenario)
 bool cr_scenario_is_suspicious(const struct cr_scenario *scenario)
 {
     return scenario->faults == DOUBTS;
+}
+
+bool cr_scenario_is_minority(const struct cr_scenario *scenario)
+{
+    return scenario->faults == MINORITY;
 }
 
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario)
@@ -544,6 +553,10 @@ void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uin
     }
     if (cr_scenario_is_late(scenario)) {
         make_late(plan);
+        return;
+    }
+    if (cr_scenario_is_minority(scenario)) {
+        cr_minority_plan(plan);
         return;
     }
     struct cr_prng coin = cr_prng_stream(seed, CR_PURPOSE_SWARM, 0);

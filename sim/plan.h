@@ -229,6 +229,8 @@ bool cr_plan_keeps_protocol_1(const struct cr_plan *plan);
 bool cr_scenario_is_late(const struct cr_scenario *scenario);
 /* Whether nodes suspect peers at random (heartbeats.h). */
 bool cr_scenario_is_suspicious(const struct cr_scenario *scenario);
+/* Whether liveness is judged during the faults, too (faults/minority.h). */
+bool cr_scenario_is_minority(const struct cr_scenario *scenario);
 /* Whether clients send more than the payloads can carry. */
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario);
 /* Whether owners and the deciding account send operations of the economy (faults/owners.h). */

@@ -221,6 +221,14 @@ static void add_vertex(struct answer *answer, struct cr_dag_vertex *v)
     if (v->stamp == answer->stamp || answer->count == CR_COUNT_OF(answer->vertices)) return;
     v->stamp = answer->stamp;
     answer->vertices[answer->count++] = v;
+    if (v->state == CR_DAG_ACCEPTED) cr_authors_add(&v->asked, answer->peer);
+}
+
+/* Only once: a peer repeats its request while the answer is on its way, and so many duplicates
+ * would use up our budget there. */
+static void add_unasked(struct answer *answer, struct cr_dag_vertex *v)
+{
+    if (!cr_authors_has(&v->asked, answer->peer)) add_vertex(answer, v);
 }
 
 /* Whether the peer has signed a later round without `v`, and shows no sign of it since. Our own
@@ -246,7 +254,7 @@ static void add_missed_ancestors(struct cr_core *core, struct answer *answer)
         for (uint32_t a = 0; a < core->validators_count; a++) {
             struct cr_dag_vertex *to = cr_dag_ref(&core->dag, answer->vertices[i], a);
             if (to == NULL || to->state != CR_DAG_ACCEPTED || to->stamp == answer->stamp) continue;
-            if (is_missed_by(core, to, answer->peer)) add_vertex(answer, to);
+            if (is_missed_by(core, to, answer->peer)) add_unasked(answer, to);
             to->stamp = answer->stamp; /* judged once */
         }
     }
@@ -262,7 +270,7 @@ static void add_deciding_vertices(struct cr_core *core, struct answer *answer)
         for (uint32_t i = cr_dag_round(dag, r)->first; i != 0; i = dag->pool[i].round_next) {
             struct cr_dag_vertex *v = &dag->pool[i];
             if (v->state == CR_DAG_ACCEPTED && !v->in_own_history && v->author != answer->peer)
-                add_vertex(answer, v);
+                add_unasked(answer, v);
         }
     }
 }

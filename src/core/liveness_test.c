@@ -164,22 +164,22 @@ static void a_late_commit_does_not_prevent_lagging(void **state)
 
 /* ---- a member that hides its vertices ---- */
 
-/* Ten vertices of the hider reach only us. A request for the last one gets all, lowest first, and
- * later only those above the one that the peer has referenced. */
+/* Ten vertices of the hider reach us, and the peer references only the third. A request for the
+ * last one gets the other seven, lowest first. A second request gets only what it names. */
 static void a_hidden_chain_is_sent_in_one_answer(void **state)
 {
     (void)state;
     run_without_hider(1, 12);
-    const uint32_t first = bodies + 1;
+    const uint32_t fourth = bodies + 4;
     for (uint32_t r = 1; r <= 10; r++)
         deliver(write_header(r, HIDER, ALL));
-    assert_int_equal(fetch(10), 10);
-    for (uint32_t i = 0; i < 10; i++)
-        assert_int_equal(effects.items[i].body, first + i);
     struct cr_header *header = write_header(13, 1, CORRECT);
-    header->old[header->old_count++] = (struct cr_ref){7, HIDER, digests[7][HIDER]};
+    header->old[header->old_count++] = (struct cr_ref){3, HIDER, digests[3][HIDER]};
     deliver(header);
-    assert_int_equal(fetch(10), 3);
+    assert_int_equal(fetch(10), 7);
+    for (uint32_t i = 0; i < 7; i++)
+        assert_int_equal(effects.items[i].body, fourth + i);
+    assert_int_equal(fetch(10), 1);
 }
 
 /* Returns how often this new vertex is sent on. */

@@ -469,6 +469,7 @@ void cr_dag_accept(struct cr_dag *dag, struct cr_dag_vertex *v)
     v->state = CR_DAG_ACCEPTED;
     dag->suspended--;
     dag->accepted++;
+    v->asked = (struct cr_authors){0};
     count_votes(dag, v);
     note_gaps(dag, v);
     cr_authors_add(&cr_dag_round(dag, v->round)->present, v->author);

@@ -74,7 +74,7 @@ struct cr_dag_vertex {
     uint32_t charged;                    /* payer of the first vertex that referenced this one */
     uint32_t source;                     /* peer that sent that vertex */
     uint32_t asks;                       /* requests sent so far */
-    struct cr_authors asked;             /* peers asked so far */
+    struct cr_authors asked;             /* peers asked so far; accepted: peers served */
     uint64_t ask_at_us;                  /* when to ask next */
     uint32_t missing_next, missing_prev; /* indices; list of the round, or of dag->refetch */
 

@@ -32,6 +32,7 @@ static const struct {
     {"vertex_signed_after_our_start", "reached by scenario doubles"},
     {"fetch_of_what_is_not_durable", RARE},
     {"horizon_took_what_was_ready", RARE},
+    {"undecided_depth_12", RARE},
     {"range_without_commits", RARE},
     {"core_without_a_seat", "needs five nodes: sim.seven"},
     {"core_without_a_voice", "needs five nodes: sim.seven"},

@@ -162,6 +162,22 @@ static void a_late_commit_does_not_prevent_lagging(void **state)
     assert_true(core_stats().lagging);
 }
 
+/* The core catches up, and is six commits behind. No range has the newest vertices yet, so it
+ * requests one that is missing. */
+static void a_node_that_has_almost_caught_up_fetches(void **state)
+{
+    (void)state;
+    send_status(1, 10);
+    send_status(2, 10);
+    run_without_us(1, 6);
+    digests[7][HIDER] = digest_of(write_header(7, HIDER, OTHERS));
+    deliver_round(7, CORRECT & OTHERS, OTHERS);
+    deliver(write_header(8, 1, OTHERS));
+    wait_us(TIMEOUT_US);
+    assert_true(core_stats().syncing);
+    assert_int_equal(count_effects(CR_EFFECT_FETCH), 1);
+}
+
 /* ---- a member that hides its vertices ---- */
 
 /* Ten vertices of the hider reach us, and the peer references only the third. A request for the
@@ -270,6 +286,7 @@ int main(void)
         TEST(a_skipped_vertex_is_not_waited_for),
         TEST(a_node_is_lagging_while_its_vertices_miss_the_horizon),
         TEST(a_late_commit_does_not_prevent_lagging),
+        TEST(a_node_that_has_almost_caught_up_fetches),
         TEST(a_hidden_chain_is_sent_in_one_answer),
         TEST(requested_authors_are_relayed_for_a_while),
         TEST(ancestors_near_the_horizon_are_not_waited_for),

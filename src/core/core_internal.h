@@ -171,7 +171,7 @@ struct cr_core {
     struct cr_sync_claims sync_claims;
     struct cr_attest attest;
     struct cr_peer peers[CR_VALIDATORS_MAX];
-    struct cr_authors suspected;         /* the suspicions that count */
+    struct cr_authors suspected; /* the suspicions that count */
     struct cr_relay relays[CR_VALIDATORS_MAX];
     uint32_t exposed[CR_VALIDATORS_MAX]; /* round whose two vertices were last sent to all peers */
     uint64_t sent_us[CR_ROUND_WINDOW];   /* when own vertices were broadcast, by round */

@@ -61,5 +61,6 @@ void cr_host_update_level(struct cr_host *host, const struct cr_core_stats *core
     readings[CR_CAUSE_UNREACHABLE] = cr_reading_if(lost_stake > 0);
     readings[CR_CAUSE_NO_VERTICES] = cr_reading_if(!cr_authors_is_empty(&view->mute));
     readings[CR_CAUSE_CATCHING_UP] = cr_reading_if(core->syncing);
+    readings[CR_CAUSE_LAGGING] = cr_reading_if(core->lagging);
     cr_degraded_update(&view->degraded, readings, now_us);
 }

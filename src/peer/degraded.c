@@ -21,6 +21,7 @@ static const struct cause_rule {
     [CR_CAUSE_UNREACHABLE] = {"unreachable", .level = CR_DEGRADED_IMPAIRED},
     [CR_CAUSE_NO_VERTICES] = {"no-vertices", .level = CR_DEGRADED_IMPAIRED},
     [CR_CAUSE_CATCHING_UP] = {"catching-up", .level = CR_DEGRADED_IMPAIRED},
+    [CR_CAUSE_LAGGING] = {"lagging", .level = CR_DEGRADED_IMPAIRED},
     [CR_CAUSE_OVERLOADED] = {"overloaded", CR_DEGRADED_IMPAIRED, .is_load = true},
     [CR_CAUSE_SLOW_FINALITY] = {"slow-finality", .level = CR_DEGRADED_IMPAIRED},
     [CR_CAUSE_DISK_SHORT] = {"disk-short", CR_DEGRADED_IMPAIRED, .at_once = true},

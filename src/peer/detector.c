@@ -31,6 +31,7 @@ static void add_interval(struct cr_detector *d, uint64_t us)
 {
     uint32_t *oldest_us = &d->intervals_us[d->count++ % CR_DETECTOR_INTERVALS];
     const uint64_t count = cr_min(d->count, CR_DETECTOR_INTERVALS);
+    CR_ASSERT(count > 0);
     d->sum = d->sum + us - *oldest_us;
     d->sum_of_squares = d->sum_of_squares + us * us - (uint64_t)*oldest_us * *oldest_us;
     *oldest_us = (uint32_t)us;

@@ -54,10 +54,11 @@ void cr_bench_report(const struct cr_bench *bench, bool json)
     printf("submitted       %" PRIu64 "  final %" PRIu64 "  rejected %" PRIu64 "  unknown %" PRIu64
            "\n",
            bench->submitted, bench->final, bench->rejected, bench->unknown);
-    if (bench->refusals > 0)
+    if (bench->refusals > 0) {
         printf("refusals        %" PRIu64
                ", sent again; p99 %.1f ms from the attempt that was accepted\n",
                bench->refusals, accepted_p99_ms(bench));
+    }
     printf("took            %.2f s, %" PRIu64 " clients, ", seconds, plan->clients);
     if (plan->pause_s > 0)
         printf("one transaction every %" PRIu64 " s\n", plan->pause_s);

@@ -92,6 +92,8 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
         because = "catching up with the other validators";
     else if (core->commit_index + LAG_COMMITS_READY_MAX < core->commit_index_quorum)
         because = "behind the other validators";
+    else if (core->lagging)
+        because = CR_LAGGING_TEXT;
     else if (!node->view->sent && !s->probing)
         because = "has not signed a vertex since its start";
     else if (s->degraded.level >= CR_DEGRADED_READ_ONLY && !s->probing)

@@ -26,11 +26,12 @@ static void report_peer(struct cr_node *node, uint32_t seat)
     struct cr_node_peer *peer = &node->peers[seat];
     const char *name = node->net_peers[seat].name;
     if (is_due(&peer->suspicion, record->suspected_us != 0, node->now_us)) {
-        if (peer->suspicion.is_bad)
+        if (peer->suspicion.is_bad) {
             cr_report(CR_LOG_LEVEL_INFO, "net", "peer-suspected", "validator=%s silent_ms=%" PRIu64,
                       name, silent_ms(node, record));
-        else
+        } else {
             cr_report(CR_LOG_LEVEL_INFO, "net", "peer-alive", "validator=%s", name);
+        }
     }
     for (uint32_t c = 0; c < CR_REQUEST_CLASSES; c++) {
         const bool is_open = record->requests[c].breaker.state != CR_BREAKER_CLOSED;

@@ -13,6 +13,8 @@
 
 struct cr_node;
 
+#define CR_LAGGING_TEXT "its vertices come too late to be committed"
+
 struct cr_degraded_mode {
     struct cr_inflow inflow;
     /* The figures of the causes. */

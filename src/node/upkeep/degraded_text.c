@@ -62,12 +62,13 @@ static void describe_no_commits(const struct cr_node *node, const struct cr_core
 
 static void describe_slow_disk(const struct cr_degraded_mode *mode, char *out, size_t room)
 {
-    if (mode->disk_hung_us > 0)
+    if (mode->disk_hung_us > 0) {
         (void)snprintf(out, room, "its disk has finished no sync for %" PRIu64 " s",
                        mode->disk_hung_us / SECOND_US);
-    else
+    } else {
         (void)snprintf(out, room, "its disk needs up to %" PRIu64 " ms for a sync",
                        mode->sync_p99_us / 1000);
+    }
 }
 
 void cr_degraded_describe(const struct cr_node *node, const struct cr_core_stats *core,
@@ -85,9 +86,10 @@ void cr_degraded_describe(const struct cr_node *node, const struct cr_core_stats
     case CR_CAUSE_NO_COMMITS: describe_no_commits(node, core, out, out_bytes); return;
     case CR_CAUSE_UNREACHABLE: describe_unreachable(node, out, out_bytes); return;
     case CR_CAUSE_NO_VERTICES:
-        SAY("connected, but not signing: %s", list_names(node, &view->mute, names));
+        SAY("connected, but without new vertices: %s", list_names(node, &view->mute, names));
         return;
     case CR_CAUSE_CATCHING_UP: SAY("catching up with the other validators"); return;
+    case CR_CAUSE_LAGGING: SAY(CR_LAGGING_TEXT); return;
     case CR_CAUSE_OVERLOADED:
         SAY("clients send more than becomes final; it refuses the rest");
         return;

@@ -103,11 +103,12 @@ enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name, uint64_
     return CR_OK;
 }
 
-/* A restart takes up to 2 s. Between sites the default holds: routes take longer to heal. */
+/* A restart takes up to 2 s, and catching up under load nearly as long. Between sites the default
+ * holds: routes take longer to heal. */
 void cr_genesis_profile_settings(const char *name, struct cr_genesis *genesis)
 {
     if (genesis->protocol == CR_PROTOCOL_2 && strcmp(name, "lan") == 0)
-        set_extra(genesis, cr_setting_named("replace_ms")->id, 3000);
+        set_extra(genesis, cr_setting_named("replace_ms")->id, 4000);
 }
 
 void cr_genesis_keep_standbys(struct cr_genesis *genesis)

@@ -190,7 +190,7 @@ static void bury(struct cr_net *net, struct cr_conn *conn)
     net->slots[conn->slot] = NULL;
     struct peer *peer = conn->peer == CR_CONN_PEER_NONE ? NULL : &net->peers[conn->peer];
     if (peer && peer->conn == conn) {
-        const bool silent = conn->over == CR_CONN_LOST && conn->phase == CR_CONN_HANDSHAKE;
+        const bool silent = conn->over == CR_CONN_LOST || conn->over == CR_CONN_FORGOTTEN;
         cr_peer_plan_dial(record_of(net, conn->peer), silent, &net->prng, net->now_us);
         if (is_renewed(net, conn)) record_of(net, conn->peer)->dial_us = net->now_us;
         peer->conn = NULL;

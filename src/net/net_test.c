@@ -467,9 +467,27 @@ static void heartbeats_end_with_the_peer(void **state)
     stop();
 }
 
+/* Goal: a peer that restarts again and again is back at once each time, or a standby would replace
+ * it. */
+static void a_restarted_peer_is_dialled_at_once(void **state)
+{
+    (void)state;
+    start(2);
+    run_until(all_up, "pair is up");
+    for (uint64_t down_ms = 0; down_ms < 4000; down_ms += down_ms < 100 ? 10 : 300) {
+        run_for(50);
+        kill_node(&world.nodes[1]);
+        run_for(down_ms);
+        open_node(&world.nodes[1]);
+        assert_in_range(run_until(all_up, "pair is up again"), 0, 300);
+    }
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_restarted_peer_is_dialled_at_once),
         cmocka_unit_test(heartbeats_end_with_the_peer),
         cmocka_unit_test(frames_of_all_sizes_arrive),
         cmocka_unit_test(frames_arrive_without_gso),

@@ -59,12 +59,15 @@ void cr_heartbeats_run(struct cr_sim_node *node)
     cr_host_update_level(node->host, &stats, readings);
 }
 
-/* A liar that goes on may keep its vertices from a node, which is right to say so. */
+/* A liar that goes on may keep its vertices from a node, or stay behind through its false status.
+ * The node is right to say so. */
 static enum cr_degraded level_at_the_end(const struct cr_sim *sim)
 {
-    for (uint32_t i = 0; i < sim->plan.entries_count; i++)
-        if (sim->active[i] && sim->plan.entries[i].fault == CR_FAULT_WITHHOLD)
+    for (uint32_t i = 0; i < sim->plan.entries_count; i++) {
+        const enum cr_fault fault = sim->plan.entries[i].fault;
+        if (sim->active[i] && (fault == CR_FAULT_WITHHOLD || fault == CR_FAULT_LIE_STATUS))
             return CR_DEGRADED_IMPAIRED;
+    }
     return CR_DEGRADED_NORMAL;
 }
 

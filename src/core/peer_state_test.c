@@ -80,6 +80,7 @@ static void failing_peers_are_asked_last_for_a_vertex(void **state)
             assert_int_equal(owed[k], asked[k] == 1);
         }
         assert_int_equal(asked[i == 0 ? 0 : 2], 1);
+        assert_int_equal(asked[i == 0 ? 2 : 1], 3); /* an author may be withholding it */
         free_core();
     }
 }

@@ -72,6 +72,7 @@ struct cr_node_status {
     uint64_t stake_up, stake_total, stake_quorum; /* connected stake, own included */
     bool started;                                 /* log recovered, state loaded */
     bool ready;                                   /* caught up, connected to a quorum, signing */
+    bool following;                               /* has no votes, but is caught up and connected */
     bool syncing;
     struct cr_node_sync sync; /* while syncing */
     bool probing;             /* in signing recovery (docs/spec/signing.md 4.8) */

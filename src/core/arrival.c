@@ -228,7 +228,7 @@ static void refill(struct cr_core *core, const struct cr_event_vertex *arrival,
     cr_dag_refill(&core->dag, v, arrival->body, memory_of(arrival->header));
 }
 
-/* Under load a vertex may wait in queues for seconds. So a clock that seems to be behind counts as
+/* A vertex may wait for seconds, in queues or stalls. So a clock that seems to be behind counts as
  * such only as far as that is proven: the vertex was signed after ours that it references. */
 static int32_t discount_delay(const struct cr_core *core, const struct cr_header *header,
                               int32_t least_ms)
@@ -253,8 +253,11 @@ static void note_clock(struct cr_core *core, const struct cr_event *event)
     const uint64_t apart = theirs > ours ? theirs - ours : ours - theirs;
     const int32_t ms = apart < INT32_MAX ? (int32_t)apart : INT32_MAX;
     const int32_t ahead_ms = theirs > ours ? ms : -ms;
-    const bool is_idle = cr_core_is_idle(core) && header->payload_count == 0;
-    core->peers[event->peer].ahead_ms = is_idle ? ahead_ms : discount_delay(core, header, ahead_ms);
+    /* An observer gets no proof. While nothing is to be ordered, vertices are hardly delayed. */
+    const bool is_prompt =
+        core->config.observer && cr_core_is_idle(core) && header->payload_count == 0;
+    core->peers[event->peer].ahead_ms =
+        is_prompt ? ahead_ms : discount_delay(core, header, ahead_ms);
     core->peers[event->peer].shows_time = true;
 }
 

@@ -9,8 +9,9 @@ enum {
     GAPS_US = 10 * 1000, /* until the next look whether gaps have closed */
     QUIET_ROUNDS = 8,    /* rounds without a commit before the timeout grows */
     STALL_US = 10 * 1000 * 1000,
-    IDLE_ROUNDS = 4,   /* that take the idle delay, before the pauses between them grow */
-    PROMPT_ROUNDS = 3, /* that commit a transaction; after a pause they follow without a delay */
+    IDLE_ROUNDS = 4,      /* that take the idle delay, before the pauses between them grow */
+    PROMPT_ROUNDS = 3,    /* that commit a transaction; after a pause they follow without a delay */
+    SILENCE_ROUNDS = 128, /* in `replace_ms`: twice the commits that a silence needs */
     PAUSE_US_MAX = 30 * 1000 * 1000,
     AWAY_US = 3 * 1000 * 1000, /* without a connection: no vertex of this peer is waited for */
 };
@@ -206,12 +207,16 @@ static uint64_t earliest_us(const struct cr_core *core, uint32_t round)
     const uint64_t proposed_us = core->own.proposed_us;
     const uint32_t idle_rounds = core->pacemaker.idle_rounds;
     if (proposed_us == 0) return 0;
-    if (!cr_core_is_idle(core))
+    if (core->waiting > 0 || core->payload_pending > 0)
         return proposed_us + (core->pacemaker.prompt_rounds > 0 ? 0 : config->round_delay_us);
     if (core->pacemaker.announced_round == round ||
         !cr_authors_is_empty(&cr_dag_round(&core->dag, round)->present)) {
         CR_COVER(pause_ended_by_a_vertex);
         return proposed_us + config->round_delay_us;
+    }
+    if (!cr_core_is_idle(core)) { /* a member may have to be replaced */
+        const uint64_t step_us = 1000 * config->silence.limit_ms / SILENCE_ROUNDS;
+        return proposed_us + cr_max(config->round_delay_us, cr_min(step_us, config->idle_delay_us));
     }
     const uint64_t first_us = proposed_us + config->idle_delay_us;
     /* With equal delays the genesis asks for rounds at a constant rate. */

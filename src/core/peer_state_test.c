@@ -138,9 +138,28 @@ static void a_late_vertex_is_no_wrong_clock(void **state)
     free_core();
 }
 
+/* Rounds at full speed would let a flapping member fill the disks of an idle network. */
+static void a_suspicion_wakes_an_idle_network_only_as_far_as_needed(void **state)
+{
+    struct cr_core_config config = usual_config();
+    (void)state;
+    config.idle_delay_us = 400000;
+    config.silence.limit_ms = 4000;
+    cr_authors_add(&config.silence.watched, 3);
+    start_configured(&config, (struct cr_event){0}, 0);
+    tell(3, suspected);
+    sign_round_without_3();
+    wait_us(30000);
+    assert_int_equal(proposal.round, 1);
+    wait_us(2000);
+    assert_int_equal(proposal.round, 2);
+    free_core();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_suspicion_wakes_an_idle_network_only_as_far_as_needed),
         cmocka_unit_test(a_suspected_leader_is_not_waited_for_until_it_signs),
         cmocka_unit_test(suspicions_of_more_than_f_are_ignored),
         cmocka_unit_test(failing_peers_are_asked_last_for_a_vertex),

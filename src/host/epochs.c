@@ -189,6 +189,7 @@ enum cr_err cr_host_begin_epoch(struct cr_host *host, struct cr_host_failure *fa
     err = begin_committee(host, known, failure);
     if (err != CR_OK) return err;
     sort_peers(host);
+    host->had_votes = cr_authors_or(host->had_votes, &view->committee.members);
     view->memory = divide_memory(host);
     cr_evidence_begin_epoch(host->evidence, view->epoch.number, view->committee.validators_count);
     struct cr_core_config config = configure(host);

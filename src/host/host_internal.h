@@ -64,7 +64,9 @@ struct cr_host {
     } last_level; /* what cr_host_update_level saw */
     struct cr_range_requests ranges;
     struct cr_own_sender sender;
-    struct cr_bucket peer_txs[CR_VALIDATORS_MAX]; /* limits the messages TRANSACTION */
+    struct cr_bucket peer_txs[CR_VALIDATORS_MAX];  /* limits the messages TRANSACTION */
+    struct cr_bucket handovers[CR_VALIDATORS_MAX]; /* the same, for those of other accounts */
+    struct cr_authors had_votes;                   /* in any epoch of this process */
     struct cr_evidence_reporter *evidence;
     struct cr_jail_watch jail;
     uint64_t evidence_us;             /* last run of `evidence` and `jail` */

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "host/jail_watch.h"
 
-#include "ledger/governance/allowance.h"
 #include "ledger/governance/seats.h"
 #include "ledger/rules.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
 #include "ledger/validators.h"
-
-/* In an epoch. A flapping member must not use up the free transactions of a standby. */
-enum { READIES_MAX = CR_ALLOWANCE / 2 };
 
 /* What one snapshot of the state shows. It is used only if all of it could be read. */
 struct reading {
@@ -86,7 +82,7 @@ static void read_standby(const struct cr_jail_watch *watch, const struct cr_own_
     const uint64_t epoch = view->epoch.number;
     const struct cr_stake stake = cr_stake_get(s->config->genesis, state, epoch, view->self);
     const struct cr_settings settings = cr_settings_next(s->config->genesis, state);
-    const bool is_asked = stake.ready_commit < watch->alarm_index && watch->readies < READIES_MAX;
+    const bool is_asked = stake.ready_commit < watch->alarm_index;
     out->is_waiting = true;
     out->ready_commit = stake.ready_commit;
     if ((stake.ready_epoch < epoch || is_asked) && cr_standby_is_eligible(&stake, 0, &settings))
@@ -134,7 +130,6 @@ static void take_seats(struct cr_jail_watch *watch, const struct cr_own_sender *
     if (watch->epoch != s->view->epoch.number) {
         if (watch->epoch != 0) report_early_end(s->io, &reading->replacement);
         watch->sent = (struct cr_own_tx){0};
-        watch->readies = 0;
     }
     watch->epoch = s->view->epoch.number;
     watch->has_evidence = false;
@@ -156,7 +151,6 @@ void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *
     if (reads_all) take_seats(watch, s, &reading);
     const bool is_executed = watch->ready_commit != reading.ready_commit;
     if (watch->request != reading.request || is_executed) watch->sent = (struct cr_own_tx){0};
-    watch->readies += is_executed;
     watch->ready_commit = reading.ready_commit;
     watch->is_waiting = reading.is_waiting;
     watch->request = reading.request;

@@ -23,7 +23,6 @@ struct cr_jail_watch {
     struct cr_hash id;       /* of our validator, while there is a request */
     uint64_t alarm_index;    /* cr_core_alarm_index; the caller sets it before each run */
     uint64_t ready_commit;   /* of our last READY */
-    uint32_t readies;        /* of ours that were executed in this epoch */
     struct cr_own_tx sent;
     struct cr_watched_seat seats[CR_VALIDATORS_MAX];
 };

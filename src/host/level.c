@@ -37,7 +37,10 @@ static void sort_members(struct cr_host *host, const struct cr_core_stats *core,
 static void note_progress(struct cr_host *host, const struct cr_core_stats *core, uint64_t now_us)
 {
     const uint64_t executed_index = host->io.head(host->io.context)->index;
-    const bool none_is_due = core->pausing && executed_index == core->commit_index;
+    /* One member can show a node without votes a vertex that the others never get. */
+    const bool is_quiet = core->pausing || (!cr_host_is_member(&host->view) &&
+                                            core->commit_index == core->commit_index_quorum);
+    const bool none_is_due = is_quiet && executed_index == core->commit_index;
     const bool stood_still =
         host->last_level.us == 0 || now_us - host->last_level.us > OWN_PAUSE_US;
     if (none_is_due || stood_still || executed_index != host->last_level.executed_index)
@@ -61,6 +64,6 @@ void cr_host_update_level(struct cr_host *host, const struct cr_core_stats *core
     readings[CR_CAUSE_UNREACHABLE] = cr_reading_if(lost_stake > 0);
     readings[CR_CAUSE_NO_VERTICES] = cr_reading_if(!cr_authors_is_empty(&view->mute));
     readings[CR_CAUSE_CATCHING_UP] = cr_reading_if(core->syncing);
-    readings[CR_CAUSE_LAGGING] = cr_reading_if(core->lagging);
+    if (core->lagging) readings[CR_CAUSE_LAGGING] = CR_READING_OVER;
     cr_degraded_update(&view->degraded, readings, now_us);
 }

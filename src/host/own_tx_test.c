@@ -413,15 +413,24 @@ static void a_newcomer_behind_an_absent_one_says_that_it_is_ready(void **state)
 }
 
 /* Goal: a standby sends one READY in an epoch and one after each alarm, also after an alarm that
- * directly follows a READY. A flapping member gets 16 out of it in an epoch. */
+ * directly follows a READY. With fees, a flapping member gets 16 out of it in an epoch, and the
+ * last one answers all further alarms. */
 static void a_standby_answers_each_alarm_once(void **state)
 {
     (void)state;
     world = chain_new(MEMBERS, VOTES, 0);
     world->genesis.validators[SELF].stake = 0;
     world->genesis.validators[SELF].standby_votes = VOTES;
+    chain_set(world, "economy", 1);
+    chain_set(world, "committee_max", MEMBERS - 1);
+    chain_set(world, "fee_transaction", 1);
     chain_start(world);
     (void)open_host();
+    assert_int_equal(run(), 1);
+    execute();
+    world->counts.silence =
+        (struct cr_silence){world_head(world)->index + 1, {[1] = CR_SILENCE_MS_MAX}};
+    next_epochs(1); /* without an answer */
     for (uint32_t i = 0; i < 16; i++) {
         assert_int_equal(run(), 1);
         execute();
@@ -430,9 +439,6 @@ static void a_standby_answers_each_alarm_once(void **state)
     }
     assert_int_equal(run(), 0);
     world->counts.silence = (struct cr_silence){host->jail.alarm_index, {[1] = CR_SILENCE_MS_MAX}};
-    next_epochs(1);
-    assert_int_equal(run(), 1);
-    execute();
     next_epochs(1);
     assert_int_equal(run(), 0);
     assert_true(cr_host_is_member(&host->view));
@@ -479,6 +485,11 @@ static void a_member_takes_one_own_transaction_a_second(void **state)
     clock_us += 1;
     assert_int_equal(receive(SELF, frame_bytes), 1);
     assert_int_equal(receive(2, frame_bytes), 0);
+    cr_authors_add(&host->had_votes, 2);
+    host->view.committee.stake[2] = 0;
+    clock_us += SECOND_US;
+    for (uint32_t i = 0; i < 12; i++) /* a former member hands over those of its clients */
+        assert_int_equal(receive(2, frame_bytes), i < 10);
     clock_us += SECOND_US;
     frame[CHAIN_AT] ^= 1;
     assert_int_equal(receive(SELF, frame_bytes), 0);

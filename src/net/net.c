@@ -41,7 +41,7 @@ struct cr_net {
     bool running; /* callbacks may be running: they may re-enter only to queue */
     uint32_t slots_used;
     uint32_t turn; /* the connection that writes first */
-    uint64_t datagrams_bad, handshakes_bad;
+    uint64_t datagrams_bad, handshakes_bad, handshakes_refused;
     struct peer peers[CR_VALIDATORS_MAX];
     struct cr_net_peer_stats stats[CR_VALIDATORS_MAX];
     struct cr_conn *slots[CONNS_MAX];
@@ -184,6 +184,7 @@ static void bury(struct cr_net *net, struct cr_conn *conn)
     cr_conn_tell(conn, net->now_us);
     if (is_bad(conn)) {
         if (conn->phase != CR_CONN_UP) net->handshakes_bad++;
+        if (conn->phase != CR_CONN_UP && conn->over != CR_CONN_LOST) net->handshakes_refused++;
         report_end(net, conn);
     }
     net->datagrams_bad += cr_conn_discarded(conn);
@@ -607,6 +608,7 @@ void cr_net_stats(const struct cr_net *net, struct cr_net_stats *out)
         .syscalls_out = udp->syscalls_out,
         .datagrams_bad = net->datagrams_bad + udp->truncated,
         .handshakes_bad = net->handshakes_bad,
+        .handshakes_refused = net->handshakes_refused,
         .gso = udp->gso,
         .gro = udp->gro,
     };

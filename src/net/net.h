@@ -154,8 +154,9 @@ struct cr_net_class_stats {
 };
 struct cr_net_stats {
     uint64_t datagrams_in, datagrams_out, syscalls_in, syscalls_out;
-    uint64_t datagrams_bad;  /* not QUIC, unknown connection, failed to decrypt */
-    uint64_t handshakes_bad; /* wrong key, wrong genesis, not a validator, timed out */
+    uint64_t datagrams_bad;      /* not QUIC, unknown connection, failed to decrypt */
+    uint64_t handshakes_bad;     /* wrong key, wrong genesis, not a validator, timed out */
+    uint64_t handshakes_refused; /* those of them that did not time out */
     bool gso, gro;
     struct cr_net_class_stats classes[CR_NET_CLASSES];
 };

@@ -146,26 +146,39 @@ static enum cr_submit may_submit(const struct cr_node *node)
     return stats.backlog_us > BACKLOG_US_MAX ? CR_SUBMIT_FULL : CR_SUBMIT_RECEIVED;
 }
 
-/* Refuses what does not fit into the window (peer/inflow.h), before its signatures cost time. */
-static void limit_inflow(struct cr_node *node, struct cr_submission *list, uint32_t count)
+/* Refuses what does not fit into the window (peer/inflow.h), before its signatures cost time.
+ * Returns how many. */
+static uint32_t limit_inflow(struct cr_node *node, struct cr_submission *list, uint32_t count)
 {
     struct cr_degraded_mode *mode = &node->degraded;
     const uint64_t window_bytes = atomic_load_explicit(&mode->window_bytes, memory_order_relaxed);
     struct cr_mempool_stats mempool;
+    uint32_t refused = 0;
     bool is_first = true; /* of the request, and of its account */
-    if (window_bytes == 0) return;
+    if (window_bytes == 0) return 0;
     cr_mempool_stats(node->mempool, &mempool);
     for (struct cr_submission *s = list; s < list + count; s++) {
         if (s->answer != CR_SUBMIT_RECEIVED) continue;
         is_first = is_first && !cr_mempool_has_account(node->mempool, &s->tx->account);
-        if (cr_inflow_admits(window_bytes, mempool.bytes, is_first)) {
+        if (cr_inflow_admits(window_bytes, mempool.bytes, s->tx->bytes_count, is_first)) {
             mempool.bytes += s->tx->bytes_count;
         } else {
             s->answer = CR_SUBMIT_FULL;
-            atomic_fetch_add_explicit(&mode->refused_total, 1, memory_order_relaxed);
+            refused++;
         }
         is_first = false;
     }
+    return refused;
+}
+
+static void count_refused(struct cr_node *node, uint32_t refused)
+{
+    struct cr_degraded_mode *mode = &node->degraded;
+    const uint64_t window_bytes = atomic_load_explicit(&mode->window_bytes, memory_order_relaxed);
+    struct cr_mempool_stats mempool;
+    cr_mempool_stats(node->mempool, &mempool);
+    if (cr_inflow_is_crowded(window_bytes, mempool.bytes))
+        atomic_fetch_add_explicit(&mode->refused_total, refused, memory_order_relaxed);
 }
 
 static enum cr_submit take(struct cr_mempool *mempool, struct cr_submission *s)
@@ -198,7 +211,7 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         if (list[i].answer == CR_SUBMIT_RECEIVED) list[i].answer = judge_new(&now, may, &list[i]);
     }
-    limit_inflow(node, list, count);
+    const uint32_t refused = limit_inflow(node, list, count);
     check_signatures(node, list, count);
     check_accounts(node, list, count);
     pthread_mutex_unlock(&node->submit_lock);
@@ -207,6 +220,7 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
         list[i].answer = take(node->mempool, &list[i]);
         any = any || list[i].answer == CR_SUBMIT_RECEIVED;
     }
+    if (refused > 0) count_refused(node, refused);
     if (any) cr_wake(node->wake_fd);
 }
 

@@ -86,7 +86,7 @@ static void on_waiting(struct cr_node *node)
 {
     struct cr_mempool_stats stats;
     cr_mempool_stats(node->mempool, &stats);
-    cr_host_on_waiting(node->host, stats.waiting);
+    cr_host_on_waiting(node->host, cr_host_is_member(node->view) ? stats.waiting : 0);
 }
 
 static void run_commits(struct cr_node *node)
@@ -139,6 +139,7 @@ static void do_periodic_chores(struct cr_node *node)
     cr_node_watch_space(node);
     cr_monitor_update(node);
     watch_evidence(node);
+    cr_node_hand_over(node);
     cr_signaller_run(&node->signaller, node->now_us,
                      view->spoken && cr_host_is_member(view) && !view->halted);
     cr_node_update_status(node);

@@ -185,12 +185,14 @@ struct cr_node {
     struct cr_monitor monitor;
     struct cr_node_figures next_figures; /* scratch: filled without the lock */
     uint64_t sign_failures_told;
+    uint32_t next_receiver; /* of a transaction that is handed over */
     struct cr_report_limit report_limit, equivocation_limit, forgery_limit;
     uint64_t space_us; /* last check of the free space */
     enum cr_space space;
     enum cr_space space_near; /* with a third less free space */
     struct cr_degraded_mode degraded;
     struct cr_space_warning space_warned;
+    uint64_t stood_still_us;                   /* when this process last went on after a pause */
     uint64_t clocks_agreed_us, clocks_told_us; /* last time no clock was wrong; last report */
 
     /* Shared with API threads. */
@@ -228,6 +230,7 @@ bool cr_node_has_room(const struct cr_node *node); /* for all effects of one ste
 /* tx_message_io.c: those for the message TRANSACTION. */
 void cr_node_send_tx(void *context, uint32_t peer, const uint8_t *frame, size_t count);
 void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes);
+void cr_node_hand_over(struct cr_node *node); /* at most ten times a second */
 /* host_report.c: the reports of the host. */
 void cr_node_on_twin(void *context, uint32_t round);
 bool cr_node_on_replayed(void *context, uint64_t replayed, const struct cr_log_position *position);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tx_message_io.c: the message TRANSACTION in a real node (wire/tx_message.h). */
 #include "node/node_internal.h"
+#include "wire/tx_message.h"
 
 void cr_node_send_tx(void *context, uint32_t peer, const uint8_t *frame, size_t count)
 {
@@ -11,7 +12,7 @@ void cr_node_send_tx(void *context, uint32_t peer, const uint8_t *frame, size_t 
     cr_net_block_give(block);
 }
 
-/* The signature is verified here, on the main loop: the host passes on one transaction per second
+/* The signature is verified here, on the main loop: the host passes on few transactions per second
  * and peer, and the lock of the API's path may be held for a whole batch. */
 void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes)
 {
@@ -22,4 +23,26 @@ void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes
         return;
     cr_keycache_verify(node->keycache, node->reader, tx, 1, &verdict);
     if (verdict == CR_SIG_VALID) (void)!cr_mempool_add(node->mempool, tx, bytes);
+}
+
+/* A node that has lost its votes cannot propose what it has taken from clients. It sends each
+ * member one of these transactions, in turn, until they have results. */
+void cr_node_hand_over(struct cr_node *node)
+{
+    const struct cr_host_view *view = node->view;
+    uint8_t *frame = node->payload_scratch;
+    struct cr_mempool_stats mempool;
+    if (cr_host_is_member(view) || view->committee.protocol == CR_PROTOCOL_1 || view->halted)
+        return;
+    const struct cr_hash own = cr_public_key_account(&node->own_key); /* the host sends those */
+    cr_mempool_stats(node->mempool, &mempool);
+    for (uint32_t i = 0; i < cr_min(mempool.waiting, view->committee.validators_count); i++) {
+        const uint32_t peer = node->next_receiver++ % view->committee.validators_count;
+        if (view->committee.stake[peer] == 0 || !cr_authors_has(&view->up, peer)) continue;
+        const size_t count =
+            CR_TX_MESSAGE_HEAD_BYTES +
+            cr_mempool_rotate(node->mempool, &own, frame + CR_TX_MESSAGE_HEAD_BYTES);
+        frame[0] = CR_TX_MESSAGE;
+        if (cr_tx_message_check(frame, count)) cr_node_send_tx(node, peer, frame, count);
+    }
 }

@@ -12,6 +12,7 @@
 
 /* So that a stall, which makes nothing final, refuses no light load. */
 enum { CR_INFLOW_WINDOW_BYTES_MIN = 512 * 1024 };
+enum { CR_INFLOW_SMALL_BYTES = 8 * 1024 }; /* a signature of any algorithm, and some operations */
 
 /* Zeroed, it has no limit. */
 struct cr_inflow {
@@ -32,11 +33,21 @@ struct cr_inflow_figures {
 void cr_inflow_update(struct cr_inflow *inflow, const struct cr_inflow_figures *figures,
                       uint64_t now_us);
 
-/* An account that has nothing waiting gets more room, so that a flood of others does not keep it
- * out. */
-static inline bool cr_inflow_admits(uint64_t window_bytes, uint64_t waiting_bytes, bool is_first)
+/* A small transaction that is the only one of its account gets more room, so that a flood from a
+ * few accounts does not keep it out. */
+static inline bool cr_inflow_admits(uint64_t window_bytes, uint64_t waiting_bytes,
+                                    uint32_t tx_bytes, bool is_first)
 {
-    return window_bytes == 0 || waiting_bytes < window_bytes + (is_first ? window_bytes / 2 : 0);
+    const uint64_t reserve_bytes =
+        is_first && tx_bytes <= CR_INFLOW_SMALL_BYTES ? window_bytes / 2 : 0;
+    return window_bytes == 0 || waiting_bytes < window_bytes + reserve_bytes;
+}
+
+/* Whether a refusal shows overload, by what waits after the valid rest of its request was taken.
+ * Otherwise a large request with wrong signatures would keep the window in place. */
+static inline bool cr_inflow_is_crowded(uint64_t window_bytes, uint64_t waiting_bytes)
+{
+    return waiting_bytes >= window_bytes / 2;
 }
 
 #endif

@@ -20,7 +20,7 @@ static struct outcome run(uint32_t seconds, uint32_t offered, uint32_t capacity)
     for (uint32_t ms = 0; ms < 1000 * seconds; ms++) {
         now_ms++;
         for (uint32_t i = 0; i < offered; i++) {
-            if (cr_inflow_admits(inflow.window_bytes, (end - first) * TX_BYTES, false))
+            if (cr_inflow_admits(inflow.window_bytes, (end - first) * TX_BYTES, TX_BYTES, false))
                 arrived_ms[end++ % RING] = now_ms;
             else
                 out.refused++;
@@ -48,7 +48,8 @@ static void overload_is_refused_at_full_throughput(void **state)
     const struct outcome flood = run(30, 200, 10);
     assert_in_range(flood.slowest_ms, 250, 310);
     assert_int_equal(flood.final, 300000);
-    assert_true(cr_inflow_admits(inflow.window_bytes, inflow.window_bytes, true));
+    assert_true(cr_inflow_admits(inflow.window_bytes, inflow.window_bytes, TX_BYTES, true));
+    assert_false(cr_inflow_admits(inflow.window_bytes, inflow.window_bytes, 96000, true));
     (void)run(12, 1, 10);
     assert_int_equal(inflow.window_bytes, 0);
 }

@@ -74,8 +74,8 @@ void cr_peers_heard(struct cr_peers *peers, uint32_t peer,
 uint32_t cr_peers_measured(struct cr_peers *peers, uint32_t peer, uint64_t rtt_us);
 /* This node has not listened for so long, which is no fault of its peers. */
 void cr_peers_own_delay(struct cr_peers *peers, uint64_t late_us);
-/* The connection has ended, or none came up: decides when to dial again. `silent`: the peer does not
- * answer, or was restarted. */
+/* The connection has ended, or none came up: decides when to dial again. `silent`: the peer does
+ * not answer, or was restarted. */
 void cr_peer_plan_dial(struct cr_peer_record *peer, bool silent, struct cr_prng *prng,
                        uint64_t now_us);
 const char *cr_peer_state_name(enum cr_peer_state state);

@@ -14,7 +14,8 @@ enum {
     CR_TX_MESSAGE_HEAD_BYTES = 1,
     /* The largest is evidence; the head, REGISTER and the signature take less than 16 KiB. */
     CR_TX_MESSAGE_BYTES_MAX = CR_EVIDENCE_BYTES_MAX + 16 * 1024,
-    CR_TX_MESSAGES_PER_S = 1, /* that a member takes from each peer */
+    CR_TX_MESSAGES_PER_S = 1,   /* that a member takes from each peer */
+    CR_TX_HANDOVERS_PER_S = 10, /* and of other accounts, from a peer that has lost its votes */
 };
 
 /* False: the frame has another type, or is malformed. It does not compute the id. */

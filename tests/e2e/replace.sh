@@ -36,6 +36,19 @@ must 'node 3 gets votes again' wait_until 60 shows 3 '.stake == 1'
 check 'and the standby keeps its own' equal "$(shown 2 .stake) $(shown 4 .stake)" '0 1'
 check 'all agree' agree 0 1 3 4
 
+# The next epoch is far away, so only the members can propose what node 1 takes before it is replaced.
+must 'node 2 restarts' localnet restart 2
+must 'and is the standby' wait_until 30 shows 2 .ready
+strand() { # while no quorum runs, one transaction gets into a vertex at most, and the next one waits
+    localnet pause 0 && localnet pause 3 && put 1 first yes --wait accepted && sleep 0.3 &&
+        put 1 stranded yes --wait accepted && localnet pause 1 && localnet resume 0 && localnet resume 3
+}
+must 'node 1 takes a transaction and stands still' works strand
+must 'it is replaced' wait_until 60 shows 2 '.stake == 1'
+localnet resume 1
+check 'and hands the transaction over' wait_until 30 eval 'get 0 /v1/state/stranded >/dev/null'
+check 'its state is "following"' wait_until 30 eval '[[ $("$creto" status --api "$(urls 0 1)") == *following* ]]'
+
 check 'a genesis needs four members for a standby' fails_with 2 'four members' genesis
 fourth=(--validator "$home/node3/validator.json")
 check 'and protocol 2' fails_with 2 'needs protocol 2' genesis "${fourth[@]}" --protocol 1

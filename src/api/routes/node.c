@@ -90,6 +90,7 @@ static json_t *status_json(const struct cr_node_status *s, const char *version)
     json_object_set_new(json, "contradicted_by", json_integer((json_int_t)s->contradicted_by));
     if (s->wrong_clocks[0] != 0)
         json_object_set_new(json, "wrong_clocks", json_string(s->wrong_clocks));
+    if (s->following) json_object_set_new(json, "following", json_true());
     json_object_set_new(json, "ready", json_boolean(s->ready));
     if (!s->ready)
         json_object_set_new(json, "not_ready_because", json_string(s->not_ready_because));

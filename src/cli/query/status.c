@@ -46,6 +46,7 @@ static const char *state_of(const json_t *node)
     if (json_object_get(node, "error") != NULL) return "down";
     if (json_is_true(json_object_get(node, "halted"))) return "HALTED";
     if (json_is_true(json_object_get(node, "ready"))) return "ready";
+    if (json_is_true(json_object_get(node, "following"))) return "following";
     if (is_syncing(node)) return "syncing";
     return json_is_true(json_object_get(node, "probing")) ? "probing" : "not ready";
 }
@@ -109,6 +110,9 @@ void cr_status_remark(const json_t *node, char *out, size_t out_bytes)
     const char *more = is_syncing(node) ? sync : cr_client_text(node, "not_ready_because");
     if (more[0] == 0) more = cr_client_text(node, "advice");
     if (strstr(out, more) == NULL) add(out, out_bytes, out[0] != 0 ? "; " : "", more);
+    const char *clocks = cr_client_text(node, "wrong_clocks");
+    if (clocks[0] != 0)
+        add(out, out_bytes, out[0] != 0 ? "; the clock of " : "the clock of ", clocks);
 }
 
 static void print_row(const json_t *node)

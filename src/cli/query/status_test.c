@@ -57,9 +57,20 @@ static void the_remark_says_each_thing_once(void **state)
                   "no member", "strained: recovering from unreachable; no member");
 }
 
+static void the_remark_names_a_wrong_clock(void **state)
+{
+    char text[64];
+    json_t *node = json_pack("{s:s}", "wrong_clocks", "node1 is 9.0 s ahead");
+    (void)state;
+    cr_status_remark(node, text, sizeof text);
+    assert_string_equal(text, "the clock of node1 is 9.0 s ahead");
+    json_decref(node);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_remark_says_each_thing_once),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_remark_names_a_wrong_clock),
+                                       cmocka_unit_test(the_remark_says_each_thing_once),
                                        cmocka_unit_test(the_line_is_as_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -74,7 +74,7 @@ static void print_states(const json_t *list, bool has_money)
     putchar('\n');
 }
 
-static void print_remarks(const json_t *list)
+static void print_remarks(const json_t *list, bool is_off)
 {
     const char *gap = "\n";
     for (size_t i = 0; i < json_array_size(list); i++) {
@@ -84,6 +84,8 @@ static void print_remarks(const json_t *list)
         printf("%s%s: %s\n", gap, cr_client_text(item, "name"), remark);
         gap = "";
     }
+    if (is_off && gap[0] == 0)
+        printf("nobody is replaced in this epoch: see Standbys in docs/guides/staking.md\n");
 }
 
 static void print_list(const json_t *answer)
@@ -98,7 +100,7 @@ static void print_list(const json_t *answer)
         print_states(list, json_object_get(answer, "supply") != NULL);
     else
         print_stakes(list);
-    print_remarks(list);
+    print_remarks(list, cr_client_number(answer, "replace_ms") == 0);
 }
 
 static int run_validators(const struct cr_command *command, int words, char **word)

@@ -64,9 +64,8 @@ static enum cr_err check_validator(const struct cr_genesis *genesis, uint32_t in
                                v->name, v->address);
     }
     if (v->standby_votes > 0 && (v->stake > 0 || genesis->protocol != CR_PROTOCOL_2)) {
-        return cr_genesis_fail(failure, CR_ERR_CONFIG,
-                               "validator '%s': a standby needs protocol 2, and the stake 0",
-                               v->name);
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': a standby needs %s",
+                               v->name, v->stake > 0 ? "the stake 0" : "protocol 2");
     }
     if (v->stake == 0 && v->standby_votes == 0)
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': no stake", v->name);

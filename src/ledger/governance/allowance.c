@@ -167,6 +167,11 @@ bool cr_allowance_covers(const struct cr_context *context)
     return cr_allowance_protects(context) && get_use(context).count < allowance_of(context);
 }
 
+bool cr_allowance_is_half_used(const struct cr_context *context)
+{
+    return get_use(context).count >= CR_ALLOWANCE / 2;
+}
+
 void cr_allowance_use(const struct cr_context *context)
 {
     const struct use use = get_use(context);

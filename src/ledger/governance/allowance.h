@@ -22,5 +22,6 @@ bool cr_allowance_protects(const struct cr_context *context);
 /* The same, and its account has not used up its allowance. Only reads. */
 bool cr_allowance_covers(const struct cr_context *context);
 void cr_allowance_use(const struct cr_context *context);
+bool cr_allowance_is_half_used(const struct cr_context *context); /* that of the sender */
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/cover.h"
+#include "ledger/governance/allowance.h"
 #include "ledger/governance/decider.h"
 #include "ledger/governance/possession.h"
 #include "ledger/governance/seats.h"
@@ -243,7 +244,9 @@ enum cr_result cr_rule_ready(const struct cr_context *context, const struct cr_o
     if (!cr_target_find(context, &op->to, &target)) return CR_RESULT_UNKNOWN_VALIDATOR;
     if (!is_sent_by_node(context, target.seat)) return CR_RESULT_NOT_OWNER;
     target.stake.ready_epoch = context->epoch->number;
-    target.stake.ready_commit = context->commit_index;
+    /* Otherwise a member could raise alarms until the standbys cannot answer any more. */
+    target.stake.ready_commit =
+        cr_allowance_is_half_used(context) ? UINT64_MAX : context->commit_index;
     cr_target_save(context, &target);
     return CR_RESULT_OK;
 }

@@ -100,7 +100,8 @@ struct cr_early_end cr_replacement_decide(const struct cr_context *context,
     for (uint32_t seat = 0; seat < next.count; seat++) {
         if (seat < now.count && now.stake[seat] > 0) continue;
         const struct cr_stake stake = cr_stake_get(context->genesis, context->state, epoch, seat);
-        const bool has_answered = stake.ready_commit >= silence->alarm_index;
+        const bool has_answered =
+            stake.ready_epoch == epoch && stake.ready_commit >= silence->alarm_index;
         if (!has_answered || !cr_standby_is_eligible(&stake, 0, &settings)) {
             cr_authors_add(&end.passed_over, seat);
         } else if (member < CR_VALIDATORS_MAX) {

@@ -177,9 +177,29 @@ static void members_are_watched_only_beside_a_standby(void **state)
     world_close(world);
 }
 
+/* Goal: a member that raises many alarms cannot exhaust a standby. */
+static void the_sixteenth_answer_holds_until_the_epoch_ends(void **state)
+{
+    (void)state;
+    for (uint32_t later = 0; later < 2; later++) {
+        struct world *world = network_new(4, true);
+        chain_set(world, "fee_transaction", 1);
+        chain_start(world);
+        for (uint32_t i = 0; i < 16; i++)
+            say_ready(world, 4);
+        end_epochs(world, later);
+        fall_silent(world, 3);
+        say_ready(world, 5);
+        end_epochs(world, 1);
+        EXPECT_VOTES(world, 1, 1, 1, 0, !later, later);
+        world_close(world);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_sixteenth_answer_holds_until_the_epoch_ends),
         cmocka_unit_test(the_standby_that_answers_gets_the_votes),
         cmocka_unit_test(at_most_three_epochs_in_a_row_end_early),
         cmocka_unit_test(an_early_end_jails_no_other_member),

@@ -92,12 +92,12 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
         because = "catching up with the other validators";
     else if (core->commit_index + LAG_COMMITS_READY_MAX < core->commit_index_quorum)
         because = "behind the other validators";
-    else if (core->lagging)
+    else if (core->lagging || causes[CR_CAUSE_LAGGING].active)
         because = CR_LAGGING_TEXT;
     else if (!node->view->sent && !s->probing)
         because = "has not signed a vertex since its start";
     else if (s->degraded.level >= CR_DEGRADED_READ_ONLY && !s->probing)
-        because = causes[CR_CAUSE_NO_COMMITS].text;
+        because = "has executed no commit for 10 s";
     snprintf(s->not_ready_because, sizeof s->not_ready_because, "%s", because);
     if (because[0] == 0 && s->probing)
         explain_recovery(node, &core->probe, s->not_ready_because, sizeof s->not_ready_because);
@@ -211,6 +211,9 @@ static void fill(struct cr_node *node, const struct cr_core_stats *core, struct 
     s->mempool_bytes = mempool.bytes;
     s->started = true;
     s->degraded = node->degraded.shown;
+    s->following = !cr_host_is_member(node->view) && s->stake_up >= s->stake_quorum &&
+                   !s->syncing && s->degraded.level < CR_DEGRADED_READ_ONLY &&
+                   !is_left_behind(node);
     explain(node, core, s);
     advise(node, s);
 }

@@ -12,6 +12,7 @@
 enum {
     WRONG_US = 3 * 1000 * 1000,        /* ignore an error that lasts less: one vertex may be late */
     HELD_US = 30 * 1000 * 1000,        /* delayed frames may arrive for so long after a pause */
+    STILL_US = 1000 * 1000,            /* between two statuses: this process stood still */
     REPORT_US = 10 * 60 * 1000 * 1000, /* between two reports */
 };
 
@@ -40,13 +41,15 @@ static uint32_t describe(const struct cr_node *node, const int64_t *ahead_ms, ch
  * timestamps are old then and say nothing about clocks. */
 static bool hears_late(const struct cr_node *node, const struct cr_core_stats *core)
 {
-    return core->syncing ||
-           (node->view->paused_us > 0 && node->now_us < node->view->paused_us + HELD_US);
+    const uint64_t paused_us = cr_max(node->view->paused_us, node->stood_still_us);
+    return core->syncing || (paused_us > 0 && node->now_us < paused_us + HELD_US);
 }
 
 void cr_node_compare_clocks(struct cr_node *node, const struct cr_core_stats *core,
                             int64_t ahead_ms[CR_VALIDATORS_MAX], char *out, size_t out_bytes)
 {
+    if (node->status_us > 0 && node->now_us - node->status_us > STILL_US)
+        node->stood_still_us = node->now_us;
     struct cr_authors known = hears_late(node, core) ? (struct cr_authors){0} : core->timed;
     if (node->view->self != CR_NET_NOBODY) cr_authors_add(&known, node->view->self);
     for (uint32_t a = 0; a < CR_VALIDATORS_MAX; a++)

@@ -191,11 +191,11 @@ static void watch_handshakes(struct cr_node *node, bool cut_off)
     cr_net_stats(node->net, &stats);
     if (!cut_off || rotation->connected_us == 0) {
         rotation->connected_us = node->now_us;
-        rotation->handshakes_bad = stats.handshakes_bad;
+        rotation->handshakes_bad = stats.handshakes_refused;
         rotation->is_stranded = false;
     }
     if (rotation->is_stranded || node->now_us < rotation->connected_us + STRANDED_US) return;
-    if (stats.handshakes_bad == rotation->handshakes_bad) return;
+    if (stats.handshakes_refused == rotation->handshakes_bad) return;
     if (node->view->committee.protocol < CR_PROTOCOL_2 && !cr_node_keys_may_change(node)) return;
     rotation->is_stranded = true;
     cr_report(CR_LOG_LEVEL_WARN, "net", "unknown-keys",

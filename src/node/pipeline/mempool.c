@@ -264,6 +264,22 @@ size_t cr_mempool_take(struct cr_mempool *m, uint32_t carrier, uint8_t *payload,
     return filled;
 }
 
+size_t cr_mempool_rotate(struct cr_mempool *m, const struct cr_hash *except, uint8_t *out)
+{
+    size_t count = 0;
+    pthread_mutex_lock(&m->lock);
+    const uint32_t i = m->first;
+    if (i != NONE) {
+        const struct entry *e = &m->entries[i];
+        if (!cr_hash_equal(&e->account, except)) count = e->bytes_count;
+        memcpy(out, e->bytes, count);
+        unlink_waiting(m, i);
+        link_waiting(m, i, false);
+    }
+    pthread_mutex_unlock(&m->lock);
+    return count;
+}
+
 void cr_mempool_requeue(struct cr_mempool *m, uint32_t carrier)
 {
     pthread_mutex_lock(&m->lock);

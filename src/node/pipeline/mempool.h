@@ -45,6 +45,9 @@ bool cr_mempool_has_copy(struct cr_mempool *mempool, const struct cr_tx *tx);
  * the length of the payload. */
 size_t cr_mempool_take(struct cr_mempool *mempool, uint32_t carrier, uint8_t *payload,
                        size_t bytes_max, uint32_t *txs_count);
+/* Makes the first waiting transaction the last, and copies it to `out`, which has room for any.
+ * Returns its length; 0: none waits, or it is of the account `except`. */
+size_t cr_mempool_rotate(struct cr_mempool *mempool, const struct cr_hash *except, uint8_t *out);
 /* The carrier was dropped without a commit: its transactions wait again, before all others. */
 void cr_mempool_requeue(struct cr_mempool *mempool, uint32_t carrier);
 /* Removes a transaction that has a result, or was refused by the ledger. */

@@ -11,6 +11,7 @@ enum {
     MEMPOOL_PERCENT_MAX = 50,
     SIGNATURES_US_MAX = 200 * 1000,
     SYNC_US_MAX = 20 * 1000,
+    LINE_US = 5 * SECOND_US,
     FINALITY_ROUNDS_MAX = 160, /* round delays: 4 s in the profile wan */
     TARGET_PERCENT = 30,       /* of the limit of finality, under overload */
 };
@@ -34,7 +35,11 @@ static void measure_disk(struct cr_node *node)
     recent.count -= mode->syncs_before.count;
     for (uint32_t i = 0; i < CR_HISTOGRAM_BUCKETS; i++)
         recent.buckets[i] -= mode->syncs_before.buckets[i];
-    if (recent.count > 0 || !waits) mode->sync_p99_us = cr_histogram_quantile(&recent, 99000);
+    if (recent.count == 0) return;
+    /* An idle node syncs twice a minute, and one slow sync does not make a slow disk. */
+    const uint64_t p99_us = cr_histogram_quantile(&recent, 99000);
+    mode->sync_p99_us = cr_min(p99_us, mode->last_p99_us);
+    mode->last_p99_us = p99_us;
     mode->syncs_before = disk.sync_us;
     mode->syncs_before_us = node->now_us;
 }
@@ -71,9 +76,19 @@ static enum cr_reading read_space(const struct cr_node *node, enum cr_space limi
     return node->space_near >= limit ? CR_READING_NEAR : CR_READING_FINE;
 }
 
-static void take_readings(const struct cr_node *node, enum cr_reading readings[CR_CAUSES])
+/* With few rounds a second the core does not notice it. */
+static bool lags_for_its_disk(const struct cr_node *node, const struct cr_core_stats *core)
 {
     const struct cr_degraded_mode *mode = &node->degraded;
+    return cr_host_is_member(node->view) && core->round + 1 < core->clock &&
+           cr_max(mode->sync_p99_us, mode->disk_hung_us) > finality_us_max(node) / 2;
+}
+
+static void take_readings(const struct cr_node *node, const struct cr_core_stats *core,
+                          enum cr_reading readings[CR_CAUSES])
+{
+    const struct cr_degraded_mode *mode = &node->degraded;
+    readings[CR_CAUSE_LAGGING] = cr_reading_if(lags_for_its_disk(node, core));
     readings[CR_CAUSE_DISK_FULL] = read_space(node, CR_SPACE_REFUSES);
     readings[CR_CAUSE_DISK_SHORT] = read_space(node, CR_SPACE_SHORT);
     readings[CR_CAUSE_OVERLOADED] =
@@ -87,24 +102,39 @@ static void take_readings(const struct cr_node *node, enum cr_reading readings[C
 
 /* ---- what operators see ---- */
 
-static void report_cause(uint32_t level, uint32_t cause, const char *text)
+/* The members that the text of a cause names. */
+static struct cr_authors seats_of(const struct cr_host_view *view, uint32_t c)
 {
-    cr_report(CR_LOG_LEVEL_WARN, "node", "degraded",
-              "degraded_level=%u name=%s cause=%s text=\"%s\"", level,
-              cr_degraded_name((enum cr_degraded)level), cr_cause_name(cause), text);
+    if (c == CR_CAUSE_UNREACHABLE) return view->unreachable;
+    return c == CR_CAUSE_NO_VERTICES ? view->mute : (struct cr_authors){0};
 }
 
-/* A cause that comes and goes within one level is logged once in ten seconds at most. */
+/* A cause is logged when it begins or names another member. Unless the level rises, that waits for
+ * LINE_US after its last line. */
+static void report_cause(struct cr_node *node, uint32_t c)
+{
+    struct cr_cause_told *told = &node->degraded.told[c];
+    const enum cr_degraded level = node->view->degraded.level;
+    const struct cr_authors seats = seats_of(node->view, c),
+                            more = cr_authors_without(seats, &told->seats);
+    if (told->active && cr_authors_is_empty(&more)) return;
+    if (level <= node->degraded.shown.level && node->now_us - told->us < LINE_US) return;
+    *told = (struct cr_cause_told){.active = true, .seats = seats, .us = node->now_us};
+    cr_report(CR_LOG_LEVEL_WARN, "node", "degraded",
+              "degraded_level=%u name=%s cause=%s text=\"%s\"", level, cr_degraded_name(level),
+              cr_cause_name(c), node->degraded.shown.causes[c].text);
+}
+
 static void show_cause(struct cr_node *node, const struct cr_core_stats *core, uint32_t c,
                        uint64_t wall_ms)
 {
     const struct cr_degraded_state *state = &node->view->degraded;
     struct cr_node_cause *shown = &node->degraded.shown.causes[c];
     if (state->causes[c].active) {
-        const bool is_news =
-            state->level > node->degraded.shown.level || wall_ms - shown->ended_ms > 10000;
         cr_degraded_describe(node, core, (enum cr_cause)c, shown->text, sizeof shown->text);
-        if (!shown->active && is_news) report_cause(state->level, c, shown->text);
+        report_cause(node, c);
+    } else {
+        node->degraded.told[c].active = false;
     }
     if (shown->active) shown->ended_ms = wall_ms;
     shown->active = state->causes[c].active;
@@ -131,7 +161,7 @@ void cr_degraded_mode_update(struct cr_node *node, const struct cr_core_stats *c
     enum cr_reading readings[CR_CAUSES];
     measure_disk(node);
     measure_clients(node);
-    take_readings(node, readings);
+    take_readings(node, core, readings);
     cr_host_update_level(node->host, core, readings);
     for (uint32_t c = 0; c < CR_CAUSES; c++)
         show_cause(node, core, c, wall_ms);

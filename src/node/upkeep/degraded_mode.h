@@ -13,18 +13,24 @@
 
 struct cr_node;
 
-#define CR_LAGGING_TEXT "its vertices come too late to be committed"
+#define CR_LAGGING_TEXT "its vertices come too late"
 
 struct cr_degraded_mode {
     struct cr_inflow inflow;
     /* The figures of the causes. */
     uint64_t mempool_percent, signatures_us, finality_us;
-    uint64_t sync_p99_us;  /* of the last second */
+    uint64_t sync_p99_us; /* the lower one of the last two seconds with syncs */
+    uint64_t last_p99_us;
     uint64_t disk_hung_us; /* for which records have waited without any sync */
     uint64_t disk_moved_us, disk_syncs;
     uint64_t syncs_before_us;
     struct cr_histogram syncs_before; /* all up to that time */
     struct cr_node_degraded shown;
+    struct cr_cause_told { /* to the log */
+        bool active;
+        struct cr_authors seats;
+        uint64_t us;
+    } told[CR_CAUSES];
 
     /* For the threads of the API; relaxed. */
     _Atomic bool read_only;

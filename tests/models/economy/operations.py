@@ -230,6 +230,8 @@ class Ledger(State):
     def op_ready(self, sender, seat):
         seat.ready_epoch = self.epoch
         seat.answered = True
+        epoch, since, count = self.allowances.get(sender, (0, 0, 0))
+        seat.answers_all = epoch == self.epoch and self.now() < since + 600_000 and count >= 16
 
     # ---- money ----
 

@@ -43,6 +43,7 @@ class Seat:
     jailed_until_ms: int = 0
     ready_epoch: int = 0
     answered: bool = False  # READY since the last alarm
+    answers_all: bool = False  # its last READY holds for the whole epoch
     passed_over: bool = False
     watched: bool = False
     carried_ms: int = 0
@@ -136,7 +137,7 @@ class State:
 
     def raise_alarm(self):
         for seat in self.seats:
-            seat.answered = False
+            seat.answered = seat.answers_all and seat.ready_epoch == self.epoch
 
     def is_spare(self, seat, has):
         return (not has and not seat.tombstoned and not (seat.jailed_until and seat.jailed_for_offence)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* store_bench.c: what does it cost to make a group durable, to open a log, to add history?
+/* store_bench.c: what does it cost to make a group durable, to open a log, to add to the index?
  *
  *   store_bench FOLDER    a folder on the disk in question; files are made in it and stay
  *
@@ -15,7 +15,7 @@
 #include "base/histogram.h"
 #include "base/prng.h"
 #include "os/clock.h"
-#include "store/history/history_internal.h"
+#include "store/index/index_internal.h"
 #include "store/keys/guard.h"
 #include "store/log/log.h"
 
@@ -129,7 +129,7 @@ static void print_rate(const char *name, uint32_t batch, uint32_t count, uint64_
 }
 
 /* Puts the rows of a transaction that puts one record. */
-static void put_rows(struct cr_history *history, const struct cr_hash *id, uint64_t commit,
+static void put_rows(struct cr_index *index, const struct cr_hash *id, uint64_t commit,
                      uint32_t position)
 {
     static const uint8_t done[1]; /* CR_RESULT_OK */
@@ -153,28 +153,28 @@ static void put_rows(struct cr_history *history, const struct cr_hash *id, uint6
     const struct cr_ledger_tx_result result = {
         .tx = &tx, .commit_index = commit, .position = position, .ops_count = 1, .ops = done};
     const struct cr_tx_place place = {.number = position};
-    if (!cr_history_put_tx(history, &result, &place)) abort();
+    if (!cr_index_put_tx(index, &result, &place)) abort();
 }
 
 /* With the time until all of it is on the disk. */
 static void bench_history(const char *folder)
 {
     enum { COUNT = 1000 * 1000, COMMIT = 1000 };
-    const struct cr_history_options options = {.io = &cr_files_system,
-                                               .memory_bytes = 64 * 1024 * 1024};
-    struct cr_history *history;
+    const struct cr_index_options options = {.io = &cr_files_system,
+                                             .memory_bytes = 64 * 1024 * 1024};
+    struct cr_index *index;
     struct cr_prng prng = cr_prng_stream(1, 1, 1);
     snprintf(path, sizeof path, "%s/index", folder);
-    must(cr_history_open(path, &genesis, &options, 0, &history, &failure));
+    must(cr_index_open(path, &genesis, &options, 0, &index, &failure));
     const uint64_t start_us = cr_now_us();
     const uint64_t start_cpu_us = cr_clock_us(CLOCK_PROCESS_CPUTIME_ID);
     for (uint32_t i = 0; i < COUNT; i++) {
         const struct cr_hash id = random_key(&prng);
         const uint64_t commit = i / COMMIT + 1;
-        put_rows(history, &id, commit, i % COMMIT);
-        if (i % COMMIT == COMMIT - 1 && !cr_history_put_commit(history, commit)) abort();
+        put_rows(index, &id, commit, i % COMMIT);
+        if (i % COMMIT == COMMIT - 1 && !cr_index_put_commit(index, commit)) abort();
     }
-    cr_history_close(history);
+    cr_index_close(index);
     print_rate("history_put", COMMIT, COUNT, cr_now_us() - start_us,
                cr_clock_us(CLOCK_PROCESS_CPUTIME_ID) - start_cpu_us);
 }

@@ -14,7 +14,7 @@
 #include "peer/degraded.h"
 #include "peer/peers.h"
 #include "store/epochs.h"
-#include "store/history/history.h"
+#include "store/index/index.h"
 #include "store/state/state.h"
 #include "wire/tx.h"
 
@@ -143,7 +143,7 @@ struct cr_api_backend {
     struct cr_ledger_host trials;     /* checks signatures for /v1/trials; it has no state */
     const struct cr_genesis *genesis; /* borrowed, outlives the API */
     struct cr_state_db *state;        /* NULL until started */
-    struct cr_history *history;       /* NULL: storage.index = none */
+    struct cr_index *index;           /* NULL: storage.index = none */
     struct cr_log *log;               /* commit records for /v1/commits */
     struct cr_epochs *epochs;         /* certificates for /v1/epochs */
     uint32_t newest_protocol;         /* the newest that this node supports */

@@ -26,13 +26,13 @@ static enum cr_served refuse_unindexed(struct cr_request *request)
 
 static enum cr_served refuse_late(struct cr_request *request, uint64_t newest)
 {
-    struct cr_history_stats stats;
+    struct cr_index_stats stats;
     const struct cr_problem problem = {.status = CR_HTTP_SERVICE_UNAVAILABLE,
                                        .label = "unavailable",
                                        .title = "The index is behind",
                                        .outcome = "unknown",
                                        .retry_after = 1};
-    cr_history_stats(request->api->config.backend.history, &stats);
+    cr_index_stats(request->api->config.backend.index, &stats);
     return cr_answer_problem(request, &problem,
                              "the index of this node has commits up to %" PRIu64
                              " and the newest is %" PRIu64 "; ask again, or ask another node",
@@ -47,17 +47,17 @@ static enum cr_err begin(struct cr_search *search)
     if (err == CR_OK) err = cr_state_reader_begin(search->reader);
     if (err != CR_OK) return err;
     if (cr_state_reader_head(search->reader, &head)) search->newest = head.index;
-    err = cr_history_begin(backend->history, search->newest, &search->history);
+    err = cr_index_begin(backend->index, search->newest, &search->index);
     if (err != CR_OK) return err;
     search->floor = cr_request_floor(search->request); /* from here on the search loses no rows */
-    search->complete_from = cr_max(search->floor, cr_history_complete_from(search->history));
+    search->complete_from = cr_max(search->floor, cr_index_complete_from(search->index));
     return CR_OK;
 }
 
 struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *result)
 {
     *result = CR_NOT_SERVED;
-    if (!request->api->config.backend.history) {
+    if (!request->api->config.backend.index) {
         *result = refuse_unindexed(request);
         return NULL;
     }
@@ -74,7 +74,7 @@ struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *res
 
 void cr_search_close(struct cr_search *search)
 {
-    cr_history_end(search->history);
+    cr_index_end(search->index);
     cr_state_reader_close(search->reader);
     free(search);
 }

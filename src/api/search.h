@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search.h: a request that searches the history (store/history/history.h) in a snapshot of the
+/* search.h: a request that searches the history (store/index/index.h) in a snapshot of the
  * state, and reads contents from the log. It has limits of its own: other requests must not wait
  * for it. */
 #ifndef CR_API_SEARCH_H
 #define CR_API_SEARCH_H
 
 #include "api/request.h"
-#include "store/history/history.h"
+#include "store/index/index.h"
 #include "wire/op_form.h"
 
 struct cr_search {
     struct cr_request *request;
     struct cr_state_reader *reader;
-    struct cr_history_search *history;
+    struct cr_index_search *index;
     uint64_t newest;        /* last executed commit of the snapshot */
     uint64_t floor;         /* of the log: contents up to this commit are gone */
     uint64_t complete_from; /* from this commit on it is known which records there were */

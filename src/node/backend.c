@@ -274,7 +274,7 @@ void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
                                               .verify_digest = cr_verify_digest},
                                    .genesis = node->genesis,
                                    .state = node->db,
-                                   .history = node->history,
+                                   .index = node->index,
                                    .log = node->log,
                                    .epochs = node->epochs,
                                    .newest_protocol = node->signaller.config.newest};

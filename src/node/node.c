@@ -95,7 +95,7 @@ static void run_commits(struct cr_node *node)
     bool executed = false;
     if (cr_executor_run(node->executor, &executed, &failure) == CR_OK) {
         if (executed) cr_host_on_executed(node->host);
-        if (executed && node->history) node->history_is_behind = true;
+        if (executed && node->index) node->index_is_behind = true;
         return;
     }
     node->exit_code = cr_node_refuse_store(&failure);
@@ -121,7 +121,7 @@ static bool has_chores(const struct cr_node *node)
 {
     const bool has_stepped = node->monitor.step_began_us >= node->now_us; /* not for a heartbeat */
     return cr_disk_has_put_off(node->disk) || cr_executor_has_put_off(node->executor) ||
-           node->history_is_behind || (has_stepped && is_status_due(node));
+           node->index_is_behind || (has_stepped && is_status_due(node));
 }
 
 /* Tells the host if evidence was executed since the last status. */
@@ -149,8 +149,8 @@ static void do_chores(struct cr_node *node)
 {
     if (cr_disk_has_put_off(node->disk)) cr_disk_kick(node->disk);
     cr_executor_hurry(node->executor);
-    if (node->history_is_behind) cr_history_wake(node->history);
-    node->history_is_behind = false;
+    if (node->index_is_behind) cr_index_wake(node->index);
+    node->index_is_behind = false;
     if (is_status_due(node)) {
         cr_recorder_flush(node->recorder);
         cr_node_look_up_peers(node);

@@ -137,8 +137,8 @@ struct cr_node {
     struct cr_guard_record guard_record; /* as read at the start */
     struct cr_log *log;
     struct cr_state_db *db;
-    struct cr_history *history; /* NULL: storage.index = none */
-    struct cr_history_builder *history_builder;
+    struct cr_index *index; /* NULL: storage.index = none */
+    struct cr_index_builder *index_builder;
     struct cr_state_reader *reader;
     struct cr_ledger_head recovered_head;
     struct cr_log_source log_source;
@@ -165,9 +165,9 @@ struct cr_node {
     size_t core_bytes;
     struct cr_recorder *recorder; /* NULL: off */
     struct cr_node_decoded decoded;
-    uint32_t last_round; /* that the stored transactions need to be committed; 0: there are none */
-    uint64_t chores_us;  /* when the work is due that nobody waits for */
-    bool history_is_behind; /* its builder has not been told of the last execution */
+    uint32_t last_round;  /* that the stored transactions need to be committed; 0: there are none */
+    uint64_t chores_us;   /* when the work is due that nobody waits for */
+    bool index_is_behind; /* its builder has not been told of the last execution */
 
     int wake_fd, signal_fd;
     uint64_t now_us;                          /* of this turn of the loop */

@@ -117,16 +117,16 @@ static void report_map_bytes(const struct cr_config *config)
               "key=storage.map_bytes text=\"the state has no maximum size; remove this key\"");
 }
 
-static enum cr_err open_history(struct cr_node *node, struct cr_store_failure *failure)
+static enum cr_err open_index(struct cr_node *node, struct cr_store_failure *failure)
 {
-    const struct cr_history_options options = {.io = &cr_files_system,
-                                               .memory_bytes = 64 * 1024 * 1024};
+    const struct cr_index_options options = {.io = &cr_files_system,
+                                             .memory_bytes = 64 * 1024 * 1024};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/index", node->config->data);
     if (!node->config->storage_index || node->phase == CR_PHASE_STATE_SYNC)
-        return cr_history_delete(options.io, path, failure);
-    return cr_history_open(path, &node->genesis->id, &options, node->recovered_head.index,
-                           &node->history, failure);
+        return cr_index_delete(options.io, path, failure);
+    return cr_index_open(path, &node->genesis->id, &options, node->recovered_head.index,
+                         &node->index, failure);
 }
 
 static int open_storage(struct cr_node *node)
@@ -164,7 +164,7 @@ static int open_storage(struct cr_node *node)
     if (cr_state_reader_open(node->db, &node->reader) != CR_OK ||
         cr_state_reader_open(node->db, &node->submit_reader) != CR_OK)
         return cr_node_refuse(CR_EXIT_IO, "storage", "cannot read the state database");
-    if (open_history(node, &failure) != CR_OK) return cr_node_refuse_store(&failure);
+    if (open_index(node, &failure) != CR_OK) return cr_node_refuse_store(&failure);
     char vote_path[sizeof path];
     snprintf(vote_path, sizeof vote_path, "%s/epoch", node->config->keys);
     snprintf(path, sizeof path, "%s/epochs", node->config->data);
@@ -258,7 +258,7 @@ static int recover(struct cr_node *node)
               "commit=%" PRIu64 " replayed=%" PRIu64 " log_records=%" PRIu64 " took_ms=%" PRIu64,
               cr_executor_head(node->executor)->index, node->replayed,
               cr_log_end(node->log).sequence - 1, (cr_now_us() - start_us) / 1000);
-    if (node->history) cr_history_wake(node->history);
+    if (node->index) cr_index_wake(node->index);
     return CR_EXIT_OK;
 }
 
@@ -278,10 +278,9 @@ static int open_threads(struct cr_node *node)
         .genesis = node->genesis, .db = node->db, .epochs = node->epochs};
     node->log_server = cr_log_server_start(node->log, &state, node->wake_fd);
     node->pruner = cr_pruner_start(node->log, node->db, node->epochs);
-    if (node->history)
-        node->history_builder = cr_history_builder_start(node->history, node->log, node->db);
+    if (node->index) node->index_builder = cr_index_builder_start(node->index, node->log, node->db);
     if (node->verify && node->signer && node->scrubber && node->disk && node->log_server &&
-        node->pruner && (node->history_builder || !node->history))
+        node->pruner && (node->index_builder || !node->index))
         return CR_EXIT_OK;
     return cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start the threads of the node");
 }
@@ -354,8 +353,8 @@ void cr_node_close(struct cr_node *node)
     cr_pruner_stop(node->pruner);
     cr_epochs_close(node->epochs);
     cr_executor_free(node->executor);
-    cr_history_builder_stop(node->history_builder);
-    cr_history_close(node->history);
+    cr_index_builder_stop(node->index_builder);
+    cr_index_close(node->index);
     cr_keycache_free(node->keycache);
     cr_mempool_free(node->mempool);
     cr_state_reader_close(node->reader);

@@ -25,13 +25,13 @@ static char answer[16384]; /* with ' in place of " */
 
 static void start(void)
 {
-    const struct cr_history_options options = {.io = &cr_files_system, .memory_bytes = 1 << 20};
+    const struct cr_index_options options = {.io = &cr_files_system, .memory_bytes = 1 << 20};
     struct cr_api_config config = {.listen = "127.0.0.1:0", .connections_max = 16, .version = ""};
     socklen_t bytes = sizeof address;
-    assert_int_equal(cr_history_open(path_of("index").text, &world->genesis.id, &options,
-                                     world_head(world)->index, &node.history, &failure),
+    assert_int_equal(cr_index_open(path_of("index").text, &world->genesis.id, &options,
+                                   world_head(world)->index, &node.index, &failure),
                      CR_OK);
-    node.history_builder = cr_history_builder_start(node.history, node.log, node.db);
+    node.index_builder = cr_index_builder_start(node.index, node.log, node.db);
     cr_node_backend(&node, &config.backend);
     assert_int_equal(cr_api_open(&config, &node.api, &failure), CR_OK);
     const int fd = cr_server_socket(node.api->server);
@@ -41,9 +41,9 @@ static void start(void)
 static void stop(void)
 {
     cr_api_close(node.api);
-    cr_history_builder_stop(node.history_builder);
-    cr_history_close(node.history);
-    node.history = NULL;
+    cr_index_builder_stop(node.index_builder);
+    cr_index_close(node.index);
+    node.index = NULL;
 }
 
 static void on_result(void *context, const struct cr_ledger_tx_result *result)
@@ -143,7 +143,7 @@ static void execute(void)
     pthread_mutex_lock(&node.status_lock);
     node.figures.status.executed_index = world_head(world)->index;
     pthread_mutex_unlock(&node.status_lock);
-    if (node.history && !is_silent) cr_history_wake(node.history);
+    if (node.index && !is_silent) cr_index_wake(node.index);
 }
 
 /* NULL deletes the record. */
@@ -158,10 +158,10 @@ static void write_record(const char *key, const char *value)
 
 static void wait_for_index(void)
 {
-    struct cr_history_stats stats = {0};
+    struct cr_index_stats stats = {0};
     for (uint32_t i = 0; i < 30000 && stats.newest < world_head(world)->index; i++) {
         usleep(1000);
-        cr_history_stats(node.history, &stats);
+        cr_index_stats(node.index, &stats);
     }
     assert_int_equal(stats.newest, world_head(world)->index);
 }
@@ -177,7 +177,7 @@ static struct cr_log_floor next_floor(void)
 static void prune(void)
 {
     const struct cr_log_floor floor = next_floor();
-    if (node.history) wait_for_index();
+    if (node.index) wait_for_index();
     assert_int_equal(cr_log_prune(node.log, &floor, &failure), CR_OK);
     skipping = false;
 }

@@ -3,7 +3,8 @@ find_package(Threads REQUIRED)
 cr_layer(store
     SOURCES batch.c epochs.c files.c memory_disk.c
         backup/backup.c backup/backup_create.c
-        history/commit_walk.c history/history.c history/history_builder.c
+        history/commit_walk.c
+        index/index.c index/index_builder.c
         keys/guard.c keys/key_folder.c
         log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
         rows/memtable.c rows/rows.c rows/run.c
@@ -13,7 +14,7 @@ cr_layer(store
         state/state_scan.c state/state_space.c state/state_writer.c
     TESTS epochs_test.c memory_disk_test.c protocol_change_test.c
         backup/backup_test.c
-        history/history_given_test.c history/history_test.c
+        index/index_given_test.c index/index_test.c
         keys/guard_test.c keys/key_folder_test.c
         log/log_test.c log/log_write_test.c log/survey_test.c
         rows/rows_test.c

@@ -8,7 +8,7 @@
 
 #include "ledger/summary.h"
 #include "store/backup/backup.h"
-#include "store/history/history.h"
+#include "store/index/index.h"
 #include "store/state/snapshot.h"
 #include "store/state/state_internal.h"
 #include "wire/commit_record.h"
@@ -307,23 +307,23 @@ static void expect_payment(uint64_t commit)
 /* Makes a new index and looks for the record. CR_ERR_BUSY: no index within `tries` milliseconds. */
 static enum cr_err find_record(uint32_t tries, struct cr_version *out)
 {
-    const struct cr_history_options options = {.io = &cr_files_system, .memory_bytes = 1 << 20};
-    struct cr_history *history;
-    struct cr_history_search *search = NULL;
+    const struct cr_index_options options = {.io = &cr_files_system, .memory_bytes = 1 << 20};
+    struct cr_index *index;
+    struct cr_index_search *search = NULL;
     enum cr_err err = CR_ERR_BUSY;
-    assert_int_equal(cr_history_open(data_path("index").text, &world->genesis.id, &options, 0,
-                                     &history, &failure),
-                     CR_OK);
-    struct cr_history_builder *builder = cr_history_builder_start(history, node.log, node.db);
+    assert_int_equal(
+        cr_index_open(data_path("index").text, &world->genesis.id, &options, 0, &index, &failure),
+        CR_OK);
+    struct cr_index_builder *builder = cr_index_builder_start(index, node.log, node.db);
     for (; err == CR_ERR_BUSY && tries > 0; tries--) {
         usleep(1000);
-        err = cr_history_begin(history, node.head.index, &search);
+        err = cr_index_begin(index, node.head.index, &search);
     }
     if (err == CR_OK)
-        err = cr_history_version(search, (const uint8_t *)"paid", 4, node.head.index, out);
-    cr_history_end(search);
-    cr_history_builder_stop(builder);
-    cr_history_close(history);
+        err = cr_index_version(search, (const uint8_t *)"paid", 4, node.head.index, out);
+    cr_index_end(search);
+    cr_index_builder_stop(builder);
+    cr_index_close(index);
     return err;
 }
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "api/api.h"
-#include "store/history/history_internal.h"
+#include "store/index/index_internal.h"
 #include "store/memory_disk.h"
 #include "store/state/state_internal.h"
 
@@ -44,7 +44,7 @@ static struct cr_api_backend make_backend(void)
     const struct cr_files *io = cr_memory_disk_files(cr_memory_disk_new());
     const struct cr_state_options state = {
         .io = io, .file_bytes = 65536, .rows_bytes = 65536, .saved_bytes = 65536};
-    const struct cr_history_options index = {.io = io, .memory_bytes = 65536};
+    const struct cr_index_options index = {.io = io, .memory_bytes = 65536};
     struct cr_store_failure failure;
     struct cr_ledger_head head;
     bool rebuilt;
@@ -54,9 +54,8 @@ static struct cr_api_backend make_backend(void)
     head.epoch.number = CR_GENESIS_EPOCH;
     CR_ASSERT(cr_state_db_begin(backend.state, &failure) == CR_OK);
     CR_ASSERT(cr_state_db_end(backend.state, &head, &failure) == CR_OK);
-    CR_ASSERT(cr_history_open("index", &genesis.id, &index, 0, &backend.history, &failure) ==
-              CR_OK);
-    CR_ASSERT(cr_history_put_commit(backend.history, NEWEST));
+    CR_ASSERT(cr_index_open("index", &genesis.id, &index, 0, &backend.index, &failure) == CR_OK);
+    CR_ASSERT(cr_index_put_commit(backend.index, NEWEST));
     return backend;
 }
 

@@ -31,8 +31,8 @@ static enum cr_served answer_txs(struct cr_search *search, const struct cr_hash 
         const bool first = tx.position == 0; /* first in its commit */
         if (first && tx.commit == 0) err = CR_ERR_NOT_FOUND;
         if (err == CR_OK)
-            err = cr_history_account_tx(search->history, account, tx.commit - first,
-                                        first ? CR_POSITION_MAX : tx.position - 1, &tx);
+            err = cr_index_account_tx(search->index, account, tx.commit - first,
+                                      first ? CR_POSITION_MAX : tx.position - 1, &tx);
         if (err == CR_OK && tx.commit <= search->floor) err = CR_ERR_NOT_FOUND;
         if (err != CR_OK) break;
         more = cr_search_add(search, list,

@@ -64,7 +64,7 @@ static enum cr_served answer_versions(struct cr_search *search, const uint8_t *k
     bool more = true;
     enum cr_err err = CR_OK;
     for (uint64_t i = 0; more && i < limit && version.commit > 0; i++) {
-        err = cr_history_version(search->history, key, key_bytes, version.commit - 1, &version);
+        err = cr_index_version(search->index, key, key_bytes, version.commit - 1, &version);
         if (err != CR_OK) break;
         json_t *item = version_json(search, &version);
         if (!item && version.commit <= search->floor) {

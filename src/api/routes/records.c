@@ -12,7 +12,7 @@
  * so that all pages show the same state. */
 struct list {
     uint64_t commit;
-    struct cr_history_key key, prefix; /* the next key; what all keys begin with */
+    struct cr_index_key key, prefix; /* the next key; what all keys begin with */
     bool has_owner;
     struct cr_hash owner;
 };
@@ -34,7 +34,7 @@ static json_t *cursor_json(const struct list *list)
     return json_string(text);
 }
 
-static bool take_key(const char **text, size_t *count, size_t most, struct cr_history_key *out)
+static bool take_key(const char **text, size_t *count, size_t most, struct cr_index_key *out)
 {
     const char *part;
     size_t part_count;
@@ -84,7 +84,7 @@ static bool read_list(struct cr_request *request, struct list *out, uint64_t *li
 }
 
 /* NULL: the version is pruned, or the log cannot be read there. */
-static json_t *record_json(struct cr_search *search, const struct cr_history_key *key,
+static json_t *record_json(struct cr_search *search, const struct cr_index_key *key,
                            const struct cr_version *version)
 {
     const uint32_t count = key->count;
@@ -118,8 +118,8 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
     while (more && json_array_size(records) < limit) {
         struct cr_version version;
         const enum cr_err err =
-            cr_history_next_record(search->history, list->has_owner ? &list->owner : NULL,
-                                   &list->key, list->commit, &version);
+            cr_index_next_record(search->index, list->has_owner ? &list->owner : NULL, &list->key,
+                                 list->commit, &version);
         if (err != CR_OK) return err;
         if (!has_prefix(list)) return CR_ERR_NOT_FOUND;
         more = !cr_search_is_late(search);
@@ -135,7 +135,7 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
             if (!item) return CR_ERR_UNAVAILABLE;
             more = cr_search_add(search, records, item);
         }
-        cr_history_key_succeed(&list->key);
+        cr_index_key_succeed(&list->key);
     }
     return CR_OK;
 }
@@ -177,14 +177,14 @@ enum cr_served cr_serve_list(struct cr_request *request)
 
 /* ---- GET /v1/state/{key}?at=N ---- */
 
-static enum cr_served answer_record(struct cr_search *search, const struct cr_history_key *key,
+static enum cr_served answer_record(struct cr_search *search, const struct cr_index_key *key,
                                     uint64_t commit)
 {
     struct cr_version version = {0};
     if (commit > search->newest) return cr_search_too_early(search, commit);
     if (commit < search->floor) return cr_answer_pruned(search->request, search->floor + 1);
     const enum cr_err err =
-        cr_history_version(search->history, key->bytes, key->count, commit, &version);
+        cr_index_version(search->index, key->bytes, key->count, commit, &version);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) return CR_NOT_SERVED;
     if (err == CR_ERR_NOT_FOUND && commit < search->complete_from)
         return cr_answer_pruned(search->request, search->complete_from + 1);
@@ -202,7 +202,7 @@ static enum cr_served answer_record(struct cr_search *search, const struct cr_hi
 enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key,
                                   uint32_t key_bytes, uint64_t commit)
 {
-    struct cr_history_key copy = {.count = key_bytes};
+    struct cr_index_key copy = {.count = key_bytes};
     enum cr_served result;
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;

@@ -59,9 +59,9 @@ static const char *problem_name(const struct cr_scrape *s, uint32_t at)
     return s->api.refusals[at].label;
 }
 
-static bool has_history(const struct cr_scrape *s)
+static bool has_index(const struct cr_scrape *s)
 {
-    return s->has_history;
+    return s->has_index;
 }
 
 /* clang-format off */
@@ -213,7 +213,7 @@ const struct cr_metric cr_metrics[] = {
     {"creto_first_commit", "Oldest commit that the log contains.", ONE(first_commit)},
     {"creto_searchable_index",
      "Last commit that history and lists contain; only with storage.index.",
-     ONE(history.newest), .exists = has_history},
+     ONE(index.newest), .exists = has_index},
     {"creto_checkpoint_index", "Last checkpoint of the state.", ONE(node.status.checkpoint_index)},
     {"creto_checkpoint_seconds", "Time to hash the state for the last checkpoint.",
      ONE(node.executor.checkpoint_us), .decimals = 6},

@@ -22,8 +22,8 @@ static void gather(struct cr_node *node, struct cr_scrape *s)
     cr_mempool_delays(node->mempool, &s->delays);
     cr_log_stats(node->log, &s->log);
     cr_disk_stats(node->disk, &s->disk);
-    s->has_history = node->history != NULL;
-    if (s->has_history) cr_history_stats(node->history, &s->history);
+    s->has_index = node->index != NULL;
+    if (s->has_index) cr_index_stats(node->index, &s->index);
     cr_verify_stats(node->verify, &s->verify);
     cr_keycache_stats(node->keycache, &s->keys);
     cr_verifier_stats(&s->verifier);

@@ -66,7 +66,7 @@ static void series_without_a_subject_are_left_out(void **state)
                       "creto_peer_up{validator=\"c\"} 1\n#"));
     assert_true(shows("counter\ncreto_net_dropped_total{class=\"fetch\",reason=\"down\"} 5\n#"));
     assert_false(shows("creto_searchable_index"));
-    scrape.has_history = true;
+    scrape.has_index = true;
     assert_true(shows("\ncreto_searchable_index 0\n"));
 }
 

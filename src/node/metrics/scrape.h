@@ -8,7 +8,7 @@
 #include "node/metrics/figures.h"
 #include "node/pipeline/disk.h"
 #include "node/pipeline/mempool.h"
-#include "store/history/history.h"
+#include "store/index/index.h"
 #include "verify/keycache.h"
 #include "verify/verify.h"
 
@@ -20,12 +20,12 @@ struct cr_scrape {
     struct cr_mempool_delays delays;
     struct cr_log_stats log;
     struct cr_disk_stats disk;
-    struct cr_history_stats history;
+    struct cr_index_stats index;
     struct cr_verify_stats verify;
     struct cr_keycache_stats keys;
     struct cr_verifier_stats verifier;
     uint64_t first_commit, lines_dropped, quota_refused, sign_failures;
-    bool has_history;
+    bool has_index;
     char path[CR_PATH_BYTES_MAX + 16]; /* storage.path, escaped */
     char impl[32], version[32];
 

@@ -74,10 +74,10 @@ void cr_node_watch_space(struct cr_node *node)
     cr_snapshots_poll(node->db);
     prune(node);
     c->state_bytes = cr_state_db_bytes(node->db, &save_bytes);
-    if (node->history) {
-        struct cr_history_stats history;
-        cr_history_stats(node->history, &history);
-        c->state_bytes += history.bytes;
+    if (node->index) {
+        struct cr_index_stats index;
+        cr_index_stats(node->index, &index);
+        c->state_bytes += index.bytes;
     }
     if (statvfs(node->config->data, &disk) != 0 || disk.f_blocks == 0) return;
     c->disk_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;

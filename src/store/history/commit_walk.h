@@ -6,7 +6,7 @@
 #define CR_STORE_HISTORY_COMMIT_WALK_H
 
 #include "ledger/governance/approvals.h"
-#include "store/history/history.h"
+#include "store/index/index.h"
 
 /* Has megabytes of buffers. The caller sets the first four members. */
 struct cr_commit_walk {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history_keys.h: the keys of the rows of the history (docs/spec/rows.md). Only for history.c. */
-#ifndef CR_STORE_HISTORY_HISTORY_KEYS_H
-#define CR_STORE_HISTORY_HISTORY_KEYS_H
+/* index_keys.h: the keys of the rows of the index (docs/spec/rows.md). Only for index.c. */
+#ifndef CR_STORE_INDEX_INDEX_KEYS_H
+#define CR_STORE_INDEX_INDEX_KEYS_H
 
 #include <string.h>
 
-#include "store/history/history_internal.h"
+#include "store/index/index_internal.h"
 
 enum table {
     ROWS_EXTENT = 1, /* one row: the last commit that was added */
@@ -82,7 +82,7 @@ static inline uint64_t read_order(const struct cr_batch_record *row)
 
 /* Decodes the name that add_name wrote at offset `at` of the key. */
 static inline void read_name(const struct cr_batch_record *row, uint32_t at,
-                             struct cr_history_key *out)
+                             struct cr_index_key *out)
 {
     out->count = 0;
     while (at + 2 + ORDER_BYTES <= row->key_bytes && out->count < CR_STATE_KEY_BYTES_MAX) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history_builder.c: the thread that adds commits to the history. Their transactions are in the
+/* index_builder.c: the thread that adds commits to the index. Their transactions are in the
  * log, and the results of these in the state. If the log does not have the next commit, it begins
  * again with the records of the state. */
 #include <fcntl.h>
@@ -11,8 +11,8 @@
 #include "os/clock.h"
 #include "os/report.h"
 #include "os/thread.h"
-#include "store/history/commit_walk.h"
-#include "store/history/history_internal.h"
+#include "store/index/commit_walk.h"
+#include "store/index/index_internal.h"
 
 enum {
     PART_US = 5 * 1000,      /* work between two checks for CPU contention */
@@ -27,8 +27,8 @@ struct use {
     uint64_t worked, waited; /* time running; time waiting for a processor */
 };
 
-struct cr_history_builder {
-    struct cr_history *history;
+struct cr_index_builder {
+    struct cr_index *index;
     struct cr_log *log;
     struct cr_state_reader *reader;
     int use_fd;
@@ -59,117 +59,117 @@ static enum cr_err add_tx(struct cr_commit_walk *walk, const struct cr_tx *tx,
                                                .authentic = true,
                                                .ops_count = row->ops_count,
                                                .ops = row->ops};
-    return cr_history_put_tx(walk->context, &result, place) ? CR_OK : CR_ERR_FULL;
+    return cr_index_put_tx(walk->context, &result, place) ? CR_OK : CR_ERR_FULL;
 }
 
-static enum cr_err add_commit(struct cr_history_builder *b, uint64_t index)
+static enum cr_err add_commit(struct cr_index_builder *b, uint64_t commit)
 {
     b->walk.log = b->log;
     b->walk.reader = b->reader;
     b->walk.visit = add_tx;
-    b->walk.context = b->history;
-    return cr_commit_walk(&b->walk, index);
+    b->walk.context = b->index;
+    return cr_commit_walk(&b->walk, commit);
 }
 
 /* ---- records whose commits are not in the log ---- */
 
 static void add_entry(void *context, const struct cr_hash *key, const struct cr_state_value *value)
 {
-    struct cr_history_builder *b = context;
+    struct cr_index_builder *b = context;
     struct cr_entry_record record;
     (void)key;
     if (cr_entry_decode_record(value->bytes, value->count, &record) != CR_OK) return;
-    if (record.version <= b->scan.floor && !cr_history_put_record(b->history, &record))
+    if (record.version <= b->scan.floor && !cr_index_put_record(b->index, &record))
         b->scan.out_of_memory = true;
 }
 
 /* Each call sees a newer state. What was written meanwhile is in the log, and is added later. */
-static enum cr_err add_buckets(struct cr_history_builder *b, uint64_t end_us, uint64_t *newest)
+static enum cr_err add_buckets(struct cr_index_builder *b, uint64_t end_us, uint64_t *newest)
 {
     const struct cr_state *state = cr_state_reader_state(b->reader);
     if (b->executed < b->scan.floor) return CR_ERR_BUSY;
     for (; b->scan.bucket < CR_BUCKETS; b->scan.bucket++) {
         if (cr_now_us() >= end_us) return CR_OK;
-        if (!cr_rows_has_room(b->history->rows)) return CR_ERR_BUSY;
+        if (!cr_rows_has_room(b->index->rows)) return CR_ERR_BUSY;
         state->scan(state->context, b->scan.bucket, add_entry, b);
         if (b->scan.out_of_memory) return CR_ERR_FULL;
     }
-    cr_thread_lock(&b->history->thread);
-    b->history->complete_from = b->executed;
-    cr_thread_unlock(&b->history->thread);
+    cr_thread_lock(&b->index->thread);
+    b->index->complete_from = b->executed;
+    cr_thread_unlock(&b->index->thread);
     *newest = b->scan.floor;
     b->scan.floor = 0;
     return CR_OK;
 }
 
 /* Lets old rows go. If commits are missing, all rows go: their records may have been deleted. */
-static enum cr_err follow_floor(struct cr_history_builder *b)
+static enum cr_err follow_floor(struct cr_index_builder *b)
 {
     struct cr_store_failure failure;
     const uint64_t floor = cr_log_floor(b->log).commit;
-    if (b->history->newest >= floor) {
-        cr_rows_prune(b->history->rows, floor);
+    if (b->index->newest >= floor) {
+        cr_rows_prune(b->index->rows, floor);
         return CR_OK;
     }
     if (b->scan.floor == floor) return CR_OK;
     b->scan.floor = floor;
     b->scan.bucket = 0;
     b->scan.out_of_memory = false;
-    cr_history_condemn(b->history);
-    return cr_history_reopen(b->history, &failure);
+    cr_index_condemn(b->index);
+    return cr_index_reopen(b->index, &failure);
 }
 
 /* ---- the thread ---- */
 
-static enum cr_err add_commits(struct cr_history_builder *b, uint64_t end_us, uint64_t *newest)
+static enum cr_err add_commits(struct cr_index_builder *b, uint64_t end_us, uint64_t *newest)
 {
     enum cr_err err = CR_OK;
     while (err == CR_OK && *newest < b->executed && cr_now_us() < end_us) {
-        err = cr_rows_has_room(b->history->rows) ? add_commit(b, *newest + 1) : CR_ERR_BUSY;
+        err = cr_rows_has_room(b->index->rows) ? add_commit(b, *newest + 1) : CR_ERR_BUSY;
         *newest += err == CR_OK;
     }
-    if (cr_log_floor(b->log).commit <= b->history->newest) return err;
-    *newest = b->history->newest; /* they were pruned meanwhile, so results may have been missing */
+    if (cr_log_floor(b->log).commit <= b->index->newest) return err;
+    *newest = b->index->newest; /* they were pruned meanwhile, so results may have been missing */
     return CR_OK;
 }
 
 /* Adds rows for a while. */
-static enum cr_err add_some(struct cr_history_builder *b)
+static enum cr_err add_some(struct cr_index_builder *b)
 {
-    struct cr_history *history = b->history;
+    struct cr_index *index = b->index;
     const uint64_t end_us = cr_now_us() + PART_US;
     struct cr_store_failure failure;
     struct cr_ledger_head head;
-    if (history->rows == NULL) return CR_ERR_IO;
-    enum cr_err err = cr_rows_failure(history->rows, &failure);
-    if (err == CR_ERR_CORRUPT) cr_history_condemn(history);
+    if (index->rows == NULL) return CR_ERR_IO;
+    enum cr_err err = cr_rows_failure(index->rows, &failure);
+    if (err == CR_ERR_CORRUPT) cr_index_condemn(index);
     if (err == CR_OK) err = follow_floor(b);
     if (err == CR_OK) err = cr_state_reader_begin(b->reader);
     if (err != CR_OK) return err;
-    uint64_t newest = history->newest; /* only this thread changes it */
+    uint64_t newest = index->newest; /* only this thread changes it */
     if (cr_state_reader_head(b->reader, &head)) b->executed = head.index;
     err = b->scan.floor > 0 ? add_buckets(b, end_us, &newest) : add_commits(b, end_us, &newest);
     const enum cr_err read = cr_state_reader_end(b->reader);
     if (read != CR_OK) return read;
-    if (newest > history->newest && !cr_history_put_commit(history, newest)) return CR_ERR_FULL;
+    if (newest > index->newest && !cr_index_put_commit(index, newest)) return CR_ERR_FULL;
     return err;
 }
 
-static bool is_wanted(const struct cr_history *history)
+static bool is_wanted(const struct cr_index *index)
 {
-    return cr_now_us() < history->asked_us + WANTED_US;
+    return cr_now_us() < index->asked_us + WANTED_US;
 }
 
 /* Waits, but not when the node ends or rows are damaged. With the lock. */
-static void pause_for(struct cr_history *history, uint64_t us, bool unless_wanted)
+static void pause_for(struct cr_index *index, uint64_t us, bool unless_wanted)
 {
     const uint64_t end_us = cr_now_us() + us;
-    while (!history->thread.stopping && !history->damaged && cr_now_us() < end_us &&
-           !(unless_wanted && is_wanted(history)))
-        (void)cr_thread_wait_until(&history->thread, end_us);
+    while (!index->thread.stopping && !index->damaged && cr_now_us() < end_us &&
+           !(unless_wanted && is_wanted(index)))
+        (void)cr_thread_wait_until(&index->thread, end_us);
 }
 
-static struct use read_use(const struct cr_history_builder *b)
+static struct use read_use(const struct cr_index_builder *b)
 {
     char text[64] = "", *behind = text;
     (void)!pread(b->use_fd, text, sizeof text - 1, 0); /* on failure both stay 0 */
@@ -179,18 +179,18 @@ static struct use read_use(const struct cr_history_builder *b)
 
 /* Payments come first: under CPU contention this thread uses only 0.5 % of a processor,
  * unless a search is waiting for it. With the lock. */
-static void make_way(struct cr_history_builder *b)
+static void make_way(struct cr_index_builder *b)
 {
     const struct use use = read_use(b);
     const uint64_t worked = use.worked - b->use.worked, waited = use.waited - b->use.waited;
     if (worked < PART_US * UINT64_C(1000)) return;
     b->use = use;
-    if (waited > worked / 4) pause_for(b->history, RESTS * worked / 1000, true);
+    if (waited > worked / 4) pause_for(b->index, RESTS * worked / 1000, true);
 }
 
-static void report_progress(struct cr_history_builder *b)
+static void report_progress(struct cr_index_builder *b)
 {
-    const uint64_t now_us = cr_now_us(), newest = b->history->newest;
+    const uint64_t now_us = cr_now_us(), newest = b->index->newest;
     if (newest < b->executed && now_us < b->told_us + PROGRESS_US) return;
     b->told_us = now_us;
     if (newest == b->executed) return;
@@ -199,76 +199,76 @@ static void report_progress(struct cr_history_builder *b)
 }
 
 /* With the lock. */
-static void recover(struct cr_history_builder *b, enum cr_err err)
+static void recover(struct cr_index_builder *b, enum cr_err err)
 {
-    struct cr_history *history = b->history;
+    struct cr_index *index = b->index;
     struct cr_store_failure failure;
-    if (history->damaged) {
+    if (index->damaged) {
         cr_report(CR_LOG_LEVEL_WARN, "store", "index-rebuilt",
                   "text=\"the index of storage.index is damaged; it is made again from the log\"");
     } else if (!b->failed) {
         b->failed = true;
         cr_report(CR_LOG_LEVEL_ERROR, "store", "index-incomplete",
-                  "commit=%" PRIu64 " text=\"%s; history and lists of records are not available\"",
-                  history->newest + 1, cr_err_text(err));
+                  "commit=%" PRIu64 " text=\"%s; index and lists of records are not available\"",
+                  index->newest + 1, cr_err_text(err));
     }
     b->scan.floor = 0; /* its rows are lost */
-    pause_for(history, RETRY_US, false);
-    if (history->thread.stopping) return;
-    cr_thread_unlock(&history->thread);
-    (void)!cr_history_reopen(history, &failure); /* the next turn finds the same error */
-    cr_thread_lock(&history->thread);
+    pause_for(index, RETRY_US, false);
+    if (index->thread.stopping) return;
+    cr_thread_unlock(&index->thread);
+    (void)!cr_index_reopen(index, &failure); /* the next turn finds the same error */
+    cr_thread_lock(&index->thread);
 }
 
 static void *work(void *context)
 {
-    struct cr_history_builder *b = context;
-    struct cr_history *history = b->history;
+    struct cr_index_builder *b = context;
+    struct cr_index *index = b->index;
     b->use_fd = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
     b->told_us = cr_now_us();
-    cr_thread_lock(&history->thread);
-    while (!history->thread.stopping) {
-        while (!history->executed && history->newest == b->executed && !history->thread.stopping &&
-               !history->damaged)
-            cr_thread_wait(&history->thread);
-        history->executed = false;
-        cr_thread_unlock(&history->thread);
+    cr_thread_lock(&index->thread);
+    while (!index->thread.stopping) {
+        while (!index->executed && index->newest == b->executed && !index->thread.stopping &&
+               !index->damaged)
+            cr_thread_wait(&index->thread);
+        index->executed = false;
+        cr_thread_unlock(&index->thread);
         const enum cr_err err = add_some(b);
         report_progress(b);
-        cr_thread_lock(&history->thread);
+        cr_thread_lock(&index->thread);
         if (err == CR_ERR_BUSY)
-            pause_for(history, PART_US, false); /* files are being written */
-        else if (err != CR_OK || history->damaged)
+            pause_for(index, PART_US, false); /* files are being written */
+        else if (err != CR_OK || index->damaged)
             recover(b, err);
         else
             make_way(b);
         b->failed = b->failed && err != CR_OK;
     }
-    cr_thread_unlock(&history->thread);
+    cr_thread_unlock(&index->thread);
     if (b->use_fd >= 0) close(b->use_fd);
     return NULL;
 }
 
-struct cr_history_builder *cr_history_builder_start(struct cr_history *history, struct cr_log *log,
-                                                    struct cr_state_db *db)
+struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct cr_log *log,
+                                                struct cr_state_db *db)
 {
-    struct cr_history_builder *b = calloc(1, sizeof *b);
+    struct cr_index_builder *b = calloc(1, sizeof *b);
     if (b == NULL) return NULL;
-    b->history = history;
+    b->index = index;
     b->log = log;
-    history->executed = true;
+    index->executed = true;
     if (cr_state_reader_open(db, &b->reader) == CR_OK &&
-        cr_thread_start(&history->thread, "cr-index", work, b))
+        cr_thread_start(&index->thread, "cr-index", work, b))
         return b;
     cr_state_reader_close(b->reader);
     free(b);
     return NULL;
 }
 
-void cr_history_builder_stop(struct cr_history_builder *b)
+void cr_index_builder_stop(struct cr_index_builder *b)
 {
     if (b == NULL) return;
-    cr_thread_stop(&b->history->thread);
+    cr_thread_stop(&b->index->thread);
     cr_state_reader_close(b->reader);
     free(b);
 }

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history_internal.h: the history, for the thread that adds commits to it. Internal to store/. */
-#ifndef CR_STORE_HISTORY_HISTORY_INTERNAL_H
-#define CR_STORE_HISTORY_HISTORY_INTERNAL_H
+/* index_internal.h: the index, for the thread that adds commits to it. Internal to store/. */
+#ifndef CR_STORE_INDEX_INDEX_INTERNAL_H
+#define CR_STORE_INDEX_INDEX_INTERNAL_H
 
 #include "ledger/entry.h"
 #include "os/thread.h"
-#include "store/history/history.h"
+#include "store/index/index.h"
 #include "store/rows/rows.h"
 
-struct cr_history {
-    struct cr_history_options options;
+struct cr_index {
+    struct cr_index_options options;
     struct cr_hash genesis_id;
     char *path;
 
     struct cr_thread thread; /* of the builder; its lock protects the members below */
     struct cr_rows *rows;    /* NULL: they could not be opened again */
     uint64_t newest;         /* the last commit that was added */
-    uint64_t complete_from;  /* cr_history_complete_from */
+    uint64_t complete_from;  /* cr_index_complete_from */
     uint32_t searches;
     bool damaged;         /* a search has found damage */
     bool executed;        /* for the builder: there may be new commits */
@@ -25,21 +25,19 @@ struct cr_history {
 };
 
 /* Adds a transaction whose operations were executed. One thread only. False: out of memory. */
-CR_MUST_CHECK bool cr_history_put_tx(struct cr_history *history,
-                                     const struct cr_ledger_tx_result *result,
-                                     const struct cr_tx_place *place);
+CR_MUST_CHECK bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *result,
+                                   const struct cr_tx_place *place);
 /* A record of the state whose version is not in the log. */
-CR_MUST_CHECK bool cr_history_put_record(struct cr_history *history,
-                                         const struct cr_entry_record *record);
+CR_MUST_CHECK bool cr_index_put_record(struct cr_index *index,
+                                       const struct cr_entry_record *record);
 /* All transactions of this commit were put. The next one is commit + 1. */
-CR_MUST_CHECK bool cr_history_put_commit(struct cr_history *history, uint64_t commit);
+CR_MUST_CHECK bool cr_index_put_commit(struct cr_index *index, uint64_t commit);
 
 /* After an error: begins again with what is on the disk, or with nothing if that is damaged. Waits
  * for all searches. */
-CR_MUST_CHECK enum cr_err cr_history_reopen(struct cr_history *history,
-                                            struct cr_store_failure *failure);
+CR_MUST_CHECK enum cr_err cr_index_reopen(struct cr_index *index, struct cr_store_failure *failure);
 
 /* Marks the rows as damaged, so that they are rebuilt. */
-void cr_history_condemn(struct cr_history *history);
+void cr_index_condemn(struct cr_index *index);
 
 #endif

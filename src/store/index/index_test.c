@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Compares history searches with a plain list of all writes. A commit's writes depend only on its
- * number, so the history of a killed process can be checked too. */
+/* Compares index searches with a plain list of all writes. A commit's writes depend only on its
+ * number, so the index of a killed process can be checked too. */
 #include "store/disk_testing.h"
 
 #include <signal.h>
 #include <sys/wait.h>
 
-#include "store/history/history_internal.h"
+#include "store/index/index_internal.h"
 
 enum { KEYS = 64, OWNERS = 3, COMMITS = 500, OPS = 6, SIGNED_HEAD_BYTES = 74 };
 
@@ -15,24 +15,24 @@ static struct cr_store_failure failure;
 static uint64_t newest; /* commit */
 
 /* Rows become files often, so that these are merged often. */
-static struct cr_history *open_in(const struct cr_files *files, const char *path, uint64_t executed)
+static struct cr_index *open_in(const struct cr_files *files, const char *path, uint64_t executed)
 {
-    const struct cr_history_options options = {.io = files, .memory_bytes = 8 * 1024};
-    struct cr_history *history = NULL;
-    const enum cr_err err = cr_history_open(path, &genesis, &options, executed, &history, &failure);
+    const struct cr_index_options options = {.io = files, .memory_bytes = 8 * 1024};
+    struct cr_index *index = NULL;
+    const enum cr_err err = cr_index_open(path, &genesis, &options, executed, &index, &failure);
     if (err != CR_OK) printf("%s\n", failure.text);
     assert_int_equal(err, CR_OK);
-    newest = history->newest;
-    return history;
+    newest = index->newest;
+    return index;
 }
 
 /* ---- what a commit writes: one transaction ---- */
 
 /* Keys that are prefixes of others or end in zero bytes; half differ only after 200 bytes. */
-static struct cr_history_key key_of(uint32_t number)
+static struct cr_index_key key_of(uint32_t number)
 {
     static const uint8_t alphabet[] = {0, 1, 'a', 0xff};
-    struct cr_history_key key = {.count = 0};
+    struct cr_index_key key = {.count = 0};
     if (number % 2 == 1) {
         memset(key.bytes, 'k', 200);
         key.count = 200;
@@ -64,7 +64,7 @@ static uint32_t writes_of(uint64_t commit, uint32_t *owner, struct write out[OPS
     return count;
 }
 
-static void put_commit(struct cr_history *history, uint64_t commit)
+static void put_commit(struct cr_index *index, uint64_t commit)
 {
     static const uint8_t results[OPS];
     static uint8_t bytes[OPS * 512];
@@ -75,7 +75,7 @@ static void put_commit(struct cr_history *history, uint64_t commit)
     struct cr_tx tx = {.account = owner_of(owner)};
     cr_tx_begin(&builder, bytes, sizeof bytes, &tx);
     for (uint32_t i = 0; i < count; i++) {
-        const struct cr_history_key key = key_of(writes[i].key);
+        const struct cr_index_key key = key_of(writes[i].key);
         const struct cr_op op = {.type = writes[i].deletes ? CR_OP_DELETE : CR_OP_PUT,
                                  .key = key.bytes,
                                  .key_bytes = key.count};
@@ -91,8 +91,8 @@ static void put_commit(struct cr_history *history, uint64_t commit)
                                                .ops_count = count,
                                                .ops = results};
     const struct cr_tx_place place = {.vertex = {.sequence = commit + 7}, .number = 9};
-    assert_true(cr_history_put_tx(history, &result, &place));
-    assert_true(cr_history_put_commit(history, commit));
+    assert_true(cr_index_put_tx(index, &result, &place));
+    assert_true(cr_index_put_commit(index, commit));
     newest = commit;
 }
 
@@ -120,8 +120,8 @@ static struct found newest_write(uint32_t key, uint32_t owner, uint64_t commit)
 
 static int compare_keys(const void *a, const void *b)
 {
-    const struct cr_history_key first = key_of(*(const uint32_t *)a);
-    const struct cr_history_key second = key_of(*(const uint32_t *)b);
+    const struct cr_index_key first = key_of(*(const uint32_t *)a);
+    const struct cr_index_key second = key_of(*(const uint32_t *)b);
     return cr_row_compare(first.bytes, first.count, second.bytes, second.count);
 }
 
@@ -136,42 +136,42 @@ static void assert_version(const struct cr_version *version, const struct found 
     assert_int_equal(version->deleted, expected->deleted);
 }
 
-static void compare_versions(struct cr_history *history, uint32_t key, uint64_t last)
+static void compare_versions(struct cr_index *index, uint32_t key, uint64_t last)
 {
-    struct cr_history_search *search;
+    struct cr_index_search *search;
     struct cr_version version;
-    const struct cr_history_key name = key_of(key);
-    assert_int_equal(cr_history_begin(history, last, &search), CR_OK);
+    const struct cr_index_key name = key_of(key);
+    assert_int_equal(cr_index_begin(index, last, &search), CR_OK);
     for (;;) {
         const struct found expected = newest_write(key, OWNERS, last);
-        const enum cr_err err = cr_history_version(search, name.bytes, name.count, last, &version);
+        const enum cr_err err = cr_index_version(search, name.bytes, name.count, last, &version);
         assert_int_equal(err, expected.commit > 0 ? CR_OK : CR_ERR_NOT_FOUND);
         if (err != CR_OK) break;
         assert_version(&version, &expected);
         last = version.commit - 1;
     }
-    cr_history_end(search);
+    cr_index_end(search);
 }
 
 /* All keys in order, from a random one on. */
-static void compare_list(struct cr_history *history, uint32_t owner, uint32_t from, uint64_t last)
+static void compare_list(struct cr_index *index, uint32_t owner, uint32_t from, uint64_t last)
 {
     uint32_t sorted[KEYS];
-    struct cr_history_search *search;
+    struct cr_index_search *search;
     struct cr_version version;
     const struct cr_hash account = owner_of(owner);
     for (uint32_t i = 0; i < KEYS; i++)
         sorted[i] = i;
     qsort(sorted, KEYS, sizeof sorted[0], compare_keys);
-    struct cr_history_key key = key_of(sorted[from]);
-    assert_int_equal(cr_history_begin(history, last, &search), CR_OK);
+    struct cr_index_key key = key_of(sorted[from]);
+    assert_int_equal(cr_index_begin(index, last, &search), CR_OK);
     for (uint32_t i = from; i < KEYS; i++) {
         const struct found expected = newest_write(sorted[i], owner, last);
         if (newest_write(sorted[i], owner, newest).commit == 0) continue;
         assert_int_equal(
-            cr_history_next_record(search, owner < OWNERS ? &account : NULL, &key, last, &version),
+            cr_index_next_record(search, owner < OWNERS ? &account : NULL, &key, last, &version),
             CR_OK);
-        const struct cr_history_key name = key_of(sorted[i]);
+        const struct cr_index_key name = key_of(sorted[i]);
         assert_int_equal(key.count, name.count);
         assert_memory_equal(key.bytes, name.bytes, name.count);
         const bool is_lost = newest_write(sorted[i], OWNERS, last).commit != expected.commit;
@@ -179,91 +179,91 @@ static void compare_list(struct cr_history *history, uint32_t owner, uint32_t fr
             assert_version(&version, &expected);
         else
             assert_int_equal(version.commit, 0);
-        cr_history_key_succeed(&key);
+        cr_index_key_succeed(&key);
     }
     assert_int_equal(
-        cr_history_next_record(search, owner < OWNERS ? &account : NULL, &key, last, &version),
+        cr_index_next_record(search, owner < OWNERS ? &account : NULL, &key, last, &version),
         CR_ERR_NOT_FOUND);
-    cr_history_end(search);
+    cr_index_end(search);
 }
 
-static void compare_account(struct cr_history *history, uint32_t owner, uint64_t last)
+static void compare_account(struct cr_index *index, uint32_t owner, uint64_t last)
 {
-    struct cr_history_search *search;
+    struct cr_index_search *search;
     struct cr_account_tx tx = {.commit = last + 1};
     const struct cr_hash account = owner_of(owner);
-    assert_int_equal(cr_history_begin(history, last, &search), CR_OK);
+    assert_int_equal(cr_index_begin(index, last, &search), CR_OK);
     for (uint64_t commit = last; commit > 0; commit--) {
         struct write writes[OPS];
         uint32_t by;
         (void)writes_of(commit, &by, writes);
         if (by != owner) continue;
-        assert_int_equal(cr_history_account_tx(search, &account, tx.commit - 1, 5, &tx), CR_OK);
+        assert_int_equal(cr_index_account_tx(search, &account, tx.commit - 1, 5, &tx), CR_OK);
         assert_int_equal(tx.commit, commit);
         assert_int_equal(tx.position, commit % 3);
     }
-    assert_int_equal(cr_history_account_tx(search, &account, tx.commit - 1, 5, &tx),
+    assert_int_equal(cr_index_account_tx(search, &account, tx.commit - 1, 5, &tx),
                      CR_ERR_NOT_FOUND);
-    cr_history_end(search);
+    cr_index_end(search);
 }
 
-static void compare_some(struct cr_history *history, struct cr_prng *prng, uint32_t times)
+static void compare_some(struct cr_index *index, struct cr_prng *prng, uint32_t times)
 {
     for (; times > 0; times--) {
         const uint64_t last = 1 + cr_prng_below(prng, newest);
-        compare_versions(history, (uint32_t)cr_prng_below(prng, KEYS), last);
-        compare_list(history, (uint32_t)cr_prng_below(prng, OWNERS + 1),
+        compare_versions(index, (uint32_t)cr_prng_below(prng, KEYS), last);
+        compare_list(index, (uint32_t)cr_prng_below(prng, OWNERS + 1),
                      (uint32_t)cr_prng_below(prng, KEYS), last);
-        compare_account(history, (uint32_t)cr_prng_below(prng, OWNERS), last);
+        compare_account(index, (uint32_t)cr_prng_below(prng, OWNERS), last);
     }
 }
 
 /* ---- tests ---- */
 
 /* Searches find the same as the plain list, while rows go from memory to files, these are merged,
- * and the history is closed and opened. */
+ * and the index is closed and opened. */
 static void searches_find_every_write(void **state)
 {
     (void)state;
     struct cr_prng prng = cr_prng_stream(1, 1, 0);
-    struct cr_history *history = open_in(test_files, "index", 0);
+    struct cr_index *index = open_in(test_files, "index", 0);
     for (uint64_t commit = 1; commit <= COMMITS; commit++) {
-        put_commit(history, commit);
-        if (commit % 40 == 0) compare_some(history, &prng, 2);
+        put_commit(index, commit);
+        if (commit % 40 == 0) compare_some(index, &prng, 2);
         if (commit % 150 != 0) continue;
-        cr_history_close(history);
-        history = open_in(test_files, "index", commit);
+        cr_index_close(index);
+        index = open_in(test_files, "index", commit);
         assert_int_equal(newest, commit);
     }
-    compare_some(history, &prng, 10);
-    cr_history_close(history);
+    compare_some(index, &prng, 10);
+    cr_index_close(index);
 }
 
 /* A search goes on while later commits write the same keys. */
 static void a_search_goes_on_beside_commits(void **state)
 {
     (void)state;
-    struct cr_history_search *search;
+    struct cr_index_search *search;
     struct cr_version version;
-    struct cr_history *history = open_in(test_files, "index", 0);
+    struct cr_index *index = open_in(test_files, "index", 0);
     for (uint64_t commit = 1; commit <= 50; commit++)
-        put_commit(history, commit);
-    assert_int_equal(cr_history_begin(history, 50, &search), CR_OK);
+        put_commit(index, commit);
+    assert_int_equal(cr_index_begin(index, 50, &search), CR_OK);
     for (uint64_t commit = 51; commit <= 300; commit++) /* rows move to files and are merged */
-        put_commit(history, commit);
+        put_commit(index, commit);
     uint32_t live = 0;
-    struct cr_history_key key = {.count = 0};
-    while (cr_history_next_record(search, NULL, &key, 50, &version) == CR_OK) {
+    struct cr_index_key key = {.count = 0};
+    while (cr_index_next_record(search, NULL, &key, 50, &version) == CR_OK) {
         live += version.commit > 0 && !version.deleted;
-        cr_history_key_succeed(&key);
+        cr_index_key_succeed(&key);
     }
     for (uint32_t i = 0; i < KEYS; i++) {
         const struct found expected = newest_write(i, OWNERS, 50);
         live -= expected.commit > 0 && !expected.deleted;
     }
     assert_int_equal(live, 0);
-    cr_history_end(search);
-    cr_history_close(history);
+    cr_index_end(search);
+    cr_index_close(index);
 }
 
 /* A process that is killed at any moment, also during a merge, has all rows of the commits that the
@@ -280,11 +280,11 @@ static void killed_writers_lose_no_row(void **state)
         assert_int_equal(pipe(ends), 0);
         const pid_t child = fork();
         if (child == 0) {
-            struct cr_history *history = open_in(&cr_files_system, path.text, UINT64_MAX);
+            struct cr_index *index = open_in(&cr_files_system, path.text, UINT64_MAX);
             for (uint64_t commit = newest + 1;; commit++) {
-                while (!cr_rows_has_room(history->rows))
+                while (!cr_rows_has_room(index->rows))
                     usleep(100);
-                put_commit(history, commit);
+                put_commit(index, commit);
                 if (write(ends[1], "", 1) != 1) _exit(1);
             }
         }
@@ -294,11 +294,11 @@ static void killed_writers_lose_no_row(void **state)
         kill(child, SIGKILL);
         assert_int_equal(waitpid(child, NULL, 0), child);
         close(ends[0]);
-        struct cr_history *history = open_in(&cr_files_system, path.text, UINT64_MAX);
+        struct cr_index *index = open_in(&cr_files_system, path.text, UINT64_MAX);
         assert_true(newest > before);
         before = newest;
-        compare_some(history, &prng, 2);
-        cr_history_close(history);
+        compare_some(index, &prng, 2);
+        cr_index_close(index);
     }
 }
 
@@ -306,52 +306,52 @@ static void killed_writers_lose_no_row(void **state)
 static void commits_that_the_log_lost_are_added_again(void **state)
 {
     (void)state;
-    struct cr_history *history = open_in(test_files, "index", 0);
+    struct cr_index *index = open_in(test_files, "index", 0);
     for (uint64_t commit = 1; commit <= 100; commit++)
-        put_commit(history, commit);
-    cr_history_close(history);
-    cr_history_close(open_in(test_files, "index", 60));
-    history = open_in(test_files, "index", 100);
+        put_commit(index, commit);
+    cr_index_close(index);
+    cr_index_close(open_in(test_files, "index", 60));
+    index = open_in(test_files, "index", 100);
     assert_int_equal(newest, 60);
-    cr_history_close(history);
+    cr_index_close(index);
 }
 
-/* A search reports the damage that it finds, and the history is then rebuilt. */
+/* A search reports the damage that it finds, and the index is then rebuilt. */
 static void damage_is_made_good(void **state)
 {
     (void)state;
     static struct test_file file;
-    struct cr_history_search *search;
+    struct cr_index_search *search;
     struct cr_version version;
-    struct cr_history_key key = {.count = 0};
-    struct cr_history *history = open_in(test_files, "index", 0);
+    struct cr_index_key key = {.count = 0};
+    struct cr_index *index = open_in(test_files, "index", 0);
     for (uint64_t commit = 1; commit <= 10; commit++)
-        put_commit(history, commit);
-    assert_int_equal(cr_rows_flush(history->rows, &failure), CR_OK);
+        put_commit(index, commit);
+    assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
     file_load("index/00000001-00000001.run", &file);
     file.bytes[500] ^= 1;
     file_save("index/00000001-00000001.run", &file);
-    assert_int_equal(cr_history_begin(history, 10, &search), CR_OK);
-    assert_int_equal(cr_history_next_record(search, NULL, &key, 10, &version), CR_ERR_CORRUPT);
-    cr_history_end(search);
-    assert_int_equal(cr_history_begin(history, 10, &search), CR_ERR_BUSY);
-    assert_int_equal(cr_history_reopen(history, &failure), CR_OK);
-    assert_int_equal(history->newest, 0);
+    assert_int_equal(cr_index_begin(index, 10, &search), CR_OK);
+    assert_int_equal(cr_index_next_record(search, NULL, &key, 10, &version), CR_ERR_CORRUPT);
+    cr_index_end(search);
+    assert_int_equal(cr_index_begin(index, 10, &search), CR_ERR_BUSY);
+    assert_int_equal(cr_index_reopen(index, &failure), CR_OK);
+    assert_int_equal(index->newest, 0);
     for (uint64_t commit = 1; commit <= 10; commit++)
-        put_commit(history, commit);
+        put_commit(index, commit);
     struct cr_prng prng = cr_prng_stream(3, 1, 0);
-    compare_some(history, &prng, 5);
-    cr_history_close(history);
+    compare_some(index, &prng, 5);
+    cr_index_close(index);
 }
 
 /* An index of 30 commits that was closed after every tenth one. */
 static void make_runs(void)
 {
     for (uint32_t turn = 0; turn < 3; turn++) {
-        struct cr_history *history = open_in(test_files, "index", UINT64_MAX);
+        struct cr_index *index = open_in(test_files, "index", UINT64_MAX);
         for (uint32_t i = 0; i < 10; i++)
-            put_commit(history, newest + 1);
-        cr_history_close(history);
+            put_commit(index, newest + 1);
+        cr_index_close(index);
     }
 }
 
@@ -361,7 +361,7 @@ static void a_missing_file_is_damage(void **state)
     (void)state;
     make_runs();
     assert_true(cr_files_remove(test_files, CR_NO_FOLDER, "index/00000002-00000002.run"));
-    cr_history_close(open_in(test_files, "index", 30));
+    cr_index_close(open_in(test_files, "index", 30));
     assert_int_equal(newest, 0);
 }
 
@@ -370,11 +370,11 @@ static void an_empty_state_has_an_empty_index(void **state)
 {
     (void)state;
     make_runs();
-    cr_history_close(open_in(test_files, "index", 0));
+    cr_index_close(open_in(test_files, "index", 0));
     assert_int_equal(names_with("index", ".run").count, 0);
 }
 
-static struct cr_history *watched;
+static struct cr_index *watched;
 static _Atomic uint32_t removals, removals_with_lock;
 
 static int refuse_removal(void *context, int folder, const char *name)
@@ -404,37 +404,37 @@ static void a_failing_disk_stops_only_the_index(void **state)
     watched = open_in(&files, path_of("index").text, 0);
     put_commit(watched, 1);
     assert_int_equal(cr_rows_flush(watched->rows, &failure), CR_OK);
-    cr_history_condemn(watched);
+    cr_index_condemn(watched);
     struct cr_log *log;
     assert_int_equal(cr_log_open(path_of("log").text, &genesis, 0, &log, &failure), CR_OK);
-    struct cr_history_builder *builder = cr_history_builder_start(watched, log, db);
+    struct cr_index_builder *builder = cr_index_builder_start(watched, log, db);
     for (uint32_t i = 0; removals == 0 && i < 10000; i++)
         usleep(1000);
     usleep(50 * 1000);
-    cr_history_builder_stop(builder);
+    cr_index_builder_stop(builder);
     cr_log_close(log);
     assert_int_equal(removals, 1);
     assert_int_equal(removals_with_lock, 0);
-    cr_history_close(watched);
+    cr_index_close(watched);
     cr_state_db_close(db);
 }
 
 /* The live records after commit `last` are those of the plain list. */
-static void compare_live(struct cr_history *history, uint32_t owner, uint64_t last)
+static void compare_live(struct cr_index *index, uint32_t owner, uint64_t last)
 {
     const struct cr_hash account = owner_of(owner);
     for (uint32_t i = 0; i < KEYS; i++) {
         const struct found expected = newest_write(i, owner, last);
-        const struct cr_history_key name = key_of(i);
-        struct cr_history_key key = name;
-        struct cr_history_search *search;
+        const struct cr_index_key name = key_of(i);
+        struct cr_index_key key = name;
+        struct cr_index_search *search;
         struct cr_version version;
-        assert_int_equal(cr_history_begin(history, last, &search), CR_OK);
-        const bool live = cr_history_next_record(search, owner < OWNERS ? &account : NULL, &key,
-                                                 last, &version) == CR_OK &&
+        assert_int_equal(cr_index_begin(index, last, &search), CR_OK);
+        const bool live = cr_index_next_record(search, owner < OWNERS ? &account : NULL, &key, last,
+                                               &version) == CR_OK &&
                           cr_row_compare(key.bytes, key.count, name.bytes, name.count) == 0 &&
                           version.commit > 0 && !version.deleted;
-        cr_history_end(search);
+        cr_index_end(search);
         assert_int_equal(live, expected.commit > 0 && !expected.deleted &&
                                    expected.commit == newest_write(i, OWNERS, last).commit);
         if (live) assert_version(&version, &expected);
@@ -446,46 +446,46 @@ static void pruning_keeps_live_records(void **state)
 {
     enum { KEPT = 20, BYTES_MAX = 100 * 1000 };
     (void)state;
-    struct cr_history *history = open_in(test_files, "index", 0);
+    struct cr_index *index = open_in(test_files, "index", 0);
     for (uint64_t commit = 1; commit <= COMMITS; commit++) {
-        put_commit(history, commit);
-        assert_int_equal(cr_rows_flush(history->rows, &failure), CR_OK);
+        put_commit(index, commit);
+        assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
         if (commit <= KEPT) continue;
-        cr_rows_prune(history->rows, commit - KEPT);
-        if (commit % 25 == 0) compare_live(history, (uint32_t)commit % (OWNERS + 1), commit - KEPT);
+        cr_rows_prune(index->rows, commit - KEPT);
+        if (commit % 25 == 0) compare_live(index, (uint32_t)commit % (OWNERS + 1), commit - KEPT);
     }
-    for (uint32_t i = 0; i < 20000 && cr_rows_bytes(history->rows) > BYTES_MAX; i++)
+    for (uint32_t i = 0; i < 20000 && cr_rows_bytes(index->rows) > BYTES_MAX; i++)
         usleep(1000);
-    assert_in_range(cr_rows_bytes(history->rows), 1, BYTES_MAX);
-    cr_history_close(history);
-    history = open_in(test_files, "index", COMMITS);
+    assert_in_range(cr_rows_bytes(index->rows), 1, BYTES_MAX);
+    cr_index_close(index);
+    index = open_in(test_files, "index", COMMITS);
     for (uint32_t owner = 0; owner <= OWNERS; owner++)
-        compare_live(history, owner, COMMITS - KEPT);
-    cr_history_close(history);
+        compare_live(index, owner, COMMITS - KEPT);
+    cr_index_close(index);
 }
 
 /* Eight small runs with old deletions are merged, but not the large one before them. */
 static void a_deletion_stays_while_it_hides_a_row(void **state)
 {
-    const struct cr_history_options options = {.io = test_files, .memory_bytes = 1 << 20};
-    struct cr_history *history;
+    const struct cr_index_options options = {.io = test_files, .memory_bytes = 1 << 20};
+    struct cr_index *index;
     (void)state;
-    assert_int_equal(cr_history_open("index", &genesis, &options, 0, &history, &failure), CR_OK);
+    assert_int_equal(cr_index_open("index", &genesis, &options, 0, &index, &failure), CR_OK);
     for (uint32_t i = 0; i < 1000; i++) {
         const struct cr_entry_record other = {
             .version = 1, .key = (const uint8_t *)&i, .key_bytes = sizeof i};
-        assert_true(cr_history_put_record(history, &other));
+        assert_true(cr_index_put_record(index, &other));
     }
     for (uint64_t commit = 1; commit <= 48; commit++) {
-        put_commit(history, commit);
-        cr_rows_prune(history->rows, commit);
-        if (commit >= 40) assert_int_equal(cr_rows_flush(history->rows, &failure), CR_OK);
+        put_commit(index, commit);
+        cr_rows_prune(index->rows, commit);
+        if (commit >= 40) assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
     }
     for (uint32_t i = 0; i < 20000 && names_with("index", ".run").count > 2; i++)
         usleep(1000);
     assert_int_equal(names_with("index", ".run").count, 2);
-    compare_live(history, OWNERS, newest);
-    cr_history_close(history);
+    compare_live(index, OWNERS, newest);
+    cr_index_close(index);
 }
 
 int main(void)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history.c: the rows of the history (docs/spec/rows.md), and searches in them. */
-#include "store/history/history_internal.h"
+/* index.c: the rows of the index (docs/spec/rows.md), and searches in them. */
+#include "store/index/index_internal.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 
 #include "os/clock.h"
 #include "os/thread.h"
-#include "store/history/history_keys.h"
+#include "store/index/index_keys.h"
 #include "wire/cursor.h"
 
 enum {
@@ -39,8 +39,8 @@ static enum cr_row_age age_of(const struct cr_batch_record *row,
 
 /* ---- reading ---- */
 
-struct cr_history_search {
-    struct cr_history *history;
+struct cr_index_search {
+    struct cr_index *index;
     struct cr_rows_cursor *cursor;
     struct cr_rows_cursor *records; /* beside a list by owner; NULL: not opened yet */
     uint64_t complete_from;
@@ -49,14 +49,14 @@ struct cr_history_search {
 
 /* The first row from `key` on, if it shares the first `shared` bytes and its value has
  * at least `value_bytes` bytes. */
-static enum cr_err seek(struct cr_history_search *search, const struct row_key *key,
-                        uint32_t shared, uint32_t value_bytes, struct cr_batch_record *out)
+static enum cr_err seek(struct cr_index_search *search, const struct row_key *key, uint32_t shared,
+                        uint32_t value_bytes, struct cr_batch_record *out)
 {
     enum cr_err err = cr_rows_cursor_seek(search->cursor, key->bytes, key->count, out);
     if (err == CR_OK && (out->key_bytes < shared || memcmp(out->key, key->bytes, shared) != 0))
         return CR_ERR_NOT_FOUND;
     if (err == CR_OK && out->value_bytes < value_bytes) err = CR_ERR_CORRUPT;
-    if (err == CR_ERR_CORRUPT) cr_history_condemn(search->history);
+    if (err == CR_ERR_CORRUPT) cr_index_condemn(search->index);
     return err;
 }
 
@@ -79,7 +79,7 @@ static struct cr_version read_version(const struct cr_batch_record *row)
     return version;
 }
 
-static enum cr_err find_version(struct cr_history_search *search, const struct row_key *key,
+static enum cr_err find_version(struct cr_index_search *search, const struct row_key *key,
                                 struct cr_version *out)
 {
     struct cr_batch_record row;
@@ -89,10 +89,10 @@ static enum cr_err find_version(struct cr_history_search *search, const struct r
 }
 
 /* With a cursor of its own, so it need not move forward. */
-static enum cr_err find_version_aside(struct cr_history *history, struct cr_rows *rows,
+static enum cr_err find_version_aside(struct cr_index *index, struct cr_rows *rows,
                                       const struct row_key *key, struct cr_version *out)
 {
-    struct cr_history_search aside = {.history = history};
+    struct cr_index_search aside = {.index = index};
     enum cr_err err = cr_rows_cursor_open(rows, &aside.cursor);
     if (err == CR_OK) err = find_version(&aside, key, out);
     cr_rows_cursor_close(aside.cursor);
@@ -101,7 +101,7 @@ static enum cr_err find_version_aside(struct cr_history *history, struct cr_rows
 
 /* ---- writing ---- */
 
-static bool put_row(struct cr_history *history, const struct row_key *key, const uint8_t *bytes,
+static bool put_row(struct cr_index *index, const struct row_key *key, const uint8_t *bytes,
                     uint32_t count)
 {
     const struct cr_batch_record row = {.kind = CR_BATCH_ROW,
@@ -109,11 +109,11 @@ static bool put_row(struct cr_history *history, const struct row_key *key, const
                                         .key_bytes = key->count,
                                         .value = bytes,
                                         .value_bytes = count};
-    return cr_rows_put(history->rows, &row);
+    return cr_rows_put(index->rows, &row);
 }
 
-static bool put_version(struct cr_history *history, const struct cr_hash *owner,
-                        const struct cr_op *op, const struct cr_version *version)
+static bool put_version(struct cr_index *index, const struct cr_hash *owner, const struct cr_op *op,
+                        const struct cr_version *version)
 {
     const struct cr_tx_place *place = &version->place;
     const bool is_given = !cr_hash_is_zero(&version->given_to);
@@ -133,38 +133,37 @@ static bool put_version(struct cr_history *history, const struct cr_hash *owner,
     }
     const struct row_key record = record_key(NULL, op->key, op->key_bytes, version->commit);
     const struct row_key owned = record_key(owner, op->key, op->key_bytes, version->commit);
-    return put_row(history, &record, bytes, (uint32_t)writer.position) &&
-           put_row(history, &owned, bytes, (uint32_t)writer.position);
+    return put_row(index, &record, bytes, (uint32_t)writer.position) &&
+           put_row(index, &owned, bytes, (uint32_t)writer.position);
 }
 
 /* The operation does not name the former owner, so its row stays; lists skip it (drop_if_given).
  * The row has no place of an earlier commit, because places change when commits are added again. */
-static bool put_given(struct cr_history *history, const struct cr_ledger_tx_result *result,
+static bool put_given(struct cr_index *index, const struct cr_ledger_tx_result *result,
                       const struct cr_op *op)
 {
     const struct row_key key = record_key(NULL, op->key, op->key_bytes, result->commit_index);
     struct cr_version version = {0};
-    const enum cr_err err = find_version_aside(history, history->rows, &key, &version);
+    const enum cr_err err = find_version_aside(index, index->rows, &key, &version);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) return false;
     if (version.value_commit != result->commit_index)
         version = (struct cr_version){.value_commit = version.value_commit};
     version.commit = result->commit_index;
     version.given_to = op->to;
     version.given_by_tx = result->tx->id;
-    return put_version(history, &op->to, op, &version);
+    return put_version(index, &op->to, op, &version);
 }
 
-bool cr_history_put_record(struct cr_history *history, const struct cr_entry_record *record)
+bool cr_index_put_record(struct cr_index *index, const struct cr_entry_record *record)
 {
     static const uint8_t bytes[VERSION_BYTES];
     const struct row_key key = record_key(NULL, record->key, record->key_bytes, record->version);
     const struct row_key owned =
         record_key(&record->owner, record->key, record->key_bytes, record->version);
-    return put_row(history, &key, bytes, sizeof bytes) &&
-           put_row(history, &owned, bytes, sizeof bytes);
+    return put_row(index, &key, bytes, sizeof bytes) && put_row(index, &owned, bytes, sizeof bytes);
 }
 
-static bool put_account(struct cr_history *history, const struct cr_ledger_tx_result *result,
+static bool put_account(struct cr_index *index, const struct cr_ledger_tx_result *result,
                         const struct cr_hash *account)
 {
     uint8_t bytes[ACCOUNT_TX_BYTES];
@@ -172,16 +171,16 @@ static bool put_account(struct cr_history *history, const struct cr_ledger_tx_re
     add_order(&key, result->commit_index << POSITION_BITS | result->position);
     memcpy(bytes, result->tx->id.bytes, CR_HASH_BYTES);
     bytes[CR_HASH_BYTES] = (uint8_t)result->result;
-    return put_row(history, &key, bytes, sizeof bytes);
+    return put_row(index, &key, bytes, sizeof bytes);
 }
 
-bool cr_history_put_tx(struct cr_history *history, const struct cr_ledger_tx_result *result,
-                       const struct cr_tx_place *place)
+bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *result,
+                     const struct cr_tx_place *place)
 {
     struct cr_op op;
     size_t position = 0;
     CR_ASSERT(result->tx != NULL && result->ops != NULL && result->position <= CR_POSITION_MAX);
-    bool done = put_account(history, result, &result->tx->account);
+    bool done = put_account(index, result, &result->tx->account);
     for (uint32_t i = 0; done && cr_tx_op_next(result->tx, &position, &op); i++) {
         if (result->ops[i] != CR_RESULT_OK) continue;
         const struct cr_version version = {.commit = result->commit_index,
@@ -189,57 +188,57 @@ bool cr_history_put_tx(struct cr_history *history, const struct cr_ledger_tx_res
                                            .place = *place,
                                            .operation = i};
         if (op.type == CR_OP_PUT || op.type == CR_OP_DELETE)
-            done = put_version(history, &result->tx->account, &op, &version);
+            done = put_version(index, &result->tx->account, &op, &version);
         else if (op.type == CR_OP_TRANSFER)
-            done = put_account(history, result, &op.to);
+            done = put_account(index, result, &op.to);
         else if (op.type == CR_OP_GIVE)
-            done = put_given(history, result, &op) && put_account(history, result, &op.to);
+            done = put_given(index, result, &op) && put_account(index, result, &op.to);
     }
     return done;
 }
 
-static bool put_extent(struct cr_history *history, uint64_t commit)
+static bool put_extent(struct cr_index *index, uint64_t commit)
 {
     uint8_t bytes[16];
     const struct row_key key = begin_key(ROWS_EXTENT, NULL);
     cr_store_le(bytes, commit, 8);
-    cr_store_le(bytes + 8, history->complete_from, 8);
-    return put_row(history, &key, bytes, sizeof bytes);
+    cr_store_le(bytes + 8, index->complete_from, 8);
+    return put_row(index, &key, bytes, sizeof bytes);
 }
 
-bool cr_history_put_commit(struct cr_history *history, uint64_t commit)
+bool cr_index_put_commit(struct cr_index *index, uint64_t commit)
 {
-    if (!put_extent(history, commit)) return false;
-    cr_thread_lock(&history->thread);
-    history->newest = commit;
-    cr_thread_wake(&history->thread);
-    cr_thread_unlock(&history->thread);
+    if (!put_extent(index, commit)) return false;
+    cr_thread_lock(&index->thread);
+    index->newest = commit;
+    cr_thread_wake(&index->thread);
+    cr_thread_unlock(&index->thread);
     return true;
 }
 
-void cr_history_wake(struct cr_history *history)
+void cr_index_wake(struct cr_index *index)
 {
-    cr_thread_lock(&history->thread);
-    history->executed = true;
-    cr_thread_wake(&history->thread);
-    cr_thread_unlock(&history->thread);
+    cr_thread_lock(&index->thread);
+    index->executed = true;
+    cr_thread_wake(&index->thread);
+    cr_thread_unlock(&index->thread);
 }
 
 /* ---- opening ---- */
 
-static enum cr_err read_extent(struct cr_history *history, uint64_t *commit)
+static enum cr_err read_extent(struct cr_index *index, uint64_t *commit)
 {
     const struct row_key key = begin_key(ROWS_EXTENT, NULL);
     struct cr_rows_cursor *cursor;
     struct cr_batch_record row;
-    *commit = history->complete_from = 0;
-    enum cr_err err = cr_rows_cursor_open(history->rows, &cursor);
+    *commit = index->complete_from = 0;
+    enum cr_err err = cr_rows_cursor_open(index->rows, &cursor);
     if (err != CR_OK) return err;
     err = cr_rows_cursor_seek(cursor, key.bytes, key.count, &row);
     if (err == CR_OK && row.key[0] == ROWS_EXTENT) {
         struct cr_reader reader = cr_reader_of(row.value, row.value_bytes);
         *commit = cr_read_le(&reader, 8);
-        if (row.value_bytes > 8) history->complete_from = cr_read_le(&reader, 8);
+        if (row.value_bytes > 8) index->complete_from = cr_read_le(&reader, 8);
         if (cr_reader_end(&reader) != CR_OK) err = CR_ERR_CORRUPT;
     }
     cr_rows_cursor_close(cursor);
@@ -247,50 +246,50 @@ static enum cr_err read_extent(struct cr_history *history, uint64_t *commit)
 }
 
 /* Opens the rows, and forgets commits after `newest`. */
-static enum cr_err open_rows(struct cr_history *history, uint64_t newest,
+static enum cr_err open_rows(struct cr_index *index, uint64_t newest,
                              struct cr_store_failure *failure)
 {
     const struct cr_rows_options options = {
-        .io = history->options.io, .memory_bytes = history->options.memory_bytes, .age = age_of};
+        .io = index->options.io, .memory_bytes = index->options.memory_bytes, .age = age_of};
     enum cr_err err =
-        cr_rows_open(history->path, &history->genesis_id, &options, &history->rows, failure);
+        cr_rows_open(index->path, &index->genesis_id, &options, &index->rows, failure);
     if (err != CR_OK) {
-        history->rows = NULL;
+        index->rows = NULL;
         return err;
     }
-    err = read_extent(history, &history->newest);
+    err = read_extent(index, &index->newest);
     if (err != CR_OK)
-        (void)cr_store_fail(failure, err, "cannot read '%s': %s", history->path, cr_err_text(err));
-    if (err == CR_OK && history->newest > newest) {
-        history->newest = newest;
-        err = put_extent(history, newest) ? cr_rows_flush(history->rows, failure)
-                                          : cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+        (void)cr_store_fail(failure, err, "cannot read '%s': %s", index->path, cr_err_text(err));
+    if (err == CR_OK && index->newest > newest) {
+        index->newest = newest;
+        err = put_extent(index, newest) ? cr_rows_flush(index->rows, failure)
+                                        : cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     }
     return err;
 }
 
-static void close_rows(struct cr_history *history)
+static void close_rows(struct cr_index *index)
 {
-    cr_rows_close(history->rows);
-    history->rows = NULL;
+    cr_rows_close(index->rows);
+    index->rows = NULL;
 }
 
 /* An empty state makes all rows useless. They may even be wrong, if that is why it was removed. */
-static enum cr_err open_or_replace(struct cr_history *history, uint64_t newest,
+static enum cr_err open_or_replace(struct cr_index *index, uint64_t newest,
                                    struct cr_store_failure *failure)
 {
-    enum cr_err err = newest == 0 ? CR_ERR_CORRUPT : open_rows(history, newest, failure);
+    enum cr_err err = newest == 0 ? CR_ERR_CORRUPT : open_rows(index, newest, failure);
     if (err == CR_ERR_CORRUPT) {
-        close_rows(history);
-        err = cr_history_delete(history->options.io, history->path, failure);
-        if (err == CR_OK) err = open_rows(history, newest, failure);
+        close_rows(index);
+        err = cr_index_delete(index->options.io, index->path, failure);
+        if (err == CR_OK) err = open_rows(index, newest, failure);
     }
-    if (err != CR_OK) close_rows(history);
+    if (err != CR_OK) close_rows(index);
     return err;
 }
 
-enum cr_err cr_history_delete(const struct cr_files *io, const char *path,
-                              struct cr_store_failure *failure)
+enum cr_err cr_index_delete(const struct cr_files *io, const char *path,
+                            struct cr_store_failure *failure)
 {
     enum cr_err err = cr_files_empty_folder(io, CR_NO_FOLDER, path, NULL, failure);
     const int folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
@@ -301,113 +300,112 @@ enum cr_err cr_history_delete(const struct cr_files *io, const char *path,
     return err;
 }
 
-enum cr_err cr_history_open(const char *path, const struct cr_hash *genesis_id,
-                            const struct cr_history_options *options, uint64_t newest,
-                            struct cr_history **out, struct cr_store_failure *failure)
+enum cr_err cr_index_open(const char *path, const struct cr_hash *genesis_id,
+                          const struct cr_index_options *options, uint64_t newest,
+                          struct cr_index **out, struct cr_store_failure *failure)
 {
-    struct cr_history *history = calloc(1, sizeof *history);
-    if (history != NULL) history->path = strdup(path);
-    if (history == NULL || history->path == NULL) {
-        free(history);
+    struct cr_index *index = calloc(1, sizeof *index);
+    if (index != NULL) index->path = strdup(path);
+    if (index == NULL || index->path == NULL) {
+        free(index);
         return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     }
-    history->options = *options;
-    history->genesis_id = *genesis_id;
-    cr_thread_init(&history->thread);
-    const enum cr_err err = open_or_replace(history, newest, failure);
+    index->options = *options;
+    index->genesis_id = *genesis_id;
+    cr_thread_init(&index->thread);
+    const enum cr_err err = open_or_replace(index, newest, failure);
     if (err == CR_OK)
-        *out = history;
+        *out = index;
     else
-        cr_history_close(history);
+        cr_index_close(index);
     return err;
 }
 
 /* Uses the disk without the lock, because the main loop takes it. */
-enum cr_err cr_history_reopen(struct cr_history *history, struct cr_store_failure *failure)
+enum cr_err cr_index_reopen(struct cr_index *index, struct cr_store_failure *failure)
 {
-    struct cr_history next = {
-        .options = history->options, .genesis_id = history->genesis_id, .path = history->path};
-    cr_thread_lock(&history->thread);
-    struct cr_rows *old = history->rows;
-    history->rows = NULL;
-    while (history->searches > 0)
-        cr_thread_wait(&history->thread);
-    if (history->damaged) history->newest = 0;
-    history->damaged = false;
-    cr_thread_unlock(&history->thread);
+    struct cr_index next = {
+        .options = index->options, .genesis_id = index->genesis_id, .path = index->path};
+    cr_thread_lock(&index->thread);
+    struct cr_rows *old = index->rows;
+    index->rows = NULL;
+    while (index->searches > 0)
+        cr_thread_wait(&index->thread);
+    if (index->damaged) index->newest = 0;
+    index->damaged = false;
+    cr_thread_unlock(&index->thread);
     cr_rows_close(old);
-    const enum cr_err err = open_or_replace(&next, history->newest, failure);
+    const enum cr_err err = open_or_replace(&next, index->newest, failure);
     if (err != CR_OK) return err;
-    cr_thread_lock(&history->thread);
-    history->rows = next.rows;
-    history->newest = next.newest;
-    history->complete_from = next.complete_from;
-    cr_thread_unlock(&history->thread);
+    cr_thread_lock(&index->thread);
+    index->rows = next.rows;
+    index->newest = next.newest;
+    index->complete_from = next.complete_from;
+    cr_thread_unlock(&index->thread);
     return CR_OK;
 }
 
-void cr_history_close(struct cr_history *history)
+void cr_index_close(struct cr_index *index)
 {
     struct cr_store_failure failure;
-    if (history == NULL) return;
-    CR_ASSERT(history->searches == 0);
-    if (history->rows != NULL) {
-        cr_rows_end_merges(history->rows);
-        (void)!cr_rows_flush(history->rows, &failure); /* what is missing is added again */
+    if (index == NULL) return;
+    CR_ASSERT(index->searches == 0);
+    if (index->rows != NULL) {
+        cr_rows_end_merges(index->rows);
+        (void)!cr_rows_flush(index->rows, &failure); /* what is missing is added again */
     }
-    cr_rows_close(history->rows);
-    cr_thread_deinit(&history->thread);
-    free(history->path);
-    free(history);
+    cr_rows_close(index->rows);
+    cr_thread_deinit(&index->thread);
+    free(index->path);
+    free(index);
 }
 
-void cr_history_stats(struct cr_history *history, struct cr_history_stats *out)
+void cr_index_stats(struct cr_index *index, struct cr_index_stats *out)
 {
-    cr_thread_lock(&history->thread);
-    *out = (struct cr_history_stats){.newest = history->newest};
-    if (history->rows != NULL) out->bytes = cr_rows_bytes(history->rows);
-    cr_thread_unlock(&history->thread);
+    cr_thread_lock(&index->thread);
+    *out = (struct cr_index_stats){.newest = index->newest};
+    if (index->rows != NULL) out->bytes = cr_rows_bytes(index->rows);
+    cr_thread_unlock(&index->thread);
 }
 
-void cr_history_condemn(struct cr_history *history)
+void cr_index_condemn(struct cr_index *index)
 {
-    cr_thread_lock(&history->thread);
-    history->damaged = true;
-    cr_thread_wake(&history->thread);
-    cr_thread_unlock(&history->thread);
+    cr_thread_lock(&index->thread);
+    index->damaged = true;
+    cr_thread_wake(&index->thread);
+    cr_thread_unlock(&index->thread);
 }
 
 /* ---- searches ---- */
 
 /* With the lock. */
-static bool wait_for(struct cr_history *history, uint64_t commit)
+static bool wait_for(struct cr_index *index, uint64_t commit)
 {
     const uint64_t now_us = cr_now_us();
-    if (history->newest >= commit) return true;
-    history->asked_us = now_us;
-    history->executed = true; /* the node says so only now and then */
-    if (now_us < history->given_up_us + IMPATIENT_US) return false;
-    cr_thread_wake(&history->thread);
-    while (history->newest < commit)
-        if (!cr_thread_wait_until(&history->thread, now_us + WAIT_US)) break;
-    if (history->newest < commit) history->given_up_us = cr_now_us();
-    return history->newest >= commit;
+    if (index->newest >= commit) return true;
+    index->asked_us = now_us;
+    index->executed = true; /* the node says so only now and then */
+    if (now_us < index->given_up_us + IMPATIENT_US) return false;
+    cr_thread_wake(&index->thread);
+    while (index->newest < commit)
+        if (!cr_thread_wait_until(&index->thread, now_us + WAIT_US)) break;
+    if (index->newest < commit) index->given_up_us = cr_now_us();
+    return index->newest >= commit;
 }
 
-enum cr_err cr_history_begin(struct cr_history *history, uint64_t commit,
-                             struct cr_history_search **out)
+enum cr_err cr_index_begin(struct cr_index *index, uint64_t commit, struct cr_index_search **out)
 {
-    struct cr_history_search *search = calloc(1, sizeof *search);
+    struct cr_index_search *search = calloc(1, sizeof *search);
     if (search == NULL) return CR_ERR_FULL;
-    search->history = history;
-    cr_thread_lock(&history->thread);
+    search->index = index;
+    cr_thread_lock(&index->thread);
     enum cr_err err = CR_ERR_BUSY;
-    if (wait_for(history, commit) && history->rows != NULL && !history->damaged)
-        err = cr_rows_cursor_open(history->rows, &search->cursor);
-    history->searches += err == CR_OK;
-    search->complete_from = history->complete_from;
-    search->rows = history->rows;
-    cr_thread_unlock(&history->thread);
+    if (wait_for(index, commit) && index->rows != NULL && !index->damaged)
+        err = cr_rows_cursor_open(index->rows, &search->cursor);
+    index->searches += err == CR_OK;
+    search->complete_from = index->complete_from;
+    search->rows = index->rows;
+    cr_thread_unlock(&index->thread);
     if (err == CR_OK)
         *out = search;
     else
@@ -415,32 +413,32 @@ enum cr_err cr_history_begin(struct cr_history *history, uint64_t commit,
     return err;
 }
 
-void cr_history_end(struct cr_history_search *search)
+void cr_index_end(struct cr_index_search *search)
 {
     if (search == NULL) return;
-    struct cr_history *history = search->history;
+    struct cr_index *index = search->index;
     cr_rows_cursor_close(search->cursor);
     cr_rows_cursor_close(search->records);
-    cr_thread_lock(&history->thread);
-    history->searches--;
-    cr_thread_wake(&history->thread);
-    cr_thread_unlock(&history->thread);
+    cr_thread_lock(&index->thread);
+    index->searches--;
+    cr_thread_wake(&index->thread);
+    cr_thread_unlock(&index->thread);
     free(search);
 }
 
-uint64_t cr_history_complete_from(const struct cr_history_search *search)
+uint64_t cr_index_complete_from(const struct cr_index_search *search)
 {
     return search->complete_from;
 }
 
 /* Sets the place of a version that a GIVE has made to that of its value. */
-static enum cr_err find_value(struct cr_history_search *search, const uint8_t *key,
+static enum cr_err find_value(struct cr_index_search *search, const uint8_t *key,
                               uint32_t key_bytes, struct cr_version *version)
 {
     if (version->value_commit == version->commit) return CR_OK;
     const struct row_key wanted = record_key(NULL, key, key_bytes, version->value_commit);
     struct cr_version value = {0};
-    const enum cr_err err = find_version_aside(search->history, search->rows, &wanted, &value);
+    const enum cr_err err = find_version_aside(search->index, search->rows, &wanted, &value);
     if (value.commit != version->value_commit) version->value_commit = 0; /* pruned */
     version->place = value.place;
     version->operation = value.operation;
@@ -457,29 +455,28 @@ static bool is_same_write(const struct cr_version *a, const struct cr_version *b
 }
 
 /* Clears the last version of an owner if the record was given away after it. */
-static enum cr_err drop_if_given(struct cr_history_search *search, const struct cr_history_key *key,
+static enum cr_err drop_if_given(struct cr_index_search *search, const struct cr_index_key *key,
                                  uint64_t newest, struct cr_version *version)
 {
     const struct row_key wanted = record_key(NULL, key->bytes, key->count, newest);
     struct cr_version current = {0};
     enum cr_err err = search->records ? CR_OK : cr_rows_cursor_open(search->rows, &search->records);
-    struct cr_history_search beside = {.history = search->history, .cursor = search->records};
+    struct cr_index_search beside = {.index = search->index, .cursor = search->records};
     if (err == CR_OK) err = find_version(&beside, &wanted, &current);
     if (!is_same_write(&current, version)) *version = (struct cr_version){.commit = 0};
     return err == CR_ERR_NOT_FOUND ? CR_OK : err;
 }
 
-enum cr_err cr_history_version(struct cr_history_search *search, const uint8_t *key,
-                               uint32_t key_bytes, uint64_t newest, struct cr_version *out)
+enum cr_err cr_index_version(struct cr_index_search *search, const uint8_t *key, uint32_t key_bytes,
+                             uint64_t newest, struct cr_version *out)
 {
     const struct row_key wanted = record_key(NULL, key, key_bytes, newest);
     const enum cr_err err = find_version(search, &wanted, out);
     return err == CR_OK ? find_value(search, key, key_bytes, out) : err;
 }
 
-enum cr_err cr_history_next_record(struct cr_history_search *search, const struct cr_hash *owner,
-                                   struct cr_history_key *key, uint64_t newest,
-                                   struct cr_version *out)
+enum cr_err cr_index_next_record(struct cr_index_search *search, const struct cr_hash *owner,
+                                 struct cr_index_key *key, uint64_t newest, struct cr_version *out)
 {
     struct cr_batch_record row;
     const uint32_t shared = owner != NULL ? 1 + CR_HASH_BYTES : 1;
@@ -498,14 +495,14 @@ enum cr_err cr_history_next_record(struct cr_history_search *search, const struc
     return err == CR_OK ? find_value(search, key->bytes, key->count, out) : err;
 }
 
-void cr_history_key_succeed(struct cr_history_key *key)
+void cr_index_key_succeed(struct cr_index_key *key)
 {
     CR_ASSERT(key->count < sizeof key->bytes);
     key->bytes[key->count++] = 0;
 }
 
-enum cr_err cr_history_account_tx(struct cr_history_search *search, const struct cr_hash *account,
-                                  uint64_t commit, uint32_t position, struct cr_account_tx *out)
+enum cr_err cr_index_account_tx(struct cr_index_search *search, const struct cr_hash *account,
+                                uint64_t commit, uint32_t position, struct cr_account_tx *out)
 {
     struct cr_batch_record row;
     struct row_key key = begin_key(ROWS_ACCOUNTS, account);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Compares the history with a table of who owned each record after each commit, while records are
+/* Compares the index with a table of who owned each record after each commit, while records are
  * written, deleted and given, also several times in one commit. */
 #include "store/disk_testing.h"
 
-#include "store/history/history_internal.h"
+#include "store/index/index_internal.h"
 
 enum { KEYS = 6, OWNERS = 3, COMMITS = 300, TXS = 5 };
 
@@ -22,7 +22,7 @@ static struct cr_hash owner_of(uint32_t number)
     return (struct cr_hash){{(uint8_t)(1 + number)}};
 }
 
-static void put_tx(struct cr_history *history, uint64_t commit, uint32_t position, uint32_t sender,
+static void put_tx(struct cr_index *index, uint64_t commit, uint32_t position, uint32_t sender,
                    const struct cr_op *op)
 {
     static const uint8_t results[1];
@@ -36,11 +36,11 @@ static void put_tx(struct cr_history *history, uint64_t commit, uint32_t positio
     const struct cr_ledger_tx_result result = {
         .tx = &tx, .commit_index = commit, .position = position, .ops_count = 1, .ops = results};
     const struct cr_tx_place place = {.vertex = {.sequence = commit + 7}, .number = position};
-    assert_true(cr_history_put_tx(history, &result, &place));
+    assert_true(cr_index_put_tx(index, &result, &place));
 }
 
 /* The sender of a GIVE may be anybody, as the owner of a prefix is. */
-static void put_commit(struct cr_history *history, uint64_t commit)
+static void put_commit(struct cr_index *index, uint64_t commit)
 {
     struct cr_prng prng = cr_prng_stream(7, 1, commit);
     memcpy(records[commit], records[commit - 1], sizeof records[0]);
@@ -63,9 +63,9 @@ static void put_commit(struct cr_history *history, uint64_t commit)
         } else {
             *record = (struct record){true, false, sender, commit, commit, position};
         }
-        put_tx(history, commit, position, sender, &op);
+        put_tx(index, commit, position, sender, &op);
     }
-    assert_true(cr_history_put_commit(history, commit));
+    assert_true(cr_index_put_commit(index, commit));
 }
 
 static void expect_version(const struct cr_version *version, const struct record *record)
@@ -80,21 +80,21 @@ static void expect_version(const struct cr_version *version, const struct record
 }
 
 /* Owner OWNERS stands for all of them. */
-static void compare_list(struct cr_history *history, uint32_t owner, uint64_t commit)
+static void compare_list(struct cr_index *index, uint32_t owner, uint64_t commit)
 {
     const struct cr_hash account = owner_of(owner);
-    struct cr_history_key key = {.count = 0};
-    struct cr_history_search *search;
+    struct cr_index_key key = {.count = 0};
+    struct cr_index_search *search;
     struct cr_version version;
     bool is_listed[KEYS] = {0};
-    assert_int_equal(cr_history_begin(history, commit, &search), CR_OK);
-    while (cr_history_next_record(search, owner < OWNERS ? &account : NULL, &key, commit,
-                                  &version) == CR_OK) {
+    assert_int_equal(cr_index_begin(index, commit, &search), CR_OK);
+    while (cr_index_next_record(search, owner < OWNERS ? &account : NULL, &key, commit, &version) ==
+           CR_OK) {
         is_listed[key.bytes[0]] = version.commit > 0 && !version.deleted;
         if (is_listed[key.bytes[0]]) expect_version(&version, &records[commit][key.bytes[0]]);
-        cr_history_key_succeed(&key);
+        cr_index_key_succeed(&key);
     }
-    cr_history_end(search);
+    cr_index_end(search);
     for (uint32_t i = 0; i < KEYS; i++) {
         const struct record *record = &records[commit][i];
         assert_int_equal(is_listed[i],
@@ -102,45 +102,44 @@ static void compare_list(struct cr_history *history, uint32_t owner, uint64_t co
     }
 }
 
-static void compare_version(struct cr_history *history, uint8_t key, uint64_t commit)
+static void compare_version(struct cr_index *index, uint8_t key, uint64_t commit)
 {
-    struct cr_history_search *search;
+    struct cr_index_search *search;
     struct cr_version version;
     if (!records[commit][key].exists) return;
-    assert_int_equal(cr_history_begin(history, commit, &search), CR_OK);
-    assert_int_equal(cr_history_version(search, &key, 1, commit, &version), CR_OK);
+    assert_int_equal(cr_index_begin(index, commit, &search), CR_OK);
+    assert_int_equal(cr_index_version(search, &key, 1, commit, &version), CR_OK);
     expect_version(&version, &records[commit][key]);
-    cr_history_end(search);
+    cr_index_end(search);
 }
 
-static struct cr_history *open_history(uint64_t executed)
+static struct cr_index *open_index(uint64_t executed)
 {
     static const struct cr_hash genesis = {{1, 2, 3}};
-    const struct cr_history_options options = {.io = test_files, .memory_bytes = 8 * 1024};
+    const struct cr_index_options options = {.io = test_files, .memory_bytes = 8 * 1024};
     struct cr_store_failure failure;
-    struct cr_history *history = NULL;
-    assert_int_equal(cr_history_open("index", &genesis, &options, executed, &history, &failure),
-                     CR_OK);
-    return history;
+    struct cr_index *index = NULL;
+    assert_int_equal(cr_index_open("index", &genesis, &options, executed, &index, &failure), CR_OK);
+    return index;
 }
 
 /* The last third is added twice, as after a crash that the state did not survive. */
 static void lists_and_versions_follow_given_records(void **state)
 {
     (void)state;
-    struct cr_history *history = open_history(0);
+    struct cr_index *index = open_index(0);
     for (uint64_t commit = 1; commit <= COMMITS; commit++)
-        put_commit(history, commit);
-    cr_history_close(history);
-    history = open_history((uint64_t)COMMITS / 3 * 2);
+        put_commit(index, commit);
+    cr_index_close(index);
+    index = open_index((uint64_t)COMMITS / 3 * 2);
     for (uint64_t commit = COMMITS / 3 * 2 + 1; commit <= COMMITS; commit++)
-        put_commit(history, commit);
+        put_commit(index, commit);
     for (uint64_t commit = 1; commit <= COMMITS; commit++) {
         for (uint32_t owner = 0; owner <= OWNERS; owner++)
-            compare_list(history, owner, commit);
-        compare_version(history, (uint8_t)(commit % KEYS), commit);
+            compare_list(index, owner, commit);
+        compare_version(index, (uint8_t)(commit % KEYS), commit);
     }
-    cr_history_close(history);
+    cr_index_close(index);
 }
 
 int main(void)

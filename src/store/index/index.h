@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* index.h: versions of records, records by prefix and owner, transactions by account. The rows
+ * name places in the log; the contents are there (docs/spec/rows.md).
+ *
+ * The index is derived from log and state. A thread adds each commit soon after its execution
+ * (index_builder.c), so that only searches wait for it, and transactions do not. */
+#ifndef CR_STORE_INDEX_INDEX_H
+#define CR_STORE_INDEX_INDEX_H
+
+#include "store/files.h"
+#include "store/state/state.h"
+
+struct cr_index;
+
+struct cr_index_options {
+    const struct cr_files *io;
+    uint32_t memory_bytes; /* of new rows, before they become a file */
+};
+
+/* Opens or creates the folder `path`. `newest`: the last commit of the state. Later ones are added
+ * again, since their places in the log may differ. A damaged index is deleted and rebuilt. */
+CR_MUST_CHECK enum cr_err cr_index_open(const char *path, const struct cr_hash *genesis_id,
+                                        const struct cr_index_options *options, uint64_t newest,
+                                        struct cr_index **out, struct cr_store_failure *failure);
+/* Deletes an index that is not open. Its rows would be wrong once the log is replaced. */
+CR_MUST_CHECK enum cr_err cr_index_delete(const struct cr_files *io, const char *path,
+                                          struct cr_store_failure *failure);
+/* NULL is allowed. All searches and the builder must have ended. */
+void cr_index_close(struct cr_index *index);
+
+/* ---- the thread that adds commits ---- */
+
+struct cr_index_builder;
+/* NULL: it cannot start. */
+struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct cr_log *log,
+                                                struct cr_state_db *db);
+void cr_index_builder_stop(struct cr_index_builder *builder); /* NULL is allowed */
+/* Tells the builder that commits were executed. */
+void cr_index_wake(struct cr_index *index);
+
+struct cr_index_stats {
+    uint64_t newest; /* the last commit that was added */
+    uint64_t bytes;  /* on the disk */
+};
+void cr_index_stats(struct cr_index *index, struct cr_index_stats *out);
+
+/* ---- searches ----
+ * A search moves forward only. CR_ERR_NOT_FOUND: nothing follows.
+ * CR_ERR_CORRUPT: the index is damaged and will be rebuilt. */
+
+struct cr_index_search;
+/* Waits a moment until `commit` was added. CR_ERR_BUSY: it will take longer. */
+CR_MUST_CHECK enum cr_err cr_index_begin(struct cr_index *index, uint64_t commit,
+                                         struct cr_index_search **out);
+void cr_index_end(struct cr_index_search *search); /* NULL is allowed */
+/* Of the versions up to the floor of the log, only the last one of each record is certain, and
+ * not its place. If the index was made from the state, even that one may be missing when it was
+ * replaced up to the commit that this returns. */
+uint64_t cr_index_complete_from(const struct cr_index_search *search);
+
+/* Where a transaction lies: in the log, or in the state if it is a proposal. */
+struct cr_tx_place {
+    struct cr_log_position vertex;
+    uint32_t number;         /* in the payload, from 0 */
+    struct cr_hash proposal; /* its id; zero: it is not one */
+};
+
+/* The last write of a record in a commit. */
+struct cr_version {
+    uint64_t commit; /* 0: there was no record with this key */
+    bool deleted;
+    struct cr_tx_place place;
+    uint32_t operation; /* of the transaction, from 0 */
+    /* `place` and `operation` are those of the PUT or DELETE of this commit. It differs from
+     * `commit` only after a GIVE. 0: pruned. */
+    uint64_t value_commit;
+    struct cr_hash given_to, given_by_tx; /* zeros unless the last write is a GIVE */
+};
+
+struct cr_index_key {
+    uint32_t count;
+    uint8_t bytes[CR_STATE_KEY_BYTES_MAX + 1]; /* room for the successor of a key */
+};
+
+/* The newest version up to commit `newest`. */
+CR_MUST_CHECK enum cr_err cr_index_version(struct cr_index_search *search, const uint8_t *key,
+                                           uint32_t key_bytes, uint64_t newest,
+                                           struct cr_version *out);
+/* Finds the first key from `key` on that was ever written (by `owner`, if that is not NULL), and
+ * its newest version up to commit `newest`, or none if `owner` has given it away. Call it again
+ * with the successor of that key. */
+CR_MUST_CHECK enum cr_err cr_index_next_record(struct cr_index_search *search,
+                                               const struct cr_hash *owner,
+                                               struct cr_index_key *key, uint64_t newest,
+                                               struct cr_version *out);
+/* Advances `key` to the smallest greater key. */
+void cr_index_key_succeed(struct cr_index_key *key);
+
+enum { CR_POSITION_MAX = (1 << 28) - 1 }; /* of a transaction in its commit */
+
+struct cr_account_tx {
+    struct cr_hash id;
+    uint64_t commit;
+    uint32_t position;
+    enum cr_result result;
+};
+/* The newest transaction up to this place in the order that the account has signed or received. */
+CR_MUST_CHECK enum cr_err cr_index_account_tx(struct cr_index_search *search,
+                                              const struct cr_hash *account, uint64_t commit,
+                                              uint32_t position, struct cr_account_tx *out);
+
+#endif

@@ -11,7 +11,7 @@
 #include "os/clock.h"
 #include "os/report.h"
 #include "os/thread.h"
-#include "store/index/commit_walk.h"
+#include "store/history/commit_walk.h"
 #include "store/index/index_internal.h"
 
 enum {

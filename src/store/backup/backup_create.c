@@ -395,6 +395,17 @@ static enum cr_err copy_entries(struct copy *copy)
     return err;
 }
 
+/* Peers fetch the state of a restored node from its snapshots. */
+static enum cr_err copy_snapshots(struct copy *copy)
+{
+    struct cr_backup snapshots = {0};
+    enum cr_err err = list_files(copy, "state", ".snapshot", &snapshots);
+    for (uint32_t i = 0; err == CR_OK && i < snapshots.files_count; i++)
+        err = copy_file(copy, snapshots.files[i].name, true);
+    cr_backup_free(&snapshots);
+    return err;
+}
+
 static uint64_t newest_save(const struct cr_backup *saves)
 {
     return strtoull(saves->files[saves->files_count - 1].name + strlen("state/"), NULL, 16);
@@ -409,6 +420,7 @@ static enum cr_err try_state(struct copy *copy)
     const bool is_condemned = faccessat(copy->data, "state/condemned", F_OK, 0) == 0;
     const bool none = err == CR_OK && (saves.files_count == 0 || is_condemned);
     if (err == CR_OK && !none) err = copy_file(copy, saves.files[saves.files_count - 1].name, true);
+    if (err == CR_OK && !none) err = copy_snapshots(copy);
     if (err == CR_OK && !none) err = copy_entries(copy);
     for (uint32_t i = 0; err == CR_OK && !none && i < runs.files_count; i++)
         err = copy_file(copy, runs.files[i].name, true);

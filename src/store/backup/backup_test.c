@@ -107,6 +107,7 @@ static struct cr_log *make_node(uint32_t records)
     put_file("data/state/00000001.dat", "old entries");
     put_file("data/state/00000002.dat", "new entries");
     put_file("data/state/0000000000000005.tree", "older index");
+    put_file("data/state/0000000000000005.snapshot", "older index");
     put_file("data/state/0000000000000009.tree", "index");
     put_file("data/state/history/00000001-00000003.run", "rows");
     put_file("data/state/saving", "half an index");
@@ -172,6 +173,7 @@ static void a_backup_is_restored_and_continued(void **state)
     assert_int_equal(restore(&second), CR_OK);
     assert_int_equal(count_records(path_of("new/log").text), 21);
     check_file("new/epochs", "certificates");
+    check_file("new/state/0000000000000005.snapshot", "older index");
     check_file("new/state/00000001.dat", "old entries");
     check_file("new/state/00000002.dat", "newer entries");
     check_file("new/state/0000000000000009.tree", "index");

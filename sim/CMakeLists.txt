@@ -12,6 +12,7 @@ cr_layer(sim
 target_compile_definitions(cr_sim PUBLIC CR_COVER_COUNTS)
 target_include_directories(cr_sim PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 cr_program(creto-sim SOURCES sim.c options.c report.c run.c shrink.c cover.c crash.c USES sim)
+add_subdirectory(nodes)
 
 # cr_sim(name COUNT option...): so many seeds. Sanitizers look at memory, not for the rare seed: a sixth will do.
 function(cr_sim name count)

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# Whole nodes on simulated machines (docs/internals/simulator-nodes.md).
+set(sources http.c keys.c kernel.c machine.c main.c naive.c network.c operator.c payers.c readers.c threads.c
+    world.c)
+cr_program(creto-sim-nodes SOURCES ${sources} USES node)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
+foreach(source ${sources})
+    file(STRINGS ${source} lines REGEX "^CR_REPLACE")
+    string(REGEX MATCHALL "\\([a-z0-9_]+" symbols "${lines}")
+    list(TRANSFORM symbols REPLACE "\\(" "LINKER:--wrap=")
+    target_link_options(creto-sim-nodes PRIVATE ${symbols})
+endforeach()
+if(NOT CR_SANITIZE) # sanitizers cannot follow the stacks of coroutines
+    cr_test(sim.nodes COMMAND creto-sim-nodes --count 4 TIMEOUT 600)
+    cr_test(sim.nodes_twice COMMAND creto-sim-nodes --seed 100 --steps 2 --twice TIMEOUT 300)
+endif()

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "kernel.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "os/clock.h"
+
+enum { FIRST_FD = 1000, FDS_MAX = 64, POLL_US_MIN = 10 };
+
+/* ---- eventfd and signalfd ---- */
+
+static struct descriptor {
+    struct cr_process *process; /* NULL: free */
+    bool is_for_signals;
+    uint64_t readable_us;
+    const struct pollfd *poller; /* the address at which a thread waits for it, or NULL */
+} descriptors[FDS_MAX];
+
+static struct descriptor *descriptor_of(int fd)
+{
+    CR_ASSERT(fd >= FIRST_FD && fd < FIRST_FD + FDS_MAX && descriptors[fd - FIRST_FD].process);
+    return &descriptors[fd - FIRST_FD];
+}
+
+void cr_kernel_notify(int fd, uint64_t at_us)
+{
+    struct descriptor *descriptor = descriptor_of(fd);
+    if (at_us >= descriptor->readable_us) return;
+    descriptor->readable_us = at_us;
+    if (descriptor->poller) cr_threads_wake(descriptor->poller);
+}
+
+void cr_kernel_terminate(struct cr_process *process)
+{
+    process->has_signal = true;
+    for (int i = 0; i < FDS_MAX; i++) {
+        if (descriptors[i].process == process && descriptors[i].is_for_signals)
+            cr_kernel_notify(FIRST_FD + i, 0);
+    }
+}
+
+static int open_eventfd(unsigned count, int flags)
+{
+    (void)count, (void)flags;
+    for (int i = 0; i < FDS_MAX; i++) {
+        if (descriptors[i].process) continue;
+        descriptors[i] =
+            (struct descriptor){.process = cr_threads_process(), .readable_us = CR_NEVER};
+        return FIRST_FD + i;
+    }
+    cr_world_fail("LEAK: the nodes do not close their descriptors");
+}
+CR_REPLACE(eventfd, open_eventfd);
+
+static int open_signalfd(int old, const sigset_t *signals, int flags)
+{
+    const int fd = open_eventfd(0, flags);
+    (void)old, (void)signals;
+    descriptor_of(fd)->is_for_signals = true;
+    if (cr_threads_process()->has_signal) cr_kernel_notify(fd, 0);
+    return fd;
+}
+CR_REPLACE(signalfd, open_signalfd);
+
+static int close_fd(int fd)
+{
+    descriptor_of(fd)->process = NULL;
+    return 0;
+}
+CR_REPLACE(close, close_fd);
+
+static int fail_with(int error)
+{
+    errno = error;
+    return -1;
+}
+
+static ssize_t read_fd(int fd, void *bytes, size_t count)
+{
+    struct descriptor *descriptor = descriptor_of(fd);
+    if (descriptor->readable_us > cr_world.now_us) return fail_with(EAGAIN);
+    descriptor->readable_us = CR_NEVER;
+    memset(bytes, 0, count);
+    return (ssize_t)count;
+}
+CR_REPLACE(read, read_fd);
+
+static ssize_t write_fd(int fd, const void *bytes, size_t count)
+{
+    (void)bytes;
+    cr_kernel_notify(fd, 0);
+    return (ssize_t)count;
+}
+CR_REPLACE(write, write_fd);
+
+/* A poll without a wait takes some time, so that a busy loop does not stop the clock. */
+static int poll_for(struct pollfd *fds, nfds_t count, const struct timespec *timeout,
+                    const sigset_t *mask)
+{
+    const uint64_t until_us =
+        timeout ? cr_world.now_us + cr_max(cr_us_of_timespec(timeout), POLL_US_MIN) : CR_NEVER;
+    (void)mask;
+    for (;;) {
+        uint64_t next_us = until_us;
+        int ready = 0;
+        for (nfds_t i = 0; i < count; i++) {
+            struct descriptor *descriptor = descriptor_of(fds[i].fd);
+            descriptor->poller = fds;
+            fds[i].revents = descriptor->readable_us <= cr_world.now_us ? POLLIN : 0;
+            ready += fds[i].revents != 0;
+            next_us = cr_min(next_us, descriptor->readable_us);
+        }
+        if (next_us <= cr_world.now_us) return ready;
+        cr_threads_wait(fds, next_us);
+    }
+}
+CR_REPLACE(ppoll, poll_for);
+
+static int poll_for_ms(struct pollfd *fds, nfds_t count, int ms)
+{
+    const struct timespec timeout = cr_timespec_of_us((uint64_t)ms * CR_MS);
+    return poll_for(fds, count, ms < 0 ? NULL : &timeout, NULL);
+}
+CR_REPLACE(poll, poll_for_ms);
+
+/* ---- clocks, random numbers, the process ---- */
+
+static int read_clock(clockid_t clock, struct timespec *out)
+{
+    const uint64_t origin_us = clock == CLOCK_REALTIME ? CR_WORLD_EPOCH_MS * CR_MS : 0;
+    *out = cr_timespec_of_us(clock == CLOCK_THREAD_CPUTIME_ID ? 0 : origin_us + cr_world.now_us);
+    return 0;
+}
+CR_REPLACE(clock_gettime, read_clock);
+
+static ssize_t draw_bytes(void *bytes, size_t count, unsigned flags)
+{
+    (void)flags;
+    for (size_t i = 0; i < count; i++)
+        ((uint8_t *)bytes)[i] = (uint8_t)cr_draw(256);
+    return (ssize_t)count;
+}
+CR_REPLACE(getrandom, draw_bytes);
+
+static int keep_priority(int which, id_t who, int priority)
+{
+    (void)which, (void)who, (void)priority;
+    return 0;
+}
+CR_REPLACE(setpriority, keep_priority);
+
+static int keep_signal_mask(int how, const sigset_t *signals, sigset_t *old)
+{
+    (void)how, (void)signals, (void)old;
+    return 0;
+}
+CR_REPLACE(pthread_sigmask, keep_signal_mask);
+
+/* ---- paths ---- */
+
+static int refuse_open(const char *path, int flags, ...)
+{
+    (void)path, (void)flags;
+    return fail_with(ENOENT);
+}
+CR_REPLACE(open, refuse_open);
+
+static int find_path(const char *path, int mode)
+{
+    (void)mode;
+    return path[0] != '/' && cr_files_has(&cr_files_system, CR_NO_FOLDER, path) ? 0
+                                                                                : fail_with(ENOENT);
+}
+CR_REPLACE(access, find_path);
+
+static int stat_path(const char *path, struct stat *out)
+{
+    *out = (struct stat){0};
+    return find_path(path, 0);
+}
+CR_REPLACE(lstat, stat_path);
+CR_REPLACE(stat, stat_path);
+
+static int make_folder(const char *path, mode_t mode)
+{
+    (void)mode;
+    return cr_files_system.make_folder(cr_files_system.context, path);
+}
+CR_REPLACE(mkdir, make_folder);
+
+static int keep_folder(const char *path)
+{
+    (void)path;
+    return fail_with(EBUSY);
+}
+CR_REPLACE(rmdir, keep_folder);
+
+/* A full disk comes without a warning. */
+static int hide_free_space(const char *path, struct statvfs *out)
+{
+    (void)path, (void)out;
+    return fail_with(ENOSYS);
+}
+CR_REPLACE(statvfs, hide_free_space);

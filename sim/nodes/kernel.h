@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* kernel.h: the system calls that a node makes beside those of its threads and of store/files.h. No
+ * call reaches a real file. */
+#ifndef CR_SIM_NODES_KERNEL_H
+#define CR_SIM_NODES_KERNEL_H
+
+#include "threads.h"
+
+/* Makes an eventfd readable at this time, unless it is so earlier. */
+void cr_kernel_notify(int fd, uint64_t at_us);
+void cr_kernel_terminate(struct cr_process *process); /* sends SIGTERM */
+
+#endif

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "keys.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "crypto/hash.h"
+#include "threads.h"
+
+struct cr_secret_key cr_stub_key(enum cr_key_role role, uint32_t number)
+{
+    return (struct cr_secret_key){{.alg = role == CR_ROLE_CLIENT ? CR_ALG_MLDSA44 : CR_ALG_MLDSA65,
+                                   .bytes = {(uint8_t)number, (uint8_t)role}}};
+}
+
+static struct cr_hash hash_signed(const struct cr_public_key *key, const uint8_t *message,
+                                  size_t count)
+{
+    struct cr_hasher hasher;
+    cr_hasher_init(&hasher);
+    cr_hasher_add(&hasher, key->bytes, CR_HASH_BYTES);
+    cr_hasher_add(&hasher, message, count);
+    return cr_hasher_end(&hasher);
+}
+
+static enum cr_err load_key(const char *path, struct cr_secret_key **out)
+{
+    *out = cr_world_take(sizeof **out);
+    **out = cr_stub_key(strstr(path, "consensus") ? CR_ROLE_CONSENSUS : CR_ROLE_TRANSPORT,
+                        cr_threads_process()->machine);
+    return CR_OK;
+}
+CR_REPLACE(cr_secret_key_load, load_key);
+
+static void free_key(struct cr_secret_key *key)
+{
+    free(key);
+}
+CR_REPLACE(cr_secret_key_free, free_key);
+
+static void get_public_key(const struct cr_secret_key *key, struct cr_public_key *out)
+{
+    *out = key->public;
+}
+CR_REPLACE(cr_secret_key_public, get_public_key);
+
+static enum cr_err sign_message(const struct cr_secret_key *key, const uint8_t *context,
+                                size_t context_bytes, const uint8_t *message, size_t message_bytes,
+                                uint8_t *signature, size_t *signature_bytes)
+{
+    const struct cr_hash hash = hash_signed(&key->public, message, message_bytes);
+    (void)context, (void)context_bytes;
+    *signature_bytes = cr_alg_sig_bytes(key->public.alg);
+    memset(signature, 0, *signature_bytes);
+    memcpy(signature, &hash, sizeof hash);
+    return CR_OK;
+}
+CR_REPLACE(cr_sign, sign_message);
+
+static struct cr_prepared_key *prepare_key(const struct cr_public_key *key)
+{
+    return memcpy(cr_world_take(sizeof *key), key, sizeof *key);
+}
+
+static void forget_key(struct cr_prepared_key *key)
+{
+    free(key);
+}
+
+static void verify_items(struct cr_verify_item *items, uint32_t count)
+{
+    for (struct cr_verify_item *item = items; item < items + count; item++) {
+        const struct cr_public_key *key = (const void *)item->key;
+        item->valid = false;
+        if (!key || item->signature_bytes != cr_alg_sig_bytes(key->alg)) continue;
+        const struct cr_hash hash = hash_signed(key, item->message, item->message_bytes);
+        item->valid =
+            memcmp(item->signature, &hash, sizeof hash) == 0 &&
+            cr_is_zero(item->signature + sizeof hash, item->signature_bytes - sizeof hash);
+    }
+}
+
+const struct cr_verifier cr_stub_verifier = {.name = "stub",
+                                             .lanes = 1,
+                                             .prepare = prepare_key,
+                                             .forget = forget_key,
+                                             .verify = verify_items};

@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "machine.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "config/genesis/genesis_file.h"
+#include "kernel.h"
+#include "keys.h"
+#include "naive.h"
+#include "node/crash.h"
+#include "node/node.h"
+#include "os/log_lines.h"
+#include "store/keys/guard_internal.h"
+#include "store/log/log_internal.h"
+#include "store/state/state_internal.h"
+
+/* So small that a few seconds have segments, saves, merges and compaction. */
+enum { SEGMENT_BYTES = 256 * 1024, ROWS_BYTES = 16 * 1024, SAVED_BYTES = 64 * 1024 };
+
+static struct cr_machine machines[CR_MACHINES];
+static struct cr_genesis genesis;
+
+struct cr_machine *cr_machine(uint32_t number)
+{
+    return &machines[number];
+}
+
+/* ---- the genesis, and the sizes of files ---- */
+
+static void make_genesis(void)
+{
+    struct cr_config_failure failure;
+    snprintf(genesis.chain, sizeof genesis.chain, "simulation");
+    genesis.id = cr_hash_of(&cr_world.seed, sizeof cr_world.seed);
+    genesis.protocol = CR_PROTOCOL_2;
+    genesis.timestamp_ms = CR_WORLD_EPOCH_MS + cr_world.now_us / CR_MS;
+    genesis.params = (struct cr_params){.gc_depth = 16,
+                                        .round_delay_us = 40 * CR_MS,
+                                        .idle_delay_us = 80 * CR_MS,
+                                        .checkpoint_commits = 16,
+                                        .score_window = 8,
+                                        .tx_ttl_max = 1024,
+                                        .epoch_rounds = 10 + cr_draw(20),
+                                        .payload_bytes_max = SEGMENT_BYTES / 2};
+    CR_ASSERT(cr_genesis_set(&genesis, "absent_epochs", 0, &failure) == CR_OK);
+    for (uint32_t i = 0; i < CR_MACHINES; i++) {
+        struct cr_genesis_validator *validator = &genesis.validators[genesis.validators_count++];
+        snprintf(validator->name, sizeof validator->name, "node%u", i);
+        snprintf(validator->address, sizeof validator->address, "127.0.0.1:%u", 7000 + i);
+        validator->stake = 1;
+        validator->consensus_key = cr_stub_key(CR_ROLE_CONSENSUS, i).public;
+        validator->transport_key = cr_stub_key(CR_ROLE_TRANSPORT, i).public;
+    }
+    for (uint32_t i = 0; i < CR_NAIVE_ACCOUNTS; i++) {
+        genesis.accounts[genesis.accounts_count++] =
+            (struct cr_genesis_account){cr_stub_key(CR_ROLE_CLIENT, i).public, CR_NAIVE_BALANCE};
+    }
+}
+
+static enum cr_err load_genesis(const char *path, struct cr_genesis *out,
+                                struct cr_config_failure *failure)
+{
+    (void)path, (void)failure;
+    *out = genesis;
+    return CR_OK;
+}
+CR_REPLACE(cr_genesis_load, load_genesis);
+
+static enum cr_err open_log(const char *path, const struct cr_hash *genesis_id, uint64_t durable,
+                            struct cr_log **out, struct cr_store_failure *failure)
+{
+    const struct cr_log_options options = {
+        .segment_bytes = SEGMENT_BYTES, .buffer_bytes = SEGMENT_BYTES, .io = &cr_files_system};
+    return cr_log_open_with(path, genesis_id, durable, &options, out, failure);
+}
+CR_REPLACE(cr_log_open, open_log);
+
+static enum cr_err open_state(const char *path, const struct cr_hash *genesis_id,
+                              struct cr_state_db **out, struct cr_ledger_head *head, bool *rebuilt,
+                              struct cr_store_failure *failure)
+{
+    const struct cr_state_options options = {.io = &cr_files_system,
+                                             .file_bytes = 2 * CR_BATCH_RECORD_BYTES_MAX,
+                                             .rows_bytes = ROWS_BYTES,
+                                             .saved_bytes = SAVED_BYTES,
+                                             .secret = cr_world.trace};
+    return cr_state_db_open_with(path, genesis_id, &options, out, head, rebuilt, failure);
+}
+CR_REPLACE(cr_state_db_open, open_state);
+
+/* All rows, also those of the index. */
+CR_ORIGINAL(cr_rows_open, cr_original_rows_open);
+static enum cr_err open_rows(const char *path, const struct cr_hash *genesis_id,
+                             const struct cr_rows_options *options, struct cr_rows **out,
+                             struct cr_store_failure *failure)
+{
+    struct cr_rows_options small = *options;
+    small.memory_bytes = ROWS_BYTES;
+    return cr_original_rows_open(path, genesis_id, &small, out, failure);
+}
+CR_REPLACE(cr_rows_open, open_rows);
+
+/* The handlers of fatal signals know only one node. */
+static void watch_no_crash(const struct cr_state_db *db)
+{
+    (void)db;
+}
+CR_REPLACE(cr_crash_watch, watch_no_crash);
+
+/* ---- os/log_lines.h ---- */
+
+bool cr_log_lines_start(int fd)
+{
+    (void)fd;
+    return true;
+}
+
+void cr_log_lines_flush(void)
+{
+}
+
+bool cr_log_lines_put(const char *line, size_t count)
+{
+    const struct cr_process *process = cr_threads_process();
+    struct cr_machine *machine = &machines[process->machine];
+    char text[sizeof machine->failure];
+    if (process->is_killed) return true;
+    const char *event = memmem(line, count, "event=", strlen("event="));
+    snprintf(text, sizeof text, "%.*s", (int)(line + count - 1 - event), event);
+    cr_world_note(machine->number, "%s", text);
+    cr_world.counts.prunings += strstr(text, "event=pruned ") != NULL;
+    cr_world.counts.state_syncs += strstr(text, "event=state-synced ") != NULL;
+    if (strstr(text, "event=failed ")) memcpy(machine->failure, text, sizeof text);
+    if (strstr(text, "event=equivocation")) cr_world_fail("SIGNED TWICE: %s", text);
+    return true;
+}
+
+/* ---- processes ---- */
+
+void cr_machine_crash(struct cr_machine *machine, bool loses_power)
+{
+    struct cr_process *process = machine->process;
+    cr_world_note(machine->number, loses_power ? "--- power fails" : "--- killed");
+    cr_world.counts.crashes++;
+    if (process && !process->is_killed) {
+        process->is_killed = true;
+        machine->disk = cr_memory_disk_copy(process->disk);
+        cr_kernel_terminate(process);
+    }
+    if (loses_power) cr_memory_disk_crash(machine->disk, &cr_world.prng);
+}
+
+static void count_disk_call(void)
+{
+    const struct cr_process *process = cr_threads_process();
+    if (!process || process->is_killed) return;
+    struct cr_machine *machine = &machines[process->machine];
+    if (machine->calls_left > 0 && --machine->calls_left == 0)
+        cr_machine_crash(machine, cr_draw(2) == 0);
+}
+
+/* Only damage may cost a folder. */
+static void follow_advice(struct cr_machine *machine, int code)
+{
+    char folder[64];
+    const char *advice = strstr(machine->failure, "move the folder '");
+    const bool was_refused = machine->may_refuse || cr_memory_disk_faults(machine->disk)->hit;
+    if (!machine->may_be_damaged && (advice || !was_refused))
+        cr_world_fail("EXIT: node%u ends with %d: %s", machine->number, code, machine->failure);
+    if (!advice || sscanf(advice, "move the folder '%63[^']", folder) != 1) return;
+    cr_world_note(machine->number, "--- %s is moved away", folder);
+    cr_memory_disk_remove_folder(machine->disk, folder);
+}
+
+static void run_process(struct cr_machine *machine)
+{
+    const struct cr_config config = machine->config;
+    struct cr_process process = {.machine = machine->number, .disk = machine->disk};
+    *cr_memory_disk_faults(process.disk) = (struct cr_disk_faults){.after = count_disk_call};
+    machine->may_refuse = false;
+    machine->failure[0] = 0;
+    machine->process = &process;
+    cr_threads_enter(&process);
+    const int code = cr_node_run(&config);
+    cr_threads_enter(NULL);
+    machine->process = NULL;
+    if (process.is_killed) {
+        cr_memory_disk_free(process.disk);
+        return;
+    }
+    cr_memory_disk_kill(process.disk);
+    if (code != 0) follow_advice(machine, code);
+    *cr_memory_disk_faults(process.disk) = (struct cr_disk_faults){0};
+}
+
+static void *run_service(void *context)
+{
+    struct cr_machine *machine = context;
+    for (;;) {
+        if (cr_world.now_us >= machine->down_until_us) run_process(machine);
+        cr_threads_sleep(200 * CR_MS);
+    }
+    return NULL;
+}
+
+void cr_machine_set(struct cr_machine *machine, const char *key, const char *value)
+{
+    struct cr_config_failure failure;
+    cr_world_note(machine->number, "--- %s = %s", key, value);
+    if (cr_config_set(&machine->config, key, value, &failure) != CR_OK)
+        cr_world_fail("%s", failure.text);
+}
+
+static void configure_node(struct cr_machine *machine)
+{
+    struct cr_config *config = &machine->config;
+    struct cr_config_failure failure;
+    if (cr_config_load("/", config, &failure) != CR_OK) cr_world_fail("%s", failure.text);
+    snprintf(config->data, sizeof config->data, "data");
+    snprintf(config->keys, sizeof config->keys, "keys");
+    config->snapshot_seconds = 1;
+    config->recorder_bytes = 0;
+    config->workers = 1;
+    config->api_connections_max = 16;
+    config->mempool_txs = config->mempool_txs_per_account = 64;
+    config->core_dumps = true;
+}
+
+static void make_disk(struct cr_machine *machine)
+{
+    const struct cr_hash owner =
+        cr_public_key_account(&genesis.validators[machine->number].consensus_key);
+    struct cr_store_failure failure;
+    machine->disk = cr_memory_disk_new();
+    const struct cr_files *io = cr_memory_disk_files(machine->disk);
+    CR_ASSERT(io->make_folder(io->context, "keys") == 0 && cr_files_sync_parent(io, "keys"));
+    CR_ASSERT(cr_guard_make_with("keys/guard", &owner, io, &failure) == CR_OK);
+}
+
+struct cr_hash cr_machines_start(void)
+{
+    environ[0] = NULL; /* it could change the configuration */
+    cr_verifier_use(&cr_stub_verifier);
+    make_genesis();
+    for (uint32_t i = 0; i < CR_MACHINES; i++) {
+        machines[i].number = i;
+        configure_node(&machines[i]);
+        make_disk(&machines[i]);
+        (void)cr_threads_start(NULL, run_service, &machines[i]);
+    }
+    return genesis.id;
+}

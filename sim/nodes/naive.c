@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "naive.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "keys.h"
+#include "store/state/state_internal.h"
+#include "threads.h"
+#include "json/value.h"
+
+enum { TXS_MAX = 1 << 16, COMMITS_MAX = 1 << 19 };
+
+static struct cr_naive_tx txs[TXS_MAX];
+static uint32_t txs_count;
+static const struct cr_naive_tx *last; /* that was executed */
+static struct cr_commit_row commits[COMMITS_MAX];
+
+struct cr_hash cr_naive_account(uint32_t account)
+{
+    static struct cr_hash ids[CR_NAIVE_ACCOUNTS];
+    if (cr_hash_is_zero(&ids[account])) {
+        const struct cr_secret_key key = cr_stub_key(CR_ROLE_CLIENT, account);
+        ids[account] = cr_public_key_account(&key.public);
+    }
+    return ids[account];
+}
+
+const char *cr_naive_key(uint32_t key)
+{
+    static const char *const names[CR_NAIVE_KEYS] = {"a/0", "a/1", "a/10", "a/11", "a/2",  "a/3",
+                                                     "a/4", "a/5", "b/0",  "b/1",  "b/10", "b/11",
+                                                     "b/2", "b/3", "b/4",  "b/5"};
+    return names[key];
+}
+
+const struct cr_naive_tx *cr_naive_add(const struct cr_naive_tx *tx)
+{
+    CR_ASSERT(txs_count < TXS_MAX);
+    txs[txs_count] = *tx;
+    return &txs[txs_count++];
+}
+
+uint32_t cr_naive_txs_count(void)
+{
+    return txs_count;
+}
+
+const struct cr_naive_tx *cr_naive_tx(uint32_t number)
+{
+    return &txs[number];
+}
+
+uint64_t cr_naive_newest(void)
+{
+    return cr_world.counts.commits;
+}
+
+const struct cr_naive_state *cr_naive_state_at(uint64_t commit)
+{
+    static const struct cr_naive_state first = {
+        .balances = {CR_NAIVE_BALANCE, CR_NAIVE_BALANCE, CR_NAIVE_BALANCE}};
+    const struct cr_naive_tx *tx = last;
+    while (tx && tx->commit > commit)
+        tx = tx->previous;
+    return tx ? &tx->after : &first;
+}
+
+/* ---- executing ---- */
+
+static enum cr_result execute_op(struct cr_naive_tx *tx, const struct cr_naive_op *op)
+{
+    struct cr_naive_record *record = &tx->after.records[op->key];
+    if (op->type == CR_OP_TRANSFER) {
+        if (tx->after.balances[tx->signer] < op->amount) return CR_RESULT_OVERDRAFT;
+        tx->after.balances[tx->signer] -= op->amount;
+        tx->after.balances[op->to] += op->amount;
+        return CR_RESULT_OK;
+    }
+    if (!record->value && op->type != CR_OP_PUT) return CR_RESULT_NO_SUCH_KEY;
+    if (record->value && record->owner != tx->signer) return CR_RESULT_NOT_OWNER;
+    record->writer = tx;
+    record->owner = op->type == CR_OP_GIVE ? op->to : tx->signer;
+    if (op->type != CR_OP_GIVE) record->value = op->type == CR_OP_PUT ? op->value : NULL;
+    return CR_RESULT_OK;
+}
+
+static void execute_tx(struct cr_naive_tx *tx, uint64_t commit, uint32_t position)
+{
+    const struct cr_naive_state *before = cr_naive_state_at(commit);
+    if (commit != cr_naive_newest() + 1 || commit > tx->valid_until)
+        cr_world_fail("LEDGER: commit %" PRIu64 " executes a transaction out of its time", commit);
+    tx->commit = commit;
+    tx->position = position;
+    tx->after = *before;
+    for (uint32_t i = 0; i < tx->ops_count && tx->result == CR_RESULT_OK; i++)
+        tx->result = execute_op(tx, &tx->ops[i]);
+    if (tx->result != CR_RESULT_OK) tx->after = *before;
+    tx->previous = last;
+    last = tx;
+}
+
+static void check_result(const struct cr_ledger_tx_result *result)
+{
+    for (uint32_t i = txs_count; i-- > 0;) {
+        struct cr_naive_tx *tx = &txs[i];
+        if (!cr_hash_equal(&tx->id, &result->tx->id)) continue;
+        if (tx->commit == 0) execute_tx(tx, result->commit_index, result->position);
+        if (tx->commit == result->commit_index && tx->position == result->position &&
+            tx->result == result->result)
+            return;
+        cr_world_fail("LEDGER: transaction %u is %s in commit %" PRIu64
+                      ", but %s in commit %" PRIu64 " at node%u",
+                      i, cr_result_label(tx->result), tx->commit, cr_result_label(result->result),
+                      result->commit_index, cr_threads_process()->machine);
+    }
+}
+
+/* An execution that has met damage or an error is undone before anybody sees it. */
+static bool is_visible(const struct cr_state_db *db)
+{
+    return !cr_threads_process()->is_killed && !db->condemned && db->failed.err == CR_OK;
+}
+
+CR_ORIGINAL(cr_state_db_put_tx, cr_original_put_tx);
+static void watch_tx(struct cr_state_db *db, const struct cr_ledger_tx_result *result)
+{
+    if (result->authentic && is_visible(db)) check_result(result);
+    cr_original_put_tx(db, result);
+}
+CR_REPLACE(cr_state_db_put_tx, watch_tx);
+
+CR_ORIGINAL(cr_state_db_put_commit, cr_original_put_commit);
+static void watch_commit(struct cr_state_db *db, const struct cr_commit_row *row)
+{
+    if (is_visible(db)) {
+        CR_ASSERT(row->index < COMMITS_MAX);
+        if (row->index == cr_naive_newest() + 1) commits[++cr_world.counts.commits] = *row;
+        if (!cr_hash_equal(&row->effects_digest, &commits[row->index].effects_digest))
+            cr_world_fail("FORK: commit %" PRIu64 " differs at node%u", row->index,
+                          cr_threads_process()->machine);
+    }
+    cr_original_put_commit(db, row);
+}
+CR_REPLACE(cr_state_db_put_commit, watch_commit);
+
+/* ---- answers ---- */
+
+static json_int_t time_of(const struct cr_naive_tx *tx)
+{
+    return (json_int_t)commits[tx->commit].timestamp_ms;
+}
+
+json_t *cr_naive_commit(uint64_t index)
+{
+    const struct cr_commit_row *row = &commits[index];
+    return json_pack("{s:I, s:o, s:o, s:I, s:i}", "index", (json_int_t)index, "digest",
+                     cr_json_id(&row->digest), "effects_digest", cr_json_id(&row->effects_digest),
+                     "timestamp_ms", (json_int_t)row->timestamp_ms, "transactions",
+                     (int)row->txs_count);
+}
+
+json_t *cr_naive_outcome(const struct cr_naive_tx *tx)
+{
+    if (tx->commit == 0)
+        return tx->valid_until <= cr_naive_newest() ? json_pack("{s:s}", "state", "expired") : NULL;
+    return json_pack("{s:o, s:s, s:s, s:I, s:i, s:I}", "id", cr_json_id(&tx->id), "state",
+                     tx->result == CR_RESULT_OK ? "final" : "rejected", "result",
+                     cr_result_label(tx->result), "commit_index", (json_int_t)tx->commit,
+                     "position", (int)tx->position, "timestamp_ms", time_of(tx));
+}
+
+static json_t *version_json(const struct cr_naive_record *record)
+{
+    const struct cr_hash owner = cr_naive_account(record->owner);
+    return json_pack("{s:I, s:I, s:s*, s:o}", "version", (json_int_t)record->writer->commit,
+                     "timestamp_ms", time_of(record->writer), "value", record->value,
+                     record->value ? "owner" : "deleted",
+                     record->value ? cr_json_id(&owner) : json_true());
+}
+
+json_t *cr_naive_record(uint32_t key, uint64_t commit)
+{
+    const struct cr_naive_record *record = &cr_naive_state_at(commit)->records[key];
+    if (!record->value) return NULL;
+    json_t *json = version_json(record);
+    json_object_set_new(json, "key", json_string(cr_naive_key(key)));
+    return json;
+}
+
+json_t *cr_naive_list(const char *prefix, uint32_t owner, uint64_t commit)
+{
+    json_t *list = json_array();
+    for (uint32_t key = 0; key < CR_NAIVE_KEYS; key++) {
+        const struct cr_naive_record *record = &cr_naive_state_at(commit)->records[key];
+        if (!record->value || strncmp(cr_naive_key(key), prefix, strlen(prefix)) != 0) continue;
+        if (owner == CR_NAIVE_ANYBODY || owner == record->owner)
+            json_array_append_new(list, cr_naive_record(key, commit));
+    }
+    return list;
+}
+
+json_t *cr_naive_versions(uint32_t key)
+{
+    json_t *list = json_array();
+    const struct cr_naive_record *record = &cr_naive_state_at(cr_naive_newest())->records[key];
+    for (; record->writer; record = &cr_naive_state_at(record->writer->commit - 1)->records[key]) {
+        json_t *json = version_json(record);
+        json_object_set_new(json, "transaction", cr_json_id(&record->writer->id));
+        json_array_append_new(list, json);
+    }
+    return list;
+}
+
+static bool concerns(const struct cr_naive_tx *tx, uint32_t account)
+{
+    for (uint32_t i = 0; i < tx->ops_count && tx->result == CR_RESULT_OK; i++) {
+        const struct cr_naive_op *op = &tx->ops[i];
+        if ((op->type == CR_OP_TRANSFER || op->type == CR_OP_GIVE) && op->to == account)
+            return true;
+    }
+    return tx->signer == account;
+}
+
+json_t *cr_naive_account_txs(uint32_t account)
+{
+    json_t *list = json_array();
+    for (const struct cr_naive_tx *tx = last; tx; tx = tx->previous)
+        if (concerns(tx, account)) json_array_append_new(list, cr_naive_outcome(tx));
+    return list;
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "payers.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "keys.h"
+#include "readers.h"
+#include "json/tx.h"
+
+enum { PAYERS = 4, LOSE_EVERY = 5, LONG_PAUSE_EVERY = 8 };
+
+static struct cr_hash chain;
+static uint32_t running;
+static bool is_stopping;
+
+/* Keys with greater numbers are written seldom, so that their values are older than the log. */
+static struct cr_naive_tx draw_payment(void)
+{
+    static const enum cr_op_type types[] = {CR_OP_PUT, CR_OP_PUT, CR_OP_PUT, CR_OP_DELETE,
+                                            CR_OP_GIVE};
+    const struct cr_naive_state *state = cr_naive_state_at(cr_naive_newest());
+    const uint32_t key = cr_draw(1 + cr_draw(CR_NAIVE_KEYS));
+    struct cr_naive_tx tx = {.ops_count = 1 + cr_draw(CR_NAIVE_OPS_MAX)};
+    tx.signer = state->records[key].value ? state->records[key].owner : cr_draw(CR_NAIVE_ACCOUNTS);
+    for (uint32_t i = 0; i < tx.ops_count; i++) {
+        struct cr_naive_op *op = &tx.ops[i];
+        op->type = i == 1 ? CR_OP_TRANSFER : types[cr_draw(CR_COUNT_OF(types))];
+        op->key = i == 0 ? key : cr_draw(key + 1);
+        op->to = (tx.signer + 1 + cr_draw(CR_NAIVE_ACCOUNTS - 1)) % CR_NAIVE_ACCOUNTS;
+        op->amount = cr_draw(CR_NAIVE_BALANCE / 4);
+        snprintf(op->value, sizeof op->value, "v%u", cr_draw(1000000));
+    }
+    return tx;
+}
+
+static const struct cr_naive_tx *sign_payment(struct cr_naive_tx *tx)
+{
+    const struct cr_secret_key key = cr_stub_key(CR_ROLE_CLIENT, tx->signer);
+    uint8_t bytes[4096], signature[CR_SIG_BYTES_MAX];
+    size_t count;
+    struct cr_tx_builder builder;
+    tx->valid_until = cr_naive_newest() + (4u << cr_draw(8));
+    struct cr_tx fields = {.account = cr_naive_account(tx->signer),
+                           .valid_until_commit = tx->valid_until};
+    memcpy(fields.chain, chain.bytes, sizeof fields.chain);
+    cr_store_le(fields.client_id, cr_naive_txs_count(), 8);
+    cr_tx_begin(&builder, bytes, sizeof bytes, &fields);
+    for (const struct cr_naive_op *op = tx->ops; op < tx->ops + tx->ops_count; op++) {
+        const char *name = cr_naive_key(op->key);
+        cr_tx_add(&builder, &(struct cr_op){.type = op->type,
+                                            .to = cr_naive_account(op->to),
+                                            .amount = op->amount,
+                                            .key = (const uint8_t *)name,
+                                            .key_bytes = (uint32_t)strlen(name),
+                                            .value = (const uint8_t *)op->value,
+                                            .value_bytes = (uint32_t)strlen(op->value)});
+    }
+    CR_ASSERT(cr_tx_end(&builder, &tx->id) == CR_OK);
+    CR_ASSERT(cr_sign(&key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, tx->id.bytes,
+                      CR_HASH_BYTES, signature, &count) == CR_OK);
+    count = cr_tx_sign_with(&builder, key.public.alg, signature, count);
+    CR_ASSERT(cr_tx_decode(bytes, count, &fields) == CR_OK);
+    tx->json = cr_tx_json(&fields);
+    return cr_naive_add(tx);
+}
+
+/* Sends the same bytes to one node after the other until an outcome arrives. False: it has expired.
+ * A client that has lost an answer may come back after the commit has left all logs. */
+static bool send_until_definite(const struct cr_naive_tx *tx)
+{
+    struct cr_reply reply = {.machine = cr_draw(CR_MACHINES)};
+    for (;; reply.machine = (reply.machine + 1) % CR_MACHINES) {
+        cr_threads_sleep(cr_draw(100 * CR_MS));
+        if (cr_draw(LOSE_EVERY) == 0) continue;
+        cr_http_submit(&reply, tx->json);
+        (void)cr_readers_check_outcome(&reply, tx);
+        if (cr_draw(LOSE_EVERY) == 0) {
+            cr_world.counts.lost_answers++;
+            if (!is_stopping && cr_draw(LONG_PAUSE_EVERY) == 0)
+                cr_threads_sleep(cr_draw(6 * CR_SECOND));
+        } else if (cr_member_is(reply.json, "outcome", "definite")) {
+            break;
+        }
+    }
+    const bool has_expired = cr_member_is(reply.json, "state", "expired");
+    json_decref(reply.json);
+    return !has_expired;
+}
+
+static void *run_payer(void *unused)
+{
+    while (!is_stopping) {
+        struct cr_naive_tx payment = draw_payment();
+        while (!send_until_definite(sign_payment(&payment)))
+            cr_world.counts.expired++;
+        cr_world.counts.payments++;
+        cr_threads_sleep(cr_draw(500 * CR_MS));
+    }
+    running--;
+    return unused;
+}
+
+void cr_payers_start(const struct cr_hash *genesis_id)
+{
+    chain = *genesis_id;
+    for (; running < PAYERS; running++)
+        (void)cr_threads_start(NULL, run_payer, NULL);
+}
+
+void cr_payers_stop(uint64_t until_us)
+{
+    uint64_t executed = 0;
+    is_stopping = true;
+    while (running > 0) {
+        if (cr_world.now_us >= until_us)
+            cr_world_fail("STUCK: no node tells a client the outcome of its payment");
+        cr_threads_sleep(100 * CR_MS);
+    }
+    for (uint32_t i = 0; i < cr_naive_txs_count(); i++)
+        executed += cr_naive_tx(i)->commit > 0;
+    if (executed != cr_world.counts.payments)
+        cr_world_fail("ONCE: not each payment was executed exactly once");
+}

@@ -3,7 +3,8 @@ find_package(Threads REQUIRED)
 cr_layer(store
     SOURCES batch.c epochs.c files.c memory_disk.c
         backup/backup.c backup/backup_create.c
-        history/commit_walk.c
+        history/backfill.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
+        history/history_read.c history/history_upkeep.c history/piece.c history/transcriber.c
         index/index.c index/index_builder.c
         keys/guard.c keys/key_folder.c
         log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c

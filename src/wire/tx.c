@@ -249,6 +249,11 @@ enum cr_err cr_tx_decode_unsigned(const uint8_t *bytes, size_t count, struct cr_
     return CR_OK;
 }
 
+const uint8_t *cr_tx_bytes(const struct cr_tx *tx)
+{
+    return tx->ops - FIXED_BYTES;
+}
+
 void cr_tx_decode_many(const struct cr_hash_input *views, uint32_t count, struct cr_tx *out,
                        bool *good)
 {

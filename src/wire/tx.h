@@ -135,6 +135,8 @@ CR_MUST_CHECK enum cr_err cr_tx_check(const uint8_t *bytes, size_t count);
 /* The same for an epoch of this protocol: an operation of a later one is CR_ERR_MALFORMED. */
 CR_MUST_CHECK enum cr_err cr_tx_check_in(uint32_t protocol, const uint8_t *bytes, size_t count);
 bool cr_tx_fits_protocol(const struct cr_tx *tx, uint32_t protocol);
+/* The `bytes_count` bytes that it was decoded from. */
+const uint8_t *cr_tx_bytes(const struct cr_tx *tx);
 
 /* cr_tx_decode for up to CR_TX_MANY transactions, with the ids hashed in one batch. out[i] is
  * undefined where good[i] is false. */

@@ -206,6 +206,8 @@ static enum cr_err start(struct cr_executor *e, const struct cr_ledger_head *hea
         cr_ledger_start_genesis(e->ledger);
     else
         cr_ledger_start_at(e->ledger, head);
+    cr_state_db_put_head(e->config.db,
+                         cr_ledger_head(e->ledger)); /* it may be that of a snapshot */
     return end_execution(e, failure);
 }
 
@@ -379,7 +381,11 @@ static bool execute(struct cr_executor *e, const struct cr_ledger_commit *commit
     e->running.failed = false;
     e->txs_in_commit = 0;
     const uint64_t start_us = cr_now_us();
+    const struct cr_ledger_head *head = cr_ledger_head(e->ledger);
+    const uint64_t refused = head->txs_count - head->log.size;
     cr_ledger_execute(e->ledger, commit);
+    if (commit->closing || head->txs_count - head->log.size != refused)
+        cr_state_db_put_head(e->config.db, head);
     if (commit->closing && e->meter) cr_meter_add_closing(e->meter, cr_now_us() - start_us);
     end_reading(e);
     return !e->running.failed;

@@ -75,23 +75,30 @@ static enum cr_err walk_vertex(struct cr_commit_walk *walk, const struct cr_hash
     return err;
 }
 
+enum cr_err cr_commit_walk_record(struct cr_commit_walk *walk, const struct cr_commit_row *row,
+                                  struct cr_commit_view *out)
+{
+    struct cr_commit_record record;
+    enum cr_log_kind kind;
+    size_t count;
+    const enum cr_err err = cr_log_read(walk->log, &row->position, &kind, walk->commit_bytes,
+                                        sizeof walk->commit_bytes, &count);
+    if (err != CR_OK) return err;
+    if (kind != CR_LOG_COMMIT ||
+        cr_commit_record_open(walk->commit_bytes, count, &record, out) != CR_OK)
+        return CR_ERR_CHECKSUM;
+    return CR_OK;
+}
+
 enum cr_err cr_commit_walk(struct cr_commit_walk *walk, uint64_t commit)
 {
     struct cr_commit_row row;
-    struct cr_commit_record record;
     struct cr_commit_view view;
-    enum cr_log_kind kind;
-    size_t count;
     walk->commit = commit;
     walk->position = 0;
     if (!cr_state_reader_commit(walk->reader, commit, &row)) return CR_ERR_CORRUPT;
     if (row.txs_count == 0) return CR_OK;
-    enum cr_err err = cr_log_read(walk->log, &row.position, &kind, walk->commit_bytes,
-                                  sizeof walk->commit_bytes, &count);
-    if (err != CR_OK) return err;
-    if (kind != CR_LOG_COMMIT ||
-        cr_commit_record_open(walk->commit_bytes, count, &record, &view) != CR_OK)
-        return CR_ERR_CHECKSUM;
+    enum cr_err err = cr_commit_walk_record(walk, &row, &view);
     for (uint32_t i = 0; err == CR_OK && i < view.head.vertices_count; i++) {
         const struct cr_ref vertex = cr_commit_view_vertex(&view, i);
         err = walk_vertex(walk, &vertex.digest);

@@ -6,7 +6,14 @@
 #define CR_STORE_HISTORY_COMMIT_WALK_H
 
 #include "ledger/governance/approvals.h"
-#include "store/index/index.h"
+#include "store/state/state.h"
+
+/* Where a transaction lies: in the log, or in the state if it is a proposal. */
+struct cr_tx_place {
+    struct cr_log_position vertex;
+    uint32_t number;         /* in the payload, from 0 */
+    struct cr_hash proposal; /* its id; zero: it is not one */
+};
 
 /* Has megabytes of buffers. The caller sets the first four members. */
 struct cr_commit_walk {
@@ -29,6 +36,11 @@ struct cr_commit_walk {
 
 /* CR_ERR_CORRUPT: a row is missing. Other errors are those of cr_log_read. Pruning causes both. */
 CR_MUST_CHECK enum cr_err cr_commit_walk(struct cr_commit_walk *walk, uint64_t commit);
+
+/* Reads only the record of a commit. Its lists are valid until the next walk. */
+CR_MUST_CHECK enum cr_err cr_commit_walk_record(struct cr_commit_walk *walk,
+                                                const struct cr_commit_row *row,
+                                                struct cr_commit_view *out);
 
 /* Loads the results of the visited transaction into walk->row. CR_ERR_NOT_FOUND: its operations did
  * not run at this position. CR_ERR_CORRUPT: its result is lost. */

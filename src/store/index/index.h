@@ -7,8 +7,8 @@
 #ifndef CR_STORE_INDEX_INDEX_H
 #define CR_STORE_INDEX_INDEX_H
 
-#include "store/files.h"
-#include "store/state/state.h"
+#include "store/history/commit_walk.h"
+#include "store/history/history.h"
 
 struct cr_index;
 
@@ -58,13 +58,6 @@ void cr_index_end(struct cr_index_search *search); /* NULL is allowed */
  * replaced up to the commit that this returns. */
 uint64_t cr_index_complete_from(const struct cr_index_search *search);
 
-/* Where a transaction lies: in the log, or in the state if it is a proposal. */
-struct cr_tx_place {
-    struct cr_log_position vertex;
-    uint32_t number;         /* in the payload, from 0 */
-    struct cr_hash proposal; /* its id; zero: it is not one */
-};
-
 /* The last write of a record in a commit. */
 struct cr_version {
     uint64_t commit; /* 0: there was no record with this key */
@@ -95,8 +88,6 @@ CR_MUST_CHECK enum cr_err cr_index_next_record(struct cr_index_search *search,
                                                struct cr_version *out);
 /* Advances `key` to the smallest greater key. */
 void cr_index_key_succeed(struct cr_index_key *key);
-
-enum { CR_POSITION_MAX = (1 << 28) - 1 }; /* of a transaction in its commit */
 
 struct cr_account_tx {
     struct cr_hash id;

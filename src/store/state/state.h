@@ -82,6 +82,8 @@ bool cr_state_db_is_crowded(const struct cr_state_db *db);
 /* About how many entries are in buckets without a digest; each KiB of them counts as one more. */
 uint64_t cr_state_db_unhashed(const struct cr_state_db *db);
 void cr_state_db_put_commit(struct cr_state_db *db, const struct cr_commit_row *row);
+/* Keeps the head after a commit, where the history cannot compute it from the rows. */
+void cr_state_db_put_head(struct cr_state_db *db, const struct cr_ledger_head *head);
 /* Adds the state root to the row of an earlier commit. */
 void cr_state_db_put_root(struct cr_state_db *db, uint64_t index, const struct cr_hash *root);
 /* The row of an executed transaction (with `ops`) is final. That of a refused one is replaced by a
@@ -127,6 +129,9 @@ const struct cr_state *cr_state_reader_state(struct cr_state_reader *reader);
 size_t cr_state_reader_prove(struct cr_state_reader *reader, const struct cr_hash *key,
                              uint8_t *out);
 bool cr_state_reader_head(struct cr_state_reader *reader, struct cr_ledger_head *out);
+/* One that cr_state_db_put_head has kept. */
+bool cr_state_reader_old_head(struct cr_state_reader *reader, uint64_t index,
+                              struct cr_ledger_head *out);
 bool cr_state_reader_commit(struct cr_state_reader *reader, uint64_t index,
                             struct cr_commit_row *out);
 bool cr_state_reader_tx(struct cr_state_reader *reader, const struct cr_hash *id,

@@ -21,6 +21,7 @@ enum cr_row_table {
     CR_ROWS_COMMITS = 1, /* by index, big-endian */
     CR_ROWS_TXS,         /* by id */
     CR_ROWS_VERTICES,    /* by digest */
+    CR_ROWS_HEADS,       /* by index, big-endian */
 };
 
 enum {

@@ -217,6 +217,15 @@ bool cr_state_reader_commit(struct cr_state_reader *reader, uint64_t index,
            decoded(reader, cr_row_decode_commit(&value, out));
 }
 
+bool cr_state_reader_old_head(struct cr_state_reader *reader, uint64_t index,
+                              struct cr_ledger_head *out)
+{
+    struct cr_state_value value;
+    const struct cr_row_key key = cr_row_key_number(CR_ROWS_HEADS, index);
+    return index <= reader->head.index && find_row(reader, &key, &value) &&
+           decoded(reader, cr_row_decode_head(&value, out));
+}
+
 bool cr_state_reader_tx(struct cr_state_reader *reader, const struct cr_hash *id,
                         struct cr_tx_row *out)
 {

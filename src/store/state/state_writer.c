@@ -357,6 +357,14 @@ void cr_state_db_put_commit(struct cr_state_db *db, const struct cr_commit_row *
     cr_state_put_row(db, &key, bytes, sizeof bytes);
 }
 
+void cr_state_db_put_head(struct cr_state_db *db, const struct cr_ledger_head *head)
+{
+    uint8_t bytes[CR_HEAD_ROW_BYTES_MAX];
+    const struct cr_row_key key = cr_row_key_number(CR_ROWS_HEADS, head->index);
+    if (cr_hash_is_zero(&head->results)) return; /* protocol 1 has no summary */
+    cr_state_put_row(db, &key, bytes, cr_row_encode_head(head, bytes));
+}
+
 void cr_state_db_put_root(struct cr_state_db *db, uint64_t index, const struct cr_hash *root)
 {
     const struct cr_row_key key = cr_row_key_number(CR_ROWS_COMMITS, index);

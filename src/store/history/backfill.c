@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* backfill.c: the items of a provider are written again by this node. So a piece has the same bytes
+ * whoever sent it, and ends where this node needs it to. */
+#include "store/history/backfill.h"
+
+#include <stdlib.h>
+
+#include "store/history/history_internal.h"
+
+/* What a provider may use for one piece. Both double after a run in which one needed more. */
+enum {
+    PIECE_US = 10 * 1000 * 1000,
+    PIECE_BYTES = 64 * 1024 * 1024,
+    DOUBLINGS_MAX = 8,
+};
+
+enum outcome {
+    GOES_ON,
+    PROVEN,
+    PROVEN_BUT_SIGNATURES,
+    UNPROVEN, /* it counts if more than F stake sends the same */
+    REFUSED,
+    TOO_SLOW,
+    FORGED,
+};
+
+/* One piece from one provider. */
+struct transfer {
+    uint32_t peer;
+    struct cr_gap gap;
+    struct cr_hash anchor; /* the effects digest at the end of the gap; zero: not known */
+    uint64_t commit;       /* of the open request */
+    uint32_t block;
+    bool has_chain, is_start_proven;
+    struct cr_summaries chain;      /* until the gap begins */
+    struct cr_piece_writer *writer; /* from then on */
+    enum cr_signatures signatures;
+    uint32_t txs_count; /* that wait to be verified together */
+    struct cr_tx txs[CR_TX_MANY];
+};
+
+struct cr_backfill {
+    struct cr_history *history;
+    struct cr_state_reader *reader;
+    struct cr_backfill_io io;
+    struct cr_authors forgers; /* they are not asked again */
+    struct cr_authors slow;    /* they are asked last */
+    uint32_t turn, doublings;
+    struct transfer transfer;
+    struct cr_hash digests[CR_VALIDATORS_MAX]; /* of what each has sent for this gap */
+};
+
+/* ---- the provider ---- */
+
+bool cr_backfill_serve(struct cr_history *history, uint64_t commit, uint32_t block,
+                       struct cr_writer *out)
+{
+    struct cr_history_cursor cursor = {.history = history};
+    if (cr_history_cursor_open(&cursor, commit) != CR_OK) return false;
+    struct cr_piece *piece = cursor.piece;
+    const size_t head = out->position;
+    enum cr_err err = block < piece->blocks ? CR_OK : CR_ERR_NOT_FOUND;
+    cr_write_le(out, 0, 4);
+    while (block < piece->blocks && out->count_max - out->position >= 4 + CR_BLOCK_BYTES_MAX &&
+           (err = cr_piece_load(piece, block++)) == CR_OK) {
+        cr_write_le(out, piece->block.in.count, 4);
+        cr_write_bytes(out, piece->buffer, piece->block.in.count);
+    }
+    cr_store_le(out->bytes + head, block < piece->blocks ? block : 0, 4);
+    err = cr_history_cursor_fail(&cursor, err);
+    cr_history_cursor_close(&cursor);
+    return err == CR_OK;
+}
+
+/* ---- one transfer ---- */
+
+static struct cr_summaries *chain_of(struct transfer *t)
+{
+    return t->writer ? &t->writer->chain : &t->chain;
+}
+
+/* Without this check a provider could hide the first transactions in the edge of the tree. The last
+ * commit of protocol 1 has no summary, but its tree is empty. */
+static bool is_start_proven(const struct cr_backfill *b, const struct cr_summaries *start)
+{
+    const struct cr_ledger_head head = {.index = start->last.index,
+                                        .txs_count = start->last.txs_count};
+    struct cr_summaries empty;
+    cr_summaries_begin(&empty, &head);
+    return cr_summaries_are_whole(start) ||
+           (b->history->genesis->protocol < CR_PROTOCOL_2 && start->log.size == 0 &&
+            memcmp(&start->last, &empty.last, sizeof empty.last) == 0);
+}
+
+static void verify_signatures(struct cr_backfill *b, struct transfer *t)
+{
+    if (t->txs_count == 0) return;
+    const enum cr_signatures verdict = b->io.verify(b->io.context, t->txs, t->txs_count);
+    if (verdict > t->signatures) t->signatures = verdict;
+    t->txs_count = 0;
+}
+
+static enum outcome judge(const struct transfer *t)
+{
+    const struct cr_summaries *chain = &t->writer->chain;
+    if (cr_hash_is_zero(&t->anchor)) return UNPROVEN;
+    if (!cr_hash_equal(&t->anchor, &chain->effects)) return FORGED;
+    if (chain->is_broken || !t->is_start_proven) return UNPROVEN;
+    return t->signatures == CR_SIGNATURES_VALID ? PROVEN : PROVEN_BUT_SIGNATURES;
+}
+
+/* False: out of memory. */
+static bool take_item(struct cr_backfill *b, struct transfer *t, const struct cr_history_item *item)
+{
+    if (item->commit < t->gap.range.first) {
+        cr_summaries_add(&t->chain, item);
+        return true;
+    }
+    if (!t->writer) {
+        t->is_start_proven = is_start_proven(b, &t->chain);
+        t->writer = cr_piece_create(&b->history->folder, "fetching", &t->chain);
+        if (!t->writer) return false;
+    }
+    cr_piece_add(t->writer, item);
+    if (item->is_tx) t->txs[t->txs_count++] = item->tx;
+    if (t->txs_count == CR_TX_MANY) verify_signatures(b, t);
+    return true;
+}
+
+static bool is_complete(const struct transfer *t)
+{
+    return t->writer && t->writer->chain.last.index == t->gap.range.last;
+}
+
+static enum outcome take_block(struct cr_backfill *b, struct transfer *t, struct cr_reader *answer)
+{
+    struct cr_block_reader block;
+    struct cr_history_item item;
+    struct cr_summaries start;
+    const size_t count = cr_read_le(answer, 4);
+    const uint8_t *bytes = cr_read_bytes(answer, count);
+    if (!bytes || !cr_block_open(&block, bytes, count, &start)) return FORGED;
+    if (!t->has_chain && start.last.index >= t->commit) return FORGED;
+    if (!t->has_chain) t->chain = start;
+    t->has_chain = true;
+    while (!is_complete(t)) {
+        const enum cr_err err = cr_block_next(&block, &item);
+        if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? GOES_ON : FORGED;
+        const uint64_t next = chain_of(t)->last.index + 1;
+        if (item.commit > next) return FORGED;
+        /* The provider's pieces may overlap. */
+        if (item.commit == next && !take_item(b, t, &item)) return REFUSED;
+    }
+    return GOES_ON;
+}
+
+static enum outcome take_answer(struct cr_backfill *b, struct transfer *t, struct cr_reader *answer)
+{
+    enum outcome outcome = GOES_ON;
+    const uint32_t next = (uint32_t)cr_read_le(answer, 4);
+    if (answer->bad) return REFUSED;
+    if (next != 0 && next <= t->block) return FORGED;
+    t->block = next;
+    if (next != 0) b->io.request(b->io.context, t->peer, t->commit, next); /* it works meanwhile */
+    while (outcome == GOES_ON && !is_complete(t) && answer->position < answer->count)
+        outcome = take_block(b, t, answer);
+    if (outcome != GOES_ON) return outcome;
+    verify_signatures(b, t);
+    if (t->signatures == CR_SIGNATURES_FORGED) return FORGED;
+    if (is_complete(t)) return judge(t);
+    if (next != 0) return GOES_ON;
+    if (chain_of(t)->last.index < t->commit) return FORGED; /* the piece ends too early */
+    t->commit = chain_of(t)->last.index + 1;
+    b->io.request(b->io.context, t->peer, t->commit, 0);
+    return GOES_ON;
+}
+
+static void end_transfer(struct cr_backfill *b)
+{
+    cr_piece_writer_free(b->transfer.writer);
+    b->transfer.writer = NULL;
+}
+
+/* Leaves the piece in b->transfer.writer. */
+static enum outcome transfer(struct cr_backfill *b, uint32_t peer, const struct cr_gap *gap,
+                             const struct cr_hash *anchor)
+{
+    const struct cr_files *files = b->history->options.io;
+    const uint64_t until_us = files->now_us(files->context) + ((uint64_t)PIECE_US << b->doublings);
+    struct transfer *t = &b->transfer;
+    struct cr_reader answer;
+    enum outcome outcome = GOES_ON;
+    end_transfer(b);
+    const uint64_t bytes_max = cr_min((uint64_t)PIECE_BYTES << b->doublings,
+                                      files->free_bytes(files->context, b->history->folder.fd) / 4);
+    *t = (struct transfer){.peer = peer, .gap = *gap, .anchor = *anchor};
+    t->commit = gap->is_repair ? gap->range.first : gap->range.last;
+    b->io.request(b->io.context, peer, t->commit, 0);
+    for (uint64_t bytes = 0; outcome == GOES_ON; bytes += answer.count) {
+        if (bytes > bytes_max || !b->io.await(b->io.context, until_us, &answer)) return TOO_SLOW;
+        outcome = take_answer(b, t, &answer);
+    }
+    return outcome;
+}
+
+/* ---- one piece ---- */
+
+/* Providers take turns, so that each gives a share. CR_VALIDATORS_MAX: none is left. */
+static uint32_t choose_peer(struct cr_backfill *b, const struct cr_authors *asked)
+{
+    struct cr_authors left = cr_authors_without(b->io.peers(b->io.context), asked);
+    const struct cr_authors quick = cr_authors_without(left, &b->slow);
+    if (!cr_authors_is_empty(&quick)) left = quick;
+    if (cr_authors_is_empty(&left)) return CR_VALIDATORS_MAX;
+    do
+        b->turn = (b->turn + 1) % CR_VALIDATORS_MAX;
+    while (!cr_authors_has(&left, b->turn));
+    return b->turn;
+}
+
+static bool is_confirmed(struct cr_backfill *b, uint32_t peer)
+{
+    struct cr_authors same = {0};
+    b->digests[peer] = cr_piece_digest(b->transfer.writer);
+    for (uint32_t i = 0; i < CR_VALIDATORS_MAX; i++)
+        if (cr_hash_equal(&b->digests[i], &b->digests[peer])) cr_authors_add(&same, i);
+    return b->io.has_correct(b->io.context, &same);
+}
+
+/* True: b->transfer.writer has a piece that counts. Signatures that cannot be verified are taken
+ * from a single provider only if too few confirm them. */
+static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
+{
+    struct cr_authors asked = b->forgers, unconfirmed = {0};
+    bool needs_more = false;
+    memset(b->digests, 0, sizeof b->digests);
+    for (uint32_t peer; (peer = choose_peer(b, &asked)) < CR_VALIDATORS_MAX;) {
+        const enum outcome outcome = transfer(b, peer, gap, anchor);
+        cr_authors_add(&asked, peer);
+        if (outcome == PROVEN || (outcome <= UNPROVEN && is_confirmed(b, peer))) return true;
+        if (outcome == PROVEN_BUT_SIGNATURES) cr_authors_add(&unconfirmed, peer);
+        if (outcome == TOO_SLOW) cr_authors_add(&b->slow, peer);
+        needs_more = needs_more || (outcome == TOO_SLOW && b->transfer.has_chain);
+        if (outcome != FORGED) continue;
+        cr_authors_add(&b->forgers, peer);
+        b->io.on_forged(b->io.context, peer);
+    }
+    for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++) {
+        if (cr_authors_has(&unconfirmed, peer) && transfer(b, peer, gap, anchor) < UNPROVEN)
+            return true;
+    }
+    b->doublings += needs_more && b->doublings < DOUBLINGS_MAX;
+    return false;
+}
+
+/* ---- all gaps ---- */
+
+static bool is_wanted(struct cr_history *h, const struct cr_gap *gap)
+{
+    if (gap->is_repair || gap->range.last > cr_log_floor(h->log).commit) return true;
+    pthread_mutex_lock(&h->lock);
+    const struct cr_history_limits limits = h->limits;
+    const bool has_room = h->bytes < limits.bytes;
+    pthread_mutex_unlock(&h->lock);
+    return has_room && !cr_history_is_older(h, gap->range.last, limits.since_ms);
+}
+
+static void set_settled(struct cr_history *h, bool is_settled)
+{
+    pthread_mutex_lock(&h->lock);
+    h->is_settled = is_settled;
+    pthread_mutex_unlock(&h->lock);
+}
+
+/* Shrinks the gap to what was fetched. CR_ERR_NOT_FOUND: no peer has it. */
+static enum cr_err fill(struct cr_backfill *b, struct cr_gap *gap, struct cr_backfill_result *out,
+                        struct cr_store_failure *failure)
+{
+    struct cr_hash anchor;
+    enum cr_err err = cr_history_anchor(b->history, b->reader, gap->range.last, &anchor);
+    if (err != CR_OK)
+        return cr_store_fail(failure, err, "cannot read '%s': %s", b->history->path,
+                             cr_err_text(err));
+    if (!fetch(b, gap, &anchor)) return CR_ERR_NOT_FOUND;
+    set_settled(b->history, false);
+    err = cr_history_add(b->history, b->transfer.writer, failure);
+    if (err != CR_OK) return err;
+    gap->range.first = b->transfer.writer->first;
+    out->pieces++;
+    out->bytes += b->transfer.writer->bytes;
+    return CR_OK;
+}
+
+enum cr_err cr_backfill_run(struct cr_backfill *b, struct cr_backfill_result *out,
+                            struct cr_store_failure *failure)
+{
+    struct cr_gap gap = {.range.first = UINT64_MAX};
+    enum cr_err err = CR_OK;
+    *out = (struct cr_backfill_result){0};
+    while (err == CR_OK && cr_history_gap_for_peers(b->history, gap.range.first, &gap)) {
+        if (is_wanted(b->history, &gap)) err = fill(b, &gap, out, failure);
+        end_transfer(b);
+        if (err != CR_ERR_NOT_FOUND) continue;
+        if (out->missing.last == 0) out->missing = gap.range;
+        err = CR_OK;
+    }
+    if (out->missing.last == 0) b->doublings = 0;
+    set_settled(b->history, true);
+    return err;
+}
+
+struct cr_backfill *cr_backfill_new(struct cr_history *history, struct cr_state_reader *reader,
+                                    const struct cr_backfill_io *io)
+{
+    struct cr_backfill *b = malloc(sizeof *b);
+    if (b) *b = (struct cr_backfill){.history = history, .reader = reader, .io = *io};
+    return b;
+}
+
+void cr_backfill_free(struct cr_backfill *b)
+{
+    free(b);
+}

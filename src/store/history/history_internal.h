@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* history_internal.h: the list of pieces, for the files that fill and check it. */
+#ifndef CR_STORE_HISTORY_HISTORY_INTERNAL_H
+#define CR_STORE_HISTORY_HISTORY_INTERNAL_H
+
+#include <pthread.h>
+
+#include "store/history/history.h"
+#include "store/rows/rows.h"
+
+enum cr_piece_health {
+    CR_PIECE_INTACT,
+    CR_PIECE_DAMAGED, /* its other blocks are still read */
+    CR_PIECE_FOREIGN, /* later commits do not continue it; nothing of it is read */
+};
+
+struct cr_piece_entry {
+    struct cr_commit_range range;
+    uint64_t bytes;
+    uint64_t file;      /* identity, so that news about a replaced file is ignored */
+    uint64_t floor;     /* no commit is missing between that one and this piece's last */
+    uint64_t ids_floor; /* the same for the rows of ids */
+    enum cr_piece_health health;
+    bool has_ids;
+    bool is_checked; /* damage may have kept it from getting all its ids */
+};
+
+struct cr_history {
+    struct cr_history_options options;
+    const struct cr_genesis *genesis;
+    struct cr_log *log;
+    struct cr_piece_folder folder;
+    char *path, *ids_path;
+    uint64_t next_turn; /* of scrubbing */
+
+    pthread_mutex_t ids_lock; /* before `lock`. Only the thread of upkeep changes `ids` */
+    struct cr_rows *ids;      /* NULL: they could not be opened again */
+    bool ids_are_damaged;
+
+    pthread_mutex_t lock;           /* protects the members below; never held for the disk */
+    struct cr_piece_entry *entries; /* ascending. They may overlap, but none contains another */
+    size_t count, count_max;
+    uint64_t bytes, ids_bytes, damaged;
+    uint64_t unreadable; /* up to this commit the log is damaged, so only peers can fill gaps */
+    uint64_t forgotten;  /* up to this commit pieces were deleted on purpose */
+    struct cr_history_limits limits;
+    bool is_settled;
+};
+
+/* With the lock: the first entry that ends at this commit or later; `count`: none. */
+size_t cr_history_place(const struct cr_history *history, uint64_t commit);
+/* With the lock, after any change of the entries. */
+void cr_history_recount(struct cr_history *history);
+bool cr_history_find(struct cr_history *history, uint64_t commit, struct cr_piece_entry *out);
+/* With the lock. NULL: the file was deleted or replaced meanwhile. */
+struct cr_piece_entry *cr_history_entry_of(struct cr_history *history,
+                                           const struct cr_piece_entry *copy);
+/* Marks the piece for repair if `err` is about its bytes, and then returns CR_ERR_CORRUPT. Other
+ * errors are returned as they are. */
+enum cr_err cr_history_blame(struct cr_history *history, const struct cr_piece_entry *entry,
+                             enum cr_err err);
+/* Finishes a piece, and lists it. */
+CR_MUST_CHECK enum cr_err cr_history_add(struct cr_history *history, struct cr_piece_writer *writer,
+                                         struct cr_store_failure *failure);
+
+/* Commits that no intact piece has. */
+struct cr_gap {
+    struct cr_commit_range range;
+    bool is_repair; /* one piece with exactly this range must fill it */
+};
+/* The oldest gap that the log can fill. After the last piece is one without an end. */
+struct cr_gap cr_history_gap_in_log(struct cr_history *history);
+/* The newest gap before commit `before` that only peers can fill. */
+bool cr_history_gap_for_peers(struct cr_history *history, uint64_t before, struct cr_gap *out);
+
+/* ---- history_read.c ---- */
+
+/* Opens the piece of a commit, unless the cursor has it open. */
+CR_MUST_CHECK enum cr_err cr_history_cursor_open(struct cr_history_cursor *cursor, uint64_t commit);
+/* cr_history_blame for the open piece. Closes it after an error. */
+enum cr_err cr_history_cursor_fail(struct cr_history_cursor *cursor, enum cr_err err);
+/* The effects digest after a commit, by the state or by the piece of the next commit. Zero if
+ * neither tells. `reader` has no snapshot. */
+CR_MUST_CHECK enum cr_err cr_history_anchor(struct cr_history *history,
+                                            struct cr_state_reader *reader, uint64_t commit,
+                                            struct cr_hash *out);
+
+/* ---- history_upkeep.c ---- */
+
+/* Whether the pieces show that this commit was made before that time. */
+bool cr_history_is_older(struct cr_history *history, uint64_t commit, uint64_t since_ms);
+
+/* ---- history_ids.c ---- */
+
+/* Opens the rows of ids, or opens them again after an error. Damaged ones are made again. */
+CR_MUST_CHECK enum cr_err cr_history_open_ids(struct cr_history *history,
+                                              struct cr_store_failure *failure);
+/* False: out of memory. */
+CR_MUST_CHECK bool cr_history_put_id(struct cr_history *history,
+                                     const struct cr_history_item *item);
+/* After all ids of the piece. */
+CR_MUST_CHECK bool cr_history_put_piece(struct cr_history *history,
+                                        const struct cr_piece_entry *entry);
+
+#endif

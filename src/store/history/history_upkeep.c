@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* history_upkeep.c: checks pieces before the log gives way to them, verifies them again from time to
+ * time, and deletes those that the operator does not keep. */
+#include <inttypes.h>
+
+#include "os/report.h"
+#include "store/history/history_internal.h"
+
+/* ---- checking ---- */
+
+/* Pieces in the log come first, from the oldest on, because pruning waits for them. The others
+ * follow from the newest down, because each is compared with its successor. */
+static bool find_unchecked(struct cr_history *h, uint64_t commit, struct cr_piece_entry *out)
+{
+    const uint64_t floor = cr_history_floor(h), log_floor = cr_log_floor(h->log).commit;
+    const struct cr_piece_entry *found = NULL;
+    pthread_mutex_lock(&h->lock);
+    for (size_t i = cr_history_place(h, floor + 1); i < h->count; i++) {
+        if (h->entries[i].range.first > cr_max(commit, log_floor)) break;
+        if (h->entries[i].is_checked) continue;
+        found = &h->entries[i];
+        if (found->range.last > log_floor) break;
+    }
+    if (found) *out = *found;
+    pthread_mutex_unlock(&h->lock);
+    return found != NULL;
+}
+
+struct ids {
+    struct cr_history *history;
+    bool out_of_memory;
+};
+
+static void put_id(void *context, const struct cr_history_item *item)
+{
+    struct ids *ids = context;
+    if (!cr_history_put_id(ids->history, item)) ids->out_of_memory = true;
+}
+
+static enum cr_err check_piece(struct cr_history *h, struct cr_state_reader *reader,
+                               const struct cr_piece_entry *copy)
+{
+    struct ids ids = {.history = h};
+    struct cr_piece_check check = {.each = put_id, .context = &ids};
+    struct cr_hash anchor;
+    enum cr_err err = cr_history_anchor(h, reader, copy->range.last, &anchor);
+    if (err != CR_OK) return err;
+    err = cr_piece_verify(&h->folder, copy->range, &check);
+    if (err == CR_OK && !cr_hash_is_zero(&anchor) && !cr_hash_equal(&anchor, &check.after))
+        err = CR_ERR_MISMATCH;
+    if (ids.out_of_memory || (err == CR_OK && !cr_history_put_piece(h, copy))) return CR_ERR_FULL;
+    err = cr_history_blame(h, copy, err);
+    if (err != CR_OK && err != CR_ERR_CORRUPT) return err;
+    pthread_mutex_lock(&h->lock);
+    struct cr_piece_entry *entry = cr_history_entry_of(h, copy);
+    if (entry) {
+        entry->is_checked = true;
+        entry->has_ids = err == CR_OK;
+        cr_history_recount(h);
+    }
+    pthread_mutex_unlock(&h->lock);
+    return CR_OK;
+}
+
+/* Opens the rows of ids again if they have failed, and waits until they have room. */
+static enum cr_err prepare_ids(struct cr_history *h, struct cr_store_failure *failure)
+{
+    enum cr_err err = h->ids ? cr_rows_failure(h->ids, failure) : CR_ERR_IO;
+    pthread_mutex_lock(&h->ids_lock);
+    if (err == CR_ERR_CORRUPT) h->ids_are_damaged = true;
+    const bool is_damaged = h->ids_are_damaged;
+    pthread_mutex_unlock(&h->ids_lock);
+    if (is_damaged && h->ids) {
+        cr_report(CR_LOG_LEVEL_WARN, "store", "index-rebuilt",
+                  "text=\"the ids of the history are damaged; they are made again from it\"");
+    }
+    if (err != CR_OK || is_damaged) err = cr_history_open_ids(h, failure);
+    if (err != CR_OK) return err;
+    const uint64_t bytes = cr_rows_bytes(h->ids);
+    pthread_mutex_lock(&h->lock);
+    h->ids_bytes = bytes;
+    pthread_mutex_unlock(&h->lock);
+    return cr_rows_has_room(h->ids) ? CR_OK : cr_rows_flush(h->ids, failure);
+}
+
+enum cr_err cr_history_check(struct cr_history *h, struct cr_state_reader *reader, uint64_t commit,
+                             struct cr_store_failure *failure)
+{
+    struct cr_piece_entry entry;
+    char name[CR_PIECE_NAME_BYTES];
+    enum cr_err err = prepare_ids(h, failure);
+    if (err != CR_OK) return err;
+    if (!find_unchecked(h, commit, &entry)) return CR_ERR_NOT_FOUND;
+    err = check_piece(h, reader, &entry);
+    if (err == CR_OK) return CR_OK;
+    cr_piece_name(entry.range, name);
+    return cr_store_fail(failure, err, "cannot check '%s/%s': %s", h->path, name, cr_err_text(err));
+}
+
+uint64_t cr_history_secured(struct cr_history *h)
+{
+    uint64_t commit = cr_log_floor(h->log).commit;
+    struct cr_piece_entry entry;
+    while (cr_history_find(h, commit + 1, &entry) && entry.has_ids &&
+           entry.health == CR_PIECE_INTACT)
+        commit = entry.range.last;
+    return commit;
+}
+
+/* ---- scrubbing ---- */
+
+/* The turn follows from the time of day, so that restarts do not favour some pieces. */
+bool cr_history_scrub(struct cr_history *h, uint64_t now_ms, uint64_t period_ms)
+{
+    struct cr_piece_entry entry = {0};
+    struct cr_piece_check check = {0};
+    pthread_mutex_lock(&h->lock);
+    const uint64_t turns = h->count + 1; /* the last one is that of the ids */
+    const uint64_t due = now_ms % period_ms / 1000 * turns / cr_max(period_ms / 1000, 1);
+    if (h->next_turn == 0 || h->next_turn > due + 1) h->next_turn = due;
+    const uint64_t turn = h->next_turn;
+    if (turn < h->count) entry = h->entries[turn];
+    pthread_mutex_unlock(&h->lock);
+    if (turn > due) return false;
+    h->next_turn++;
+    if (entry.file != 0) {
+        (void)cr_history_blame(h, &entry, cr_piece_verify(&h->folder, entry.range, &check));
+    } else if (h->ids && cr_rows_verify(h->ids) == CR_ERR_CORRUPT) {
+        pthread_mutex_lock(&h->ids_lock);
+        h->ids_are_damaged = true;
+        pthread_mutex_unlock(&h->ids_lock);
+    }
+    return true;
+}
+
+/* ---- deleting ---- */
+
+/* The next commit tells the age of a piece whose end is damaged. */
+bool cr_history_is_older(struct cr_history *h, uint64_t commit, uint64_t since_ms)
+{
+    struct cr_history_cursor cursor = {.history = h};
+    const bool is_known =
+        since_ms > 0 && (cr_history_seek(&cursor, commit, CR_COMMIT_END) == CR_OK ||
+                         cr_history_seek(&cursor, commit + 1, 0) == CR_OK);
+    cr_history_cursor_close(&cursor);
+    return is_known && cursor.item.timestamp_ms < since_ms;
+}
+
+bool cr_history_trim(struct cr_history *h, struct cr_history_limits limits)
+{
+    struct cr_piece_entry oldest = {.range.last = UINT64_MAX};
+    char name[CR_PIECE_NAME_BYTES];
+    pthread_mutex_lock(&h->lock);
+    h->limits = limits;
+    if (h->count > 0) oldest = h->entries[0];
+    const bool is_too_large = h->bytes > limits.bytes;
+    pthread_mutex_unlock(&h->lock);
+    if (oldest.range.last > cr_log_floor(h->log).commit) return false;
+    if (!is_too_large && !cr_history_is_older(h, oldest.range.last, limits.since_ms)) return false;
+    pthread_mutex_lock(&h->lock);
+    const bool is_oldest = cr_history_entry_of(h, &oldest) == h->entries;
+    if (is_oldest) {
+        h->forgotten = cr_max(h->forgotten, oldest.range.last);
+        memmove(h->entries, h->entries + 1, --h->count * sizeof oldest);
+        cr_history_recount(h);
+    }
+    /* The next piece may have some of these commits, too. */
+    const uint64_t kept = h->count > 0 ? h->entries[0].range.first : UINT64_MAX;
+    pthread_mutex_unlock(&h->lock);
+    if (!is_oldest) return true;
+    cr_piece_name(oldest.range, name);
+    (void)cr_files_remove(h->options.io, h->folder.fd, name); /* else the next start lists it */
+    if (h->ids) cr_rows_prune(h->ids, cr_min(oldest.range.last, kept - 1));
+    return true;
+}

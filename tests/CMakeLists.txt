@@ -26,6 +26,7 @@ endforeach()
 if(NOT CR_SANITIZE) # others link without sanitizers
     cr_test(e2e.released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/released.sh TIMEOUT 300)
     cr_test(e2e.hung_disk COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/hung_disk.sh TIMEOUT 180)
+    cr_test(e2e.environment COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/environment.sh TIMEOUT 180)
     cr_test(e2e.degraded COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/degraded.sh TIMEOUT 300)
     set_tests_properties(e2e.degraded PROPERTIES RESOURCE_LOCK e2e_2)
     set_property(TEST e2e.degraded APPEND PROPERTY ENVIRONMENT E2E_API_PORT=7680 E2E_P2P_PORT=7730)

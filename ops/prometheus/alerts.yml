@@ -48,10 +48,17 @@ groups:
           summary: 'the disk of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
           runbook: docs/guides/runbooks.md#cretodisknearlyfull
 
+      - alert: CretoSavesFail
+        expr: increase(creto_state_saves_failed_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot save its state'
+          runbook: docs/guides/runbooks.md#cretosavesfail
+
       - alert: CretoMachineFaulty
         expr: >-
           creto_sign_failures_total > 0 or creto_cross_check_mismatches_total > 0
-          or creto_log_unreadable_total > 0
+          or creto_log_unreadable_total > 0 or creto_scrub_damage_total > 0
         labels: {severity: critical}
         annotations:
           summary: 'memory, processor or disk of {{ $labels.instance }} gives wrong results'

@@ -112,6 +112,28 @@ tests:
               summary: 'the disk of a is 95% full'
               runbook: docs/guides/runbooks.md#cretodisknearlyfull
 
+  - name: a disk damages a file and refuses a save
+    interval: 1m
+    input_series:
+      - {series: 'creto_state_saves_failed_total{instance="a"}', values: '0 1x70'}
+      - {series: 'creto_scrub_damage_total{instance="b"}', values: '0 1'}
+    alert_rule_test:
+      - {eval_time: 65m, alertname: CretoSavesFail, exp_alerts: []}
+      - eval_time: 2m
+        alertname: CretoSavesFail
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'a cannot save its state'
+              runbook: docs/guides/runbooks.md#cretosavesfail
+      - eval_time: 1m
+        alertname: CretoMachineFaulty
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: b}
+            exp_annotations:
+              summary: 'memory, processor or disk of b gives wrong results'
+              runbook: docs/guides/runbooks.md#cretomachinefaulty
+
   - name: a machine fails in two ways
     interval: 1m
     input_series:

@@ -63,6 +63,11 @@ uint64_t cr_tree_entries(const struct cr_tree *tree)
     return tree->entries;
 }
 
+uint64_t cr_tree_bytes_upper(const struct cr_tree *tree)
+{
+    return tree->bytes_max - tree->unused_to;
+}
+
 uint64_t cr_tree_bytes_used(const struct cr_tree *tree)
 {
     return tree->bytes_max - (tree->unused_to - tree->unused_from);

@@ -42,7 +42,8 @@ size_t cr_tree_bytes_for(uint64_t entries);
 /* Removes all entries. There must be no readers. */
 void cr_tree_clear(struct cr_tree *tree);
 uint64_t cr_tree_entries(const struct cr_tree *tree);
-uint64_t cr_tree_bytes_used(const struct cr_tree *tree); /* peak memory of the nodes */
+uint64_t cr_tree_bytes_used(const struct cr_tree *tree);  /* peak memory of the nodes */
+uint64_t cr_tree_bytes_upper(const struct cr_tree *tree); /* the part at the memory's end */
 /* Memory kept only for readers of older states. */
 uint64_t cr_tree_bytes_held(const struct cr_tree *tree);
 

@@ -14,12 +14,18 @@ uint32_t cr_files_share(uint64_t files_max, uint32_t wanted)
     return left < wanted ? (uint32_t)left : wanted;
 }
 
+void cr_node_raise_files_limit(void)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+    limit.rlim_cur = limit.rlim_max;
+    (void)setrlimit(RLIMIT_NOFILE, &limit); /* else the old one stays */
+}
+
 uint32_t cr_node_connections(uint32_t wanted)
 {
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return wanted;
-    const struct rlimit raised = {.rlim_cur = limit.rlim_max, .rlim_max = limit.rlim_max};
-    if (setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
     const uint32_t connections = cr_files_share(limit.rlim_cur, wanted);
     if (connections > 0 && connections < wanted) {
         cr_report(CR_LOG_LEVEL_WARN, "api", "few-files",

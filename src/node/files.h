@@ -18,8 +18,9 @@ enum {
 /* How many of the wanted connections are possible: half of the files are for the node, whose state
  * has one for each 64 MiB. 0: fewer than CR_NODE_CONNECTIONS_MIN. */
 uint32_t cr_files_share(uint64_t files_max, uint32_t wanted);
-/* The same for this process. Raises its limit as far as allowed, and logs a warning if fewer
- * connections are possible. */
+/* The same for this process. Logs a warning if fewer connections are possible. */
 uint32_t cr_node_connections(uint32_t wanted);
+/* As far as allowed. Call it before the state is opened. */
+void cr_node_raise_files_limit(void);
 
 #endif

@@ -135,6 +135,7 @@ struct cr_node {
     struct cr_node_rotation rotation;
     struct cr_guard *guard;
     struct cr_guard_record guard_record; /* as read at the start */
+    int data_lock;                       /* holds the lock of the data folder */
     struct cr_log *log;
     struct cr_state_db *db;
     struct cr_index *index; /* NULL: storage.index = none */

@@ -110,6 +110,28 @@ static enum cr_err open_log(struct cr_node *node, uint64_t durable,
     return cr_log_open(path, &node->genesis->id, 0, &node->log, failure);
 }
 
+/* Makes and locks the data folder, and opens the log in it. */
+static int open_data(struct cr_node *node, uint64_t durable)
+{
+    struct cr_store_failure failure = {0};
+    char lock[CR_PATH_BYTES_MAX + 32];
+    const char *data = node->config->data;
+    const bool made = mkdir(data, 0700) == 0;
+    /* The owner of the parent may allow writing to it, but not reading. */
+    if (made ? !cr_files_sync_parent(&cr_files_system, data) && errno != EACCES : errno != EEXIST) {
+        snprintf(failure.text, sizeof failure.text, "cannot create '%.200s': %s", data,
+                 strerror(errno));
+        return cr_node_refuse(CR_EXIT_USAGE, "storage", failure.text);
+    }
+    if (cr_files_lock_file(&cr_files_system, data, &node->data_lock, &failure) != CR_OK)
+        return cr_node_refuse_store(&failure);
+    if (open_log(node, durable, &failure) == CR_OK) return CR_EXIT_OK;
+    snprintf(lock, sizeof lock, "%s/lock", data);
+    if (made && cr_files_remove(&cr_files_system, CR_NO_FOLDER, lock))
+        (void)rmdir(data); /* the missing folder belongs there */
+    return cr_node_refuse_store(&failure);
+}
+
 static void report_map_bytes(const struct cr_config *config)
 {
     if (!cr_config_is_set(config, "storage.map_bytes")) return;
@@ -139,16 +161,8 @@ static int open_storage(struct cr_node *node)
     snprintf(path, sizeof path, "%s/guard", node->config->keys);
     if (cr_guard_open(path, &owner, &node->guard, &node->guard_record, &found, &failure) != CR_OK)
         return cr_node_refuse_store(&failure);
-    const bool made = mkdir(node->config->data, 0700) == 0;
-    if (!made && errno != EEXIST) {
-        snprintf(failure.text, sizeof failure.text, "cannot create '%.200s': %s",
-                 node->config->data, strerror(errno));
-        return cr_node_refuse(CR_EXIT_USAGE, "storage", failure.text);
-    }
-    if (open_log(node, found ? node->guard_record.log_sequence : 0, &failure) != CR_OK) {
-        if (made) (void)rmdir(node->config->data); /* the missing folder belongs there */
-        return cr_node_refuse_store(&failure);
-    }
+    const int code = open_data(node, found ? node->guard_record.log_sequence : 0);
+    if (code != CR_EXIT_OK) return code;
     report_map_bytes(node->config);
     if (cr_node_open_state(node, &rebuilt, &failure) != CR_OK)
         return cr_node_refuse_store(&failure);
@@ -272,7 +286,13 @@ static int open_threads(struct cr_node *node)
                                             .db = node->db};
     node->verify = cr_verify_start(&config);
     node->signer = cr_signer_start(node->consensus_key, &node->genesis->id, node->wake_fd);
-    node->scrubber = cr_scrubber_start(node->log, node->db, node->config->scrub_days * DAY_US);
+    const struct cr_scrubber_config scrubbed = {.log = node->log,
+                                                .db = node->db,
+                                                .genesis_id = &node->genesis->id,
+                                                .data = node->config->data,
+                                                .keys = node->config->keys,
+                                                .period_us = node->config->scrub_days * DAY_US};
+    node->scrubber = cr_scrubber_start(&scrubbed);
     node->disk = cr_disk_start(node->log, node->guard, node->wake_fd);
     const struct cr_snapshot_server state = {
         .genesis = node->genesis, .db = node->db, .epochs = node->epochs};
@@ -314,6 +334,8 @@ static int open_loop(struct cr_node *node)
 
 int cr_node_open(struct cr_node *node)
 {
+    node->data_lock = -1;
+    cr_node_raise_files_limit();
     int code = open_loop(node);
     if (code == CR_EXIT_OK) code = open_genesis(node);
     if (code == CR_EXIT_OK) code = cr_node_read_epochs_file(node);
@@ -346,11 +368,11 @@ void cr_node_close(struct cr_node *node)
     while (node->executor && node->exit_code == CR_EXIT_OK && executed) {
         if (cr_executor_run(node->executor, &executed, &failure) != CR_OK) break;
     }
-    cr_scrubber_stop(node->scrubber);
     if (!cr_disk_stop(node->disk, &failure) && node->exit_code == CR_EXIT_OK)
         node->exit_code = cr_node_refuse_store(&failure);
     cr_log_server_stop(node->log_server);
     cr_pruner_stop(node->pruner);
+    cr_scrubber_stop(node->scrubber);
     cr_epochs_close(node->epochs);
     cr_executor_free(node->executor);
     cr_index_builder_stop(node->index_builder);
@@ -362,6 +384,7 @@ void cr_node_close(struct cr_node *node)
     cr_crash_watch(NULL);
     cr_state_db_close(node->db);
     cr_log_close(node->log);
+    if (node->data_lock >= 0) cr_files_close(&cr_files_system, node->data_lock);
     cr_guard_close(node->guard);
     cr_crash_watch_recorder(NULL);
     cr_recorder_close(node->recorder);

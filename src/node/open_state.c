@@ -1,44 +1,65 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* open_state.c: opens the state, and undoes commits that are not in the log: a power failure can
  * destroy the end of the log, but not that of the state. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "node/node_internal.h"
 
-/* Whether the log has the record of this commit. */
-static bool log_has(const struct cr_node *node, const struct cr_commit_row *row)
+static bool is_log_empty(const struct cr_node *node)
+{
+    return cr_log_end(node->log).sequence == 1;
+}
+
+/* CR_ERR_NOT_FOUND: the log does not have the record of this commit. */
+static enum cr_err find_in_log(const struct cr_node *node, const struct cr_commit_row *row,
+                               struct cr_store_failure *failure)
 {
     struct cr_log_position position = row->position;
     enum cr_log_kind kind;
     uint8_t first;
     size_t count;
-    if (position.sequence >= cr_log_end(node->log).sequence) return false;
-    return cr_log_peek(node->log, &position, &kind, &first, 1, &count) == CR_OK &&
-           kind == CR_LOG_COMMIT;
+    if (position.sequence >= cr_log_end(node->log).sequence) return CR_ERR_NOT_FOUND;
+    const enum cr_err err = cr_log_peek(node->log, &position, &kind, &first, 1, &count);
+    if (err == CR_ERR_IO && cr_files_is_obstacle(errno))
+        return cr_store_fail_errno(failure, "read the log in", node->config->data);
+    return err == CR_OK && kind == CR_LOG_COMMIT ? CR_OK : CR_ERR_NOT_FOUND;
 }
 
-/* The newest executed commit that the log has, or else its floor. *has_row: of the head. */
-static uint64_t newest_in_log(const struct cr_node *node, bool *has_row)
+struct overlap {
+    uint64_t index;            /* the newest executed commit that the log has, or else its floor */
+    bool has_row;              /* of the head */
+    struct cr_commit_row head; /* index 0: not read */
+};
+
+static enum cr_err find_overlap(const struct cr_node *node, struct overlap *out,
+                                struct cr_store_failure *failure)
 {
     const uint64_t floor = cr_log_floor(node->log).commit;
-    uint64_t index = node->recovered_head.index;
     struct cr_state_reader *reader;
     struct cr_commit_row row;
-    *has_row = true;
-    if (cr_state_reader_open(node->db, &reader) != CR_OK) return floor;
+    enum cr_err err = CR_ERR_NOT_FOUND;
+    *out = (struct overlap){.index = node->recovered_head.index, .has_row = true};
+    if (out->index <= floor) return CR_OK;
+    if (cr_state_reader_open(node->db, &reader) != CR_OK)
+        return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     const bool begun = cr_state_reader_begin(reader) == CR_OK;
-    if (begun) *has_row = cr_state_reader_commit(reader, index, &row);
-    if (!begun || !*has_row || cr_log_end(node->log).sequence == 1) index = floor;
-    while (index > floor && (!cr_state_reader_commit(reader, index, &row) || !log_has(node, &row)))
-        index--;
-    if (begun &&
-        cr_state_reader_end(reader) != CR_OK) { /* damaged rows say nothing about the log */
-        *has_row = true;
-        index = floor > 0 ? node->recovered_head.index - 1 : 0;
+    if (begun) out->has_row = cr_state_reader_commit(reader, out->index, &out->head);
+    if (!begun || !out->has_row || is_log_empty(node)) out->index = floor;
+    for (; out->index > floor; out->index--) {
+        if (cr_state_reader_commit(reader, out->index, &row))
+            err = find_in_log(node, &row, failure);
+        if (err != CR_ERR_NOT_FOUND) break;
     }
+    const enum cr_err read = begun ? cr_state_reader_end(reader) : CR_ERR_CORRUPT;
     cr_state_reader_close(reader);
-    return index;
+    if (read == CR_ERR_FULL) return cr_store_fail(failure, read, "out of memory");
+    if (read != CR_OK) { /* damaged rows say nothing about the log */
+        *out = (struct overlap){.index = floor > 0 ? node->recovered_head.index - 1 : 0,
+                                .has_row = true};
+    }
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
 }
 
 bool cr_node_is_below_floor(const struct cr_node *node)
@@ -61,7 +82,7 @@ static uint64_t snapshot_to_keep(const struct cr_node *node, uint64_t index)
 {
     struct cr_ledger_head heads[CR_SNAPSHOTS];
     const uint32_t count = cr_snapshots_list(node->db, heads);
-    const bool was_moved = cr_log_end(node->log).sequence == 1 && cr_node_may_drop_history(node);
+    const bool was_moved = is_log_empty(node) && cr_node_may_drop_history(node);
     if (count == 0 || index >= heads[count - 1].index) return 0;
     return was_moved || cr_log_floor(node->log).commit > 0 ? heads[0].index : 0;
 }
@@ -72,12 +93,16 @@ static enum cr_err fit_to_log(struct cr_node *node, bool *fits, bool *rebuilt,
 {
     const struct cr_ledger_head *head = &node->recovered_head;
     struct cr_log_floor floor = cr_log_floor(node->log);
-    bool has_row = true;
-    const uint64_t index =
-        head->index <= floor.commit ? head->index : newest_in_log(node, &has_row);
+    struct overlap overlap;
+    enum cr_err err = find_overlap(node, &overlap, failure);
+    if (err != CR_OK) return err;
+    const uint64_t index = overlap.index;
     *fits = index == head->index;
     if (*fits) return CR_OK;
-    if (!has_row && floor.commit > 0) {
+    if (is_log_empty(node) && floor.commit == 0 && overlap.head.index > 0)
+        err = cr_state_db_set_aside(node->db, &overlap.head, failure);
+    if (err != CR_OK) return err;
+    if (!overlap.has_row && floor.commit > 0) {
         /* A snapshot without the rows of its past. Only a whole log could make them again. */
         floor.commit = head->index;
         if (head->epoch.index == head->index) return cr_log_prune(node->log, &floor, failure);
@@ -95,6 +120,21 @@ static enum cr_err fit_to_log(struct cr_node *node, bool *fits, bool *rebuilt,
     return cr_state_db_go_back(node->db, index, &node->recovered_head, failure);
 }
 
+/* A state that was set aside because its log was away returns with that log. It also returns if
+ * nothing was fetched meanwhile: the settings may now allow to go on from its snapshot. */
+static enum cr_err recall_state(struct cr_node *node, struct cr_store_failure *failure)
+{
+    const struct cr_commit_row *head = &cr_state_db_aside(node->db)->head;
+    struct overlap overlap;
+    if (head->index == 0) return CR_OK;
+    enum cr_err err = find_overlap(node, &overlap, failure);
+    if (err != CR_OK || overlap.index >= head->index) return err;
+    if (!is_log_empty(node) || node->recovered_head.index > 0)
+        err = find_in_log(node, head, failure);
+    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    return cr_state_db_put_back(node->db, &node->recovered_head, failure);
+}
+
 enum cr_err cr_node_open_state(struct cr_node *node, bool *rebuilt,
                                struct cr_store_failure *failure)
 {
@@ -102,7 +142,14 @@ enum cr_err cr_node_open_state(struct cr_node *node, bool *rebuilt,
     snprintf(path, sizeof path, "%s/state", node->config->data);
     enum cr_err err = cr_state_db_open(path, &node->genesis->id, &node->db, &node->recovered_head,
                                        rebuilt, failure);
+    if (err == CR_OK) err = recall_state(node, failure);
     for (bool fits = false; err == CR_OK && !fits;)
         err = fit_to_log(node, &fits, rebuilt, failure);
+    if (err == CR_OK && cr_state_db_aside(node->db)->is_complete) {
+        cr_report(
+            CR_LOG_LEVEL_INFO, "store", "state-set-aside",
+            "text=\"the former state stays in state/aside until this node has caught up; if it "
+            "cannot, see docs/guides/damage.md\"");
+    }
     return err;
 }

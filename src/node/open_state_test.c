@@ -68,9 +68,31 @@ static void goes_back_to_the_log(void **state)
     db = node.db;
 }
 
+/* Goal: an archive starts twice without its log. With the log, it has its state again at once: it
+ * may be unable to execute a damaged log. */
+static void the_state_returns_with_the_log(void **state)
+{
+    (void)state;
+    struct cr_log *empty;
+    bool rebuilt;
+    config.archive = true;
+    assert_int_equal(cr_log_open(path_of("empty").text, &genesis.id, 0, &empty, &failure), CR_OK);
+    for (uint32_t start = 0; start < 4; start++) {
+        cr_state_db_close(db);
+        node.log = start < 2 ? empty : chain_log;
+        assert_int_equal(cr_node_open_state(&node, &rebuilt, &failure), CR_OK);
+        db = node.db;
+        assert_int_equal(node.recovered_head.index, start < 2 ? 0 : 2);
+        cr_state_db_release_aside(db);
+    }
+    assert_false(cr_state_db_aside(db)->has_files);
+    cr_log_close(empty);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(goes_back_to_the_log, begin, end)};
+        cmocka_unit_test_setup_teardown(goes_back_to_the_log, begin, end),
+        cmocka_unit_test_setup_teardown(the_state_returns_with_the_log, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

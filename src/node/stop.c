@@ -62,7 +62,7 @@ static bool is_at_snapshot(const struct cr_node *node)
 int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *failure)
 {
     struct cr_store_failure out = {.err = failure->err};
-    char what[200];
+    char what[300];
     switch (failure->problem) {
     case CR_HOST_MEMORY:
         return cr_node_refuse(CR_EXIT_FAILED, "memory",
@@ -71,6 +71,13 @@ int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *fail
     case CR_HOST_LOG_DAMAGED:
         (void)snprintf(what, sizeof what, "the log is damaged at its record %" PRIu64 ": %s (%s)",
                        failure->sequence, failure->what, cr_err_text(failure->err));
+        if (failure->err == CR_ERR_IO) {
+            (void)snprintf(what, sizeof what,
+                           "record %" PRIu64
+                           " of the log cannot be read: check the mount, the rights of "
+                           "its files and 'ulimit -n'. Go on only if the disk is bad",
+                           failure->sequence);
+        }
         (void)cr_log_refuse(node->log, what, &out);
         break;
     case CR_HOST_STATE_AHEAD:       /* the log counts */

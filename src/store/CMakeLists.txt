@@ -9,6 +9,7 @@ cr_layer(store
         keys/guard.c keys/key_folder.c
         log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
         rows/memtable.c rows/rows.c rows/run.c
+        state/aside.c state/state_memory.c state/state_scrub.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/snapshot.c
         state/state_condemn.c state/state_convert.c state/state_db.c state/state_import.c state/state_index.c
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c
@@ -21,6 +22,7 @@ cr_layer(store
         rows/rows_test.c
         state/batch_files_test.c state/expiries_test.c state/fingerprint_test.c state/state_damage_test.c
         state/state_recovery_test.c state/state_rows_test.c state/state_space_test.c state/state_start_test.c
-        state/state_test.c
+        state/state_test.c state/aside_test.c state/state_convert_test.c
     USES base crypto wire ledger os LIBS cr_dep_lmdb Threads::Threads)
 target_link_options(expiries_test PRIVATE LINKER:--wrap=malloc)
+target_link_libraries(state_convert_test PRIVATE cr_dep_lmdb)

@@ -135,14 +135,17 @@ static bool find_record(struct walk *walk, struct record *out)
     }
 }
 
-/* Reads a record's head and body. False: a read or the checksum failed. */
-static bool read_body(const struct cr_files *io, int fd, const struct place *place, uint8_t *out)
+/* Reads a record's head and body. Errors as for cr_files_read_all. */
+static enum cr_err read_body(const struct cr_files *io, int fd, const struct place *place,
+                             uint8_t *out)
 {
     uint8_t head[HEAD_BYTES];
-    return cr_files_read(io, fd, head, sizeof head, place->offset) == HEAD_BYTES &&
-           cr_files_read(io, fd, out, place->bytes, place->offset + HEAD_BYTES) ==
-               (ssize_t)place->bytes &&
-           check_of(head, 16, out, place->bytes) == cr_load_le(head + 16, 8);
+    enum cr_err err = cr_files_read_all(io, fd, head, sizeof head, place->offset);
+    if (err == CR_OK)
+        err = cr_files_read_all(io, fd, out, place->bytes, place->offset + HEAD_BYTES);
+    if (err != CR_OK) return err;
+    return check_of(head, 16, out, place->bytes) == cr_load_le(head + 16, 8) ? CR_OK
+                                                                             : CR_ERR_CORRUPT;
 }
 
 /* Torn writes are at the end, so bodies are checked only there. A damaged record is left in place
@@ -154,10 +157,11 @@ static enum cr_err scan(struct cr_epochs *e, const char *path, struct cr_store_f
     if (!begin_walk(&walk, e->io, e->fd)) return cr_store_fail_errno(failure, "look at", path);
     uint8_t *body = malloc(CR_EPOCH_CERT_BYTES_MAX);
     bool enough = body != NULL;
-    while (enough && find_record(&walk, &record)) {
-        if (walk.size - record.place.offset <= TAIL_BYTES &&
-            !read_body(e->io, e->fd, &record.place, body))
-            continue;
+    while (enough && !walk.failed && find_record(&walk, &record)) {
+        const bool is_tail = walk.size - record.place.offset <= TAIL_BYTES;
+        const enum cr_err err = is_tail ? read_body(e->io, e->fd, &record.place, body) : CR_OK;
+        walk.failed = err == CR_ERR_UNAVAILABLE;
+        if (err != CR_OK) continue;
         enough = record.kept || note(e, record.epoch, &record.place);
         e->end = walk.at;
     }
@@ -196,8 +200,9 @@ size_t cr_epochs_get(struct cr_epochs *e, uint64_t epoch, uint8_t *out)
 {
     const struct place place = find(e, epoch);
     if (place.bytes == 0) return 0;
-    if (read_body(e->io, e->fd, &place, out)) return place.bytes;
-    lose(e, epoch, &place);
+    const enum cr_err err = read_body(e->io, e->fd, &place, out);
+    if (err == CR_OK) return place.bytes;
+    if (err == CR_ERR_CORRUPT) lose(e, epoch, &place);
     return 0;
 }
 
@@ -244,6 +249,8 @@ static enum cr_err read_vote(struct cr_epochs *e, struct cr_store_failure *failu
     if (fd < 0) return cr_store_fail_errno(failure, "open", e->vote_path);
     const ssize_t count = cr_files_read(e->io, fd, bytes, sizeof bytes, 0);
     cr_files_close(e->io, fd);
+    if (count < 0 && cr_files_is_obstacle(errno))
+        return cr_store_fail_errno(failure, "read", e->vote_path);
     if (count != VOTE_BYTES || memcmp(bytes, vote_magic, sizeof vote_magic) != 0 ||
         check_of(bytes, VOTE_BYTES - 8, bytes, 0) != cr_load_le(bytes + VOTE_BYTES - 8, 8)) {
         return cr_store_fail(failure, CR_ERR_CORRUPT,
@@ -308,7 +315,7 @@ static bool visit_record(const struct walk *walk, const struct record *record, u
 {
     struct cr_epoch_cert cert;
     struct cr_reader reader = cr_reader_of(body, record->place.bytes);
-    if (!read_body(walk->io, walk->fd, &record->place, body) ||
+    if (read_body(walk->io, walk->fd, &record->place, body) != CR_OK ||
         cr_epoch_cert_read(&reader, &cert) != CR_OK)
         return false;
     *go_on = visit(context, &cert);

@@ -3,11 +3,13 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <linux/magic.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -60,6 +62,26 @@ static int system_identify(void *context, int file, uint64_t *id)
     const struct cr_hash hash = cr_hash_of(facts, sizeof facts);
     *id = cr_load_le(hash.bytes, 8) | 1;
     return 0;
+}
+
+/* The handle of a file contains the generation of its inode. Those of FUSE change with a mount. */
+static uint64_t system_generation(void *context, int file)
+{
+    union {
+        struct file_handle head;
+        uint8_t bytes[sizeof(struct file_handle) + MAX_HANDLE_SZ];
+    } handle = {.head.handle_bytes = MAX_HANDLE_SZ};
+    struct statx stat;
+    struct statfs disk;
+    int mount;
+    (void)context;
+    if (statx(file, "", AT_EMPTY_PATH, STATX_BTIME, &stat) != 0) return 0;
+    if ((stat.stx_mask & STATX_BTIME) != 0) return 0;
+    if (fstatfs(file, &disk) != 0 || disk.f_type == FUSE_SUPER_MAGIC) return 0;
+    if (name_to_handle_at(file, "", &handle.head, &mount, AT_EMPTY_PATH) != 0) return 0;
+    const struct cr_hash hash =
+        cr_hash_of(handle.bytes, sizeof handle.head + handle.head.handle_bytes);
+    return cr_load_le(hash.bytes, 8);
 }
 
 static ssize_t system_read(void *context, int file, void *bytes, size_t count, uint64_t offset)
@@ -197,6 +219,7 @@ const struct cr_files cr_files_system = {
     .lock = system_lock,
     .size = system_size,
     .identify = system_identify,
+    .generation = system_generation,
     .read = system_read,
     .try_read = system_try_read,
     .write = system_write,
@@ -268,6 +291,20 @@ ssize_t cr_files_read(const struct cr_files *files, int file, void *bytes, size_
     return (ssize_t)total;
 }
 
+bool cr_files_is_obstacle(int error)
+{
+    /* File systems report wrong check sums of their own with the last two. */
+    return error != ENOENT && error != EIO && error != EBADMSG && error != EUCLEAN;
+}
+
+enum cr_err cr_files_read_all(const struct cr_files *files, int file, void *bytes, size_t count,
+                              uint64_t offset)
+{
+    const ssize_t got = cr_files_read(files, file, bytes, count, offset);
+    if (got == (ssize_t)count) return CR_OK;
+    return got < 0 && cr_files_is_obstacle(errno) ? CR_ERR_UNAVAILABLE : CR_ERR_CORRUPT;
+}
+
 bool cr_files_sync(const struct cr_files *files, int file)
 {
     return files->sync(files->context, file) == 0;
@@ -320,7 +357,7 @@ bool cr_files_sync_parent(const struct cr_files *files, const char *path)
     return done;
 }
 
-enum cr_err cr_files_open_folder(const struct cr_files *files, const char *path, int *folder,
+enum cr_err cr_files_make_folder(const struct cr_files *files, const char *path,
                                  struct cr_store_failure *failure)
 {
     if (files->make_folder(files->context, path) == 0) {
@@ -330,8 +367,13 @@ enum cr_err cr_files_open_folder(const struct cr_files *files, const char *path,
     } else if (errno != EEXIST) {
         return cr_store_fail_errno(failure, "create folder", path);
     }
-    const int opened = cr_files_open(files, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
-    if (opened < 0) return cr_store_fail_errno(failure, "open folder", path);
+    return CR_OK;
+}
+
+/* Closes `opened` on failure. */
+static enum cr_err take_lock(const struct cr_files *files, int opened, const char *path, int *out,
+                             struct cr_store_failure *failure)
+{
     if (files->lock(files->context, opened) != 0) {
         const enum cr_err err =
             errno == EWOULDBLOCK
@@ -340,8 +382,28 @@ enum cr_err cr_files_open_folder(const struct cr_files *files, const char *path,
         cr_files_close(files, opened);
         return err;
     }
-    *folder = opened;
+    *out = opened;
     return CR_OK;
+}
+
+enum cr_err cr_files_lock_file(const struct cr_files *files, const char *path, int *file,
+                               struct cr_store_failure *failure)
+{
+    char name[4096 + sizeof "/lock"];
+    (void)snprintf(name, sizeof name, "%s/lock", path); /* a cut name is too long to be opened */
+    const int opened = cr_files_open(files, CR_NO_FOLDER, name, O_RDWR | O_CREAT);
+    if (opened < 0) return cr_store_fail_errno(failure, "open", name);
+    return take_lock(files, opened, path, file, failure);
+}
+
+enum cr_err cr_files_open_folder(const struct cr_files *files, const char *path, int *folder,
+                                 struct cr_store_failure *failure)
+{
+    const enum cr_err err = cr_files_make_folder(files, path, failure);
+    if (err != CR_OK) return err;
+    const int opened = cr_files_open(files, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
+    if (opened < 0) return cr_store_fail_errno(failure, "open folder", path);
+    return take_lock(files, opened, path, folder, failure);
 }
 
 struct emptying {
@@ -405,6 +467,8 @@ enum cr_err cr_store_fail_errno(struct cr_store_failure *failure, const char *wh
         way_out = "; free space there (or raise the limit) and start again";
     } else if (error == EACCES || error == EPERM || error == EROFS) {
         err = CR_ERR_PERMISSION;
+    } else if (error == EMFILE) {
+        way_out = "; raise 'ulimit -n', or LimitNOFILE in the systemd unit";
     }
     return cr_store_fail(failure, err, "cannot %s '%s': %s%s", what, path, strerror(error),
                          way_out);

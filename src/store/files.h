@@ -36,6 +36,9 @@ struct cr_files {
     /* A number that no other file has, not even a copy of this one; never 0. It is the same after a
      * restart. */
     int (*identify)(void *, int file, uint64_t *id);
+    /* Where `identify` gives a new file the number of a deleted one, this tells them apart. 0: it
+     * is not needed, or not known. May be NULL. */
+    uint64_t (*generation)(void *, int file);
     ssize_t (*read)(void *, int file, void *bytes, size_t count, uint64_t offset);
     /* Like `read`, but it does not wait for the device. What is not in memory gives EAGAIN, and is
      * fetched in the background. */
@@ -93,6 +96,13 @@ CR_MUST_CHECK bool cr_files_write(const struct cr_files *files, int file, const 
 /* Reads up to `count` bytes, fewer only at the end of the file. -1: errno says why. */
 CR_MUST_CHECK ssize_t cr_files_read(const struct cr_files *files, int file, void *bytes,
                                     size_t count, uint64_t offset);
+/* Whether this errno is about the environment: limits, rights, a lost mount. It says nothing about
+ * the contents of a file, so it must never be taken for damage. */
+bool cr_files_is_obstacle(int error);
+/* Reads exactly `count` bytes. CR_ERR_CORRUPT: the file is too short, or the disk cannot read it.
+ * CR_ERR_UNAVAILABLE: errno has an obstacle. */
+CR_MUST_CHECK enum cr_err cr_files_read_all(const struct cr_files *files, int file, void *bytes,
+                                            size_t count, uint64_t offset);
 /* Never repeated after a failure: the kernel may have marked the lost pages clean, and a second
  * call would succeed without having written them. */
 CR_MUST_CHECK bool cr_files_sync(const struct cr_files *files, int file);
@@ -105,6 +115,13 @@ CR_MUST_CHECK bool cr_files_allocate(const struct cr_files *files, int file, uin
 CR_MUST_CHECK bool cr_files_settle(const struct cr_files *files, int file);
 /* Syncs the folder that holds `path`. */
 CR_MUST_CHECK bool cr_files_sync_parent(const struct cr_files *files, const char *path);
+/* Makes the folder `path` and its name durable, unless it is there. */
+CR_MUST_CHECK enum cr_err cr_files_make_folder(const struct cr_files *files, const char *path,
+                                               struct cr_store_failure *failure);
+/* Locks the file "lock" in the folder `path`, for as long as *file is open. On NFS, only the lock
+ * of a file keeps other machines out. Released programs know only that of the folder. */
+CR_MUST_CHECK enum cr_err cr_files_lock_file(const struct cr_files *files, const char *path,
+                                             int *file, struct cr_store_failure *failure);
 /* Opens the folder `path`, making it and its name durable when it is not there, and takes its lock.
  * The lock lives as long as *folder. */
 CR_MUST_CHECK enum cr_err cr_files_open_folder(const struct cr_files *files, const char *path,

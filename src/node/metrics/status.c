@@ -115,7 +115,7 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
                        outlook->next);
     } else if (node->rotation.is_stranded) {
         (void)snprintf(s->advice, sizeof s->advice,
-                       "handshakes fail: if validators have replaced their keys, see 'creto init "
+                       "no handshake succeeds: if any validator has new keys, see 'creto init "
                        "--epochs' in docs/guides/keys.md");
     } else if (node->rotation.seat == CR_NET_NOBODY && cr_node_is_behind_file(node) &&
                cr_authors_is_empty(&node->view->up)) {
@@ -129,6 +129,13 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
                        "make space on the disk of storage.path: %" PRIu64
                        " %% of it is free, and the node ends before it is full",
                        node->counters.disk_free_bytes * 100 / node->counters.disk_bytes);
+    } else if (cr_state_db_save_failures(node->db)->last.err != CR_OK) {
+        (void)snprintf(s->advice, sizeof s->advice, "saves fail: %.180s",
+                       cr_state_db_save_failures(node->db)->last.text);
+    } else if (node->counters.damage_found > 0) {
+        (void)snprintf(
+            s->advice, sizeof s->advice,
+            "the disk has damaged a file: see the errors in the log, and docs/guides/damage.md");
     }
 }
 

@@ -15,9 +15,11 @@ static int find_places(struct cr_node *node, struct cr_addresses *places)
     const char *listen = node->config->p2p_listen;
     const uint32_t seat = node->rotation.seat;
     if (!listen[0] && seat == CR_NET_NOBODY) {
-        return cr_node_refuse(CR_EXIT_USAGE, "p2p",
-                              "this node is not a validator yet: set p2p.listen to the UDP "
-                              "address where the validators will reach it");
+        return cr_node_refuse(
+            CR_EXIT_USAGE, "p2p",
+            "this node is not a validator yet: set p2p.listen to the UDP "
+            "address where the validators will reach it. If it is one and has replaced its "
+            "keys, prove that by 'creto init --epochs' (docs/guides/keys.md)");
     }
     if (!listen[0])
         memcpy(node->rotation.address, cr_node_peer_profile(node, seat)->address,

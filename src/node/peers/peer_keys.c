@@ -195,11 +195,15 @@ static void watch_handshakes(struct cr_node *node, bool cut_off)
         rotation->is_stranded = false;
     }
     if (rotation->is_stranded || node->now_us < rotation->connected_us + STRANDED_US) return;
-    if (stats.handshakes_refused == rotation->handshakes_bad) return;
+    /* Without a seat it dials nobody, and nobody dials seat 0: then no handshake can fail. */
+    const bool is_unplaced = rotation->seat == CR_NET_NOBODY && !cr_node_is_behind_file(node) &&
+                             cr_authors_is_empty(&node->view->up);
+    if (stats.handshakes_refused == rotation->handshakes_bad && !is_unplaced) return;
     if (node->view->committee.protocol < CR_PROTOCOL_2 && !cr_node_keys_may_change(node)) return;
     rotation->is_stranded = true;
     cr_report(CR_LOG_LEVEL_WARN, "net", "unknown-keys",
-              "epoch=%" PRIu64 " text=\"handshakes fail; if validators have replaced their keys "
+              "epoch=%" PRIu64
+              " text=\"no handshake succeeds; if this or other validators have replaced their keys "
               "since this epoch, run 'creto epoch show --proof --out FILE' against one of them, "
               "then 'creto init --epochs FILE' here, and restart this node\"",
               node->view->epoch.number);

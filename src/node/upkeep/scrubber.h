@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* scrubber.h: reads all live entries and the log again and again, slowly, in a thread of its own.
- * So a node finds damage in data that nobody uses while other validators still have a good copy. A
- * damaged entry condemns the state; a damaged record is reported. */
+/* scrubber.h: reads the files of a node from the disk again and again, slowly, in a thread of its
+ * own. So a node finds damage in data that nobody uses while other validators still have a good
+ * copy (docs/guides/damage.md). */
 #ifndef CR_NODE_UPKEEP_SCRUBBER_H
 #define CR_NODE_UPKEEP_SCRUBBER_H
 
@@ -9,9 +9,20 @@
 
 struct cr_scrubber;
 
-/* `period_us`: for reading everything once. NULL: out of memory, or no thread could be started. */
-struct cr_scrubber *cr_scrubber_start(struct cr_log *log, struct cr_state_db *db,
-                                      uint64_t period_us);
-void cr_scrubber_stop(struct cr_scrubber *scrubber); /* NULL is allowed */
+/* All of it is borrowed, and outlives the scrubber. */
+struct cr_scrubber_config {
+    struct cr_log *log;
+    struct cr_state_db *db;
+    const struct cr_hash *genesis_id;
+    const char *data, *keys; /* folders */
+    uint64_t period_us;      /* for reading everything once */
+};
+
+/* NULL: out of memory, or no thread could be started. */
+struct cr_scrubber *cr_scrubber_start(const struct cr_scrubber_config *config);
+uint64_t cr_scrubber_findings(const struct cr_scrubber *scrubber);
+uint64_t cr_scrubber_passes(const struct cr_scrubber *scrubber); /* complete ones */
+/* Also writes a damaged floor again, so no other thread may prune the log. NULL is allowed. */
+void cr_scrubber_stop(struct cr_scrubber *scrubber);
 
 #endif

@@ -4,6 +4,7 @@
  * disk). */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/statvfs.h>
 
 #include "node/node_internal.h"
@@ -37,15 +38,15 @@ static void describe(const struct cr_node *node, char *out, size_t out_bytes)
     const struct cr_node_counters *c = &node->counters;
     struct cr_log_stats log;
     cr_log_stats(node->log, &log);
-    (void)snprintf(out, out_bytes,
-                   "%" PRIu64 " of %" PRIu64 " MiB are free on the disk of %s, where the log takes "
-                   "%" PRIu64 " and the state %" PRIu64 " MiB: make space, or move this folder to "
-                   "a larger disk (storage.path)%s",
-                   c->disk_free_bytes / MIB, c->disk_bytes / MIB, node->config->data,
-                   (log.segments - cr_log_floor(node->log).position.segment) *
-                       (uint64_t)CR_LOG_SEGMENT_BYTES / MIB,
-                   c->state_bytes / MIB,
-                   may_prune(node) ? "; storage.keep_bytes limits the log" : "");
+    (void)snprintf(
+        out, out_bytes,
+        "%" PRIu64 " of %" PRIu64 " MiB are free on the disk of %s%s, where the log takes "
+        "%" PRIu64 " and the state %" PRIu64 " MiB: make space, or move this folder to "
+        "a larger disk (storage.path)%s",
+        c->disk_free_bytes / MIB, c->disk_bytes / MIB, node->config->data, c->disk_folder,
+        (log.segments - cr_log_floor(node->log).position.segment) * (uint64_t)CR_LOG_SEGMENT_BYTES /
+            MIB,
+        c->state_bytes / MIB, may_prune(node) ? "; storage.keep_bytes limits the log" : "");
 }
 
 static void act(struct cr_node *node)
@@ -64,14 +65,63 @@ static void act(struct cr_node *node)
     node->stopping = true;
 }
 
+static void watch_state(struct cr_node *node)
+{
+    struct cr_node_counters *c = &node->counters;
+    const struct cr_save_failures *failures = cr_state_db_save_failures(node->db);
+    char quoted[600];
+    cr_snapshots_poll(node->db);
+    if (failures->count > c->saves_failed && failures->last.err != CR_OK) {
+        cr_report(CR_LOG_LEVEL_ERROR, "store", "not-saved", "text=%s",
+                  cr_report_quote(failures->last.text, quoted, sizeof quoted));
+    }
+    c->saves_failed = failures->count;
+    c->damage_found = cr_scrubber_findings(node->scrubber);
+    c->scrubs = cr_scrubber_passes(node->scrubber);
+    if (node->figures.status.ready || node->figures.status.following)
+        cr_state_db_release_aside(node->db);
+}
+
+/* Each folder may be a link to a disk of its own. The fullest one counts. False: none is known. */
+static bool measure_disks(struct cr_node *node, uint64_t save_bytes)
+{
+    static const char *const folders[] = {"", "/state", "/log", "/index", "/history"};
+    struct cr_node_counters *c = &node->counters;
+    struct statvfs data = {0};
+    uint64_t least = UINT64_MAX;
+    for (uint32_t i = 0; i < CR_COUNT_OF(folders); i++) {
+        char path[CR_PATH_BYTES_MAX + 32];
+        struct statvfs disk;
+        (void)snprintf(path, sizeof path, "%s%s", node->config->data, folders[i]);
+        if (statvfs(path, &disk) != 0 || disk.f_blocks == 0) continue;
+        const uint64_t bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
+        const uint64_t free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+        const bool is_state = strcmp(folders[i], "/state") == 0;
+        if (i == 0) data = disk;
+        /* A save of the index must not take the space that the log needs. */
+        const uint64_t spare = free_bytes - (is_state ? cr_min(free_bytes, save_bytes) : 0);
+        const enum cr_space space = cr_space_of(spare, bytes);
+        if (is_state) c->state_bytes_max = c->state_bytes + free_bytes;
+        const bool is_fuller = space == node->space ? spare < least : space > node->space;
+        if (least != UINT64_MAX && !is_fuller) continue;
+        least = spare;
+        c->disk_folder =
+            disk.f_fsid == data.f_fsid && disk.f_blocks == data.f_blocks ? "" : folders[i];
+        c->disk_bytes = bytes;
+        c->disk_free_bytes = free_bytes;
+        node->space = space;
+        node->space_near = cr_space_of(spare / 3 * 2, bytes);
+    }
+    return least != UINT64_MAX;
+}
+
 void cr_node_watch_space(struct cr_node *node)
 {
     struct cr_node_counters *c = &node->counters;
-    struct statvfs disk;
     uint64_t save_bytes;
     if (node->space_us != 0 && node->now_us - node->space_us < SECOND) return;
     node->space_us = node->now_us;
-    cr_snapshots_poll(node->db);
+    watch_state(node);
     prune(node);
     c->state_bytes = cr_state_db_bytes(node->db, &save_bytes);
     if (node->index) {
@@ -79,13 +129,5 @@ void cr_node_watch_space(struct cr_node *node)
         cr_index_stats(node->index, &index);
         c->state_bytes += index.bytes;
     }
-    if (statvfs(node->config->data, &disk) != 0 || disk.f_blocks == 0) return;
-    c->disk_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
-    c->disk_free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
-    c->state_bytes_max = c->state_bytes + c->disk_free_bytes;
-    /* A save of the index must not take the space that the log needs. */
-    const uint64_t spare = c->disk_free_bytes > save_bytes ? c->disk_free_bytes - save_bytes : 0;
-    node->space = cr_space_of(spare, c->disk_bytes);
-    node->space_near = cr_space_of(spare / 3 * 2, c->disk_bytes);
-    act(node);
+    if (measure_disks(node, save_bytes)) act(node);
 }

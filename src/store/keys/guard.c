@@ -18,8 +18,9 @@ struct cr_guard {
     int fd;        /* holds the lock */
     uint32_t slot; /* slot of the current record */
     uint64_t counter;
-    uint64_t file; /* identity of this file (cr_files.identify) */
-    bool blind;    /* replaces a missing guard; nothing was written since */
+    uint64_t file;  /* identity of this file (cr_files.identify) */
+    uint64_t inode; /* the same without its generation, as released programs write it */
+    bool blind;     /* replaces a missing guard; nothing was written since */
     struct cr_hash owner;
     struct cr_guard_record record;
     struct cr_store_failure failed; /* err != CR_OK: final */
@@ -82,7 +83,11 @@ static enum slot_form decode(const uint8_t bytes[CR_GUARD_SLOT_BYTES], struct sl
 static bool identify(struct cr_guard *guard, struct cr_store_failure *failure)
 {
     const struct cr_files *io = guard->io;
-    if (io->identify(io->context, guard->fd, &guard->file) == 0) return true;
+    if (io->identify(io->context, guard->fd, &guard->inode) == 0) {
+        const uint64_t generation = io->generation ? io->generation(io->context, guard->fd) : 0;
+        guard->file = guard->inode ^ generation << 1;
+        return true;
+    }
     (void)cr_store_fail_errno(failure, "stat", guard->path);
     return false;
 }
@@ -136,7 +141,7 @@ static enum cr_err load(struct cr_guard *guard, struct cr_store_failure *failure
         guard->slot = i;
         guard->counter = slot.counter;
         guard->record = slot.record;
-        guard->record.lost = slot.file != guard->file;
+        guard->record.lost = slot.file != guard->file && slot.file != guard->inode;
         guard->blind = slot.file == 0;
     }
     if (valid_count > 0) return CR_OK;
@@ -290,6 +295,17 @@ void cr_guard_close(struct cr_guard *guard)
     if (guard->fd >= 0) cr_files_close(guard->io, guard->fd); /* releases the lock */
     free(guard->path);
     free(guard);
+}
+
+bool cr_guard_is_damaged(const struct cr_files *io, int fd)
+{
+    uint8_t bytes[FILE_BYTES];
+    struct slot slot;
+    const enum cr_err err = cr_files_read_all(io, fd, bytes, sizeof bytes, 0);
+    if (err != CR_OK) return err == CR_ERR_CORRUPT;
+    const uint8_t *second = bytes + CR_GUARD_SLOT_BYTES;
+    if (decode(bytes, &slot) != SLOT_VALID) return true;
+    return slot.counter > 1 && decode(second, &slot) != SLOT_VALID;
 }
 
 /* ---- writing ---- */

@@ -54,6 +54,8 @@ CR_MUST_CHECK enum cr_err cr_guard_write(struct cr_guard *guard,
  * same epoch, at most one round earlier. Recovery allows for one round beyond the guard. In any
  * other case that round would not be enough, or would already have been counted. */
 bool cr_guard_may_follow(const struct cr_guard *guard, const struct cr_guard_record *record);
+/* Whether a slot of this file is bad. One that is being written may look so. From any thread. */
+bool cr_guard_is_damaged(const struct cr_files *io, int fd);
 void cr_guard_close(struct cr_guard *guard); /* NULL is allowed */
 
 #endif

@@ -352,9 +352,41 @@ static void a_new_log_has_no_floor(void **state)
     assert_true(cr_guard_names_vertex(&record));
 }
 
+static uint64_t generation;
+
+static uint64_t give_generation(void *context, int file)
+{
+    (void)context, (void)file;
+    return generation;
+}
+
+/* Set up: a guard of a released program, which knows no generations. It is written, and then its
+ * inode is used again, as by tar without birth times. Must hold: only that makes it a copy. */
+static void a_copy_in_the_same_inode_is_noticed(void **state)
+{
+    static const uint64_t generations[] = {5, 5, 6};
+    struct cr_files files = *test_files;
+    struct cr_guard *guard;
+    struct cr_guard_record record;
+    bool found;
+    (void)state;
+    write_rounds("guard", 1, 2);
+    files.generation = give_generation;
+    for (uint32_t i = 0; i < CR_COUNT_OF(generations); i++) {
+        generation = generations[i];
+        assert_int_equal(
+            cr_guard_open_with("guard", &owner, &files, &guard, &record, &found, &failure), CR_OK);
+        assert_int_equal(record.lost, i == 2);
+        record = record_of(3 + i);
+        assert_int_equal(cr_guard_write(guard, &record, &failure), CR_OK);
+        cr_guard_close(guard);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        DISK_TEST(a_copy_in_the_same_inode_is_noticed),
         DISK_TEST(round_trip),
         DISK_TEST(regress_is_a_bug),
         DISK_TEST(damaged_slots),

@@ -48,10 +48,12 @@ static enum cr_err fail_file(const struct recovery *recovery, const char *what, 
 enum cr_err cr_log_refuse(const struct cr_log *log, const char *what,
                           struct cr_store_failure *failure)
 {
-    return cr_store_fail(failure, CR_ERR_CORRUPT,
-                         "%s; move the folder '%s' away and start again: then the log is fetched "
-                         "from the other validators",
-                         what, log->path);
+    return cr_store_fail(
+        failure, CR_ERR_CORRUPT,
+        "%s; move the folder '%s' away and start again: then the log is fetched "
+        "from the other validators, as far as they have it. Keep the folder: that of an "
+        "archive or a lone validator may be the last copy, and can be put back",
+        what, log->path);
 }
 
 static enum cr_err corrupt(const struct recovery *recovery, uint32_t index, uint32_t offset)

@@ -268,7 +268,7 @@ enum cr_err cr_rows_verify(struct cr_rows *rows)
     for (uint32_t i = 0; err == CR_OK && i < cursor->count; i++) {
         while (err == CR_OK)
             err = cr_run_next(&cursor->runs[i]);
-        err = err == CR_ERR_NOT_FOUND ? CR_OK : CR_ERR_CORRUPT;
+        if (err == CR_ERR_NOT_FOUND) err = CR_OK;
     }
     cr_rows_cursor_close(cursor);
     return err;

@@ -271,8 +271,8 @@ static enum cr_err check_header(const struct cr_run *run)
     uint8_t header[HEADER_BYTES];
     uint8_t check[CR_BATCH_CHECK_BYTES];
     struct cr_hash id;
-    if (cr_files_read(run->io, run->fd, header, sizeof header, 0) != sizeof header)
-        return CR_ERR_CORRUPT;
+    const enum cr_err err = cr_files_read_all(run->io, run->fd, header, sizeof header, 0);
+    if (err != CR_OK) return err;
     if (memcmp(header, magic, sizeof magic) != 0) return CR_ERR_CORRUPT;
     memcpy(id.bytes, header + 16, sizeof id.bytes);
     check_of(&id, 0, header, 16 + sizeof id.bytes, check); /* the same in every version */
@@ -288,8 +288,8 @@ static enum cr_err load_index(struct cr_run *run)
     enum { FIELDS = 40 };
     if (run->bytes < HEADER_BYTES + END_BYTES) return CR_ERR_CORRUPT;
     const uint64_t end_at = run->bytes - END_BYTES;
-    if (cr_files_read(run->io, run->fd, end, sizeof end, end_at) != sizeof end)
-        return CR_ERR_CORRUPT;
+    enum cr_err err = cr_files_read_all(run->io, run->fd, end, sizeof end, end_at);
+    if (err != CR_OK) return err;
     if (memcmp(end, magic, sizeof magic) != 0) return CR_ERR_CORRUPT;
     const uint64_t offset = cr_load_le(end + 8, 8), blocks = cr_load_le(end + 16, 8);
     run->filter_bytes = cr_load_le(end + 24, 8);
@@ -302,8 +302,8 @@ static enum cr_err load_index(struct cr_run *run)
     run->index = malloc(bytes);
     if (run->index == NULL) return CR_ERR_FULL;
     run->filter = run->index + blocks * ENTRY_BYTES;
-    if (cr_files_read(run->io, run->fd, run->index, bytes, offset) != (ssize_t)bytes)
-        return CR_ERR_CORRUPT;
+    err = cr_files_read_all(run->io, run->fd, run->index, bytes, offset);
+    if (err != CR_OK) return err;
     struct cr_hasher hasher;
     cr_hasher_init(&hasher);
     cr_hasher_add(&hasher, end, FIELDS);
@@ -377,9 +377,10 @@ static enum cr_err read_block(const struct cr_run *run, uint32_t block, uint8_t 
     uint8_t found[CR_BATCH_CHECK_BYTES];
     *bytes = (uint32_t)cr_load_le(entry + 8, 4);
     if (*bytes > CR_RUN_BLOCK_BYTES_MAX) return CR_ERR_CORRUPT;
-    if (cr_files_read(run->io, run->fd, buffer, *bytes, offset) != (ssize_t)*bytes ||
-        cr_files_read(run->io, run->fd, found, sizeof found, offset + *bytes) != sizeof found)
-        return CR_ERR_CORRUPT;
+    enum cr_err err = cr_files_read_all(run->io, run->fd, buffer, *bytes, offset);
+    if (err == CR_OK)
+        err = cr_files_read_all(run->io, run->fd, found, sizeof found, offset + *bytes);
+    if (err != CR_OK) return err;
     check_of(&run->genesis_id, offset, buffer, *bytes, check);
     return memcmp(check, found, sizeof check) == 0 ? CR_OK : CR_ERR_CORRUPT;
 }

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/state/aside.h"
+
 enum {
     FILES_MAX = 1 << 16, /* 4 TiB */
     NAME_BYTES = 16,     /* "00000007.dat" and up to 10 digits */
@@ -89,7 +91,7 @@ static enum cr_err open_file(struct cr_batch_files *files, uint32_t number,
     if (fd < 0) return fail_at(files, number, "open", failure);
     set_fd(files, number, fd);
     if (cr_files_read(files->io, fd, header, sizeof header, 0) < 0)
-        return CR_OK; /* as if damaged */
+        return cr_files_is_obstacle(errno) ? fail_at(files, number, "read", failure) : CR_OK;
     switch (cr_batch_file_read(&files->genesis_id, number, header)) {
     case CR_BATCH_FILE_VALID:
     case CR_BATCH_FILE_BAD: return CR_OK; /* a replay ends there */
@@ -390,7 +392,7 @@ enum cr_err cr_batch_files_read(struct cr_batch_files *files, uint64_t place,
     const uint32_t bytes = cr_place_bytes(place);
     if (fd < 0) return CR_ERR_CORRUPT; /* the file is missing */
     const ssize_t got = cr_files_read(files->io, fd, buffer, bytes, cr_place_offset(place));
-    if (got < 0) return CR_ERR_IO;
+    if (got < 0) return cr_files_is_obstacle(errno) ? CR_ERR_UNAVAILABLE : CR_ERR_IO;
     const bool whole = cr_batch_record_read(buffer, (size_t)got, out) == bytes;
     return whole ? CR_OK : CR_ERR_CORRUPT;
 }
@@ -404,9 +406,38 @@ enum cr_err cr_batch_files_try_read(struct cr_batch_files *files, uint64_t place
     const uint32_t bytes = cr_place_bytes(place);
     if (fd < 0) return CR_ERR_CORRUPT;
     const ssize_t got = io->try_read(io->context, fd, buffer, bytes, cr_place_offset(place));
-    if (got < 0 && errno != EAGAIN && errno != EINTR) return CR_ERR_IO;
+    if (got < 0 && !cr_files_is_obstacle(errno)) return CR_ERR_IO;
     if (got != (ssize_t)bytes) return CR_ERR_BUSY;
     return cr_batch_record_read(buffer, bytes, out) == bytes ? CR_OK : CR_ERR_CORRUPT;
+}
+
+/* O_DIRECT belongs to the open file, so the one that all readers share cannot be used. */
+enum cr_err cr_batch_files_read_disk(struct cr_batch_files *files, uint64_t place,
+                                     uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX])
+{
+    enum { PAGE = CR_FILES_DIRECT_BYTES };
+    _Alignas(PAGE) uint8_t pages[CR_BATCH_RECORD_BYTES_MAX + PAGE];
+    const struct cr_files *io = files->io;
+    const uint32_t skipped = cr_place_offset(place) % PAGE, end = skipped + cr_place_bytes(place);
+    const uint32_t count = (end + PAGE - 1) / PAGE * PAGE;
+    char name[NAME_BYTES];
+    name_of(cr_place_file(place), name);
+    const int fd = cr_files_open(io, files->folder, name, O_RDONLY);
+    if (fd < 0) return cr_files_is_obstacle(errno) ? CR_ERR_UNAVAILABLE : CR_ERR_NOT_FOUND;
+    io->direct(io->context, fd, true);
+    const ssize_t got = io->read(io->context, fd, pages, count, cr_place_offset(place) - skipped);
+    cr_files_close(io, fd);
+    if (got < 0 && cr_files_is_obstacle(errno)) return CR_ERR_UNAVAILABLE;
+    if (got < (ssize_t)end) return CR_ERR_CORRUPT;
+    memcpy(buffer, pages + skipped, cr_place_bytes(place));
+    return CR_OK;
+}
+
+bool cr_batch_files_rewrite(struct cr_batch_files *files, uint64_t place, const uint8_t *record)
+{
+    const int fd = fd_of(files, cr_place_file(place));
+    return cr_files_write(files->io, fd, record, cr_place_bytes(place), cr_place_offset(place)) &&
+           cr_files_sync(files->io, fd);
 }
 
 /* ---- replay ---- */
@@ -418,7 +449,15 @@ struct walk {
     uint8_t *bytes; /* of the batch that was read last */
     size_t max;
     struct cr_batch_header header;
+    int obstacle; /* an errno: it is not known whether more batches follow */
 };
+
+static bool read_bytes(struct walk *walk, int fd, uint8_t *out, uint32_t count, uint32_t offset)
+{
+    const enum cr_err err = cr_files_read_all(walk->files->io, fd, out, count, offset);
+    if (err == CR_ERR_UNAVAILABLE) walk->obstacle = errno;
+    return err == CR_OK;
+}
 
 /* The batch at this offset, if it continues the chain. */
 static bool read_batch_at(struct walk *walk, uint32_t file, uint32_t offset)
@@ -426,17 +465,19 @@ static bool read_batch_at(struct walk *walk, uint32_t file, uint32_t offset)
     const struct cr_batch_files *files = walk->files;
     uint8_t head[CR_BATCH_HEADER_BYTES];
     const int fd = file < files->first + files->count ? fd_of(files, file) : -1;
-    if (fd < 0 || cr_files_read(files->io, fd, head, sizeof head, offset) != sizeof head)
-        return false;
+    if (fd < 0 || !read_bytes(walk, fd, head, sizeof head, offset)) return false;
     const uint32_t bytes = (uint32_t)cr_load_le(head + CR_BATCH_CHECK_BYTES, 4);
     if (bytes < sizeof head || bytes > CR_BATCH_FILE_BYTES - offset) return false;
     if (bytes > walk->max) {
         uint8_t *grown = realloc(walk->bytes, bytes);
-        if (grown == NULL) return false;
+        if (grown == NULL) {
+            walk->obstacle = ENOMEM;
+            return false;
+        }
         walk->bytes = grown;
         walk->max = bytes;
     }
-    if (cr_files_read(files->io, fd, walk->bytes, bytes, offset) != (ssize_t)bytes) return false;
+    if (!read_bytes(walk, fd, walk->bytes, bytes, offset)) return false;
     if (!cr_batch_open(&walk->chain, walk->bytes, bytes, &walk->header)) return false;
     walk->file = file;
     walk->offset = offset;
@@ -517,6 +558,9 @@ static enum cr_err remove_rest(struct cr_batch_files *files, struct cr_store_fai
 {
     char name[NAME_BYTES];
     const int newest = fd_of(files, files->end.file);
+    name_of(files->end.file, name);
+    if (newest >= 0 && !cr_aside_unshare(files->io, files->folder, name, newest))
+        return fail_at(files, files->end.file, "keep a copy of", failure);
     if (newest >= 0 && files->io->resize(files->io->context, newest, files->end.offset) != 0)
         return fail_at(files, files->end.file, "shorten", failure);
     while (files->count > 0 && files->first + files->count - 1 > files->end.file) {
@@ -548,6 +592,8 @@ enum cr_err cr_batch_files_replay(struct cr_batch_files *files, const struct cr_
         if (good) at = next;
     }
     free(walk.bytes);
+    errno = walk.obstacle;
+    if (walk.obstacle != 0) return fail_at(files, at.file, "read", failure);
     if (!good)
         return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", files->path);
     files->end = at;

@@ -90,6 +90,14 @@ CR_MUST_CHECK enum cr_err cr_batch_files_try_read(struct cr_batch_files *files, 
                                                   uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX],
                                                   struct cr_batch_record *out);
 
+/* The bytes of a record as the disk has them, whatever the page cache has. CR_ERR_NOT_FOUND: its
+ * file was deleted. Other errors as for cr_files_read_all. */
+CR_MUST_CHECK enum cr_err cr_batch_files_read_disk(struct cr_batch_files *files, uint64_t place,
+                                                   uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX]);
+/* Durably writes the same bytes to a place again; from any thread. */
+CR_MUST_CHECK bool cr_batch_files_rewrite(struct cr_batch_files *files, uint64_t place,
+                                          const uint8_t *record);
+
 /* All records of a file that is no longer written, in order. What the cursor has passed leaves the
  * page cache. */
 struct cr_batch_cursor {

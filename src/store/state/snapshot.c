@@ -9,6 +9,7 @@
 
 enum {
     DAY_MS = 24 * 60 * 60 * 1000,
+    EPOCHS_PER_DAY = 144, /* of the default length */
     /* Fewer than entries / ENTRIES_PER_TX transactions cannot have rewritten all entries, so they
      * do not justify saving the index. */
     ENTRIES_PER_TX = CR_OPS_MAX,
@@ -37,23 +38,28 @@ bool cr_snapshot_is_due(const struct cr_state_db *db)
     if (cr_hash_is_zero(&head->results)) return false; /* protocol 1: no certificate covers it */
     const bool busy =
         head->txs_count - last->txs_count >= cr_tree_entries(db->tree) / ENTRIES_PER_TX;
+    if (head->index > last->index) {
+        const bool is_next_day =
+            head->epoch.number / EPOCHS_PER_DAY > last->epoch.number / EPOCHS_PER_DAY;
+        if (atomic_load(&db->wants_snapshot)) return true;
+        if (snapshots->time_stands && (busy || is_next_day)) return true;
+    }
     const uint64_t period_ms = busy ? snapshots->period_ms : DAY_MS;
     return age_ms(snapshots, head) / period_ms > age_ms(snapshots, last) / period_ms;
 }
 
-bool cr_snapshot_make(const struct cr_state_db *db, uint64_t commit, struct cr_snapshot *out)
+enum cr_err cr_snapshot_make(const struct cr_state_db *db, uint64_t commit, struct cr_snapshot *out,
+                             struct cr_store_failure *failure)
 {
-    struct cr_store_failure failure;
-    if (!cr_save_link(db, commit, CR_STATE_SAVE, CR_STATE_SNAPSHOT) ||
-        !cr_state_index_describe(db, commit, out)) {
+    const enum cr_err err = cr_save_link(db, commit, CR_STATE_SAVE, CR_STATE_SNAPSHOT)
+                                ? cr_state_index_describe(db, commit, out, failure)
+                                : cr_store_fail_errno(failure, "link a snapshot in", db->path);
+    if (err == CR_OK)
+        cr_saves_retire(db, CR_STATE_SNAPSHOT, CR_SNAPSHOTS);
+    else
         (void)cr_files_remove(db->options.io, db->folder,
                               cr_save_name(commit, CR_STATE_SNAPSHOT).text);
-        return false;
-    }
-    const struct cr_saves all = cr_saves_list(db, CR_STATE_SNAPSHOT);
-    (void)!cr_saves_delete(db, &all, CR_SNAPSHOTS, all.count,
-                           &failure); /* the next snapshot retries */
-    return true;
+    return err;
 }
 
 void cr_snapshots_add(struct cr_state_db *db, const struct cr_snapshot *snapshot)
@@ -68,14 +74,18 @@ void cr_snapshots_add(struct cr_state_db *db, const struct cr_snapshot *snapshot
 
 enum cr_err cr_snapshots_load(struct cr_state_db *db, struct cr_store_failure *failure)
 {
-    const struct cr_saves all = cr_saves_list(db, CR_STATE_SNAPSHOT);
+    struct cr_saves all;
     const struct cr_batch_point end = cr_batch_files_point(db->files);
     struct cr_snapshots *snapshots = &db->snapshots;
-    enum cr_err err = CR_OK;
+    enum cr_err err = cr_saves_list(db, CR_STATE_SNAPSHOT, &all, failure);
     snapshots->count = 0;
     for (uint32_t i = 0; err == CR_OK && i < all.count; i++) {
         struct cr_snapshot *next = snapshots->items + snapshots->count;
-        if (snapshots->count < CR_SNAPSHOTS && cr_state_index_describe(db, all.commits[i], next) &&
+        err = snapshots->count < CR_SNAPSHOTS
+                  ? cr_state_index_describe(db, all.commits[i], next, failure)
+                  : CR_ERR_CORRUPT;
+        if (err != CR_OK && err != CR_ERR_CORRUPT) break;
+        if (err == CR_OK &&
             cr_place(next->point.file, next->point.offset, 0) <= cr_place(end.file, end.offset, 0))
             snapshots->count++;
         else

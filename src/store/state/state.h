@@ -68,6 +68,32 @@ void cr_state_db_condemn(struct cr_state_db *db);
 /* The same in one system call, for the handler of a fatal signal. */
 void cr_state_db_condemn_in_crash(const struct cr_state_db *db);
 
+/* ---- a state that is being replaced stays in the folder "aside" ---- */
+struct cr_state_aside {
+    bool has_files, is_complete;
+    uint64_t commit;           /* that it has reached at least */
+    struct cr_commit_row head; /* index 0, unless it is intact and its log was away */
+};
+const struct cr_state_aside *cr_state_db_aside(const struct cr_state_db *db);
+/* Sets an intact state aside before it goes back. `head`: the row of its last commit. */
+CR_MUST_CHECK enum cr_err cr_state_db_set_aside(struct cr_state_db *db,
+                                                const struct cr_commit_row *head,
+                                                struct cr_store_failure *failure);
+/* Replaces the state by the one aside. The rules are those of cr_state_db_go_back. */
+CR_MUST_CHECK enum cr_err cr_state_db_put_back(struct cr_state_db *db, struct cr_ledger_head *head,
+                                               struct cr_store_failure *failure);
+/* Call it now and then while the state is that of the network. If it has reached the one aside,
+ * each call deletes some files of that. For the writer's thread. */
+void cr_state_db_release_aside(struct cr_state_db *db);
+
+/* ---- scrubbing: from any thread ---- */
+/* Reads the entries of a bucket from the disk, past the page cache, and returns how many are
+ * damaged. These are written again if the page cache has them intact; else the state is
+ * condemned. */
+uint32_t cr_state_db_scrub(struct cr_state_db *db, uint32_t bucket);
+/* The next execution begins a save, and the end of the next epoch gets a snapshot. */
+void cr_state_db_renew_saves(struct cr_state_db *db);
+
 /* ---- the writer ---- */
 /* The state backend for the ledger. It lives as long as `db`, and may be called only between begin
  * and end. */
@@ -104,6 +130,13 @@ void cr_state_db_cancel(struct cr_state_db *db);
  * of its index that is under way, or else the next one, is written. For the writer's thread,
  * between two executions. */
 uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes);
+
+struct cr_save_failures {
+    uint64_t count;
+    struct cr_store_failure last; /* CR_OK: a save has succeeded since */
+};
+/* Of saves and snapshots in the background. For the writer's thread. */
+const struct cr_save_failures *cr_state_db_save_failures(const struct cr_state_db *db);
 
 /* Deletes, in the background, rows of commits and vertices below `commit`, and of transactions that
  * were valid only below it. `commit` is the floor of the log, and durable. From any thread. */

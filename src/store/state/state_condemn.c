@@ -12,3 +12,12 @@ void cr_state_db_condemn(struct cr_state_db *db)
     if (!atomic_exchange_explicit(&db->condemned, true, memory_order_relaxed))
         cr_state_db_condemn_in_crash(db);
 }
+
+void cr_state_hinder(struct cr_state_db *db, enum cr_err err)
+{
+    if (atomic_exchange_explicit(&db->condemned, true, memory_order_relaxed)) return;
+    if (err == CR_ERR_FULL)
+        (void)cr_state_fail_memory(db, &db->hindered);
+    else
+        (void)cr_store_fail_errno(&db->hindered, "read files in", db->path);
+}

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state_db.c: opening and closing the state, and throwing away one that cannot be trusted. */
+/* state_db.c: opening and closing the state, and replacing one that cannot be trusted. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/random.h>
 
+#include "os/report.h"
+#include "store/state/aside.h"
 #include "store/state/state_internal.h"
-
-/* Unused memory costs only address space. If the system refuses, half the size is tried. */
-#define TREE_BYTES_MAX (UINT64_C(1) << 38)
-#define TREE_BYTES_MIN (UINT64_C(1) << 28)
-/* It is used from both ends. Beyond this it has huge pages: a put touches ten nodes at random. */
-#define SMALL_TREE_BYTES (UINT64_C(4) << 20)
 
 /* ---- the tree reads what it hashes ---- */
 
@@ -21,50 +16,31 @@ static struct cr_tree_entry read_for_tree(void *context, uint64_t place,
                                           const struct cr_hash *digest)
 {
     struct cr_state_db *db = context;
-    if (cr_state_read_newest(db, place, digest) != CR_OK) {
+    const enum cr_err err = cr_state_read_newest(db, place, digest);
+    if (err == CR_ERR_UNAVAILABLE) cr_state_hinder(db, err);
+    if (err != CR_OK) {
         cr_state_db_condemn(db);
         return (struct cr_tree_entry){.key = NULL};
     }
     return (struct cr_tree_entry){.key = &db->read.key, .value = db->read.value};
 }
 
-static bool make_tree(struct cr_state_db *db)
-{
-    const struct cr_tree_source source = {.context = db, .read = read_for_tree};
-    struct cr_arena arena;
-    cr_arena_init_measure(&arena);
-    (void)cr_tree_init(&arena, 64, &source);
-    const size_t rest = arena.bytes_used + 4096;
-    for (uint64_t bytes = TREE_BYTES_MAX; bytes >= TREE_BYTES_MIN; bytes /= 2) {
-        void *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE,
-                            MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-        if (memory == MAP_FAILED) continue;
-        (void)madvise(memory, bytes, MADV_DONTDUMP);
-        (void)madvise((uint8_t *)memory + SMALL_TREE_BYTES, bytes - 2 * SMALL_TREE_BYTES,
-                      MADV_HUGEPAGE);
-        db->tree_memory = memory;
-        db->tree_bytes = bytes;
-        cr_arena_init(&arena, memory, bytes);
-        db->tree = cr_tree_init(&arena, bytes - rest, &source);
-        return true;
-    }
-    return false;
-}
-
 /* ---- throwing away ---- */
 
-static bool is_old(const char *name)
+static bool is_old_or_foreign(const char *name)
 {
-    return strstr(name, ".mdb") != NULL || strcmp(name, "mark") == 0;
+    return strstr(name, ".mdb") != NULL || strcmp(name, "mark") == 0 || cr_state_is_foreign(name);
 }
 
 /* `all`: also the files of version 0.1. */
 static enum cr_err discard(struct cr_state_db *db, bool all, struct cr_store_failure *failure)
 {
     const struct cr_files *io = db->options.io;
-    const enum cr_err err = cr_files_empty_folder(io, db->folder, "history", NULL, failure);
+    const enum cr_err err =
+        cr_files_empty_folder(io, db->folder, "history", cr_state_is_foreign, failure);
     if (err != CR_OK) return err;
-    return cr_files_empty_folder(io, CR_NO_FOLDER, db->path, all ? NULL : is_old, failure);
+    return cr_files_empty_folder(io, CR_NO_FOLDER, db->path,
+                                 all ? cr_state_is_foreign : is_old_or_foreign, failure);
 }
 
 static void close_parts(struct cr_state_db *db)
@@ -77,11 +53,10 @@ static void close_parts(struct cr_state_db *db)
     cr_rows_close(db->rows);
     cr_batch_files_close(db->files);
     cr_expiries_free(db->expiries);
-    if (db->tree_memory != NULL) munmap(db->tree_memory, db->tree_bytes);
+    cr_state_free_tree(db);
     db->rows = NULL;
     db->files = NULL;
     db->expiries = NULL;
-    db->tree_memory = NULL;
 }
 
 static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *failure)
@@ -100,6 +75,7 @@ static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *fa
 static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
                               struct cr_store_failure *failure)
 {
+    const struct cr_tree_source source = {.context = db, .read = read_for_tree};
     db->head = (struct cr_ledger_head){.index = 0};
     db->has_head = false;
     db->read.place = 0;
@@ -112,12 +88,16 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
     memset(&db->space, 0, sizeof db->space);
     db->expiries = cr_expiries_new();
     db->space.cursor.buffer = malloc(CR_BATCH_CURSOR_BYTES);
-    if (db->expiries == NULL || db->space.cursor.buffer == NULL || !make_tree(db))
-        return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    if (db->expiries == NULL || db->space.cursor.buffer == NULL || !cr_state_make_tree(db, &source))
+        return cr_state_fail_memory(db, failure);
     enum cr_err err = cr_batch_files_open(db->options.io, db->folder, db->path, &db->genesis_id,
                                           db->options.file_bytes, &db->files, failure);
     if (err == CR_OK) err = open_rows(db, failure);
     if (err == CR_OK) err = cr_state_load(db, newest, failure);
+    if (db->hindered.err != CR_OK) {
+        *failure = db->hindered;
+        return failure->err;
+    }
     if (err == CR_OK && !has_secret)
         cr_fingerprints_save_secret(&db->fingerprints, db->options.io, db->folder);
     return err == CR_OK ? cr_snapshots_load(db, failure) : err;
@@ -138,16 +118,19 @@ static enum cr_err drop_damaged_rows(struct cr_state_db *db, uint64_t commit,
                                      struct cr_store_failure *failure)
 {
     struct cr_snapshot snapshot;
-    if (!cr_state_index_describe(db, commit, &snapshot)) return CR_ERR_CORRUPT;
-    enum cr_err err = open_rows(db, failure);
+    enum cr_err err = cr_state_index_describe(db, commit, &snapshot, failure);
+    if (err != CR_OK) return err;
+    err = open_rows(db, failure);
     if (err == CR_OK)
         err = cr_rows_newest_run(db->rows) < snapshot.newest_run ? CR_ERR_CORRUPT
                                                                  : cr_rows_verify(db->rows);
-    if (err == CR_ERR_FULL) (void)cr_store_fail(failure, err, "out of memory");
+    if (err == CR_ERR_FULL) (void)cr_state_fail_memory(db, failure);
+    if (err == CR_ERR_UNAVAILABLE) err = cr_store_fail_errno(failure, "read files in", db->path);
     close_parts(db);
     if (err != CR_ERR_CORRUPT) return err;
     db->rows_dropped = true;
-    return cr_files_empty_folder(db->options.io, db->folder, "history", NULL, failure);
+    return cr_files_empty_folder(db->options.io, db->folder, "history", cr_state_is_foreign,
+                                 failure);
 }
 
 /* CR_ERR_CORRUPT: this snapshot is damaged, too. The state stays condemned until the whole snapshot
@@ -158,8 +141,9 @@ static enum cr_err open_snapshot(struct cr_state_db *db, uint64_t commit,
     close_parts(db);
     cr_state_db_condemn(db);
     atomic_store_explicit(&db->condemned, false, memory_order_relaxed);
-    const struct cr_saves saves = cr_saves_list(db, CR_STATE_SAVE);
-    enum cr_err err = cr_saves_delete(db, &saves, 0, saves.count, failure);
+    struct cr_saves saves;
+    enum cr_err err = cr_saves_list(db, CR_STATE_SAVE, &saves, failure);
+    if (err == CR_OK) err = cr_saves_delete(db, &saves, 0, saves.count, failure);
     if (err == CR_OK && !cr_save_link(db, commit, CR_STATE_SNAPSHOT, CR_STATE_SAVE))
         err = errno == ENOENT ? CR_ERR_CORRUPT
                               : cr_store_fail_errno(failure, "link a file in", db->path);
@@ -167,6 +151,7 @@ static enum cr_err open_snapshot(struct cr_state_db *db, uint64_t commit,
     if (err == CR_OK) err = open_parts(db, commit, failure);
     db->rows_dropped = false;
     if (err == CR_OK) err = cr_state_verify(db, failure);
+    if (db->hindered.err != CR_OK) return err;
     if (atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_ERR_CORRUPT;
     if (err == CR_OK) err = cr_state_save(db, failure);
     if (err == CR_OK && cr_files_remove(db->options.io, db->folder, CR_STATE_CONDEMNED))
@@ -179,8 +164,12 @@ static enum cr_err open_snapshot(struct cr_state_db *db, uint64_t commit,
 static enum cr_err fall_back(struct cr_state_db *db, uint64_t newest,
                              struct cr_store_failure *failure)
 {
-    const struct cr_saves snapshots = cr_saves_list(db, CR_STATE_SNAPSHOT);
-    enum cr_err err = CR_ERR_CORRUPT;
+    struct cr_saves snapshots;
+    close_parts(db);
+    enum cr_err err = cr_saves_list(db, CR_STATE_SNAPSHOT, &snapshots, failure);
+    if (err == CR_OK) err = cr_aside_make(db, NULL, failure);
+    if (err != CR_OK) return err;
+    err = CR_ERR_CORRUPT;
     for (uint32_t i = 0; err == CR_ERR_CORRUPT && i < snapshots.count; i++)
         if (snapshots.commits[i] <= newest) err = open_snapshot(db, snapshots.commits[i], failure);
     return err == CR_ERR_CORRUPT ? start_again(db, true, failure) : err;
@@ -188,13 +177,17 @@ static enum cr_err fall_back(struct cr_state_db *db, uint64_t newest,
 
 static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_store_failure *failure)
 {
-    enum cr_err err;
+    bool has_old = false, condemned = false;
+    enum cr_err err = cr_aside_open(db, failure);
+    if (err == CR_OK) err = cr_state_has_file(db, "data.mdb", &has_old, failure);
+    if (err == CR_OK) err = cr_state_has_file(db, CR_STATE_CONDEMNED, &condemned, failure);
+    if (err != CR_OK) return err;
     (void)cr_files_remove(db->options.io, db->folder, CR_STATE_SAVING); /* left by a kill */
-    if (cr_state_has_old(db)) {
-        err = start_again(db, false, failure);
+    if (has_old) {
+        err = cr_aside_make(db, NULL, failure);
+        if (err == CR_OK) err = start_again(db, false, failure);
         if (err == CR_OK) err = cr_state_convert(db, failure);
     } else {
-        const bool condemned = cr_files_has(db->options.io, db->folder, CR_STATE_CONDEMNED);
         err = condemned ? CR_ERR_CORRUPT : open_parts(db, UINT64_MAX, failure);
     }
     *rebuilt = err == CR_ERR_CORRUPT;
@@ -233,7 +226,6 @@ enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesi
     cr_state_writer_init(db);
     bool was_rebuilt = false;
     enum cr_err err = cr_files_open_folder(options->io, path, &db->folder, failure);
-    if (err == CR_OK) err = cr_saves_check_access(db, CR_STATE_SNAPSHOT, failure);
     if (err == CR_OK) err = open_all(db, &was_rebuilt, failure);
     if (err != CR_OK) {
         free_db(db);
@@ -252,7 +244,8 @@ enum cr_err cr_state_db_open(const char *path, const struct cr_hash *genesis_id,
     struct cr_state_options options = {.io = &cr_files_system,
                                        .file_bytes = CR_BATCH_FILE_BYTES,
                                        .rows_bytes = 64 * 1024 * 1024,
-                                       .saved_bytes = UINT64_C(1) << 30};
+                                       .saved_bytes = UINT64_C(1) << 30,
+                                       .sets_aside = true};
     if (getentropy(options.secret.bytes, sizeof options.secret.bytes) != 0)
         return cr_store_fail_errno(failure, "get random bytes for", path);
     return cr_state_db_open_with(path, genesis_id, &options, out, head, rebuilt, failure);
@@ -271,17 +264,46 @@ enum cr_err cr_state_db_go_back(struct cr_state_db *db, uint64_t commit,
     return err;
 }
 
+enum cr_err cr_state_db_set_aside(struct cr_state_db *db, const struct cr_commit_row *head,
+                                  struct cr_store_failure *failure)
+{
+    const struct cr_batch_point end = cr_batch_files_point(db->files);
+    enum cr_err err = cr_batch_files_sync(db->files, db->saved[0].file, &end, failure);
+    close_parts(db); /* no thread may merge runs meanwhile */
+    if (err == CR_OK) err = cr_aside_make(db, head, failure);
+    if (err == CR_OK) err = open_parts(db, UINT64_MAX, failure);
+    if (err != CR_OK) close_parts(db);
+    return err;
+}
+
+enum cr_err cr_state_db_put_back(struct cr_state_db *db, struct cr_ledger_head *head,
+                                 struct cr_store_failure *failure)
+{
+    bool rebuilt;
+    CR_ASSERT(!db->executing && db->readers == 0);
+    close_parts(db);
+    atomic_store_explicit(&db->condemned, false, memory_order_relaxed);
+    enum cr_err err = cr_aside_recall(db, failure);
+    if (err == CR_OK) err = open_all(db, &rebuilt, failure);
+    if (err != CR_OK) close_parts(db);
+    *head = db->head;
+    return err;
+}
+
 void cr_state_db_close(struct cr_state_db *db)
 {
     struct cr_store_failure failure;
     if (db == NULL) return;
     CR_ASSERT(db->readers == 0);
     if (db->executing) cr_state_db_cancel(db);
-    /* A failed save only makes the next start replay more. */
     if (db->files != NULL && !db->importing &&
         !atomic_load_explicit(&db->condemned, memory_order_relaxed)) {
         cr_rows_end_merges(db->rows);
-        (void)!cr_state_save(db, &failure);
+        if (cr_state_save(db, &failure) != CR_OK) { /* the next start replays more */
+            char quoted[sizeof failure.text];
+            cr_report(CR_LOG_LEVEL_ERROR, "store", "not-saved", "text=%s",
+                      cr_report_quote(failure.text, quoted, sizeof quoted));
+        }
     }
     free_db(db);
 }

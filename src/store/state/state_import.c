@@ -52,7 +52,9 @@ static void keep_or_erase(void *context, uint64_t place, const struct cr_hash *d
         r->is_there[i] = true;
         return;
     }
-    if (cr_state_read_newest(db, place, digest) != CR_OK) {
+    const enum cr_err err = cr_state_read_newest(db, place, digest);
+    if (err == CR_ERR_UNAVAILABLE) cr_state_hinder(db, err);
+    if (err != CR_OK) {
         cr_state_db_condemn(db);
         return;
     }

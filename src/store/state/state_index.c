@@ -8,6 +8,7 @@
 
 #include "ledger/summary.h"
 #include "ledger/tree_save.h"
+#include "store/state/aside.h"
 #include "store/state/state_internal.h"
 #include "wire/cursor.h"
 
@@ -187,13 +188,6 @@ static bool write_rest(struct cr_state_db *db, const struct cr_state_capture *ca
     return write_bytes(save, check.bytes, sizeof check.bytes) && flush(save);
 }
 
-static void retire_old_saves(const struct cr_state_db *db)
-{
-    const struct cr_saves saves = cr_saves_list(db, CR_STATE_SAVE);
-    struct cr_store_failure failure;
-    (void)!cr_saves_delete(db, &saves, KEPT, saves.count, &failure); /* the next save retries */
-}
-
 static enum cr_err cannot_save(const struct cr_state_db *db, struct cr_store_failure *failure)
 {
     return cr_store_fail_errno(failure, "save the index of the state in", db->path);
@@ -241,11 +235,17 @@ enum cr_err cr_state_index_end(struct cr_state_db *db, const struct cr_state_cap
         return cannot_save(db, failure);
     file->has_name = true;
     atomic_store_explicit(&db->index_bytes, file->at, memory_order_relaxed);
-    retire_old_saves(db);
+    cr_saves_retire(db, CR_STATE_SAVE, KEPT);
     return CR_OK;
 }
 
 /* ---- loading ---- */
+
+static bool has_memory(struct cr_state_db *db, bool has)
+{
+    if (!has) cr_state_hinder(db, CR_ERR_FULL);
+    return has;
+}
 
 /* A record of a save, or of an execution that followed it. */
 static bool apply_record(void *context, uint64_t place, const struct cr_batch_record *record)
@@ -259,13 +259,14 @@ static bool apply_record(void *context, uint64_t place, const struct cr_batch_re
     case CR_BATCH_ENTRY:
     case CR_BATCH_ERASED:
         if (!has_key || value.count > CR_BATCH_RECORD_BYTES_MAX - CR_STATE_TAG_BYTES) return false;
+        if (!has_memory(db, cr_state_make_room(db, 0))) return false;
         cr_state_replay_add(db, place, record);
         db->buckets.since[cr_state_bucket(&key)] = 0;
         return true;
     case CR_BATCH_EXPIRY:
         return has_key && value.count == 8 &&
-               cr_expiries_put(db->expiries, cr_load_le(value.bytes, 8), &key);
-    case CR_BATCH_ROW: return cr_rows_put(db->rows, record);
+               has_memory(db, cr_expiries_put(db->expiries, cr_load_le(value.bytes, 8), &key));
+    case CR_BATCH_ROW: return has_memory(db, cr_rows_put(db->rows, record));
     case CR_BATCH_HEAD:
         cr_state_replay_flush(db);
         cr_state_space_end(db, true);
@@ -317,13 +318,15 @@ struct end {
     struct cr_batch_point point;
 };
 
-static bool read_end(const struct cr_files *io, int fd, struct end *out)
+/* Errors of this and the next functions are those of cr_files_read_all. */
+static enum cr_err read_end(const struct cr_files *io, int fd, struct end *out)
 {
     uint8_t bytes[END_BYTES];
     const int64_t size = fd < 0 ? -1 : cr_files_size(io, fd);
-    if (size <= HEADER_BYTES + END_BYTES ||
-        cr_files_read(io, fd, bytes, END_BYTES, (uint64_t)size - END_BYTES) != END_BYTES)
-        return false;
+    if (size < 0 && cr_files_is_obstacle(errno)) return CR_ERR_UNAVAILABLE;
+    if (size <= HEADER_BYTES + END_BYTES) return CR_ERR_CORRUPT;
+    const enum cr_err err = cr_files_read_all(io, fd, bytes, END_BYTES, (uint64_t)size - END_BYTES);
+    if (err != CR_OK) return err;
     struct cr_reader reader = cr_reader_of(bytes, END_BYTES);
     out->file_bytes = (uint64_t)size;
     out->records_at = cr_read_le(&reader, 8);
@@ -332,21 +335,23 @@ static bool read_end(const struct cr_files *io, int fd, struct end *out)
     out->point.file = (uint32_t)cr_read_le(&reader, 4);
     out->point.offset = (uint32_t)cr_read_le(&reader, 4);
     memcpy(out->point.check, cr_read_bytes(&reader, CR_BATCH_CHECK_BYTES), CR_BATCH_CHECK_BYTES);
-    return out->records_at <= out->file_bytes - END_BYTES && out->records_at >= HEADER_BYTES;
+    if (out->records_at >= out->file_bytes - END_BYTES) return CR_ERR_CORRUPT;
+    return out->records_at >= HEADER_BYTES ? CR_OK : CR_ERR_CORRUPT;
 }
 
 /* Each piece is hashed while the processor still has it. */
-static bool read_nodes(const struct cr_state_db *db, int fd, uint8_t *nodes, uint64_t bytes,
-                       struct cr_hasher *hasher)
+static enum cr_err read_nodes(const struct cr_state_db *db, int fd, uint8_t *nodes, uint64_t bytes,
+                              struct cr_hasher *hasher)
 {
     const struct cr_files *io = db->options.io;
     for (uint64_t at = 0; at < bytes; at += BUFFER_BYTES) {
         const size_t count = cr_min(bytes - at, BUFFER_BYTES);
-        if (cr_files_read(io, fd, nodes + at, count, at) != (ssize_t)count) return false;
+        const enum cr_err err = cr_files_read_all(io, fd, nodes + at, count, at);
+        if (err != CR_OK) return err;
         cr_hasher_add(hasher, nodes + at, count);
         if (at >= cached_bytes(db) && at % STEP_BYTES == 0) io->forget(io->context, fd, at);
     }
-    return true;
+    return CR_OK;
 }
 
 /* Reads the tree into its memory, and the rest into `rest`, and checks all of it. */
@@ -356,25 +361,24 @@ static enum cr_err read_save(struct cr_state_db *db, int fd, uint64_t file_bytes
     uint8_t *nodes = cr_tree_load_begin(db->tree, end->records_at);
     const size_t rest_bytes = file_bytes - end->records_at;
     struct cr_hasher hasher;
-    if (nodes == NULL) return CR_ERR_FULL;
+    if (nodes == NULL || !cr_state_make_room(db, end->records_at)) return CR_ERR_FULL;
     cr_hasher_init(&hasher);
-    if (!read_nodes(db, fd, nodes, end->records_at, &hasher) ||
-        cr_files_read(db->options.io, fd, rest, rest_bytes, end->records_at) != (ssize_t)rest_bytes)
-        return CR_ERR_NOT_FOUND;
+    enum cr_err err = read_nodes(db, fd, nodes, end->records_at, &hasher);
+    if (err == CR_OK)
+        err = cr_files_read_all(db->options.io, fd, rest, rest_bytes, end->records_at);
+    if (err != CR_OK) return err;
     cr_hasher_add(&hasher, rest, rest_bytes - CR_HASH_BYTES);
     const struct cr_hash check = cr_hasher_end(&hasher);
     if (memcmp(check.bytes, rest + rest_bytes - CR_HASH_BYTES, CR_HASH_BYTES) != 0 ||
         memcmp(nodes, magic, sizeof magic) != 0 ||
         memcmp(nodes + 16, db->genesis_id.bytes, CR_HASH_BYTES) != 0)
-        return CR_ERR_NOT_FOUND;
+        return CR_ERR_CORRUPT;
     const uint64_t version = cr_load_le(nodes + sizeof magic, 8);
     if (version > VERSION) return CR_ERR_VERSION;
-    if (version == VERSION) return CR_OK;
-    /* With snapshots the log may be pruned, and this the last copy of the state. */
-    return cr_saves_list(db, CR_STATE_SNAPSHOT).count > 0 ? CR_ERR_MISMATCH : CR_ERR_NOT_FOUND;
+    return version == VERSION ? CR_OK : CR_ERR_MISMATCH;
 }
 
-/* CR_ERR_NOT_FOUND: this save cannot be used. CR_ERR_FULL: out of memory. CR_ERR_VERSION: it is
+/* CR_ERR_CORRUPT: this save cannot be used. CR_ERR_FULL: out of memory. CR_ERR_VERSION: it is
  * too new. CR_ERR_MISMATCH: too old. */
 static enum cr_err load_save(struct cr_state_db *db, uint64_t commit, struct cr_batch_point *point)
 {
@@ -382,12 +386,11 @@ static enum cr_err load_save(struct cr_state_db *db, uint64_t commit, struct cr_
     const struct cr_files *io = db->options.io;
     const int fd =
         cr_files_open(io, db->folder, cr_save_name(commit, CR_STATE_SAVE).text, O_RDONLY);
-    const bool good = read_end(io, fd, &end);
+    enum cr_err err = read_end(io, fd, &end);
+    if (err == CR_OK && !cr_batch_files_has(db->files, end.point.file)) err = CR_ERR_CORRUPT;
     const uint64_t file_bytes = end.file_bytes;
-    uint8_t *rest = good ? malloc(file_bytes - end.records_at) : NULL;
-    enum cr_err err = good && rest == NULL ? CR_ERR_FULL : CR_ERR_NOT_FOUND;
-    if (rest != NULL && cr_batch_files_has(db->files, end.point.file))
-        err = read_save(db, fd, file_bytes, rest, &end);
+    uint8_t *rest = err == CR_OK ? malloc(file_bytes - end.records_at) : NULL;
+    if (err == CR_OK) err = rest != NULL ? read_save(db, fd, file_bytes, rest, &end) : CR_ERR_FULL;
     if (err == CR_OK) {
         cr_tree_load_end(db->tree, end.records_at, end.root, end.entries);
         const bool applied = apply_saved(db, rest, file_bytes - end.records_at - END_BYTES);
@@ -416,21 +419,12 @@ static bool drop_expired(struct cr_state_db *db, uint64_t since)
     return true;
 }
 
-static bool has_snapshot(const struct cr_state_db *db, uint64_t newest)
+static enum cr_err explain(const struct cr_state_db *db, enum cr_err err,
+                           struct cr_store_failure *failure)
 {
-    const struct cr_saves snapshots = cr_saves_list(db, CR_STATE_SNAPSHOT);
-    return snapshots.count > 0 && snapshots.commits[snapshots.count - 1] <= newest;
-}
-
-enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_store_failure *failure)
-{
-    const struct cr_saves saves = cr_saves_list(db, CR_STATE_SAVE);
-    struct cr_batch_point point = cr_batch_files_point(db->files);
-    enum cr_err err = CR_ERR_NOT_FOUND;
-    uint32_t i = 0;
-    for (; i < saves.count && err == CR_ERR_NOT_FOUND; i++)
-        if (saves.commits[i] <= newest) err = load_save(db, saves.commits[i], &point);
-    if (err == CR_ERR_FULL) return cr_store_fail(failure, err, "out of memory");
+    if (err == CR_OK) return err;
+    if (err == CR_ERR_FULL) return cr_state_fail_memory(db, failure);
+    if (err == CR_ERR_UNAVAILABLE) return cr_store_fail_errno(failure, "read files in", db->path);
     if (err == CR_ERR_VERSION) {
         return cr_store_fail(failure, err,
                              "the state in '%s' was written by a newer program; run that one",
@@ -443,33 +437,10 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
             "move the folder away, else run the program that wrote it",
             db->path);
     }
-    const bool loaded = err == CR_OK;
-    /* Without a save, the replay may cut off the entries of that snapshot. */
-    if (!loaded && has_snapshot(db, newest))
-        return cr_store_fail(failure, CR_ERR_CORRUPT, "no index in '%s' can be used", db->path);
-    err = cr_saves_delete(db, &saves, 0, loaded ? i - 1 : i, failure); /* no start may load them */
-    if (err != CR_OK) return err;
-    const uint64_t since = loaded && db->head.index > 0 ? db->head.index - 1 : 0;
-    /* The version of the tree: a loaded save counts as the first one. */
-    db->executions = loaded ? 2 : 1;
-    if (loaded)
-        db->saved[0] =
-            (struct cr_state_saved){.execution = 1, .commit = db->head.index, .file = point.file};
-    err = cr_batch_files_replay(db->files, &point, cr_min(newest, CR_STATE_IMPORTED - 1),
-                                apply_record, db, failure);
-    if (err != CR_OK) return err;
-    /* So that repeated kills cannot delay the next save for ever. */
-    const struct cr_batch_point end = cr_batch_files_point(db->files);
-    db->unsaved_bytes =
-        (uint64_t)(end.file - point.file) * db->options.file_bytes + end.offset - point.offset;
-    if (!drop_expired(db, since)) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    (void)cr_tree_top(db->tree);
-    cr_tree_publish(db->tree);
-    if (!atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_OK;
-    return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", db->path);
+    return cr_store_fail(failure, err, "an index in '%s' is damaged", db->path);
 }
 
-/* ---- snapshots ---- */
+/* ---- what a save needs ---- */
 
 static void note_file(struct cr_snapshot *snapshot, uint64_t file)
 {
@@ -493,23 +464,97 @@ static bool describe_records(const uint8_t *bytes, size_t count, struct cr_snaps
 
 /* The hash of the file is not checked, which would triple the time of a start. The snapshot is
  * checked when it is used. */
-bool cr_state_index_describe(const struct cr_state_db *db, uint64_t commit, struct cr_snapshot *out)
+static enum cr_err describe_save(const struct cr_state_db *db, uint64_t commit, const char *kind,
+                                 struct cr_snapshot *out)
 {
     const struct cr_files *io = db->options.io;
-    const int fd =
-        cr_files_open(io, db->folder, cr_save_name(commit, CR_STATE_SNAPSHOT).text, O_RDONLY);
+    const int fd = cr_files_open(io, db->folder, cr_save_name(commit, kind).text, O_RDONLY);
     struct end end = {0};
-    const size_t count = read_end(io, fd, &end) ? end.file_bytes - end.records_at - END_BYTES : 0;
-    uint8_t *records = count > 0 ? malloc(count) : NULL;
+    enum cr_err err = read_end(io, fd, &end);
+    const size_t count = end.file_bytes - end.records_at - END_BYTES;
+    uint8_t *records = err == CR_OK ? malloc(count) : NULL;
     *out = (struct cr_snapshot){.root = end.root, .point = end.point};
     note_file(out, end.point.file);
-    const bool good = records != NULL &&
-                      cr_files_read(io, fd, records, count, end.records_at) == (ssize_t)count &&
-                      describe_records(records, count, out);
+    if (err == CR_OK && records == NULL) err = CR_ERR_FULL;
+    if (err == CR_OK) err = cr_files_read_all(io, fd, records, count, end.records_at);
+    if (err == CR_OK && (!describe_records(records, count, out) || out->head.index != commit))
+        err = CR_ERR_CORRUPT;
     free(records);
     if (fd >= 0) cr_files_close(io, fd);
+    return err;
+}
+
+enum cr_err cr_state_index_describe(const struct cr_state_db *db, uint64_t commit,
+                                    struct cr_snapshot *out, struct cr_store_failure *failure)
+{
     struct cr_summary summary;
-    if (!good || out->head.index != commit || !cr_summary_of(&out->head, &summary)) return false;
+    const enum cr_err err = describe_save(db, commit, CR_STATE_SNAPSHOT, out);
+    if (err != CR_OK) return explain(db, err, failure);
+    if (!cr_summary_of(&out->head, &summary)) return explain(db, CR_ERR_CORRUPT, failure);
     const struct cr_hash digest = cr_summary_digest(&summary);
-    return cr_hash_equal(&digest, &out->head.effects_digest);
+    if (cr_hash_equal(&digest, &out->head.effects_digest)) return CR_OK;
+    return explain(db, CR_ERR_CORRUPT, failure);
+}
+
+/* ---- a start ---- */
+
+/* Without this, a node that writes no save between its start and its stop would delete no file. */
+static void note_older_save(struct cr_state_db *db, uint64_t commit)
+{
+    struct cr_snapshot older;
+    if (describe_save(db, commit, CR_STATE_SAVE, &older) != CR_OK) return;
+    if (older.point.file > db->saved[0].file) return;
+    db->saved[1] =
+        (struct cr_state_saved){.execution = 1, .commit = commit, .file = older.point.file};
+    for (uint32_t slot = 0; slot < CR_STATE_FILES_MAX; slot++)
+        if (older.needs[slot / 8] >> slot % 8 & 1) db->space.changed[slot] = 2;
+}
+
+/* Loads the newest save that can be used, if there is one, and deletes newer ones. */
+static enum cr_err choose_save(struct cr_state_db *db, uint64_t newest,
+                               struct cr_batch_point *point, struct cr_store_failure *failure)
+{
+    struct cr_saves saves, snapshots;
+    enum cr_err err = cr_saves_list(db, CR_STATE_SAVE, &saves, failure);
+    if (err == CR_OK) err = cr_saves_list(db, CR_STATE_SNAPSHOT, &snapshots, failure);
+    if (err != CR_OK) return err;
+    for (uint32_t i = 0; i < saves.count; i++) {
+        if (saves.commits[i] > newest) continue;
+        err = load_save(db, saves.commits[i], point);
+        /* With snapshots the log may be pruned, and an old format the last copy of the state. */
+        if (err == CR_ERR_CORRUPT || (err == CR_ERR_MISMATCH && snapshots.count == 0)) continue;
+        if (err != CR_OK) return explain(db, err, failure);
+        db->saved[0] =
+            (struct cr_state_saved){.execution = 1, .commit = db->head.index, .file = point->file};
+        if (i + 1 < saves.count) note_older_save(db, saves.commits[i + 1]);
+        return cr_saves_delete(db, &saves, 0, i, failure); /* no start may load them */
+    }
+    /* Without a save, the replay may cut off the entries of that snapshot. */
+    if (snapshots.count > 0 && snapshots.commits[snapshots.count - 1] <= newest)
+        return explain(db, CR_ERR_CORRUPT, failure);
+    const bool had_more = saves.count + snapshots.count > 0 || point->file > 1;
+    err = had_more ? cr_aside_make(db, NULL, failure) : CR_OK;
+    return err == CR_OK ? cr_saves_delete(db, &saves, 0, saves.count, failure) : err;
+}
+
+enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_store_failure *failure)
+{
+    struct cr_batch_point point = cr_batch_files_point(db->files);
+    enum cr_err err = choose_save(db, newest, &point, failure);
+    if (err != CR_OK) return err;
+    const uint64_t since = db->head.index > 0 ? db->head.index - 1 : 0;
+    /* The version of the tree: a loaded save counts as the first one. */
+    db->executions = db->saved[0].execution + 1;
+    err = cr_batch_files_replay(db->files, &point, cr_min(newest, CR_STATE_IMPORTED - 1),
+                                apply_record, db, failure);
+    if (err != CR_OK) return err;
+    /* So that repeated kills cannot delay the next save for ever. */
+    const struct cr_batch_point end = cr_batch_files_point(db->files);
+    db->unsaved_bytes =
+        (uint64_t)(end.file - point.file) * db->options.file_bytes + end.offset - point.offset;
+    if (!drop_expired(db, since)) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    (void)cr_tree_top(db->tree);
+    cr_tree_publish(db->tree);
+    if (!atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_OK;
+    return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", db->path);
 }

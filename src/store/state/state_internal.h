@@ -142,8 +142,16 @@ struct cr_state_options {
     uint32_t rows_bytes;   /* in memory */
     uint64_t saved_bytes;  /* written between two saves */
     uint32_t files_max;    /* limit on the span of file numbers; 0: the default */
+    uint64_t tree_bytes;   /* 0: as many as the system allows */
+    bool sets_aside;       /* before a state is replaced (aside.h) */
     bool no_threads;       /* a simulation calls cr_rows_work and cr_state_save_work instead */
     struct cr_hash secret; /* for fingerprints, unless the folder has one */
+};
+
+struct cr_state_memory {
+    uint8_t *base;
+    uint64_t bytes, head_bytes; /* in all; before the nodes */
+    uint64_t writable[2];       /* at the beginning and at the end */
 };
 
 struct cr_state_saved {
@@ -162,6 +170,7 @@ struct cr_snapshot {
 
 struct cr_snapshots {
     uint64_t genesis_ms, period_ms; /* period 0: none are taken */
+    bool time_stands;               /* the agreed time has not advanced during the last epoch */
     /* The writer changes these under `publishing`. */
     uint32_t count;
     struct cr_snapshot items[CR_SNAPSHOTS]; /* the newest first */
@@ -182,8 +191,8 @@ struct cr_state_db {
     struct cr_expiries *expiries;
     struct cr_state_buckets buckets;
     struct cr_tree *tree;
-    void *tree_memory;
-    size_t tree_bytes;
+    struct cr_state_memory memory;
+    _Atomic bool wants_save, wants_snapshot;
     _Atomic bool condemned; /* relaxed: it orders no other data */
     _Atomic uint32_t readers;
 
@@ -195,7 +204,10 @@ struct cr_state_db {
 
     /* Owned by the writer. */
     bool executing, importing;
-    bool rows_dropped; /* a snapshot is being loaded without the rows of its past */
+    bool rows_dropped;                /* a snapshot is being loaded without the rows of its past */
+    struct cr_store_failure hindered; /* the environment has made this process's view of it wrong */
+    struct cr_state_aside aside;
+    struct cr_save_failures save_failures;
     struct cr_state keeper;
     struct cr_changes changes;
     struct cr_fingerprints fingerprints;
@@ -238,6 +250,18 @@ CR_MUST_CHECK enum cr_err cr_state_read(const struct cr_state_db *db, uint64_t p
 CR_MUST_CHECK enum cr_err cr_state_read_newest(struct cr_state_db *db, uint64_t place,
                                                const struct cr_hash *digest);
 
+/* The writer cannot go on, although the files are intact: like cr_state_db_condemn, but only until
+ * the next start. `err`: CR_ERR_FULL, or CR_ERR_UNAVAILABLE with errno. */
+void cr_state_hinder(struct cr_state_db *db, enum cr_err err);
+
+/* ---- state_memory.c ---- */
+
+CR_MUST_CHECK bool cr_state_make_tree(struct cr_state_db *db, const struct cr_tree_source *source);
+/* Before the tree gets up to 64 changes, and `more` bytes of nodes. False: it is full. */
+CR_MUST_CHECK bool cr_state_make_room(struct cr_state_db *db, uint64_t more);
+void cr_state_free_tree(struct cr_state_db *db);
+enum cr_err cr_state_fail_memory(const struct cr_state_db *db, struct cr_store_failure *failure);
+
 /* ---- state_scan.c ---- */
 
 /* Calls `each` for the entries of a bucket, ascending. An error is damage. */
@@ -271,7 +295,8 @@ void cr_state_put_row(struct cr_state_db *db, const struct cr_row_key *key, cons
 
 /* ---- state_convert.c: files of version 0.1 ---- */
 
-bool cr_state_has_old(const struct cr_state_db *db);
+uint64_t cr_state_old_checksum(uint32_t table, struct cr_state_value key,
+                               struct cr_state_value value);
 /* Imports the old files into an empty state and deletes them. CR_ERR_CORRUPT: they are not
  * trusted. */
 CR_MUST_CHECK enum cr_err cr_state_convert(struct cr_state_db *db,
@@ -299,14 +324,20 @@ void cr_state_remove_files(struct cr_state_db *db);
 /* Loads the state from its files, up to commit `newest`. */
 CR_MUST_CHECK enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest,
                                         struct cr_store_failure *failure);
-/* Reads all of a snapshot but its tree. False: it is damaged. */
-CR_MUST_CHECK bool cr_state_index_describe(const struct cr_state_db *db, uint64_t commit,
-                                           struct cr_snapshot *out);
+/* Reads all of a snapshot but its tree. CR_ERR_CORRUPT: it is damaged. */
+CR_MUST_CHECK enum cr_err cr_state_index_describe(const struct cr_state_db *db, uint64_t commit,
+                                                  struct cr_snapshot *out,
+                                                  struct cr_store_failure *failure);
 
 /* ---- state_names.c: saved indexes in the folder; a snapshot is a hard link to one ---- */
 
 #define CR_STATE_SAVE     ".tree"
 #define CR_STATE_SNAPSHOT ".snapshot"
+
+/* Whether no state has a file of this name. Such a file is never deleted. */
+bool cr_state_is_foreign(const char *name);
+CR_MUST_CHECK enum cr_err cr_state_has_file(const struct cr_state_db *db, const char *name,
+                                            bool *out, struct cr_store_failure *failure);
 
 struct cr_save_name {
     char text[16 + sizeof CR_STATE_SNAPSHOT];
@@ -318,10 +349,10 @@ struct cr_saves {
     uint64_t commits[16]; /* the newest first */
     uint32_t count;
 };
-struct cr_saves cr_saves_list(const struct cr_state_db *db, const char *kind);
-/* Fails if one cannot be opened, unless the disk is at fault. It would be deleted as damaged. */
-CR_MUST_CHECK enum cr_err cr_saves_check_access(const struct cr_state_db *db, const char *kind,
-                                                struct cr_store_failure *failure);
+CR_MUST_CHECK enum cr_err cr_saves_list(const struct cr_state_db *db, const char *kind,
+                                        struct cr_saves *out, struct cr_store_failure *failure);
+/* Deletes all but the newest `kept`. If that fails, the next call does it. */
+void cr_saves_retire(const struct cr_state_db *db, const char *kind, uint32_t kept);
 /* Durably deletes the saves at positions [first, end). */
 CR_MUST_CHECK enum cr_err cr_saves_delete(const struct cr_state_db *db,
                                           const struct cr_saves *saves, uint32_t first,
@@ -337,8 +368,9 @@ CR_MUST_CHECK enum cr_err cr_snapshots_load(struct cr_state_db *db,
                                             struct cr_store_failure *failure);
 bool cr_snapshot_is_due(const struct cr_state_db *db);
 /* Makes the save of this commit a snapshot, and deletes the oldest one. From any thread. */
-CR_MUST_CHECK bool cr_snapshot_make(const struct cr_state_db *db, uint64_t commit,
-                                    struct cr_snapshot *out);
+CR_MUST_CHECK enum cr_err cr_snapshot_make(const struct cr_state_db *db, uint64_t commit,
+                                           struct cr_snapshot *out,
+                                           struct cr_store_failure *failure);
 void cr_snapshots_add(struct cr_state_db *db, const struct cr_snapshot *snapshot);
 
 /* ---- state_import.c ---- */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_names.c: finds, links and deletes the saved indexes of a state. */
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -8,6 +9,26 @@
 #include <string.h>
 
 #include "store/state/state_internal.h"
+
+bool cr_state_is_foreign(const char *name)
+{
+    static const char *const own[] = {"+([0-9]).dat", "+([0-9a-f]).@(tree|snapshot)",
+                                      "+([0-9])-+([0-9]).run", "@(secret|saving|condemned)",
+                                      "@(data.mdb|lock.mdb|mark)"};
+    for (uint32_t i = 0; i < CR_COUNT_OF(own); i++)
+        if (fnmatch(own[i], name, FNM_EXTMATCH) != FNM_NOMATCH) return false;
+    return true;
+}
+
+enum cr_err cr_state_has_file(const struct cr_state_db *db, const char *name, bool *out,
+                              struct cr_store_failure *failure)
+{
+    const int fd = cr_files_open(db->options.io, db->folder, name, O_PATH);
+    if (fd < 0 && errno != ENOENT) return cr_store_fail_errno(failure, "open files in", db->path);
+    if (fd >= 0) cr_files_close(db->options.io, fd);
+    *out = fd >= 0;
+    return CR_OK;
+}
 
 struct cr_save_name cr_save_name(uint64_t commit, const char *kind)
 {
@@ -28,26 +49,20 @@ static bool add_save(void *argument, const char *name)
     return saves->count < CR_COUNT_OF(saves->commits);
 }
 
-struct cr_saves cr_saves_list(const struct cr_state_db *db, const char *kind)
+enum cr_err cr_saves_list(const struct cr_state_db *db, const char *kind, struct cr_saves *out,
+                          struct cr_store_failure *failure)
 {
-    struct cr_saves saves = {.kind = kind};
-    /* A failure looks like no saves. */
-    (void)cr_files_list(db->options.io, db->folder, add_save, &saves);
-    return saves;
+    *out = (struct cr_saves){.kind = kind};
+    if (cr_files_list(db->options.io, db->folder, add_save, out)) return CR_OK;
+    return cr_store_fail_errno(failure, "list", db->path);
 }
 
-enum cr_err cr_saves_check_access(const struct cr_state_db *db, const char *kind,
-                                  struct cr_store_failure *failure)
+void cr_saves_retire(const struct cr_state_db *db, const char *kind, uint32_t kept)
 {
-    const struct cr_files *io = db->options.io;
-    const struct cr_saves saves = cr_saves_list(db, kind);
-    for (uint32_t i = 0; i < saves.count; i++) {
-        const int fd =
-            cr_files_open(io, db->folder, cr_save_name(saves.commits[i], kind).text, O_RDONLY);
-        if (fd < 0 && errno != EIO) return cr_store_fail_errno(failure, "open files in", db->path);
-        if (fd >= 0) cr_files_close(io, fd);
-    }
-    return CR_OK;
+    struct cr_saves saves;
+    struct cr_store_failure failure;
+    if (cr_saves_list(db, kind, &saves, &failure) == CR_OK)
+        (void)!cr_saves_delete(db, &saves, kept, saves.count, &failure);
 }
 
 enum cr_err cr_saves_delete(const struct cr_state_db *db, const struct cr_saves *saves,

@@ -53,6 +53,8 @@ enum cr_err cr_state_read(const struct cr_state_db *db, uint64_t place,
 static void fail(struct cr_state_reader *reader, enum cr_err err)
 {
     if (reader->err == CR_OK) reader->err = err == CR_ERR_FULL ? err : CR_ERR_CORRUPT;
+    /* Executions must end, because a state root may depend on this read. But no file is marked. */
+    if (err == CR_ERR_UNAVAILABLE) atomic_store(&reader->db->condemned, true);
     if (err != CR_ERR_FULL) cr_state_db_condemn(reader->db);
 }
 

@@ -10,7 +10,7 @@ struct cr_state_saver {
     struct cr_state_db *db;
     pthread_t thread;
     _Atomic bool done;
-    struct cr_store_failure failure;
+    struct cr_store_failure failure, snapshot_failure;
     struct cr_state_capture capture;
     bool is_snapshot;
     struct cr_snapshot snapshot;
@@ -37,7 +37,8 @@ static void *work(void *context)
     if (err == CR_OK) err = cr_state_index_end(db, capture, file, &saver->failure);
     cr_state_index_close(file);
     saver->is_snapshot = saver->is_snapshot && err == CR_OK &&
-                         cr_snapshot_make(db, capture->head.index, &saver->snapshot);
+                         cr_snapshot_make(db, capture->head.index, &saver->snapshot,
+                                          &saver->snapshot_failure) == CR_OK;
     saver->failure.err = err;
     atomic_store_explicit(&saver->done, true, memory_order_release);
     return NULL;
@@ -80,6 +81,8 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
         (db->options.no_threads || cr_thread_create(&saver->thread, "cr-save", work, saver))) {
         db->saver = saver;
         db->unsaved_bytes = 0;
+        atomic_store(&db->wants_save, false);
+        if (is_snapshot) atomic_store(&db->wants_snapshot, false);
         db->is_staggered = !is_snapshot;
         return CR_OK;
     }
@@ -88,6 +91,23 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
     cr_tree_reader_end(db->tree, &saver->capture.view);
     free(saver);
     return cr_store_fail(failure, CR_ERR_FULL, "cannot save the state: out of memory");
+}
+
+static void note_outcome(struct cr_state_db *db, const struct cr_store_failure *outcome)
+{
+    db->save_failures.count += outcome->err != CR_OK;
+    db->save_failures.last = *outcome;
+}
+
+const struct cr_save_failures *cr_state_db_save_failures(const struct cr_state_db *db)
+{
+    return &db->save_failures;
+}
+
+void cr_state_db_renew_saves(struct cr_state_db *db)
+{
+    atomic_store(&db->wants_save, true);
+    atomic_store(&db->wants_snapshot, true);
 }
 
 static enum cr_err end_save(struct cr_state_db *db, struct cr_store_failure *failure)
@@ -110,6 +130,7 @@ static enum cr_err end_save(struct cr_state_db *db, struct cr_store_failure *fai
     } else {
         *failure = saver->failure;
     }
+    note_outcome(db, err == CR_OK ? &saver->snapshot_failure : &saver->failure);
     free(saver);
     db->saver = NULL;
     return err;
@@ -134,8 +155,10 @@ void cr_state_save_now_and_then(struct cr_state_db *db)
     cr_snapshots_poll(db);
     cr_state_remove_files(db);
     const uint64_t bytes = db->unsaved_bytes + (db->is_staggered ? 0 : db->early_bytes);
-    if (db->saver == NULL && (bytes >= db->options.saved_bytes || cr_snapshot_is_due(db)))
-        (void)!begin_save(db, &failure);
+    if (db->saver != NULL || atomic_load_explicit(&db->condemned, memory_order_relaxed)) return;
+    const bool is_due =
+        bytes >= db->options.saved_bytes || cr_snapshot_is_due(db) || atomic_load(&db->wants_save);
+    if (is_due && begin_save(db, &failure) != CR_OK) note_outcome(db, &failure);
 }
 
 void cr_state_save_cancel(struct cr_state_db *db)

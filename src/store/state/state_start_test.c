@@ -138,6 +138,22 @@ static void killed_before_each_save(void **state)
     assert_in_range(names_with("state", ".dat").count, 1, 30); /* of more than 100 */
 }
 
+/* Goal: the same for a node that saves only at its stops; and the older save stays whole. */
+static void stopped_before_each_save(void **state)
+{
+    (void)state;
+    for (uint64_t start = 1; start <= 30; start++) {
+        struct cr_state_db *db = open_db();
+        execute_up_to(db, 6 * start);
+        if (start > 2 && start % 10 == 0) {
+            assert_in_range(names_with("state", ".dat").count, 1, 10); /* of up to 50 */
+            assert_int_equal(cr_state_db_go_back(db, 6 * start - 12, &head, &failure), CR_OK);
+            assert_true(head.index == 6 * start - 12 && is_whole(db, head.index));
+        }
+        cr_state_db_close(db);
+    }
+}
+
 /* Goal: four validators that execute the same commits never save at the same one, and equally
  * often. */
 static void validators_take_turns_to_save(void **state)
@@ -423,6 +439,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         DISK_TEST(killed_before_each_save),
+        DISK_TEST(stopped_before_each_save),
         DISK_TEST(undone_executions),
         DISK_TEST(same_save_again),
         DISK_TEST(many_readers),

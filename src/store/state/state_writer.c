@@ -13,6 +13,11 @@ enum { APPLIED_MAX = 64 }; /* changes whose nodes stay in the cache until they a
 static void fail(struct cr_state_db *db, enum cr_err err, const char *what)
 {
     if (db->failed.err != CR_OK) return;
+    if (err == CR_ERR_UNAVAILABLE) cr_state_hinder(db, err);
+    if (db->hindered.err != CR_OK) {
+        db->failed = db->hindered;
+        return;
+    }
     const bool condemns = err == CR_ERR_CORRUPT || err == CR_ERR_IO;
     (void)cr_store_fail(&db->failed, err, "%s '%s': %s%s", what, db->path, cr_err_text(err),
                         condemns ? "; restart: it is rebuilt from the log" : "");
@@ -186,6 +191,10 @@ static void add_record(struct cr_state_db *db, const struct cr_batch_record *rec
 static void apply_some(struct cr_state_db *db, const uint32_t *items, uint32_t count)
 {
     struct cr_tree_change changes[APPLIED_MAX] __attribute__((uninitialized)); /* `count` of them */
+    if (!cr_state_make_room(db, 0)) {
+        (void)cr_state_fail_memory(db, &db->failed);
+        return;
+    }
     for (uint32_t i = 0; i < count; i++) {
         const struct cr_change *change = &db->changes.items[items[i]];
         if (change->bytes != NULL) cr_prefetch(change->bytes, cr_min(change->count, 256));
@@ -414,6 +423,10 @@ bool cr_state_db_is_crowded(const struct cr_state_db *db)
 enum cr_err cr_state_db_begin(struct cr_state_db *db, struct cr_store_failure *failure)
 {
     CR_ASSERT(!db->executing);
+    if (db->hindered.err != CR_OK) {
+        *failure = db->hindered;
+        return failure->err;
+    }
     if (atomic_load_explicit(&db->condemned, memory_order_relaxed)) {
         return cr_store_fail(failure, CR_ERR_CORRUPT,
                              "the state in '%s' is damaged; restart: it is rebuilt from the log",
@@ -451,8 +464,10 @@ static void publish(struct cr_state_db *db, const struct cr_ledger_head *head)
     /* First the rows: a reader that sees the new head needs them. Readers of older states ignore
      * them. */
     for (uint32_t i = 0; i < db->new_rows_count; i++)
-        if (!cr_rows_put(db->rows, &db->new_rows[i])) cr_state_db_condemn(db);
+        if (!cr_rows_put(db->rows, &db->new_rows[i])) cr_state_hinder(db, CR_ERR_FULL);
     cr_state_use_copies(db);
+    if (head->epoch.number != db->head.epoch.number)
+        db->snapshots.time_stands = head->epoch.timestamp_ms == db->head.epoch.timestamp_ms;
     pthread_mutex_lock(&db->publishing);
     cr_tree_publish(db->tree);
     db->head = *head;

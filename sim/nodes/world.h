@@ -24,13 +24,13 @@ enum { CR_MACHINES = 4 };
 #define CR_ORIGINAL(symbol, name) extern __typeof__(symbol)(name) __asm__("__real_" #symbol)
 
 /* What a run has reached. */
-#define CR_WORLD_COUNTS(X)                                                                       \
-    X(commits)                                                                                   \
-    X(payments)                                                                                  \
-    X(expired)                                                                                   \
-    X(lost_answers)                                                                              \
-    X(whole_reads) X(partial_reads) X(crashes) X(lost_disks) X(flips) X(prunings) X(state_syncs) \
-        X(lies)
+#define CR_WORLD_COUNTS(X) \
+    X(commits)             \
+    X(payments)            \
+    X(expired)             \
+    X(lost_answers)        \
+    X(whole_reads)         \
+    X(partial_reads) X(crashes) X(lost_disks) X(flips) X(prunings) X(state_syncs) X(lies)
 #define CR_WORLD_COUNT_FIELD(name) uint64_t name;
 struct cr_world_counts {
     CR_WORLD_COUNTS(CR_WORLD_COUNT_FIELD)

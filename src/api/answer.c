@@ -168,8 +168,8 @@ enum cr_served cr_answer_missing(struct cr_request *request, const char *label, 
 
 uint64_t cr_request_floor(const struct cr_request *request)
 {
-    struct cr_log *log = request->api->config.backend.log;
-    return log != NULL ? cr_log_floor(log).commit : 0;
+    struct cr_history *history = request->api->config.backend.history;
+    return history != NULL ? cr_history_floor(history) : 0;
 }
 
 static struct cr_problem pruned(uint64_t first_commit, const struct cr_hash *id)
@@ -188,7 +188,7 @@ enum cr_served cr_answer_pruned(struct cr_request *request, uint64_t first_commi
     const struct cr_problem problem = pruned(first_commit, NULL);
     return cr_answer_problem(request, &problem,
                              "the history of this node begins with commit %" PRIu64
-                             "; ask an archive node",
+                             "; ask a node that has more of it",
                              first_commit);
 }
 
@@ -198,7 +198,7 @@ enum cr_served cr_answer_pruned_tx(struct cr_request *request, const struct cr_h
     return cr_answer_problem(
         request, &problem,
         "the transaction may have been executed before the history of this node begins; "
-        "sign nothing new, and ask an archive node");
+        "sign nothing new, and ask a node that has more of it");
 }
 
 enum cr_served cr_answer_unreadable(struct cr_request *request)
@@ -208,9 +208,9 @@ enum cr_served cr_answer_unreadable(struct cr_request *request)
                                        .title = "The log cannot be read",
                                        .outcome = "unknown",
                                        .retry_after = 2};
-    return cr_answer_problem(request, &problem,
-                             "a record in the log of this node is damaged or its disk does not "
-                             "answer; ask another node");
+    return cr_answer_problem(
+        request, &problem,
+        "a part of this node's log or history is damaged, or not checked yet; ask again, or ask another node");
 }
 
 const char *cr_state_of_result(enum cr_result result)

@@ -143,6 +143,7 @@ struct cr_api_backend {
     struct cr_ledger_host trials;     /* checks signatures for /v1/trials; it has no state */
     const struct cr_genesis *genesis; /* borrowed, outlives the API */
     struct cr_state_db *state;        /* NULL until started */
+    struct cr_history *history;       /* NULL: the log is never pruned */
     struct cr_index *index;           /* NULL: storage.index = none */
     struct cr_log *log;               /* commit records for /v1/commits */
     struct cr_epochs *epochs;         /* certificates for /v1/epochs */

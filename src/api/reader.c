@@ -28,9 +28,24 @@ bool cr_read_end(struct cr_request *request)
     return err == CR_OK;
 }
 
-json_t *cr_commit_time_json(struct cr_state_reader *reader, uint64_t commit)
+bool cr_commit_time(struct cr_request *request, struct cr_state_reader *reader, uint64_t commit,
+                    uint64_t *ms)
 {
+    struct cr_history_cursor cursor = {.history = request->api->config.backend.history};
     struct cr_commit_row row;
-    if (!cr_state_reader_commit(reader, commit, &row)) return NULL;
-    return json_integer((json_int_t)row.timestamp_ms);
+    if (cr_state_reader_commit(reader, commit, &row)) {
+        *ms = row.timestamp_ms;
+        return true;
+    }
+    const bool found = cr_history_seek(&cursor, commit, 0) == CR_OK;
+    *ms = cursor.item.timestamp_ms;
+    cr_history_cursor_close(&cursor);
+    return found;
+}
+
+json_t *cr_commit_time_json(struct cr_request *request, uint64_t commit)
+{
+    uint64_t ms;
+    if (!cr_commit_time(request, request->api->reader, commit, &ms)) return NULL;
+    return json_integer((json_int_t)ms);
 }

@@ -176,7 +176,9 @@ void cr_request_leave(struct cr_request *request);
 /* The results of its operations, as a list. NULL: not known here. Takes a snapshot itself. */
 json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id);
 /* The agreed time of a commit. NULL: it is pruned. */
-json_t *cr_commit_time_json(struct cr_state_reader *reader, uint64_t commit);
+json_t *cr_commit_time_json(struct cr_request *request, uint64_t commit);
+bool cr_commit_time(struct cr_request *request, struct cr_state_reader *reader, uint64_t commit,
+                    uint64_t *ms);
 /* A snapshot of the state in the API's reader, for one request at a time. False: no memory. */
 bool cr_read_begin(struct cr_request *request);
 /* That snapshot as the rules would see it now. False: the state is empty. */

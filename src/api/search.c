@@ -49,9 +49,12 @@ static enum cr_err begin(struct cr_search *search)
     if (cr_state_reader_head(search->reader, &head)) search->newest = head.index;
     err = cr_index_begin(backend->index, search->newest, &search->index);
     if (err != CR_OK) return err;
-    search->floor = cr_request_floor(search->request); /* from here on the search loses no rows */
+    /* From here on the search loses no rows. */
+    search->floor = cr_max(cr_request_floor(search->request), cr_index_floor(search->index));
     search->complete_from = cr_max(search->floor, cr_index_complete_from(search->index));
-    return CR_OK;
+    search->cursor.history = backend->history;
+    /* The index may have been made from a state that is newer than this snapshot. */
+    return search->complete_from <= search->newest ? CR_OK : CR_ERR_BUSY;
 }
 
 struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *result)
@@ -74,6 +77,7 @@ struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *res
 
 void cr_search_close(struct cr_search *search)
 {
+    cr_history_cursor_close(&search->cursor);
     cr_index_end(search->index);
     cr_state_reader_close(search->reader);
     free(search);
@@ -105,13 +109,21 @@ bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t ke
            out->version == version->commit;
 }
 
-/* ---- the log ---- */
+json_t *cr_search_time_json(struct cr_search *search, uint64_t commit)
+{
+    uint64_t ms;
+    if (!cr_commit_time(search->request, search->reader, commit, &ms)) return NULL;
+    return json_integer((json_int_t)ms);
+}
+
+/* ---- contents ---- */
 
 static bool load_vertex(struct cr_search *search, const struct cr_log_position *position)
 {
     struct cr_log *log = search->request->api->config.backend.log;
     enum cr_log_kind kind;
     size_t count;
+    if (position->sequence == 0) return false; /* the row was made from the history */
     if (search->loaded == position->sequence) return true;
     search->loaded = 0;
     if (cr_log_read(log, position, &kind, search->record, sizeof search->record, &count) != CR_OK ||
@@ -126,10 +138,7 @@ static bool load_tx(struct cr_search *search, const struct cr_tx_place *place, s
     if (!cr_hash_is_zero(&place->proposal))
         return cr_proposals_find_tx(cr_state_reader_state(search->reader), &place->proposal,
                                     search->proposal, tx);
-    if (!load_vertex(search, &place->vertex)) {
-        search->floor = cr_request_floor(search->request);
-        return false;
-    }
+    if (!load_vertex(search, &place->vertex)) return false;
     const struct cr_header *header = &search->vertex.header;
     struct cr_payload payload =
         cr_payload_begin(search->vertex.payload, header->payload_bytes, header->payload_count);
@@ -140,15 +149,47 @@ static bool load_tx(struct cr_search *search, const struct cr_tx_place *place, s
     return cr_tx_decode(bytes, count, tx) == CR_OK;
 }
 
-bool cr_search_operation(struct cr_search *search, const struct cr_version *version,
-                         struct cr_tx *tx, struct cr_op *op)
+static bool load_operation(const struct cr_tx *tx, const uint8_t *key, uint32_t key_bytes,
+                           const struct cr_version *version, struct cr_op *op)
 {
     size_t position = 0;
-    if (version->value_commit <= search->floor || !load_tx(search, &version->place, tx))
-        return false;
     for (uint32_t i = 0; i <= version->operation; i++)
         if (!cr_tx_op_next(tx, &position, op)) return false;
-    return true;
+    return (op->type == CR_OP_PUT || op->type == CR_OP_DELETE) && op->key_bytes == key_bytes &&
+           memcmp(op->key, key, key_bytes) == 0;
+}
+
+/* A place in the log does not tell the position in the commit, so this looks for the last write. */
+static bool load_from_history(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                              const struct cr_version *version, struct cr_tx *tx, struct cr_op *op)
+{
+    struct cr_history_cursor *cursor = &search->cursor;
+    const struct cr_history_item *item = &cursor->item;
+    uint32_t found = version->place.number;
+    for (uint32_t next = found; version->place.vertex.sequence > 0; next = item->position + 1) {
+        if (cr_history_seek(cursor, version->value_commit, next) != CR_OK) return false;
+        if (!item->is_tx) break;
+        if (load_operation(&item->tx, key, key_bytes, version, op) &&
+            item->ops[version->operation] == CR_RESULT_OK)
+            found = item->position;
+    }
+    if (cr_history_seek(cursor, version->value_commit, found) != CR_OK || !item->is_tx)
+        return false;
+    *tx = item->tx;
+    return load_operation(tx, key, key_bytes, version, op);
+}
+
+bool cr_search_operation(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                         const struct cr_version *version, struct cr_tx *tx, struct cr_op *op)
+{
+    if (version->value_commit <= search->floor) return false;
+    /* Below its floor, a log that has begun anew has other records in the same places. */
+    if (version->value_commit > cr_log_floor(search->request->api->config.backend.log).commit &&
+        load_tx(search, &version->place, tx) && load_operation(tx, key, key_bytes, version, op))
+        return true;
+    if (load_from_history(search, key, key_bytes, version, tx, op)) return true;
+    search->floor = cr_max(search->floor, cr_request_floor(search->request));
+    return false;
 }
 
 enum cr_served cr_search_too_early(struct cr_search *search, uint64_t commit)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search.h: a request that searches the history (store/index/index.h) in a snapshot of the
- * state, and reads contents from the log. It has limits of its own: other requests must not wait
+/* search.h: a request that searches the index (store/index/index.h) in a snapshot of the
+ * state, and reads contents from the log or the history. It has limits of its own: other requests must not wait
  * for it. */
 #ifndef CR_API_SEARCH_H
 #define CR_API_SEARCH_H
@@ -14,11 +14,12 @@ struct cr_search {
     struct cr_state_reader *reader;
     struct cr_index_search *index;
     uint64_t newest;        /* last executed commit of the snapshot */
-    uint64_t floor;         /* of the log: contents up to this commit are gone */
+    uint64_t floor;         /* contents up to this commit are gone */
     uint64_t complete_from; /* from this commit on it is known which records there were */
     uint64_t end_us;        /* when to answer with what was found so far */
     size_t bytes;           /* of the items so far */
     uint64_t loaded;        /* the log record in `vertex`; 0: none */
+    struct cr_history_cursor cursor;
     struct cr_vertex vertex;
     uint8_t record[CR_VERTEX_BYTES_MAX];
     uint8_t proposal[CR_PROPOSAL_BYTES_MAX];
@@ -33,10 +34,11 @@ bool cr_search_add(struct cr_search *search, json_t *list, json_t *item);
 bool cr_search_is_late(const struct cr_search *search);
 
 /* Reads the operation that wrote the value of a version, valid until the next call on this search.
- * False: the log cannot be read there, or the version is not above `floor`, which may have risen.
+ * False: it cannot be read, or the version is not above `floor`, which may have risen.
  * */
-bool cr_search_operation(struct cr_search *search, const struct cr_version *version,
-                         struct cr_tx *tx, struct cr_op *op);
+bool cr_search_operation(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                         const struct cr_version *version, struct cr_tx *tx, struct cr_op *op);
+json_t *cr_search_time_json(struct cr_search *search, uint64_t commit); /* NULL: not known */
 /* Whether the snapshot of the state has this version. */
 bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                        const struct cr_version *version, struct cr_record *out);

@@ -36,8 +36,10 @@ struct cr_config {
     uint32_t api_connections_max;          /* [api] connections_max = 1024 */
     uint64_t state_map_bytes;              /* [storage] map_bytes   = 8GiB; without effect */
     bool storage_index;                    /* [storage] index       = records,accounts */
-    uint32_t keep_days;                    /* [storage] keep_days   = 30 */
-    uint64_t keep_bytes;                   /* [storage] keep_bytes  = 64GiB */
+    uint32_t log_days;                     /* [storage] log_days    = 7 */
+    uint64_t log_bytes;                    /* [storage] log_bytes   = 16GiB */
+    uint32_t keep_days;                    /* [storage] keep_days   = 36500 */
+    uint64_t keep_bytes;                   /* [storage] keep_bytes  = 1024TiB */
     bool archive;                          /* [storage] archive     = false */
     uint32_t snapshot_seconds;             /* [storage] snapshot_seconds = 300 */
     uint32_t scrub_days;                   /* [storage] scrub_days  = 7 */

@@ -58,6 +58,9 @@ static void on_state_message(struct cr_host *host, uint32_t peer,
     if (message->type == CR_STATE_GET) {
         if (!io->serve_state || !io->serve_state(io->context, peer, frame, count))
             cr_host_blame(host, peer, CR_BLAME_REQUESTS, 1);
+    } else if (message->what == CR_STATE_HISTORY) {
+        if (!io->take_history || !io->take_history(io->context, peer, message))
+            cr_host_blame(host, peer, CR_BLAME_UNASKED, 1);
     } else if (host->state_sync) {
         cr_state_sync_on_answer(host->state_sync, peer, message, cr_host_now_us(host));
     } else {

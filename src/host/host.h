@@ -164,6 +164,8 @@ struct cr_host_io {
     bool (*serve_range)(void *context, uint32_t peer, const struct cr_message *sync);
     /* Answers a STATE_GET, later. False: as above. NULL: this node has no snapshots. */
     bool (*serve_state)(void *context, uint32_t peer, const uint8_t *frame, size_t count);
+    /* Takes an answer with history. False, or NULL: this node has not asked for it. */
+    bool (*take_history)(void *context, uint32_t peer, const struct cr_state_message *answer);
     void (*cut)(void *context, uint32_t peer, uint32_t reason); /* ends the connection */
     void (*resume)(void *context, uint32_t peer); /* repeats the frame that had no room */
 

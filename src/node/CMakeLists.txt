@@ -4,12 +4,13 @@ cr_layer(node
         signaller.c start_check.c state_sync_phase.c stop.c tx_message_io.c
         metrics/meter.c metrics/metric_table.c metrics/metrics.c metrics/metrics_text.c metrics/monitor.c
         metrics/sample.c metrics/status.c
+        peers/backfiller.c
         peers/clocks.c peers/list_file.c peers/listen.c peers/log_server.c peers/log_source.c peers/own_keys.c
         peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/snapshot_server.c
         pipeline/body.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c pipeline/mempool.c
         pipeline/vertex_signer.c
         upkeep/degraded_mode.c upkeep/degraded_text.c
-        upkeep/pruner.c upkeep/recorder.c upkeep/scrubber.c upkeep/space.c upkeep/watch_space.c
+        upkeep/historian.c upkeep/pruner.c upkeep/recorder.c upkeep/scrubber.c upkeep/space.c upkeep/watch_space.c
     TESTS epoch_state_test.c evidence_reporter_test.c files_test.c limits_doc_test.c open_state_test.c
         pruned_test.c signaller_test.c state_sync_test.c trusted_epoch_test.c
         metrics/meter_test.c metrics/metric_table_golden_test.c metrics/metrics_text_test.c

@@ -30,20 +30,22 @@ static enum cr_submit look_up(const struct cr_node *node, struct cr_submission *
 static bool find_executed(const struct cr_node *node, struct cr_submission *list, uint32_t count)
 {
     struct cr_state_reader *reader = node->submit_reader;
-    struct cr_tx_row row;
+    struct cr_tx_lookup tx;
     if (cr_state_reader_begin(reader) != CR_OK) return false;
     for (uint32_t i = 0; i < count; i++) {
         struct cr_submission *s = &list[i];
         if (s->answer == CR_SUBMIT_REJECTED) continue;
-        const bool found = cr_state_reader_tx(reader, &s->tx->id, &row);
-        const uint64_t floor = cr_log_floor(node->log).commit; /* rows go after it has risen */
-        if (found ? !cr_tx_row_is_outcome(&row, floor) : s->tx->valid_until_commit < floor)
+        cr_history_look_up(node->history, reader, &s->tx->id, s->tx->valid_until_commit, &tx);
+        if (tx.found ? !cr_tx_row_is_outcome(&tx.row, tx.floor)
+                     : s->tx->valid_until_commit < tx.floor) {
             s->answer = CR_SUBMIT_PRUNED;
-        if (!found || s->answer == CR_SUBMIT_PRUNED) continue;
+            continue;
+        }
+        if (!tx.found) continue;
         s->answer = CR_SUBMIT_EXECUTED;
-        s->result = row.result;
-        s->commit_index = row.commit_index;
-        s->position = row.position;
+        s->result = tx.row.result;
+        s->commit_index = tx.row.commit_index;
+        s->position = tx.row.position;
     }
     return cr_state_reader_end(reader) == CR_OK;
 }
@@ -274,6 +276,7 @@ void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
                                               .verify_digest = cr_verify_digest},
                                    .genesis = node->genesis,
                                    .state = node->db,
+                                   .history = node->history,
                                    .index = node->index,
                                    .log = node->log,
                                    .epochs = node->epochs,

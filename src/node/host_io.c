@@ -350,6 +350,12 @@ static bool serve_state(void *context, uint32_t peer, const uint8_t *frame, size
     return cr_log_server_request_state(node->log_server, peer, frame, count);
 }
 
+static bool take_history(void *context, uint32_t peer, const struct cr_state_message *answer)
+{
+    const struct cr_node *node = context;
+    return cr_backfiller_take(node->backfiller, peer, answer);
+}
+
 static void cut(void *context, uint32_t peer, uint32_t reason)
 {
     const struct cr_node *node = context;
@@ -431,6 +437,7 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .send_logged = send_logged,
                             .serve_range = serve_range,
                             .serve_state = serve_state,
+                            .take_history = take_history,
                             .cut = cut,
                             .resume = resume,
                             .begin_epoch = begin_epoch,

@@ -169,6 +169,7 @@ static void turn(struct cr_node *node)
     take_signed_vertex(node);
     cr_disk_kick_if_urgent(node->disk); /* it works while commits are executed */
     send_answers(node);
+    cr_backfiller_send(node->backfiller);
     on_waiting(node);
     run_commits(node);
     if (!node->stopping) run_host(node);

@@ -17,6 +17,7 @@
 #include "node/metrics/figures.h"
 #include "node/metrics/monitor.h"
 #include "node/node.h"
+#include "node/peers/backfiller.h"
 #include "node/peers/log_server.h"
 #include "node/peers/log_source.h"
 #include "node/pipeline/body.h"
@@ -26,7 +27,7 @@
 #include "node/pipeline/vertex_signer.h"
 #include "node/signaller.h"
 #include "node/upkeep/degraded_mode.h"
-#include "node/upkeep/pruner.h"
+#include "node/upkeep/historian.h"
 #include "node/upkeep/recorder.h"
 #include "node/upkeep/scrubber.h"
 #include "node/upkeep/space.h"
@@ -138,6 +139,7 @@ struct cr_node {
     int data_lock;                       /* holds the lock of the data folder */
     struct cr_log *log;
     struct cr_state_db *db;
+    struct cr_history *history;
     struct cr_index *index; /* NULL: storage.index = none */
     struct cr_index_builder *index_builder;
     struct cr_state_reader *reader;
@@ -154,7 +156,8 @@ struct cr_node {
     struct cr_signer *signer;
     struct cr_disk *disk;
     struct cr_log_server *log_server;
-    struct cr_pruner *pruner;
+    struct cr_historian *historian;
+    struct cr_backfiller *backfiller;
     struct cr_scrubber *scrubber;
     struct cr_net *net;
     struct cr_net_peer *net_peers; /* borrowed by the net */

@@ -139,6 +139,15 @@ static void report_map_bytes(const struct cr_config *config)
               "key=storage.map_bytes text=\"the state has no maximum size; remove this key\"");
 }
 
+static enum cr_err open_history(struct cr_node *node, struct cr_store_failure *failure)
+{
+    const struct cr_history_options options = {
+        .io = &cr_files_system, .piece_bytes = 16 * 1024 * 1024, .memory_bytes = 4 * 1024 * 1024};
+    char path[CR_PATH_BYTES_MAX + 32];
+    snprintf(path, sizeof path, "%s/history", node->config->data);
+    return cr_history_open(path, node->genesis, &options, node->log, &node->history, failure);
+}
+
 static enum cr_err open_index(struct cr_node *node, struct cr_store_failure *failure)
 {
     const struct cr_index_options options = {.io = &cr_files_system,
@@ -178,7 +187,8 @@ static int open_storage(struct cr_node *node)
     if (cr_state_reader_open(node->db, &node->reader) != CR_OK ||
         cr_state_reader_open(node->db, &node->submit_reader) != CR_OK)
         return cr_node_refuse(CR_EXIT_IO, "storage", "cannot read the state database");
-    if (open_index(node, &failure) != CR_OK) return cr_node_refuse_store(&failure);
+    if (open_history(node, &failure) != CR_OK || open_index(node, &failure) != CR_OK)
+        return cr_node_refuse_store(&failure);
     char vote_path[sizeof path];
     snprintf(vote_path, sizeof vote_path, "%s/epoch", node->config->keys);
     snprintf(path, sizeof path, "%s/epochs", node->config->data);
@@ -295,12 +305,16 @@ static int open_threads(struct cr_node *node)
     node->scrubber = cr_scrubber_start(&scrubbed);
     node->disk = cr_disk_start(node->log, node->guard, node->wake_fd);
     const struct cr_snapshot_server state = {
-        .genesis = node->genesis, .db = node->db, .epochs = node->epochs};
+        .genesis = node->genesis, .db = node->db, .epochs = node->epochs, .history = node->history};
     node->log_server = cr_log_server_start(node->log, &state, node->wake_fd);
-    node->pruner = cr_pruner_start(node->log, node->db, node->epochs);
-    if (node->index) node->index_builder = cr_index_builder_start(node->index, node->log, node->db);
+    node->historian = cr_historian_start(node->history, node->log, node->db, node->epochs,
+                                         node->config->scrub_days * DAY_US / 1000);
+    node->backfiller = cr_backfiller_start(node);
+    if (node->index)
+        node->index_builder =
+            cr_index_builder_start(node->index, node->history, node->log, node->db);
     if (node->verify && node->signer && node->scrubber && node->disk && node->log_server &&
-        node->pruner && (node->index_builder || !node->index))
+        node->historian && node->backfiller && (node->index_builder || !node->index))
         return CR_EXIT_OK;
     return cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start the threads of the node");
 }
@@ -371,12 +385,14 @@ void cr_node_close(struct cr_node *node)
     if (!cr_disk_stop(node->disk, &failure) && node->exit_code == CR_EXIT_OK)
         node->exit_code = cr_node_refuse_store(&failure);
     cr_log_server_stop(node->log_server);
-    cr_pruner_stop(node->pruner);
+    cr_backfiller_stop(node->backfiller);
+    cr_historian_stop(node->historian);
     cr_scrubber_stop(node->scrubber);
     cr_epochs_close(node->epochs);
     cr_executor_free(node->executor);
     cr_index_builder_stop(node->index_builder);
     cr_index_close(node->index);
+    cr_history_close(node->history);
     cr_keycache_free(node->keycache);
     cr_mempool_free(node->mempool);
     cr_state_reader_close(node->reader);

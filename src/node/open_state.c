@@ -72,6 +72,8 @@ bool cr_node_may_drop_history(const struct cr_node *node)
     const struct cr_config *config = node->config;
     /* An upgrade deletes nothing that the operator has not asked for. */
     return !config->archive && (node->genesis->protocol >= CR_PROTOCOL_2 ||
+                                cr_config_is_set(config, "storage.log_days") ||
+                                cr_config_is_set(config, "storage.log_bytes") ||
                                 cr_config_is_set(config, "storage.keep_days") ||
                                 cr_config_is_set(config, "storage.keep_bytes"));
 }

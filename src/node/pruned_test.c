@@ -31,7 +31,11 @@ static void start(void)
     assert_int_equal(cr_index_open(path_of("index").text, &world->genesis.id, &options,
                                    world_head(world)->index, &node.index, &failure),
                      CR_OK);
-    node.index_builder = cr_index_builder_start(node.index, node.log, node.db);
+    const struct cr_history_options kept = {&cr_files_system, 1 << 20, 1 << 20};
+    assert_int_equal(cr_history_open(path_of("history").text, &world->genesis, &kept, node.log,
+                                     &node.history, &failure),
+                     CR_OK);
+    node.index_builder = cr_index_builder_start(node.index, node.history, node.log, node.db);
     cr_node_backend(&node, &config.backend);
     assert_int_equal(cr_api_open(&config, &node.api, &failure), CR_OK);
     const int fd = cr_server_socket(node.api->server);
@@ -43,6 +47,7 @@ static void stop(void)
     cr_api_close(node.api);
     cr_index_builder_stop(node.index_builder);
     cr_index_close(node.index);
+    cr_history_close(node.history);
     node.index = NULL;
 }
 

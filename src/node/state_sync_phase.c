@@ -9,6 +9,7 @@
 #include "ledger/validators.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
+#include "store/history/transcriber.h"
 
 enum {
     SECOND_US = 1000 * 1000,
@@ -133,11 +134,23 @@ static bool read_own_epoch(struct cr_node *node, struct cr_proven_epoch *out)
     return cr_state_reader_end(node->reader) == CR_OK && out->count > 0;
 }
 
+/* The snapshot replaces the log, which may have the last copy of some commits. */
+static int save_history(struct cr_node *node)
+{
+    struct cr_store_failure failure = {.err = CR_ERR_FULL, .text = "out of memory"};
+    struct cr_transcriber *transcriber = cr_transcriber_new(node->history, node->db);
+    const bool saved = transcriber && cr_transcriber_drain(transcriber, &failure) == CR_OK;
+    cr_transcriber_free(transcriber);
+    return saved ? CR_EXIT_OK : cr_node_refuse_store(&failure);
+}
+
 int cr_node_open_state_sync(struct cr_node *node)
 {
     struct cr_node_state_sync *s = &node->state_sync;
     struct cr_host_failure failure = {.problem = CR_HOST_STATE_DAMAGED, .err = CR_ERR_CORRUPT};
     struct cr_arena arena;
+    const int code = save_history(node);
+    if (code != CR_EXIT_OK) return code;
     s->own = malloc(sizeof *s->own);
     if (!s->own) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     if (!read_own_epoch(node, s->own)) return cr_node_refuse_host(node, &failure);

@@ -314,7 +314,12 @@ static enum cr_err find_record(uint32_t tries, struct cr_version *out)
     assert_int_equal(
         cr_index_open(data_path("index").text, &world->genesis.id, &options, 0, &index, &failure),
         CR_OK);
-    struct cr_index_builder *builder = cr_index_builder_start(index, node.log, node.db);
+    const struct cr_history_options kept = {&cr_files_system, 1 << 20, 1 << 20};
+    struct cr_history *history;
+    assert_int_equal(cr_history_open(data_path("history").text, &world->genesis, &kept, node.log,
+                                     &history, &failure),
+                     CR_OK);
+    struct cr_index_builder *builder = cr_index_builder_start(index, history, node.log, node.db);
     for (; err == CR_ERR_BUSY && tries > 0; tries--) {
         usleep(1000);
         err = cr_index_begin(index, node.head.index, &search);
@@ -324,6 +329,7 @@ static enum cr_err find_record(uint32_t tries, struct cr_version *out)
     cr_index_end(search);
     cr_index_builder_stop(builder);
     cr_index_close(index);
+    cr_history_close(history);
     return err;
 }
 

@@ -18,6 +18,10 @@ enum cr_state_what {
     CR_STATE_EPOCH = 0,
     /* number: the commit of a snapshot. Request: paths. Answer: subtrees (ledger/subtree.h). */
     CR_STATE_SUBTREES = 1,
+    /* number: a commit. Request: a block u32 of its piece. Answer: store/history/backfill.h. It is
+     * sent as SUBTREES with the highest bit of `number` set, so that an older program answers "not
+     * available" and does not blame the sender. */
+    CR_STATE_HISTORY = 2,
 };
 
 enum {

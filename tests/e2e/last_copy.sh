@@ -28,10 +28,10 @@ CRETO_STORAGE_KEEP_BYTES=0 start 0 1 2
 must 'the others upgrade' wait_until 30 eval 'get 0 /v1/protocol | jq -r ".protocol > 1" | grep -q true'
 must 'and prune' wait_until 60 have_pruned 0 1 2
 start 3
-check 'node 3 says what to do' wait_until 10 eval 'field 3 .not_ready_because | grep -q storage.keep_days'
+check 'node 3 says what to do' wait_until 10 eval 'field 3 .not_ready_because | grep -q storage.log_days'
 check 'and keeps its log' test -e "$home/node3/data/log/00000000.seg"
 stop 3
-export CRETO_STORAGE_KEEP_DAYS=1
+export CRETO_STORAGE_LOG_DAYS=1
 start 3
 must 'the advice works' wait_until 30 is_ready 3
 

@@ -35,13 +35,12 @@ static enum cr_served answer_txs(struct cr_search *search, const struct cr_hash 
                                       first ? CR_POSITION_MAX : tx.position - 1, &tx);
         if (err == CR_OK && tx.commit <= search->floor) err = CR_ERR_NOT_FOUND;
         if (err != CR_OK) break;
-        more = cr_search_add(search, list,
-                             json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i}", "id", cr_json_id(&tx.id),
-                                       "state", cr_state_of_result(tx.result), "result",
-                                       cr_result_label(tx.result), "commit_index",
-                                       (json_int_t)tx.commit, "timestamp_ms",
-                                       cr_commit_time_json(search->reader, tx.commit), "position",
-                                       (int)tx.position));
+        more = cr_search_add(
+            search, list,
+            json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i}", "id", cr_json_id(&tx.id), "state",
+                      cr_state_of_result(tx.result), "result", cr_result_label(tx.result),
+                      "commit_index", (json_int_t)tx.commit, "timestamp_ms",
+                      cr_search_time_json(search, tx.commit), "position", (int)tx.position));
     }
     json_t *json = json_pack("{s:o}", "transactions", list);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {

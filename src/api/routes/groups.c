@@ -39,22 +39,21 @@ void cr_json_add_group(const struct cr_view *view, const struct cr_hash *id, jso
 
 /* ---- proposals ---- */
 
-static json_t *approvals_json(struct cr_state_reader *reader,
-                              const struct cr_group_proposal *proposal)
+static json_t *approvals_json(struct cr_request *request, const struct cr_group_proposal *proposal)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < proposal->approvals_count; i++) {
         const struct cr_approval *approval = &proposal->approvals[i];
-        json_array_append_new(list, json_pack("{s:o, s:I, s:o*}", "account",
-                                              cr_json_id(&approval->account), "commit_index",
-                                              (json_int_t)approval->commit_index, "timestamp_ms",
-                                              cr_commit_time_json(reader, approval->commit_index)));
+        json_array_append_new(
+            list, json_pack("{s:o, s:I, s:o*}", "account", cr_json_id(&approval->account),
+                            "commit_index", (json_int_t)approval->commit_index, "timestamp_ms",
+                            cr_commit_time_json(request, approval->commit_index)));
     }
     return list;
 }
 
 /* Weight and threshold follow the present members, so a proposal that has ended has neither. */
-static json_t *progress_json(struct cr_state_reader *reader, const struct cr_view *view,
+static json_t *progress_json(struct cr_request *request, const struct cr_view *view,
                              const struct cr_group_proposal *proposal)
 {
     const struct cr_context *context = &view->context;
@@ -65,7 +64,7 @@ static json_t *progress_json(struct cr_state_reader *reader, const struct cr_vie
     if (state == CR_PROPOSAL_EXECUTED) {
         return json_pack("{s:s, s:I, s:o*, s:I, s:s}", "state", "executed", "commit_index",
                          (json_int_t)proposal->executed_at, "timestamp_ms",
-                         cr_commit_time_json(reader, proposal->executed_at), "position",
+                         cr_commit_time_json(request, proposal->executed_at), "position",
                          (json_int_t)proposal->position, "last_result", "ok");
     }
     if (state == CR_PROPOSAL_FAILED)
@@ -80,7 +79,7 @@ static json_t *progress_json(struct cr_state_reader *reader, const struct cr_vie
 }
 
 /* NULL: out of memory, or the state is damaged. */
-static json_t *proposal_json(struct cr_state_reader *reader, const struct cr_view *view,
+static json_t *proposal_json(struct cr_request *request, const struct cr_view *view,
                              const struct cr_group_proposal *proposal)
 {
     uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
@@ -90,9 +89,9 @@ static json_t *proposal_json(struct cr_state_reader *reader, const struct cr_vie
         json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:I}", "id", cr_json_id(&proposal->id), "group",
                   cr_json_id(&proposal->group), "proposer", cr_json_id(&proposal->proposer), "mode",
                   (tx.flags & CR_TX_INDEPENDENT) != 0 ? "independent" : "atomic", "operations",
-                  cr_json_operations_opened(&tx), "approvals", approvals_json(reader, proposal),
+                  cr_json_operations_opened(&tx), "approvals", approvals_json(request, proposal),
                   "valid_until_commit", (json_int_t)proposal->valid_until_commit);
-    if (json_object_update_new(json, progress_json(reader, view, proposal)) == 0) return json;
+    if (json_object_update_new(json, progress_json(request, view, proposal)) == 0) return json;
     json_decref(json);
     return NULL;
 }
@@ -113,15 +112,15 @@ enum cr_served cr_serve_proposal(struct cr_request *request)
         return cr_answer_malformed(request, "a proposal id is 64 hexadecimal digits");
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
     if (cr_read_view(request, &view) && cr_proposals_find(view.context.state, &id, &proposal))
-        return answer_read(request, proposal_json(request->api->reader, &view, &proposal));
+        return answer_read(request, proposal_json(request, &view, &proposal));
     if (!cr_read_end(request)) return CR_NOT_SERVED;
     return cr_answer_missing(request, "no-such-proposal",
                              "there is no such proposal; it may have expired or been withdrawn");
 }
 
 /* The open proposals in the slots below `cursor`, downwards. */
-static json_t *page_json(struct cr_state_reader *reader, const struct cr_view *view,
-                         uint64_t cursor, uint64_t limit)
+static json_t *page_json(struct cr_request *request, const struct cr_view *view, uint64_t cursor,
+                         uint64_t limit)
 {
     const uint64_t count = cr_proposals_count_open(view->context.state);
     uint64_t slot = cr_min(cursor, count);
@@ -129,7 +128,7 @@ static json_t *page_json(struct cr_state_reader *reader, const struct cr_view *v
     while (slot > 0 && json_array_size(list) < limit) {
         struct cr_group_proposal proposal;
         if (cr_proposals_find_open(view->context.state, --slot, &proposal) &&
-            json_array_append_new(list, proposal_json(reader, view, &proposal)) == 0)
+            json_array_append_new(list, proposal_json(request, view, &proposal)) == 0)
             continue;
         json_decref(list);
         return NULL;
@@ -159,8 +158,7 @@ enum cr_served cr_serve_proposals(struct cr_request *request)
                                    "to 1000, and 'cursor', which is the 'next' of an answer");
     }
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
-    return answer_read(request,
-                       cr_read_view(request, &view)
-                           ? page_json(request->api->reader, &view, cursor, cr_min(limit, PAGE_MAX))
-                           : NULL);
+    return answer_read(request, cr_read_view(request, &view)
+                                    ? page_json(request, &view, cursor, cr_min(limit, PAGE_MAX))
+                                    : NULL);
 }

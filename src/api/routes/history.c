@@ -7,29 +7,31 @@
 #include "api/search.h"
 
 /* A GIVE keeps the value, which may be older than the log. */
-static json_t *given_json(struct cr_search *search, const struct cr_version *version)
+static json_t *given_json(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                          const struct cr_version *version)
 {
     struct cr_tx tx;
     struct cr_op op;
-    const bool has_value = cr_search_operation(search, version, &tx, &op);
+    const bool has_value = cr_search_operation(search, key, key_bytes, version, &tx, &op);
     if (!has_value && version->value_commit > search->floor) return NULL;
     return json_pack("{s:I, s:o*, s:o*, s:o, s:b, s:o}", "version", (json_int_t)version->commit,
-                     "timestamp_ms", cr_commit_time_json(search->reader, version->commit), "value",
+                     "timestamp_ms", cr_search_time_json(search, version->commit), "value",
                      has_value ? cr_json_bytes(op.value, op.value_bytes) : NULL, "owner",
                      cr_json_id(&version->given_to), "given", true, "transaction",
                      cr_json_id(&version->given_by_tx));
 }
 
 /* NULL: the version is pruned, or the log cannot be read there. */
-static json_t *version_json(struct cr_search *search, const struct cr_version *version)
+static json_t *version_json(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                            const struct cr_version *version)
 {
     struct cr_tx tx;
     struct cr_op op;
     if (!cr_hash_is_zero(&version->given_to) && version->commit > search->floor)
-        return given_json(search, version);
-    if (!cr_search_operation(search, version, &tx, &op)) return NULL;
+        return given_json(search, key, key_bytes, version);
+    if (!cr_search_operation(search, key, key_bytes, version, &tx, &op)) return NULL;
     json_t *json = json_pack("{s:I, s:o*}", "version", (json_int_t)version->commit, "timestamp_ms",
-                             cr_commit_time_json(search->reader, version->commit));
+                             cr_search_time_json(search, version->commit));
     if (version->deleted) {
         json_object_set_new(json, "deleted", json_true());
     } else {
@@ -46,11 +48,11 @@ static void add_if_current(struct cr_search *search, const uint8_t *key, uint32_
 {
     struct cr_record record;
     if (!cr_search_current(search, key, key_bytes, version, &record)) return;
-    json_array_append_new(list, json_pack("{s:I, s:o*, s:o, s:o}", "version",
-                                          (json_int_t)record.version, "timestamp_ms",
-                                          cr_commit_time_json(search->reader, record.version),
-                                          "value", cr_json_bytes(record.value, record.value_bytes),
-                                          "owner", cr_json_id(&record.owner)));
+    json_array_append_new(list,
+                          json_pack("{s:I, s:o*, s:o, s:o}", "version", (json_int_t)record.version,
+                                    "timestamp_ms", cr_search_time_json(search, record.version),
+                                    "value", cr_json_bytes(record.value, record.value_bytes),
+                                    "owner", cr_json_id(&record.owner)));
 }
 
 /* ---- GET /v1/history/{key} ---- */
@@ -66,7 +68,7 @@ static enum cr_served answer_versions(struct cr_search *search, const uint8_t *k
     for (uint64_t i = 0; more && i < limit && version.commit > 0; i++) {
         err = cr_index_version(search->index, key, key_bytes, version.commit - 1, &version);
         if (err != CR_OK) break;
-        json_t *item = version_json(search, &version);
+        json_t *item = version_json(search, key, key_bytes, &version);
         if (!item && version.commit <= search->floor) {
             add_if_current(search, key, key_bytes, &version, list);
             err = CR_ERR_NOT_FOUND;

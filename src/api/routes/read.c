@@ -36,13 +36,13 @@ enum cr_served cr_serve_state(struct cr_request *request)
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const bool found = cr_ledger_find_record(cr_state_reader_state(request->api->reader),
                                              (const uint8_t *)key, (uint32_t)key_bytes, &record);
-    json_t *json =
-        found ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key",
-                          cr_json_bytes((const uint8_t *)key, key_bytes), "value",
-                          cr_json_bytes(record.value, record.value_bytes), "owner",
-                          cr_json_id(&record.owner), "version", (json_int_t)record.version,
-                          "timestamp_ms", cr_commit_time_json(request->api->reader, record.version))
-              : NULL;
+    json_t *json = found
+                       ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key",
+                                   cr_json_bytes((const uint8_t *)key, key_bytes), "value",
+                                   cr_json_bytes(record.value, record.value_bytes), "owner",
+                                   cr_json_id(&record.owner), "version", (json_int_t)record.version,
+                                   "timestamp_ms", cr_commit_time_json(request, record.version))
+                       : NULL;
     if (!cr_read_end(request)) {
         json_decref(json);
         return CR_NOT_SERVED;
@@ -77,25 +77,54 @@ static json_t *leaders_json(struct cr_request *request, const struct cr_commit_r
     return leaders;
 }
 
-static json_t *commit_json(struct cr_request *request, const struct cr_commit_row *row,
-                           uint8_t *buffer)
+/* `leader_round` and `leaders` describe the DAG, so they go with the log. Takes both; NULL: none. */
+static json_t *commit_json(const struct cr_commit_row *row, json_t *round, json_t *leaders)
 {
-    json_t *json =
-        json_pack("{s:I, s:o, s:o, s:i, s:I, s:i}", "index", (json_int_t)row->index, "digest",
-                  cr_json_id(&row->digest), "effects_digest", cr_json_id(&row->effects_digest),
-                  "leader_round", (int)row->leader_round, "timestamp_ms",
-                  (json_int_t)row->timestamp_ms, "transactions", (int)row->txs_count);
-    json_t *leaders = leaders_json(request, row, buffer);
-    if (json && leaders) json_object_set_new(json, "leaders", leaders);
-    if (json && !cr_hash_is_zero(&row->state_root))
-        json_object_set_new(json, "state_root", cr_json_id(&row->state_root));
-    return json;
+    return json_pack("{s:I, s:o, s:o, s:o*, s:I, s:i, s:o*, s:o*}", "index", (json_int_t)row->index,
+                     "digest", cr_json_id(&row->digest), "effects_digest",
+                     cr_json_id(&row->effects_digest), "leader_round", round, "timestamp_ms",
+                     (json_int_t)row->timestamp_ms, "transactions", (int)row->txs_count, "leaders",
+                     leaders, "state_root",
+                     cr_hash_is_zero(&row->state_root) ? NULL : cr_json_id(&row->state_root));
+}
+
+/* NULL: it is pruned or damaged. */
+static json_t *find_commit(struct cr_request *request, struct cr_history_cursor *cursor,
+                           uint64_t index, uint8_t *buffer)
+{
+    struct cr_commit_row row;
+    if (cr_state_reader_commit(request->api->reader, index, &row))
+        return commit_json(&row, json_integer(row.leader_round),
+                           leaders_json(request, &row, buffer));
+    if (cr_history_seek(cursor, index, CR_COMMIT_END) != CR_OK) return NULL;
+    row = (struct cr_commit_row){.index = index,
+                                 .digest = cursor->item.digest,
+                                 .effects_digest = cursor->chain->effects,
+                                 .state_root = cursor->item.state_root,
+                                 .timestamp_ms = cursor->item.timestamp_ms,
+                                 .txs_count = cursor->item.txs_count};
+    return commit_json(&row, NULL, NULL);
+}
+
+/* Returns the first commit that is executed and not in the list; 0: none. */
+static uint64_t list_commits(struct cr_request *request, uint64_t index, uint64_t limit,
+                             json_t *list, uint8_t *buffer)
+{
+    struct cr_summaries chain;
+    struct cr_history_cursor cursor = {.history = request->api->config.backend.history,
+                                       .chain = &chain};
+    struct cr_ledger_head head;
+    if (!cr_state_reader_head(request->api->reader, &head)) return 0;
+    while (json_array_size(list) < limit && index <= head.index &&
+           json_array_append_new(list, find_commit(request, &cursor, index, buffer)) == 0)
+        index++;
+    cr_history_cursor_close(&cursor);
+    return index <= head.index ? index : 0;
 }
 
 enum cr_served cr_serve_commits(struct cr_request *request)
 {
     uint64_t from, limit;
-    struct cr_commit_row row;
     if (!take_number(request, "from", 0, &from) || !take_number(request, "limit", 20, &limit) ||
         limit == 0 || limit > CR_COMMITS_PER_PAGE_MAX)
         return cr_answer_malformed(request,
@@ -108,20 +137,16 @@ enum cr_served cr_serve_commits(struct cr_request *request)
         json_decref(list);
         return CR_NOT_SERVED;
     }
-    uint64_t index = from;
-    while (index - from < limit && cr_state_reader_commit(request->api->reader, index, &row)) {
-        json_array_append_new(list, commit_json(request, &row, buffer));
-        index++;
-    }
-    const bool more = cr_state_reader_commit(request->api->reader, index, &row);
+    const uint64_t next = list_commits(request, from, limit, list, buffer);
     const bool good = cr_read_end(request);
     free(buffer);
     const uint64_t floor = cr_request_floor(request); /* it may have risen meanwhile */
-    if (!good || from <= floor) {
+    if (!good || from <= floor || next == from) {
         json_decref(list);
-        return good ? cr_answer_pruned(request, floor + 1) : CR_NOT_SERVED;
+        if (!good) return CR_NOT_SERVED;
+        return from <= floor ? cr_answer_pruned(request, floor + 1) : cr_answer_unreadable(request);
     }
     json_t *json = json_pack("{s:o}", "commits", list);
-    if (json && more) json_object_set_new(json, "next", json_integer((json_int_t)index));
+    if (json && next > 0) json_object_set_new(json, "next", json_integer((json_int_t)next));
     return cr_answer_json(request, CR_HTTP_OK, json);
 }

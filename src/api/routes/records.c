@@ -93,7 +93,7 @@ static json_t *record_json(struct cr_search *search, const struct cr_index_key *
     if (!cr_search_current(search, key->bytes, count, version, &record)) {
         struct cr_tx tx;
         struct cr_op op;
-        if (!cr_search_operation(search, version, &tx, &op)) return NULL;
+        if (!cr_search_operation(search, key->bytes, count, version, &tx, &op)) return NULL;
         record = (struct cr_record){
             .owner = tx.account, .value = op.value, .value_bytes = op.value_bytes};
         if (!cr_hash_is_zero(&version->given_to)) record.owner = version->given_to;
@@ -101,7 +101,7 @@ static json_t *record_json(struct cr_search *search, const struct cr_index_key *
     return json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key", cr_json_bytes(key->bytes, count), "value",
                      cr_json_bytes(record.value, record.value_bytes), "owner",
                      cr_json_id(&record.owner), "version", (json_int_t)version->commit,
-                     "timestamp_ms", cr_commit_time_json(search->reader, version->commit));
+                     "timestamp_ms", cr_search_time_json(search, version->commit));
 }
 
 static bool has_prefix(const struct list *list)

@@ -213,8 +213,7 @@ static enum cr_served answer_single(struct cr_request *request)
  * read, the results go out without times. */
 static void find_times(struct cr_request *request)
 {
-    struct cr_commit_row row = {0};
-    uint64_t commit = 0; /* of `row` */
+    uint64_t commit = 0, timestamp_ms = 0;
     bool found = false;
     for (uint32_t i = 0; i < request->waiter.entries_count; i++) {
         struct cr_submitted *submitted = &request->submitted[i];
@@ -222,11 +221,11 @@ static void find_times(struct cr_request *request)
         if (submitted->wait->commit_index != commit) {
             commit = submitted->wait->commit_index;
             if (!cr_read_begin(request)) return;
-            found = cr_state_reader_commit(request->api->reader, commit, &row);
+            found = cr_commit_time(request, request->api->reader, commit, &timestamp_ms);
             if (!cr_read_end(request)) return;
         }
         submitted->has_time = found;
-        submitted->timestamp_ms = row.timestamp_ms;
+        submitted->timestamp_ms = timestamp_ms;
     }
 }
 

@@ -24,26 +24,32 @@ static json_t *op_results_json(const struct cr_tx_row *row)
     return ops;
 }
 
-json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id)
+/* Between cr_read_begin and cr_read_end. True: out->row is its outcome. A transaction that waits at
+ * this node is still valid, so it is not searched in the history. */
+static bool look_up(struct cr_request *request, const struct cr_hash *id, struct cr_tx_lookup *out)
 {
-    struct cr_tx_row *row = malloc(sizeof *row);
-    json_t *ops = NULL;
-    if (row && cr_read_begin(request)) {
-        const bool found = cr_state_reader_tx(request->api->reader, id, row);
-        if (cr_read_end(request) && found) ops = op_results_json(row);
-    }
-    free(row);
-    return ops;
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    const bool waits = backend->history && backend->pending(backend->context, id);
+    cr_history_look_up(backend->history, request->api->reader, id, waits ? UINT64_MAX : 0, out);
+    return out->found && cr_tx_row_is_outcome(&out->row, out->floor);
 }
 
-static json_t *row_json(struct cr_state_reader *reader, const struct cr_hash *id,
+json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id)
+{
+    struct cr_tx_lookup tx;
+    if (!cr_read_begin(request)) return NULL;
+    const bool found = look_up(request, id, &tx);
+    return cr_read_end(request) && found ? op_results_json(&tx.row) : NULL;
+}
+
+static json_t *row_json(struct cr_request *request, const struct cr_hash *id,
                         const struct cr_tx_row *row)
 {
     return json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i, s:s, s:o*}", "id", cr_json_id(id), "state",
                      cr_state_of_result(row->result), "result", cr_result_label(row->result),
                      "commit_index", (json_int_t)row->commit_index, "timestamp_ms",
-                     cr_commit_time_json(reader, row->commit_index), "position", (int)row->position,
-                     "outcome", "definite", "operations", op_results_json(row));
+                     cr_commit_time_json(request, row->commit_index), "position",
+                     (int)row->position, "outcome", "definite", "operations", op_results_json(row));
 }
 
 static enum cr_served answer_unknown(struct cr_request *request, const struct cr_hash *id)
@@ -83,22 +89,17 @@ enum cr_served cr_serve_tx(struct cr_request *request)
     struct cr_hash id;
     if (!cr_param_id(request, "/v1/transactions/", &id))
         return cr_answer_malformed(request, "a transaction id is 64 hexadecimal digits");
-    struct cr_tx_row *row = malloc(sizeof *row);
-    if (!row || !cr_read_begin(request)) {
-        free(row);
-        return CR_NOT_SERVED;
-    }
-    const bool found = cr_state_reader_tx(request->api->reader, &id, row);
-    const bool pruned = found && !cr_tx_row_is_outcome(row, cr_request_floor(request));
-    json_t *json = found && !pruned ? row_json(request->api->reader, &id, row) : NULL;
-    const bool good = cr_read_end(request);
-    free(row);
-    if (!good) {
+    struct cr_tx_lookup tx;
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
+    const bool has_outcome = look_up(request, &id, &tx);
+    json_t *json = has_outcome ? row_json(request, &id, &tx.row) : NULL;
+    if (!cr_read_end(request)) {
         json_decref(json);
         return CR_NOT_SERVED;
     }
-    if (pruned) return cr_answer_pruned_tx(request, &id);
-    if (found) return cr_answer_json(request, CR_HTTP_OK, json);
+    if (has_outcome) return cr_answer_json(request, CR_HTTP_OK, json);
+    if (tx.is_unavailable) return cr_answer_unreadable(request);
+    if (tx.found) return cr_answer_pruned_tx(request, &id);
     return answer_pending(request, &id);
 }
 
@@ -109,22 +110,20 @@ enum cr_served cr_serve_query(struct cr_request *request)
     if (count == 0 || request->body_count % CR_HASH_BYTES != 0)
         return cr_answer_malformed(request, "the body must be transaction ids of 32 bytes each");
     uint8_t *rows = calloc(count, QUERY_ROW_BYTES);
-    struct cr_tx_row *row = malloc(sizeof *row);
-    if (!rows || !row || !cr_read_begin(request)) {
+    struct cr_tx_lookup tx;
+    if (!rows || !cr_read_begin(request)) {
         free(rows);
-        free(row);
         return CR_NOT_SERVED;
     }
     for (size_t i = 0; i < count; i++) {
         struct cr_hash id;
         uint8_t *out = rows + i * QUERY_ROW_BYTES;
         memcpy(id.bytes, request->body + i * CR_HASH_BYTES, CR_HASH_BYTES);
-        if (cr_state_reader_tx(request->api->reader, &id, row) &&
-            cr_tx_row_is_outcome(row, cr_request_floor(request))) {
+        if (look_up(request, &id, &tx)) {
             out[0] = QUERY_EXECUTED;
-            out[1] = (uint8_t)row->result;
-            cr_store_le(out + 4, row->position, 4);
-            cr_store_le(out + 8, row->commit_index, 8);
+            out[1] = (uint8_t)tx.row.result;
+            cr_store_le(out + 4, tx.row.position, 4);
+            cr_store_le(out + 8, tx.row.commit_index, 8);
         } else if (backend->pending(backend->context, &id)) {
             out[0] = QUERY_PENDING;
         }
@@ -134,7 +133,6 @@ enum cr_served cr_serve_query(struct cr_request *request)
                                               (const char *)rows, count * QUERY_ROW_BYTES)
                              : CR_NOT_SERVED;
     free(rows);
-    free(row);
     return result;
 }
 
@@ -142,9 +140,10 @@ enum cr_served cr_serve_query(struct cr_request *request)
 
 struct contents {
     struct cr_hash id;
-    bool has_row;
-    struct cr_tx_row row;
-    struct cr_tx tx; /* its views point into `walk` */
+    struct cr_tx_lookup known;
+    bool has_outcome;
+    struct cr_tx tx; /* its views point into `walk` or `cursor` */
+    struct cr_history_cursor cursor;
     struct cr_group_proposal proposal;
     uint8_t binary[CR_TX_BYTES_MAX];
     struct cr_commit_walk walk;
@@ -156,7 +155,7 @@ static enum cr_err compare_tx(struct cr_commit_walk *walk, const struct cr_tx *t
 {
     struct contents *contents = walk->context;
     (void)place;
-    if (walk->position != contents->row.position || !cr_hash_equal(&tx->id, &contents->id))
+    if (walk->position != contents->known.row.position || !cr_hash_equal(&tx->id, &contents->id))
         return CR_OK;
     contents->tx = *tx;
     return CR_ERR_EXISTS;
@@ -169,33 +168,43 @@ static bool find_proposal(struct cr_state_reader *reader, struct contents *c)
     if (!cr_proposals_find(state, &c->id, &c->proposal) || c->proposal.executed_at == 0 ||
         !cr_proposals_find_tx(state, &c->id, c->walk.proposal_bytes, &c->tx))
         return false;
-    if (!c->has_row || c->row.result != CR_RESULT_OK) {
-        c->row = (struct cr_tx_row){.commit_index = c->proposal.executed_at,
-                                    .position = c->proposal.position,
-                                    .result = CR_RESULT_OK};
+    if (!c->known.found || c->known.row.result != CR_RESULT_OK) {
+        c->known.row = (struct cr_tx_row){.commit_index = c->proposal.executed_at,
+                                          .position = c->proposal.position,
+                                          .result = CR_RESULT_OK};
     }
     return true;
 }
 
-/* CR_ERR_EXISTS: it is in c->tx. CR_OK: no commit has it, or it is pruned. */
-static enum cr_err find_tx(struct cr_request *request, struct contents *c)
+static enum cr_err find_in_log(struct cr_request *request, struct contents *c)
 {
-    c->has_row = cr_state_reader_tx(request->api->reader, &c->id, &c->row);
-    if (find_proposal(request->api->reader, c)) return CR_ERR_EXISTS;
-    const uint64_t floor = cr_request_floor(request);
-    /* The log may have an expired copy of a transaction that was executed before the floor. */
-    if (!c->has_row || c->row.commit_index <= floor || !cr_tx_row_is_outcome(&c->row, floor))
-        return CR_OK;
     c->walk.log = request->api->config.backend.log;
     c->walk.reader = request->api->reader;
     c->walk.visit = compare_tx;
     c->walk.context = c;
-    return cr_commit_walk(&c->walk, c->row.commit_index);
+    if (c->walk.log && c->known.row.commit_index <= cr_log_floor(c->walk.log).commit)
+        return CR_ERR_NOT_FOUND;
+    return cr_commit_walk(&c->walk, c->known.row.commit_index);
 }
 
-static json_t *contents_json(struct cr_state_reader *reader, struct contents *c)
+/* CR_ERR_EXISTS: it is in c->tx. CR_OK: no commit has it. */
+static enum cr_err find_tx(struct cr_request *request, struct contents *c)
 {
-    json_t *json = row_json(reader, &c->id, &c->row);
+    c->has_outcome = look_up(request, &c->id, &c->known);
+    if (find_proposal(request->api->reader, c)) return CR_ERR_EXISTS;
+    /* The log may have an expired copy of a transaction that was executed before the floor. */
+    if (!c->has_outcome) return CR_OK;
+    enum cr_err err = find_in_log(request, c);
+    if (err == CR_OK || err == CR_ERR_EXISTS) return err;
+    err = cr_history_seek(&c->cursor, c->known.row.commit_index, c->known.row.position);
+    if (err != CR_OK || c->known.row.ops_results_count == 0) return err;
+    c->tx = c->cursor.item.tx;
+    return cr_hash_equal(&c->tx.id, &c->id) ? CR_ERR_EXISTS : CR_ERR_CORRUPT;
+}
+
+static json_t *contents_json(struct cr_request *request, struct contents *c)
+{
+    json_t *json = row_json(request, &c->id, &c->known.row);
     json_object_set_new(json, "account", cr_json_id(&c->tx.account));
     if (c->tx.signature == NULL) json_object_set_new(json, "proposal", json_true());
     json_t *transaction = cr_tx_json(&c->tx);
@@ -208,37 +217,38 @@ static json_t *contents_json(struct cr_state_reader *reader, struct contents *c)
 static enum cr_served answer_no_contents(struct cr_request *request, const struct contents *c)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
-    if (!c->has_row && !backend->pending(backend->context, &c->id))
+    if (!c->known.found && !backend->pending(backend->context, &c->id))
         return answer_unknown(request, &c->id);
-    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
-                                       .label = "no-contents",
-                                       .title = "Not in a commit",
-                                       .outcome = c->has_row ? "definite" : "unknown",
-                                       .id = &c->id,
-                                       .retry_after = c->has_row ? 0 : 1,
-                                       .extra_name = "state",
-                                       .extra_value = c->has_row ? cr_state_of_result(c->row.result)
-                                                                 : "received"};
+    const struct cr_problem problem = {
+        .status = CR_HTTP_NOT_FOUND,
+        .label = "no-contents",
+        .title = "Not in a commit",
+        .outcome = c->known.found ? "definite" : "unknown",
+        .id = &c->id,
+        .retry_after = c->known.found ? 0 : 1,
+        .extra_name = "state",
+        .extra_value = c->known.found ? cr_state_of_result(c->known.row.result) : "received"};
     return cr_answer_problem(request, &problem, "%s",
-                             c->has_row ? "the transaction expired before a commit took it, so its "
-                                          "contents are not kept"
-                                        : "the transaction waits for a commit; ask again");
+                             c->known.found
+                                 ? "the transaction expired before a commit took it, so its "
+                                   "contents are not kept"
+                                 : "the transaction waits for a commit; ask again");
 }
 
 static enum cr_served answer_contents(struct cr_request *request, struct contents *c)
 {
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const enum cr_err err = find_tx(request, c);
-    json_t *json = err == CR_ERR_EXISTS ? contents_json(request->api->reader, c) : NULL;
+    json_t *json = err == CR_ERR_EXISTS ? contents_json(request, c) : NULL;
     if (!cr_read_end(request)) {
         json_decref(json);
         return CR_NOT_SERVED;
     }
     if (err == CR_ERR_EXISTS) return cr_answer_json(request, CR_HTTP_OK, json);
     const uint64_t floor = cr_request_floor(request); /* it may have risen meanwhile */
-    if (c->has_row && !cr_tx_row_is_outcome(&c->row, floor))
-        return cr_answer_pruned_tx(request, &c->id);
-    if (c->has_row && floor > 0 && c->row.commit_index <= floor)
+    if (!c->has_outcome && c->known.is_unavailable) return cr_answer_unreadable(request);
+    if (c->known.found && !c->has_outcome) return cr_answer_pruned_tx(request, &c->id);
+    if (c->known.found && floor > 0 && c->known.row.commit_index <= floor)
         return cr_answer_pruned(request, floor + 1);
     return err == CR_OK ? answer_no_contents(request, c) : cr_answer_unreadable(request);
 }
@@ -251,7 +261,9 @@ enum cr_served cr_serve_contents(struct cr_request *request)
     struct contents *contents = malloc(sizeof *contents);
     if (!contents) return CR_NOT_SERVED;
     contents->id = id;
+    contents->cursor = (struct cr_history_cursor){.history = request->api->config.backend.history};
     const enum cr_served result = answer_contents(request, contents);
+    cr_history_cursor_close(&contents->cursor);
     free(contents);
     return result;
 }

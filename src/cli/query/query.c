@@ -231,10 +231,12 @@ static int run_commits(const struct cr_command *command, int words, char **word)
     printf("%10s %10s %6s  %-64s  %s\n", "commit", "round", "txs", "digest", "time");
     for (size_t i = 0; i < json_array_size(commits); i++) {
         const json_t *commit = json_array_get(commits, i);
-        char when[CR_CLI_TIME_BYTES];
-        printf("%10" PRIu64 " %10" PRIu64 " %6" PRIu64 "  %s  %s\n",
-               cr_client_number(commit, "index"), cr_client_number(commit, "leader_round"),
-               cr_client_number(commit, "transactions"), cr_client_text(commit, "digest"),
+        char when[CR_CLI_TIME_BYTES], round[24] = "-"; /* the history has no rounds */
+        if (json_object_get(commit, "leader_round"))
+            (void)snprintf(round, sizeof round, "%" PRIu64,
+                           cr_client_number(commit, "leader_round"));
+        printf("%10" PRIu64 " %10s %6" PRIu64 "  %s  %s\n", cr_client_number(commit, "index"),
+               round, cr_client_number(commit, "transactions"), cr_client_text(commit, "digest"),
                cr_cli_time(cr_client_number(commit, "timestamp_ms"), when));
     }
     json_decref(answer);

@@ -28,6 +28,10 @@ static void gather(struct cr_node *node, struct cr_scrape *s)
     cr_keycache_stats(node->keycache, &s->keys);
     cr_verifier_stats(&s->verifier);
     s->first_commit = cr_log_floor(node->log).commit + 1;
+    s->history_first_commit = cr_history_floor(node->history) + 1;
+    cr_history_stats(node->history, &s->history);
+    s->history_missing = cr_backfiller_missing(node->backfiller);
+    s->is_pruning_stalled = cr_historian_is_stalled(node->historian);
     s->lines_dropped = cr_report_dropped();
     s->quota_refused = atomic_load_explicit(&node->quota_refused, memory_order_relaxed);
     s->sign_failures = cr_sign_failures();

@@ -20,6 +20,9 @@ struct cr_scrape {
     struct cr_mempool_delays delays;
     struct cr_log_stats log;
     struct cr_disk_stats disk;
+    struct cr_history_stats history;
+    uint64_t history_first_commit, history_missing;
+    bool is_pruning_stalled;
     struct cr_index_stats index;
     struct cr_verify_stats verify;
     struct cr_keycache_stats keys;

@@ -67,7 +67,7 @@ static const char *explain_left_behind(const struct cr_node *node)
 {
     if (node->config->archive)
         return "all peers have pruned the next commit: restore a backup or unset storage.archive";
-    return "all peers have pruned the next commit: set storage.keep_days to drop the log";
+    return "all peers have pruned the next commit: set storage.log_days to drop the log";
 }
 
 static void explain(const struct cr_node *node, const struct cr_core_stats *core,

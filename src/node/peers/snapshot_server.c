@@ -2,6 +2,7 @@
 #include "node/peers/snapshot_server.h"
 
 #include "host/snapshot_proof.h"
+#include "store/history/backfill.h"
 #include "store/state/snapshot.h"
 #include "wire/state_message.h"
 
@@ -29,6 +30,20 @@ static bool write_proof(const struct cr_snapshot_server *server, struct cr_state
     return cr_state_reader_end(server->reader) == CR_OK && written;
 }
 
+static bool write_body(const struct cr_snapshot_server *server, struct cr_state_message *request,
+                       struct cr_writer *out)
+{
+    switch (request->what) {
+    case CR_STATE_EPOCH: return write_proof(server, request, out);
+    case CR_STATE_SUBTREES:
+        return cr_snapshot_read(server->db, request->number, &request->body, out);
+    case CR_STATE_HISTORY:
+        return cr_backfill_serve(server->history, request->number,
+                                 (uint32_t)cr_read_le(&request->body, 4), out);
+    }
+    CR_UNREACHABLE();
+}
+
 size_t cr_snapshot_server_answer(const struct cr_snapshot_server *server, const uint8_t *frame,
                                  size_t count, uint8_t *out)
 {
@@ -37,8 +52,5 @@ size_t cr_snapshot_server_answer(const struct cr_snapshot_server *server, const 
     if (!cr_state_message_decode(frame, count, &message)) return 0;
     message.type = CR_STATE_ANSWER;
     cr_state_message_begin(&answer, &message);
-    const bool written = message.what == CR_STATE_EPOCH
-                             ? write_proof(server, &message, &answer)
-                             : cr_snapshot_read(server->db, message.number, &message.body, &answer);
-    return written ? answer.position : CR_STATE_HEAD_BYTES;
+    return write_body(server, &message, &answer) ? answer.position : CR_STATE_HEAD_BYTES;
 }

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* snapshot_server.h: answers the requests of a peer that syncs its state (host/state_sync.h). */
+/* snapshot_server.h: answers the requests of a peer that syncs its state (host/state_sync.h) or fetches history. */
 #ifndef CR_NODE_PEERS_SNAPSHOT_SERVER_H
 #define CR_NODE_PEERS_SNAPSHOT_SERVER_H
 
 #include "store/epochs.h"
-#include "store/state/state.h"
+#include "store/history/history.h"
 
 struct cr_snapshot_server {
     const struct cr_genesis *genesis;
     struct cr_state_db *db;
     struct cr_state_reader *reader; /* of the calling thread */
     struct cr_epochs *epochs;
+    struct cr_history *history;
 };
 
 /* Waits for the disk. `out` holds CR_FRAME_BYTES_MAX; returns the bytes of the answer. 0: the

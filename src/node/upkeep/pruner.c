@@ -2,142 +2,145 @@
 #include "node/upkeep/pruner.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #include "os/report.h"
-#include "os/thread.h"
 #include "store/state/snapshot.h"
 #include "wire/commit_record.h"
 
-struct cr_pruner {
-    struct cr_log *log;
-    struct cr_state_db *db;
-    struct cr_state_reader *reader;
-    struct cr_epochs *epochs;
-    bool failed;             /* the last attempt did, and the log has said so */
-    struct cr_thread thread; /* its lock protects the next two members */
-    bool due;
-    struct cr_retention retention;
-    uint8_t record[CR_LOG_RECORD_BYTES_MAX];
+#define MINUTE_US (UINT64_C(60) * 1000 * 1000)
+#define GIB       (UINT64_C(1) << 30)
+
+/* What keeps the log beyond its bound, and for how long that is normal. */
+struct obstacle {
+    const char *text; /* NULL: nothing */
+    uint64_t patience_us;
 };
 
-/* The newest commit after `floor` that may go, by a binary search. Index 0: none. */
-static struct cr_commit_row find_newest(struct cr_pruner *p, const struct cr_retention *retention,
-                                        uint64_t floor, const struct cr_ledger_head *snapshots)
+static uint64_t less(uint64_t a, uint64_t b)
 {
-    struct cr_commit_row found = {.index = 0}, row;
-    struct cr_log_stats log;
-    cr_log_stats(p->log, &log);
-    for (uint64_t goes = floor, stays = snapshots[CR_SNAPSHOTS - 1].index + 1; goes + 1 < stays;) {
-        const uint64_t middle = goes + (stays - goes) / 2;
-        if (!cr_state_reader_commit(p->reader, middle, &row)) break;
-        const uint64_t bytes = (log.segments - row.position.segment) * CR_LOG_SEGMENT_BYTES;
-        const bool is_beyond = bytes >= retention->keep_bytes ||
-                               snapshots[0].timestamp_ms - row.timestamp_ms >= retention->keep_ms;
-        if (is_beyond && row.position.sequence <= log.records) {
-            goes = middle;
-            found = row;
-        } else {
-            stays = middle;
-        }
-    }
-    return found;
+    return a - cr_min(a, b);
 }
 
-/* Raises *floor. False: no segment can be deleted. */
-static bool find_floor(struct cr_pruner *p, const struct cr_retention *retention,
-                       struct cr_log_floor *floor)
+static uint64_t bytes_from(const struct cr_pruner *p, const struct cr_log_position *position)
 {
-    struct cr_ledger_head snapshots[CR_SNAPSHOTS];
+    struct cr_log_stats log;
+    cr_log_stats(p->log, &log);
+    return (log.segments - position->segment) * CR_LOG_SEGMENT_BYTES;
+}
+
+/* The newest commit that is beyond the bound and may go, by a binary search; or else the floor. */
+static uint64_t find_newest(struct cr_pruner *p, struct cr_bound bound,
+                            const struct cr_ledger_head *snapshots)
+{
+    struct cr_commit_row row;
+    uint64_t goes = cr_log_floor(p->log).commit;
+    for (uint64_t stays = snapshots[CR_SNAPSHOTS - 1].index + 1; goes + 1 < stays;) {
+        const uint64_t middle = goes + (stays - goes) / 2;
+        if (!cr_state_reader_commit(p->reader, middle, &row)) break;
+        const bool is_beyond = bytes_from(p, &row.position) >= bound.bytes ||
+                               less(snapshots[0].timestamp_ms, row.timestamp_ms) >= bound.ms;
+        if (is_beyond && row.position.sequence <= cr_log_durable(p->log))
+            goes = middle;
+        else
+            stays = middle;
+    }
+    return goes;
+}
+
+/* Sets `wanted` and `limits`. Returns the newest commit that may go now; index 0: none. The log
+ * gives way first, so the history gets all bytes but those that the snapshots need. */
+static struct cr_commit_row plan(struct cr_pruner *p, const struct cr_retention *retention,
+                                 const struct cr_ledger_head *snapshots)
+{
+    struct cr_history_stats history;
+    struct cr_commit_row row;
+    cr_history_stats(p->history, &history);
+    const struct cr_bound log = {
+        cr_min(retention->log.ms, retention->all.ms),
+        cr_min(retention->log.bytes, less(retention->all.bytes, history.bytes))};
+    p->wanted = find_newest(p, log, snapshots);
+    if (cr_state_reader_commit(p->reader, snapshots[CR_SNAPSHOTS - 1].index, &row))
+        p->limits.bytes = less(retention->all.bytes, bytes_from(p, &row.position));
+    const uint64_t index = cr_max(find_newest(p, retention->all, snapshots),
+                                  cr_min(p->wanted, cr_history_secured(p->history)));
+    if (index <= cr_log_floor(p->log).commit || !cr_state_reader_commit(p->reader, index, &row))
+        row.index = 0;
+    return row;
+}
+
+/* CR_ERR_NOT_FOUND: that would delete no segment. */
+static enum cr_err raise_floor(struct cr_pruner *p, const struct cr_retention *retention,
+                               const struct cr_commit_row *row)
+{
+    struct cr_log_floor floor = cr_log_floor(p->log);
     struct cr_commit_record record;
     struct cr_commit_view commit;
     enum cr_log_kind kind;
     size_t count;
-    if (cr_snapshots_list(p->db, snapshots) < CR_SNAPSHOTS) return false;
-    /* Without its certificate, no peer takes a snapshot in place of the commits. */
-    if (!cr_epochs_has(p->epochs, snapshots[0].epoch.number)) return false;
-    if (cr_state_reader_begin(p->reader) != CR_OK) return false;
-    const struct cr_commit_row row = find_newest(p, retention, floor->commit, snapshots);
-    if (cr_state_reader_end(p->reader) != CR_OK || row.index == 0) return false;
-    if (cr_log_read(p->log, &row.position, &kind, p->record, sizeof p->record, &count) != CR_OK ||
+    if (row->index == 0 ||
+        cr_log_read(p->log, &row->position, &kind, p->record, sizeof p->record, &count) != CR_OK ||
         cr_commit_record_open(p->record, count, &record, &commit) != CR_OK ||
-        record.scan.segment <= floor->position.segment)
-        return false;
-    floor->commit = row.index;
-    floor->position = record.scan; /* later commits contain vertices from here on */
-    if (retention->trusted.number > 0) floor->trusted = retention->trusted;
-    return true;
-}
-
-static void prune(struct cr_pruner *p, const struct cr_retention *retention)
-{
-    struct cr_log_floor floor = cr_log_floor(p->log);
-    struct cr_store_failure failure;
-    char quoted[sizeof failure.text];
-    if (!find_floor(p, retention, &floor)) return;
-    const bool failed = cr_log_prune(p->log, &floor, &failure) != CR_OK;
-    if (!failed)
+        record.scan.segment <= floor.position.segment)
+        return CR_ERR_NOT_FOUND;
+    floor.commit = row->index;
+    floor.position = record.scan; /* later commits contain vertices from here on */
+    if (retention->trusted.number > 0) floor.trusted = retention->trusted;
+    const enum cr_err err = cr_log_prune(p->log, &floor, &p->failure);
+    if (err == CR_OK)
         cr_report(CR_LOG_LEVEL_INFO, "store", "pruned", "first_commit=%" PRIu64, floor.commit + 1);
-    else if (!p->failed)
-        cr_report(CR_LOG_LEVEL_WARN, "store", "not-pruned", "text=%s",
-                  cr_report_quote(failure.text, quoted, sizeof quoted));
-    p->failed = failed;
+    return err;
 }
 
-static void *work(void *context)
+static struct obstacle wait_for_snapshots(const struct cr_pruner *p,
+                                          const struct cr_retention *retention)
 {
-    struct cr_pruner *p = context;
-    cr_thread_lock(&p->thread);
-    for (;;) {
-        while (!p->due && !p->thread.stopping)
-            cr_thread_wait(&p->thread);
-        if (p->thread.stopping) break;
-        const struct cr_retention retention = p->retention;
-        p->due = false;
-        cr_thread_unlock(&p->thread);
-        prune(p, &retention);
-        cr_state_db_prune(p->db, cr_log_floor(p->log).commit); /* the index follows by itself */
-        cr_thread_lock(&p->thread);
+    const struct cr_log_floor floor = cr_log_floor(p->log);
+    if (less(bytes_from(p, &floor.position), GIB) <=
+        cr_min(retention->log.bytes, retention->all.bytes))
+        return (struct obstacle){0};
+    return (struct obstacle){"the log is beyond its bound, but there is no new snapshot; look for "
+                             "failed saves, and whether epochs end",
+                             180 * MINUTE_US};
+}
+
+static struct obstacle prune(struct cr_pruner *p, const struct cr_retention *retention)
+{
+    struct cr_ledger_head snapshots[CR_SNAPSHOTS];
+    const uint32_t count = cr_snapshots_list(p->db, snapshots);
+    p->wanted = 0;
+    p->limits = (struct cr_history_limits){.bytes = retention->all.bytes};
+    if (count > 0) p->limits.since_ms = less(snapshots[0].timestamp_ms + 1, retention->all.ms);
+    if (!retention->may_prune) return (struct obstacle){0};
+    if (count < CR_SNAPSHOTS || cr_state_reader_begin(p->reader) != CR_OK)
+        return wait_for_snapshots(p, retention);
+    const struct cr_commit_row row = plan(p, retention, snapshots);
+    if (cr_state_reader_end(p->reader) != CR_OK) return wait_for_snapshots(p, retention);
+    /* Without its certificate, no peer takes a snapshot in place of the commits. */
+    if (row.index > 0 && !cr_epochs_has(p->epochs, snapshots[0].epoch.number)) {
+        return (struct obstacle){"the epoch of the newest snapshot has no certificate; bring back "
+                                 "the validators that are away",
+                                 MINUTE_US};
     }
-    cr_thread_unlock(&p->thread);
-    return NULL;
+    const enum cr_err err = raise_floor(p, retention, &row);
+    if (err != CR_ERR_NOT_FOUND) return (struct obstacle){err == CR_OK ? NULL : p->failure.text, 0};
+    if (p->wanted <= cr_max(row.index, cr_log_floor(p->log).commit))
+        return wait_for_snapshots(p, retention);
+    return (struct obstacle){"the oldest commits of the log are not in the history yet; see the "
+                             "events history-failed and history-incomplete",
+                             MINUTE_US};
 }
 
-static void free_pruner(struct cr_pruner *p)
+void cr_pruner_run(struct cr_pruner *p, const struct cr_retention *retention, uint64_t now_us)
 {
-    cr_state_reader_close(p->reader);
-    cr_thread_deinit(&p->thread);
-    free(p);
-}
-
-struct cr_pruner *cr_pruner_start(struct cr_log *log, struct cr_state_db *db,
-                                  struct cr_epochs *epochs)
-{
-    struct cr_pruner *p = calloc(1, sizeof *p);
-    if (!p) return NULL;
-    p->log = log;
-    p->db = db;
-    p->epochs = epochs;
-    cr_thread_init(&p->thread);
-    if (cr_state_reader_open(db, &p->reader) == CR_OK &&
-        cr_thread_start(&p->thread, "cr-pruner", work, p))
-        return p;
-    free_pruner(p);
-    return NULL;
-}
-
-void cr_pruner_stop(struct cr_pruner *p)
-{
-    if (!p) return;
-    cr_thread_stop(&p->thread);
-    free_pruner(p);
-}
-
-void cr_pruner_wake(struct cr_pruner *p, const struct cr_retention *retention)
-{
-    cr_thread_lock(&p->thread);
-    p->retention = *retention;
-    p->due = true;
-    cr_thread_wake(&p->thread);
-    cr_thread_unlock(&p->thread);
+    char quoted[sizeof p->failure.text];
+    const struct obstacle obstacle = prune(p, retention);
+    cr_state_db_prune(p->db, cr_log_floor(p->log).commit); /* the index follows by itself */
+    if (obstacle.text != p->obstacle) p->since_us = now_us;
+    p->obstacle = obstacle.text;
+    const bool was_stalled = p->is_stalled;
+    p->is_stalled = obstacle.text && now_us - p->since_us >= obstacle.patience_us;
+    if (!p->is_stalled || (was_stalled && now_us - p->told_us < 60 * MINUTE_US)) return;
+    p->told_us = now_us;
+    cr_report(CR_LOG_LEVEL_WARN, "store", "not-pruned", "text=%s",
+              cr_report_quote(obstacle.text, quoted, sizeof quoted));
 }

@@ -1,26 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pruner.h: deletes the oldest commits, in a thread of its own (docs/spec/log.md). Everything since
- * the older of two snapshots stays: peers and a damaged state go on from there. */
+/* pruner.h: deletes the oldest commits from the log (docs/spec/log.md). Everything since the older
+ * of two snapshots stays: peers and a damaged state go on from there. */
 #ifndef CR_NODE_UPKEEP_PRUNER_H
 #define CR_NODE_UPKEEP_PRUNER_H
 
 #include "store/epochs.h"
-#include "store/state/state.h"
+#include "store/history/history.h"
 
-/* A commit goes when it is beyond either limit. */
+/* A commit is beyond it by its age or by the bytes after it. */
+struct cr_bound {
+    uint64_t ms; /* agreed time before the newest snapshot */
+    uint64_t bytes;
+};
+
 struct cr_retention {
-    uint64_t keep_ms;                /* agreed time before the newest snapshot */
-    uint64_t keep_bytes;             /* of the log */
+    bool may_prune;
+    struct cr_bound log;             /* beyond it, a commit is only in the history */
+    struct cr_bound all;             /* of log and history: beyond it, a commit is forgotten */
     struct cr_trusted_epoch trusted; /* that the history has passed; number 0: none */
 };
 
-struct cr_pruner;
+/* Has megabytes of buffers. The caller sets the first five members, and zeroes the rest. */
+struct cr_pruner {
+    struct cr_log *log;
+    struct cr_state_db *db;
+    struct cr_state_reader *reader;
+    struct cr_epochs *epochs;
+    struct cr_history *history;
 
-/* NULL: out of memory, or no thread could be started. */
-struct cr_pruner *cr_pruner_start(struct cr_log *log, struct cr_state_db *db,
-                                  struct cr_epochs *epochs);
-void cr_pruner_stop(struct cr_pruner *pruner); /* NULL is allowed */
-/* Makes the thread prune once. */
-void cr_pruner_wake(struct cr_pruner *pruner, const struct cr_retention *retention);
+    /* Results of the last run. */
+    uint64_t wanted; /* the log could go up to this commit, if the history had checked it */
+    struct cr_history_limits limits;
+    bool is_stalled;
+
+    const char *obstacle; /* that keeps it from pruning */
+    uint64_t since_us, told_us;
+    struct cr_store_failure failure;
+    uint8_t record[CR_LOG_RECORD_BYTES_MAX];
+};
+
+void cr_pruner_run(struct cr_pruner *pruner, const struct cr_retention *retention, uint64_t now_us);
 
 #endif

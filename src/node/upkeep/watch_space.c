@@ -22,14 +22,19 @@ static bool may_prune(const struct cr_node *node)
     return cr_authors_count(&committee->members) > 1;
 }
 
-static void prune(struct cr_node *node)
+/* A full disk shortens the log, but never the history. */
+static void keep_history(struct cr_node *node)
 {
     const struct cr_config *config = node->config;
-    struct cr_retention retention = {.keep_ms = config->keep_days * DAY_MS,
-                                     .keep_bytes = config->keep_bytes};
-    if (node->space >= CR_SPACE_SHORT) retention.keep_bytes = 0;
+    const bool is_short = node->space >= CR_SPACE_SHORT;
+    struct cr_retention retention = {
+        .may_prune = may_prune(node),
+        .log = {config->log_days * DAY_MS, is_short ? 0 : config->log_bytes},
+        .all = {config->keep_days * DAY_MS, config->keep_bytes}};
+    if (!retention.may_prune) retention.all = (struct cr_bound){UINT64_MAX, UINT64_MAX};
     if (!cr_host_awaits_trusted(node->host)) retention.trusted = config->trusted_epoch;
-    if (may_prune(node)) cr_pruner_wake(node->pruner, &retention);
+    cr_historian_tick(node->historian, &retention, is_short);
+    cr_backfiller_tick(node->backfiller);
 }
 
 /* Which disk is filling up, what takes its space, and what to do. */
@@ -37,21 +42,25 @@ static void describe(const struct cr_node *node, char *out, size_t out_bytes)
 {
     const struct cr_node_counters *c = &node->counters;
     struct cr_log_stats log;
+    struct cr_history_stats history;
     cr_log_stats(node->log, &log);
+    cr_history_stats(node->history, &history);
     (void)snprintf(
         out, out_bytes,
         "%" PRIu64 " of %" PRIu64 " MiB are free on the disk of %s%s, where the log takes "
-        "%" PRIu64 " and the state %" PRIu64 " MiB: make space, or move this folder to "
+        "%" PRIu64 ", the history %" PRIu64 " and the state %" PRIu64
+        " MiB: make space, or move this folder to "
         "a larger disk (storage.path)%s",
         c->disk_free_bytes / MIB, c->disk_bytes / MIB, node->config->data, c->disk_folder,
         (log.segments - cr_log_floor(node->log).position.segment) * (uint64_t)CR_LOG_SEGMENT_BYTES /
             MIB,
-        c->state_bytes / MIB, may_prune(node) ? "; storage.keep_bytes limits the log" : "");
+        history.bytes / MIB, c->state_bytes / MIB,
+        may_prune(node) ? "; storage.keep_bytes limits log and history" : "");
 }
 
 static void act(struct cr_node *node)
 {
-    char text[CR_PATH_BYTES_MAX + 256], quoted[sizeof text + 16];
+    char text[CR_PATH_BYTES_MAX + 320], quoted[sizeof text + 16];
     const enum cr_space space = node->space;
     if (space < CR_SPACE_NONE && !cr_space_is_due(&node->space_warned, space, node->now_us)) return;
     describe(node, text, sizeof text);
@@ -122,11 +131,12 @@ void cr_node_watch_space(struct cr_node *node)
     if (node->space_us != 0 && node->now_us - node->space_us < SECOND) return;
     node->space_us = node->now_us;
     watch_state(node);
-    prune(node);
+    keep_history(node);
     c->state_bytes = cr_state_db_bytes(node->db, &save_bytes);
     if (node->index) {
         struct cr_index_stats index;
         cr_index_stats(node->index, &index);
+        cr_index_wake(node->index); /* the history may have grown without an execution */
         c->state_bytes += index.bytes;
     }
     if (measure_disks(node, save_bytes)) act(node);

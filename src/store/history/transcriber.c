@@ -16,9 +16,10 @@ struct cr_transcriber {
     struct cr_state_reader *reader;
     struct cr_piece_writer *writer; /* NULL: no piece is begun */
     bool is_complete;               /* that piece is */
-    uint64_t unreadable;            /* a commit that could not be read; a piece ends before it */
-    uint64_t timestamp_ms;          /* of the commit that is being added */
-    uint64_t protocol_2_epoch;      /* this one and all later ones have summaries */
+    bool drains;
+    uint64_t unreadable;       /* a commit that could not be read; a piece ends before it */
+    uint64_t timestamp_ms;     /* of the commit that is being added */
+    uint64_t protocol_2_epoch; /* this one and all later ones have summaries */
     struct cr_commit_walk walk;
 };
 
@@ -157,11 +158,11 @@ static enum cr_err add_commits(struct cr_transcriber *t, const struct cr_gap *ga
     return CR_OK;
 }
 
-/* A chain that still has protocol 1 keeps its whole log, and needs no history. */
+/* A chain that still has protocol 1 needs no history while it keeps its whole log. */
 static enum cr_err add_some(struct cr_transcriber *t, const struct cr_gap *gap)
 {
     struct cr_ledger_head head;
-    if (!cr_state_reader_head(t->reader, &head) || cr_hash_is_zero(&head.results) ||
+    if (!cr_state_reader_head(t->reader, &head) || (cr_hash_is_zero(&head.results) && !t->drains) ||
         head.index < gap->range.first)
         return CR_ERR_NOT_FOUND;
     const enum cr_err err = t->writer ? CR_OK : begin_piece(t, gap->range.first);
@@ -202,6 +203,7 @@ enum cr_err cr_transcriber_step(struct cr_transcriber *t, struct cr_store_failur
 enum cr_err cr_transcriber_drain(struct cr_transcriber *t, struct cr_store_failure *failure)
 {
     enum cr_err err = CR_OK;
+    t->drains = true;
     while (err == CR_OK)
         err = cr_transcriber_step(t, failure);
     if (err != CR_ERR_NOT_FOUND) return err;

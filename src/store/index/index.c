@@ -43,7 +43,7 @@ struct cr_index_search {
     struct cr_index *index;
     struct cr_rows_cursor *cursor;
     struct cr_rows_cursor *records; /* beside a list by owner; NULL: not opened yet */
-    uint64_t complete_from;
+    uint64_t floor, complete_from;
     struct cr_rows *rows; /* they stay open until the search ends */
 };
 
@@ -197,11 +197,18 @@ bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *r
     return done;
 }
 
+static struct row_key floor_key(void)
+{
+    return (struct row_key){{ROWS_EXTENT, 1}, 2};
+}
+
 static bool put_extent(struct cr_index *index, uint64_t commit)
 {
     uint8_t bytes[16];
-    const struct row_key key = begin_key(ROWS_EXTENT, NULL);
+    const struct row_key key = begin_key(ROWS_EXTENT, NULL), of_floor = floor_key();
     cr_store_le(bytes, commit, 8);
+    cr_store_le(bytes + 8, index->floor, 8);
+    if (!put_row(index, &of_floor, bytes, sizeof bytes)) return false;
     cr_store_le(bytes + 8, index->complete_from, 8);
     return put_row(index, &key, bytes, sizeof bytes);
 }
@@ -226,20 +233,33 @@ void cr_index_wake(struct cr_index *index)
 
 /* ---- opening ---- */
 
+/* The row has the extent, too, because an older version may have gone on without it. */
+static enum cr_err read_floor(struct cr_index *index, struct cr_rows_cursor *cursor,
+                              uint64_t extent)
+{
+    const struct row_key key = floor_key();
+    struct cr_batch_record row;
+    const enum cr_err err = cr_rows_cursor_seek(cursor, key.bytes, key.count, &row);
+    const bool is_current = err == CR_OK && row.key[0] == ROWS_EXTENT && row.value_bytes == 16 &&
+                            cr_load_le(row.value, 8) >= extent;
+    index->floor = is_current ? cr_load_le(row.value + 8, 8) : CR_INDEX_NO_FLOOR;
+    return err;
+}
+
 static enum cr_err read_extent(struct cr_index *index, uint64_t *commit)
 {
     const struct row_key key = begin_key(ROWS_EXTENT, NULL);
     struct cr_rows_cursor *cursor;
     struct cr_batch_record row;
-    *commit = index->complete_from = 0;
+    *commit = index->floor = index->complete_from = 0;
     enum cr_err err = cr_rows_cursor_open(index->rows, &cursor);
     if (err != CR_OK) return err;
     err = cr_rows_cursor_seek(cursor, key.bytes, key.count, &row);
-    if (err == CR_OK && row.key[0] == ROWS_EXTENT) {
+    if (err == CR_OK && row.key[0] == ROWS_EXTENT && row.key_bytes == key.count) {
         struct cr_reader reader = cr_reader_of(row.value, row.value_bytes);
         *commit = cr_read_le(&reader, 8);
         if (row.value_bytes > 8) index->complete_from = cr_read_le(&reader, 8);
-        if (cr_reader_end(&reader) != CR_OK) err = CR_ERR_CORRUPT;
+        err = cr_reader_end(&reader) == CR_OK ? read_floor(index, cursor, *commit) : CR_ERR_CORRUPT;
     }
     cr_rows_cursor_close(cursor);
     return err == CR_ERR_NOT_FOUND ? CR_OK : err;
@@ -340,6 +360,7 @@ enum cr_err cr_index_reopen(struct cr_index *index, struct cr_store_failure *fai
     cr_thread_lock(&index->thread);
     index->rows = next.rows;
     index->newest = next.newest;
+    if (next.newest == 0) index->floor = 0; /* else it stays: the one on the disk may be older */
     index->complete_from = next.complete_from;
     cr_thread_unlock(&index->thread);
     return CR_OK;
@@ -376,6 +397,15 @@ void cr_index_condemn(struct cr_index *index)
     cr_thread_unlock(&index->thread);
 }
 
+bool cr_index_is_outgrown(const struct cr_index *index)
+{
+    struct cr_history_stats stats;
+    if (index->floor == 0 || !index->history) return false;
+    const uint64_t floor = cr_history_floor(index->history);
+    cr_history_stats(index->history, &stats);
+    return cr_max(floor, stats.lost) < index->floor && (stats.is_settled || floor == 0);
+}
+
 /* ---- searches ---- */
 
 /* With the lock. */
@@ -400,11 +430,13 @@ enum cr_err cr_index_begin(struct cr_index *index, uint64_t commit, struct cr_in
     search->index = index;
     cr_thread_lock(&index->thread);
     enum cr_err err = CR_ERR_BUSY;
-    if (wait_for(index, commit) && index->rows != NULL && !index->damaged)
+    if (wait_for(index, commit) && index->rows != NULL && !index->damaged &&
+        !cr_index_is_outgrown(index))
         err = cr_rows_cursor_open(index->rows, &search->cursor);
     index->searches += err == CR_OK;
     search->complete_from = index->complete_from;
     search->rows = index->rows;
+    search->floor = index->floor;
     cr_thread_unlock(&index->thread);
     if (err == CR_OK)
         *out = search;
@@ -424,6 +456,11 @@ void cr_index_end(struct cr_index_search *search)
     cr_thread_wake(&index->thread);
     cr_thread_unlock(&index->thread);
     free(search);
+}
+
+uint64_t cr_index_floor(const struct cr_index_search *search)
+{
+    return search->floor;
 }
 
 uint64_t cr_index_complete_from(const struct cr_index_search *search)

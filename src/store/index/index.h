@@ -32,8 +32,8 @@ void cr_index_close(struct cr_index *index);
 
 struct cr_index_builder;
 /* NULL: it cannot start. */
-struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct cr_log *log,
-                                                struct cr_state_db *db);
+struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct cr_history *history,
+                                                struct cr_log *log, struct cr_state_db *db);
 void cr_index_builder_stop(struct cr_index_builder *builder); /* NULL is allowed */
 /* Tells the builder that commits were executed. */
 void cr_index_wake(struct cr_index *index);
@@ -53,7 +53,10 @@ struct cr_index_search;
 CR_MUST_CHECK enum cr_err cr_index_begin(struct cr_index *index, uint64_t commit,
                                          struct cr_index_search **out);
 void cr_index_end(struct cr_index_search *search); /* NULL is allowed */
-/* Of the versions up to the floor of the log, only the last one of each record is certain, and
+/* The index has all commits after this one. It is above the floor of the history while that is
+ * being fetched. */
+uint64_t cr_index_floor(const struct cr_index_search *search);
+/* Of the versions up to the floor, only the last one of each record is certain, and
  * not its place. If the index was made from the state, even that one may be missing when it was
  * replaced up to the commit that this returns. */
 uint64_t cr_index_complete_from(const struct cr_index_search *search);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* index_builder.c: the thread that adds commits to the index. Their transactions are in the
- * log, and the results of these in the state. If the log does not have the next commit, it begins
- * again with the records of the state. */
+/* index_builder.c: the thread that adds commits to the index, from the log or else from the history.
+ * If neither has the next commit, it begins again with the records of the state. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -41,6 +40,7 @@ struct cr_index_builder {
     } scan;
     uint64_t told_us;
     bool failed; /* a failure has been reported */
+    struct cr_history_cursor cursor;
     struct cr_commit_walk walk;
 };
 
@@ -62,16 +62,37 @@ static enum cr_err add_tx(struct cr_commit_walk *walk, const struct cr_tx *tx,
     return cr_index_put_tx(walk->context, &result, place) ? CR_OK : CR_ERR_FULL;
 }
 
+/* Such a row has no place in the log, and the position as its number. */
+static enum cr_err add_from_history(struct cr_index_builder *b, uint64_t commit)
+{
+    const struct cr_history_item *item = &b->cursor.item;
+    for (uint32_t position = 0;; position = item->position + 1) {
+        const enum cr_err err = cr_history_seek(&b->cursor, commit, position);
+        if (err != CR_OK || !item->is_tx) return err;
+        const struct cr_ledger_tx_result result = {.tx = &item->tx,
+                                                   .commit_index = commit,
+                                                   .position = item->position,
+                                                   .result = item->result,
+                                                   .ops = item->ops};
+        if (!cr_index_put_tx(b->index, &result, &(struct cr_tx_place){.number = item->position}))
+            return CR_ERR_FULL;
+    }
+}
+
 static enum cr_err add_commit(struct cr_index_builder *b, uint64_t commit)
 {
+    if (commit <= cr_log_floor(b->log).commit) return add_from_history(b, commit);
     b->walk.log = b->log;
     b->walk.reader = b->reader;
     b->walk.visit = add_tx;
     b->walk.context = b->index;
-    return cr_commit_walk(&b->walk, commit);
+    const enum cr_err err = cr_commit_walk(&b->walk, commit);
+    /* If it was pruned meanwhile, results may have been missing. */
+    if (commit <= cr_log_floor(b->log).commit) return add_from_history(b, commit);
+    return err == CR_OK || add_from_history(b, commit) == CR_OK ? CR_OK : err;
 }
 
-/* ---- records whose commits are not in the log ---- */
+/* ---- records whose commits are forgotten ---- */
 
 static void add_entry(void *context, const struct cr_hash *key, const struct cr_state_value *value)
 {
@@ -102,21 +123,41 @@ static enum cr_err add_buckets(struct cr_index_builder *b, uint64_t end_us, uint
     return CR_OK;
 }
 
-/* Lets old rows go. If commits are missing, all rows go: their records may have been deleted. */
+static void raise_floor(struct cr_index *index, uint64_t floor)
+{
+    cr_thread_lock(&index->thread);
+    index->floor = cr_max(index->floor, floor);
+    cr_thread_unlock(&index->thread);
+}
+
+/* The commit after which all can be added. Damage that no peer repairs costs the older ones. */
+static uint64_t find_floor(const struct cr_index *index, uint64_t newest)
+{
+    struct cr_history_stats stats;
+    cr_history_stats(index->history, &stats);
+    const uint64_t lost = stats.is_settled && newest < stats.lost ? stats.lost : 0;
+    return cr_max(cr_history_floor(index->history), lost);
+}
+
+/* Lets old rows go. If commits are missing, all rows go: their records may have been deleted. They
+ * also go if the history has gained older commits, because commits are added in their order. */
 static enum cr_err follow_floor(struct cr_index_builder *b)
 {
+    struct cr_index *index = b->index;
     struct cr_store_failure failure;
-    const uint64_t floor = cr_log_floor(b->log).commit;
-    if (b->index->newest >= floor) {
-        cr_rows_prune(b->index->rows, floor);
+    const uint64_t newest = cr_max(index->newest, b->scan.floor), floor = find_floor(index, newest);
+    if (newest >= floor && !cr_index_is_outgrown(index)) {
+        raise_floor(index, floor);
+        if (b->scan.floor == 0) cr_rows_prune(index->rows, index->floor);
         return CR_OK;
     }
-    if (b->scan.floor == floor) return CR_OK;
-    b->scan.floor = floor;
+    b->scan.floor = find_floor(index, 0);
     b->scan.bucket = 0;
     b->scan.out_of_memory = false;
-    cr_index_condemn(b->index);
-    return cr_index_reopen(b->index, &failure);
+    cr_index_condemn(index);
+    const enum cr_err err = cr_index_reopen(index, &failure);
+    raise_floor(index, b->scan.floor);
+    return err;
 }
 
 /* ---- the thread ---- */
@@ -128,9 +169,9 @@ static enum cr_err add_commits(struct cr_index_builder *b, uint64_t end_us, uint
         err = cr_rows_has_room(b->index->rows) ? add_commit(b, *newest + 1) : CR_ERR_BUSY;
         *newest += err == CR_OK;
     }
-    if (cr_log_floor(b->log).commit <= b->index->newest) return err;
-    *newest = b->index->newest; /* they were pruned meanwhile, so results may have been missing */
-    return CR_OK;
+    cr_history_cursor_close(&b->cursor);
+    return *newest < cr_history_floor(b->index->history) ? CR_OK
+                                                         : err; /* it was pruned meanwhile */
 }
 
 /* Adds rows for a while. */
@@ -249,13 +290,29 @@ static void *work(void *context)
     return NULL;
 }
 
-struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct cr_log *log,
-                                                struct cr_state_db *db)
+/* Rows may have been pruned beyond the floor that is on the disk. That is recorded before the floor
+ * of the history can fall. */
+static void settle_floor(struct cr_index_builder *b)
+{
+    struct cr_index *index = b->index;
+    struct cr_store_failure failure;
+    const uint64_t stored = index->floor;
+    if (stored == CR_INDEX_NO_FLOOR) index->floor = cr_log_floor(b->log).commit;
+    raise_floor(index, cr_history_floor(index->history));
+    if (index->floor == stored || index->newest == 0) return;
+    if (!cr_index_put_commit(index, index->newest) || cr_rows_flush(index->rows, &failure) != CR_OK)
+        cr_index_condemn(index);
+}
+
+struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct cr_history *history,
+                                                struct cr_log *log, struct cr_state_db *db)
 {
     struct cr_index_builder *b = calloc(1, sizeof *b);
     if (b == NULL) return NULL;
     b->index = index;
     b->log = log;
+    b->cursor.history = index->history = history;
+    settle_floor(b);
     index->executed = true;
     if (cr_state_reader_open(db, &b->reader) == CR_OK &&
         cr_thread_start(&index->thread, "cr-index", work, b))

@@ -8,6 +8,8 @@
 #include "store/index/index.h"
 #include "store/rows/rows.h"
 
+#define CR_INDEX_NO_FLOOR UINT64_MAX
+
 struct cr_index {
     struct cr_index_options options;
     struct cr_hash genesis_id;
@@ -17,6 +19,8 @@ struct cr_index {
     struct cr_rows *rows;    /* NULL: they could not be opened again */
     uint64_t newest;         /* the last commit that was added */
     uint64_t complete_from;  /* cr_index_complete_from */
+    uint64_t floor; /* cr_index_floor; CR_INDEX_NO_FLOOR: an older version has written the rows */
+    struct cr_history *history; /* NULL: no builder runs */
     uint32_t searches;
     bool damaged;         /* a search has found damage */
     bool executed;        /* for the builder: there may be new commits */
@@ -36,6 +40,10 @@ CR_MUST_CHECK bool cr_index_put_commit(struct cr_index *index, uint64_t commit);
 /* After an error: begins again with what is on the disk, or with nothing if that is damaged. Waits
  * for all searches. */
 CR_MUST_CHECK enum cr_err cr_index_reopen(struct cr_index *index, struct cr_store_failure *failure);
+
+/* Whether the history has gained commits that the rows do not have, and gains no more for now. With
+ * the lock, or from the builder. */
+bool cr_index_is_outgrown(const struct cr_index *index);
 
 /* Marks the rows as damaged, so that they are rebuilt. */
 void cr_index_condemn(struct cr_index *index);

@@ -8,7 +8,7 @@
 #include "store/index/index_internal.h"
 
 enum table {
-    ROWS_EXTENT = 1, /* one row: the last commit that was added */
+    ROWS_EXTENT = 1, /* two rows: the last commit that was added; the floor */
     ROWS_RECORDS,    /* by key and commit */
     ROWS_OWNERS,     /* by owner, key and commit */
     ROWS_ACCOUNTS,   /* by account, commit and position */

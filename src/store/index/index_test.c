@@ -407,11 +407,17 @@ static void a_failing_disk_stops_only_the_index(void **state)
     cr_index_condemn(watched);
     struct cr_log *log;
     assert_int_equal(cr_log_open(path_of("log").text, &genesis, 0, &log, &failure), CR_OK);
-    struct cr_index_builder *builder = cr_index_builder_start(watched, log, db);
+    static const struct cr_genesis chain;
+    const struct cr_history_options kept = {&cr_files_system, 1 << 20, 1 << 20};
+    struct cr_history *history;
+    assert_int_equal(
+        cr_history_open(path_of("history").text, &chain, &kept, log, &history, &failure), CR_OK);
+    struct cr_index_builder *builder = cr_index_builder_start(watched, history, log, db);
     for (uint32_t i = 0; removals == 0 && i < 10000; i++)
         usleep(1000);
     usleep(50 * 1000);
     cr_index_builder_stop(builder);
+    cr_history_close(history);
     cr_log_close(log);
     assert_int_equal(removals, 1);
     assert_int_equal(removals_with_lock, 0);

@@ -86,6 +86,7 @@ static enum cr_err open_state(const char *path, const struct cr_hash *genesis_id
                                              .file_bytes = 2 * CR_BATCH_RECORD_BYTES_MAX,
                                              .rows_bytes = ROWS_BYTES,
                                              .saved_bytes = SAVED_BYTES,
+                                             .sets_aside = true,
                                              .secret = cr_world.trace};
     return cr_state_db_open_with(path, genesis_id, &options, out, head, rebuilt, failure);
 }

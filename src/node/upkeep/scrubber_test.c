@@ -134,6 +134,10 @@ static void a_damaged_entry_condemns_the_state(void **state)
     assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
     writer->put(writer->context, &refs[FIRST].digest, value, sizeof value);
     assert_int_equal(cr_state_db_end(db, &(struct cr_ledger_head){.index = 2}, &failure), CR_OK);
+    const struct cr_tree_view now = cr_tree_now(db->tree);
+    const uint64_t place = cr_tree_find(&now, &refs[FIRST].digest, NULL);
+    assert_int_equal(cr_batch_files_read_disk(db->files, place, record), CR_OK); /* O_DIRECT */
+    assert_int_equal(scrub(), 0);
     change_bytes(path_of("state/00000001.dat").text, value, sizeof value);
     scrub_until(is_condemned);
     assert_false(is_log_damaged());

@@ -186,6 +186,16 @@ static void a_damaged_state_stays_until_it_is_replaced(void **state)
     cr_state_db_close(db);
 }
 
+/* As with an old copy of the log. */
+static void undone_commits_stay_aside(void **state)
+{
+    (void)state;
+    assert_int_equal(open_db("state"), CR_OK);
+    assert_int_equal(cr_state_db_go_back(db, LAST - 1, &head, &failure), CR_OK);
+    cr_state_db_close(db);
+    expect_whole("state/aside", LAST);
+}
+
 /* The disk is full at each call of going away and coming back, and then the power fails. */
 static void an_interrupted_exchange_loses_nothing(void **state)
 {
@@ -279,6 +289,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STATE_TEST(obstacles_are_no_damage),
         STATE_TEST(a_damaged_state_stays_until_it_is_replaced),
+        STATE_TEST(undone_commits_stay_aside),
         STATE_TEST(an_interrupted_exchange_loses_nothing),
         STATE_TEST(a_full_tree_is_no_damage),
         STATE_TEST(an_entry_is_repaired_from_the_page_cache),

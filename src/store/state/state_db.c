@@ -257,7 +257,9 @@ enum cr_err cr_state_db_go_back(struct cr_state_db *db, uint64_t commit,
     CR_ASSERT(!db->executing && db->readers == 0);
     close_parts(db);
     const bool condemned = atomic_load_explicit(&db->condemned, memory_order_relaxed);
-    enum cr_err err = commit == 0 || condemned ? CR_ERR_CORRUPT : open_parts(db, commit, failure);
+    enum cr_err err = cr_aside_make(db, NULL, failure);
+    if (err == CR_OK)
+        err = commit == 0 || condemned ? CR_ERR_CORRUPT : open_parts(db, commit, failure);
     if (err == CR_ERR_CORRUPT) err = fall_back(db, commit, failure);
     if (err != CR_OK) close_parts(db);
     *head = db->head;

@@ -12,6 +12,6 @@ foreach(source ${sources})
     target_link_options(creto-sim-nodes PRIVATE ${symbols})
 endforeach()
 if(NOT CR_SANITIZE) # sanitizers cannot follow the stacks of coroutines
-    cr_test(sim.nodes COMMAND creto-sim-nodes --count 4 TIMEOUT 600)
+    cr_test(sim.nodes COMMAND creto-sim-nodes --count 4 --steps 5 TIMEOUT 600)
     cr_test(sim.nodes_twice COMMAND creto-sim-nodes --seed 100 --steps 2 --twice TIMEOUT 300)
 endif()

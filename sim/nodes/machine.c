@@ -10,9 +10,9 @@
 #include "kernel.h"
 #include "keys.h"
 #include "naive.h"
-#include "node/crash.h"
 #include "node/node.h"
 #include "os/log_lines.h"
+#include "store/history/history.h"
 #include "store/keys/guard_internal.h"
 #include "store/log/log_internal.h"
 #include "store/state/state_internal.h"
@@ -35,7 +35,7 @@ static void make_genesis(void)
     struct cr_config_failure failure;
     snprintf(genesis.chain, sizeof genesis.chain, "simulation");
     genesis.id = cr_hash_of(&cr_world.seed, sizeof cr_world.seed);
-    genesis.protocol = CR_PROTOCOL_2;
+    genesis.protocol = cr_world_is_upgraded() ? CR_PROTOCOL_1 : CR_PROTOCOL_2;
     genesis.timestamp_ms = CR_WORLD_EPOCH_MS + cr_world.now_us / CR_MS;
     genesis.params = (struct cr_params){.gc_depth = 16,
                                         .round_delay_us = 40 * CR_MS,
@@ -45,7 +45,8 @@ static void make_genesis(void)
                                         .tx_ttl_max = 1024,
                                         .epoch_rounds = 10 + cr_draw(20),
                                         .payload_bytes_max = SEGMENT_BYTES / 2};
-    CR_ASSERT(cr_genesis_set(&genesis, "absent_epochs", 0, &failure) == CR_OK);
+    if (!cr_world_is_upgraded())
+        CR_ASSERT(cr_genesis_set(&genesis, "absent_epochs", 0, &failure) == CR_OK);
     for (uint32_t i = 0; i < CR_MACHINES; i++) {
         struct cr_genesis_validator *validator = &genesis.validators[genesis.validators_count++];
         snprintf(validator->name, sizeof validator->name, "node%u", i);
@@ -54,7 +55,9 @@ static void make_genesis(void)
         validator->consensus_key = cr_stub_key(CR_ROLE_CONSENSUS, i).public;
         validator->transport_key = cr_stub_key(CR_ROLE_TRANSPORT, i).public;
     }
-    for (uint32_t i = 0; i < CR_NAIVE_ACCOUNTS; i++) {
+    /* With idle accounts, a state sync takes several requests. */
+    const uint32_t accounts = CR_NAIVE_ACCOUNTS + cr_draw(2) * 200;
+    for (uint32_t i = 0; i < accounts; i++) {
         genesis.accounts[genesis.accounts_count++] =
             (struct cr_genesis_account){cr_stub_key(CR_ROLE_CLIENT, i).public, CR_NAIVE_BALANCE};
     }
@@ -92,6 +95,18 @@ static enum cr_err open_state(const char *path, const struct cr_hash *genesis_id
 }
 CR_REPLACE(cr_state_db_open, open_state);
 
+/* Each start has another size of pieces, so that those of different nodes overlap. */
+CR_ORIGINAL(cr_history_open, cr_original_history_open);
+static enum cr_err open_history(const char *path, const struct cr_genesis *chain,
+                                const struct cr_history_options *options, struct cr_log *log,
+                                struct cr_history **out, struct cr_store_failure *failure)
+{
+    struct cr_history_options small = *options;
+    small.piece_bytes = 4096u << cr_draw(6);
+    return cr_original_history_open(path, chain, &small, log, out, failure);
+}
+CR_REPLACE(cr_history_open, open_history);
+
 /* All rows, also those of the index. */
 CR_ORIGINAL(cr_rows_open, cr_original_rows_open);
 static enum cr_err open_rows(const char *path, const struct cr_hash *genesis_id,
@@ -99,7 +114,7 @@ static enum cr_err open_rows(const char *path, const struct cr_hash *genesis_id,
                              struct cr_store_failure *failure)
 {
     struct cr_rows_options small = *options;
-    small.memory_bytes = ROWS_BYTES;
+    small.memory_bytes = ROWS_BYTES >> cr_draw(3);
     return cr_original_rows_open(path, genesis_id, &small, out, failure);
 }
 CR_REPLACE(cr_rows_open, open_rows);
@@ -134,6 +149,11 @@ bool cr_log_lines_put(const char *line, size_t count)
     cr_world_note(machine->number, "%s", text);
     cr_world.counts.prunings += strstr(text, "event=pruned ") != NULL;
     cr_world.counts.state_syncs += strstr(text, "event=state-synced ") != NULL;
+    cr_world.counts.backfills += strstr(text, "event=history-fetched ") != NULL;
+    if (strstr(text, "event=forged-")) {
+        cr_world.counts.liars_named++;
+        if (!strstr(text, genesis.validators[CR_LIAR].name)) cr_world_fail("ACCUSED: %s", text);
+    }
     if (strstr(text, "event=failed ")) memcpy(machine->failure, text, sizeof text);
     if (strstr(text, "event=equivocation")) cr_world_fail("SIGNED TWICE: %s", text);
     return true;
@@ -225,6 +245,7 @@ static void configure_node(struct cr_machine *machine)
     config->snapshot_seconds = 1;
     config->recorder_bytes = 0;
     config->workers = 1;
+    config->accept_protocol = CR_PROTOCOL_2;
     config->api_connections_max = 16;
     config->mempool_txs = config->mempool_txs_per_account = 64;
     config->core_dumps = true;

@@ -37,11 +37,11 @@ struct cr_net {
 static struct cr_net *nets[CR_MACHINES];
 static uint64_t connections[CR_MACHINES][CR_MACHINES], connections_total; /* numbers; 0: down */
 static uint64_t isolated_until_us[CR_MACHINES];
-static enum cr_provider providers[CR_MACHINES];
+static enum cr_provider liar_provider;
 
-void cr_network_set_provider(uint32_t machine, enum cr_provider provider)
+void cr_network_set_provider(enum cr_provider provider)
 {
-    providers[machine] = provider;
+    liar_provider = provider;
 }
 
 void cr_network_isolate(uint32_t machine, uint64_t for_us)
@@ -93,7 +93,10 @@ static bool falsify_answer(enum cr_provider provider, struct frame *frame)
     if (provider == CR_PROVIDER_HONEST || frame->bytes[0] != CR_STATE_ANSWER ||
         frame->count == CR_STATE_HEAD_BYTES || cr_draw(2) == 0)
         return true;
-    const size_t at = CR_STATE_HEAD_BYTES + cr_draw(frame->count - CR_STATE_HEAD_BYTES);
+    /* Signatures and keys have most of the bytes, so prefer both ends. */
+    const size_t body = frame->count - CR_STATE_HEAD_BYTES,
+                 distance = cr_draw(cr_min(body, 16u << cr_draw(14)));
+    const size_t at = CR_STATE_HEAD_BYTES + (cr_draw(2) == 0 ? distance : body - 1 - distance);
     cr_world.counts.lies++;
     if (provider == CR_PROVIDER_FLIPS) frame->bytes[at] ^= (uint8_t)(1u << cr_draw(8));
     if (provider == CR_PROVIDER_CUTS) frame->count = at;
@@ -114,7 +117,7 @@ enum cr_err cr_net_send(struct cr_net *net, uint32_t peer, enum cr_net_class cla
     frame->due_us = ((cr_world.now_us + cr_draw(DELAY_US_MAX)) / CR_MS + 1) * CR_MS;
     frame->count = block->bytes_count;
     memcpy(frame->bytes, block->bytes, frame->count);
-    if (!falsify_answer(providers[self], frame)) {
+    if (self == CR_LIAR && !falsify_answer(liar_provider, frame)) {
         free(frame);
         return CR_OK;
     }

@@ -5,7 +5,7 @@
 
 #include "threads.h"
 
-/* What becomes of a node's answers to requests for snapshots and history. */
+/* What becomes of the answers of CR_LIAR to requests for snapshots and history. */
 enum cr_provider {
     CR_PROVIDER_HONEST = 0,
     CR_PROVIDER_FLIPS,   /* one bit is wrong */
@@ -15,7 +15,7 @@ enum cr_provider {
     CR_PROVIDERS,
 };
 
-void cr_network_set_provider(uint32_t machine, enum cr_provider provider);
+void cr_network_set_provider(enum cr_provider provider);
 void cr_network_isolate(uint32_t machine, uint64_t for_us);
 
 #endif

@@ -14,10 +14,11 @@
 
 #define HEAL_US (120 * CR_SECOND)
 
-enum { ARCHIVES = 2, READERS = 2, FAULTS_PER_STEP_MAX = 5, PATH_BYTES = 128 };
+enum { READERS = 2, FAULTS_PER_STEP_MAX = 5, PATH_BYTES = 128 };
 
 static struct cr_memory_disk *copies[CR_MACHINES]; /* of an earlier step; NULL: none */
 static uint32_t victim;
+static uint32_t limited = CR_MACHINES;   /* the node that has storage.keep_bytes, if any */
 static char damaged_segment[PATH_BYTES]; /* the last one in the log of the victim; "": none */
 
 /* ---- flipped bits ---- */
@@ -57,8 +58,8 @@ static bool choose_file(void *argument, const char *name)
 
 static void flip_bit(struct cr_machine *machine)
 {
-    static const char *const places[] = {"data", "data/log", "data/state", "data/index",
-                                         "data/epochs"};
+    static const char *const places[] = {"data",        "data/log",     "data/state",  "data/index",
+                                         "data/epochs", "data/history", "data/history"};
     struct file_choice choice = {.io = cr_memory_disk_files(machine->disk), .folder = ""};
     (void)choose_file(&choice, places[cr_draw(CR_COUNT_OF(places))]);
     if (choice.seen == 0) return;
@@ -147,7 +148,7 @@ static void cause_fault(struct cr_machine *machine)
         cr_memory_disk_free(copies[machine->number]);
         copies[machine->number] = cr_memory_disk_copy(machine->disk);
         break;
-    default: machine->calls_left = 1 + cr_draw(200);
+    default: machine->calls_left = 1 + cr_draw(1 + cr_draw(400));
     }
 }
 
@@ -180,13 +181,34 @@ static void wait_until_ready(void)
     json_decref(reply.json);
 }
 
+static void audit_node(uint32_t machine)
+{
+    if (machine != limited) cr_readers_audit(machine, cr_world.now_us + HEAL_US);
+}
+
+/* Sets a limit at one node, or lifts it. One honest provider is enough, but history of protocol 1
+ * needs two. */
+static void change_retention(void)
+{
+    static const char *const limits[] = {"0", "100KiB", "1MiB"};
+    const bool lifts = limited < CR_MACHINES;
+    if (!lifts) limited = cr_world_is_upgraded() ? CR_LIAR : cr_draw(CR_MACHINES);
+    struct cr_machine *machine = cr_machine(limited);
+    cr_machine_set(machine, "storage.keep_bytes",
+                   lifts ? "1TiB" : limits[cr_draw(CR_COUNT_OF(limits))]);
+    if (machine->process) cr_kernel_terminate(machine->process);
+    if (lifts) limited = CR_MACHINES;
+}
+
 static void run_step(void)
 {
-    if (!has_damaged_log()) victim = ARCHIVES + cr_draw(CR_MACHINES - ARCHIVES);
-    const uint32_t liar = (victim + 1 + cr_draw(CR_MACHINES - 1)) % CR_MACHINES;
+    if (!has_damaged_log()) victim = cr_draw(CR_MACHINES);
+
     const enum cr_provider provider = (enum cr_provider)cr_draw(CR_PROVIDERS);
-    cr_world_note(liar, "--- provider of kind %d", (int)provider);
-    cr_network_set_provider(liar, provider);
+    cr_world_note(CR_LIAR, "--- provider of kind %d", (int)provider);
+    cr_network_set_provider(provider);
+    const uint32_t was_limited = limited;
+    if (cr_draw(4) == 0) change_retention();
     cause_loss(cr_machine(victim));
     for (uint32_t left = cr_draw(FAULTS_PER_STEP_MAX + 1); left > 0; left--) {
         cause_fault(cr_machine(cr_draw(2) == 0 ? victim : cr_draw(CR_MACHINES)));
@@ -195,16 +217,15 @@ static void run_step(void)
     for (uint32_t i = 0; i < CR_MACHINES; i++)
         end_faults(cr_machine(i));
     wait_until_ready();
-    cr_network_set_provider(liar, CR_PROVIDER_HONEST);
+    audit_node(victim);
+    if (was_limited < CR_MACHINES) audit_node(was_limited);
 }
 
 void cr_operator_run(uint32_t steps)
 {
     const struct cr_hash genesis_id = cr_machines_start();
-    for (uint32_t i = 0; i < ARCHIVES; i++)
-        cr_machine_set(cr_machine(i), "storage.archive", "true");
-    for (uint32_t i = ARCHIVES; i < CR_MACHINES; i++)
-        cr_machine_set(cr_machine(i), "storage.keep_bytes", "0");
+    for (uint32_t i = 0; i < CR_MACHINES; i++)
+        cr_machine_set(cr_machine(i), "storage.log_bytes", cr_draw(8) == 0 ? "1GiB" : "0");
     cr_payers_start(&genesis_id);
     for (uint32_t i = 0; i < READERS; i++)
         (void)cr_threads_start(NULL, cr_readers_run, NULL);
@@ -213,5 +234,7 @@ void cr_operator_run(uint32_t steps)
     for (uint32_t i = 0; i < steps; i++)
         run_step();
     cr_payers_stop(cr_world.now_us + HEAL_US);
-    cr_readers_audit(0, cr_world.now_us + HEAL_US);
+    if (limited < CR_MACHINES) change_retention();
+    for (uint32_t i = 0; i < CR_MACHINES; i++)
+        audit_node(i);
 }

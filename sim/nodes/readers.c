@@ -123,6 +123,7 @@ static bool read_commits(struct cr_reply *reply, uint32_t page)
     for (uint64_t i = 0; i < COMMITS_PER_READ; i++) {
         const json_t *item = json_array_get(items, i);
         if (!item && from + i > reply->executed) break;
+        if (!item && from + i == cr_member_number(reply->json, "next")) return false;
         is_whole &= compare_members(reply, item, cr_naive_commit(from + i));
     }
     return is_whole;
@@ -283,21 +284,26 @@ void *cr_readers_run(void *unused)
     return unused;
 }
 
+static void read_until_complete(struct cr_reply *reply, const struct kind *kind, uint32_t subject,
+                                uint64_t until_us)
+{
+    while (!kind->read(reply, subject)) {
+        if (cr_world.now_us >= until_us) {
+            cr_world_fail("LOST: node%u has no complete answer to %s: %u %.900s", reply->machine,
+                          reply->target, reply->status, text_of(reply->json));
+        }
+        cr_threads_sleep(100 * CR_MS);
+    }
+    cr_world.counts.whole_reads++;
+}
+
 void cr_readers_audit(uint32_t machine, uint64_t until_us)
 {
     struct cr_reply reply = {.machine = machine};
     for (uint32_t i = 0; i < AUDITED_KINDS; i++) {
         const struct kind kind = kind_of(i);
-        for (uint32_t subject = 0; subject < kind.subjects; subject++) {
-            while (!kind.read(&reply, subject)) {
-                if (cr_world.now_us >= until_us) {
-                    cr_world_fail("LOST: node%u has no complete answer to %s: %u %.900s", machine,
-                                  reply.target, reply.status, text_of(reply.json));
-                }
-                cr_threads_sleep(100 * CR_MS);
-            }
-            cr_world.counts.whole_reads++;
-        }
+        for (uint32_t subject = 0; subject < kind.subjects; subject++)
+            read_until_complete(&reply, &kind, subject, until_us);
     }
     json_decref(reply.json);
 }

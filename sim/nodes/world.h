@@ -9,7 +9,7 @@
 
 #include "base/prng.h"
 
-enum { CR_MACHINES = 4 };
+enum { CR_MACHINES = 4, CR_LIAR = 1 };
 
 #define CR_MS             UINT64_C(1000)
 #define CR_SECOND         (1000 * CR_MS)
@@ -24,13 +24,11 @@ enum { CR_MACHINES = 4 };
 #define CR_ORIGINAL(symbol, name) extern __typeof__(symbol)(name) __asm__("__real_" #symbol)
 
 /* What a run has reached. */
+/* clang-format off */
 #define CR_WORLD_COUNTS(X) \
-    X(commits)             \
-    X(payments)            \
-    X(expired)             \
-    X(lost_answers)        \
-    X(whole_reads)         \
-    X(partial_reads) X(crashes) X(lost_disks) X(flips) X(prunings) X(state_syncs) X(lies)
+    X(commits) X(payments) X(expired) X(lost_answers) X(whole_reads) X(partial_reads) X(crashes) \
+    X(lost_disks) X(flips) X(prunings) X(state_syncs) X(backfills) X(lies) X(liars_named)
+/* clang-format on */
 #define CR_WORLD_COUNT_FIELD(name) uint64_t name;
 struct cr_world_counts {
     CR_WORLD_COUNTS(CR_WORLD_COUNT_FIELD)
@@ -44,6 +42,12 @@ struct cr_world {
     struct cr_world_counts counts;
 };
 extern struct cr_world cr_world;
+
+/* Whether the chain begins with protocol 1, and changes to 2. */
+static inline bool cr_world_is_upgraded(void)
+{
+    return cr_world.seed % 4 == 0;
+}
 
 static inline uint32_t cr_draw(uint64_t bound)
 {

@@ -5,7 +5,7 @@
 # Without what depends on the moment, or on the log of a node.
 def agreed:
     del(.detail) | if .records then del(.commit_index)
-    elif .commits then del(.next, .commits[].leaders, .commits[].state_root)
+    elif .commits then del(.next, .commits[].leaders, .commits[].leader_round, .commits[].state_root)
     elif .status == 404 then del(.outcome) else . end;
 
 def is_part_of($whole; $first):

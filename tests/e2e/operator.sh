@@ -60,7 +60,6 @@ configure() { # configure NODE SECTION KEY [VALUE]
 back_up() { works "$creto" backup new "$home/backup$1" --home "$home/node$1"; }
 lose_disk() { # docs/guides/incidents.md, Lost disk; docs/guides/keys.md, for the keys of its peers
     localnet kill "$1" && rm -r "$home/node$1/data" "$home/node$1/keys/guard" && write_some 0 || return
-    limited[$1]=1
     [ $rotated = 1 ] || return 0
     rm -f "$home/epochs.json"
     works "$creto" epoch show --proof --out "$home/epochs.json" --api "$(url 0)" &&
@@ -90,11 +89,12 @@ rotate_keys() {
     works "$creto" validator rotate --home "$home/node$1" && wait_until 60 test ! -e "$home/node$1/keys/next" &&
         wait_until 60 is_certified $(($(field "$1" .epoch) + 1)) && wait_until 60 all_ready
 }
-change_retention() {
-    local keys=(keep_bytes keep_days)
+change_retention() { # node 3 gets a limit or loses it; two other nodes must confirm history of protocol 1
+    local key keys=(log_bytes log_days keep_bytes keep_days)
+    for key in "${keys[@]}"; do configure "$1" storage "$key"; done
     draw 2
-    configure "$1" storage "${keys[drawn]}" 0
-    limited[$1]=1
+    [ "$1" != 3 ] || limited[3]=$((1 - limited[3]))
+    configure "$1" storage "${keys[drawn + 2 * limited[$1]]}" 0
     start "$1"
 }
 

@@ -136,17 +136,32 @@ static bool is_signed_later(struct cr_epoch_chain *chain, const struct cr_epoch_
                   stake, chain->epoch, chain->committee.quorum);
 }
 
-bool cr_epoch_chain_add(struct cr_epoch_chain *chain, const struct cr_epoch_proof *proof)
+static bool may_follow(struct cr_epoch_chain *chain, const struct cr_epoch_proof *proof)
 {
     const struct cr_epoch *epoch = &proof->cert.epoch;
-    struct cr_committee next;
+    if (chain->epoch < cr_era_start(epoch->number)) {
+        const uint64_t trusted = chain->trusted.number;
+        return chain->takes_any_recovery ||
+               (cr_era_start(trusted) <= epoch->number && epoch->number <= trusted) ||
+               refuse(chain,
+                      "it follows a recovery, which the genesis cannot prove; ask the "
+                      "members for its origin, and give --trusted %" PRIu64 ":ORIGIN",
+                      epoch->number);
+    }
     const bool skips = epoch->number > chain->epoch + 1 && proof->protocol >= CR_PROTOCOL_2;
     if (epoch->number != chain->epoch + 1 && !skips) {
         return refuse(chain,
                       "it is of epoch %" PRIu64 ", and the next one to be proved is %" PRIu64,
                       epoch->number, chain->epoch + 1);
     }
-    if (!(skips ? is_signed_later : is_signed)(chain, &proof->cert)) return false;
+    return (skips ? is_signed_later : is_signed)(chain, &proof->cert);
+}
+
+bool cr_epoch_chain_add(struct cr_epoch_chain *chain, const struct cr_epoch_proof *proof)
+{
+    const struct cr_epoch *epoch = &proof->cert.epoch;
+    struct cr_committee next;
+    if (!may_follow(chain, proof)) return false;
     if (!table_fits(chain, proof)) return false;
     const struct cr_hash origin = cr_epoch_origin(&chain->genesis->id, epoch);
     if (cr_committee_init(&next, &origin, epoch->number, proof->stake, proof->count) != CR_OK)

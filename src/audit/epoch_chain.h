@@ -36,6 +36,9 @@ struct cr_epoch_chain {
     /* Trusted checkpoint, zeros after cr_epoch_chain_begin. It protects against long-range attacks:
      * former validators can sign another history, but not with this origin. */
     struct cr_trusted_epoch trusted;
+    /* A recovery counts only on the way to the trusted checkpoint, which the caller must see
+     * reached; or with this, where the result only names peers whose answers are verified. */
+    bool takes_any_recovery;
     struct cr_genesis_validator validators[CR_VALIDATORS_MAX];
     struct cr_genesis_validator scratch[CR_VALIDATORS_MAX];
     char text[200]; /* why a certificate was refused */

@@ -237,7 +237,7 @@ static void votes_count_by_the_keys_of_the_proven_epoch(void **state)
     assert_false(add_rotated(3, "012-"));
     assert_false(add_rotated(9, "012-"));
     assert_true(add_rotated(3, "042-"));
-    assert_true(add_rotated(INT32_MAX, "042-"));
+    assert_true(add_rotated(CR_ERA_EPOCHS - 1, "042-"));
     assert_false(add_rotated(9, "042-"));
     prove_up_to(1);
     assert_true(add_rotated(9, "0423"));

@@ -13,6 +13,7 @@ cr_layer(cli
         localnet/localnet.c localnet/localnet_find.c localnet/localnet_make.c localnet/process.c
         query/history.c query/operations.c query/protocol.c query/query.c query/rewards.c query/status.c
         query/transaction.c
+        recover/losses.c recover/recover.c
         setup/backup.c setup/backup_manifest.c setup/config.c setup/genesis.c setup/genesis_accounts.c
         setup/genesis_quotas.c setup/guard.c setup/init.c setup/keys.c
         tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c tx/tx.c tx/tx_pending.c

@@ -74,9 +74,10 @@ static uint32_t payload_bytes_max(const struct cr_committee *committee)
 enum cr_verdict cr_header_judge(const struct cr_committee *committee,
                                 const struct cr_header *header)
 {
-    /* Nodes change epochs at different moments, so an adjacent epoch is not a fault. */
+    /* Nodes change epochs and eras at different moments, so an adjacent one is not a fault. */
     if (header->epoch + 1 == committee->epoch) return CR_VERDICT_OLD;
     if (header->epoch == committee->epoch + 1) return CR_VERDICT_FAR;
+    if (cr_era_start(header->epoch) != cr_era_start(committee->epoch)) return CR_VERDICT_OLD;
     if (header->epoch != committee->epoch) return CR_VERDICT_EPOCH;
     if (header->author >= committee->validators_count) return CR_VERDICT_AUTHOR;
     if (committee->stake[header->author] == 0) return CR_VERDICT_AUTHOR;

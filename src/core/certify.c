@@ -205,6 +205,8 @@ enum cr_err cr_certify_begin(struct cr_certify *c, const struct cr_epoch *epoch,
     c->self = self;
     c->show_us = c->ask_us = 0;
     c->others = (struct cr_authors){0};
+    if (c->stats.certified < cr_era_start(c->epoch))
+        c->stats.certified = cr_era_start(c->epoch) - 1;
     if (epoch->number == FIRST_EPOCH) return CR_OK;
     const uint32_t seats = c->host.stakes(c->host.context, epoch->number - 1, before);
     CR_ASSERT(seats <= c->seats_max);
@@ -394,6 +396,10 @@ static enum cr_certify_verdict on_cert(struct cr_certify *c, uint32_t peer,
 enum cr_certify_verdict cr_certify_receive(struct cr_certify *c, uint32_t peer,
                                            const struct cr_message *message)
 {
+    /* The abandoned branch has valid votes on epochs before a recovery. */
+    const struct cr_epoch_cert *cert = &message->epoch_cert;
+    if (cert->votes_count > 0 && cert->epoch.number < cr_era_start(c->epoch))
+        return CR_CERTIFY_FINE;
     return message->type == CR_MESSAGE_EPOCH_VOTE ? on_vote(c, peer, &message->epoch_cert)
                                                   : on_cert(c, peer, &message->epoch_cert);
 }

@@ -737,9 +737,23 @@ static void requests_are_limited(void **state)
     assert_int_equal(stats.refused[CR_CERTIFY_TOO_MANY], 3 * (1000 - 16));
 }
 
+/* Six nodes certify an epoch that node 0 has left out by a recovery. */
+static void an_abandoned_branch_halts_nobody(void **state)
+{
+    (void)state;
+    enter(0, CR_ERA_EPOCHS, 0);
+    for (uint32_t i = 1; i < NODES; i++)
+        enter(i, 2, 1);
+    run(&everybody, 12);
+    assert_true(has(&nodes[1], 2) && !has(&nodes[0], 2));
+    expect_halts(no_halts);
+    assert_int_equal(cr_certify_stats(nodes[0].certify).certified, CR_ERA_EPOCHS - 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(an_abandoned_branch_halts_nobody, begin, end),
         cmocka_unit_test_setup_teardown(every_node_gets_all_certificates, begin, end),
         cmocka_unit_test_setup_teardown(f_faulty_votes_halt_no_node, begin, end),
         cmocka_unit_test_setup_teardown(forks_in_different_epochs_are_detected, begin, end),

@@ -320,7 +320,7 @@ struct cr_probe_stats {
     enum cr_memory memory;      /* for the START of the next epoch's core in this process */
     bool open;                  /* waits for answers of peers */
     bool lost;                  /* the guard was lost: answers must say which rounds are free */
-    bool hopeless;              /* open, and too many peers have lost their guards as well */
+    bool hopeless;              /* open, and too many peers have lost their guards or logs */
     bool listening;             /* signs when a leader above `bound` is committed */
     uint32_t bound;             /* this key has signed nothing above this round; 0: not known */
     uint64_t listen_us;         /* not used any more: 0 */

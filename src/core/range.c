@@ -55,7 +55,7 @@ static bool check_record(struct check *check, const uint8_t *bytes, uint32_t byt
                          struct cr_claim *claim)
 {
     struct cr_commit_view record;
-    if (cr_commit_open(bytes, bytes_count, &record) != CR_OK) return false;
+    if (cr_commit_open(bytes, bytes_count, &record) != CR_OK || record.head.recovery) return false;
     const struct cr_commit *head = &record.head;
     if (head->index != claim->from + claim->count) return false;
     if (claim->count == 0) {

@@ -258,7 +258,8 @@ void cr_signing_recovery_stats(const struct cr_core *core, struct cr_probe_stats
      * have signed in the next one. */
     if (recovery->may_be_copy && core->proposed_total == 0) out->memory = CR_MEMORY_KEPT;
     if (out->listening) out->memory = CR_MEMORY_LOST;
-    if (!out->open || recovery->memory != CR_MEMORY_LOST) return;
+    if (!out->open) return;
+    if (recovery->memory != CR_MEMORY_LOST) cr_authors_add(&reachable, core->self);
     for (uint32_t p = 0; p < core->validators_count; p++) {
         if (p != core->self && !recovery->answers[p].recovering) cr_authors_add(&reachable, p);
     }

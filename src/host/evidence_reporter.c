@@ -191,7 +191,7 @@ static void look_back(struct cr_evidence_reporter *r)
     for (uint32_t done = 0; r->past > 0 && done < PAST_LOOKUPS; done += r->seats) {
         for (uint32_t seat = 0; seat < r->seats; seat++)
             look_up(r, seat, r->past);
-        r->past--;
+        r->past = r->past > cr_era_start(r->epoch) ? r->past - 1 : 0;
     }
 }
 

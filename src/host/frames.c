@@ -44,10 +44,20 @@ static void note_status(struct cr_host *host, uint32_t peer, const struct cr_sta
     struct cr_host_view *view = &host->view;
     cr_authors_remove(&view->ahead, peer);
     cr_authors_remove(&view->pruned, peer);
+    cr_authors_remove(&view->recovered, peer);
     if (!status || status->epoch <= view->epoch.number) return;
     cr_authors_add(&view->ahead, peer);
     if (status->oldest_commit > host->io.head(host->io.context)->index + 1)
         cr_authors_add(&view->pruned, peer);
+}
+
+/* A peer on the other side of a recovery neither contradicts this node nor has commits for it. */
+static bool note_other_era(struct cr_host *host, uint32_t peer, uint64_t epoch)
+{
+    if (cr_era_start(epoch) == cr_era_start(host->view.epoch.number)) return false;
+    note_status(host, peer, NULL);
+    if (epoch > host->view.epoch.number) cr_authors_add(&host->view.recovered, peer);
+    return true;
 }
 
 static void on_state_message(struct cr_host *host, uint32_t peer,
@@ -73,6 +83,7 @@ static void on_message(struct cr_host *host, uint32_t peer, const struct cr_mess
     struct cr_event event = {.peer = peer};
     switch (message->type) {
     case CR_MESSAGE_STATUS:
+        if (note_other_era(host, peer, message->status.epoch)) return;
         cr_certify_check_commit(host->view.certify, peer, message->status.commit_index,
                                 &message->status.commit_digest);
         note_status(host, peer, &message->status);

@@ -228,6 +228,7 @@ struct cr_host_view {
     /* Of these, by their last STATUS: those in a later epoch, and those that have pruned the commit
      * that this node needs next. */
     struct cr_authors ahead, pruned;
+    struct cr_authors recovered; /* those in a later era (docs/spec/recovery.md) */
     struct cr_vertex_memory memory;
     size_t core_bytes;
     uint32_t signed_round; /* of the newest vertex that this process has signed */
@@ -287,6 +288,9 @@ bool cr_host_awaits_trusted(const struct cr_host *host);
 size_t cr_host_recovery_bytes(void);
 CR_MUST_CHECK enum cr_err cr_host_recover(struct cr_host *host, struct cr_arena *arena,
                                           struct cr_host_failure *failure);
+/* The same without a core, for a node that does not start. */
+CR_MUST_CHECK enum cr_err cr_host_replay(struct cr_host *host, struct cr_arena *arena,
+                                         struct cr_host_failure *failure);
 /* Starts the core, which then sends and signs. False: there are no random numbers. */
 CR_MUST_CHECK bool cr_host_start(struct cr_host *host);
 

@@ -163,7 +163,7 @@ static bool add_commit(struct cr_range_server *server, uint64_t from, uint64_t i
                        struct answer *answer)
 {
     struct logged logged;
-    if (!read_commit(server, index, &logged)) return false;
+    if (!read_commit(server, index, &logged) || logged.commit.head.recovery) return false;
     const struct cr_commit *commit = &logged.commit.head;
     add_record(server, &logged.commit, answer);
     for (uint32_t i = skip; i < commit->vertices_count; i++) {

@@ -360,15 +360,27 @@ size_t cr_host_recovery_bytes(void)
     return arena.bytes_used;
 }
 
-enum cr_err cr_host_recover(struct cr_host *host, struct cr_arena *arena,
+static enum cr_err read_log(struct cr_host *host, struct cr_arena *arena, bool with_core,
                             struct cr_host_failure *failure)
 {
     struct cr_log_position begin;
     init_recovery(arena, host);
     enum cr_err err = find_begin(host, &begin, failure);
     if (err == CR_OK) err = roll_forward(host, begin, failure);
-    if (err == CR_OK && !host->recovery->ended) err = restore_core(host, failure);
+    if (err == CR_OK && with_core && !host->recovery->ended) err = restore_core(host, failure);
     host->recovery = NULL;
     host->log_record = NULL;
     return err;
+}
+
+enum cr_err cr_host_recover(struct cr_host *host, struct cr_arena *arena,
+                            struct cr_host_failure *failure)
+{
+    return read_log(host, arena, true, failure);
+}
+
+enum cr_err cr_host_replay(struct cr_host *host, struct cr_arena *arena,
+                           struct cr_host_failure *failure)
+{
+    return read_log(host, arena, false, failure);
 }

@@ -206,6 +206,8 @@ enum cr_proof_step cr_snapshot_proof_check(const struct cr_snapshot_checker *che
     const struct cr_hash origin = cr_epoch_origin(&checker->genesis_id, &cert.epoch);
     if (from->number < trusted->number && trusted->number <= cert.epoch.number) {
         if (!cr_hash_equal(&origin, &trusted->origin)) return CR_PROOF_UNTRUSTED;
+    } else if (from->number < cr_era_start(cert.epoch.number)) {
+        return CR_PROOF_UNTRUSTED; /* only the operator can accept a recovery */
     } else if (!is_signed(checker, from, &cert, &origin)) {
         return CR_PROOF_FORGED;
     }

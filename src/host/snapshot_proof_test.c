@@ -28,18 +28,17 @@ static bool verify(const struct cr_hash *origin, const struct cr_public_key *key
 static size_t get_cert(void *context, uint64_t epoch, uint8_t *out)
 {
     (void)context;
-    memcpy(out, certs[epoch].bytes, certs[epoch].count);
-    return certs[epoch].count;
+    memcpy(out, certs[epoch % CR_ERA_EPOCHS].bytes, certs[epoch % CR_ERA_EPOCHS].count);
+    return certs[epoch % CR_ERA_EPOCHS].count;
 }
 
-static void end_and_certify(struct world *world)
+static void certify(struct world *world)
 {
     uint8_t votes[MEMBERS][CR_EPOCH_VOTE_BYTES] = {0};
-    end_epochs(world, 1);
     const struct cr_epoch_cert cert = {world_head(world)->epoch, MEMBERS, votes[0]};
     const uint64_t epoch = cert.epoch.number;
     const struct cr_hash origin = cr_epoch_origin(&world->genesis.id, &cert.epoch);
-    struct cr_writer writer = cr_writer_of(certs[epoch].bytes, CERT_BYTES);
+    struct cr_writer writer = cr_writer_of(certs[epoch % CR_ERA_EPOCHS].bytes, CERT_BYTES);
     for (uint32_t seat = 0; seat < MEMBERS; seat++) {
         struct cr_genesis_validator voter;
         assert_true(
@@ -49,7 +48,7 @@ static void end_and_certify(struct world *world)
         memcpy(votes[seat] + 2, &signature, sizeof signature);
     }
     cr_epoch_cert_write(&writer, &cert);
-    certs[epoch].count = writer.position;
+    certs[epoch % CR_ERA_EPOCHS].count = writer.position;
 }
 
 /* The first `rotations` validators get new keys, one in every second epoch. Returns the steps from
@@ -66,7 +65,8 @@ static uint32_t count_steps(uint32_t rotations)
     for (uint32_t epoch = 1; epoch < EPOCHS; epoch++) {
         if (epoch % 2 == 1 && epoch / 2 < rotations)
             assert_int_equal(rotate(world, epoch / 2, 100 + epoch), CR_RESULT_OK);
-        end_and_certify(world);
+        end_epochs(world, 1);
+        certify(world);
     }
     proven.number = 1;
     proven.count = cr_validators_list(&world->genesis, &world->host.state, 1, proven.validators);
@@ -91,9 +91,35 @@ static void a_step_lasts_while_a_quorum_keeps_its_keys(void **state)
     assert_in_range(count_steps(4), 2, 4);
 }
 
+/* All members of the genesis have signed it. */
+static void a_recovery_counts_only_if_it_is_trusted(void **state)
+{
+    (void)state;
+    static struct cr_proven_epoch from = {.number = 1}, to;
+    static uint8_t frame[CR_FRAME_BYTES_MAX];
+    struct world *world = chain_start(chain_new(MEMBERS, 1, 0));
+    const struct cr_snapshot_prover prover = {&world->genesis, &world->host.state, NULL, get_cert};
+    struct cr_snapshot_checker checker = {.genesis_id = world->genesis.id, .verify = verify};
+    struct cr_writer out = cr_writer_of(frame, sizeof frame);
+    struct cr_ledger_head head;
+    from.count = cr_validators_list(&world->genesis, &world->host.state, 1, from.validators);
+    begin_era(world, 0);
+    certify(world);
+    assert_true(cr_snapshot_proof_write(&prover, world_head(world), 1, 0, &out));
+    struct cr_reader step = cr_reader_of(frame, out.position), again = step;
+    assert_int_equal(cr_snapshot_proof_check(&checker, &from, &step, &to, &head),
+                     CR_PROOF_UNTRUSTED);
+    checker.trusted = (struct cr_trusted_epoch){
+        CR_ERA_EPOCHS, cr_epoch_origin(&world->genesis.id, &world_head(world)->epoch)};
+    assert_int_equal(cr_snapshot_proof_check(&checker, &from, &again, &to, &head),
+                     CR_PROOF_COMPLETE);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_recovery_counts_only_if_it_is_trusted),
         cmocka_unit_test(a_step_lasts_while_a_quorum_keeps_its_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

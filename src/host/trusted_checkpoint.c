@@ -71,6 +71,7 @@ enum cr_err cr_host_check_trusted(struct cr_host *host, const struct cr_epoch *r
     const struct cr_trusted_epoch *trusted = &host->config.trusted;
     struct cr_epoch began;
     if (trusted->number == 0 || running->number < trusted->number) return CR_OK;
+    if (trusted->number < cr_era_start(running->number)) return CR_OK; /* it may be abandoned */
     /* In later epochs only a start compares: a running process has done so before. */
     if (running->number > trusted->number && !host->log_record) return CR_OK;
     const struct cr_trusted_epoch passed = cr_log_reader_floor(&host->io.log).trusted;

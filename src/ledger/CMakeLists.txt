@@ -3,7 +3,7 @@ cr_layer(ledger
     SOURCES accounts.c bulk.c check.c clock.c effects.c entry.c journal.c ledger.c named_entry.c ops.c
         protocol.c read.c result.c root.c rules.c signal.c state_memory.c state_proof.c subtree.c summary.c
         tlog.c tree.c tree_hash.c tree_memory.c tree_proof.c tree_readers.c tree_save.c trial.c validators.c
-        view.c
+        recovery.c view.c
         draft/account_rules.c draft/decisions.c draft/members.c draft/elections.c
         governance/account_keys.c governance/admission.c governance/allowance.c governance/approvals.c
         governance/decider.c governance/groups.c governance/key_rules.c governance/organisations.c
@@ -16,7 +16,7 @@ cr_layer(ledger
     TESTS bulk_test.c check_test.c conditions_test.c digest_test.c entry_test.c journal_test.c
         ledger_test.c ledger_time_test.c model_test.c offence_test.c ops_test.c protocol_test.c
         released_digests_test.c signal_test.c state_memory_test.c subtree_test.c summary_test.c tlog_test.c
-        tree_test.c trial_test.c validators_test.c
+        recovery_test.c tree_test.c trial_test.c validators_test.c
         draft/changeover_test.c draft/draft_digests_test.c
         governance/account_keys_test.c governance/admission_test.c governance/allowance_test.c
         governance/approvals_model_test.c

@@ -72,7 +72,8 @@ static void check_committee(const struct walk *walk, const struct cr_state_value
     struct cr_entry_committee committee;
     const enum cr_err err = cr_entry_decode_committee(value->bytes, value->count, &committee);
     CR_ASSERT(err == CR_OK);
-    CR_ASSERT(cr_validators_are_written(walk->genesis, committee.protocol));
+    CR_ASSERT(cr_validators_are_written(walk->genesis, committee.protocol) ||
+              cr_era_start(committee.epoch + 1) > 0);
     CR_ASSERT(committee.epoch <= walk->head->epoch.number + 1);
     CR_ASSERT(committee.count >= walk->genesis->validators_count);
 }

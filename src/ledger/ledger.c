@@ -13,6 +13,7 @@
 #include "ledger/governance/rule_cache.h"
 #include "ledger/ops.h"
 #include "ledger/protocol.h"
+#include "ledger/recovery.h"
 #include "ledger/root.h"
 #include "ledger/rules.h"
 #include "ledger/summary.h"
@@ -166,7 +167,7 @@ static void fix_committee(struct cr_ledger *ledger, uint64_t epoch, uint32_t pro
     struct cr_state_value value;
     struct cr_entry_committee committee;
     uint8_t bytes[CR_ENTRY_BYTES_MAX];
-    if (!cr_validators_are_written(ledger->genesis, protocol)) return;
+    if (!cr_validators_are_written(ledger->genesis, protocol) && cr_era_start(epoch) == 0) return;
     /* Fails only if the state backend has failed. */
     if (!cr_validators_stakes(ledger->genesis, state, epoch, &committee)) return;
     const struct cr_settings settings = cr_settings_running(ledger->genesis, state);
@@ -313,7 +314,7 @@ static void begin_epoch_again(struct cr_ledger *ledger)
     if (epoch->number == CR_GENESIS_EPOCH || epoch->index != ledger->head.index) return;
     /* After protocol 1 the signals cannot be counted again: the settings have moved on. */
     struct protocols protocols = {ledger->protocol, ledger->protocol};
-    if (ledger->protocol < CR_PROTOCOL_2)
+    if (ledger->protocol < CR_PROTOCOL_2 && !cr_epoch_is_recovery(epoch->number))
         protocols = find_protocols(ledger, epoch->number - 1, epoch->index);
     begin_epoch(ledger, epoch->number, protocols);
 }
@@ -585,6 +586,10 @@ static struct protocols close_epoch(struct cr_ledger *ledger, const struct cr_le
 {
     static const struct cr_epoch_counts no_counts;
     const uint64_t epoch = ledger->head.epoch.number;
+    if (commit->recovery) {
+        cr_recovery_execute(&ledger->context, &ledger->effects, commit->recovery);
+        return (struct protocols){ledger->protocol, ledger->protocol};
+    }
     const struct protocols protocols = find_protocols(ledger, epoch, commit->index);
     if (ledger->protocol >= CR_PROTOCOL_2)
         cr_rules_close_epoch(&ledger->context, commit->counts ? commit->counts : &no_counts);
@@ -633,7 +638,8 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
         open_checkpoint(ledger);
         if (!commit->later || leaves_protocol_1(protocols)) finish_checkpoint(ledger);
     }
-    if (commit->closing) begin_epoch(ledger, head->epoch.number + 1, protocols);
+    const uint64_t closed = commit->recovery ? commit->recovery->epoch : head->epoch.number;
+    if (commit->closing) begin_epoch(ledger, closed + 1, protocols);
 }
 
 void cr_ledger_check(const struct cr_ledger *ledger)

@@ -174,6 +174,7 @@ struct cr_ledger_commit {
     uint32_t payloads_count;
     const struct cr_ledger_payload *payloads; /* in linear order; NULL: use read_payload */
     const struct cr_epoch_counts *counts; /* of a closing commit of protocol 2; NULL: all zero */
+    const struct cr_commit *recovery;     /* its record, if it is a recovery commit; else NULL */
 };
 
 /* Progress of execution: all that the ledger must remember besides the state. */

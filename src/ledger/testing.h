@@ -55,10 +55,11 @@ struct world {
     uint32_t payload_bytes;
     uint32_t txs_count;
     uint8_t verdicts[WORLD_TXS_MAX];
-    bool closing;                  /* it ends the epoch */
-    struct cr_epoch_counts counts; /* for all closing commits */
-    uint64_t waited_ms;            /* the clock is so far ahead of the 10 ms that a commit takes */
-    uint64_t epoch_ms;             /* a closing commit waits until its epoch is so old */
+    bool closing;                     /* it ends the epoch */
+    const struct cr_commit *recovery; /* by this record */
+    struct cr_epoch_counts counts;    /* for all closing commits */
+    uint64_t waited_ms; /* the clock is so far ahead of the 10 ms that a commit takes */
+    uint64_t epoch_ms;  /* a closing commit waits until its epoch is so old */
     bool no_checkpoint;
     bool unchecked; /* commits skip cr_ledger_check, which reads the whole state */
     bool later;     /* for all commits: checkpoints are only opened */
@@ -434,7 +435,8 @@ static inline void world_commit_payloads(struct world *world, uint32_t payloads_
                                             .later = world->later,
                                             .payloads_count = payloads_count,
                                             .payloads = payloads,
-                                            .counts = &world->counts};
+                                            .counts = &world->counts,
+                                            .recovery = world->recovery};
     world->results_count = 0;
     world->ops_kept_count = 0;
     cr_ledger_execute(world->ledger, &commit);

@@ -287,6 +287,8 @@ static int run_phase(const struct cr_config *config, uint32_t before, enum cr_ph
     cr_verifier_cross_check(config->cross_check);
 
     int code = cr_node_open(node);
+    if (code == CR_EXIT_OK && !node->stopping && node->phase != CR_PHASE_STATE_SYNC)
+        code = cr_node_check_era(node);
     if (code == CR_EXIT_OK && node->phase == CR_PHASE_STATE_SYNC) {
         turn_until_stop(node, turn_without_core);
         code = node->exit_code;

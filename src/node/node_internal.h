@@ -90,6 +90,7 @@ struct cr_node_state_sync {
     struct cr_state_sync *sync;
     void *memory;
     struct cr_proven_epoch *own;
+    bool enters_era; /* no log leads there */
     uint64_t began_us, told_us;
     uint64_t ahead_us; /* with a core: when a peer was last in a later epoch */
     uint64_t
@@ -218,6 +219,8 @@ struct cr_node {
  * one sentence. CR_EXIT_OK with `stopping` set: a signal has ended the start, and the node is only
  * partly open. */
 CR_MUST_CHECK int cr_node_open(struct cr_node *node);
+/* The same without threads, sockets and core, also after a halt. */
+CR_MUST_CHECK int cr_node_open_stopped(struct cr_node *node, bool with_data);
 void cr_node_close(struct cr_node *node); /* also a node that is only partly open */
 /* stop.c: sets `stopping` if SIGTERM or SIGINT has arrived. Does not wait. */
 void cr_node_read_signals(struct cr_node *node);
@@ -326,6 +329,11 @@ void cr_node_compare_clocks(struct cr_node *node, const struct cr_core_stats *co
                             int64_t ahead_ms[CR_VALIDATORS_MAX], char *out, size_t out_bytes);
 /* backend.c */
 void cr_node_backend(struct cr_node *node, struct cr_api_backend *out);
+/* era.c: node.trusted_epoch, or the recovery that was applied here if that is later. */
+struct cr_trusted_epoch cr_node_checkpoint(struct cr_node *node);
+/* After the log is executed: a node that knows of a later recovery must not run its core. Returns
+ * an exit code, or ends the phase. */
+CR_MUST_CHECK int cr_node_check_era(struct cr_node *node);
 /* watch_space.c: watches the free space of the disk. */
 void cr_node_watch_space(struct cr_node *node);
 /* status.c */

@@ -366,6 +366,18 @@ int cr_node_open(struct cr_node *node)
     return code;
 }
 
+int cr_node_open_stopped(struct cr_node *node, bool with_data)
+{
+    node->data_lock = -1;
+    cr_node_raise_files_limit();
+    int code = open_loop(node);
+    if (code == CR_EXIT_OK) code = open_genesis(node);
+    if (code == CR_EXIT_OK) code = cr_node_open_keys(node);
+    if (code == CR_EXIT_OK && with_data) code = open_storage(node);
+    if (code == CR_EXIT_OK && with_data) code = open_parts(node);
+    return code;
+}
+
 /* Answers the clients that wait, executes the commits that are ready, and makes everything durable
  * that was queued for the log. If that fails, it sets the exit code. */
 void cr_node_close(struct cr_node *node)

@@ -74,7 +74,7 @@ static enum cr_exit check_vote(const struct cr_config *config, struct cr_config_
     char path[PATH_BYTES];
     struct cr_store_failure why = {0};
     (void)snprintf(path, sizeof path, "%s/epoch", config->keys);
-    const enum cr_err err = cr_epochs_check_vote(path, &why);
+    const enum cr_err err = cr_epochs_read_vote(path, &(uint64_t){0}, &why);
     return err == CR_OK ? CR_EXIT_OK : fail(failure, cr_start_exit_of(err), "%s", why.text);
 }
 

@@ -120,9 +120,9 @@ static void refuse(void *context, uint32_t peer, bool untrusted)
     const struct cr_node *node = context;
     cr_report(CR_LOG_LEVEL_WARN, "store", "forged-snapshot", "validator=%s text=\"%s\"",
               node->net_peers[peer].name,
-              untrusted
-                  ? "its history is not that of node.trusted_epoch; if none is, correct that key"
-                  : "what it sent as its snapshot is proven wrong");
+              untrusted ? "its history is not that of node.trusted_epoch; if none is, correct "
+                          "that key, or see docs/guides/recovery.md"
+                        : "what it sent as its snapshot is proven wrong");
 }
 
 static bool read_own_epoch(struct cr_node *node, struct cr_proven_epoch *out)
@@ -155,7 +155,7 @@ int cr_node_open_state_sync(struct cr_node *node)
     if (!s->own) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     if (!read_own_epoch(node, s->own)) return cr_node_refuse_host(node, &failure);
     const struct cr_state_sync_config config = {
-        .checker = {node->genesis->id, node->config->trusted_epoch, cr_epoch_vote_valid},
+        .checker = {node->genesis->id, cr_node_checkpoint(node), cr_epoch_vote_valid},
         .own = s->own,
         .peers = cr_host_peers(node->host),
         .peers_count = node->rotation.later_count,
@@ -166,6 +166,7 @@ int cr_node_open_state_sync(struct cr_node *node)
         .digest = digest,
         .replace = replace,
         .refuse = refuse};
+    s->enters_era = s->own->number < cr_era_start(config.checker.trusted.number);
     cr_arena_init_measure(&arena);
     (void)cr_state_sync_init(&arena, &config);
     s->memory = aligned_alloc(64, arena.bytes_used);
@@ -240,7 +241,8 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
     status->peers_up = cr_authors_count(&node->view->up);
     if (view->target.index == 0) {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
-                       "waits for a validator with a snapshot; if none has one, restore a backup");
+                       "waits for a validator with a snapshot; if none has one, restore a "
+                       "backup, or see docs/guides/recovery.md");
     } else {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "fetches the snapshot of commit %" PRIu64 ": %" PRIu64 " entries so far",
@@ -271,6 +273,7 @@ void cr_node_run_state_sync(struct cr_node *node)
     const uint64_t end_us = cr_max(s->began_us, view->progress_us) +
                             (view->target.index == 0 ? NO_OFFER_US : NO_PROGRESS_US);
     if (node->stopping || node->now_us < end_us || cr_node_is_below_floor(node)) return;
+    if (s->enters_era) return;
     cr_report(CR_LOG_LEVEL_WARN, "store", "state-not-synced",
               "text=\"no validator has delivered a snapshot; asking for old commits instead\"");
     end_phase(node, CR_PHASE_AFTER_SYNC);

@@ -16,7 +16,6 @@ enum {
     VOTE_BYTES = 8 + 8 + CR_HASH_BYTES + 8,
     /* Start-up checks the bodies in this last part of the file; a power loss cannot tear more. */
     TAIL_BYTES = 16 << 20,
-    EPOCHS_MAX = 1 << 24, /* 300 years of ten-minute epochs; a higher number is damage */
 };
 
 static const char cert_magic[4] = {'C', 'E', 'C', '1'};
@@ -37,8 +36,11 @@ struct cr_epochs {
     uint64_t voted_epoch; /* 0: never */
     struct cr_hash voted_origin;
     pthread_mutex_t lock; /* protects `places` */
-    uint64_t places_count;
-    struct place *places; /* by epoch */
+    size_t places_count, places_max;
+    struct indexed {
+        uint64_t epoch;
+        struct place place;
+    } * places; /* ascending by epoch: the numbers have gaps */
 };
 
 static uint64_t check_of(const uint8_t *a, size_t a_bytes, const uint8_t *b, size_t b_bytes)
@@ -53,18 +55,44 @@ static uint64_t check_of(const uint8_t *a, size_t a_bytes, const uint8_t *b, siz
 
 /* ---- certificates ---- */
 
+/* How many places are of this epoch or an earlier one. */
+static size_t count_up_to(const struct cr_epochs *e, uint64_t epoch)
+{
+    size_t low = 0;
+    for (size_t high = e->places_count; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (e->places[middle].epoch <= epoch)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static struct place *find_place(const struct cr_epochs *e, uint64_t epoch)
+{
+    const size_t count = count_up_to(e, epoch);
+    return count > 0 && e->places[count - 1].epoch == epoch ? &e->places[count - 1].place : NULL;
+}
+
 /* False: out of memory. */
 static bool note(struct cr_epochs *e, uint64_t epoch, const struct place *place)
 {
-    if (epoch >= e->places_count) {
-        const uint64_t count = epoch + epoch / 2 + 64;
-        struct place *grown = realloc(e->places, count * sizeof *grown);
-        if (!grown) return false;
-        memset(grown + e->places_count, 0, (count - e->places_count) * sizeof *grown);
-        e->places = grown;
-        e->places_count = count;
+    struct place *known = find_place(e, epoch);
+    if (known) {
+        *known = *place;
+        return true;
     }
-    e->places[epoch] = *place;
+    if (e->places_count == e->places_max) {
+        const size_t count = e->places_max + e->places_max / 2 + 64;
+        struct indexed *grown = realloc(e->places, count * sizeof *grown);
+        if (!grown) return false;
+        e->places = grown;
+        e->places_max = count;
+    }
+    const size_t at = count_up_to(e, epoch);
+    memmove(e->places + at + 1, e->places + at, (e->places_count++ - at) * sizeof *e->places);
+    e->places[at] = (struct indexed){epoch, *place};
     return true;
 }
 
@@ -85,8 +113,7 @@ static bool decode_head(const uint8_t head[HEAD_BYTES], struct record *out)
         return false;
     out->epoch = cr_load_le(head + 8, 8);
     out->place.bytes = (uint32_t)cr_load_le(head + 4, 4);
-    return out->place.bytes > 0 && out->place.bytes <= CR_EPOCH_CERT_BYTES_MAX &&
-           out->epoch < EPOCHS_MAX;
+    return out->place.bytes > 0 && out->place.bytes <= CR_EPOCH_CERT_BYTES_MAX;
 }
 
 struct walk {
@@ -177,7 +204,8 @@ static struct place find(struct cr_epochs *e, uint64_t epoch)
 {
     struct place place = {0};
     pthread_mutex_lock(&e->lock);
-    if (epoch < e->places_count) place = e->places[epoch];
+    const struct place *known = find_place(e, epoch);
+    if (known) place = *known;
     pthread_mutex_unlock(&e->lock);
     return place;
 }
@@ -187,12 +215,23 @@ bool cr_epochs_has(struct cr_epochs *e, uint64_t epoch)
     return find(e, epoch).bytes > 0;
 }
 
+uint64_t cr_epochs_latest(struct cr_epochs *e, uint64_t epoch_max)
+{
+    pthread_mutex_lock(&e->lock);
+    size_t count = count_up_to(e, epoch_max);
+    while (count > 0 && e->places[count - 1].place.bytes == 0)
+        count--;
+    const uint64_t epoch = count > 0 ? e->places[count - 1].epoch : 0;
+    pthread_mutex_unlock(&e->lock);
+    return epoch;
+}
+
 /* Marks a damaged certificate as missing, so that it can be fetched from peers. */
 static void lose(struct cr_epochs *e, uint64_t epoch, const struct place *place)
 {
     pthread_mutex_lock(&e->lock);
-    struct place *now = &e->places[epoch];
-    if (now->offset == place->offset) *now = (struct place){0};
+    struct place *now = find_place(e, epoch);
+    if (now && now->offset == place->offset) *now = (struct place){0};
     pthread_mutex_unlock(&e->lock);
 }
 
@@ -210,7 +249,7 @@ static bool append(struct cr_epochs *e, const char magic[4], uint64_t epoch, con
                    size_t count)
 {
     uint8_t head[HEAD_BYTES];
-    CR_ASSERT(count > 0 && count <= CR_EPOCH_CERT_BYTES_MAX && epoch < EPOCHS_MAX);
+    CR_ASSERT(count > 0 && count <= CR_EPOCH_CERT_BYTES_MAX);
     memcpy(head, magic, 4);
     cr_store_le(head + 4, count, 4);
     cr_store_le(head + 8, epoch, 8);
@@ -263,12 +302,15 @@ static enum cr_err read_vote(struct cr_epochs *e, struct cr_store_failure *failu
     return CR_OK;
 }
 
-enum cr_err cr_epochs_check_vote(const char *vote_path, struct cr_store_failure *failure)
+enum cr_err cr_epochs_read_vote(const char *vote_path, uint64_t *epoch,
+                                struct cr_store_failure *failure)
 {
     struct cr_epochs e = {.io = &cr_files_system};
     /* Opening checks the length. */
     (void)snprintf(e.vote_path, sizeof e.vote_path, "%s", vote_path);
-    return read_vote(&e, failure);
+    const enum cr_err err = read_vote(&e, failure);
+    *epoch = e.voted_epoch;
+    return err;
 }
 
 /* Writes a temporary file and renames it, so the old or the new record is always intact. */
@@ -299,6 +341,12 @@ static bool sync_certs(struct cr_epochs *e)
     return true;
 }
 
+bool cr_epochs_sync(struct cr_epochs *e)
+{
+    e->dirty = true; /* perhaps by a process that was killed */
+    return sync_certs(e);
+}
+
 bool cr_epochs_may_sign(struct cr_epochs *e, uint64_t epoch, const struct cr_hash *origin)
 {
     if (epoch == e->voted_epoch) return cr_hash_equal(origin, &e->voted_origin);
@@ -306,6 +354,16 @@ bool cr_epochs_may_sign(struct cr_epochs *e, uint64_t epoch, const struct cr_has
     e->voted_epoch = epoch;
     e->voted_origin = *origin;
     return true;
+}
+
+enum cr_err cr_epochs_record_vote(const char *vote_path, uint64_t epoch,
+                                  const struct cr_hash *origin, struct cr_store_failure *failure)
+{
+    struct cr_epochs e = {.io = &cr_files_system};
+    (void)snprintf(e.vote_path, sizeof e.vote_path, "%s", vote_path);
+    const enum cr_err err = read_vote(&e, failure);
+    if (err != CR_OK || cr_epochs_may_sign(&e, epoch, origin)) return err;
+    return epoch > e.voted_epoch ? cr_store_fail_errno(failure, "write", vote_path) : CR_ERR_EXISTS;
 }
 
 /* ---- surveys ---- */

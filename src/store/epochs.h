@@ -23,20 +23,26 @@ struct cr_epochs;
  * (the vote), CR_ERR_FULL. */
 CR_MUST_CHECK enum cr_err cr_epochs_open(const char *certs_path, const char *vote_path,
                                          struct cr_epochs **out, struct cr_store_failure *failure);
-/* Whether the file of the vote would let cr_epochs_open succeed; changes nothing. */
-CR_MUST_CHECK enum cr_err cr_epochs_check_vote(const char *vote_path,
-                                               struct cr_store_failure *failure);
+/* The epoch of the last vote; 0: none. Fails if cr_epochs_open would, and changes nothing. */
+CR_MUST_CHECK enum cr_err cr_epochs_read_vote(const char *vote_path, uint64_t *epoch,
+                                              struct cr_store_failure *failure);
 void cr_epochs_close(struct cr_epochs *epochs); /* NULL is allowed */
 
 /* Whether our key may sign this origin of an epoch: nothing else was signed for it or for a later
  * one. The vote is durable before this returns true. Main loop only. */
 bool cr_epochs_may_sign(struct cr_epochs *epochs, uint64_t epoch, const struct cr_hash *origin);
+/* The same for a node that does not run. CR_ERR_EXISTS, without a text: it may not. */
+CR_MUST_CHECK enum cr_err cr_epochs_record_vote(const char *vote_path, uint64_t epoch,
+                                                const struct cr_hash *origin,
+                                                struct cr_store_failure *failure);
 
 /* Any thread. `out` holds CR_EPOCH_CERT_BYTES_MAX; returns the count of bytes, 0: not here. */
 size_t cr_epochs_get(struct cr_epochs *epochs, uint64_t epoch, uint8_t *out);
 bool cr_epochs_has(struct cr_epochs *epochs, uint64_t epoch);
+uint64_t cr_epochs_latest(struct cr_epochs *epochs, uint64_t epoch_max); /* that it has; 0: none */
 /* Main loop only. False: the disk or memory is full; the certificate can be fetched again. */
 bool cr_epochs_put(struct cr_epochs *epochs, uint64_t epoch, const uint8_t *bytes, size_t count);
+bool cr_epochs_sync(struct cr_epochs *epochs);
 /* Keeps a vote as evidence. Main loop only; false as above. */
 bool cr_epochs_keep(struct cr_epochs *epochs, uint64_t epoch, const uint8_t *bytes, size_t count);
 

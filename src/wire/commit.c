@@ -11,6 +11,8 @@ enum {
     HEAD_BYTES = 4 + 2 + 1 + 1 + 8 + CR_HASH_BYTES + 8 + 4 + 4 + 8 + 8 + 2, /* up to the leaders */
     COUNT_BYTES = 4,                                                        /* of vertices */
     FLAG_CLOSING = 1,
+    FLAGS_RECOVERY = 3,
+    EXCLUDED_BYTES = CR_VALIDATORS_MAX / 8,
 };
 
 static const uint8_t tag[4] = {'C', 'C', 'M', '1'};
@@ -25,8 +27,22 @@ static bool is_known(enum cr_row row)
 
 static bool is_well_formed(const struct cr_commit *commit)
 {
-    return commit->index >= 1 && is_known(commit->row) && commit->leaders_count >= 1 &&
-           commit->leaders_count <= CR_VALIDATORS_MAX && commit->vertices_count >= 1;
+    if (commit->index < 1 || !is_known(commit->row)) return false;
+    if (commit->recovery) {
+        return commit->closing && cr_epoch_is_recovery(commit->epoch + 1) &&
+               commit->leaders_count == 0 && commit->vertices_count == 0;
+    }
+    return commit->leaders_count >= 1 && commit->leaders_count <= CR_VALIDATORS_MAX &&
+           commit->vertices_count >= 1;
+}
+
+/* Returns the count of bytes: 0 unless it is a recovery. */
+static size_t encode_excluded(const struct cr_commit *commit, uint8_t bytes[EXCLUDED_BYTES])
+{
+    if (!commit->recovery) return 0;
+    for (size_t i = 0; i < EXCLUDED_BYTES / 8; i++)
+        cr_store_le(bytes + 8 * i, commit->excluded.words[i], 8);
+    return EXCLUDED_BYTES;
 }
 
 static void encode_head(const struct cr_commit *commit, uint8_t bytes[HEAD_BYTES])
@@ -36,7 +52,7 @@ static void encode_head(const struct cr_commit *commit, uint8_t bytes[HEAD_BYTES
     cr_write_bytes(&writer, tag, sizeof tag);
     cr_write_le(&writer, CR_COMMIT_VERSION, 2);
     cr_write_le(&writer, commit->row, 1);
-    cr_write_le(&writer, commit->closing ? FLAG_CLOSING : 0, 1);
+    cr_write_le(&writer, commit->recovery ? FLAGS_RECOVERY : commit->closing ? FLAG_CLOSING : 0, 1);
     cr_write_le(&writer, commit->index, 8);
     cr_write_hash(&writer, &commit->previous);
     cr_write_le(&writer, commit->epoch, 8);
@@ -51,12 +67,12 @@ static void encode_head(const struct cr_commit *commit, uint8_t bytes[HEAD_BYTES
 size_t cr_commit_bytes(const struct cr_commit *commit)
 {
     return HEAD_BYTES + (size_t)commit->leaders_count * CR_REF_BYTES + COUNT_BYTES +
-           (size_t)commit->vertices_count * CR_REF_BYTES;
+           (size_t)commit->vertices_count * CR_REF_BYTES + (commit->recovery ? EXCLUDED_BYTES : 0);
 }
 
 size_t cr_commit_encode(const struct cr_commit *commit, uint8_t *bytes, size_t bytes_max)
 {
-    uint8_t head[HEAD_BYTES];
+    uint8_t head[HEAD_BYTES], excluded[EXCLUDED_BYTES] = {0};
     encode_head(commit, head);
     struct cr_writer writer = cr_writer_of(bytes, bytes_max);
     cr_write_bytes(&writer, head, sizeof head);
@@ -65,6 +81,7 @@ size_t cr_commit_encode(const struct cr_commit *commit, uint8_t *bytes, size_t b
     cr_write_le(&writer, commit->vertices_count, COUNT_BYTES);
     for (uint32_t i = 0; i < commit->vertices_count; i++)
         cr_write_ref(&writer, &commit->vertices[i]);
+    cr_write_bytes(&writer, excluded, encode_excluded(commit, excluded));
     CR_ASSERT(writer.position == cr_commit_bytes(commit));
     return writer.position;
 }
@@ -81,7 +98,7 @@ static void add_refs(struct cr_hasher *hasher, const struct cr_ref *refs, uint32
 
 struct cr_hash cr_commit_digest(const struct cr_commit *commit)
 {
-    uint8_t head[HEAD_BYTES];
+    uint8_t head[HEAD_BYTES], excluded[EXCLUDED_BYTES] = {0};
     encode_head(commit, head);
     struct cr_hasher hasher;
     cr_hasher_init(&hasher);
@@ -89,6 +106,7 @@ struct cr_hash cr_commit_digest(const struct cr_commit *commit)
     add_refs(&hasher, commit->leaders, commit->leaders_count);
     cr_hasher_add_le(&hasher, commit->vertices_count, COUNT_BYTES);
     add_refs(&hasher, commit->vertices, commit->vertices_count);
+    cr_hasher_add(&hasher, excluded, encode_excluded(commit, excluded));
     return cr_hasher_end(&hasher);
 }
 
@@ -107,11 +125,12 @@ static enum cr_err read_head(struct cr_reader *reader, struct cr_commit *commit)
     commit->schedule = cr_read_le(reader, 8);
     commit->timestamp_ms = cr_read_le(reader, 8);
     commit->leaders_count = (uint32_t)cr_read_le(reader, 2);
-    commit->closing = flags == FLAG_CLOSING;
+    commit->recovery = flags == FLAGS_RECOVERY;
+    commit->closing = flags == FLAG_CLOSING || commit->recovery;
     if (reader->bad) return CR_ERR_TRUNCATED;
     if (memcmp(magic, tag, sizeof tag) != 0) return CR_ERR_MALFORMED;
     if (version != CR_COMMIT_VERSION) return CR_ERR_VERSION;
-    return flags <= FLAG_CLOSING ? CR_OK : CR_ERR_MALFORMED;
+    return flags == 0 || commit->closing ? CR_OK : CR_ERR_MALFORMED;
 }
 
 enum cr_err cr_commit_open(const uint8_t *bytes, size_t count, struct cr_commit_view *out)
@@ -124,6 +143,8 @@ enum cr_err cr_commit_open(const uint8_t *bytes, size_t count, struct cr_commit_
     view.leaders = cr_read_bytes(&reader, (size_t)head->leaders_count * CR_REF_BYTES);
     head->vertices_count = (uint32_t)cr_read_le(&reader, COUNT_BYTES);
     view.vertices = cr_read_bytes(&reader, (size_t)head->vertices_count * CR_REF_BYTES);
+    for (size_t i = 0; head->recovery && i < EXCLUDED_BYTES / 8; i++)
+        head->excluded.words[i] = cr_read_le(&reader, 8);
     err = cr_reader_end(&reader);
     if (err != CR_OK) return err;
     if (!is_well_formed(head)) return CR_ERR_MALFORMED;

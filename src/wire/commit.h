@@ -7,6 +7,7 @@
  *   | leaders_count u16 | leaders x ref | vertices_count u32 | vertices x ref
  * flags = 1 for the closing commit of an epoch, otherwise 0
  * ref = round u32 | author u16 | digest[32]
+ * A recovery commit (docs/spec/recovery.md) has flags = 3, empty lists, and then excluded[16].
  * The commit digest is BLAKE3 of these bytes: a chain, because `previous` is part of them.
  */
 #ifndef CR_WIRE_COMMIT_H
@@ -45,6 +46,21 @@ struct cr_epoch {
  * id and all of `epoch` but the time. Nodes with different pasts share no vertex. */
 struct cr_hash cr_epoch_origin(const struct cr_hash *genesis_id, const struct cr_epoch *epoch);
 
+/* A recovery begins an era: its epoch is the next multiple of this number, so that no signature of
+ * the abandoned branch is about an epoch of the new one (docs/spec/recovery.md). */
+enum { CR_ERA_EPOCHS = 1000 * 1000 * 1000, CR_ERAS_MAX = 1000 * 1000 };
+
+/* The epoch with which the era of `epoch` began; 0: no recovery came before it. */
+static inline uint64_t cr_era_start(uint64_t epoch)
+{
+    return epoch - epoch % CR_ERA_EPOCHS;
+}
+
+static inline bool cr_epoch_is_recovery(uint64_t epoch)
+{
+    return epoch > 0 && epoch == cr_era_start(epoch) && epoch / CR_ERA_EPOCHS <= CR_ERAS_MAX;
+}
+
 /* Trusted checkpoint: an epoch that a trusted party gave the operator
  * (docs/spec/certificates.md 6.8). */
 struct cr_trusted_epoch {
@@ -66,6 +82,8 @@ struct cr_commit {
     const struct cr_ref *leaders; /* ascending position in the schedule */
     uint32_t vertices_count;
     const struct cr_ref *vertices; /* in linear order */
+    bool recovery; /* a closing commit without vertices; an era begins with epoch + 1 */
+    struct cr_authors excluded; /* by a recovery */
 };
 
 size_t cr_commit_bytes(const struct cr_commit *commit);
@@ -91,8 +109,8 @@ struct cr_ref cr_commit_view_vertex(const struct cr_commit_view *view, uint32_t 
 
 /* Decodes into the caller's array (`refs` of refs_max entries holds leaders, then vertices).
  * CR_ERR_TOO_BIG when they do not fit. Form: known version and row, flags 0 or 1, index >= 1, 1..
- * CR_VALIDATORS_MAX leaders, at least one vertex, authors < CR_VALIDATORS_MAX, nothing left over.
- * `refs` and `out` are written only on CR_OK. */
+ * CR_VALIDATORS_MAX leaders, at least one vertex, authors < CR_VALIDATORS_MAX, nothing left over;
+ * or the form of a recovery commit. `refs` and `out` are written only on CR_OK. */
 CR_MUST_CHECK enum cr_err cr_commit_decode(const uint8_t *bytes, size_t count, struct cr_ref *refs,
                                            uint32_t refs_max, struct cr_commit *out);
 

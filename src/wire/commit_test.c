@@ -143,11 +143,35 @@ static void each_rule_is_enforced(void **state)
     expect_assert_failure(cr_commit_encode(&commit, bytes, sizeof bytes));
 }
 
+static void a_recovery_commit_ends_with_its_excluded_seats(void **state)
+{
+    (void)state;
+    const struct cr_commit commit = {.index = 7,
+                                     .epoch = CR_ERA_EPOCHS - 1,
+                                     .row = CR_ROW_CLASSIC,
+                                     .closing = true,
+                                     .recovery = true,
+                                     .excluded = {{4, 1}}};
+    uint8_t encoded[102];
+    struct cr_commit_view view;
+    assert_int_equal(cr_commit_encode(&commit, encoded, sizeof encoded), sizeof encoded);
+    assert_true(encoded[7] == 3 && encoded[86] == 4 && encoded[94] == 1);
+    assert_int_equal(cr_commit_open(encoded, sizeof encoded, &view), CR_OK);
+    assert_true(view.head.recovery && cr_authors_has(&view.head.excluded, 64));
+    const struct cr_hash digests[2] = {cr_commit_digest(&commit), cr_commit_view_digest(&view)};
+    assert_true(cr_hash_equal(&digests[0], &digests[1]));
+    encoded[48] ^= 1; /* no era begins after this epoch */
+    assert_int_equal(cr_commit_open(encoded, sizeof encoded, &view), CR_ERR_MALFORMED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(decode_and_encode_are_inverse), cmocka_unit_test(lengths),
-        cmocka_unit_test(flipped_bits_fail_or_stay),     cmocka_unit_test(leaders_have_a_cap),
+        cmocka_unit_test(a_recovery_commit_ends_with_its_excluded_seats),
+        cmocka_unit_test(decode_and_encode_are_inverse),
+        cmocka_unit_test(lengths),
+        cmocka_unit_test(flipped_bits_fail_or_stay),
+        cmocka_unit_test(leaders_have_a_cap),
         cmocka_unit_test(each_rule_is_enforced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

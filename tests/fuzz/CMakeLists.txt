@@ -50,6 +50,7 @@ cr_fuzz(prefer_fuzz api)
 cr_fuzz(request_fuzz api RUNS 4000) # each opens a connection
 cr_fuzz(genesis_fuzz config RUNS 4000) # each clears three megabytes
 cr_fuzz(epoch_json_fuzz audit)
+cr_fuzz(recovery_manifest_fuzz audit RUNS 1000) # each may clear two megabytes
 cr_fuzz(config_fuzz config)
 cr_fuzz(http_fuzz client)
 cr_fuzz(key_file_fuzz cli RUNS 4000) # OpenSSL makes the keys

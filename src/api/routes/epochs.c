@@ -107,10 +107,7 @@ static uint64_t find_latest(struct cr_request *request)
     if (!cr_read_begin(request)) return 0;
     const bool known = cr_state_reader_head(request->api->reader, &head);
     (void)!cr_read_end(request); /* the head is in memory */
-    uint64_t epoch = known ? head.epoch.number : 0;
-    while (epoch > 0 && !cr_epochs_has(request->api->config.backend.epochs, epoch))
-        epoch--;
-    return epoch;
+    return known ? cr_epochs_latest(request->api->config.backend.epochs, head.epoch.number) : 0;
 }
 
 /* "latest", or digits. False: neither. */

@@ -37,13 +37,14 @@ static int fetch_number(struct show *show, uint64_t epoch, json_t **out)
     return fetch(show, which, out);
 }
 
-/* Fetches all certificates up to `last` as a list. */
+/* Fetches all certificates from the last recovery up to `last` as a list. */
 static int fetch_chain(struct show *show, const json_t *last, json_t **out)
 {
     const uint64_t end = cr_client_number(last, "epoch");
     json_t *list = json_array();
     int code = CR_EXIT_OK;
-    for (uint64_t epoch = 2; epoch < end && code == CR_EXIT_OK; epoch++) {
+    for (uint64_t epoch = cr_max(2, cr_era_start(end)); epoch < end && code == CR_EXIT_OK;
+         epoch++) {
         json_t *one = NULL;
         code = fetch_number(show, epoch, &one);
         if (code == CR_EXIT_OK) json_array_append_new(list, one);
@@ -98,16 +99,17 @@ static int append_step(struct show *show, json_t *list, uint64_t from, uint64_t 
 }
 
 /* Fetches few certificates that prove `last`. The first is that of epoch 2, because the command
- * does not know the stakes of the genesis. */
+ * does not know the stakes of the genesis; or that of the last recovery. */
 static int fetch_proof(struct show *show, const json_t *last, json_t **out)
 {
     const uint64_t end = cr_client_number(last, "epoch");
     int code = CR_EXIT_OK;
     if (cr_client_number(last, "protocol") <= CR_PROTOCOL_1) return fetch_chain(show, last, out);
     *out = json_array();
-    for (uint64_t from = CR_GENESIS_EPOCH; from < end && code == CR_EXIT_OK;) {
+    const uint64_t first = cr_max(2, cr_era_start(end));
+    for (uint64_t from = first - 1; from < end && code == CR_EXIT_OK;) {
         uint64_t to = from < show->via ? cr_min(show->via, end) : end;
-        if (from == CR_GENESIS_EPOCH) to = from + 1;
+        if (from < first) to = first;
         code = append_step(show, *out, from, &to);
         from = to;
     }
@@ -316,9 +318,10 @@ static int check_for_node(const struct cr_config *config, const char *path, cons
     const enum cr_err err = cr_genesis_load(config->genesis, &genesis, &failure);
     if (err == CR_ERR_NOT_FOUND) return CR_EXIT_OK; /* the node verifies them at each start */
     if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
-    const int code = cr_roster_init(&roster, &genesis)
-                         ? read_all(&roster, &proof, path, json)
-                         : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    const bool made = cr_roster_init(&roster, &genesis);
+    roster.chain.takes_any_recovery = true;
+    const int code =
+        made ? read_all(&roster, &proof, path, json) : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     cr_roster_deinit(&roster);
     return code;
 }

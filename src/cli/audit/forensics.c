@@ -8,11 +8,12 @@
 
 #include "audit/forensics.h"
 #include "cli/audit/epoch.h"
+#include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
 
 struct wishes {
     const char *genesis;
-    const char *out;
+    const char *out, *trusted;
     bool json;
     struct cr_words words, epochs;
 };
@@ -273,6 +274,10 @@ static int judge(const struct wishes *wishes, const struct cr_genesis *genesis)
     if (!roster) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     int code =
         cr_roster_init(roster, genesis) ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    struct cr_trusted_epoch *trusted = &roster->chain.trusted;
+    if (wishes->trusted &&
+        !(cr_config_parse_epoch(wishes->trusted, trusted) && cr_epoch_is_recovery(trusted->number)))
+        code = cr_cli_fail(CR_EXIT_USAGE, "--trusted: not the NUMBER:ORIGIN of a recovery");
     if (code == CR_EXIT_OK) code = cr_cli_roster_read(roster, &wishes->epochs);
     if (code == CR_EXIT_OK)
         code = wishes->words.count == 2 ? compare(wishes, roster) : check_proof(wishes, roster);
@@ -289,6 +294,8 @@ static int run_forensics(const struct cr_command *command, int words, char **wor
                     "the genesis of the chain; default: that of node A"),
         CR_OPT_LIST("epochs", "FILE", &wishes.epochs,
                     "certificates of epochs, for validators and keys that came later"),
+        CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &wishes.trusted,
+                    "the recovery with which these certificates begin"),
         CR_OPT_TEXT("out", "FILE", &wishes.out, "write the proof into a new file"),
         CR_OPT_JSON(&wishes.json),
     };

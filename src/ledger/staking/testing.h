@@ -84,6 +84,16 @@ static inline void end_epochs(struct world *world, uint32_t count)
     }
 }
 
+/* Executes a recovery commit. `excluded` has a bit for each seat. */
+static inline void begin_era(struct world *world, uint64_t excluded)
+{
+    const struct cr_commit commit = {.epoch = cr_era_start(chain_epoch(world)) + CR_ERA_EPOCHS - 1,
+                                     .excluded = {{excluded}}};
+    world->recovery = &commit;
+    end_epochs(world, 1);
+    world->recovery = NULL;
+}
+
 /* From now on its node is down, or up again. */
 static inline void set_running(struct world *world, uint32_t seat, bool runs)
 {

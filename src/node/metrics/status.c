@@ -44,8 +44,8 @@ static void explain_recovery(const struct cr_node *node, const struct cr_probe_s
 {
     if (probe->hopeless) {
         snprintf(text, room,
-                 "more than a third of the stake has lost what it signed: see Lost guards in "
-                 "docs/guides/incidents.md");
+                 "more than a third of the stake has lost what it signed: if this stays, see "
+                 "docs/guides/recovery.md");
     } else if (probe->open) {
         snprintf(text, room, "%s: waits for answers from",
                  probe->memory == CR_MEMORY_LOST ? "does not know what its key has signed"
@@ -72,6 +72,14 @@ static const char *explain_left_behind(const struct cr_node *node)
     return "all peers have pruned the next commit: set storage.log_days to drop the log";
 }
 
+/* The claim of little stake counts only if the chain stands still here: it may be a lie. */
+static bool has_missed_recovery(const struct cr_node *node, const struct cr_node_status *s)
+{
+    const struct cr_host_view *view = node->view;
+    const uint64_t stake = cr_committee_stake_of(&view->committee, &view->recovered);
+    return stake > (s->degraded.level >= CR_DEGRADED_READ_ONLY ? 0 : view->committee.faulty);
+}
+
 static void explain(const struct cr_node *node, const struct cr_core_stats *core,
                     struct cr_node_status *s)
 {
@@ -82,6 +90,8 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
         worst++;
     if (worst <= CR_CAUSE_DISK_FULL)
         because = causes[worst].text;
+    else if (has_missed_recovery(node, s))
+        because = "other validators have applied a recovery manifest: see docs/guides/recovery.md";
     else if (is_left_behind(node))
         because = explain_left_behind(node);
     else if (!cr_host_is_member(node->view))
@@ -126,6 +136,11 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
             "epoch %" PRIu64 " of epochs.json has no seat with its keys, so it dials "
             "nobody: if it has one since, give it a newer proof by 'creto init --epochs'",
             node->rotation.file_epoch);
+    } else if (s->halted ||
+               (s->degraded.causes[CR_CAUSE_NO_COMMITS].active && s->stake_up == s->stake_total)) {
+        (void)snprintf(s->advice, sizeof s->advice,
+                       "after a fork, or if more than a third of the stake has lost its log,"
+                       " see docs/guides/recovery.md");
     } else if (node->space >= CR_SPACE_SHORT) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "make space on the disk of storage.path: %" PRIu64
@@ -222,7 +237,7 @@ static void fill(struct cr_node *node, const struct cr_core_stats *core, struct 
     s->degraded = node->degraded.shown;
     s->following = !cr_host_is_member(node->view) && s->stake_up >= s->stake_quorum &&
                    !s->syncing && s->degraded.level < CR_DEGRADED_READ_ONLY &&
-                   !is_left_behind(node);
+                   !is_left_behind(node) && !has_missed_recovery(node, s);
     explain(node, core, s);
     advise(node, s);
 }
@@ -244,7 +259,7 @@ static void report_recovery(struct cr_node *node, const struct cr_probe_stats *p
         cr_report(CR_LOG_LEVEL_ERROR, "consensus", "signing-recovery-blocked",
                   "text=\"more than a third of the stake has lost what it signed, so the answers "
                   "cannot tell what this node may sign; if the guards were only moved, run 'creto "
-                  "guard adopt'; else see docs/guides/incidents.md, Lost guards\"");
+                  "guard adopt'; else see docs/guides/recovery.md\"");
     }
     if (probe->memory != CR_MEMORY_LOST && (found || before.memory == CR_MEMORY_LOST))
         cr_report(CR_LOG_LEVEL_INFO, "consensus", "signing-recovery-done",

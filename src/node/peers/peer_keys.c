@@ -49,6 +49,7 @@ int cr_node_read_epochs_file(struct cr_node *node)
     if (!r) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     r->genesis_seats = node->genesis->validators_count;
     cr_epoch_chain_begin(&r->chain, node->genesis);
+    r->chain.takes_any_recovery = true;
     const char *why = cr_list_file_read(path, add_certificate, r, r->why) ? NULL : r->why;
     if (why) {
         (void)snprintf(text, sizeof text,

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "audit/manifest.h"
 #include "ledger/protocol.h"
+#include "ledger/validators.h"
 #include "node/pipeline/checkpoint.h"
 #include "os/clock.h"
 #include "verify/verify.h"
@@ -550,7 +552,8 @@ enum cr_err cr_executor_replay(struct cr_executor *e, const struct cr_logged_com
                                          .no_checkpoint =
                                              !is_checkpoint_due(e, record->index, true),
                                          .payloads_count = record->vertices_count,
-                                         .counts = counts};
+                                         .counts = counts,
+                                         .recovery = record->recovery ? record : NULL};
     const enum cr_err err = cr_state_db_begin(e->config.db, failure);
     if (err != CR_OK) return err;
     for (uint32_t i = 0; i < record->vertices_count; i++) {
@@ -561,6 +564,27 @@ enum cr_err cr_executor_replay(struct cr_executor *e, const struct cr_logged_com
     put_rows(e, &run, record->leader_round, record->gc_round, position);
     e->results_count = 0;
     return end_execution(e, failure);
+}
+
+enum cr_err cr_executor_try_recovery(struct cr_executor *e, const struct cr_commit *record,
+                                     struct cr_epoch_table *out, struct cr_store_failure *failure)
+{
+    const struct cr_ledger_head before = *cr_ledger_head(e->ledger);
+    const struct cr_genesis *genesis = e->config.genesis;
+    const enum cr_err err = cr_state_db_begin(e->config.db, failure);
+    if (err != CR_OK) return err;
+    cr_ledger_execute(e->ledger, &(struct cr_ledger_commit){.index = record->index,
+                                                            .digest = cr_commit_digest(record),
+                                                            .timestamp_ms = record->timestamp_ms,
+                                                            .closing = true,
+                                                            .no_checkpoint = true,
+                                                            .recovery = record});
+    out->epoch = cr_ledger_head(e->ledger)->epoch;
+    (void)cr_validators_stakes(genesis, &e->host.state, out->epoch.number, &out->votes);
+    out->votes.count =
+        cr_validators_list(genesis, &e->host.state, out->epoch.number, out->validators);
+    cr_state_db_cancel(e->config.db);
+    return start(e, &before, false, failure); /* fails if a read has found damage */
 }
 
 const struct cr_ledger_head *cr_executor_head(const struct cr_executor *e)

@@ -73,6 +73,13 @@ CR_MUST_CHECK enum cr_err cr_executor_replay(struct cr_executor *executor,
                                              const struct cr_log_position *vertices,
                                              struct cr_store_failure *failure);
 
+/* Finds the epoch that a recovery commit after the head would begin. The state stays as it is. */
+struct cr_epoch_table;
+CR_MUST_CHECK enum cr_err cr_executor_try_recovery(struct cr_executor *executor,
+                                                   const struct cr_commit *record,
+                                                   struct cr_epoch_table *out,
+                                                   struct cr_store_failure *failure);
+
 const struct cr_ledger_head *cr_executor_head(const struct cr_executor *executor);
 
 struct cr_executor_stats {

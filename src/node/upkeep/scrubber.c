@@ -115,7 +115,7 @@ static bool are_epochs_damaged(struct cr_scrubber *s)
 static bool is_vote_damaged(struct cr_scrubber *s)
 {
     struct cr_store_failure failure;
-    return cr_epochs_check_vote(s->path, &failure) == CR_ERR_CORRUPT;
+    return cr_epochs_read_vote(s->path, &(uint64_t){0}, &failure) == CR_ERR_CORRUPT;
 }
 
 static bool is_guard_damaged(struct cr_scrubber *s)

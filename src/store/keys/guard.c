@@ -7,6 +7,7 @@
 
 #include "crypto/hash.h"
 #include "store/keys/guard_internal.h"
+#include "wire/commit.h"
 #include "wire/cursor.h"
 
 static const char magic[8] = {'C', 'R', 'E', 'T', 'O', 'G', 'R', 'D'};
@@ -312,7 +313,7 @@ bool cr_guard_is_damaged(const struct cr_files *io, int fd)
 
 static void check_order(const struct cr_guard_record *last, const struct cr_guard_record *next)
 {
-    CR_ASSERT(next->round > 0);
+    CR_ASSERT(next->round > 0 || cr_epoch_is_recovery(next->epoch));
     CR_ASSERT(next->epoch >= last->epoch);
     CR_ASSERT(CR_IMPLIES(next->epoch == last->epoch, next->round >= last->round));
     CR_ASSERT(CR_IMPLIES(next->epoch == last->epoch && next->round == last->round,

@@ -34,8 +34,11 @@ bool cr_snapshot_is_due(const struct cr_state_db *db)
     const struct cr_snapshots *snapshots = &db->snapshots;
     const struct cr_ledger_head *head = &db->head;
     const struct cr_ledger_head *last = snapshots->count > 0 ? &snapshots->items[0].head : &none;
-    if (snapshots->period_ms == 0 || head->epoch.index != head->index) return false;
+    if (head->epoch.index != head->index) return false;
     if (cr_hash_is_zero(&head->results)) return false; /* protocol 1: no certificate covers it */
+    /* The other members may need this one before the chain can go on. */
+    if (cr_epoch_is_recovery(head->epoch.number)) return last->index < head->index;
+    if (snapshots->period_ms == 0) return false;
     const bool busy =
         head->txs_count - last->txs_count >= cr_tree_entries(db->tree) / ENTRIES_PER_TX;
     if (head->index > last->index) {

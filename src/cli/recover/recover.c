@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto recover: makes, shows, signs and applies a recovery manifest (docs/spec/recovery.md). */
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+
+#include "cli/cli.h"
+#include "cli/recover/losses.h"
+#include "os/clock.h"
+#include "os/report.h"
+
+enum { HOUR_MS = 60 * 60 * 1000 };
+
+struct recovery {
+    const char *home, *path, *proof_path;
+    uint64_t number;
+    bool as_json;
+    struct cr_config config;
+    struct cr_stopped_node node;
+    json_t *json; /* of the manifest */
+    struct cr_recovery_manifest manifest;
+    struct cr_epoch_table table;
+    struct cr_losses losses;
+    bool continues;   /* the head of this node is the commit that counts */
+    bool is_applied;  /* it is the recovery commit */
+    const char *next; /* what the operator does now */
+};
+
+static int refuse_state(void)
+{
+    return cr_cli_fail(CR_EXIT_IO, "the state cannot be read; run this again, which rebuilds it");
+}
+
+static int save(const json_t *json, const char *path,
+                enum cr_err (*put)(const char *, const char *))
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+    const enum cr_err err = text ? put(path, text) : CR_ERR_FULL;
+    free(text);
+    if (err == CR_OK) return CR_EXIT_OK;
+    return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));
+}
+
+/* ---- checks ---- */
+
+/* A chain of protocol 1 cannot bring back a time that was set far ahead. */
+static uint64_t choose_time(const struct cr_ledger_head *head)
+{
+    const bool is_stuck =
+        cr_hash_is_zero(&head->results) && head->timestamp_ms > cr_wall_ms() + HOUR_MS;
+    return is_stuck ? cr_wall_ms() : head->timestamp_ms;
+}
+
+static int recompute(struct recovery *r)
+{
+    const struct cr_commit *commit = &r->manifest.commit;
+    const struct cr_ledger_head *head = &r->node.head;
+    const int code = cr_stopped_node_try(&r->node, commit, &r->table);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_hash origin = cr_epoch_origin(&r->node.genesis->id, &r->table.epoch);
+    const bool time_fits =
+        commit->timestamp_ms == head->timestamp_ms ||
+        (commit->timestamp_ms < head->timestamp_ms && cr_hash_is_zero(&head->results));
+    if (time_fits && cr_hash_equal(&origin, &r->manifest.chain.committee.origin)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_VERIFICATION,
+                       "%s: its time, state or validators do not follow from its commit; "
+                       "make it again on another node",
+                       r->path);
+}
+
+static int examine(struct recovery *r)
+{
+    struct cr_recovery_manifest *m = &r->manifest;
+    const struct cr_ledger_head *head = &r->node.head;
+    struct cr_state_reader *reader = r->node.reader;
+    if (!cr_recovery_manifest_read(r->node.genesis, r->json, m))
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s: %s", r->path, m->why);
+    const struct cr_hash origin = cr_epoch_origin(&r->node.genesis->id, &head->epoch);
+    r->is_applied =
+        head->index == m->commit.index && cr_hash_equal(&origin, &m->chain.committee.origin);
+    if (r->is_applied) return CR_EXIT_OK;
+    const uint64_t era = cr_max(head->epoch.number, r->node.signed_epoch) / CR_ERA_EPOCHS;
+    if (head->epoch.number >= m->chain.epoch || era > m->chain.epoch / CR_ERA_EPOCHS) {
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "%s is out of date: this node has taken part in recovery %" PRIu64
+                           "; a new manifest needs a higher --number",
+                           r->path, era);
+    }
+    if (reader && cr_state_reader_begin(reader) != CR_OK) return refuse_state();
+    const bool proven =
+        cr_recovery_manifest_check_guilt(m, r->json, reader ? cr_state_reader_state(reader) : NULL);
+    r->losses = cr_losses_find(&r->node, &m->commit, json_object_get(r->json, "commits"));
+    if (reader && cr_state_reader_end(reader) != CR_OK) return refuse_state();
+    if (!proven) return cr_cli_fail(CR_EXIT_VERIFICATION, "%s: %s", r->path, m->why);
+    r->continues = head->index > 0 && head->index + 1 == m->commit.index &&
+                   cr_hash_equal(&head->commit_digest, &m->commit.previous);
+    return r->continues ? recompute(r) : CR_EXIT_OK;
+}
+
+/* ---- output ---- */
+
+static void print_members(const struct recovery *r)
+{
+    const struct cr_epoch_chain *chain = &r->manifest.chain;
+    const json_t *guilty = json_object_get(r->json, "guilty");
+    for (uint32_t seat = 0; seat < chain->committee.validators_count; seat++) {
+        const char *name = chain->validators[seat].name;
+        for (size_t i = 0; i < json_array_size(guilty); i++) {
+            const json_t *entry = json_array_get(guilty, i);
+            if (json_integer_value(json_object_get(entry, "author")) != seat) continue;
+            printf("excludes    %s, which has signed twice in epoch %lld\n", name,
+                   json_integer_value(json_object_get(entry, "epoch")));
+        }
+        if (chain->committee.stake[seat] == 0) continue;
+        printf("member      %s, stake %" PRIu64 "%s\n", name, chain->committee.stake[seat],
+               cr_authors_has(&r->manifest.signers, seat) ? ", has signed" : "");
+    }
+}
+
+static void print_report(const struct recovery *r)
+{
+    const struct cr_recovery_manifest *m = &r->manifest;
+    const struct cr_committee *committee = &m->chain.committee;
+    const uint64_t stake = cr_committee_stake_of(committee, &m->signers);
+    const bool is_checked = r->continues || r->is_applied;
+    char origin[2 * CR_HASH_BYTES + 1], time[CR_CLI_TIME_BYTES];
+    cr_hex_encode(committee->origin.bytes, CR_HASH_BYTES, origin);
+    if (r->as_json) {
+        cr_cli_print_json(json_pack(
+            "{s:I,s:s,s:I,s:b,s:I,s:I,s:I,s:b,s:I,s:I}", "epoch", (json_int_t)m->chain.epoch,
+            "origin", origin, "kept_commit", (json_int_t)m->commit.index - 1, "state_checked",
+            is_checked, "common_commit", (json_int_t)r->losses.common, "lost_commits",
+            (json_int_t)r->losses.commits, "lost_transactions", (json_int_t)r->losses.transactions,
+            "losses_exact", r->losses.is_exact || r->is_applied, "signed_stake", (json_int_t)stake,
+            "quorum", (json_int_t)committee->quorum));
+        return;
+    }
+    printf("recovery    %" PRIu64 ":%s\n", m->chain.epoch, origin);
+    if (!r->next) {
+        printf("keeps       all up to commit %" PRIu64 " of %s, and nothing later\n",
+               m->commit.index - 1, cr_cli_time(m->commit.timestamp_ms, time));
+        cr_losses_print(&r->losses);
+        printf("state       %s\n",
+               is_checked ? "checked: this node is at that commit"
+                          : "not checked, nor are the members: this node is not at that commit");
+        print_members(r);
+    }
+    printf("signed      stake %" PRIu64 ", and %" PRIu64 " is needed\n", stake, committee->quorum);
+    if (r->next) printf("next        %s\n", r->next);
+}
+
+/* ---- the commands ---- */
+
+static int make_manifest(struct recovery *r, const json_t *proof)
+{
+    const struct cr_ledger_head *head = &r->node.head;
+    const uint64_t least = cr_max(head->epoch.number, r->node.signed_epoch) / CR_ERA_EPOCHS + 1;
+    struct cr_commit commit = {.index = head->index + 1,
+                               .previous = head->commit_digest,
+                               .epoch = cr_max(r->number, least) * CR_ERA_EPOCHS - 1,
+                               .row = CR_ROW_CLASSIC,
+                               .closing = true,
+                               .recovery = true,
+                               .timestamp_ms = choose_time(head)};
+    if (head->index == 0)
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "this node has no commit: restore a backup first");
+    if (least > CR_ERAS_MAX) return cr_cli_fail(CR_EXIT_CONFLICT, "no higher number is left");
+    if (!cr_recovery_manifest_excluded(proof, &commit.excluded))
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "--proof: not a file of 'creto forensics --out'");
+    const int code = cr_stopped_node_try(&r->node, &commit, &r->table);
+    if (code != CR_EXIT_OK) return code;
+    if (cr_state_reader_begin(r->node.reader) != CR_OK) return refuse_state();
+    r->json = cr_recovery_manifest_write(&r->node.genesis->id, &commit, &r->table);
+    json_object_set(r->json, "guilty", json_object_get(proof, "guilty"));
+    json_object_set_new(r->json, "commits", cr_losses_list_commits(&r->node));
+    return cr_state_reader_end(r->node.reader) == CR_OK ? examine(r) : refuse_state();
+}
+
+static int plan(struct recovery *r)
+{
+    int code = CR_EXIT_FAILED;
+    json_t *proof =
+        r->proof_path ? cr_cli_load_long_json(r->proof_path, &code) : json_pack("{s:[]}", "guilty");
+    if (!proof) return code;
+    code = make_manifest(r, proof);
+    json_decref(proof);
+    return code == CR_EXIT_OK ? save(r->json, r->path, cr_cli_write_new) : code;
+}
+
+static int show(struct recovery *r)
+{
+    int code;
+    r->json = cr_cli_load_long_json(r->path, &code);
+    return r->json ? examine(r) : code;
+}
+
+static int add_vote(struct recovery *r)
+{
+    struct cr_recovery_manifest *m = &r->manifest;
+    const struct cr_authors *members = &m->chain.committee.members;
+    uint8_t signature[CR_SIG_BYTES_MAX];
+    uint32_t seat = cr_authors_next(members, 0), before = 0;
+    for (; seat < CR_VALIDATORS_MAX &&
+           !cr_public_key_equal(&m->chain.validators[seat].consensus_key, r->node.key);
+         seat = cr_authors_next(members, seat + 1))
+        before += cr_authors_has(&m->signers, seat);
+    if (seat == CR_VALIDATORS_MAX) {
+        return cr_cli_fail(CR_EXIT_AUTH,
+                           "no member in %s has this node's key; if the keys were replaced after"
+                           " its commit, see docs/guides/recovery.md",
+                           r->path);
+    }
+    /* The epoch of such a manifest may have begun, so a lost guard has to stay lost. */
+    if (cr_recovery_manifest_has_quorum(m) || cr_authors_has(&m->signers, seat)) return CR_EXIT_OK;
+    const int code = cr_stopped_node_sign(&r->node, m, signature);
+    if (code != CR_EXIT_OK) return code;
+    json_t *vote = json_pack("{s:i,s:o}", "seat", (int)seat, "signature",
+                             cr_json_hex(signature, CR_MLDSA65_SIG_BYTES));
+    if (json_array_insert_new(json_object_get(r->json, "votes"), before, vote) != 0)
+        return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    cr_authors_add(&m->signers, seat);
+    return save(r->json, r->path, cr_cli_replace_file);
+}
+
+static int sign(struct recovery *r)
+{
+    int code = show(r);
+    if (code == CR_EXIT_OK) code = add_vote(r);
+    if (code != CR_EXIT_OK) return code;
+    r->next = cr_recovery_manifest_has_quorum(&r->manifest)
+                  ? "every node runs 'creto recover apply' with this file"
+                  : "pass this file to the next member";
+    return CR_EXIT_OK;
+}
+
+/* A node without data knows only the peers of the genesis. */
+static int install_peers(struct recovery *r)
+{
+    char path[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, r->config.home, "epochs.json"))
+        return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
+    json_object_del(r->json, "commits");
+    json_object_del(r->json, "guilty");
+    return save(r->json, path, cr_cli_replace_file);
+}
+
+static int apply(struct recovery *r)
+{
+    const struct cr_recovery_manifest *m = &r->manifest;
+    int code = show(r);
+    if (code != CR_EXIT_OK) return code;
+    if (!cr_recovery_manifest_has_quorum(m)) {
+        return cr_cli_fail(CR_EXIT_VERIFICATION,
+                           "%s has too few signatures: stake %" PRIu64 ", and %" PRIu64
+                           " is needed; more members must run 'creto recover sign'",
+                           r->path, cr_committee_stake_of(&m->chain.committee, &m->signers),
+                           m->chain.committee.quorum);
+    }
+    const bool has_state = r->continues || r->is_applied;
+    const bool may_fetch = m->proof.protocol >= CR_PROTOCOL_2 && !r->config.archive;
+    if (!has_state && (r->node.head.index > 0 || !may_fetch)) {
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "this node is not at the commit that counts: move %s aside%s, and run this again",
+            r->config.data,
+            may_fetch ? "" : ", restore a backup of the node that made the manifest");
+    }
+    r->next = has_state ? "start the node" : "start the node; it fetches the state from the others";
+    if (!has_state) code = install_peers(r);
+    return code == CR_EXIT_OK ? cr_stopped_node_apply(&r->node, m) : code;
+}
+
+static int run(const struct cr_command *command, int words, char **word,
+               int (*step)(struct recovery *))
+{
+    static struct recovery r;
+    struct cr_words files = {0};
+    const struct cr_option list[] = {
+        CR_OPT_HOME(&r.home),
+        CR_OPT_JSON(&r.as_json),
+        CR_OPT_TEXT("proof", "FILE", &r.proof_path, "of 'creto forensics': exclude its culprits"),
+        CR_OPT_NUMBER(
+            "number", "N", &r.number, 1, CR_ERAS_MAX,
+            "the least number of this recovery; it must be above that of every earlier manifest"),
+    };
+    int code =
+        cr_options_read(command, words, word, list, step == plan ? CR_COUNT_OF(list) : 2, &files);
+    if (code >= 0) return code;
+    r.path = files.list[0];
+    code = cr_cli_config_load(r.home, &r.config);
+    if (code != CR_EXIT_OK) return code;
+    (void)signal(SIGXFSZ, SIG_IGN);
+    cr_report_level(CR_LOG_LEVEL_ERROR);
+    code = cr_stopped_node_open(&r.config, &r.node);
+    if (code == CR_EXIT_OK) code = step(&r);
+    cr_stopped_node_close(&r.node);
+    if (code == CR_EXIT_OK) print_report(&r);
+    json_decref(r.json);
+    return code;
+}
+
+static int run_plan(const struct cr_command *command, int words, char **word)
+{
+    return run(command, words, word, plan);
+}
+
+static int run_show(const struct cr_command *command, int words, char **word)
+{
+    return run(command, words, word, show);
+}
+
+static int run_sign(const struct cr_command *command, int words, char **word)
+{
+    return run(command, words, word, sign);
+}
+
+static int run_apply(const struct cr_command *command, int words, char **word)
+{
+    return run(command, words, word, apply);
+}
+
+const struct cr_command cr_recover_commands[] = {
+    {"recover new", "MANIFEST", run_plan,
+     "Propose that the chain goes on from this node's last commit",
+     "  $ creto recover new manifest.json --home /var/lib/creto\n"
+     "  $ creto recover new manifest.json --proof proof.json\n"
+     "\nThe node must be stopped. docs/guides/recovery.md has all steps.\n",
+     NULL},
+    {"recover show", "MANIFEST", run_show, "Check a manifest, and show what this node would lose",
+     "  $ creto recover show manifest.json --home /var/lib/creto\n", NULL},
+    {"recover sign", "MANIFEST", run_sign, "Add this validator's signature to a manifest",
+     "  $ creto recover sign manifest.json --home /var/lib/creto\n"
+     "\nFrom then on the node does not start until it has applied a manifest.\n",
+     NULL},
+    {"recover apply", "MANIFEST", run_apply,
+     "Put this node on the chain that a signed manifest continues",
+     "  $ creto recover apply manifest.json --home /var/lib/creto\n"
+     "\nIt deletes nothing. If it is interrupted, run it again.\n",
+     NULL},
+    {0},
+};

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/recovery/stopped_node.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "node/halt.h"
+#include "node/node_internal.h"
+#include "os/clock.h"
+
+struct path {
+    char text[CR_PATH_BYTES_MAX + 64];
+};
+
+static struct path path_of(const char *folder, const char *name)
+{
+    struct path path;
+    (void)snprintf(path.text, sizeof path.text, "%s/%s", folder, name);
+    return path;
+}
+
+static int exit_code_of(const struct cr_node *node, enum cr_err err)
+{
+    return err == CR_OK ? CR_EXIT_OK : cr_node_refuse_store(&node->failure);
+}
+
+/* ---- opening ---- */
+
+static bool has_data(const struct cr_config *config)
+{
+    static const char *const parts[] = {"log", "state", "history"};
+    struct stat status;
+    for (size_t i = 0; i < CR_COUNT_OF(parts); i++)
+        if (lstat(path_of(config->data, parts[i]).text, &status) == 0 || errno != ENOENT)
+            return true;
+    return false;
+}
+
+static int open_guard(struct cr_node *node)
+{
+    const struct cr_hash owner = cr_public_key_account(&node->own_key);
+    bool found;
+    return exit_code_of(node,
+                        cr_guard_open(path_of(node->config->keys, "guard").text, &owner,
+                                      &node->guard, &node->guard_record, &found, &node->failure));
+}
+
+static int execute_log(struct cr_node *node)
+{
+    struct cr_host_failure failure;
+    struct cr_arena arena;
+    if (cr_node_is_below_floor(node)) {
+        return cr_node_refuse(CR_EXIT_IO, "recovery",
+                              "the state is lost and the log is pruned: move the data folder aside,"
+                              " and go on with a backup or without data");
+    }
+    void *memory = aligned_alloc(64, cr_host_recovery_bytes());
+    if (!memory) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
+    cr_arena_init(&arena, memory, cr_host_recovery_bytes());
+    node->replay_told_us = cr_now_us();
+    const enum cr_err err = cr_host_replay(node->host, &arena, &failure);
+    free(memory);
+    if (err != CR_OK) return cr_node_refuse_host(node, &failure);
+    return node->stopping ? CR_EXIT_UNKNOWN : CR_EXIT_OK;
+}
+
+int cr_stopped_node_open(const struct cr_config *config, struct cr_stopped_node *out)
+{
+    struct cr_node *node = calloc(1, sizeof *node);
+    *out = (struct cr_stopped_node){.node = node};
+    if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
+    node->config = config;
+    node->phase = CR_PHASE_FIRST;
+    pthread_mutex_init(&node->submit_lock, NULL);
+    pthread_mutex_init(&node->status_lock, NULL);
+    int code = cr_node_open_stopped(node, has_data(config));
+    if (code == CR_EXIT_OK) code = node->executor ? execute_log(node) : open_guard(node);
+    if (code != CR_EXIT_OK) return code;
+    out->genesis = node->genesis;
+    out->key = &node->own_key;
+    out->reader = node->reader;
+    if (node->executor) out->head = *cr_executor_head(node->executor);
+    const enum cr_err err =
+        cr_epochs_read_vote(path_of(config->keys, "epoch").text, &out->voted_epoch, &node->failure);
+    out->signed_epoch = cr_max(out->voted_epoch, node->guard_record.epoch);
+    return exit_code_of(node, err);
+}
+
+void cr_stopped_node_close(struct cr_stopped_node *stopped)
+{
+    if (stopped->node) cr_node_close(stopped->node);
+    free(stopped->node);
+}
+
+/* ---- the steps of a recovery ---- */
+
+int cr_stopped_node_try(struct cr_stopped_node *stopped, const struct cr_commit *commit,
+                        struct cr_epoch_table *out)
+{
+    struct cr_node *node = stopped->node;
+    return exit_code_of(node,
+                        cr_executor_try_recovery(node->executor, commit, out, &node->failure));
+}
+
+int cr_stopped_node_sign(struct cr_stopped_node *stopped,
+                         const struct cr_recovery_manifest *manifest,
+                         uint8_t signature[CR_SIG_BYTES_MAX])
+{
+    struct cr_node *node = stopped->node;
+    const struct cr_hash *origin = &manifest->chain.committee.origin;
+    const uint64_t epoch = manifest->chain.epoch;
+    enum cr_err err = CR_OK;
+    size_t count;
+    /* The epoch has not begun, so even a lost guard knows that nothing was signed in it. */
+    if (stopped->signed_epoch < epoch)
+        err =
+            cr_guard_write(node->guard, &(struct cr_guard_record){.epoch = epoch}, &node->failure);
+    if (err == CR_OK)
+        err = cr_epochs_record_vote(path_of(node->config->keys, "epoch").text, epoch, origin,
+                                    &node->failure);
+    if (err == CR_ERR_EXISTS) {
+        return cr_node_refuse(CR_EXIT_CONFLICT, "recovery",
+                              "this key has signed another manifest with this number, or an epoch "
+                              "after it; if that recovery is given up, make a manifest with a "
+                              "higher --number");
+    }
+    if (err != CR_OK) return exit_code_of(node, err);
+    err = cr_sign(node->consensus_key, (const uint8_t *)CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES,
+                  origin->bytes, CR_HASH_BYTES, signature, &count);
+    return err == CR_OK ? CR_EXIT_OK : cr_node_refuse(CR_EXIT_FAILED, "key", cr_err_text(err));
+}
+
+static enum cr_err make_data_folder(struct cr_node *node)
+{
+    const struct cr_config *config = node->config;
+    if ((mkdir(config->data, 0700) != 0 && errno != EEXIST) ||
+        !cr_files_sync_parent(&cr_files_system, config->data))
+        return cr_store_fail_errno(&node->failure, "create", config->data);
+    const enum cr_err err = cr_guard_forget_log(node->guard, &node->failure);
+    if (err != CR_OK) return err;
+    return cr_epochs_open(path_of(config->data, "epochs").text, path_of(config->keys, "epoch").text,
+                          &node->epochs, &node->failure);
+}
+
+static enum cr_err store_certificate(struct cr_node *node, const struct cr_epoch_proof *proof)
+{
+    const struct path path = path_of(node->config->data, "epochs");
+    if (cr_epochs_put(node->epochs, proof->cert.epoch.number, proof->bytes,
+                      cr_epoch_cert_bytes(&proof->cert)) &&
+        cr_epochs_sync(node->epochs) && cr_files_sync_parent(&cr_files_system, path.text))
+        return CR_OK;
+    return cr_store_fail_errno(&node->failure, "write", path.text);
+}
+
+static enum cr_err append_commit(struct cr_node *node, const struct cr_commit *commit)
+{
+    const struct cr_commit_record record = {.scan = cr_log_end(node->log)};
+    struct cr_log_position position;
+    const size_t bytes =
+        cr_commit_record_encode(&record, commit, node->record_scratch, CR_LOG_RECORD_BYTES_MAX);
+    const enum cr_err err = cr_log_append(node->log, CR_LOG_COMMIT, node->record_scratch, bytes,
+                                          NULL, 0, &position, &node->failure);
+    return err == CR_OK ? cr_log_sync(node->log, &node->failure) : err;
+}
+
+static enum cr_err set_halt_aside(struct cr_node *node, uint64_t epoch)
+{
+    char halted[CR_HALT_PATH_BYTES], name[64];
+    if (!cr_node_was_halted(node, halted)) return CR_OK;
+    (void)snprintf(name, sizeof name, "halted-before-%" PRIu64 ".json", epoch);
+    if (rename(halted, path_of(node->config->data, name).text) == 0 &&
+        cr_files_sync_parent(&cr_files_system, halted))
+        return CR_OK;
+    return cr_store_fail_errno(&node->failure, "rename", halted);
+}
+
+/* From the certificate until the commit the node does not start (era.c). */
+int cr_stopped_node_apply(struct cr_stopped_node *stopped,
+                          const struct cr_recovery_manifest *manifest)
+{
+    struct cr_node *node = stopped->node;
+    enum cr_err err = node->epochs ? CR_OK : make_data_folder(node);
+    if (err == CR_OK) err = store_certificate(node, &manifest->proof);
+    if (err != CR_OK || stopped->head.index == 0 || stopped->head.index == manifest->commit.index)
+        return exit_code_of(node, err);
+    err = set_halt_aside(node, manifest->chain.epoch);
+    if (err == CR_OK) err = append_commit(node, &manifest->commit);
+    return err == CR_OK ? execute_log(node) : exit_code_of(node, err);
+}

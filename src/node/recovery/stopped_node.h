@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* stopped_node.h: keys and data of a node that does not run, for a recovery
+ * (docs/spec/recovery.md). A function that returns an exit code has logged its failure. */
+#ifndef CR_NODE_RECOVERY_STOPPED_NODE_H
+#define CR_NODE_RECOVERY_STOPPED_NODE_H
+
+#include "audit/manifest.h"
+#include "store/state/state.h"
+
+struct cr_stopped_node {
+    struct cr_node *node;
+    const struct cr_genesis *genesis;
+    const struct cr_public_key *key; /* for consensus */
+    struct cr_ledger_head head;      /* after the whole log; zeros without data */
+    struct cr_state_reader *reader;  /* NULL without data */
+    uint64_t signed_epoch;           /* the last one that guard and keys/epoch know */
+    uint64_t voted_epoch;            /* of keys/epoch */
+};
+
+/* Locks the node and executes its log. Call cr_stopped_node_close also after a failure. */
+CR_MUST_CHECK int cr_stopped_node_open(const struct cr_config *config, struct cr_stopped_node *out);
+void cr_stopped_node_close(struct cr_stopped_node *stopped);
+/* Finds the epoch that this commit after the head would begin. */
+CR_MUST_CHECK int cr_stopped_node_try(struct cr_stopped_node *stopped,
+                                      const struct cr_commit *commit, struct cr_epoch_table *out);
+/* Before it signs, it records that the key signs nothing in an earlier era any more. */
+CR_MUST_CHECK int cr_stopped_node_sign(struct cr_stopped_node *stopped,
+                                       const struct cr_recovery_manifest *manifest,
+                                       uint8_t signature[CR_SIG_BYTES_MAX]);
+/* The node has no commit, or its head is the recovery commit or the one before it. After an
+ * interruption it can be called again. */
+CR_MUST_CHECK int cr_stopped_node_apply(struct cr_stopped_node *stopped,
+                                        const struct cr_recovery_manifest *manifest);
+
+#endif

@@ -1,0 +1,124 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: one manifest continues the ledger after all nodes have gone back to older data, and another one after a fork.
+# Method: one network has both disasters. For the fork, nodes 2 and 3 go on with node 0, are set back,
+# and go on with node 1.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+at() { "$creto" "${@:2}" --home "$home/node$1"; }
+on() { local n; for n in $1; do works at "$n" "${@:2}" || return; done; }
+start() { local n; for n; do "$creto" start --home "$home/node$n" 2>>"node$n/node.log" & started[n]=$!; done; }
+stop() { local n; for n; do kill "${started[n]}"; done; for n; do wait "${started[n]}"; unset 'started[n]'; done; }
+ready() { local n; for n; do wait_until 60 is_ready "$n" || return; done; }
+writes() { ready "$1" && works put "$@"; }
+says() { curl --silent --max-time 5 "$(url "$1")$2" | grep -q "$3"; }
+has() { wait_until 30 says "$1" "/v1/state/$2" "\"value\":\"$3\""; }
+in_epoch() { [ "$(field "$1" .epoch)" -ge "$2" ] 2>/dev/null; }
+pass_epochs() { wait_until 60 in_epoch "$1" $(($(field "$1" .epoch) + $2)); }
+move_aside() { mv "node$1/data" "$(mktemp -d aside.XXXX)"; }
+follow() { # follow NODE MANIFEST: protocol 1 has no snapshots, so it takes the data of node 0
+    move_aside "$1"
+    [ "${E2E_PROTOCOL:-}" != 1 ] || on "$1" backup restore "$2.backup"
+    on "$1" recover apply "$2"
+}
+refuses() { jq "$2" "$1" >changed.json && fails_with 4 "$3" at 0 recover apply changed.json; }
+
+idle_ms=20
+make_network 4 --epoch-rounds 20
+start 0 1 2 3
+must 'a record is written' writes 2 day 1
+must 'nodes 2 and 3 have an old backup' on 2 backup new old
+writes 0 day 2
+must 'nodes 0 and 1 have a newer one' on 0 backup new first.json.backup
+for n in 0 1 2 3; do ready $n; done
+must 'the guards get ahead of both' pass_epochs 0 3
+stop 0 1 2 3
+for n in 0 1 2 3; do move_aside $n; done
+rm node{0,2}/keys/{guard,epoch}
+must 'all are restored, two without guards' \
+    eval 'on "0 1" backup restore first.json.backup && on "2 3" backup restore old'
+start 0 1 2 3
+for n in 0 1; do check "node $n names the way on" wait_until 60 says $n /readyz docs/guides/recovery.md; done
+check 'a running node makes no manifest' fails_with 7 guard at 0 recover new first.json
+stop 0 1 2 3
+move_aside 2 && on 2 backup restore old && on 0 backup new first.json.backup
+
+must 'node 0 makes a manifest' on 0 recover new first.json
+on 2 recover new rival.json
+check 'an older node loses nothing' contains "$(at 2 recover show first.json)" 'loses       nothing'
+check 'the older history would lose a record' contains "$(at 0 recover show rival.json)" 'loses       1 transaction of'
+must 'two members sign' on '0 1' recover sign first.json
+check 'they are too few' fails_with 4 'too few signatures' at 0 recover apply first.json
+check 'a key signs one manifest' fails_with 7 'another manifest' at 0 recover sign rival.json
+check 'a signer does not start on the old branch' fails_with 8 'recover apply' timeout 30 "$creto" start --home node0
+must 'a third one signs' on 2 recover sign first.json
+check 'another chain' refuses first.json '.genesis_id = .commit_digest' 'another chain'
+check 'a copied signature' refuses first.json '.votes[0].signature = .votes[1].signature' 'does not verify'
+check 'other stakes' refuses first.json '.validators[0].stake += 1' 'whose table was signed'
+check 'another commit' refuses first.json '.previous_digest = .genesis_id' 'were changed'
+check 'another state' refuses first.json '.effects_digest = .genesis_id | .votes = []' 'do not follow'
+check 'other data must be moved aside' fails_with 7 aside at 2 recover apply first.json
+limited() (ulimit -f "$1" && "${@:2}")
+check 'applying fails where the log cannot grow' \
+    fails_with 74 'too large' limited $(($(stat -c %s node0/data/epochs) / 1024 + 16)) at 0 recover apply first.json
+for ms in 10 20 40; do timeout -s KILL 0.0$ms "$creto" recover apply first.json --home node0; done &>/dev/null
+must 'after that and some kills it works, also twice' on '0 0' recover apply first.json
+must 'the other signers follow' eval 'follow 1 first.json && follow 2 first.json'
+start 0 1 2 3
+must 'the chain goes on' writes 2 after restore
+check 'with the newest record' has 2 day 2
+check 'and its history' wait_until 30 eval '"$creto" history day --api "$(url 2)" 2>&1 | grep -q \"1\"'
+check 'the node that has missed it says so' wait_until 30 says 3 /readyz 'have applied a recovery manifest'
+stop 3
+rm node3/keys/guard
+on 3 recover sign first.json
+check 'a complete manifest does not renew a lost guard' equal "$(at 3 guard show --json | jq .lost)" true
+trusted=$(at 3 recover show first.json --json | jq -r '"\(.epoch):\(.origin)"')
+follow 3 first.json && start 3
+must 'it joins later' ready 3
+
+pass_epochs 1 1
+"$creto" epoch show --proof --out epochs.json --api "$(url 0)" &>/dev/null
+verify() { "$creto" epoch verify epochs.json --genesis genesis.json "$@"; }
+check 'the genesis proves no recovery' fails_with 4 --trusted verify
+check 'nor does another origin' \
+    fails_with 4 'another history' verify --trusted "${trusted%:*}:$(jq -r .genesis_id first.json)"
+check 'its own origin does' works verify --trusted "$trusted"
+
+ready 0 1 2 3
+stop 0 1 2 3
+check 'an old manifest is refused' fails_with 7 'out of date' at 0 recover apply first.json
+mkdir twins && cp -a node2 node3 twins
+start 0 2 3
+must 'one branch' writes 0 side kept
+stop 0 2 3
+rm -r node2 node3 && mv twins/* . && on '2 3' guard adopt
+start 1 2 3
+must 'another branch' writes 1 side lost
+pass_epochs 1 2
+start 0
+must 'node 0 halts' wait_until 60 test -e node0/data/halted.json
+check 'and names the way on' wait_until 10 says 0 /v1/node/status docs/guides/recovery.md
+stop 0 1
+check 'the culprits are found' fails_with 4 'guilty stake' \
+    "$creto" forensics node0 node1 --epochs epochs.json --trusted "$trusted" --out proof.json
+jq '.guilty[0].author = ([0, 1, 2, 3] - [.guilty[].author])[0]' proof.json >slander.json
+check 'nobody is excluded without evidence' \
+    fails_with 4 'proves nothing' at 0 recover new second.json --proof slander.json
+must 'a second manifest excludes them' on 0 recover new second.json --proof proof.json
+check 'the other branch sees its loss' equal \
+    "$(at 1 recover show second.json --json | jq '.lost_transactions > 0 and .losses_exact')" true
+on 0 backup new second.json.backup
+must 'the honest nodes sign and apply it' \
+    eval 'on "0 1" recover sign second.json && on 0 recover apply second.json && follow 1 second.json'
+check 'the reason of the halt is kept' test -e node0/data/halted-before-2000000000.json
+start 0 1
+must 'they go on, while the culprits run the other branch' writes 1 after fork
+check 'with the branch that counts' has 1 side kept
+check 'epochs end' pass_epochs 1 2
+stop 0
+mv node0/data/state state.aside
+start 0
+check 'the log gives the same state across both recoveries' eval 'writes 0 day 3 && has 1 day 3'
+check 'nobody is contradicted' \
+    equal "$(each /v1/node/status 0 1 | jq -c '[.halted, .contradicted_by]' | uniq)" '[false,0]'

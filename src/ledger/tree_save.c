@@ -157,3 +157,50 @@ bool cr_tree_file_subtree(const struct cr_tree_file *file, const struct cr_subtr
     }
     return write_group(file, reference, depth, path, out);
 }
+
+/* ---- checking a saved tree ---- */
+
+/* Whether two keys share `depth` bits and ascend. Only such a group has a digest. */
+static bool are_in_order(const struct cr_tree_source *source, const struct cr_tree_leaf pair[2],
+                         uint32_t depth)
+{
+    for (uint32_t bit = 0; bit <= UINT8_MAX; bit++) {
+        const uint32_t first = cr_tree_leaf_bit(source, &pair[0], bit);
+        if (first != cr_tree_leaf_bit(source, &pair[1], bit)) return first == 0 && bit >= depth;
+    }
+    return false;
+}
+
+static bool check_node(const struct cr_tree_file *file, cr_tree_each *each, uint64_t reference,
+                       uint32_t depth, struct cr_hash *out)
+{
+    const void *node = depth <= UINT8_MAX ? read_node(file, reference, depth) : NULL;
+    const uint32_t count = cr_tree_count(reference);
+    if (!node) return false;
+    if (count > 0) {
+        const struct cr_tree_leaf *leaves = node;
+        for (uint32_t i = 0; i < count; i++) {
+            if (i > 0 && !are_in_order(&file->source, &leaves[i - 1], depth)) return false;
+            each(file->source.context, leaves[i].place, &leaves[i].digest);
+        }
+        *out = cr_tree_group_digest(&file->source, leaves, count, depth, NULL, 0);
+        return true;
+    }
+    const struct cr_tree_inner *inner = node;
+    struct cr_hash digests[2 * CR_TREE_FANOUT];
+    for (uint32_t i = 0; i < CR_TREE_FANOUT; i++) {
+        const uint64_t child = inner->children[i];
+        struct cr_hash found = {{0}};
+        if (child != 0 && !check_node(file, each, child, depth + CR_TREE_LEVELS, &found))
+            return false;
+        if (!cr_hash_equal(&found, &inner->digests[i])) return false;
+    }
+    cr_tree_expand(inner, digests);
+    *out = digests[1];
+    return true;
+}
+
+bool cr_tree_file_check(const struct cr_tree_file *file, cr_tree_each *each, struct cr_hash *top)
+{
+    return cr_tree_is_inner(file->root) && check_node(file, each, file->root, 0, top);
+}

@@ -18,6 +18,7 @@
 #include "node/halt.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
+#include "store/backup/backup.h"
 
 #define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
 
@@ -98,6 +99,13 @@ static enum cr_err open_log(struct cr_node *node, uint64_t durable,
 {
     char path[CR_PATH_BYTES_MAX + 32], state[CR_PATH_BYTES_MAX + 32];
     struct stat stat;
+    snprintf(path, sizeof path, "%s/" CR_BACKUP_RESTORED, node->config->data);
+    if (access(path, F_OK) == 0) {
+        return cr_store_fail(
+            failure, CR_ERR_CONFIG,
+            "a restore into '%s' was interrupted: run 'creto backup restore' again",
+            node->config->data);
+    }
     snprintf(path, sizeof path, "%s/log", node->config->data);
     snprintf(state, sizeof state, "%s/state", node->config->data);
     enum cr_err err = cr_log_open(path, &node->genesis->id, durable, &node->log, failure);

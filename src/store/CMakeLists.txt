@@ -2,7 +2,9 @@
 find_package(Threads REQUIRED)
 cr_layer(store
     SOURCES batch.c epochs.c files.c memory_disk.c
-        backup/backup.c backup/backup_create.c
+        backup/backup.c backup/backup_create.c backup/backup_restore.c backup/backup_verify.c backup/chunks.c
+        backup/copy_epochs.c backup/copy_file.c backup/copy_history.c backup/copy_log.c backup/pieces.c
+        backup/segments.c backup/view.c
         history/backfill.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
         history/history_read.c history/history_upkeep.c history/piece.c history/transcriber.c
         index/index.c index/index_builder.c
@@ -11,6 +13,7 @@ cr_layer(store
         rows/memtable.c rows/rows.c rows/run.c
         state/aside.c state/state_memory.c state/state_scrub.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/snapshot.c
+        state/state_check.c
         state/state_condemn.c state/state_convert.c state/state_db.c state/state_import.c state/state_index.c
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c
         state/state_scan.c state/state_space.c state/state_writer.c

@@ -415,6 +415,24 @@ enum cr_err cr_epochs_survey_with(const struct cr_files *io, const char *path,
     return err;
 }
 
+enum cr_err cr_epochs_each_record(const struct cr_files *io, int fd, cr_epochs_each *each,
+                                  void *context)
+{
+    struct walk walk;
+    struct record record;
+    if (!begin_walk(&walk, io, fd)) return CR_ERR_IO;
+    uint8_t *bytes = malloc(HEAD_BYTES + CR_EPOCH_CERT_BYTES_MAX);
+    if (!bytes) return CR_ERR_FULL;
+    while (!walk.failed && find_record(&walk, &record)) {
+        enum cr_err err = read_body(io, fd, &record.place, bytes + HEAD_BYTES);
+        if (err == CR_OK) err = cr_files_read_all(io, fd, bytes, HEAD_BYTES, record.place.offset);
+        walk.failed = err == CR_ERR_UNAVAILABLE;
+        if (err == CR_OK && !each(context, bytes, HEAD_BYTES + record.place.bytes)) break;
+    }
+    free(bytes);
+    return walk.failed ? CR_ERR_IO : CR_OK;
+}
+
 /* ---- opening ---- */
 
 enum cr_err cr_epochs_open(const char *certs_path, const char *vote_path, struct cr_epochs **out,

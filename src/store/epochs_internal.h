@@ -13,5 +13,10 @@ CR_MUST_CHECK enum cr_err cr_epochs_survey_with(const struct cr_files *io, const
                                                 cr_epochs_visit *visit, void *context,
                                                 struct cr_epochs_survey *out,
                                                 struct cr_store_failure *failure);
+/* Gives the intact records of an open file, with their heads, until `each` returns false. Any
+ * sequence of them is a valid file. CR_ERR_FULL, CR_ERR_IO: errno says why. */
+typedef bool cr_epochs_each(void *context, const uint8_t *record, size_t count);
+CR_MUST_CHECK enum cr_err cr_epochs_each_record(const struct cr_files *io, int fd,
+                                                cr_epochs_each *each, void *context);
 
 #endif

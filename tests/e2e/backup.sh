@@ -56,11 +56,23 @@ check 'a manifest that Windows has saved is read' eval 'backup verify "$bad" >/d
 printf x >>"$bad/chunks/$chunk"
 printf x | dd of="$bad/chunks/$chunk" conv=notrunc status=none
 check 'a changed chunk is named' fails_with 4 "$chunk" backup verify "$bad"
+mkdir "$home/spare"
+cp -r "$home"/node3/{keys,creto.conf} "$home/spare/"
+restore_spare() { backup restore "$bad" --home "$home/spare" "$@"; }
+check 'it is not restored' fails_with 4 salvage restore_spare
+check 'unless the operator says so' eval 'restore_spare --salvage 2>&1 | grep "^salvaged"'
+mkdir "$home/spare/data/restoring.checked"
+check 'no node starts in the middle of a restore' fails_with 74 'backup restore' \
+    timeout 20 "$creto" start --home "$home/spare"
 rm "$bad/chunks/$chunk"
 check 'a missing chunk is named' fails_with 4 "$chunk" backup verify "$bad"
+sed -i 's/"format": 2/"format": 3/' "$bad/manifest.json"
+check 'a manifest with a flipped bit is named' fails_with 4 'manifest.json is damaged' backup verify "$bad"
+check 'both are repaired' eval 'backup new --repair "$bad" --home "$home/node3" && backup verify "$bad"'
+rm "$bad/manifest.copy.json"
 sed 's/"commit": /"commit": 1/' "$folder/manifest.json" >"$bad/manifest.json"
 check 'a changed manifest is refused' fails_with 4 'is damaged' backup verify "$bad"
-sed 's/"format": 1/"format": 2/' "$folder/manifest.json" >"$bad/manifest.json"
+sed 's/"format": 2/"format": 3/' "$folder/manifest.json" >"$bad/manifest.json"
 check 'a backup of a newer program is refused' fails_with 2 'newer program' backup verify "$bad"
 rm "$bad/manifest.json"
 check 'a folder without a backup is refused' fails_with 3 'no backup' backup verify "$bad"

@@ -160,7 +160,7 @@ check 'a backup keeps out of the chunks of another program' fails_with 7 'anothe
 rm "$theirs"
 check 'other files do not hinder it' works back_up
 check 'and stay' equal "$(cat "$home/backup/chunks/new" "$home/backup/manifest.json.new")" $'theirs\ntheirs'
-rm "$home/backup/manifest.json"
+rm "$home"/backup/manifest{,.copy}.json
 check 'its own chunks do not either' works back_up
 ln -sf /dev/zero "$home/backup/manifest.json"
 truncate -s 10G "$home/sparse"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "store/log/segment.h"
+#include "store/backup/backup_internal.h"
 
 /* Valid segment and record headers encode to the same bytes. The whole input is also read as a
  * segment, whose records must end within it. */
@@ -37,5 +37,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
         CR_ASSERT(scan.end >= CR_SEGMENT_HEADER_BYTES && scan.end <= bytes_count);
         CR_ASSERT((scan.sequence_next > 1) == (scan.end > CR_SEGMENT_HEADER_BYTES));
     }
+    struct cr_segment_walk walk = cr_segment_walk_begin(&example, bytes, bytes_count);
+    for (size_t end = walk.end; cr_segment_walk_next(&walk); end = walk.end)
+        CR_ASSERT(walk.end <= bytes_count && (walk.at == end || walk.hole != 0));
     return 0;
 }

@@ -9,10 +9,12 @@ static void load(const uint8_t *bytes, size_t count)
 {
     static struct fuzz_file file;
     struct cr_backup backup = {0};
+    bool is_damaged;
     FILE *const said = stderr;
     (void)fuzz_file_set(&file, bytes, count);
     stderr = fuzz_nowhere();
-    const int code = cr_cli_manifest_load(fuzz_folder_with(&file, "manifest.json"), &backup);
+    const int code =
+        cr_cli_manifest_load(fuzz_folder_with(&file, "manifest.json"), 0, &backup, &is_damaged);
     stderr = said;
     for (uint32_t i = 0; code == CR_EXIT_OK && i < backup.files_count; i++) {
         const char *name = backup.files[i].name;

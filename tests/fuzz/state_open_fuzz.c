@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "store/memory_disk.h"
+#include "store/state/state_check.h"
 #include "store/state/state_internal.h"
 
 /* The first bytes of a file tell which one it is. */
@@ -22,6 +23,22 @@ static void write_file(const struct cr_files *io, const uint8_t *bytes, size_t c
     const int fd = cr_files_open(io, CR_NO_FOLDER, name_for(bytes, count), O_WRONLY | O_CREAT);
     CR_ASSERT(cr_files_write(io, fd, bytes, count, 0));
     cr_files_close(io, fd);
+}
+
+/* Checks it as a backup does, with a corrected hash so that the tree is read. */
+static void check_save(const struct cr_files *io, const struct cr_hash *genesis_id,
+                       const uint8_t *bytes, size_t count)
+{
+    struct cr_checked_save save;
+    if (count < CR_HASH_BYTES) return;
+    count -= CR_HASH_BYTES;
+    const struct cr_hash hash = cr_hash_of(bytes, count);
+    const int fd = cr_files_open(io, CR_NO_FOLDER, "save", O_WRONLY | O_CREAT);
+    CR_ASSERT(cr_files_write(io, fd, bytes, count, 0));
+    CR_ASSERT(cr_files_write(io, fd, hash.bytes, CR_HASH_BYTES, count));
+    cr_files_close(io, fd);
+    /* There is no file of entries beside it. */
+    CR_ASSERT(cr_state_check_save(io, CR_NO_FOLDER, "save", genesis_id, &save) != CR_OK);
 }
 
 /* An entry that is written can be read. */
@@ -53,6 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     struct cr_ledger_head head;
     struct cr_store_failure failure;
     bool rebuilt;
+    check_save(io, &genesis_id, bytes, bytes_count);
     write_file(io, bytes, bytes_count);
     const enum cr_err err =
         cr_state_db_open_with("state", &genesis_id, &options, &db, &head, &rebuilt, &failure);

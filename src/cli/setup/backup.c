@@ -9,20 +9,51 @@
 #include "cli/setup/backup_manifest.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
-#include "store/keys/guard.h"
 
 struct wishes {
     const char *home;
     bool json;
+    uint64_t until;
+    bool is_manifest_damaged;
+    struct cr_backup_job job;
     struct cr_words words; /* the folder of the backup */
 };
 
-/* -1: go on. */
-static int read_options(const struct cr_command *command, int words, char **word, bool has_home,
-                        struct wishes *out)
+#define OPT_UNTIL(to)                                  \
+    CR_OPT_NUMBER("until", "COMMIT", to, 1, INT64_MAX, \
+                  "use the former backup that was kept as manifest-COMMIT.json")
+
+static void report(const char *text)
 {
-    const struct cr_option list[] = {CR_OPT_JSON(&out->json), CR_OPT_HOME(&out->home)};
-    return cr_options_read(command, words, word, list, has_home ? 2 : 1, &out->words);
+    (void)cr_cli_fail(CR_EXIT_OK, "%s", text);
+}
+
+/* -1: go on. */
+static int read_options(const struct cr_command *command, int words, char **word,
+                        const struct cr_option *list, size_t count, struct wishes *out)
+{
+    const int code = cr_options_read(command, words, word, list, count, &out->words);
+    if (code >= 0) return code;
+    out->job.io = &cr_files_system;
+    out->job.folder = out->words.list[0];
+    out->job.report = report;
+    return code;
+}
+
+static int fail_job(const struct cr_backup_job *job, enum cr_err err)
+{
+    return cr_cli_fail(cr_cli_exit_of(err), "%s", job->failure.text);
+}
+
+static int refuse_damage(const struct wishes *wishes)
+{
+    return cr_cli_fail(
+        CR_EXIT_VERIFICATION,
+        "the backup in %s is damaged: %s'creto backup restore --salvage' gives all that is intact",
+        wishes->job.folder,
+        wishes->until != 0
+            ? ""
+            : "'creto backup new --repair' replaces what a node still has; without a node, ");
 }
 
 static int load_node(const struct wishes *wishes, struct cr_config *config, struct cr_hash *id)
@@ -47,12 +78,14 @@ static int refuse_chain(const char *folder)
 }
 
 /* Loads the backup in a folder, and locks it: meanwhile nobody deletes its chunks. */
-static int open_backup(const char *folder, struct cr_backup *out, int *lock)
+static int open_backup(struct wishes *wishes, struct cr_backup *out, int *lock)
 {
+    const char *folder = wishes->job.folder;
     *lock = cr_cli_lock(folder);
-    const int code = cr_cli_manifest_load(folder, out);
+    const int code = cr_cli_manifest_load(folder, wishes->until, out, &wishes->is_manifest_damaged);
     if (code != CR_EXIT_NOT_FOUND) return code;
-    return cr_cli_fail(CR_EXIT_NOT_FOUND, "there is no backup in %s", folder);
+    return cr_cli_fail(CR_EXIT_NOT_FOUND, "there is no backup%s in %s",
+                       wishes->until != 0 ? " that ends with this commit" : "", folder);
 }
 
 static void close_backup(struct cr_backup *backup, int lock)
@@ -69,9 +102,10 @@ static bool has_state(const struct cr_backup *backup)
 }
 
 static void print_backup(const struct wishes *wishes, const struct cr_backup *backup,
-                         const char *verb, const char *member, uint64_t bytes)
+                         const char *verb, const char *member, const uint64_t *new_bytes)
 {
-    const uint64_t all = cr_backup_bytes(backup), commit = cr_backup_commit(backup);
+    const uint64_t all = cr_backup_bytes(backup) + wishes->job.history_bytes;
+    const uint64_t commit = cr_backup_commit(backup), bytes = new_bytes != NULL ? *new_bytes : all;
     if (wishes->json) {
         cr_cli_print_json(json_pack("{s:I,s:I,s:I}", "commit", (json_int_t)commit, "bytes",
                                     (json_int_t)all, member, (json_int_t)bytes));
@@ -85,13 +119,24 @@ static void print_backup(const struct wishes *wishes, const struct cr_backup *ba
 
 /* ---- create ---- */
 
-static int create(const struct wishes *wishes, const char *data, struct cr_backup *older,
-                  struct cr_backup *backup)
+static int keep_older(const char *folder, const struct cr_backup *older)
 {
-    const char *folder = wishes->words.list[0];
-    struct cr_store_failure failure = {0};
-    uint64_t new_bytes = 0;
-    int code = cr_cli_manifest_load(folder, older);
+    const uint64_t until = cr_backup_commit(older);
+    const int code = cr_cli_manifest_save(folder, until, older);
+    if (code != CR_EXIT_OK) return code;
+    return cr_cli_fail(CR_EXIT_OK,
+                       "the former backup has commits that the node no longer has, so it is "
+                       "kept for 'creto backup restore --until %" PRIu64
+                       "'; for a history without gaps, back up more often or raise "
+                       "storage.keep_days and keep_bytes",
+                       until);
+}
+
+static int create(struct wishes *wishes, struct cr_backup *older, struct cr_backup *backup)
+{
+    struct cr_backup_job *job = &wishes->job;
+    const char *folder = job->folder;
+    int code = cr_cli_manifest_load(folder, 0, older, &wishes->is_manifest_damaged);
     if (code != CR_EXIT_OK && code != CR_EXIT_NOT_FOUND) return code;
     if (code == CR_EXIT_OK && !cr_hash_equal(&older->genesis_id, &backup->genesis_id))
         return refuse_chain(folder);
@@ -102,17 +147,15 @@ static int create(const struct wishes *wishes, const char *data, struct cr_backu
                            folder);
     }
     cr_progress("backing up into %s", folder);
-    const enum cr_err err =
-        cr_backup_create(&cr_files_system, data, folder, older, backup, &new_bytes, &failure);
-    /* Chunks that only the failed backup has would keep the disk full. */
-    if ((err == CR_ERR_NO_SPACE || err == CR_ERR_EXISTS) && older->files_count > 0)
-        cr_backup_clean(folder, older);
-    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
-    code = cr_cli_manifest_save(folder, backup);
-    if (code != CR_EXIT_OK) return code;
-    cr_backup_clean(folder, backup);
-    print_backup(wishes, backup, "saved", "new_bytes", new_bytes);
-    return CR_EXIT_OK;
+    const enum cr_err err = cr_backup_create(job, older, backup);
+    code = err == CR_OK ? CR_EXIT_OK : fail_job(job, err);
+    if (code == CR_EXIT_OK && job->needs_older) code = keep_older(folder, older);
+    if (code == CR_EXIT_OK) code = cr_cli_manifest_save(folder, 0, backup);
+    /* Chunks of a failed backup would fill the disk, but they help the next try with a busy
+     * node. */
+    if (err != CR_ERR_BUSY) cr_cli_manifest_clean(folder);
+    if (code == CR_EXIT_OK) print_backup(wishes, backup, "saved", "new_bytes", &job->new_bytes);
+    return code;
 }
 
 static int run_backup_create(const struct cr_command *command, int words, char **word)
@@ -120,16 +163,27 @@ static int run_backup_create(const struct cr_command *command, int words, char *
     struct wishes wishes = {0};
     static struct cr_config config;
     struct cr_backup older = {0}, backup = {0};
-    int code = read_options(command, words, word, true, &wishes);
+    const struct cr_option list[] = {
+        CR_OPT_SWITCH("repair", &wishes.job.repairs,
+                      "read the whole backup, and replace what is damaged"),
+        CR_OPT_JSON(&wishes.json), CR_OPT_HOME(&wishes.home)};
+    int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
     if (code >= 0) return code;
     code = load_node(&wishes, &config, &backup.genesis_id);
     if (code != CR_EXIT_OK) return code;
     const char *folder = wishes.words.list[0];
-    const enum cr_err err = cr_cli_make_folder(folder);
+    enum cr_err err = cr_cli_make_folder(folder);
     if (err != CR_OK)
         return cr_cli_fail(cr_cli_exit_of(err), "cannot make %s: %s", folder, cr_cli_reason(err));
     const int lock = cr_cli_lock(folder);
-    code = create(&wishes, config.data, &older, &backup);
+    int file_lock = -1; /* that of a folder does not reach other clients of NFS */
+    err = cr_files_lock_file(&cr_files_system, folder, &file_lock, &wishes.job.failure);
+    wishes.job.data = config.data;
+    wishes.job.allows_gaps = !config.archive && (cr_config_is_set(&config, "storage.keep_days") ||
+                                                 cr_config_is_set(&config, "storage.keep_bytes"));
+    /* Other errors: the file system has no locks, or the first write will fail, too. */
+    code = err == CR_ERR_BUSY ? fail_job(&wishes.job, err) : create(&wishes, &older, &backup);
+    if (file_lock >= 0) close(file_lock);
     cr_backup_free(&older);
     close_backup(&backup, lock);
     return code;
@@ -137,14 +191,14 @@ static int run_backup_create(const struct cr_command *command, int words, char *
 
 /* ---- verify ---- */
 
-static void report(void *context, const char *file, const struct cr_hash *chunk, enum cr_err err)
+static int verify(struct wishes *wishes, const struct cr_backup *backup)
 {
-    const struct wishes *wishes = context;
-    const char *what = err == CR_ERR_NOT_FOUND  ? "is missing"
-                       : err == CR_ERR_CHECKSUM ? "is damaged"
-                                                : "cannot be read";
-    (void)cr_cli_fail(CR_EXIT_VERIFICATION, "%s/" CR_BACKUP_CHUNKS "/%s, of %s, %s",
-                      wishes->words.list[0], cr_chunk_name(chunk).text, file, what);
+    cr_progress("verifying the backup in %s", wishes->job.folder);
+    const enum cr_err err = cr_backup_verify(&wishes->job, backup);
+    if (err != CR_OK && err != CR_ERR_CORRUPT) return fail_job(&wishes->job, err);
+    if (err != CR_OK || wishes->is_manifest_damaged) return refuse_damage(wishes);
+    print_backup(wishes, backup, "complete", "verified_bytes", NULL);
+    return CR_EXIT_OK;
 }
 
 static int run_backup_verify(const struct cr_command *command, int words, char **word)
@@ -152,21 +206,11 @@ static int run_backup_verify(const struct cr_command *command, int words, char *
     struct wishes wishes = {0};
     struct cr_backup backup = {0};
     int lock;
-    int code = read_options(command, words, word, false, &wishes);
+    const struct cr_option list[] = {OPT_UNTIL(&wishes.until), CR_OPT_JSON(&wishes.json)};
+    int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
     if (code >= 0) return code;
-    const char *folder = wishes.words.list[0];
-    code = open_backup(folder, &backup, &lock);
-    cr_progress("verifying the backup in %s", folder);
-    const uint64_t bad =
-        code == CR_EXIT_OK ? cr_backup_verify(folder, &backup, report, &wishes) : 0;
-    if (bad > 0) {
-        code = cr_cli_fail(CR_EXIT_VERIFICATION,
-                           "%" PRIu64 " chunks are missing, damaged or unreadable; delete only the "
-                           "damaged ones, and the next backup into this folder writes them again",
-                           bad);
-    } else if (code == CR_EXIT_OK) {
-        print_backup(&wishes, &backup, "complete", "verified_bytes", cr_backup_bytes(&backup));
-    }
+    code = open_backup(&wishes, &backup, &lock);
+    if (code == CR_EXIT_OK) code = verify(&wishes, &backup);
     close_backup(&backup, lock);
     return code;
 }
@@ -190,22 +234,21 @@ static int prepare_guard(const struct cr_config *config, struct cr_guard **guard
     return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
 }
 
-static int restore(const struct wishes *wishes, const struct cr_config *config,
+static int restore(struct wishes *wishes, const struct cr_config *config,
                    const struct cr_backup *backup)
 {
     const char *folder = wishes->words.list[0];
-    struct cr_store_failure failure = {0};
     struct cr_guard *guard = NULL;
     int code = prepare_guard(config, &guard);
     if (code != CR_EXIT_OK) return code;
     cr_progress("restoring the backup in %s", folder);
-    enum cr_err err = cr_backup_restore(&cr_files_system, folder, backup, config->data, &failure);
-    if (err == CR_OK && guard != NULL) err = cr_guard_forget_log(guard, &failure);
+    wishes->job.data = config->data;
+    const enum cr_err err = cr_backup_restore(&wishes->job, backup, guard);
     cr_guard_close(guard);
-    if (err == CR_ERR_CORRUPT) return cr_cli_fail(CR_EXIT_VERIFICATION, "%s", failure.text);
-    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
-    const uint64_t bytes = cr_backup_bytes(backup);
-    print_backup(wishes, backup, "restored", "restored_bytes", bytes);
+    if (err == CR_ERR_CORRUPT) return refuse_damage(wishes);
+    if (err != CR_OK) return fail_job(&wishes->job, err);
+    print_backup(wishes, backup, wishes->job.damaged > 0 ? "salvaged" : "restored",
+                 "restored_bytes", NULL);
     char word[CR_SHELL_WORD_BYTES];
     if (!wishes->json)
         printf("start it: %s start --home %s\n", cr_shell_program(),
@@ -220,11 +263,14 @@ static int run_backup_restore(const struct cr_command *command, int words, char 
     struct cr_hash genesis_id;
     struct cr_backup backup = {0};
     int lock;
-    int code = read_options(command, words, word, true, &wishes);
+    const struct cr_option list[] = {
+        CR_OPT_SWITCH("salvage", &wishes.job.salvages, "restore a damaged backup, too"),
+        OPT_UNTIL(&wishes.until), CR_OPT_JSON(&wishes.json), CR_OPT_HOME(&wishes.home)};
+    int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
     if (code >= 0) return code;
     code = load_node(&wishes, &config, &genesis_id);
     if (code != CR_EXIT_OK) return code;
-    code = open_backup(wishes.words.list[0], &backup, &lock);
+    code = open_backup(&wishes, &backup, &lock);
     if (code == CR_EXIT_OK && !cr_hash_equal(&backup.genesis_id, &genesis_id))
         code = refuse_chain(wishes.words.list[0]);
     if (code == CR_EXIT_OK) code = restore(&wishes, &config, &backup);

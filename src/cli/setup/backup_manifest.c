@@ -2,6 +2,7 @@
 #include "cli/setup/backup_manifest.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,8 +11,21 @@
 #include "config/text_file.h"
 #include "json/members.h"
 
-enum { FORMAT = 1 };
-#define MANIFEST "manifest.json"
+enum { FORMAT = 2 };
+
+struct name {
+    char text[64];
+};
+
+static struct name name_of(uint64_t until, bool is_copy)
+{
+    struct name name;
+    char commit[24] = "";
+    if (until != 0) (void)snprintf(commit, sizeof commit, "-%" PRIu64, until);
+    (void)snprintf(name.text, sizeof name.text, "manifest%s%s.json", commit,
+                   is_copy ? ".copy" : "");
+    return name;
+}
 
 static json_t *hex(const struct cr_hash *hash)
 {
@@ -32,14 +46,6 @@ static bool digest_of(json_t *manifest, struct cr_hash *out)
 
 /* ---- reading ---- */
 
-static int refuse(const char *path, const char *why)
-{
-    return cr_cli_fail(CR_EXIT_VERIFICATION,
-                       "%s is damaged (%s): use another copy of it, or move it away and make a new "
-                       "backup",
-                       path, why);
-}
-
 static bool read_file(const json_t *json, struct cr_backup *out, char why[CR_JSON_WHY_BYTES])
 {
     static const struct cr_json_member members[] = {{"name", JSON_STRING, false},
@@ -58,57 +64,167 @@ static bool read_file(const json_t *json, struct cr_backup *out, char why[CR_JSO
     if (added == NULL) return false;
     added->modified_ns = (uint64_t)json_integer_value(json_object_get(json, "modified_ns"));
     added->commit = (uint64_t)json_integer_value(json_object_get(json, "commit"));
+    added->is_damaged = json_is_true(json_object_get(json, "damaged"));
     for (size_t i = 0; i < json_array_size(chunks); i++)
         if (!cr_json_read_hex(json_array_get(chunks, i), added->chunks[i].bytes, CR_HASH_BYTES))
             return false;
     return true;
 }
 
-static int read_manifest(const char *path, json_t *json, struct cr_backup *out)
+static bool read_lists(const json_t *json, struct cr_backup *out, char why[CR_JSON_WHY_BYTES])
 {
-    static const struct cr_json_member format[] = {{"format", JSON_INTEGER, false}};
-    static const struct cr_json_member members[] = {{"genesis_id", JSON_STRING, false},
-                                                    {"files", JSON_ARRAY, false},
-                                                    {"digest", JSON_STRING, false}};
-    char why[CR_JSON_WHY_BYTES];
-    struct cr_hash found, expected;
-    if (!cr_json_has(json, "", format, CR_COUNT_OF(format), why)) return refuse(path, why);
-    if (json_integer_value(json_object_get(json, "format")) > FORMAT) {
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "%s was written by a newer program: use that one, or another folder",
-                           path);
+    const json_t *files = json_object_get(json, "files"),
+                 *history = json_object_get(json, "history");
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        if (!read_file(json_array_get(files, i), out, why)) return false;
+        const struct cr_backup_file *file = &out->files[out->files_count - 1];
+        if (i > 0 && strcmp(file[-1].name, file->name) >= 0) return false;
     }
-    if (!cr_json_has(json, "", members, CR_COUNT_OF(members), why)) return refuse(path, why);
-    if (!cr_json_read_hex(json_object_get(json, "digest"), expected.bytes, CR_HASH_BYTES) ||
-        !digest_of(json, &found) || !cr_hash_equal(&found, &expected))
-        return refuse(path, "its digest does not match");
-    if (!cr_json_read_hex(json_object_get(json, "genesis_id"), out->genesis_id.bytes,
-                          CR_HASH_BYTES))
-        return refuse(path, "genesis_id is not valid");
-    const json_t *files = json_object_get(json, "files");
-    for (size_t i = 0; i < json_array_size(files); i++)
-        if (!read_file(json_array_get(files, i), out, why)) return refuse(path, why);
-    return CR_EXIT_OK;
+    (void)snprintf(why, CR_JSON_WHY_BYTES, "history or genesis_id is not valid");
+    for (size_t i = 0; i < json_array_size(history); i++) {
+        json_int_t first, last;
+        if (json_unpack(json_array_get(history, i), "[II!]", &first, &last) != 0 || first < 1 ||
+            last < first)
+            return false;
+        if (!cr_commit_ranges_add(&out->history,
+                                  (struct cr_commit_range){(uint64_t)first, (uint64_t)last}))
+            return false;
+    }
+    return cr_json_read_hex(json_object_get(json, "genesis_id"), out->genesis_id.bytes,
+                            CR_HASH_BYTES);
 }
 
-int cr_cli_manifest_load(const char *folder, struct cr_backup *out)
+/* One of the two files. */
+struct reading {
+    char path[CR_PATH_BYTES_MAX], why[CR_JSON_WHY_BYTES];
+    json_int_t format; /* perhaps a damaged one */
+    enum cr_err err;   /* CR_ERR_CHECKSUM: it is damaged */
+};
+
+static enum cr_err fail(struct reading *reading, enum cr_err err, const char *why)
 {
-    char path[CR_PATH_BYTES_MAX];
-    json_error_t error;
-    if (!cr_path_join(path, folder, MANIFEST))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", folder);
-    if (access(path, F_OK) != 0 && errno == ENOENT) return CR_EXIT_NOT_FOUND;
+    (void)snprintf(reading->why, sizeof reading->why, "%.*s", (int)sizeof reading->why - 1, why);
+    return err;
+}
+
+static enum cr_err read_manifest(struct reading *reading, json_t *json, struct cr_backup *out)
+{
+    static const struct cr_json_member members[] = {{"format", JSON_INTEGER, false},
+                                                    {"files", JSON_ARRAY, false},
+                                                    {"history", JSON_ARRAY, true}};
+    struct cr_hash found, expected;
+    reading->format = json_integer_value(json_object_get(json, "format"));
+    if (!digest_of(json, &found)) return fail(reading, CR_ERR_FULL, "out of memory");
+    if (!cr_json_read_hex(json_object_get(json, "digest"), expected.bytes, CR_HASH_BYTES) ||
+        !cr_hash_equal(&found, &expected))
+        return fail(reading, CR_ERR_CHECKSUM, "its digest does not match");
+    if (reading->format > FORMAT) return CR_ERR_VERSION;
+    const bool good = cr_json_has(json, "", members, CR_COUNT_OF(members), reading->why) &&
+                      read_lists(json, out, reading->why);
+    return good ? CR_OK : CR_ERR_CHECKSUM;
+}
+
+/* Appends to the lists of `out`. */
+static enum cr_err load(const char *folder, const char *name, struct reading *reading,
+                        struct cr_backup *out)
+{
     struct cr_text_file file;
-    if (!cr_text_file_open(path, INT32_MAX, &file)) {
-        if (errno == EFBIG) return refuse(path, "it is too large: 2 GiB of digests at most");
-        const enum cr_err err = cr_path_error(errno);
-        return cr_cli_fail(cr_cli_exit_of(err), "cannot read %s: %s", path, strerror(errno));
+    json_error_t error;
+    if (!cr_path_join(reading->path, folder, name))
+        return fail(reading, CR_ERR_TOO_BIG, "the path is too long");
+    if (!cr_text_file_open(reading->path, INT32_MAX, &file)) {
+        if (errno == EFBIG)
+            return fail(reading, CR_ERR_CHECKSUM, "it is too large: 2 GiB of digests at most");
+        if (errno == ENOENT) return fail(reading, CR_ERR_NOT_FOUND, "it is missing");
+        return fail(reading, cr_files_is_obstacle(errno) ? cr_path_error(errno) : CR_ERR_CHECKSUM,
+                    strerror(errno));
     }
     json_t *json = json_loadb(file.text, file.count, JSON_REJECT_DUPLICATES, &error);
     cr_text_file_free(&file);
-    const int code = json == NULL ? refuse(path, error.text) : read_manifest(path, json, out);
+    const enum cr_err err = json == NULL ? fail(reading, CR_ERR_CHECKSUM, error.text)
+                                         : read_manifest(reading, json, out);
     json_decref(json);
-    return code;
+    return err;
+}
+
+static bool is_lost(const struct reading *reading)
+{
+    return reading->err == CR_ERR_CHECKSUM || reading->err == CR_ERR_NOT_FOUND;
+}
+
+static int refuse(const struct reading *reading)
+{
+    if (reading->err == CR_ERR_NOT_FOUND) return CR_EXIT_NOT_FOUND;
+    if (reading->format > FORMAT) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "%s was written by a newer program: use that one, or another folder",
+                           reading->path);
+    }
+    if (reading->err != CR_ERR_CHECKSUM) {
+        return cr_cli_fail(cr_cli_exit_of(reading->err), "cannot read %s: %s", reading->path,
+                           reading->why);
+    }
+    return cr_cli_fail(
+        CR_EXIT_VERIFICATION,
+        "%s is damaged (%s): use another copy of it, or make a new backup in another folder",
+        reading->path, reading->why);
+}
+
+int cr_cli_manifest_load(const char *folder, uint64_t until, struct cr_backup *out,
+                         bool *is_damaged)
+{
+    struct reading first = {0}, copy = {0};
+    struct cr_backup spare = {0};
+    first.err = load(folder, name_of(until, false).text, &first, out);
+    if (first.err != CR_OK) cr_backup_free(out);
+    if (first.err != CR_OK && !is_lost(&first)) return refuse(&first);
+    copy.err = load(folder, name_of(until, true).text, &copy, first.err == CR_OK ? &spare : out);
+    cr_backup_free(&spare);
+    const struct reading *good = first.err == CR_OK ? &first : &copy;
+    const struct reading *other = first.err == CR_OK ? &copy : &first;
+    if (good->err != CR_OK) return refuse(first.err == CR_ERR_NOT_FOUND ? &copy : &first);
+    if (!is_lost(other) || good->format == 1) return CR_EXIT_OK; /* format 1 has no copy */
+    *is_damaged = true;
+    return cr_cli_fail(CR_EXIT_OK, "%s is damaged (%s); %s is used, and can be copied over it",
+                       other->path, other->why, good->path);
+}
+
+/* ---- all manifests of a folder ---- */
+
+struct listing {
+    const char *folder;
+    struct cr_backup all;
+    bool is_complete;
+};
+
+static bool add_manifest(void *context, const char *name)
+{
+    struct listing *listing = context;
+    struct reading reading;
+    const char *dash = strchr(name, '-');
+    const uint64_t until = dash != NULL ? strtoull(dash + 1, NULL, 10) : 0;
+    const bool is_copy = strcmp(name, name_of(until, true).text) == 0;
+    if (!is_copy && strcmp(name, name_of(until, false).text) != 0) return true;
+    if (load(listing->folder, name, &reading, &listing->all) == CR_OK) return true;
+    listing->is_complete = false;
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "no old chunks are deleted while %s cannot be read: copy %s over it",
+                      reading.path, name_of(until, !is_copy).text);
+    return false;
+}
+
+void cr_cli_manifest_clean(const char *folder)
+{
+    struct listing listing = {.folder = folder, .is_complete = true};
+    const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) return;
+    /* Without the sync, a power failure could bring back a manifest whose chunks are deleted. */
+    if (cr_files_sync_folder(&cr_files_system, fd) &&
+        cr_files_list(&cr_files_system, fd, add_manifest, &listing) && listing.is_complete &&
+        listing.all.files_count > 0)
+        cr_backup_clean(folder, &listing.all);
+    cr_backup_free(&listing.all);
+    close(fd);
 }
 
 /* ---- writing ---- */
@@ -124,6 +240,7 @@ static json_t *json_of_file(const struct cr_backup_file *file)
         (void)json_object_set_new(json, "modified_ns", json_integer((json_int_t)file->modified_ns));
     if (file->commit != 0)
         (void)json_object_set_new(json, "commit", json_integer((json_int_t)file->commit));
+    if (file->is_damaged) (void)json_object_set_new(json, "damaged", json_true());
     return json;
 }
 
@@ -131,12 +248,17 @@ static json_t *json_of_file(const struct cr_backup_file *file)
 static char *text_of(const struct cr_backup *backup)
 {
     struct cr_hash digest;
-    json_t *files = json_array();
+    json_t *files = json_array(), *history = json_array();
+    for (size_t i = 0; i < backup->history.count; i++) {
+        const struct cr_commit_range range = backup->history.list[i];
+        (void)json_array_append_new(
+            history, json_pack("[II]", (json_int_t)range.first, (json_int_t)range.last));
+    }
     for (uint32_t i = 0; i < backup->files_count; i++)
         (void)json_array_append_new(files, json_of_file(&backup->files[i]));
-    json_t *json =
-        json_pack("{s:i,s:o,s:I,s:o}", "format", FORMAT, "genesis_id", hex(&backup->genesis_id),
-                  "commit", (json_int_t)cr_backup_commit(backup), "files", files);
+    json_t *json = json_pack(
+        "{s:i,s:o,s:I,s:o,s:o}", "format", FORMAT, "genesis_id", hex(&backup->genesis_id), "commit",
+        (json_int_t)cr_backup_commit(backup), "files", files, "history", history);
     char *text = NULL;
     if (json != NULL && digest_of(json, &digest) &&
         json_object_set_new(json, "digest", hex(&digest)) == 0)
@@ -145,14 +267,16 @@ static char *text_of(const struct cr_backup *backup)
     return text;
 }
 
-int cr_cli_manifest_save(const char *folder, const struct cr_backup *backup)
+int cr_cli_manifest_save(const char *folder, uint64_t until, const struct cr_backup *backup)
 {
-    char path[CR_PATH_BYTES_MAX];
-    if (!cr_path_join(path, folder, MANIFEST))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", folder);
+    char path[CR_PATH_BYTES_MAX] = "";
     char *text = text_of(backup);
     if (text == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
-    const enum cr_err err = cr_cli_replace_file(path, text);
+    enum cr_err err = CR_OK;
+    for (uint32_t i = 0; err == CR_OK && i < 2; i++) {
+        const bool fits = cr_path_join(path, folder, name_of(until, i == 0).text);
+        err = fits ? cr_cli_replace_file(path, text) : CR_ERR_TOO_BIG;
+    }
     free(text);
     if (err == CR_OK) return CR_EXIT_OK;
     return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* backup_manifest.h: manifest.json, which lists the files of a backup and their chunks
- * (docs/spec/files.md, "Backups"). */
+ * (docs/spec/backups.md). Each manifest is stored twice. `until` is 0 for the newest backup of a
+ * folder, or the last commit of a former one that was kept. */
 #ifndef CR_CLI_SETUP_BACKUP_MANIFEST_H
 #define CR_CLI_SETUP_BACKUP_MANIFEST_H
 
@@ -8,9 +9,13 @@
 #include "store/backup/backup.h"
 
 /* Both print a failure and return the exit code. CR_EXIT_NOT_FOUND: there is no backup in this
- * folder; then nothing is printed. CR_EXIT_VERIFICATION: the file is damaged. */
-int cr_cli_manifest_load(const char *folder, struct cr_backup *out);
-/* Replaces the manifest of an older backup. */
-int cr_cli_manifest_save(const char *folder, const struct cr_backup *backup);
+ * folder; then nothing is printed. CR_EXIT_VERIFICATION: both copies are damaged. If only one is,
+ * *is_damaged is set. */
+int cr_cli_manifest_load(const char *folder, uint64_t until, struct cr_backup *out,
+                         bool *is_damaged);
+int cr_cli_manifest_save(const char *folder, uint64_t until, const struct cr_backup *backup);
+
+/* Deletes the chunks that no manifest names, unless there is none or one cannot be read. */
+void cr_cli_manifest_clean(const char *folder);
 
 #endif

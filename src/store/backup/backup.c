@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* backup.c: the file list of a backup, and everything that reads its chunks. */
-#include "store/backup/backup.h"
-
-#include <dirent.h>
+/* backup.c: the lists that a backup consists of, and its messages. */
 #include <errno.h>
-#include <fcntl.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
+
+#include "store/backup/backup_internal.h"
 
 /* ---- the list ---- */
 
@@ -50,6 +47,7 @@ void cr_backup_free(struct cr_backup *backup)
     for (uint32_t i = 0; i < backup->files_count; i++)
         free(backup->files[i].chunks);
     free(backup->files);
+    free(backup->history.list);
     *backup = (struct cr_backup){.genesis_id = backup->genesis_id};
 }
 
@@ -69,279 +67,107 @@ uint64_t cr_backup_bytes(const struct cr_backup *backup)
     return bytes;
 }
 
-/* ---- chunks ---- */
-
-struct cr_chunk_name cr_chunk_name(const struct cr_hash *digest)
+static int compare_names(const void *a, const void *b)
 {
-    struct cr_chunk_name name;
-    cr_hex_encode(digest->bytes, sizeof digest->bytes, name.text);
-    return name;
+    const struct cr_backup_file *first = a, *second = b;
+    return strcmp(first->name, second->name);
 }
 
-static int open_chunks(const char *folder)
+void cr_backup_sort(struct cr_backup *backup)
 {
-    const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) return -1;
-    const int chunks = openat(fd, CR_BACKUP_CHUNKS, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const int error = errno;
-    close(fd);
-    errno = error;
-    return chunks;
+    if (backup->files_count > 0)
+        qsort(backup->files, backup->files_count, sizeof *backup->files, compare_names);
 }
 
-static size_t chunk_bytes(const struct cr_backup_file *file, uint64_t chunk)
+const struct cr_backup_file *cr_backup_find(const struct cr_backup *backup, const char *name)
 {
-    return (size_t)cr_min(file->bytes - chunk * CR_BACKUP_CHUNK_BYTES, CR_BACKUP_CHUNK_BYTES);
+    struct cr_backup_file wanted = {0};
+    (void)snprintf(wanted.name, sizeof wanted.name, "%s", name);
+    if (backup == NULL || backup->files_count == 0) return NULL;
+    return bsearch(&wanted, backup->files, backup->files_count, sizeof wanted, compare_names);
 }
 
-/* Reads a chunk of `count` bytes and compares its digest. */
-static enum cr_err read_chunk(int chunks, const struct cr_hash *digest, uint8_t *buffer,
-                              size_t count)
+bool cr_backup_file_is(const struct cr_backup_file *file, const char *suffix)
 {
-    const struct cr_chunk_name name = cr_chunk_name(digest);
-    const int fd = openat(chunks, name.text, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) return errno == ENOENT ? CR_ERR_NOT_FOUND : CR_ERR_IO;
-    const ssize_t got = cr_files_read(&cr_files_system, fd, buffer, count, 0);
-    cr_files_close(&cr_files_system, fd); /* keeps errno */
-    if (got < 0) return CR_ERR_IO;
-    const struct cr_hash found = cr_hash_of(buffer, (size_t)got);
-    return (size_t)got == count && cr_hash_equal(&found, digest) ? CR_OK : CR_ERR_CHECKSUM;
+    const char *dot = strrchr(file->name, '.');
+    return dot != NULL && strcmp(dot, suffix) == 0;
 }
 
-uint64_t cr_backup_verify(const char *folder, const struct cr_backup *backup,
-                          cr_backup_report *report, void *context)
+/* ---- ranges of commits ---- */
+
+bool cr_commit_ranges_add(struct cr_commit_ranges *ranges, struct cr_commit_range range)
 {
-    const int chunks = open_chunks(folder);
-    uint8_t *buffer = malloc(CR_BACKUP_CHUNK_BYTES);
-    uint64_t bad = 0;
-    for (uint32_t i = 0; i < backup->files_count; i++) {
-        const struct cr_backup_file *file = &backup->files[i];
-        for (uint64_t c = 0; c < cr_backup_chunks(file); c++) {
-            const enum cr_err err =
-                buffer == NULL ? CR_ERR_IO
-                               : read_chunk(chunks, &file->chunks[c], buffer, chunk_bytes(file, c));
-            if (err == CR_OK) continue;
-            report(context, file->name, &file->chunks[c], err);
-            bad++;
-        }
+    if (ranges->count == ranges->max) {
+        const size_t max = 2 * ranges->max + 16;
+        struct cr_commit_range *list = realloc(ranges->list, max * sizeof *list);
+        if (list == NULL) return false;
+        ranges->list = list;
+        ranges->max = max;
     }
-    free(buffer);
-    if (chunks >= 0) close(chunks);
-    return bad;
+    ranges->list[ranges->count++] = range;
+    return true;
 }
 
-/* ---- deleting ---- */
-
-static int compare_hashes(const void *a, const void *b)
+static int compare_ranges(const void *left, const void *right)
 {
-    return memcmp(a, b, CR_HASH_BYTES);
+    const struct cr_commit_range *a = left, *b = right;
+    if (a->first != b->first) return a->first < b->first ? -1 : 1;
+    return (a->last > b->last) - (a->last < b->last);
 }
 
-/* All chunks of the backup, sorted. NULL: out of memory. */
-static struct cr_hash *sort_chunks(const struct cr_backup *backup, size_t *count)
+void cr_commit_ranges_sort(struct cr_commit_ranges *ranges)
 {
-    size_t all = 0, used = 0;
-    for (uint32_t i = 0; i < backup->files_count; i++)
-        all += cr_backup_chunks(&backup->files[i]);
-    struct cr_hash *list = malloc((all + 1) * sizeof *list);
-    if (list == NULL) return NULL;
-    for (uint32_t i = 0; i < backup->files_count; i++) {
-        const size_t more = cr_backup_chunks(&backup->files[i]);
-        memcpy(list + used, backup->files[i].chunks, more * sizeof *list);
-        used += more;
-    }
-    qsort(list, all, sizeof *list, compare_hashes);
-    *count = all;
-    return list;
+    if (ranges->count > 0) qsort(ranges->list, ranges->count, sizeof *ranges->list, compare_ranges);
 }
 
-void cr_backup_clean(const char *folder, const struct cr_backup *backup)
+void cr_commit_ranges_join(struct cr_commit_ranges *ranges)
 {
+    struct cr_commit_range *list = ranges->list;
     size_t count = 0;
-    struct cr_hash *list = sort_chunks(backup, &count);
-    const int fd = open_chunks(folder);
-    DIR *chunks = fd < 0 ? NULL : fdopendir(fd);
-    const struct dirent *entry;
-    while (list != NULL && chunks != NULL && (entry = readdir(chunks)) != NULL) {
-        struct cr_hash digest;
-        if (strlen(entry->d_name) != (size_t)2 * CR_HASH_BYTES ||
-            cr_hex_decode(entry->d_name, (size_t)2 * CR_HASH_BYTES, digest.bytes, CR_HASH_BYTES) !=
-                CR_OK)
-            continue;
-        if (bsearch(&digest, list, count, sizeof *list, compare_hashes) == NULL)
-            (void)unlinkat(fd, entry->d_name, 0); /* if it stays, the next backup deletes it */
+    cr_commit_ranges_sort(ranges);
+    for (size_t i = 0; i < ranges->count; i++) {
+        if (count > 0 && list[i].first <= list[count - 1].last + 1)
+            list[count - 1].last = cr_max(list[count - 1].last, list[i].last);
+        else
+            list[count++] = list[i];
     }
-    if (chunks != NULL) closedir(chunks);
-    if (chunks == NULL && fd >= 0) close(fd);
-    free(list);
+    ranges->count = count;
 }
 
-static bool is_chunk(int chunks, const char *name, uint8_t *buffer)
+bool cr_commit_ranges_miss(const struct cr_commit_ranges *ranges, struct cr_commit_range *wanted)
 {
-    struct cr_hash digest;
-    struct stat status;
-    return cr_hex_decode(name, strlen(name), digest.bytes, CR_HASH_BYTES) == CR_OK &&
-           fstatat(chunks, name, &status, 0) == 0 && status.st_size <= CR_BACKUP_CHUNK_BYTES &&
-           read_chunk(chunks, &digest, buffer, (size_t)status.st_size) == CR_OK;
+    size_t i = 0;
+    for (; i < ranges->count && ranges->list[i].first <= wanted->first; i++)
+        wanted->first = cr_max(wanted->first, ranges->list[i].last + 1);
+    if (i < ranges->count) wanted->last = cr_min(wanted->last, ranges->list[i].first - 1);
+    return wanted->first <= wanted->last;
 }
 
-bool cr_backup_owns_chunks(const char *folder)
+/* ---- messages ---- */
+
+void cr_backup_report(struct cr_backup_job *job, bool is_damage, const char *format, ...)
 {
-    const int fd = open_chunks(folder);
-    if (fd < 0) return true; /* there is nothing that it could delete */
-    DIR *chunks = fdopendir(fd);
-    uint8_t *buffer = malloc(CR_BACKUP_CHUNK_BYTES + 1);
-    const struct dirent *entry;
-    bool owns = chunks != NULL && buffer != NULL;
-    while (owns && (entry = readdir(chunks)) != NULL) {
-        if (strlen(entry->d_name) == (size_t)2 * CR_HASH_BYTES)
-            owns = is_chunk(fd, entry->d_name, buffer);
-    }
-    if (chunks != NULL) closedir(chunks);
-    if (chunks == NULL) close(fd);
-    free(buffer);
-    return owns;
+    char text[sizeof job->failure.text];
+    va_list list;
+    va_start(list, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
+    (void)vsnprintf(text, sizeof text, format, list);
+    va_end(list);
+    job->damaged += is_damage;
+    job->report(text);
 }
 
-/* ---- restoring ---- */
-
-#define RESTORING "restoring" /* staging folder inside the data folder */
-
-static const char *const parts[] = {"log", "state", "epochs"};
-
-struct restore {
-    const struct cr_files *io;
-    const struct cr_backup *backup;
-    const char *folder, *path; /* of the backup, of the data */
-    int chunks, data, target;  /* `target` is RESTORING */
-    uint8_t *buffer;
-    struct cr_store_failure *failure;
-};
-
-/* Deletes the remains of a failed or interrupted restore. `depth`: levels of subfolders. */
-static bool remove_folder(int parent, const char *name, int depth)
+enum cr_err cr_backup_out_of_memory(struct cr_backup_job *job)
 {
-    const int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    DIR *folder = fd < 0 ? NULL : fdopendir(fd);
-    const struct dirent *entry;
-    if (folder == NULL) {
-        if (fd >= 0) close(fd);
-        return fd < 0 && errno == ENOENT;
-    }
-    bool done = true;
-    while (done && (entry = readdir(folder)) != NULL) {
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0) continue;
-        done = unlinkat(fd, entry->d_name, 0) == 0 ||
-               (depth > 0 && remove_folder(fd, entry->d_name, depth - 1));
-    }
-    closedir(folder);
-    return done && unlinkat(parent, name, AT_REMOVEDIR) == 0;
+    return cr_store_fail(&job->failure, CR_ERR_FULL, "out of memory");
 }
 
-static enum cr_err refuse_chunk(const struct restore *restore, const struct cr_backup_file *file,
-                                const struct cr_hash *chunk, enum cr_err err)
+enum cr_err cr_backup_cannot_read(struct cr_backup_job *job)
 {
-    if (err == CR_ERR_IO)
-        return cr_store_fail_errno(restore->failure, "read the backup", restore->folder);
-    const struct cr_chunk_name name = cr_chunk_name(chunk);
-    return cr_store_fail(restore->failure, CR_ERR_CORRUPT,
-                         "the backup '%s' is damaged: its chunk %s, of %s, %s", restore->folder,
-                         name.text, file->name,
-                         err == CR_ERR_NOT_FOUND ? "is missing" : "has changed");
+    return cr_store_fail_errno(&job->failure, "read the backup", job->folder);
 }
 
-static enum cr_err restore_file(const struct restore *restore, const struct cr_backup_file *file)
+enum cr_err cr_backup_cannot_write(struct cr_backup_job *job)
 {
-    const int fd =
-        openat(restore->target, file->name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0) return cr_store_fail_errno(restore->failure, "create files in", restore->path);
-    enum cr_err err = CR_OK;
-    for (uint64_t i = 0; err == CR_OK && i < cr_backup_chunks(file); i++) {
-        const size_t count = chunk_bytes(file, i);
-        err = read_chunk(restore->chunks, &file->chunks[i], restore->buffer, count);
-        if (err != CR_OK)
-            err = refuse_chunk(restore, file, &file->chunks[i], err);
-        else if (!cr_files_write(restore->io, fd, restore->buffer, count,
-                                 i * CR_BACKUP_CHUNK_BYTES))
-            err = cr_store_fail_errno(restore->failure, "write to", restore->path);
-    }
-    if (err == CR_OK && !cr_files_sync(restore->io, fd))
-        err = cr_store_fail_errno(restore->failure, "write to", restore->path);
-    close(fd);
-    return err;
-}
-
-static bool sync_folder_at(const struct restore *restore, const char *name)
-{
-    const int fd = openat(restore->target, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool done = fd >= 0 && cr_files_sync_folder(restore->io, fd);
-    if (fd >= 0) close(fd);
-    return done;
-}
-
-/* Moves the restored files into place. The log comes first: a node can start with it alone. */
-static enum cr_err name_parts(const struct restore *restore)
-{
-    bool done = sync_folder_at(restore, "log") && sync_folder_at(restore, "state/history") &&
-                sync_folder_at(restore, "state") && sync_folder_at(restore, ".");
-    for (uint32_t i = 0; done && i < CR_COUNT_OF(parts); i++)
-        done = renameat(restore->target, parts[i], restore->data, parts[i]) == 0 || errno == ENOENT;
-    done = done && unlinkat(restore->data, RESTORING, AT_REMOVEDIR) == 0 &&
-           cr_files_sync_folder(restore->io, restore->data);
-    return done ? CR_OK : cr_store_fail_errno(restore->failure, "write to", restore->path);
-}
-
-static enum cr_err restore_all(struct restore *restore)
-{
-    static const char *const folders[] = {RESTORING, RESTORING "/log", RESTORING "/state",
-                                          RESTORING "/state/history"};
-    for (uint32_t i = 0; i < CR_COUNT_OF(parts); i++) {
-        if (faccessat(restore->data, parts[i], F_OK, AT_SYMLINK_NOFOLLOW) != 0) continue;
-        return cr_store_fail(restore->failure, CR_ERR_EXISTS,
-                             "'%s/%s' exists already: a backup is restored only where there is no "
-                             "data; move it away first",
-                             restore->path, parts[i]);
-    }
-    /* A leftover index would hold positions in a different log. */
-    bool done =
-        remove_folder(restore->data, "index", 0) && remove_folder(restore->data, RESTORING, 2);
-    for (uint32_t i = 0; done && i < CR_COUNT_OF(folders); i++)
-        done = mkdirat(restore->data, folders[i], 0700) == 0;
-    if (done)
-        restore->target = openat(restore->data, RESTORING, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (restore->target < 0)
-        return cr_store_fail_errno(restore->failure, "make folders in", restore->path);
-    enum cr_err err = CR_OK;
-    for (uint32_t i = 0; err == CR_OK && i < restore->backup->files_count; i++)
-        err = restore_file(restore, &restore->backup->files[i]);
-    return err == CR_OK ? name_parts(restore) : err;
-}
-
-enum cr_err cr_backup_restore(const struct cr_files *io, const char *folder,
-                              const struct cr_backup *backup, const char *data,
-                              struct cr_store_failure *failure)
-{
-    struct restore restore = {.io = io,
-                              .backup = backup,
-                              .folder = folder,
-                              .path = data,
-                              .chunks = -1,
-                              .data = -1,
-                              .target = -1,
-                              .buffer = malloc(CR_BACKUP_CHUNK_BYTES),
-                              .failure = failure};
-    enum cr_err err = CR_OK;
-    if (restore.buffer == NULL) err = cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    if (err == CR_OK) restore.chunks = open_chunks(folder);
-    if (err == CR_OK && restore.chunks < 0)
-        err = cr_store_fail_errno(failure, "read the backup", folder);
-    if (err == CR_OK) err = cr_files_open_folder(io, data, &restore.data, failure);
-    if (err == CR_OK) err = restore_all(&restore);
-    if (err != CR_OK && restore.target >= 0)
-        (void)remove_folder(restore.data, RESTORING, 2); /* it may have filled the disk */
-    if (restore.target >= 0) close(restore.target);
-    if (restore.data >= 0) close(restore.data);
-    if (restore.chunks >= 0) close(restore.chunks);
-    free(restore.buffer);
-    return err;
+    return cr_store_fail_errno(&job->failure, "write to the backup", job->folder);
 }

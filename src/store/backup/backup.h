@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* backup.h: backups of a data folder, even while the node runs. The log, the certificates of epochs
- * and the newest saved state are cut into chunks. Each chunk is a file named by its digest, so the
- * next backup into the same folder writes only chunks that are missing.
+/* backup.h: backups of a data folder, even while the node runs (docs/spec/backups.md). The log, the
+ * certificates of epochs and the saved state are cut into chunks. Each chunk is a file named by its
+ * digest, so the next backup into the same folder writes only chunks that are missing. Pieces of
+ * the history stay plain files, and are never deleted.
  *
  * A `struct cr_backup` lists the files and their chunks. The caller stores it (cli/setup/backup.c)
  * after cr_backup_create, and only then calls cr_backup_clean: so an interrupted backup leaves the
@@ -9,8 +10,8 @@
 #ifndef CR_STORE_BACKUP_BACKUP_H
 #define CR_STORE_BACKUP_BACKUP_H
 
-#include "crypto/hash.h"
-#include "store/files.h"
+#include "store/history/piece.h"
+#include "store/keys/guard.h"
 
 enum {
     CR_BACKUP_CHUNK_BYTES = 4 * 1024 * 1024,
@@ -22,6 +23,7 @@ struct cr_backup_file {
     uint64_t bytes;
     uint64_t modified_ns; /* time of the last change; 0: it may change again */
     uint64_t commit;      /* newest commit in a segment of the log; 0: none */
+    bool is_damaged;      /* a segment in which the node had lost records */
     struct cr_hash *chunks;
 };
 
@@ -31,10 +33,19 @@ static inline uint64_t cr_backup_chunks(const struct cr_backup_file *file)
     return file->bytes / CR_BACKUP_CHUNK_BYTES + (file->bytes % CR_BACKUP_CHUNK_BYTES != 0);
 }
 
+struct cr_commit_ranges {
+    struct cr_commit_range *list; /* owned */
+    size_t count, max;
+};
+/* False: out of memory. */
+CR_MUST_CHECK bool cr_commit_ranges_add(struct cr_commit_ranges *ranges,
+                                        struct cr_commit_range range);
+
 struct cr_backup {
     struct cr_hash genesis_id;
     struct cr_backup_file *files; /* ascending by name */
     uint32_t files_count, files_max;
+    struct cr_commit_ranges history; /* what its pieces must cover, ascending */
 };
 
 /* Appends a file entry with room for the chunk digests of `bytes` bytes. NULL: out of memory, or
@@ -44,36 +55,52 @@ void cr_backup_free(struct cr_backup *backup);
 uint64_t cr_backup_commit(const struct cr_backup *backup); /* the newest one; 0: none */
 uint64_t cr_backup_bytes(const struct cr_backup *backup);
 
-/* Copies the data folder `data` into the backup folder `folder`, which exists. `older` is the
- * backup in that folder, or empty. `out` has the genesis id of the chain and no files.
- * CR_ERR_NOT_FOUND: there is no log. CR_ERR_MISMATCH: it is of another chain. CR_ERR_CORRUPT: it is
- * damaged. CR_ERR_EXISTS: `older` has later commits. If the log is pruned, also CR_ERR_NOT_FOUND:
- * there is no saved state; CR_ERR_BUSY: the node changes its files too fast. */
-CR_MUST_CHECK enum cr_err cr_backup_create(const struct cr_files *io, const char *data,
-                                           const char *folder, const struct cr_backup *older,
-                                           struct cr_backup *out, uint64_t *new_bytes,
-                                           struct cr_store_failure *failure);
+/* One command. */
+struct cr_backup_job {
+    const struct cr_files *io;
+    const char *folder, *data; /* of the backup, which exists; of the node */
+    bool repairs;     /* create: reads what the backup has already, and replaces what is damaged */
+    bool allows_gaps; /* create: the node is configured to delete history */
+    bool salvages;    /* restore: goes on after damage */
+    void (*report)(const char *text); /* a finding that does not end the command */
+
+    /* Results. */
+    uint64_t new_bytes, history_bytes;
+    uint64_t damaged; /* how many findings were damage in the backup */
+    bool needs_older; /* create, with `allows_gaps`: only `older` has some commits, so keep it */
+    struct cr_store_failure failure;
+
+    /* Private. */
+    int chunks;
+    uint8_t *chunk, *image; /* buffers for a chunk, and for a segment of the log */
+};
+
+/* `older` is the backup in the folder, or empty. `out` has the genesis id of the chain and no
+ * files. CR_ERR_NOT_FOUND: there is no log, or a pruned one without a saved state. CR_ERR_MISMATCH:
+ * it is of another chain. CR_ERR_CORRUPT: no node could start with the copy. CR_ERR_EXISTS: `older`
+ * has commits that would be lost, or is of another branch. CR_ERR_BUSY: the node changes its files
+ * too fast. */
+CR_MUST_CHECK enum cr_err cr_backup_create(struct cr_backup_job *job, const struct cr_backup *older,
+                                           struct cr_backup *out);
 /* Deletes chunks that this backup does not have. */
 void cr_backup_clean(const char *folder, const struct cr_backup *backup);
 /* For a folder without a manifest: whether a backup has written all that look like chunks.
  * Cleaning would delete those of another program, too. */
 bool cr_backup_owns_chunks(const char *folder);
 
-/* Reads all chunks. Calls `report` for each that is missing (CR_ERR_NOT_FOUND), damaged
- * (CR_ERR_CHECKSUM) or unreadable (CR_ERR_IO), and returns how many there are. */
-typedef void cr_backup_report(void *context, const char *file, const struct cr_hash *chunk,
-                              enum cr_err err);
-CR_MUST_CHECK uint64_t cr_backup_verify(const char *folder, const struct cr_backup *backup,
-                                        cr_backup_report *report, void *context);
+/* Reads everything, and recomputes the digests of state, commits and history. CR_ERR_CORRUPT:
+ * damage was reported. Other errors say nothing about the backup. */
+CR_MUST_CHECK enum cr_err cr_backup_verify(struct cr_backup_job *job,
+                                           const struct cr_backup *backup);
 
-/* Writes the files to the data folder `data`, which is made if it is missing. Each gets its name
- * only after everything was written and checked. CR_ERR_EXISTS: there are such files already.
- * CR_ERR_CORRUPT: a chunk is missing or damaged. */
-CR_MUST_CHECK enum cr_err cr_backup_restore(const struct cr_files *io, const char *folder,
-                                            const struct cr_backup *backup, const char *data,
-                                            struct cr_store_failure *failure);
+/* Writes the files to the data folder, which is made if it is missing. They get their names only
+ * after everything was written and checked. `guard` forgets the length of the former log; NULL is
+ * allowed. CR_ERR_EXISTS: there are such files already. CR_ERR_CORRUPT: damage was reported. */
+CR_MUST_CHECK enum cr_err cr_backup_restore(struct cr_backup_job *job,
+                                            const struct cr_backup *backup, struct cr_guard *guard);
 
-/* ---- backup.c, for backup_create.c ---- */
+/* In a data folder: a restore has not moved all files into place yet, so no node may start. */
+#define CR_BACKUP_RESTORED "restoring.checked"
 
 /* "chunks" in the folder of a backup. */
 #define CR_BACKUP_CHUNKS "chunks"

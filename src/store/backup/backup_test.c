@@ -1,21 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: a backup contains everything that a node needs to start, or the backup before it stays
- * complete; a damaged one is never restored.
- * Method: a real log of two segments beside files with the names of a saved state. */
-#include "store/backup/backup.h"
+/* Goal: a backup has everything that a node needs to start and all commits of the one before it, or
+ * that one stays. Damage on either side is found, and costs only what is damaged.
+ * Method: a real log, state, certificates and pieces of made-up commits. */
+#include "store/backup/backup_internal.h"
 
 #include "store/disk_testing.h"
-#include "store/log/log_internal.h"
+#include "store/epochs_internal.h"
+#include "store/state/state_internal.h"
+#include "wire/commit_record.h"
 
 static const struct cr_hash genesis = {{1, 2, 3}};
 static struct cr_store_failure failure;
-static struct cr_backup none;
 
 static struct cr_log *open_log(const char *path)
 {
     struct cr_log_options options = cr_log_options_default;
     struct cr_log *log;
     options.io = test_files;
+    options.zero_first = false;
     assert_int_equal(cr_log_open_with(path, &genesis, 0, &options, &log, &failure), CR_OK);
     return log;
 }
@@ -45,6 +47,270 @@ static int only_fail(void *context, int fd)
     return fails() ? -1 : 0;
 }
 
+/* ---- a running node ---- */
+
+enum { COMMITS_MAX = 32 };
+
+static struct {
+    struct cr_log *log;
+    struct cr_state_db *db;
+    uint64_t commit, epoch, time_ms;
+    bool has_wrong_root;
+    struct cr_summaries chains[COMMITS_MAX];
+    struct cr_history_item items[COMMITS_MAX];
+    struct cr_log_position begins[COMMITS_MAX];
+} node;
+
+static struct cr_state_db *open_state(const char *name, uint64_t commit)
+{
+    const struct cr_state_options options = {
+        .io = test_files, .file_bytes = 16 << 10, .rows_bytes = 1 << 20, .saved_bytes = 1 << 30};
+    struct cr_state_db *db;
+    struct cr_ledger_head head;
+    bool rebuilt;
+    assert_int_equal(cr_state_db_open_with(path_of(name).text, &genesis, &options, &db, &head,
+                                           &rebuilt, &failure),
+                     CR_OK);
+    assert_false(rebuilt);
+    assert_int_equal(head.index, commit);
+    return db;
+}
+
+static void close_node(void)
+{
+    cr_state_db_close(node.db);
+    if (node.log != NULL) cr_log_close(node.log);
+    memset(&node, 0, sizeof node);
+}
+
+static void new_disk(void)
+{
+    close_node();
+    remove_tree(path_of("data").text);
+    assert_int_equal(mkdir(path_of("data").text, 0700), 0);
+    assert_int_equal(mkdir(path_of("data/history").text, 0700), 0);
+    node.log = open_log(path_of("data/log").text);
+    node.db = open_state("data/state", 0);
+    cr_summaries_begin(&node.chains[0], &(struct cr_ledger_head){.effects_digest = genesis});
+}
+
+static void append(enum cr_log_kind kind, const void *body, size_t count)
+{
+    struct cr_log_position at;
+    assert_int_equal(cr_log_append(node.log, kind, body, count, NULL, 0, &at, &failure), CR_OK);
+    assert_int_equal(cr_log_sync(node.log, &failure), CR_OK);
+}
+
+static void execute(uint64_t index, struct cr_hash digest)
+{
+    const struct cr_state *writer = cr_state_db_writer(node.db);
+    struct cr_summaries *chain = &node.chains[index];
+    assert_int_equal(cr_state_db_begin(node.db, &failure), CR_OK);
+    for (int i = 0; i < 100; i++) {
+        char text[32] = "";
+        snprintf(text, sizeof text, "entry %d.%d;", (int)index, i);
+        const struct cr_hash key = cr_hash_of(text, sizeof text);
+        writer->put(writer->context, &key, (const uint8_t *)text, sizeof text);
+    }
+    node.items[index] = (struct cr_history_item){
+        .commit = index,
+        .digest = digest,
+        .state_root = node.has_wrong_root ? genesis : writer->top(writer->context)};
+    *chain = chain[-1];
+    cr_summaries_add(chain, &node.items[index]);
+    const struct cr_ledger_head head = {.index = index,
+                                        .commit_digest = digest,
+                                        .effects_digest = chain->effects,
+                                        .state_root = chain->last.top,
+                                        .previous_effects = chain->last.previous,
+                                        .results = chain->last.results};
+    cr_state_db_put_commit(node.db, &(struct cr_commit_row){.index = index, .digest = {"a row"}});
+    assert_int_equal(cr_state_db_end(node.db, &head, &failure), CR_OK);
+}
+
+/* Each commit has one vertex and 100 new entries. */
+static void commit_until(uint64_t last)
+{
+    while (node.commit < last) {
+        const uint64_t index = ++node.commit;
+        const struct cr_ref ref = {.round = 1};
+        const struct cr_commit commit = {.index = index,
+                                         .previous = node.items[index - 1].digest,
+                                         .epoch = node.epoch + 1,
+                                         .row = CR_ROW_CLASSIC,
+                                         .timestamp_ms = node.time_ms,
+                                         .leaders_count = 1,
+                                         .leaders = &ref,
+                                         .vertices_count = 1,
+                                         .vertices = &ref};
+        uint8_t bytes[512] = "";
+        const struct cr_commit_record record = {.schedule = genesis.bytes,
+                                                .scan = cr_log_end(node.log)};
+        node.begins[index] = record.scan;
+        snprintf((char *)bytes, sizeof bytes, "vertex %d;", (int)index);
+        append(CR_LOG_VERTEX, bytes, 32);
+        append(CR_LOG_COMMIT, bytes,
+               cr_commit_record_encode(&record, &commit, bytes, sizeof bytes));
+        execute(index, cr_commit_digest(&commit));
+    }
+}
+
+static void save_at(uint64_t commit)
+{
+    commit_until(commit);
+    assert_int_equal(cr_state_save(node.db, &failure), CR_OK);
+}
+
+static void end_segment_at(uint64_t commit)
+{
+    commit_until(commit);
+    assert_int_equal(cr_log_begin_segment(node.log, &failure), CR_OK);
+}
+
+static void prune(uint64_t commit)
+{
+    const struct cr_log_floor floor = {.commit = commit, .position = node.begins[commit + 1]};
+    assert_int_equal(cr_log_prune(node.log, &floor, &failure), CR_OK);
+}
+
+static void write_piece(const char *path, uint64_t first, uint64_t last)
+{
+    const struct cr_piece_folder folder = {test_files, open(path_of(path).text, O_RDONLY), path,
+                                           genesis};
+    struct cr_piece_writer *writer = cr_piece_create(&folder, "new", &node.chains[first - 1]);
+    for (uint64_t i = first; i <= last; i++)
+        cr_piece_add(writer, &node.items[i]);
+    assert_int_equal(cr_piece_finish(writer, &failure), CR_OK);
+    cr_piece_writer_free(writer);
+    close(folder.fd);
+}
+
+#define PIECE(first, last) "/00000000000" #first "-00000000000" #last ".piece"
+
+static struct cr_epochs *open_epochs(const char *name)
+{
+    struct cr_epochs *epochs;
+    assert_int_equal(cr_epochs_open_with(test_files, path_of(name).text, path_of("vote").text,
+                                         &epochs, &failure),
+                     CR_OK);
+    return epochs;
+}
+
+static void certify(uint64_t first, uint64_t last, size_t bytes)
+{
+    static const uint8_t certificate[CR_EPOCH_CERT_BYTES_MAX] = "certificate";
+    struct cr_epochs *epochs = open_epochs("data/epochs");
+    for (uint64_t epoch = first; epoch <= last; epoch++)
+        assert_true(cr_epochs_put(epochs, epoch, certificate, bytes));
+    cr_epochs_close(epochs);
+}
+
+/* ---- commands ---- */
+
+static struct cr_backup backup; /* the manifest */
+static struct cr_backup_job job;
+static char reports[8192];
+
+static void report(const char *text)
+{
+    const size_t used = strlen(reports);
+    snprintf(reports + used, sizeof reports - used, "%s", text);
+}
+
+static struct cr_backup_job *job_for(const char *name)
+{
+    static struct test_path folder, data;
+    folder = path_of("backup");
+    data = path_of(name);
+    job.folder = folder.text;
+    job.data = data.text;
+    reports[0] = 0;
+    return &job;
+}
+
+static enum cr_err create(void)
+{
+    struct cr_backup out = {.genesis_id = backup.genesis_id};
+    const enum cr_err err = cr_backup_create(job_for("data"), &backup, &out);
+    cr_backup_free(err == CR_OK ? &backup : &out);
+    if (err == CR_OK) backup = out;
+    cr_backup_clean(job.folder, &backup);
+    return err;
+}
+
+static enum cr_err verify(void)
+{
+    return cr_backup_verify(job_for("none"), &backup);
+}
+
+static enum cr_err restore(void)
+{
+    remove_tree(path_of("new").text);
+    return cr_backup_restore(job_for("new"), &backup, NULL);
+}
+
+static void check_restored(void)
+{
+    struct cr_log *log = open_log(path_of("new/log").text);
+    assert_int_equal(cr_log_durable(log), cr_log_durable(node.log));
+    cr_log_close(log);
+    cr_state_db_close(open_state("new/state", node.commit));
+}
+
+static void create_and_restore(void)
+{
+    assert_int_equal(create(), CR_OK);
+    assert_int_equal(verify(), CR_OK);
+    assert_int_equal(restore(), CR_OK);
+    check_restored();
+}
+
+/* ---- files ---- */
+
+static bool is_there(const char *name)
+{
+    return access(path_of(name).text, F_OK) == 0;
+}
+
+static void flip(const char *name, off_t at)
+{
+    uint8_t byte;
+    const int fd = open(path_of(name).text, O_RDWR);
+    assert_int_equal(pread(fd, &byte, 1, at), 1);
+    byte ^= 1;
+    assert_int_equal(pwrite(fd, &byte, 1, at), 1);
+    close(fd);
+}
+
+static off_t find_text(const char *name, const char *text) /* -1: it is not there */
+{
+    static char bytes[64 << 10];
+    const int fd = open(path_of(name).text, O_RDONLY);
+    const ssize_t count = read(fd, bytes, sizeof bytes);
+    assert_true(count > 0);
+    close(fd);
+    const char *found = memmem(bytes, (size_t)count, text, strlen(text));
+    return found != NULL ? found - bytes : -1;
+}
+
+static void flip_text(const char *name, const char *text)
+{
+    flip(name, find_text(name, text));
+}
+
+struct name {
+    char text[128];
+};
+
+static struct name chunk_of(const char *file)
+{
+    struct name name;
+    snprintf(name.text, sizeof name.text, "backup/chunks/%s",
+             cr_chunk_name(cr_backup_find(&backup, file)->chunks).text);
+    return name;
+}
+
+/* Segment 0 has commits 1 and 2, segment 1 commit 3, which is saved and backed up. */
 static int begin(void **state)
 {
     (void)state;
@@ -53,281 +319,175 @@ static int begin(void **state)
     files.write = write_or_fail;
     files.sync = files.sync_folder = only_fail;
     test_files = &files;
-    fault = &faults;
     test_root_make();
-    return 0;
-}
-
-#define BACKUP_TEST(name) cmocka_unit_test_setup_teardown(name, begin, test_teardown)
-
-/* Appends records of 1 MiB; 15 of them fit into a segment. */
-static void append(struct cr_log *log, uint32_t records)
-{
-    static uint8_t body[1 << 20];
-    struct cr_log_position at;
-    for (uint32_t i = 0; i < records; i++) {
-        body[0]++;
-        assert_int_equal(
-            cr_log_append(log, CR_LOG_VERTEX, body, sizeof body, NULL, 0, &at, &failure), CR_OK);
-    }
-    assert_int_equal(cr_log_sync(log, &failure), CR_OK);
-}
-
-static void put_file(const char *name, const char *text)
-{
-    static struct test_file file;
-    file.is_there = true;
-    file.count = strlen(text);
-    memcpy(file.bytes, text, file.count);
-    file_save(path_of(name).text, &file);
-}
-
-static void check_file(const char *name, const char *text)
-{
-    static struct test_file file;
-    file_load(path_of(name).text, &file);
-    assert_true(file.is_there);
-    assert_int_equal(file.count, strlen(text));
-    assert_memory_equal(file.bytes, text, file.count);
-}
-
-static bool is_there(const char *name)
-{
-    return access(path_of(name).text, F_OK) == 0;
-}
-
-/* A node with `records` in its log, which stays open as that of a running node. */
-static struct cr_log *make_node(uint32_t records)
-{
-    assert_int_equal(mkdir(path_of("data").text, 0700), 0);
     assert_int_equal(mkdir(path_of("backup").text, 0700), 0);
-    assert_int_equal(mkdir(path_of("data/state").text, 0700), 0);
-    assert_int_equal(mkdir(path_of("data/state/history").text, 0700), 0);
-    put_file("data/epochs", "certificates");
-    put_file("data/state/00000001.dat", "old entries");
-    put_file("data/state/00000002.dat", "new entries");
-    put_file("data/state/0000000000000005.tree", "older index");
-    put_file("data/state/0000000000000005.snapshot", "older index");
-    put_file("data/state/0000000000000009.tree", "index");
-    put_file("data/state/history/00000001-00000003.run", "rows");
-    put_file("data/state/saving", "half an index");
-    put_file("data/state/Copy of 00000002.dat", "not of the node");
-    struct cr_log *log = open_log(path_of("data/log").text);
-    append(log, records);
-    return log;
+    job = (struct cr_backup_job){.io = &files, .report = report};
+    backup = (struct cr_backup){.genesis_id = genesis};
+    new_disk();
+    end_segment_at(2);
+    save_at(3);
+    certify(2, 2, 100);
+    write_piece("data/history", 1, 1);
+    return create();
 }
 
-static enum cr_err create(const struct cr_backup *older, struct cr_backup *out, uint64_t *new_bytes)
+static int end(void **state)
 {
-    *out = (struct cr_backup){.genesis_id = genesis};
-    return cr_backup_create(test_files, path_of("data").text, path_of("backup").text, older, out,
-                            new_bytes, &failure);
+    close_node();
+    cr_backup_free(&backup);
+    return test_teardown(state);
 }
 
-static enum cr_err restore(const struct cr_backup *backup)
-{
-    return cr_backup_restore(test_files, path_of("backup").text, backup, path_of("new").text,
-                             &failure);
-}
+#define BACKUP_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-static uint64_t count_records(const char *path)
-{
-    struct cr_log *log = open_log(path);
-    const uint64_t records = cr_log_durable(log);
-    cr_log_close(log);
-    return records;
-}
+/* ---- without damage ---- */
 
-static void count_bad(void *context, const char *file, const struct cr_hash *chunk, enum cr_err err)
-{
-    (void)file;
-    (void)chunk;
-    *(enum cr_err *)context = err;
-}
-
-static uint64_t verify(const struct cr_backup *backup, enum cr_err *found)
-{
-    return cr_backup_verify(path_of("backup").text, backup, count_bad, found);
-}
-
-/* The backup of a running node has all records and the newest saved state. The next one writes only
- * the end of the log again, and deletes chunks that nothing needs. */
+/* The next backup writes only the end of the log again, and deletes the chunk that it replaces. */
 static void a_backup_is_restored_and_continued(void **state)
 {
     (void)state;
-    struct cr_backup first, second;
-    uint64_t new_bytes;
-    enum cr_err found = CR_OK;
-    struct cr_log *log = make_node(20);
-    assert_int_equal(create(&none, &first, &new_bytes), CR_OK);
-    assert_in_range(new_bytes, 20 << 20, 21 << 20);
-    append(log, 1);
-    put_file("data/state/00000002.dat", "newer entries");
-    assert_int_equal(create(&first, &second, &new_bytes), CR_OK);
-    assert_in_range(new_bytes, 1 << 20, 6 << 20);
-    cr_backup_clean(path_of("backup").text, &second);
-    cr_log_close(log);
-
-    assert_int_equal(verify(&second, &found), 0);
-    assert_int_not_equal(verify(&first, &found), 0);
-    assert_int_equal(restore(&second), CR_OK);
-    assert_int_equal(count_records(path_of("new/log").text), 21);
-    check_file("new/epochs", "certificates");
-    check_file("new/state/0000000000000005.snapshot", "older index");
-    check_file("new/state/00000001.dat", "old entries");
-    check_file("new/state/00000002.dat", "newer entries");
-    check_file("new/state/0000000000000009.tree", "index");
-    check_file("new/state/history/00000001-00000003.run", "rows");
-    assert_false(is_there("new/state/saving"));
-    assert_false(is_there("new/state/Copy of 00000002.dat"));
-    assert_int_equal(restore(&second), CR_ERR_EXISTS);
-    cr_backup_free(&first);
-    cr_backup_free(&second);
+    static const uint8_t large[3 << 20];
+    assert_true(cr_save_link(node.db, 3, CR_STATE_SAVE, CR_STATE_SNAPSHOT));
+    file_write(path_of("data/state/Copy of 00000001.dat").text, 0, "x", 1);
+    append(CR_LOG_VERTEX, large, sizeof large);
+    append(CR_LOG_VERTEX, large, sizeof large);
+    save_at(4);
+    const struct name replaced = chunk_of("log/00000001.seg");
+    assert_int_equal(create(), CR_OK);
+    assert_false(is_there(replaced.text));
+    commit_until(5);
+    assert_int_equal(create(), CR_OK);
+    assert_in_range(job.new_bytes, 2 << 20, 3 << 20);
+    create_and_restore();
+    assert_true(is_there("new/state/0000000000000003.snapshot"));
+    assert_true(is_there("new/history" PIECE(1, 1)));
+    assert_false(is_there("new/state/Copy of 00000001.dat"));
+    assert_int_equal(cr_backup_restore(&job, &backup, NULL), CR_ERR_EXISTS);
 }
 
-/* Each system call of the second backup fails once: the first backup stays complete, and the next
- * attempt succeeds. */
+static void fill_disk_at(uint64_t call)
+{
+    faults = (struct cr_disk_faults){.fail_at = call, .error = ENOSPC};
+}
+
+/* Each write and sync of the second backup fails once. */
 static void an_interrupted_backup_leaves_the_older_one(void **state)
 {
     (void)state;
-    struct cr_backup first, second;
-    uint64_t new_bytes, failures = 0;
-    enum cr_err err = CR_ERR_NO_SPACE, found = CR_OK;
-    struct cr_log *log = make_node(3);
-    assert_int_equal(create(&none, &first, &new_bytes), CR_OK);
-    append(log, 1);
-    for (; err != CR_OK; failures++) {
-        fault->calls = 0;
-        fault->fail_at = failures + 1;
-        fault->error = ENOSPC;
-        err = create(&first, &second, &new_bytes);
-        if (err != CR_OK) assert_int_equal(err, CR_ERR_NO_SPACE);
+    uint64_t call = 0;
+    save_at(4);
+    write_piece("data/history", 2, 4);
+    for (enum cr_err err = CR_ERR_NO_SPACE; err != CR_OK;) {
+        assert_int_equal(err, CR_ERR_NO_SPACE);
+        fill_disk_at(++call);
+        err = create();
+        fill_disk_at(0);
         assert_false(is_there("backup/chunks/.creto-new"));
-        assert_int_equal(verify(&first, &found), 0);
-        if (err != CR_OK) cr_backup_free(&second);
+        assert_false(is_there("backup/history/unchecked" PIECE(2, 4)));
+        assert_int_equal(verify(), CR_OK);
+        assert_int_equal(restore(), CR_OK);
+        assert_int_equal(is_there("new/history" PIECE(2, 4)), err == CR_OK);
     }
-    assert_true(failures > 3);
-    assert_int_equal(verify(&second, &found), 0);
-    cr_log_close(log);
-    cr_backup_free(&first);
-    cr_backup_free(&second);
+    assert_true(call > 12);
 }
 
-/* A chunk with a changed byte, then without its last byte, then missing: reported, and nothing that
- * a node would start with is restored. */
-static void a_damaged_backup_is_not_restored(void **state)
+/* After each failure there is no data, or a mark that keeps a node from starting with it. */
+static void an_interrupted_restore_is_repeated(void **state)
 {
     (void)state;
-    static struct test_file file;
-    struct cr_backup backup;
-    uint64_t new_bytes;
-    enum cr_err found = CR_OK;
-    cr_log_close(make_node(1));
-    assert_int_equal(create(&none, &backup, &new_bytes), CR_OK);
-    char name[128];
-    snprintf(name, sizeof name, "backup/chunks/%s", cr_chunk_name(&backup.files[0].chunks[0]).text);
-    const struct test_path chunk = path_of(name);
-    file_load(chunk.text, &file);
-    for (uint32_t i = 0; i < 3; i++) {
-        file.bytes[0] ^= 1;
-        if (i == 1) file.count--;
-        if (i == 2) file.is_there = false;
-        file_save(chunk.text, &file);
-        assert_int_equal(verify(&backup, &found), 1);
-        assert_int_equal(found, i == 2 ? CR_ERR_NOT_FOUND : CR_ERR_CHECKSUM);
-        assert_int_equal(restore(&backup), CR_ERR_CORRUPT);
-        assert_false(is_there("new/log") || is_there("new/state") || is_there("new/epochs"));
+    uint64_t call = 1, marks = 0;
+    for (fill_disk_at(call); restore() != CR_OK; fill_disk_at(++call)) {
+        const bool is_marked = is_there("new/" CR_BACKUP_RESTORED);
+        marks += is_marked;
+        assert_true(is_marked || !is_there("new/log"));
         assert_false(is_there("new/restoring"));
+        assert_int_equal(cr_backup_restore(&job, &backup, NULL), CR_OK);
+        assert_false(is_there("new/" CR_BACKUP_RESTORED));
+        check_restored();
     }
-    /* The next backup repairs it, and the same folder can then be used. */
-    struct cr_backup repaired;
-    assert_int_equal(create(&backup, &repaired, &new_bytes), CR_OK);
-    assert_int_equal(restore(&repaired), CR_OK);
-    cr_backup_free(&backup);
-    cr_backup_free(&repaired);
+    assert_int_equal(marks, 2);
 }
 
-/* While an index is copied, the node saves another one and deletes files that only the old one
- * needs. */
 static void save_again(void)
 {
-    if (is_there("data/state/0000000000000010.tree")) return;
-    put_file("data/state/0000000000000010.tree", "newest index");
-    (void)unlink(path_of("data/state/0000000000000009.tree").text);
-    (void)unlink(path_of("data/state/00000001.dat").text);
-}
-
-static void merge_runs(void)
-{
-    if (is_there("data/state/history/00000001-00000008.run")) return;
-    put_file("data/state/history/00000001-00000008.run", "merged rows");
-    (void)unlink(path_of("data/state/history/00000001-00000003.run").text);
-}
-
-/* `change` is made after the first chunk was written. */
-static void restore_changed_state(void (*change)(void))
-{
-    struct cr_backup backup;
-    uint64_t new_bytes;
-    cr_log_close(make_node(1));
-    fault->after = change;
-    assert_int_equal(create(&none, &backup, &new_bytes), CR_OK);
-    fault->after = NULL;
-    assert_int_equal(restore(&backup), CR_OK);
-    cr_backup_free(&backup);
+    faults.after = NULL;
+    save_at(node.commit + 1);
 }
 
 static void a_state_that_is_saved_again_is_copied_again(void **state)
 {
     (void)state;
-    restore_changed_state(save_again);
-    check_file("new/state/0000000000000010.tree", "newest index");
-    assert_false(is_there("new/state/0000000000000009.tree"));
+    save_at(4);
+    faults.after = save_again;
+    create_and_restore();
+    assert_non_null(cr_backup_find(&backup, "state/0000000000000005.tree"));
+    assert_null(cr_backup_find(&backup, "state/0000000000000004.tree"));
+}
+
+static void merge_runs(void)
+{
+    faults.after = NULL;
+    assert_int_equal(rename(path_of("data/state/history/00000002-00000002.run").text,
+                            path_of("data/state/history/00000001-00000002.run").text),
+                     0);
+    remove_tree(path_of("data/state/history/00000001-00000001.run").text);
 }
 
 static void merged_runs_are_copied_again(void **state)
 {
     (void)state;
-    restore_changed_state(merge_runs);
-    check_file("new/state/history/00000001-00000008.run", "merged rows");
-    assert_false(is_there("new/state/history/00000001-00000003.run"));
+    save_at(4);
+    faults.after = merge_runs;
+    assert_int_equal(create(), CR_OK);
+    assert_non_null(cr_backup_find(&backup, "state/history/00000001-00000002.run"));
+    assert_null(cr_backup_find(&backup, "state/history/00000001-00000001.run"));
 }
 
-/* The node has lost its log and has fetched less than the backup has. */
-static void a_log_with_fewer_commits_replaces_no_backup(void **state)
+static uint32_t writes_left;
+
+static void prune_soon(void)
 {
-    (void)state;
-    struct cr_backup first, second;
-    uint64_t new_bytes;
-    cr_log_close(make_node(1));
-    assert_int_equal(create(&none, &first, &new_bytes), CR_OK);
-    first.files[0].commit = 1;
-    assert_int_equal(create(&first, &second, &new_bytes), CR_ERR_EXISTS);
-    cr_backup_free(&first);
-    cr_backup_free(&second);
+    if (writes_left-- > 0) return;
+    faults.after = NULL;
+    prune(node.commit - 1);
 }
 
-/* A log of another chain, one with a damaged record before its end, and no log. */
-static void a_log_that_cannot_be_used_is_refused(void **state)
+/* Two segments vanish after any write of the backup. It has the newest record all the same, and
+ * never goes without the state. */
+static void a_log_is_pruned_during_its_backup(void **state)
 {
     (void)state;
-    struct cr_backup backup;
-    uint64_t new_bytes;
-    cr_log_close(make_node(20));
-    backup = (struct cr_backup){.genesis_id = {{9}}};
-    assert_int_equal(cr_backup_create(test_files, path_of("data").text, path_of("backup").text,
-                                      &none, &backup, &new_bytes, &failure),
-                     CR_ERR_MISMATCH);
-    assert_int_equal(new_bytes, 0);
-    cr_backup_free(&backup);
-    const int fd = open(path_of("data/log/00000000.seg").text, O_RDWR | O_CLOEXEC);
-    assert_int_equal(pwrite(fd, "x", 1, 5 << 20), 1);
-    close(fd);
-    assert_int_equal(create(&none, &backup, &new_bytes), CR_ERR_CORRUPT);
-    cr_backup_free(&backup);
+    job.allows_gaps = true;
+    for (uint32_t turn = 0; turn < 4; turn++) {
+        end_segment_at(node.commit + 1);
+        end_segment_at(node.commit);
+        save_at(node.commit + 1);
+        assert_int_equal(create(), CR_OK);
+        for (uint32_t i = 0; i < backup.files_count; i++) { /* exactly these are written again */
+            const struct cr_backup_file *file = &backup.files[i];
+            if (cr_backup_file_is(file, ".tree") || cr_backup_file_is(file, ".seg"))
+                remove_tree(path_of(chunk_of(file->name).text).text);
+        }
+        writes_left = turn;
+        faults.after = prune_soon;
+        assert_int_equal(create(), CR_OK);
+        assert_null(faults.after);
+        assert_int_equal(restore(), CR_OK);
+        check_restored();
+    }
+    commit_until(node.commit + 2);
+    prune(node.commit - 1); /* above the save: the node has lost its state, and fetches one */
+    assert_int_equal(create(), CR_ERR_NOT_FOUND);
+}
+
+static void a_wrong_folder_is_refused(void **state)
+{
+    (void)state;
+    backup.genesis_id.bytes[0]++;
+    assert_int_equal(create(), CR_ERR_MISMATCH);
+    assert_int_equal(job.new_bytes, 0);
     remove_tree(path_of("data/log").text);
-    assert_int_equal(create(&none, &backup, &new_bytes), CR_ERR_NOT_FOUND);
-    cr_backup_free(&backup);
+    assert_int_equal(create(), CR_ERR_NOT_FOUND);
 }
 
 /* A manifest is untrusted input. */
@@ -336,54 +496,295 @@ static void names_never_lead_out_of_the_folder(void **state)
     (void)state;
     static const char *const bad[] = {"",        "/etc/passwd",    "../log/a",   "log/../a", "log/",
                                       "log/a/b", "state/history/", "keys/guard", "log/.a"};
-    struct cr_backup backup = {0};
+    struct cr_backup list = {0};
     for (uint32_t i = 0; i < CR_COUNT_OF(bad); i++)
-        assert_null(cr_backup_add(&backup, bad[i], 1));
-    assert_non_null(cr_backup_add(&backup, "log/00000000.seg", 1));
-    cr_backup_free(&backup);
+        assert_null(cr_backup_add(&list, bad[i], 1));
+    assert_non_null(cr_backup_add(&list, "log/00000000.seg", 1));
+    cr_backup_free(&list);
 }
 
-static struct cr_log *pruned_log;
-static struct cr_log_floor next_floor;
-static uint32_t writes_left;
+/* ---- damage at the node ---- */
 
-static void prune_soon(void)
-{
-    if (writes_left-- > 0) return;
-    fault->after = NULL;
-    assert_int_equal(cr_log_prune(pruned_log, &next_floor, &failure), CR_OK);
-}
-
-/* Three segments vanish after any write of the backup. It has the newest record all the same, and
- * never goes without the state. */
-static void a_log_is_pruned_during_its_backup(void **state)
+/* One bit of an entry, a row and an index in turn; then a missing run. */
+static void a_damaged_state_replaces_no_backup(void **state)
 {
     (void)state;
-    struct cr_backup backup;
-    uint64_t new_bytes;
-    pruned_log = make_node(1);
-    for (uint32_t turn = 0; turn < 9; turn++) {
-        for (uint32_t i = 0; i < 3; i++)
-            assert_int_equal(cr_log_begin_segment(pruned_log, &failure), CR_OK);
-        next_floor = (struct cr_log_floor){.commit = turn + 1, .position = cr_log_end(pruned_log)};
-        append(pruned_log, 1);
-        writes_left = turn;
-        fault->after = prune_soon;
-        assert_int_equal(create(&none, &backup, &new_bytes), CR_OK);
-        assert_null(fault->after);
-        assert_int_equal(restore(&backup), CR_OK);
-        assert_int_equal(count_records(path_of("new/log").text), turn + 2);
-        check_file("new/state/0000000000000009.tree", "index");
-        assert_in_range(cr_backup_commit(&backup), turn, turn + 1);
-        cr_backup_free(&backup);
-        remove_tree(path_of("new").text);
-        remove_tree(path_of("backup/chunks").text);
+    static const char *const places[][2] = {{"data/state/00000002.dat", "entry 3.99;"},
+                                            {"data/state/0000000000000004.tree", "CRETOTRE"},
+                                            {"data/state/history/00000002-00000002.run", "a row"}};
+    save_at(4);
+    for (uint32_t i = 0; i < CR_COUNT_OF(places); i++) {
+        const off_t at = find_text(places[i][0], places[i][1]);
+        flip(places[i][0], at);
+        assert_int_equal(create(), CR_ERR_CORRUPT);
+        assert_int_equal(verify(), CR_OK);
+        flip(places[i][0], at);
     }
-    next_floor.commit++; /* above the save: the node has lost its state, and fetches one */
-    assert_int_equal(cr_log_prune(pruned_log, &next_floor, &failure), CR_OK);
-    assert_int_equal(create(&none, &backup, &new_bytes), CR_ERR_NOT_FOUND);
-    cr_backup_free(&backup);
-    cr_log_close(pruned_log);
+    create_and_restore();
+    remove_tree(path_of(places[2][0]).text);
+    assert_int_equal(create(), CR_ERR_CORRUPT);
+}
+
+/* All checksums are right in this test and the next two. */
+static void a_tree_must_have_the_root_of_its_head(void **state)
+{
+    (void)state;
+    node.has_wrong_root = true;
+    save_at(4);
+    assert_int_equal(create(), CR_ERR_CORRUPT);
+}
+
+static void verify_follows_the_chain_of_commits(void **state)
+{
+    (void)state;
+    node.items[3].digest.bytes[0] ^= 1;
+    commit_until(4);
+    assert_int_equal(create(), CR_OK);
+    assert_int_equal(verify(), CR_ERR_CORRUPT);
+    assert_non_null(strstr(reports, "log/00000001.seg"));
+}
+
+/* As in a backup of format 1, which copied the state unchecked. */
+static void verify_finds_an_entry_that_was_copied_damaged(void **state)
+{
+    (void)state;
+    static struct test_file file;
+    const struct name chunk = chunk_of("state/00000001.dat");
+    flip_text(chunk.text, "entry 1.5;");
+    file_load(path_of(chunk.text).text, &file);
+    cr_backup_find(&backup, "state/00000001.dat")->chunks[0] = cr_hash_of(file.bytes, file.count);
+    file_save(path_of(chunk_of("state/00000001.dat").text).text, &file);
+    assert_int_equal(verify(), CR_ERR_CORRUPT);
+    assert_null(strstr(reports, "chunks"));
+    job.repairs = true;
+    create_and_restore();
+}
+
+/* First in the newest segment, then in one that is complete. */
+static void a_damaged_record_is_taken_from_the_former_backup(void **state)
+{
+    (void)state;
+    commit_until(4);
+    flip_text("data/log/00000001.seg", "vertex 3;");
+    flip("data/log/00000001.seg", 20);
+    create_and_restore();
+    end_segment_at(5);
+    commit_until(6);
+    create_and_restore();
+    assert_true(find_text("new/log/00000001.seg", "vertex 3;") > 0);
+}
+
+/* It is refused only while a restored node would have to read it. */
+static void a_lost_record_costs_no_other(void **state)
+{
+    (void)state;
+    commit_until(5);
+    flip_text("data/log/00000001.seg", "vertex 4;");
+    assert_int_equal(create(), CR_ERR_CORRUPT);
+    end_segment_at(5);
+    commit_until(6);
+    assert_int_equal(create(), CR_ERR_CORRUPT);
+    save_at(7);
+    assert_int_equal(create(), CR_OK);
+    assert_non_null(strstr(reports, "00000001.seg has damaged records"));
+    create_and_restore();
+    assert_true(find_text("new/log/00000001.seg", "vertex 5;") > 0);
+}
+
+static void a_segment_that_ends_early_is_damaged(void **state)
+{
+    (void)state;
+    end_segment_at(4);
+    commit_until(5);
+    assert_int_equal(truncate(path_of("data/log/00000001.seg").text, node.begins[4].offset), 0);
+    assert_int_equal(create(), CR_ERR_CORRUPT);
+}
+
+/* Its records lie at other offsets, so the former backup cannot mend it. */
+static void the_damaged_log_of_another_node_replaces_no_backup(void **state)
+{
+    (void)state;
+    new_disk();
+    append(CR_LOG_VERTEX, "late", 4);
+    end_segment_at(3);
+    save_at(4);
+    flip_text("data/log/00000000.seg", "vertex 2;");
+    assert_int_equal(create(), CR_ERR_EXISTS);
+    write_piece("data/history", 2, 4);
+    create_and_restore();
+}
+
+/* They fill more than a chunk. */
+static void certificates_are_only_added(void **state)
+{
+    (void)state;
+    flip_text("data/epochs", "certificate");
+    certify(3, 14, CR_EPOCH_CERT_BYTES_MAX);
+    create_and_restore();
+    struct cr_epochs *epochs = open_epochs("new/epochs");
+    for (uint64_t epoch = 2; epoch <= 14; epoch++)
+        assert_true(cr_epochs_has(epochs, epoch));
+    cr_epochs_close(epochs);
+    assert_int_equal(create(), CR_OK);
+    assert_int_equal(job.new_bytes, 0);
+}
+
+static void a_damaged_piece_is_kept_until_there_is_a_better_one(void **state)
+{
+    (void)state;
+    write_piece("data/history", 2, 3);
+    flip("data/history" PIECE(2, 3), 200);
+    flip("data/history" PIECE(1, 1), 200);
+    create_and_restore();
+    assert_non_null(strstr(reports, "damaged" PIECE(2, 3)));
+    assert_true(is_there("new/history" PIECE(2, 3)));
+    write_piece("data/history", 2, 3);
+    create_and_restore();
+    assert_string_equal(reports, "");
+}
+
+/* ---- damage in the backup ---- */
+
+/* Each file has a flipped bit, is cut short, and is missing. */
+static void any_damaged_file_is_found_and_repaired(void **state)
+{
+    (void)state;
+    job.repairs = true;
+    for (uint32_t i = 0; i < 3 * (backup.files_count + 1); i++) {
+        struct name name = {"backup/history" PIECE(1, 1)};
+        if (i / 3 < backup.files_count) name = chunk_of(backup.files[i / 3].name);
+        if (i % 3 == 0) flip(name.text, 100);
+        if (i % 3 == 1) assert_int_equal(truncate(path_of(name.text).text, 100), 0);
+        if (i % 3 == 2) remove_tree(path_of(name.text).text);
+        assert_int_equal(verify(), CR_ERR_CORRUPT);
+        assert_int_equal(restore(), CR_ERR_CORRUPT);
+        assert_false(is_there("new/log") || is_there("new/restoring"));
+        assert_int_equal(create(), CR_OK);
+        assert_int_equal(verify(), CR_OK);
+    }
+}
+
+static void salvage_gives_all_that_is_intact(void **state)
+{
+    (void)state;
+    flip_text(chunk_of("log/00000000.seg").text, "vertex 1;");
+    remove_tree(path_of(chunk_of("epochs").text).text);
+    flip("backup/history" PIECE(1, 1), 0);
+    job.salvages = true;
+    assert_int_equal(restore(), CR_OK);
+    assert_int_equal(job.damaged, 3);
+    check_restored();
+    assert_true(find_text("new/log/00000000.seg", "vertex 2;") > 0);
+    assert_true(is_there("new/history" PIECE(1, 1)));
+}
+
+static int open_or_fail(void *context, int folder, const char *name, int flags)
+{
+    return fails() ? -1 : cr_files_system.open(context, folder, name, flags);
+}
+
+static void a_limit_of_open_files_is_no_damage(void **state)
+{
+    (void)state;
+    files.open = open_or_fail;
+    for (uint64_t call = 1; faults.calls >= faults.fail_at; call++) {
+        faults = (struct cr_disk_faults){.fail_at = call, .error = EMFILE};
+        const enum cr_err err = verify();
+        assert_int_equal(err, faults.calls >= call ? CR_ERR_IO : CR_OK);
+        assert_string_equal(reports, "");
+    }
+    faults.fail_at = 0;
+}
+
+static void a_lost_piece_is_reported_until_a_repair(void **state)
+{
+    (void)state;
+    remove_tree(path_of("backup/history").text);
+    remove_tree(path_of("data/history").text);
+    assert_int_equal(create(), CR_OK);
+    assert_int_equal(verify(), CR_ERR_CORRUPT);
+    assert_non_null(strstr(reports, "commits 1 to 1"));
+    job.repairs = true;
+    create_and_restore();
+}
+
+/* ---- history is only added ---- */
+
+/* The node is behind, then has a snapshot, then the piece that the backup is missing. */
+static void a_new_disk_erases_no_history(void **state)
+{
+    (void)state;
+    new_disk();
+    save_at(2);
+    assert_int_equal(create(), CR_ERR_EXISTS);
+    end_segment_at(5);
+    save_at(6);
+    prune(5);
+    assert_int_equal(create(), CR_ERR_EXISTS);
+    assert_non_null(strstr(job.failure.text, "commits 2 to 3"));
+    write_piece("data/history", 2, 5);
+    create_and_restore();
+    assert_true(is_there("new/history" PIECE(1, 1)) && is_there("new/history" PIECE(2, 5)));
+}
+
+static void a_damaged_piece_does_not_replace_the_log(void **state)
+{
+    (void)state;
+    flip("backup/history" PIECE(1, 1), 200);
+    remove_tree(path_of("data/history" PIECE(1, 1)).text);
+    prune(1);
+    assert_int_equal(create(), CR_ERR_EXISTS);
+    write_piece("data/history", 1, 1);
+    create_and_restore();
+}
+
+static void only_a_gap_keeps_the_former_backup(void **state)
+{
+    (void)state;
+    job.allows_gaps = true;
+    for (uint64_t floor = 1; floor <= 2; floor++) {
+        prune(floor);
+        assert_int_equal(create(), CR_OK);
+        assert_int_equal(job.needs_older, floor == 2);
+    }
+}
+
+/* The other branch begins with commit 3. The node shows it in its log, then in a piece, then only
+ * by its recovery. */
+static void another_branch_is_not_mixed_in(void **state)
+{
+    (void)state;
+    job.allows_gaps = true;
+    new_disk();
+    commit_until(2);
+    node.time_ms = 1;
+    end_segment_at(4);
+    save_at(5);
+    assert_int_equal(create(), CR_ERR_EXISTS);
+    prune(4);
+    write_piece("data/history", 2, 4);
+    assert_int_equal(create(), CR_ERR_EXISTS);
+    assert_false(is_there("backup/history" PIECE(2, 4)));
+    remove_tree(path_of("data/history").text);
+    node.epoch = CR_ERA_EPOCHS;
+    save_at(6);
+    assert_int_equal(create(), CR_ERR_EXISTS);
+    assert_non_null(strstr(job.failure.text, "recovered"));
+}
+
+static void pieces_must_continue_each_other(void **state)
+{
+    (void)state;
+    new_disk();
+    node.has_wrong_root = true;
+    commit_until(3);
+    write_piece("data/history", 2, 2);
+    assert_int_equal(create(), CR_ERR_EXISTS);
+    write_piece("backup/history", 2, 2);
+    assert_int_equal(verify(), CR_ERR_CORRUPT);
+    remove_tree(path_of("backup/history" PIECE(2, 2)).text);
+    write_piece("backup/history", 3, 3); /* it has no neighbour, but ends with the state */
+    assert_int_equal(verify(), CR_ERR_CORRUPT);
 }
 
 int main(void)
@@ -391,13 +792,31 @@ int main(void)
     const struct CMUnitTest tests[] = {
         BACKUP_TEST(a_backup_is_restored_and_continued),
         BACKUP_TEST(an_interrupted_backup_leaves_the_older_one),
-        BACKUP_TEST(a_damaged_backup_is_not_restored),
+        BACKUP_TEST(an_interrupted_restore_is_repeated),
         BACKUP_TEST(a_state_that_is_saved_again_is_copied_again),
         BACKUP_TEST(merged_runs_are_copied_again),
-        BACKUP_TEST(a_log_with_fewer_commits_replaces_no_backup),
-        BACKUP_TEST(a_log_that_cannot_be_used_is_refused),
-        BACKUP_TEST(names_never_lead_out_of_the_folder),
         BACKUP_TEST(a_log_is_pruned_during_its_backup),
+        BACKUP_TEST(a_wrong_folder_is_refused),
+        BACKUP_TEST(names_never_lead_out_of_the_folder),
+        BACKUP_TEST(a_damaged_state_replaces_no_backup),
+        BACKUP_TEST(a_tree_must_have_the_root_of_its_head),
+        BACKUP_TEST(verify_follows_the_chain_of_commits),
+        BACKUP_TEST(verify_finds_an_entry_that_was_copied_damaged),
+        BACKUP_TEST(a_damaged_record_is_taken_from_the_former_backup),
+        BACKUP_TEST(a_lost_record_costs_no_other),
+        BACKUP_TEST(a_segment_that_ends_early_is_damaged),
+        BACKUP_TEST(the_damaged_log_of_another_node_replaces_no_backup),
+        BACKUP_TEST(certificates_are_only_added),
+        BACKUP_TEST(a_damaged_piece_is_kept_until_there_is_a_better_one),
+        BACKUP_TEST(any_damaged_file_is_found_and_repaired),
+        BACKUP_TEST(salvage_gives_all_that_is_intact),
+        BACKUP_TEST(a_limit_of_open_files_is_no_damage),
+        BACKUP_TEST(a_lost_piece_is_reported_until_a_repair),
+        BACKUP_TEST(a_new_disk_erases_no_history),
+        BACKUP_TEST(a_damaged_piece_does_not_replace_the_log),
+        BACKUP_TEST(only_a_gap_keeps_the_former_backup),
+        BACKUP_TEST(another_branch_is_not_mixed_in),
+        BACKUP_TEST(pieces_must_continue_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

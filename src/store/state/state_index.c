@@ -462,13 +462,8 @@ static bool describe_records(const uint8_t *bytes, size_t count, struct cr_snaps
     return record.kind == CR_BATCH_HEAD && cr_row_decode_head(&head, &out->head);
 }
 
-/* The hash of the file is not checked, which would triple the time of a start. The snapshot is
- * checked when it is used. */
-static enum cr_err describe_save(const struct cr_state_db *db, uint64_t commit, const char *kind,
-                                 struct cr_snapshot *out)
+static enum cr_err describe_file(const struct cr_files *io, int fd, struct cr_snapshot *out)
 {
-    const struct cr_files *io = db->options.io;
-    const int fd = cr_files_open(io, db->folder, cr_save_name(commit, kind).text, O_RDONLY);
     struct end end = {0};
     enum cr_err err = read_end(io, fd, &end);
     const size_t count = end.file_bytes - end.records_at - END_BYTES;
@@ -477,11 +472,47 @@ static enum cr_err describe_save(const struct cr_state_db *db, uint64_t commit, 
     note_file(out, end.point.file);
     if (err == CR_OK && records == NULL) err = CR_ERR_FULL;
     if (err == CR_OK) err = cr_files_read_all(io, fd, records, count, end.records_at);
-    if (err == CR_OK && (!describe_records(records, count, out) || out->head.index != commit))
-        err = CR_ERR_CORRUPT;
+    if (err == CR_OK && !describe_records(records, count, out)) err = CR_ERR_CORRUPT;
     free(records);
-    if (fd >= 0) cr_files_close(io, fd);
     return err;
+}
+
+/* The hash of the file is not checked, which would triple the time of a start. The snapshot is
+ * checked when it is used. */
+static enum cr_err describe_save(const struct cr_state_db *db, uint64_t commit, const char *kind,
+                                 struct cr_snapshot *out)
+{
+    const struct cr_files *io = db->options.io;
+    const int fd = cr_files_open(io, db->folder, cr_save_name(commit, kind).text, O_RDONLY);
+    const enum cr_err err = describe_file(io, fd, out);
+    if (fd >= 0) cr_files_close(io, fd);
+    return err == CR_OK && out->head.index != commit ? CR_ERR_CORRUPT : err;
+}
+
+enum cr_err cr_state_index_check(const struct cr_files *io, int fd,
+                                 const struct cr_hash *genesis_id, struct cr_snapshot *out)
+{
+    uint8_t bytes[64 * 1024];
+    struct cr_hasher hasher;
+    struct cr_hash stored;
+    struct end end = {0};
+    enum cr_err err = read_end(io, fd, &end);
+    const uint64_t hashed = end.file_bytes - CR_HASH_BYTES;
+    cr_hasher_init(&hasher);
+    for (uint64_t at = 0; err == CR_OK && at < hashed; at += sizeof bytes) {
+        const size_t count = cr_min(hashed - at, sizeof bytes);
+        err = cr_files_read_all(io, fd, bytes, count, at);
+        if (err == CR_OK) cr_hasher_add(&hasher, bytes, count);
+    }
+    if (err == CR_OK) err = cr_files_read_all(io, fd, stored.bytes, CR_HASH_BYTES, hashed);
+    if (err == CR_OK) err = cr_files_read_all(io, fd, bytes, HEADER_BYTES, 0);
+    if (err != CR_OK) return err;
+    const struct cr_hash found = cr_hasher_end(&hasher);
+    if (!cr_hash_equal(&found, &stored) || memcmp(bytes + 16, genesis_id, CR_HASH_BYTES) != 0)
+        return CR_ERR_CORRUPT;
+    const uint64_t version = cr_load_le(bytes + sizeof magic, 8);
+    if (version != VERSION) return version > VERSION ? CR_ERR_VERSION : CR_ERR_CORRUPT;
+    return describe_file(io, fd, out);
 }
 
 enum cr_err cr_state_index_describe(const struct cr_state_db *db, uint64_t commit,

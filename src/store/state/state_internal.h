@@ -324,6 +324,10 @@ void cr_state_remove_files(struct cr_state_db *db);
 /* Loads the state from its files, up to commit `newest`. */
 CR_MUST_CHECK enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest,
                                         struct cr_store_failure *failure);
+/* Checks the hash of an open index, and describes it. Errors as for cr_state_check_save. */
+CR_MUST_CHECK enum cr_err cr_state_index_check(const struct cr_files *io, int fd,
+                                               const struct cr_hash *genesis_id,
+                                               struct cr_snapshot *out);
 /* Reads all of a snapshot but its tree. CR_ERR_CORRUPT: it is damaged. */
 CR_MUST_CHECK enum cr_err cr_state_index_describe(const struct cr_state_db *db, uint64_t commit,
                                                   struct cr_snapshot *out,

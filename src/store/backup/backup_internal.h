@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* backup_internal.h: what the files of store/backup share. Errors are explained in job->failure. */
+#ifndef CR_STORE_BACKUP_BACKUP_INTERNAL_H
+#define CR_STORE_BACKUP_BACKUP_INTERNAL_H
+
+#include "store/backup/backup.h"
+#include "store/log/log_internal.h"
+
+#define CR_BACKUP_UNCHANGED "; the backup before this one is unchanged"
+
+/* ---- backup.c ---- */
+
+void cr_backup_sort(struct cr_backup *backup);
+const struct cr_backup_file *cr_backup_find(const struct cr_backup *backup, const char *name);
+bool cr_backup_file_is(const struct cr_backup_file *file, const char *suffix);
+static inline size_t cr_backup_chunk_bytes(const struct cr_backup_file *file, uint64_t chunk)
+{
+    return (size_t)cr_min(file->bytes - chunk * CR_BACKUP_CHUNK_BYTES, CR_BACKUP_CHUNK_BYTES);
+}
+
+void cr_commit_ranges_sort(struct cr_commit_ranges *ranges);
+/* Sorts them, and joins those that touch. */
+void cr_commit_ranges_join(struct cr_commit_ranges *ranges);
+/* Narrows `wanted` to its first commits that the sorted ranges do not have. False: they have
+ * all. */
+bool cr_commit_ranges_miss(const struct cr_commit_ranges *ranges, struct cr_commit_range *wanted);
+
+/* `is_damage`: of the backup, not of the node. */
+__attribute__((format(printf, 3, 4))) void
+cr_backup_report(struct cr_backup_job *job, bool is_damage, const char *format, ...);
+enum cr_err cr_backup_out_of_memory(struct cr_backup_job *job);
+enum cr_err cr_backup_cannot_read(struct cr_backup_job *job); /* the backup; errno says why */
+enum cr_err cr_backup_cannot_write(struct cr_backup_job *job);
+
+/* ---- chunks.c ---- */
+
+/* Call cr_backup_end after an error, too. */
+CR_MUST_CHECK enum cr_err cr_backup_begin(struct cr_backup_job *job, bool writes);
+void cr_backup_end(struct cr_backup_job *job);
+/* -1: errno says why. */
+int cr_backup_open_folder(const struct cr_files *io, const char *parent, const char *name,
+                          bool makes);
+/* Like cr_files_read, but pages that the disk cannot read are zeros. */
+CR_MUST_CHECK ssize_t cr_backup_read(const struct cr_files *io, int fd, uint8_t *out, size_t count,
+                                     uint64_t offset);
+/* CR_ERR_NOT_FOUND, CR_ERR_CHECKSUM: `out` has what is left of it, and zeros. */
+CR_MUST_CHECK enum cr_err cr_chunk_read(struct cr_backup_job *job,
+                                        const struct cr_backup_file *file, uint64_t chunk,
+                                        uint8_t *out);
+/* The same into job->chunk, but damage is reported and no error. */
+CR_MUST_CHECK enum cr_err cr_chunk_check(struct cr_backup_job *job,
+                                         const struct cr_backup_file *file, uint64_t chunk);
+/* Sets the digest, and writes the chunk unless it is there and intact. */
+CR_MUST_CHECK enum cr_err cr_chunk_put(struct cr_backup_job *job, struct cr_backup_file *file,
+                                       uint64_t chunk, const uint8_t *bytes);
+
+/* ---- view.c: the files of a backup as a disk, for the readers of the store ---- */
+
+struct cr_backup_view {
+    struct cr_files io; /* only open, close, size and read; nothing is checked */
+    struct cr_backup_job *job;
+    const struct cr_backup *backup;
+    const char *prefix; /* of all names, in place of a folder */
+    int obstacle;       /* an errno that is no damage */
+    int fd;             /* of the chunk that was read last */
+    const struct cr_hash *digest;
+};
+void cr_backup_view_open(struct cr_backup_view *view, struct cr_backup_job *job,
+                         const struct cr_backup *backup, const char *prefix);
+/* Returns `err`, the result of the reader, unless the environment has caused it. */
+CR_MUST_CHECK enum cr_err cr_backup_view_close(struct cr_backup_view *view, enum cr_err err);
+
+/* ---- segments.c: reads the log of a backup ---- */
+
+struct cr_backup_commit {
+    uint64_t index; /* 0: none */
+    uint64_t epoch;
+    struct cr_hash digest, previous;
+    uint32_t scan_segment; /* a start after this commit reads the log from here on */
+};
+
+/* The intact records of a segment, also those behind damage. */
+struct cr_segment_walk {
+    struct cr_hasher hasher;
+    const uint8_t *image;
+    size_t count;
+    size_t at, end;    /* of the current record */
+    uint64_t sequence; /* of the next record; 0: not known */
+    size_t hole;       /* where the first bytes were skipped; 0: nowhere */
+    bool is_commit;
+    struct cr_backup_commit commit; /* the newest so far */
+    uint64_t commit_before_hole;
+};
+struct cr_segment_walk cr_segment_walk_begin(const struct cr_hash *genesis_id, const uint8_t *image,
+                                             size_t count);
+bool cr_segment_walk_next(struct cr_segment_walk *walk);
+/* Whether an intact record begins at this offset. */
+bool cr_segment_has_record(const struct cr_segment_walk *walk, size_t at,
+                           struct cr_record_header *out);
+/* Loads a segment into `image` and begins a walk. Damaged chunks are no error. */
+CR_MUST_CHECK enum cr_err cr_backup_walk(struct cr_backup_job *job, const struct cr_backup *backup,
+                                         const struct cr_backup_file *file, uint8_t *image,
+                                         struct cr_segment_walk *out);
+/* out->index is 0 if the log does not have it. */
+CR_MUST_CHECK enum cr_err cr_backup_find_commit(struct cr_backup_job *job,
+                                                const struct cr_backup *backup, uint64_t index,
+                                                struct cr_backup_commit *out);
+/* Its log has all commits after this one. */
+uint64_t cr_backup_floor(const struct cr_backup *backup);
+
+/* ---- pieces.c: folders with pieces of the history ---- */
+
+#define CR_BACKUP_HISTORY "history"
+#define CR_BACKUP_DAMAGED "history/damaged" /* pieces that are kept for their intact blocks */
+
+struct cr_pieces {
+    struct cr_backup_job *job;
+    struct cr_piece_folder folder;  /* fd -1: there is none */
+    struct cr_commit_ranges ranges; /* when it was opened; sorted */
+    char path[PATH_MAX];
+};
+/* Call cr_pieces_close after an error, too. */
+CR_MUST_CHECK enum cr_err cr_pieces_open(struct cr_backup_job *job,
+                                         const struct cr_hash *genesis_id, const char *parent,
+                                         const char *name, bool makes, struct cr_pieces *out);
+void cr_pieces_close(struct cr_pieces *pieces); /* zeros are allowed */
+uint64_t cr_pieces_bytes(const struct cr_pieces *pieces,
+                         struct cr_commit_range range); /* 0: none */
+/* CR_ERR_CORRUPT: it is damaged or missing, or of another chain. */
+CR_MUST_CHECK enum cr_err cr_pieces_verify(const struct cr_pieces *pieces,
+                                           struct cr_commit_range range,
+                                           struct cr_piece_check *out);
+/* Syncs the copy, but not its folder. CR_ERR_NOT_FOUND: it was deleted. */
+CR_MUST_CHECK enum cr_err cr_pieces_copy(const struct cr_pieces *from, const struct cr_pieces *to,
+                                         struct cr_commit_range range);
+/* Sets only index and digest, and nothing if no piece has it. */
+CR_MUST_CHECK enum cr_err cr_pieces_find_commit(const struct cr_pieces *pieces, uint64_t index,
+                                                struct cr_backup_commit *out);
+/* Reports commits of `expected` that are in no piece. */
+void cr_pieces_report_missing(const struct cr_pieces *pieces,
+                              const struct cr_commit_ranges *expected);
+
+static inline bool cr_digests_conflict(const struct cr_hash *a, const struct cr_hash *b)
+{
+    return !cr_hash_is_zero(a) && !cr_hash_is_zero(b) && !cr_hash_equal(a, b);
+}
+
+/* ---- backup_verify.c ---- */
+
+/* Checks runs, saved indexes and their entries. *head: of the newest index; zeros if there is none.
+ * CR_ERR_CORRUPT: *bad names the file. */
+CR_MUST_CHECK enum cr_err cr_backup_check_state(struct cr_backup_job *job,
+                                                const struct cr_backup *backup,
+                                                struct cr_ledger_head *head, const char **bad);
+
+#endif

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* backup_restore.c: writes a backup into a staging folder, and then moves its parts into place. */
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "store/backup/backup_internal.h"
+
+#define RESTORING "restoring" /* staging folder inside the data folder */
+
+static const char *const parts[] = {"log", "state", "epochs", CR_BACKUP_HISTORY};
+
+struct restore {
+    struct cr_backup_job *job;
+    const struct cr_backup *backup;
+    int data, target; /* `target` is the staging folder */
+};
+
+static enum cr_err cannot_write(const struct restore *restore)
+{
+    return cr_store_fail_errno(&restore->job->failure, "write to", restore->job->data);
+}
+
+static enum cr_err judge_damage(const struct cr_backup_job *job)
+{
+    return job->damaged > 0 && !job->salvages ? CR_ERR_CORRUPT : CR_OK;
+}
+
+/* Deletes the remains of a failed or interrupted restore. `depth`: levels of subfolders. */
+static bool remove_folder(int parent, const char *name, int depth)
+{
+    const int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *folder = fd < 0 ? NULL : fdopendir(fd);
+    const struct dirent *entry;
+    if (folder == NULL) {
+        if (fd >= 0) close(fd);
+        return fd < 0 && errno == ENOENT;
+    }
+    bool done = true;
+    while (done && (entry = readdir(folder)) != NULL) {
+        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0) continue;
+        done = unlinkat(fd, entry->d_name, 0) == 0 ||
+               (depth > 0 && remove_folder(fd, entry->d_name, depth - 1));
+    }
+    closedir(folder);
+    return done && unlinkat(parent, name, AT_REMOVEDIR) == 0;
+}
+
+/* ---- staging ---- */
+
+/* A salvaged chunk is written as it is: the node checks each record and entry that it reads. */
+static enum cr_err restore_file(const struct restore *restore, const struct cr_backup_file *file)
+{
+    struct cr_backup_job *job = restore->job;
+    const int fd = cr_files_open(job->io, restore->target, file->name, O_WRONLY | O_CREAT | O_EXCL);
+    enum cr_err err = fd < 0 ? cannot_write(restore) : CR_OK;
+    for (uint64_t i = 0; err == CR_OK && i < cr_backup_chunks(file); i++) {
+        err = cr_chunk_check(job, file, i);
+        if (err == CR_OK) err = judge_damage(job);
+        if (err == CR_OK && !cr_files_write(job->io, fd, job->chunk, cr_backup_chunk_bytes(file, i),
+                                            i * CR_BACKUP_CHUNK_BYTES))
+            err = cannot_write(restore);
+    }
+    if (err == CR_OK && !cr_files_sync(job->io, fd)) err = cannot_write(restore);
+    if (fd >= 0) close(fd);
+    return err;
+}
+
+static enum cr_err restore_piece(const struct cr_pieces *from, const struct cr_pieces *to,
+                                 struct cr_commit_range range, bool was_intact)
+{
+    struct cr_piece_check check;
+    char name[CR_PIECE_NAME_BYTES];
+    enum cr_err err = cr_pieces_copy(from, to, range);
+    if (err == CR_OK) err = cr_pieces_verify(to, range, &check);
+    to->job->history_bytes += cr_pieces_bytes(to, range);
+    if (err != CR_ERR_CORRUPT && err != CR_ERR_NOT_FOUND) return err;
+    cr_piece_name(range, name);
+    cr_backup_report(to->job, was_intact, "%s/%s is damaged", from->path, name);
+    return judge_damage(to->job);
+}
+
+/* Copies the pieces of one folder that add commits to what is restored already. Those beyond the
+ * log are left out: a recovery from this backup would abandon their commits. */
+static enum cr_err restore_pieces(const struct restore *restore, bool intact)
+{
+    struct cr_backup_job *job = restore->job;
+    const struct cr_hash *id = &restore->backup->genesis_id;
+    const uint64_t newest = cr_backup_commit(restore->backup);
+    struct cr_pieces from, to = {0};
+    enum cr_err err = cr_pieces_open(job, id, job->folder,
+                                     intact ? CR_BACKUP_HISTORY : CR_BACKUP_DAMAGED, false, &from);
+    if (err == CR_OK && intact) cr_pieces_report_missing(&from, &restore->backup->history);
+    if (err == CR_OK) err = judge_damage(job);
+    if (err == CR_OK)
+        err = cr_pieces_open(job, id, job->data, RESTORING "/" CR_BACKUP_HISTORY, false, &to);
+    for (size_t i = 0; err == CR_OK && i < from.ranges.count; i++) {
+        struct cr_commit_range wanted = from.ranges.list[i];
+        if (wanted.last <= newest && cr_commit_ranges_miss(&to.ranges, &wanted))
+            err = restore_piece(&from, &to, from.ranges.list[i], intact);
+    }
+    cr_pieces_close(&from);
+    cr_pieces_close(&to);
+    return err;
+}
+
+static bool sync_folder_at(const struct restore *restore, const char *name)
+{
+    const int fd = openat(restore->target, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool done = fd >= 0 && cr_files_sync_folder(restore->job->io, fd);
+    if (fd >= 0) close(fd);
+    return done;
+}
+
+static enum cr_err stage_parts(struct restore *restore)
+{
+    static const char *const folders[] = {"log", "state", "state/history", CR_BACKUP_HISTORY};
+    /* A leftover index would hold positions in a different log. */
+    bool done = remove_folder(restore->data, "index", 0) &&
+                remove_folder(restore->data, RESTORING, 2) &&
+                mkdirat(restore->data, RESTORING, 0700) == 0;
+    if (done)
+        restore->target = openat(restore->data, RESTORING, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (uint32_t i = 0; done && i < CR_COUNT_OF(folders); i++)
+        done = restore->target >= 0 && mkdirat(restore->target, folders[i], 0700) == 0;
+    enum cr_err err = done ? CR_OK : cannot_write(restore);
+    for (uint32_t i = 0; err == CR_OK && i < restore->backup->files_count; i++)
+        err = restore_file(restore, &restore->backup->files[i]);
+    if (err == CR_OK) err = restore_pieces(restore, true);
+    if (err == CR_OK) err = restore_pieces(restore, false);
+    if (err != CR_OK) return err;
+    for (uint32_t i = 0; done && i < CR_COUNT_OF(folders); i++)
+        done = sync_folder_at(restore, folders[i]);
+    done = done && sync_folder_at(restore, ".") &&
+           renameat(restore->data, RESTORING, restore->data, CR_BACKUP_RESTORED) == 0;
+    return done ? CR_OK : cannot_write(restore);
+}
+
+/* ---- moving into place ---- */
+
+static bool has_part(int folder, const char *name)
+{
+    return faccessat(folder, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+static enum cr_err check_places(const struct restore *restore)
+{
+    for (uint32_t i = 0; i < CR_COUNT_OF(parts); i++) {
+        const bool is_moved = restore->target >= 0 && !has_part(restore->target, parts[i]);
+        if (is_moved || !has_part(restore->data, parts[i])) continue;
+        return cr_store_fail(&restore->job->failure, CR_ERR_EXISTS,
+                             "'%s/%s' exists already: a backup is restored only where there is no "
+                             "data; move it away first",
+                             restore->job->data, parts[i]);
+    }
+    return CR_OK;
+}
+
+/* Can be repeated until the staging folder is gone. */
+static enum cr_err move_parts(const struct restore *restore, struct cr_guard *guard)
+{
+    const struct cr_files *io = restore->job->io;
+    bool done = cr_files_sync_folder(io, restore->data);
+    for (uint32_t i = 0; done && i < CR_COUNT_OF(parts); i++)
+        done = renameat(restore->target, parts[i], restore->data, parts[i]) == 0 || errno == ENOENT;
+    if (!done || !cr_files_sync_folder(io, restore->data)) return cannot_write(restore);
+    const enum cr_err err =
+        guard != NULL ? cr_guard_forget_log(guard, &restore->job->failure) : CR_OK;
+    if (err != CR_OK) return err;
+    if (unlinkat(restore->data, CR_BACKUP_RESTORED, AT_REMOVEDIR) != 0)
+        return cannot_write(restore);
+    (void)!cr_files_sync_folder(io,
+                                restore->data); /* if it comes back, the node names the way out */
+    return CR_OK;
+}
+
+static enum cr_err restore_all(struct restore *restore, struct cr_guard *guard)
+{
+    restore->target = openat(restore->data, CR_BACKUP_RESTORED, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (restore->target < 0 && errno != ENOENT) return cannot_write(restore);
+    enum cr_err err = check_places(restore);
+    if (err != CR_OK) return err;
+    if (restore->target >= 0) {
+        cr_backup_report(restore->job, false,
+                         "completing an interrupted restore, with the files that it has written");
+    } else {
+        err = stage_parts(restore);
+        if (err != CR_OK)
+            (void)remove_folder(restore->data, RESTORING, 2); /* it may have filled the disk */
+    }
+    return err == CR_OK ? move_parts(restore, guard) : err;
+}
+
+enum cr_err cr_backup_restore(struct cr_backup_job *job, const struct cr_backup *backup,
+                              struct cr_guard *guard)
+{
+    struct restore restore = {.job = job, .backup = backup, .data = -1, .target = -1};
+    int lock = -1;
+    enum cr_err err = cr_backup_begin(job, false);
+    if (err == CR_OK) err = cr_files_open_folder(job->io, job->data, &restore.data, &job->failure);
+    if (err == CR_OK) err = cr_files_lock_file(job->io, job->data, &lock, &job->failure);
+    if (err == CR_OK) err = restore_all(&restore, guard);
+    if (lock >= 0) close(lock);
+    if (restore.target >= 0) close(restore.target);
+    if (restore.data >= 0) close(restore.data);
+    cr_backup_end(job);
+    return err;
+}

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* copy_history.c: adds the pieces of a node to a backup, and decides whether the new backup has all
+ * commits of the former one. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "store/backup/copy.h"
+#include "wire/commit.h"
+
+#define UNCHECKED CR_BACKUP_HISTORY "/unchecked" /* a piece is verified under its own name */
+
+struct history {
+    struct cr_copy *copy;
+    struct cr_backup_job *job;
+    struct cr_pieces node, kept, unchecked, damaged;
+    struct cr_commit_range dropped; /* commits that only the log of the former backup has */
+    uint64_t added;                 /* the last commit of the piece that was added last */
+    struct cr_hash effects;         /* after it */
+};
+
+/* ---- the same branch ---- */
+
+static enum cr_err refuse_branch(struct cr_backup_job *job, uint64_t commit)
+{
+    return cr_store_fail(
+        &job->failure, CR_ERR_EXISTS,
+        "the backup in '%s' has another commit %" PRIu64
+        " than '%s', so it is of another branch of the chain: keep it, and use another folder",
+        job->folder, commit, job->data);
+}
+
+/* Looks in the log first, which also tells the epoch. */
+static enum cr_err find_commit(const struct cr_backup *backup, const struct cr_pieces *pieces,
+                               uint64_t index, struct cr_backup_commit *out)
+{
+    const enum cr_err err = cr_backup_find_commit(pieces->job, backup, index, out);
+    return err == CR_OK ? cr_pieces_find_commit(pieces, index, out) : err;
+}
+
+/* Without a common commit to compare, only a recovery can have put the node on another branch. */
+static enum cr_err compare_eras(const struct history *h, uint64_t index)
+{
+    const struct cr_copy *copy = h->copy;
+    struct cr_backup_commit old, now = {0};
+    enum cr_err err =
+        cr_backup_find_commit(h->job, copy->older, cr_backup_commit(copy->older), &old);
+    if (err == CR_OK)
+        err = cr_backup_find_commit(h->job, copy->out, cr_backup_commit(copy->out), &now);
+    /* A recovery commit has the last epoch before its era. */
+    const uint64_t era = cr_era_start(cr_max(now.epoch + 1, copy->head.epoch.number));
+    if (err != CR_OK || era == cr_era_start(old.epoch + 1)) return err;
+    return cr_store_fail(&h->job->failure, CR_ERR_EXISTS,
+                         "the chain was recovered, and '%s' cannot show that commit %" PRIu64
+                         " of the backup in '%s' is on its branch: try again when the node has "
+                         "fetched its history, or use another folder",
+                         h->job->data, index, h->job->folder);
+}
+
+/* The digest of the newest commit in the folder covers all earlier ones. */
+static enum cr_err check_branch(const struct history *h)
+{
+    const uint64_t newest = cr_backup_commit(h->copy->out);
+    uint64_t index = cr_backup_commit(h->copy->older);
+    struct cr_backup_commit old, now = {0};
+    for (size_t i = 0; i < h->kept.ranges.count; i++)
+        index = cr_max(index, h->kept.ranges.list[i].last); /* of an interrupted backup */
+    if (newest < index) {
+        return cr_store_fail(
+            &h->job->failure, CR_ERR_EXISTS,
+            "the backup in '%s' has commits up to %" PRIu64 ", but '%s' only up to %" PRIu64
+            ": the backup stays as it is; try again when the node has caught up, or"
+            " use another folder",
+            h->job->folder, index, h->job->data, newest);
+    }
+    enum cr_err err = find_commit(h->copy->older, &h->kept, index, &old);
+    if (err == CR_OK) err = find_commit(h->copy->out, &h->node, index, &now);
+    if (err != CR_OK || index == 0) return err;
+    if (old.index == 0 || now.index == 0) return compare_eras(h, index);
+    return cr_hash_equal(&old.digest, &now.digest) ? CR_OK : refuse_branch(h->job, index);
+}
+
+static enum cr_err check_neighbours(const struct history *h, struct cr_commit_range range,
+                                    const struct cr_piece_check *check)
+{
+    if (h->added + 1 == range.first && cr_digests_conflict(&h->effects, &check->before))
+        return refuse_branch(h->job, h->added);
+    for (size_t i = 0; i < h->kept.ranges.count; i++) {
+        const struct cr_commit_range other = h->kept.ranges.list[i];
+        const bool precedes = other.last + 1 == range.first;
+        struct cr_piece_check theirs;
+        if (!precedes && range.last + 1 != other.first) continue;
+        const enum cr_err err = cr_pieces_verify(&h->kept, other, &theirs);
+        if (err == CR_ERR_CORRUPT) continue;
+        if (err != CR_OK) return err;
+        if (precedes ? cr_digests_conflict(&theirs.after, &check->before)
+                     : cr_digests_conflict(&theirs.before, &check->after))
+            return refuse_branch(h->job, cr_min(other.last, range.last));
+    }
+    return CR_OK;
+}
+
+/* ---- pieces ---- */
+
+static enum cr_err move_piece(const struct cr_pieces *from, const struct cr_pieces *to,
+                              struct cr_commit_range range)
+{
+    char name[CR_PIECE_NAME_BYTES];
+    cr_piece_name(range, name);
+    if (renameat(from->folder.fd, name, to->folder.fd, name) == 0) return CR_OK;
+    return cr_backup_cannot_write(to->job);
+}
+
+static void report_damaged(const struct history *h, const struct cr_pieces *at,
+                           struct cr_commit_range range)
+{
+    char name[CR_PIECE_NAME_BYTES];
+    cr_piece_name(range, name);
+    cr_backup_report(h->job, false, "%s/%s is damaged; what is left of it is kept in %s", at->path,
+                     name, h->damaged.path);
+}
+
+/* Reads the pieces that are about to become the only copy of their commits. A damaged one is moved
+ * aside, so that it is copied again. */
+static enum cr_err sort_out_damaged(struct history *h)
+{
+    struct cr_commit_ranges *ranges = &h->kept.ranges;
+    size_t count = 0;
+    for (size_t i = 0; i < ranges->count; i++) {
+        const struct cr_commit_range range = ranges->list[i];
+        const bool matters =
+            cr_max(range.first, h->dropped.first) <= cr_min(range.last, h->dropped.last);
+        struct cr_piece_check check;
+        enum cr_err err =
+            matters || h->job->repairs ? cr_pieces_verify(&h->kept, range, &check) : CR_OK;
+        if (err == CR_OK) ranges->list[count++] = range;
+        if (err == CR_ERR_CORRUPT) {
+            report_damaged(h, &h->kept, range);
+            err = move_piece(&h->kept, &h->damaged, range);
+        }
+        if (err != CR_OK) return err;
+    }
+    ranges->count = count;
+    return CR_OK;
+}
+
+static enum cr_err add_piece(struct history *h, struct cr_commit_range range)
+{
+    struct cr_piece_check check;
+    enum cr_err err = cr_pieces_copy(&h->node, &h->unchecked, range);
+    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    err = cr_pieces_verify(&h->unchecked, range, &check);
+    if (err == CR_ERR_CORRUPT) {
+        report_damaged(h, &h->node, range);
+        if (cr_pieces_bytes(&h->damaged, range) > 0) return CR_OK; /* damage only grows */
+        return move_piece(&h->unchecked, &h->damaged, range);
+    }
+    if (err == CR_OK) err = check_neighbours(h, range, &check);
+    if (err == CR_OK) err = move_piece(&h->unchecked, &h->kept, range);
+    h->job->new_bytes += cr_pieces_bytes(&h->kept, range);
+    h->added = range.last;
+    h->effects = check.after;
+    return err;
+}
+
+static enum cr_err join_ranges(struct cr_backup_job *job, struct cr_commit_ranges *to,
+                               const struct cr_commit_ranges *more)
+{
+    for (size_t i = 0; i < more->count; i++)
+        if (!cr_commit_ranges_add(to, more->list[i])) return cr_backup_out_of_memory(job);
+    cr_commit_ranges_join(to);
+    return CR_OK;
+}
+
+static enum cr_err add_pieces(struct history *h)
+{
+    struct cr_commit_ranges covered = {0};
+    const uint64_t newest = cr_backup_commit(h->copy->out);
+    enum cr_err err = join_ranges(h->job, &covered, &h->kept.ranges);
+    for (size_t i = 0; err == CR_OK && i < h->node.ranges.count; i++) {
+        struct cr_commit_range wanted = h->node.ranges.list[i];
+        if (wanted.last <= newest && cr_commit_ranges_miss(&covered, &wanted))
+            err = add_piece(h, h->node.ranges.list[i]);
+    }
+    free(covered.list);
+    if (err == CR_OK && (!cr_files_sync_folder(h->job->io, h->damaged.folder.fd) ||
+                         !cr_files_sync_folder(h->job->io, h->kept.folder.fd)))
+        err = cr_backup_cannot_write(h->job);
+    return err;
+}
+
+/* ---- no commit is lost ---- */
+
+static enum cr_err open_pieces(const struct history *h, const char *name, struct cr_pieces *out)
+{
+    cr_pieces_close(out);
+    return cr_pieces_open(h->job, &h->copy->out->genesis_id, h->job->folder, name, true, out);
+}
+
+/* Lost pieces stay on the list, so that each verification fails until an operator has looked. */
+static enum cr_err list_history(struct history *h)
+{
+    struct cr_commit_ranges *history = &h->copy->out->history;
+    enum cr_err err = open_pieces(h, CR_BACKUP_HISTORY, &h->kept);
+    if (err != CR_OK) return err;
+    for (size_t i = 0; i < h->kept.ranges.count; i++)
+        h->job->history_bytes += cr_pieces_bytes(&h->kept, h->kept.ranges.list[i]);
+    cr_pieces_report_missing(&h->kept, &h->copy->older->history);
+    if (!h->job->repairs) err = join_ranges(h->job, history, &h->copy->older->history);
+    return err == CR_OK ? join_ranges(h->job, history, &h->kept.ranges) : err;
+}
+
+static enum cr_err check_dropped(const struct history *h)
+{
+    struct cr_commit_range gap = h->dropped;
+    if (!cr_commit_ranges_miss(&h->kept.ranges, &gap)) return CR_OK;
+    h->job->needs_older = true;
+    if (h->job->allows_gaps) return CR_OK;
+    return cr_store_fail(&h->job->failure, CR_ERR_EXISTS,
+                         "the backup in '%s' has commits %" PRIu64 " to %" PRIu64
+                         ", which are missing or damaged in '%s': the backup stays as it is; try"
+                         " again when the node has fetched its history, or use another folder",
+                         h->job->folder, gap.first, gap.last, h->job->data);
+}
+
+static bool is_no_piece(const char *name)
+{
+    struct cr_commit_range range;
+    return !cr_piece_parse_name(name, &range);
+}
+
+enum cr_err cr_copy_history(struct cr_copy *copy)
+{
+    struct cr_backup_job *job = copy->job;
+    struct cr_store_failure ignored;
+    struct history h = {.copy = copy, .job = job};
+    h.dropped.first = cr_backup_floor(copy->older) + 1;
+    h.dropped.last =
+        cr_min(cr_backup_commit(copy->older), cr_max(copy->floor.commit, copy->damaged_until));
+    enum cr_err err =
+        cr_pieces_open(job, &copy->out->genesis_id, job->data, CR_BACKUP_HISTORY, false, &h.node);
+    if (err == CR_OK) err = open_pieces(&h, CR_BACKUP_HISTORY, &h.kept);
+    if (err == CR_OK) err = check_branch(&h);
+    if (err == CR_OK) err = open_pieces(&h, CR_BACKUP_DAMAGED, &h.damaged);
+    if (err == CR_OK) err = open_pieces(&h, UNCHECKED, &h.unchecked);
+    if (err == CR_OK) err = sort_out_damaged(&h);
+    if (err == CR_OK) {
+        err = add_pieces(&h);
+        (void)!cr_files_empty_folder(job->io, CR_NO_FOLDER, h.unchecked.path, is_no_piece,
+                                     &ignored);
+    }
+    if (err == CR_OK) err = list_history(&h);
+    if (err == CR_OK) err = check_dropped(&h);
+    cr_pieces_close(&h.node);
+    cr_pieces_close(&h.kept);
+    cr_pieces_close(&h.unchecked);
+    cr_pieces_close(&h.damaged);
+    return err;
+}

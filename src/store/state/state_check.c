@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/state/state_check.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "ledger/summary.h"
+#include "ledger/tree_save.h"
+#include "store/state/state_internal.h"
+
+/* The tree is ordered by hash. So many entries are collected, and read in the order of the disk. */
+enum { LEAVES_MAX = 1 << 21 };
+
+struct leaf {
+    uint64_t place;
+    struct cr_hash digest;
+};
+
+struct check {
+    const struct cr_files *io;
+    int folder, index, entries; /* `entries` is the file with this number: */
+    uint32_t number;
+    bool is_damaged;
+    uint64_t unread; /* bytes of the index: a tree has no node twice */
+    struct cr_snapshot save;
+    struct cr_state_entry entry;
+    uint64_t nodes[UINT8_MAX / CR_SUBTREE_LEVELS + 2][CR_TREE_NODE_BYTES_MAX / 8];
+    uint32_t leaves_count;
+    struct leaf leaves[LEAVES_MAX];
+};
+
+static bool open_entries(struct check *c, uint32_t number)
+{
+    char name[16];
+    if (c->entries >= 0 && c->number == number) return true;
+    if (c->entries >= 0) cr_files_close(c->io, c->entries);
+    (void)snprintf(name, sizeof name, "%08" PRIu32 ".dat", number);
+    c->number = number;
+    c->entries = cr_files_open(c->io, c->folder, name, O_RDONLY);
+    return c->entries >= 0;
+}
+
+static bool load_entry(struct check *c, uint64_t place, const struct cr_hash *digest)
+{
+    const uint32_t bytes = cr_place_bytes(place);
+    struct cr_state_entry *entry = &c->entry;
+    struct cr_batch_record record = {0};
+    if (!open_entries(c, cr_place_file(place)) ||
+        cr_files_read_all(c->io, c->entries, entry->buffer, bytes, cr_place_offset(place)) != CR_OK)
+        return false;
+    if (cr_batch_record_read(entry->buffer, bytes, &record) != bytes ||
+        record.kind != CR_BATCH_ENTRY || record.key_bytes != CR_HASH_BYTES)
+        return false;
+    memcpy(entry->key.bytes, record.key, CR_HASH_BYTES);
+    entry->value = (struct cr_state_value){.bytes = record.value, .count = record.value_bytes};
+    const struct cr_hash pair[2] = {entry->key, cr_state_digest_value(&entry->value)};
+    const uint8_t *input = pair[0].bytes;
+    struct cr_hash found;
+    cr_state_digest_leaves(&input, 1, &found);
+    return cr_hash_equal(&found, digest);
+}
+
+static struct cr_tree_entry read_entry(void *context, uint64_t place, const struct cr_hash *digest)
+{
+    struct check *c = context;
+    if (!load_entry(c, place, digest)) return (struct cr_tree_entry){.key = NULL};
+    return (struct cr_tree_entry){.key = &c->entry.key, .value = c->entry.value};
+}
+
+static const void *read_node(void *context, uint32_t depth, uint64_t offset, size_t count)
+{
+    struct check *c = context;
+    void *node = c->nodes[depth / CR_SUBTREE_LEVELS];
+    if (c->is_damaged || count > c->unread) return NULL;
+    c->unread -= count;
+    return cr_files_read_all(c->io, c->index, node, count, offset) == CR_OK ? node : NULL;
+}
+
+static int compare_places(const void *left, const void *right)
+{
+    const struct leaf *a = left, *b = right;
+    return (a->place > b->place) - (a->place < b->place);
+}
+
+static void check_leaves(struct check *c)
+{
+    qsort(c->leaves, c->leaves_count, sizeof *c->leaves, compare_places);
+    for (uint32_t i = 0; !c->is_damaged && i < c->leaves_count; i++) {
+        const struct leaf *leaf = &c->leaves[i];
+        c->is_damaged = !load_entry(c, leaf->place, &leaf->digest);
+    }
+    c->leaves_count = 0;
+}
+
+static void add_leaf(void *context, uint64_t place, const struct cr_hash *digest)
+{
+    struct check *c = context;
+    c->leaves[c->leaves_count++] = (struct leaf){place, *digest};
+    if (c->leaves_count == LEAVES_MAX) check_leaves(c);
+}
+
+static bool is_intact(struct check *c)
+{
+    const struct cr_tree_file file = {
+        .source = {.context = c, .read = read_entry}, .read = read_node, .root = c->save.root};
+    struct cr_summary summary;
+    struct cr_hash top;
+    c->unread = (uint64_t)cr_files_size(c->io, c->index);
+    if (!cr_tree_file_check(&file, add_leaf, &top)) return false;
+    check_leaves(c);
+    if (c->is_damaged || !open_entries(c, c->save.point.file)) return false;
+    if (!cr_summary_of(&c->save.head, &summary)) return true; /* protocol 1 has no top digest */
+    summary.top = top;
+    const struct cr_hash effects = cr_summary_digest(&summary);
+    return cr_hash_equal(&effects, &c->save.head.effects_digest);
+}
+
+enum cr_err cr_state_check_save(const struct cr_files *io, int folder, const char *name,
+                                const struct cr_hash *genesis_id, struct cr_checked_save *out)
+{
+    struct check *c = malloc(sizeof *c);
+    if (c == NULL) return CR_ERR_FULL;
+    memset(c, 0, offsetof(struct check, leaves));
+    c->io = io;
+    c->folder = folder;
+    c->entries = -1;
+    c->index = cr_files_open(io, folder, name, O_RDONLY);
+    enum cr_err err = cr_state_index_check(io, c->index, genesis_id, &c->save);
+    if (err == CR_OK && !is_intact(c)) err = CR_ERR_CORRUPT;
+    if (err == CR_OK) *out = (struct cr_checked_save){c->save.head, c->save.newest_run};
+    if (c->entries >= 0) cr_files_close(io, c->entries);
+    if (c->index >= 0) cr_files_close(io, c->index);
+    free(c);
+    return err;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_check.h: checks a saved state in its files, without opening it and in bounded memory. */
+#ifndef CR_STORE_STATE_STATE_CHECK_H
+#define CR_STORE_STATE_STATE_CHECK_H
+
+#include "ledger/ledger.h"
+#include "store/files.h"
+
+struct cr_checked_save {
+    struct cr_ledger_head head;
+    uint32_t newest_run; /* that a start needs with it */
+};
+
+/* Recomputes the tree of the saved index `name` from the entries in the same folder, and compares
+ * it with the head. CR_ERR_CORRUPT: one of them is damaged or cannot be read; the caller's `io`
+ * knows which. CR_ERR_VERSION, CR_ERR_FULL. */
+CR_MUST_CHECK enum cr_err cr_state_check_save(const struct cr_files *io, int folder,
+                                              const char *name, const struct cr_hash *genesis_id,
+                                              struct cr_checked_save *out);
+
+#endif

@@ -21,11 +21,12 @@ static uint64_t less(uint64_t a, uint64_t b)
     return a - cr_min(a, b);
 }
 
+/* After a log was moved away, rows below the floor name segments that the new one does not have. */
 static uint64_t bytes_from(const struct cr_pruner *p, const struct cr_log_position *position)
 {
     struct cr_log_stats log;
     cr_log_stats(p->log, &log);
-    return (log.segments - position->segment) * CR_LOG_SEGMENT_BYTES;
+    return less(log.segments, position->segment) * CR_LOG_SEGMENT_BYTES;
 }
 
 /* The newest commit that is beyond the bound and may go, by a binary search; or else the floor. */

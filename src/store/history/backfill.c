@@ -46,6 +46,7 @@ struct cr_backfill {
     struct cr_authors forgers; /* they are not asked again */
     struct cr_authors slow;    /* they are asked last */
     uint32_t turn, doublings;
+    uint64_t latest_first; /* of the unproven pieces that were sent for this gap */
     struct transfer transfer;
     struct cr_hash digests[CR_VALIDATORS_MAX]; /* of what each has sent for this gap */
 };
@@ -238,6 +239,8 @@ static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct 
         const enum outcome outcome = transfer(b, peer, gap, anchor);
         cr_authors_add(&asked, peer);
         if (outcome == PROVEN || (outcome <= UNPROVEN && is_confirmed(b, peer))) return true;
+        if (outcome == UNPROVEN)
+            b->latest_first = cr_max(b->latest_first, b->transfer.writer->first);
         if (outcome == PROVEN_BUT_SIGNATURES) cr_authors_add(&unconfirmed, peer);
         if (outcome == TOO_SLOW) cr_authors_add(&b->slow, peer);
         needs_more = needs_more || (outcome == TOO_SLOW && b->transfer.has_chain);
@@ -251,6 +254,15 @@ static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct 
     }
     b->doublings += needs_more && b->doublings < DOUBLINGS_MAX;
     return false;
+}
+
+/* Pieces that begin at different commits cannot confirm each other, but their common part can. */
+static bool fetch_end(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
+{
+    b->latest_first = 0;
+    if (fetch(b, gap, anchor)) return true;
+    const struct cr_gap common = {.range = {b->latest_first, gap->range.last}};
+    return common.range.first > gap->range.first && fetch(b, &common, anchor);
 }
 
 /* ---- all gaps ---- */
@@ -281,7 +293,7 @@ static enum cr_err fill(struct cr_backfill *b, struct cr_gap *gap, struct cr_bac
     if (err != CR_OK)
         return cr_store_fail(failure, err, "cannot read '%s': %s", b->history->path,
                              cr_err_text(err));
-    if (!fetch(b, gap, &anchor)) return CR_ERR_NOT_FOUND;
+    if (!fetch_end(b, gap, &anchor)) return CR_ERR_NOT_FOUND;
     set_settled(b->history, false);
     err = cr_history_add(b->history, b->transfer.writer, failure);
     if (err != CR_OK) return err;

@@ -102,13 +102,18 @@ static void replace_disk(struct cr_machine *machine, struct cr_memory_disk *copy
 
 static void cause_loss(struct cr_machine *machine)
 {
-    switch (cr_draw(5)) {
+    switch (cr_draw(6)) {
     case 0: replace_disk(machine, NULL); break;
     case 1: replace_disk(machine, copies[machine->number]); break;
     case 2: /* for so long that the others prune what it needs */
         cr_machine_crash(machine, cr_draw(2) == 0);
         machine->down_until_us = cr_world.now_us + 6 * CR_SECOND;
         cr_threads_sleep(6 * CR_SECOND);
+        break;
+    case 3:
+        cr_machine_crash(machine, false);
+        cr_world_note(machine->number, "--- data/log is moved away");
+        cr_memory_disk_remove_folder(machine->disk, "data/log");
         break;
     default:
         for (uint32_t left = 1 + cr_draw(3); left > 0; left--)

@@ -10,11 +10,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/histogram.h"
 #include "base/prng.h"
 #include "os/clock.h"
+#include "store/history/history_internal.h"
 #include "store/index/index_internal.h"
 #include "store/keys/guard.h"
 #include "store/log/log.h"
@@ -179,10 +181,61 @@ static void bench_history(const char *folder)
                cr_clock_us(CLOCK_PROCESS_CPUTIME_ID) - start_cpu_us);
 }
 
+/* All that takes memory as the history grows, for one transaction a second: the list of pieces, the
+ * ids and the index. The pieces are empty files, because their bytes stay on the disk. */
+static void bench_days(const char *folder, uint64_t days)
+{
+    enum { EPOCH_S = 600 };
+    static const struct cr_genesis chain;
+    const struct cr_history_options of_history = {.io = &cr_files_system,
+                                                  .memory_bytes = 4 * 1024 * 1024};
+    const struct cr_index_options of_index = {.io = &cr_files_system,
+                                              .memory_bytes = 64 * 1024 * 1024};
+    const uint64_t seconds = days * 24 * 60 * 60;
+    struct cr_prng prng = cr_prng_stream(1, 1, 1);
+    struct cr_history *history;
+    struct cr_index *index;
+    struct rusage use;
+    for (uint64_t last = EPOCH_S; last <= seconds; last += EPOCH_S) {
+        char name[CR_PIECE_NAME_BYTES];
+        cr_piece_name((struct cr_commit_range){last - EPOCH_S + 1, last}, name);
+        snprintf(path, sizeof path, "%s/%s", folder, name);
+        cr_files_close(&cr_files_system,
+                       cr_files_open(&cr_files_system, CR_NO_FOLDER, path, O_CREAT));
+    }
+    const uint64_t start_us = cr_now_us();
+    must(cr_history_open(folder, &chain, &of_history, NULL, &history, &failure));
+    const uint64_t open_us = cr_now_us() - start_us;
+    snprintf(path, sizeof path, "%s/index", folder);
+    must(cr_index_open(path, &genesis, &of_index, 0, &index, &failure));
+    for (uint64_t commit = 1; commit <= seconds; commit++) {
+        const struct cr_history_item item = {.commit = commit, .tx.id = random_key(&prng)};
+        put_rows(index, &item.tx.id, commit, 0);
+        if (!cr_history_put_id(history, &item)) abort();
+        while (!cr_rows_has_room(index->rows) || !cr_rows_has_room(history->ids)) {
+            must(cr_rows_flush(index->rows, &failure));
+            must(cr_rows_flush(history->ids, &failure));
+        }
+    }
+    if (getrusage(RUSAGE_SELF, &use) != 0) abort();
+    printf("{\"bench\": \"history_days\", \"days\": %" PRIu64
+           ", \"pieces\": %zu, \"open_ms\": %" PRIu64 ", \"ids_bytes\": %" PRIu64
+           ", \"index_bytes\": %" PRIu64 ", \"memory_mib_max\": %ld}\n",
+           days, history->count, open_us / 1000, cr_rows_bytes(history->ids),
+           cr_rows_bytes(index->rows), use.ru_maxrss / 1024);
+    cr_index_close(index);
+    cr_history_close(history);
+}
+
 int main(int argc, char **argv)
 {
+    if (argc == 3) {
+        bench_days(argv[1], strtoull(argv[2], NULL, 10));
+        return EXIT_SUCCESS;
+    }
     if (argc != 2) {
-        fprintf(stderr, "usage: store_bench FOLDER (an empty one, on the disk to be measured)\n");
+        fprintf(stderr,
+                "usage: store_bench FOLDER (an empty one, on the disk to be measured) [DAYS]\n");
         return EXIT_FAILURE;
     }
     bench_history(argv[1]);

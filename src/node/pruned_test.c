@@ -2,7 +2,7 @@
 /* Goal: a node whose log has a floor says what it does not know, and everything else is right.
  * Method: the HTTP interface over a real ledger, state, index and log. Each commit has one
  * transaction. Skipped commits leave entries but no rows and no records, as a state sync does. */
-#include "ledger/testing.h"
+#include "store/history/testing.h"
 #include "store/testing.h"
 
 #include <netinet/in.h>
@@ -11,7 +11,7 @@
 #include "api/request.h"
 #include "api/server/server.h"
 #include "node/node_internal.h"
-#include "wire/commit_record.h"
+#include "store/history/transcriber.h"
 
 static struct world *world;
 static struct cr_node node;
@@ -104,38 +104,10 @@ static int end(void **state)
 
 static void log_commit(uint32_t index)
 {
-    static const uint8_t signature[CR_MLDSA44_SIG_BYTES];
-    static uint8_t bytes[CR_HEADER_BYTES_MAX + CR_SIG_BYTES_MAX];
-    static struct cr_header header = {.epoch = 1, .validators_count = 1, .parent_digests = {{{1}}}};
-    struct cr_commit_row row = {
-        .index = index, .timestamp_ms = index + 7000, .txs_count = world->txs_count};
-    header.round = index + 1;
-    header.payload_bytes = world->payload_bytes;
-    header.payload_count = world->txs_count;
-    header.payload_root = cr_hash_of(world->payload, world->payload_bytes);
-    cr_authors_add(&header.parents, 0);
-    size_t count = cr_vertex_encode_head(&header, CR_ALG_MLDSA44, signature, sizeof signature,
-                                         bytes, sizeof bytes);
-    const struct cr_ref ref = {header.round, 0, cr_header_digest(bytes, cr_header_bytes(&header))};
-    assert_int_equal(cr_log_append(node.log, CR_LOG_VERTEX, bytes, count, world->payload,
-                                   world->payload_bytes, &row.position, &failure),
-                     CR_OK);
-    cr_state_db_put_vertex(node.db, index, &ref.digest, &row.position);
-    const struct cr_commit commit = {.index = index,
-                                     .previous = {{index > 1}},
-                                     .epoch = 1,
-                                     .row = CR_ROW_CLASSIC,
-                                     .leader_round = ref.round,
-                                     .leaders_count = 1,
-                                     .leaders = &ref,
-                                     .vertices_count = 1,
-                                     .vertices = &ref};
-    count = cr_commit_record_encode(&(struct cr_commit_record){.scan.sequence = 1}, &commit, bytes,
-                                    sizeof bytes);
-    assert_int_equal(
-        cr_log_append(node.log, CR_LOG_COMMIT, bytes, count, NULL, 0, &row.position, &failure),
-        CR_OK);
-    assert_int_equal(cr_log_sync(node.log, &failure), CR_OK);
+    const struct cr_commit_row row = {.index = index,
+                                      .timestamp_ms = index + 7000,
+                                      .txs_count = world->txs_count,
+                                      .position = world_log_commit(world, node.log, node.db)};
     cr_state_db_put_commit(node.db, &row);
 }
 
@@ -463,6 +435,60 @@ static void a_search_wakes_the_builder(void **state)
     get("/v1/history/b", "'value':'2'");
 }
 
+/* ---- with a history ---- */
+
+static void save_history(void)
+{
+    struct cr_transcriber *transcriber = cr_transcriber_new(node.history, node.db);
+    assert_int_equal(cr_transcriber_drain(transcriber, &failure), CR_OK);
+    cr_transcriber_free(transcriber);
+}
+
+/* Of three writes in a commit, the last one fails. The index is that of the log, then one that is
+ * made from the history. */
+static void versions_outlive_the_log(void **state)
+{
+    static char before[sizeof answer];
+    (void)state;
+    for (uint32_t i = 0; i < 3; i++) {
+        tx_begin(world, i / 2, 0);
+        tx_put(world, "a", (const char *[]){"replaced", "counts", "of another owner"}[i]);
+        tx_end(world);
+    }
+    execute();
+    write_record("a", NULL);
+    snprintf(before, sizeof before, "%s", call("/v1/history/a", NULL, 0));
+    has("'value':'counts'");
+    save_history();
+    prune();
+    assert_string_equal(call("/v1/history/a", NULL, 0), before);
+    stop();
+    remove_tree(path_of("index").text);
+    start();
+    assert_string_equal(call("/v1/history/a", NULL, 0), before);
+}
+
+static void an_index_of_the_state_never_passes_for_the_whole_history(void **state)
+{
+    (void)state;
+    write_record("a", "old");
+    write_record("a", NULL);
+    save_history();
+    prune();
+    stop();
+    remove_tree(path_of("index").text);
+    assert_int_equal(rename(path_of("history").text, path_of("away").text), 0);
+    start();
+    get("/v1/history/a", PRUNED);
+    stop();
+    remove_tree(path_of("history").text);
+    assert_int_equal(rename(path_of("away").text, path_of("history").text), 0);
+    start();
+    for (uint32_t i = 0; i < 30000 && strstr(call("/v1/history/a", NULL, 0), "'status':503"); i++)
+        usleep(1000);
+    has("'value':'old'");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -474,6 +500,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_floor_rises_during_a_read, begin, end),
         cmocka_unit_test_setup_teardown(the_status_needs_no_row, begin, end),
         cmocka_unit_test_setup_teardown(a_search_wakes_the_builder, begin, end),
+        cmocka_unit_test_setup_teardown(versions_outlive_the_log, begin, end),
+        cmocka_unit_test_setup_teardown(an_index_of_the_state_never_passes_for_the_whole_history,
+                                        begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,6 +37,7 @@ cr_fuzz(range_fuzz core)
 cr_fuzz(state_message_fuzz host)
 cr_fuzz(log_fuzz store)
 cr_fuzz(floor_fuzz store RUNS 4000)
+cr_fuzz(history_fuzz store RUNS 2000) # each starts a thread
 cr_fuzz(commit_record_fuzz wire)
 cr_fuzz(epochs_fuzz store)
 cr_fuzz(epoch_vote_fuzz store)

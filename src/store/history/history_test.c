@@ -1,0 +1,546 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Goal: the history gives back what was executed, or says that it cannot, whatever disks and peers do.
+ * Method: a real ledger executes one chain. The provider transcribes it from its log. The newcomer
+ * has only the last head, as after a state sync. Both keep their pieces on disks in memory. */
+#include "store/history/testing.h"
+#include "store/testing.h"
+
+#include <errno.h>
+
+#include "os/report.h"
+#include "store/history/backfill.h"
+#include "store/history/history_internal.h"
+#include "store/history/transcriber.h"
+#include "store/memory_disk.h"
+
+enum { COMMITS = 24, EPOCH = 8, LARGE = 11, TXS_MAX = 128, PEERS = 3 };
+
+static struct side {
+    struct cr_log *log;
+    struct cr_state_db *db;
+    struct cr_state_reader *reader;
+    struct cr_memory_disk *disk;
+    struct cr_history *history;
+    uint32_t piece_bytes;
+} provider, newcomer;
+
+static struct world *world;
+static struct cr_store_failure failure;
+static struct cr_ledger_head heads[COMMITS + 1];
+static struct executed {
+    struct cr_hash id, bytes;
+    uint64_t commit;
+    uint32_t position;
+    enum cr_result result;
+} txs[TXS_MAX];
+static uint32_t txs_count;
+
+#define OK(call) assert_int_equal(call, CR_OK)
+
+/* ---- the chain ---- */
+
+static void on_result(void *context, const struct cr_ledger_tx_result *result)
+{
+    (void)context;
+    if (!result->authentic) return;
+    cr_state_db_put_tx(provider.db, result);
+    txs[txs_count++] = (struct executed){
+        result->tx->id, cr_hash_of(cr_tx_bytes(result->tx), result->tx->bytes_count),
+        result->commit_index, result->position, result->result};
+}
+
+/* Some commits are empty, some have a refused transaction, and one is larger than a block. */
+static void execute(uint32_t index)
+{
+    for (uint32_t i = 0; i < (index == LARGE ? 30 : index % 3); i++) {
+        tx_begin(world, i % 2, 0);
+        tx_put(world, "key", "value");
+        world->forged = i == 0 && index % 5 == 0;
+        tx_end(world);
+    }
+    world->closing = index % EPOCH == 0;
+    world->waited_ms += index % 7 == 0 ? 100000 : 0;
+    struct cr_commit_row row = {.index = index, .txs_count = world->txs_count};
+    row.position = world_log_commit(world, provider.log, provider.db);
+    world_commit(world);
+    heads[index] = *world_head(world);
+    row.digest = heads[index].commit_digest;
+    row.effects_digest = heads[index].effects_digest;
+    row.state_root = heads[index].state_root;
+    row.timestamp_ms = heads[index].timestamp_ms;
+    cr_state_db_put_commit(provider.db, &row);
+    if (index % 5 == 0) cr_state_db_put_head(provider.db, &heads[index]);
+}
+
+static void open_side(struct side *side, const char *log, const char *state)
+{
+    struct cr_ledger_head head;
+    bool rebuilt;
+    OK(cr_log_open(path_of(log).text, &world->genesis.id, 0, &side->log, &failure));
+    OK(cr_state_db_open(path_of(state).text, &world->genesis.id, &side->db, &head, &rebuilt,
+                        &failure));
+    OK(cr_state_reader_open(side->db, &side->reader));
+    OK(cr_state_db_begin(side->db, &failure));
+}
+
+static int make_chain(void **state)
+{
+    (void)state;
+    test_root_make();
+    cr_report_level(CR_LOG_LEVEL_ERROR);
+    world = world_new();
+    world_set_protocol(world, CR_PROTOCOL_2);
+    open_side(&provider, "log", "state");
+    open_side(&newcomer, "new-log", "new-state");
+    world->host.state = *cr_state_db_writer(provider.db);
+    world->host.on_result = on_result;
+    world->unchecked = true;
+    cr_ledger_start_genesis(world->ledger);
+    cr_state_db_put_head(provider.db, world_head(world));
+    for (uint32_t i = 1; i <= COMMITS; i++)
+        execute(i);
+    cr_state_db_put_head(newcomer.db, world_head(world));
+    OK(cr_state_db_end(provider.db, world_head(world), &failure));
+    OK(cr_state_db_end(newcomer.db, world_head(world), &failure));
+    const struct cr_log_floor floor = {.commit = COMMITS, .position.sequence = 1};
+    return cr_log_prune(newcomer.log, &floor, &failure);
+}
+
+static int end_chain(void **state)
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        struct side *side = i ? &provider : &newcomer;
+        cr_history_close(side->history);
+        cr_memory_disk_free(side->disk);
+        cr_state_reader_close(side->reader);
+        cr_state_db_close(side->db);
+        cr_log_close(side->log);
+    }
+    world_close(world);
+    return test_teardown(state);
+}
+
+/* ---- histories ---- */
+
+/* Takes `disk`. */
+static void start(struct side *side, struct cr_memory_disk *disk)
+{
+    const struct cr_history_options options = {cr_memory_disk_files(disk), side->piece_bytes,
+                                               1 << 20};
+    cr_history_close(side->history);
+    if (disk != side->disk) cr_memory_disk_free(side->disk);
+    side->disk = disk;
+    OK(cr_history_open("history", &world->genesis, &options, side->log, &side->history, &failure));
+    assert_false(cr_history_trim(side->history, (struct cr_history_limits){.bytes = UINT64_MAX}));
+}
+
+static enum cr_err transcribe(void)
+{
+    struct cr_transcriber *transcriber = cr_transcriber_new(provider.history, provider.db);
+    const enum cr_err err = cr_transcriber_drain(transcriber, &failure);
+    cr_transcriber_free(transcriber);
+    return err;
+}
+
+static void provide(uint32_t piece_bytes)
+{
+    provider.piece_bytes = piece_bytes;
+    start(&provider, cr_memory_disk_new());
+    OK(transcribe());
+}
+
+static void check(const struct side *side)
+{
+    enum cr_err err = CR_OK;
+    while (err == CR_OK)
+        err = cr_history_check(side->history, side->reader, COMMITS, &failure);
+    assert_int_equal(err, CR_ERR_NOT_FOUND);
+}
+
+/* What can be read is right. Returns how many commits and transactions cannot be. */
+static uint32_t count_missing(const struct side *side)
+{
+    struct cr_summaries chain;
+    struct cr_history_cursor cursor = {.history = side->history, .chain = &chain};
+    const struct cr_history_item *item = &cursor.item;
+    uint32_t found = 0;
+    for (uint32_t i = 1; i <= COMMITS; i++) {
+        if (cr_history_seek(&cursor, i, CR_COMMIT_END) != CR_OK) continue;
+        assert_memory_equal(&chain.effects, &heads[i].effects_digest, CR_HASH_BYTES);
+        assert_false(chain.is_broken);
+        found++;
+    }
+    for (uint32_t i = 0; i < txs_count; i++) {
+        if (cr_history_seek(&cursor, txs[i].commit, txs[i].position) != CR_OK) continue;
+        assert_true(item->is_tx);
+        const struct cr_hash bytes = cr_hash_of(cr_tx_bytes(&item->tx), item->tx.bytes_count);
+        assert_memory_equal(&bytes, &txs[i].bytes, CR_HASH_BYTES);
+        assert_int_equal(item->result, txs[i].result);
+        found++;
+    }
+    cr_history_cursor_close(&cursor);
+    return COMMITS + txs_count - found;
+}
+
+static struct cr_tx_lookup look_up(const struct cr_hash *id)
+{
+    struct cr_tx_lookup tx;
+    OK(cr_state_reader_begin(newcomer.reader));
+    cr_history_look_up(newcomer.history, newcomer.reader, id, 0, &tx);
+    OK(cr_state_reader_end(newcomer.reader));
+    return tx;
+}
+
+static void expect_whole(void)
+{
+    check(&newcomer);
+    assert_int_equal(cr_history_floor(newcomer.history), 0);
+    assert_int_equal(count_missing(&newcomer), 0);
+    assert_int_equal(newcomer.history->damaged, 0);
+    for (uint32_t i = 0; i < txs_count; i += 7) {
+        const struct cr_tx_lookup tx = look_up(&txs[i].id);
+        assert_true(tx.found && tx.row.commit_index == txs[i].commit);
+        assert_true(tx.row.position == txs[i].position && tx.row.result == txs[i].result);
+    }
+}
+
+/* A negative byte counts from the end of the piece. */
+static void flip(const struct side *side, uint64_t commit, int64_t byte)
+{
+    struct cr_piece_entry entry;
+    char name[CR_PIECE_NAME_BYTES];
+    assert_true(cr_history_find(side->history, commit, &entry));
+    cr_piece_name(entry.range, name);
+    const uint64_t at = (entry.bytes + (uint64_t)byte) % entry.bytes;
+    cr_memory_disk_flip(side->disk, path_in("history", name).text, 8 * at + at % 8);
+}
+
+/* ---- peers ---- */
+
+enum manner { AWAY, HONEST, SILENT, EMPTY, FLIPS, CUTS, HIDES, STATES, INVENTS };
+
+static struct {
+    enum manner manners[PEERS];
+    bool has_old_keys; /* no signature can be verified */
+    size_t at;         /* for FLIPS and CUTS */
+    uint32_t peer, block, requests[PEERS], named[PEERS];
+    uint64_t commit;
+} net;
+
+static void request(void *context, uint32_t peer, uint64_t commit, uint32_t block)
+{
+    (void)context;
+    net.peer = peer;
+    net.commit = commit;
+    net.block = block;
+    net.requests[peer]++;
+}
+
+/* Writes the last piece, which is one block, again. HIDES moves its first transaction into the edge
+ * of the tree. INVENTS changes a result and states the right digests. STATES begins without an edge,
+ * as a node does whose commits an older version has executed. */
+static void rewrite(enum manner manner, struct cr_writer *answer)
+{
+    static uint8_t bytes[CR_BLOCK_BYTES_MAX];
+    struct cr_block_reader in;
+    struct cr_block_writer out;
+    struct cr_history_item item;
+    struct cr_summaries chain;
+    assert_true(cr_block_open(&in, answer->bytes + 8, answer->position - 8, &chain));
+    if (manner == HIDES) {
+        assert_true(cr_block_next(&in, &item) == CR_OK && item.is_tx);
+        cr_summaries_add(&chain, &item);
+    }
+    if (manner == STATES) chain.log = (struct cr_tlog){0};
+    cr_block_begin(&out, bytes, &chain);
+    while (cr_block_next(&in, &item) == CR_OK) {
+        item.effects = heads[item.commit].effects_digest;
+        if (manner == INVENTS) item.result = CR_RESULT_OVERDRAFT;
+        cr_block_add(&out, &chain, &item);
+    }
+    answer->position = 4;
+    cr_write_le(answer, out.out.position, 4);
+    cr_write_bytes(answer, bytes, out.out.position);
+}
+
+static bool await(void *context, uint64_t until_us, struct cr_reader *answer)
+{
+    static uint8_t bytes[8 + CR_BLOCK_BYTES_MAX]; /* one block at a time */
+    const enum manner manner = net.manners[net.peer];
+    struct cr_writer out = cr_writer_of(bytes, sizeof bytes);
+    (void)context, (void)until_us;
+    if (manner == EMPTY || !cr_backfill_serve(provider.history, net.commit, net.block, &out))
+        out.position = 0;
+    else if (manner == FLIPS)
+        bytes[net.at % out.position] ^= (uint8_t)(1 << net.at % 8);
+    else if (manner == CUTS)
+        out.position = net.at % out.position;
+    else if (manner >= HIDES && net.commit == COMMITS)
+        rewrite(manner, &out);
+    *answer = cr_reader_of(bytes, out.position);
+    return manner != SILENT;
+}
+
+static struct cr_authors peers(void *context)
+{
+    struct cr_authors up = {0};
+    (void)context;
+    for (uint32_t i = 0; i < PEERS; i++)
+        if (net.manners[i] != AWAY) cr_authors_add(&up, i);
+    return up;
+}
+
+static bool has_correct(void *context, const struct cr_authors *some)
+{
+    (void)context;
+    return cr_authors_count(some) > 1;
+}
+
+static enum cr_signatures verify(void *context, const struct cr_tx *list, uint32_t count)
+{
+    uint32_t valid = 0;
+    (void)context;
+    if (net.has_old_keys) return CR_SIGNATURES_UNKNOWN;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cr_hash bytes = cr_hash_of(cr_tx_bytes(&list[i]), list[i].bytes_count);
+        for (uint32_t k = 0; k < txs_count; k++)
+            valid += cr_hash_equal(&bytes, &txs[k].bytes);
+    }
+    return valid == count ? CR_SIGNATURES_VALID : CR_SIGNATURES_FORGED;
+}
+
+static void on_forged(void *context, uint32_t peer)
+{
+    (void)context;
+    assert_int_not_equal(net.manners[peer], HONEST);
+    net.named[peer]++;
+}
+
+/* Peer 1 is asked first. */
+static enum cr_err fetch(enum manner first, enum manner second, enum manner third)
+{
+    const struct cr_backfill_io io = {NULL, request, await, peers, has_correct, verify, on_forged};
+    struct cr_backfill *backfill = cr_backfill_new(newcomer.history, newcomer.reader, &io);
+    struct cr_backfill_result result;
+    memcpy(net.manners, (enum manner[]){third, first, second}, sizeof net.manners);
+    const enum cr_err err = cr_backfill_run(backfill, &result, &failure);
+    cr_backfill_free(backfill);
+    return err == CR_OK && result.missing.last > 0 ? CR_ERR_NOT_FOUND : err;
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    memset(&net, 0, sizeof net);
+    provide(1 << 20);
+    start(&newcomer, cr_memory_disk_new());
+    return 0;
+}
+
+/* ---- tests ---- */
+
+static void the_log_gives_way_only_to_checked_pieces(void **state)
+{
+    (void)state;
+    assert_int_equal(cr_history_secured(provider.history), 0);
+    flip(&provider, LARGE, 1000);
+    check(&provider);
+    assert_int_equal(cr_history_secured(provider.history), EPOCH);
+    OK(transcribe());
+    check(&provider);
+    start(&provider, provider.disk);
+    assert_int_equal(cr_history_secured(provider.history), COMMITS);
+    assert_int_equal(count_missing(&provider), 0);
+}
+
+static void one_honest_provider_is_enough(void **state)
+{
+    (void)state;
+    OK(fetch(SILENT, EMPTY, HONEST));
+    expect_whole();
+    assert_int_equal(net.requests[1], 1);
+    assert_int_equal(net.named[1] + net.named[2], 0);
+}
+
+static void no_changed_or_missing_byte_of_an_answer_is_stored(void **state)
+{
+    (void)state;
+    for (net.at = 0; net.at < 70000; net.at += net.at < 420 ? 7 : 3001) {
+        start(&newcomer, cr_memory_disk_new());
+        OK(fetch(FLIPS, CUTS, HONEST));
+        expect_whole();
+    }
+    assert_true(net.named[1] > 40 && net.named[2] > 40);
+}
+
+static void the_right_last_digest_alone_proves_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(fetch(HIDES, INVENTS, STATES), CR_ERR_NOT_FOUND);
+    assert_int_equal(cr_history_floor(newcomer.history), COMMITS);
+    OK(fetch(INVENTS, STATES, STATES));
+    check(&newcomer);
+    assert_int_equal(look_up(&txs[txs_count - 1].id).row.result, txs[txs_count - 1].result);
+}
+
+static void signatures_of_old_keys_are_compared(void **state)
+{
+    (void)state;
+    net.has_old_keys = true;
+    net.at = 2000;
+    OK(fetch(FLIPS, HONEST, HONEST));
+    expect_whole();
+    start(&newcomer, cr_memory_disk_new());
+    OK(fetch(HONEST, EMPTY, AWAY));
+    expect_whole();
+}
+
+static void a_flipped_bit_costs_one_block_until_it_is_repaired(void **state)
+{
+    uint64_t now_ms = 0;
+    (void)state;
+    OK(fetch(HONEST, AWAY, AWAY));
+    for (int64_t byte = -200; byte < 200; byte += 9) {
+        flip(&newcomer, LARGE, byte);
+        for (uint32_t i = 0; i < 4; i++, now_ms += 1000)
+            assert_true(cr_history_scrub(newcomer.history, now_ms, 4000));
+        assert_int_equal(newcomer.history->damaged, 1);
+        assert_true(count_missing(&newcomer) < 30 + 2 * EPOCH);
+        OK(fetch(HONEST, AWAY, AWAY));
+        expect_whole();
+    }
+}
+
+static void providers_may_end_their_pieces_elsewhere(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 2; i++) {
+        start(&newcomer, cr_memory_disk_new());
+        OK(fetch(HONEST, AWAY, AWAY));
+        provide(i == 0 ? 1 : 1 << 20);
+        flip(&newcomer, LARGE, -500);
+        check(&newcomer);
+        OK(fetch(HONEST, AWAY, AWAY));
+        expect_whole();
+    }
+}
+
+static void a_provider_with_damage_is_not_named(void **state)
+{
+    (void)state;
+    flip(&provider, LARGE, -500);
+    assert_int_equal(fetch(HONEST, AWAY, AWAY), CR_ERR_NOT_FOUND);
+    assert_int_equal(cr_history_floor(newcomer.history), 2 * EPOCH);
+    OK(transcribe());
+    OK(fetch(HONEST, AWAY, AWAY));
+    expect_whole();
+}
+
+static void absence_is_certain_only_with_all_ids(void **state)
+{
+    const struct cr_hash unknown = {{7}};
+    struct cr_hash similar = txs[0].id;
+    (void)state;
+    OK(fetch(HONEST, AWAY, AWAY));
+    assert_true(look_up(&txs[0].id).is_unavailable);
+    flip(&newcomer, 1, 1000);
+    check(&newcomer);
+    assert_true(look_up(&txs[0].id).is_unavailable);
+    assert_int_equal(look_up(&txs[0].id).floor, COMMITS);
+    OK(fetch(HONEST, AWAY, AWAY));
+    expect_whole();
+    assert_int_equal(look_up(&unknown).floor, 0);
+    similar.bytes[CR_HASH_BYTES - 1]++;
+    assert_false(look_up(&similar).found);
+    start(&newcomer, newcomer.disk);
+    cr_memory_disk_flip(newcomer.disk, "history/ids/00000001-00000001.run", 1000);
+    assert_true(look_up(&txs[0].id).is_unavailable);
+    expect_whole();
+}
+
+static void only_limits_delete_pieces(void **state)
+{
+    const struct cr_history_limits age = {UINT64_MAX, heads[LARGE].timestamp_ms}, nothing = {0};
+    (void)state;
+    OK(fetch(HONEST, AWAY, AWAY));
+    check(&newcomer);
+    assert_true(cr_history_trim(newcomer.history, age));
+    assert_false(cr_history_trim(newcomer.history, age));
+    OK(fetch(HONEST, AWAY, AWAY));
+    assert_int_equal(cr_history_floor(newcomer.history), EPOCH);
+    assert_int_equal(look_up(&txs[0].id).floor, COMMITS); /* it may have been valid until then */
+    assert_false(cr_history_trim(provider.history, nothing)); /* the log gives way first */
+    start(&newcomer, newcomer.disk);
+    OK(fetch(HONEST, AWAY, AWAY));
+    expect_whole();
+}
+
+static bool count_aside(void *count, const char *name)
+{
+    *(uint32_t *)count += strstr(name, ".other-") != NULL;
+    return true;
+}
+
+static void a_piece_of_another_branch_is_set_aside(void **state)
+{
+    struct cr_summaries chain;
+    uint32_t aside = 0;
+    (void)state;
+    cr_summaries_begin(&chain, &heads[COMMITS - 1]);
+    struct cr_piece_writer *other = cr_piece_create(&newcomer.history->folder, "other", &chain);
+    cr_piece_add(other, &(struct cr_history_item){.commit = COMMITS, .state_root = {{1}}});
+    OK(cr_history_add(newcomer.history, other, &failure));
+    cr_piece_writer_free(other);
+    check(&newcomer);
+    assert_int_equal(cr_history_floor(newcomer.history), COMMITS);
+    OK(fetch(HONEST, AWAY, AWAY));
+    expect_whole();
+    assert_true(cr_files_list(newcomer.history->options.io, newcomer.history->folder.fd,
+                              count_aside, &aside));
+    assert_int_equal(aside, 1);
+}
+
+/* Each call of the disk fails once, and then the power does. A piece that was listed stays. */
+static void a_full_disk_and_a_power_failure_lose_nothing(void **state)
+{
+    struct cr_prng prng = cr_prng_stream(29, 0, 0);
+    (void)state;
+    for (uint32_t i = 0, call = 1; i < 2; call++) {
+        struct side *side = i == 0 ? &provider : &newcomer;
+        start(side, cr_memory_disk_new());
+        struct cr_disk_faults *faults = cr_memory_disk_faults(side->disk);
+        faults->fail_at = faults->calls + call;
+        faults->error = ENOSPC;
+        const enum cr_err err = i == 0 ? transcribe() : fetch(HONEST, AWAY, AWAY);
+        const bool was_hit = faults->hit;
+        assert_int_equal(err, was_hit ? CR_ERR_NO_SPACE : CR_OK);
+        const uint32_t missing = count_missing(side);
+        struct cr_memory_disk *copy = cr_memory_disk_copy(side->disk);
+        cr_memory_disk_crash(copy, &prng);
+        start(side, copy);
+        assert_true(count_missing(side) <= missing);
+        assert_int_equal(side->history->damaged, 0);
+        OK(i == 0 ? transcribe() : fetch(HONEST, AWAY, AWAY));
+        assert_int_equal(count_missing(side), 0);
+        if (!was_hit) i++, call = 0;
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(the_log_gives_way_only_to_checked_pieces, begin),
+        cmocka_unit_test_setup(one_honest_provider_is_enough, begin),
+        cmocka_unit_test_setup(no_changed_or_missing_byte_of_an_answer_is_stored, begin),
+        cmocka_unit_test_setup(the_right_last_digest_alone_proves_nothing, begin),
+        cmocka_unit_test_setup(signatures_of_old_keys_are_compared, begin),
+        cmocka_unit_test_setup(a_flipped_bit_costs_one_block_until_it_is_repaired, begin),
+        cmocka_unit_test_setup(providers_may_end_their_pieces_elsewhere, begin),
+        cmocka_unit_test_setup(a_provider_with_damage_is_not_named, begin),
+        cmocka_unit_test_setup(absence_is_certain_only_with_all_ids, begin),
+        cmocka_unit_test_setup(only_limits_delete_pieces, begin),
+        cmocka_unit_test_setup(a_piece_of_another_branch_is_set_aside, begin),
+        cmocka_unit_test_setup(a_full_disk_and_a_power_failure_lose_nothing, begin),
+    };
+    return cmocka_run_group_tests(tests, make_chain, end_chain);
+}

@@ -55,6 +55,14 @@ groups:
           summary: '{{ $labels.instance }} cannot save its state'
           runbook: docs/guides/runbooks.md#cretosavesfail
 
+      - alert: CretoHistoryAtRisk
+        expr: creto_pruning_stalled + creto_history_damaged_pieces + creto_history_missing_commits > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot complete its history, or prune its log'
+          runbook: docs/guides/runbooks.md#cretohistoryatrisk
+
       - alert: CretoMachineFaulty
         expr: >-
           creto_sign_failures_total > 0 or creto_cross_check_mismatches_total > 0

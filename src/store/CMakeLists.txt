@@ -6,7 +6,8 @@ cr_layer(store
         backup/copy_epochs.c backup/copy_file.c backup/copy_history.c backup/copy_log.c backup/pieces.c
         backup/segments.c backup/view.c
         history/backfill.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
-        history/history_read.c history/history_upkeep.c history/piece.c history/transcriber.c
+        history/history_open.c history/history_read.c history/history_upkeep.c history/piece.c
+        history/transcriber.c
         index/index.c index/index_builder.c
         keys/guard.c keys/key_folder.c
         log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c

@@ -252,7 +252,7 @@ static int compare_entries(const void *a, const void *b)
     return (one->range.last > other->range.last) - (one->range.last < other->range.last);
 }
 
-static enum cr_err list_pieces(struct cr_history *h, struct cr_store_failure *failure)
+enum cr_err cr_history_list(struct cr_history *h, struct cr_store_failure *failure)
 {
     struct listing listing = {h, failure, CR_OK};
     /* A killed process may have left a name that is not durable. */
@@ -265,46 +265,4 @@ static enum cr_err list_pieces(struct cr_history *h, struct cr_store_failure *fa
     for (size_t i = 0; i < count; i++)
         insert(h, h->entries[i]);
     return listing.err;
-}
-
-enum cr_err cr_history_open(const char *path, const struct cr_genesis *genesis,
-                            const struct cr_history_options *options, struct cr_log *log,
-                            struct cr_history **out, struct cr_store_failure *failure)
-{
-    struct cr_history *h = malloc(sizeof *h);
-    if (!h) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    *h = (struct cr_history){
-        .options = *options, .genesis = genesis, .log = log, .path = strdup(path)};
-    h->folder = (struct cr_piece_folder){options->io, -1, h->path, genesis->id};
-    pthread_mutex_init(&h->lock, NULL);
-    pthread_mutex_init(&h->ids_lock, NULL);
-    if (asprintf(&h->ids_path, "%s/ids", path) < 0) h->ids_path = NULL;
-    enum cr_err err = h->path && h->ids_path
-                          ? cr_files_open_folder(options->io, path, &h->folder.fd, failure)
-                          : cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    if (err == CR_OK) err = list_pieces(h, failure);
-    if (err == CR_OK) err = cr_history_open_ids(h, failure);
-    if (err == CR_OK)
-        *out = h;
-    else
-        cr_history_close(h);
-    return err;
-}
-
-void cr_history_close(struct cr_history *h)
-{
-    struct cr_store_failure failure;
-    if (!h) return;
-    if (h->ids) {
-        cr_rows_end_merges(h->ids);
-        (void)!cr_rows_flush(h->ids, &failure); /* what is missing is added again */
-    }
-    cr_rows_close(h->ids);
-    if (h->folder.fd >= 0) cr_files_close(h->options.io, h->folder.fd);
-    pthread_mutex_destroy(&h->lock);
-    pthread_mutex_destroy(&h->ids_lock);
-    free(h->entries);
-    free(h->path);
-    free(h->ids_path);
-    free(h);
 }

@@ -47,6 +47,9 @@ struct cr_history {
     bool is_settled;
 };
 
+/* Fills the list from the folder. */
+CR_MUST_CHECK enum cr_err cr_history_list(struct cr_history *history,
+                                          struct cr_store_failure *failure);
 /* With the lock: the first entry that ends at this commit or later; `count`: none. */
 size_t cr_history_place(const struct cr_history *history, uint64_t commit);
 /* With the lock, after any change of the entries. */

@@ -18,6 +18,29 @@ static void put_committee(struct cr_ledger_effects *effects, struct cr_entry_com
     cr_ledger_effects_put(effects, &key, bytes, cr_entry_encode_committee(committee, bytes));
 }
 
+/* The commit does not say when a culprit has offended, and it may have left since. So it pays for
+ * the punishable epoch in which it had most votes. */
+static struct cr_violation offence_of(const struct cr_context *context,
+                                      const struct cr_slashing *slashing,
+                                      const struct cr_entry_committee *running, uint32_t seat)
+{
+    struct cr_violation offence = {.epoch = running->epoch,
+                                   .votes = running->stake[seat],
+                                   .total = cr_votes_total(running),
+                                   .conflict = CR_CONFLICT_EQUIVOCATION};
+    const uint64_t first = cr_max(slashing->first_punishable, slashing->economy.since);
+    struct cr_entry_committee votes;
+    for (uint64_t epoch = running->epoch - 1; epoch >= first; epoch--) {
+        if (!cr_validators_stakes(context->genesis, context->state, epoch, &votes)) break;
+        cr_votes_scale(&votes, cr_economy_vote_units(&slashing->economy, epoch));
+        if (seat >= votes.count || votes.stake[seat] <= offence.votes) continue;
+        offence.epoch = epoch;
+        offence.votes = votes.stake[seat];
+        offence.total = cr_votes_total(&votes);
+    }
+    return offence;
+}
+
 /* Writes the STAKE entry of every seat: one that is missing would follow from the new votes. The
  * second pass charges the culprits for having acted together. */
 static void punish_excluded(const struct cr_context *context,
@@ -28,14 +51,12 @@ static void punish_excluded(const struct cr_context *context,
         for (uint32_t seat = 0; seat < votes->count; seat++) {
             struct cr_stake stake =
                 cr_stake_get(context->genesis, context->state, votes->epoch, seat);
-            const struct cr_violation offence = {.epoch = votes->epoch,
-                                                 .votes = votes->stake[seat],
-                                                 .total = cr_votes_total(votes),
-                                                 .conflict = CR_CONFLICT_EQUIVOCATION};
-            if (pass == 1)
+            if (pass == 1) {
                 (void)cr_slashing_charge_again(&slashing, &stake);
-            else if (cr_authors_has(&commit->excluded, seat))
+            } else if (cr_authors_has(&commit->excluded, seat)) {
+                const struct cr_violation offence = offence_of(context, &slashing, votes, seat);
                 (void)cr_slashing_punish(&slashing, &stake, &offence);
+            }
             cr_stake_put(context->state, seat, &stake);
         }
         if (pass == 1) slashing.economy.closed_below = commit->epoch + 1;

@@ -56,6 +56,23 @@ static void culprits_pay_and_others_do_not(void **state)
     world_close(world);
 }
 
+/* Goal: an exit between the offence and the recovery saves nothing. */
+static void a_culprit_that_has_left_pays(void **state)
+{
+    (void)state;
+    struct world *world = economy_new(7, 1000, 0);
+    chain_set(world, "unbonding_ms", UINT64_C(50) * WORLD_EPOCH_MS);
+    end_epochs(chain_start(world), 2);
+    assert_int_equal(run_as(world, node_key(0), op_exit(0)), CR_RESULT_OK);
+    end_epochs(world, 3);
+    assert_int_equal(votes_in(world, chain_epoch(world)).stake[0], 0);
+    begin_era(world, 1);
+    assert_int_equal(economy_of(world).burned_slashes, 100);
+    assert_int_equal(cr_invariants_broken(&world->genesis, &world->host.state, chain_epoch(world)),
+                     0);
+    world_close(world);
+}
+
 /* Goal: neither the abandoned epochs nor votes on two manifests cost anything. */
 static void only_epochs_of_the_new_era_are_punishable(void **state)
 {
@@ -92,6 +109,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_ledger_goes_on_in_every_protocol),
         cmocka_unit_test(culprits_pay_and_others_do_not),
+        cmocka_unit_test(a_culprit_that_has_left_pays),
         cmocka_unit_test(only_epochs_of_the_new_era_are_punishable),
         cmocka_unit_test(pending_changes_come_one_epoch_later),
     };

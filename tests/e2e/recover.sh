@@ -21,6 +21,7 @@ follow() { # follow NODE MANIFEST: protocol 1 has no snapshots, so it takes the 
     [ "${E2E_PROTOCOL:-}" != 1 ] || on "$1" backup restore "$2.backup"
     on "$1" recover apply "$2"
 }
+name_of() { at "$2" recover show "$1" --json | jq -r '"\(.epoch):\(.origin)"'; }
 refuses() { jq "$2" "$1" >changed.json && fails_with 4 "$3" at 0 recover apply changed.json; }
 
 idle_ms=20
@@ -29,10 +30,12 @@ start 0 1 2 3
 must 'a record is written' writes 2 day 1
 must 'nodes 2 and 3 have an old backup' on 2 backup new old
 writes 0 day 2
+wait_until 60 says 0 /v1/epochs/2 votes
 must 'nodes 0 and 1 have a newer one' on 0 backup new first.json.backup
 for n in 0 1 2 3; do ready $n; done
 must 'the guards get ahead of both' pass_epochs 0 3
 stop 0 1 2 3
+cp -a node0/data/history lost-history
 for n in 0 1 2 3; do move_aside $n; done
 rm node{0,2}/keys/{guard,epoch}
 must 'all are restored, two without guards' \
@@ -47,6 +50,16 @@ must 'node 0 makes a manifest' on 0 recover new first.json
 on 2 recover new rival.json
 check 'an older node loses nothing' contains "$(at 2 recover show first.json)" 'loses       nothing'
 check 'the older history would lose a record' contains "$(at 0 recover show rival.json)" 'loses       1 transaction of'
+check 'by an unsigned list' contains "$(at 2 recover show first.json)" 'the author claims'
+jq '.first_commit += 1' first.json >changed.json
+check 'history that the author lacks is named' contains "$(at 2 recover show changed.json)" 'history up to commit 1;'
+cp lost-history/0* node0/data/history
+check 'pieces beyond the log are named' contains "$(at 0 recover show first.json)" 'log ends before its history'
+check 'and counted' equal "$(at 0 recover show first.json --json | jq '.lost_commits > 0 and .losses_exact')" true
+on 0 recover new last.json --number 1000000
+check 'no author uses up the numbers' fails_with 7 'give it as --number' at 2 recover sign last.json
+cp -a node2 node8
+check 'unless the signer agrees' on 8 recover sign last.json --number 1000000
 must 'two members sign' on '0 1' recover sign first.json
 check 'they are too few' fails_with 4 'too few signatures' at 0 recover apply first.json
 check 'a key signs one manifest' fails_with 7 'another manifest' at 0 recover sign rival.json
@@ -63,7 +76,11 @@ check 'applying fails where the log cannot grow' \
     fails_with 74 'too large' limited $(($(stat -c %s node0/data/epochs) / 1024 + 16)) at 0 recover apply first.json
 for ms in 10 20 40; do timeout -s KILL 0.0$ms "$creto" recover apply first.json --home node0; done &>/dev/null
 must 'after that and some kills it works, also twice' on '0 0' recover apply first.json
+newest_piece() { ls node0/data/history | grep -v other | sed -n 's/^[0-9]*-0*\([0-9]*\).*/\1/p' | sort -n | tail -1; }
+check 'abandoned pieces are kept' works ls node0/data/history/*.other-*
+check 'but not as history' test "$(($(newest_piece)))" -lt "$(jq .commit_index first.json)"
 must 'the other signers follow' eval 'follow 1 first.json && follow 2 first.json'
+cp node0/data/epochs node1/data/epochs
 start 0 1 2 3
 must 'the chain goes on' writes 2 after restore
 check 'with the newest record' has 2 day 2
@@ -73,11 +90,13 @@ stop 3
 rm node3/keys/guard
 on 3 recover sign first.json
 check 'a complete manifest does not renew a lost guard' equal "$(at 3 guard show --json | jq .lost)" true
-trusted=$(at 3 recover show first.json --json | jq -r '"\(.epoch):\(.origin)"')
+trusted=$(name_of first.json 3)
 follow 3 first.json && start 3
 must 'it joins later' ready 3
 
 pass_epochs 1 1
+check 'copied certificates are served' says 1 /v1/epochs/2 votes
+check 'others may exist elsewhere' says 2 /v1/epochs/999 '"outcome":"unknown"'
 "$creto" epoch show --proof --out epochs.json --api "$(url 0)" &>/dev/null
 verify() { "$creto" epoch verify epochs.json --genesis genesis.json "$@"; }
 check 'the genesis proves no recovery' fails_with 4 --trusted verify
@@ -122,3 +141,14 @@ start 0
 check 'the log gives the same state across both recoveries' eval 'writes 0 day 3 && has 1 day 3'
 check 'nobody is contradicted' \
     equal "$(each /v1/node/status 0 1 | jq -c '[.halted, .contradicted_by]' | uniq)" '[false,0]'
+
+stop 0 1
+on 0 recover new third.json
+move_aside 1
+check 'a new disk knows only the members of the genesis' contains "$(at 1 recover show third.json)" 'not the members'
+for step in sign apply; do
+    check "so it does not $step" fails_with 4 'anybody may have made it' at 1 recover $step third.json
+done
+check 'nor for another origin' \
+    fails_with 4 'not the recovery' at 1 recover sign third.json --trusted "3000000000:${trusted#*:}"
+check 'but for the confirmed one' on 1 recover sign third.json --trusted "$(name_of third.json 0)"

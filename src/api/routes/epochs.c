@@ -10,11 +10,7 @@
 
 static enum cr_served missing(struct cr_request *request, const char *what)
 {
-    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
-                                       .label = "no-such-epoch",
-                                       .title = "Not found",
-                                       .outcome = cr_outcome_of_absence(request)};
-    return cr_answer_problem(request, &problem, "%s", what);
+    return cr_answer_missing(request, "no-such-epoch", what);
 }
 
 static bool is_as_in_genesis(const struct cr_genesis *genesis, uint32_t seat,
@@ -110,6 +106,21 @@ static uint64_t find_latest(struct cr_request *request)
     return known ? cr_epochs_latest(request->api->config.backend.epochs, head.epoch.number) : 0;
 }
 
+static enum cr_served answer_absence(struct cr_request *request, uint64_t number)
+{
+    if (number >= cr_era_start(find_latest(request))) {
+        return missing(request, "this node has no certificate of that epoch; one comes within "
+                                "seconds after the epoch has begun");
+    }
+    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
+                                       .label = "no-such-epoch",
+                                       .title = "Not found",
+                                       .outcome = "unknown"};
+    return cr_answer_problem(request, &problem,
+                             "this node has no certificate of that epoch before a "
+                             "recovery; ask the node that made the manifest");
+}
+
 /* "latest", or digits. False: neither. */
 static bool take_number(struct cr_request *request, uint64_t *out)
 {
@@ -138,10 +149,7 @@ enum cr_served cr_serve_epoch(struct cr_request *request)
     struct cr_reader reader =
         cr_reader_of(bytes, cr_epochs_get(request->api->config.backend.epochs, number, bytes));
     const bool found = cr_epoch_cert_read(&reader, &cert) == CR_OK;
-    const enum cr_served result =
-        found ? answer(request, &cert)
-              : missing(request, "this node has no certificate of that epoch; one comes within "
-                                 "seconds after the epoch has begun");
+    const enum cr_served result = found ? answer(request, &cert) : answer_absence(request, number);
     free(bytes);
     return result;
 }

@@ -8,68 +8,115 @@
 /* The distance between two listed commits grows by one after so many commits. */
 enum { DENSE_COMMITS = 2048 };
 
-json_t *cr_losses_list_commits(const struct cr_stopped_node *node)
+/* Digest, time and number of transactions, from the state or else from a piece of the history. */
+static bool read_commit(const struct cr_stopped_node *node, struct cr_history_cursor *cursor,
+                        uint64_t index, struct cr_commit_row *out)
+{
+    if (index <= node->head.index && cr_state_reader_commit(node->reader, index, out)) return true;
+    if (cr_history_seek(cursor, index, CR_COMMIT_END) != CR_OK) return false;
+    *out = (struct cr_commit_row){.index = index,
+                                  .digest = cursor->item.digest,
+                                  .timestamp_ms = cursor->item.timestamp_ms,
+                                  .txs_count = cursor->item.txs_count};
+    return true;
+}
+
+void cr_losses_describe_history(const struct cr_stopped_node *node, json_t *manifest)
 {
     json_t *list = json_array();
+    struct cr_history_cursor cursor = {.history = node->history};
     struct cr_commit_row row;
-    for (uint64_t back = 1; back < node->head.index &&
-                            cr_state_reader_commit(node->reader, node->head.index - back, &row);
+    for (uint64_t back = 1;
+         back < node->head.index && read_commit(node, &cursor, node->head.index - back, &row);
          back += 1 + back / DENSE_COMMITS)
         json_array_append_new(list,
                               json_pack("[I,o]", (json_int_t)row.index, cr_json_id(&row.digest)));
-    return list;
+    cr_history_cursor_close(&cursor);
+    json_object_set_new(manifest, "commits", list);
+    json_object_set_new(manifest, "first_commit",
+                        json_integer((json_int_t)cr_history_floor(node->history) + 1));
 }
 
-struct bounds {
+struct comparison {
+    const struct cr_stopped_node *node;
+    struct cr_history_cursor cursor;
     uint64_t kept, lost; /* the last commit that is known to be kept, the first that is lost */
 };
 
-static void compare_commit(const struct cr_stopped_node *node, uint64_t index,
-                           const struct cr_hash *digest, struct bounds *bounds)
+static void compare_commit(struct comparison *c, uint64_t index, const struct cr_hash *digest)
 {
-    struct cr_commit_row row = {.digest = node->head.commit_digest};
-    if (index <= bounds->kept || index >= bounds->lost || index > node->head.index) return;
-    if (index < node->head.index && !cr_state_reader_commit(node->reader, index, &row)) return;
-    *(cr_hash_equal(&row.digest, digest) ? &bounds->kept : &bounds->lost) = index;
+    struct cr_commit_row row = {.digest = c->node->head.commit_digest};
+    if (index <= c->kept || index >= c->lost) return;
+    if (index != c->node->head.index && !read_commit(c->node, &c->cursor, index, &row)) return;
+    *(cr_hash_equal(&row.digest, digest) ? &c->kept : &c->lost) = index;
+}
+
+static struct cr_losses count_losses(struct comparison *c)
+{
+    const struct cr_ledger_head *head = &c->node->head;
+    struct cr_history_stats pieces;
+    struct cr_commit_row row;
+    cr_history_stats(c->node->history, &pieces);
+    const uint64_t last = cr_max(head->index, pieces.newest);
+    struct cr_losses losses = {.common = c->kept,
+                               .commits = last - c->kept,
+                               .last_ms = head->timestamp_ms,
+                               .is_log_short = last > cr_max(head->index, c->kept)};
+    uint64_t index = cr_max(c->kept, cr_history_floor(c->node->history)), counted = 0;
+    for (; index < last && read_commit(c->node, &c->cursor, index + 1, &row); index++, counted++) {
+        losses.transactions += row.txs_count;
+        losses.last_ms = cr_max(losses.last_ms, row.timestamp_ms);
+    }
+    losses.is_partial = counted < losses.commits;
+    losses.is_exact = losses.commits == 0 || (c->lost == c->kept + 1 && !losses.is_partial);
+    return losses;
 }
 
 struct cr_losses cr_losses_find(const struct cr_stopped_node *node,
-                                const struct cr_commit *recovery, const json_t *commits)
+                                const struct cr_commit *recovery, const json_t *manifest)
 {
-    struct bounds bounds = {.lost = recovery->index};
-    struct cr_commit_row row;
-    compare_commit(node, recovery->index - 1, &recovery->previous, &bounds);
+    if (!node->history) return (struct cr_losses){.is_exact = true};
+    const json_t *commits = json_object_get(manifest, "commits");
+    const json_int_t first = json_integer_value(json_object_get(manifest, "first_commit"));
+    struct comparison c = {.node = node, .cursor.history = node->history, .lost = recovery->index};
+    compare_commit(&c, recovery->index - 1, &recovery->previous);
+    const uint64_t proven = c.kept;
     for (size_t i = 0; i < json_array_size(commits); i++) {
         const json_t *pair = json_array_get(commits, i);
         struct cr_hash digest;
         if (cr_json_read_hex(json_array_get(pair, 1), digest.bytes, CR_HASH_BYTES))
-            compare_commit(node, (uint64_t)json_integer_value(json_array_get(pair, 0)), &digest,
-                           &bounds);
+            compare_commit(&c, (uint64_t)json_integer_value(json_array_get(pair, 0)), &digest);
     }
-    struct cr_losses losses = {.common = bounds.kept,
-                               .commits = node->head.index - bounds.kept,
-                               .last_ms = node->head.timestamp_ms};
-    uint64_t index = node->head.index;
-    for (; index > bounds.kept && cr_state_reader_commit(node->reader, index, &row); index--)
-        losses.transactions += row.txs_count;
-    losses.is_exact =
-        losses.commits == 0 || (bounds.lost == bounds.kept + 1 && index == bounds.kept);
+    struct cr_losses losses = count_losses(&c);
+    cr_history_cursor_close(&c.cursor);
+    losses.is_claimed = c.kept > proven;
+    const uint64_t older = first > 0 ? cr_min((uint64_t)first - 1, node->head.index) : 0;
+    if (older > cr_history_floor(node->history)) losses.older_until = older;
     return losses;
 }
 
 void cr_losses_print(const struct cr_losses *losses)
 {
+    const char *source = losses->is_claimed ? ", the author claims" : "";
     char time[CR_CLI_TIME_BYTES];
     if (losses->commits == 0) {
-        puts("loses       nothing that this node has");
-        return;
+        printf("loses       nothing that this node has%s\n", source);
+    } else {
+        printf("%-11s %s%" PRIu64 " transaction%s of this node, from commit %" PRIu64
+               " to commit %" PRIu64 " of %s%s\n",
+               losses->is_exact ? "loses" : "may lose", losses->is_partial ? "at least " : "",
+               losses->transactions, losses->transactions == 1 ? "" : "s", losses->common + 1,
+               losses->common + losses->commits, cr_cli_time(losses->last_ms, time), source);
     }
-    printf("%-11s %" PRIu64 " transaction%s of this node, from commit %" PRIu64
-           " to commit %" PRIu64 " of %s\n",
-           losses->is_exact ? "loses" : "may lose", losses->transactions,
-           losses->transactions == 1 ? "" : "s", losses->common + 1,
-           losses->common + losses->commits, cr_cli_time(losses->last_ms, time));
-    if (!losses->is_exact)
+    if (losses->commits > 0 && !losses->is_exact) {
         puts("            not all of these commits can be compared; without a "
              "fork, those up to the kept one stay");
+    }
+    if (losses->is_log_short)
+        puts("warning     this node's log ends before its history; see docs/guides/recovery.md");
+    if (losses->older_until > 0) {
+        printf("warning     the author lacks this node's history up to commit %" PRIu64
+               "; see docs/guides/recovery.md\n",
+               losses->older_until);
+    }
 }

@@ -6,18 +6,22 @@
 
 #include "node/recovery/stopped_node.h"
 
-/* The member "commits" of a manifest: digests by which other nodes find the last common commit. */
-json_t *cr_losses_list_commits(const struct cr_stopped_node *node);
+/* Sets "first_commit", and "commits": digests by which other nodes find the last common commit. */
+void cr_losses_describe_history(const struct cr_stopped_node *node, json_t *manifest);
 
 struct cr_losses {
     uint64_t common;       /* the last commit that is known to be kept */
     uint64_t commits;      /* of this node after it */
-    uint64_t transactions; /* in those that are not pruned */
+    uint64_t transactions; /* in those that can be read */
     uint64_t last_ms;      /* time of the last one */
-    bool is_exact;         /* false: some of them may be kept, or are pruned */
+    bool is_exact;         /* false: some of them may be kept, or cannot be read */
+    bool is_partial;       /* some cannot be read */
+    bool is_claimed;       /* `common` rests on a part of the manifest that nobody signs */
+    bool is_log_short;     /* pieces of the history have lost commits beyond the log */
+    uint64_t older_until;  /* this node has commits up to this one that the author lacks; 0: none */
 };
 struct cr_losses cr_losses_find(const struct cr_stopped_node *node,
-                                const struct cr_commit *recovery, const json_t *commits);
+                                const struct cr_commit *recovery, const json_t *manifest);
 void cr_losses_print(const struct cr_losses *losses);
 
 #endif

@@ -6,13 +6,18 @@
 
 #include "cli/cli.h"
 #include "cli/recover/losses.h"
+#include "config/config_text.h"
+#include "ledger/validators.h"
 #include "os/clock.h"
 #include "os/report.h"
 
-enum { HOUR_MS = 60 * 60 * 1000 };
+enum {
+    HOUR_MS = 60 * 60 * 1000,
+    NUMBERS_AHEAD_MAX = 16, /* a signature uses up all numbers up to its own */
+};
 
 struct recovery {
-    const char *home, *path, *proof_path;
+    const char *home, *path, *proof_path, *trusted;
     uint64_t number;
     bool as_json;
     struct cr_config config;
@@ -21,9 +26,10 @@ struct recovery {
     struct cr_recovery_manifest manifest;
     struct cr_epoch_table table;
     struct cr_losses losses;
-    bool continues;   /* the head of this node is the commit that counts */
-    bool is_applied;  /* it is the recovery commit */
-    const char *next; /* what the operator does now */
+    bool continues;           /* the head of this node is the commit that counts */
+    bool is_applied;          /* it is the recovery commit */
+    bool has_unknown_members; /* so its signatures prove nothing */
+    const char *next;         /* what the operator does now */
 };
 
 static int refuse_state(void)
@@ -42,6 +48,66 @@ static int save(const json_t *json, const char *path,
 }
 
 /* ---- checks ---- */
+
+static uint64_t own_era(const struct recovery *r)
+{
+    return cr_max(r->node.head.epoch.number, r->node.signed_epoch) / CR_ERA_EPOCHS;
+}
+
+/* Compares the manifest with the newest table of this node. The keys of culprits count, too: they
+ * verify the evidence. */
+static bool knows_members(struct recovery *r)
+{
+    const struct cr_stopped_node *node = &r->node;
+    const struct cr_epoch_chain *chain = &r->manifest.chain;
+    struct cr_genesis_validator *known = r->table.validators;
+    uint32_t count = node->genesis->validators_count;
+    memcpy(known, node->genesis->validators, count * sizeof *known);
+    if (node->head.index > 0) {
+        count = cr_validators_list(node->genesis, cr_state_reader_state(node->reader),
+                                   node->head.epoch.number, known);
+    }
+    if (count != chain->committee.validators_count) return false;
+    for (uint32_t seat = 0; seat < count; seat++)
+        if (cr_authors_has(&r->manifest.commit.excluded, seat)) known[seat].stake = 0;
+    const struct cr_hash none = {{0}};
+    const struct cr_hash ours = cr_validators_hash(CR_PROTOCOL_1, &none, known, count);
+    const struct cr_hash theirs =
+        cr_validators_hash(CR_PROTOCOL_1, &none, chain->validators, count);
+    return cr_hash_equal(&ours, &theirs);
+}
+
+static int check_trust(const struct recovery *r)
+{
+    const struct cr_epoch_chain *chain = &r->manifest.chain;
+    struct cr_trusted_epoch trusted;
+    if (!r->trusted) {
+        if (!r->has_unknown_members) return CR_EXIT_OK;
+        return cr_cli_fail(
+            CR_EXIT_VERIFICATION,
+            "%s has other members, keys or stakes than this node knows, so anybody may have "
+            "made it; ask members whom you trust for the first line of 'creto recover show', "
+            "and give it as --trusted NUMBER:ORIGIN",
+            r->path);
+    }
+    if (!cr_config_parse_epoch(r->trusted, &trusted))
+        return cr_cli_fail(CR_EXIT_USAGE, "--trusted: not the NUMBER:ORIGIN of a recovery");
+    if (trusted.number == chain->epoch && cr_hash_equal(&trusted.origin, &chain->committee.origin))
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_VERIFICATION, "%s is not the recovery of --trusted", r->path);
+}
+
+static int check_number(const struct recovery *r)
+{
+    const uint64_t number = r->manifest.chain.epoch / CR_ERA_EPOCHS;
+    if (r->number ? number == r->number : number <= own_era(r) + NUMBERS_AHEAD_MAX)
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "%s has the number %" PRIu64 ", not %" PRIu64
+                       ", and this key could never sign a lower one; only if the members have "
+                       "agreed on it, give it as --number",
+                       r->path, number, r->number ? r->number : own_era(r) + 1);
+}
 
 /* A chain of protocol 1 cannot bring back a time that was set far ahead. */
 static uint64_t choose_time(const struct cr_ledger_head *head)
@@ -79,7 +145,7 @@ static int examine(struct recovery *r)
     r->is_applied =
         head->index == m->commit.index && cr_hash_equal(&origin, &m->chain.committee.origin);
     if (r->is_applied) return CR_EXIT_OK;
-    const uint64_t era = cr_max(head->epoch.number, r->node.signed_epoch) / CR_ERA_EPOCHS;
+    const uint64_t era = own_era(r);
     if (head->epoch.number >= m->chain.epoch || era > m->chain.epoch / CR_ERA_EPOCHS) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
                            "%s is out of date: this node has taken part in recovery %" PRIu64
@@ -89,11 +155,12 @@ static int examine(struct recovery *r)
     if (reader && cr_state_reader_begin(reader) != CR_OK) return refuse_state();
     const bool proven =
         cr_recovery_manifest_check_guilt(m, r->json, reader ? cr_state_reader_state(reader) : NULL);
-    r->losses = cr_losses_find(&r->node, &m->commit, json_object_get(r->json, "commits"));
-    if (reader && cr_state_reader_end(reader) != CR_OK) return refuse_state();
-    if (!proven) return cr_cli_fail(CR_EXIT_VERIFICATION, "%s: %s", r->path, m->why);
+    r->losses = cr_losses_find(&r->node, &m->commit, r->json);
     r->continues = head->index > 0 && head->index + 1 == m->commit.index &&
                    cr_hash_equal(&head->commit_digest, &m->commit.previous);
+    r->has_unknown_members = !r->continues && !knows_members(r);
+    if (reader && cr_state_reader_end(reader) != CR_OK) return refuse_state();
+    if (!proven) return cr_cli_fail(CR_EXIT_VERIFICATION, "%s: %s", r->path, m->why);
     return r->continues ? recompute(r) : CR_EXIT_OK;
 }
 
@@ -103,6 +170,9 @@ static void print_members(const struct recovery *r)
 {
     const struct cr_epoch_chain *chain = &r->manifest.chain;
     const json_t *guilty = json_object_get(r->json, "guilty");
+    const char *vote = r->has_unknown_members ? ", is said to have signed" : ", has signed";
+    if (r->has_unknown_members)
+        puts("warning     these are not the members, keys and stakes that this node knows");
     for (uint32_t seat = 0; seat < chain->committee.validators_count; seat++) {
         const char *name = chain->validators[seat].name;
         for (size_t i = 0; i < json_array_size(guilty); i++) {
@@ -113,7 +183,7 @@ static void print_members(const struct recovery *r)
         }
         if (chain->committee.stake[seat] == 0) continue;
         printf("member      %s, stake %" PRIu64 "%s\n", name, chain->committee.stake[seat],
-               cr_authors_has(&r->manifest.signers, seat) ? ", has signed" : "");
+               cr_authors_has(&r->manifest.signers, seat) ? vote : "");
     }
 }
 
@@ -126,13 +196,16 @@ static void print_report(const struct recovery *r)
     char origin[2 * CR_HASH_BYTES + 1], time[CR_CLI_TIME_BYTES];
     cr_hex_encode(committee->origin.bytes, CR_HASH_BYTES, origin);
     if (r->as_json) {
-        cr_cli_print_json(json_pack(
-            "{s:I,s:s,s:I,s:b,s:I,s:I,s:I,s:b,s:I,s:I}", "epoch", (json_int_t)m->chain.epoch,
-            "origin", origin, "kept_commit", (json_int_t)m->commit.index - 1, "state_checked",
-            is_checked, "common_commit", (json_int_t)r->losses.common, "lost_commits",
-            (json_int_t)r->losses.commits, "lost_transactions", (json_int_t)r->losses.transactions,
-            "losses_exact", r->losses.is_exact || r->is_applied, "signed_stake", (json_int_t)stake,
-            "quorum", (json_int_t)committee->quorum));
+        cr_cli_print_json(
+            json_pack("{s:I,s:s,s:I,s:b,s:I,s:I,s:I,s:b,s:I,s:I,s:b,s:b,s:I}", "epoch",
+                      (json_int_t)m->chain.epoch, "origin", origin, "kept_commit",
+                      (json_int_t)m->commit.index - 1, "state_checked", is_checked, "common_commit",
+                      (json_int_t)r->losses.common, "lost_commits", (json_int_t)r->losses.commits,
+                      "lost_transactions", (json_int_t)r->losses.transactions, "losses_exact",
+                      r->losses.is_exact || r->is_applied, "signed_stake", (json_int_t)stake,
+                      "quorum", (json_int_t)committee->quorum, "members_known",
+                      !r->has_unknown_members, "losses_claimed", r->losses.is_claimed,
+                      "older_history_until", (json_int_t)r->losses.older_until));
         return;
     }
     printf("recovery    %" PRIu64 ":%s\n", m->chain.epoch, origin);
@@ -140,9 +213,8 @@ static void print_report(const struct recovery *r)
         printf("keeps       all up to commit %" PRIu64 " of %s, and nothing later\n",
                m->commit.index - 1, cr_cli_time(m->commit.timestamp_ms, time));
         cr_losses_print(&r->losses);
-        printf("state       %s\n",
-               is_checked ? "checked: this node is at that commit"
-                          : "not checked, nor are the members: this node is not at that commit");
+        printf("state       %s\n", is_checked ? "checked: this node is at that commit"
+                                              : "not checked: this node is not at that commit");
         print_members(r);
     }
     printf("signed      stake %" PRIu64 ", and %" PRIu64 " is needed\n", stake, committee->quorum);
@@ -154,7 +226,7 @@ static void print_report(const struct recovery *r)
 static int make_manifest(struct recovery *r, const json_t *proof)
 {
     const struct cr_ledger_head *head = &r->node.head;
-    const uint64_t least = cr_max(head->epoch.number, r->node.signed_epoch) / CR_ERA_EPOCHS + 1;
+    const uint64_t least = own_era(r) + 1;
     struct cr_commit commit = {.index = head->index + 1,
                                .previous = head->commit_digest,
                                .epoch = cr_max(r->number, least) * CR_ERA_EPOCHS - 1,
@@ -172,7 +244,7 @@ static int make_manifest(struct recovery *r, const json_t *proof)
     if (cr_state_reader_begin(r->node.reader) != CR_OK) return refuse_state();
     r->json = cr_recovery_manifest_write(&r->node.genesis->id, &commit, &r->table);
     json_object_set(r->json, "guilty", json_object_get(proof, "guilty"));
-    json_object_set_new(r->json, "commits", cr_losses_list_commits(&r->node));
+    cr_losses_describe_history(&r->node, r->json);
     return cr_state_reader_end(r->node.reader) == CR_OK ? examine(r) : refuse_state();
 }
 
@@ -225,6 +297,8 @@ static int add_vote(struct recovery *r)
 static int sign(struct recovery *r)
 {
     int code = show(r);
+    if (code == CR_EXIT_OK) code = check_trust(r);
+    if (code == CR_EXIT_OK) code = check_number(r);
     if (code == CR_EXIT_OK) code = add_vote(r);
     if (code != CR_EXIT_OK) return code;
     r->next = cr_recovery_manifest_has_quorum(&r->manifest)
@@ -248,6 +322,7 @@ static int apply(struct recovery *r)
 {
     const struct cr_recovery_manifest *m = &r->manifest;
     int code = show(r);
+    if (code == CR_EXIT_OK) code = check_trust(r);
     if (code != CR_EXIT_OK) return code;
     if (!cr_recovery_manifest_has_quorum(m)) {
         return cr_cli_fail(CR_EXIT_VERIFICATION,
@@ -275,7 +350,15 @@ static int run(const struct cr_command *command, int words, char **word,
 {
     static struct recovery r;
     struct cr_words files = {0};
-    const struct cr_option list[] = {
+    const struct cr_option of_others[] = {
+        CR_OPT_HOME(&r.home),
+        CR_OPT_JSON(&r.as_json),
+        CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &r.trusted,
+                    "the recovery that the members have confirmed; needed if they have changed"),
+        CR_OPT_NUMBER("number", "N", &r.number, 1, CR_ERAS_MAX,
+                      "the number of this recovery; needed if it skips many"),
+    };
+    const struct cr_option of_plan[] = {
         CR_OPT_HOME(&r.home),
         CR_OPT_JSON(&r.as_json),
         CR_OPT_TEXT("proof", "FILE", &r.proof_path, "of 'creto forensics': exclude its culprits"),
@@ -283,14 +366,17 @@ static int run(const struct cr_command *command, int words, char **word,
             "number", "N", &r.number, 1, CR_ERAS_MAX,
             "the least number of this recovery; it must be above that of every earlier manifest"),
     };
+    uint32_t count = CR_COUNT_OF(of_plan);
+    if (step == show) count = 2;
+    if (step == apply) count = 3;
     int code =
-        cr_options_read(command, words, word, list, step == plan ? CR_COUNT_OF(list) : 2, &files);
+        cr_options_read(command, words, word, step == plan ? of_plan : of_others, count, &files);
     if (code >= 0) return code;
     r.path = files.list[0];
     code = cr_cli_config_load(r.home, &r.config);
     if (code != CR_EXIT_OK) return code;
     (void)signal(SIGXFSZ, SIG_IGN);
-    cr_report_level(CR_LOG_LEVEL_ERROR);
+    cr_report_level(CR_LOG_LEVEL_WARN);
     code = cr_stopped_node_open(&r.config, &r.node);
     if (code == CR_EXIT_OK) code = step(&r);
     cr_stopped_node_close(&r.node);

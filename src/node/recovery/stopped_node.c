@@ -82,6 +82,7 @@ int cr_stopped_node_open(const struct cr_config *config, struct cr_stopped_node 
     out->genesis = node->genesis;
     out->key = &node->own_key;
     out->reader = node->reader;
+    out->history = node->history;
     if (node->executor) out->head = *cr_executor_head(node->executor);
     const enum cr_err err =
         cr_epochs_read_vote(path_of(config->keys, "epoch").text, &out->voted_epoch, &node->failure);
@@ -177,6 +178,46 @@ static enum cr_err set_halt_aside(struct cr_node *node, uint64_t epoch)
     return cr_store_fail_errno(&node->failure, "rename", halted);
 }
 
+struct sweep {
+    int folder, error;
+    uint64_t kept;
+    uint64_t floor; /* the log has the kept commits after this one */
+};
+
+static bool set_piece_aside(void *argument, const char *name)
+{
+    struct sweep *sweep = argument;
+    struct cr_commit_range range;
+    struct stat status;
+    char aside[2 * CR_PIECE_NAME_BYTES];
+    if (!cr_piece_parse_name(name, &range) || range.last <= sweep->kept) return true;
+    if (range.first <= sweep->floor) return true; /* it may be the last copy of kept commits */
+    if (fstatat(sweep->folder, name, &status, 0) == 0) {
+        (void)snprintf(aside, sizeof aside, "%s.other-%016" PRIx64, name, (uint64_t)status.st_ino);
+        if (renameat(sweep->folder, name, sweep->folder, aside) == 0) return true;
+    }
+    sweep->error = errno;
+    return false;
+}
+
+/* A log that was cut short leaves pieces with commits of the abandoned branch. */
+static enum cr_err set_pieces_aside(struct cr_stopped_node *stopped, uint64_t kept)
+{
+    struct cr_node *node = stopped->node;
+    const struct cr_files *io = &cr_files_system;
+    const struct path path = path_of(node->config->data, "history");
+    struct sweep sweep = {.folder = open(path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+                          .kept = kept,
+                          .floor = stopped->head.index > 0 ? cr_log_floor(node->log).commit : kept};
+    if (sweep.folder < 0) return cr_store_fail_errno(&node->failure, "open", path.text);
+    if (!cr_files_list(io, sweep.folder, set_piece_aside, &sweep) ||
+        !cr_files_sync_folder(io, sweep.folder))
+        sweep.error = errno;
+    cr_files_close(io, sweep.folder);
+    errno = sweep.error;
+    return errno == 0 ? CR_OK : cr_store_fail_errno(&node->failure, "rename a piece in", path.text);
+}
+
 /* From the certificate until the commit the node does not start (era.c). */
 int cr_stopped_node_apply(struct cr_stopped_node *stopped,
                           const struct cr_recovery_manifest *manifest)
@@ -184,6 +225,8 @@ int cr_stopped_node_apply(struct cr_stopped_node *stopped,
     struct cr_node *node = stopped->node;
     enum cr_err err = node->epochs ? CR_OK : make_data_folder(node);
     if (err == CR_OK) err = store_certificate(node, &manifest->proof);
+    if (err == CR_OK && node->history && stopped->head.index < manifest->commit.index)
+        err = set_pieces_aside(stopped, manifest->commit.index - 1);
     if (err != CR_OK || stopped->head.index == 0 || stopped->head.index == manifest->commit.index)
         return exit_code_of(node, err);
     err = set_halt_aside(node, manifest->chain.epoch);

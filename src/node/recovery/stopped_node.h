@@ -5,7 +5,7 @@
 #define CR_NODE_RECOVERY_STOPPED_NODE_H
 
 #include "audit/manifest.h"
-#include "store/state/state.h"
+#include "store/history/history.h"
 
 struct cr_stopped_node {
     struct cr_node *node;
@@ -13,6 +13,7 @@ struct cr_stopped_node {
     const struct cr_public_key *key; /* for consensus */
     struct cr_ledger_head head;      /* after the whole log; zeros without data */
     struct cr_state_reader *reader;  /* NULL without data */
+    struct cr_history *history;      /* likewise */
     uint64_t signed_epoch;           /* the last one that guard and keys/epoch know */
     uint64_t voted_epoch;            /* of keys/epoch */
 };

@@ -208,9 +208,9 @@ enum cr_served cr_answer_unreadable(struct cr_request *request)
                                        .title = "The log cannot be read",
                                        .outcome = "unknown",
                                        .retry_after = 2};
-    return cr_answer_problem(
-        request, &problem,
-        "a part of this node's log or history is damaged, or not checked yet; ask again, or ask another node");
+    return cr_answer_problem(request, &problem,
+                             "a part of this node's log or history is damaged, or not "
+                             "checked yet; ask again, or ask another node");
 }
 
 const char *cr_state_of_result(enum cr_result result)

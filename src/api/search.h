@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search.h: a request that searches the index (store/index/index.h) in a snapshot of the
- * state, and reads contents from the log or the history. It has limits of its own: other requests must not wait
- * for it. */
+/* search.h: a request that searches the index (store/index/index.h) in a snapshot of the state, and
+ * reads contents from the log or the history. It has limits of its own: other requests must not
+ * wait for it. */
 #ifndef CR_API_SEARCH_H
 #define CR_API_SEARCH_H
 

@@ -7,7 +7,8 @@ idle_ms=20
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1 CRETO_STORAGE_LOG_BYTES=0
 logged() { grep -q "event=$2 ${3:-}" "$home/node$1/node.log"; } # logged NODE EVENT [TEXT]
 have_pruned() { # under load, because only whole segments go
-    "$creto" bench --api "$(urls 0 1)" --clients 2 --ops-per-tx 16 --op-bytes 4000 --keys 20 --rate 100 --seconds 1 &>/dev/null
+    "$creto" bench --api "$(urls 0 1)" --clients 2 --ops-per-tx 16 --op-bytes 4000 --keys 20 \
+        --rate 100 --seconds 1 &>/dev/null
     for n; do [ "$(metric "$n" creto_first_commit)" -gt "$last" ] || return; done
 }
 answers() {

@@ -23,6 +23,7 @@ snapshots_after() { # only a state that changes gets them
 must 'all snapshots are later than its last commit' wait_until 60 snapshots_after $last
 localnet kill 2
 rm -r "$home/node2/data" "$home/node2/keys/guard"
+export CRETO_STORAGE_KEEP_BYTES=0 # else it would fetch the old commits
 must 'a node with a new disk comes back' eval 'localnet restart 2; wait_until 40 is_ready 2'
 first=$(field 2 .first_commit)
 must 'its history begins later' test "$first" -gt $((last + 1))

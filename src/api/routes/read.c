@@ -77,7 +77,8 @@ static json_t *leaders_json(struct cr_request *request, const struct cr_commit_r
     return leaders;
 }
 
-/* `leader_round` and `leaders` describe the DAG, so they go with the log. Takes both; NULL: none. */
+/* `leader_round` and `leaders` describe the DAG, so they go with the log. Takes both; NULL:
+ * none. */
 static json_t *commit_json(const struct cr_commit_row *row, json_t *round, json_t *leaders)
 {
     return json_pack("{s:I, s:o, s:o, s:o*, s:I, s:i, s:o*, s:o*}", "index", (json_int_t)row->index,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* snapshot_server.h: answers the requests of a peer that syncs its state (host/state_sync.h) or fetches history. */
+/* snapshot_server.h: answers the requests of a peer that syncs its state (host/state_sync.h) or
+ * fetches history. */
 #ifndef CR_NODE_PEERS_SNAPSHOT_SERVER_H
 #define CR_NODE_PEERS_SNAPSHOT_SERVER_H
 

@@ -36,7 +36,8 @@ struct cr_history_stats {
 void cr_history_stats(struct cr_history *history, struct cr_history_stats *out);
 
 /* ---- reading ----
- * CR_ERR_NOT_FOUND: no piece has the commit. CR_ERR_CORRUPT: it is damaged, and will be repaired. */
+ * CR_ERR_NOT_FOUND: no piece has the commit. CR_ERR_CORRUPT: it is damaged, and will be
+ * repaired. */
 
 /* Set `history`, and zero the rest. */
 struct cr_history_cursor {
@@ -64,7 +65,8 @@ struct cr_tx_lookup {
     bool is_unavailable; /* a part of the history cannot be searched now */
 };
 /* Searches the history if the snapshot of the state has no outcome. `valid_until_commit` spares
- * that search for a recent transaction; 0: not known. `history` may be NULL if nothing is pruned. */
+ * that search for a recent transaction; 0: not known. `history` may be NULL if nothing is
+ * pruned. */
 void cr_history_look_up(struct cr_history *history, struct cr_state_reader *reader,
                         const struct cr_hash *id, uint64_t valid_until_commit,
                         struct cr_tx_lookup *out);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history_ids.c: finds transactions by id. The rows are derived from the pieces, and have no filter,
- * so that memory does not grow with them. A row is only a hint: the piece has the whole id. */
+/* history_ids.c: finds transactions by id. The rows are derived from the pieces, and have no
+ * filter, so that memory does not grow with them. A row is only a hint: the piece has the whole
+ * id. */
 #include "store/history/history_internal.h"
 
 /* A key is a prefix of the id, the commit and the position, all big-endian. A row with a prefix of
@@ -130,7 +131,8 @@ enum cr_err cr_history_open_ids(struct cr_history *h, struct cr_store_failure *f
     close_rows(h);
     enum cr_err err = h->ids_are_damaged ? CR_ERR_CORRUPT : open_rows(h, failure);
     if (err == CR_ERR_CORRUPT) {
-        err = cr_files_empty_folder(h->options.io, h->folder.fd, "ids", NULL, failure);
+        err =
+            cr_files_empty_folder(h->options.io, h->folder.fd, "ids", cr_rows_is_foreign, failure);
         if (err == CR_OK) err = open_rows(h, failure);
     }
     if (err == CR_OK) h->ids_are_damaged = false;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: the history gives back what was executed, or says that it cannot, whatever disks and peers do.
+/* Goal: the history gives back what was executed, or says that it cannot, whatever disks and peers
+ * do.
  * Method: a real ledger executes one chain. The provider transcribes it from its log. The newcomer
  * has only the last head, as after a state sync. Both keep their pieces on disks in memory. */
 #include "store/history/testing.h"
@@ -217,7 +218,7 @@ static void flip(const struct side *side, uint64_t commit, int64_t byte)
 
 /* ---- peers ---- */
 
-enum manner { AWAY, HONEST, SILENT, EMPTY, FLIPS, CUTS, HIDES, STATES, INVENTS };
+enum manner { AWAY, HONEST, SILENT, EMPTY, FLIPS, CUTS, HIDES, STATES, STATES_LESS, INVENTS };
 
 static struct {
     enum manner manners[PEERS];
@@ -237,8 +238,8 @@ static void request(void *context, uint32_t peer, uint64_t commit, uint32_t bloc
 }
 
 /* Writes the last piece, which is one block, again. HIDES moves its first transaction into the edge
- * of the tree. INVENTS changes a result and states the right digests. STATES begins without an edge,
- * as a node does whose commits an older version has executed. */
+ * of the tree. INVENTS changes a result and states the right digests. STATES begins without an
+ * edge, as a node does whose commits an older version has executed. */
 static void rewrite(enum manner manner, struct cr_writer *answer)
 {
     static uint8_t bytes[CR_BLOCK_BYTES_MAX];
@@ -251,7 +252,12 @@ static void rewrite(enum manner manner, struct cr_writer *answer)
         assert_true(cr_block_next(&in, &item) == CR_OK && item.is_tx);
         cr_summaries_add(&chain, &item);
     }
-    if (manner == STATES) chain.log = (struct cr_tlog){0};
+    if (manner == STATES || manner == STATES_LESS) chain.log = (struct cr_tlog){0};
+    while (manner == STATES_LESS && chain.last.index < COMMITS - 3) {
+        OK(cr_block_next(&in, &item));
+        item.effects = heads[item.commit].effects_digest;
+        cr_summaries_add(&chain, &item);
+    }
     cr_block_begin(&out, bytes, &chain);
     while (cr_block_next(&in, &item) == CR_OK) {
         item.effects = heads[item.commit].effects_digest;
@@ -383,6 +389,13 @@ static void the_right_last_digest_alone_proves_nothing(void **state)
     assert_int_equal(look_up(&txs[txs_count - 1].id).row.result, txs[txs_count - 1].result);
 }
 
+static void unproven_pieces_confirm_their_common_part(void **state)
+{
+    (void)state;
+    OK(fetch(STATES, STATES_LESS, AWAY));
+    assert_int_equal(cr_history_floor(newcomer.history), 0);
+}
+
 static void signatures_of_old_keys_are_compared(void **state)
 {
     (void)state;
@@ -454,8 +467,11 @@ static void absence_is_certain_only_with_all_ids(void **state)
     assert_false(look_up(&similar).found);
     start(&newcomer, newcomer.disk);
     cr_memory_disk_flip(newcomer.disk, "history/ids/00000001-00000001.run", 1000);
+    const struct cr_files *io = newcomer.history->options.io;
+    cr_files_close(io, cr_files_open(io, CR_NO_FOLDER, "history/ids/notes", O_RDWR | O_CREAT));
     assert_true(look_up(&txs[0].id).is_unavailable);
     expect_whole();
+    assert_true(cr_files_has(io, CR_NO_FOLDER, "history/ids/notes"));
 }
 
 static void only_limits_delete_pieces(void **state)
@@ -533,6 +549,7 @@ int main(void)
         cmocka_unit_test_setup(one_honest_provider_is_enough, begin),
         cmocka_unit_test_setup(no_changed_or_missing_byte_of_an_answer_is_stored, begin),
         cmocka_unit_test_setup(the_right_last_digest_alone_proves_nothing, begin),
+        cmocka_unit_test_setup(unproven_pieces_confirm_their_common_part, begin),
         cmocka_unit_test_setup(signatures_of_old_keys_are_compared, begin),
         cmocka_unit_test_setup(a_flipped_bit_costs_one_block_until_it_is_repaired, begin),
         cmocka_unit_test_setup(providers_may_end_their_pieces_elsewhere, begin),

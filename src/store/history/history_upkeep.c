@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history_upkeep.c: checks pieces before the log gives way to them, verifies them again from time to
- * time, and deletes those that the operator does not keep. */
+/* history_upkeep.c: checks pieces before the log gives way to them, verifies them again from time
+ * to time, and deletes those that the operator does not keep. */
 #include <inttypes.h>
 
 #include "os/report.h"

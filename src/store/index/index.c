@@ -311,7 +311,7 @@ static enum cr_err open_or_replace(struct cr_index *index, uint64_t newest,
 enum cr_err cr_index_delete(const struct cr_files *io, const char *path,
                             struct cr_store_failure *failure)
 {
-    enum cr_err err = cr_files_empty_folder(io, CR_NO_FOLDER, path, NULL, failure);
+    enum cr_err err = cr_files_empty_folder(io, CR_NO_FOLDER, path, cr_rows_is_foreign, failure);
     const int folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
     if (folder < 0) return err;
     if (err == CR_OK && !cr_files_sync_folder(io, folder))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* index_builder.c: the thread that adds commits to the index, from the log or else from the history.
- * If neither has the next commit, it begins again with the records of the state. */
+/* index_builder.c: the thread that adds commits to the index, from the log or else from the
+ * history. If neither has the next commit, it begins again with the records of the state. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>

@@ -72,6 +72,12 @@ static bool parse_name(const char *name, uint32_t *from, uint32_t *to)
     return strcmp(name, expected) == 0;
 }
 
+bool cr_rows_is_foreign(const char *name)
+{
+    uint32_t from, to;
+    return !parse_name(name, &from, &to) && strcmp(name, "new") != 0;
+}
+
 static void delete_piece(struct cr_rows *rows, struct piece *piece)
 {
     char name[NAME_BYTES];

@@ -32,6 +32,8 @@ struct cr_rows_options {
 CR_MUST_CHECK enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
                                        const struct cr_rows_options *options, struct cr_rows **out,
                                        struct cr_store_failure *failure);
+/* Whether a file in such a folder is none of its own, and so must never be deleted. */
+bool cr_rows_is_foreign(const char *name);
 /* Forgets what is only in memory. NULL is allowed. */
 void cr_rows_close(struct cr_rows *rows);
 

@@ -48,13 +48,6 @@ groups:
           summary: 'the disk of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
           runbook: docs/guides/runbooks.md#cretodisknearlyfull
 
-      - alert: CretoSavesFail
-        expr: increase(creto_state_saves_failed_total[1h]) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.instance }} cannot save its state'
-          runbook: docs/guides/runbooks.md#cretosavesfail
-
       - alert: CretoHistoryAtRisk
         expr: creto_pruning_stalled + creto_history_damaged_pieces + creto_history_missing_commits > 0
         for: 15m
@@ -62,6 +55,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot complete its history, or prune its log'
           runbook: docs/guides/runbooks.md#cretohistoryatrisk
+
+      - alert: CretoSavesFail
+        expr: increase(creto_state_saves_failed_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot save its state'
+          runbook: docs/guides/runbooks.md#cretosavesfail
 
       - alert: CretoMachineFaulty
         expr: >-

@@ -41,6 +41,7 @@ struct cr_request {
     uint8_t *body;      /* upload.c; owned */
     size_t body_count, body_max;
     bool too_big, no_room; /* the rest of the body is read and thrown away */
+    uint32_t searches;     /* for ids, in the history */
     bool counted;          /* counted as a waiting request */
     /* POST /v1/transactions */
     bool parked_once;

@@ -45,6 +45,8 @@ static void note_status(struct cr_host *host, uint32_t peer, const struct cr_sta
     cr_authors_remove(&view->ahead, peer);
     cr_authors_remove(&view->pruned, peer);
     cr_authors_remove(&view->recovered, peer);
+    cr_authors_remove(&view->same_era, peer);
+    if (status) cr_authors_add(&view->same_era, peer);
     if (!status || status->epoch <= view->epoch.number) return;
     cr_authors_add(&view->ahead, peer);
     if (status->oldest_commit > host->io.head(host->io.context)->index + 1)

@@ -228,6 +228,7 @@ struct cr_host_view {
     /* Of these, by their last STATUS: those in a later epoch, and those that have pruned the commit
      * that this node needs next. */
     struct cr_authors ahead, pruned;
+    struct cr_authors same_era;  /* those that share this node's history */
     struct cr_authors recovered; /* those in a later era (docs/spec/recovery.md) */
     struct cr_vertex_memory memory;
     size_t core_bytes;

@@ -153,7 +153,9 @@ static enum cr_err open_history(struct cr_node *node, struct cr_store_failure *f
         .io = &cr_files_system, .piece_bytes = 16 * 1024 * 1024, .memory_bytes = 4 * 1024 * 1024};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/history", node->config->data);
-    return cr_history_open(path, node->genesis, &options, node->log, &node->history, failure);
+    const enum cr_err err =
+        cr_history_open(path, node->genesis, &options, node->log, &node->history, failure);
+    return err == CR_OK ? cr_history_sort_out(node->history, node->reader, failure) : err;
 }
 
 static enum cr_err open_index(struct cr_node *node, struct cr_store_failure *failure)

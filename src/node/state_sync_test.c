@@ -535,7 +535,10 @@ static void a_changed_proof_is_refused(void **state)
     assert_int_equal(check_step(&provider, &first, count), CR_PROOF_COMPLETE);
     for (size_t at = CR_STATE_HEAD_BYTES; at < count; at += at < 200 || at > count - 400 ? 1 : 97) {
         frame[at] ^= 1;
-        assert_int_equal(check_step(&provider, &first, count), CR_PROOF_FORGED);
+        const bool is_of_later_era =
+            cr_era_start(cr_load_le(frame + CR_STATE_HEAD_BYTES, 8)) != cr_era_start(1);
+        assert_int_equal(check_step(&provider, &first, count),
+                         is_of_later_era ? CR_PROOF_UNTRUSTED : CR_PROOF_FORGED);
         frame[at] ^= 1;
     }
     for (; first.count < PEERS + 2; first.count++) /* four signers of six are no quorum */

@@ -240,16 +240,14 @@ static void sync_new_node(void)
 static void restore_backup(void)
 {
     struct cr_backup backup = {.genesis_id = world->genesis.id};
-    const struct test_path folder = path_of("backup");
-    uint64_t bytes;
+    const struct test_path folder = path_of("backup"), data = path_of(node.data),
+                           restored = path_of("restored");
+    struct cr_backup_job job = {.io = &cr_files_system, .folder = folder.text, .data = data.text};
     close_node();
     assert_int_equal(mkdir(folder.text, 0700), 0);
-    assert_int_equal(cr_backup_create(&cr_files_system, path_of(node.data).text, folder.text,
-                                      &(struct cr_backup){0}, &backup, &bytes, &failure),
-                     CR_OK);
-    assert_int_equal(cr_backup_restore(&cr_files_system, folder.text, &backup,
-                                       path_of("restored").text, &failure),
-                     CR_OK);
+    assert_int_equal(cr_backup_create(&job, &(struct cr_backup){0}, &backup), CR_OK);
+    job.data = restored.text;
+    assert_int_equal(cr_backup_restore(&job, &backup, NULL), CR_OK);
     cr_backup_free(&backup);
     open_node("restored");
     assert_int_equal(node.head.index, SNAPSHOT);

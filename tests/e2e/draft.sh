@@ -90,7 +90,7 @@ check_crashes
 must 'the others have snapshots' wait_until 60 have_snapshots "$changed" 0 1 3
 lose_data 2
 must 'a node that has lost its data comes back' come_back 2
-check 'by a snapshot' test "$(field 2 .first_commit)" -gt "$changed"
+check 'by a snapshot' test "$(metric 2 creto_first_commit)" -gt "$changed"
 check 'it has the record of the draft' wait_until 30 has_record 2
 check 'and its results' has_results 2
 check 'and the same state' executes_alike 2

@@ -39,7 +39,7 @@ stop 2
 rm -r "$home/node2/data" "$home/node2/keys/guard"
 start 2
 must 'a node that has lost its data comes back' wait_until 40 is_ready 2
-check 'by a snapshot' test "$(field 2 .first_commit)" -gt 1
+check 'by a snapshot' test "$(metric 2 creto_first_commit)" -gt 1
 check 'it has the record of protocol 1' wait_until 30 has_record 2
 check 'and does not guess its results' equal "$(results_at 2 .status | xargs)" '410 410'
 check 'it has the same state' executes_alike 2

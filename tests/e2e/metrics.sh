@@ -59,7 +59,8 @@ check 'and lead' has 'count(creto_reputation_leader_slots_total{outcome="committ
 check 'windows are scored and timed' has \
     'count(creto_reputation_windows_total > 5 and creto_reputation_update_seconds_count > 5)' 3
 check 'each distribution is timed' has 'creto_stake_epoch - creto_rewards_distribution_seconds_count' '1 1 1'
-check 'the transaction is timed where it arrived' has 'creto_final_seconds_count{instance="node0"}' '1 1'
+# A second vertex takes it if an epoch ends before the first one is committed.
+check 'the transaction is timed where it arrived' has 'count(creto_final_seconds_count{instance="node0"} > 0)' 2
 check 'commits, executions and syncs are timed' has \
     'count({__name__=~"creto_(commit|execution|sync)_seconds_sum"} > 0)' 9
 check 'traffic is counted' has 'count(creto_net_bytes_total{class="consensus"} > 10000)' 6

@@ -13,6 +13,7 @@ enum {
     QUERY_UNKNOWN = 0,
     QUERY_PENDING = 1,
     QUERY_EXECUTED = 2,
+    SEARCHES_MAX = 1024, /* for one request: payments wait for the same thread */
 };
 
 /* NULL: its operations did not run. */
@@ -30,7 +31,9 @@ static bool look_up(struct cr_request *request, const struct cr_hash *id, struct
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
     const bool waits = backend->history && backend->pending(backend->context, id);
-    cr_history_look_up(backend->history, request->api->reader, id, waits ? UINT64_MAX : 0, out);
+    const bool skips = waits || request->searches >= SEARCHES_MAX;
+    cr_history_look_up(backend->history, request->api->reader, id, skips ? UINT64_MAX : 0, out);
+    request->searches += out->was_searched;
     return out->found && cr_tx_row_is_outcome(&out->row, out->floor);
 }
 

@@ -116,6 +116,13 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
     s->ready = s->not_ready_because[0] == 0;
 }
 
+static bool has_damage(const struct cr_node *node)
+{
+    struct cr_history_stats history;
+    cr_history_stats(node->history, &history);
+    return node->counters.damage_found > 0 || history.damaged > 0;
+}
+
 /* Advice for problems that have not happened yet. */
 static void advise(const struct cr_node *node, struct cr_node_status *s)
 {
@@ -149,7 +156,7 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
     } else if (cr_state_db_save_failures(node->db)->last.err != CR_OK) {
         (void)snprintf(s->advice, sizeof s->advice, "saves fail: %.180s",
                        cr_state_db_save_failures(node->db)->last.text);
-    } else if (node->counters.damage_found > 0) {
+    } else if (has_damage(node)) {
         (void)snprintf(
             s->advice, sizeof s->advice,
             "the disk has damaged a file: see the errors in the log, and docs/guides/damage.md");

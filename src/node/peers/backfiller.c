@@ -235,7 +235,8 @@ void cr_backfiller_tick(struct cr_backfiller *b)
     const struct cr_node *node = b->node;
     /* Old history must not take the space that the log needs. */
     const bool may_fetch = node->space_near < CR_SPACE_SHORT && !node->view->halted;
-    const struct cr_authors up = may_fetch ? node->view->up : (struct cr_authors){0};
+    const struct cr_authors up =
+        may_fetch ? cr_authors_and(node->view->up, &node->view->same_era) : (struct cr_authors){0};
     cr_thread_lock(&b->thread);
     const struct cr_authors arrived = cr_authors_without(up, &b->peers);
     b->is_due = b->is_due || node->now_us >= b->retry_us || !cr_authors_is_empty(&arrived);

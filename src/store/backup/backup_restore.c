@@ -149,7 +149,9 @@ static enum cr_err check_places(const struct restore *restore)
 {
     for (uint32_t i = 0; i < CR_COUNT_OF(parts); i++) {
         const bool is_moved = restore->target >= 0 && !has_part(restore->target, parts[i]);
-        if (is_moved || !has_part(restore->data, parts[i])) continue;
+        if (is_moved || strcmp(parts[i], CR_BACKUP_HISTORY) == 0 ||
+            !has_part(restore->data, parts[i]))
+            continue;
         return cr_store_fail(&restore->job->failure, CR_ERR_EXISTS,
                              "'%s/%s' exists already: a backup is restored only where there is no "
                              "data; move it away first",
@@ -158,11 +160,43 @@ static enum cr_err check_places(const struct restore *restore)
     return CR_OK;
 }
 
+struct merge {
+    int from, to;
+    bool done;
+};
+
+static bool merge_piece(void *argument, const char *name)
+{
+    struct merge *merge = argument;
+    struct cr_commit_range range;
+    if (cr_piece_parse_name(name, &range) && !has_part(merge->to, name))
+        merge->done = renameat(merge->from, name, merge->to, name) == 0;
+    return merge->done;
+}
+
+/* A node that has kept its history only gains pieces: its own may be the last copy. */
+static bool merge_history(const struct restore *restore)
+{
+    const struct cr_files *io = restore->job->io;
+    if (!has_part(restore->target, CR_BACKUP_HISTORY) ||
+        !has_part(restore->data, CR_BACKUP_HISTORY))
+        return true;
+    struct merge merge = {
+        cr_files_open(io, restore->target, CR_BACKUP_HISTORY, O_RDONLY | O_DIRECTORY),
+        cr_files_open(io, restore->data, CR_BACKUP_HISTORY, O_RDONLY | O_DIRECTORY), true};
+    const bool done = merge.from >= 0 && merge.to >= 0 &&
+                      cr_files_list(io, merge.from, merge_piece, &merge) && merge.done &&
+                      cr_files_sync_folder(io, merge.to);
+    if (merge.from >= 0) cr_files_close(io, merge.from);
+    if (merge.to >= 0) cr_files_close(io, merge.to);
+    return done && remove_folder(restore->target, CR_BACKUP_HISTORY, 1);
+}
+
 /* Can be repeated until the staging folder is gone. */
 static enum cr_err move_parts(const struct restore *restore, struct cr_guard *guard)
 {
     const struct cr_files *io = restore->job->io;
-    bool done = cr_files_sync_folder(io, restore->data);
+    bool done = cr_files_sync_folder(io, restore->data) && merge_history(restore);
     for (uint32_t i = 0; done && i < CR_COUNT_OF(parts); i++)
         done = renameat(restore->target, parts[i], restore->data, parts[i]) == 0 || errno == ENOENT;
     if (!done || !cr_files_sync_folder(io, restore->data)) return cannot_write(restore);

@@ -43,8 +43,9 @@ struct cr_backfill {
     struct cr_history *history;
     struct cr_state_reader *reader;
     struct cr_backfill_io io;
-    struct cr_authors forgers; /* they are not asked again */
-    struct cr_authors slow;    /* they are asked last */
+    struct cr_authors forgers;     /* they are not asked again */
+    struct cr_authors slow;        /* they are asked last */
+    struct cr_authors unconfirmed; /* they have proven this gap but for its signatures */
     uint32_t turn, doublings;
     uint64_t latest_first; /* of the unproven pieces that were sent for this gap */
     struct transfer transfer;
@@ -133,6 +134,13 @@ static bool is_complete(const struct transfer *t)
     return t->writer && t->writer->chain.last.index == t->gap.range.last;
 }
 
+/* Limits delete whole pieces, so a long one would take younger commits with it. */
+static bool is_overlong(const struct cr_backfill *b, const struct transfer *t)
+{
+    return t->writer && !t->gap.is_repair && t->writer->position == 0 &&
+           t->writer->bytes >= (uint64_t)b->history->options.piece_bytes << b->doublings;
+}
+
 static enum outcome take_block(struct cr_backfill *b, struct transfer *t, struct cr_reader *answer)
 {
     struct cr_block_reader block;
@@ -149,6 +157,7 @@ static enum outcome take_block(struct cr_backfill *b, struct transfer *t, struct
         if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? GOES_ON : FORGED;
         const uint64_t next = chain_of(t)->last.index + 1;
         if (item.commit > next) return FORGED;
+        if (is_overlong(b, t)) return TOO_SLOW;
         /* The provider's pieces may overlap. */
         if (item.commit == next && !take_item(b, t, &item)) return REFUSED;
     }
@@ -187,7 +196,8 @@ static enum outcome transfer(struct cr_backfill *b, uint32_t peer, const struct 
                              const struct cr_hash *anchor)
 {
     const struct cr_files *files = b->history->options.io;
-    const uint64_t until_us = files->now_us(files->context) + ((uint64_t)PIECE_US << b->doublings);
+    const uint64_t began_us = files->now_us(files->context);
+    const uint64_t until_us = began_us + ((uint64_t)PIECE_US << b->doublings);
     struct transfer *t = &b->transfer;
     struct cr_reader answer;
     enum outcome outcome = GOES_ON;
@@ -201,6 +211,7 @@ static enum outcome transfer(struct cr_backfill *b, uint32_t peer, const struct 
         if (bytes > bytes_max || !b->io.await(b->io.context, until_us, &answer)) return TOO_SLOW;
         outcome = take_answer(b, t, &answer);
     }
+    if (files->now_us(files->context) > began_us + PIECE_US / 4) cr_authors_add(&b->slow, peer);
     return outcome;
 }
 
@@ -228,41 +239,43 @@ static bool is_confirmed(struct cr_backfill *b, uint32_t peer)
     return b->io.has_correct(b->io.context, &same);
 }
 
-/* True: b->transfer.writer has a piece that counts. Signatures that cannot be verified are taken
- * from a single provider only if too few confirm them. */
+/* True: b->transfer.writer has a piece that counts. */
 static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
 {
-    struct cr_authors asked = b->forgers, unconfirmed = {0};
+    struct cr_authors asked = b->forgers;
     bool needs_more = false;
     memset(b->digests, 0, sizeof b->digests);
     for (uint32_t peer; (peer = choose_peer(b, &asked)) < CR_VALIDATORS_MAX;) {
         const enum outcome outcome = transfer(b, peer, gap, anchor);
         cr_authors_add(&asked, peer);
         if (outcome == PROVEN || (outcome <= UNPROVEN && is_confirmed(b, peer))) return true;
-        if (outcome == UNPROVEN)
+        if (outcome <= UNPROVEN)
             b->latest_first = cr_max(b->latest_first, b->transfer.writer->first);
-        if (outcome == PROVEN_BUT_SIGNATURES) cr_authors_add(&unconfirmed, peer);
+        if (outcome == PROVEN_BUT_SIGNATURES) cr_authors_add(&b->unconfirmed, peer);
         if (outcome == TOO_SLOW) cr_authors_add(&b->slow, peer);
         needs_more = needs_more || (outcome == TOO_SLOW && b->transfer.has_chain);
         if (outcome != FORGED) continue;
         cr_authors_add(&b->forgers, peer);
         b->io.on_forged(b->io.context, peer);
     }
-    for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++) {
-        if (cr_authors_has(&unconfirmed, peer) && transfer(b, peer, gap, anchor) < UNPROVEN)
-            return true;
-    }
     b->doublings += needs_more && b->doublings < DOUBLINGS_MAX;
     return false;
 }
 
-/* Pieces that begin at different commits cannot confirm each other, but their common part can. */
+/* Pieces that begin at different commits cannot confirm each other, but their common part can.
+ * Signatures that cannot be verified are taken from a single provider only after that. */
 static bool fetch_end(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
 {
     b->latest_first = 0;
+    b->unconfirmed = (struct cr_authors){0};
     if (fetch(b, gap, anchor)) return true;
     const struct cr_gap common = {.range = {b->latest_first, gap->range.last}};
-    return common.range.first > gap->range.first && fetch(b, &common, anchor);
+    if (common.range.first > gap->range.first && fetch(b, &common, anchor)) return true;
+    for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++) {
+        if (cr_authors_has(&b->unconfirmed, peer) && transfer(b, peer, gap, anchor) < UNPROVEN)
+            return true;
+    }
+    return false;
 }
 
 /* ---- all gaps ---- */
@@ -295,6 +308,9 @@ static enum cr_err fill(struct cr_backfill *b, struct cr_gap *gap, struct cr_bac
                              cr_err_text(err));
     if (!fetch_end(b, gap, &anchor)) return CR_ERR_NOT_FOUND;
     set_settled(b->history, false);
+    /* Before the piece joins older ones to the history. */
+    (void)cr_history_contradicts(b->history, b->transfer.writer->first - 1,
+                                 &b->transfer.chain.effects);
     err = cr_history_add(b->history, b->transfer.writer, failure);
     if (err != CR_OK) return err;
     gap->range.first = b->transfer.writer->first;

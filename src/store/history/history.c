@@ -141,8 +141,7 @@ static void insert(struct cr_history *h, struct cr_piece_entry entry)
     h->count = h->count + 1 - (end - place);
 }
 
-/* It may be the last copy of a branch that the members have abandoned. */
-static bool set_aside(struct cr_history *h, const struct cr_piece_entry *entry)
+bool cr_history_set_aside(struct cr_history *h, const struct cr_piece_entry *entry)
 {
     const struct cr_files *io = h->options.io;
     char name[CR_PIECE_NAME_BYTES], aside[2 * CR_PIECE_NAME_BYTES];
@@ -157,7 +156,7 @@ enum cr_err cr_history_add(struct cr_history *h, struct cr_piece_writer *writer,
 {
     struct cr_piece_entry entry = {.range = {writer->first, writer->chain.last.index}}, old = {0};
     (void)cr_history_find(h, entry.range.last, &old);
-    if (old.health == CR_PIECE_FOREIGN && !set_aside(h, &old))
+    if (old.health == CR_PIECE_FOREIGN && !cr_history_set_aside(h, &old))
         return cr_store_fail_errno(failure, "rename a piece in", h->path);
     const enum cr_err err = cr_piece_finish(writer, failure);
     if (err != CR_OK) return err;
@@ -255,6 +254,7 @@ static int compare_entries(const void *a, const void *b)
 enum cr_err cr_history_list(struct cr_history *h, struct cr_store_failure *failure)
 {
     struct listing listing = {h, failure, CR_OK};
+    h->count = 0;
     /* A killed process may have left a name that is not durable. */
     if (!cr_files_sync_folder(h->options.io, h->folder.fd) ||
         !cr_files_list(h->options.io, h->folder.fd, add_name, &listing))

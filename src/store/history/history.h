@@ -62,6 +62,7 @@ struct cr_tx_lookup {
     /* A transaction whose last valid commit is below this one may have been executed, although
      * there is no row of that: the argument of cr_tx_row_is_outcome. */
     uint64_t floor;
+    bool was_searched;   /* in the history, which takes some reads */
     bool is_unavailable; /* a part of the history cannot be searched now */
 };
 /* Searches the history if the snapshot of the state has no outcome. `valid_until_commit` spares
@@ -70,6 +71,12 @@ struct cr_tx_lookup {
 void cr_history_look_up(struct cr_history *history, struct cr_state_reader *reader,
                         const struct cr_hash *id, uint64_t valid_until_commit,
                         struct cr_tx_lookup *out);
+
+/* Once, before other threads use the history: sets aside pieces that do not lead to the state, such
+ * as those of a branch that a recovery has abandoned. `reader` has no snapshot. */
+CR_MUST_CHECK enum cr_err cr_history_sort_out(struct cr_history *history,
+                                              struct cr_state_reader *reader,
+                                              struct cr_store_failure *failure);
 
 /* ---- upkeep: one thread. `reader` has no snapshot ---- */
 

@@ -195,15 +195,17 @@ void cr_history_look_up(struct cr_history *h, struct cr_state_reader *reader,
 {
     out->found = cr_state_reader_tx(reader, id, &out->row);
     out->floor = h ? cr_log_floor(h->log).commit : 0; /* rows go after it has risen */
-    out->is_unavailable = false;
+    out->was_searched = out->is_unavailable = false;
     if (out->floor == 0) return;
-    if (out->found ? cr_tx_row_is_outcome(&out->row, out->floor) : valid_until_commit >= out->floor)
+    if (valid_until_commit >= out->floor ||
+        (out->found && cr_tx_row_is_outcome(&out->row, out->floor)))
         return;
     pthread_mutex_lock(&h->ids_lock);
     uint64_t floor = ids_floor(h, out->floor);
     const enum cr_err err = search(h, id, &out->row);
     floor = cr_max(floor, ids_floor(h, out->floor)); /* pieces may have been deleted meanwhile */
     pthread_mutex_unlock(&h->ids_lock);
+    out->was_searched = true;
     out->found = out->found || err == CR_OK;
     out->is_unavailable = err != CR_OK && (err != CR_ERR_NOT_FOUND || floor > cr_history_floor(h));
     /* A transaction that was executed up to the floor can have been valid for long after it. */

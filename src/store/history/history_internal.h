@@ -22,6 +22,7 @@ struct cr_piece_entry {
     uint64_t ids_floor; /* the same for the rows of ids */
     enum cr_piece_health health;
     bool has_ids;
+    bool was_ahead;  /* of the state at the start, so it is checked as soon as the state has it */
     bool is_checked; /* damage may have kept it from getting all its ids */
 };
 
@@ -60,8 +61,11 @@ struct cr_piece_entry *cr_history_entry_of(struct cr_history *history,
                                            const struct cr_piece_entry *copy);
 /* Marks the piece for repair if `err` is about its bytes, and then returns CR_ERR_CORRUPT. Other
  * errors are returned as they are. */
-enum cr_err cr_history_blame(struct cr_history *history, const struct cr_piece_entry *entry,
+enum cr_err cr_history_blame(struct cr_history *history, const struct cr_piece_entry *copy,
                              enum cr_err err);
+/* Renames the file. It may be the last copy of a branch that the members have abandoned. */
+CR_MUST_CHECK bool cr_history_set_aside(struct cr_history *history,
+                                        const struct cr_piece_entry *entry);
 /* Finishes a piece, and lists it. */
 CR_MUST_CHECK enum cr_err cr_history_add(struct cr_history *history, struct cr_piece_writer *writer,
                                          struct cr_store_failure *failure);
@@ -87,6 +91,12 @@ enum cr_err cr_history_cursor_fail(struct cr_history_cursor *cursor, enum cr_err
 CR_MUST_CHECK enum cr_err cr_history_anchor(struct cr_history *history,
                                             struct cr_state_reader *reader, uint64_t commit,
                                             struct cr_hash *out);
+
+/* Whether the piece of this commit has another effects digest for it. Marks it as foreign. */
+bool cr_history_contradicts(struct cr_history *history, uint64_t commit,
+                            const struct cr_hash *effects);
+/* The last commit of the state; 0 if that cannot be read. `reader` has no snapshot. */
+uint64_t cr_history_executed(struct cr_state_reader *reader);
 
 /* ---- history_upkeep.c ---- */
 

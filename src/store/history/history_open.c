@@ -29,6 +29,38 @@ enum cr_err cr_history_open(const char *path, const struct cr_genesis *genesis,
     return err;
 }
 
+/* Compares the ends of the pieces that were never checked, from the newest down. */
+static const struct cr_piece_entry *find_foreign(struct cr_history *h,
+                                                 struct cr_state_reader *reader)
+{
+    const uint64_t executed = cr_history_executed(reader);
+    for (size_t i = h->count; i > 0; i--) {
+        struct cr_piece_entry *entry = &h->entries[i - 1];
+        const uint64_t commit = cr_min(entry->range.last, executed);
+        struct cr_hash anchor;
+        entry->was_ahead = entry->range.last > executed;
+        if (!entry->is_checked && cr_history_place(h, commit) == i - 1 &&
+            cr_history_anchor(h, reader, commit, &anchor) == CR_OK &&
+            cr_history_contradicts(h, commit, &anchor))
+            return entry;
+    }
+    return NULL;
+}
+
+enum cr_err cr_history_sort_out(struct cr_history *h, struct cr_state_reader *reader,
+                                struct cr_store_failure *failure)
+{
+    const struct cr_piece_entry *foreign;
+    enum cr_err err = CR_OK;
+    while (err == CR_OK && (foreign = find_foreign(h, reader)) != NULL) {
+        if (!cr_history_set_aside(h, foreign))
+            return cr_store_fail_errno(failure, "rename a piece in", h->path);
+        err = cr_history_list(h, failure); /* it may have hidden others */
+        if (err == CR_OK) err = cr_history_open_ids(h, failure);
+    }
+    return err;
+}
+
 void cr_history_close(struct cr_history *h)
 {
     struct cr_store_failure failure;

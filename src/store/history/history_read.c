@@ -64,10 +64,14 @@ static enum cr_err read_anchor(struct cr_history *h, uint64_t commit, struct cr_
     struct cr_history_cursor cursor = {.history = h, .chain = &chain};
     enum cr_err err = cr_history_cursor_open(&cursor, commit + 1);
     if (err != CR_OK) return err;
-    const bool overlaps = cursor.piece->range.first <= commit;
-    err = overlaps ? cr_history_seek(&cursor, commit, CR_COMMIT_END)
-                   : cr_history_seek(&cursor, commit + 1, 0);
-    if (err == CR_OK) *out = overlaps ? chain.effects : cursor.piece->start.effects;
+    if (cursor.piece->range.first <= commit) {
+        err = cr_history_seek(&cursor, commit, CR_COMMIT_END);
+    } else {
+        err = cr_piece_load(cursor.piece, 0);
+        chain = cursor.piece->start;
+        err = cr_history_cursor_fail(&cursor, err);
+    }
+    if (err == CR_OK) *out = chain.effects;
     cr_history_cursor_close(&cursor);
     return err;
 }
@@ -88,4 +92,25 @@ enum cr_err cr_history_anchor(struct cr_history *h, struct cr_state_reader *read
     if (err != CR_OK || !cr_hash_is_zero(out)) return err;
     err = read_anchor(h, commit, out);
     return err == CR_ERR_NOT_FOUND || err == CR_ERR_CORRUPT ? CR_OK : err;
+}
+
+bool cr_history_contradicts(struct cr_history *h, uint64_t commit, const struct cr_hash *effects)
+{
+    struct cr_summaries chain;
+    struct cr_history_cursor cursor = {.history = h, .chain = &chain};
+    struct cr_piece_entry entry;
+    if (cr_hash_is_zero(effects) || !cr_history_find(h, commit, &entry)) return false;
+    const bool differs = cr_history_seek(&cursor, commit, CR_COMMIT_END) == CR_OK &&
+                         !cr_hash_equal(&chain.effects, effects);
+    cr_history_cursor_close(&cursor);
+    if (differs) (void)cr_history_blame(h, &entry, CR_ERR_MISMATCH);
+    return differs;
+}
+
+uint64_t cr_history_executed(struct cr_state_reader *reader)
+{
+    struct cr_ledger_head head;
+    if (cr_state_reader_begin(reader) != CR_OK) return 0;
+    const bool has_head = cr_state_reader_head(reader, &head);
+    return cr_state_reader_end(reader) == CR_OK && has_head ? head.index : 0;
 }

@@ -338,6 +338,7 @@ static int begin(void **state)
 {
     (void)state;
     memset(&net, 0, sizeof net);
+    newcomer.piece_bytes = 1 << 20;
     provide(1 << 20);
     start(&newcomer, cr_memory_disk_new());
     return 0;
@@ -491,6 +492,17 @@ static void only_limits_delete_pieces(void **state)
     expect_whole();
 }
 
+static void add_other_branch(const struct side *side, uint64_t first, uint64_t last)
+{
+    struct cr_summaries chain;
+    cr_summaries_begin(&chain, &heads[first - 1]);
+    struct cr_piece_writer *other = cr_piece_create(&side->history->folder, "other", &chain);
+    for (; first <= last; first++)
+        cr_piece_add(other, &(struct cr_history_item){.commit = first, .state_root = {{1}}});
+    OK(cr_history_add(side->history, other, &failure));
+    cr_piece_writer_free(other);
+}
+
 static bool count_aside(void *count, const char *name)
 {
     *(uint32_t *)count += strstr(name, ".other-") != NULL;
@@ -499,14 +511,9 @@ static bool count_aside(void *count, const char *name)
 
 static void a_piece_of_another_branch_is_set_aside(void **state)
 {
-    struct cr_summaries chain;
     uint32_t aside = 0;
     (void)state;
-    cr_summaries_begin(&chain, &heads[COMMITS - 1]);
-    struct cr_piece_writer *other = cr_piece_create(&newcomer.history->folder, "other", &chain);
-    cr_piece_add(other, &(struct cr_history_item){.commit = COMMITS, .state_root = {{1}}});
-    OK(cr_history_add(newcomer.history, other, &failure));
-    cr_piece_writer_free(other);
+    add_other_branch(&newcomer, COMMITS, COMMITS);
     check(&newcomer);
     assert_int_equal(cr_history_floor(newcomer.history), COMMITS);
     OK(fetch(HONEST, AWAY, AWAY));
@@ -514,6 +521,29 @@ static void a_piece_of_another_branch_is_set_aside(void **state)
     assert_true(cr_files_list(newcomer.history->options.io, newcomer.history->folder.fd,
                               count_aside, &aside));
     assert_int_equal(aside, 1);
+}
+
+/* First it lies beyond a gap, then it contains a true piece. */
+static void another_branch_is_never_served(void **state)
+{
+    (void)state;
+    add_other_branch(&newcomer, EPOCH - 2, EPOCH);
+    OK(fetch(HONEST, AWAY, AWAY));
+    assert_int_equal(count_missing(&newcomer), 0);
+    add_other_branch(&newcomer, EPOCH + 1, COMMITS - 2);
+    start(&newcomer, newcomer.disk);
+    OK(cr_history_sort_out(newcomer.history, newcomer.reader, &failure));
+    assert_int_equal(count_missing(&newcomer), 0);
+}
+
+static void an_overlong_piece_is_passed_over(void **state)
+{
+    (void)state;
+    newcomer.piece_bytes = 1024;
+    start(&newcomer, newcomer.disk);
+    assert_int_equal(fetch(HONEST, AWAY, AWAY), CR_ERR_NOT_FOUND);
+    provide(1024);
+    OK(fetch(HONEST, AWAY, AWAY));
 }
 
 /* Each call of the disk fails once, and then the power does. A piece that was listed stays. */
@@ -557,6 +587,8 @@ int main(void)
         cmocka_unit_test_setup(absence_is_certain_only_with_all_ids, begin),
         cmocka_unit_test_setup(only_limits_delete_pieces, begin),
         cmocka_unit_test_setup(a_piece_of_another_branch_is_set_aside, begin),
+        cmocka_unit_test_setup(another_branch_is_never_served, begin),
+        cmocka_unit_test_setup(an_overlong_piece_is_passed_over, begin),
         cmocka_unit_test_setup(a_full_disk_and_a_power_failure_lose_nothing, begin),
     };
     return cmocka_run_group_tests(tests, make_chain, end_chain);

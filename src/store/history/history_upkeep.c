@@ -10,15 +10,18 @@
 
 /* Pieces in the log come first, from the oldest on, because pruning waits for them. The others
  * follow from the newest down, because each is compared with its successor. */
-static bool find_unchecked(struct cr_history *h, uint64_t commit, struct cr_piece_entry *out)
+static bool find_unchecked(struct cr_history *h, uint64_t commit, uint64_t executed,
+                           struct cr_piece_entry *out)
 {
     const uint64_t floor = cr_history_floor(h), log_floor = cr_log_floor(h->log).commit;
     const struct cr_piece_entry *found = NULL;
     pthread_mutex_lock(&h->lock);
     for (size_t i = cr_history_place(h, floor + 1); i < h->count; i++) {
-        if (h->entries[i].range.first > cr_max(commit, log_floor)) break;
-        if (h->entries[i].is_checked) continue;
-        found = &h->entries[i];
+        const struct cr_piece_entry *entry = &h->entries[i];
+        const bool is_due = entry->range.first <= cr_max(commit, log_floor) ||
+                            (entry->was_ahead && entry->range.last <= executed);
+        if (entry->is_checked || !is_due) continue;
+        found = entry;
         if (found->range.last > log_floor) break;
     }
     if (found) *out = *found;
@@ -90,7 +93,7 @@ enum cr_err cr_history_check(struct cr_history *h, struct cr_state_reader *reade
     char name[CR_PIECE_NAME_BYTES];
     enum cr_err err = prepare_ids(h, failure);
     if (err != CR_OK) return err;
-    if (!find_unchecked(h, commit, &entry)) return CR_ERR_NOT_FOUND;
+    if (!find_unchecked(h, commit, cr_history_executed(reader), &entry)) return CR_ERR_NOT_FOUND;
     err = check_piece(h, reader, &entry);
     if (err == CR_OK) return CR_OK;
     cr_piece_name(entry.range, name);

@@ -87,11 +87,13 @@ static enum cr_err find_start(struct cr_transcriber *t, uint64_t commit, struct 
     struct cr_history_cursor cursor = {.history = t->history, .chain = out};
     struct cr_commit_row row = {0};
     struct cr_ledger_head head;
-    if (cr_state_reader_old_head(t->reader, commit, &head)) {
+    const bool has_row = cr_state_reader_commit(t->reader, commit, &row);
+    /* After a recovery, a head may be left of the abandoned branch. */
+    if (cr_state_reader_old_head(t->reader, commit, &head) &&
+        (!has_row || cr_hash_equal(&head.effects_digest, &row.effects_digest))) {
         cr_summaries_begin(out, &head);
         return CR_OK;
     }
-    (void)cr_state_reader_commit(t->reader, commit, &row);
     const enum cr_err err = cr_history_seek(&cursor, commit, CR_COMMIT_END);
     cr_history_cursor_close(&cursor);
     if (err == CR_OK && cr_hash_equal(&out->effects, &row.effects_digest)) return CR_OK;

@@ -37,7 +37,7 @@ must 'the advice works' wait_until 30 is_ready 3
 
 stop 2
 rm -r "$home/node2/data" "$home/node2/keys/guard"
-start 2
+CRETO_STORAGE_KEEP_BYTES=0 start 2 # so it fetches no history
 must 'a node that has lost its data comes back' wait_until 40 is_ready 2
 check 'by a snapshot' test "$(metric 2 creto_first_commit)" -gt 1
 check 'it has the record of protocol 1' wait_until 30 has_record 2

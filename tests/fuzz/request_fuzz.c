@@ -10,6 +10,7 @@
 
 #include "api/api.h"
 #include "store/index/index_internal.h"
+#include "store/log/log_internal.h"
 #include "store/memory_disk.h"
 #include "store/state/state_internal.h"
 
@@ -50,9 +51,13 @@ static struct cr_api_backend make_backend(void)
     bool rebuilt;
     CR_ASSERT(cr_state_db_open_with("state", &genesis.id, &state, &backend.state, &head, &rebuilt,
                                     &failure) == CR_OK);
+    const struct cr_log_options log = {.segment_bytes = 512, .buffer_bytes = 512, .io = io};
+    CR_ASSERT(cr_log_open_with("log", &genesis.id, 0, &log, &backend.log, &failure) == CR_OK);
     head.index = NEWEST;
     head.epoch.number = CR_GENESIS_EPOCH;
     CR_ASSERT(cr_state_db_begin(backend.state, &failure) == CR_OK);
+    for (uint64_t i = 1; i <= NEWEST; i++)
+        cr_state_db_put_commit(backend.state, &(struct cr_commit_row){.index = i});
     CR_ASSERT(cr_state_db_end(backend.state, &head, &failure) == CR_OK);
     CR_ASSERT(cr_index_open("index", &genesis.id, &index, 0, &backend.index, &failure) == CR_OK);
     CR_ASSERT(cr_index_put_commit(backend.index, NEWEST));

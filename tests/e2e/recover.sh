@@ -53,9 +53,11 @@ check 'the older history would lose a record' contains "$(at 0 recover show riva
 check 'by an unsigned list' contains "$(at 2 recover show first.json)" 'the author claims'
 jq '.first_commit += 1' first.json >changed.json
 check 'history that the author lacks is named' contains "$(at 2 recover show changed.json)" 'history up to commit 1;'
-cp lost-history/0* node0/data/history
-check 'pieces beyond the log are named' contains "$(at 0 recover show first.json)" 'log ends before its history'
-check 'and counted' equal "$(at 0 recover show first.json --json | jq '.lost_commits > 0 and .losses_exact')" true
+if [ "${E2E_PROTOCOL:-}" != 1 ]; then # it has written no piece yet
+    cp lost-history/0* node0/data/history
+    check 'pieces beyond the log are named' contains "$(at 0 recover show first.json)" 'log ends before its history'
+    check 'and counted' equal "$(at 0 recover show first.json --json | jq '.lost_commits > 0 and .losses_exact')" true
+fi
 on 0 recover new last.json --number 1000000
 check 'no author uses up the numbers' fails_with 7 'give it as --number' at 2 recover sign last.json
 cp -a node2 node8
@@ -77,7 +79,7 @@ check 'applying fails where the log cannot grow' \
 for ms in 10 20 40; do timeout -s KILL 0.0$ms "$creto" recover apply first.json --home node0; done &>/dev/null
 must 'after that and some kills it works, also twice' on '0 0' recover apply first.json
 newest_piece() { ls node0/data/history | grep -v other | sed -n 's/^[0-9]*-0*\([0-9]*\).*/\1/p' | sort -n | tail -1; }
-check 'abandoned pieces are kept' works ls node0/data/history/*.other-*
+[ "${E2E_PROTOCOL:-}" = 1 ] || check 'abandoned pieces are kept' works ls node0/data/history/*.other-*
 check 'but not as history' test "$(($(newest_piece)))" -lt "$(jq .commit_index first.json)"
 must 'the other signers follow' eval 'follow 1 first.json && follow 2 first.json'
 cp node0/data/epochs node1/data/epochs

@@ -22,6 +22,8 @@ follow() { # follow NODE MANIFEST: protocol 1 has no snapshots, so it takes the 
     on "$1" recover apply "$2"
 }
 name_of() { at "$2" recover show "$1" --json | jq -r '"\(.epoch):\(.origin)"'; }
+newest_piece() { ls node0/data/history | grep -v other | sed -n 's/^[0-9]*-0*\([0-9]*\).*/\1/p' | sort -n | tail -1; }
+has_piece_of() { [ "${E2E_PROTOCOL:-}" = 1 ] || [ "$(($(newest_piece)))" -ge "$1" ]; }
 refuses() { jq "$2" "$1" >changed.json && fails_with 4 "$3" at 0 recover apply changed.json; }
 
 idle_ms=20
@@ -34,6 +36,7 @@ wait_until 60 says 0 /v1/epochs/2 votes
 must 'nodes 0 and 1 have a newer one' on 0 backup new first.json.backup
 for n in 0 1 2 3; do ready $n; done
 must 'the guards get ahead of both' pass_epochs 0 3
+must 'and so does the history' wait_until 60 has_piece_of "$(commit_of 0)"
 stop 0 1 2 3
 cp -a node0/data/history lost-history
 for n in 0 1 2 3; do move_aside $n; done
@@ -53,7 +56,7 @@ check 'the older history would lose a record' contains "$(at 0 recover show riva
 check 'by an unsigned list' contains "$(at 2 recover show first.json)" 'the author claims'
 jq '.first_commit += 1' first.json >changed.json
 check 'history that the author lacks is named' contains "$(at 2 recover show changed.json)" 'history up to commit 1;'
-if [ "${E2E_PROTOCOL:-}" != 1 ]; then # it has written no piece yet
+if [ "${E2E_PROTOCOL:-}" != 1 ]; then # which has no pieces
     cp lost-history/0* node0/data/history
     check 'pieces beyond the log are named' contains "$(at 0 recover show first.json)" 'log ends before its history'
     check 'and counted' equal "$(at 0 recover show first.json --json | jq '.lost_commits > 0 and .losses_exact')" true
@@ -78,7 +81,6 @@ check 'applying fails where the log cannot grow' \
     fails_with 74 'too large' limited $(($(stat -c %s node0/data/epochs) / 1024 + 16)) at 0 recover apply first.json
 for ms in 10 20 40; do timeout -s KILL 0.0$ms "$creto" recover apply first.json --home node0; done &>/dev/null
 must 'after that and some kills it works, also twice' on '0 0' recover apply first.json
-newest_piece() { ls node0/data/history | grep -v other | sed -n 's/^[0-9]*-0*\([0-9]*\).*/\1/p' | sort -n | tail -1; }
 [ "${E2E_PROTOCOL:-}" = 1 ] || check 'abandoned pieces are kept' works ls node0/data/history/*.other-*
 check 'but not as history' test "$(($(newest_piece)))" -lt "$(jq .commit_index first.json)"
 must 'the other signers follow' eval 'follow 1 first.json && follow 2 first.json'

@@ -18,6 +18,7 @@ enum {
     ENTRY_FIELDS = 24,
     ENTRY_BYTES = ENTRY_FIELDS + CHECK_BYTES,
     BLOCKS_MAX = 1 << 20,
+    CHUNK_BYTES = 1024 * 1024,
 };
 
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'H', 'I', 'S'};
@@ -54,7 +55,12 @@ struct cr_piece_writer *cr_piece_create(const struct cr_piece_folder *folder, co
                                         const struct cr_summaries *start)
 {
     struct cr_piece_writer *w = calloc(1, sizeof *w);
-    if (!w) return NULL;
+    if (w) w->chunk = aligned_alloc(CR_FILES_DIRECT_BYTES, CHUNK_BYTES);
+    if (!w || !w->chunk) {
+        free(w);
+        return NULL;
+    }
+    memset(w->chunk, 0, HEADER_BYTES);
     w->folder = folder;
     w->name = name;
     w->first = start->last.index + 1;
@@ -69,6 +75,30 @@ struct cr_piece_writer *cr_piece_create(const struct cr_piece_folder *folder, co
 static void write_at(struct cr_piece_writer *w, const uint8_t *bytes, size_t count, uint64_t at)
 {
     if (w->error == 0 && !cr_files_write(w->folder->io, w->fd, bytes, count, at)) w->error = errno;
+}
+
+/* Past the page cache, whose pages would cost as much as all other work. Some file systems refuse
+ * that. */
+static void write_chunk(struct cr_piece_writer *w)
+{
+    const struct cr_files *io = w->folder->io;
+    if (w->error != 0) return;
+    io->direct(io->context, w->fd, true);
+    write_at(w, w->chunk, CHUNK_BYTES, w->bytes - CHUNK_BYTES);
+    io->direct(io->context, w->fd, false);
+    if (w->error != EINVAL) return;
+    w->error = 0;
+    write_at(w, w->chunk, CHUNK_BYTES, w->bytes - CHUNK_BYTES);
+}
+
+static void append(struct cr_piece_writer *w, const uint8_t *bytes, size_t count)
+{
+    for (size_t part; count > 0; bytes += part, count -= part) {
+        part = cr_min(count, CHUNK_BYTES - w->bytes % CHUNK_BYTES);
+        memcpy(w->chunk + w->bytes % CHUNK_BYTES, bytes, part);
+        w->bytes += part;
+        if (w->bytes % CHUNK_BYTES == 0) write_chunk(w);
+    }
 }
 
 static void begin_block(struct cr_piece_writer *w)
@@ -95,8 +125,7 @@ static void end_block(struct cr_piece_writer *w)
     cr_store_le(entry + AT_OFFSET, w->bytes, 8);
     cr_store_le(entry + AT_BYTES, count, 4);
     memcpy(entry + ENTRY_FIELDS, check_of(entry, w->buffer, count).bytes, CHECK_BYTES);
-    write_at(w, w->buffer, count, w->bytes);
-    w->bytes += count;
+    append(w, w->buffer, count);
 }
 
 void cr_piece_add(struct cr_piece_writer *w, const struct cr_history_item *item)
@@ -130,10 +159,9 @@ enum cr_err cr_piece_finish(struct cr_piece_writer *w, struct cr_store_failure *
     cr_write_le(&out, w->bytes, 8);
     cr_write_le(&out, w->blocks, 4);
     cr_write_bytes(&out, cr_hash_of(header, HEADER_FIELDS).bytes, CHECK_BYTES);
-    write_at(w, w->directory, (size_t)w->blocks * ENTRY_BYTES, w->bytes);
-    w->bytes += (size_t)w->blocks * ENTRY_BYTES;
-    write_at(w, header, sizeof header, w->bytes); /* a copy, because all blocks depend on it */
-    w->bytes += sizeof header;
+    append(w, w->directory, (size_t)w->blocks * ENTRY_BYTES);
+    append(w, header, sizeof header); /* a copy, because all blocks depend on it */
+    write_at(w, w->chunk, w->bytes % CHUNK_BYTES, w->bytes - w->bytes % CHUNK_BYTES);
     write_at(w, header, sizeof header, 0);
     cr_piece_name(range, name);
     errno = w->error;
@@ -152,6 +180,7 @@ void cr_piece_writer_free(struct cr_piece_writer *w)
     if (w->fd >= 0) cr_files_close(w->folder->io, w->fd);
     if (w->name) (void)cr_files_remove(w->folder->io, w->folder->fd, w->name);
     free(w->directory);
+    free(w->chunk);
     free(w);
 }
 

@@ -31,6 +31,7 @@ struct cr_piece_writer {
     const char *name; /* of the temporary file */
     int fd, error;    /* errno of the first failure */
     uint64_t first, bytes;
+    uint8_t *chunk; /* the last of these bytes, which are not written yet */
     struct cr_summaries chain;
     uint32_t position; /* no transaction before this one follows in the commit */
     uint8_t *directory;

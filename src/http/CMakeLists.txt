@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+cr_layer(http
+    SOURCES
+        head.c
+        # TLS
+
+        # HTTP/3
+
+    TESTS
+
+    USES base crypto crypto_ossl os net
+    LIBS cr_dep_llhttp cr_dep_nghttp3 cr_dep_ngtcp2 cr_dep_openssl)

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "http/head.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+static bool reserve(struct cr_http_head *head, size_t count)
+{
+    uint32_t max = head->max > 0 ? head->max : 512;
+    while (max - head->count < count)
+        max *= 2;
+    char *text = max > head->max ? realloc(head->text, max) : head->text;
+    if (!text) return false;
+    head->text = text;
+    head->max = max;
+    return true;
+}
+
+void cr_http_head_append(struct cr_http_head *head, const void *part, size_t count, bool ends)
+{
+    if (head->fault) return;
+    if (count >= CR_HTTP_HEAD_BYTES_MAX - head->count) {
+        cr_http_head_fail(head, 431);
+    } else if (count > 0 && memchr(part, 0, count)) {
+        cr_http_head_fail(head, 400);
+    } else if (!reserve(head, count + 1)) {
+        cr_http_head_fail(head, 503);
+    } else {
+        if (count > 0) memcpy(head->text + head->count, part, count);
+        head->text[head->count + count] = 0;
+        head->count += (uint32_t)count + ends;
+    }
+}
+
+void cr_http_head_fail(struct cr_http_head *head, unsigned status)
+{
+    if (head->fault) return;
+    cr_http_head_free(head);
+    head->fault = status;
+}
+
+void cr_http_head_free(struct cr_http_head *head)
+{
+    if (head->text) explicit_bzero(head->text, head->count); /* it may have a token */
+    free(head->text);
+    *head = (struct cr_http_head){0};
+}
+
+bool cr_http_head_next(const struct cr_http_head *head, struct cr_http_field *field)
+{
+    if (head->count == 0) return false;
+    const char *end = head->text + head->count;
+    field->name = field->value ? strchr(field->value, 0) + 1 : head->text;
+    if (field->name >= end) return false;
+    field->value = strchr(field->name, 0) + 1;
+    return field->value < end;
+}
+
+const char *cr_http_head_find(const struct cr_http_head *head, const char *name)
+{
+    for (struct cr_http_field field = {0}; cr_http_head_next(head, &field);)
+        if (strcasecmp(field.name, name) == 0) return field.value;
+    return NULL;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* server.h: owns the connections of one listener, bounds what they hold, and gives their requests
+ * to a handler (docs/reference/limits.md, HTTP). One thread: that of its loop. */
+#ifndef CR_HTTP_SERVER_H
+#define CR_HTTP_SERVER_H
+
+#include <stdatomic.h>
+
+#include "http/conn.h"
+
+struct cr_http_server;
+
+struct cr_http_handler {
+    void *context;
+    /* A valid head has arrived. Returns `request` for the other calls; NULL cancels the stream. */
+    void *(*head)(void *context, struct cr_http_stream *stream);
+    void (*data)(void *request, const uint8_t *bytes, size_t count);
+    void (*end)(void *request); /* the handler calls cr_http_answer or cr_http_suspend now */
+    /* The stream is gone, with or without its answer. */
+    void (*closed)(void *request);
+};
+
+/* Any thread may read them. */
+struct cr_http_figures {
+    _Atomic uint64_t connections, handshakes_full, handshakes_resumed, handshakes_refused;
+};
+
+/* At most `max` connections, and as many requests. NULL: out of memory. */
+struct cr_http_server *cr_http_server_new(struct cr_loop *loop,
+                                          const struct cr_http_handler *handler, uint32_t max,
+                                          struct cr_http_figures *figures);
+/* For listeners: takes a new connection, before its handshake. May evict another one. */
+void cr_http_server_adopt(struct cr_http_server *server, struct cr_http_conn *conn);
+/* Turns the loop for up to 100 ms until the answers are sent, then closes all connections. Later
+ * ones are closed at once. */
+void cr_http_server_stop(struct cr_http_server *server);
+/* After stop, and after its listener is closed. NULL is allowed. */
+void cr_http_server_free(struct cr_http_server *server);
+
+/* The answer comes later: until then the request is not evicted and has no timeout. False: too many
+ * wait already. */
+CR_MUST_CHECK bool cr_http_suspend(struct cr_http_stream *stream);
+/* Once, from `head` on. */
+void cr_http_answer(struct cr_http_stream *stream, const struct cr_http_message *answer);
+
+#endif

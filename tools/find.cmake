@@ -22,7 +22,6 @@ cr_dep(ngtcp2 "libngtcp2_crypto_ossl>=1.22.1" "libngtcp2>=1.22.1" "libssl>=3.5.0
 cr_dep(nghttp3 "libnghttp3>=1.12.0")
 cr_dep(llhttp "libllhttp>=9.2.1")
 cr_dep(lmdb lmdb)
-cr_dep(mhd libmicrohttpd)
 cr_dep(jansson jansson)
 cr_dep(inih inih)
 cr_dep(cmocka cmocka)

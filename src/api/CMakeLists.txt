@@ -6,8 +6,7 @@ cr_layer(api
         routes/node.c routes/offences.c routes/proof.c routes/protocol.c routes/read.c routes/records.c
         routes/service.c routes/settings.c routes/submit.c routes/transactions.c routes/trial.c
         routes/validators.c
-        server/clients.c server/server.c
-    TESTS api_test.c governance_test.c health_test.c prefer_test.c wait_test.c work_test.c
-        server/clients_test.c
-    USES base crypto wire consensus ledger peer os json store
-    LIBS cr_dep_mhd cr_dep_jansson)
+        server/listener.c server/server.c
+    TESTS api_test.c governance_test.c health_test.c prefer_test.c wait_test.c
+    USES base crypto wire consensus ledger peer os json store http
+    LIBS cr_dep_jansson)

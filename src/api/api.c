@@ -25,6 +25,20 @@ static enum cr_err fail_for_memory(struct cr_store_failure *failure)
     return CR_ERR_FULL;
 }
 
+static bool open_lanes(struct cr_api *api)
+{
+    static const char *const names[] = {"cr-api-submit", "cr-api-read", "cr-api-search"};
+    bool are_open = true;
+    for (uint32_t i = 0; i < CR_WORK_QUEUES; i++) {
+        struct cr_api_lane *lane = &api->lanes[i];
+        pthread_mutex_init(&lane->lock, NULL);
+        lane->work = cr_work_start(names[i], cr_request_work);
+        if (!lane->work || cr_state_reader_open(api->config.backend.state, &lane->reader) != CR_OK)
+            are_open = false;
+    }
+    return are_open;
+}
+
 enum cr_err cr_api_open(const struct cr_api_config *config, struct cr_api **out,
                         struct cr_store_failure *failure)
 {
@@ -32,11 +46,8 @@ enum cr_err cr_api_open(const struct cr_api_config *config, struct cr_api **out,
     if (!api) return fail_for_memory(failure);
     cr_answers_init();
     api->config = *config;
-    pthread_mutex_init(&api->lock, NULL);
     api->waiters = cr_waiters_new(wake, has_left);
-    api->work = cr_work_start(cr_request_work);
-    const bool has_parts = cr_state_reader_open(config->backend.state, &api->reader) == CR_OK &&
-                           api->waiters && api->work;
+    const bool has_parts = open_lanes(api) && api->waiters;
     const enum cr_err err =
         has_parts ? cr_server_open(api, &api->server, failure) : fail_for_memory(failure);
     if (err != CR_OK) {
@@ -52,12 +63,15 @@ void cr_api_close(struct cr_api *api)
     if (!api) return;
     atomic_store_explicit(&api->stopping, true, memory_order_relaxed);
     if (api->waiters) cr_waiters_stop(api->waiters);
-    cr_work_stop(api->work);
+    for (uint32_t i = 0; i < CR_WORK_QUEUES; i++)
+        cr_work_stop(api->lanes[i].work);
     cr_server_close(api->server);
-    cr_work_free(api->work);
     cr_waiters_free(api->waiters);
-    cr_state_reader_close(api->reader);
-    pthread_mutex_destroy(&api->lock);
+    for (uint32_t i = 0; i < CR_WORK_QUEUES; i++) {
+        cr_work_free(api->lanes[i].work);
+        cr_state_reader_close(api->lanes[i].reader);
+        pthread_mutex_destroy(&api->lanes[i].lock);
+    }
     free(api);
 }
 

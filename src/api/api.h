@@ -123,7 +123,9 @@ enum { CR_API_PROBLEMS_MAX = CR_RESULTS_END + 32 };
 
 /* What the API has counted, for /metrics. */
 struct cr_api_figures {
-    uint64_t requests[4]; /* answered with 2xx to 5xx */
+    uint64_t requests[4];      /* answered with 2xx to 5xx */
+    uint64_t connections[3];   /* plain, TLS, QUIC */
+    uint64_t handshakes[2][3]; /* of TLS and QUIC: full, resumed, refused */
     struct {
         const char *label; /* static; NULL: unused */
         uint64_t count;

@@ -3,28 +3,27 @@
 #include "api/request.h"
 #include "os/clock.h"
 
-/* The API's reader serves one request at a time. */
 bool cr_read_begin(struct cr_request *request)
 {
-    pthread_mutex_lock(&request->api->lock);
-    if (cr_state_reader_begin(request->api->reader) == CR_OK) return true;
-    pthread_mutex_unlock(&request->api->lock);
+    pthread_mutex_lock(&request->api->lanes[request->queue].lock);
+    if (cr_state_reader_begin(request->reader) == CR_OK) return true;
+    pthread_mutex_unlock(&request->api->lanes[request->queue].lock);
     return false;
 }
 
 bool cr_read_view(struct cr_request *request, struct cr_view *out)
 {
     struct cr_ledger_head head;
-    if (!cr_state_reader_head(request->api->reader, &head)) return false;
-    cr_view_init(out, request->api->config.backend.genesis,
-                 cr_state_reader_state(request->api->reader), &head, cr_wall_ms());
+    if (!cr_state_reader_head(request->reader, &head)) return false;
+    cr_view_init(out, request->api->config.backend.genesis, cr_state_reader_state(request->reader),
+                 &head, cr_wall_ms());
     return true;
 }
 
 bool cr_read_end(struct cr_request *request)
 {
-    const enum cr_err err = cr_state_reader_end(request->api->reader);
-    pthread_mutex_unlock(&request->api->lock);
+    const enum cr_err err = cr_state_reader_end(request->reader);
+    pthread_mutex_unlock(&request->api->lanes[request->queue].lock);
     return err == CR_OK;
 }
 
@@ -46,6 +45,6 @@ bool cr_commit_time(struct cr_request *request, struct cr_state_reader *reader, 
 json_t *cr_commit_time_json(struct cr_request *request, uint64_t commit)
 {
     uint64_t ms;
-    if (!cr_commit_time(request, request->api->reader, commit, &ms)) return NULL;
+    if (!cr_commit_time(request, request->reader, commit, &ms)) return NULL;
     return json_integer((json_int_t)ms);
 }

@@ -11,6 +11,7 @@
 #include "api/transport.h"
 #include "api/wait.h"
 #include "api/work.h"
+#include "http/server.h"
 #include "ledger/view.h"
 #include "json/value.h"
 
@@ -36,9 +37,8 @@ struct cr_request {
     struct cr_api *api;
     const struct cr_transport *transport;
     void *server, *connection; /* of the transport */
-    int fd;             /* the connection's socket, for threads that may not call the server */
-    const char *method; /* NULL until its headers are there */
-    uint8_t *body;      /* upload.c; owned */
+    const char *method;        /* NULL until its headers are there */
+    uint8_t *body;             /* upload.c; owned */
     size_t body_count, body_max;
     bool too_big, no_room; /* the rest of the body is read and thrown away */
     uint32_t searches;     /* for ids, in the history */
@@ -51,10 +51,11 @@ struct cr_request {
     /* serve.c and work.c */
     cr_serve *serve;
     enum cr_work_queue queue;
-    bool at_work;            /* its connection is suspended until it has an answer */
-    bool failed;             /* out of memory: the connection closes */
-    struct cr_answer answer; /* until it is sent */
-    struct cr_request *next; /* in the work queue */
+    struct cr_state_reader *reader; /* of its queue; see cr_read_begin */
+    bool at_work;                   /* its connection is suspended until it has an answer */
+    bool failed;                    /* out of memory: the connection closes */
+    struct cr_answer answer;        /* until it is sent */
+    struct cr_request *next;        /* in the work queue, or on its way back */
     size_t path_count;
     char path[]; /* decoded, without the query; zero-terminated, but may contain zero bytes */
 };
@@ -63,10 +64,13 @@ struct cr_api {
     struct cr_api_config config;
     struct cr_server *server;
     _Atomic size_t bodies_bytes;
-    struct cr_work *work;
+    struct cr_api_lane {
+        struct cr_work *work;
+        pthread_mutex_t lock; /* protects `reader`: while the node stops, listeners read too */
+        struct cr_state_reader *reader;
+    } lanes[CR_WORK_QUEUES];
     struct cr_waiters *waiters;
-    pthread_mutex_t lock; /* protects `reader` */
-    struct cr_state_reader *reader;
+    struct cr_http_figures http[CR_HTTP_PROTOCOLS];
     _Atomic uint64_t requests[6]; /* by class of status: [2] counts 2xx */
     struct cr_refusals refusals;
     _Atomic uint32_t level; /* enum cr_degraded */
@@ -180,7 +184,7 @@ json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id)
 json_t *cr_commit_time_json(struct cr_request *request, uint64_t commit);
 bool cr_commit_time(struct cr_request *request, struct cr_state_reader *reader, uint64_t commit,
                     uint64_t *ms);
-/* A snapshot of the state in the API's reader, for one request at a time. False: no memory. */
+/* A snapshot of the state in request->reader. False: no memory. */
 bool cr_read_begin(struct cr_request *request);
 /* That snapshot as the rules would see it now. False: the state is empty. */
 bool cr_read_view(struct cr_request *request, struct cr_view *out);

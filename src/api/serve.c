@@ -155,6 +155,8 @@ static enum cr_served dispatch(struct cr_request *request)
     if (route->work == QUICK) return route->serve(request);
     if (route->state && !has_started(request))
         return refuse_for_now(request, "The node starts and reads its log");
+    request->queue = queue_of(route, request);
+    request->reader = api->lanes[request->queue].reader;
     if (atomic_load_explicit(&api->stopping, memory_order_relaxed))
         return serve(request, route->serve);
     if (!request->transport->suspend(request)) {
@@ -162,9 +164,8 @@ static enum cr_served dispatch(struct cr_request *request)
         return refuse_crowd(request, "most connections of this node wait for answers");
     }
     request->serve = route->serve;
-    request->queue = queue_of(route, request);
     request->at_work = true;
-    if (cr_work_put(api->work, request)) return CR_SERVED;
+    if (cr_work_put(api->lanes[request->queue].work, request)) return CR_SERVED;
     request->at_work = false; /* the node just began to stop: the server retries this request */
     request->transport->resume(request);
     return CR_SERVED;

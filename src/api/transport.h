@@ -3,7 +3,8 @@
 #ifndef CR_API_TRANSPORT_H
 #define CR_API_TRANSPORT_H
 
-#include "base/base.h"
+#include "http/head.h"
+#include "http/target.h"
 
 struct cr_request;
 
@@ -27,12 +28,6 @@ enum cr_http_status {
     CR_HTTP_SERVICE_UNAVAILABLE = 503,
 };
 
-/* A header of a request, or a decoded parameter of its query. Both texts end with a zero byte, but
- * may also contain one. They live as long as the request. */
-struct cr_pair {
-    const char *name, *value; /* value: NULL if a parameter has no '=' */
-    size_t name_count, value_count;
-};
 enum cr_pairs { CR_HEADERS, CR_PARAMETERS };
 /* False ends the visit. */
 typedef bool cr_pair_visitor(void *context, const struct cr_pair *pair);
@@ -40,9 +35,7 @@ typedef bool cr_pair_visitor(void *context, const struct cr_pair *pair);
 struct cr_answer {
     unsigned status;
     uint32_t headers_count;
-    struct {
-        const char *name, *value;
-    } headers[7];
+    struct cr_http_field headers[7];
     char retry_after[16]; /* the value of that header */
     char *body;           /* from malloc; NULL: there is no answer */
     size_t body_count;

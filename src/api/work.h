@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* work.h: serves requests that take longer, one after the other, on a thread of its own: they read
  * the state or the log, or check signatures. The thread of the server stays free to answer health
- * checks, however much is asked of the node. While all queues have requests, transactions get five
- * turns of eight, short reads two and long ones one: payments do not wait behind queries. */
+ * checks, however much is asked of the node. Transactions, short reads and long reads have a thread
+ * each, so payments do not wait behind queries. */
 #ifndef CR_API_WORK_H
 #define CR_API_WORK_H
 
@@ -14,7 +14,7 @@ struct cr_request;
 struct cr_work;
 
 /* NULL: the thread could not be started. */
-struct cr_work *cr_work_start(void (*serve)(struct cr_request *request));
+struct cr_work *cr_work_start(const char *name, void (*serve)(struct cr_request *request));
 /* False: it is stopping. */
 CR_MUST_CHECK bool cr_work_put(struct cr_work *work, struct cr_request *request);
 /* Waits until all queued requests are served. NULL is allowed. Call cr_work_free once no thread can

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(http
     SOURCES
-        head.c
+        h1.c head.c server.c socket.c target.c tcp.c tcp_listener.c
         # TLS
 
         # HTTP/3

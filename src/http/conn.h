@@ -51,6 +51,8 @@ struct cr_http_events {
     void (*head)(struct cr_http_stream *stream);
     void (*data)(struct cr_http_stream *stream, const uint8_t *bytes, size_t count);
     void (*end)(struct cr_http_stream *stream); /* the peer's message is complete */
+    /* Only in a server, after `end`: the client has shut down its side of TCP. It may still read. */
+    void (*left)(struct cr_http_stream *stream);
     /* Once for each stream, which is freed when this returns. It has failed if `end` did not come. */
     void (*closed)(struct cr_http_stream *stream);
 };

@@ -16,6 +16,8 @@ struct cr_http_handler {
     void *(*head)(void *context, struct cr_http_stream *stream);
     void (*data)(void *request, const uint8_t *bytes, size_t count);
     void (*end)(void *request); /* the handler calls cr_http_answer or cr_http_suspend now */
+    /* The client of a suspended request has probably left. If this is NULL, it is cancelled. */
+    void (*left)(void *request);
     /* The stream is gone, with or without its answer. */
     void (*closed)(void *request);
 };
@@ -31,6 +33,7 @@ struct cr_http_server *cr_http_server_new(struct cr_loop *loop,
                                           struct cr_http_figures *figures);
 /* For listeners: takes a new connection, before its handshake. May evict another one. */
 void cr_http_server_adopt(struct cr_http_server *server, struct cr_http_conn *conn);
+bool cr_http_server_is_full(const struct cr_http_server *server);
 /* Turns the loop for up to 100 ms until the answers are sent, then closes all connections. Later
  * ones are closed at once. */
 void cr_http_server_stop(struct cr_http_server *server);

@@ -27,7 +27,6 @@ static void start(void)
 {
     const struct cr_index_options options = {.io = &cr_files_system, .memory_bytes = 1 << 20};
     struct cr_api_config config = {.listen = "127.0.0.1:0", .connections_max = 16, .version = ""};
-    socklen_t bytes = sizeof address;
     assert_int_equal(cr_index_open(path_of("index").text, &world->genesis.id, &options,
                                    world_head(world)->index, &node.index, &failure),
                      CR_OK);
@@ -38,8 +37,8 @@ static void start(void)
     node.index_builder = cr_index_builder_start(node.index, node.history, node.log, node.db);
     cr_node_backend(&node, &config.backend);
     assert_int_equal(cr_api_open(&config, &node.api, &failure), CR_OK);
-    const int fd = cr_server_socket(node.api->server);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &bytes), 0);
+    const struct sockaddr_storage bound = cr_server_address(node.api->server, CR_HTTP_PLAIN);
+    memcpy(&address, &bound, sizeof address);
 }
 
 static void stop(void)

@@ -144,7 +144,7 @@ enum cr_served cr_serve_prefix(struct cr_request *request)
     if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX)
         return cr_answer_malformed(request, "a prefix has 1 to 256 bytes, percent-encoded");
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
-    const struct cr_context context = {.state = cr_state_reader_state(request->api->reader)};
+    const struct cr_context context = {.state = cr_state_reader_state(request->reader)};
     const uint32_t count = cr_prefixes_find(&context, key, (uint32_t)key_bytes, &owner);
     if (!cr_read_end(request)) return CR_NOT_SERVED;
     if (count == 0)

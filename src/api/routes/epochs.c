@@ -48,7 +48,7 @@ static bool add_table(struct cr_request *request, uint64_t epoch, json_t *json)
     struct cr_entry_committee committee;
     json_t *table = NULL;
     if (!cr_read_begin(request)) return false;
-    const struct cr_state *state = cr_state_reader_state(request->api->reader);
+    const struct cr_state *state = cr_state_reader_state(request->reader);
     if (cr_validators_stakes(genesis, state, epoch, &committee)) table = json_array();
     for (uint32_t seat = 0; table && seat < committee.count; seat++) {
         struct cr_genesis_validator validator;
@@ -101,7 +101,7 @@ static uint64_t find_latest(struct cr_request *request)
 {
     struct cr_ledger_head head;
     if (!cr_read_begin(request)) return 0;
-    const bool known = cr_state_reader_head(request->api->reader, &head);
+    const bool known = cr_state_reader_head(request->reader, &head);
     (void)!cr_read_end(request); /* the head is in memory */
     return known ? cr_epochs_latest(request->api->config.backend.epochs, head.epoch.number) : 0;
 }

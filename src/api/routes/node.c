@@ -104,7 +104,7 @@ static void add_commit_digest(struct cr_request *request, const struct cr_node_s
                               json_t *json)
 {
     struct cr_commit_row row = {.digest = status->genesis_id};
-    struct cr_state_reader *reader = request->api->reader;
+    struct cr_state_reader *reader = request->reader;
     struct cr_ledger_head head;
     const uint64_t index = status->executed_index;
     if (!json || !cr_read_begin(request)) return;
@@ -175,6 +175,18 @@ enum cr_served cr_serve_readyz(struct cr_request *request)
     return health(request, status.ready, status.not_ready_because, &status.degraded);
 }
 
+static void copy_listeners(const struct cr_api *api, struct cr_api_figures *out)
+{
+    for (uint32_t i = 0; i < CR_HTTP_PROTOCOLS; i++)
+        out->connections[i] = api->http[i].connections;
+    for (size_t i = 0; i < CR_COUNT_OF(out->handshakes); i++) {
+        const struct cr_http_figures *figures = &api->http[CR_HTTP_TLS + i];
+        out->handshakes[i][0] = figures->handshakes_full;
+        out->handshakes[i][1] = figures->handshakes_resumed;
+        out->handshakes[i][2] = figures->handshakes_refused;
+    }
+}
+
 enum cr_served cr_serve_metrics(struct cr_request *request)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
@@ -183,6 +195,7 @@ enum cr_served cr_serve_metrics(struct cr_request *request)
     for (size_t i = 0; i < CR_COUNT_OF(api.requests); i++)
         api.requests[i] =
             atomic_load_explicit(&request->api->requests[2 + i], memory_order_relaxed);
+    copy_listeners(request->api, &api);
     cr_refusals_copy(&request->api->refusals, &api);
     backend->metrics(backend->context, &api, &text);
     const enum cr_served result =

@@ -23,7 +23,7 @@ static json_t *offence_json(struct cr_request *request, const char *name,
 static void add_offences(json_t *list, struct cr_request *request,
                          const struct cr_api_offence *known)
 {
-    const struct cr_state *state = cr_state_reader_state(request->api->reader);
+    const struct cr_state *state = cr_state_reader_state(request->reader);
     const struct cr_entry_offence *newest = &known->offence;
     for (uint32_t kind = CR_CONFLICT_EQUIVOCATION; kind <= CR_CONFLICT_EPOCH; kind++) {
         struct cr_entry_offence offence;

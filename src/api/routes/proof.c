@@ -64,7 +64,7 @@ enum cr_served cr_serve_proof(struct cr_request *request)
         free(proven);
         return CR_NOT_SERVED;
     }
-    const bool is_provable = prove(request->api->reader, &key, proven);
+    const bool is_provable = prove(request->reader, &key, proven);
     json_t *json = proven->proof_bytes > 0 ? proven_json(request, proven, name, key_bytes) : NULL;
     const bool good = cr_read_end(request);
     free(proven);

@@ -36,8 +36,8 @@ enum cr_served cr_serve_protocol(struct cr_request *request)
     struct cr_ledger_head head;
     json_t *names = NULL;
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
-    const struct cr_state *state = cr_state_reader_state(request->api->reader);
-    if (cr_state_reader_head(request->api->reader, &head)) {
+    const struct cr_state *state = cr_state_reader_state(request->reader);
+    if (cr_state_reader_head(request->reader, &head)) {
         outlook = cr_protocol_look(backend->genesis, state, &head, backend->newest_protocol);
         names = names_json(backend->genesis, state, outlook.epoch, &outlook.signals.seats);
     }

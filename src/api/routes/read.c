@@ -34,7 +34,7 @@ enum cr_served cr_serve_state(struct cr_request *request)
     if (commit != UINT64_MAX)
         return cr_serve_record_at(request, (const uint8_t *)key, (uint32_t)key_bytes, commit);
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
-    const bool found = cr_ledger_find_record(cr_state_reader_state(request->api->reader),
+    const bool found = cr_ledger_find_record(cr_state_reader_state(request->reader),
                                              (const uint8_t *)key, (uint32_t)key_bytes, &record);
     json_t *json = found
                        ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key",
@@ -94,7 +94,7 @@ static json_t *find_commit(struct cr_request *request, struct cr_history_cursor 
                            uint64_t index, uint8_t *buffer)
 {
     struct cr_commit_row row;
-    if (cr_state_reader_commit(request->api->reader, index, &row))
+    if (cr_state_reader_commit(request->reader, index, &row))
         return commit_json(&row, json_integer(row.leader_round),
                            leaders_json(request, &row, buffer));
     if (cr_history_seek(cursor, index, CR_COMMIT_END) != CR_OK) return NULL;
@@ -115,7 +115,7 @@ static uint64_t list_commits(struct cr_request *request, uint64_t index, uint64_
     struct cr_history_cursor cursor = {.history = request->api->config.backend.history,
                                        .chain = &chain};
     struct cr_ledger_head head;
-    if (!cr_state_reader_head(request->api->reader, &head)) return 0;
+    if (!cr_state_reader_head(request->reader, &head)) return 0;
     while (json_array_size(list) < limit && index <= head.index &&
            json_array_append_new(list, find_commit(request, &cursor, index, buffer)) == 0)
         index++;

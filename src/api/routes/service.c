@@ -105,8 +105,8 @@ static enum cr_served serve(struct cr_request *request, const struct view *view)
     if (!take_epoch(request, view, &epoch))
         return cr_answer_malformed(request, "an epoch is named by its number from 1, or 'latest'");
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
-    const struct cr_state *state = cr_state_reader_state(request->api->reader);
-    const bool known = cr_state_reader_head(request->api->reader, &head) &&
+    const struct cr_state *state = cr_state_reader_state(request->reader);
+    const bool known = cr_state_reader_head(request->reader, &head) &&
                        cr_validators_stakes(genesis, state, head.epoch.number, &committee);
     if (epoch == 0) epoch = head.epoch.number - 1;
     const uint64_t since = cr_economy_get(genesis, state).since;

@@ -221,7 +221,7 @@ static void find_times(struct cr_request *request)
         if (submitted->wait->commit_index != commit) {
             commit = submitted->wait->commit_index;
             if (!cr_read_begin(request)) return;
-            found = cr_commit_time(request, request->api->reader, commit, &timestamp_ms);
+            found = cr_commit_time(request, request->reader, commit, &timestamp_ms);
             if (!cr_read_end(request)) return;
         }
         submitted->has_time = found;

@@ -32,7 +32,7 @@ static bool look_up(struct cr_request *request, const struct cr_hash *id, struct
     const struct cr_api_backend *backend = &request->api->config.backend;
     const bool waits = backend->history && backend->pending(backend->context, id);
     const bool skips = waits || request->searches >= SEARCHES_MAX;
-    cr_history_look_up(backend->history, request->api->reader, id, skips ? UINT64_MAX : 0, out);
+    cr_history_look_up(backend->history, request->reader, id, skips ? UINT64_MAX : 0, out);
     request->searches += out->was_searched;
     return out->found && cr_tx_row_is_outcome(&out->row, out->floor);
 }
@@ -182,7 +182,7 @@ static bool find_proposal(struct cr_state_reader *reader, struct contents *c)
 static enum cr_err find_in_log(struct cr_request *request, struct contents *c)
 {
     c->walk.log = request->api->config.backend.log;
-    c->walk.reader = request->api->reader;
+    c->walk.reader = request->reader;
     c->walk.visit = compare_tx;
     c->walk.context = c;
     if (c->walk.log && c->known.row.commit_index <= cr_log_floor(c->walk.log).commit)
@@ -194,7 +194,7 @@ static enum cr_err find_in_log(struct cr_request *request, struct contents *c)
 static enum cr_err find_tx(struct cr_request *request, struct contents *c)
 {
     c->has_outcome = look_up(request, &c->id, &c->known);
-    if (find_proposal(request->api->reader, c)) return CR_ERR_EXISTS;
+    if (find_proposal(request->reader, c)) return CR_ERR_EXISTS;
     /* The log may have an expired copy of a transaction that was executed before the floor. */
     if (!c->has_outcome) return CR_OK;
     enum cr_err err = find_in_log(request, c);

@@ -353,8 +353,7 @@ void cr_node_print_plan(const struct cr_node *node)
 {
     cr_node_print_memory(node);
     cr_report(CR_LOG_LEVEL_INFO, "node", "threads",
-              "main=\"io, core, executor\" workers=%u signer=1 disk=1 api=libmicrohttpd",
-              node->workers);
+              "main=\"io, core, executor\" workers=%u signer=1 disk=1 api=llhttp", node->workers);
     cr_report(CR_LOG_LEVEL_INFO, "node", "cpu",
               "verifier=%s hash=blake3-%s hash_kernel=%s hash_lanes=%u", cr_verifier()->name,
               blake3_version(), cr_hash_kernel(), cr_hash_lanes());

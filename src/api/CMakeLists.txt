@@ -7,6 +7,6 @@ cr_layer(api
         routes/service.c routes/settings.c routes/submit.c routes/transactions.c routes/trial.c
         routes/validators.c
         server/listener.c server/server.c
-    TESTS api_test.c governance_test.c health_test.c prefer_test.c wait_test.c
+    TESTS api_test.c governance_test.c health_test.c prefer_test.c wait_test.c work_test.c
     USES base crypto wire consensus ledger peer os json store http
     LIBS cr_dep_jansson)

@@ -6,7 +6,7 @@ cr_layer(http
 
         # HTTP/3
 
-    TESTS
+    TESTS server_test.c target_test.c tcp_test.c
 
     USES base crypto crypto_ossl os net
     LIBS cr_dep_llhttp cr_dep_nghttp3 cr_dep_ngtcp2 cr_dep_openssl)

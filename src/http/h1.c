@@ -188,8 +188,6 @@ static int on_headers_complete(llhttp_t *parser)
     struct cr_h1 *h1 = parser->data;
     if (parser->http_major != 1) return -1;
     parser->upgrade = 0; /* offers of other protocols are ignored */
-    /* A proxy may cut chunks with bare line feeds differently, which would smuggle a request. */
-    llhttp_set_lenient_optional_cr_before_lf(parser, !h1->is_server);
     return h1->is_server ? take_request_head(h1) : take_answer_head(h1);
 }
 
@@ -249,16 +247,22 @@ static size_t execute(struct cr_h1 *h1, const char *bytes, size_t count)
     return count;
 }
 
-/* curl sends the UTF-8 of a query as it is, but llhttp takes only ASCII in a target. */
-static size_t execute_in_target(struct cr_h1 *h1, const char *bytes, size_t count)
+/* llhttp refuses two things that are common in the head of a request: curl sends the UTF-8 of a
+ * query as it is, and scripts end lines with a bare line feed (RFC 9112, 2.2). Chunks stay strict,
+ * because a proxy that cuts them differently would smuggle a request. */
+static size_t execute_in_head(struct cr_h1 *h1, const char *bytes, size_t count)
 {
-    size_t ascii = 0;
     char escaped[4] = "%";
-    while (ascii < count && (uint8_t)bytes[ascii] < 0x80)
-        ascii++;
-    if (ascii > 0) return execute(h1, bytes, ascii);
+    size_t usual = 0;
+    while (usual < count && bytes[usual] != '\n' &&
+           (h1->now.has_target || (uint8_t)bytes[usual] < 0x80))
+        usual++;
+    const char *line_end = h1->now.is_after_cr ? "\n" : "\r\n";
+    h1->now.is_after_cr = usual > 0 && bytes[usual - 1] == '\r';
+    if (usual > 0) return execute(h1, bytes, usual);
     cr_hex_encode((const uint8_t *)bytes, 1, escaped + 1);
-    (void)execute(h1, escaped, 3);
+    const char *instead = bytes[0] == '\n' ? line_end : escaped;
+    (void)execute(h1, instead, strlen(instead));
     return 1;
 }
 
@@ -268,8 +272,8 @@ size_t cr_h1_parse(struct cr_h1 *h1, const char *bytes, size_t count)
     if (!h1->is_server && !h1->now.is_open)
         cr_socket_fail(&h1->socket, CR_HTTP_END_MALFORMED, "an answer without a request");
     while (at < count && !h1->conn.end && !h1->now.received) {
-        if (h1->is_server && !h1->now.has_target)
-            at += execute_in_target(h1, bytes + at, cr_min(count - at, 256));
+        if (h1->is_server && !h1->now.has_head)
+            at += execute_in_head(h1, bytes + at, count - at);
         else
             at += execute(h1, bytes + at, count - at);
     }
@@ -292,7 +296,6 @@ void cr_h1_next_stream(struct cr_h1 *h1)
     h1->now = (struct cr_h1_progress){0};
     h1->conn.streams_free = !h1->is_server && h1->conn.is_up && !h1->conn.end;
     llhttp_init(&h1->parser, h1->is_server ? HTTP_REQUEST : HTTP_RESPONSE, &callbacks);
-    llhttp_set_lenient_optional_cr_before_lf(&h1->parser, 1); /* RFC 9112, 2.2 */
     h1->parser.data = h1;
     if (!old) return;
     h1->conn.events->closed(old);

@@ -16,7 +16,7 @@ struct cr_h1 {
     struct cr_http_stream *stream, streams[2]; /* in turn: `closed` may open the next one */
     struct cr_h1_progress {
         bool is_open; /* `stream` is in use */
-        bool has_target, has_head, has_body;
+        bool is_after_cr, has_target, has_head, has_body;
         bool received; /* no more of the peer's message is read */
         bool queued;   /* our message */
         bool is_head;  /* the method is HEAD */

@@ -44,6 +44,7 @@ cr_fuzz(epoch_vote_fuzz store)
 cr_fuzz(guard_fuzz store)
 cr_fuzz(state_fuzz store)
 cr_fuzz(state_open_fuzz store RUNS 500) # each opens a state
+cr_fuzz(h1_fuzz http)
 cr_fuzz(inbox_fuzz net)
 cr_fuzz(tx_json_fuzz json)
 cr_fuzz(proposal_fuzz json)

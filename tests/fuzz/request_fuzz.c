@@ -114,7 +114,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     FILE *out = fdopen(fd, "w");
     CR_ASSERT(out != NULL);
     write_request(out, bytes[0], bytes + 1, bytes_count - 1);
-    (void)!recv(fd, answer, sizeof answer, MSG_WAITALL); /* too many parameters get no answer */
+    CR_ASSERT(recv(fd, answer, sizeof answer, MSG_WAITALL) > 0);
     CR_ASSERT(answer[strlen("HTTP/1.1 ")] != '5');
     (void)fclose(out);
     return 0;

@@ -13,7 +13,7 @@ enum {
     QUERY_UNKNOWN = 0,
     QUERY_PENDING = 1,
     QUERY_EXECUTED = 2,
-    SEARCHES_MAX = 1024, /* for one request: payments wait for the same thread */
+    SEARCHES_MAX = 1024, /* for one request: other queries wait for the same thread */
 };
 
 /* NULL: its operations did not run. */

@@ -42,6 +42,18 @@ void cr_server_close(struct cr_server *server)
         cr_threads_sleep(CR_MS);
 }
 
+enum cr_err cr_api_open_quic(struct cr_api *api, const char *address, bool gso,
+                             const struct cr_secret_key *key, struct cr_store_failure *failure)
+{
+    (void)api, (void)address, (void)gso, (void)key, (void)failure;
+    return CR_OK;
+}
+
+void cr_api_use_key(struct cr_api *api, const struct cr_secret_key *key)
+{
+    (void)api, (void)key;
+}
+
 /* ---- the transport ---- */
 
 static void visit_pairs(struct cr_request *request, enum cr_pairs which, cr_pair_visitor *visitor,

@@ -9,6 +9,7 @@
 #ifndef CR_API_API_H
 #define CR_API_API_H
 
+#include "api/access.h"
 #include "ledger/entry.h"
 #include "ledger/ledger.h"
 #include "peer/degraded.h"
@@ -123,7 +124,8 @@ enum { CR_API_PROBLEMS_MAX = CR_RESULTS_END + 32 };
 
 /* What the API has counted, for /metrics. */
 struct cr_api_figures {
-    uint64_t requests[4];      /* answered with 2xx to 5xx */
+    uint64_t requests[4]; /* answered with 2xx to 5xx */
+    struct cr_access_figures access;
     uint64_t connections[3];   /* plain, TLS, QUIC */
     uint64_t handshakes[2][3]; /* of TLS and QUIC: full, resumed, refused */
     struct {
@@ -153,7 +155,9 @@ struct cr_api_backend {
 };
 
 struct cr_api_config {
-    const char *listen; /* "127.0.0.1:7080" or "[::1]:7080" */
+    const char *listen;       /* "127.0.0.1:7080" or "[::1]:7080" */
+    const char *tls;          /* the same; NULL: off */
+    struct cr_access *access; /* borrowed; NULL: no TLS and no tokens */
     uint32_t connections_max;
     const char *version;
     struct cr_api_backend backend;
@@ -168,6 +172,14 @@ CR_MUST_CHECK enum cr_err cr_api_open(const struct cr_api_config *config, struct
                                       struct cr_store_failure *failure);
 /* Refuses new requests with 503, answers waiting ones ("outcome unknown"), closes. NULL allowed. */
 void cr_api_close(struct cr_api *api);
+
+/* Adds HTTP/3 at this UDP address, with the transport key. After an error the rest goes on. */
+struct cr_secret_key;
+CR_MUST_CHECK enum cr_err cr_api_open_quic(struct cr_api *api, const char *address, bool gso,
+                                           const struct cr_secret_key *key,
+                                           struct cr_store_failure *failure);
+/* After a rotation; on the same thread. NULL is allowed for `api`. */
+void cr_api_use_key(struct cr_api *api, const struct cr_secret_key *key);
 
 /* For the header Creto-Level of all answers. Any thread. */
 void cr_api_set_level(struct cr_api *api, enum cr_degraded level);

@@ -15,7 +15,8 @@ static const struct route {
     bool prefix;               /* something follows the path */
     bool state;                /* serves chain data, so it needs log recovery to be complete */
     enum {
-        QUICK, /* reads neither the state nor the log, and checks no signature */
+        HEALTH, /* like QUICK, and needs no token */
+        QUICK,  /* reads neither the state nor the log, and checks no signature */
         WRITE,
         SHORT,
         LONG, /* reads up to thousands of rows */
@@ -47,9 +48,9 @@ static const struct route {
     {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},
     {"GET", "/v1/node/status", false, false, SHORT, cr_serve_status},
     {"GET", "/v1/status", false, false, QUICK, cr_serve_short_status},
-    {"GET", "/startupz", false, false, QUICK, cr_serve_startupz},
-    {"GET", "/livez", false, false, QUICK, cr_serve_livez},
-    {"GET", "/readyz", false, false, QUICK, cr_serve_readyz},
+    {"GET", "/startupz", false, false, HEALTH, cr_serve_startupz},
+    {"GET", "/livez", false, false, HEALTH, cr_serve_livez},
+    {"GET", "/readyz", false, false, HEALTH, cr_serve_readyz},
     {"GET", "/metrics", false, false, QUICK, cr_serve_metrics},
 };
 
@@ -71,6 +72,14 @@ static bool is_method(const struct route *route, const char *method)
 {
     return strcmp(route->method, method) == 0 ||
            (strcmp(route->method, "GET") == 0 && strcmp(method, "HEAD") == 0);
+}
+
+static const struct route *find_route(const struct cr_request *request)
+{
+    for (size_t i = 0; i < CR_COUNT_OF(routes); i++)
+        if (is_path(&routes[i], request) && is_method(&routes[i], request->method))
+            return &routes[i];
+    return NULL;
 }
 
 static enum cr_served refuse_route(struct cr_request *request)
@@ -146,13 +155,9 @@ static enum cr_work_queue queue_of(const struct route *route, struct cr_request 
 static enum cr_served dispatch(struct cr_request *request)
 {
     struct cr_api *api = request->api;
-    const struct route *route = NULL;
-    for (size_t i = 0; i < CR_COUNT_OF(routes) && !route; i++) {
-        if (is_path(&routes[i], request) && is_method(&routes[i], request->method))
-            route = &routes[i];
-    }
+    const struct route *route = find_route(request);
     if (!route) return refuse_route(request);
-    if (route->work == QUICK) return route->serve(request);
+    if (route->work <= QUICK) return route->serve(request);
     if (route->state && !has_started(request))
         return refuse_for_now(request, "The node starts and reads its log");
     request->queue = queue_of(route, request);
@@ -205,9 +210,41 @@ struct cr_request *cr_request_new(struct cr_api *api, const struct cr_transport 
     return request;
 }
 
-/* A declared length above the limit is refused before a byte of it is read. */
+/* Browsers send no token with the OPTIONS of a preflight. */
+static enum cr_may right_needed(const struct cr_request *request)
+{
+    const struct route *route = find_route(request);
+    if (route ? route->work == HEALTH : strcmp(request->method, "OPTIONS") == 0)
+        return CR_MAY_NOTHING;
+    return route && route->work == WRITE ? CR_MAY_WRITE : CR_MAY_READ;
+}
+
+/* The outcome is unknown: the transaction may have been sent before. */
+static enum cr_served refuse_access(struct cr_request *request, enum cr_may right, bool has_token)
+{
+    static const struct cr_problem unauthorized = {.status = CR_HTTP_UNAUTHORIZED,
+                                                   .label = "unauthorized",
+                                                   .title = "Unauthorized",
+                                                   .outcome = "unknown"};
+    static const struct cr_problem forbidden = {.status = CR_HTTP_FORBIDDEN,
+                                                .label = "forbidden",
+                                                .title = "Forbidden",
+                                                .outcome = "unknown"};
+    if (right == CR_MAY_READ)
+        return cr_answer_problem(request, &forbidden,
+                                 "this token may only read; a submission needs one that may write");
+    return cr_answer_problem(request, &unauthorized, "%s; the operator of this node makes tokens",
+                             has_token ? "this token is not known here"
+                                       : "the request has no token");
+}
+
+/* Both refusals come before a byte of the body is read. */
 enum cr_served cr_request_begin(struct cr_request *request)
 {
+    const char *token = cr_request_find(request, CR_HEADERS, "Authorization").value;
+    const enum cr_may right = cr_access_right(request->api->config.access, token);
+    if (right != CR_MAY_WRITE && right < right_needed(request))
+        return refuse_access(request, right, token != NULL);
     const char *length = cr_request_find(request, CR_HEADERS, "Content-Length").value;
     request->too_big = length && strtoull(length, NULL, 10) > CR_BODY_BYTES_MAX;
     return request->too_big ? refuse_size(request) : CR_SERVED;

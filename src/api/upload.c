@@ -33,6 +33,8 @@ static bool grow(struct cr_request *request, size_t max)
 void cr_upload_take(struct cr_request *request, const char *data, size_t count)
 {
     if (request->too_big || request->no_room) return;
+    /* Other methods need no body, and some need no token: they must not take the memory. */
+    if (strcmp(request->method, "POST") != 0) return;
     if (count > CR_BODY_BYTES_MAX - request->body_count) {
         request->too_big = true;
         return;

@@ -99,6 +99,14 @@ const struct cr_address *cr_address_after(const struct cr_addresses *all,
     return next ? next : least;
 }
 
+bool cr_address_is_loopback(const struct sockaddr_storage *address)
+{
+    const struct sockaddr_in *v4 = (const struct sockaddr_in *)address;
+    const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)address;
+    if (address->ss_family == AF_INET) return ntohl(v4->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
+    return address->ss_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr);
+}
+
 bool cr_address_is_in(const struct cr_addresses *all, const struct cr_address *address)
 {
     for (uint32_t i = 0; i < all->count; i++) {

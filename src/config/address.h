@@ -42,6 +42,7 @@ const struct cr_address *cr_address_after(const struct cr_addresses *all,
                                           const struct cr_address *last);
 
 bool cr_address_is_in(const struct cr_addresses *all, const struct cr_address *address);
+bool cr_address_is_loopback(const struct sockaddr_storage *address);
 
 struct cr_lookup;
 

@@ -51,10 +51,23 @@ static const struct cr_config_key keys[] = {
      0, 0, FIELD(p2p_listen)},
     {"p2p.gso", CR_CONFIG_SWITCH, "true", "pass UDP packets to the kernel in groups", 0, 1,
      FIELD(gso)},
-    {"api.listen", CR_CONFIG_ADDRESS, "127.0.0.1:7080", "TCP address of the HTTP interface", 0, 0,
-     FIELD(api_listen)},
-    {"api.connections_max", CR_CONFIG_INTEGER, "1024", "HTTP connections at the same time", 4,
-     65536, FIELD(api_connections_max)},
+    {"api.listen", CR_CONFIG_ADDRESS, "127.0.0.1:7080",
+     "TCP address of the HTTP interface, without TLS", 0, 0, FIELD(api_listen)},
+    {"api.tls", CR_CONFIG_ADDRESS, "",
+     "TCP address for HTTP with TLS, such as 0.0.0.0:7443; empty: off", 0, 0, FIELD(api_tls)},
+    {"api.certificate", CR_CONFIG_PATH, "", "PEM chain for api.tls: RSA, ECDSA or ML-DSA", 0, 0,
+     FIELD(api_certificate)},
+    {"api.key", CR_CONFIG_PATH, "", "PEM key of that certificate", 0, 0, FIELD(api_key)},
+    {"api.client_ca", CR_CONFIG_PATH, "",
+     "if set, clients of api.tls need a certificate of these authorities, and HTTP/3 is off", 0, 0,
+     FIELD(api_client_ca)},
+    {"api.tokens", CR_CONFIG_PATH, "",
+     "file of 'creto token new'; empty: everybody may read and submit", 0, 0, FIELD(api_tokens)},
+    {"api.quic", CR_CONFIG_ADDRESS, "auto",
+     "UDP address for HTTP/3; auto: that of api.tls, else of api.listen; empty: off", 0, 0,
+     FIELD(api_quic)},
+    {"api.connections_max", CR_CONFIG_INTEGER, "1024",
+     "HTTP connections at the same time, on each port", 4, 65536, FIELD(api_connections_max)},
     {"storage.path", CR_CONFIG_PATH, "HOME/data", "folder of log and state", 0, 0, FIELD(data)},
     {"storage.map_bytes", CR_CONFIG_SIZE, "8GiB", "without effect: the state has no maximum size",
      16 * CR_MIB, 1024 * CR_GIB, FIELD(state_map_bytes)},
@@ -203,8 +216,9 @@ static enum cr_err set_path(struct cr_config *config, const struct cr_config_key
 {
     char *out = (char *)config + key->offset;
     const bool absolute = value[0] == '/';
-    const size_t home = absolute ? 0 : strlen(config->home) + 1;
-    if (value[0] == 0) return fail(failure, "%s%s: the path is empty", from->where, key->name);
+    const size_t home = absolute || value[0] == 0 ? 0 : strlen(config->home) + 1;
+    if (value[0] == 0 && key->preset[0] != 0)
+        return fail(failure, "%s%s: the path is empty", from->where, key->name);
     if (home + strlen(value) >= key->bytes) {
         return fail(failure, "%s%s: the path is longer than %zu bytes", from->where, key->name,
                     key->bytes - 1);
@@ -271,8 +285,9 @@ static enum cr_err set_address(struct cr_config *config, const struct cr_config_
                                const char *value, const struct origin *from,
                                struct cr_config_failure *failure)
 {
-    const bool empty_means_default = value[0] == 0 && key->preset[0] == 0;
-    if (!empty_means_default && !cr_address_ok(value)) {
+    const bool is_special =
+        !cr_address_ok(key->preset) && (value[0] == 0 || strcmp(value, key->preset) == 0);
+    if (!is_special && !cr_address_ok(value)) {
         return fail(failure, "%s%s: '%s' is no address; write it like 127.0.0.1:7000 or [::1]:7000",
                     from->where, key->name, value);
     }

@@ -16,7 +16,7 @@
 enum {
     CR_PATH_BYTES_MAX = 512,
     CR_CONFIG_PEERS_MAX = CR_VALIDATORS_MAX,
-    CR_CONFIG_KEYS_MAX = 32,
+    CR_CONFIG_KEYS_MAX = 48,
     CR_CONFIG_WORKERS_MAX = 64,
     CR_CONFIG_NAME_BYTES = 64, /* of a key; no key has a longer name */
 };
@@ -33,6 +33,10 @@ struct cr_config {
     char p2p_listen[CR_ADDRESS_BYTES_MAX]; /* [p2p] listen   = "": address of this validator in
                                                  the genesis */
     char api_listen[CR_ADDRESS_BYTES_MAX]; /* [api] listen   = 127.0.0.1:7080 */
+    char api_tls[CR_ADDRESS_BYTES_MAX];    /* [api] tls      = "": off */
+    char api_quic[CR_ADDRESS_BYTES_MAX];   /* [api] quic     = auto; "": off */
+    char api_certificate[CR_PATH_BYTES_MAX], api_key[CR_PATH_BYTES_MAX];
+    char api_client_ca[CR_PATH_BYTES_MAX], api_tokens[CR_PATH_BYTES_MAX];
     uint32_t api_connections_max;          /* [api] connections_max = 1024 */
     uint64_t state_map_bytes;              /* [storage] map_bytes   = 8GiB; without effect */
     bool storage_index;                    /* [storage] index       = records,accounts */

@@ -104,3 +104,22 @@ void cr_text_file_free(struct cr_text_file *file)
     wipe(file->text, file->count);
     file->text = NULL;
 }
+
+bool cr_text_next_line(const char *text, size_t count, struct cr_text_line *line)
+{
+    line->words_count = 0;
+    while (line->words_count == 0 && line->at + line->bytes < count) {
+        line->number++;
+        line->at += line->bytes;
+        const char *begin = text + line->at, *end = memchr(begin, '\n', count - line->at);
+        line->bytes = end ? (size_t)(end + 1 - begin) : count - line->at;
+        if (begin[0] == '#') continue;
+        if (line->bytes >= sizeof line->copy || memchr(begin, 0, line->bytes)) return true;
+        char *rest = memcpy(line->copy, begin, line->bytes), *word;
+        rest[line->bytes] = 0;
+        while (line->words_count < CR_COUNT_OF(line->words) &&
+               (word = strsep(&rest, " \t\r\n")) != NULL && word[0] != '#')
+            if (word[0] != 0) line->words[line->words_count++] = word;
+    }
+    return line->words_count > 0;
+}

@@ -22,4 +22,15 @@ bool cr_text_file_read(int fd, size_t bytes_max, struct cr_text_file *out);
 /* Wipes the text from memory, because somebody may have passed a file with a secret key. */
 void cr_text_file_free(struct cr_text_file *file);
 
+/* A line of words between spaces. A word that begins with '#' begins a comment. */
+struct cr_text_line {
+    unsigned number;
+    size_t at, bytes;     /* in the text, with the line end */
+    unsigned words_count; /* 0: it is too long, or has a zero byte */
+    char *words[4];       /* further ones are ignored */
+    char copy[1024];
+};
+/* Skips empty lines. `line` is all zero for the first call. False: there are no more. */
+bool cr_text_next_line(const char *text, size_t count, struct cr_text_line *line);
+
 #endif

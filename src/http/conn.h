@@ -65,8 +65,6 @@ struct cr_http_conn_ops {
     void (*answer)(struct cr_http_stream *stream, const struct cr_http_message *message);
     /* Only `closed` follows, before the loop waits again. In HTTP/1.1 the connection ends, too. */
     void (*cancel)(struct cr_http_stream *stream);
-    /* Makes a live peer advance `heard_us`, and finds a closed port. NULL in HTTP/1.1. */
-    void (*ping)(struct cr_http_conn *conn);
     /* Only `closed` and `down` follow, before the loop waits again. It may be called twice. */
     void (*close)(struct cr_http_conn *conn);
 };

@@ -18,7 +18,6 @@ enum {
     SMALL_ANSWER_BYTES = 32 * 1024,
     LARGE_ANSWERS_BYTES = 64 * 1024 * 1024,
     FIELDS_MAX = 32,
-    HOST_BITS = 12,
     CANDIDATES = 32, /* for an eviction */
 };
 
@@ -60,21 +59,20 @@ struct cr_http_server {
     TAILQ_HEAD(, place) lists[LISTS];
     uint32_t counts[LISTS];
     size_t large_bytes;
-    uint32_t places_of_host[1 << HOST_BITS];
+    uint32_t places_of_host[CR_HTTP_HOSTS];
     time_t date_s;
     char date[32];
 };
 
 /* ---- places ---- */
 
-/* A hash of the address; of IPv6, of its network. */
-static uint32_t host_of(const struct sockaddr_storage *peer)
+uint32_t cr_http_host_of(const struct sockaddr_storage *peer)
 {
     const struct in6_addr *v6 = &((const struct sockaddr_in6 *)peer)->sin6_addr;
     const uint64_t bits = peer->ss_family == AF_INET
                               ? ((const struct sockaddr_in *)peer)->sin_addr.s_addr
                               : cr_load_le(v6->s6_addr + (IN6_IS_ADDR_V4MAPPED(v6) ? 8 : 0), 8);
-    return (uint32_t)(bits * UINT64_C(0x9e3779b97f4a7c15) >> (64 - HOST_BITS));
+    return (uint32_t)(bits * UINT64_C(0x9e3779b97f4a7c15) / (UINT64_MAX / CR_HTTP_HOSTS + 1));
 }
 
 static void move_to(struct place *place, enum list list)
@@ -330,7 +328,7 @@ void cr_http_server_adopt(struct cr_http_server *server, struct cr_http_conn *co
         return;
     }
     if (cr_http_server_is_full(server)) evict(server, longer_of(server, STRANGERS, REGULARS));
-    *place = (struct place){.server = server, .conn = conn, .host = host_of(&conn->peer)};
+    *place = (struct place){.server = server, .conn = conn, .host = cr_http_host_of(&conn->peer)};
     move_to(place, STRANGERS);
     server->figures->connections = connections_of(server);
     if (server->sweep.at_us == 0)

@@ -27,6 +27,10 @@ struct cr_http_figures {
     _Atomic uint64_t connections, handshakes_full, handshakes_resumed, handshakes_refused;
 };
 
+/* A hash of the address, below CR_HTTP_HOSTS. Of IPv6 only the network counts. */
+enum { CR_HTTP_HOSTS = 4096 };
+uint32_t cr_http_host_of(const struct sockaddr_storage *peer);
+
 /* At most `max` connections, and as many requests. NULL: out of memory. */
 struct cr_http_server *cr_http_server_new(struct cr_loop *loop,
                                           const struct cr_http_handler *handler, uint32_t max,

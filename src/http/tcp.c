@@ -6,9 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <openssl/ssl.h>
-
 #include "http/h1.h"
+#include "http/tls.h"
 #include "os/clock.h"
 
 enum {
@@ -138,22 +137,13 @@ static void mute(struct cr_tcp *tcp, uint32_t events)
         h1->conn.events->left(h1->stream);
 }
 
-/* Tickets come after the handshake, and before the first answer. */
-static void renew_ticket(struct cr_tcp *tcp)
-{
-    const SSL_SESSION *session = SSL_get0_session(tcp->h1.conn.tls);
-    if (session && SSL_SESSION_is_resumable(session)) {
-        SSL_SESSION_free(tcp->ticket->session);
-        tcp->ticket->session = SSL_SESSION_dup(session);
-    }
-    tcp->ticket = NULL;
-}
-
 static void close_complete_stream(struct cr_tcp *tcp)
 {
     struct cr_h1 *h1 = &tcp->h1;
     if (!h1->now.received || !h1->now.queued || (h1->is_server && h1->socket.out)) return;
-    if (tcp->ticket) renew_ticket(tcp);
+    /* Tickets come after the handshake, and before the first answer. */
+    if (tcp->ticket) cr_http_ticket_renew(tcp->ticket, h1->conn.tls);
+    tcp->ticket = NULL;
     if (h1->conn.end) return;
     if (h1->is_server && h1->now.is_last) {
         tcp->phase = DRAINING;
@@ -335,11 +325,7 @@ struct cr_http_conn *cr_http_tcp_dial(struct cr_loop *loop, const struct sockadd
     if (!tcp) return NULL;
     tcp->h1.conn.peer = *to;
     tcp->ticket = tls ? ticket : NULL;
-    if (tcp->ticket && ticket->session) {
-        SSL_SESSION *copy = SSL_SESSION_dup(ticket->session); /* OpenSSL uses each only once */
-        (void)SSL_set_session(tls, copy);                     /* else the handshake is a full one */
-        SSL_SESSION_free(copy);
-    }
+    if (tcp->ticket) cr_http_ticket_offer(ticket, tls);
     if (connect(fd, (const struct sockaddr *)to, sizeof *to) != 0 && errno != EINPROGRESS)
         cr_socket_fail(&tcp->h1.socket, CR_HTTP_END_UNREACHABLE, strerror(errno));
     return &tcp->h1.conn;

@@ -34,12 +34,6 @@ static ngtcp2_conn *quic_of(ngtcp2_crypto_conn_ref *ref)
     return conn->quic;
 }
 
-static void on_random(uint8_t *bytes, size_t count, const ngtcp2_rand_ctx *context)
-{
-    (void)context;
-    cr_tls_random(bytes, count);
-}
-
 static void make_id(const struct cr_conn *conn, ngtcp2_cid *out)
 {
     uint8_t bytes[CR_CONN_ID_BYTES];
@@ -91,28 +85,11 @@ static int on_reset(ngtcp2_conn *quic, const ngtcp2_pkt_stateless_reset2 *reset,
 
 static void make_callbacks(ngtcp2_callbacks *callbacks, bool dial)
 {
-    *callbacks = (ngtcp2_callbacks){
-        .recv_crypto_data = ngtcp2_crypto_recv_crypto_data_cb,
-        .encrypt = ngtcp2_crypto_encrypt_cb,
-        .decrypt = ngtcp2_crypto_decrypt_cb,
-        .hp_mask = ngtcp2_crypto_hp_mask_cb,
-        .update_key = ngtcp2_crypto_update_key_cb,
-        .delete_crypto_aead_ctx = ngtcp2_crypto_delete_crypto_aead_ctx_cb,
-        .delete_crypto_cipher_ctx = ngtcp2_crypto_delete_crypto_cipher_ctx_cb,
-        .get_path_challenge_data2 = ngtcp2_crypto_get_path_challenge_data2_cb,
-        .version_negotiation = ngtcp2_crypto_version_negotiation_cb,
-        .rand = on_random,
-        .get_new_connection_id2 = on_new_id,
-        .handshake_completed = on_handshake,
-        .recv_stateless_reset2 = on_reset,
-    };
+    *callbacks = cr_tls_callbacks(dial);
+    callbacks->get_new_connection_id2 = on_new_id;
+    callbacks->handshake_completed = on_handshake;
+    callbacks->recv_stateless_reset2 = on_reset;
     cr_stream_callbacks(callbacks);
-    if (dial) {
-        callbacks->client_initial = ngtcp2_crypto_client_initial_cb;
-        callbacks->recv_retry = ngtcp2_crypto_recv_retry_cb;
-    } else {
-        callbacks->recv_client_initial = ngtcp2_crypto_recv_client_initial_cb;
-    }
 }
 
 /* --- making and freeing ----------------------------------------------------------------------- */

@@ -48,12 +48,13 @@ enum cr_gate_verdict cr_gate_judge(struct cr_gate *gate, const struct cr_gate_lo
 
 /* Whether the packet carries a Retry token of ours for this address; *first_id becomes the
  * dialler's original destination id. */
-bool cr_gate_has_token(const struct cr_conn_shared *shared, const ngtcp2_pkt_hd *head,
+bool cr_gate_has_token(const struct cr_tls *tls, const ngtcp2_pkt_hd *head,
                        const struct cr_udp_address *from, uint64_t now_us, ngtcp2_cid *first_id);
-void cr_gate_send_retry(struct cr_conn_shared *shared, const ngtcp2_pkt_hd *head,
+void cr_gate_send_retry(const struct cr_tls *tls, struct cr_udp *udp, const ngtcp2_pkt_hd *head,
                         const struct cr_udp_address *to, uint64_t now_us);
 /* Answers a packet of `packet_bytes` for the unknown connection `id` with a stateless reset. */
-void cr_gate_send_reset(struct cr_gate *gate, struct cr_conn_shared *shared, const ngtcp2_cid *id,
-                        size_t packet_bytes, const struct cr_udp_address *to, uint64_t now_us);
+void cr_gate_send_reset(struct cr_gate *gate, const struct cr_tls *tls, struct cr_udp *udp,
+                        const ngtcp2_cid *id, size_t packet_bytes, const struct cr_udp_address *to,
+                        uint64_t now_us);
 
 #endif

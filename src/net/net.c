@@ -292,12 +292,12 @@ static void on_first(struct cr_net *net, const struct datagram *datagram)
     }
     ngtcp2_cid first_id;
     const bool validated =
-        cr_gate_has_token(&net->shared, &head, datagram->from, net->now_us, &first_id);
+        cr_gate_has_token(&net->shared.tls, &head, datagram->from, net->now_us, &first_id);
     const struct cr_gate_load load = measure(net, datagram->from);
     const enum cr_gate_verdict verdict = cr_gate_judge(&net->gate, &load, validated, net->now_us);
     struct cr_conn_place place = {.remote = datagram->from, .now_us = net->now_us};
     if (verdict == CR_GATE_RETRY) {
-        cr_gate_send_retry(&net->shared, &head, datagram->from, net->now_us);
+        cr_gate_send_retry(&net->shared.tls, &net->shared.udp, &head, datagram->from, net->now_us);
         return;
     }
     if (verdict == CR_GATE_DROP || !find_slot(net, &place.slot)) {
@@ -312,7 +312,7 @@ static void on_first(struct cr_net *net, const struct datagram *datagram)
         return;
     }
     if (conn->wants_retry) {
-        cr_gate_send_retry(&net->shared, &head, datagram->from, net->now_us);
+        cr_gate_send_retry(&net->shared.tls, &net->shared.udp, &head, datagram->from, net->now_us);
     } else {
         net->datagrams_bad++;
     }
@@ -334,7 +334,8 @@ static void on_orphan(struct cr_net *net, const struct datagram *datagram,
     net->datagrams_bad++;
     ngtcp2_cid id;
     ngtcp2_cid_init(&id, ids->dcid, ids->dcidlen);
-    cr_gate_send_reset(&net->gate, &net->shared, &id, datagram->count, datagram->from, net->now_us);
+    cr_gate_send_reset(&net->gate, &net->shared.tls, &net->shared.udp, &id, datagram->count,
+                       datagram->from, net->now_us);
 }
 
 static void on_datagram(void *context, const struct cr_udp_address *from, const uint8_t *bytes,

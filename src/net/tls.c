@@ -20,7 +20,12 @@ enum {
 
 /* OpenSSL's macros cast const away. */
 static char groups[] = "X25519MLKEM768", schemes[] = "mldsa65";
-static const uint8_t alpn[] = {7, 'c', 'r', 'e', 't', 'o', '/', '1'};
+
+/* With its length in front. */
+static const uint8_t *alpn_of(const struct cr_tls *tls)
+{
+    return (const uint8_t *)(tls->is_h3 ? "\2h3" : "\7creto/1");
+}
 
 void cr_tls_random(uint8_t *bytes, size_t count)
 {
@@ -29,19 +34,28 @@ void cr_tls_random(uint8_t *bytes, size_t count)
     CR_ASSERT(made == 1); /* it is unsafe to continue without randomness */
 }
 
+static bool key_of(const X509 *shown, uint8_t bytes[CR_MLDSA65_KEY_BYTES])
+{
+    const EVP_PKEY *key = shown ? X509_get0_pubkey(shown) : NULL;
+    size_t count = CR_MLDSA65_KEY_BYTES;
+    return key && EVP_PKEY_is_a(key, cr_alg_name(CR_ALG_MLDSA65)) &&
+           EVP_PKEY_get_raw_public_key(key, bytes, &count) == 1 && count == CR_MLDSA65_KEY_BYTES;
+}
+
+bool cr_tls_peer_key(const SSL *session, uint8_t key[CR_MLDSA65_KEY_BYTES])
+{
+    return key_of(SSL_get0_peer_certificate(session), key);
+}
+
 /* Runs in place of OpenSSL's chain building. */
 static int verify(X509_STORE_CTX *store, void *context)
 {
     const struct cr_tls *tls = context;
     const SSL *session = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
     const ngtcp2_crypto_conn_ref *ref = session ? SSL_get_app_data(session) : NULL;
-    const X509 *shown = X509_STORE_CTX_get0_cert(store);
-    const EVP_PKEY *key = shown ? X509_get0_pubkey(shown) : NULL;
-    uint8_t bytes[CR_KEY_BYTES_MAX];
-    size_t count = sizeof bytes;
-    const bool good = ref && key && EVP_PKEY_is_a(key, cr_alg_name(CR_ALG_MLDSA65)) &&
-                      EVP_PKEY_get_raw_public_key(key, bytes, &count) == 1 &&
-                      count == CR_MLDSA65_KEY_BYTES && tls->judge(ref->user_data, bytes, count);
+    uint8_t key[CR_MLDSA65_KEY_BYTES];
+    const bool good = ref && key_of(X509_STORE_CTX_get0_cert(store), key) &&
+                      (tls->is_h3 || tls->judge(ref->user_data, key, sizeof key));
     if (!good) X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_UNTRUSTED);
     return good ? 1 : 0;
 }
@@ -49,9 +63,10 @@ static int verify(X509_STORE_CTX *store, void *context)
 static int select_alpn(SSL *session, const unsigned char **out, unsigned char *out_bytes,
                        const unsigned char *in, unsigned in_bytes, void *context)
 {
-    (void)session, (void)context;
+    const uint8_t *alpn = alpn_of(context);
+    (void)session;
     for (unsigned at = 0; at < in_bytes; at += 1u + in[at]) {
-        if (in_bytes - at < sizeof alpn || memcmp(in + at, alpn, sizeof alpn) != 0) continue;
+        if (in_bytes - at <= alpn[0] || memcmp(in + at, alpn, 1u + alpn[0]) != 0) continue;
         *out = in + at + 1;
         *out_bytes = in[at];
         return SSL_TLSEXT_ERR_OK;
@@ -64,7 +79,8 @@ bool cr_tls_alpn_agreed(const SSL *session)
     const unsigned char *name = NULL;
     unsigned count = 0;
     SSL_get0_alpn_selected(session, &name, &count);
-    return count == sizeof alpn - 1 && memcmp(name, alpn + 1, count) == 0;
+    const uint8_t *alpn = alpn_of(SSL_CTX_get_app_data(SSL_get_SSL_CTX(session)));
+    return count == alpn[0] && memcmp(name, alpn + 1, count) == 0;
 }
 
 /* Moves the key into our library context and derives the secret of the stateless reset tokens from
@@ -78,7 +94,8 @@ static EVP_PKEY *import(struct cr_tls *tls, const struct cr_secret_key *key)
     if (EVP_PKEY_get_raw_private_key(theirs, secret, &count) != 1) return NULL;
     struct cr_hasher hasher;
     cr_hasher_init(&hasher);
-    cr_hasher_add(&hasher, "CRRESET1", 8);
+    /* With one secret, the public port would hand out tokens that end connections of the mesh. */
+    cr_hasher_add(&hasher, tls->is_h3 ? "CRRESET3" : "CRRESET1", 8);
     cr_hasher_add(&hasher, secret, count);
     struct cr_hash digest = cr_hasher_end(&hasher);
     memcpy(tls->reset_secret, digest.bytes, sizeof tls->reset_secret);
@@ -115,24 +132,26 @@ static SSL_CTX *make_role(struct cr_tls *tls, const SSL_METHOD *method, EVP_PKEY
 {
     SSL_CTX *role = SSL_CTX_new_ex(tls->library, NULL, method);
     if (!role) return NULL;
-    SSL_CTX_set_options(role, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION |
+    SSL_CTX_set_options(role, (tls->is_h3 ? 0 : SSL_OP_NO_TICKET) | SSL_OP_NO_RENEGOTIATION |
                                   SSL_OP_NO_RX_CERTIFICATE_COMPRESSION |
                                   SSL_OP_NO_TX_CERTIFICATE_COMPRESSION);
     SSL_CTX_set_session_cache_mode(role, SSL_SESS_CACHE_OFF);
-    SSL_CTX_set_verify(role, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    if (!tls->is_h3 || !key)
+        SSL_CTX_set_verify(role, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     SSL_CTX_set_cert_verify_callback(role, verify, tls);
     SSL_CTX_set_max_cert_list(role, CERTIFICATES_BYTES_MAX);
-    SSL_CTX_set_alpn_select_cb(role, select_alpn, NULL);
+    SSL_CTX_set_alpn_select_cb(role, select_alpn, tls);
     const bool good = SSL_CTX_set_min_proto_version(role, TLS1_3_VERSION) == 1 &&
                       SSL_CTX_set_max_proto_version(role, TLS1_3_VERSION) == 1 &&
                       SSL_CTX_set_ciphersuites(role, "TLS_AES_256_GCM_SHA384") == 1 &&
                       SSL_CTX_set1_groups_list(role, groups) == 1 &&
                       SSL_CTX_set1_sigalgs_list(role, schemes) == 1 &&
                       SSL_CTX_set1_client_sigalgs_list(role, schemes) == 1 &&
-                      SSL_CTX_set_num_tickets(role, 0) == 1 &&
-                      SSL_CTX_set_alpn_protos(role, alpn, sizeof alpn) == 0 &&
-                      SSL_CTX_use_certificate(role, certificate) == 1 &&
-                      SSL_CTX_use_PrivateKey(role, key) == 1;
+                      SSL_CTX_set_num_tickets(role, tls->is_h3) == 1 &&
+                      SSL_CTX_set_app_data(role, tls) == 1 &&
+                      SSL_CTX_set_alpn_protos(role, alpn_of(tls), 1u + alpn_of(tls)[0]) == 0 &&
+                      (!key || (SSL_CTX_use_certificate(role, certificate) == 1 &&
+                                SSL_CTX_use_PrivateKey(role, key) == 1));
     if (good) return role;
     SSL_CTX_free(role);
     return NULL;
@@ -169,18 +188,32 @@ enum cr_err cr_tls_use_key(struct cr_tls *tls, const struct cr_secret_key *key,
     return CR_OK;
 }
 
-enum cr_err cr_tls_open(struct cr_tls *tls, const struct cr_secret_key *key, cr_tls_judge judge,
-                        struct cr_net_failure *failure)
+static enum cr_err start(struct cr_tls *tls, const struct cr_secret_key *key,
+                         struct cr_net_failure *failure)
 {
-    memset(tls, 0, sizeof *tls);
-    tls->judge = judge;
     /* ngtcp2's helper fetches its ciphers from OpenSSL's default context. */
     OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
     tls->library = OSSL_LIB_CTX_new();
     if (tls->library) tls->provider = OSSL_PROVIDER_load(tls->library, "default");
     if (!tls->provider || ngtcp2_crypto_ossl_init() != 0) return fail(failure, "start OpenSSL");
     cr_tls_random(tls->retry_secret, sizeof tls->retry_secret);
-    return cr_tls_use_key(tls, key, failure);
+    if (key) return cr_tls_use_key(tls, key, failure);
+    tls->dial = make_role(tls, TLS_client_method(), NULL, NULL);
+    return tls->dial ? CR_OK : fail(failure, "set up TLS");
+}
+
+enum cr_err cr_tls_open(struct cr_tls *tls, const struct cr_secret_key *key, cr_tls_judge judge,
+                        struct cr_net_failure *failure)
+{
+    *tls = (struct cr_tls){.judge = judge};
+    return start(tls, key, failure);
+}
+
+enum cr_err cr_tls_open_h3(struct cr_tls *tls, const struct cr_secret_key *key,
+                           struct cr_net_failure *failure)
+{
+    *tls = (struct cr_tls){.is_h3 = true};
+    return start(tls, key, failure);
 }
 
 void cr_tls_close(struct cr_tls *tls)
@@ -208,4 +241,29 @@ SSL *cr_tls_session(struct cr_tls *tls, bool dial, void *ref)
     SSL_set_app_data(session, NULL);
     SSL_free(session);
     return NULL;
+}
+
+static void on_random(uint8_t *bytes, size_t count, const ngtcp2_rand_ctx *context)
+{
+    (void)context;
+    cr_tls_random(bytes, count);
+}
+
+ngtcp2_callbacks cr_tls_callbacks(bool dial)
+{
+    return (ngtcp2_callbacks){
+        .recv_crypto_data = ngtcp2_crypto_recv_crypto_data_cb,
+        .encrypt = ngtcp2_crypto_encrypt_cb,
+        .decrypt = ngtcp2_crypto_decrypt_cb,
+        .hp_mask = ngtcp2_crypto_hp_mask_cb,
+        .update_key = ngtcp2_crypto_update_key_cb,
+        .delete_crypto_aead_ctx = ngtcp2_crypto_delete_crypto_aead_ctx_cb,
+        .delete_crypto_cipher_ctx = ngtcp2_crypto_delete_crypto_cipher_ctx_cb,
+        .get_path_challenge_data2 = ngtcp2_crypto_get_path_challenge_data2_cb,
+        .version_negotiation = ngtcp2_crypto_version_negotiation_cb,
+        .rand = on_random,
+        .client_initial = dial ? ngtcp2_crypto_client_initial_cb : NULL,
+        .recv_retry = dial ? ngtcp2_crypto_recv_retry_cb : NULL,
+        .recv_client_initial = dial ? NULL : ngtcp2_crypto_recv_client_initial_cb,
+    };
 }

@@ -272,6 +272,7 @@ bool cr_udp_send_pending(struct cr_udp *udp)
         }
         if (error == 0 || error == EINTR) continue;
         if (error == EAGAIN) return false;
+        if (error == ECONNREFUSED) udp->is_refused = true;
         /* Unreachable, too big for the interface (a probe of the path), refused by a firewall. */
         udp->lost_out++;
         udp->pending.offset += udp->pending.segment_bytes;
@@ -370,6 +371,7 @@ bool cr_udp_receive(struct cr_udp *udp, const struct cr_udp_sink *sink)
     }
     udp->syscalls_in++;
     const int count = recvmmsg(udp->fd, messages, CR_UDP_RX_MESSAGES, 0, NULL);
+    if (count < 0 && errno == ECONNREFUSED) udp->is_refused = true;
     if (count <= 0) return false;
     for (int i = 0; i < count; i++) {
         from[i].bytes = messages[i].msg_hdr.msg_namelen;

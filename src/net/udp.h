@@ -37,6 +37,7 @@ void cr_udp_address_print(const struct cr_udp_address *address, char text[CR_UDP
 struct cr_udp {
     int fd;
     bool gso, gro;
+    bool is_refused; /* of a connected socket: nobody listens at the other end */
     struct cr_udp_address local;
     struct {
         struct cr_udp_address to;

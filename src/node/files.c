@@ -22,12 +22,13 @@ void cr_node_raise_files_limit(void)
     (void)setrlimit(RLIMIT_NOFILE, &limit); /* else the old one stays */
 }
 
-uint32_t cr_node_connections(uint32_t wanted)
+uint32_t cr_node_connections(uint32_t wanted, uint32_t tcp_ports)
 {
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return wanted;
-    const uint32_t connections = cr_files_share(limit.rlim_cur, wanted);
-    if (connections > 0 && connections < wanted) {
+    const uint32_t connections = cr_files_share(limit.rlim_cur, wanted * tcp_ports) / tcp_ports;
+    if (connections < 4) return 0;
+    if (connections < wanted) {
         cr_report(CR_LOG_LEVEL_WARN, "api", "few-files",
                   "connections_max=%" PRIu32 " files_max=%" PRIu64
                   " text=\"api.connections_max is %" PRIu32

@@ -19,7 +19,7 @@ enum {
  * has one for each 64 MiB. 0: fewer than CR_NODE_CONNECTIONS_MIN. */
 uint32_t cr_files_share(uint64_t files_max, uint32_t wanted);
 /* The same for this process. Logs a warning if fewer connections are possible. */
-uint32_t cr_node_connections(uint32_t wanted);
+uint32_t cr_node_connections(uint32_t wanted, uint32_t tcp_ports);
 /* As far as allowed. Call it before the state is opened. */
 void cr_node_raise_files_limit(void);
 

@@ -164,6 +164,7 @@ struct cr_node {
     struct cr_net_peer *net_peers; /* borrowed by the net */
     struct cr_node_peer peers[CR_VALIDATORS_MAX];
     int peers_family; /* of the addresses that our socket reaches: AF_INET, or AF_UNSPEC for all */
+    struct cr_access *access;
     struct cr_api *api;
 
     void *core_memory;
@@ -221,6 +222,8 @@ struct cr_node {
 CR_MUST_CHECK int cr_node_open(struct cr_node *node);
 /* The same without threads, sockets and core, also after a halt. */
 CR_MUST_CHECK int cr_node_open_stopped(struct cr_node *node, bool with_data);
+int cr_node_open_api(struct cr_node *node); /* open_api.c, like the next */
+int cr_node_open_quic(struct cr_node *node);
 void cr_node_close(struct cr_node *node); /* also a node that is only partly open */
 /* stop.c: sets `stopping` if SIGTERM or SIGINT has arrived. Does not wait. */
 void cr_node_read_signals(struct cr_node *node);

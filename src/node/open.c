@@ -329,26 +329,13 @@ static int open_threads(struct cr_node *node)
     return cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start the threads of the node");
 }
 
-static int open_api(struct cr_node *node)
-{
-    struct cr_store_failure failure = {0};
-    const uint32_t connections = cr_node_connections(node->config->api_connections_max);
-    if (connections == 0) return cr_node_refuse(CR_EXIT_USAGE, "files", CR_NODE_FEW_FILES);
-    struct cr_api_config config = {
-        .listen = node->config->api_listen, .connections_max = connections, .version = CR_VERSION};
-    cr_node_backend(node, &config.backend);
-    if (cr_api_open(&config, &node->api, &failure) != CR_OK)
-        return cr_node_refuse_address("api", failure.err, failure.text);
-    cr_executor_set_api(node->executor, node->api);
-    return CR_EXIT_OK;
-}
-
 static int open_loop(struct cr_node *node)
 {
     sigset_t signals;
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGHUP);
     node->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     node->signal_fd = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
     if (node->wake_fd < 0 || node->signal_fd < 0)
@@ -368,11 +355,12 @@ int cr_node_open(struct cr_node *node)
     if (code == CR_EXIT_OK) code = open_storage(node);
     if (code == CR_EXIT_OK) code = open_parts(node);
     if (code == CR_EXIT_OK) code = open_threads(node);
-    if (code == CR_EXIT_OK) code = open_api(node);
+    if (code == CR_EXIT_OK) code = cr_node_open_api(node);
     if (code == CR_EXIT_OK)
         code = node->phase == CR_PHASE_STATE_SYNC ? cr_node_open_state_sync(node) : recover(node);
     if (node->stopping) return code;
     if (code == CR_EXIT_OK) code = cr_node_open_net(node);
+    if (code == CR_EXIT_OK) code = cr_node_open_quic(node);
     return code;
 }
 
@@ -395,6 +383,9 @@ void cr_node_close(struct cr_node *node)
     struct cr_store_failure failure;
     bool executed = true;
     cr_api_close(node->api);
+    node->api = NULL;
+    cr_access_close(node->access);
+    node->access = NULL;
     if (node->executor) cr_executor_set_api(node->executor, NULL);
     cr_net_close(node->net);
     cr_node_end_lookups(node);

@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "api/access.h"
 #include "config/address.h"
 #include "config/genesis/genesis_file.h"
 #include "node/upkeep/space.h"
@@ -226,10 +227,21 @@ static enum cr_exit check_addresses(const struct cr_config *config, const char *
 {
     struct cr_addresses places;
     const char *listen = config->p2p_listen[0] ? config->p2p_listen : address;
-    cr_address_resolve(config->api_listen, AF_UNSPEC, &places);
-    const enum cr_exit code =
-        check_address("api.listen", config->api_listen, &places, SOCK_STREAM, failure);
-    if (code != CR_EXIT_OK) return code;
+    const struct {
+        const char *key, *text;
+        int type;
+    } ports[] = {{"api.listen", config->api_listen, SOCK_STREAM},
+                 {"api.tls", config->api_tls, SOCK_STREAM},
+                 {"api.quic", config->api_quic, SOCK_DGRAM}};
+    if (strcmp(config->api_listen, config->api_tls) == 0)
+        return fail(failure, CR_EXIT_USAGE, "api.tls needs another port than api.listen");
+    for (size_t i = 0; i < CR_COUNT_OF(ports); i++) {
+        if (!cr_address_ok(ports[i].text)) continue; /* off, or auto */
+        cr_address_resolve(ports[i].text, AF_UNSPEC, &places);
+        const enum cr_exit code =
+            check_address(ports[i].key, ports[i].text, &places, ports[i].type, failure);
+        if (code != CR_EXIT_OK) return code;
+    }
     cr_address_listen(config->p2p_listen, address, &places);
     return check_address("p2p.listen", listen, &places, SOCK_DGRAM, failure);
 }
@@ -240,6 +252,7 @@ enum cr_exit cr_start_check(const struct cr_config *config, const struct cr_gene
 {
     bool runs = false;
     uint64_t log_sequence = 0;
+    if (!cr_access_check(config, failure)) return CR_EXIT_USAGE;
     enum cr_exit code = check_guard(config, consensus, &runs, &log_sequence, failure);
     if (runs) return CR_EXIT_OK;
     if (code == CR_EXIT_OK) code = check_data_folder(config->data, failure);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stop.c: why the node ends, or does not start. */
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -12,6 +13,10 @@ void cr_node_read_signals(struct cr_node *node)
 {
     struct signalfd_siginfo info;
     if (read(node->signal_fd, &info, sizeof info) != (ssize_t)sizeof info) return;
+    if (info.ssi_signo == SIGHUP) {
+        cr_access_reload(node->access);
+        return;
+    }
     cr_report(CR_LOG_LEVEL_INFO, "node", "stopping", "signal=%u", info.ssi_signo);
     node->signalled = true;
     node->stopping = true;

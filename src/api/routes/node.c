@@ -177,6 +177,7 @@ enum cr_served cr_serve_readyz(struct cr_request *request)
 
 static void copy_listeners(const struct cr_api *api, struct cr_api_figures *out)
 {
+    out->access = cr_access_figures(api->config.access);
     for (uint32_t i = 0; i < CR_HTTP_PROTOCOLS; i++)
         out->connections[i] = api->http[i].connections;
     for (size_t i = 0; i < CR_COUNT_OF(out->handshakes); i++) {

@@ -114,6 +114,10 @@ static const struct cr_transport transport = {visit_pairs, send_answer, suspend,
 static void *on_head(void *context, struct cr_http_stream *stream)
 {
     struct cr_api_listener *listener = context;
+    const struct cr_http_conn *conn = stream->conn;
+    if (conn->protocol == CR_HTTP_TLS &&
+        !cr_access_accepts(listener->api->config.access, conn->tls))
+        return NULL;
     struct exchange *exchange = malloc(sizeof *exchange);
     struct cr_http_target *target =
         cr_http_target_decode(cr_http_head_find(&stream->head, ":path"));

@@ -208,7 +208,8 @@ static int run_config_show(const struct cr_command *command, int words, char **w
         enum cr_config_source source = CR_CONFIG_DEFAULT;
         CR_ASSERT(cr_config_get(&config, keys[i].name, value, sizeof value, &source));
         const bool is_home = strcmp(keys[i].name, "node.home") == 0;
-        const char *absent = keys[i].kind == CR_CONFIG_EPOCH ? "(none)" : "(from the genesis)";
+        const char *absent =
+            strcmp(keys[i].name, "p2p.listen") != 0 ? "(none)" : "(from the genesis)";
         printf("%-22s %-32s %s\n", keys[i].name, value[0] ? value : absent,
                is_home ? "" : cr_config_source_name(source));
     }

@@ -178,6 +178,7 @@ static void use_next(struct cr_node *node, struct next_keys *next)
     cr_signer_use_key(node->signer, node->consensus_key);
     cr_disk_use_guard(node->disk, node->guard);
     show_key(node, node->transport_key);
+    cr_api_use_key(node->api, node->transport_key);
     *next = old;
 }
 

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "api/access.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "config/address.h"
+#include "config/path.h"
+#include "config/text_file.h"
+#include "http/tls.h"
+#include "os/clock.h"
+#include "os/thread.h"
+
+/* What the files say. NULL: not configured. */
+struct loaded {
+    SSL_CTX *tls;
+    struct cr_tokens *tokens;
+};
+
+struct cr_access {
+    const struct cr_config *config;
+    struct cr_hash own_token;
+    struct cr_thread thread; /* its lock protects the rest */
+    struct loaded loaded;
+    bool wants_reload, has_failed;
+};
+
+static bool fail(struct cr_config_failure *failure, const char *text)
+{
+    (void)snprintf(failure->text, sizeof failure->text, "%s", text);
+    return false;
+}
+
+static void report(enum cr_log_level level, const char *event, const char *text)
+{
+    char quoted[900];
+    cr_report(level, "api", event, "text=%s", cr_report_quote(text, quoted, sizeof quoted));
+}
+
+/* ---- files ---- */
+
+static bool load_tokens(const char *path, struct loaded *out, struct cr_config_failure *failure)
+{
+    struct cr_text_file file;
+    struct stat status;
+    const bool is_special = stat(path, &status) == 0 && !S_ISREG(status.st_mode);
+    if (is_special || !cr_text_file_open(path, CR_TOKENS_FILE_BYTES_MAX, &file)) {
+        (void)snprintf(failure->text, sizeof failure->text, "api.tokens: %s: %s%s", path,
+                       is_special ? "it is not a file" : strerror(errno),
+                       !is_special && errno == ENOENT ? "; 'creto token new' makes it" : "");
+        return false;
+    }
+    out->tokens = malloc(sizeof *out->tokens);
+    const bool is_valid = out->tokens
+                              ? cr_tokens_parse(file.text, file.count, path, out->tokens, failure)
+                              : fail(failure, "out of memory");
+    cr_text_file_free(&file);
+    return is_valid;
+}
+
+/* Unload *out also after a failure. */
+static bool load(const struct cr_config *config, struct loaded *out,
+                 struct cr_config_failure *failure)
+{
+    const struct cr_http_tls_files files = {config->api_certificate, config->api_key,
+                                            config->api_client_ca};
+    *out = (struct loaded){0};
+    if (files.authorities[0] && !config->api_tls[0])
+        return fail(failure, "api.client_ca guards only the port of api.tls: set that, too");
+    if (config->api_tls[0] && (!files.certificate[0] || !files.key[0]))
+        return fail(failure, "api.tls needs api.certificate and api.key; see docs/guides/tls.md");
+    if (config->api_tokens[0] && !load_tokens(config->api_tokens, out, failure)) return false;
+    if (!config->api_tls[0]) return true;
+    out->tls = cr_http_tls_new(&files, true, failure->text, sizeof failure->text);
+    return out->tls != NULL;
+}
+
+static void unload(struct loaded *loaded)
+{
+    SSL_CTX_free(loaded->tls);
+    free(loaded->tokens);
+}
+
+bool cr_access_check(const struct cr_config *config, struct cr_config_failure *failure)
+{
+    struct loaded loaded;
+    const bool is_valid = load(config, &loaded, failure);
+    unload(&loaded);
+    return is_valid;
+}
+
+static int64_t seconds_left(SSL_CTX *tls)
+{
+    return cr_http_tls_expiry_s(tls) - (int64_t)(cr_wall_ms() / 1000);
+}
+
+/* An expired certificate must not keep a validator from starting. */
+static void report_loaded(const struct loaded *loaded)
+{
+    if (loaded->tls && seconds_left(loaded->tls) < 0)
+        report(CR_LOG_LEVEL_ERROR, "certificate-expired",
+               "clients refuse api.certificate: renew it, and send SIGHUP");
+    cr_report(CR_LOG_LEVEL_INFO, "api", "access-loaded", "tls=%s tokens=%" PRIu32,
+              loaded->tls ? "true" : "false", loaded->tokens ? loaded->tokens->count : 0);
+}
+
+static void reload(struct cr_access *access)
+{
+    struct cr_config_failure failure;
+    struct loaded next, old = access->loaded;
+    const bool is_valid = load(access->config, &next, &failure);
+    cr_thread_lock(&access->thread);
+    if (is_valid) access->loaded = next;
+    access->has_failed = !is_valid;
+    cr_thread_unlock(&access->thread);
+    if (is_valid)
+        report_loaded(&next);
+    else
+        report(CR_LOG_LEVEL_ERROR, "reload-failed", failure.text);
+    unload(is_valid ? &old : &next);
+}
+
+static void *run(void *context)
+{
+    struct cr_access *access = context;
+    cr_thread_lock(&access->thread);
+    while (!access->thread.stopping) {
+        if (!access->wants_reload) {
+            cr_thread_wait(&access->thread);
+            continue;
+        }
+        access->wants_reload = false;
+        cr_thread_unlock(&access->thread);
+        reload(access);
+        cr_thread_lock(&access->thread);
+    }
+    cr_thread_unlock(&access->thread);
+    return NULL;
+}
+
+void cr_access_reload(struct cr_access *access)
+{
+    if (!access) return;
+    cr_thread_lock(&access->thread);
+    access->wants_reload = true;
+    cr_thread_wake(&access->thread);
+    cr_thread_unlock(&access->thread);
+}
+
+/* ---- open and close ---- */
+
+/* It is kept over restarts, so that a command that watches the node goes on. */
+static bool find_own_token(const char *home, struct cr_hash *out)
+{
+    char token[CR_TOKEN_TEXT_BYTES], path[CR_PATH_BYTES_MAX];
+    if (cr_token_of_home(home, token)) return cr_token_hash(token, out);
+    cr_token_new(token);
+    const int fd = cr_path_join(path, home, CR_OWN_TOKEN_FILE)
+                       ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)
+                       : -1;
+    if (fd < 0) return false;
+    const bool is_written = dprintf(fd, "%s\n", token) == CR_TOKEN_TEXT_BYTES && fsync(fd) == 0;
+    (void)close(fd);
+    if (!is_written) (void)unlink(path);
+    return is_written && cr_token_hash(token, out);
+}
+
+static void warn_of_plain_port(const struct cr_config *config)
+{
+    struct cr_addresses places;
+    if (!config->api_tokens[0] && !config->api_client_ca[0]) return;
+    cr_address_resolve(config->api_listen, AF_UNSPEC, &places);
+    if (places.count == 0 || cr_address_is_loopback(&places.items[0].storage)) return;
+    report(
+        CR_LOG_LEVEL_WARN, "plain-port-open",
+        "api.listen is beyond the loopback: tokens travel in the clear there, and clients need no certificate. Set it to 127.0.0.1, and let clients use api.tls");
+}
+
+bool cr_access_open(const struct cr_config *config, struct cr_access **out,
+                    struct cr_config_failure *failure)
+{
+    *out = NULL;
+    if (!config->api_tls[0] && !config->api_tokens[0]) return cr_access_check(config, failure);
+    struct cr_access *access = calloc(1, sizeof *access);
+    if (!access) return fail(failure, "out of memory");
+    access->config = config;
+    cr_thread_init(&access->thread);
+    if (!load(config, &access->loaded, failure) ||
+        !(cr_thread_start(&access->thread, "cr-api-access", run, access) ||
+          fail(failure, "cannot start a thread"))) {
+        cr_access_close(access);
+        return false;
+    }
+    if (access->loaded.tokens && !find_own_token(config->home, &access->own_token)) {
+        report(CR_LOG_LEVEL_WARN, "no-own-token",
+               "cannot read or make " CR_OWN_TOKEN_FILE
+               " in the home folder, so commands with --home need --token-file");
+    }
+    warn_of_plain_port(config);
+    report_loaded(&access->loaded);
+    *out = access;
+    return true;
+}
+
+void cr_access_close(struct cr_access *access)
+{
+    if (!access) return;
+    cr_thread_stop(&access->thread);
+    cr_thread_deinit(&access->thread);
+    unload(&access->loaded);
+    free(access);
+}
+
+/* ---- requests ---- */
+
+enum cr_may cr_access_right(struct cr_access *access, const char *authorization)
+{
+    struct cr_hash hash;
+    if (!access || !access->config->api_tokens[0]) return CR_MAY_WRITE;
+    if (!authorization || strncasecmp(authorization, "Bearer ", 7) != 0) return CR_MAY_NOTHING;
+    const char *token = authorization + 7 + strspn(authorization + 7, " ");
+    if (token[0] == 0 || !cr_token_hash(token, &hash)) return CR_MAY_NOTHING;
+    if (cr_hash_equal(&hash, &access->own_token)) return CR_MAY_READ;
+    cr_thread_lock(&access->thread);
+    const enum cr_may right = cr_tokens_right(access->loaded.tokens, &hash);
+    cr_thread_unlock(&access->thread);
+    return right;
+}
+
+struct cr_access_figures cr_access_figures(struct cr_access *access)
+{
+    if (!access) return (struct cr_access_figures){0};
+    cr_thread_lock(&access->thread);
+    SSL_CTX *tls = access->loaded.tls;
+    const struct cr_access_figures figures = {tls != NULL, access->has_failed,
+                                              tls ? seconds_left(tls) : 0};
+    cr_thread_unlock(&access->thread);
+    return figures;
+}
+
+SSL *cr_access_new_session(void *context)
+{
+    struct cr_access *access = context;
+    cr_thread_lock(&access->thread);
+    SSL *session = SSL_new(access->loaded.tls);
+    cr_thread_unlock(&access->thread);
+    return session;
+}
+
+bool cr_access_accepts(struct cr_access *access, const SSL *session)
+{
+    cr_thread_lock(&access->thread);
+    const bool accepts = cr_http_tls_accepts(access->loaded.tls, session);
+    cr_thread_unlock(&access->thread);
+    return accepts;
+}

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "api/tokens.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include <openssl/evp.h>
+
+#include "config/path.h"
+#include "config/text_file.h"
+#include "net/tls.h"
+
+enum cr_may cr_token_right_named(const char *name)
+{
+    if (strcmp(name, "write") == 0) return CR_MAY_WRITE;
+    return strcmp(name, "read") == 0 ? CR_MAY_READ : CR_MAY_NOTHING;
+}
+
+const struct cr_token *cr_tokens_named(const struct cr_tokens *tokens, const char *name)
+{
+    for (uint32_t i = 0; i < tokens->count; i++)
+        if (strcmp(tokens->items[i].name, name) == 0) return &tokens->items[i];
+    return NULL;
+}
+
+/* Its time may tell something about a hash, but that does not help to find the token. */
+enum cr_may cr_tokens_right(const struct cr_tokens *tokens, const struct cr_hash *hash)
+{
+    for (uint32_t i = 0; i < tokens->count; i++)
+        if (cr_hash_equal(&tokens->items[i].hash, hash)) return tokens->items[i].right;
+    return CR_MAY_NOTHING;
+}
+
+/* NULL, or what is wrong. */
+static const char *add_token(struct cr_tokens *tokens, const struct cr_text_line *line)
+{
+    struct cr_token token = {.line_at = line->at, .line_bytes = line->bytes};
+    if (line->words_count != 3) return "expected NAME read|write SHA-256-OF-TOKEN";
+    const char *name = line->words[0], *hash = line->words[2];
+    token.right = cr_token_right_named(line->words[1]);
+    if (!cr_name_ok(name)) return "the name is not valid";
+    if (token.right == CR_MAY_NOTHING) return "the right is neither read nor write";
+    if (cr_hex_decode(hash, strlen(hash), token.hash.bytes, CR_HASH_BYTES) != CR_OK)
+        return "the hash is not 64 hexadecimal digits";
+    if (cr_tokens_named(tokens, name) || cr_tokens_right(tokens, &token.hash) != CR_MAY_NOTHING)
+        return "an earlier line has this name or hash";
+    if (tokens->count == CR_TOKENS_MAX) return "there are more than 1,024 tokens";
+    memcpy(token.name, name, strlen(name) + 1);
+    tokens->items[tokens->count++] = token;
+    return NULL;
+}
+
+bool cr_tokens_parse(const char *text, size_t count, const char *path, struct cr_tokens *out,
+                     struct cr_config_failure *failure)
+{
+    out->count = 0;
+    for (struct cr_text_line line = {0}; cr_text_next_line(text, count, &line);) {
+        const char *fault = add_token(out, &line);
+        if (!fault) continue;
+        (void)snprintf(failure->text, sizeof failure->text,
+                       "%s:%u: %s; correct or delete this line", path, line.number, fault);
+        return false;
+    }
+    return true;
+}
+
+void cr_token_new(char out[CR_TOKEN_TEXT_BYTES])
+{
+    uint8_t bytes[CR_TOKEN_TEXT_BYTES / 2];
+    cr_tls_random(bytes, sizeof bytes);
+    cr_hex_encode(bytes, sizeof bytes, out);
+}
+
+bool cr_token_hash(const char *token, struct cr_hash *out)
+{
+    return EVP_Q_digest(NULL, "SHA256", NULL, token, strlen(token), out->bytes, NULL) == 1;
+}
+
+bool cr_token_of_home(const char *home, char out[CR_TOKEN_TEXT_BYTES])
+{
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_text_file file;
+    if (!cr_path_join(path, home, CR_OWN_TOKEN_FILE) || !cr_text_file_open(path, 256, &file))
+        return false;
+    const bool is_valid = strspn(file.text, "0123456789abcdef") == CR_TOKEN_TEXT_BYTES - 1;
+    if (is_valid) (void)snprintf(out, CR_TOKEN_TEXT_BYTES, "%s", file.text);
+    cr_text_file_free(&file);
+    return is_valid;
+}

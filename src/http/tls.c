@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "http/tls.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+
+/* OpenSSL's macros cast const away. */
+static char groups[] = "X25519MLKEM768/X25519:P-256:P-384", no_passphrase[] = "";
+
+static bool is_given(const char *path)
+{
+    return path && path[0] != 0;
+}
+
+/* The following return NULL, or what is wrong with the file. A pipe would block the reader. */
+static const char *check_file(const char *path, bool is_secret)
+{
+    struct stat status;
+    if (stat(path, &status) != 0 || access(path, R_OK) != 0) return strerror(errno);
+    if (!S_ISREG(status.st_mode)) return "it is not a file";
+    return is_secret && (status.st_mode & S_IRWXO) ? "other users have access to it: chmod o= it"
+                                                   : NULL;
+}
+
+static const char *use_certificate(SSL_CTX *context, const char *path)
+{
+    const char *fault = check_file(path, false);
+    if (fault || SSL_CTX_use_certificate_chain_file(context, path) == 1) return fault;
+    return ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL
+               ? "its key or signature is too weak, or of an unknown kind"
+               : "it is not a chain of certificates in PEM";
+}
+
+static const char *use_key(SSL_CTX *context, const char *path)
+{
+    const char *fault = check_file(path, true);
+    if (fault) return fault;
+    BIO *file = BIO_new_file(path, "re");
+    EVP_PKEY *key = file ? PEM_read_bio_PrivateKey(file, NULL, NULL, no_passphrase) : NULL;
+    if (!key)
+        fault = "it is not a private key in PEM, without a passphrase";
+    else if (SSL_CTX_use_PrivateKey(context, key) != 1 || SSL_CTX_check_private_key(context) != 1)
+        fault = "this key does not fit the certificate, which must be the first one of its file";
+    EVP_PKEY_free(key);
+    BIO_free(file);
+    return fault;
+}
+
+/* An intermediate authority may stand without its root. */
+static const char *use_authorities(SSL_CTX *context, const char *path, bool is_server)
+{
+    const char *fault = check_file(path, false);
+    if (fault) return fault;
+    if (SSL_CTX_load_verify_file(context, path) != 1)
+        return "it is not a list of certificates in PEM";
+    if (is_server) SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(path));
+    X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
+    return NULL;
+}
+
+static SSL_CTX *new_context(bool is_server, bool has_authorities)
+{
+    static const uint8_t name[] = "creto"; /* tickets need one if clients have certificates */
+    SSL_CTX *context = SSL_CTX_new(is_server ? TLS_server_method() : TLS_client_method());
+    if (!context) return NULL;
+    SSL_CTX_set_options(context, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION |
+                                     SSL_OP_NO_TX_CERTIFICATE_COMPRESSION);
+    SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+    SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_default_passwd_cb_userdata(context, no_passphrase);
+    if (has_authorities || !is_server)
+        SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    if (!has_authorities && !is_server) { /* if both fail, no server is trusted */
+        (void)SSL_CTX_set_default_verify_paths(context);
+        (void)SSL_CTX_load_verify_dir(context, "/etc/ssl/certs");
+    }
+    if (SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
+        SSL_CTX_set1_groups_list(context, groups) == 1 &&
+        SSL_CTX_set_num_tickets(context, 1) == 1 &&
+        SSL_CTX_set_session_id_context(context, name, sizeof name) == 1)
+        return context;
+    SSL_CTX_free(context);
+    return NULL;
+}
+
+SSL_CTX *cr_http_tls_new(const struct cr_http_tls_files *files, bool is_server, char *why,
+                         size_t why_bytes)
+{
+    SSL_CTX *context = new_context(is_server, is_given(files->authorities));
+    const char *path = "TLS", *fault = context ? NULL : "OpenSSL cannot start";
+    ERR_clear_error();
+    if (!fault && is_given(files->certificate)) {
+        fault = use_certificate(context, path = files->certificate);
+        if (!fault) fault = use_key(context, path = is_given(files->key) ? files->key : path);
+    }
+    if (!fault && is_given(files->authorities))
+        fault = use_authorities(context, path = files->authorities, is_server);
+    ERR_clear_error();
+    if (!fault) return context;
+    (void)snprintf(why, why_bytes, "%s: %s", path, fault);
+    SSL_CTX_free(context);
+    return NULL;
+}
+
+SSL *cr_http_tls_dial(SSL_CTX *context, const char *host)
+{
+    char name[256];
+    SSL *session = SSL_new(context);
+    if (!session) return NULL;
+    (void)snprintf(name, sizeof name, "%s", host);
+    SSL_set_hostflags(session, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
+    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session), host) == 1 ||
+        (SSL_set1_host(session, host) == 1 && SSL_set_tlsext_host_name(session, name) == 1))
+        return session;
+    SSL_free(session);
+    return NULL;
+}
+
+bool cr_http_tls_accepts(SSL_CTX *context, const SSL *session)
+{
+    if (SSL_get_SSL_CTX(session) == context || SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE)
+        return true;
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    const bool accepts = check &&
+                         X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context),
+                                             SSL_get0_peer_certificate(session),
+                                             SSL_get_peer_cert_chain(session)) == 1 &&
+                         X509_verify_cert(check) == 1;
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
+    return accepts;
+}
+
+int64_t cr_http_tls_expiry_s(SSL_CTX *context)
+{
+    struct tm end;
+    const X509 *certificate = SSL_CTX_get0_certificate(context);
+    return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1 ? timegm(&end) : 0;
+}
+
+/* Both work on copies, because OpenSSL uses a session only once. After a failure the next handshake
+ * is a full one. */
+void cr_http_ticket_offer(const struct cr_http_ticket *ticket, SSL *session)
+{
+    SSL_SESSION *copy = ticket->session ? SSL_SESSION_dup(ticket->session) : NULL;
+    if (copy) (void)SSL_set_session(session, copy);
+    SSL_SESSION_free(copy);
+}
+
+void cr_http_ticket_renew(struct cr_http_ticket *ticket, const SSL *session)
+{
+    const SSL_SESSION *newest = SSL_get0_session(session);
+    if (!newest || !SSL_SESSION_is_resumable(newest)) return;
+    SSL_SESSION_free(ticket->session);
+    ticket->session = SSL_SESSION_dup(newest);
+}

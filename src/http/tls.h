@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tls.h: TLS 1.3 with ordinary certificates, for HTTP over TCP. The key exchange is X25519MLKEM768
+ * if the peer has it. There is no early data, which could be replayed. */
+#ifndef CR_HTTP_TLS_H
+#define CR_HTTP_TLS_H
+
+#include <openssl/ssl.h>
+
+#include "http/conn.h"
+
+/* Paths of PEM files; NULL or empty: none. */
+struct cr_http_tls_files {
+    const char *certificate, *key; /* ours; a client may have none */
+    const char *
+        authorities; /* of the peer. Without them a server takes all clients, and a client the system's */
+};
+
+/* NULL: `why` names the file and what is wrong with it. */
+SSL_CTX *cr_http_tls_new(const struct cr_http_tls_files *files, bool is_server, char *why,
+                         size_t why_bytes);
+/* The session of a client, which accepts only a certificate for this name or address. */
+SSL *cr_http_tls_dial(SSL_CTX *context, const char *host);
+/* Whether the authorities of `context` accept the client of an older session. */
+bool cr_http_tls_accepts(SSL_CTX *context, const SSL *session);
+/* The Unix time at which our certificate expires. */
+int64_t cr_http_tls_expiry_s(SSL_CTX *context);
+
+void cr_http_ticket_offer(const struct cr_http_ticket *ticket, SSL *session);
+void cr_http_ticket_renew(struct cr_http_ticket *ticket, const SSL *session);
+
+#endif

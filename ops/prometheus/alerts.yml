@@ -126,3 +126,19 @@ groups:
         annotations:
           summary: '{{ $labels.validator }} has a reputation of {{ $value }}'
           runbook: docs/guides/runbooks.md#cretoreputationlow
+
+  - name: creto-access
+    rules:
+      - alert: CretoCertificateExpires
+        expr: creto_api_certificate_expiry_seconds < 7 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: 'the certificate of {{ $labels.instance }} expires within a week'
+          runbook: docs/guides/runbooks.md#cretocertificateexpires
+
+      - alert: CretoReloadFailed
+        expr: creto_api_reload_failed == 1
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} still uses its old certificate and tokens'
+          runbook: docs/guides/runbooks.md#cretoreloadfailed

@@ -266,3 +266,31 @@ tests:
             exp_annotations:
               summary: 'c has a reputation of 0'
               runbook: docs/guides/runbooks.md#cretoreputationlow
+
+  - name: a certificate expires, and is renewed
+    interval: 1m
+    input_series:
+      - {series: 'creto_api_certificate_expiry_seconds{instance="a"}', values: '700000 600000 9000000'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CretoCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'the certificate of a expires within a week'
+              runbook: docs/guides/runbooks.md#cretocertificateexpires
+      - {eval_time: 2m, alertname: CretoCertificateExpires, exp_alerts: []}
+
+  - name: a reload fails, and the next one works
+    interval: 1m
+    input_series:
+      - {series: 'creto_api_reload_failed{instance="a"}', values: '0 1 0'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CretoReloadFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'a still uses its old certificate and tokens'
+              runbook: docs/guides/runbooks.md#cretoreloadfailed
+      - {eval_time: 2m, alertname: CretoReloadFailed, exp_alerts: []}

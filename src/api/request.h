@@ -22,6 +22,9 @@ enum {
     CR_COMMITS_PER_PAGE_MAX = 1000,
 };
 
+#define CR_BATCH_FORM \
+    "the body must be {length u32 little-endian, transaction} repeated 1 to 4096 times, with nothing left over"
+
 /* How the API came to know the state of one transaction. */
 struct cr_submitted {
     struct cr_wait_entry *wait; /* in the request's waiter */

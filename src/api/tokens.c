@@ -76,6 +76,17 @@ bool cr_token_hash(const char *token, struct cr_hash *out)
     return EVP_Q_digest(NULL, "SHA256", NULL, token, strlen(token), out->bytes, NULL) == 1;
 }
 
+bool cr_token_line(const char *name, const char *right, const char *token,
+                   char out[CR_TOKEN_LINE_BYTES])
+{
+    struct cr_hash hash;
+    char hex[2 * CR_HASH_BYTES + 1];
+    if (!cr_token_hash(token, &hash)) return false;
+    cr_hex_encode(hash.bytes, CR_HASH_BYTES, hex);
+    (void)snprintf(out, CR_TOKEN_LINE_BYTES, "%s %s %s\n", name, right, hex);
+    return true;
+}
+
 bool cr_token_of_home(const char *home, char out[CR_TOKEN_TEXT_BYTES])
 {
     char path[CR_PATH_BYTES_MAX];

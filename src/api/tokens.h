@@ -34,6 +34,10 @@ enum cr_may cr_token_right_named(const char *name);
 void cr_token_new(char out[CR_TOKEN_TEXT_BYTES]);
 /* Of its text. False: out of memory. */
 CR_MUST_CHECK bool cr_token_hash(const char *token, struct cr_hash *out);
+/* Its line in the file. False: out of memory. */
+enum { CR_TOKEN_LINE_BYTES = CR_NAME_BYTES_MAX + 80 };
+CR_MUST_CHECK bool cr_token_line(const char *name, const char *right, const char *token,
+                                 char out[CR_TOKEN_LINE_BYTES]);
 /* Reads CR_OWN_TOKEN_FILE. False: there is no valid one, or this user may not read it. */
 bool cr_token_of_home(const char *home, char out[CR_TOKEN_TEXT_BYTES]);
 

@@ -133,9 +133,9 @@ int cr_cli_lock(const char *folder)
     return fd;
 }
 
-enum cr_err cr_cli_write_new(const char *path, const char *text)
+static enum cr_err write_new(const char *path, const char *text, mode_t mode)
 {
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0) return cr_path_error(errno);
     size_t left = strlen(text);
     while (left > 0) {
@@ -153,6 +153,27 @@ enum cr_err cr_cli_write_new(const char *path, const char *text)
     return cr_path_error(number);
 }
 
+enum cr_err cr_cli_write_new(const char *path, const char *text)
+{
+    return write_new(path, text, 0644);
+}
+
+enum cr_err cr_cli_write_secret(const char *path, const char *text)
+{
+    return write_new(path, text, 0600);
+}
+
+/* Root may replace a file that the user of a node has to read. */
+static void copy_rights(const char *from, const char *to)
+{
+    struct stat old, status;
+    const int fd = stat(from, &old) == 0 ? open(to, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
+    if (fd < 0) return;
+    if (fstat(fd, &status) == 0 && status.st_nlink == 1 && fchown(fd, old.st_uid, old.st_gid) == 0)
+        (void)fchmod(fd, old.st_mode & 0666);
+    (void)close(fd);
+}
+
 enum cr_err cr_cli_replace_file(const char *path, const char *text)
 {
     char aside[CR_PATH_BYTES_MAX + 64]; /* a name of its own: PATH.new may be a user's file */
@@ -160,6 +181,7 @@ enum cr_err cr_cli_replace_file(const char *path, const char *text)
                    (int)getpid());
     const enum cr_err err = cr_cli_write_new(aside, text);
     if (err != CR_OK) return err;
+    copy_rights(path, aside);
     if (rename(aside, path) == 0)
         return cr_files_sync_parent(&cr_files_system, path) ? CR_OK : CR_ERR_IO;
     const int number = errno;

@@ -63,7 +63,9 @@ CR_MUST_CHECK enum cr_err cr_cli_make_folder(const char *path);
 int cr_cli_lock(const char *folder);
 /* Writes a new file. CR_ERR_EXISTS: never overwrites one. */
 CR_MUST_CHECK enum cr_err cr_cli_write_new(const char *path, const char *text);
-/* Writes a file, or replaces it as a whole. */
+/* The same, for its owner alone. */
+CR_MUST_CHECK enum cr_err cr_cli_write_secret(const char *path, const char *text);
+/* Writes a file, or replaces it as a whole. It keeps its owner and mode, if we may set them. */
 CR_MUST_CHECK enum cr_err cr_cli_replace_file(const char *path, const char *text);
 /* Reads a JSON file, or standard input if `path` is "-". NULL: printed the failure and set the exit
  * code. */
@@ -87,6 +89,7 @@ struct cr_validator_plan {
     const char *name;
     const char *address;      /* for other validators */
     const char *api_listen;   /* NULL: the default */
+    const char *local_tls;    /* api.tls, with the files of a local network; NULL: none */
     const char *p2p_listen;   /* NULL: the default */
     const char *genesis_path; /* NULL: the default */
     uint64_t stake;

@@ -12,7 +12,7 @@ extern const struct cr_command cr_record_commands[], cr_query_commands[], cr_his
     cr_validator_list_commands[], cr_validator_commands[], cr_validator_join_commands[],
     cr_validator_owner_commands[], cr_validator_profile_commands[], cr_proof_commands[],
     cr_epoch_commands[], cr_forensics_commands[], cr_replay_commands[], cr_debug_commands[],
-    cr_bench_commands[], cr_version_commands[];
+    cr_gateway_commands[], cr_token_commands[], cr_bench_commands[], cr_version_commands[];
 
 /* In the order of the help. Each ends with a row of zeros. */
 static const struct cr_command *const tables[] = {cr_record_commands,
@@ -27,6 +27,7 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_localnet_commands,
                                                   cr_init_commands,
                                                   cr_config_commands,
+                                                  cr_token_commands,
                                                   cr_keys_commands,
                                                   cr_genesis_commands,
                                                   cr_guard_commands,
@@ -47,6 +48,7 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_forensics_commands,
                                                   cr_replay_commands,
                                                   cr_debug_commands,
+                                                  cr_gateway_commands,
                                                   cr_bench_commands,
                                                   cr_version_commands};
 
@@ -70,6 +72,7 @@ const struct cr_subject cr_subjects[] = {
     {NULL, "start", NULL},
     {NULL, "status", NULL},
     {NULL, "config", "The configuration of a node"},
+    {NULL, "token", "Who may read and submit at a node"},
     {NULL, "backup", "Backups of a node's data"},
     {NULL, "recover", "Going on after a fork, or after most nodes have lost data"},
     {NULL, "guard", "The file that keeps a validator from signing a round twice"},
@@ -83,7 +86,8 @@ const struct cr_subject cr_subjects[] = {
     {NULL, "commit", "The agreed order"},
     {NULL, "offence", "Proven equivocations"},
     {NULL, "forensics", NULL},
-    {"Tools", "bench", NULL},
+    {"Tools", "gateway", NULL},
+    {NULL, "bench", NULL},
     {NULL, "replay", NULL},
     {NULL, "debug", "Checks of the program itself"},
     {NULL, "version", NULL},

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <openssl/crypto.h>
+
 #include "cli/cli.h"
 #include "cli/help/help.h"
 #include "crypto/verifier.h"
@@ -22,6 +24,7 @@ _Noreturn void cr_assert_failed(const char *cond, const char *file, int line)
 
 static int run_command(const struct cr_command *command, int words, char **word)
 {
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
     const struct cr_verifier *verifier = cr_verifier_start(NULL);
     if (!verifier) {
         return cr_cli_fail(CR_EXIT_USAGE,

@@ -19,25 +19,42 @@ void cr_network_use(struct cr_urls *urls)
     nodes = urls;
 }
 
-/* False: no node has answered. *answer is NULL also if there is no such thing. */
-static bool call(const char *path, json_t **answer, struct cr_client_failure *failure)
+enum cr_err cr_network_prefer_ready(struct cr_urls *urls, char why[CR_WHY_BYTES])
 {
-    const struct cr_http_request request = {.method = "GET", .path = path};
-    int status = 0;
-    *answer = NULL;
-    if (cr_client_call(nodes, &request, &status, answer, failure) != CR_OK) return false;
-    if (status == 200) return true;
+    const struct cr_question question = {.request = {.method = "GET", .path = "/v1/node/status"},
+                                         .needs_ready = true};
+    json_t *answer;
+    int status;
+    if (urls->count == 1 || urls->chosen) return CR_OK;
+    urls->chosen = true;
+    const enum cr_err err = cr_ask_json(urls->client, &question, &status, &answer, why);
+    json_decref(answer);
+    return err;
+}
+
+int cr_network_fail(enum cr_err err, const char *why)
+{
+    if (err == CR_ERR_PERMISSION) return cr_cli_fail(CR_EXIT_AUTH, "%s; " CR_ACCESS_HINT, why);
+    return cr_cli_fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED, "%s", why);
+}
+
+/* *answer is NULL also if there is no such thing. */
+static enum cr_err call(const char *path, json_t **answer, char why[CR_WHY_BYTES])
+{
+    const struct cr_question question = {.request = {.method = "GET", .path = path}};
+    int status;
+    const enum cr_err err = cr_ask_json(nodes->client, &question, &status, answer, why);
+    if (err != CR_OK || status == 200) return err;
     json_decref(*answer);
     *answer = NULL;
-    (void)snprintf(failure->text, sizeof failure->text, "the node answers %d to GET %s", status,
-                   path);
-    return status == 404;
+    if (status == 404) return CR_OK;
+    return cr_client_fail(why, CR_ERR_UNAVAILABLE, "the node answers %d to GET %s", status, path);
 }
 
 bool cr_network_look_up(const char *path, json_t **answer)
 {
-    struct cr_client_failure failure;
-    return call(path, answer, &failure);
+    char why[CR_WHY_BYTES];
+    return call(path, answer, why) == CR_OK;
 }
 
 json_t *cr_network_ask(const char *path)
@@ -84,7 +101,7 @@ struct cr_phrase cr_network_money(const json_t *json, const char *name)
 int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
 {
     uint32_t written = 0;
-    struct cr_client_failure failure;
+    char why[CR_WHY_BYTES];
     if (!cr_amount_read(word, units, &written)) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
@@ -93,9 +110,10 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
     }
     if (written == 0 && or_units) return CR_EXIT_OK;
     cr_progress("looking for a node that is ready");
-    if (cr_client_prefer_ready(nodes, &failure) != CR_OK ||
-        !call("/v1/settings", &settings, &failure))
-        return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", failure.text);
+    enum cr_err err = cr_network_prefer_ready(nodes, why);
+    if (err == CR_OK) err = call("/v1/settings", &settings, why);
+    if (err != CR_OK)
+        return cr_network_fail(err == CR_ERR_PERMISSION ? err : CR_ERR_UNAVAILABLE, why);
     if (written == decimals()) return CR_EXIT_OK;
     if (decimals() == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "'%s': amounts on this network are whole numbers", word);
@@ -188,10 +206,10 @@ struct cr_phrase cr_network_commit(const json_t *json, const char *name)
 static double pace_ms(uint64_t *newest)
 {
     struct cr_client_chain chain;
-    struct cr_client_failure failure;
+    char why[CR_WHY_BYTES];
     char path[96];
     *newest = 0;
-    if (cr_client_chain(nodes, &chain, &failure) != CR_OK) return -1;
+    if (cr_ask_chain(nodes->client, &chain, why) != CR_OK) return -1;
     *newest = chain.commit_index;
     const uint64_t from = *newest > PACE_COMMITS ? *newest - PACE_COMMITS : 1;
     (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=%d",

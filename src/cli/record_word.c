@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "client/http.h"
+#include "client/url.h"
 
 bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out)
 {

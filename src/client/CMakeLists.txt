@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 find_package(Threads REQUIRED)
-cr_layer(client SOURCES attempts.c client.c deliver.c http.c pending.c
-    TESTS deliver_test.c http_test.c pending_test.c
-    USES base crypto wire ledger os json config LIBS cr_dep_jansson Threads::Threads)
+cr_layer(client
+    SOURCES agree.c answers.c ask.c call.c client.c credentials.c deliver.c links.c pending.c pool.c sign.c
+        url.c
+    TESTS deliver_test.c pending_test.c url_test.c
+    USES base crypto wire ledger peer os json http config audit LIBS cr_dep_jansson Threads::Threads)

@@ -1,60 +1,146 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* client.h: requests to the HTTP interface of a network. Any node may be slow, behind or down, so a
- * request can go to several. Nothing here prints: a failure is an error and a text. */
+/* creto/client.h: signs transactions, and talks to the validators of a network through a pool of
+ * connections. See creto-client(3), or docs/guides/clients.md.
+ *
+ * A client and its calls belong to one thread at a time. They work only inside cr_client_run,
+ * cr_call_wait and cr_client_terms. After a failure, `why` has a sentence for people. */
 #ifndef CR_CLIENT_CLIENT_H
 #define CR_CLIENT_CLIENT_H
 
-#include <jansson.h>
+#ifdef __cplusplus
+extern "C" {
+#endif
 
-#include "client/http.h"
-#include "wire/tx.h"
+#include "base/err.h"
 
-enum { CR_CLIENT_TIMEOUT_MS = 5000, CR_URL_BYTES_MAX = 192 };
+enum { CR_WHY_BYTES = 640 };
 
-struct cr_urls {
-    uint32_t count;
-    uint32_t first; /* the node that answered last: the next request goes there first */
-    bool chosen;    /* the nodes were asked which of them is ready */
-    char list[CR_VALIDATORS_MAX][CR_URL_BYTES_MAX]; /* each is valid for cr_url_parse */
+struct cr_client;     /* a pool of connections */
+struct cr_call;       /* one request, to whichever node answers it */
+struct cr_client_key; /* the secret key of an account */
+
+struct cr_bytes {
+    uint8_t *bytes;
+    size_t count;
 };
 
-struct cr_client_failure {
-    char text[384];
+/* ---- the client ---- */
+
+enum cr_client_transport {
+    CR_TRANSPORT_AUTO = 0, /* with a genesis HTTP/3, and after 100 ms TCP as well */
+    CR_TRANSPORT_TCP,
+    CR_TRANSPORT_HTTP3,
 };
 
-/* Sends a request to the first node. The next node gets it, too, if there is no useful answer
- * within a second, so it must be safe to send it twice. The caller owns *answer; it is NULL if a
- * failure has no JSON. CR_ERR_UNAVAILABLE: no node answers. CR_ERR_MALFORMED: whatever answers is
- * not a creto node. CR_ERR_FULL: out of memory. */
-CR_MUST_CHECK enum cr_err cr_client_call(struct cr_urls *urls,
-                                         const struct cr_http_request *request, int *status,
-                                         json_t **answer, struct cr_client_failure *failure);
-
-/* Lets the following requests begin with a node that is ready, if there is one: a node that is cut
- * off or catches up has an old state. Only the first call asks. Errors as for cr_client_call. */
-CR_MUST_CHECK enum cr_err cr_client_prefer_ready(struct cr_urls *urls,
-                                                 struct cr_client_failure *failure);
-
-/* A string of a node's answer, safe to print: "" if it is missing, and "?" if it could control a
- * terminal. Keys and values of records may have any character, and are not read with these. */
-const char *cr_client_word(const json_t *string);
-/* A member as such a string or as a number; "" and 0 if it is missing. */
-const char *cr_client_text(const json_t *object, const char *name);
-uint64_t cr_client_number(const json_t *object, const char *name);
-
-/* Chain and height of the network, from the first node that is ready. */
-struct cr_client_chain {
-    uint8_t chain[CR_TX_CHAIN_BYTES];
-    uint64_t commit_index;
-    uint64_t first_commit; /* that the node keeps; 0: it does not say */
-    uint64_t tx_ttl_max;   /* of the running epoch; the same */
-    struct cr_hash genesis_id;
+/* A text that is NULL is not given. None is needed after cr_client_open. */
+struct cr_client_options {
+    const char *nodes;   /* URLs as for cr_client_add_node, with commas between them */
+    const char *genesis; /* for HTTP/3 and `agree`: it has the keys and stakes of the validators */
+    const char *epochs;  /* from `creto epoch show --proof`, if these have changed since */
+    const char
+        *trusted_epoch;     /* "NUMBER:ORIGIN" that `epochs` must have; needed after a recovery */
+    const char *token_file; /* lines "URL TOKEN" */
+    const char *ca_file;    /* authorities for https://; default: the system's */
+    const char *cert_file;  /* our certificate with its key, if nodes ask for one */
+    enum cr_client_transport transport;
+    bool agree; /* an outcome counts when more than a third of the stake reports it */
+    bool
+        keeps_warm; /* connects to all nodes, checks their health, and spreads the load; default. Else it asks them in order */
+    uint32_t http3_per_node, tcp_per_node, connections_max; /* 4, 64 and 256 */
 };
-/* Errors as for cr_client_call. */
-CR_MUST_CHECK enum cr_err cr_client_chain(struct cr_urls *urls, struct cr_client_chain *out,
-                                          struct cr_client_failure *failure);
-/* Lowers a default lifetime of transactions, in commits, to what the chain allows. It leaves some
- * room, because the node that gets the transaction may be behind. */
-uint64_t cr_client_fit_ttl(const struct cr_client_chain *chain, uint64_t ttl);
+
+void cr_client_defaults(struct cr_client_options *options);
+/* Reads the files, and does not connect yet. */
+enum cr_err cr_client_open(const struct cr_client_options *options, struct cr_client **out,
+                           char why[CR_WHY_BYTES]);
+/* Calls under way end as CR_OUTCOME_OPEN. All calls must still be freed. NULL is allowed. */
+void cr_client_close(struct cr_client *client);
+
+/* "https://HOST:PORT" or "http://HOST:PORT". With "#NAME" at its end you say which validator it
+ * is. CR_ERR_EXISTS: the client has it already. */
+enum cr_err cr_client_add_node(struct cr_client *client, const char *url);
+/* Its calls go on at the other nodes. */
+enum cr_err cr_client_remove_node(struct cr_client *client, const char *url);
+/* Why the last function of this client has returned an error. */
+const char *cr_client_error(const struct cr_client *client);
+
+/* ---- signing ---- */
+
+struct cr_terms {
+    uint8_t genesis_id[32];
+    uint64_t valid_until_commit; /* after it, the transaction can never execute */
+    const char *account;         /* its id in hexadecimal, if its key has changed; else NULL */
+};
+/* Asks a node, and blocks. The lifetime is 20,000 commits, or what the chain allows. */
+enum cr_err cr_client_terms(struct cr_client *client, struct cr_terms *out, char why[CR_WHY_BYTES]);
+
+/* A file of `creto key new`. One thread at a time may use the key. */
+enum cr_err cr_client_key_load(const char *path, struct cr_client_key **out,
+                               char why[CR_WHY_BYTES]);
+void cr_client_key_free(struct cr_client_key *key);
+/* `operations` is JSON as for `creto tx submit`. Each call makes a new transaction: to repeat one,
+ * keep its bytes. The caller frees out->bytes. */
+enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_terms *terms,
+                           const char *operations, struct cr_bytes *out, char why[CR_WHY_BYTES]);
+
+/* ---- calls ---- */
+
+/* Sends the same bytes to one node after the other until each transaction has its outcome. They
+ * execute at most once, in any order. It copies them. `timeout_ms` 0: no limit. */
+enum cr_err cr_client_submit(struct cr_client *client, const struct cr_bytes *transactions,
+                             uint32_t count, uint32_t timeout_ms, struct cr_call **out);
+/* `path` is escaped, as in "/v1/state/a%20b". Each node is asked at most once, for 5 s. */
+enum cr_err cr_client_get(struct cr_client *client, const char *path, uint32_t timeout_ms,
+                          struct cr_call **out);
+
+/* Blocks until this call is done; the others go on meanwhile. CR_OK: a read has an answer, or all
+ * transactions have an outcome. CR_ERR_PERMISSION: a token or a certificate is refused. */
+enum cr_err cr_call_wait(struct cr_call *call);
+
+/* For an event loop: wait until the descriptor is readable or the deadline has come, run, and take
+ * the calls that are done. The deadline is a time of CLOCK_MONOTONIC, or UINT64_MAX. */
+int cr_client_fd(const struct cr_client *client);
+uint64_t cr_client_deadline_us(const struct cr_client *client);
+void cr_client_run(struct cr_client *client);
+struct cr_call *cr_client_next_done(struct cr_client *client);
+void cr_call_set_user(struct cr_call *call, void *user);
+void *cr_call_user(const struct cr_call *call);
+
+enum cr_outcome {
+    CR_OUTCOME_OPEN = 0, /* not known: submit the same bytes again */
+    CR_OUTCOME_FINAL,
+    CR_OUTCOME_REJECTED, /* it has no effect, and never will */
+    CR_OUTCOME_EXPIRED,  /* the same */
+};
+struct cr_call_result {
+    char id[65];
+    char result[32]; /* "ok", "overdraft"; while it is open, why a node has not taken it, or "" */
+    uint64_t commit_index; /* 0: it has no place in the order */
+    uint32_t position;
+};
+/* Of the transaction with this index. `out` may be NULL. */
+enum cr_outcome cr_call_outcome(const struct cr_call *call, uint32_t index,
+                                struct cr_call_result *out);
+
+/* Of a read. Status 0: no node has answered. A zero byte follows the body; `count` may be NULL. */
+int cr_call_status(const struct cr_call *call);
+const uint8_t *cr_call_body(const struct cr_call *call, size_t *count);
+const char *cr_call_error(const struct cr_call *call);
+/* Cancels it if it is not done. Its transactions may still execute. NULL is allowed. */
+void cr_call_free(struct cr_call *call);
+
+struct cr_client_stats {
+    uint32_t nodes, nodes_ready; /* ready: it answers and takes transactions */
+    uint32_t connections, connections_http3;
+    uint64_t handshakes, handshakes_resumed;
+    uint64_t requests, requests_warm; /* sent to nodes; those that found a connection at once */
+    uint64_t answered, failed;
+    uint64_t resent; /* requests after the first one of a call */
+};
+void cr_client_stats(const struct cr_client *client, struct cr_client_stats *out);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif

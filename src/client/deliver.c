@@ -1,260 +1,378 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/deliver.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/backoff.h"
-#include "client/attempts.h"
-#include "os/clock.h"
+#include "client/agree.h"
 
-#define SECOND_US UINT64_C(1000000)
-enum {
-    SLOW_US = 2 * 1000 * 1000, /* after this long, the next node is tried too */
-    WAIT_SECONDS_MAX = 60, /* the limit that nodes apply (docs/reference/http-transactions.md) */
-};
+#define SECOND_US    UINT64_C(1000000)
+#define SLOW_US      (2 * SECOND_US) /* after this long, the next node is tried too */
+#define FAVOURITE_US (2 * SECOND_US)
+/* The limits that nodes apply (docs/reference/limits.md). */
+enum { WAIT_SECONDS_MAX = 60, BATCH_MAX = 4096, BATCH_BYTES_MAX = 1 << 20 };
 
-/* ---- what an answer means ---- */
-
-/* The first item of `results`, or the answer itself. */
-static json_t *item_of(json_t *answer)
-{
-    json_t *item = json_array_get(json_object_get(answer, "results"), 0);
-    return item != NULL ? item : answer;
-}
-
-static const char problem[] = "urn:creto:problem:";
-
-/* The name of the result: an item's "result" member, or the suffix of a problem's "type". */
-static const char *result_of(const json_t *item)
-{
-    const char *result = cr_client_text(item, "result"), *type = cr_client_text(item, "type");
-    if (result[0] != 0 || strncmp(type, problem, sizeof problem - 1) != 0) return result;
-    return type + sizeof problem - 1;
-}
-
-/* Results that are not stored for the id. `over-quota` is one too, but it passes by waiting. */
-static bool is_refusal(const char *result)
-{
-    static const char *const labels[] = {"unknown-account", "ttl-too-long",   "bad-signature",
-                                         "account-locked",  "not-admitted",   "known-key",
-                                         "fee-unpaid",      "needs-protocol", "above-quota"};
-    for (size_t i = 0; i < CR_COUNT_OF(labels); i++)
-        if (strcmp(result, labels[i]) == 0) return true;
-    return false;
-}
-
-enum cr_delivery cr_delivery_judge(int status, const json_t *answer)
-{
-    const char *state = cr_client_text(answer, "state"), *result = result_of(answer);
-    const bool ordered = cr_client_number(answer, "commit_index") > 0;
-    if (status == 429 || status >= 500) return CR_DELIVERY_OPEN;
-    if (strcmp(state, "final") == 0) return CR_DELIVERY_FINAL;
-    if (strcmp(state, "received") == 0) return CR_DELIVERY_RECEIVED;
-    if (strcmp(result, "expired") == 0) return CR_DELIVERY_EXPIRED;
-    if (strcmp(state, "rejected") == 0 && ordered) return CR_DELIVERY_REJECTED;
-    if (strcmp(result, "malformed") == 0 || strcmp(result, "wrong-chain") == 0)
-        return CR_DELIVERY_INVALID;
-    return is_refusal(result) ? CR_DELIVERY_REFUSED : CR_DELIVERY_OPEN;
-}
-
-static bool is_end(enum cr_delivery delivery)
-{
-    return delivery >= CR_DELIVERY_FINAL;
-}
-
-/* ---- sending ---- */
-
-struct node {
-    uint64_t at_us, pause_us; /* when it may be tried again; the last pause */
-    bool busy;                /* an attempt is running */
-    bool refuses;
-    bool pruned; /* it cannot know the outcome, and never will */
-    bool away;   /* could not connect, so it has received nothing */
+struct tx {
+    struct cr_parcel parcel;
+    enum cr_delivery delivery; /* OPEN until it is settled */
+    json_t *item;
+    bool may_be_somewhere;
+    /* nodes */
+    struct cr_authors refusing;
+    struct cr_authors spent;    /* have reported an outcome, or have pruned it */
+    struct cr_authors doubtful; /* their "expired" must be confirmed */
+    struct cr_claims claims;
 };
 
 struct sending {
-    const struct cr_delivery_order *order;
-    struct cr_delivery_end *end;
-    struct cr_attempts *attempts;
-    uint32_t turn;     /* the node that was tried last */
-    uint32_t busy;     /* number of running attempts */
-    uint64_t begun_us; /* start of the last attempt */
-    bool may_be_somewhere;
-    struct node nodes[CR_VALIDATORS_MAX];
+    struct cr_call call;
+    struct cr_delivery_order order;
+    uint32_t open;
+    uint32_t cursor;           /* where the next batch begins */
+    struct cr_authors away;    /* nodes that could not be reached, so they have received nothing */
+    struct cr_authors denying; /* our token, or a certificate */
+    uint32_t pause_us[CR_VALIDATORS_MAX];
+    struct tx txs[]; /* their bytes follow */
 };
 
-/* Finds the next node, round robin, that may be tried now. False: there is none, and *wake_us is
- * lowered to the earliest retry time. */
-static bool find_node(const struct sending *s, uint64_t now_us, uint32_t *chosen, uint64_t *wake_us)
+struct batch {
+    struct cr_call_attempt attempt;
+    char lookup[32 + 2 * CR_HASH_BYTES]; /* the path that confirms an expiry; empty: it submits */
+    uint32_t count;
+    uint32_t txs[]; /* its body follows */
+};
+
+/* ---- sending ---- */
+
+static uint32_t wait_seconds(const struct sending *s)
 {
-    const uint32_t count = s->order->urls->count;
-    for (uint32_t i = 1; i <= count; i++) {
-        const uint32_t n = (s->turn + i) % count;
-        if (s->nodes[n].busy) continue;
-        if (s->nodes[n].at_us <= now_us) {
-            *chosen = n;
-            return true;
+    const uint64_t now_us = s->call.client->pool.loop.now_us;
+    const uint64_t until_us = cr_min(s->order.deadline_us, s->order.received_ok_us);
+    return until_us > now_us
+               ? (uint32_t)cr_min((until_us - now_us - 1) / SECOND_US + 1, WAIT_SECONDS_MAX)
+               : 0;
+}
+
+static void write_request(const struct sending *s, struct batch *batch, uint32_t node)
+{
+    struct cr_http_request *request = &batch->attempt.attempt.request;
+    const struct tx *first = &s->txs[batch->txs[0]];
+    uint8_t *body = (uint8_t *)(batch->txs + batch->count), *at = body;
+    if (cr_authors_has(&first->doubtful, node)) {
+        const int count = snprintf(batch->lookup, sizeof batch->lookup, "/v1/transactions/");
+        cr_hex_encode(first->parcel.id.bytes, CR_HASH_BYTES, batch->lookup + count);
+        batch->count = 1;
+        *request = (struct cr_http_request){.method = "GET", .path = batch->lookup};
+        return;
+    }
+    for (uint32_t i = 0; i < batch->count; i++) {
+        const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
+        cr_store_le(at, parcel->count, 4);
+        at = mempcpy(at + (s->order.is_json ? 0 : 4), parcel->bytes, parcel->count);
+    }
+    *request = (struct cr_http_request){
+        .method = "POST",
+        .path = "/v1/transactions",
+        .content_type = s->order.is_json ? "application/json" : "application/octet-stream",
+        .body = body,
+        .body_bytes = (size_t)(at - body),
+        .wait_seconds = wait_seconds(s)};
+}
+
+static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
+{
+    struct sending *s = (struct sending *)call;
+    uint32_t chosen[BATCH_MAX], count = 0;
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < s->order.count && count < BATCH_MAX; i++) {
+        const struct tx *tx = &s->txs[s->cursor];
+        if (tx->delivery == CR_DELIVERY_OPEN && !cr_authors_has(&tx->spent, node)) {
+            if (count > 0 && bytes + 4 + tx->parcel.count > BATCH_BYTES_MAX) break;
+            bytes += 4 + tx->parcel.count;
+            chosen[count++] = s->cursor;
         }
-        if (s->nodes[n].at_us < *wake_us) *wake_us = s->nodes[n].at_us;
+        s->cursor = (s->cursor + 1) % s->order.count;
     }
-    return false;
+    struct batch *batch = count > 0 ? malloc(sizeof *batch + count * sizeof *chosen + bytes) : NULL;
+    if (!batch) return NULL;
+    *batch = (struct batch){.count = count};
+    memcpy(batch->txs, chosen, count * sizeof *chosen);
+    write_request(s, batch, node);
+    return &batch->attempt;
 }
 
-static uint32_t wait_seconds(const struct sending *s, uint64_t now_us)
+/* ---- answers ---- */
+
+static void keep_item(struct tx *tx, json_t *item)
 {
-    const uint64_t left_s = (s->order->deadline_us - now_us + SECOND_US - 1) / SECOND_US;
-    if (s->order->until_received) return 0;
-    return left_s < WAIT_SECONDS_MAX ? (uint32_t)left_s : WAIT_SECONDS_MAX;
+    json_incref(item);
+    json_decref(tx->item);
+    tx->item = item;
 }
 
-/* Begins the next attempt if it is time. Returns when to call it again. */
-static uint64_t begin_next_attempt(struct sending *s)
+static void settle(struct sending *s, struct tx *tx, enum cr_delivery delivery)
 {
-    const uint64_t now_us = cr_now_us();
-    uint64_t wake_us = s->order->deadline_us;
-    uint32_t node;
-    if (now_us >= wake_us) return wake_us;
-    if (s->busy > 0 && now_us < s->begun_us + SLOW_US) {
-        const uint64_t slow_us = s->begun_us + SLOW_US;
-        return slow_us < wake_us ? slow_us : wake_us;
+    tx->delivery = delivery;
+    s->open--;
+}
+
+static void take_outcome(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
+                         enum cr_delivery delivery, json_t *item)
+{
+    struct cr_client *client = s->call.client;
+    const uint64_t now_us = client->pool.loop.now_us,
+                   commit = cr_client_number(item, "commit_index");
+    cr_authors_add(&tx->spent, reply->node);
+    tx->may_be_somewhere = true;
+    if (client->pool.options.agree)
+        item = cr_claims_add(&tx->claims, &client->pool.credentials, reply->seat, delivery, item);
+    if (!item) {
+        (void)snprintf(s->call.reply.text, sizeof s->call.reply.text,
+                       "too few validators report the same outcome");
+        return;
     }
-    if (!find_node(s, now_us, &node, &wake_us)) return wake_us;
-    s->nodes[node].busy = true;
-    s->busy++;
-    s->turn = node;
-    s->begun_us = now_us;
-    cr_attempts_begin(s->attempts, node, wait_seconds(s, now_us));
-    return now_us;
+    keep_item(tx, item);
+    settle(s, tx, delivery);
+    if (commit <= client->favourite_commit && now_us < client->favourite_until_us) return;
+    client->favourite = reply->node;
+    client->favourite_commit = commit;
+    client->favourite_until_us = now_us + FAVOURITE_US;
 }
 
-/* Version 0.1.0 answers "expired" if it gets a late copy of an executed transaction. So ask for the
- * result. */
-static enum cr_delivery confirm_expired(const struct sending *s, uint32_t node, json_t **answer)
+static bool is_about(const json_t *item, const struct tx *tx)
 {
-    char path[32 + 2 * CR_HASH_BYTES] = "/v1/transactions/";
-    const struct cr_http_request request = {.method = "GET", .path = path};
-    struct cr_attempt found;
-    cr_hex_encode(s->order->id.bytes, CR_HASH_BYTES, path + strlen(path));
-    struct cr_attempts *question = cr_attempts_new(s->order->urls, &request);
-    if (question == NULL) return CR_DELIVERY_OPEN;
-    cr_attempts_begin(question, node, 0);
-    const bool answered = cr_attempts_next(question, s->order->deadline_us, &found);
-    cr_attempts_free(question);
-    if (!answered) return CR_DELIVERY_OPEN;
-    if (found.status == 404 && strcmp(result_of(found.answer), "unknown-transaction") == 0) {
-        json_decref(found.answer);
-        return CR_DELIVERY_EXPIRED;
+    const char *named = json_string_value(json_object_get(item, "id"));
+    char id[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(tx->parcel.id.bytes, CR_HASH_BYTES, id);
+    return (json_object_get(item, "state") || cr_client_result(item)[0] != 0) &&
+           (!named || strcmp(named, id) == 0);
+}
+
+/* Version 0.1.0 answers "expired" if it gets a late copy of an executed transaction. So a node that
+ * does not send its level is asked for the result. */
+static bool is_doubtful(const struct batch *batch, enum cr_delivery delivery, const json_t *item)
+{
+    return delivery == CR_DELIVERY_EXPIRED && cr_client_number(item, "commit_index") == 0 &&
+           !batch->lookup[0] &&
+           !cr_http_head_find(&batch->attempt.attempt.reply.head, "Creto-Level");
+}
+
+static void take_open(struct sending *s, struct tx *tx, uint32_t node, enum cr_delivery delivery,
+                      json_t *item)
+{
+    const bool is_pruned = strcmp(cr_client_result(item), "pruned") == 0;
+    keep_item(tx, item);
+    if (is_pruned) cr_authors_add(&tx->spent, node);
+    if (delivery == CR_DELIVERY_REFUSED) cr_authors_add(&tx->refusing, node);
+    if (is_pruned || delivery == CR_DELIVERY_RECEIVED ||
+        json_is_true(json_object_get(item, "published")))
+        tx->may_be_somewhere = true;
+    if (delivery == CR_DELIVERY_RECEIVED &&
+        s->call.client->pool.loop.now_us >= s->order.received_ok_us)
+        settle(s, tx, delivery);
+}
+
+static void take_item(struct sending *s, const struct batch *batch, struct tx *tx, json_t *item)
+{
+    const struct cr_pool_reply *reply = &batch->attempt.attempt.reply;
+    const enum cr_delivery delivery = cr_delivery_judge(reply->status, item);
+    if (tx->delivery != CR_DELIVERY_OPEN) return;
+    cr_authors_remove(&tx->refusing, reply->node);
+    cr_authors_remove(&tx->doubtful, reply->node);
+    tx->may_be_somewhere |= reply->was_cut;
+    if (reply->status == 0 || cr_client_is_denial(item)) return;
+    if (!is_about(item, tx)) {
+        tx->may_be_somewhere = true; /* a proxy may have passed it on */
+        cr_call_shun(&s->call, reply->node);
+    } else if (is_doubtful(batch, delivery, item)) {
+        cr_authors_add(&tx->doubtful, reply->node);
+    } else if (batch->lookup[0] && strcmp(cr_client_result(item), "unknown-transaction") == 0) {
+        json_t *expired = json_pack("{s:O*,s:s,s:s,s:s}", "id", json_object_get(item, "id"),
+                                    "state", "expired", "result", "expired", "outcome", "definite");
+        take_outcome(s, tx, reply, CR_DELIVERY_EXPIRED, expired);
+        json_decref(expired);
+    } else if (delivery >= CR_DELIVERY_FINAL) {
+        take_outcome(s, tx, reply, delivery, item);
+    } else {
+        take_open(s, tx, reply->node, delivery, item);
     }
-    const enum cr_delivery delivery = cr_delivery_judge(found.status, found.answer);
-    json_decref(*answer);
-    *answer = found.answer;
-    return delivery;
 }
 
-static void explain(const struct sending *s, const struct cr_attempt *attempt)
+static void explain(struct sending *s, const struct cr_pool_reply *reply, const json_t *item)
 {
-    const json_t *item = item_of(attempt->answer);
-    const char *detail = cr_client_text(item, "detail");
-    const char *url = s->order->urls->list[attempt->node];
-    char *text = s->end->text;
-    text[0] = 0;
-    if (attempt->status == 0) {
-        (void)snprintf(text, sizeof s->end->text, "%s", attempt->text);
-    } else if (s->nodes[attempt->node].pruned) {
-        (void)snprintf(text, sizeof s->end->text,
-                       "it may have been executed before the history of %s begins; "
-                       "name an archive node with --api",
-                       url);
-    } else if (attempt->status >= 300) {
-        (void)snprintf(text, sizeof s->end->text, "%s answers %d%s%s", url, attempt->status,
+    const char *detail = cr_client_text(item, "detail"), *result = cr_client_result(item);
+    const char *url = s->call.client->pool.nodes[reply->node]->url.origin;
+    char *text = memcpy(s->call.reply.text, reply->text, sizeof reply->text);
+    if (strcmp(result, "pruned") == 0) {
+        (void)snprintf(
+            text, sizeof reply->text,
+            "it may have been executed before the history of %s begins; name an archive node with --api",
+            url);
+    } else if (reply->status >= 300) {
+        cr_call_explain(&s->call, reply, item);
+    } else if (strcmp(result, "unavailable") == 0 || strcmp(result, "overloaded") == 0) {
+        (void)snprintf(text, sizeof reply->text, "%s is %s%s%s", url, result,
                        detail[0] != 0 ? ": " : "", detail);
-    } else if (strcmp(result_of(item), "unavailable") == 0 ||
-               strcmp(result_of(item), "overloaded") == 0) {
-        (void)snprintf(text, sizeof s->end->text, "%s is %s%s%s", url, result_of(item),
-                       detail[0] != 0 ? ": " : "", detail);
     }
 }
 
-static bool is_of_node(const json_t *item)
+static bool has_all_nodes(const struct sending *s, struct cr_authors nodes)
 {
-    return cr_client_text(item, "state")[0] != 0 ||
-           strncmp(cr_client_text(item, "type"), problem, sizeof problem - 1) == 0;
-}
-
-/* Evaluates an answer. True: the delivery has ended. */
-static bool take_answer(struct sending *s, struct cr_attempt *attempt)
-{
-    struct node *node = &s->nodes[attempt->node];
-    const json_t *item = item_of(attempt->answer);
-    enum cr_delivery delivery = cr_delivery_judge(attempt->status, item);
-    if (delivery == CR_DELIVERY_EXPIRED && cr_client_number(item, "commit_index") == 0) {
-        delivery = confirm_expired(s, attempt->node, &attempt->answer);
-        item = item_of(attempt->answer); /* the answer may have been replaced */
-    }
-    const uint64_t told_us = attempt->retry_after_s * SECOND_US;
-    node->busy = false;
-    s->busy--;
-    node->pause_us = cr_backoff_next(CR_BACKOFF_DELIVERY, node->pause_us, 0, NULL);
-    node->at_us = cr_now_us() + cr_max(told_us, node->pause_us);
-    node->refuses = delivery == CR_DELIVERY_REFUSED;
-    node->pruned = strcmp(result_of(item), "pruned") == 0;
-    if (node->pruned || json_is_true(json_object_get(item, "published")))
-        s->may_be_somewhere = true;
-    node->away = attempt->status == 0 && attempt->err == CR_ERR_UNAVAILABLE;
-    /* The node may also have the transaction if the connection broke or if a proxy answered. */
-    if (delivery == CR_DELIVERY_RECEIVED || (!node->away && !is_of_node(item)))
-        s->may_be_somewhere = true;
-    s->end->delivery = delivery;
-    explain(s, attempt);
-    if (attempt->answer != NULL) {
-        json_decref(s->end->item);
-        s->end->item = json_incref(item_of(attempt->answer));
-    }
-    json_decref(attempt->answer);
-    return is_end(delivery) || (delivery == CR_DELIVERY_RECEIVED && s->order->until_received);
-}
-
-/* Every reachable node refuses the transaction, and no node can have it. */
-static bool is_refused(const struct sending *s)
-{
-    uint32_t refusing = 0;
-    if (s->may_be_somewhere || s->busy > 0) return false;
-    for (uint32_t n = 0; n < s->order->urls->count; n++) {
-        if (!s->nodes[n].refuses && !s->nodes[n].away) return false;
-        refusing += s->nodes[n].refuses;
-    }
-    return refusing > 0;
-}
-
-static bool is_pruned_everywhere(const struct sending *s)
-{
-    for (uint32_t n = 0; n < s->order->urls->count; n++)
-        if (!s->nodes[n].pruned) return false;
+    const struct cr_pool *pool = &s->call.client->pool;
+    for (uint32_t i = 0; i < pool->nodes_end; i++)
+        if (pool->nodes[i] && !cr_authors_has(&nodes, i)) return false;
     return true;
 }
 
-void cr_deliver(const struct cr_delivery_order *order, struct cr_delivery_end *out)
+/* Settles the transactions that every reachable node refuses, and that no node can have. */
+static void settle_refused(struct sending *s)
 {
-    const struct cr_http_request request = {.method = "POST",
-                                            .path = "/v1/transactions",
-                                            .content_type = "application/octet-stream",
-                                            .body = order->bytes,
-                                            .body_bytes = order->bytes_count};
-    struct sending s = {.order = order,
-                        .end = out,
-                        .attempts = cr_attempts_new(order->urls, &request),
-                        .turn = order->urls->first + order->urls->count - 1,
-                        .may_be_somewhere = order->sent_before};
-    struct cr_attempt attempt;
-    *out = (struct cr_delivery_end){.delivery = CR_DELIVERY_OPEN};
-    bool known = s.attempts == NULL;
-    while (!known && !is_pruned_everywhere(&s) && cr_now_us() < order->deadline_us) {
-        const uint64_t until_us = begin_next_attempt(&s);
-        if (cr_attempts_next(s.attempts, until_us, &attempt)) known = take_answer(&s, &attempt);
-        known = known || is_refused(&s);
+    const struct cr_authors absent = cr_authors_or(s->away, &s->denying);
+    if (!LIST_EMPTY(&s->call.attempts)) return;
+    for (struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
+        if (tx->delivery == CR_DELIVERY_OPEN && !tx->may_be_somewhere &&
+            !cr_authors_is_empty(&tx->refusing) &&
+            has_all_nodes(s, cr_authors_or(absent, &tx->refusing)))
+            settle(s, tx, CR_DELIVERY_REFUSED);
     }
-    cr_attempts_free(s.attempts);
-    if (!known) out->delivery = CR_DELIVERY_OPEN;
-    if (known && is_refused(&s))
-        out->delivery = CR_DELIVERY_REFUSED; /* the last node could not be reached */
+}
+
+static void end_if_known(struct sending *s)
+{
+    struct cr_call *call = &s->call;
+    if (s->open > 0 && !has_all_nodes(s, s->denying)) return;
+    call->err = s->open > 0 ? CR_ERR_PERMISSION : CR_OK;
+    if (s->open == 0) call->reply.text[0] = 0;
+    for (struct tx *tx = s->txs; tx < s->txs + s->order.count && call->err == CR_OK; tx++) {
+        if (tx->delivery != CR_DELIVERY_REFUSED) continue;
+        call->err = CR_ERR_UNAVAILABLE;
+        (void)snprintf(call->reply.text, sizeof call->reply.text,
+                       "the nodes refuse a transaction: %s", cr_client_result(tx->item));
+    }
+    cr_call_end(call);
+}
+
+static void note_node(struct sending *s, const struct cr_pool_reply *reply, const json_t *answer)
+{
+    const uint32_t node = reply->node;
+    const char *told = cr_http_head_find(&reply->head, "Retry-After");
+    const uint64_t told_us =
+        told ? cr_min(strtoul(told, NULL, 10), WAIT_SECONDS_MAX) * SECOND_US : 0;
+    s->pause_us[node] = (uint32_t)cr_backoff_next(CR_BACKOFF_DELIVERY, s->pause_us[node], 0, NULL);
+    s->call.retry_at_us[node] =
+        s->call.client->pool.loop.now_us + cr_max(told_us, s->pause_us[node]);
+    cr_authors_remove(&s->away, node);
+    cr_authors_remove(&s->denying, node);
+    if (reply->err == CR_ERR_UNAVAILABLE) cr_authors_add(&s->away, node);
+    if (reply->err != CR_ERR_PERMISSION && !cr_client_is_denial(answer)) return;
+    cr_authors_add(&s->denying, node);
+    cr_call_shun(&s->call, node);
+}
+
+static void take(struct cr_call *call, struct cr_call_attempt *attempt)
+{
+    struct sending *s = (struct sending *)call;
+    const struct batch *batch = (struct batch *)attempt;
+    const struct cr_pool_reply *reply = &attempt->attempt.reply;
+    json_t *answer = cr_call_parse(reply), *results = json_object_get(answer, "results");
+    const uint32_t open = s->open;
+    note_node(s, reply, answer);
+    explain(s, reply, results ? json_array_get(results, 0) : answer);
+    for (uint32_t i = 0; i < batch->count; i++)
+        take_item(s, batch, &s->txs[batch->txs[i]], results ? json_array_get(results, i) : answer);
+    json_decref(answer);
+    const bool asks_again = cr_authors_has(&s->txs[batch->txs[0]].doubtful, reply->node);
+    if (asks_again || open - s->open == batch->count) call->retry_at_us[reply->node] = 0;
+    if (asks_again) {
+        call->preferred = reply->node;
+        s->cursor = batch->txs[0];
+    }
+    settle_refused(s);
+    end_if_known(s);
+}
+
+static void release(struct cr_call *call)
+{
+    struct sending *s = (struct sending *)call;
+    for (uint32_t i = 0; i < s->order.count; i++) {
+        json_decref(s->txs[i].item);
+        cr_claims_free(&s->txs[i].claims);
+    }
+}
+
+static const struct cr_call_kind kind = {prepare, take, release};
+
+struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_delivery_order *order)
+{
+    size_t bytes = sizeof(struct sending);
+    for (uint32_t i = 0; i < order->count; i++)
+        bytes += sizeof(struct tx) + order->parcels[i].count;
+    struct sending *s = malloc(bytes);
+    if (!s) return NULL;
+    *s = (struct sending){
+        .call = {.kind = &kind,
+                 .deadline_us = order->deadline_us,
+                 .slow_us = SLOW_US,
+                 .preferred = client->pool.options.keeps_warm ? CR_NO_NODE : client->favourite},
+        .order = *order,
+        .open = order->count};
+    if (order->received_ok_us == 0) s->order.received_ok_us = UINT64_MAX;
+    uint8_t *at = (uint8_t *)(s->txs + order->count);
+    for (uint32_t i = 0; i < order->count; i++) {
+        s->txs[i] =
+            (struct tx){.parcel = order->parcels[i], .may_be_somewhere = order->sent_before};
+        s->txs[i].parcel.bytes = at;
+        at = mempcpy(at, order->parcels[i].bytes, order->parcels[i].count);
+    }
+    cr_call_start(client, &s->call);
+    return &s->call;
+}
+
+/* ---- results ---- */
+
+static const struct tx *tx_of(const struct cr_call *call, uint32_t index)
+{
+    const struct sending *s = (const struct sending *)call;
+    CR_ASSERT(call->kind == &kind && index < s->order.count);
+    return &s->txs[index];
+}
+
+void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_delivery_end *out)
+{
+    const struct tx *tx = tx_of(call, index);
+    out->delivery = tx->delivery;
+    out->item = json_incref(tx->item);
+    out->is_denied = tx->delivery == CR_DELIVERY_OPEN && call->err == CR_ERR_PERMISSION;
+    memcpy(out->text, call->reply.text, sizeof out->text);
+}
+
+void cr_deliver(struct cr_client *client, const struct cr_delivery_order *order,
+                struct cr_delivery_end *out)
+{
+    struct cr_call *call = cr_delivery_start(client, order);
+    *out = (struct cr_delivery_end){.text = "out of memory"};
+    if (!call) return;
+    (void)cr_call_wait(call);
+    cr_delivery_end_of(call, 0, out);
+    cr_call_free(call);
+}
+
+/* A refusal is no outcome here: an earlier process may have sent the same bytes. */
+enum cr_outcome cr_call_outcome(const struct cr_call *call, uint32_t index,
+                                struct cr_call_result *out)
+{
+    static const enum cr_outcome outcomes[] = {[CR_DELIVERY_FINAL] = CR_OUTCOME_FINAL,
+                                               [CR_DELIVERY_REJECTED] = CR_OUTCOME_REJECTED,
+                                               [CR_DELIVERY_EXPIRED] = CR_OUTCOME_EXPIRED,
+                                               [CR_DELIVERY_INVALID] = CR_OUTCOME_REJECTED};
+    const struct tx *tx = tx_of(call, index);
+    const json_t *known = outcomes[tx->delivery] != CR_OUTCOME_OPEN ? tx->item : NULL;
+    if (out) {
+        cr_hex_encode(tx->parcel.id.bytes, CR_HASH_BYTES, out->id);
+        (void)snprintf(out->result, sizeof out->result, "%s", cr_client_result(tx->item));
+        out->commit_index = cr_client_number(known, "commit_index");
+        out->position = (uint32_t)cr_client_number(known, "position");
+    }
+    return outcomes[tx->delivery];
 }

@@ -11,6 +11,7 @@
 
 #include "client/deliver.h"
 #include "config/config.h"
+#include "wire/tx.h"
 
 enum { CR_PENDING_NAME_BYTES = 2 * CR_HASH_BYTES + 1 };
 

@@ -93,6 +93,11 @@ void cr_verifier_use(const struct cr_verifier *verifier)
     in_use = verifier;
 }
 
+bool cr_verifier_is_set(void)
+{
+    return in_use != NULL;
+}
+
 const struct cr_verifier *cr_verifier(void)
 {
     CR_ASSERT(in_use != NULL);

@@ -62,5 +62,6 @@ struct cr_verifier {
 /* The table in use: set once at start, before threads run. cr_verifier() without one is a bug. */
 void cr_verifier_use(const struct cr_verifier *verifier);
 const struct cr_verifier *cr_verifier(void);
+bool cr_verifier_is_set(void);
 
 #endif

@@ -112,3 +112,16 @@ size_t cr_tx_json_find_loss(const json_t *json, const struct cr_tx *tx,
     (void)cr_tx_sign_with(&builder, tx->sig_alg, tx->signature, tx->signature_bytes);
     return builder.bytes_count;
 }
+
+size_t cr_tx_json_parse(const char *text, size_t text_count, uint8_t bytes[CR_TX_BYTES_MAX],
+                        struct cr_tx *tx, char why[CR_JSON_WHY_BYTES])
+{
+    json_error_t error;
+    if (text_count == 0) return cr_json_refuse(why, "the body is empty");
+    json_t *json = json_loadb(text, text_count, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+    if (!json) return cr_json_refuse(why, "line %d: %.120s", error.line, error.text);
+    const size_t count = cr_tx_json_read(json, bytes, why);
+    json_decref(json);
+    if (count == 0 || cr_tx_decode(bytes, count, tx) == CR_OK) return count;
+    return cr_json_refuse(why, "the transaction breaks a limit of the binary form");
+}

@@ -12,6 +12,9 @@
 /* Encodes it into `bytes`, and returns their count. 0: `why` names the member and the mistake. */
 size_t cr_tx_json_read(const json_t *json, uint8_t bytes[CR_TX_BYTES_MAX],
                        char why[CR_JSON_WHY_BYTES]);
+/* The same from the body of a request; it also decodes the bytes. */
+size_t cr_tx_json_parse(const char *text, size_t text_count, uint8_t bytes[CR_TX_BYTES_MAX],
+                        struct cr_tx *tx, char why[CR_JSON_WHY_BYTES]);
 
 /* The transaction of a proposal has no signature. */
 json_t *cr_tx_json(const struct cr_tx *tx);

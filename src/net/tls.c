@@ -191,8 +191,9 @@ enum cr_err cr_tls_use_key(struct cr_tls *tls, const struct cr_secret_key *key,
 static enum cr_err start(struct cr_tls *tls, const struct cr_secret_key *key,
                          struct cr_net_failure *failure)
 {
-    /* ngtcp2's helper fetches its ciphers from OpenSSL's default context. */
-    OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
+    /* ngtcp2's helper fetches its ciphers from OpenSSL's default context. In a client that belongs
+     * to the program. */
+    if (key) OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
     tls->library = OSSL_LIB_CTX_new();
     if (tls->library) tls->provider = OSSL_PROVIDER_load(tls->library, "default");
     if (!tls->provider || ngtcp2_crypto_ossl_init() != 0) return fail(failure, "start OpenSSL");

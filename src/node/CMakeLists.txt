@@ -6,7 +6,7 @@ cr_layer(node
         metrics/meter.c metrics/metric_table.c metrics/metrics.c metrics/metrics_text.c metrics/monitor.c
         metrics/sample.c metrics/status.c
         peers/backfiller.c
-        peers/clocks.c peers/list_file.c peers/listen.c peers/log_server.c peers/log_source.c peers/own_keys.c
+        peers/clocks.c peers/listen.c peers/log_server.c peers/log_source.c peers/own_keys.c
         peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/snapshot_server.c
         pipeline/body.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c pipeline/mempool.c
         pipeline/vertex_signer.c
@@ -15,7 +15,7 @@ cr_layer(node
     TESTS epoch_state_test.c evidence_reporter_test.c files_test.c limits_doc_test.c open_state_test.c
         pruned_test.c signaller_test.c state_sync_test.c trusted_epoch_test.c
         metrics/meter_test.c metrics/metric_table_golden_test.c metrics/metrics_text_test.c
-        peers/list_file_test.c peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
+        peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
         pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/vertex_signer_test.c
         upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c

@@ -27,6 +27,12 @@ void cr_breaker_add(struct cr_breaker *b, bool failed, struct cr_prng *prng, uin
     }
 }
 
+void cr_breaker_trip(struct cr_breaker *b, struct cr_prng *prng, uint64_t now_us)
+{
+    while (b->state != CR_BREAKER_OPEN)
+        cr_breaker_add(b, true, prng, now_us);
+}
+
 void cr_breaker_try(struct cr_breaker *b)
 {
     if (b->state == CR_BREAKER_OPEN) b->state = CR_BREAKER_HALF_OPEN;

@@ -22,6 +22,8 @@ struct cr_breaker {
 
 /* An open breaker ignores results: their requests are older than it, or had no other peer. */
 void cr_breaker_add(struct cr_breaker *breaker, bool failed, struct cr_prng *prng, uint64_t now_us);
+/* Opens it at once, for an answer that no correct peer gives. */
+void cr_breaker_trip(struct cr_breaker *breaker, struct cr_prng *prng, uint64_t now_us);
 /* When to call cr_breaker_try; UINT64_MAX: it is not open. */
 static inline uint64_t cr_breaker_deadline_us(const struct cr_breaker *breaker)
 {

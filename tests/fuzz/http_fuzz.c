@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/http.h"
+#include "client/url.h"
 
 /* A decoded body is no longer than its chunked form, and is incomplete until the last byte. */
 static void join_chunks(const uint8_t *bytes, size_t count)

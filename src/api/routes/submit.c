@@ -292,21 +292,6 @@ static bool join(struct cr_request *request)
     return request->counted;
 }
 
-/* Returns the count of `bytes`. 0: see `why`. */
-static size_t read_json(const struct cr_request *request, uint8_t *bytes, struct cr_tx *tx,
-                        char why[CR_JSON_WHY_BYTES])
-{
-    json_error_t error;
-    if (request->body_count == 0) return cr_json_refuse(why, "the body is empty");
-    json_t *json = json_loadb((const char *)request->body, request->body_count,
-                              JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
-    if (!json) return cr_json_refuse(why, "line %d: %.120s", error.line, error.text);
-    const size_t count = cr_tx_json_read(json, bytes, why);
-    json_decref(json);
-    if (count == 0 || cr_tx_decode(bytes, count, tx) == CR_OK) return count;
-    return cr_json_refuse(why, "the transaction breaks a limit of the binary form");
-}
-
 static enum cr_served submit_json(struct cr_request *request)
 {
     char why[CR_JSON_WHY_BYTES];
@@ -314,7 +299,8 @@ static enum cr_served submit_json(struct cr_request *request)
     request->single = true;
     uint8_t *bytes = make_room(request, 1) ? malloc(CR_TX_BYTES_MAX) : NULL;
     if (!bytes) return CR_NOT_SERVED;
-    const size_t count = read_json(request, bytes, &tx, why);
+    const size_t count =
+        cr_tx_json_parse((const char *)request->body, request->body_count, bytes, &tx, why);
     if (count == 0) {
         free(bytes);
         return refuse(request, CR_HTTP_BAD_REQUEST, "malformed", why);
@@ -369,9 +355,7 @@ static enum cr_served submit_batch(struct cr_request *request)
 {
     const uint32_t count = count_batch(request);
     if (count == 0) {
-        return refuse(request, CR_HTTP_BAD_REQUEST, "malformed",
-                      "the body must be {length u32 little-endian, transaction} repeated 1 to 4096 "
-                      "times, with nothing left over");
+        return refuse(request, CR_HTTP_BAD_REQUEST, "malformed", CR_BATCH_FORM);
     }
     if (!make_room(request, count)) return CR_NOT_SERVED;
     struct cr_tx *txs = calloc(count, sizeof *txs);

@@ -88,6 +88,7 @@ static bool json;
 
 static const struct cr_option list[] = {
     CR_OPT_NODES(&nodes),
+    CR_OPT_HTTP3(&nodes),
     CR_OPT_TEXT("rate", "N|max", &rate, "transactions per second, or max; default 100"),
     CR_OPT_SECONDS("pause", &bench.plan.pause_s, 1, 86400,
                    "instead of a rate: one transaction after each such pause"),
@@ -129,6 +130,8 @@ static int read_plan(const struct cr_command *command, int words, char **word)
     code = read_rate(rate, &bench.plan.rate);
     if (code == CR_EXIT_OK && keys != NULL) code = read_keys(keys, &bench.plan);
     if (code == CR_EXIT_OK) code = size_plan(&bench.plan);
+    nodes.client.tcp_per_node = (uint32_t)bench.plan.connections;
+    nodes.client.connections_max = UINT32_MAX;
     if (code == CR_EXIT_OK) code = cr_cli_urls(&nodes, &bench.urls);
     return code == CR_EXIT_OK ? -1 : code;
 }

@@ -23,20 +23,36 @@ struct chunk {
     uint8_t ids[CHUNK * CR_HASH_BYTES];
 };
 
-static bool query(struct cr_http *http, const struct chunk *chunk, const uint8_t **rows)
+/* One node, and its last answer. */
+struct witness {
+    const struct cr_urls *urls;
+    uint32_t node;
+    struct cr_call *call;
+    char text[CR_WHY_BYTES];
+};
+
+static bool query(struct witness *w, const struct chunk *chunk, const uint8_t **rows)
 {
-    const struct cr_http_request request = {.method = "POST",
-                                            .path = "/v1/transactions/query",
-                                            .content_type = "application/octet-stream",
-                                            .body = chunk->ids,
-                                            .body_bytes = (size_t)chunk->count * CR_HASH_BYTES};
-    int status = 0;
+    const struct cr_question question = {
+        .request = {.method = "POST",
+                    .path = "/v1/transactions/query",
+                    .content_type = "application/octet-stream",
+                    .body = chunk->ids,
+                    .body_bytes = (size_t)chunk->count * CR_HASH_BYTES},
+        .is_pinned = true,
+        .node = w->node};
     size_t count = 0;
-    if (cr_http_call(http, &request, &status, rows, &count) != CR_OK) return false;
-    if (status == 200 && count == (size_t)chunk->count * ROW_BYTES) return true;
-    (void)snprintf(http->text, sizeof http->text, "http://%s answers %d to a query",
-                   http->url.authority, status);
-    return false;
+    cr_call_free(w->call);
+    w->call = cr_ask(w->urls->client, &question);
+    if (w->call == NULL || cr_call_wait(w->call) != CR_OK) {
+        (void)snprintf(w->text, sizeof w->text, "%s",
+                       w->call ? cr_call_error(w->call) : "out of memory");
+        return false;
+    }
+    *rows = cr_call_body(w->call, &count);
+    (void)snprintf(w->text, sizeof w->text, "%s answers %d to a query", w->urls->list[w->node],
+                   cr_call_status(w->call));
+    return cr_call_status(w->call) == 200 && count == (size_t)chunk->count * ROW_BYTES;
 }
 
 /* Collects the next transactions in `state`, from *at on. */
@@ -55,12 +71,12 @@ static void fill(const struct cr_bench *bench, enum cr_bench_state state, uint64
 /* ---- transactions without an answer ---- */
 
 /* Asks one node for the results of transactions whose answers never arrived. */
-static void resolve(struct cr_bench *bench, struct cr_http *http, struct chunk *chunk)
+static void resolve(struct cr_bench *bench, struct witness *w, struct chunk *chunk)
 {
     const uint8_t *rows = NULL;
     for (uint64_t at = 0; at < bench->plan.txs_count && bench->unknown > 0;) {
         fill(bench, CR_BENCH_SENT, &at, chunk);
-        if (chunk->count == 0 || !query(http, chunk, &rows)) return;
+        if (chunk->count == 0 || !query(w, chunk, &rows)) return;
         for (uint32_t i = 0; i < chunk->count; i++) {
             const uint8_t *row = rows + (size_t)i * ROW_BYTES;
             struct cr_bench_tx *tx = &bench->txs[chunk->index[i]];
@@ -108,14 +124,14 @@ static void compare(const struct cr_bench *bench, const struct chunk *chunk, con
 
 /* Queries one node for one group of transactions, again and again until all are there or the time
  * is over. */
-static bool check_chunk(const struct cr_bench *bench, struct cr_http *http,
-                        const struct chunk *chunk, uint64_t deadline_us, struct verdict *verdict)
+static bool check_chunk(const struct cr_bench *bench, struct witness *w, const struct chunk *chunk,
+                        uint64_t deadline_us, struct verdict *verdict)
 {
     const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
     const uint8_t *rows = NULL;
     for (;;) {
         struct verdict now = {0};
-        if (!query(http, chunk, &rows)) return false;
+        if (!query(w, chunk, &rows)) return false;
         compare(bench, chunk, rows, &now);
         if (now.missing > 0 && now.different == 0 && cr_now_us() < deadline_us) {
             (void)nanosleep(&pause, NULL); /* after an early wake-up it only asks sooner */
@@ -128,19 +144,18 @@ static bool check_chunk(const struct cr_bench *bench, struct cr_http *http,
     }
 }
 
-static int check_node(struct cr_bench *bench, const char *url, struct chunk *chunk)
+static int check_node(struct cr_bench *bench, uint32_t node, struct chunk *chunk)
 {
-    struct cr_http http;
+    struct witness w = {.urls = &bench->urls, .node = node};
     struct verdict verdict = {0};
     bool ok = true;
     const uint64_t deadline_us = cr_now_us() + UINT64_C(1000000) * CATCH_UP_S;
-    CR_ASSERT(cr_http_open(&http, url, CR_CLIENT_TIMEOUT_MS)); /* valid in any struct cr_urls */
     for (uint64_t at = 0; ok && at < bench->plan.txs_count;) {
         fill(bench, CR_BENCH_FINAL, &at, chunk);
-        if (chunk->count > 0) ok = check_chunk(bench, &http, chunk, deadline_us, &verdict);
+        if (chunk->count > 0) ok = check_chunk(bench, &w, chunk, deadline_us, &verdict);
     }
-    cr_http_close(&http);
-    if (!ok) return cr_cli_fail(CR_EXIT_UNKNOWN, "not verified: %s", http.text);
+    cr_call_free(w.call);
+    if (!ok) return cr_cli_fail(CR_EXIT_UNKNOWN, "not verified: %s", w.text);
     if (verdict.missing + verdict.different == 0) {
         bench->nodes_verified++;
         return CR_EXIT_OK;
@@ -150,7 +165,7 @@ static int check_node(struct cr_bench *bench, const char *url, struct chunk *chu
     return cr_cli_fail(CR_EXIT_FAILED,
                        "%s: %" PRIu64 " final transactions are missing and %" PRIu64
                        " have another place or result; the first is %s",
-                       url, verdict.missing, verdict.different, id);
+                       bench->urls.list[node], verdict.missing, verdict.different, id);
 }
 
 int cr_bench_check(struct cr_bench *bench)
@@ -158,14 +173,13 @@ int cr_bench_check(struct cr_bench *bench)
     struct chunk *chunk = malloc(sizeof *chunk);
     if (chunk == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     for (uint32_t i = 0; i < bench->urls.count && bench->unknown > 0; i++) {
-        struct cr_http http;
-        CR_ASSERT(cr_http_open(&http, bench->urls.list[i], CR_CLIENT_TIMEOUT_MS)); /* as above */
-        resolve(bench, &http, chunk);
-        cr_http_close(&http);
+        struct witness w = {.urls = &bench->urls, .node = i};
+        resolve(bench, &w, chunk);
+        cr_call_free(w.call);
     }
     int code = CR_EXIT_OK;
     for (uint32_t i = 0; i < bench->urls.count; i++) {
-        const int one = check_node(bench, bench->urls.list[i], chunk);
+        const int one = check_node(bench, i, chunk);
         if (code != CR_EXIT_FAILED && one != CR_EXIT_OK) code = one;
     }
     free(chunk);

@@ -16,6 +16,8 @@ static double accepted_p99_ms(const struct cr_bench *bench)
 static json_t *report_json(const struct cr_bench *bench, double seconds, double tps)
 {
     const struct cr_bench_plan *plan = &bench->plan;
+    struct cr_client_stats pool;
+    cr_client_stats(bench->urls.client, &pool);
     json_t *rate = plan->rate > 0 ? json_integer((json_int_t)plan->rate) : json_string("max");
     if (plan->pause_s > 0) {
         json_decref(rate);
@@ -24,16 +26,17 @@ static json_t *report_json(const struct cr_bench *bench, double seconds, double 
     json_t *latency = json_pack("{s:f,s:f,s:f,s:f,s:f}", "p50", ms(bench, 50000), "p90",
                                 ms(bench, 90000), "p99", ms(bench, 99000), "p999", ms(bench, 99900),
                                 "max", (double)bench->latency_us.max / 1000.0);
-    return json_pack("{s:f,s:f,s:o,s:I,s:I,s:I,s:I,s:f,s:I,s:I,s:I,s:o,s:b,s:i,s:i,s:I,s:f}",
-                     "transactions_per_second", tps, "operations_per_second",
-                     tps * (double)plan->ops_per_tx, "latency_ms", latency, "submitted",
-                     (json_int_t)bench->submitted, "final", (json_int_t)bench->final, "rejected",
-                     (json_int_t)bench->rejected, "unknown", (json_int_t)bench->unknown, "seconds",
-                     seconds, "clients", (json_int_t)plan->clients, "ops_per_tx",
-                     (json_int_t)plan->ops_per_tx, "op_bytes", (json_int_t)plan->op_bytes, "rate",
-                     rate, "sign_live", plan->sign_live, "verified_nodes",
-                     (int)bench->nodes_verified, "nodes", (int)bench->urls.count, "refusals",
-                     (json_int_t)bench->refusals, "accepted_p99_ms", accepted_p99_ms(bench));
+    return json_pack(
+        "{s:f,s:f,s:o,s:I,s:I,s:I,s:I,s:f,s:I,s:I,s:I,s:o,s:b,s:i,s:i,s:I,s:f,s:I,s:I}",
+        "transactions_per_second", tps, "operations_per_second", tps * (double)plan->ops_per_tx,
+        "latency_ms", latency, "submitted", (json_int_t)bench->submitted, "final",
+        (json_int_t)bench->final, "rejected", (json_int_t)bench->rejected, "unknown",
+        (json_int_t)bench->unknown, "seconds", seconds, "clients", (json_int_t)plan->clients,
+        "ops_per_tx", (json_int_t)plan->ops_per_tx, "op_bytes", (json_int_t)plan->op_bytes, "rate",
+        rate, "sign_live", plan->sign_live, "verified_nodes", (int)bench->nodes_verified, "nodes",
+        (int)bench->urls.count, "refusals", (json_int_t)bench->refusals, "accepted_p99_ms",
+        accepted_p99_ms(bench), "requests", (json_int_t)pool.requests, "requests_warm",
+        (json_int_t)pool.requests_warm);
 }
 
 void cr_bench_report(const struct cr_bench *bench, bool json)

@@ -12,6 +12,9 @@ struct page {
 
 static const char *const environment[][2] = {
     {"CRETO_API", "the nodes to ask, without --api and --home"},
+    {"CRETO_TOKEN_FILE", "the tokens for these nodes, without --token-file"},
+    {"CRETO_CA_FILE", "the authorities of their certificates, without --ca-file"},
+    {"CRETO_CERT_FILE", "the client certificate with its key, without --cert-file"},
     {"CRETO_KEY", "the file of the key that signs, without --key"},
     {"CRETO_NODE_HOME", "the folder of the validator, without --home"},
     {"XDG_DATA_HOME", "holds creto/node, creto/localnet and creto/pending; default ~/.local/share"},

@@ -12,9 +12,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "api/tokens.h"
 #include "cli/localnet/process.h"
-#include "client/client.h"
-#include "client/http.h"
+#include "client/ask.h"
+#include "client/deliver.h"
 #include "config/genesis/genesis_file.h"
 #include "os/clock.h"
 
@@ -37,18 +38,24 @@ static struct cr_process process_of(const struct cr_localnet *net, uint32_t node
 static bool request_path(const struct cr_localnet *net, uint32_t node, const char *path,
                          json_t **json)
 {
-    char url[64];
-    struct cr_http http;
+    const struct cr_question question = {.request = {.method = "GET", .path = path},
+                                         .timeout_ms = 500};
+    char url[64], folder[CR_PATH_BYTES_MAX], why[CR_WHY_BYTES];
+    struct cr_client_options options;
+    struct cr_client *client;
     (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", net->api_port + node);
-    if (!cr_http_open(&http, url, 500)) return false;
-    const struct cr_http_request request = {.method = "GET", .path = path};
-    int status = 0;
-    const uint8_t *body = NULL;
-    size_t body_bytes = 0;
-    const bool answered = cr_http_call(&http, &request, &status, &body, &body_bytes) == CR_OK;
-    if (answered && json != NULL) *json = json_loadb((const char *)body, body_bytes, 0, NULL);
-    cr_http_close(&http);
-    return answered && status == 200;
+    cr_client_defaults(&options);
+    options.nodes = url;
+    options.keeps_warm = false;
+    if (cr_client_open(&options, &client, why) != CR_OK) return false;
+    cr_localnet_folder(net, node, folder);
+    (void)cr_token_of_home(folder, client->pool.nodes[0]->token);
+    struct cr_call *call = cr_ask(client, &question);
+    const int status = call != NULL && cr_call_wait(call) == CR_OK ? cr_call_status(call) : 0;
+    if (status != 0 && json != NULL) *json = cr_call_parse(&call->reply);
+    cr_call_free(call);
+    cr_client_close(client);
+    return status == 200;
 }
 
 /* A node without votes is never ready for clients. It is ready here when it has sent READY, or
@@ -98,7 +105,9 @@ static bool port_is_free(int type, uint32_t port)
 
 static int check_ports(const struct cr_localnet *net, uint32_t node)
 {
-    const uint32_t api = net->api_port + node, p2p = net->p2p_port + node;
+    const bool tls_is_taken = net->tls_port > 0 && !port_is_free(SOCK_STREAM, net->tls_port + node);
+    const uint32_t api = (tls_is_taken ? net->tls_port : net->api_port) + node,
+                   p2p = net->p2p_port + node;
     const bool api_is_free = port_is_free(SOCK_STREAM, api);
     if (api_is_free && port_is_free(SOCK_DGRAM, p2p)) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_CONFLICT,
@@ -179,11 +188,11 @@ static int await_ready(const struct cr_localnet *net, uint32_t from, uint32_t un
 static json_t *node_json(const struct cr_localnet *net, uint32_t node)
 {
     static const char *const states[] = {NULL, "stopped", "running", "paused"};
-    char name[32], api[64], folder[CR_PATH_BYTES_MAX];
+    char name[32], api[CR_URL_BYTES_MAX], folder[CR_PATH_BYTES_MAX];
     const struct cr_process process = process_of(net, node);
     const bool ready = process.state == CR_PROCESS_RUNNING && is_ready(net, node);
     (void)snprintf(name, sizeof name, "node%u", node);
-    (void)snprintf(api, sizeof api, "http://127.0.0.1:%u", net->api_port + node);
+    cr_localnet_url(net, node, api);
     cr_localnet_folder(net, node, folder);
     return json_pack("{s:s,s:s,s:s,s:b,s:i,s:s}", "name", name, "api", api, "state",
                      states[process.state], "ready", ready, "pid", (int)process.pid, "folder",
@@ -233,6 +242,12 @@ static void print_next(const struct cr_localnet *net)
            creto, home, creto, home, creto, home);
     printf("  %s\n", cr_localnet_command(net, kill, command));
     printf("  %s\n", cr_localnet_command(net, "down", command));
+    if (net->tls_port > 0) {
+        printf(
+            "\nwith curl, which reads the token from a file:\n  cd %s\n  curl --cacert " CR_LOCALNET_CERTIFICATE
+            " -H @node0/client.header https://127.0.0.1:%u/v1/status\n",
+            cr_shell_word(net->home, word), net->tls_port);
+    }
     printf("\nits keys and data are in %s\n", net->home);
 }
 
@@ -240,7 +255,7 @@ struct up_flags {
     const char *home, *protocol;
     uint64_t nodes, standbys, api_port, p2p_port, epoch_rounds, timeout_s; /* 0: not given */
     struct cr_words settings;
-    bool json;
+    bool json, tls;
 };
 
 static int use_network(const struct up_flags *flags, struct cr_localnet *net)
@@ -256,6 +271,12 @@ static int use_network(const struct up_flags *flags, struct cr_localnet *net)
                            "%s holds a network with --standbys %u; choose another --home, or end "
                            "that network and remove its folder: %s",
                            net->home, net->standbys, cr_localnet_command(net, "down", command));
+    }
+    if (flags->tls && net->tls_port == 0) {
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "%s holds a network without TLS; choose another --home, or end that network and remove its folder: %s",
+            net->home, cr_localnet_command(net, "down", command));
     }
     if (!same) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
@@ -286,10 +307,14 @@ static int plan_network(const struct up_flags *flags, struct cr_localnet *net)
         return cr_cli_fail(CR_EXIT_USAGE, "--standbys: more than %d seats", CR_VALIDATORS_MAX);
     net->api_port = flags->api_port > 0 ? (uint32_t)flags->api_port : 7080;
     net->p2p_port = flags->p2p_port > 0 ? (uint32_t)flags->p2p_port : 7000;
-    if (net->api_port + net->nodes > 65536 || net->p2p_port + net->nodes > 65536) {
+    net->tls_port = flags->tls ? net->api_port + (7443 - 7080) : 0;
+    if (cr_max32(net->api_port, net->tls_port) + net->nodes > 65536 ||
+        net->p2p_port + net->nodes > 65536) {
         return cr_cli_fail(CR_EXIT_USAGE, "there are not %u ports from there on", net->nodes);
     }
-    static const char *const others[] = {"genesis.json", "node0", "keys", "creto.conf"};
+    static const char *const others[] = {"genesis.json",    "node0",   "keys",
+                                         "creto.conf",      "tls.key", CR_LOCALNET_CERTIFICATE,
+                                         CR_LOCALNET_TOKENS};
     for (uint32_t i = 0; i < CR_COUNT_OF(others); i++) {
         if (!cr_path_join(path, net->home, others[i]) || access(path, F_OK) != 0) continue;
         return cr_cli_fail(CR_EXIT_CONFLICT,
@@ -382,6 +407,8 @@ static int run_localnet_up(const struct cr_command *command, int words, char **w
         CR_OPT_NUMBER("epoch-rounds", "N", &flags.epoch_rounds, 1, 1u << 30,
                       "of a new network: rounds of an epoch; default 20000"),
         CR_OPT_TEXT("protocol", "1|2", &flags.protocol, "of a new network; default 2"),
+        CR_OPT_SWITCH("tls", &flags.tls,
+                      "of a new network: TLS and tokens, 363 ports above those of HTTP"),
         cr_assignments_option(&flags.settings),
         CR_OPT_SECONDS("timeout", &flags.timeout_s, 1, 3600,
                        "how long to wait until all are ready; default 30s"),

@@ -6,8 +6,12 @@
 
 #include "cli/cli.h"
 #include "cli/shell.h"
+#include "client/url.h"
 
 #define CR_LOCALNET_BALANCE UINT64_C(1000000000)
+/* Of a network with TLS, for its clients. */
+#define CR_LOCALNET_CERTIFICATE "tls.crt"
+#define CR_LOCALNET_TOKENS      "client.tokens"
 
 struct cr_localnet {
     char home[CR_PATH_BYTES_MAX];
@@ -18,6 +22,7 @@ struct cr_localnet {
     uint32_t protocol;               /* likewise; 0: the newest */
     const struct cr_words *settings; /* likewise: of --set */
     uint32_t api_port, p2p_port;     /* of node 0; node i adds i */
+    uint32_t tls_port;               /* the same; 0: no TLS and no tokens */
 };
 
 enum { CR_LOCALNET_COMMAND_BYTES = 2 * CR_SHELL_WORD_BYTES + 64 };
@@ -33,6 +38,11 @@ int cr_localnet_check_rules(const struct cr_localnet *net, const char *path);
 /* The command "creto localnet WORDS" for this network, quoted for a shell. Returns `out`. */
 const char *cr_localnet_command(const struct cr_localnet *net, const char *words,
                                 char out[CR_LOCALNET_COMMAND_BYTES]);
+/* Makes the certificate and the tokens, once the folders of the nodes are there. Prints a failure
+ * and returns the exit code. */
+int cr_localnet_make_access(const struct cr_localnet *net);
+/* With https if the network has TLS. */
+void cr_localnet_url(const struct cr_localnet *net, uint32_t node, char out[CR_URL_BYTES_MAX]);
 void cr_localnet_folder(const struct cr_localnet *net, uint32_t node, char *out);
 /* False: some path below the home would be too long. */
 bool cr_localnet_home_fits(const struct cr_localnet *net);

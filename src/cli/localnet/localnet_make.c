@@ -13,15 +13,17 @@
 static int make_nodes(const struct cr_localnet *net, struct cr_genesis *genesis)
 {
     for (uint32_t i = 0; i < net->nodes; i++) {
-        char folder[CR_PATH_BYTES_MAX], name[32], address[64], api[64];
+        char folder[CR_PATH_BYTES_MAX], name[32], address[64], api[64], tls[64];
         cr_localnet_folder(net, i, folder);
         (void)snprintf(name, sizeof name, "node%u", i);
         (void)snprintf(address, sizeof address, "127.0.0.1:%u", net->p2p_port + i);
         (void)snprintf(api, sizeof api, "127.0.0.1:%u", net->api_port + i);
+        (void)snprintf(tls, sizeof tls, "127.0.0.1:%u", net->tls_port + i);
         const struct cr_validator_plan plan = {.home = folder,
                                                .name = name,
                                                .address = address,
                                                .api_listen = api,
+                                               .local_tls = net->tls_port > 0 ? tls : NULL,
                                                .stake = 1,
                                                .genesis_path = "../genesis.json"};
         const int code = cr_cli_make_validator(&plan, &genesis->validators[i]);
@@ -56,6 +58,7 @@ static int make_genesis(const struct cr_localnet *net, struct cr_genesis *genesi
     genesis->accounts[0].balance = CR_LOCALNET_BALANCE;
     int code = cr_cli_make_key(net->home, "client.key", CR_ALG_MLDSA44, &genesis->accounts[0].key);
     if (code == CR_EXIT_OK) code = make_nodes(net, genesis);
+    if (code == CR_EXIT_OK && net->tls_port > 0) code = cr_localnet_make_access(net);
     if (code != CR_EXIT_OK) return code;
     genesis->operator_account = cr_public_key_account(&genesis->accounts[0].key);
 
@@ -72,9 +75,10 @@ static int make_list(const struct cr_localnet *net)
     if (!cr_localnet_home_fits(net) || !cr_path_join(path, net->home, "localnet.json")) {
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
     }
-    (void)snprintf(text, sizeof text,
-                   "{\"nodes\":%u,\"api_port\":%u,\"p2p_port\":%u,\"standbys\":%u}\n", net->nodes,
-                   net->api_port, net->p2p_port, net->standbys);
+    (void)snprintf(
+        text, sizeof text,
+        "{\"nodes\":%u,\"api_port\":%u,\"p2p_port\":%u,\"standbys\":%u,\"tls_port\":%u}\n",
+        net->nodes, net->api_port, net->p2p_port, net->standbys, net->tls_port);
     const enum cr_err err = cr_cli_write_new(path, text);
     if (err == CR_OK || err == CR_ERR_EXISTS) return CR_EXIT_OK;
     return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));

@@ -11,28 +11,29 @@
 enum { WATCH_MS = 500, ASK_MS = 1000, SYNC_BYTES = 512, REMARK_BYTES = 1024 };
 
 /* Asks one node for its status. Returns {"error": "..."} if it does not answer, never NULL. */
-static json_t *ask(const char *url)
+static json_t *ask(struct cr_urls *urls, uint32_t node)
 {
-    struct cr_http http;
-    int status = 0;
-    const uint8_t *body = NULL;
-    size_t body_bytes = 0;
-    struct cr_http_request request = {.method = "GET", .path = "/v1/node/status"};
-    json_t *answer = NULL;
-    CR_ASSERT(cr_http_open(&http, url, ASK_MS)); /* valid in any struct cr_urls */
-    enum cr_err err = cr_http_call(&http, &request, &status, &body, &body_bytes);
-    if (err == CR_OK && status == 429) { /* the short form needs no place in a queue */
-        request.path = "/v1/status";
-        err = cr_http_call(&http, &request, &status, &body, &body_bytes);
+    struct cr_question question = {.request = {.method = "GET", .path = "/v1/node/status"},
+                                   .timeout_ms = ASK_MS,
+                                   .is_pinned = true,
+                                   .node = node};
+    char why[CR_WHY_BYTES] = "it answers without a status";
+    json_t *answer;
+    int status;
+    enum cr_err err = cr_ask_json(urls->client, &question, &status, &answer, why);
+    if (status == 429) { /* the short form needs no place in a queue */
+        question.request.path = "/v1/status";
+        json_decref(answer);
+        err = cr_ask_json(urls->client, &question, &status, &answer, why);
     }
-    if (err == CR_OK && status == 200) answer = json_loadb((const char *)body, body_bytes, 0, NULL);
-    if (answer == NULL) {
-        char text[sizeof http.text] = "it answers without a status";
-        if (err != CR_OK) memcpy(text, http.text, sizeof text);
-        answer = json_pack("{s:s}", "error", text);
+    if (err != CR_OK || status != 200) {
+        json_decref(answer);
+        if (err == CR_ERR_UNAVAILABLE) why[strcspn(why, ";")] = 0; /* a table gives no advice */
+        json_t *text = json_string(why); /* NULL: it was cut inside a character */
+        answer = json_pack("{s:o,s:o*}", "error", text ? text : json_string("?"), "denied",
+                           err == CR_ERR_PERMISSION ? json_true() : NULL);
     }
-    cr_http_close(&http);
-    json_object_set_new(answer, "api", json_string(url));
+    json_object_set_new(answer, "api", json_string(urls->list[node]));
     return answer;
 }
 
@@ -222,7 +223,7 @@ static int worst(const json_t *nodes)
         const json_t *node = json_array_get(nodes, i);
         if (json_is_true(json_object_get(node, "halted"))) return CR_EXIT_HALT;
         if (json_object_get(node, "error") != NULL)
-            code = CR_EXIT_UNKNOWN;
+            code = json_object_get(node, "denied") != NULL ? CR_EXIT_AUTH : CR_EXIT_UNKNOWN;
         else if (code == CR_EXIT_OK && !json_is_true(json_object_get(node, "ready")))
             code = CR_EXIT_FAILED;
     }
@@ -233,7 +234,7 @@ static json_t *ask_all(struct cr_urls *urls)
 {
     json_t *nodes = json_array();
     for (uint32_t i = 0; i < urls->count; i++)
-        json_array_append_new(nodes, ask(urls->list[i]));
+        json_array_append_new(nodes, ask(urls, i));
     return nodes;
 }
 

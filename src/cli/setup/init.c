@@ -18,6 +18,12 @@
 /* NULL: the key keeps its default. */
 static const char *planned_value(const struct cr_validator_plan *plan, const char *key)
 {
+    const char *const of_tls[][2] = {{"api.tls", plan->local_tls},
+                                     {"api.certificate", "../tls.crt"},
+                                     {"api.key", "../tls.key"},
+                                     {"api.tokens", "tokens"}};
+    for (size_t i = 0; plan->local_tls != NULL && i < CR_COUNT_OF(of_tls); i++)
+        if (strcmp(key, of_tls[i][0]) == 0) return of_tls[i][1];
     if (strcmp(key, "api.listen") == 0) return plan->api_listen;
     if (strcmp(key, "p2p.listen") == 0) return plan->p2p_listen;
     return strcmp(key, "node.genesis") == 0 ? plan->genesis_path : NULL;

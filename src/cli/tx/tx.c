@@ -16,6 +16,7 @@
 #include "cli/tx/tx.h"
 #include "cli/tx/tx_report.h"
 #include "client/pending.h"
+#include "client/sign.h"
 #include "config/quantity.h"
 #include "ledger/ledger.h"
 #include "os/clock.h"
@@ -23,7 +24,6 @@
 
 enum {
     TIMEOUT_PRESET_S = 30,
-    TTL_PRESET = 20000,
     ATTEMPT_US = 500 * 1000, /* send for at least so long */
     LOCK_RETRY_US = 20 * 1000,
 };
@@ -95,8 +95,8 @@ static int read_options(const struct cr_command *command, int words, char **word
     };
     struct cr_option list[OWN_OPTIONS_MAX + CR_COUNT_OF(shared)];
     CR_ASSERT(own->options_count <= OWN_OPTIONS_MAX);
-    for (size_t i = 3; i < CR_COUNT_OF(shared); i++) /* those after --json, --api and --home */
-        shared[i].group = CR_OPTIONS_SIGNING;
+    for (size_t i = 1; i < CR_COUNT_OF(shared); i++) /* those after --json */
+        if (shared[i].group == CR_OPTIONS_OWN) shared[i].group = CR_OPTIONS_SIGNING;
     for (uint32_t i = 0; i < own->options_count; i++)
         list[i] = own->options[i];
     memcpy(list + own->options_count, shared, sizeof shared);
@@ -150,25 +150,11 @@ static int set_client_id(struct submit *s)
 
 static int sign(struct submit *s, struct cr_tx_builder *builder)
 {
-    uint8_t signature[CR_SIG_BYTES_MAX];
-    size_t signature_bytes = 0;
-    struct cr_hash id;
-    const enum cr_err err = cr_tx_end(builder, &id);
-    if (err != CR_OK) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: the transaction cannot be encoded: %s", s->subject,
-                           cr_err_text(err));
-    }
-    if (cr_sign(s->key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, id.bytes,
-                sizeof id.bytes, signature, &signature_bytes) != CR_OK) {
-        return cr_cli_fail(CR_EXIT_FAILED, "cannot sign: %s", cr_err_text(CR_ERR_CRYPTO));
-    }
-    s->bytes_count = cr_tx_sign_with(builder, s->public.alg, signature, signature_bytes);
-    if (s->bytes_count == 0) {
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "with its signature the transaction exceeds %d KiB; split it",
-                           CR_TX_BYTES_MAX / 1024);
-    }
-    return CR_EXIT_OK;
+    char why[CR_WHY_BYTES];
+    const enum cr_err err = cr_sign_built(s->key, s->public.alg, builder, &s->bytes_count, why);
+    if (err == CR_OK) return CR_EXIT_OK;
+    return cr_cli_fail(err == CR_ERR_CRYPTO ? CR_EXIT_FAILED : CR_EXIT_USAGE, "%s: %s", s->subject,
+                       why);
 }
 
 /* The key of the account may have changed since the pending transaction was signed. The id stays.
@@ -216,21 +202,16 @@ static int build(struct submit *s)
 static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *bytes,
                     bool sent_before, struct cr_delivery_end *end)
 {
-    static uint8_t framed[4 + CR_TX_BYTES_MAX];
     const uint64_t least_us = cr_now_us() + ATTEMPT_US;
     const uint64_t until_us = s->begin_us + s->timeout_s * 1000000;
-    cr_store_le(framed, tx->bytes_count, 4);
-    memcpy(framed + 4, bytes, tx->bytes_count);
-    const struct cr_delivery_order order = {.urls = &s->urls,
-                                            .bytes = framed,
-                                            .bytes_count = 4 + (size_t)tx->bytes_count,
-                                            .id = tx->id,
-                                            .deadline_us =
-                                                until_us > least_us ? until_us : least_us,
-                                            .until_received = strcmp(s->wait, "final") != 0,
-                                            .sent_before = sent_before};
+    const struct cr_delivery_order order = {
+        .parcels = &(struct cr_parcel){bytes, tx->bytes_count, tx->id},
+        .count = 1,
+        .deadline_us = cr_max(until_us, least_us),
+        .received_ok_us = strcmp(s->wait, "final") != 0 ? s->begin_us : 0,
+        .sent_before = sent_before};
     cr_progress("waiting for the outcome of the transaction");
-    cr_deliver(&order, end);
+    cr_deliver(s->urls.client, &order, end);
 }
 
 static int report(struct submit *s, const struct cr_tx *tx, const struct cr_delivery_end *end)
@@ -285,7 +266,8 @@ static int register_account(struct submit *s)
     if (code != CR_EXIT_OK || exists) return code;
 
     s->fields.flags = 0;
-    s->fields.valid_until_commit = s->chain.commit_index + cr_client_fit_ttl(&s->chain, TTL_PRESET);
+    s->fields.valid_until_commit =
+        s->chain.commit_index + cr_client_fit_ttl(&s->chain, CR_TTL_PRESET);
     cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &s->fields);
     cr_tx_add(&builder, &op);
     code = sign(s, &builder);
@@ -349,7 +331,7 @@ static int send_and_report(struct submit *s, const struct cr_tx *tx, const uint8
     cr_interrupt_watch(&tx->id, cr_tx_ask(&tx->id, &s->nodes, ask), s->pending.fd >= 0);
     deliver(s, tx, bytes, false, &end);
     const int code = report(s, tx, &end);
-    if (code != CR_EXIT_UNKNOWN) finish(s, &end);
+    if (code != CR_EXIT_UNKNOWN && !end.is_denied) finish(s, &end);
     cr_interrupt_end();
     json_decref(end.item);
     return code;
@@ -446,7 +428,7 @@ static int resume(struct submit *s, const json_t *root)
                                "an earlier run of this command has made this %s, and nothing "
                                "was sent now; to %s once more, run it with --new",
                                proposes ? "proposal" : "payment", proposes ? "propose" : "pay");
-        } else if (code != CR_EXIT_UNKNOWN) {
+        } else if (code != CR_EXIT_UNKNOWN && !end.is_denied) {
             if (outcome == NULL) finish(s, &end);
             fputs("creto: this is the outcome of an earlier run of the same command; nothing new "
                   "was sent\n",
@@ -573,13 +555,14 @@ static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
         code = own->complete(root, &s->urls, s->as != NULL ? &s->sender.as : &s->fields.account);
     if (code != CR_EXIT_OK) return code;
     /* Unknown, not failed: the transaction of an earlier run may have been executed. */
-    if (cr_cli_chain(&s->urls, &s->chain) != CR_EXIT_OK) return CR_EXIT_UNKNOWN;
+    code = cr_cli_chain(&s->urls, &s->chain);
+    if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
     if (s->key_is_local) code = cr_cli_check_local_signer(&s->nodes, &s->chain.genesis_id);
     if (code != CR_EXIT_OK) return code;
     const uint64_t by_time = s->ttl_ms > 0 ? cr_network_commits_in(s->ttl_ms) : 0;
     if (s->ttl == 0)
-        s->ttl =
-            cr_client_fit_ttl(&s->chain, by_time > 0 ? cr_min(by_time, CR_TX_TTL_MAX) : TTL_PRESET);
+        s->ttl = cr_client_fit_ttl(&s->chain,
+                                   by_time > 0 ? cr_min(by_time, CR_TX_TTL_MAX) : CR_TTL_PRESET);
     memcpy(s->fields.chain, s->chain.chain, sizeof s->fields.chain);
     if (s->registers) code = register_account(s);
     return code == CR_EXIT_OK ? go_on(s, root) : code;

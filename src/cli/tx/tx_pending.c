@@ -147,17 +147,16 @@ static int check_chain(const struct cr_tx *tx, struct cr_urls *urls)
 {
     struct cr_client_chain chain;
     const int code = cr_cli_chain(urls, &chain);
-    if (code != CR_EXIT_OK) return CR_EXIT_UNKNOWN;
+    if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
     if (memcmp(chain.chain, tx->chain, sizeof chain.chain) == 0) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE,
                        "%s serves another chain than that of the transaction; "
                        "--api names its nodes",
-                       urls->list[urls->first]);
+                       urls->list[urls->client->favourite]);
 }
 
 static int send_kept(struct kept *kept, struct cr_urls *urls)
 {
-    static uint8_t framed[4 + CR_TX_BYTES_MAX];
     const struct cr_tx *tx = &kept->pending.tx;
     const uint64_t begin_us = cr_now_us();
     struct cr_delivery_end end;
@@ -166,16 +165,13 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
                            cr_err_text(CR_ERR_CORRUPT));
     const int chain_code = check_chain(tx, urls);
     if (chain_code != CR_EXIT_OK) return chain_code;
-    cr_store_le(framed, tx->bytes_count, 4);
-    memcpy(framed + 4, kept->pending.bytes, tx->bytes_count);
-    const struct cr_delivery_order order = {.urls = urls,
-                                            .bytes = framed,
-                                            .bytes_count = 4 + (size_t)tx->bytes_count,
-                                            .id = tx->id,
+    const struct cr_parcel parcel = {kept->pending.bytes, tx->bytes_count, tx->id};
+    const struct cr_delivery_order order = {.parcels = &parcel,
+                                            .count = 1,
                                             .deadline_us = begin_us + kept->timeout_s * 1000000,
                                             .sent_before = true};
     cr_progress("waiting for the outcome of the transaction");
-    cr_deliver(&order, &end);
+    cr_deliver(urls->client, &order, &end);
     const int code = cr_tx_report(&(struct cr_tx_report){.tx = tx,
                                                          .end = &end,
                                                          .latency_us = cr_now_us() - begin_us,
@@ -183,7 +179,7 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
                                                          .kept = true,
                                                          .nodes = &kept->nodes});
     const enum cr_err err =
-        code == CR_EXIT_UNKNOWN ? CR_OK : cr_pending_finish(&kept->pending, &end);
+        code == CR_EXIT_UNKNOWN || end.is_denied ? CR_OK : cr_pending_finish(&kept->pending, &end);
     if (err != CR_OK)
         (void)cr_cli_fail(0, "%s/%s: %s", kept->path, kept->pending.name, cr_err_text(err));
     json_decref(end.item);

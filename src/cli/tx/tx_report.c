@@ -60,11 +60,19 @@ const char *cr_tx_ask(const struct cr_hash *id, const struct cr_nodes *nodes,
                       char out[CR_TX_ASK_BYTES])
 {
     char hex[2 * CR_HASH_BYTES + 1], word[CR_SHELL_WORD_BYTES];
-    const char *named = nodes->api != NULL ? nodes->api : nodes->home;
-    const char *option = nodes->api != NULL ? " --api " : " --home ";
+    const char *const options[][2] = {{"api", nodes->api},
+                                      {"home", nodes->api == NULL ? nodes->home : NULL},
+                                      {"token-file", nodes->client.token_file},
+                                      {"ca-file", nodes->client.ca_file},
+                                      {"cert-file", nodes->client.cert_file}};
     cr_hex_encode(id->bytes, CR_HASH_BYTES, hex);
-    (void)snprintf(out, CR_TX_ASK_BYTES, "%s tx status %s%s%s", cr_shell_program(), hex,
-                   named != NULL ? option : "", named != NULL ? cr_shell_word(named, word) : "");
+    (void)snprintf(out, CR_TX_ASK_BYTES, "%s tx status %s", cr_shell_program(), hex);
+    for (size_t i = 0; i < CR_COUNT_OF(options); i++) {
+        const size_t at = strlen(out);
+        if (options[i][1] == NULL) continue;
+        (void)snprintf(out + at, CR_TX_ASK_BYTES - at, " --%s %s", options[i][0],
+                       cr_shell_word(options[i][1], word));
+    }
     return out;
 }
 
@@ -85,7 +93,9 @@ static void print_next_step(const struct cr_tx_report *r, const char *id, const 
                 "       %s\n",
                 client_id, r->tx->valid_until_commit, cr_tx_ask(&r->tx->id, r->nodes, ask));
     }
-    if (printed && r->nodes->api == NULL && r->nodes->home != NULL)
+    if (r->end->is_denied)
+        fputs("       before that, " CR_ACCESS_HINT "\n", stderr);
+    else if (printed && r->nodes->api == NULL && r->nodes->home != NULL)
         fputs("       if that node is not ready, or is no member yet, name another with --api\n",
               stderr);
 }
@@ -95,7 +105,7 @@ static int exit_of(const struct cr_tx_report *r)
     switch (r->end->delivery) {
     case CR_DELIVERY_FINAL: return CR_EXIT_OK;
     case CR_DELIVERY_RECEIVED: return r->received_ok ? CR_EXIT_OK : CR_EXIT_UNKNOWN;
-    case CR_DELIVERY_OPEN: return CR_EXIT_UNKNOWN;
+    case CR_DELIVERY_OPEN: return r->end->is_denied ? CR_EXIT_AUTH : CR_EXIT_UNKNOWN;
     case CR_DELIVERY_REFUSED:
     case CR_DELIVERY_REJECTED:
     case CR_DELIVERY_EXPIRED:
@@ -311,7 +321,7 @@ int cr_tx_report(const struct cr_tx_report *r)
     const bool printed = cr_cli_printed();
     int code = printed ? exit_of(r) : CR_EXIT_UNKNOWN;
     cr_tx_explain(result);
-    if (code == CR_EXIT_UNKNOWN)
+    if (code == CR_EXIT_UNKNOWN || r->end->is_denied)
         print_next_step(r, id, client_id, printed);
     else if (result[0] == 0 && code != CR_EXIT_OK)
         fprintf(stderr, "creto: %s\n", r->end->text);

@@ -8,7 +8,7 @@
 #include "client/deliver.h"
 #include "ledger/ledger.h"
 
-enum { CR_TX_ASK_BYTES = 2 * CR_SHELL_WORD_BYTES + 128 };
+enum { CR_TX_ASK_BYTES = 5 * CR_SHELL_WORD_BYTES + 160 };
 
 /* The command that shows the outcome of a transaction. */
 const char *cr_tx_ask(const struct cr_hash *id, const struct cr_nodes *nodes,

@@ -11,7 +11,7 @@
 #include "audit/epoch_json.h"
 #include "ledger/validators.h"
 #include "node/node_internal.h"
-#include "node/peers/list_file.h"
+#include "json/list_file.h"
 
 enum {
     SECOND_US = 1000 * 1000,

@@ -4,7 +4,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "client/http.h"
+#include "client/url.h"
 
 static bool parse_url(const char *text, struct cr_url *out)
 {

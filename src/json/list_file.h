@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* list_file.h: reads a file with a JSON list, one item at a time. So the list may be as long as a
  * chain is old, and a wrong file is still refused after a bounded read. */
-#ifndef CR_NODE_PEERS_LIST_FILE_H
-#define CR_NODE_PEERS_LIST_FILE_H
+#ifndef CR_JSON_LIST_FILE_H
+#define CR_JSON_LIST_FILE_H
 
 #include "json/value.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/peers/list_file.h"
+#include "json/list_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/peers/list_file.h"
+#include "json/list_file.h"
 
 enum { ITEM_BYTES_MAX = CR_LIST_ITEM_MIB_MAX << 20 };
 

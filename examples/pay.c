@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cc pay.c -o pay $(pkg-config --cflags --libs creto-client)
+ * ./pay URL,URL,... genesis.json client.key '{"op":"transfer","to":"ID","amount":5}' */
+#include <creto/client.h>
+#include <stdio.h>
+
+int main(int argc, char **argv)
+{
+    char why[CR_WHY_BYTES];
+    struct cr_client_options options;
+    struct cr_client *client;
+    struct cr_client_key *key;
+    struct cr_terms terms;
+    struct cr_bytes tx;
+    struct cr_call *call;
+    struct cr_call_result result;
+    if (argc != 5) return puts("usage: pay URLS GENESIS KEY OPERATIONS"), 2;
+    cr_client_defaults(&options);
+    options.nodes = argv[1];
+    options.genesis = argv[2];
+    options.agree = true; /* trust no single node; HTTP/3 proves which one answers */
+    if (cr_client_open(&options, &client, why) || cr_client_key_load(argv[3], &key, why) ||
+        cr_client_terms(client, &terms, why) || cr_client_sign(key, &terms, argv[4], &tx, why))
+        return puts(why), 1;
+    if (cr_client_submit(client, &tx, 1, 0, &call)) return puts(cr_client_error(client)), 1;
+    if (cr_call_wait(call)) return puts(cr_call_error(call)), 1;
+    const enum cr_outcome outcome = cr_call_outcome(call, 0, &result);
+    printf("%s %s\n", result.id, result.result);
+    return outcome != CR_OUTCOME_FINAL;
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto gateway */
+#include "cli/gateway/gateway.h"
+
+#include <signal.h>
+#include <sys/signalfd.h>
+
+#include "cli/nodes.h"
+#include "http/tcp_listener.h"
+#include "node/files.h"
+
+enum { CONNECTIONS_MAX = 4096 };
+
+static void on_signal(void *stopping, uint32_t events)
+{
+    (void)events;
+    *(bool *)stopping = true;
+}
+
+static void answer_done(struct cr_client *client)
+{
+    for (struct cr_call *call; (call = cr_client_next_done(client)) != NULL;)
+        cr_gateway_answer(cr_call_user(call));
+}
+
+static void report_changes(const struct cr_pool *pool, uint64_t told[CR_VALIDATORS_MAX])
+{
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        const struct cr_pool_node *node = pool->nodes[i];
+        const uint64_t state = 1 + (uint64_t)node->is_ready;
+        const char *why =
+            node->probe.reply.status != 0 ? "it takes no transactions" : node->probe.reply.text;
+        char quoted[400];
+        if (node->probe.node || node->probe_at_us == 0 || told[i] == state) continue;
+        told[i] = state;
+        if (node->is_ready)
+            cr_report(CR_LOG_LEVEL_INFO, "gateway", "node-ready", "url=%s", node->url.origin);
+        else
+            cr_report(CR_LOG_LEVEL_WARN, "gateway", "node-not-ready", "url=%s text=%s",
+                      node->url.origin, cr_report_quote(why, quoted, sizeof quoted));
+    }
+}
+
+/* At the end, waiting requests are told that their outcome is unknown. */
+static int serve_until_stop(struct cr_client *client)
+{
+    struct cr_loop *loop = &client->pool.loop;
+    uint64_t told[CR_VALIDATORS_MAX] = {0};
+    bool stopping = false;
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGINT);
+    pthread_sigmask(SIG_BLOCK, &signals, NULL);
+    signal(SIGHUP, SIG_IGN);
+    signal(SIGPIPE, SIG_IGN);
+    struct cr_watch watch = {
+        .fd = signalfd(-1, &signals, SFD_CLOEXEC), .ready = on_signal, .context = &stopping};
+    if (!cr_watch_set(loop, &watch, EPOLLIN))
+        return cr_cli_fail(CR_EXIT_FAILED, "out of memory or file descriptors");
+    while (!stopping) {
+        cr_loop_turn(loop, UINT64_MAX);
+        answer_done(client);
+        report_changes(&client->pool, told);
+    }
+    cr_watch_stop(loop, &watch);
+    while (!TAILQ_EMPTY(&client->open))
+        cr_call_end(TAILQ_FIRST(&client->open));
+    answer_done(client);
+    return CR_EXIT_OK;
+}
+
+static int serve(struct cr_gateway *gateway, const char *address)
+{
+    static struct cr_http_figures figures;
+    const struct cr_http_handler handler = cr_gateway_handler(gateway);
+    struct cr_http_tcp_config config = {.loop = &gateway->client->pool.loop, .address = address};
+    struct cr_http_tcp_listener *listener = NULL;
+    struct sockaddr_storage place;
+    char why[200];
+    enum cr_err err = cr_http_listen_address(address, &place, why);
+    if (err == CR_OK && !cr_address_is_loopback(&place) && !gateway->is_public) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--listen: %s is beyond the loopback, and all who reach it use the tokens of the gateway; add --public if that is meant",
+            address);
+    }
+    cr_node_raise_files_limit();
+    config.server = cr_http_server_new(
+        config.loop, &handler, cr_max32(cr_node_connections(CONNECTIONS_MAX, 1), 4), &figures);
+    if (!config.server) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    if (err == CR_OK) err = cr_http_tcp_listen(&config, &listener, why);
+    if (err == CR_OK) cr_report(CR_LOG_LEVEL_INFO, "gateway", "started", "listen=%s", address);
+    const int code = err == CR_OK
+                         ? serve_until_stop(gateway->client)
+                         : cr_cli_fail(err == CR_ERR_BUSY ? CR_EXIT_CONFLICT : CR_EXIT_USAGE,
+                                       "%s; choose another --listen", why);
+    cr_http_server_stop(config.server);
+    cr_http_tcp_listener_close(listener);
+    cr_http_server_free(config.server);
+    return code;
+}
+
+static int run_gateway(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_urls urls;
+    struct cr_nodes nodes = {.client.keeps_warm = true};
+    struct cr_gateway gateway = {0};
+    const char *address = "127.0.0.1:8080";
+    const struct cr_option list[] = {
+        CR_OPT_TEXT("listen", "HOST:PORT", &address,
+                    "where it serves HTTP; default 127.0.0.1:8080"),
+        CR_OPT_SWITCH("public", &gateway.is_public,
+                      "allow an address beyond the loopback, and any host name"),
+        CR_OPT_SWITCH("agree", &nodes.client.agree,
+                      "an outcome needs more than a third of the stake"),
+        CR_OPT_HTTP3(&nodes),
+        CR_OPT_NODES(&nodes),
+    };
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
+    if (code >= 0) return code;
+    code = cr_cli_urls(&nodes, &urls);
+    gateway.client = urls.client;
+    if (code == CR_EXIT_OK) code = serve(&gateway, address);
+    cr_client_close(urls.client);
+    return code;
+}
+
+const struct cr_command cr_gateway_commands[] = {
+    {"gateway", "", run_gateway, "Serve the HTTP interface here, through connections to all nodes",
+     "  $ creto gateway --api https://a.example:7443,https://b.example:7443\n\n"
+     "Programs in any language then need no TLS, tokens or failover. It runs until SIGTERM.\n",
+     NULL},
+    {0},
+};

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/nodes.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "api/tokens.h"
+#include "cli/localnet/localnet.h"
+
+/* What the folder that names the nodes has for access. Empty: nothing. */
+struct local_access {
+    char token_file[CR_PATH_BYTES_MAX], ca_file[CR_PATH_BYTES_MAX], token[CR_TOKEN_TEXT_BYTES];
+};
+
+static int add_url(struct cr_urls *urls, const char *text, size_t count)
+{
+    struct cr_url url;
+    if (urls->count == CR_VALIDATORS_MAX) {
+        return cr_cli_fail(CR_EXIT_USAGE, "--api: more than %d URLs", CR_VALIDATORS_MAX);
+    }
+    if (count >= CR_URL_BYTES_MAX || !cr_url_parse(text, count, &url)) {
+        return cr_cli_fail(CR_EXIT_USAGE, "invalid node URL '%.*s'; write it like %s",
+                           (int)(count < 200 ? count : 200), text, CR_API_PRESET);
+    }
+    char *out = urls->list[urls->count++];
+    memcpy(out, text, count);
+    out[count] = 0;
+    return CR_EXIT_OK;
+}
+
+/* Adds the nodes of a local network, if there is one. `flag` as for cr_cli_localnet_home. */
+static void add_localnet(const char *flag, struct cr_urls *urls, struct local_access *local)
+{
+    struct cr_localnet net = {0};
+    char path[CR_PATH_BYTES_MAX];
+    if (!cr_cli_localnet_home(flag, net.home) || !cr_path_join(path, net.home, "localnet.json") ||
+        access(path, R_OK) != 0 || cr_localnet_read(&net) != CR_EXIT_OK) {
+        return;
+    }
+    for (uint32_t i = 0; i < net.nodes; i++)
+        cr_localnet_url(&net, i, urls->list[urls->count++]);
+    if (net.tls_port == 0) return;
+    CR_ASSERT(cr_path_join(local->token_file, net.home, CR_LOCALNET_TOKENS)); /* the home fits */
+    CR_ASSERT(cr_path_join(local->ca_file, net.home, CR_LOCALNET_CERTIFICATE));
+}
+
+/* From the creto.conf of a home folder. `flag` as for cr_cli_home. */
+static int add_home(const char *flag, struct cr_urls *out, struct local_access *local)
+{
+    static const struct {
+        const char *all, *here; /* a node on all addresses is reached at this one */
+    } hosts[] = {{"0.0.0.0:", "127.0.0.1:"}, {"[::]:", "[::1]:"}};
+    static struct cr_config config;
+    char url[CR_URL_BYTES_MAX];
+    const char *host = "";
+    int code = cr_cli_config_load(flag, &config);
+    if (code == CR_EXIT_OK && flag != NULL) code = cr_cli_find_home(config.home, CR_EXIT_NOT_FOUND);
+    if (code != CR_EXIT_OK) return code;
+    (void)cr_token_of_home(config.home, local->token);
+    const char *rest = config.api_listen;
+    for (uint32_t i = 0; i < CR_COUNT_OF(hosts); i++) {
+        if (strncmp(rest, hosts[i].all, strlen(hosts[i].all)) != 0) continue;
+        host = hosts[i].here;
+        rest += strlen(hosts[i].all);
+        break;
+    }
+    const int count = snprintf(url, sizeof url, "http://%s%s", host, rest);
+    return add_url(out, url, (size_t)count);
+}
+
+static int add_urls(const struct cr_nodes *nodes, struct cr_urls *out, struct local_access *local)
+{
+    const char *at = nodes->api != NULL || nodes->home != NULL ? nodes->api : getenv("CRETO_API");
+    if (at == NULL) {
+        const char *home = getenv("CRETO_NODE_HOME");
+        if (nodes->home != NULL || home == NULL || home[0] == 0)
+            add_localnet(nodes->home, out, local);
+        return out->count > 0 ? CR_EXIT_OK : add_home(nodes->home, out, local);
+    }
+    for (;;) {
+        const size_t count = strcspn(at, ",");
+        const int code = add_url(out, at, count);
+        if (code != CR_EXIT_OK || at[count] == 0) return code;
+        at += count + 1;
+    }
+}
+
+static const char *choose_file(const char *option, const char *local, const char *variable)
+{
+    const char *path = option != NULL ? option : local[0] != 0 ? local : getenv(variable);
+    return path != NULL && path[0] != 0 ? path : NULL;
+}
+
+static int choose_options(const struct cr_nodes *nodes, const struct local_access *local,
+                          struct cr_client_options *out)
+{
+    static const char *const transports[] = {"auto", "tcp", "http3"};
+    struct cr_client_options preset;
+    cr_client_defaults(&preset);
+    *out = nodes->client;
+    out->token_file = choose_file(out->token_file, local->token_file, "CRETO_TOKEN_FILE");
+    out->ca_file = choose_file(out->ca_file, local->ca_file, "CRETO_CA_FILE");
+    out->cert_file = choose_file(out->cert_file, "", "CRETO_CERT_FILE");
+    out->http3_per_node = preset.http3_per_node;
+    if (out->tcp_per_node == 0) out->tcp_per_node = preset.tcp_per_node;
+    if (out->connections_max == 0) out->connections_max = preset.connections_max;
+    for (uint32_t i = 0; i < CR_COUNT_OF(transports); i++) {
+        out->transport = (enum cr_client_transport)i;
+        if (nodes->transport == NULL || strcmp(nodes->transport, transports[i]) == 0)
+            return CR_EXIT_OK;
+    }
+    return cr_cli_fail(CR_EXIT_USAGE, "--transport: '%s' is none of auto, tcp, http3",
+                       nodes->transport);
+}
+
+/* A node that is named twice is added twice, so that the indexes are those of the list. */
+static int open_client(const struct cr_nodes *nodes, const struct local_access *local,
+                       struct cr_urls *urls)
+{
+    struct cr_client_options options;
+    char why[CR_WHY_BYTES];
+    const int code = choose_options(nodes, local, &options);
+    if (code != CR_EXIT_OK) return code;
+    enum cr_err err = cr_client_open(&options, &urls->client, why);
+    for (uint32_t i = 0; i < urls->count && err == CR_OK; i++) {
+        struct cr_url url;
+        CR_ASSERT(cr_url_parse(urls->list[i], strlen(urls->list[i]), &url));
+        if (local->ca_file[0] != 0) (void)snprintf(url.name, sizeof url.name, "node%u", i);
+        err = cr_pool_add(&urls->client->pool, &url, why);
+    }
+    if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    char *token = urls->client->pool.nodes[0]->token;
+    if (token[0] == 0) memcpy(token, local->token, sizeof local->token);
+    return CR_EXIT_OK;
+}
+
+int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out)
+{
+    struct local_access local = {0};
+    *out = (struct cr_urls){.count = 0};
+    cr_network_use(out);
+    const int code = add_urls(nodes, out, &local);
+    return code == CR_EXIT_OK ? open_client(nodes, &local, out) : code;
+}
+
+void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls)
+{
+    static struct cr_urls own;
+    struct local_access local = {0};
+    if (home == NULL || nodes->api != NULL || getenv("CRETO_API") != NULL) return;
+    if (access(home, F_OK) != 0 || add_home(home, &own, &local) != CR_EXIT_OK ||
+        open_client(nodes, &local, &own) != CR_EXIT_OK)
+        return;
+    cr_network_use(&own);
+    json_t *status = cr_network_ask("/v1/node/status");
+    if (status != NULL && !json_is_true(json_object_get(status, "syncing"))) *urls = own;
+    cr_network_use(urls);
+    json_decref(status);
+}

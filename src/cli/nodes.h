@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* nodes.h: which nodes a command asks, and with which token and certificates. */
+#ifndef CR_CLI_NODES_H
+#define CR_CLI_NODES_H
+
+#include "cli/cli.h"
+#include "cli/network.h"
+
+/* The options that name nodes; NULL: not given. */
+struct cr_nodes {
+    const char *api, *home, *transport;
+    struct cr_client_options client; /* limits that are 0 get their defaults */
+};
+#define CR_OPT_OF_NODES(...) CR_OPT_TEXT(__VA_ARGS__, .group = CR_OPTIONS_NODES)
+#define CR_OPT_NODES(nodes)                                                                       \
+    CR_OPT_OF_NODES("api", "URL[,URL]", &(nodes)->api,                                            \
+                    "nodes to ask; default: $CRETO_API, the local network, or this user's node"), \
+        CR_OPT_OF_NODES("home", "DIR", &(nodes)->home,                                            \
+                        "ask the node, or the local network, of this folder"),                    \
+        CR_OPT_OF_NODES("token-file", "FILE", &(nodes)->client.token_file,                        \
+                        "lines 'URL TOKEN'; default: $CRETO_TOKEN_FILE"),                         \
+        CR_OPT_OF_NODES("ca-file", "FILE", &(nodes)->client.ca_file,                              \
+                        "authorities for https; default: $CRETO_CA_FILE, or the system's"),       \
+        CR_OPT_OF_NODES("cert-file", "FILE", &(nodes)->client.cert_file,                          \
+                        "a client certificate with its key; default: $CRETO_CERT_FILE")
+/* For commands that run for long. */
+#define CR_OPT_HTTP3(nodes)                                                           \
+    CR_OPT_TEXT("genesis", "FILE", &(nodes)->client.genesis,                          \
+                "the keys of the validators, for HTTP/3"),                            \
+        CR_OPT_TEXT("epochs", "FILE", &(nodes)->client.epochs,                        \
+                    "of 'creto epoch show --proof', if keys or stakes have changed"), \
+        CR_OPT_TEXT("trusted-epoch", "N:ORIGIN", &(nodes)->client.trusted_epoch,      \
+                    "an epoch that this file must have; needed after a recovery"),    \
+        CR_OPT_TEXT("transport", "NAME", &(nodes)->transport, "auto (default), tcp or http3")
+
+/* The first that there is of: --api, --home, $CRETO_API, $CRETO_NODE_HOME, this user's local
+ * network, this user's node. `out` must last until the command ends. Prints a
+ * failure and returns the exit code. */
+int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out);
+
+/* For commands whose --home has the keys of a newcomer, whose node may not run yet: if no option
+ * or variable names nodes, and that node runs and is in sync, it replaces *urls. */
+void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls);
+
+#endif

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto token new|list|remove */
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/tokens.h"
+#include "cli/cli.h"
+#include "config/text_file.h"
+
+static struct {
+    const char *home, *right;
+    bool json;
+    struct cr_words words;
+    struct cr_config config;
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_text_file file; /* no text: there is no file yet */
+    struct cr_tokens tokens;
+} run;
+
+/* The folder stays locked until the command ends. */
+static int read_tokens(void)
+{
+    struct cr_config_failure failure;
+    char target[PATH_MAX];
+    int code = cr_cli_config_load(run.home, &run.config);
+    if (code == CR_EXIT_OK) code = cr_cli_find_home(run.config.home, CR_EXIT_NOT_FOUND);
+    if (code != CR_EXIT_OK) return code;
+    if (!cr_path_copy(run.path, run.config.api_tokens))
+        CR_ASSERT(cr_path_join(run.path, run.config.home, "tokens")); /* the home fits */
+    if (realpath(run.path, target) != NULL &&
+        !cr_path_copy(run.path, target)) /* a link stays one */
+        return cr_cli_fail(CR_EXIT_USAGE, "api.tokens: the path is too long");
+    (void)cr_cli_lock(run.config.home);
+    if (!cr_text_file_open(run.path, CR_TOKENS_FILE_BYTES_MAX, &run.file)) {
+        if (errno == ENOENT) return CR_EXIT_OK;
+        return cr_cli_fail(CR_EXIT_USAGE, "cannot read %s: %s", run.path, strerror(errno));
+    }
+    if (cr_tokens_parse(run.file.text, run.file.count, run.path, &run.tokens, &failure))
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE, "%s", failure.text);
+}
+
+/* -1: go on. */
+static int begin(const struct cr_command *command, int words, char **word, bool has_right)
+{
+    const struct cr_option list[] = {
+        CR_OPT_TEXT("right", "read|write", &run.right, "write includes read"),
+        CR_OPT_HOME(&run.home),
+        CR_OPT_JSON(&run.json),
+    };
+    int code = cr_options_read(command, words, word, list + !has_right,
+                               CR_COUNT_OF(list) - !has_right, &run.words);
+    if (code >= 0) return code;
+    code = read_tokens();
+    return code == CR_EXIT_OK ? -1 : code;
+}
+
+/* Writes the first `count` bytes of the file, and then `rest` on a new line. */
+static int write_tokens(size_t count, const char *rest)
+{
+    const char *old = count > 0 ? run.file.text : "";
+    char *text;
+    if (asprintf(&text, "%.*s%s%s", (int)count, old,
+                 count > 0 && old[count - 1] != '\n' ? "\n" : "", rest) < 0)
+        return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    const enum cr_err err = cr_cli_replace_file(run.path, text);
+    free(text);
+    if (err != CR_OK)
+        return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", run.path,
+                           cr_cli_reason(err));
+    return cr_cli_fail(
+        CR_EXIT_OK, "wrote %s; %s", run.path,
+        run.config.api_tokens[0] != 0
+            ? "a running node reads it at SIGHUP"
+            : "the node asks for no token until it starts with 'tokens = tokens' under [api] in creto.conf");
+}
+
+static int run_token_new(const struct cr_command *command, int words, char **word)
+{
+    char token[CR_TOKEN_TEXT_BYTES], line[CR_TOKEN_LINE_BYTES];
+    int code = begin(command, words, word, true);
+    if (code >= 0) return code;
+    const char *name = run.words.list[0];
+    if (run.right == NULL || cr_token_right_named(run.right) == CR_MAY_NOTHING)
+        return cr_cli_fail(CR_EXIT_USAGE, "give --right read, or --right write");
+    if (!cr_name_ok(name))
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "invalid name '%s': use up to %d letters, digits, '-', '_' and '.'",
+                           name, CR_NAME_BYTES_MAX);
+    if (cr_tokens_named(&run.tokens, name) != NULL)
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "there is a token '%s'; choose another name, or use 'creto token remove' first", name);
+    if (run.tokens.count == CR_TOKENS_MAX)
+        return cr_cli_fail(CR_EXIT_CONFLICT, "there are %d tokens; remove one first",
+                           CR_TOKENS_MAX);
+    cr_token_new(token);
+    if (!cr_token_line(name, run.right, token, line))
+        return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    code = write_tokens(run.file.count, line);
+    if (code != CR_EXIT_OK) return code;
+    if (run.json)
+        cr_cli_print_json(
+            json_pack("{s:s,s:s,s:s}", "name", name, "right", run.right, "token", token));
+    else
+        puts(token);
+    return CR_EXIT_OK;
+}
+
+static int run_token_list(const struct cr_command *command, int words, char **word)
+{
+    const int code = begin(command, words, word, false);
+    if (code >= 0) return code;
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < run.tokens.count; i++) {
+        const struct cr_token *token = &run.tokens.items[i];
+        const char *right = token->right == CR_MAY_WRITE ? "write" : "read";
+        json_array_append_new(list, json_pack("{s:s,s:s}", "name", token->name, "right", right));
+        if (!run.json) printf("%-6s %s\n", right, token->name);
+    }
+    if (run.json) cr_cli_print_json(json_pack("{s:O}", "tokens", list));
+    json_decref(list);
+    if (run.config.api_tokens[0] != 0) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_OK, "api.tokens is not set, so the node asks for no token");
+}
+
+static int run_token_remove(const struct cr_command *command, int words, char **word)
+{
+    int code = begin(command, words, word, false);
+    if (code >= 0) return code;
+    const struct cr_token *token = cr_tokens_named(&run.tokens, run.words.list[0]);
+    if (token == NULL) /* the word is not repeated: it may be a token */
+        return cr_cli_fail(CR_EXIT_NOT_FOUND,
+                           "no token has this name; 'creto token list' has the names");
+    code = write_tokens(token->line_at, run.file.text + token->line_at + token->line_bytes);
+    if (code == CR_EXIT_OK && run.json)
+        cr_cli_print_json(json_pack("{s:s}", "removed", token->name));
+    return code;
+}
+
+const struct cr_command cr_token_commands[] = {
+    {"token new", "NAME", run_token_new,
+     "Make a token for a client of this node, and print it once",
+     "  $ creto token new billing --right write\n\nThe node keeps only its hash, and reads the file again at SIGHUP.\n",
+     NULL},
+    {"token list", "", run_token_list, "List the names and rights of the tokens",
+     "  $ creto token list\n", NULL},
+    {"token remove", "NAME", run_token_remove, "Remove a token; it works until the next SIGHUP",
+     "  $ creto token remove billing\n", NULL},
+    {0},
+};

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/agree.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct cr_claim {
+    struct cr_claim *next;
+    enum cr_delivery delivery;
+    uint64_t stake;
+    json_t *item;
+};
+
+/* Only some nodes have seen an expired transaction in a commit. */
+static bool is_same(const struct cr_claim *claim, enum cr_delivery delivery, const json_t *item)
+{
+    if (claim->delivery != delivery ||
+        strcmp(cr_client_result(claim->item), cr_client_result(item)) != 0)
+        return false;
+    return delivery == CR_DELIVERY_EXPIRED ||
+           (cr_client_number(claim->item, "commit_index") ==
+                cr_client_number(item, "commit_index") &&
+            cr_client_number(claim->item, "position") == cr_client_number(item, "position"));
+}
+
+static void keep_common_members(json_t *common, const json_t *item)
+{
+    const char *name;
+    json_t *value;
+    void *next;
+    json_object_foreach_safe(common, next, name, value)
+    {
+        if (!json_equal(value, json_object_get(item, name))) json_object_del(common, name);
+    }
+}
+
+json_t *cr_claims_add(struct cr_claims *claims, const struct cr_credentials *known, uint32_t seat,
+                      enum cr_delivery delivery, const json_t *item)
+{
+    struct cr_claim *claim = claims->first;
+    if (seat == CR_NO_SEAT || cr_authors_has(&claims->seats, seat)) return NULL;
+    while (claim && !is_same(claim, delivery, item))
+        claim = claim->next;
+    if (!claim) {
+        claim = malloc(sizeof *claim);
+        if (!claim) return NULL;
+        *claim = (struct cr_claim){
+            .next = claims->first, .delivery = delivery, .item = json_deep_copy(item)};
+        claims->first = claim;
+    }
+    keep_common_members(claim->item, item);
+    /* A liar may spell the result as a problem, which must not erase it. */
+    if (cr_client_result(claim->item)[0] == 0)
+        json_object_set_new(claim->item, "result", json_string(cr_client_result(item)));
+    cr_authors_add(&claims->seats, seat);
+    claim->stake += known->seats[seat].stake;
+    return claim->stake > known->stake_total / 3 ? claim->item : NULL;
+}
+
+void cr_claims_free(struct cr_claims *claims)
+{
+    for (struct cr_claim *claim = claims->first, *next; claim; claim = next) {
+        next = claim->next;
+        json_decref(claim->item);
+        free(claim);
+    }
+}

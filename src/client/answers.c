@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/answers.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+const char *cr_client_word(const json_t *string)
+{
+    const char *text = json_string_value(string);
+    for (size_t at = 0, bytes; at < json_string_length(string); at += bytes) {
+        bytes = cr_text_visible(text + at);
+        if (bytes == 0) return "?";
+    }
+    return text == NULL ? "" : text;
+}
+
+const char *cr_client_text(const json_t *object, const char *name)
+{
+    return cr_client_word(json_object_get(object, name));
+}
+
+uint64_t cr_client_number(const json_t *object, const char *name)
+{
+    const json_int_t number = json_integer_value(json_object_get(object, name));
+    return number < 0 ? 0 : (uint64_t)number;
+}
+
+const char *cr_client_result(const json_t *item)
+{
+    static const char problem[] = "urn:creto:problem:";
+    const char *result = cr_client_text(item, "result"), *type = cr_client_text(item, "type");
+    if (result[0] != 0 || strncmp(type, problem, sizeof problem - 1) != 0) return result;
+    return type + sizeof problem - 1;
+}
+
+/* Results that are not stored for the id. `over-quota` is one too, but it passes by waiting. */
+static bool is_refusal(const char *result)
+{
+    static const char *const labels[] = {"unknown-account", "ttl-too-long",   "bad-signature",
+                                         "account-locked",  "not-admitted",   "known-key",
+                                         "fee-unpaid",      "needs-protocol", "above-quota"};
+    for (size_t i = 0; i < CR_COUNT_OF(labels); i++)
+        if (strcmp(result, labels[i]) == 0) return true;
+    return false;
+}
+
+enum cr_delivery cr_delivery_judge(int status, const json_t *answer)
+{
+    const char *state = cr_client_text(answer, "state"), *result = cr_client_result(answer);
+    const bool ordered = cr_client_number(answer, "commit_index") > 0;
+    if (status == 429 || status >= 500) return CR_DELIVERY_OPEN;
+    if (strcmp(state, "final") == 0) return CR_DELIVERY_FINAL;
+    if (strcmp(state, "received") == 0) return CR_DELIVERY_RECEIVED;
+    if (strcmp(result, "expired") == 0) return CR_DELIVERY_EXPIRED;
+    if (strcmp(state, "rejected") == 0 && ordered) return CR_DELIVERY_REJECTED;
+    if (strcmp(result, "malformed") == 0 || strcmp(result, "wrong-chain") == 0)
+        return CR_DELIVERY_INVALID;
+    return is_refusal(result) ? CR_DELIVERY_REFUSED : CR_DELIVERY_OPEN;
+}
+
+bool cr_client_is_denial(const json_t *problem)
+{
+    const char *result = cr_client_result(problem);
+    return strcmp(result, "unauthorized") == 0 || strcmp(result, "forbidden") == 0;
+}

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/call.h"
+
+#include <stdlib.h>
+
+enum { JUDGED_BYTES_MAX = 4 << 20 }; /* the results of the largest batch fit */
+
+static void move_to(struct cr_call *call, struct cr_calls *list)
+{
+    if (call->list) TAILQ_REMOVE(call->list, call, entry);
+    if (list) TAILQ_INSERT_TAIL(list, call, entry);
+    call->list = list;
+}
+
+void cr_call_end(struct cr_call *call)
+{
+    if (call->is_done) return;
+    struct cr_loop *loop = &call->client->pool.loop;
+    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts), *next; a; a = next) {
+        next = LIST_NEXT(a, entry);
+        /* A node has failed if another one, which was asked much later, has answered first. */
+        cr_attempt_cancel(&a->attempt, call->err == CR_OK &&
+                                           a->attempt.begun_us + call->slow_us <= loop->now_us);
+        free(a);
+    }
+    cr_timer_stop(loop, &call->timer);
+    call->is_done = true;
+    move_to(call, &call->client->done);
+}
+
+void cr_call_wake(struct cr_call *call)
+{
+    if (!call->is_done) cr_timer_set(&call->client->pool.loop, &call->timer, CR_TIMER_SOON);
+}
+
+static void on_ended(struct cr_attempt *attempt)
+{
+    struct cr_call_attempt *a = (struct cr_call_attempt *)attempt;
+    LIST_REMOVE(a, entry);
+    a->call->kind->take(a->call, a);
+    cr_call_wake(a->call);
+    cr_pool_reply_free(&attempt->reply);
+    free(a);
+}
+
+static void try_node(struct cr_call *call, uint32_t node)
+{
+    struct cr_pool *pool = &call->client->pool;
+    struct cr_call_attempt *a = call->kind->prepare(call, node);
+    call->retry_at_us[node] = UINT64_MAX;
+    call->preferred = pool->options.keeps_warm ? CR_NO_NODE : (node + 1) % pool->nodes_end;
+    if (!a) return;
+    a->call = call;
+    a->attempt.ended = on_ended;
+    a->attempt.alarm = &call->timer;
+    LIST_INSERT_HEAD(&call->attempts, a, entry);
+    pool->stats.resent += call->has_tried;
+    call->has_tried = true;
+    cr_attempt_begin(pool->nodes[node], &a->attempt);
+}
+
+/* Begins an attempt if it is time. Returns when to look again. */
+static uint64_t try_next(struct cr_call *call, uint64_t now_us)
+{
+    struct cr_pool *pool = &call->client->pool;
+    struct cr_authors excluded = {0};
+    uint64_t wake_us = UINT64_MAX;
+    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry)) {
+        const uint64_t late_us = a->attempt.begun_us + call->slow_us;
+        if (now_us < late_us && !a->attempt.node->is_suspected) return late_us;
+    }
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        if (!pool->nodes[i] || call->retry_at_us[i] <= now_us) continue;
+        cr_authors_add(&excluded, i);
+        wake_us = cr_min(wake_us, call->retry_at_us[i]);
+    }
+    const uint32_t node = cr_pool_choose(pool, &excluded, call->preferred);
+    if (node == CR_NO_NODE) return wake_us;
+    try_node(call, node);
+    return now_us;
+}
+
+static void advance(void *context)
+{
+    struct cr_call *call = context;
+    struct cr_loop *loop = &call->client->pool.loop;
+    const bool is_late = loop->now_us >= call->deadline_us;
+    uint64_t wake_us = 0;
+    while (!is_late && wake_us <= loop->now_us)
+        wake_us = try_next(call, loop->now_us);
+    if (is_late || (wake_us == UINT64_MAX && LIST_EMPTY(&call->attempts)))
+        cr_call_end(call);
+    else
+        cr_timer_set(loop, &call->timer, cr_min(wake_us, call->deadline_us));
+}
+
+void cr_call_start(struct cr_client *client, struct cr_call *call)
+{
+    call->client = client;
+    call->err = CR_ERR_UNAVAILABLE;
+    call->timer = (struct cr_timer){.fire = advance, .context = call};
+    move_to(call, &client->open);
+    cr_call_wake(call);
+}
+
+void cr_call_shun(struct cr_call *call, uint32_t node)
+{
+    struct cr_pool *pool = &call->client->pool;
+    cr_breaker_trip(&pool->nodes[node]->breaker, &pool->prng, pool->loop.now_us);
+}
+
+json_t *cr_call_parse(const struct cr_pool_reply *reply)
+{
+    if (!reply->body || reply->body_bytes > JUDGED_BYTES_MAX) return NULL;
+    return json_loadb(reply->body, reply->body_bytes, JSON_ALLOW_NUL, NULL);
+}
+
+void cr_call_explain(struct cr_call *call, const struct cr_pool_reply *reply, const json_t *problem)
+{
+    const char *detail = cr_client_text(problem, "detail");
+    (void)snprintf(call->reply.text, sizeof call->reply.text, "%s answers %d%s%s",
+                   call->client->pool.nodes[reply->node]->url.origin, reply->status,
+                   detail[0] != 0 ? ": " : "", detail);
+}
+
+/* ---- client.h ---- */
+
+enum cr_err cr_call_wait(struct cr_call *call)
+{
+    while (!call->is_done)
+        cr_loop_turn(&call->client->pool.loop, UINT64_MAX);
+    move_to(call, NULL);
+    return call->err;
+}
+
+struct cr_call *cr_client_next_done(struct cr_client *client)
+{
+    struct cr_call *call = TAILQ_FIRST(&client->done);
+    if (call) move_to(call, NULL);
+    return call;
+}
+
+void cr_call_set_user(struct cr_call *call, void *user)
+{
+    call->user = user;
+}
+
+void *cr_call_user(const struct cr_call *call)
+{
+    return call->user;
+}
+
+int cr_call_status(const struct cr_call *call)
+{
+    return call->reply.status;
+}
+
+const uint8_t *cr_call_body(const struct cr_call *call, size_t *count)
+{
+    if (count) *count = call->reply.body_bytes;
+    return (const uint8_t *)(call->reply.body ? call->reply.body : "");
+}
+
+const char *cr_call_error(const struct cr_call *call)
+{
+    return call->reply.text[0] || call->err == CR_OK ? call->reply.text
+                                                     : "no node has answered in time";
+}
+
+void cr_call_free(struct cr_call *call)
+{
+    if (!call) return;
+    cr_call_end(call);
+    move_to(call, NULL);
+    if (call->kind->release) call->kind->release(call);
+    cr_pool_reply_free(&call->reply);
+    free(call);
+}

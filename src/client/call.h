@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* call.h: a call tries one node after the other. The next one gets it at once after a failure or a
+ * suspicion, and in addition if there is no answer in time. So it must be safe to send it twice.
+ * There are two kinds: reads (ask.h) and transactions (deliver.h). */
+#ifndef CR_CLIENT_CALL_H
+#define CR_CLIENT_CALL_H
+
+#include "client/answers.h"
+#include "client/pool.h"
+
+struct cr_client {
+    struct cr_pool pool;
+    TAILQ_HEAD(cr_calls, cr_call) open, done;
+    /* Reads begin here, for this node has executed the newest commit that we know of. Without
+     * `keeps_warm` it is the node that answered last, and all calls begin here. */
+    uint32_t favourite;
+    uint64_t favourite_commit, favourite_until_us;
+    char why[CR_WHY_BYTES];
+};
+
+/* From malloc; a kind may keep more behind it. */
+struct cr_call_attempt {
+    struct cr_attempt attempt; /* first */
+    struct cr_call *call;
+    LIST_ENTRY(cr_call_attempt) entry;
+};
+
+struct cr_call_kind {
+    /* Makes the attempt for a node, with its request. NULL: there is nothing to ask this one. */
+    struct cr_call_attempt *(*prepare)(struct cr_call *call, uint32_t node);
+    /* Takes the reply. It sets `retry_at_us` of the node, or ends the call. */
+    void (*take)(struct cr_call *call, struct cr_call_attempt *attempt);
+    void (*release)(struct cr_call *call);
+};
+
+/* The first member of its kind's structure, which is from malloc. */
+struct cr_call {
+    /* set by its kind */
+    const struct cr_call_kind *kind;
+    uint64_t deadline_us, slow_us;
+    uint32_t preferred; /* as for cr_pool_choose */
+    enum cr_err err;
+    struct cr_pool_reply reply;              /* of a read; `text` is the error of any call */
+    uint64_t retry_at_us[CR_VALIDATORS_MAX]; /* UINT64_MAX: never. It ends if all have that */
+
+    struct cr_client *client;
+    struct cr_calls *list; /* NULL: it is done, and the client has forgotten it */
+    TAILQ_ENTRY(cr_call) entry;
+    LIST_HEAD(, cr_call_attempt) attempts;
+    struct cr_timer timer;
+    bool is_done, has_tried;
+    void *user;
+};
+
+void cr_call_start(struct cr_client *client, struct cr_call *call);
+/* With call->err as it is. */
+void cr_call_end(struct cr_call *call);
+/* Lets it see a change of the nodes. */
+void cr_call_wake(struct cr_call *call);
+/* Opens the breaker of a node whose answer is none of ours, or refuses our token. */
+void cr_call_shun(struct cr_call *call, uint32_t node);
+/* The body of a reply, if it is JSON that is not too long to judge. */
+json_t *cr_call_parse(const struct cr_pool_reply *reply);
+/* Says in call->reply.text what a node has answered with an error status. */
+void cr_call_explain(struct cr_call *call, const struct cr_pool_reply *reply,
+                     const json_t *problem);
+
+#endif

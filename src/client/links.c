@@ -1,0 +1,581 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* links.c: the connections to one node, and the attempts on them (docs/guides/clients.md). */
+#include <errno.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/pool.h"
+#include "http/quic.h"
+#include "http/tcp.h"
+#include "http/tls.h"
+
+#define MS            UINT64_C(1000)
+#define SECOND        UINT64_C(1000000)
+#define HEAD_START_US (100 * MS) /* of HTTP/3 before TCP */
+#define ONLY_TCP_US   (600 * SECOND)
+#define DIAL_US       (4 * SECOND) /* for all addresses of a node */
+#define CROWDED_US    (200 * MS)
+#define IDLE_US       (12 * SECOND) /* nodes close a connection after 15 s */
+#define RESOLVED_US   (30 * SECOND)
+#define GROWTH_US     (100 * MS) /* for one more stream */
+
+enum {
+    STREAMS_MIN = 4,
+    STREAMS_FIRST = 16,
+    STREAMS_MAX = 99, /* the hundredth is for the probe */
+    DIALS_MAX = 16,   /* to a node that is known to answer */
+    REPLY_BYTES_MAX = 64 << 20,
+    REPLIES_BYTES_MAX = 256 << 20, /* beyond it, each may have the next */
+    SMALL_REPLY_BYTES = 64 << 10,
+};
+
+struct cr_pool_link {
+    struct cr_http_conn *conn;
+    struct cr_pool_node *node;
+    struct cr_pool_links *links; /* NULL: it is closing */
+    TAILQ_ENTRY(cr_pool_link) entry, idle;
+    uint32_t streams, seat;
+    uint64_t since_us; /* it dials, or is idle */
+    bool is_up, has_served;
+};
+
+static void work_soon(struct cr_pool *pool)
+{
+    cr_timer_set(&pool->loop, &pool->work, CR_TIMER_SOON);
+}
+
+static void unlist(struct cr_pool_link *link)
+{
+    struct cr_pool *pool = link->node->pool;
+    if (link->is_up && link->streams == 0) TAILQ_REMOVE(&pool->idle, link, idle);
+    TAILQ_REMOVE(&link->links->list, link, entry);
+}
+
+static void enlist(struct cr_pool_link *link)
+{
+    struct cr_pool *pool = link->node->pool;
+    link->since_us = pool->loop.now_us;
+    if (link->is_up && link->streams == 0) TAILQ_INSERT_TAIL(&pool->idle, link, idle);
+    if (link->conn->streams_free > 0)
+        TAILQ_INSERT_HEAD(&link->links->list, link, entry);
+    else
+        TAILQ_INSERT_TAIL(&link->links->list, link, entry);
+}
+
+static void close_link(struct cr_pool_link *link)
+{
+    if (!link->links) return;
+    unlist(link);
+    link->links->count--;
+    link->links->up -= link->is_up;
+    link->links = NULL;
+    link->node->pool->links_count--;
+    link->conn->ops->close(link->conn);
+}
+
+static void close_links(struct cr_pool_links *links)
+{
+    while (links->count > 0)
+        close_link(TAILQ_FIRST(&links->list));
+}
+
+static uint32_t streams_of(const struct cr_pool_node *node)
+{
+    const uint64_t grown = (node->pool->loop.now_us - node->streams_us) / GROWTH_US;
+    return (uint32_t)cr_min(node->streams + grown, STREAMS_MAX);
+}
+
+/* ---- attempts ---- */
+
+void cr_pool_reply_free(struct cr_pool_reply *reply)
+{
+    cr_http_head_free(&reply->head);
+    free(reply->body);
+    reply->body = NULL;
+    reply->body_bytes = reply->body_max = 0;
+}
+
+static void enqueue(struct cr_attempt *attempt, bool goes_first)
+{
+    struct cr_pool_node *node = attempt->node;
+    if (goes_first)
+        TAILQ_INSERT_HEAD(&node->waiting, attempt, entry);
+    else
+        TAILQ_INSERT_TAIL(&node->waiting, attempt, entry);
+    node->waiting_count++;
+    work_soon(node->pool);
+}
+
+static void dequeue(struct cr_attempt *attempt)
+{
+    struct cr_pool_node *node = attempt->node;
+    struct cr_http_stream *stream = attempt->stream;
+    struct cr_attempts *list = stream ? &node->sent : &node->waiting;
+    TAILQ_REMOVE(list, attempt, entry);
+    node->waiting_count -= !stream;
+    attempt->stream = NULL;
+    if (!stream) return;
+    attempt->reply.was_cut |= !attempt->is_complete;
+    stream->user = NULL;
+    stream->conn->ops->cancel(stream); /* without effect once it is closed */
+}
+
+static void detach(struct cr_attempt *attempt)
+{
+    struct cr_pool *pool = attempt->node->pool;
+    dequeue(attempt);
+    cr_timer_stop(&pool->loop, &attempt->timeout);
+    pool->reply_bytes -= attempt->reply.body_max;
+    attempt->node->open--;
+    attempt->node = NULL;
+}
+
+static void count_result(struct cr_pool_node *node, const struct cr_attempt *attempt,
+                         bool has_failed)
+{
+    struct cr_pool *pool = node->pool;
+    const uint64_t took_us = cr_max(pool->loop.now_us, attempt->begun_us) - attempt->begun_us;
+    const bool is_probe = attempt == &node->probe;
+    /* A quick failure must not attract requests; a probe lets the mean of a shunned node recover. */
+    if (is_probe ? !has_failed && node->open == 1 : !has_failed || took_us > node->mean_us)
+        node->mean_us =
+            is_probe ? (node->mean_us + took_us) / 2 : (7 * node->mean_us + took_us) / 8;
+    if (is_probe) return;
+    cr_breaker_add(&node->breaker, has_failed, &pool->prng, pool->loop.now_us);
+    ++*(attempt->is_complete ? &pool->stats.answered : &pool->stats.failed);
+}
+
+static void fail_attempt(struct cr_attempt *attempt, enum cr_err err, const char *why)
+{
+    struct cr_pool_node *node = attempt->node;
+    struct cr_pool_reply *reply = &attempt->reply;
+    attempt->is_complete = false;
+    count_result(node, attempt, true);
+    if (err == CR_ERR_MALFORMED || err == CR_ERR_PERMISSION)
+        cr_breaker_trip(&node->breaker, &node->pool->prng, node->pool->loop.now_us);
+    detach(attempt);
+    cr_pool_reply_free(reply);
+    reply->err = err;
+    reply->status = 0;
+    (void)snprintf(reply->text, sizeof reply->text,
+                   err == CR_ERR_MALFORMED ? "%s does not answer like a creto node: %.60s"
+                   : err == CR_ERR_IO      ? "no answer from %s: %.80s"
+                                           : "cannot connect to %s: %.80s",
+                   node->url.origin, why);
+    attempt->ended(attempt);
+}
+
+static void complete_attempt(struct cr_attempt *attempt)
+{
+    struct cr_pool_node *node = attempt->node;
+    const char *level = cr_http_head_find(&attempt->reply.head, "Creto-Level");
+    const int status = attempt->reply.status;
+    node->level = level ? (uint32_t)strtoul(level, NULL, 10) : 0;
+    node->heard_us = node->pool->loop.now_us;
+    node->is_down = node->is_suspected = false;
+    count_result(node, attempt, status == 429 || status >= 500);
+    detach(attempt);
+    attempt->ended(attempt);
+}
+
+static void on_timeout(void *context)
+{
+    struct cr_attempt *attempt = context;
+    struct cr_pool_node *node = attempt->node;
+    node->streams = cr_max32(streams_of(node) * 4 / 5, STREAMS_MIN);
+    node->streams_us = node->pool->loop.now_us;
+    if (attempt == &node->probe && node->heard_us < attempt->begun_us)
+        cr_links_drop(node, strerror(ETIMEDOUT));
+    else
+        fail_attempt(attempt, attempt->stream ? CR_ERR_IO : CR_ERR_UNAVAILABLE,
+                     strerror(ETIMEDOUT));
+}
+
+static void start_timeout(struct cr_attempt *attempt)
+{
+    struct cr_loop *loop = &attempt->node->pool->loop;
+    cr_timer_set(loop, &attempt->timeout,
+                 loop->now_us + attempt->request.wait_seconds * SECOND + CR_CLIENT_TIMEOUT_MS * MS);
+}
+
+void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt)
+{
+    attempt->node = node;
+    attempt->reply.node = node->index;
+    attempt->pass = node->pool->pass;
+    attempt->begun_us = node->pool->loop.now_us;
+    attempt->timeout = (struct cr_timer){.fire = on_timeout, .context = attempt};
+    if (node->open++ == 0) node->busy_us = attempt->begun_us;
+    start_timeout(attempt);
+    enqueue(attempt, attempt == &node->probe);
+}
+
+void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late)
+{
+    if (is_late) count_result(attempt->node, attempt, true);
+    detach(attempt);
+    cr_pool_reply_free(&attempt->reply);
+}
+
+/* Their owners may begin new attempts meanwhile, which stay. */
+static void fail_waiting(struct cr_pool_node *node, enum cr_err err, const char *why)
+{
+    node->is_down = true;
+    node->resolved_us = 0;
+    node->quic.dial_at_us = node->tcp.dial_at_us = 0;
+    for (uint32_t count = node->waiting_count; count > 0 && node->waiting_count > 0; count--)
+        fail_attempt(TAILQ_FIRST(&node->waiting), err, why);
+}
+
+void cr_links_drop(struct cr_pool_node *node, const char *why)
+{
+    close_links(&node->quic);
+    close_links(&node->tcp);
+    while (!TAILQ_EMPTY(&node->sent))
+        fail_attempt(TAILQ_FIRST(&node->sent), CR_ERR_IO, why);
+    fail_waiting(node, CR_ERR_UNAVAILABLE, why);
+}
+
+static bool send_attempt(struct cr_pool_link *link, struct cr_attempt *attempt)
+{
+    struct cr_pool_node *node = link->node;
+    const struct cr_http_request *request = &attempt->request;
+    struct cr_http_field fields[4] = {{"User-Agent", "creto/" CR_VERSION}};
+    char wait[32], bearer[8 + CR_TOKEN_BYTES_MAX];
+    uint32_t count = 1;
+    (void)snprintf(wait, sizeof wait, "wait=%u", request->wait_seconds);
+    (void)snprintf(bearer, sizeof bearer, "Bearer %s", node->token);
+    if (request->content_type)
+        fields[count++] = (struct cr_http_field){"Content-Type", request->content_type};
+    if (request->wait_seconds > 0) fields[count++] = (struct cr_http_field){"Prefer", wait};
+    if (node->token[0]) fields[count++] = (struct cr_http_field){"Authorization", bearer};
+    const struct cr_http_message message = {.method = request->method,
+                                            .authority = node->url.authority,
+                                            .path = request->path,
+                                            .fields = fields,
+                                            .fields_count = count,
+                                            .body = request->body,
+                                            .body_count = request->body_bytes};
+    struct cr_http_stream *stream = link->conn->ops->request(link->conn, &message);
+    if (!stream) return false;
+    unlist(link);
+    link->streams++;
+    enlist(link);
+    dequeue(attempt);
+    TAILQ_INSERT_TAIL(&node->sent, attempt, entry);
+    attempt->stream = stream;
+    attempt->reply.seat = link->seat;
+    stream->user = attempt;
+    start_timeout(attempt);
+    if (attempt == &node->probe) return true;
+    node->pool->stats.requests++;
+    node->pool->stats.requests_warm += attempt->pass == node->pool->pass;
+    return true;
+}
+
+/* ---- which protocol ---- */
+
+/* Over TCP a node could claim any seat. */
+static bool may_use_tcp(const struct cr_pool_node *node)
+{
+    const struct cr_client_options *options = &node->pool->options;
+    return options->transport != CR_TRANSPORT_HTTP3 &&
+           (!options->agree || node->named_seat != CR_NO_SEAT);
+}
+
+static bool may_use_quic(const struct cr_pool_node *node)
+{
+    if (!may_use_tcp(node)) return true;
+    if (!node->pool->credentials.seats || node->pool->options.transport == CR_TRANSPORT_TCP)
+        return false;
+    if (node->url.is_https) return !cr_links_need_name(node);
+    return !cr_address_is_loopback(&node->addresses.items[0].storage);
+}
+
+bool cr_links_need_name(const struct cr_pool_node *node)
+{
+    return node->url.is_https && node->token[0] && node->named_seat == CR_NO_SEAT;
+}
+
+static bool judge_key(struct cr_http_conn *conn, const uint8_t *key)
+{
+    struct cr_pool_link *link = conn->user;
+    const struct cr_credentials *known = &link->node->pool->credentials;
+    for (uint32_t seat = 0; seat < known->seats_count; seat++) {
+        if (link->seat != CR_NO_SEAT && link->seat != seat) continue;
+        if (memcmp(known->seats[seat].key, key, CR_MLDSA65_KEY_BYTES) != 0) continue;
+        link->seat = seat;
+        return true;
+    }
+    return false;
+}
+
+/* Goes on with the next address, then with the other protocol, and then gives up. */
+static void fail_dial(struct cr_pool_node *node, struct cr_pool_links *links, enum cr_err err,
+                      const char *why)
+{
+    const uint64_t now_us = node->pool->loop.now_us;
+    const bool is_quic = links == &node->quic;
+    work_soon(node->pool);
+    if (links->count > 0) {
+        links->dial_at_us = now_us + CROWDED_US;
+        return;
+    }
+    links->address = *cr_address_after(&node->addresses, &links->address);
+    if (++links->failures < node->addresses.count && err == CR_ERR_UNAVAILABLE) return;
+    links->failures = 0;
+    if (is_quic && err == CR_ERR_PERMISSION && !node->url.is_https) {
+        close_links(&node->tcp); /* no certificate could clear an impostor there */
+    } else if (is_quic && may_use_tcp(node)) {
+        node->quic.dial_at_us = now_us + ONLY_TCP_US;
+        node->tcp.dial_at_us = 0;
+        return;
+    } else if (node->quic.count > 0) {
+        node->tcp.dial_at_us = now_us + DIAL_US;
+        return;
+    }
+    fail_waiting(node, err, why);
+}
+
+/* ---- what connections call ---- */
+
+static enum cr_err error_of(const struct cr_http_conn *conn)
+{
+    if (conn->end == CR_HTTP_END_UNTRUSTED) return CR_ERR_PERMISSION;
+    if (conn->end == CR_HTTP_END_MALFORMED) return CR_ERR_MALFORMED;
+    return conn->is_up ? CR_ERR_IO : CR_ERR_UNAVAILABLE;
+}
+
+static void on_up(struct cr_http_conn *conn)
+{
+    struct cr_pool_link *link = conn->user;
+    struct cr_pool_node *node = link->node;
+    if (node->quic.up == 0) {
+        node->streams = STREAMS_FIRST;
+        node->streams_us = node->pool->loop.now_us;
+    }
+    unlist(link);
+    link->is_up = true;
+    enlist(link);
+    link->links->up++;
+    link->links->failures = 0;
+    node->pool->stats.handshakes += conn->tls != NULL;
+    node->pool->stats.handshakes_resumed += conn->resumed;
+    work_soon(node->pool);
+}
+
+static void on_down(struct cr_http_conn *conn)
+{
+    struct cr_pool_link *link = conn->user;
+    struct cr_pool_node *node = link->node;
+    struct cr_pool_links *links = link->links;
+    close_link(link);
+    /* The other connections of a server that is gone would not notice before they send. */
+    if (links == &node->quic && conn->end == CR_HTTP_END_BROKEN) close_links(links);
+    if (links && (!link->is_up || (!link->has_served && node->waiting_count > 0)))
+        fail_dial(node, links, error_of(conn), conn->why);
+    work_soon(node->pool);
+    free(link);
+}
+
+static void on_head(struct cr_http_stream *stream)
+{
+    struct cr_pool_reply *reply = &((struct cr_attempt *)stream->user)->reply;
+    reply->head = stream->head;
+    stream->head = (struct cr_http_head){0};
+    reply->status = (int)strtol(cr_http_head_find(&reply->head, ":status"), NULL, 10);
+}
+
+static bool make_room(struct cr_pool *pool, struct cr_pool_reply *reply, size_t bytes)
+{
+    if (bytes < reply->body_max) return true;
+    const size_t max = cr_max(bytes + 1, 2 * reply->body_max);
+    const bool is_allowed =
+        bytes <= (pool->reply_bytes < REPLIES_BYTES_MAX ? REPLY_BYTES_MAX : SMALL_REPLY_BYTES);
+    char *grown = is_allowed ? realloc(reply->body, max) : NULL;
+    if (!grown) return false;
+    pool->reply_bytes += max - reply->body_max;
+    reply->body = grown;
+    reply->body_max = max;
+    return true;
+}
+
+static void on_data(struct cr_http_stream *stream, const uint8_t *bytes, size_t count)
+{
+    struct cr_attempt *attempt = stream->user;
+    struct cr_pool_reply *reply = &attempt->reply;
+    if (!make_room(attempt->node->pool, reply, reply->body_bytes + count)) {
+        fail_attempt(attempt, CR_ERR_MALFORMED, "the answer is too long");
+        return;
+    }
+    memcpy(reply->body + reply->body_bytes, bytes, count);
+    reply->body_bytes += count;
+    reply->body[reply->body_bytes] = 0;
+}
+
+static void on_end(struct cr_http_stream *stream)
+{
+    struct cr_attempt *attempt = stream->user;
+    attempt->is_complete = attempt->reply.status != 0;
+}
+
+static void on_closed(struct cr_http_stream *stream)
+{
+    struct cr_pool_link *link = stream->conn->user;
+    struct cr_attempt *attempt = stream->user;
+    const enum cr_err err = error_of(stream->conn);
+    if (link->links) {
+        unlist(link);
+        link->streams--;
+        enlist(link);
+    }
+    if (link->node->waiting_count > 0) work_soon(link->node->pool);
+    if (!attempt || attempt->is_complete) {
+        link->has_served = true;
+        if (attempt) complete_attempt(attempt);
+    } else if (link->has_served && err == CR_ERR_IO && attempt->reply.status == 0 &&
+               !attempt->reply.was_cut) {
+        dequeue(attempt); /* the node may just have closed an idle connection: once more */
+        enqueue(attempt, true);
+    } else {
+        fail_attempt(attempt, err, stream->conn->end ? stream->conn->why : "the request was reset");
+    }
+}
+
+static const struct cr_http_events events = {.up = on_up,
+                                             .down = on_down,
+                                             .head = on_head,
+                                             .data = on_data,
+                                             .end = on_end,
+                                             .closed = on_closed};
+
+/* ---- dialling ---- */
+
+/* False: not yet, or the attempts have failed. Old addresses serve while the name server does not. */
+static bool resolve(struct cr_pool_node *node)
+{
+    const uint64_t now_us = node->pool->loop.now_us;
+    struct cr_addresses found;
+    if (node->resolved_us > 0 && now_us < node->resolved_us + RESOLVED_US) return true;
+    cr_address_parse(node->url.authority, AF_UNSPEC, &found);
+    if (found.count == 0 && !node->lookup)
+        node->lookup = cr_lookup_start(node->url.authority, AF_UNSPEC);
+    if (node->lookup) {
+        if (!cr_lookup_answer(node->lookup)) return node->addresses.count > 0;
+        found = *cr_lookup_answer(node->lookup);
+        cr_lookup_end(node->lookup);
+        node->lookup = NULL;
+    }
+    node->resolved_us = now_us;
+    if (found.count > 0) node->addresses = found;
+    if (node->addresses.count == 0)
+        fail_waiting(node, CR_ERR_UNAVAILABLE, gai_strerror(found.error));
+    return node->addresses.count > 0;
+}
+
+static struct cr_http_conn *new_connection(struct cr_pool_node *node, struct cr_pool_links *links)
+{
+    struct cr_pool *pool = node->pool;
+    const struct sockaddr_storage *to = &links->address.storage;
+    if (!cr_address_is_in(&node->addresses, &links->address))
+        links->address = node->addresses.items[0];
+    if (links == &node->quic)
+        return cr_http_quic_dial(&pool->loop, to, &pool->credentials.quic, &links->ticket,
+                                 judge_key);
+    SSL *tls = node->url.is_https ? cr_http_tls_dial(pool->credentials.tls, node->url.host) : NULL;
+    return node->url.is_https && !tls ? NULL
+                                      : cr_http_tcp_dial(&pool->loop, to, tls, &links->ticket);
+}
+
+/* A node's first connection may exceed the limit: else hanging nodes could hold all places. */
+static bool dial(struct cr_pool_node *node, struct cr_pool_links *links)
+{
+    struct cr_pool *pool = node->pool;
+    if (pool->loop.now_us < links->dial_at_us) return false;
+    while (pool->links_count >= pool->options.connections_max && !TAILQ_EMPTY(&pool->idle))
+        close_link(TAILQ_FIRST(&pool->idle));
+    if (pool->links_count >= pool->options.connections_max && links->count > 0) return false;
+    struct cr_pool_link *link = malloc(sizeof *link);
+    struct cr_http_conn *conn = link ? new_connection(node, links) : NULL;
+    if (!conn) {
+        fail_dial(node, links, CR_ERR_UNAVAILABLE, strerror(errno));
+        free(link);
+        return false;
+    }
+    *link =
+        (struct cr_pool_link){.conn = conn, .node = node, .links = links, .seat = node->named_seat};
+    conn->events = &events;
+    conn->user = link;
+    links->count++;
+    pool->links_count++;
+    enlist(link);
+    return true;
+}
+
+static void grow_quic(struct cr_pool_node *node)
+{
+    const uint64_t now_us = node->pool->loop.now_us;
+    if (4 * node->open < 3 * node->quic.count * streams_of(node))
+        node->crowded_us = 0;
+    else if (node->crowded_us == 0)
+        node->crowded_us = now_us;
+    if (node->crowded_us > 0 && now_us >= node->crowded_us + CROWDED_US &&
+        node->quic.count < node->pool->options.http3_per_node && dial(node, &node->quic))
+        node->crowded_us = 0;
+}
+
+/* A connection has one request at a time, so each that waits gets one. */
+static void grow_tcp(struct cr_pool_node *node)
+{
+    struct cr_pool_links *tcp = &node->tcp;
+    const uint32_t max = node->pool->options.tcp_per_node + (node->probe.node != NULL);
+    const uint32_t wanted = (uint32_t)cr_min(node->waiting_count, tcp->up > 0 ? DIALS_MAX : 1);
+    while (tcp->count - tcp->up < wanted && tcp->count < max && dial(node, tcp))
+        continue;
+}
+
+static void end_slow_dials(struct cr_pool_node *node, struct cr_pool_links *links)
+{
+    const uint64_t patience_us = cr_max(DIAL_US / cr_max(node->addresses.count, 1), SECOND);
+    struct cr_pool_link *link = links->count > links->up ? TAILQ_FIRST(&links->list) : NULL;
+    while (link && (link->is_up || node->pool->loop.now_us < link->since_us + patience_us))
+        link = TAILQ_NEXT(link, entry);
+    if (!link) return;
+    close_link(link);
+    fail_dial(node, links, CR_ERR_UNAVAILABLE, strerror(ETIMEDOUT));
+}
+
+struct cr_pool_link *cr_links_acquire(struct cr_pool_node *node)
+{
+    struct cr_pool_link *link = TAILQ_FIRST(&node->tcp.list);
+    if (node->quic.up == 0) return link && link->conn->streams_free > 0 ? link : NULL;
+    const uint32_t max =
+        TAILQ_FIRST(&node->waiting) == &node->probe ? UINT32_MAX : streams_of(node);
+    link = TAILQ_FIRST(&node->quic.list);
+    while (link && (link->conn->streams_free == 0 || link->streams >= max))
+        link = TAILQ_NEXT(link, entry);
+    return link;
+}
+
+void cr_links_work(struct cr_pool_node *node)
+{
+    struct cr_pool *pool = node->pool;
+    struct cr_pool_link *link;
+    while ((link = TAILQ_FIRST(&pool->idle)) != NULL &&
+           link->since_us + IDLE_US <= pool->loop.now_us)
+        close_link(link);
+    end_slow_dials(node, &node->quic);
+    end_slow_dials(node, &node->tcp);
+    if (node->waiting_count > 0 && !resolve(node)) return;
+    if (node->waiting_count > 0 && node->quic.count == 0 && may_use_quic(node) &&
+        dial(node, &node->quic) && node->quic.failures == 0)
+        node->tcp.dial_at_us = pool->loop.now_us + HEAD_START_US;
+    while (node->waiting_count > 0 && (link = cr_links_acquire(node)) != NULL &&
+           send_attempt(link, TAILQ_FIRST(&node->waiting)))
+        continue;
+    if (node->quic.up > 0)
+        grow_quic(node);
+    else if (may_use_tcp(node))
+        grow_tcp(node);
+}

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* pool.h: the connections of a client to its nodes. An attempt is one request to one node; which
+ * nodes to try, and what their answers mean, is up to calls (call.h).
+ *
+ *   pool.c   nodes: their health, which one to choose, and the timer that drives the rest
+ *   links.c  connections: which protocol, how many, and the attempts on them */
+#ifndef CR_CLIENT_POOL_H
+#define CR_CLIENT_POOL_H
+
+#include <sys/queue.h>
+
+#include "base/authors.h"
+#include "client/credentials.h"
+#include "config/address.h"
+#include "http/conn.h"
+#include "peer/breaker.h"
+
+enum {
+    CR_CLIENT_TIMEOUT_MS = 5000, /* of an attempt, beyond the time that the node may wait */
+    CR_NO_NODE = CR_VALIDATORS_MAX,
+    CR_LEVEL_READ_ONLY = 3, /* of the header Creto-Level */
+};
+
+struct cr_http_request {
+    const char *method;       /* "GET" */
+    const char *path;         /* "/v1/node/status" */
+    const char *content_type; /* NULL: no body */
+    const uint8_t *body;
+    size_t body_bytes;
+    uint32_t wait_seconds; /* Prefer: wait=N; 0: none */
+};
+
+struct cr_pool_reply {
+    /* CR_ERR_UNAVAILABLE: no connection. CR_ERR_PERMISSION: a key or certificate is refused.
+     * CR_ERR_IO: cut off, or too late. CR_ERR_MALFORMED: not HTTP, or too long. */
+    enum cr_err err;
+    int status;          /* 0 with an error */
+    bool was_cut;        /* the node may have got the request without answering it */
+    uint32_t node, seat; /* its seat is proven by its key or named by the user, or CR_NO_SEAT */
+    struct cr_http_head head;
+    char *body; /* a zero byte follows it; NULL: empty */
+    size_t body_bytes, body_max;
+    char text[256]; /* of an error */
+};
+void cr_pool_reply_free(struct cr_pool_reply *reply);
+
+/* Its owner sets the first members, and zeroes the rest. */
+struct cr_attempt {
+    struct cr_http_request request;            /* borrowed until it ends */
+    void (*ended)(struct cr_attempt *attempt); /* from the loop. The owner frees the reply */
+    struct cr_timer *alarm;                    /* is fired when its node is suspected; or NULL */
+    struct cr_pool_reply reply;
+
+    struct cr_pool_node *node; /* NULL: it is not under way */
+    TAILQ_ENTRY(cr_attempt) entry;
+    struct cr_http_stream *stream; /* NULL: it waits for one */
+    struct cr_timer timeout;
+    uint64_t begun_us, pass;
+    bool is_complete;
+};
+TAILQ_HEAD(cr_attempts, cr_attempt);
+
+/* The connections of one protocol to one node. */
+struct cr_pool_links {
+    TAILQ_HEAD(, cr_pool_link) list; /* the most recently used first; busy ones of TCP last */
+    uint32_t count, up;
+    uint32_t failures; /* of dials in a row, each to the next address */
+    uint64_t dial_at_us;
+    struct cr_address address;
+    struct cr_http_ticket ticket;
+};
+
+struct cr_pool_node {
+    struct cr_pool *pool;
+    uint32_t index, named_seat;
+    /* health */
+    struct cr_breaker breaker;
+    bool is_down, is_suspected;
+    bool is_ready; /* by its last probe */
+    uint32_t level;
+    uint64_t mean_us;                               /* of its answers */
+    uint64_t heard_us;                              /* its last answer; 0: never */
+    uint64_t busy_us;                               /* since when attempts are open */
+    uint64_t probe_at_us, probe_pause_us, probe_us; /* the next one; back-off; what the last took */
+    /* attempts */
+    struct cr_attempts waiting, sent;
+    uint32_t waiting_count, open;
+    /* connections */
+    struct cr_pool_links quic, tcp;
+    uint32_t streams;                /* of a connection of HTTP/3, as of `streams_us` */
+    uint64_t streams_us, crowded_us; /* since when three quarters are in use; 0: they are not */
+    uint64_t resolved_us;
+    struct cr_lookup *lookup;
+    struct cr_addresses addresses;
+    struct cr_attempt probe;
+    struct cr_url url;
+    char token[CR_TOKEN_BYTES_MAX]; /* may be empty */
+};
+
+struct cr_pool {
+    struct cr_loop loop;
+    struct cr_client_options options; /* its texts are not valid any more */
+    struct cr_credentials credentials;
+    struct cr_prng prng;
+    struct cr_timer work;
+    uint64_t pass;                   /* counts the runs of `work` */
+    TAILQ_HEAD(, cr_pool_link) idle; /* the least recently used first */
+    uint32_t links_count;
+    size_t reply_bytes; /* of answers that are arriving */
+    struct cr_client_stats stats;
+    uint32_t nodes_end;
+    struct cr_pool_node *nodes[CR_VALIDATORS_MAX]; /* NULL: a free place */
+};
+
+/* ---- pool.c ---- */
+/* *pool is all zero before. Close it also after an error. */
+CR_MUST_CHECK enum cr_err
+cr_pool_open(struct cr_pool *pool, const struct cr_client_options *options, char why[CR_WHY_BYTES]);
+void cr_pool_close(struct cr_pool *pool);
+CR_MUST_CHECK enum cr_err cr_pool_add(struct cr_pool *pool, const struct cr_url *url,
+                                      char why[CR_WHY_BYTES]);
+/* Its attempts end with an error. It turns the loop. */
+void cr_pool_remove(struct cr_pool *pool, uint32_t index);
+/* One of the healthiest nodes that are not excluded: the first from `preferred` on, or with
+ * CR_NO_NODE the less loaded of two random ones. CR_NO_NODE: all are excluded. */
+uint32_t cr_pool_choose(struct cr_pool *pool, const struct cr_authors *excluded,
+                        uint32_t preferred);
+bool cr_pool_is_ready(const struct cr_pool_node *node);
+
+/* ---- links.c ---- */
+/* From the loop. */
+void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt);
+/* `ended` is not called. `is_late` counts against the node. */
+void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late);
+/* Whether HTTP/3 could give away its token: a key proves only that some validator answers, where a
+ * certificate proves the host. */
+bool cr_links_need_name(const struct cr_pool_node *node);
+/* The connection for the next attempt, or NULL. */
+struct cr_pool_link *cr_links_acquire(struct cr_pool_node *node);
+/* Sends waiting attempts, and opens and closes connections. */
+void cr_links_work(struct cr_pool_node *node);
+/* Closes all connections, and ends all attempts. */
+void cr_links_drop(struct cr_pool_node *node, const char *why);
+
+#endif

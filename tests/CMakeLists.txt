@@ -9,7 +9,7 @@ foreach(name commit_under_load kill_one kill_all catch_up partition advice bad_i
 endforeach()
 # Governance and economy mostly wait for epochs, so they run beside the others, on ports of their own.
 foreach(name rotation rotation_away settings staking epoch_counts groups consortium accounts metrics economy
-    conditions second_validator protocol_1 draft owners manual replace operator recover)
+    conditions second_validator protocol_1 draft owners manual replace operator recover access gateway)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
     set_tests_properties(e2e.${name} PROPERTIES RESOURCE_LOCK e2e_2)
     set_property(TEST e2e.${name} APPEND PROPERTY ENVIRONMENT E2E_API_PORT=7680 E2E_P2P_PORT=7730)
@@ -31,5 +31,6 @@ if(NOT CR_SANITIZE) # others link without sanitizers
     cr_test(e2e.degraded COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/degraded.sh TIMEOUT 300)
     set_tests_properties(e2e.degraded PROPERTIES RESOURCE_LOCK e2e_2)
     set_property(TEST e2e.degraded APPEND PROPERTY ENVIRONMENT E2E_API_PORT=7680 E2E_P2P_PORT=7730)
+    cr_test(e2e.client_failover COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/client_failover.sh TIMEOUT 180)
     cr_test(e2e.embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/embed.sh)
 endif()

@@ -10,3 +10,7 @@ cr_layer(api
     TESTS api_test.c governance_test.c health_test.c prefer_test.c wait_test.c work_test.c
     USES base crypto wire consensus ledger peer os json store http config
     LIBS cr_dep_jansson)
+foreach(name api governance health)
+    cr_test(unit.api.http3.${name} COMMAND ${name}_test)
+    set_property(TEST unit.api.http3.${name} APPEND PROPERTY ENVIRONMENT CR_TEST_HTTP3=1)
+endforeach()

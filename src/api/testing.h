@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* testing.h: the server on a free port of the loopback, with a state in a folder and a mock node,
- * and a client for it. One test program includes it once. */
+ * and a client for it: of HTTP/3 if CR_TEST_HTTP3 is set. One test program includes it once. */
 #ifndef CR_API_TESTING_H
 #define CR_API_TESTING_H
 
 #include "store/testing.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <sys/socket.h>
 
-#include "api/api.h"
+#include "api/request.h"
+#include "api/server/server.h"
+#include "http/testing.h"
 
 enum { CONNECTIONS = 8 };
 
@@ -63,10 +66,17 @@ static inline void start_server(struct cr_api_backend backend)
         err = cr_api_open(&config, &api, &failure);
     }
     assert_int_equal(err, CR_OK);
+    if (!getenv("CR_TEST_HTTP3")) return;
+    struct cr_secret_key *key = test_transport_key(1, &test_expected);
+    assert_int_equal(cr_api_open_quic(api, "127.0.0.1:0", true, key, &failure), CR_OK);
+    cr_secret_key_free(key);
+    test_client_open();
+    assert_true(test_dial(cr_server_address(api->server, CR_HTTP_QUIC)));
 }
 
 static inline void stop_server(void)
 {
+    if (getenv("CR_TEST_HTTP3")) test_client_close();
     cr_api_close(api);
     cr_state_db_close(db);
     remove_tree(test_root);
@@ -74,10 +84,38 @@ static inline void stop_server(void)
 
 enum { ANSWER_BYTES = 32 * 1024 };
 
+/* Writes the answer as HTTP/1.1 would. */
+static inline void request_by_http3(const char *path, const uint8_t *body, size_t body_count,
+                                    char text[ANSWER_BYTES])
+{
+    static const struct cr_http_field type = {"Content-Type", "application/octet-stream"};
+    static struct test_reply reply;
+    test_send((struct cr_http_message){.method = body ? "POST" : "GET",
+                                       .path = path,
+                                       .fields = &type,
+                                       .fields_count = 1,
+                                       .body = body,
+                                       .body_count = body_count},
+              &reply);
+    FILE *out = fmemopen(text, ANSWER_BYTES, "w");
+    fprintf(out, "HTTP/1.1 %d \r\n", test_wait(&reply));
+    for (struct cr_http_field field = {0}; cr_http_head_next(&reply.head, &field);) {
+        for (const char *at = field.name; *at; at++)
+            fputc(at == field.name || at[-1] == '-' ? toupper(*at) : *at, out);
+        fprintf(out, ": %s\r\n", field.value);
+    }
+    fprintf(out, "\r\n%s", reply.body);
+    fclose(out);
+}
+
 /* A POST of these bytes, or a GET if `body` is NULL. */
 static inline void request(const char *path, const uint8_t *body, size_t body_count,
                            char text[ANSWER_BYTES])
 {
+    if (getenv("CR_TEST_HTTP3")) {
+        request_by_http3(path, body, body_count, text);
+        return;
+    }
     size_t count = 0;
     ssize_t got = 1;
     const int fd = open_socket(connect, port);

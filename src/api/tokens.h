@@ -22,7 +22,7 @@ struct cr_tokens {
     } items[CR_TOKENS_MAX];
 };
 
-/* `text` ends with a zero byte. A failure names the line but never quotes it: somebody may have
+/* A failure names the line but never quotes it: somebody may have
  * written a token there. */
 bool cr_tokens_parse(const char *text, size_t count, const char *path, struct cr_tokens *out,
                      struct cr_config_failure *failure);

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "client/ask.h"
 #include "client/deliver.h"
 #include "os/clock.h"
 
@@ -83,7 +84,8 @@ struct script {
 };
 
 static struct script scripts[NODES];
-static struct cr_urls urls;
+static struct cr_client *client;
+static char why[CR_WHY_BYTES];
 
 static const uint8_t transaction[] = {1, 0, 0, 0, 7};
 
@@ -145,21 +147,27 @@ static void start(struct script *script)
     assert_int_equal(bind(script->fd, (struct sockaddr *)&address, sizeof address), 0);
     if (script->steps[0].status != GONE) assert_int_equal(listen(script->fd, 16), 0);
     assert_int_equal(getsockname(script->fd, (struct sockaddr *)&address, &count), 0);
-    (void)snprintf(urls.list[urls.count++], CR_URL_BYTES_MAX, "http://127.0.0.1:%u",
-                   ntohs(address.sin_port));
+    char url[CR_URL_BYTES_MAX];
+    (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", ntohs(address.sin_port));
+    assert_int_equal(cr_client_add_node(client, url), CR_OK);
     assert_int_equal(pthread_create(&script->thread, NULL, serve, script), 0);
 }
 
 static void start_all(uint32_t count)
 {
-    urls.count = urls.first = 0;
+    struct cr_client_options options;
+    cr_client_defaults(&options);
+    options.keeps_warm = false;
+    assert_int_equal(cr_client_open(&options, &client, why), CR_OK);
     for (uint32_t i = 0; i < count; i++)
         start(&scripts[i]);
 }
 
 static void stop_all(void)
 {
-    for (uint32_t i = 0; i < urls.count; i++) {
+    const uint32_t count = client->pool.nodes_end;
+    cr_client_close(client);
+    for (uint32_t i = 0; i < count; i++) {
         shutdown(scripts[i].fd, SHUT_RDWR);
         pthread_join(scripts[i].thread, NULL);
         close(scripts[i].fd);
@@ -170,11 +178,12 @@ static enum cr_delivery deliver(uint32_t count, uint32_t timeout_ms, bool sent_b
 {
     struct cr_delivery_end end;
     start_all(count);
-    cr_deliver(&(struct cr_delivery_order){.urls = &urls,
-                                           .bytes = transaction,
-                                           .bytes_count = sizeof transaction,
-                                           .deadline_us = cr_now_us() + timeout_ms * UINT64_C(1000),
-                                           .sent_before = sent_before},
+    cr_deliver(client,
+               &(struct cr_delivery_order){
+                   .parcels = &(struct cr_parcel){.bytes = transaction + 4, .count = 1},
+                   .count = 1,
+                   .deadline_us = cr_now_us() + timeout_ms * UINT64_C(1000),
+                   .sent_before = sent_before},
                &end);
     stop_all();
     json_decref(end.item);
@@ -263,18 +272,17 @@ static void chain_comes_from_a_node_that_is_ready(void **state)
     static const struct step ready = {200, "{\"ready\":true,\"genesis_id\":\"" ONES ONES
                                            "\",\"commit_index\":7}"};
     struct cr_client_chain chain = {0};
-    struct cr_client_failure failure = {0};
     (void)state;
     write_script(0, none, none, starting);
     write_script(1, none, none, ready);
     start_all(2);
-    assert_int_equal(cr_client_chain(&urls, &chain, &failure), CR_OK);
+    assert_int_equal(cr_ask_chain(client, &chain, why), CR_OK);
     stop_all();
     assert_int_equal(chain.commit_index, 7);
     assert_int_equal(chain.chain[0], 0x11);
     start_all(1);
-    assert_int_equal(cr_client_chain(&urls, &chain, &failure), CR_ERR_UNAVAILABLE);
-    assert_non_null(strstr(failure.text, "no node says which chain it serves"));
+    assert_int_equal(cr_ask_chain(client, &chain, why), CR_ERR_UNAVAILABLE);
+    assert_non_null(strstr(why, "no node says which chain it serves"));
     stop_all();
 }
 

@@ -34,7 +34,8 @@ check 'an id with a zero byte at its end' equal "$(status_of "$base/v1/transacti
 check 'a number with a zero byte at its end' equal "$(status_of "$base/v1/commits?limit=1%00")" 400
 check 'a path that is no UTF-8' equal "$(status_of "$base/%ff")" 404
 check 'many cookies' equal "$(status_of --header "Cookie: a=$(printf %014000d 0)" "$base/livez")" 200
-check 'a whole URL, as proxies send it' equal "$(status_of --request-target "$base/livez?x=/v1" "$base")" 200
+[ -n "${E2E_HTTP3:-}" ] ||
+    check 'a whole URL, as proxies send it' equal "$(status_of --request-target "$base/livez?x=/v1" "$base")" 200
 
 # ---- transactions: a signed one is in the file that the command keeps ----
 halves() { for n in 2 3; do localnet "$1" $n; done; }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # lib.sh: what the end-to-end tests share. Sourced first; it makes a folder of its own, ends every
 # process that was started, and prints "N passed, N failed" last. Each test has its own ports.
+# E2E_HTTP3=1 sends the requests of curl to nodes over HTTP/3 (tools/deps --check).
 # E2E_PROTOCOL=1 gives a local network that protocol instead of the default.
 set -uo pipefail
 
@@ -94,6 +95,9 @@ make_newcomer() { # make_newcomer NODE [OPTION...]: the folder of a node that is
 localnet() { "$creto" localnet "$@" --home "$home" >/dev/null; }
 url() { printf 'http://127.0.0.1:%d' $((api_port + $1)); }
 urls() { local list=; for n; do list+=${list:+,}$(url "$n"); done; printf %s "$list"; }
+tls_url() { printf 'https://127.0.0.1:%d' $((api_port + 363 + $1)); } # of `up N --tls`
+curl3() { "${CRETO_ROOT:?}/.deps/curl/run" "$@"; }
+[ -z "${E2E_HTTP3:-}" ] || curl() { curl3 --http3-only --insecure "${@/#http:/https:}"; }
 get() { curl --silent --fail --max-time 5 "$(url "$1")$2"; }
 field() { get "$1" /v1/node/status | jq -r "$2"; }
 commit_of() { field "$1" '.commit_index' 2>/dev/null || echo 0; }

@@ -45,6 +45,7 @@ cr_fuzz(guard_fuzz store)
 cr_fuzz(state_fuzz store)
 cr_fuzz(state_open_fuzz store RUNS 500) # each opens a state
 cr_fuzz(h1_fuzz http)
+cr_fuzz(h3_fuzz http)
 cr_fuzz(inbox_fuzz net)
 cr_fuzz(tx_json_fuzz json)
 cr_fuzz(proposal_fuzz json)
@@ -54,7 +55,8 @@ cr_fuzz(genesis_fuzz config RUNS 4000) # each clears three megabytes
 cr_fuzz(epoch_json_fuzz audit)
 cr_fuzz(recovery_manifest_fuzz audit RUNS 1000) # each may clear two megabytes
 cr_fuzz(config_fuzz config)
-cr_fuzz(http_fuzz client)
+cr_fuzz(url_fuzz client)
+cr_fuzz(tokens_fuzz api client)
 cr_fuzz(key_file_fuzz cli RUNS 4000) # OpenSSL makes the keys
 cr_fuzz(manifest_fuzz cli)
 cr_fuzz(proof_file_fuzz cli)

@@ -118,7 +118,7 @@ static json_t *item_of(const struct cr_forward *forward, uint32_t index)
     }
     if (!forward->gateway->client->pool.options.agree) return end.item;
     /* A validator that spells these otherwise has removed them from what all have in common. */
-    json_object_set_new(end.item, "id", json_string(result.id));
+    if (strcmp(result.result, "malformed") != 0) json_object_set_new(end.item, "id", json_string(result.id));
     json_object_set_new(end.item, "outcome", json_string("definite"));
     if (!json_object_get(end.item, "status"))
         json_object_set_new(end.item, "state", json_string(states[outcome]));

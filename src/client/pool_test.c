@@ -1,0 +1,403 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Method: mock nodes serve TCP and HTTP/3 on the client's own loop. Each has a seat of stake 1. */
+#include "http/testing.h"
+
+#include <unistd.h>
+
+#include "client/ask.h"
+#include "client/deliver.h"
+#include "http/quic_listener.h"
+#include "http/tcp_listener.h"
+#include "os/clock.h"
+
+#define FINAL(more) "{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9" more "}"
+#define EXPIRED     "{\"state\":\"expired\",\"result\":\"expired\"}"
+#define DENIED      "{\"type\":\"urn:creto:problem:unauthorized\"}"
+#define UNTIL(condition) \
+    for (const uint64_t until_us = cr_now_us() + 30000000; !(condition); turn(until_us))
+
+enum { NODES = 4 };
+
+static struct mock {
+    const char *answer; /* NULL: requests wait */
+    bool is_frozen;     /* so do probes */
+    bool is_unready;
+    uint32_t requests, cuts; /* so many requests lose their connection */
+    char url[64], token[64];
+    struct cr_http_figures figures;
+    struct cr_http_server *server;
+    struct cr_http_tcp_listener *tcp;
+    struct cr_http_quic_listener *quic;
+} mocks[NODES];
+static uint32_t mocks_count;
+static struct cr_client *client;
+static struct cr_pool *pool;
+static char why[CR_WHY_BYTES];
+
+static void turn(uint64_t until_us)
+{
+    assert_true(cr_now_us() < until_us);
+    cr_loop_turn(&pool->loop, until_us);
+}
+
+struct request {
+    struct mock *mock;
+    struct cr_http_stream *stream;
+};
+
+static void *on_head(void *mock, struct cr_http_stream *stream)
+{
+    return memcpy(malloc(sizeof(struct request)), &(struct request){mock, stream},
+                  sizeof(struct request));
+}
+
+static void on_data(void *request, const uint8_t *bytes, size_t count)
+{
+    (void)request, (void)bytes, (void)count;
+}
+
+static void on_end(void *context)
+{
+    static const struct cr_http_field level = {"Creto-Level", "0"};
+    struct mock *mock = ((struct request *)context)->mock;
+    struct cr_http_stream *stream = ((struct request *)context)->stream;
+    const bool is_probe = strcmp(cr_http_head_find(&stream->head, ":path"), "/readyz") == 0;
+    const char *body = is_probe ? "{}" : mock->answer,
+               *token = cr_http_head_find(&stream->head, "Authorization");
+    if (token) (void)snprintf(mock->token, sizeof mock->token, "%s", token);
+    mock->requests += !is_probe;
+    if (mock->cuts > 0) {
+        mock->cuts--;
+        stream->conn->ops->close(stream->conn);
+    } else if (!body || mock->is_frozen) {
+        assert_true(cr_http_suspend(stream));
+    } else {
+        const unsigned status = is_probe && mock->is_unready ? 503
+                                : strcmp(body, DENIED) == 0  ? 401
+                                                             : 200;
+        cr_http_answer(stream, &(struct cr_http_message){.status = status,
+                                                         .fields = &level,
+                                                         .fields_count = body[0] == '{',
+                                                         .body = body,
+                                                         .body_count = strlen(body)});
+    }
+}
+
+static void start(bool keeps_warm, enum cr_client_transport transport)
+{
+    struct cr_client_options options;
+    struct cr_net_failure failure;
+    struct cr_public_key key;
+    cr_client_defaults(&options);
+    options.keeps_warm = keeps_warm;
+    assert_int_equal(cr_client_open(&options, &client, why), CR_OK);
+    pool = &client->pool;
+    pool->options.transport = transport;
+    struct cr_credentials *known = &pool->credentials;
+    assert_int_equal(cr_tls_open_h3(&known->quic, NULL, &failure), CR_OK);
+    known->seats = calloc(NODES, sizeof *known->seats);
+    known->stake_total = known->seats_count = NODES;
+    for (uint32_t i = 0; i < NODES; i++) {
+        cr_secret_key_free(test_transport_key((uint8_t)i, &key));
+        known->seats[i] = (struct cr_known_seat){.name = {(char)('a' + i)}, .stake = 1};
+        memcpy(known->seats[i].key, key.bytes, CR_MLDSA65_KEY_BYTES);
+    }
+    memset(mocks, 0, sizeof mocks);
+    mocks_count = 0;
+}
+
+/* With the key of this seat. Its port stands between the two parts of its URL. */
+static struct mock *add_at(const char *before, const char *after, uint8_t seat, const char *answer)
+{
+    struct mock *mock = &mocks[mocks_count++];
+    const struct cr_http_handler handler = {
+        .context = mock, .head = on_head, .data = on_data, .end = on_end, .closed = free};
+    struct cr_secret_key *key = test_transport_key(seat, &test_expected);
+    struct cr_net_failure failure;
+    mock->answer = answer;
+    mock->server = cr_http_server_new(&pool->loop, &handler, 1024, &mock->figures);
+    const struct cr_http_tcp_config tcp = {
+        .loop = &pool->loop, .server = mock->server, .address = "127.0.0.1:0"};
+    struct cr_http_quic_config quic = {
+        .loop = &pool->loop, .server = mock->server, .figures = &mock->figures};
+    do { /* another program may have that port for UDP */
+        cr_http_tcp_listener_close(mock->tcp);
+        assert_int_equal(cr_http_tcp_listen(&tcp, &mock->tcp, why), CR_OK);
+        quic.address = cr_http_tcp_address(mock->tcp);
+    } while (cr_http_quic_listen(&quic, key, &mock->quic, &failure) != CR_OK);
+    cr_secret_key_free(key);
+    struct sockaddr_in address;
+    memcpy(&address, &quic.address, sizeof address);
+    (void)snprintf(mock->url, sizeof mock->url, "%s:%u%s", before, ntohs(address.sin_port), after);
+    assert_int_equal(cr_client_add_node(client, mock->url), CR_OK);
+    return mock;
+}
+
+static struct mock *add(uint8_t seat, const char *answer)
+{
+    return add_at("http://127.0.0.1", "", seat, answer);
+}
+
+static void stop(void)
+{
+    while (!TAILQ_EMPTY(&client->open))
+        cr_call_free(TAILQ_FIRST(&client->open));
+    while (!TAILQ_EMPTY(&client->done))
+        cr_call_free(TAILQ_FIRST(&client->done));
+    for (struct mock *mock = mocks; mock < mocks + mocks_count; mock++) {
+        cr_http_server_stop(mock->server);
+        cr_http_tcp_listener_close(mock->tcp);
+        cr_http_quic_listener_close(mock->quic);
+        cr_http_server_free(mock->server);
+    }
+    cr_client_close(client);
+}
+
+static struct cr_call *submit(void)
+{
+    const struct cr_parcel parcel = {.bytes = (const uint8_t *)"x", .count = 1};
+    return cr_delivery_start(
+        client,
+        &(struct cr_delivery_order){.parcels = &parcel, .count = 1, .deadline_us = UINT64_MAX});
+}
+
+static enum cr_outcome outcome_of(struct cr_call *call)
+{
+    UNTIL(call->is_done) continue;
+    return cr_call_outcome(call, 0, NULL);
+}
+
+/* CR_NO_NODE: any. */
+static struct cr_call *read_at(uint32_t node)
+{
+    struct cr_call *call =
+        cr_ask(client, &(struct cr_question){.request = {.method = "GET", .path = "/"},
+                                             .is_pinned = node != CR_NO_NODE,
+                                             .node = node});
+    UNTIL(call->is_done) continue;
+    return call;
+}
+
+static void connections_are_kept_and_the_oldest_is_evicted(void **state)
+{
+    static const uint32_t order[] = {0, 1, 0, 2, 0, 1};
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    pool->options.connections_max = 2;
+    for (uint8_t i = 0; i < 3; i++)
+        add(i, "{}");
+    for (size_t i = 0; i < CR_COUNT_OF(order); i++)
+        assert_int_equal(read_at(order[i])->reply.seat, order[i]);
+    assert_int_equal(pool->stats.handshakes, 4);
+    assert_int_equal(pool->stats.handshakes_resumed, 1);
+    assert_int_equal(pool->stats.requests_warm, 2);
+    assert_int_equal(pool->nodes[2]->quic.count, 0);
+    stop();
+}
+
+static void connections_follow_the_load(void **state)
+{
+    (void)state;
+    for (uint32_t transport = CR_TRANSPORT_TCP; transport <= CR_TRANSPORT_HTTP3; transport++) {
+        start(false, transport);
+        pool->options.http3_per_node = pool->options.tcp_per_node = 2;
+        add(0, NULL);
+        for (uint32_t i = 0; i < 300; i++)
+            submit();
+        UNTIL(mocks[0].figures.connections == 2 &&
+              mocks[0].requests >= (transport == CR_TRANSPORT_TCP ? 2 : 42))
+        continue;
+        assert_int_equal(pool->links_count, 2);
+        while (!TAILQ_EMPTY(&client->open))
+            cr_call_free(TAILQ_FIRST(&client->open));
+        UNTIL(pool->nodes[0]->open == 0) continue;
+        cr_client_run(client);
+        pool->loop.now_us += 12000000;
+        cr_links_work(pool->nodes[0]);
+        assert_int_equal(pool->links_count, 0);
+        stop();
+    }
+}
+
+static void a_stale_connection_is_no_failure(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_AUTO);
+    add_at("http://localhost", "", 0, "{}");
+    for (uint32_t cuts = 0; cuts <= 2; cuts++) {
+        mocks[0].cuts = cuts;
+        assert_int_equal(read_at(0)->err, cuts < 2 ? CR_OK : CR_ERR_IO);
+    }
+    assert_int_equal(pool->stats.handshakes, 0);
+    stop();
+}
+
+static void wrong_keys_and_foreign_answers_open_the_breaker(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    add(9, "{}");
+    add_at("http://127.0.0.1", "#a", 1, "{}");
+    add(2, "<html>");
+    add(3, "{}");
+    assert_int_equal(read_at(CR_NO_NODE)->reply.node, 3);
+    for (uint32_t i = 0; i < 3; i++)
+        assert_int_not_equal(pool->nodes[i]->breaker.state, CR_BREAKER_CLOSED);
+    assert_int_equal(mocks[0].requests + mocks[1].requests, 0);
+    assert_non_null(strstr(cr_call_error(read_at(0)), "wrong key"));
+    stop();
+}
+
+/* 0.0.0.0 is this machine, but not the loopback. A socket that nobody reads stands for a firewall. */
+static void tcp_serves_when_udp_does_not(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_AUTO);
+    for (uint8_t i = 0; i < 2; i++)
+        add_at("http://0.0.0.0", "", i, "{}");
+    const struct sockaddr_storage silent = cr_http_quic_address(mocks[1].quic);
+    const int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    for (uint32_t i = 0; i < 2; i++) {
+        cr_http_quic_listener_close(mocks[i].quic);
+        mocks[i].quic = NULL;
+    }
+    assert_int_equal(bind(fd, (const struct sockaddr *)&silent, sizeof silent), 0);
+    assert_int_equal(read_at(0)->reply.status + read_at(1)->reply.status, 400);
+    assert_true(pool->nodes[0]->quic.dial_at_us > cr_now_us() + 500000000);
+    close(fd);
+    stop();
+}
+
+/* Another validator could show its own key at that address, and keep the token. */
+static void a_token_goes_only_to_its_own_node(void **state)
+{
+    static const char file[] = "https://a:1 one\nhttp://a:1 two\n";
+    char token[CR_TOKEN_BYTES_MAX] = "";
+    (void)state;
+    assert_int_equal(
+        cr_token_file_find(file, strlen(file), &(struct cr_url){.origin = "https://a:11"}, token),
+        0);
+    assert_string_equal(token, "");
+    assert_int_equal(
+        cr_token_file_find(file, strlen(file), &(struct cr_url){.origin = "https://A:1"}, token),
+        0);
+    assert_string_equal(token, "one");
+    start(false, CR_TRANSPORT_AUTO);
+    add_at("https://127.0.0.1", "", 0, "{}");
+    add_at("https://127.0.0.1", "#b", 1, "{}");
+    for (uint32_t i = 0; i < 2; i++) {
+        memcpy(pool->nodes[i]->token, token, sizeof token);
+        read_at(i);
+    }
+    assert_string_equal(mocks[0].token, "");
+    assert_string_equal(mocks[1].token, "Bearer one");
+    stop();
+}
+
+static void a_refused_token_leaves_the_outcome_open(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, DENIED);
+    add(1, DENIED);
+    struct cr_call *call = submit();
+    assert_int_equal(outcome_of(call), CR_OUTCOME_OPEN);
+    assert_int_equal(call->err, CR_ERR_PERMISSION);
+    add(2, FINAL(""));
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_FINAL);
+    stop();
+}
+
+static void an_outcome_of_another_transaction_does_not_count(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, FINAL(",\"id\":\"11\""));
+    add(1, EXPIRED);
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_EXPIRED);
+    stop();
+}
+
+/* The liar has two addresses. What only one of the others says is not passed on. */
+static void agreement_counts_each_validator_once(void **state)
+{
+    struct cr_delivery_end end;
+    (void)state;
+    start(false, CR_TRANSPORT_AUTO);
+    pool->options.agree = true;
+    add(0, EXPIRED);
+    add(0, EXPIRED);
+    add(1, FINAL(",\"timestamp_ms\":1"));
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_OPEN);
+    add(2, FINAL(",\"position\":1"));
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_OPEN);
+    mocks[3].answer = FINAL(",\"timestamp_ms\":2");
+    struct cr_call *call = submit();
+    assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
+    cr_delivery_end_of(call, 0, &end);
+    assert_null(json_object_get(end.item, "timestamp_ms"));
+    json_decref(end.item);
+    stop();
+}
+
+/* The call would wait for ever, so only the suspicion moves it: before the probe has timed out. */
+static void a_frozen_node_is_suspected_and_comes_back(void **state)
+{
+    (void)state;
+    start(true, CR_TRANSPORT_TCP);
+    add(0, FINAL(""));
+    add(1, FINAL(""))->is_unready = true;
+    UNTIL(cr_pool_is_ready(pool->nodes[0]) && pool->nodes[1]->heard_us > 0) continue;
+    for (uint32_t i = 0; i < 20; i++)
+        assert_int_equal(cr_pool_choose(pool, &(struct cr_authors){0}, CR_NO_NODE), 0);
+    mocks[0].is_frozen = true;
+    struct cr_call *call = submit();
+    call->slow_us = UINT32_MAX;
+    assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
+    assert_true(pool->nodes[0]->is_suspected && !pool->nodes[0]->is_down);
+    mocks[0].is_frozen = false;
+    cr_links_drop(pool->nodes[0], "");
+    UNTIL(cr_pool_is_ready(pool->nodes[0])) continue;
+    stop();
+}
+
+static void calls_outlive_their_node_and_their_client(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    add(0, NULL);
+    struct cr_call *call = submit();
+    UNTIL(mocks[0].requests == 1) continue;
+    add(1, FINAL(""));
+    assert_int_equal(cr_client_add_node(client, mocks[0].url), CR_ERR_EXISTS);
+    assert_int_equal(cr_client_remove_node(client, mocks[0].url), CR_OK);
+    assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
+    assert_int_equal(cr_client_get(client, "/a\r\nb", 0, &call), CR_ERR_MALFORMED);
+    assert_int_not_equal(
+        cr_client_submit(client, &(struct cr_bytes){(uint8_t[1]){0}, 1}, 1, 0, &call), CR_OK);
+    stop();
+    start(true, CR_TRANSPORT_TCP);
+    call = submit();
+    cr_client_close(client);
+    assert_int_equal(cr_call_wait(call), CR_ERR_UNAVAILABLE);
+    assert_int_equal(cr_call_outcome(call, 0, NULL), CR_OUTCOME_OPEN);
+    cr_call_free(call);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(connections_are_kept_and_the_oldest_is_evicted),
+        cmocka_unit_test(connections_follow_the_load),
+        cmocka_unit_test(a_stale_connection_is_no_failure),
+        cmocka_unit_test(wrong_keys_and_foreign_answers_open_the_breaker),
+        cmocka_unit_test(tcp_serves_when_udp_does_not),
+        cmocka_unit_test(a_token_goes_only_to_its_own_node),
+        cmocka_unit_test(a_refused_token_leaves_the_outcome_open),
+        cmocka_unit_test(an_outcome_of_another_transaction_does_not_count),
+        cmocka_unit_test(agreement_counts_each_validator_once),
+        cmocka_unit_test(a_frozen_node_is_suspected_and_comes_back),
+        cmocka_unit_test(calls_outlive_their_node_and_their_client),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

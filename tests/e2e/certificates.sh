@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+# certificates.sh: for tests of `up 1 --tls`. Sourced after lib.sh; they work in the folder of the network.
+cd "$home" || exit 1
+base=$(tls_url 0)
+ecdsa=(ec -pkeyopt ec_paramgen_curve:P-256)
+certify() { # certify NAME KIND [OPTION...]: NAME.crt and NAME.key
+    "${OPENSSL:-openssl}" req -x509 -noenc -days 2 -subj "/CN=$1" -addext subjectAltName=IP:127.0.0.1 \
+        -keyout "$1.key" -out "$1.crt" -newkey "${@:2}" 2>/dev/null
+}
+reloads() { grep -c 'access-loaded\|reload-failed' node0/node.log; }
+reload() {
+    local loaded
+    loaded=$(reloads)
+    kill -HUP "$(cut -d ' ' -f 1 node0/node.pid)" && wait_until 20 eval '[ "$(reloads)" -gt "$loaded" ]'
+}

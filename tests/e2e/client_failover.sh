@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a program in C pays exactly once although its node is killed (docs/guides/clients.md).
+# Method: examples/pay.c is built against the installed library; then pool_bench has 1,000 payments open.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+must 'it installs' works "$CRETO_ROOT/tools/install" "$home/usr" "$(basename "$(dirname "$CRETO_BIN_DIR")")"
+cp "$CRETO_ROOT/examples/pay.c" .
+read -ra flags < <(PKG_CONFIG_PATH=$home/usr/lib/pkgconfig pkg-config --cflags --libs creto-client)
+must 'the example builds' cc -std=c99 -Wall -Wextra -Werror pay.c -o pay "${flags[@]}"
+check 'it has 30 lines' test "$(wc -l <pay.c)" -le 30
+undocumented() {
+    nm usr/lib/libcreto-client.a | awk '$2 ~ /^[TDBRC]$/ {print $3}' |
+        grep -vxFf <(grep -o 'cr_[a-z_]*' usr/share/man/man3/creto-client.3)
+}
+check 'the library shows only what its manual page has' equal "$(undocumented)" ''
+
+must 'four nodes come up' up 4 --tls
+receiver=$("$creto" key new receiver.key --json | jq -r .account)
+must 'a receiver' works "$creto" account register --key receiver.key --home . --pending pending
+payment="{\"op\":\"transfer\",\"to\":\"$receiver\",\"amount\":1}"
+has_received() { # a write comes after all copies that are still under way
+    "$creto" put k v --home . --pending pending >/dev/null &&
+        equal "$("$creto" account show "$receiver" --home . --json | jq .balance)" "$1"
+}
+nodes=$(for n in 0 1 2 3; do echo "$(tls_url $n)#node$n"; done | paste -sd ,)
+paid=0
+for transport in http3 tcp; do
+    said=$("$CRETO_BIN_DIR/pool_bench" $transport "$nodes" "$payment" "$(cut -d ' ' -f 1 node0/node.pid)" 9)
+    check "$transport: 1,000 payments are final" equal "$(jq -c '[.final, .resent > 0]' <<<"$said")" '[1000,true]'
+    check 'each once' has_received $((paid += 1000))
+    [ $transport = tcp ] || must 'the node comes back' localnet restart node0
+done
+
+# The example has no tokens. Its payment stays open while two nodes are paused.
+localnet down
+export CRETO_API_TOKENS=
+must 'the nodes come up without tokens' up 4
+localnet pause 2 && localnet pause 3
+timeout 100 ./pay "$(tls_url 0),$(tls_url 1)" genesis.json client.key "$payment" >said &
+payer=$!
+find_holder() { for holder in 0 1; do [ "$(field $holder .mempool_transactions)" = 1 ] && return; done; }
+must 'a node has the payment' wait_until 20 find_holder
+check 'by HTTP/3' equal "$(metric $holder 'creto_api_connections{protocol="quic"}')" 1
+localnet kill $holder && localnet resume 2 && localnet resume 3 && localnet restart $holder
+check 'the example ends well' wait $payer
+check 'and has paid once' has_received $((paid + 1))

@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: the gateway answers like a node, and goes on when nodes fail (docs/guides/gateway.md).
+# Method: the same requests go to a node and to the gateway.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+must 'four nodes come up' up 4 --tls
+gateway=$(url 9)
+check 'it stays on the loopback' fails_with 2 --public "$creto" gateway --home . --listen 192.0.2.1:1
+check 'agreement needs the genesis' fails_with 2 genesis "$creto" gateway --home . --agree
+"$creto" gateway --home . --genesis genesis.json --agree --listen "${gateway#*//}" 2>gateway.log &
+started+=($!)
+must 'it finds all nodes' wait_until 20 eval '[ "$(metric 9 creto_client_nodes_ready)" = 4 ]'
+ask() { curl --silent --max-time 20 --write-out '%{http_code} %{content_type}' "$@"; }
+same() { equal "$(ask "$gateway$1" "${@:2}")" "$(ask -H @node0/client.header "$(url 0)$1" "${@:2}")"; }
+
+id=$(put 9 k v --id "$(printf %032x 1)" --pending pending | jq -r .id)
+everywhere() { for n in 0 1 2 3; do "$creto" get k --home node$n &>/dev/null || return; done; }
+must 'a write is final' wait_until 20 everywhere
+for path in "/v1/transactions/$id" "/v1/transactions/$id/contents" '/v1/commits?limit=x' /v1/state/none /v1/trials; do
+    check "GET ${path:0:30}" same "$path"
+done
+get 9 "/v1/transactions/$id/contents" | jq .transaction >tx.json
+jq '.valid_until_commit += 1' tx.json >forged.json
+jq '.chain = "0000000000000000"' tx.json >foreign.json
+for file in tx forged foreign; do
+    check "$file.json" same /v1/transactions -H 'Content-Type: application/json' -d @$file.json
+done
+printf '\1\0\0\0x' >batch
+check 'a batch' same /v1/transactions -H 'Content-Type: application/octet-stream' --data-binary @batch
+refuses() { contains "$(ask "${@:2}")" "$1 application/problem+json"; }
+check 'a broken body' refuses 400 -H 'Content-Type: application/json' -d '{' "$gateway/v1/transactions"
+check 'a large one' refuses 413 --data-binary @<(head -c 1100000 /dev/zero) "$gateway/v1/transactions"
+check 'a web page' refuses 403 -H 'Origin: https://a.example' "$gateway/v1/status"
+check 'or its host name' refuses 403 -H 'Host: 127.0.0.1.a.example' "$gateway/v1/status"
+
+"$creto" bench --api "$gateway" --rate 200 --seconds 2 --json >load.json 2>/dev/null &
+wait_until 20 eval '[ "$(metric 9 "creto_client_requests_total{result=\"answered\"}")" -gt 150 ]'
+localnet kill 0
+wait $!
+check 'a load does not notice a killed node' equal "$(jq -c '[.final, .unknown]' load.json)" '[400,0]'
+localnet down
+check 'without nodes it is not ready' wait_until 20 eval '! is_ready 9'
+check 'and says so' refuses 503 "$gateway/v1/status"
+kill "${started[0]}"
+check 'SIGTERM ends it' wait "${started[0]}"

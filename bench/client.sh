@@ -2,14 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # bench/client.sh [PART...]: what clients get from four validators with TLS and tokens. One line for each run.
 #   pool        a warm connection beside a new one
-#   far         the same with a round trip of 25 ms; needs the right to make a network namespace
+#   far         the same for HTTP/3 with a round trip of 25 ms
 #   failover    1,000 open transactions, and a node is killed or stopped
 #   throughput  plain, TLS, HTTP/3, and through the gateway
 #   warm        the share of requests that find a connection, in 60 s
 #   crowd       500 transactions/s at one node, alone and beside other clients
 # RUNS=3 repeats failover, throughput and crowd; ONLY=REGEX chooses among the crowds.
 set -euo pipefail
-script=$(realpath "$0")
+relay=$(realpath "$(dirname "$0")/relay.py")
 bin=$(realpath "${CRETO_BIN_DIR:-$(dirname "$0")/../build/release/bin}")
 plain=7280 tls=7643 gateway=7290 runs=${RUNS:-3}
 home=$(mktemp -d)
@@ -32,12 +32,15 @@ say() { printf '%-28s %s\n' "$1" "${*:2}"; }
 part_pool() {
     fresh
     for transport in tcp http3; do
-        say "${FAR:-pool} $transport" "$("$bin/pool_bench" $transport "$(urls https $tls)")"
+        say "pool $transport" "$("$bin/pool_bench" $transport "$(urls https $tls)")"
     done
 }
 part_far() {
-    FAR=far CRETO_BIN_DIR=$bin unshare --net sh -c \
-        'ip link set lo up mtu 1500 && tc qdisc add dev lo root netem delay 12.5ms && "$0" pool' "$script"
+    fresh
+    sed -i "s/:$tls /:$gateway /" client.tokens
+    "$relay" $gateway $tls 25 &
+    say 'far http3' "$("$bin/pool_bench" http3 "https://127.0.0.1:$gateway#node0")"
+    kill $! && wait
 }
 part_failover() {
     for signal in KILL STOP; do for transport in tcp http3; do for _ in $(seq "$runs"); do
@@ -71,6 +74,8 @@ beside() { # beside NAME TRANSPORT PROTOCOL ARGUMENT...: the crowd stands for ot
     [[ $1 =~ ${ONLY:-.} ]] || return 0
     local alone crowded health
     fresh
+    "$bin/creto" token new crowd --right read --home node0 2>/dev/null | sed 's/^/Bearer /' >reader
+    kill -HUP "$(pid0)"
     alone=$(ordinary "$2")
     (sleep 0.7 && nice -n 19 "$bin/crowd_bench" "$3" $tls 5 "${@:4}" >crowd) &
     crowded=$(ordinary "$2")
@@ -86,8 +91,8 @@ part_crowd() {
         beside 'silent handshakes' tcp plain 10000 2500
         beside 'handshakes tls' tcp tls 10000 2000
         beside 'handshakes quic' http3 quic 10000 2000
-        beside 'long reads' tcp tls 600 2000 GET '/v1/state?limit=1000' node0/client.header
-        beside 'short reads' tcp tls 600 2000 GET /v1/node/status node0/client.header
+        beside 'long reads' tcp tls 600 2000 GET '/v1/state?limit=1000' reader
+        beside 'short reads' tcp tls 600 2000 GET /v1/node/status reader
         beside 'wrong tokens' tcp tls 600 2000 GET /v1/status
         beside 'broken requests' http3 quic 600 2000 '(' /
     done

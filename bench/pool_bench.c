@@ -2,8 +2,7 @@
 /* The pool of the client library. bench/client.sh runs it in the folder of a `localnet up --tls`:
  *
  *   pool_bench tcp|http3 URLS                       warm connections beside new ones
- *   pool_bench tcp|http3 URLS OPERATION PID SIGNAL  1,000 transactions; the first node gets a signal
- */
+ *   pool_bench tcp|http3 URLS OPERATION PID SIGNAL  1,000 transactions; node 0 gets the signal */
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>

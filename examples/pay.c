@@ -23,7 +23,7 @@ int main(int argc, char **argv)
         cr_client_terms(client, &terms, why) || cr_client_sign(key, &terms, argv[4], &tx, why))
         return puts(why), 1;
     if (cr_client_submit(client, &tx, 1, 0, &call)) return puts(cr_client_error(client)), 1;
-    if (cr_call_wait(call)) return puts(cr_call_error(call)), 1;
+    if (cr_call_wait(call)) printf("open, and may still execute: %s\n", cr_call_error(call));
     const enum cr_outcome outcome = cr_call_outcome(call, 0, &result);
     printf("%s %s\n", result.id, result.result);
     return outcome != CR_OUTCOME_FINAL;

@@ -17,6 +17,8 @@
 #include "os/clock.h"
 #include "os/thread.h"
 
+#define EXPIRED "api.certificate has expired: renew it, and send SIGHUP"
+
 /* What the files say. NULL: not configured. */
 struct loaded {
     SSL_CTX *tls;
@@ -49,10 +51,12 @@ static bool load_tokens(const char *path, struct loaded *out, struct cr_config_f
 {
     struct cr_text_file file;
     struct stat status;
-    const bool is_special = stat(path, &status) == 0 && !S_ISREG(status.st_mode);
+    const bool is_special =
+        stat(path, &status) == 0 && (!S_ISREG(status.st_mode) || (status.st_mode & S_IWOTH));
     if (is_special || !cr_text_file_open(path, CR_TOKENS_FILE_BYTES_MAX, &file)) {
         (void)snprintf(failure->text, sizeof failure->text, "api.tokens: %s: %s%s", path,
-                       is_special ? "it is not a file" : strerror(errno),
+                       is_special ? "it must be a file that other users cannot write"
+                                  : strerror(errno),
                        !is_special && errno == ENOENT ? "; 'creto token new' makes it" : "");
         return false;
     }
@@ -87,40 +91,53 @@ static void unload(struct loaded *loaded)
     free(loaded->tokens);
 }
 
-bool cr_access_check(const struct cr_config *config, struct cr_config_failure *failure)
-{
-    struct loaded loaded;
-    const bool is_valid = load(config, &loaded, failure);
-    unload(&loaded);
-    return is_valid;
-}
-
 static int64_t seconds_left(SSL_CTX *tls)
 {
     return cr_http_tls_expiry_s(tls) - (int64_t)(cr_wall_ms() / 1000);
 }
 
-/* An expired certificate must not keep a validator from starting. */
-static void report_loaded(const struct loaded *loaded)
+static bool is_expired(const struct loaded *loaded)
 {
-    if (loaded->tls && seconds_left(loaded->tls) < 0)
-        report(CR_LOG_LEVEL_ERROR, "certificate-expired",
-               "clients refuse api.certificate: renew it, and send SIGHUP");
-    cr_report(CR_LOG_LEVEL_INFO, "api", "access-loaded", "tls=%s tokens=%" PRIu32,
-              loaded->tls ? "true" : "false", loaded->tokens ? loaded->tokens->count : 0);
+    return loaded->tls && seconds_left(loaded->tls) < 0;
+}
+
+/* An expired certificate must not keep a validator from starting. */
+static void warn_if_expired(const struct loaded *loaded)
+{
+    if (is_expired(loaded)) report(CR_LOG_LEVEL_ERROR, "certificate-expired", EXPIRED);
+}
+
+bool cr_access_check(const struct cr_config *config, struct cr_config_failure *failure)
+{
+    struct loaded loaded;
+    const bool is_valid = load(config, &loaded, failure);
+    warn_if_expired(&loaded);
+    unload(&loaded);
+    return is_valid;
+}
+
+static void report_loaded(const struct cr_config *config, const struct loaded *loaded)
+{
+    char tokens[16] = "off";
+    if (loaded->tokens) (void)snprintf(tokens, sizeof tokens, "%" PRIu32, loaded->tokens->count);
+    warn_if_expired(loaded);
+    cr_report(CR_LOG_LEVEL_INFO, "api", "access-loaded",
+              "tls=%s tokens=%s text=\"a change of creto.conf needs a restart\"",
+              loaded->tls ? config->api_tls : "off", tokens);
 }
 
 static void reload(struct cr_access *access)
 {
     struct cr_config_failure failure;
     struct loaded next, old = access->loaded;
-    const bool is_valid = load(access->config, &next, &failure);
+    bool is_valid = load(access->config, &next, &failure);
+    if (is_valid && is_expired(&next) && !is_expired(&old)) is_valid = fail(&failure, EXPIRED);
     cr_thread_lock(&access->thread);
     if (is_valid) access->loaded = next;
     access->has_failed = !is_valid;
     cr_thread_unlock(&access->thread);
     if (is_valid)
-        report_loaded(&next);
+        report_loaded(access->config, &next);
     else
         report(CR_LOG_LEVEL_ERROR, "reload-failed", failure.text);
     unload(is_valid ? &old : &next);
@@ -146,7 +163,10 @@ static void *run(void *context)
 
 void cr_access_reload(struct cr_access *access)
 {
-    if (!access) return;
+    if (!access) {
+        report_loaded(NULL, &(struct loaded){0});
+        return;
+    }
     cr_thread_lock(&access->thread);
     access->wants_reload = true;
     cr_thread_wake(&access->thread);
@@ -177,9 +197,9 @@ static void warn_of_plain_port(const struct cr_config *config)
     if (!config->api_tokens[0] && !config->api_client_ca[0]) return;
     cr_address_resolve(config->api_listen, AF_UNSPEC, &places);
     if (places.count == 0 || cr_address_is_loopback(&places.items[0].storage)) return;
-    report(
-        CR_LOG_LEVEL_WARN, "plain-port-open",
-        "api.listen is beyond the loopback: tokens travel in the clear there, and clients need no certificate. Set it to 127.0.0.1, and let clients use api.tls");
+    report(CR_LOG_LEVEL_WARN, "plain-port-open",
+           "api.listen is beyond the loopback: tokens travel in the clear there, and clients "
+           "need no certificate. Set it to 127.0.0.1, and let clients use api.tls");
 }
 
 bool cr_access_open(const struct cr_config *config, struct cr_access **out,
@@ -203,7 +223,7 @@ bool cr_access_open(const struct cr_config *config, struct cr_access **out,
                " in the home folder, so commands with --home need --token-file");
     }
     warn_of_plain_port(config);
-    report_loaded(&access->loaded);
+    report_loaded(config, &access->loaded);
     *out = access;
     return true;
 }
@@ -219,13 +239,14 @@ void cr_access_close(struct cr_access *access)
 
 /* ---- requests ---- */
 
-enum cr_may cr_access_right(struct cr_access *access, const char *authorization)
+enum cr_may cr_access_right(struct cr_access *access, const char *authorization, uint32_t *client)
 {
     struct cr_hash hash;
     if (!access || !access->config->api_tokens[0]) return CR_MAY_WRITE;
     if (!authorization || strncasecmp(authorization, "Bearer ", 7) != 0) return CR_MAY_NOTHING;
     const char *token = authorization + 7 + strspn(authorization + 7, " ");
     if (token[0] == 0 || !cr_token_hash(token, &hash)) return CR_MAY_NOTHING;
+    *client ^= (uint32_t)cr_load_le(hash.bytes, 4);
     if (cr_hash_equal(&hash, &access->own_token)) return CR_MAY_READ;
     cr_thread_lock(&access->thread);
     const enum cr_may right = cr_tokens_right(access->loaded.tokens, &hash);

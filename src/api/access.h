@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* access.h: the certificate, the authorities of clients and the tokens of a node (docs/guides/tls.md).
- * Any thread may use them while a thread of their own replaces them. */
+/* access.h: the certificate, the authorities of clients and the tokens of a node
+ * (docs/guides/tls.md). Any thread may use them while a thread of their own replaces them. */
 #ifndef CR_API_ACCESS_H
 #define CR_API_ACCESS_H
 
@@ -19,8 +19,8 @@ void cr_access_close(struct cr_access *access);
 /* Has all files read again, and returns at once. If one is wrong, all old ones stay. */
 void cr_access_reload(struct cr_access *access);
 
-/* By the value of the header Authorization, or NULL. */
-enum cr_may cr_access_right(struct cr_access *access, const char *authorization);
+/* By the value of the header Authorization, or NULL. It mixes the token into *client. */
+enum cr_may cr_access_right(struct cr_access *access, const char *authorization, uint32_t *client);
 struct cr_access_figures {
     bool has_certificate, has_failed; /* the last reload has failed */
     int64_t expiry_s;                 /* from now */

@@ -45,6 +45,7 @@ static enum cr_served deliver(struct cr_request *request, unsigned status, const
     add_header(answer, "Content-Type", type);
     add_header(answer, "X-Content-Type-Options", "nosniff");
     add_header(answer, "Cache-Control", "no-store");
+    add_header(answer, "Creto-Chain", request->api->chain);
     add_header(answer, "Creto-Level",
                levels[atomic_load_explicit(&request->api->level, memory_order_relaxed)]);
     atomic_fetch_add_explicit(&request->api->requests[status / 100 % 6], 1, memory_order_relaxed);

@@ -28,11 +28,12 @@ static enum cr_err fail_for_memory(struct cr_store_failure *failure)
 static bool open_lanes(struct cr_api *api)
 {
     static const char *const names[] = {"cr-api-submit", "cr-api-read", "cr-api-search"};
+    static const int niceness[] = {0, 5, 10}; /* on busy processors, consensus goes before reads */
     bool are_open = true;
     for (uint32_t i = 0; i < CR_WORK_QUEUES; i++) {
         struct cr_api_lane *lane = &api->lanes[i];
         pthread_mutex_init(&lane->lock, NULL);
-        lane->work = cr_work_start(names[i], cr_request_work);
+        lane->work = cr_work_start(names[i], niceness[i], cr_request_work);
         if (!lane->work || cr_state_reader_open(api->config.backend.state, &lane->reader) != CR_OK)
             are_open = false;
     }
@@ -46,6 +47,8 @@ enum cr_err cr_api_open(const struct cr_api_config *config, struct cr_api **out,
     if (!api) return fail_for_memory(failure);
     cr_answers_init();
     api->config = *config;
+    if (config->backend.genesis)
+        cr_hex_encode(config->backend.genesis->id.bytes, CR_TX_CHAIN_BYTES, api->chain);
     api->waiters = cr_waiters_new(wake, has_left);
     const bool has_parts = open_lanes(api) && api->waiters;
     const enum cr_err err =

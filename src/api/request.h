@@ -22,8 +22,9 @@ enum {
     CR_COMMITS_PER_PAGE_MAX = 1000,
 };
 
-#define CR_BATCH_FORM \
-    "the body must be {length u32 little-endian, transaction} repeated 1 to 4096 times, with nothing left over"
+#define CR_BATCH_FORM                                                                          \
+    "the body must be {length u32 little-endian, transaction} repeated 1 to 4096 times, with " \
+    "nothing left over"
 
 /* How the API came to know the state of one transaction. */
 struct cr_submitted {
@@ -44,8 +45,9 @@ struct cr_request {
     uint8_t *body;             /* upload.c; owned */
     size_t body_count, body_max;
     bool too_big, no_room; /* the rest of the body is read and thrown away */
-    uint32_t searches;     /* for ids, in the history */
-    bool counted;          /* counted as a waiting request */
+    bool submits;
+    uint32_t searches; /* for ids, in the history */
+    bool counted;      /* counted as a waiting request */
     /* POST /v1/transactions */
     bool parked_once;
     bool single; /* a JSON transaction: answered by an object, not a list */
@@ -54,6 +56,8 @@ struct cr_request {
     /* serve.c and work.c */
     cr_serve *serve;
     enum cr_work_queue queue;
+    uint32_t client;                /* a hash of its host and token */
+    bool is_lone;                   /* its client has no other read in this queue */
     struct cr_state_reader *reader; /* of its queue; see cr_read_begin */
     bool at_work;                   /* its connection is suspended until it has an answer */
     bool failed;                    /* out of memory: the connection closes */
@@ -65,6 +69,7 @@ struct cr_request {
 
 struct cr_api {
     struct cr_api_config config;
+    char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* for the header Creto-Chain */
     struct cr_server *server;
     _Atomic size_t bodies_bytes;
     struct cr_api_lane {

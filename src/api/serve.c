@@ -238,13 +238,22 @@ static enum cr_served refuse_access(struct cr_request *request, enum cr_may righ
                                        : "the request has no token");
 }
 
+/* False: the request is answered, with *served. */
+static bool has_access(struct cr_request *request, uint32_t *client, enum cr_served *served)
+{
+    const char *token = cr_request_find(request, CR_HEADERS, "Authorization").value;
+    const enum cr_may right = cr_access_right(request->api->config.access, token, client);
+    if (right == CR_MAY_WRITE || right >= right_needed(request)) return true;
+    *served = refuse_access(request, right, token != NULL);
+    return false;
+}
+
 /* Both refusals come before a byte of the body is read. */
 enum cr_served cr_request_begin(struct cr_request *request)
 {
-    const char *token = cr_request_find(request, CR_HEADERS, "Authorization").value;
-    const enum cr_may right = cr_access_right(request->api->config.access, token);
-    if (right != CR_MAY_WRITE && right < right_needed(request))
-        return refuse_access(request, right, token != NULL);
+    enum cr_served served;
+    if (!has_access(request, &request->client, &served)) return served;
+    request->submits = right_needed(request) == CR_MAY_WRITE;
     const char *length = cr_request_find(request, CR_HEADERS, "Content-Length").value;
     request->too_big = length && strtoull(length, NULL, 10) > CR_BODY_BYTES_MAX;
     return request->too_big ? refuse_size(request) : CR_SERVED;
@@ -254,6 +263,9 @@ enum cr_served cr_request_serve(struct cr_request *request)
 {
     if (request->failed) return CR_NOT_SERVED;
     if (request->answer.body) return request->transport->send(request) ? CR_SERVED : CR_NOT_SERVED;
+    /* A slow body may have outlasted its token. */
+    enum cr_served served;
+    if (!request->serve && !has_access(request, &(uint32_t){0}, &served)) return served;
     if (request->too_big) return refuse_size(request);
     if (request->no_room) return refuse_crowd(request, "the memory for large requests is in use");
     return dispatch(request);

@@ -36,7 +36,7 @@ typedef bool cr_pair_visitor(void *context, const struct cr_pair *pair);
 struct cr_answer {
     unsigned status;
     uint32_t headers_count;
-    struct cr_http_field headers[7];
+    struct cr_http_field headers[8];
     char retry_after[16]; /* the value of that header */
     char *body;           /* from malloc; NULL: there is no answer */
     size_t body_count;

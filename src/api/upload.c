@@ -19,7 +19,9 @@ static bool grow(struct cr_request *request, size_t max)
 {
     _Atomic size_t *all = &request->api->bodies_bytes;
     const size_t more = share_of(max) - share_of(request->body_max);
-    const bool has_room = atomic_fetch_add(all, more) + more <= CR_BODIES_BYTES_MAX;
+    /* Readers cannot keep submissions out. */
+    const size_t all_max = CR_BODIES_BYTES_MAX / (request->submits ? 1u : 2u);
+    const bool has_room = atomic_fetch_add(all, more) + more <= all_max || more == 0;
     uint8_t *grown = has_room ? realloc(request->body, max) : NULL;
     if (!grown) {
         atomic_fetch_sub(all, more);

@@ -14,7 +14,8 @@ struct cr_request;
 struct cr_work;
 
 /* NULL: the thread could not be started. */
-struct cr_work *cr_work_start(const char *name, void (*serve)(struct cr_request *request));
+struct cr_work *cr_work_start(const char *name, int niceness,
+                              void (*serve)(struct cr_request *request));
 /* False: it is stopping. */
 CR_MUST_CHECK bool cr_work_put(struct cr_work *work, struct cr_request *request);
 /* Waits until all queued requests are served. NULL is allowed. Call cr_work_free once no thread can

@@ -24,9 +24,15 @@ static void expect_status(int fd, const char *status)
     close(fd);
 }
 
+static uint32_t host = INADDR_LOOPBACK;
+
 static int send_text(const char *text)
 {
-    const int fd = open_socket(connect, port);
+    const struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(host)};
+    const struct sockaddr_storage to = cr_server_address(api->server, CR_HTTP_PLAIN);
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(bind(fd, (const struct sockaddr *)&from, sizeof from), 0);
+    assert_int_equal(connect(fd, (const struct sockaddr *)&to, sizeof to), 0);
     assert_int_equal(write(fd, text, strlen(text)), strlen(text));
     return fd;
 }
@@ -63,10 +69,13 @@ static void reads_never_delay_a_submission(void **state)
                                   "Content-Type: application/octet-stream\r\n\r\n" HALF_ID);
     expect_status(send_text("GET /v1/state/key HTTP/1.1\r\n\r\n"), "404");
     const int lookup = fill_queue("GET /v1/transactions/" HALF_ID HALF_ID " HTTP/1.1\r\n\r\n");
+    host++;
+    const int of_another_host = send_text("GET /v1/state/key HTTP/1.1\r\n\r\n");
     expect_status(send_text("POST /v1/transactions HTTP/1.1\r\n\r\n"), "415");
     sem_post(&may_go_on);
     expect_status(search, "200");
     expect_status(lookup, "200");
+    expect_status(of_another_host, "404");
     stop_server();
 }
 

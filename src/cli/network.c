@@ -21,19 +21,19 @@ void cr_network_use(struct cr_urls *urls)
 
 enum cr_err cr_network_prefer_ready(struct cr_urls *urls, char why[CR_WHY_BYTES])
 {
-    const struct cr_question question = {.request = {.method = "GET", .path = "/v1/node/status"},
-                                         .needs_ready = true};
     json_t *answer;
     int status;
     if (urls->count == 1 || urls->chosen) return CR_OK;
     urls->chosen = true;
-    const enum cr_err err = cr_ask_json(urls->client, &question, &status, &answer, why);
+    const enum cr_err err = cr_ask_json(urls->client, &cr_status_question, &status, &answer, why);
     json_decref(answer);
     return err;
 }
 
 int cr_network_fail(enum cr_err err, const char *why)
 {
+    if (err == CR_ERR_PERMISSION && strstr(why, "the genesis"))
+        return cr_cli_fail(CR_EXIT_AUTH, "%s", why);
     if (err == CR_ERR_PERMISSION) return cr_cli_fail(CR_EXIT_AUTH, "%s; " CR_ACCESS_HINT, why);
     return cr_cli_fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED, "%s", why);
 }

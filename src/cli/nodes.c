@@ -114,6 +114,14 @@ static int choose_options(const struct cr_nodes *nodes, const struct local_acces
                        nodes->transport);
 }
 
+static void warn_of_unused_tokens(const char *path, const struct cr_pool *pool)
+{
+    for (uint32_t i = 0; i < pool->nodes_end; i++)
+        if (pool->nodes[i]->token[0] != 0) return;
+    if (path != NULL)
+        (void)cr_cli_fail(CR_EXIT_OK, "%s has no line for %s", path, pool->nodes[0]->url.origin);
+}
+
 /* A node that is named twice is added twice, so that the indexes are those of the list. */
 static int open_client(const struct cr_nodes *nodes, const struct local_access *local,
                        struct cr_urls *urls)
@@ -130,6 +138,7 @@ static int open_client(const struct cr_nodes *nodes, const struct local_access *
         err = cr_pool_add(&urls->client->pool, &url, why);
     }
     if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    warn_of_unused_tokens(options.token_file, &urls->client->pool);
     char *token = urls->client->pool.nodes[0]->token;
     if (token[0] == 0) memcpy(token, local->token, sizeof local->token);
     return CR_EXIT_OK;

@@ -34,13 +34,19 @@ static void keep_common_members(json_t *common, const json_t *item)
     }
 }
 
+static json_t *if_agreed(const struct cr_claim *claim, const struct cr_credentials *known)
+{
+    return claim && claim->stake > known->stake_total / 3 ? claim->item : NULL;
+}
+
 json_t *cr_claims_add(struct cr_claims *claims, const struct cr_credentials *known, uint32_t seat,
                       enum cr_delivery delivery, const json_t *item)
 {
     struct cr_claim *claim = claims->first;
-    if (seat == CR_NO_SEAT || cr_authors_has(&claims->seats, seat)) return NULL;
+    if (seat == CR_NO_SEAT) return NULL;
     while (claim && !is_same(claim, delivery, item))
         claim = claim->next;
+    if (cr_authors_has(&claims->seats, seat)) return if_agreed(claim, known);
     if (!claim) {
         claim = malloc(sizeof *claim);
         if (!claim) return NULL;
@@ -50,11 +56,11 @@ json_t *cr_claims_add(struct cr_claims *claims, const struct cr_credentials *kno
     }
     keep_common_members(claim->item, item);
     /* A liar may spell the result as a problem, which must not erase it. */
-    if (cr_client_result(claim->item)[0] == 0)
+    if (cr_client_result(claim->item)[0] != cr_client_result(item)[0])
         json_object_set_new(claim->item, "result", json_string(cr_client_result(item)));
     cr_authors_add(&claims->seats, seat);
     claim->stake += known->seats[seat].stake;
-    return claim->stake > known->stake_total / 3 ? claim->item : NULL;
+    return if_agreed(claim, known);
 }
 
 void cr_claims_free(struct cr_claims *claims)

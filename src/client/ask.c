@@ -35,6 +35,7 @@ static enum worth worth_of(const struct asking *a, const struct cr_pool_reply *r
                          (type && strcmp(type, "application/octet-stream") == 0);
     if (status == 0) return reply->err == CR_ERR_PERMISSION ? DENIED : NO_ANSWER;
     if (is_ours && status < 300 && !a->question.needs_ready) return USEFUL;
+    if (reply->body_bytes > CR_STATUS_BYTES_MAX) return status == 200 ? USEFUL : FOREIGN;
     *json = cr_call_parse(reply);
     if (!is_ours && (!*json || (status >= 300 && !json_object_get(*json, "type")))) return FOREIGN;
     if (cr_client_is_denial(*json)) return DENIED;
@@ -90,6 +91,7 @@ struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *quest
     struct asking *a = malloc(sizeof *a + texts + r->body_bytes);
     if (!a) return NULL;
     *a = (struct asking){.call.kind = &kind, .question = *question};
+    if (question->needs_ready) a->question.request.reply_bytes_max = CR_STATUS_BYTES_MAX;
     char *at = a->copies;
     a->question.request.method = copy_text(&at, r->method);
     a->question.request.path = copy_text(&at, r->path);
@@ -115,8 +117,7 @@ enum cr_err cr_ask_json(struct cr_client *client, const struct cr_question *ques
     enum cr_err err = cr_call_wait(call);
     const struct cr_pool_reply *reply = &call->reply;
     *status = reply->status;
-    if (err == CR_OK && reply->body)
-        *answer = json_loadb(reply->body, reply->body_bytes, JSON_ALLOW_NUL, NULL);
+    if (err == CR_OK) *answer = cr_call_parse(reply);
     if (err != CR_OK) {
         err = cr_client_fail(why, err == CR_ERR_IO ? CR_ERR_UNAVAILABLE : err, "%s%s",
                              cr_call_error(call),
@@ -131,32 +132,35 @@ enum cr_err cr_ask_json(struct cr_client *client, const struct cr_question *ques
     return err;
 }
 
+bool cr_client_chain_read(const json_t *status, struct cr_client_chain *out)
+{
+    const char *hex = cr_client_text(status, "genesis_id");
+    if (cr_hex_decode(hex, strlen(hex), out->genesis_id.bytes, CR_HASH_BYTES) != CR_OK)
+        return false;
+    memcpy(out->chain, out->genesis_id.bytes, sizeof out->chain);
+    out->commit_index = cr_client_number(status, "commit_index");
+    out->tx_ttl_max = cr_client_number(status, "tx_ttl_max");
+    out->first_commit = cr_client_number(status, "first_commit");
+    return !cr_hash_is_zero(&out->genesis_id);
+}
+
 /* A node that is starting does not know its chain yet, and one that catches up is behind. */
+const struct cr_question cr_status_question = {
+    .request = {.method = "GET", .path = "/v1/node/status"}, .needs_ready = true};
+
 enum cr_err cr_ask_chain(struct cr_client *client, struct cr_client_chain *out,
                          char why[CR_WHY_BYTES])
 {
-    const struct cr_question question = {.request = {.method = "GET", .path = "/v1/node/status"},
-                                         .needs_ready = true};
     json_t *answer;
-    struct cr_hash id = {0};
     int status;
-    const enum cr_err err = cr_ask_json(client, &question, &status, &answer, why);
-    if (err != CR_OK) return err;
-    const char *hex = cr_client_text(answer, "genesis_id");
-    const bool ok = status == 200 &&
-                    cr_hex_decode(hex, strlen(hex), id.bytes, sizeof id.bytes) == CR_OK &&
-                    !cr_hash_is_zero(&id);
-    out->commit_index = cr_client_number(answer, "commit_index");
-    out->tx_ttl_max = cr_client_number(answer, "tx_ttl_max");
-    out->first_commit = cr_client_number(answer, "first_commit");
-    json_decref(answer);
-    if (!ok) {
-        return cr_client_fail(why, CR_ERR_UNAVAILABLE,
-                              "no node says which chain it serves; try again when one has started");
+    enum cr_err err = cr_ask_json(client, &cr_status_question, &status, &answer, why);
+    const char *detail = cr_client_text(answer, "detail");
+    if (err == CR_OK && (status != 200 || !cr_client_chain_read(answer, out))) {
+        err = cr_client_fail(why, CR_ERR_UNAVAILABLE, "no node says which chain it serves; %s",
+                             detail[0] != 0 ? detail : "try again when one has started");
     }
-    memcpy(out->chain, id.bytes, sizeof out->chain);
-    out->genesis_id = id;
-    return CR_OK;
+    json_decref(answer);
+    return err;
 }
 
 uint64_t cr_client_fit_ttl(const struct cr_client_chain *chain, uint64_t ttl)

@@ -30,6 +30,8 @@ struct cr_client_chain {
     uint64_t tx_ttl_max;   /* of the running epoch; the same */
     struct cr_hash genesis_id;
 };
+extern const struct cr_question cr_status_question;
+bool cr_client_chain_read(const json_t *status, struct cr_client_chain *out);
 CR_MUST_CHECK enum cr_err cr_ask_chain(struct cr_client *client, struct cr_client_chain *out,
                                        char why[CR_WHY_BYTES]);
 /* Lowers a default lifetime of transactions, in commits, to what the chain allows. It leaves some

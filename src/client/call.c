@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-enum { JUDGED_BYTES_MAX = 4 << 20 }; /* the results of the largest batch fit */
+enum { VALUES_MAX = 1 << 20 }; /* far more than any answer of a node has */
 
 static void move_to(struct cr_call *call, struct cr_calls *list)
 {
@@ -109,9 +109,23 @@ void cr_call_shun(struct cr_call *call, uint32_t node)
     cr_breaker_trip(&pool->nodes[node]->breaker, &pool->prng, pool->loop.now_us);
 }
 
+static size_t count_values(const struct cr_pool_reply *reply)
+{
+    size_t count = 0;
+    bool is_in_string = false;
+    for (size_t i = 0; i < reply->body_bytes; i++) {
+        const char c = reply->body[i];
+        i += c == '\\';
+        is_in_string ^= c == '"';
+        count += !is_in_string && (c == ',' || c == '[' || c == '{');
+    }
+    return count;
+}
+
 json_t *cr_call_parse(const struct cr_pool_reply *reply)
 {
-    if (!reply->body || reply->body_bytes > JUDGED_BYTES_MAX) return NULL;
+    if (!reply->body || (reply->body_bytes > VALUES_MAX && count_values(reply) > VALUES_MAX))
+        return NULL;
     return json_loadb(reply->body, reply->body_bytes, JSON_ALLOW_NUL, NULL);
 }
 

@@ -59,7 +59,7 @@ void cr_call_end(struct cr_call *call);
 void cr_call_wake(struct cr_call *call);
 /* Opens the breaker of a node whose answer is none of ours, or refuses our token. */
 void cr_call_shun(struct cr_call *call, uint32_t node);
-/* The body of a reply, if it is JSON that is not too long to judge. */
+/* The body of a reply, if it is JSON of a reasonable size. */
 json_t *cr_call_parse(const struct cr_pool_reply *reply);
 /* Says in call->reply.text what a node has answered with an error status. */
 void cr_call_explain(struct cr_call *call, const struct cr_pool_reply *reply,

@@ -97,8 +97,9 @@ const char *cr_client_error(const struct cr_client *client)
 static enum cr_err check_nodes(struct cr_client *client, struct cr_call **out)
 {
     *out = NULL;
-    for (uint32_t i = 0; i < client->pool.nodes_end; i++)
-        if (client->pool.nodes[i]) return CR_OK;
+    if (cr_pool_suffices(&client->pool, false)) return CR_OK;
+    if (client->pool.options.agree)
+        return cr_client_fail(client->why, CR_ERR_CONFIG, CR_TOO_FEW_NODES);
     return cr_client_fail(client->why, CR_ERR_CONFIG, "the client has no node: add one");
 }
 
@@ -145,7 +146,8 @@ enum cr_err cr_client_get(struct cr_client *client, const char *path, uint32_t t
     if (!cr_ask_path_ok(path)) {
         return cr_client_fail(
             client->why, CR_ERR_MALFORMED,
-            "a path begins with '/' and has at most 16 KiB; write spaces and bytes beyond ASCII as %%XX");
+            "a path begins with '/' and has at most 16 KiB; write spaces and bytes beyond "
+            "ASCII as %%XX");
     }
     *out = cr_ask(client, &question);
     return *out ? CR_OK : cr_client_fail(client->why, CR_ERR_FULL, "out of memory");

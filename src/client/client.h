@@ -45,7 +45,9 @@ struct cr_client_options {
     enum cr_client_transport transport;
     bool agree; /* an outcome counts when more than a third of the stake reports it */
     bool
-        keeps_warm; /* connects to all nodes, checks their health, and spreads the load; default. Else it asks them in order */
+        /* Connects to all nodes, checks their health, and spreads the load; default. Else it asks
+         * them in order. */
+        keeps_warm;
     uint32_t http3_per_node, tcp_per_node, connections_max; /* 4, 64 and 256 */
 };
 

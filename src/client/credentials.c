@@ -113,6 +113,7 @@ static enum cr_err read_validators(const struct cr_client_options *options, stru
         return cr_client_fail(why, CR_ERR_CONFIG,
                               "the file of epochs does not reach the trusted epoch");
     out->genesis_id = r->genesis.id;
+    cr_hex_encode(out->genesis_id.bytes, CR_TX_CHAIN_BYTES, out->chain);
     out->seats_count = r->chain.committee.validators_count;
     for (uint32_t i = 0; i < out->seats_count; i++) {
         struct cr_known_seat *seat = &out->seats[i];

@@ -7,6 +7,7 @@
 #include "client/url.h"
 #include "config/text_file.h"
 #include "net/tls.h"
+#include "wire/tx.h"
 
 enum { CR_NO_SEAT = CR_VALIDATORS_MAX, CR_TOKEN_BYTES_MAX = 512 };
 
@@ -15,6 +16,7 @@ struct cr_credentials {
     SSL_CTX *tls;       /* see cr_credentials_tls */
     struct cr_tls quic; /* with a genesis, like the rest */
     struct cr_hash genesis_id;
+    char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* its beginning, as in the header Creto-Chain */
     uint64_t stake_total;
     uint32_t seats_count;
     struct cr_known_seat {
@@ -28,7 +30,8 @@ struct cr_credentials {
 CR_MUST_CHECK enum cr_err cr_credentials_load(const struct cr_client_options *options,
                                               struct cr_credentials *out, char why[CR_WHY_BYTES]);
 void cr_credentials_free(struct cr_credentials *credentials);
-/* Reads the system's authorities when they are first needed, which takes some time. NULL: failed. */
+/* Reads the system's authorities when they are first needed, which takes some time. NULL:
+ * failed. */
 SSL_CTX *cr_credentials_tls(struct cr_credentials *credentials);
 
 /* Copies the token of the last line with this URL, if there is one. Returns the number of the first

@@ -13,16 +13,21 @@
 /* The limits that nodes apply (docs/reference/limits.md). */
 enum { WAIT_SECONDS_MAX = 60, BATCH_MAX = 4096, BATCH_BYTES_MAX = 1 << 20 };
 
+/* Bounds of the answer about one transaction, and of the results of its operations. */
+enum { ITEM_BYTES = 512, ITEM_MEMBERS = 12, RESULTS_BYTES = 32 * CR_OPS_MAX };
+
 struct tx {
     struct cr_parcel parcel;
     enum cr_delivery delivery; /* OPEN until it is settled */
     json_t *item;
-    bool may_be_somewhere;
+    bool may_be_somewhere, has_refusal; /* one that we believe */
     /* nodes */
     struct cr_authors refusing;
-    struct cr_authors spent;    /* have reported an outcome, or have pruned it */
-    struct cr_authors doubtful; /* their "expired" must be confirmed */
-    struct cr_claims claims;
+    struct cr_authors spent;     /* have reported an outcome, or have pruned it */
+    struct cr_authors doubtful;  /* their "expired" must be confirmed */
+    struct cr_authors strangers; /* say that it is of another chain */
+    struct cr_claims
+        claims[CR_DELIVERY_FINAL + 1]; /* for each kind of open answer, and for outcomes */
 };
 
 struct sending {
@@ -59,15 +64,18 @@ static void write_request(const struct sending *s, struct batch *batch, uint32_t
     struct cr_http_request *request = &batch->attempt.attempt.request;
     const struct tx *first = &s->txs[batch->txs[0]];
     uint8_t *body = (uint8_t *)(batch->txs + batch->count), *at = body;
+    uint32_t reply_bytes = RESULTS_BYTES;
     if (cr_authors_has(&first->doubtful, node)) {
         const int count = snprintf(batch->lookup, sizeof batch->lookup, "/v1/transactions/");
         cr_hex_encode(first->parcel.id.bytes, CR_HASH_BYTES, batch->lookup + count);
         batch->count = 1;
-        *request = (struct cr_http_request){.method = "GET", .path = batch->lookup};
+        *request = (struct cr_http_request){
+            .method = "GET", .path = batch->lookup, .reply_bytes_max = ITEM_BYTES + RESULTS_BYTES};
         return;
     }
     for (uint32_t i = 0; i < batch->count; i++) {
         const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
+        reply_bytes += ITEM_BYTES + (uint32_t)cr_min(2 * parcel->count, RESULTS_BYTES);
         cr_store_le(at, parcel->count, 4);
         at = mempcpy(at + (s->order.is_json ? 0 : 4), parcel->bytes, parcel->count);
     }
@@ -77,7 +85,8 @@ static void write_request(const struct sending *s, struct batch *batch, uint32_t
         .content_type = s->order.is_json ? "application/json" : "application/octet-stream",
         .body = body,
         .body_bytes = (size_t)(at - body),
-        .wait_seconds = wait_seconds(s)};
+        .wait_seconds = wait_seconds(s),
+        .reply_bytes_max = reply_bytes};
 }
 
 static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
@@ -104,17 +113,25 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
 
 /* ---- answers ---- */
 
-static void keep_item(struct tx *tx, json_t *item)
-{
-    json_incref(item);
-    json_decref(tx->item);
-    tx->item = item;
-}
-
 static void settle(struct sending *s, struct tx *tx, enum cr_delivery delivery)
 {
     tx->delivery = delivery;
     s->open--;
+}
+
+/* Keeps the item, if it is to be believed. */
+static bool believe(const struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
+                    enum cr_delivery delivery, json_t *item)
+{
+    const struct cr_pool *pool = &s->call.client->pool;
+    struct cr_claims *claims = &tx->claims[cr_min(delivery, CR_DELIVERY_FINAL)];
+    if (pool->options.agree)
+        item = cr_claims_add(claims, &pool->credentials, reply->seat, delivery, item);
+    if (!item) return false;
+    json_incref(item);
+    json_decref(tx->item);
+    tx->item = item;
+    return true;
 }
 
 static void take_outcome(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
@@ -125,19 +142,30 @@ static void take_outcome(struct sending *s, struct tx *tx, const struct cr_pool_
                    commit = cr_client_number(item, "commit_index");
     cr_authors_add(&tx->spent, reply->node);
     tx->may_be_somewhere = true;
-    if (client->pool.options.agree)
-        item = cr_claims_add(&tx->claims, &client->pool.credentials, reply->seat, delivery, item);
-    if (!item) {
+    if (!believe(s, tx, reply, delivery, item)) {
         (void)snprintf(s->call.reply.text, sizeof s->call.reply.text,
-                       "too few validators report the same outcome");
+                       "it may have executed, but too few validators report the same outcome");
         return;
     }
-    keep_item(tx, item);
     settle(s, tx, delivery);
     if (commit <= client->favourite_commit && now_us < client->favourite_until_us) return;
     client->favourite = reply->node;
     client->favourite_commit = commit;
     client->favourite_until_us = now_us + FAVOURITE_US;
+}
+
+/* Items are kept, so they must be small. */
+static bool is_flat(json_t *item)
+{
+    const json_t *results = json_object_get(item, "operations"), *value;
+    const char *name;
+    json_object_foreach(item, name, value)
+    {
+        if (json_is_object(value) || (json_is_array(value) && value != results)) return false;
+    }
+    for (size_t i = 0; i < json_array_size(results); i++)
+        if (i == CR_OPS_MAX || !json_is_string(json_array_get(results, i))) return false;
+    return json_object_size(item) <= ITEM_MEMBERS;
 }
 
 static bool is_about(const json_t *item, const struct tx *tx)
@@ -158,19 +186,36 @@ static bool is_doubtful(const struct batch *batch, enum cr_delivery delivery, co
            !cr_http_head_find(&batch->attempt.attempt.reply.head, "Creto-Level");
 }
 
-static void take_open(struct sending *s, struct tx *tx, uint32_t node, enum cr_delivery delivery,
-                      json_t *item)
+static void take_open(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
+                      enum cr_delivery delivery, json_t *item)
 {
     const bool is_pruned = strcmp(cr_client_result(item), "pruned") == 0;
-    keep_item(tx, item);
-    if (is_pruned) cr_authors_add(&tx->spent, node);
-    if (delivery == CR_DELIVERY_REFUSED) cr_authors_add(&tx->refusing, node);
-    if (is_pruned || delivery == CR_DELIVERY_RECEIVED ||
-        json_is_true(json_object_get(item, "published")))
-        tx->may_be_somewhere = true;
-    if (delivery == CR_DELIVERY_RECEIVED &&
-        s->call.client->pool.loop.now_us >= s->order.received_ok_us)
-        settle(s, tx, delivery);
+    const bool is_enough = s->call.client->pool.loop.now_us >= s->order.received_ok_us;
+    if (is_pruned) cr_authors_add(&tx->spent, reply->node);
+    if (delivery == CR_DELIVERY_REFUSED) cr_authors_add(&tx->refusing, reply->node);
+    if (is_pruned || delivery == CR_DELIVERY_RECEIVED) tx->may_be_somewhere = true;
+    if (!believe(s, tx, reply, delivery, item)) return;
+    tx->has_refusal = delivery == CR_DELIVERY_REFUSED;
+    if (delivery == CR_DELIVERY_RECEIVED && is_enough) settle(s, tx, delivery);
+}
+
+static bool has_all_nodes(const struct sending *s, struct cr_authors nodes)
+{
+    const struct cr_pool *pool = &s->call.client->pool;
+    for (uint32_t i = 0; i < pool->nodes_end; i++)
+        if (pool->nodes[i] && !cr_authors_has(&nodes, i)) return false;
+    return true;
+}
+
+/* It may be the node that is of another chain. So it is an outcome only if all say so. */
+static void take_wrong_chain(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
+                             json_t *item)
+{
+    cr_authors_add(&tx->strangers, reply->node);
+    if (s->call.client->pool.options.agree || has_all_nodes(s, tx->strangers))
+        take_outcome(s, tx, reply, CR_DELIVERY_INVALID, item);
+    else
+        take_open(s, tx, reply, CR_DELIVERY_REFUSED, item);
 }
 
 static void take_item(struct sending *s, const struct batch *batch, struct tx *tx, json_t *item)
@@ -180,9 +225,9 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
     if (tx->delivery != CR_DELIVERY_OPEN) return;
     cr_authors_remove(&tx->refusing, reply->node);
     cr_authors_remove(&tx->doubtful, reply->node);
-    tx->may_be_somewhere |= reply->was_cut;
+    tx->may_be_somewhere |= reply->was_cut || json_is_true(json_object_get(item, "published"));
     if (reply->status == 0 || cr_client_is_denial(item)) return;
-    if (!is_about(item, tx)) {
+    if (!is_flat(item) || !is_about(item, tx)) {
         tx->may_be_somewhere = true; /* a proxy may have passed it on */
         cr_call_shun(&s->call, reply->node);
     } else if (is_doubtful(batch, delivery, item)) {
@@ -192,10 +237,12 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
                                     "state", "expired", "result", "expired", "outcome", "definite");
         take_outcome(s, tx, reply, CR_DELIVERY_EXPIRED, expired);
         json_decref(expired);
+    } else if (strcmp(cr_client_result(item), "wrong-chain") == 0) {
+        take_wrong_chain(s, tx, reply, item);
     } else if (delivery >= CR_DELIVERY_FINAL) {
         take_outcome(s, tx, reply, delivery, item);
     } else {
-        take_open(s, tx, reply->node, delivery, item);
+        take_open(s, tx, reply, delivery, item);
     }
 }
 
@@ -207,7 +254,8 @@ static void explain(struct sending *s, const struct cr_pool_reply *reply, const 
     if (strcmp(result, "pruned") == 0) {
         (void)snprintf(
             text, sizeof reply->text,
-            "it may have been executed before the history of %s begins; name an archive node with --api",
+            "it may have been executed before the history of %s begins; name an archive node "
+            "with --api",
             url);
     } else if (reply->status >= 300) {
         cr_call_explain(&s->call, reply, item);
@@ -217,31 +265,34 @@ static void explain(struct sending *s, const struct cr_pool_reply *reply, const 
     }
 }
 
-static bool has_all_nodes(const struct sending *s, struct cr_authors nodes)
-{
-    const struct cr_pool *pool = &s->call.client->pool;
-    for (uint32_t i = 0; i < pool->nodes_end; i++)
-        if (pool->nodes[i] && !cr_authors_has(&nodes, i)) return false;
-    return true;
-}
-
 /* Settles the transactions that every reachable node refuses, and that no node can have. */
 static void settle_refused(struct sending *s)
 {
     const struct cr_authors absent = cr_authors_or(s->away, &s->denying);
     if (!LIST_EMPTY(&s->call.attempts)) return;
     for (struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
-        if (tx->delivery == CR_DELIVERY_OPEN && !tx->may_be_somewhere &&
+        if (tx->delivery == CR_DELIVERY_OPEN && !tx->may_be_somewhere && tx->has_refusal &&
             !cr_authors_is_empty(&tx->refusing) &&
             has_all_nodes(s, cr_authors_or(absent, &tx->refusing)))
             settle(s, tx, CR_DELIVERY_REFUSED);
     }
 }
 
+/* Whether only nodes that deny access could say more. */
+static bool is_denied(const struct sending *s)
+{
+    for (const struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
+        if (tx->delivery == CR_DELIVERY_OPEN &&
+            !has_all_nodes(s, cr_authors_or(s->denying, &tx->spent)))
+            return false;
+    }
+    return !cr_authors_is_empty(&s->denying);
+}
+
 static void end_if_known(struct sending *s)
 {
     struct cr_call *call = &s->call;
-    if (s->open > 0 && !has_all_nodes(s, s->denying)) return;
+    if (s->open > 0 && !is_denied(s)) return;
     call->err = s->open > 0 ? CR_ERR_PERMISSION : CR_OK;
     if (s->open == 0) call->reply.text[0] = 0;
     for (struct tx *tx = s->txs; tx < s->txs + s->order.count && call->err == CR_OK; tx++) {
@@ -297,7 +348,8 @@ static void release(struct cr_call *call)
     struct sending *s = (struct sending *)call;
     for (uint32_t i = 0; i < s->order.count; i++) {
         json_decref(s->txs[i].item);
-        cr_claims_free(&s->txs[i].claims);
+        for (size_t k = 0; k < CR_COUNT_OF(s->txs[i].claims); k++)
+            cr_claims_free(&s->txs[i].claims[k]);
     }
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* links.c: the connections to one node, and the attempts on them (docs/guides/clients.md). */
+/* links.c: the connections to one node (docs/guides/clients.md). */
 #include <errno.h>
 #include <netdb.h>
 #include <stdlib.h>
@@ -18,16 +18,10 @@
 #define CROWDED_US    (200 * MS)
 #define IDLE_US       (12 * SECOND) /* nodes close a connection after 15 s */
 #define RESOLVED_US   (30 * SECOND)
-#define GROWTH_US     (100 * MS) /* for one more stream */
 
 enum {
-    STREAMS_MIN = 4,
     STREAMS_FIRST = 16,
-    STREAMS_MAX = 99, /* the hundredth is for the probe */
-    DIALS_MAX = 16,   /* to a node that is known to answer */
-    REPLY_BYTES_MAX = 64 << 20,
-    REPLIES_BYTES_MAX = 256 << 20, /* beyond it, each may have the next */
-    SMALL_REPLY_BYTES = 64 << 10,
+    DIALS_MAX = 16, /* at a time, to a node that is known to answer */
 };
 
 struct cr_pool_link {
@@ -37,13 +31,9 @@ struct cr_pool_link {
     TAILQ_ENTRY(cr_pool_link) entry, idle;
     uint32_t streams, seat;
     uint64_t since_us; /* it dials, or is idle */
+    uint64_t pass;     /* of the pool, when it was dialled */
     bool is_up, has_served;
 };
-
-static void work_soon(struct cr_pool *pool)
-{
-    cr_timer_set(&pool->loop, &pool->work, CR_TIMER_SOON);
-}
 
 static void unlist(struct cr_pool_link *link)
 {
@@ -80,144 +70,6 @@ static void close_links(struct cr_pool_links *links)
         close_link(TAILQ_FIRST(&links->list));
 }
 
-static uint32_t streams_of(const struct cr_pool_node *node)
-{
-    const uint64_t grown = (node->pool->loop.now_us - node->streams_us) / GROWTH_US;
-    return (uint32_t)cr_min(node->streams + grown, STREAMS_MAX);
-}
-
-/* ---- attempts ---- */
-
-void cr_pool_reply_free(struct cr_pool_reply *reply)
-{
-    cr_http_head_free(&reply->head);
-    free(reply->body);
-    reply->body = NULL;
-    reply->body_bytes = reply->body_max = 0;
-}
-
-static void enqueue(struct cr_attempt *attempt, bool goes_first)
-{
-    struct cr_pool_node *node = attempt->node;
-    if (goes_first)
-        TAILQ_INSERT_HEAD(&node->waiting, attempt, entry);
-    else
-        TAILQ_INSERT_TAIL(&node->waiting, attempt, entry);
-    node->waiting_count++;
-    work_soon(node->pool);
-}
-
-static void dequeue(struct cr_attempt *attempt)
-{
-    struct cr_pool_node *node = attempt->node;
-    struct cr_http_stream *stream = attempt->stream;
-    struct cr_attempts *list = stream ? &node->sent : &node->waiting;
-    TAILQ_REMOVE(list, attempt, entry);
-    node->waiting_count -= !stream;
-    attempt->stream = NULL;
-    if (!stream) return;
-    attempt->reply.was_cut |= !attempt->is_complete;
-    stream->user = NULL;
-    stream->conn->ops->cancel(stream); /* without effect once it is closed */
-}
-
-static void detach(struct cr_attempt *attempt)
-{
-    struct cr_pool *pool = attempt->node->pool;
-    dequeue(attempt);
-    cr_timer_stop(&pool->loop, &attempt->timeout);
-    pool->reply_bytes -= attempt->reply.body_max;
-    attempt->node->open--;
-    attempt->node = NULL;
-}
-
-static void count_result(struct cr_pool_node *node, const struct cr_attempt *attempt,
-                         bool has_failed)
-{
-    struct cr_pool *pool = node->pool;
-    const uint64_t took_us = cr_max(pool->loop.now_us, attempt->begun_us) - attempt->begun_us;
-    const bool is_probe = attempt == &node->probe;
-    /* A quick failure must not attract requests; a probe lets the mean of a shunned node recover. */
-    if (is_probe ? !has_failed && node->open == 1 : !has_failed || took_us > node->mean_us)
-        node->mean_us =
-            is_probe ? (node->mean_us + took_us) / 2 : (7 * node->mean_us + took_us) / 8;
-    if (is_probe) return;
-    cr_breaker_add(&node->breaker, has_failed, &pool->prng, pool->loop.now_us);
-    ++*(attempt->is_complete ? &pool->stats.answered : &pool->stats.failed);
-}
-
-static void fail_attempt(struct cr_attempt *attempt, enum cr_err err, const char *why)
-{
-    struct cr_pool_node *node = attempt->node;
-    struct cr_pool_reply *reply = &attempt->reply;
-    attempt->is_complete = false;
-    count_result(node, attempt, true);
-    if (err == CR_ERR_MALFORMED || err == CR_ERR_PERMISSION)
-        cr_breaker_trip(&node->breaker, &node->pool->prng, node->pool->loop.now_us);
-    detach(attempt);
-    cr_pool_reply_free(reply);
-    reply->err = err;
-    reply->status = 0;
-    (void)snprintf(reply->text, sizeof reply->text,
-                   err == CR_ERR_MALFORMED ? "%s does not answer like a creto node: %.60s"
-                   : err == CR_ERR_IO      ? "no answer from %s: %.80s"
-                                           : "cannot connect to %s: %.80s",
-                   node->url.origin, why);
-    attempt->ended(attempt);
-}
-
-static void complete_attempt(struct cr_attempt *attempt)
-{
-    struct cr_pool_node *node = attempt->node;
-    const char *level = cr_http_head_find(&attempt->reply.head, "Creto-Level");
-    const int status = attempt->reply.status;
-    node->level = level ? (uint32_t)strtoul(level, NULL, 10) : 0;
-    node->heard_us = node->pool->loop.now_us;
-    node->is_down = node->is_suspected = false;
-    count_result(node, attempt, status == 429 || status >= 500);
-    detach(attempt);
-    attempt->ended(attempt);
-}
-
-static void on_timeout(void *context)
-{
-    struct cr_attempt *attempt = context;
-    struct cr_pool_node *node = attempt->node;
-    node->streams = cr_max32(streams_of(node) * 4 / 5, STREAMS_MIN);
-    node->streams_us = node->pool->loop.now_us;
-    if (attempt == &node->probe && node->heard_us < attempt->begun_us)
-        cr_links_drop(node, strerror(ETIMEDOUT));
-    else
-        fail_attempt(attempt, attempt->stream ? CR_ERR_IO : CR_ERR_UNAVAILABLE,
-                     strerror(ETIMEDOUT));
-}
-
-static void start_timeout(struct cr_attempt *attempt)
-{
-    struct cr_loop *loop = &attempt->node->pool->loop;
-    cr_timer_set(loop, &attempt->timeout,
-                 loop->now_us + attempt->request.wait_seconds * SECOND + CR_CLIENT_TIMEOUT_MS * MS);
-}
-
-void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt)
-{
-    attempt->node = node;
-    attempt->reply.node = node->index;
-    attempt->pass = node->pool->pass;
-    attempt->begun_us = node->pool->loop.now_us;
-    attempt->timeout = (struct cr_timer){.fire = on_timeout, .context = attempt};
-    if (node->open++ == 0) node->busy_us = attempt->begun_us;
-    start_timeout(attempt);
-    enqueue(attempt, attempt == &node->probe);
-}
-
-void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late)
-{
-    if (is_late) count_result(attempt->node, attempt, true);
-    detach(attempt);
-    cr_pool_reply_free(&attempt->reply);
-}
-
 /* Their owners may begin new attempts meanwhile, which stay. */
 static void fail_waiting(struct cr_pool_node *node, enum cr_err err, const char *why)
 {
@@ -225,7 +77,7 @@ static void fail_waiting(struct cr_pool_node *node, enum cr_err err, const char 
     node->resolved_us = 0;
     node->quic.dial_at_us = node->tcp.dial_at_us = 0;
     for (uint32_t count = node->waiting_count; count > 0 && node->waiting_count > 0; count--)
-        fail_attempt(TAILQ_FIRST(&node->waiting), err, why);
+        cr_attempt_fail(TAILQ_FIRST(&node->waiting), err, why);
 }
 
 void cr_links_drop(struct cr_pool_node *node, const char *why)
@@ -233,44 +85,32 @@ void cr_links_drop(struct cr_pool_node *node, const char *why)
     close_links(&node->quic);
     close_links(&node->tcp);
     while (!TAILQ_EMPTY(&node->sent))
-        fail_attempt(TAILQ_FIRST(&node->sent), CR_ERR_IO, why);
+        cr_attempt_fail(TAILQ_FIRST(&node->sent), CR_ERR_IO, why);
     fail_waiting(node, CR_ERR_UNAVAILABLE, why);
+}
+
+static void close_unused(struct cr_pool_links *links)
+{
+    for (struct cr_pool_link *link = TAILQ_FIRST(&links->list), *next; link; link = next) {
+        next = TAILQ_NEXT(link, entry);
+        if (!link->has_served && link->streams == 0) close_link(link);
+    }
+}
+
+void cr_links_resume(struct cr_pool_node *node)
+{
+    if (node->probe.node) cr_attempt_cancel(&node->probe, false);
+    close_unused(&node->quic);
+    close_unused(&node->tcp);
 }
 
 static bool send_attempt(struct cr_pool_link *link, struct cr_attempt *attempt)
 {
-    struct cr_pool_node *node = link->node;
-    const struct cr_http_request *request = &attempt->request;
-    struct cr_http_field fields[4] = {{"User-Agent", "creto/" CR_VERSION}};
-    char wait[32], bearer[8 + CR_TOKEN_BYTES_MAX];
-    uint32_t count = 1;
-    (void)snprintf(wait, sizeof wait, "wait=%u", request->wait_seconds);
-    (void)snprintf(bearer, sizeof bearer, "Bearer %s", node->token);
-    if (request->content_type)
-        fields[count++] = (struct cr_http_field){"Content-Type", request->content_type};
-    if (request->wait_seconds > 0) fields[count++] = (struct cr_http_field){"Prefer", wait};
-    if (node->token[0]) fields[count++] = (struct cr_http_field){"Authorization", bearer};
-    const struct cr_http_message message = {.method = request->method,
-                                            .authority = node->url.authority,
-                                            .path = request->path,
-                                            .fields = fields,
-                                            .fields_count = count,
-                                            .body = request->body,
-                                            .body_count = request->body_bytes};
-    struct cr_http_stream *stream = link->conn->ops->request(link->conn, &message);
-    if (!stream) return false;
+    if (!cr_attempt_send(attempt, link->conn)) return false;
+    attempt->reply.seat = link->seat;
     unlist(link);
     link->streams++;
     enlist(link);
-    dequeue(attempt);
-    TAILQ_INSERT_TAIL(&node->sent, attempt, entry);
-    attempt->stream = stream;
-    attempt->reply.seat = link->seat;
-    stream->user = attempt;
-    start_timeout(attempt);
-    if (attempt == &node->probe) return true;
-    node->pool->stats.requests++;
-    node->pool->stats.requests_warm += attempt->pass == node->pool->pass;
     return true;
 }
 
@@ -306,8 +146,10 @@ static bool judge_key(struct cr_http_conn *conn, const uint8_t *key)
         if (link->seat != CR_NO_SEAT && link->seat != seat) continue;
         if (memcmp(known->seats[seat].key, key, CR_MLDSA65_KEY_BYTES) != 0) continue;
         link->seat = seat;
+        link->node->has_wrong_key = false;
         return true;
     }
+    link->node->has_wrong_key = true;
     return false;
 }
 
@@ -317,7 +159,8 @@ static void fail_dial(struct cr_pool_node *node, struct cr_pool_links *links, en
 {
     const uint64_t now_us = node->pool->loop.now_us;
     const bool is_quic = links == &node->quic;
-    work_soon(node->pool);
+    if (is_quic && err == CR_ERR_PERMISSION && node->has_wrong_key) why = CR_WRONG_KEY;
+    cr_pool_wake(node->pool);
     if (links->count > 0) {
         links->dial_at_us = now_us + CROWDED_US;
         return;
@@ -335,7 +178,10 @@ static void fail_dial(struct cr_pool_node *node, struct cr_pool_links *links, en
         node->tcp.dial_at_us = now_us + DIAL_US;
         return;
     }
-    fail_waiting(node, err, why);
+    char text[sizeof "HTTP/3 over UDP: " + 120];
+    (void)snprintf(text, sizeof text, "%s%s",
+                   is_quic && err == CR_ERR_UNAVAILABLE ? "HTTP/3 over UDP: " : "", why);
+    fail_waiting(node, err, text);
 }
 
 /* ---- what connections call ---- */
@@ -362,7 +208,7 @@ static void on_up(struct cr_http_conn *conn)
     link->links->failures = 0;
     node->pool->stats.handshakes += conn->tls != NULL;
     node->pool->stats.handshakes_resumed += conn->resumed;
-    work_soon(node->pool);
+    cr_pool_wake(node->pool);
 }
 
 static void on_down(struct cr_http_conn *conn)
@@ -375,49 +221,8 @@ static void on_down(struct cr_http_conn *conn)
     if (links == &node->quic && conn->end == CR_HTTP_END_BROKEN) close_links(links);
     if (links && (!link->is_up || (!link->has_served && node->waiting_count > 0)))
         fail_dial(node, links, error_of(conn), conn->why);
-    work_soon(node->pool);
+    cr_pool_wake(node->pool);
     free(link);
-}
-
-static void on_head(struct cr_http_stream *stream)
-{
-    struct cr_pool_reply *reply = &((struct cr_attempt *)stream->user)->reply;
-    reply->head = stream->head;
-    stream->head = (struct cr_http_head){0};
-    reply->status = (int)strtol(cr_http_head_find(&reply->head, ":status"), NULL, 10);
-}
-
-static bool make_room(struct cr_pool *pool, struct cr_pool_reply *reply, size_t bytes)
-{
-    if (bytes < reply->body_max) return true;
-    const size_t max = cr_max(bytes + 1, 2 * reply->body_max);
-    const bool is_allowed =
-        bytes <= (pool->reply_bytes < REPLIES_BYTES_MAX ? REPLY_BYTES_MAX : SMALL_REPLY_BYTES);
-    char *grown = is_allowed ? realloc(reply->body, max) : NULL;
-    if (!grown) return false;
-    pool->reply_bytes += max - reply->body_max;
-    reply->body = grown;
-    reply->body_max = max;
-    return true;
-}
-
-static void on_data(struct cr_http_stream *stream, const uint8_t *bytes, size_t count)
-{
-    struct cr_attempt *attempt = stream->user;
-    struct cr_pool_reply *reply = &attempt->reply;
-    if (!make_room(attempt->node->pool, reply, reply->body_bytes + count)) {
-        fail_attempt(attempt, CR_ERR_MALFORMED, "the answer is too long");
-        return;
-    }
-    memcpy(reply->body + reply->body_bytes, bytes, count);
-    reply->body_bytes += count;
-    reply->body[reply->body_bytes] = 0;
-}
-
-static void on_end(struct cr_http_stream *stream)
-{
-    struct cr_attempt *attempt = stream->user;
-    attempt->is_complete = attempt->reply.status != 0;
 }
 
 static void on_closed(struct cr_http_stream *stream)
@@ -430,29 +235,30 @@ static void on_closed(struct cr_http_stream *stream)
         link->streams--;
         enlist(link);
     }
-    if (link->node->waiting_count > 0) work_soon(link->node->pool);
+    if (link->node->waiting_count > 0) cr_pool_wake(link->node->pool);
     if (!attempt || attempt->is_complete) {
         link->has_served = true;
-        if (attempt) complete_attempt(attempt);
-    } else if (link->has_served && err == CR_ERR_IO && attempt->reply.status == 0 &&
-               !attempt->reply.was_cut) {
-        dequeue(attempt); /* the node may just have closed an idle connection: once more */
-        enqueue(attempt, true);
+        if (attempt) cr_attempt_complete(attempt);
+    } else if ((link->has_served || link->pass < attempt->pass) && err == CR_ERR_IO &&
+               attempt->reply.status == 0 && !attempt->reply.was_cut) {
+        cr_attempt_repeat(attempt); /* the node may just have closed an idle connection */
     } else {
-        fail_attempt(attempt, err, stream->conn->end ? stream->conn->why : "the request was reset");
+        cr_attempt_fail(attempt, err,
+                        stream->conn->end ? stream->conn->why : "the request was reset");
     }
 }
 
 static const struct cr_http_events events = {.up = on_up,
                                              .down = on_down,
-                                             .head = on_head,
-                                             .data = on_data,
-                                             .end = on_end,
+                                             .head = cr_attempt_on_head,
+                                             .data = cr_attempt_on_data,
+                                             .end = cr_attempt_on_end,
                                              .closed = on_closed};
 
 /* ---- dialling ---- */
 
-/* False: not yet, or the attempts have failed. Old addresses serve while the name server does not. */
+/* False: not yet, or the attempts have failed. Old addresses serve while the name server does
+ * not. */
 static bool resolve(struct cr_pool_node *node)
 {
     const uint64_t now_us = node->pool->loop.now_us;
@@ -503,8 +309,8 @@ static bool dial(struct cr_pool_node *node, struct cr_pool_links *links)
         free(link);
         return false;
     }
-    *link =
-        (struct cr_pool_link){.conn = conn, .node = node, .links = links, .seat = node->named_seat};
+    *link = (struct cr_pool_link){
+        .conn = conn, .node = node, .links = links, .pass = pool->pass, .seat = node->named_seat};
     conn->events = &events;
     conn->user = link;
     links->count++;
@@ -516,7 +322,7 @@ static bool dial(struct cr_pool_node *node, struct cr_pool_links *links)
 static void grow_quic(struct cr_pool_node *node)
 {
     const uint64_t now_us = node->pool->loop.now_us;
-    if (4 * node->open < 3 * node->quic.count * streams_of(node))
+    if (4 * node->open < 3 * node->quic.count * cr_attempts_per_link(node))
         node->crowded_us = 0;
     else if (node->crowded_us == 0)
         node->crowded_us = now_us;
@@ -551,7 +357,7 @@ struct cr_pool_link *cr_links_acquire(struct cr_pool_node *node)
     struct cr_pool_link *link = TAILQ_FIRST(&node->tcp.list);
     if (node->quic.up == 0) return link && link->conn->streams_free > 0 ? link : NULL;
     const uint32_t max =
-        TAILQ_FIRST(&node->waiting) == &node->probe ? UINT32_MAX : streams_of(node);
+        TAILQ_FIRST(&node->waiting) == &node->probe ? UINT32_MAX : cr_attempts_per_link(node);
     link = TAILQ_FIRST(&node->quic.list);
     while (link && (link->conn->streams_free == 0 || link->streams >= max))
         link = TAILQ_NEXT(link, entry);

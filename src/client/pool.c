@@ -16,6 +16,8 @@ enum {
     WAITING_TICK_US = 2000,          /* no event tells of a resolved name, or of more streams */
     BUSY_TICK_US = 25 * 1000,
     IDLE_TICK_US = 500 * 1000,
+    ABSENT_US = 3 * 1000 * 1000, /* without a run of the loop */
+    OUTAGE_PROBE_US = 1000 * 1000,
 };
 
 /* ---- health ---- */
@@ -26,13 +28,19 @@ static void on_probed(struct cr_attempt *probe)
     struct cr_pool *pool = node->pool;
     const bool has_answered = probe->reply.status != 0;
     node->is_ready = probe->reply.status == 200;
+    if (has_answered) node->probed_seat = probe->reply.seat;
     if (has_answered) node->probe_us = cr_min(pool->loop.now_us - probe->begun_us, SUSPICION_US);
     node->probe_pause_us =
         node->is_ready ? 0
                        : cr_backoff_next(CR_BACKOFF_BREAKER, node->probe_pause_us, 0, &pool->prng);
     if (has_answered) node->probe_pause_us = cr_min(node->probe_pause_us, IDLE_TICK_US);
+    if (!cr_pool_suffices(pool, true))
+        node->probe_pause_us = cr_min(node->probe_pause_us, OUTAGE_PROBE_US);
     node->probe_at_us = pool->loop.now_us + node->probe_pause_us;
     cr_pool_reply_free(&probe->reply);
+    if (node->heard_us < probe->begun_us &&
+        pool->loop.now_us >= probe->begun_us + CR_CLIENT_TIMEOUT_MS * UINT64_C(1000))
+        cr_links_drop(node, strerror(ETIMEDOUT));
 }
 
 static bool is_probe_due(const struct cr_pool_node *node, uint64_t now_us)
@@ -62,8 +70,9 @@ static void check_health(struct cr_pool_node *node, uint64_t now_us)
     struct cr_attempt *probe = &node->probe;
     if (cr_breaker_deadline_us(&node->breaker) <= now_us) cr_breaker_try(&node->breaker);
     if (!probe->node && is_probe_due(node, now_us)) {
-        *probe = (struct cr_attempt){.request = {.method = "GET", .path = "/readyz"},
-                                     .ended = on_probed};
+        *probe = (struct cr_attempt){
+            .request = {.method = "GET", .path = "/readyz", .reply_bytes_max = CR_STATUS_BYTES_MAX},
+            .ended = on_probed};
         cr_attempt_begin(node, probe);
     }
     const uint64_t silent_us = now_us - cr_max(probe->begun_us, node->heard_us);
@@ -77,6 +86,29 @@ bool cr_pool_is_ready(const struct cr_pool_node *node)
 {
     return node->is_ready && !node->is_down && !node->is_suspected &&
            node->level < CR_LEVEL_READ_ONLY;
+}
+
+bool cr_pool_suffices(const struct cr_pool *pool, bool for_now)
+{
+    const struct cr_credentials *known = &pool->credentials;
+    struct cr_authors seats = {0};
+    uint64_t stake = 0, largest = 0;
+    for (uint32_t seat = 0; seat < known->seats_count; seat++)
+        largest = cr_max(largest, known->seats[seat].stake);
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        const struct cr_pool_node *node = pool->nodes[i];
+        if (!node || (for_now && !cr_pool_is_ready(node))) continue;
+        if (!pool->options.agree) return true;
+        const uint32_t seat = for_now ? node->probed_seat : node->named_seat;
+        if (seat == CR_NO_SEAT) {
+            stake += largest;
+        } else if (!cr_authors_has(&seats, seat)) {
+            stake += known->seats[seat].stake;
+            cr_authors_add(&seats, seat);
+        }
+        if (stake > known->stake_total / 3) return true;
+    }
+    return false;
 }
 
 /* Lower is better. A half-open breaker lets one request pass at a time. */
@@ -120,6 +152,7 @@ static void work(void *context)
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         struct cr_pool_node *node = pool->nodes[i];
         if (!node) continue;
+        if (pool->loop.now_us > pool->worked_us + ABSENT_US) cr_links_resume(node);
         check_health(node, pool->loop.now_us);
         cr_links_work(node);
         if (node->open > 0) tick_us = cr_min(tick_us, BUSY_TICK_US);
@@ -127,6 +160,7 @@ static void work(void *context)
             tick_us = WAITING_TICK_US;
     }
     pool->pass++;
+    pool->worked_us = pool->loop.now_us;
     if (pool->work.at_us == 0) cr_timer_set(&pool->loop, &pool->work, pool->loop.now_us + tick_us);
 }
 
@@ -191,7 +225,7 @@ enum cr_err cr_pool_add(struct cr_pool *pool, const struct cr_url *url, char why
     TAILQ_INIT(&node->tcp.list);
     pool->nodes[index] = node;
     pool->nodes_end = cr_max32(pool->nodes_end, index + 1);
-    cr_timer_set(&pool->loop, &pool->work, CR_TIMER_SOON);
+    cr_pool_wake(pool);
     return CR_OK;
 }
 

@@ -2,8 +2,9 @@
 /* pool.h: the connections of a client to its nodes. An attempt is one request to one node; which
  * nodes to try, and what their answers mean, is up to calls (call.h).
  *
- *   pool.c   nodes: their health, which one to choose, and the timer that drives the rest
- *   links.c  connections: which protocol, how many, and the attempts on them */
+ *   pool.c      nodes: their health, which one to choose, and the timer that drives the rest
+ *   links.c     connections: which protocol, and how many
+ *   attempts.c  requests and their replies */
 #ifndef CR_CLIENT_POOL_H
 #define CR_CLIENT_POOL_H
 
@@ -16,10 +17,15 @@
 #include "peer/breaker.h"
 
 enum {
-    CR_CLIENT_TIMEOUT_MS = 5000, /* of an attempt, beyond the time that the node may wait */
+    CR_CLIENT_TIMEOUT_MS = 5000,      /* of an attempt, beyond the time that the node may wait */
+    CR_STATUS_BYTES_MAX = 128 * 1024, /* of an answer with the status, or with a problem */
     CR_NO_NODE = CR_VALIDATORS_MAX,
     CR_LEVEL_READ_ONLY = 3, /* of the header Creto-Level */
 };
+
+#define CR_TOO_FEW_NODES \
+    "agreement needs the URLs of validators with more than a third of the stake"
+#define CR_WRONG_KEY "it shows a wrong key; check its name, the genesis and the epochs"
 
 struct cr_http_request {
     const char *method;       /* "GET" */
@@ -27,7 +33,8 @@ struct cr_http_request {
     const char *content_type; /* NULL: no body */
     const uint8_t *body;
     size_t body_bytes;
-    uint32_t wait_seconds; /* Prefer: wait=N; 0: none */
+    uint32_t wait_seconds;    /* Prefer: wait=N; 0: none */
+    uint32_t reply_bytes_max; /* 0: 64 MiB. As JSON it can take 80 times as much memory */
 };
 
 struct cr_pool_reply {
@@ -72,11 +79,13 @@ struct cr_pool_links {
 
 struct cr_pool_node {
     struct cr_pool *pool;
-    uint32_t index, named_seat;
+    uint32_t index, named_seat, probed_seat;
     /* health */
     struct cr_breaker breaker;
     bool is_down, is_suspected;
-    bool is_ready; /* by its last probe */
+    bool is_denying;    /* it has refused the token of the last request */
+    bool has_wrong_key; /* at its last handshake of HTTP/3 */
+    bool is_ready;      /* by its last probe */
     uint32_t level;
     uint64_t mean_us;                               /* of its answers */
     uint64_t heard_us;                              /* its last answer; 0: never */
@@ -85,6 +94,7 @@ struct cr_pool_node {
     /* attempts */
     struct cr_attempts waiting, sent;
     uint32_t waiting_count, open;
+    size_t reply_bytes; /* of answers that are arriving */
     /* connections */
     struct cr_pool_links quic, tcp;
     uint32_t streams;                /* of a connection of HTTP/3, as of `streams_us` */
@@ -103,10 +113,10 @@ struct cr_pool {
     struct cr_credentials credentials;
     struct cr_prng prng;
     struct cr_timer work;
+    uint64_t worked_us;
     uint64_t pass;                   /* counts the runs of `work` */
     TAILQ_HEAD(, cr_pool_link) idle; /* the least recently used first */
     uint32_t links_count;
-    size_t reply_bytes; /* of answers that are arriving */
     struct cr_client_stats stats;
     uint32_t nodes_end;
     struct cr_pool_node *nodes[CR_VALIDATORS_MAX]; /* NULL: a free place */
@@ -126,12 +136,30 @@ void cr_pool_remove(struct cr_pool *pool, uint32_t index);
 uint32_t cr_pool_choose(struct cr_pool *pool, const struct cr_authors *excluded,
                         uint32_t preferred);
 bool cr_pool_is_ready(const struct cr_pool_node *node);
+/* Whether the nodes can give an outcome: with `agree`, whether they have enough stake. `for_now`
+ * counts those that are ready; otherwise a node without a name counts as the largest validator. */
+bool cr_pool_suffices(const struct cr_pool *pool, bool for_now);
 
-/* ---- links.c ---- */
+/* ---- attempts.c ---- */
 /* From the loop. */
 void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt);
 /* `ended` is not called. `is_late` counts against the node. */
 void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late);
+/* The rest is for links.c. False: the connection takes none. */
+bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn);
+void cr_attempt_on_head(struct cr_http_stream *stream);
+void cr_attempt_on_data(struct cr_http_stream *stream, const uint8_t *bytes, size_t count);
+void cr_attempt_on_end(struct cr_http_stream *stream);
+void cr_attempt_complete(struct cr_attempt *attempt);
+void cr_attempt_fail(struct cr_attempt *attempt, enum cr_err err, const char *why);
+/* It waits for a stream again, before all others. */
+void cr_attempt_repeat(struct cr_attempt *attempt);
+/* How many a connection of HTTP/3 may have: more with time, fewer after a timeout. */
+uint32_t cr_attempts_per_link(const struct cr_pool_node *node);
+/* Lets `work` run before the loop waits again. */
+void cr_pool_wake(struct cr_pool *pool);
+
+/* ---- links.c ---- */
 /* Whether HTTP/3 could give away its token: a key proves only that some validator answers, where a
  * certificate proves the host. */
 bool cr_links_need_name(const struct cr_pool_node *node);
@@ -139,6 +167,9 @@ bool cr_links_need_name(const struct cr_pool_node *node);
 struct cr_pool_link *cr_links_acquire(struct cr_pool_node *node);
 /* Sends waiting attempts, and opens and closes connections. */
 void cr_links_work(struct cr_pool_node *node);
+/* After a time in which the program has not run the loop. Probes and handshakes that it has left
+ * unfinished must not count against the node. */
+void cr_links_resume(struct cr_pool_node *node);
 /* Closes all connections, and ends all attempts. */
 void cr_links_drop(struct cr_pool_node *node, const char *why);
 

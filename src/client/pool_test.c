@@ -23,7 +23,7 @@ static struct mock {
     bool is_frozen;     /* so do probes */
     bool is_unready;
     uint32_t requests, cuts; /* so many requests lose their connection */
-    char url[64], token[64];
+    char url[64], chain[4], token[64];
     struct cr_http_figures figures;
     struct cr_http_server *server;
     struct cr_http_tcp_listener *tcp;
@@ -58,9 +58,9 @@ static void on_data(void *request, const uint8_t *bytes, size_t count)
 
 static void on_end(void *context)
 {
-    static const struct cr_http_field level = {"Creto-Level", "0"};
     struct mock *mock = ((struct request *)context)->mock;
     struct cr_http_stream *stream = ((struct request *)context)->stream;
+    const struct cr_http_field fields[] = {{"Creto-Level", "0"}, {"Creto-Chain", mock->chain}};
     const bool is_probe = strcmp(cr_http_head_find(&stream->head, ":path"), "/readyz") == 0;
     const char *body = is_probe ? "{}" : mock->answer,
                *token = cr_http_head_find(&stream->head, "Authorization");
@@ -76,8 +76,8 @@ static void on_end(void *context)
                                 : strcmp(body, DENIED) == 0  ? 401
                                                              : 200;
         cr_http_answer(stream, &(struct cr_http_message){.status = status,
-                                                         .fields = &level,
-                                                         .fields_count = body[0] == '{',
+                                                         .fields = fields,
+                                                         .fields_count = body[0] == '{' ? 2 : 0,
                                                          .body = body,
                                                          .body_count = strlen(body)});
     }
@@ -248,7 +248,8 @@ static void wrong_keys_and_foreign_answers_open_the_breaker(void **state)
     stop();
 }
 
-/* 0.0.0.0 is this machine, but not the loopback. A socket that nobody reads stands for a firewall. */
+/* 0.0.0.0 is this machine, but not the loopback. A socket that nobody reads stands for a
+ * firewall. */
 static void tcp_serves_when_udp_does_not(void **state)
 {
     (void)state;
@@ -384,9 +385,97 @@ static void calls_outlive_their_node_and_their_client(void **state)
     cr_call_free(call);
 }
 
+/* The program has left the loop during a handshake, and comes back after the timeout of a probe. */
+static void a_pause_of_the_program_is_no_failure(void **state)
+{
+    (void)state;
+    start(true, CR_TRANSPORT_HTTP3);
+    add(0, "{}");
+    cr_client_run(client);
+    pool->worked_us -= 6000000;
+    pool->nodes[0]->probe.begun_us = pool->worked_us;
+    cr_timer_set(&pool->loop, &pool->work, pool->worked_us);
+    cr_timer_set(&pool->loop, &pool->nodes[0]->probe.timeout, pool->worked_us + 5000000);
+    assert_int_equal(read_at(0)->err, CR_OK);
+    stop();
+}
+
+static void a_node_of_another_chain_gives_no_outcome(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, "{\"state\":\"rejected\",\"result\":\"wrong-chain\"}");
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_REJECTED);
+    add(1, EXPIRED)->chain[0] = 'f';
+    add(2, FINAL(""));
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_FINAL);
+    stop();
+}
+
+static void one_validator_neither_refuses_nor_receives(void **state)
+{
+    static const char *const lies[] = {"{\"state\":\"unknown\",\"result\":\"unknown-account\"}",
+                                       "{\"state\":\"received\"}"};
+    const struct cr_parcel parcel = {.bytes = (const uint8_t *)"x", .count = 1};
+    const struct cr_delivery_order order = {
+        .parcels = &parcel, .count = 1, .deadline_us = UINT64_MAX, .received_ok_us = 1};
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(lies); i++) {
+        start(false, CR_TRANSPORT_AUTO);
+        pool->options.agree = true;
+        add(0, lies[i]);
+        const struct cr_call *call = cr_delivery_start(client, &order);
+        UNTIL(call->is_done || mocks[0].requests == 2) continue;
+        assert_false(call->is_done);
+        add(1, lies[i]);
+        UNTIL(call->is_done) continue;
+        stop();
+    }
+}
+
+static void bloated_answers_are_dropped(void **state)
+{
+    static char padded[CR_STATUS_BYTES_MAX + 2];
+    (void)state;
+    (void)snprintf(padded, sizeof padded, "%-*s", CR_STATUS_BYTES_MAX + 1, FINAL(""));
+    start(false, CR_TRANSPORT_TCP);
+    add(0, padded);
+    add(1, FINAL(",\"x\":[{}]"));
+    add(2, EXPIRED);
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_EXPIRED);
+    stop();
+}
+
+static void no_liar_sets_the_last_valid_commit(void **state)
+{
+#define HALF_ID "11111111111111111111111111111111"
+#define AT(height) \
+    "{\"ready\":true,\"genesis_id\":\"" HALF_ID HALF_ID "\",\"commit_index\":" height "}"
+    struct cr_terms terms;
+    (void)state;
+    start(false, CR_TRANSPORT_AUTO);
+    pool->options.agree = true;
+    memset(&pool->credentials.genesis_id, 0x11, CR_HASH_BYTES);
+    add(0, AT("0"));
+    assert_int_equal(cr_client_terms(client, &terms, why), CR_ERR_UNAVAILABLE);
+    add(1, AT("100"));
+    add(2, AT("101"));
+    assert_int_equal(cr_client_terms(client, &terms, why), CR_OK);
+    assert_int_equal(terms.valid_until_commit, 20100);
+    mocks[0].answer = AT("9999999");
+    assert_int_equal(cr_client_terms(client, &terms, why), CR_OK);
+    assert_int_equal(terms.valid_until_commit, 20101);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_node_of_another_chain_gives_no_outcome),
+        cmocka_unit_test(one_validator_neither_refuses_nor_receives),
+        cmocka_unit_test(bloated_answers_are_dropped),
+        cmocka_unit_test(no_liar_sets_the_last_valid_commit),
+        cmocka_unit_test(a_pause_of_the_program_is_no_failure),
         cmocka_unit_test(connections_are_kept_and_the_oldest_is_evicted),
         cmocka_unit_test(connections_follow_the_load),
         cmocka_unit_test(a_stale_connection_is_no_failure),

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/ask.h"
+#include "client/credentials.h"
 #include "json/tx_file.h"
 
 struct cr_client_key {
@@ -12,21 +12,6 @@ struct cr_client_key {
     struct cr_public_key public;
     struct cr_hash account;
 };
-
-enum cr_err cr_client_terms(struct cr_client *client, struct cr_terms *out, char why[CR_WHY_BYTES])
-{
-    const struct cr_credentials *known = &client->pool.credentials;
-    struct cr_client_chain chain;
-    const enum cr_err err = cr_ask_chain(client, &chain, why);
-    if (err != CR_OK) return err;
-    if (known->seats && !cr_hash_equal(&known->genesis_id, &chain.genesis_id))
-        return cr_client_fail(why, CR_ERR_MISMATCH,
-                              "a node serves another chain than that of the genesis file");
-    *out = (struct cr_terms){.valid_until_commit =
-                                 chain.commit_index + cr_client_fit_ttl(&chain, CR_TTL_PRESET)};
-    memcpy(out->genesis_id, chain.genesis_id.bytes, sizeof out->genesis_id);
-    return CR_OK;
-}
 
 enum cr_err cr_client_key_load(const char *path, struct cr_client_key **out, char why[CR_WHY_BYTES])
 {

@@ -51,9 +51,11 @@ struct cr_http_events {
     void (*head)(struct cr_http_stream *stream);
     void (*data)(struct cr_http_stream *stream, const uint8_t *bytes, size_t count);
     void (*end)(struct cr_http_stream *stream); /* the peer's message is complete */
-    /* Only in a server, after `end`: the client has shut down its side of TCP. It may still read. */
+    /* Only in a server, after `end`: the client has shut down its side of TCP. It may still
+     * read. */
     void (*left)(struct cr_http_stream *stream);
-    /* Once for each stream, which is freed when this returns. It has failed if `end` did not come. */
+    /* Once for each stream, which is freed when this returns. It has failed if `end` did not
+     * come. */
     void (*closed)(struct cr_http_stream *stream);
 };
 
@@ -79,8 +81,11 @@ struct cr_http_conn {
     bool is_up, resumed;   /* `up` has come; the handshake used a ticket */
     uint32_t streams_free; /* of a client: how many more requests it takes now */
     uint64_t heard_us;     /* when the peer has last sent something, or taken some of our bytes */
-    enum cr_http_end end;  /* set before its streams are closed */
-    char why[120];         /* the same for people: "Connection refused" */
+    uint64_t
+        /* A server may set it as it answers: TCP reads the next request only then. */
+        pause_until_us;
+    enum cr_http_end end; /* set before its streams are closed */
+    char why[120];        /* the same for people: "Connection refused" */
 };
 
 /* What a client keeps about a server, for one protocol, so that the next handshake is shorter. All

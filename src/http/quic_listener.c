@@ -14,7 +14,8 @@
 
 enum {
     HANDSHAKES_PER_S = 50,
-    HANDSHAKES_BURST = 128, /* one host gets half of both */
+    HANDSHAKES_BURST = 16, /* one host gets half of both */
+    CHECKS_PER_S = 2000,   /* of addresses; each takes some cryptography */
     TOKEN_SECONDS = 3600,
     ALL_BYTES_MAX = 64 * 1024 * 1024, /* above it, a connection may not grow beyond the next */
     ONE_BYTES_MAX = 256 * 1024,
@@ -29,7 +30,7 @@ struct cr_http_quic_listener {
     void *by_tag; /* a tree of tsearch */
     size_t bytes;
     struct cr_gate gate;
-    struct cr_bucket handshakes, handshakes_of_host[CR_HTTP_HOSTS];
+    struct cr_bucket checks, handshakes, handshakes_of_host[CR_HTTP_HOSTS];
 };
 
 struct accepted {
@@ -100,12 +101,25 @@ static bool take_handshake(struct cr_http_quic_listener *listener,
     return false;
 }
 
+static bool is_worth_a_check(struct cr_http_quic_listener *listener,
+                             const struct cr_udp_address *from)
+{
+    const uint64_t now_us = listener->config.loop->now_us;
+    struct cr_bucket copy = listener->handshakes_of_host[cr_http_host_of(&from->storage)];
+    if (cr_bucket_take(&copy, HANDSHAKES_PER_S / 2, HANDSHAKES_BURST / 2, now_us) &&
+        cr_bucket_take(&listener->checks, CHECKS_PER_S, CHECKS_PER_S / 8, now_us))
+        return true;
+    listener->config.figures->handshakes_refused++;
+    return false;
+}
+
 /* The tag is the beginning of the id that the client uses until it has heard from us. */
 static struct cr_quic *accept_connection(struct cr_http_quic_listener *listener,
                                          const ngtcp2_pkt_hd *head,
                                          const struct cr_udp_address *from)
 {
     struct cr_quic_setup setup = {.peer_id = head->scid};
+    if (!is_worth_a_check(listener, from)) return NULL;
     cr_quic_setup(&setup, true);
     if (!has_proven_address(listener, head, from, &setup)) {
         cr_gate_send_retry(&listener->tls, &listener->udp, head, from,

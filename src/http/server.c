@@ -17,6 +17,8 @@ enum {
     STOP_US = 100 * 1000,
     SMALL_ANSWER_BYTES = 32 * 1024,
     LARGE_ANSWERS_BYTES = 64 * 1024 * 1024,
+    REFUSALS_MAX = 3,
+    PAUSE_US = 250 * 1000,
     FIELDS_MAX = 32,
     CANDIDATES = 32, /* for an eviction */
 };
@@ -43,6 +45,7 @@ struct place {
     uint32_t host;
     bool is_answered;   /* a connection: with success */
     uint32_t suspended; /* requests of a connection */
+    uint32_t refusals;  /* the same, in a row */
     /* of a request */
     struct cr_http_stream *stream;
     void *request;
@@ -204,6 +207,9 @@ void cr_http_answer(struct cr_http_stream *stream, const struct cr_http_message 
     place->is_answered = true;
     place->answer_bytes = answer->body_count;
     if (answer->status < 400) conn->is_answered = true;
+    conn->refusals = answer->status == 401 || answer->status == 429 ? conn->refusals + 1 : 0;
+    if (conn->refusals >= REFUSALS_MAX)
+        stream->conn->pause_until_us = server->loop->now_us + PAUSE_US;
     move_request(place, answer->body_count > SMALL_ANSWER_BYTES ? LARGE : MOVING);
     stream->conn->ops->answer(stream, &dated);
 }

@@ -92,6 +92,7 @@ static void start(uint32_t max)
     cr_http_handshakes_init(&handshakes, &loop);
     server = cr_http_server_new(&loop, &handler, max, &figures);
     served = left = 0;
+    figures.handshakes_refused = 0;
 }
 
 static void stop(void)
@@ -169,8 +170,8 @@ static void requests_are_framed_as_the_standard_says(void **state)
         {"GET /a?\xc3\xa4 HTTP/1.1\r\nEcho: \xc3\xa4\r\n\r\n", "200 </a?%c3%a4|\xc3\xa4>"},
         {GET("/a\"b{c}^[d]\\`"), "200 </a\"b{c}^[d]\\`|>"},
         {CHUNKED "\r\n1\r\nx\r\n2;e\r\nyz\r\n0\r\nEcho: trailer\r\n\r\n", "200 </a|xyz>"},
-        {"POST /a HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 1\r\n\r\nx" GET(
-             "/b"),
+        {"POST /a HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: "
+         "1\r\n\r\nx" GET("/b"),
          "200 </a|x>200 </b|>"},
         {"POST /a HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n", "100 "},
         {"POST /secret HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n", "401 ."},
@@ -286,9 +287,41 @@ static void silent_clients_time_out(void **state)
     SSL_CTX_free(context);
 }
 
+static void a_client_that_ignores_refusals_is_slowed_down(void **state)
+{
+    (void)state;
+    start(MAX);
+    const uint64_t begin_us = loop.now_us;
+    const int fd = ask(GET("/secret") GET("/secret") GET("/secret") GET("/"));
+    while (served == 0)
+        cr_loop_turn(&loop, UINT64_MAX);
+    assert_true(loop.now_us >= begin_us + 250000);
+    expect(fd, "401 401 401 200 </|>");
+    stop();
+}
+
+/* Each handshake fails at its first step, so the order shows. */
+static void handshakes_take_turns_by_host(void **state)
+{
+    (void)state;
+    SSL_CTX *context = SSL_CTX_new(TLS_server_method());
+    start(MAX);
+    for (uint32_t i = 0; i < MAX; i++)
+        connect_from(i == MAX - 1, SSL_new(context));
+    for (uint32_t i = 0; i < MAX; i++)
+        assert_int_equal(write(clients[i], "nonsense", 8), 8);
+    while (!is_closed(clients[MAX - 1]))
+        cr_loop_turn(&loop, UINT64_MAX);
+    assert_int_equal(figures.connections, MAX - 2);
+    stop();
+    SSL_CTX_free(context);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(handshakes_take_turns_by_host),
+        cmocka_unit_test(a_client_that_ignores_refusals_is_slowed_down),
         cmocka_unit_test(requests_are_framed_as_the_standard_says),
         cmocka_unit_test(simultaneous_requests_are_all_answered),
         cmocka_unit_test(a_client_that_has_shut_down_gets_its_answer),

@@ -35,6 +35,7 @@ struct cr_tcp {
     struct cr_http_ticket *ticket; /* NULL once it is renewed */
     struct cr_http_handshakes *handshakes;
     TAILQ_ENTRY(cr_tcp) line;
+    uint32_t host;
 };
 
 static void flush(struct cr_tcp *tcp)
@@ -79,7 +80,11 @@ static void plan_handshakes(struct cr_http_handshakes *all, uint64_t earliest_us
 static void join_line(struct cr_tcp *tcp)
 {
     tcp->phase = IN_LINE;
-    TAILQ_INSERT_TAIL(&tcp->handshakes->waiting, tcp, line);
+    tcp->host = cr_http_host_of(&tcp->h1.conn.peer);
+    if (SSL_in_before(tcp->h1.conn.tls))
+        TAILQ_INSERT_TAIL(&tcp->handshakes->waiting, tcp, line);
+    else
+        TAILQ_INSERT_HEAD(&tcp->handshakes->waiting, tcp, line);
     plan_handshakes(tcp->handshakes, CR_TIMER_SOON);
 }
 
@@ -112,6 +117,7 @@ static void parse_rest(struct cr_tcp *tcp)
 static bool may_read(const struct cr_tcp *tcp)
 {
     const struct cr_h1 *h1 = &tcp->h1;
+    if (!h1->now.is_open && tcp->loop->now_us < h1->conn.pause_until_us) return false;
     return !h1->conn.end && !h1->now.received && !(h1->is_server && h1->socket.out);
 }
 
@@ -201,7 +207,10 @@ static void settle(void *context)
     flush(tcp);
     if (!tcp->h1.conn.end && !cr_watch_set(tcp->loop, &tcp->watch, wanted_events(tcp)))
         cr_socket_fail(&tcp->h1.socket, CR_HTTP_END_BROKEN, "out of memory");
-    if (tcp->h1.conn.end) free_connection(tcp);
+    if (tcp->h1.conn.end)
+        free_connection(tcp);
+    else if (tcp->loop->now_us < tcp->h1.conn.pause_until_us)
+        cr_timer_set(tcp->loop, &tcp->timer, tcp->h1.conn.pause_until_us);
 }
 
 static void on_ready(void *context, uint32_t events)
@@ -243,6 +252,9 @@ static void on_turn(void *context)
     struct cr_http_handshakes *all = context;
     struct cr_tcp *tcp = TAILQ_FIRST(&all->waiting);
     const uint64_t begin_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID);
+    for (struct cr_tcp *other = tcp; other; other = TAILQ_NEXT(other, line))
+        if (all->served_us[other->host] < all->served_us[tcp->host]) tcp = other;
+    all->served_us[tcp->host] = all->loop->now_us;
     TAILQ_REMOVE(&all->waiting, tcp, line);
     shake_hands(tcp);
     settle(tcp);

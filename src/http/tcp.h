@@ -5,20 +5,21 @@
 
 #include <sys/queue.h>
 
-#include "http/conn.h"
+#include "http/server.h"
 
 /* Begins to connect; `up` or `down` follows. Takes `tls`, a new client session, or NULL. `ticket`
  * outlives the connection, or is NULL. NULL with errno: out of memory or descriptors. */
 struct cr_http_conn *cr_http_tcp_dial(struct cr_loop *loop, const struct sockaddr_storage *to,
                                       struct ssl_st *tls, struct cr_http_ticket *ticket);
 
-/* The TLS handshakes of one listener take turns, and get a quarter of the time of its thread. So a
- * flood of them delays an open connection by one step at most. */
+/* The TLS handshakes of one listener take turns by host, and get a quarter of the time of its
+ * thread. So a flood of them delays an open connection by one step at most. */
 struct cr_http_handshakes {
     struct cr_loop *loop;
     struct cr_timer timer; /* runs only while one waits */
     uint64_t spent_us;     /* the time up to which their share is used */
     TAILQ_HEAD(, cr_tcp) waiting;
+    uint64_t served_us[CR_HTTP_HOSTS];
 };
 void cr_http_handshakes_init(struct cr_http_handshakes *handshakes, struct cr_loop *loop);
 

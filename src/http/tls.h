@@ -12,7 +12,8 @@
 struct cr_http_tls_files {
     const char *certificate, *key; /* ours; a client may have none */
     const char *
-        authorities; /* of the peer. Without them a server takes all clients, and a client the system's */
+        /* Of the peer. Without them a server takes all clients, and a client the system's. */
+        authorities;
 };
 
 /* NULL: `why` names the file and what is wrong with it. */

@@ -27,7 +27,7 @@ static void the_limit_is_raised_as_far_as_it_may_be(void **state)
     const struct rlimit small = {.rlim_cur = 200, .rlim_max = limit.rlim_max};
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &small), 0);
     cr_node_raise_files_limit();
-    assert_int_equal(cr_node_connections(300), cr_files_share(limit.rlim_max, 300));
+    assert_int_equal(cr_node_connections(300, 1), cr_files_share(limit.rlim_max, 300));
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
     assert_int_equal(limit.rlim_cur, small.rlim_max);
 }

@@ -34,6 +34,11 @@ check 'a command without a token' fails_with 6 --token-file write
 check 'a command with too few rights' fails_with 6 'may only read' write --token-file reader.tokens
 check 'keeps its transaction for the next run' fails_with 0 'an earlier run' write --token-file client.tokens
 check 'a token in place of its file is not shown' eval '! write --token-file "$token" 2>&1 | grep -q "$token"'
+check 'a file without this node' fails_with 3 'has no line' "$creto" get none --home node0 --token-file reader.tokens
+check 'status says what to do' fails_with 6 --token-file "$creto" status --api "$(url 0)"
+"$creto" key new new.key >/dev/null
+check 'so does a registration' fails_with 6 --token-file \
+    "$creto" put n v --register --key new.key --pending pending --home node0
 check 'a name is used once' fails_with 7 'there is a token' "$creto" token new reader --right write --home node0
 
 # ---- TLS ----
@@ -58,12 +63,18 @@ certify next rsa:2048 && cp next.key tls.key && reload
 check 'a key that does not fit is reported' grep -q 'reload-failed.*does not fit' node0/node.log
 check 'and all old files stay' equal "$(code_of -H @reader "$base/v1/status") $(figure creto_api_reload_failed)" '200 1'
 check 'config check finds it' fails_with 2 'does not fit' "$creto" config check --home node0
+exec {slow}<>"/dev/tcp/127.0.0.1/$api_port"
+printf 'POST /v1/trials HTTP/1.1\r\n%s\r\nContent-Length: 1\r\n\r\n' "$(<reader)" >&"$slow"
 cp next.crt tls.crt && reload
+printf x >&"$slow"
+check 'a body does not outlast its token' contains "$(head -n 1 <&"$slow")" 401
 check 'a renewed certificate is used' equal "$(code_of "$base/livez") $(figure creto_api_reload_failed)" '200 0'
 check 'with its expiry' equal $((($(figure creto_api_certificate_expiry_seconds) + 1800) / 3600)) 48
 check 'the connection stays, but not the removed token' equal "$(ask reader) $(ask node0/client.header)" '401 200'
 check 'a certificate of another host' fails_with 6 mismatch \
     "$creto" get k --ca-file tls.crt --api "${base/127.0.0.1/localhost}"
+openssl x509 -in next.crt -signkey next.key -days -1 -out tls.crt 2>/dev/null && reload && cp next.crt tls.crt
+check 'an expired one is not taken' equal "$(code_of "$base/livez") $(figure creto_api_reload_failed)" '200 1'
 check 'no log or metric has a token' eval \
     '! curl --silent -H @node0/client.header "$(url 0)/metrics" | cat - node0/node.log | grep -q "$token"'
 

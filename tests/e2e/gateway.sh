@@ -8,6 +8,7 @@ must 'four nodes come up' up 4 --tls
 gateway=$(url 9)
 check 'it stays on the loopback' fails_with 2 --public "$creto" gateway --home . --listen 192.0.2.1:1
 check 'agreement needs the genesis' fails_with 2 genesis "$creto" gateway --home . --agree
+check 'and enough nodes' fails_with 2 'a third' "$creto" gateway --api "$(url 0)" --genesis genesis.json --agree
 "$creto" gateway --home . --genesis genesis.json --agree --listen "${gateway#*//}" 2>gateway.log &
 started+=($!)
 must 'it finds all nodes' wait_until 20 eval '[ "$(metric 9 creto_client_nodes_ready)" = 4 ]'
@@ -39,8 +40,9 @@ wait_until 20 eval '[ "$(metric 9 "creto_client_requests_total{result=\"answered
 localnet kill 0
 wait $!
 check 'a load does not notice a killed node' equal "$(jq -c '[.final, .unknown]' load.json)" '[400,0]'
+localnet kill 1 && localnet kill 2
+check 'one node is too few' wait_until 20 eval '! is_ready 9'
 localnet down
-check 'without nodes it is not ready' wait_until 20 eval '! is_ready 9'
-check 'and says so' refuses 503 "$gateway/v1/status"
+check 'a read without nodes' refuses 503 "$gateway/v1/status"
 kill "${started[0]}"
 check 'SIGTERM ends it' wait "${started[0]}"

@@ -18,11 +18,19 @@ struct exchange {
     _Atomic bool has_left;
 };
 
+static uint16_t *waiting_of(const struct cr_request *request)
+{
+    struct cr_api_listener *listener = request->server;
+    return &listener->waiting_of[request->queue][request->client % CR_HTTP_HOSTS];
+}
+
 static void stop_counting(struct cr_request *request)
 {
     struct cr_api_listener *listener = request->server;
     struct exchange *exchange = request->connection;
-    if (exchange->is_counted) listener->waiting[request->queue]--;
+    if (!exchange->is_counted) return;
+    listener->waiting[request->queue]--;
+    --*waiting_of(request);
     exchange->is_counted = false;
 }
 
@@ -69,13 +77,14 @@ static bool send_answer(struct cr_request *request)
     return true;
 }
 
-/* Reads leave a quarter of the connections to submissions, and long reads one to short reads. */
-static bool has_room(const struct cr_api_listener *listener, enum cr_work_queue queue)
+/* Reads leave room for submissions, long reads for short ones, and one client for others. */
+static bool has_room(const struct cr_api_listener *listener, enum cr_work_queue queue, bool is_lone)
 {
     const uint32_t max = listener->api->config.connections_max, *waiting = listener->waiting;
     const uint32_t reads = waiting[CR_WORK_SHORT] + waiting[CR_WORK_LONG];
-    if (queue == CR_WORK_LONG && waiting[queue] >= max / 4) return false;
-    if (queue != CR_WORK_TRANSACTIONS && reads >= max / 2) return false;
+    const uint32_t spare = is_lone ? max / 8 : 0;
+    if (queue == CR_WORK_LONG && waiting[queue] >= max / 4 + spare) return false;
+    if (queue != CR_WORK_TRANSACTIONS && reads >= max / 2 + spare) return false;
     return reads + waiting[CR_WORK_TRANSACTIONS] < max - max / 4;
 }
 
@@ -84,8 +93,12 @@ static bool suspend(struct cr_request *request)
     struct cr_api_listener *listener = request->server;
     struct exchange *exchange = request->connection;
     if (!exchange->is_counted) {
-        if (!has_room(listener, request->queue) || !cr_http_suspend(exchange->stream)) return false;
+        request->is_lone = request->queue != CR_WORK_TRANSACTIONS && *waiting_of(request) == 0;
+        if (!has_room(listener, request->queue, request->is_lone) ||
+            !cr_http_suspend(exchange->stream))
+            return false;
         listener->waiting[request->queue]++;
+        ++*waiting_of(request);
     }
     exchange->is_counted = exchange->is_suspended = true;
     return true;
@@ -114,10 +127,6 @@ static const struct cr_transport transport = {visit_pairs, send_answer, suspend,
 static void *on_head(void *context, struct cr_http_stream *stream)
 {
     struct cr_api_listener *listener = context;
-    const struct cr_http_conn *conn = stream->conn;
-    if (conn->protocol == CR_HTTP_TLS &&
-        !cr_access_accepts(listener->api->config.access, conn->tls))
-        return NULL;
     struct exchange *exchange = malloc(sizeof *exchange);
     struct cr_http_target *target =
         cr_http_target_decode(cr_http_head_find(&stream->head, ":path"));
@@ -131,6 +140,7 @@ static void *on_head(void *context, struct cr_http_stream *stream)
     }
     *exchange = (struct exchange){.stream = stream, .head = stream->head, .target = target};
     stream->head = (struct cr_http_head){0};
+    request->client = cr_http_host_of(&stream->conn->peer);
     request->server = listener;
     request->connection = exchange;
     request->method = cr_http_head_find(&exchange->head, ":method");
@@ -144,13 +154,18 @@ static void on_data(void *request, const uint8_t *bytes, size_t count)
     cr_upload_take(request, (const char *)bytes, count);
 }
 
+static bool is_accepted(const struct cr_api *api, const struct cr_http_conn *conn)
+{
+    return conn->protocol != CR_HTTP_TLS || cr_access_accepts(api->config.access, conn->tls);
+}
+
 static void serve(void *context)
 {
     struct cr_request *request = context;
     struct cr_http_stream *stream = ((struct exchange *)request->connection)->stream;
     if (!stream)
         free_request(request);
-    else if (cr_request_serve(request) != CR_SERVED)
+    else if (!is_accepted(request->api, stream->conn) || cr_request_serve(request) != CR_SERVED)
         stream->conn->ops->cancel(stream);
 }
 

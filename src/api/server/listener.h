@@ -11,9 +11,10 @@ struct cr_api_listener {
     struct cr_api *api;
     struct cr_loop loop;
     struct cr_http_server *http;
-    uint32_t waiting[CR_WORK_QUEUES];     /* requests, also those whose clients have gone */
-    struct cr_watch wake;                 /* an eventfd */
-    _Atomic(struct cr_request *) resumed; /* newest first */
+    uint32_t waiting[CR_WORK_QUEUES]; /* requests, also those whose clients have gone */
+    uint16_t waiting_of[CR_WORK_QUEUES][CR_HTTP_HOSTS]; /* the same, by client */
+    struct cr_watch wake;                               /* an eventfd */
+    _Atomic(struct cr_request *) resumed;               /* newest first */
     _Atomic bool stopping;
     bool is_started;
     pthread_t thread;

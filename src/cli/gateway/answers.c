@@ -56,11 +56,13 @@ static void send_json(struct cr_forward *forward, unsigned status, json_t *json)
 void cr_gateway_refuse(struct cr_forward *forward, unsigned status, const char *label,
                        const char *detail)
 {
-    send_json(forward, status,
-              json_pack("{s:s+,s:s,s:i,s:o*,s:s}", "type", "urn:creto:problem:", label, "title",
-                        "The gateway cannot serve the request", "status", (int)status, "detail",
-                        json_string(detail), "outcome",
-                        status == 403 || status >= 429 ? "unknown" : "definite"));
+    json_t *problem = json_pack("{s:s+,s:s,s:i,s:o*,s:s}", "type", "urn:creto:problem:", label,
+                                "title", "The gateway cannot serve the request", "status",
+                                (int)status, "detail", json_string(detail), "outcome",
+                                status == 403 || status >= 429 ? "unknown" : "definite");
+    if (forward->call && forward->txs_count > 0)
+        json_object_set_new(problem, "published", json_true());
+    send_json(forward, status, problem);
 }
 
 static void refuse_call(struct cr_forward *forward)
@@ -89,18 +91,35 @@ static void answer_read(struct cr_forward *forward)
 
 /* ---- transactions ---- */
 
-/* Whether it claims no outcome. What does, has not convinced the client. */
-static bool is_harmless(const json_t *item, bool is_json)
+/* To our client we are all nodes. So a refusal is passed on only if it has ended the delivery: else
+ * the client would close a transaction that some node may have. */
+static bool may_pass_on(const struct cr_delivery_end *end, bool is_json)
 {
-    const char *state = cr_client_text(item, "state");
-    if (cr_delivery_judge(200, item) >= CR_DELIVERY_FINAL ||
-        strcmp(cr_client_text(item, "outcome"), "unknown") != 0)
-        return false;
+    const enum cr_delivery said = cr_delivery_judge(200, end->item);
+    const char *state = cr_client_text(end->item, "state");
+    if (said > CR_DELIVERY_RECEIVED && said != end->delivery) return false;
+    if (strcmp(cr_client_text(end->item, "outcome"), "unknown") != 0) return false;
     return strcmp(state, "received") == 0 || strcmp(state, "unknown") == 0 ||
-           (is_json && state[0] == 0 && cr_client_number(item, "status") >= 400);
+           (is_json && state[0] == 0 && cr_client_number(end->item, "status") >= 400);
 }
 
-/* NULL: there is nothing to say about this one. */
+/* NULL: the answer is a problem. With `published`, a later refusal does not close the
+ * transaction. */
+static json_t *open_item(const struct cr_forward *forward, const struct cr_delivery_end *end,
+                         const char *id)
+{
+    json_t *item = end->item;
+    if (!may_pass_on(end, forward->is_json)) {
+        json_decref(item);
+        if (forward->is_json) return NULL;
+        item = json_pack("{s:s,s:s,s:s,s:s,s:o*}", "id", id, "state", "unknown", "result",
+                         "unavailable", "outcome", "unknown", "detail",
+                         json_string(cr_call_error(forward->call)));
+    }
+    if (end->delivery == CR_DELIVERY_OPEN) json_object_set_new(item, "published", json_true());
+    return item;
+}
+
 static json_t *item_of(const struct cr_forward *forward, uint32_t index)
 {
     static const char *const states[] = {NULL, "final", "rejected", "expired"};
@@ -108,20 +127,16 @@ static json_t *item_of(const struct cr_forward *forward, uint32_t index)
     struct cr_call_result result;
     const enum cr_outcome outcome = cr_call_outcome(forward->call, index, &result);
     cr_delivery_end_of(forward->call, index, &end);
-    if (outcome == CR_OUTCOME_OPEN) {
-        if (is_harmless(end.item, forward->is_json)) return end.item;
-        json_decref(end.item);
-        if (forward->is_json) return NULL;
-        return json_pack("{s:s,s:s,s:s,s:s,s:o*}", "id", result.id, "state", "unknown", "result",
-                         "unavailable", "outcome", "unknown", "detail",
-                         index == 0 ? json_string(cr_call_error(forward->call)) : NULL);
-    }
+    if (outcome == CR_OUTCOME_OPEN) return open_item(forward, &end, result.id);
     if (!forward->gateway->client->pool.options.agree) return end.item;
     /* A validator that spells these otherwise has removed them from what all have in common. */
-    if (strcmp(result.result, "malformed") != 0) json_object_set_new(end.item, "id", json_string(result.id));
+    if (strcmp(result.result, "malformed") != 0)
+        json_object_set_new(end.item, "id", json_string(result.id));
     json_object_set_new(end.item, "outcome", json_string("definite"));
     if (!json_object_get(end.item, "status"))
         json_object_set_new(end.item, "state", json_string(states[outcome]));
+    if (forward->is_json && result.commit_index == 0 && !json_object_get(end.item, "status"))
+        json_object_set_new(end.item, "status", json_integer(422));
     return end.item;
 }
 
@@ -198,8 +213,9 @@ bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path)
     cr_client_stats(forward->gateway->client, &stats);
     if (strcmp(path, "/metrics") == 0)
         answer_metrics(forward, &stats);
-    else if (asks_ready && stats.nodes_ready == 0)
-        cr_gateway_refuse(forward, 503, "unavailable", "no node takes transactions");
+    else if (asks_ready && !cr_pool_suffices(&forward->gateway->client->pool, true))
+        cr_gateway_refuse(forward, 503, "unavailable",
+                          "too few nodes take transactions; see the log");
     else if (asks_ready || strcmp(path, "/livez") == 0 || strcmp(path, "/startupz") == 0)
         send_json(forward, 200, json_pack("{s:s}", "status", "ok"));
     else

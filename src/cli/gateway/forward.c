@@ -10,7 +10,8 @@
 #include "json/tx.h"
 
 #define SECOND_US UINT64_C(1000000)
-#define GRACE_US  (4 * SECOND_US) /* to find a node, beyond the time that the client wants to wait */
+/* To find a node, beyond the time that the client wants to wait. */
+#define GRACE_US (4 * SECOND_US)
 enum { SMALL_BODY_BYTES = 64 * 1024 };
 
 static const char *field_of(const struct cr_forward *forward, const char *name)
@@ -149,7 +150,8 @@ static void *on_head(void *context, struct cr_http_stream *stream)
     if (is_from_a_page(forward))
         cr_gateway_refuse(
             forward, 403, "forbidden",
-            "web pages may not use a gateway: send no Origin, and name it by its address or as localhost");
+            "web pages may not use a gateway: send no Origin, and name it by its address or "
+            "as localhost");
     return forward;
 }
 

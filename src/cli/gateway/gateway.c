@@ -23,21 +23,33 @@ static void answer_done(struct cr_client *client)
         cr_gateway_answer(cr_call_user(call));
 }
 
-static void report_changes(const struct cr_pool *pool, uint64_t told[CR_VALIDATORS_MAX])
+static void report_node(const struct cr_pool_node *node)
+{
+    const char *url = node->url.origin;
+    const struct cr_pool_reply *reply = &node->probe.reply;
+    char quoted[400];
+    if (!node->is_ready) {
+        cr_report(CR_LOG_LEVEL_WARN, "gateway", "node-not-ready", "url=%s text=%s", url,
+                  cr_report_quote(reply->status != 0 ? "it takes no transactions" : reply->text,
+                                  quoted, sizeof quoted));
+        return;
+    }
+    cr_report(node->is_denying ? CR_LOG_LEVEL_WARN : CR_LOG_LEVEL_INFO, "gateway",
+              node->is_denying ? "token-refused" : "node-ready", "url=%s", url);
+    if (node->has_wrong_key)
+        cr_report(CR_LOG_LEVEL_WARN, "gateway", "no-http3", "url=%s text=\"" CR_WRONG_KEY "\"",
+                  url);
+}
+
+static void report_changes(const struct cr_pool *pool, int told[CR_VALIDATORS_MAX])
 {
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         const struct cr_pool_node *node = pool->nodes[i];
-        const uint64_t state = 1 + (uint64_t)node->is_ready;
-        const char *why =
-            node->probe.reply.status != 0 ? "it takes no transactions" : node->probe.reply.text;
-        char quoted[400];
+        const int state = 4 * (node->probe.reply.status + node->probe.reply.err) +
+                          2 * node->is_denying + node->has_wrong_key;
         if (node->probe.node || node->probe_at_us == 0 || told[i] == state) continue;
         told[i] = state;
-        if (node->is_ready)
-            cr_report(CR_LOG_LEVEL_INFO, "gateway", "node-ready", "url=%s", node->url.origin);
-        else
-            cr_report(CR_LOG_LEVEL_WARN, "gateway", "node-not-ready", "url=%s text=%s",
-                      node->url.origin, cr_report_quote(why, quoted, sizeof quoted));
+        report_node(node);
     }
 }
 
@@ -45,7 +57,7 @@ static void report_changes(const struct cr_pool *pool, uint64_t told[CR_VALIDATO
 static int serve_until_stop(struct cr_client *client)
 {
     struct cr_loop *loop = &client->pool.loop;
-    uint64_t told[CR_VALIDATORS_MAX] = {0};
+    int told[CR_VALIDATORS_MAX] = {0};
     bool stopping = false;
     sigset_t signals;
     sigemptyset(&signals);
@@ -82,7 +94,8 @@ static int serve(struct cr_gateway *gateway, const char *address)
     if (err == CR_OK && !cr_address_is_loopback(&place) && !gateway->is_public) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
-            "--listen: %s is beyond the loopback, and all who reach it use the tokens of the gateway; add --public if that is meant",
+            "--listen: %s is beyond the loopback, and all who reach it use the tokens of the "
+            "gateway; add --public if that is meant",
             address);
     }
     cr_node_raise_files_limit();
@@ -121,6 +134,8 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     if (code >= 0) return code;
     code = cr_cli_urls(&nodes, &urls);
     gateway.client = urls.client;
+    if (code == CR_EXIT_OK && !cr_pool_suffices(&urls.client->pool, false))
+        code = cr_cli_fail(CR_EXIT_USAGE, CR_TOO_FEW_NODES);
     if (code == CR_EXIT_OK) code = serve(&gateway, address);
     cr_client_close(urls.client);
     return code;

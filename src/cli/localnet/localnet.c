@@ -243,10 +243,11 @@ static void print_next(const struct cr_localnet *net)
     printf("  %s\n", cr_localnet_command(net, kill, command));
     printf("  %s\n", cr_localnet_command(net, "down", command));
     if (net->tls_port > 0) {
-        printf(
-            "\nwith curl, which reads the token from a file:\n  cd %s\n  curl --cacert " CR_LOCALNET_CERTIFICATE
-            " -H @node0/client.header https://127.0.0.1:%u/v1/status\n",
-            cr_shell_word(net->home, word), net->tls_port);
+        printf("\nwith curl, which reads the token from a file:\n  cd %s\n  curl --cacert "
+               "
+               "CR_LOCALNET_CERTIFICATE
+               " -H @node0/client.header https://127.0.0.1:%u/v1/status\n",
+               cr_shell_word(net->home, word), net->tls_port);
     }
     printf("\nits keys and data are in %s\n", net->home);
 }
@@ -275,7 +276,8 @@ static int use_network(const struct up_flags *flags, struct cr_localnet *net)
     if (flags->tls && net->tls_port == 0) {
         return cr_cli_fail(
             CR_EXIT_CONFLICT,
-            "%s holds a network without TLS; choose another --home, or end that network and remove its folder: %s",
+            "%s holds a network without TLS; choose another --home, or end that network and "
+            "remove its folder: %s",
             net->home, cr_localnet_command(net, "down", command));
     }
     if (!same) {

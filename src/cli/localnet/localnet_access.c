@@ -11,7 +11,8 @@
 #include "cli/localnet/localnet.h"
 #include "os/clock.h"
 
-/* An old file is of a command that was interrupted: the folder had none when it became a network. */
+/* An old file is of a command that was interrupted: the folder had none when it became a
+ * network. */
 static int write_file(const char *folder, const char *name, const char *text)
 {
     char path[CR_PATH_BYTES_MAX];

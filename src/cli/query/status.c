@@ -13,7 +13,9 @@ enum { WATCH_MS = 500, ASK_MS = 1000, SYNC_BYTES = 512, REMARK_BYTES = 1024 };
 /* Asks one node for its status. Returns {"error": "..."} if it does not answer, never NULL. */
 static json_t *ask(struct cr_urls *urls, uint32_t node)
 {
-    struct cr_question question = {.request = {.method = "GET", .path = "/v1/node/status"},
+    struct cr_question question = {.request = {.method = "GET",
+                                               .path = "/v1/node/status",
+                                               .reply_bytes_max = CR_STATUS_BYTES_MAX},
                                    .timeout_ms = ASK_MS,
                                    .is_pinned = true,
                                    .node = node};
@@ -44,6 +46,7 @@ static bool is_syncing(const json_t *node)
 
 static const char *state_of(const json_t *node)
 {
+    if (json_object_get(node, "denied") != NULL) return "denied";
     if (json_object_get(node, "error") != NULL) return "down";
     if (json_is_true(json_object_get(node, "halted"))) return "HALTED";
     if (json_is_true(json_object_get(node, "ready"))) return "ready";
@@ -300,8 +303,11 @@ static int run_status(const struct cr_command *command, int words, char **word)
         print_table(nodes);
     else if (json_object_get(only, "error") == NULL)
         print_one(only);
+    else if (json_object_get(only, "denied") != NULL)
+        cr_network_fail(CR_ERR_PERMISSION, cr_client_text(only, "error"));
     else
-        cr_cli_fail(CR_EXIT_UNKNOWN, "%s; is the node running?", cr_client_text(only, "error"));
+        cr_cli_fail(CR_EXIT_UNKNOWN, "%s%s", cr_client_text(only, "error"),
+                    strchr(cr_client_text(only, "error"), '?') ? "" : "; is the node running?");
     code = worst(nodes);
     json_decref(nodes);
     return code;

@@ -74,7 +74,8 @@ static int write_tokens(size_t count, const char *rest)
         CR_EXIT_OK, "wrote %s; %s", run.path,
         run.config.api_tokens[0] != 0
             ? "a running node reads it at SIGHUP"
-            : "the node asks for no token until it starts with 'tokens = tokens' under [api] in creto.conf");
+            : "the node asks for no token until it starts with 'tokens = tokens' under [api] "
+              "in creto.conf");
 }
 
 static int run_token_new(const struct cr_command *command, int words, char **word)
@@ -143,7 +144,8 @@ static int run_token_remove(const struct cr_command *command, int words, char **
 const struct cr_command cr_token_commands[] = {
     {"token new", "NAME", run_token_new,
      "Make a token for a client of this node, and print it once",
-     "  $ creto token new billing --right write\n\nThe node keeps only its hash, and reads the file again at SIGHUP.\n",
+     "  $ creto token new billing --right write\n\nThe node keeps only its hash, and reads "
+     "the file again at SIGHUP.\n",
      NULL},
     {"token list", "", run_token_list, "List the names and rights of the tokens",
      "  $ creto token list\n", NULL},

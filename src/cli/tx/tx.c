@@ -230,8 +230,9 @@ static int report(struct submit *s, const struct cr_tx *tx, const struct cr_deli
                                             .kept = s->pending.fd >= 0,
                                             .nodes = &s->nodes});
     outcome.is_executed &= is_new;
-    return s->own->conclude != NULL && code != CR_EXIT_UNKNOWN ? s->own->conclude(&outcome, code)
-                                                               : code;
+    return s->own->conclude != NULL && code != CR_EXIT_UNKNOWN && !end->is_denied
+               ? s->own->conclude(&outcome, code)
+               : code;
 }
 
 static int judge_registration(const struct cr_delivery_end *end)
@@ -243,6 +244,7 @@ static int judge_registration(const struct cr_delivery_end *end)
         cr_tx_explain(result); /* another attempt would end the same way */
         return cr_cli_fail(CR_EXIT_FAILED, "the account cannot be registered: %s", result);
     }
+    if (end->is_denied) return cr_network_fail(CR_ERR_PERMISSION, end->text);
     const char *why = result[0] != 0 ? result : end->text;
     return cr_cli_fail(end->delivery == CR_DELIVERY_OPEN ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED,
                        "the account is not registered yet%s%s; run the same command again",

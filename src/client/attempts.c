@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* attempts.c: one request to one node: it waits for a stream, is sent, and gets its reply. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/pool.h"
+
+enum {
+    STREAMS_MIN = 4,
+    STREAMS_MAX = 99,       /* the hundredth is for the probe */
+    GROWTH_US = 100 * 1000, /* for one more stream */
+    REPLY_BYTES_MAX = 64 << 20,
+    REPLIES_BYTES_MAX = 128 << 20, /* of one node; beyond it, each may have the next */
+    SMALL_REPLY_BYTES = 64 << 10,
+};
+
+void cr_pool_wake(struct cr_pool *pool)
+{
+    cr_timer_set(&pool->loop, &pool->work, CR_TIMER_SOON);
+}
+
+uint32_t cr_attempts_per_link(const struct cr_pool_node *node)
+{
+    const uint64_t grown = (node->pool->loop.now_us - node->streams_us) / GROWTH_US;
+    return (uint32_t)cr_min(node->streams + grown, STREAMS_MAX);
+}
+
+void cr_pool_reply_free(struct cr_pool_reply *reply)
+{
+    cr_http_head_free(&reply->head);
+    free(reply->body);
+    reply->body = NULL;
+    reply->body_bytes = reply->body_max = 0;
+}
+
+static void enqueue(struct cr_attempt *attempt, bool goes_first)
+{
+    struct cr_pool_node *node = attempt->node;
+    if (goes_first)
+        TAILQ_INSERT_HEAD(&node->waiting, attempt, entry);
+    else
+        TAILQ_INSERT_TAIL(&node->waiting, attempt, entry);
+    node->waiting_count++;
+    cr_pool_wake(node->pool);
+}
+
+static void dequeue(struct cr_attempt *attempt)
+{
+    struct cr_pool_node *node = attempt->node;
+    struct cr_http_stream *stream = attempt->stream;
+    struct cr_attempts *list = stream ? &node->sent : &node->waiting;
+    TAILQ_REMOVE(list, attempt, entry);
+    node->waiting_count -= !stream;
+    attempt->stream = NULL;
+    if (!stream) return;
+    attempt->reply.was_cut |= !attempt->is_complete;
+    stream->user = NULL;
+    stream->conn->ops->cancel(stream); /* without effect once it is closed */
+}
+
+static void detach(struct cr_attempt *attempt)
+{
+    struct cr_pool *pool = attempt->node->pool;
+    dequeue(attempt);
+    cr_timer_stop(&pool->loop, &attempt->timeout);
+    attempt->node->reply_bytes -= attempt->reply.body_max;
+    attempt->node->open--;
+    attempt->node = NULL;
+}
+
+static void count_result(struct cr_pool_node *node, const struct cr_attempt *attempt,
+                         bool has_failed)
+{
+    struct cr_pool *pool = node->pool;
+    const uint64_t took_us = cr_max(pool->loop.now_us, attempt->begun_us) - attempt->begun_us;
+    const bool is_probe = attempt == &node->probe;
+    /* A quick failure must not attract requests; a probe lets the mean of a shunned node
+     * recover. */
+    if (is_probe ? !has_failed && node->open == 1 : !has_failed || took_us > node->mean_us)
+        node->mean_us =
+            is_probe ? (node->mean_us + took_us) / 2 : (7 * node->mean_us + took_us) / 8;
+    if (is_probe) return;
+    cr_breaker_add(&node->breaker, has_failed, &pool->prng, pool->loop.now_us);
+    ++*(attempt->is_complete ? &pool->stats.answered : &pool->stats.failed);
+}
+
+void cr_attempt_fail(struct cr_attempt *attempt, enum cr_err err, const char *why)
+{
+    struct cr_pool_node *node = attempt->node;
+    struct cr_pool_reply *reply = &attempt->reply;
+    attempt->is_complete = false;
+    count_result(node, attempt, true);
+    if (err == CR_ERR_MALFORMED || err == CR_ERR_PERMISSION)
+        cr_breaker_trip(&node->breaker, &node->pool->prng, node->pool->loop.now_us);
+    detach(attempt);
+    cr_pool_reply_free(reply);
+    reply->err = err;
+    reply->status = 0;
+    (void)snprintf(reply->text, sizeof reply->text,
+                   err == CR_ERR_MALFORMED ? "%s does not answer like a creto node: %.60s"
+                   : err == CR_ERR_IO      ? "no answer from %s: %.80s"
+                                           : "cannot connect to %s: %.80s",
+                   node->url.origin, why);
+    attempt->ended(attempt);
+}
+
+static bool is_of_another_chain(const struct cr_attempt *attempt)
+{
+    const struct cr_credentials *known = &attempt->node->pool->credentials;
+    const char *named = cr_http_head_find(&attempt->reply.head, "Creto-Chain");
+    return known->seats && named && strcmp(named, known->chain) != 0;
+}
+
+void cr_attempt_complete(struct cr_attempt *attempt)
+{
+    struct cr_pool_node *node = attempt->node;
+    const char *level = cr_http_head_find(&attempt->reply.head, "Creto-Level");
+    const int status = attempt->reply.status;
+    const char *scheme = cr_http_head_find(&attempt->reply.head, "WWW-Authenticate");
+    if (is_of_another_chain(attempt)) {
+        node->is_down = true;
+        cr_attempt_fail(attempt, CR_ERR_PERMISSION,
+                        "it serves another chain than that of the genesis");
+        return;
+    }
+    if (attempt != &node->probe)
+        node->is_denying = status == 403 || (scheme && strncmp(scheme, "Bearer", 6) == 0);
+    node->level = level ? (uint32_t)strtoul(level, NULL, 10) : 0;
+    node->heard_us = node->pool->loop.now_us;
+    node->is_down = node->is_suspected = false;
+    count_result(node, attempt, status == 429 || status >= 500);
+    detach(attempt);
+    attempt->ended(attempt);
+}
+
+static void on_timeout(void *context)
+{
+    struct cr_attempt *attempt = context;
+    struct cr_pool_node *node = attempt->node;
+    node->streams = cr_max32(cr_attempts_per_link(node) * 4 / 5, STREAMS_MIN);
+    node->streams_us = node->pool->loop.now_us;
+    cr_attempt_fail(attempt, attempt->stream ? CR_ERR_IO : CR_ERR_UNAVAILABLE, strerror(ETIMEDOUT));
+}
+
+static void start_timeout(struct cr_attempt *attempt)
+{
+    struct cr_loop *loop = &attempt->node->pool->loop;
+    cr_timer_set(loop, &attempt->timeout,
+                 loop->now_us + attempt->request.wait_seconds * UINT64_C(1000000) +
+                     CR_CLIENT_TIMEOUT_MS * UINT64_C(1000));
+}
+
+void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt)
+{
+    attempt->node = node;
+    attempt->reply.node = node->index;
+    attempt->pass = node->pool->pass;
+    attempt->begun_us = node->pool->loop.now_us;
+    attempt->timeout = (struct cr_timer){.fire = on_timeout, .context = attempt};
+    if (node->open++ == 0) node->busy_us = attempt->begun_us;
+    start_timeout(attempt);
+    enqueue(attempt, attempt == &node->probe);
+}
+
+void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late)
+{
+    if (is_late) count_result(attempt->node, attempt, true);
+    detach(attempt);
+    cr_pool_reply_free(&attempt->reply);
+}
+
+void cr_attempt_repeat(struct cr_attempt *attempt)
+{
+    dequeue(attempt);
+    enqueue(attempt, true);
+}
+
+bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn)
+{
+    struct cr_pool_node *node = attempt->node;
+    const struct cr_http_request *request = &attempt->request;
+    struct cr_http_field fields[4] = {{"User-Agent", "creto/" CR_VERSION}};
+    char wait[32], bearer[8 + CR_TOKEN_BYTES_MAX];
+    uint32_t count = 1;
+    (void)snprintf(wait, sizeof wait, "wait=%u", request->wait_seconds);
+    (void)snprintf(bearer, sizeof bearer, "Bearer %s", node->token);
+    if (request->content_type)
+        fields[count++] = (struct cr_http_field){"Content-Type", request->content_type};
+    if (request->wait_seconds > 0) fields[count++] = (struct cr_http_field){"Prefer", wait};
+    if (node->token[0]) fields[count++] = (struct cr_http_field){"Authorization", bearer};
+    const struct cr_http_message message = {.method = request->method,
+                                            .authority = node->url.authority,
+                                            .path = request->path,
+                                            .fields = fields,
+                                            .fields_count = count,
+                                            .body = request->body,
+                                            .body_count = request->body_bytes};
+    struct cr_http_stream *stream = conn->ops->request(conn, &message);
+    if (!stream) return false;
+    dequeue(attempt);
+    TAILQ_INSERT_TAIL(&node->sent, attempt, entry);
+    attempt->stream = stream;
+    stream->user = attempt;
+    start_timeout(attempt);
+    if (attempt == &node->probe) return true;
+    node->pool->stats.requests++;
+    node->pool->stats.requests_warm += attempt->pass == node->pool->pass;
+    return true;
+}
+
+void cr_attempt_on_head(struct cr_http_stream *stream)
+{
+    struct cr_pool_reply *reply = &((struct cr_attempt *)stream->user)->reply;
+    reply->head = stream->head;
+    stream->head = (struct cr_http_head){0};
+    reply->status = (int)strtol(cr_http_head_find(&reply->head, ":status"), NULL, 10);
+}
+
+static bool make_room(struct cr_pool_node *node, struct cr_pool_reply *reply, size_t bytes)
+{
+    if (bytes < reply->body_max) return true;
+    const size_t max = cr_max(bytes + 1, 2 * reply->body_max);
+    const bool is_allowed =
+        bytes <= (node->reply_bytes < REPLIES_BYTES_MAX ? REPLY_BYTES_MAX : SMALL_REPLY_BYTES);
+    char *grown = is_allowed ? realloc(reply->body, max) : NULL;
+    if (!grown) return false;
+    node->reply_bytes += max - reply->body_max;
+    reply->body = grown;
+    reply->body_max = max;
+    return true;
+}
+
+void cr_attempt_on_data(struct cr_http_stream *stream, const uint8_t *bytes, size_t count)
+{
+    struct cr_attempt *attempt = stream->user;
+    struct cr_pool_reply *reply = &attempt->reply;
+    const size_t bytes_max = attempt->request.reply_bytes_max, total = reply->body_bytes + count;
+    if ((bytes_max > 0 && total > bytes_max) || !make_room(attempt->node, reply, total)) {
+        cr_attempt_fail(attempt, CR_ERR_MALFORMED, "the answer is too long");
+        return;
+    }
+    memcpy(reply->body + reply->body_bytes, bytes, count);
+    reply->body_bytes += count;
+    reply->body[reply->body_bytes] = 0;
+}
+
+void cr_attempt_on_end(struct cr_http_stream *stream)
+{
+    struct cr_attempt *attempt = stream->user;
+    attempt->is_complete = attempt->reply.status != 0;
+}

@@ -130,7 +130,7 @@ groups:
   - name: creto-access
     rules:
       - alert: CretoCertificateExpires
-        expr: creto_api_certificate_expiry_seconds < 7 * 86400
+        expr: creto_api_certificate_expiry_seconds != 0 < 7 * 86400
         labels: {severity: warning}
         annotations:
           summary: 'the certificate of {{ $labels.instance }} expires within a week'

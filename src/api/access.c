@@ -259,8 +259,7 @@ struct cr_access_figures cr_access_figures(struct cr_access *access)
     if (!access) return (struct cr_access_figures){0};
     cr_thread_lock(&access->thread);
     SSL_CTX *tls = access->loaded.tls;
-    const struct cr_access_figures figures = {tls != NULL, access->has_failed,
-                                              tls ? seconds_left(tls) : 0};
+    const struct cr_access_figures figures = {access->has_failed, tls ? seconds_left(tls) : 0};
     cr_thread_unlock(&access->thread);
     return figures;
 }

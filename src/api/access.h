@@ -22,8 +22,8 @@ void cr_access_reload(struct cr_access *access);
 /* By the value of the header Authorization, or NULL. It mixes the token into *client. */
 enum cr_may cr_access_right(struct cr_access *access, const char *authorization, uint32_t *client);
 struct cr_access_figures {
-    bool has_certificate, has_failed; /* the last reload has failed */
-    int64_t expiry_s;                 /* from now */
+    bool has_failed;  /* the last reload has failed */
+    int64_t expiry_s; /* from now */
 };
 struct cr_access_figures cr_access_figures(struct cr_access *access);
 

@@ -264,7 +264,7 @@ static void tcp_serves_when_udp_does_not(void **state)
     }
     assert_int_equal(bind(fd, (const struct sockaddr *)&silent, sizeof silent), 0);
     assert_int_equal(read_at(0)->reply.status + read_at(1)->reply.status, 400);
-    assert_true(pool->nodes[0]->quic.dial_at_us > cr_now_us() + 500000000);
+    UNTIL(pool->nodes[0]->quic.dial_at_us > cr_now_us() + 500000000) continue;
     close(fd);
     stop();
 }

@@ -18,7 +18,6 @@ void cr_help_overview(FILE *out)
         fprintf(out, "  %-13s %s\n", subject->word, cr_subject_meaning(subject));
     }
     fprintf(out,
-            "\nHelp\n"
             "  help COMMAND  Explain a command, or list the verbs of a noun such as tx\n"
             "  help options  Shared options, CRETO_API, CRETO_KEY, times, amounts, exit codes\n"
             "  completion    Print the completion for bash, zsh or fish\n\n"

@@ -243,9 +243,8 @@ static void print_next(const struct cr_localnet *net)
     printf("  %s\n", cr_localnet_command(net, kill, command));
     printf("  %s\n", cr_localnet_command(net, "down", command));
     if (net->tls_port > 0) {
-        printf("\nwith curl, which reads the token from a file:\n  cd %s\n  curl --cacert "
-               "
-               "CR_LOCALNET_CERTIFICATE
+        printf("\nwith curl, which reads the token from a file:\n  cd %s\n"
+               "  curl --cacert " CR_LOCALNET_CERTIFICATE
                " -H @node0/client.header https://127.0.0.1:%u/v1/status\n",
                cr_shell_word(net->home, word), net->tls_port);
     }

@@ -59,11 +59,6 @@ static const char *problem_name(const struct cr_scrape *s, uint32_t at)
     return s->api.refusals[at].label;
 }
 
-static bool has_certificate(const struct cr_scrape *s)
-{
-    return s->api.access.has_certificate;
-}
-
 static bool has_index(const struct cr_scrape *s)
 {
     return s->has_index;
@@ -352,8 +347,8 @@ const struct cr_metric cr_metrics[] = {
     {"creto_api_connections", "Open connections of clients.", EACH(listener, api.connections)},
     {"creto_api_handshakes_total", "Handshakes of clients; those that fail count as refused.",
      MATRIX(encrypted, handshake, api.handshakes)},
-    {"creto_api_certificate_expiry_seconds", "Time until api.certificate expires.",
-     ONE(api.access.expiry_s), .exists = has_certificate},
+    {"creto_api_certificate_expiry_seconds", "Time until api.certificate expires; 0: none.",
+     ONE(api.access.expiry_s)},
     {"creto_api_reload_failed", "1 if a file was wrong at the last SIGHUP: the old ones apply.",
      ONE(api.access.has_failed)},
     {"creto_api_requests_total", "Answered HTTP requests.", EACH(code, api.requests)},

@@ -77,7 +77,12 @@ beside() { # beside NAME TRANSPORT PROTOCOL ARGUMENT...: the crowd stands for ot
     "$bin/creto" token new crowd --right read --home node0 2>/dev/null | sed 's/^/Bearer /' >reader
     kill -HUP "$(pid0)"
     alone=$(ordinary "$2")
-    (sleep 0.7 && nice -n 19 "$bin/crowd_bench" "$3" $tls 5 "${@:4}" >crowd) &
+    if [ $# -gt 5 ]; then # handshakes have rows of their own, so a crowd that sends requests connects first
+        nice -n 19 "$bin/crowd_bench" "$3" $tls 9 "${@:4}" >crowd &
+        sleep 3
+    else
+        (sleep 0.7 && nice -n 19 "$bin/crowd_bench" "$3" $tls 5 "${@:4}" >crowd) &
+    fi
     crowded=$(ordinary "$2")
     health=$(curl -s --cacert tls.crt -o /dev/null -w '%{http_code} in %{time_total} s' "https://127.0.0.1:$tls/livez")
     wait

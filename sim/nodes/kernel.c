@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -154,6 +155,13 @@ static int keep_priority(int which, id_t who, int priority)
     return 0;
 }
 CR_REPLACE(setpriority, keep_priority);
+
+static int hide_usage(int who, struct rusage *out)
+{
+    (void)who, (void)out;
+    return -1;
+}
+CR_REPLACE(getrusage, hide_usage);
 
 static int keep_signal_mask(int how, const sigset_t *signals, sigset_t *old)
 {

@@ -99,10 +99,11 @@ static json_t *detail_json(char *text)
 static void add_headers(struct cr_answer *answer, const struct cr_problem *problem)
 {
     if (problem->allow) add_header(answer, "Allow", problem->allow);
-    if (problem->status == CR_HTTP_UNAUTHORIZED)
+    if (problem->status == CR_HTTP_UNAUTHORIZED) {
         add_header(answer, "WWW-Authenticate",
                    strcmp(problem->label, "unauthorized") == 0 ? "Bearer realm=\"creto\""
                                                                : "Creto realm=\"transactions\"");
+    }
     if (problem->retry_after == 0) return;
     snprintf(answer->retry_after, sizeof answer->retry_after, "%u", problem->retry_after);
     add_header(answer, "Retry-After", answer->retry_after);

@@ -168,6 +168,7 @@ static enum cr_served dispatch(struct cr_request *request)
         cr_waiters_shed(api->waiters);
         return refuse_crowd(request, "most connections of this node wait for answers");
     }
+    if (route->work == WRITE) cr_work_give_way(api->lanes[CR_WORK_SHORT].work);
     request->serve = route->serve;
     request->at_work = true;
     if (cr_work_put(api->lanes[request->queue].work, request)) return CR_SERVED;

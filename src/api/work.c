@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include "api/request.h"
+#include "os/clock.h"
 #include "os/thread.h"
 
 struct cr_work {
@@ -15,15 +16,48 @@ struct cr_work {
     } queues[2]; /* by `is_lone`; they take turns */
     bool turn;
     int niceness;
+    _Atomic uint64_t gives_way_until_us;
+    uint64_t rest_until_us; /* until then only lone requests are served */
+    uint64_t used_us;       /* since the last rest */
+    long preemptions;
 };
+
+enum { GIVE_WAY_US = 1000 * 1000, REST_FACTOR = 8, WORK_US_MAX = 2000 };
+
+void cr_work_give_way(struct cr_work *work)
+{
+    atomic_store_explicit(&work->gives_way_until_us, cr_now_us() + GIVE_WAY_US,
+                          memory_order_relaxed);
+}
+
+/* A preemption shows that threads compete for the processors. */
+static void rest_if_preempted(struct cr_work *work, uint64_t began_us)
+{
+    struct rusage usage;
+    if (began_us >= work->gives_way_until_us || getrusage(RUSAGE_THREAD, &usage) != 0) return;
+    const bool was_preempted = usage.ru_nivcsw != work->preemptions;
+    const uint64_t now_us = cr_now_us();
+    work->preemptions = usage.ru_nivcsw;
+    work->used_us = cr_min(work->used_us + now_us - began_us, WORK_US_MAX);
+    if (was_preempted) work->rest_until_us = now_us + REST_FACTOR * work->used_us;
+    if (was_preempted || work->used_us == WORK_US_MAX) work->used_us = 0;
+}
+
+static bool may_serve(const struct cr_work *work, bool is_lone)
+{
+    return work->queues[is_lone].first &&
+           (is_lone || work->thread.stopping || cr_now_us() >= work->rest_until_us);
+}
 
 /* NULL: the queue is empty and the worker is stopping. */
 static struct cr_request *take(struct cr_work *work)
 {
     cr_thread_lock(&work->thread);
-    while (!work->queues[0].first && !work->queues[1].first && !work->thread.stopping)
-        cr_thread_wait(&work->thread);
-    if (work->queues[!work->turn].first) work->turn = !work->turn;
+    while (!may_serve(work, false) && !may_serve(work, true) && !work->thread.stopping) {
+        (void)cr_thread_wait_until(&work->thread,
+                                   work->queues[false].first ? work->rest_until_us : UINT64_MAX);
+    }
+    if (may_serve(work, !work->turn)) work->turn = !work->turn;
     struct queue *queue = &work->queues[work->turn];
     struct cr_request *request = queue->first;
     if (request) queue->first = request->next;
@@ -37,8 +71,11 @@ static void *run(void *context)
     struct cr_request *request;
     /* On Linux this changes only this thread. */
     if (work->niceness > 0) (void)setpriority(PRIO_PROCESS, 0, work->niceness);
-    while ((request = take(work)) != NULL)
+    while ((request = take(work)) != NULL) {
+        const uint64_t began_us = cr_now_us();
         work->serve(request);
+        rest_if_preempted(work, began_us);
+    }
     return NULL;
 }
 

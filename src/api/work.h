@@ -18,6 +18,9 @@ struct cr_work *cr_work_start(const char *name, int niceness,
                               void (*serve)(struct cr_request *request));
 /* False: it is stopping. */
 CR_MUST_CHECK bool cr_work_put(struct cr_work *work, struct cr_request *request);
+/* For the next second, clients with several requests at once get only a share of its time if the
+ * processors are busy. A low priority is not enough: each answer also costs the server's thread. */
+void cr_work_give_way(struct cr_work *work);
 /* Waits until all queued requests are served. NULL is allowed. Call cr_work_free once no thread can
  * call cr_work_put any more. */
 void cr_work_stop(struct cr_work *work);

@@ -109,10 +109,11 @@ static enum cr_err read_parcels(const struct cr_bytes *transactions, uint32_t co
     for (uint32_t i = 0; i < count; i++) {
         struct cr_tx tx;
         const enum cr_err err = cr_tx_decode(transactions[i].bytes, transactions[i].count, &tx);
-        if (err != CR_OK)
+        if (err != CR_OK) {
             return cr_client_fail(why, err,
                                   "transaction %u cannot be decoded, and none was sent: %s", i,
                                   cr_err_text(err));
+        }
         out[i] = (struct cr_parcel){transactions[i].bytes, transactions[i].count, tx.id};
     }
     return CR_OK;

@@ -103,10 +103,12 @@ static enum cr_err read_validators(const struct cr_client_options *options, stru
     const enum cr_err err = cr_genesis_load(options->genesis, &r->genesis, &failure);
     if (err != CR_OK) return cr_client_fail(why, err, "%s", failure.text);
     cr_epoch_chain_begin(&r->chain, &r->genesis);
-    if (options->trusted_epoch && !cr_config_parse_epoch(options->trusted_epoch, &r->chain.trusted))
+    if (options->trusted_epoch &&
+        !cr_config_parse_epoch(options->trusted_epoch, &r->chain.trusted)) {
         return cr_client_fail(
             why, CR_ERR_CONFIG,
             "the trusted epoch is not NUMBER:ORIGIN; 'creto epoch show' prints both");
+    }
     if (options->epochs && !cr_list_file_read(options->epochs, add_epoch, r, fault))
         return cr_client_fail(why, CR_ERR_CONFIG, "%s proves nothing: %s", options->epochs, fault);
     if (r->chain.epoch < r->chain.trusted.number)

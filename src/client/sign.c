@@ -87,9 +87,11 @@ enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_term
     memcpy(fields.chain, terms->genesis_id, sizeof fields.chain);
     cr_tls_random(fields.client_id, sizeof fields.client_id);
     struct cr_bytes built = {.bytes = malloc(CR_TX_BYTES_MAX)};
-    const enum cr_err err = built.bytes ? build(key, &fields, operations, &built, why) : CR_OK;
+    if (!built.bytes) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
+    const uint8_t *bytes = built.bytes;
+    const enum cr_err err = build(key, &fields, operations, &built, why);
     if (built.count > 0) out->bytes = malloc(built.count);
-    if (out->bytes) memcpy(out->bytes, built.bytes, out->count = built.count);
+    if (out->bytes) memcpy(out->bytes, bytes, out->count = built.count);
     free(built.bytes);
     return err != CR_OK || out->bytes ? err : cr_client_fail(why, CR_ERR_FULL, "out of memory");
 }

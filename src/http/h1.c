@@ -89,7 +89,7 @@ void cr_h1_queue(struct cr_h1 *h1, const struct cr_http_message *message)
         add_line(&lines, message->fields[i].name, ": ", message->fields[i].value);
     (void)snprintf(length, sizeof length, "%zu", message->body_count);
     const bool has_length =
-        h1->is_server ? message->status != 204 : strcmp(message->method, "POST") == 0;
+        message->method ? strcmp(message->method, "POST") == 0 : message->status != 204;
     if (has_length || message->body_count > 0) add_line(&lines, "Content-Length", ": ", length);
     add_text(&lines, "\r\n");
     if (lines.count > sizeof lines.text)

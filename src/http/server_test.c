@@ -63,13 +63,14 @@ static void on_end(void *context)
     const char *echo = cr_http_head_find(&request->stream->head, "echo");
     const int count = snprintf(text, 200, "<%s|%s>", request->path, echo ? echo : request->body);
     served++;
-    if (strcmp(request->path, "/wait") != 0)
+    if (strcmp(request->path, "/wait") != 0) {
         answer(request->stream, 200, text,
                strcmp(request->path, "/large") == 0 ? sizeof text : (size_t)count);
-    else if (cr_http_suspend(request->stream))
+    } else if (cr_http_suspend(request->stream)) {
         suspended = request->stream;
-    else
+    } else {
         answer(request->stream, 429, "", 0);
+    }
 }
 
 static void on_left(void *request)

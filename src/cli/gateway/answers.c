@@ -213,12 +213,13 @@ bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path)
     cr_client_stats(forward->gateway->client, &stats);
     if (strcmp(path, "/metrics") == 0)
         answer_metrics(forward, &stats);
-    else if (asks_ready && !cr_pool_suffices(&forward->gateway->client->pool, true))
+    else if (asks_ready && !cr_pool_suffices(&forward->gateway->client->pool, true)) {
         cr_gateway_refuse(forward, 503, "unavailable",
                           "too few nodes take transactions; see the log");
-    else if (asks_ready || strcmp(path, "/livez") == 0 || strcmp(path, "/startupz") == 0)
+    } else if (asks_ready || strcmp(path, "/livez") == 0 || strcmp(path, "/startupz") == 0) {
         send_json(forward, 200, json_pack("{s:s}", "status", "ok"));
-    else
+    } else {
         return false;
+    }
     return true;
 }

@@ -147,11 +147,12 @@ static void *on_head(void *context, struct cr_http_stream *stream)
     struct cr_forward *forward = malloc(sizeof *forward);
     if (!forward) return NULL;
     *forward = (struct cr_forward){.gateway = context, .stream = stream};
-    if (is_from_a_page(forward))
+    if (is_from_a_page(forward)) {
         cr_gateway_refuse(
             forward, 403, "forbidden",
             "web pages may not use a gateway: send no Origin, and name it by its address or "
             "as localhost");
+    }
     return forward;
 }
 

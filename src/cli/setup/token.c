@@ -86,14 +86,16 @@ static int run_token_new(const struct cr_command *command, int words, char **wor
     const char *name = run.words.list[0];
     if (run.right == NULL || cr_token_right_named(run.right) == CR_MAY_NOTHING)
         return cr_cli_fail(CR_EXIT_USAGE, "give --right read, or --right write");
-    if (!cr_name_ok(name))
+    if (!cr_name_ok(name)) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "invalid name '%s': use up to %d letters, digits, '-', '_' and '.'",
                            name, CR_NAME_BYTES_MAX);
-    if (cr_tokens_named(&run.tokens, name) != NULL)
+    }
+    if (cr_tokens_named(&run.tokens, name) != NULL) {
         return cr_cli_fail(
             CR_EXIT_CONFLICT,
             "there is a token '%s'; choose another name, or use 'creto token remove' first", name);
+    }
     if (run.tokens.count == CR_TOKENS_MAX)
         return cr_cli_fail(CR_EXIT_CONFLICT, "there are %d tokens; remove one first",
                            CR_TOKENS_MAX);
@@ -102,11 +104,12 @@ static int run_token_new(const struct cr_command *command, int words, char **wor
         return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     code = write_tokens(run.file.count, line);
     if (code != CR_EXIT_OK) return code;
-    if (run.json)
+    if (run.json) {
         cr_cli_print_json(
             json_pack("{s:s,s:s,s:s}", "name", name, "right", run.right, "token", token));
-    else
+    } else {
         puts(token);
+    }
     return CR_EXIT_OK;
 }
 

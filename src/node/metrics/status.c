@@ -6,6 +6,7 @@
 
 #include <blake3.h>
 
+#include "api/request.h"
 #include "consensus/chain.h"
 #include "crypto/hash.h"
 #include "crypto/keys.h"
@@ -343,10 +344,12 @@ void cr_node_print_memory(const struct cr_node *node)
 {
     const double mib = 1024 * 1024;
     cr_report(CR_LOG_LEVEL_INFO, "node", "memory-plan",
-              "core_mib=%.1f verify_mib=%.1f mempool_mib_max=%.0f bodies_mib_max=%.0f",
+              "core_mib=%.1f verify_mib=%.1f mempool_mib_max=%.0f bodies_mib_max=%.0f "
+              "requests_mib_max=%.0f",
               (double)node->view->core_bytes / mib,
               (double)(CR_VERIFY_JOBS_MAX * sizeof(struct cr_verify_job)) / mib,
-              (double)node->config->mempool_bytes / mib, (double)node->bodies.bytes_max / mib);
+              (double)node->config->mempool_bytes / mib, (double)node->bodies.bytes_max / mib,
+              CR_BODIES_BYTES_MAX / mib);
 }
 
 void cr_node_print_plan(const struct cr_node *node)

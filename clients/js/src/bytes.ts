@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Bytes, text and numbers as the formats of Creto have them.
+import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
+
+export { bytesToHex as toHex, concatBytes as concat, hexToBytes as fromHex };
+
+/** A key or value. It is `{ hex }` if its bytes are not UTF-8. */
+export type Text = string | { hex: string };
+
+export function toBytes(text: Text | Uint8Array): Uint8Array {
+  if (text instanceof Uint8Array) return text;
+  if (typeof text !== "string") {
+    if (typeof text?.hex !== "string") throw new TypeError("it must be a string, bytes or { hex }");
+    return hexToBytes(text.hex);
+  }
+  if (/\p{Cs}/u.test(text)) throw new TypeError("the text has half of a surrogate pair");
+  return new TextEncoder().encode(text);
+}
+
+export function toText(bytes: Uint8Array): Text {
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    return { hex: bytesToHex(bytes) };
+  }
+}
+
+export function equal(a: Uint8Array, b: Uint8Array): boolean {
+  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+}
+
+export function toBase64(bytes: Uint8Array): string {
+  return btoa(String.fromCharCode(...bytes));
+}
+
+/** Takes only the spelling that toBase64 gives. */
+export function fromBase64(text: string): Uint8Array {
+  const raw = atob(text);
+  if (btoa(raw) !== text) throw new RangeError("invalid base64");
+  return new Uint8Array(raw.length).map((_, i) => raw.charCodeAt(i));
+}
+
+export function littleEndian(value: number | bigint, count: number): Uint8Array {
+  const bits = Math.min(8 * count, 63);
+  if (
+    (typeof value !== "bigint" && !Number.isSafeInteger(value)) ||
+    BigInt(value) >> BigInt(bits)
+  ) {
+    throw new RangeError(`${value} is not an exact whole number from 0 to 2^${bits} - 1`);
+  }
+  return new Uint8Array(count).map((_, i) => Number((BigInt(value) >> BigInt(8 * i)) & 255n));
+}
+
+/** The bytes after their length. */
+export function sized(bytes: Uint8Array, lengthBytes: number): Uint8Array {
+  return concatBytes(littleEndian(bytes.length, lengthBytes), bytes);
+}
+
+export class Reader {
+  constructor(public rest: Uint8Array) {}
+
+  take(count: number): Uint8Array {
+    if (count > this.rest.length) throw new RangeError("the bytes end too early");
+    const taken = this.rest.subarray(0, count);
+    this.rest = this.rest.subarray(count);
+    return taken;
+  }
+  bigint(count = 8): bigint {
+    return this.take(count).reduceRight((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
+  }
+  number(count: number): number {
+    return Number(this.bigint(count));
+  }
+  sized(lengthBytes: number): Uint8Array {
+    return this.take(this.number(lengthBytes));
+  }
+  id(): string {
+    return bytesToHex(this.take(32));
+  }
+}
+
+/** Money is always a bigint, and any other integer if a number cannot hold it. */
+export function exact(name: string, value: bigint): number | bigint {
+  const isMoney = name === "amount" || name === "balance";
+  return isMoney || !Number.isSafeInteger(Number(value)) ? value : Number(value);
+}
+
+/** JSON.parse would round integers above 2^53. */
+export function parseJson<T>(text: string): T {
+  JSON.parse(text); // the pattern is quick only on valid JSON
+  const marked = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[-+.\deE]+/g, (token) =>
+    /^\d{16,20}$/.test(token) ? `{"$integer":"${token}"}` : token,
+  );
+  return JSON.parse(marked, (name, value) => {
+    if (Number.isSafeInteger(value)) return exact(name, BigInt(value));
+    return value?.$integer?.length <= 20 ? exact(name, BigInt(value.$integer)) : value;
+  });
+}

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+import { parseJson, type Text, toBytes, toHex } from "./bytes.js";
+import { demand, subjectOf } from "./contents.js";
+import { deliver, type Outcome } from "./delivery.js";
+import type { Key } from "./key.js";
+import { type Node, NodeError, Nodes, pause } from "./nodes.js";
+import { encodeId, type Operation } from "./operations.js";
+import { parseReceipt, readTrust, type Trust, verifyReceipt } from "./receipt.js";
+import { decodeTransaction, signTransaction, type Terms, type Transaction } from "./transaction.js";
+
+export interface ClientOptions {
+  /** Nodes of another chain are passed over. Default: that of `trust`, or of the first node. */
+  genesisId?: string;
+  /** A trust file. With it, a node that sends a false receipt is passed over. */
+  trust?: Trust | string | Uint8Array;
+  /** How many nodes must report the same outcome: one more than may lie. Default: 1. */
+  agree?: number;
+  /** For an outcome or a receipt. Default: 30,000. */
+  timeoutMs?: number;
+}
+
+export interface LedgerRecord {
+  key: Text;
+  value: Text;
+  owner: string;
+  version: number;
+  timestamp_ms?: number;
+}
+export interface Account {
+  id: string;
+  balance: bigint;
+  [member: string]: unknown;
+}
+
+export interface EventFilter {
+  prefix?: string | string[];
+  account?: string | string[];
+  /** Names of operations, "transaction", "commit" or "epoch". Default: all transactions. */
+  type?: string | string[];
+  result?: "ok" | "all";
+  /** An `event_id`; "0.0" replays all. Default: from the next commit on. */
+  after?: string;
+  signal?: AbortSignal;
+}
+
+export type LedgerEvent = { event_id: string; commit_index: number; timestamp_ms: number } & (
+  | {
+      event: "transaction";
+      id: string;
+      position: number;
+      account: string;
+      result: string;
+      operations: Operation[];
+    }
+  | { event: "commit"; digest: string; transactions: number }
+  | { event: "epoch"; epoch: number }
+);
+
+interface Status {
+  genesis_id: string;
+  commit_index: number;
+  tx_ttl_max: number;
+  ready: boolean;
+}
+interface EventPage {
+  events: { id: string; event: string; data: object }[];
+  next: string;
+  era: number;
+}
+
+const percent = (text: Text | Uint8Array) => toHex(toBytes(text)).replace(/../g, "%$&");
+
+/** `fetch` would take the keys "." and ".." for steps of the path. */
+export function pathOf(route: string, key: Text | Uint8Array): string {
+  return `/v1/${route}${/^(%2e){1,2}$/.test(percent(key)) ? "%2f" : "/"}${percent(key)}`;
+}
+
+function rankOf(id = "0.0"): bigint {
+  const [commit, position = "999999999"] = id.split(".");
+  return (BigInt(commit) << 32n) + BigInt(position);
+}
+
+function readEvents(text: string, after?: string, era?: number): EventPage {
+  const page = parseJson<EventPage>(text);
+  if (page.era !== (era ?? page.era))
+    throw new NodeError("a recovery may have abandoned events", 409, "recovered");
+  const ranks = [after, ...page.events.map(({ id }) => id), page.next].map((id) => rankOf(id));
+  ranks[ranks.length - 1]++; // `next` may be the last id
+  demand(
+    ranks.every((rank, i) => i === 0 || rank > ranks[i - 1]),
+    "its events are not in order",
+  );
+  return page;
+}
+
+export class Client {
+  readonly #nodes: Nodes;
+  readonly #trust?: Trust;
+  readonly #agree: number;
+  readonly #timeoutMs: number;
+
+  constructor(
+    nodes: Node | Node[],
+    { genesisId, trust, agree = 1, timeoutMs = 30_000 }: ClientOptions = {},
+  ) {
+    this.#trust = trust === undefined ? undefined : readTrust(trust);
+    genesisId ??= this.#trust?.genesis_id;
+    this.#nodes = new Nodes([nodes].flat(), genesisId && toHex(encodeId(genesisId)));
+    if (!(agree >= 1 && 2 * agree - 1 <= [nodes].flat().length && (agree === 1 || genesisId))) {
+      throw new RangeError("agree: N needs 2 N - 1 nodes, and genesisId or trust");
+    }
+    this.#agree = agree;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** The JSON of any GET route, as one node says it. */
+  read<T = Record<string, unknown>>(path: string): Promise<T> {
+    if (!path.startsWith("/")) throw new TypeError("a path begins with /");
+    return this.#nodes.askAny({ path }, parseJson<T>);
+  }
+
+  /** Signs for the next 20,000 commits. It sends nothing. */
+  async sign(key: Key, operations: Operation[], terms: Partial<Terms> = {}): Promise<Transaction> {
+    const known = terms.genesisId ?? this.#nodes.genesisId;
+    const usual = known && terms.validUntil ? 0 : await this.#findValidUntil();
+    const genesisId = known ?? this.#nodes.genesisId ?? "";
+    return signTransaction(key, operations, {
+      ...terms,
+      genesisId,
+      validUntil: terms.validUntil ?? usual,
+    });
+  }
+
+  /** The median of enough nodes that liars cannot choose it. */
+  async #findValidUntil(): Promise<number> {
+    const ends: number[] = [];
+    let failure: unknown;
+    const read = (text: string) => {
+      const { ready, genesis_id, commit_index, tx_ttl_max } = parseJson<Status>(text);
+      const end = commit_index + Math.min(20_000, tx_ttl_max - (tx_ttl_max >> 4));
+      demand(ready && Number.isSafeInteger(end), "the node is not ready");
+      this.#nodes.genesisId ??= toHex(encodeId(genesis_id));
+      return end;
+    };
+    for (const node of this.#nodes.inTurn()) {
+      try {
+        ends.push(await this.#nodes.ask(node, { path: "/v1/node/status" }, read));
+        if (ends.length === 1) this.#nodes.first = node;
+        if (ends.length === 2 * this.#agree - 1) return ends.sort((a, b) => a - b)[this.#agree - 1];
+      } catch (error) {
+        failure = error;
+      }
+    }
+    throw failure;
+  }
+
+  /** It executes at most once, however often it is submitted. Throws OutcomeOpen. */
+  async submit(transaction: Transaction | Uint8Array): Promise<Outcome> {
+    const bytes = transaction instanceof Uint8Array ? transaction : transaction.bytes;
+    return deliver(
+      this.#nodes,
+      decodeTransaction(bytes),
+      this.#agree,
+      AbortSignal.timeout(this.#timeoutMs),
+    );
+  }
+
+  async #find<T>(path: string, absence: string, wait = 0): Promise<T | undefined> {
+    try {
+      return await this.#nodes.askAny({ path, wait }, parseJson<T>);
+    } catch (error) {
+      if (error instanceof NodeError && error.isDefinite && error.result === absence)
+        return undefined;
+      throw error;
+    }
+  }
+
+  /** The newest record, or that after commit `at`. */
+  get(key: Text | Uint8Array, at?: number): Promise<LedgerRecord | undefined> {
+    return this.#find(
+      pathOf("state", key) + (at === undefined ? "" : `?at=${at}`),
+      "no-such-key",
+      at && 2,
+    );
+  }
+
+  account(id: string): Promise<Account | undefined> {
+    return this.#find(pathOf("accounts", id), "unknown-account");
+  }
+
+  /** In the order of their keys, all as of one commit. */
+  async *list(prefix: Text = ""): AsyncGenerator<LedgerRecord> {
+    for (let query = `prefix=${percent(prefix)}`; query; ) {
+      const page = await this.read<{ records: LedgerRecord[]; next?: string }>(
+        `/v1/state?${query}`,
+      );
+      yield* page.records;
+      query = page.next ? `cursor=${encodeURIComponent(page.next)}` : "";
+    }
+  }
+
+  /** For verifyReceipt. With `trust`, a transaction above 45,000 bytes must be given whole. */
+  receipt(transaction: string | Transaction): Promise<string> {
+    const { id, bytes } =
+      typeof transaction === "string" ? { id: transaction, bytes: undefined } : transaction;
+    return this.#fetchReceipt(
+      `${pathOf("transactions", id)}/receipt`,
+      { id: id.toLowerCase() },
+      bytes,
+    );
+  }
+
+  /** Proves the record, or that there is none. Check its time: a node can send an old one. */
+  recordReceipt(key: Text | Uint8Array): Promise<string> {
+    return this.#fetchReceipt(pathOf("receipts", key), { key: toHex(toBytes(key)) });
+  }
+
+  async #fetchReceipt(
+    path: string,
+    wanted: { id?: string; key?: string },
+    transaction?: Uint8Array,
+  ): Promise<string> {
+    const read = (text: string) => {
+      try {
+        const { id, key } = subjectOf(parseReceipt(text).extra);
+        demand(id === wanted.id && key === wanted.key, "it is about something else");
+        if (this.#trust) verifyReceipt(text, this.#trust, transaction);
+        return text;
+      } catch (error) {
+        throw new NodeError(
+          `a node's receipt fails: ${(error as Error).message}`,
+          200,
+          "bad-receipt",
+        );
+      }
+    };
+    for (const deadline = performance.now() + this.#timeoutMs; ; await pause(250)) {
+      try {
+        return await this.#nodes.askAny({ path, wait: 2 }, read, true);
+      } catch (error) {
+        if (!(error as NodeError).isTransient || performance.now() > deadline) throw error;
+      }
+    }
+  }
+
+  /** Each event once and in order, from whichever node runs. It waits while none does. */
+  async *events({ after, signal, ...filter }: EventFilter = {}): AsyncGenerator<LedgerEvent> {
+    const query = Object.entries(filter)
+      .flatMap(([name, values = []]) =>
+        [values].flat().map((value) => `&${name}=${percent(value)}`),
+      )
+      .join("");
+    const nodes = this.#nodes.copy();
+    const searched: string[] = []; // a node's word that there were no events counts only there
+    let era: number | undefined;
+    const request = (node: number) => {
+      const from = rankOf(searched[node]) > rankOf(after) ? searched[node] : after;
+      return {
+        path: `/v1/events?limit=1000${query}${from ? `&after=${percent(from)}` : ""}`,
+        wait: 5,
+        signal,
+      };
+    };
+    while (!signal?.aborted) {
+      let page: EventPage;
+      try {
+        page = await nodes.askAny(request, (text) => readEvents(text, after, era), true);
+      } catch (error) {
+        if (signal?.aborted) return;
+        if (!(error as NodeError).isTransient) throw error;
+        await pause(500);
+        continue;
+      }
+      for (const { id, event, data } of page.events) {
+        if (signal?.aborted) return;
+        yield { ...data, event, event_id: id } as LedgerEvent;
+      }
+      searched[nodes.first] = page.next;
+      if (page.events.length === 0) nodes.first++; // this one may be cut off from the others
+      after = page.events.at(-1)?.id ?? after ?? page.next;
+      era = page.era;
+    }
+  }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a receipt is about, checked against its leaf (docs/spec/receipts.md).
+import { blake3 } from "@noble/hashes/blake3.js";
+import { concat, equal, littleEndian, Reader, type Text, toBytes, toHex, toText } from "./bytes.js";
+import type { Operation } from "./operations.js";
+import { decodeSignedPart } from "./transaction.js";
+
+const RESULTS = `
+0:ok 1:malformed 2:wrong-chain 3:expired 4:ttl-too-long 5:duplicate 6:unknown-account
+7:bad-signature 8:overdraft 9:unknown-receiver 10:overflow 11:not-owner 12:no-such-key
+13:already-registered 14:key-mismatch 15:aborted 16:bad-evidence 17:known-offence 18:wrong-epoch
+19:unknown-validator 20:not-operator 21:known-validator 22:stake-too-large 23:validators-limit
+24:change-too-large 25:check-failed 32:needs-protocol 33:bad-setting 34:bad-group 35:not-member
+36:too-many 37:bad-proposal 38:no-such-proposal 39:known-key 40:bad-proof 41:account-locked
+42:not-admitted 43:over-quota 44:reserved 45:bad-prefix 46:no-such-organisation 47:above-quota
+48:no-guardian 49:guardian-decides 50:no-such-prefix 64:no-economy 65:economy-on 66:fee-unpaid
+67:below-minimum 68:zero-amount 69:tombstoned 70:not-bonded 71:too-early 72:not-jailed
+73:nothing-to-claim 74:not-invited 75:expelled`;
+
+export type Contents = { commit_index: number; timestamp_ms: number } & (
+  | {
+      state: "final" | "rejected";
+      id: string;
+      result: string;
+      position: number;
+      account: string;
+      /** Only those that took effect. */
+      operations: Operation[];
+    }
+  | { state: "present"; key: Text; value: Text; owner: string; version: number }
+  | { state: "absent"; key: Text }
+);
+
+export function demand(holds: unknown, why: string): asserts holds {
+  if (!holds) throw new Error(why);
+}
+
+export function leafOf(extra: Uint8Array): Uint8Array {
+  return extra.subarray(0, extra[0] === 1 ? 86 : 41);
+}
+
+function readTransaction(extra: Reader, apart?: Uint8Array): Contents {
+  const place = {
+    commit_index: extra.number(8),
+    position: extra.number(4),
+    timestamp_ms: extra.number(8),
+    id: extra.id(),
+  };
+  const result = new RegExp(`\\s${extra.number(1)}:(\\S+)`).exec(RESULTS)?.[1] ?? "unknown";
+  const [digest, results] = [extra.take(32), extra.sized(2)];
+  const bytes = extra.rest.length > 0 ? extra.rest : apart;
+  demand(bytes, "the transaction is too large for its receipt: give its bytes, too");
+  demand(bytes === apart || toHex(blake3(bytes)) === place.id, "they do not fit the leaf");
+  const [{ id, account, operations }] = decodeSignedPart(bytes);
+  demand(id === place.id && equal(blake3(results), digest), "they do not fit the leaf");
+  demand(!apart || decodeSignedPart(apart)[0].id === id, "the given transaction is another one");
+  const state = result === "ok" ? "final" : "rejected";
+  return {
+    state,
+    ...place,
+    result,
+    account,
+    operations: operations.filter((_, i) => results[i] === 0),
+  };
+}
+
+/** A digest of the state tree (docs/spec/state-tree.md). */
+function stateNode(left: Uint8Array, right: Uint8Array, isLeaf = false): Uint8Array {
+  const digest = blake3(concat(left, right), { key: toBytes("creto/state/2".padEnd(32, "\0")) });
+  digest[0] = isLeaf ? digest[0] | 128 : digest[0] & 127;
+  return digest;
+}
+
+function stateRoot(key: Uint8Array, entry: Uint8Array, proof: Reader): Uint8Array {
+  const [tag, [kind, count]] = [toText(proof.take(4)), proof.take(2)];
+  demand(
+    tag === "CSP2" && (entry.length > 0 ? kind === 1 : kind === 2 || kind === 3),
+    "the proof is of another kind",
+  );
+  let digest =
+    kind === 1 ? stateNode(key, blake3(concat(toBytes("CSE2"), entry)), true) : new Uint8Array(32);
+  if (kind === 2) {
+    const other = proof.take(32);
+    demand(!equal(other, key), "the record exists");
+    digest = stateNode(other, proof.take(32), true);
+  }
+  demand(proof.rest.length === 32 * count, "the proof has a wrong length");
+  for (let depth = count - 1; depth >= 0; depth--) {
+    const sibling = proof.take(32);
+    digest =
+      (key[depth >> 3] << (depth & 7)) & 128
+        ? stateNode(sibling, digest)
+        : stateNode(digest, sibling);
+  }
+  return digest;
+}
+
+function readRecord(extra: Reader): Contents {
+  const [commit, effects, summary, named] = [8, 32, 196, 32].map((count) => extra.take(count));
+  const [name, proof] = [extra.sized(2), new Reader(extra.sized(2))];
+  const key = blake3(concat(toBytes("CEK1\x02"), name));
+  const at = (offset: number) => new Reader(summary.subarray(offset));
+  const known = {
+    key: toText(name),
+    commit_index: at(36).number(8),
+    timestamp_ms: at(76).number(8),
+  };
+  demand(
+    equal(blake3(summary), effects) && equal(commit, littleEndian(known.commit_index, 8)),
+    "they do not fit the leaf",
+  );
+  demand(
+    equal(key, named) && equal(stateRoot(key, extra.rest, proof), at(164).rest),
+    "the record is not that of the state",
+  );
+  if (extra.rest.length === 0) return { state: "absent", ...known };
+  demand(toHex(extra.take(2)) === "0201", "the record has an unknown format");
+  const [owner, version] = [extra.id(), extra.number(8), extra.sized(2)] as const;
+  return { state: "present", ...known, value: toText(extra.rest), owner, version };
+}
+
+export function readContents(extra: Uint8Array, transaction?: Uint8Array): Contents {
+  const reader = new Reader(extra.subarray(1));
+  demand(extra[0] === 1 || extra[0] === 2, "the leaf is of an unknown kind");
+  return extra[0] === 1 ? readTransaction(reader, transaction) : readRecord(reader);
+}
+
+/** What a receipt claims to be about, in hexadecimal. */
+export function subjectOf(extra: Uint8Array): { id?: string; key?: string } {
+  if (extra[0] === 1) return { id: new Reader(extra.subarray(21)).id() };
+  return { key: toHex(new Reader(extra.subarray(41 + 196 + 32)).sized(2)) };
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+export type { Text } from "./bytes.js";
+export {
+  type Account,
+  Client,
+  type ClientOptions,
+  type EventFilter,
+  type LedgerEvent,
+  type LedgerRecord,
+} from "./client.js";
+export { type Outcome, OutcomeOpen } from "./delivery.js";
+export { Key } from "./key.js";
+export { type Node, NodeError } from "./nodes.js";
+export type { Algorithm, Operation } from "./operations.js";
+export { type Proven, ReceiptError, type Step, type Trust, verifyReceipt } from "./receipt.js";
+export { decodeTransaction, signTransaction, type Terms, type Transaction } from "./transaction.js";

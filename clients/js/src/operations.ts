@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+// Operations in their binary form (docs/spec/transactions.md).
+import {
+  concat,
+  exact,
+  fromHex,
+  littleEndian,
+  Reader,
+  sized,
+  type Text,
+  toBytes,
+  toHex,
+  toText,
+} from "./bytes.js";
+
+export const ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"] as const;
+export type Algorithm = (typeof ALGORITHMS)[number];
+
+type Data = Text | Uint8Array;
+type Governance =
+  | "evidence"
+  | "validator-add"
+  | "validator-stake"
+  | "validator-standby"
+  | "group"
+  | "propose"
+  | "approve"
+  | "key"
+  | "profile"
+  | "settings"
+  | "decider"
+  | "quota"
+  | "enrol"
+  | "prefix"
+  | "give"
+  | "leave"
+  | "release"
+  | "join"
+  | "bond"
+  | "unbond"
+  | "withdraw"
+  | "unjail"
+  | "claim"
+  | "commission"
+  | "pardon"
+  | "ready";
+
+/** As in docs/reference/json-operations.md, but `profile` and `settings` are hexadecimal bytes. */
+export type Operation =
+  | { op: "register"; algorithm?: Algorithm; key?: string }
+  | { op: "transfer"; to: string; amount: bigint | number }
+  | { op: "put"; key: Data; value: Data }
+  | { op: "delete"; key: Data }
+  | { op: "check"; key: Data; absent?: true; version?: number; value?: Data }
+  | { op: Governance; [member: string]: unknown };
+
+// Name, first bytes, and members with their kinds. A member with ? is optional.
+const FORMS = `register 01 algorithm:algorithm key:hex
+transfer 02 to:id amount:number
+put 03 key:text value:value
+delete 04 key:text
+evidence 05 hex:evidence
+validator-add 0601 stake:number profile:newcomer
+validator-stake 0602 stake:number validator:id
+validator-standby 0603 stake:number validator:id
+check 07 key:text absent?flag version?number value?text
+group 20 salt?hex threshold:number members:members
+propose 21 transaction:hex
+approve 22 proposal:id withdraw?flag
+key 23 account:id key?key proof?hex recovery?id lock?flag cancel?flag
+profile 24 validator:id profile?hex proof?hex owner?id
+settings 25 settings:hex
+decider 26 account:id registrar?id
+quota 27 account:id transactions?limit bytes?limit accounts?limit
+enrol 28 key:key proof?hex
+prefix 29 prefix:text account:id
+give 2a key:text account:id
+leave 2b account:id
+release 2c prefix:text
+join 30 profile:hex proof:hex amount:number
+bond 31 validator:id amount:number
+unbond 32 validator:id amount?number all?flag
+withdraw 33 validator:id
+unjail 34 validator:id
+claim 35 validator:id
+commission 36 validator:id account:id share_bps:number
+pardon 37 validator:id
+ready 38 validator:id`
+  .split("\n")
+  .map((line) => {
+    const [op, tag, ...words] = line.split(" ");
+    const members = words.map((word) => {
+      const [name, kind] = word.split(/[:?]/);
+      return { name, kind, isOptional: word.includes("?") };
+    });
+    return { op, tag: fromHex(tag), members };
+  });
+
+export function encodeId(id: string, bytes = 32): Uint8Array {
+  if (id?.length !== 2 * bytes) throw new RangeError(`an id has ${2 * bytes} hexadecimal digits`);
+  return fromHex(id);
+}
+
+export function encodeAlgorithm(name: Algorithm): Uint8Array {
+  if (!ALGORITHMS.includes(name)) throw new RangeError(`the algorithms are ${ALGORITHMS}`);
+  return Uint8Array.of(ALGORITHMS.indexOf(name) + 1);
+}
+
+type Member = { account: string; weight?: number };
+
+function writeMembers(members: Member[]): Uint8Array {
+  const each = members.map((m) =>
+    toHex(concat(encodeId(m.account), littleEndian(m.weight ?? 1, 4))),
+  );
+  return sized(fromHex(each.sort().join("")), 2);
+}
+
+function readMembers(reader: Reader): Member[] {
+  const list = new Reader(reader.sized(2));
+  return Array.from({ length: list.rest.length / 36 }, () => ({
+    account: list.id(),
+    weight: list.number(4),
+  }));
+}
+
+function readKey(reader: Reader) {
+  const key = reader.sized(2);
+  return { algorithm: ALGORITHMS[key[0] - 1], hex: toHex(key.subarray(1)) };
+}
+
+/** This profile has no length before it. Its long form begins with 0 and names algorithms. */
+function readNewcomer(reader: Reader): string {
+  const long = reader.rest[0] === 0 ? 1 : 0;
+  const address = long + 1 + reader.rest[long];
+  return toHex(reader.take(address + 1 + reader.rest[address] + 2 * (long + 1952)));
+}
+
+function writeFlag(flag: boolean): Uint8Array {
+  if (typeof flag !== "boolean") throw new TypeError("it must be true or false");
+  return Uint8Array.of(Number(flag));
+}
+
+const writeNumber = (value: number | bigint) => littleEndian(value, 8);
+
+// How to write and read a member, and the bytes that stand for its absence.
+const KINDS: Record<string, [(value: never) => Uint8Array, (reader: Reader) => unknown, string?]> =
+  {
+    id: [encodeId, (r) => r.id(), "00".repeat(32)],
+    number: [writeNumber, (r) => r.bigint(), "00".repeat(8)],
+    limit: [writeNumber, (r) => r.bigint(), "ff".repeat(8)],
+    flag: [writeFlag, (r) => r.number(1) === 1, "00"],
+    algorithm: [encodeAlgorithm, (r) => ALGORITHMS[r.number(1) - 1]],
+    text: [(text: Data) => sized(toBytes(text), 2), (r) => toText(r.sized(2)), "0000"],
+    value: [(text: Data) => sized(toBytes(text), 4), (r) => toText(r.sized(4))],
+    hex: [(hex: string) => sized(fromHex(hex), 2), (r) => toHex(r.sized(2)), "0000"],
+    evidence: [(hex: string) => sized(fromHex(hex), 4), (r) => toHex(r.sized(4))],
+    key: [
+      (key: { algorithm: Algorithm; hex: string }) =>
+        sized(concat(encodeAlgorithm(key.algorithm), fromHex(key.hex)), 2),
+      readKey,
+      "0000",
+    ],
+    members: [writeMembers, readMembers],
+    newcomer: [fromHex, readNewcomer],
+  };
+
+/** Without a condition, the binary form of a check would mean an empty value. */
+function hasOneCondition({ absent, version, value }: Record<string, unknown>): boolean {
+  const given = [absent, version, value].filter((condition) => condition !== undefined);
+  return given.length === 1 && (value !== undefined || Boolean(given[0]));
+}
+
+export function encodeOperation(operation: Operation): Uint8Array {
+  const { op, ...given }: Record<string, unknown> = operation;
+  const form = FORMS.find((form) => form.op === op);
+  if (!form) throw new TypeError(`unknown operation ${op}`);
+  const unknown = Object.keys(given).find((name) => !form.members.some((m) => m.name === name));
+  if (unknown) throw new TypeError(`${op} has no member ${unknown}`);
+  if (op === "check" && !hasOneCondition(given))
+    throw new TypeError("check needs one of absent, version and value");
+  const parts = form.members.map(({ name, kind, isOptional }) => {
+    const [write, , absent = ""] = KINDS[kind];
+    try {
+      if (given[name] === undefined && isOptional) return fromHex(absent);
+      if (given[name] === undefined) throw new TypeError("it is missing");
+      if (kind === "text" || kind === "value")
+        checkLength(name, toBytes(given[name] as Data).length);
+      return write(given[name] as never);
+    } catch (cause) {
+      throw new TypeError(`${name} of ${op}: ${(cause as Error).message}`, { cause });
+    }
+  });
+  return concat(form.tag, ...parts);
+}
+
+function checkLength(name: string, length: number): void {
+  const [least, most] = name === "value" ? [0, 8192] : [1, 256];
+  if (length < least || length > most)
+    throw new RangeError(`it must have ${least} to ${most} bytes`);
+}
+
+export function decodeOperation(reader: Reader): Operation {
+  const form = FORMS.find(({ tag }) => tag.every((byte, i) => byte === reader.rest[i]));
+  if (!form) throw new RangeError("unknown operation; a newer version of this library may know it");
+  const operation: Record<string, unknown> = { op: form.op };
+  reader.take(form.tag.length);
+  for (const { name, kind, isOptional } of form.members) {
+    const [, read, absent = ""] = KINDS[kind];
+    const isAbsent = isOptional && toHex(reader.rest.subarray(0, absent.length / 2)) === absent;
+    const value = read(reader);
+    if (!isAbsent) operation[name] = typeof value === "bigint" ? exact(name, value) : value;
+  }
+  if (form.op === "check" && !hasOneCondition(operation)) operation.value = "";
+  return operation as Operation;
+}

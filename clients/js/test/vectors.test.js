@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { buffer } from "node:stream/consumers";
+import { test } from "node:test";
+import {
+  Client,
+  decodeTransaction,
+  Key,
+  OutcomeOpen,
+  ReceiptError,
+  signTransaction,
+  verifyReceipt,
+} from "creto";
+import { fromHex, parseJson } from "../dist/bytes.js";
+
+const read = (path) => readFileSync(new URL(`../../../tests/${path}`, import.meta.url));
+const load = (name) => parseJson(read(`vectors/${name}.json`).toString());
+const { trusts, good, bad } = load("receipts");
+const [anyKey, anyTerms] = [new Key(), { genesisId: "00".repeat(32), validUntil: 1 }];
+
+for (const { algorithm, seed, genesis_id, transaction, id, binary } of load("transactions")) {
+  test(`a transaction of ${algorithm}`, () => {
+    const terms = {
+      genesisId: genesis_id,
+      validUntil: transaction.valid_until_commit,
+      clientId: transaction.client_id,
+      independent: transaction.mode === "independent",
+    };
+    assert.equal(
+      signTransaction(new Key(algorithm, fromHex(seed)), transaction.operations, terms).id,
+      id,
+    );
+    assert.deepEqual(decodeTransaction(fromHex(binary)).operations, transaction.operations);
+  });
+}
+
+test("the other operations are encoded as they were decoded", () => {
+  for (const name of ["evidence", "keys", "nested", "others", "staking", "validator-a"]) {
+    const bytes = read(`fuzz/corpus/tx_fuzz/${name}`);
+    const again = signTransaction(anyKey, decodeTransaction(bytes).operations, anyTerms);
+    assert.ok(bytes.includes(again.bytes.subarray(72, -2423)), name);
+  }
+});
+
+test("what cannot be signed exactly is refused", () => {
+  const pay = (amount) => ({ op: "transfer", to: anyKey.account, amount });
+  for (const op of [
+    pay(-1),
+    pay(0.5),
+    pay(2 ** 60),
+    { op: "put", key: "k" },
+    { op: "put", key: "\ud800", value: "" },
+  ])
+    assert.throws(() => signTransaction(anyKey, [op], anyTerms));
+});
+
+for (const [name, { trust, receipt, proves }] of Object.entries(good)) {
+  test(`the receipt ${name} verifies, but with no changed byte`, () => {
+    const bytes = Buffer.from(receipt);
+    assert.deepEqual(verifyReceipt(bytes, trusts[trust]), proves);
+    for (const at of bytes.subarray(0, name === "put" ? undefined : bytes.indexOf("—")).keys())
+      assert.throws(
+        () => verifyReceipt(bytes.with(at, bytes[at] ^ (1 << (at % 8))), trusts[trust]),
+        ReceiptError,
+      );
+  });
+}
+
+for (const { name, step, replace, trust } of bad) {
+  test(name, () =>
+    assert.throws(
+      () => verifyReceipt(good.quorum.receipt.replace(...replace), { ...trusts.four, ...trust }),
+      { step },
+    ),
+  );
+}
+
+for (const { name, answers, outcome } of load("answers")) {
+  test(`answers: ${name}`, async (context) => {
+    const tx = signTransaction(anyKey, [{ op: "register" }], anyTerms);
+    const server = createServer(async (request, response) => {
+      const { status, item } = answers.shift();
+      assert.ok((await buffer(request)).subarray(4).equals(tx.bytes));
+      response.writeHead(status).end(JSON.stringify({ results: [{ id: tx.id, ...item }] }));
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    context.after(() => server.close());
+    const submitted = new Client(`http://127.0.0.1:${server.address().port}`).submit(tx);
+    if (outcome === "open") await assert.rejects(submitted, OutcomeOpen);
+    else assert.equal((await submitted).state, outcome);
+    assert.equal(answers.length, 0);
+  });
+}

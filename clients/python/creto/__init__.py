@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Client of the Creto ledger."""
+from ._client import Client, Event, Record
+from ._delivery import Outcome, OutcomeOpen
+from ._key import Key
+from ._nodes import Node, NodeError
+from ._receipt import ReceiptError, Trust, verify_receipt
+from ._contents import Proven
+from ._transaction import Transaction
+
+__all__ = ["Client", "Event", "Key", "Node", "NodeError", "Outcome", "OutcomeOpen", "Proven",
+           "ReceiptError", "Record", "Transaction", "Trust", "verify_receipt"]

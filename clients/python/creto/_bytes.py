@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Bytes, text and numbers as the formats of Creto have them."""
+from blake3 import blake3
+
+Text = str | dict[str, str]  # a key or value; {"hex": ...} if its bytes are not UTF-8
+
+
+def demand(holds: object, why: str) -> None:
+    if not holds:
+        raise ValueError(why)
+
+
+def digest(data: bytes) -> bytes:
+    return blake3(data).digest()
+
+
+def to_bytes(text: Text | bytes) -> bytes:
+    if isinstance(text, str):
+        return text.encode()
+    if isinstance(text, (bytes, bytearray)):
+        return bytes(text)
+    demand(isinstance(text, dict) and list(text) == ["hex"], "it must be str, bytes or {'hex': ...}")
+    return bytes.fromhex(text["hex"])
+
+
+def to_text(data: bytes) -> Text:
+    try:
+        return data.decode()
+    except UnicodeDecodeError:
+        return {"hex": data.hex()}
+
+
+def little_endian(value: int, count: int = 8) -> bytes:
+    bits = min(8 * count, 63)
+    demand(type(value) is int and value >> bits == 0,
+           f"{value!r} is not a whole number from 0 to 2^{bits} - 1")
+    return value.to_bytes(count, "little")
+
+
+def sized(data: bytes, length_bytes: int) -> bytes:
+    return little_endian(len(data), length_bytes) + data
+
+
+def encode_id(text: str, count: int = 32) -> bytes:
+    data = bytes.fromhex(text)
+    demand(len(data) == count, f"an id has {2 * count} hexadecimal digits")
+    return data
+
+
+class Reader:
+    def __init__(self, data: bytes) -> None:
+        self.rest = data
+
+    def take(self, count: int) -> bytes:
+        demand(count <= len(self.rest), "the bytes end too early")
+        taken, self.rest = self.rest[:count], self.rest[count:]
+        return taken
+
+    def number(self, count: int = 8) -> int:
+        return int.from_bytes(self.take(count), "little")
+
+    def sized(self, length_bytes: int) -> bytes:
+        return self.take(self.number(length_bytes))
+
+    def id(self) -> str:
+        return self.take(32).hex()

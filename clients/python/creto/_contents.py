@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a receipt is about, checked against its leaf (docs/spec/receipts.md)."""
+from typing import Literal, TypedDict
+
+from blake3 import blake3
+
+from ._bytes import Reader, Text, demand, digest, to_text
+from ._operations import Operation
+from ._transaction import decode_signed_part
+
+RESULTS = dict(pair.split(":") for pair in """
+0:ok 1:malformed 2:wrong-chain 3:expired 4:ttl-too-long 5:duplicate 6:unknown-account
+7:bad-signature 8:overdraft 9:unknown-receiver 10:overflow 11:not-owner 12:no-such-key
+13:already-registered 14:key-mismatch 15:aborted 16:bad-evidence 17:known-offence 18:wrong-epoch
+19:unknown-validator 20:not-operator 21:known-validator 22:stake-too-large 23:validators-limit
+24:change-too-large 25:check-failed 32:needs-protocol 33:bad-setting 34:bad-group 35:not-member
+36:too-many 37:bad-proposal 38:no-such-proposal 39:known-key 40:bad-proof 41:account-locked
+42:not-admitted 43:over-quota 44:reserved 45:bad-prefix 46:no-such-organisation 47:above-quota
+48:no-guardian 49:guardian-decides 50:no-such-prefix 64:no-economy 65:economy-on 66:fee-unpaid
+67:below-minimum 68:zero-amount 69:tombstoned 70:not-bonded 71:too-early 72:not-jailed
+73:nothing-to-claim 74:not-invited 75:expelled
+""".split())
+
+
+class Proven(TypedDict, total=False):
+    state: Literal["final", "rejected", "present", "absent"]
+    commit_index: int
+    timestamp_ms: int
+    signers: list[str]
+    epoch: int
+    # of a transaction
+    id: str
+    position: int
+    result: str
+    account: str
+    operations: list[Operation]  # only those that took effect
+    # of a record
+    key: Text
+    value: Text
+    owner: str
+    version: int
+
+
+def leaf_of(extra: bytes) -> bytes:
+    return extra[:86 if extra[0] == 1 else 41]
+
+
+def subject_of(extra: bytes) -> str | bytes:
+    """The id of the transaction that a receipt claims to be about, or the key of the record."""
+    return extra[21:53].hex() if extra[0] == 1 else Reader(extra[41 + 196 + 32:]).sized(2)
+
+
+def read_transaction(extra: Reader, apart: bytes) -> Proven:
+    proven = Proven(commit_index=extra.number(), position=extra.number(4),
+                    timestamp_ms=extra.number(), id=extra.id(),
+                    result=RESULTS.get(str(extra.number(1)), "unknown"))
+    of_results, results = extra.take(32), extra.sized(2)
+    demand(extra.rest or apart, "the transaction is too large for its receipt: give its bytes, too")
+    demand(not extra.rest or digest(extra.rest).hex() == proven["id"], "they do not fit the leaf")
+    tx, _ = decode_signed_part(extra.rest or apart)
+    demand(tx.id == proven["id"] and digest(results) == of_results, "they do not fit the leaf")
+    demand(not apart or decode_signed_part(apart)[0].id == tx.id,
+           "the given transaction is another one")
+    return {**proven, "state": "final" if proven["result"] == "ok" else "rejected",
+            "account": tx.account,
+            "operations": [op for op, result in zip(tx.operations, results) if result == 0]}
+
+
+def state_node(pair: bytes, is_leaf: bool = False) -> bytes:
+    """A digest of the state tree (docs/spec/state-tree.md)."""
+    node = blake3(pair, key=b"creto/state/2".ljust(32, b"\0")).digest()
+    return bytes([node[0] | 128 if is_leaf else node[0] & 127]) + node[1:]
+
+
+def state_root(key: bytes, entry: bytes, proof: Reader) -> bytes:
+    tag, (kind, count) = proof.take(4), proof.take(2)
+    demand(tag == b"CSP2" and kind in ((1,) if entry else (2, 3)), "the proof is of another kind")
+    node = state_node(key + digest(b"CSE2" + entry), True) if entry else bytes(32)
+    if kind == 2:
+        demand(not proof.rest.startswith(key), "the record exists")
+        node = state_node(proof.take(64), True)
+    demand(len(proof.rest) == 32 * count, "the proof has a wrong length")
+    for depth in reversed(range(count)):
+        sibling = proof.take(32)
+        node = state_node(sibling + node if key[depth // 8] << depth % 8 & 128 else node + sibling)
+    return node
+
+
+def read_record(extra: Reader) -> Proven:
+    commit, effects, summary, named = map(extra.take, (8, 32, 196, 32))
+    name, proof = extra.sized(2), Reader(extra.sized(2))
+    key = digest(b"CEK1\2" + name)
+    demand(digest(summary) == effects and commit == summary[36:44], "they do not fit the leaf")
+    demand(key == named and state_root(key, extra.rest, proof) == summary[164:],
+           "the record is not that of the state")
+    proven = Proven(state="absent", key=to_text(name), commit_index=Reader(commit).number(),
+                    timestamp_ms=Reader(summary[76:]).number())
+    if not extra.rest:
+        return proven
+    demand(extra.take(2) == b"\2\1", "the record has an unknown format")
+    owner, version, _ = extra.id(), extra.number(), extra.sized(2)
+    return {**proven, "state": "present", "value": to_text(extra.rest), "owner": owner,
+            "version": version}
+
+
+def read_contents(extra: bytes, transaction: bytes) -> Proven:
+    reader = Reader(extra)
+    kind = reader.number(1)
+    demand(kind in (1, 2), "the leaf is of an unknown kind")
+    return read_transaction(reader, transaction) if kind == 1 else read_record(reader)

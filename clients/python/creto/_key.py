@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+from cryptography.hazmat.primitives.asymmetric import mldsa
+
+from ._bytes import digest, to_bytes
+from ._operations import ALGORITHMS, encode_algorithm
+from ._pkcs8 import read_pem, write_pem
+
+SCHEMES = (mldsa.MLDSA44PrivateKey, mldsa.MLDSA65PrivateKey, mldsa.MLDSA87PrivateKey)
+
+
+class Key:
+    """A secret key. Its files are those of `creto key new` and of OpenSSL 3.5."""
+
+    def __init__(self, algorithm: str = "ML-DSA-44", seed: bytes | None = None) -> None:
+        """A new one, or that of a seed of 32 bytes."""
+        tag = b"CRACCT1\0" + encode_algorithm(algorithm)
+        scheme = SCHEMES[ALGORITHMS.index(algorithm)]
+        self._secret = scheme.generate() if seed is None else scheme.from_seed_bytes(seed)
+        self.algorithm = algorithm
+        self.public_key = self._secret.public_key().public_bytes_raw()
+        self.account = digest(tag + self.public_key).hex()  # the one that this key registers
+
+    @classmethod
+    def from_pem(cls, pem: str | bytes, passphrase: str | None = None) -> "Key":
+        return cls(*read_pem(to_bytes(pem), passphrase))
+
+    def to_pem(self, passphrase: str | None = None) -> str:
+        """The command reads the file only if it has mode 0600."""
+        return write_pem(self.algorithm, self._secret.private_bytes_raw(), passphrase)
+
+    def sign(self, message: bytes, context: str) -> bytes:
+        return self._secret.sign(message, context.encode())

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Operations in their binary form (docs/spec/transactions.md)."""
+import re
+from collections.abc import Callable, Mapping
+from typing import Any, NamedTuple
+
+from ._bytes import Reader, demand, encode_id, little_endian, sized, to_bytes, to_text
+
+# As in docs/reference/json-operations.md, but "profile" and "settings" are hexadecimal bytes.
+Operation = Mapping[str, Any]
+
+ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"]
+
+# Name, first bytes, and members with their kinds. A member with ? is optional.
+TABLE = """\
+register 01 algorithm:algorithm key:hex
+transfer 02 to:id amount:number
+put 03 key:text value:value
+delete 04 key:text
+evidence 05 hex:evidence
+validator-add 0601 stake:number profile:newcomer
+validator-stake 0602 stake:number validator:id
+validator-standby 0603 stake:number validator:id
+check 07 key:text absent?flag version?number value?text
+group 20 salt?hex threshold:number members:members
+propose 21 transaction:hex
+approve 22 proposal:id withdraw?flag
+key 23 account:id key?key proof?hex recovery?id lock?flag cancel?flag
+profile 24 validator:id profile?hex proof?hex owner?id
+settings 25 settings:hex
+decider 26 account:id registrar?id
+quota 27 account:id transactions?limit bytes?limit accounts?limit
+enrol 28 key:key proof?hex
+prefix 29 prefix:text account:id
+give 2a key:text account:id
+leave 2b account:id
+release 2c prefix:text
+join 30 profile:hex proof:hex amount:number
+bond 31 validator:id amount:number
+unbond 32 validator:id amount?number all?flag
+withdraw 33 validator:id
+unjail 34 validator:id
+claim 35 validator:id
+commission 36 validator:id account:id share_bps:number
+pardon 37 validator:id
+ready 38 validator:id"""
+FORMS = {op: (bytes.fromhex(tag), [re.split("([:?])", member) for member in members])
+         for op, tag, *members in map(str.split, TABLE.splitlines())}
+
+
+def encode_algorithm(name: str) -> bytes:
+    demand(name in ALGORITHMS, f"the algorithms are {ALGORITHMS}")
+    return bytes([ALGORITHMS.index(name) + 1])
+
+
+def read_algorithm(reader: Reader) -> str:
+    number = reader.number(1)
+    demand(1 <= number <= len(ALGORITHMS), "unknown algorithm")
+    return ALGORITHMS[number - 1]
+
+
+def write_flag(flag: bool) -> bytes:
+    demand(isinstance(flag, bool), "it must be True or False")
+    return bytes([flag])
+
+
+def write_key(key: Mapping[str, str]) -> bytes:
+    return sized(encode_algorithm(key["algorithm"]) + bytes.fromhex(key["hex"]), 2)
+
+
+def read_key(reader: Reader) -> dict[str, str]:
+    key = Reader(reader.sized(2))
+    return {"algorithm": read_algorithm(key), "hex": key.rest.hex()}
+
+
+def write_members(members: list[Mapping[str, Any]]) -> bytes:
+    each = (encode_id(m["account"]) + little_endian(m.get("weight", 1), 4) for m in members)
+    return sized(b"".join(sorted(each)), 2)
+
+
+def read_members(reader: Reader) -> list[dict[str, Any]]:
+    each = Reader(reader.sized(2))
+    return [{"account": each.id(), "weight": each.number(4)} for _ in range(len(each.rest) // 36)]
+
+
+def read_newcomer(reader: Reader) -> str:
+    """This profile has no length before it. Its long form begins with 0 and names algorithms."""
+    is_long = reader.rest.startswith(b"\0")
+    texts = reader.take(is_long) + sized(reader.sized(1), 1) + sized(reader.sized(1), 1)
+    return (texts + reader.take(2 * (is_long + 1952))).hex()
+
+
+class Kind(NamedTuple):
+    write: Callable[[Any], bytes]
+    read: Callable[[Reader], object]
+    absent: bytes = bytes(2)
+
+
+KINDS = {
+    "id": Kind(encode_id, Reader.id, bytes(32)),
+    "number": Kind(little_endian, Reader.number, bytes(8)),
+    "limit": Kind(little_endian, Reader.number, b"\xff" * 8),
+    "flag": Kind(write_flag, lambda r: r.number(1) == 1, bytes(1)),
+    "algorithm": Kind(encode_algorithm, read_algorithm),
+    "text": Kind(lambda text: sized(to_bytes(text), 2), lambda r: to_text(r.sized(2))),
+    "value": Kind(lambda text: sized(to_bytes(text), 4), lambda r: to_text(r.sized(4))),
+    "hex": Kind(lambda text: sized(bytes.fromhex(text), 2), lambda r: r.sized(2).hex()),
+    "evidence": Kind(lambda text: sized(bytes.fromhex(text), 4), lambda r: r.sized(4).hex()),
+    "key": Kind(write_key, read_key),
+    "members": Kind(write_members, read_members),
+    "newcomer": Kind(bytes.fromhex, read_newcomer),
+}
+
+
+def has_one_condition(check: Operation) -> bool:
+    """Without a condition, the binary form of a check would mean an empty value."""
+    given = [name for name in ("absent", "version", "value") if name in check]
+    return given == ["value"] or (len(given) == 1 and bool(check[given[0]]))
+
+
+def encode_member(name: str, kind: str, value: Any) -> bytes:
+    if kind in ("text", "value"):
+        least, most = (0, 8192) if name == "value" else (1, 256)
+        demand(least <= len(to_bytes(value)) <= most, f"it must have {least} to {most} bytes")
+    return KINDS[kind].write(value)
+
+
+def encode_operation(operation: Operation) -> bytes:
+    op = operation.get("op", "")
+    demand(op in FORMS, f"unknown operation {op!r}")
+    data, members = FORMS[op]
+    unknown = operation.keys() - {"op"} - {name for name, _, _ in members}
+    demand(not unknown, f"{op} has no member {', '.join(unknown)}")
+    demand(op != "check" or has_one_condition(operation),
+           "check needs one of absent, version and value")
+    for name, mark, kind in members:
+        try:
+            is_given = name in operation
+            demand(is_given or mark == "?", "it is missing")
+            data += encode_member(name, kind, operation[name]) if is_given else KINDS[kind].absent
+        except (ValueError, TypeError, KeyError) as error:
+            raise ValueError(f"{name} of {op}: {error}") from error
+    return data
+
+
+def decode_operation(reader: Reader) -> Operation:
+    op = next((op for op, (tag, _) in FORMS.items() if reader.rest.startswith(tag)), "")
+    demand(op, "unknown operation; a newer version of this library may know it")
+    tag, members = FORMS[op]
+    reader.take(len(tag))
+    operation: dict[str, object] = {"op": op}
+    for name, mark, kind in members:
+        if mark == "?" and reader.rest.startswith(KINDS[kind].absent):
+            reader.take(len(KINDS[kind].absent))
+        else:
+            operation[name] = KINDS[kind].read(reader)
+    if op == "check" and not has_one_condition(operation):
+        operation["value"] = ""
+    return operation

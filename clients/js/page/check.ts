@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+// Checks a receipt, and shows each step.
+import { blake3 } from "@noble/hashes/blake3.js";
+import { concat, fromHex, toBytes, toHex } from "../src/bytes.js";
+import {
+  type Proven,
+  ReceiptError,
+  readTrust,
+  type Step,
+  type Trust,
+  verifyReceipt,
+} from "../src/receipt.js";
+import { node, type Status, type Validators } from "./node.js";
+import {
+  byId,
+  type Content,
+  count,
+  facts,
+  fill,
+  idLink,
+  make,
+  operation,
+  quote,
+  time,
+} from "./view.js";
+
+const STEPS: Record<Step, string> = {
+  format: "It is a tlog-proof of C2SP",
+  contents: "Its contents fit their leaf",
+  inclusion: "The leaf is in the Merkle tree",
+  chain: "The tree is that of this chain",
+  signatures: "All ML-DSA signatures are valid",
+  quorum: "The signers have over ⅔ of the stake",
+};
+const NO_TRUST = { format: "creto-trust-1", chain: "", genesis_id: "", committees: [], keys: {} };
+
+const given: { receipt?: string | Uint8Array; trust?: Trust; transaction?: Uint8Array } = {};
+let checks = 0; // only the last one is shown
+
+interface Cosigners {
+  cosigners: { era: number; key: string; consensus_key: string }[];
+  next?: number;
+}
+
+/** Without a trust file there is only this node's word for who the validators are. */
+async function askForTrust(): Promise<Trust> {
+  const { chain, genesis_id } = await node.read<Status>("/v1/node/status");
+  const { epoch, validators } = await node.read<Validators>("/v1/validators");
+  const members = validators.filter(({ stake }) => stake > 0);
+  const keys: Trust["keys"] = {};
+  for (let from: number | undefined = 0; from !== undefined; ) {
+    const page: Cosigners = await node.read(`/v1/cosigners?from=${from}`);
+    for (const { era, key, consensus_key } of page.cosigners) {
+      const id = toHex(blake3(concat(toBytes("CRACCT1\0\x02"), fromHex(consensus_key))));
+      const member = members.find(({ signer }) => signer === id);
+      if (member && era === epoch - (epoch % 1e9)) keys[member.name] = [key];
+    }
+    from = page.next;
+  }
+  const stakes = Object.fromEntries(members.map(({ name, stake }) => [name, stake]));
+  return { ...NO_TRUST, chain, genesis_id, committees: [{ epoch, stakes }], keys };
+}
+
+function show(passed: number, hasFailed: boolean, tone = "", ...verdict: Content[]): void {
+  fill(
+    byId("steps"),
+    Object.values(STEPS).map((text, i) => {
+      const [row, word] =
+        i < passed
+          ? ["li.good", "passed"]
+          : i === passed && hasFailed
+            ? ["li.bad", "failed"]
+            : ["li", ""];
+      return make(row, make("span", text), make("small", word));
+    }),
+  );
+  byId("verdict").className = tone;
+  byId("verdict").replaceChildren(...verdict);
+}
+
+function describe(proven: Proven): Record<string, Content> {
+  if (proven.state === "absent") return { Key: quote(proven.key) };
+  if (proven.state === "present")
+    return { Key: quote(proven.key), Value: quote(proven.value), Owner: idLink(proven.owner) };
+  const effects = proven.operations.map((op) => make("p", ...operation(op)));
+  return {
+    Effect: effects.length > 0 ? make("div", ...effects) : `none (${proven.result})`,
+    Id: idLink(proven.id, 24),
+    Sender: idLink(proven.account, 24),
+  };
+}
+
+function showProven(proven: Proven): void {
+  const subject = "key" in proven ? "the record was" : "the transaction is";
+  const caveat = given.trust
+    ? "Never take the trust file from whoever gave you the receipt."
+    : "The keys are this node's word. Add your trust file to rely on no node.";
+  show(
+    6,
+    false,
+    proven.state === "rejected" ? "warn" : "good",
+    make("b", `${given.trust ? "Proven" : "Valid"}: ${subject} ${proven.state}`),
+    facts({
+      ...describe(proven),
+      Commit: `${count(proven.commit_index)} at ${time(proven.timestamp_ms)}`,
+      Signers: proven.signers.sort().join(", "),
+    }),
+    make("small", caveat),
+  );
+}
+
+function showRefusal({ step, reason }: ReceiptError, hasTrust: boolean): void {
+  const passed = Object.keys(STEPS).indexOf(step);
+  if (step === "chain" && !hasTrust)
+    show(passed, false, "warn", "The other steps need the file of: creto trust new");
+  // A signature with an unknown key has not been verified.
+  else
+    show(
+      reason.includes("this key") ? passed - 1 : passed,
+      true,
+      "bad",
+      make("b", "Not proven: "),
+      reason,
+    );
+}
+
+/** `load` returns what is to be given from now on. */
+async function check(load: () => Promise<typeof given>): Promise<void> {
+  const mine = ++checks;
+  let trust: Trust = NO_TRUST;
+  show(0, false);
+  try {
+    const loaded = await load();
+    if (mine === checks) Object.assign(given, loaded.receipt && { transaction: undefined }, loaded);
+    byId("chosen").textContent = given.trust
+      ? `trusting ${given.trust.chain}, genesis ${given.trust.genesis_id.slice(0, 32)}…`
+      : "";
+    trust = given.trust ?? (await askForTrust().catch(() => NO_TRUST));
+    if (mine === checks && given.receipt)
+      showProven(verifyReceipt(given.receipt, trust, given.transaction));
+  } catch (error) {
+    if (mine !== checks) return;
+    if (error instanceof ReceiptError) showRefusal(error, trust !== NO_TRUST);
+    else show(0, false, "warn", (error as Error).message);
+  }
+}
+
+export function checkFromNode(fetchReceipt: () => Promise<string>): void {
+  byId("receipt").focus();
+  check(async () => ({ receipt: await fetchReceipt() }));
+}
+
+/** A file that is sent as a receipt must not be able to replace the trust file. */
+async function readFiles(files: File[]): Promise<typeof given> {
+  const loaded: typeof given = {};
+  for (const file of files) {
+    const isTrust = file.name.endsWith(".json");
+    if (file.size > (isTrust ? 64 : 4) << 20)
+      throw new Error("This file is too large to be the right one.");
+    if (isTrust && (given.trust || loaded.trust))
+      throw new Error("Reload the page to use another trust file.");
+    const bytes = new Uint8Array(await file.arrayBuffer());
+    if (isTrust) loaded.trust = readTrust(bytes);
+    else loaded[file.name.endsWith(".tx") ? "transaction" : "receipt"] = bytes;
+  }
+  return loaded;
+}
+
+export function takeFiles(): void {
+  const input = byId<HTMLInputElement>("files");
+  const take = (files?: FileList | null) => check(() => readFiles([...(files ?? [])]));
+  input.onchange = () => {
+    take(input.files);
+    input.value = "";
+  };
+  document.ondragover = (event) => event.preventDefault();
+  document.ondrop = (event) => {
+    event.preventDefault();
+    take(event.dataTransfer?.files);
+  };
+  show(0, false);
+}

@@ -30,7 +30,7 @@ include(tools/layers.cmake)
 # Bytes flow down this list; a layer may include only what stands above it.
 # The pure ones never call the operating system: tools/purity asks the linker.
 set(CR_PURE base crypto wire dag consensus ledger peer core host)
-set(CR_LAYERS ${CR_PURE} os json store net http verify config audit api client node cli)
+set(CR_LAYERS ${CR_PURE} os json receipt store net http verify config audit api client node cli)
 
 enable_testing()
 foreach(layer ${CR_LAYERS})
@@ -47,3 +47,4 @@ add_compile_definitions(_GNU_SOURCE)
 foreach(folder sim bench examples tests/byz tests tests/fuzz)
     add_subdirectory(${folder})
 endforeach()
+add_dependencies(creto creto-verify)

@@ -32,6 +32,17 @@ static enum cr_err load_key(const char *path, struct cr_secret_key **out)
 }
 CR_REPLACE(cr_secret_key_load, load_key);
 
+static enum cr_err derive_key(const struct cr_secret_key *from, const struct cr_hash *purpose,
+                              enum cr_alg alg, struct cr_secret_key **out)
+{
+    *out = cr_world_take(sizeof **out);
+    **out = (struct cr_secret_key){{.alg = alg}};
+    memcpy((*out)->public.bytes, hash_signed(&from->public, purpose->bytes, sizeof *purpose).bytes,
+           CR_HASH_BYTES);
+    return CR_OK;
+}
+CR_REPLACE(cr_secret_key_derive, derive_key);
+
 static void free_key(struct cr_secret_key *key)
 {
     free(key);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/request.h"
+#include "os/clock.h"
 
 /* When an allocation fails, jansson leaves a member or an item out and continues. So this file
  * notes the failure, and the thread sends nothing of that answer. */
@@ -27,6 +28,13 @@ void cr_answers_init(void)
     json_set_alloc_funcs(allocate, release);
 }
 
+bool cr_answer_is_spoiled(void)
+{
+    const bool is_spoiled = out_of_memory;
+    out_of_memory = false;
+    return is_spoiled;
+}
+
 static void add_header(struct cr_answer *answer, const char *name, const char *value)
 {
     CR_ASSERT(answer->headers_count < CR_COUNT_OF(answer->headers));
@@ -34,25 +42,65 @@ static void add_header(struct cr_answer *answer, const char *name, const char *v
     answer->headers[answer->headers_count++].value = value;
 }
 
-/* Completes request->answer, which has its body. The request may be freed afterwards. On the worker
- * thread, it holds the answer until the server resumes it. */
-static enum cr_served deliver(struct cr_request *request, unsigned status, const char *type)
+const char *cr_request_origin(struct cr_request *request)
+{
+    const char *allowed = request->api->config.origins;
+    if (!allowed || !allowed[0]) return NULL;
+    const struct cr_pair origin = cr_request_find(request, CR_HEADERS, "Origin");
+    for (size_t count; origin.value && (count = strcspn(allowed, ", ")) > 0;) {
+        if (allowed[0] == '*') return "*";
+        if (count == origin.value_count && strncasecmp(allowed, origin.value, count) == 0)
+            return origin.value;
+        allowed += count + strspn(allowed + count, ", ");
+    }
+    return NULL;
+}
+
+static void add_usual_headers(struct cr_request *request, const char *type)
 {
     static const char *const levels[] = {"0", "1", "2", "3", "4"};
     struct cr_answer *answer = &request->answer;
-    if (!answer->body) return CR_NOT_SERVED;
-    answer->status = status;
+    const char *origin = cr_request_origin(request);
     add_header(answer, "Content-Type", type);
     add_header(answer, "X-Content-Type-Options", "nosniff");
-    add_header(answer, "Cache-Control", "no-store");
+    add_header(answer, "Cache-Control", answer->may_be_cached ? "max-age=86400" : "no-store");
     add_header(answer, "Creto-Chain", request->api->chain);
     add_header(answer, "Creto-Level",
                levels[atomic_load_explicit(&request->api->level, memory_order_relaxed)]);
-    atomic_fetch_add_explicit(&request->api->requests[status / 100 % 6], 1, memory_order_relaxed);
+    if (answer->may_be_cached) add_header(answer, "Vary", "Origin");
+    if (!origin) return;
+    add_header(answer, "Access-Control-Allow-Origin", origin);
+    add_header(answer, "Access-Control-Expose-Headers", "Creto-Chain, Creto-Level, Retry-After");
+}
+
+static void count_time(struct cr_request *request)
+{
+    pthread_mutex_lock(&request->api->routes_lock);
+    request->times->path = request->route;
+    cr_histogram_add(&request->times->us, cr_now_us() - request->began_us);
+    pthread_mutex_unlock(&request->api->routes_lock);
+}
+
+/* Completes request->answer, which has its body. The request may be freed afterwards. On the worker
+ * thread, it holds the answer until the server resumes it. A stream ends without its problem: the
+ * client gets that when it reconnects. */
+static enum cr_served deliver(struct cr_request *request, unsigned status, const char *type)
+{
+    struct cr_answer *answer = &request->answer;
+    if (request->is_streaming && !answer->is_endless) {
+        free(answer->body);
+        answer->body = NULL;
+    }
+    if (!answer->body) return CR_NOT_SERVED;
+    answer->status = status;
+    if (!request->is_streaming) {
+        add_usual_headers(request, type);
+        if (request->route) count_time(request);
+        atomic_fetch_add_explicit(&request->api->requests[status / 100 % 6], 1,
+                                  memory_order_relaxed);
+    }
     if (!request->at_work) return request->transport->send(request) ? CR_SERVED : CR_NOT_SERVED;
-    request->at_work = false;
-    request->transport->resume(request);
-    return CR_SERVED;
+    return cr_request_yield(request);
 }
 
 /* A line of JSON. It has no body if memory has run out. */
@@ -60,9 +108,7 @@ static struct cr_answer answer_of(json_t *json)
 {
     char *text = json ? json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
     json_decref(json);
-    const bool is_complete = text && !out_of_memory;
-    out_of_memory = false;
-    if (!is_complete) {
+    if (cr_answer_is_spoiled() || !text) {
         free(text);
         return (struct cr_answer){0};
     }
@@ -83,6 +129,13 @@ enum cr_served cr_answer_text(struct cr_request *request, unsigned status, const
     request->answer = (struct cr_answer){.body = malloc(count + 1), .body_count = count};
     if (request->answer.body) memcpy(request->answer.body, text, count);
     return deliver(request, status, type);
+}
+
+enum cr_served cr_answer_with(struct cr_request *request, const struct cr_answer *answer,
+                              const char *type)
+{
+    request->answer = *answer;
+    return deliver(request, answer->status, type);
 }
 
 /* The text may contain client input, and JSON cannot hold bytes that are not UTF-8. */
@@ -217,8 +270,47 @@ enum cr_served cr_answer_unreadable(struct cr_request *request)
                              "checked yet; ask again, or ask another node");
 }
 
+enum cr_served cr_answer_lost(struct cr_request *request, uint64_t commit)
+{
+    const uint64_t floor = cr_request_floor(request);
+    return commit <= floor ? cr_answer_pruned(request, floor + 1) : cr_answer_unreadable(request);
+}
+
 const char *cr_state_of_result(enum cr_result result)
 {
     if (result == CR_RESULT_OK) return "final";
     return result == CR_RESULT_EXPIRED ? "expired" : "rejected";
+}
+
+enum cr_served cr_refuse_crowd(struct cr_request *request, const char *why)
+{
+    const struct cr_problem problem = {.status = CR_HTTP_TOO_MANY_REQUESTS,
+                                       .label = "overloaded",
+                                       .title = "Too many requests",
+                                       /* The transaction may have been sent before. */
+                                       .outcome = "unknown",
+                                       .retry_after = 1};
+    return cr_answer_problem(request, &problem, "%s; try again later", why);
+}
+
+enum cr_served cr_refuse_for_now(struct cr_request *request, const char *title)
+{
+    const struct cr_problem problem = {.status = CR_HTTP_SERVICE_UNAVAILABLE,
+                                       .label = "unavailable",
+                                       .title = title,
+                                       .outcome = "unknown",
+                                       .retry_after = 2};
+    return cr_answer_problem(request, &problem, "ask another one, or later");
+}
+
+enum cr_served cr_refuse_early(struct cr_request *request)
+{
+    return cr_refuse_for_now(request, "The node starts and reads its log");
+}
+
+bool cr_request_has_started(struct cr_request *request)
+{
+    struct cr_node_status status;
+    cr_request_node_status(request, &status);
+    return status.started;
 }

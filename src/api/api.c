@@ -27,8 +27,10 @@ static enum cr_err fail_for_memory(struct cr_store_failure *failure)
 
 static bool open_lanes(struct cr_api *api)
 {
-    static const char *const names[] = {"cr-api-submit", "cr-api-read", "cr-api-search"};
-    static const int niceness[] = {0, 5, 10}; /* on busy processors, consensus goes before reads */
+    static const char *const names[] = {"cr-api-submit", "cr-api-read", "cr-api-search",
+                                        "cr-api-events"};
+    static const int niceness[] = {0, 5, 10,
+                                   5}; /* on busy processors, consensus goes before reads */
     bool are_open = true;
     for (uint32_t i = 0; i < CR_WORK_QUEUES; i++) {
         struct cr_api_lane *lane = &api->lanes[i];
@@ -47,6 +49,7 @@ enum cr_err cr_api_open(const struct cr_api_config *config, struct cr_api **out,
     if (!api) return fail_for_memory(failure);
     cr_answers_init();
     api->config = *config;
+    pthread_mutex_init(&api->routes_lock, NULL);
     if (config->backend.genesis)
         cr_hex_encode(config->backend.genesis->id.bytes, CR_TX_CHAIN_BYTES, api->chain);
     api->waiters = cr_waiters_new(wake, has_left);
@@ -73,8 +76,11 @@ void cr_api_close(struct cr_api *api)
     for (uint32_t i = 0; i < CR_WORK_QUEUES; i++) {
         cr_work_free(api->lanes[i].work);
         cr_state_reader_close(api->lanes[i].reader);
+        free(api->lanes[i].replay);
         pthread_mutex_destroy(&api->lanes[i].lock);
     }
+    pthread_mutex_destroy(&api->routes_lock);
+    free(api->leaves);
     free(api);
 }
 

@@ -10,10 +10,12 @@
 #define CR_API_API_H
 
 #include "api/access.h"
+#include "base/histogram.h"
 #include "ledger/entry.h"
 #include "ledger/ledger.h"
 #include "peer/degraded.h"
 #include "peer/peers.h"
+#include "store/cosigned.h"
 #include "store/epochs.h"
 #include "store/index/index.h"
 #include "store/state/state.h"
@@ -88,6 +90,29 @@ struct cr_node_status {
     uint64_t mempool_bytes;
 };
 
+/* The last rounds of the running epoch, as far as this process has seen them. */
+enum { CR_ROUNDS_SHOWN = 40 };
+struct cr_node_dag {
+    uint32_t decided; /* the leader round of the last commit */
+    uint32_t last_round[CR_VALIDATORS_MAX];
+    struct cr_node_round {
+        uint32_t number;
+        struct cr_authors proposed, committed, equivocated; /* committed: as a leader */
+    } rounds[CR_ROUNDS_SHOWN];                              /* a ring */
+};
+
+/* For the live page. Counts and times are since the start. */
+struct cr_node_activity {
+    uint64_t epoch, transactions, final_p50_us, final_p99_us;
+    struct cr_node_dag dag;
+    struct cr_authors absent, bad; /* may not lead */
+    uint32_t seats_count;
+    struct {
+        const char *name; /* stays valid */
+        uint64_t slots_committed, slots_skipped;
+    } seats[CR_VALIDATORS_MAX];
+};
+
 /* Answer of the node to one submitted transaction. */
 enum cr_submit {
     CR_SUBMIT_RECEIVED = 1, /* in the mempool now: it will be final, or expire */
@@ -122,9 +147,17 @@ struct cr_api_offence {
 /* Every result is a type of problem, and the interface has fewer than 32 of its own. */
 enum { CR_API_PROBLEMS_MAX = CR_RESULTS_END + 32 };
 
+enum { CR_API_ROUTES_MAX = 48 };
+struct cr_route_times {
+    const char *path; /* static; NULL: it has had no request */
+    struct cr_histogram us;
+};
+
 /* What the API has counted, for /metrics. */
 struct cr_api_figures {
     uint64_t requests[4]; /* answered with 2xx to 5xx */
+    uint64_t streams;
+    struct cr_route_times routes[CR_API_ROUTES_MAX];
     struct cr_access_figures access;
     uint64_t connections[3];   /* plain, TLS, QUIC */
     uint64_t handshakes[2][3]; /* of TLS and QUIC: full, resumed, refused */
@@ -144,21 +177,30 @@ struct cr_api_backend {
     void (*metrics)(void *context, const struct cr_api_figures *api, struct cr_text *out);
     /* Fills in up to CR_VALIDATORS_MAX offences, sorted by author; returns how many. */
     uint32_t (*offences)(void *context, struct cr_api_offence *out);
-    struct cr_ledger_host trials;     /* checks signatures for /v1/trials; it has no state */
-    const struct cr_genesis *genesis; /* borrowed, outlives the API */
-    struct cr_state_db *state;        /* NULL until started */
-    struct cr_history *history;       /* NULL: the log is never pruned */
-    struct cr_index *index;           /* NULL: storage.index = none */
-    struct cr_log *log;               /* commit records for /v1/commits */
-    struct cr_epochs *epochs;         /* certificates for /v1/epochs */
-    uint32_t newest_protocol;         /* the newest that this node supports */
+    void (*activity)(void *context, struct cr_node_activity *out);
+    /* A copy of the newest signed head of the log, or that of the state after `commit`; or NULL. */
+    struct cr_signed_head *(*find_signed)(void *context, enum cr_tree_kind kind, uint64_t commit);
+    /* Has one signed; CR_NEWS_SIGNED follows. `summary` is NULL for the log. False: the state after
+     * another commit comes first. */
+    bool (*want_signed)(void *context, enum cr_tree_kind kind, const struct cr_summary *summary);
+    const struct cr_cosigned *cosigned; /* NULL: there are no receipts */
+    struct cr_ledger_host trials;       /* checks signatures for /v1/trials; it has no state */
+    const struct cr_genesis *genesis;   /* borrowed, outlives the API */
+    struct cr_state_db *state;          /* NULL until started */
+    struct cr_history *history;         /* NULL: the log is never pruned */
+    struct cr_index *index;             /* NULL: storage.index = none */
+    struct cr_log *log;                 /* commit records for /v1/commits */
+    struct cr_epochs *epochs;           /* certificates for /v1/epochs */
+    uint32_t newest_protocol;           /* the newest that this node supports */
 };
 
 struct cr_api_config {
     const char *listen;       /* "127.0.0.1:7080" or "[::1]:7080" */
     const char *tls;          /* the same; NULL: off */
     struct cr_access *access; /* borrowed; NULL: no TLS and no tokens */
-    uint32_t connections_max;
+    const char *origins;      /* api.origins; may be NULL */
+    bool has_page;
+    uint32_t connections_max, streams_max;
     const char *version;
     struct cr_api_backend backend;
 };
@@ -183,6 +225,10 @@ void cr_api_use_key(struct cr_api *api, const struct cr_secret_key *key);
 
 /* For the header Creto-Level of all answers. Any thread. */
 void cr_api_set_level(struct cr_api *api, enum cr_degraded level);
+
+/* Wakes the requests that wait for this. Any thread. */
+enum cr_news { CR_NEWS_EXECUTED = 1, CR_NEWS_SIGNED };
+void cr_api_announce(struct cr_api *api, enum cr_news news);
 
 struct cr_api_result {
     struct cr_hash id;

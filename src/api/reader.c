@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* reader.c: the snapshot of the state that a route reads. */
+#include <stdlib.h>
+
 #include "api/request.h"
 #include "os/clock.h"
 
@@ -20,8 +22,29 @@ bool cr_read_view(struct cr_request *request, struct cr_view *out)
     return true;
 }
 
+struct cr_replay *cr_read_replay(struct cr_request *request)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    struct cr_replay **replay = &request->api->lanes[request->queue].replay;
+    if (!*replay) *replay = calloc(1, sizeof **replay);
+    if (!*replay) return NULL;
+    (*replay)->cursor.history = backend->history;
+    (*replay)->walk.log = backend->log;
+    (*replay)->walk.reader = request->reader;
+    return *replay;
+}
+
+bool cr_read_head(struct cr_request *request, struct cr_ledger_head *out)
+{
+    if (!cr_read_begin(request)) return false;
+    const bool has_head = cr_state_reader_head(request->reader, out);
+    return cr_read_end(request) && has_head;
+}
+
 bool cr_read_end(struct cr_request *request)
 {
+    struct cr_replay *replay = request->api->lanes[request->queue].replay;
+    if (replay) cr_history_cursor_close(&replay->cursor);
     const enum cr_err err = cr_state_reader_end(request->reader);
     pthread_mutex_unlock(&request->api->lanes[request->queue].lock);
     return err == CR_OK;

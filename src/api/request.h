@@ -13,11 +13,13 @@
 #include "api/work.h"
 #include "http/server.h"
 #include "ledger/view.h"
+#include "store/history/leaves.h"
 #include "json/value.h"
 
 enum {
     CR_BODY_BYTES_MAX = 1024 * 1024,
     CR_BODIES_BYTES_MAX = 128 * 1024 * 1024, /* sum of all request bodies above 64 KiB */
+    CR_TURN_US = 20 * 1000, /* after which a request leaves its thread to the next */
     CR_WAIT_SECONDS_MAX = 60,
     CR_COMMITS_PER_PAGE_MAX = 1000,
 };
@@ -53,7 +55,15 @@ struct cr_request {
     bool single; /* a JSON transaction: answered by an object, not a list */
     struct cr_waiter waiter;
     struct cr_submitted *submitted; /* waiter.entries_count of them */
+    /* routes that are served in several turns (news.c) */
+    void *progress; /* from malloc */
+    bool is_listening, is_follower, is_streaming;
+    struct cr_waiter listener;
+    struct cr_wait_entry news;
     /* serve.c and work.c */
+    uint64_t began_us;
+    const char *route; /* NULL: its time is not counted */
+    struct cr_route_times *times;
     cr_serve *serve;
     enum cr_work_queue queue;
     uint32_t client;                /* a hash of its host and token */
@@ -76,7 +86,12 @@ struct cr_api {
         struct cr_work *work;
         pthread_mutex_t lock; /* protects `reader`: while the node stops, listeners read too */
         struct cr_state_reader *reader;
+        struct cr_replay *replay; /* made when it is needed, like `leaves` */
     } lanes[CR_WORK_QUEUES];
+    struct cr_leaves *leaves;   /* of the lane for long reads */
+    _Atomic uint32_t followers; /* of events */
+    pthread_mutex_t routes_lock;
+    struct cr_route_times routes[CR_API_ROUTES_MAX];
     struct cr_waiters *waiters;
     struct cr_http_figures http[CR_HTTP_PROTOCOLS];
     _Atomic uint64_t requests[6]; /* by class of status: [2] counts 2xx */
@@ -96,6 +111,20 @@ enum cr_served cr_request_serve(struct cr_request *request);
 void cr_request_free(struct cr_request *request);
 /* On the worker thread: serves one request, or refuses it because the node is stopping. */
 void cr_request_work(struct cr_request *request);
+
+/* ---- waiting (news.c). A request that sleeps or yields belongs to another thread: its route
+ * returns CR_SERVED, and is called again ---- */
+/* How long the client waits, by its header Prefer. */
+uint64_t cr_request_wait_us(struct cr_request *request, uint32_t preset_s);
+/* Call it before looking, so that no news is missed. */
+void cr_request_listen(struct cr_request *request, enum cr_news news);
+void cr_request_park(void *context); /* for cr_waiters_park */
+void cr_request_stop_listening(struct cr_request *request);
+/* Until there is news. False: the time is up, or the request cannot wait. */
+CR_MUST_CHECK bool cr_request_sleep(struct cr_request *request, uint64_t until_us);
+/* The same for as long as the client waits. */
+CR_MUST_CHECK bool cr_request_await(struct cr_request *request, uint32_t preset_s);
+enum cr_served cr_request_yield(struct cr_request *request);
 
 /* ---- what the node says of itself (answer.c) ---- */
 void cr_request_node_status(struct cr_request *request, struct cr_node_status *out);
@@ -134,10 +163,17 @@ void cr_upload_free(struct cr_request *request);
 /* Call it before other threads use jansson. From then on no answer is sent that is incomplete
  * because an allocation has failed. */
 void cr_answers_init(void);
+/* Whether that has happened on this thread since the last call or answer. */
+bool cr_answer_is_spoiled(void);
 /* Takes ownership of `json`. After an answer the request may be freed at any time. */
 enum cr_served cr_answer_json(struct cr_request *request, unsigned status, json_t *json);
 enum cr_served cr_answer_text(struct cr_request *request, unsigned status, const char *type,
                               const char *text, size_t count);
+/* The same with further headers, or endless. It takes answer->body. */
+enum cr_served cr_answer_with(struct cr_request *request, const struct cr_answer *answer,
+                              const char *type);
+/* The header Origin, if api.origins allows it; else NULL. */
+const char *cr_request_origin(struct cr_request *request);
 /* RFC 9457: `label` names the problem ("urn:creto:problem:<label>"), `outcome` is "definite"
  * (nothing was done, and nothing will be) or "unknown". `id` may be NULL. retry_after in seconds,
  * 0: none. */
@@ -158,6 +194,10 @@ static inline json_t *cr_json_ratio(uint64_t fraction)
     return json_real((double)fraction / (double)(UINT64_C(1) << 32));
 }
 enum cr_served cr_answer_malformed(struct cr_request *request, const char *why);
+bool cr_request_has_started(struct cr_request *request); /* the node has */
+enum cr_served cr_refuse_early(struct cr_request *request);
+enum cr_served cr_refuse_crowd(struct cr_request *request, const char *why);
+enum cr_served cr_refuse_for_now(struct cr_request *request, const char *title);
 /* 404; the outcome is "unknown" while this node may be behind. */
 enum cr_served cr_answer_missing(struct cr_request *request, const char *label, const char *what);
 /* The last commit that this node has pruned or skipped; 0: none. It may rise at any time. */
@@ -168,6 +208,8 @@ enum cr_served cr_answer_pruned(struct cr_request *request, uint64_t first_commi
 enum cr_served cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id);
 /* 503: a record of the log is damaged. */
 enum cr_served cr_answer_unreadable(struct cr_request *request);
+/* One of the two, for a commit that could not be read. */
+enum cr_served cr_answer_lost(struct cr_request *request, uint64_t commit);
 
 /* Maps a result to the state shown to users: "final", "rejected" or "expired". */
 const char *cr_state_of_result(enum cr_result result);
@@ -179,15 +221,22 @@ cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve
     cr_serve_short_status, cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics,
     cr_serve_protocol, cr_serve_settings, cr_serve_proof, cr_serve_list, cr_serve_account_txs;
 cr_serve cr_serve_rewards, cr_serve_service, cr_serve_trial, cr_serve_contents;
+cr_serve cr_serve_events, cr_serve_dag, cr_serve_page, cr_serve_tx_receipt, cr_serve_record_receipt,
+    cr_serve_cosigners, cr_serve_checkpoint, cr_serve_tile, cr_serve_tlog_proof;
 /* A record as it was after a commit. */
 enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key,
                                   uint32_t key_bytes, uint64_t commit);
-void cr_request_park(void *context);
 void cr_request_leave(struct cr_request *request);
 
 /* ---- reading the state ---- */
 /* The results of its operations, as a list. NULL: not known here. Takes a snapshot itself. */
 json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id);
+/* The outcome of a transaction. False: there is none, and the request is answered with *served, or
+ * waits for it. Takes a snapshot itself. */
+bool cr_read_outcome(struct cr_request *request, const struct cr_hash *id, struct cr_tx_row *out,
+                     enum cr_served *served);
+/* A transaction as events and exports show it. */
+json_t *cr_executed_json(const struct cr_history_item *item);
 /* The agreed time of a commit. NULL: it is pruned. */
 json_t *cr_commit_time_json(struct cr_request *request, uint64_t commit);
 bool cr_commit_time(struct cr_request *request, struct cr_state_reader *reader, uint64_t commit,
@@ -196,6 +245,10 @@ bool cr_commit_time(struct cr_request *request, struct cr_state_reader *reader, 
 bool cr_read_begin(struct cr_request *request);
 /* That snapshot as the rules would see it now. False: the state is empty. */
 bool cr_read_view(struct cr_request *request, struct cr_view *out);
+/* For the commits of that snapshot. NULL: no memory. */
+struct cr_replay *cr_read_replay(struct cr_request *request);
+/* Takes a snapshot itself. False: the state is empty or damaged. */
+bool cr_read_head(struct cr_request *request, struct cr_ledger_head *out);
 /* False: the state is damaged, and nothing that was read may be used. */
 CR_MUST_CHECK bool cr_read_end(struct cr_request *request);
 

@@ -9,7 +9,6 @@
 #include "wire/payload.h"
 
 enum {
-    SEARCH_US = 20 * 1000,
     ANSWER_BYTES = 1024 * 1024,
 };
 
@@ -68,7 +67,7 @@ struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *res
     if (!search) return NULL;
     search->request = request;
     const enum cr_err err = begin(search);
-    search->end_us = cr_now_us() + SEARCH_US;
+    search->end_us = cr_now_us() + CR_TURN_US;
     if (err == CR_OK) return search;
     if (err == CR_ERR_BUSY) *result = refuse_late(request, search->newest);
     cr_search_close(search);

@@ -9,6 +9,7 @@
 #include "api/request.h"
 #include "api/routes/accounts.h"
 #include "api/routes/groups.h"
+#include "os/clock.h"
 
 static const struct route {
     const char *method, *path; /* '*' stands for anything; only with `prefix` */
@@ -20,12 +21,14 @@ static const struct route {
         WRITE,
         SHORT,
         LONG, /* reads up to thousands of rows */
+        EVENTS,
     } work;
     cr_serve *serve;
 } routes[] = {
     {"POST", "/v1/transactions", false, false, WRITE, cr_serve_submit},
     {"POST", "/v1/transactions/query", false, false, LONG, cr_serve_query},
     {"GET", "/v1/transactions/*/contents", true, true, LONG, cr_serve_contents},
+    {"GET", "/v1/transactions/*/receipt", true, true, LONG, cr_serve_tx_receipt},
     {"GET", "/v1/transactions/", true, false, SHORT, cr_serve_tx},
     {"GET", "/v1/accounts/*/transactions", true, true, LONG, cr_serve_account_txs},
     {"GET", "/v1/accounts/", true, true, SHORT, cr_serve_account},
@@ -36,6 +39,12 @@ static const struct route {
     {"GET", "/v1/proofs/", true, true, SHORT, cr_serve_proof},
     {"GET", "/v1/history/", true, true, LONG, cr_serve_history},
     {"GET", "/v1/commits", false, true, LONG, cr_serve_commits},
+    {"GET", "/v1/events", false, false, EVENTS, cr_serve_events},
+    {"GET", "/v1/receipts/", true, true, LONG, cr_serve_record_receipt},
+    {"GET", "/v1/cosigners", false, true, LONG, cr_serve_cosigners},
+    {"GET", "/v1/tlog/proof", false, true, LONG, cr_serve_tlog_proof},
+    {"GET", "/tlog/checkpoint", false, true, LONG, cr_serve_checkpoint},
+    {"GET", "/tlog/tile/", true, true, LONG, cr_serve_tile},
     {"GET", "/v1/offences", false, true, SHORT, cr_serve_offences},
     {"GET", "/v1/epochs/", true, true, SHORT, cr_serve_epoch},
     {"GET", "/v1/validators", false, true, SHORT, cr_serve_validators},
@@ -47,12 +56,16 @@ static const struct route {
     {"GET", "/v1/service/", true, true, SHORT, cr_serve_service},
     {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},
     {"GET", "/v1/node/status", false, false, SHORT, cr_serve_status},
+    {"GET", "/v1/node/dag", false, true, SHORT, cr_serve_dag},
     {"GET", "/v1/status", false, false, QUICK, cr_serve_short_status},
     {"GET", "/startupz", false, false, HEALTH, cr_serve_startupz},
     {"GET", "/livez", false, false, HEALTH, cr_serve_livez},
     {"GET", "/readyz", false, false, HEALTH, cr_serve_readyz},
     {"GET", "/metrics", false, false, QUICK, cr_serve_metrics},
+    {"GET", "/", false, false, HEALTH, cr_serve_page},
+    {"GET", "/page/", true, false, HEALTH, cr_serve_page},
 };
+_Static_assert(CR_COUNT_OF(routes) <= CR_API_ROUTES_MAX, "each has its times");
 
 /* ---- routes ---- */
 
@@ -82,6 +95,18 @@ static const struct route *find_route(const struct cr_request *request)
     return NULL;
 }
 
+static enum cr_served answer_preflight(struct cr_request *request)
+{
+    const struct cr_answer answer = {
+        .status = CR_HTTP_NO_CONTENT,
+        .headers = {{"Access-Control-Allow-Headers",
+                     "Authorization, Content-Type, Last-Event-ID, Prefer"},
+                    {"Access-Control-Max-Age", "600"}},
+        .headers_count = 2,
+        .body = malloc(1)};
+    return cr_answer_with(request, &answer, "text/plain");
+}
+
 static enum cr_served refuse_route(struct cr_request *request)
 {
     struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
@@ -107,45 +132,20 @@ static enum cr_served refuse_route(struct cr_request *request)
         request->method, request->path);
 }
 
-static enum cr_served refuse_crowd(struct cr_request *request, const char *why)
-{
-    const struct cr_problem problem = {.status = CR_HTTP_TOO_MANY_REQUESTS,
-                                       .label = "overloaded",
-                                       .title = "Too many requests",
-                                       /* The transaction may have been sent before. */
-                                       .outcome = "unknown",
-                                       .retry_after = 1};
-    return cr_answer_problem(request, &problem, "%s; try again later", why);
-}
-
-static enum cr_served refuse_for_now(struct cr_request *request, const char *title)
-{
-    const struct cr_problem problem = {.status = CR_HTTP_SERVICE_UNAVAILABLE,
-                                       .label = "unavailable",
-                                       .title = title,
-                                       .outcome = "unknown",
-                                       .retry_after = 2};
-    return cr_answer_problem(request, &problem, "ask another one, or later");
-}
-
 static enum cr_served serve(struct cr_request *request, cr_serve *serve_route)
 {
     const bool late = atomic_load_explicit(&request->api->stopping, memory_order_relaxed);
-    if (late && !request->parked_once) return refuse_for_now(request, "The node stops");
+    /* An EventSource reconnects after a closed connection, but not after an error status. */
+    if (late && request->queue == CR_WORK_EVENTS) return CR_NOT_SERVED;
+    if (late && !request->parked_once) return cr_refuse_for_now(request, "The node stops");
     if (serve_route(request) == CR_SERVED) return CR_SERVED;
-    return refuse_for_now(request, "The node cannot read its state");
-}
-
-static bool has_started(struct cr_request *request)
-{
-    struct cr_node_status status;
-    cr_request_node_status(request, &status);
-    return status.started;
+    return cr_refuse_for_now(request, "The node cannot read its state");
 }
 
 static enum cr_work_queue queue_of(const struct route *route, struct cr_request *request)
 {
     if (route->work == WRITE) return CR_WORK_TRANSACTIONS;
+    if (route->work == EVENTS) return CR_WORK_EVENTS;
     /* GET /v1/state/{key}?at=N reads the log, too. */
     const bool is_long =
         route->work == LONG || cr_request_find(request, CR_PARAMETERS, "at").value != NULL;
@@ -156,19 +156,25 @@ static enum cr_served dispatch(struct cr_request *request)
 {
     struct cr_api *api = request->api;
     const struct route *route = find_route(request);
+    if (strcmp(request->method, "OPTIONS") == 0 && cr_request_origin(request))
+        return answer_preflight(request);
     if (!route) return refuse_route(request);
+    request->route = route->work == HEALTH ? NULL : route->path;
+    request->times = &api->routes[route - routes];
     if (route->work <= QUICK) return route->serve(request);
-    if (route->state && !has_started(request))
-        return refuse_for_now(request, "The node starts and reads its log");
+    if (route->state && !cr_request_has_started(request)) return cr_refuse_early(request);
     request->queue = queue_of(route, request);
     request->reader = api->lanes[request->queue].reader;
     if (atomic_load_explicit(&api->stopping, memory_order_relaxed))
         return serve(request, route->serve);
     if (!request->transport->suspend(request)) {
         cr_waiters_shed(api->waiters);
-        return refuse_crowd(request, "most connections of this node wait for answers");
+        return cr_refuse_crowd(request, "most connections of this node wait for answers");
     }
-    if (route->work == WRITE) cr_work_give_way(api->lanes[CR_WORK_SHORT].work);
+    if (route->work == WRITE) {
+        cr_work_give_way(api->lanes[CR_WORK_SHORT].work);
+        cr_work_give_way(api->lanes[CR_WORK_LONG].work);
+    }
     request->serve = route->serve;
     request->at_work = true;
     if (cr_work_put(api->lanes[request->queue].work, request)) return CR_SERVED;
@@ -205,6 +211,7 @@ struct cr_request *cr_request_new(struct cr_api *api, const struct cr_transport 
     struct cr_request *request = calloc(1, sizeof *request + path_count + 1);
     if (!request) return NULL;
     request->api = api;
+    request->began_us = cr_now_us();
     request->transport = transport;
     request->path_count = path_count;
     memcpy(request->path, path, path_count);
@@ -264,17 +271,21 @@ enum cr_served cr_request_serve(struct cr_request *request)
 {
     if (request->failed) return CR_NOT_SERVED;
     if (request->answer.body) return request->transport->send(request) ? CR_SERVED : CR_NOT_SERVED;
-    /* A slow body may have outlasted its token. */
+    /* A slow body or a wait may have outlasted its token. */
     enum cr_served served;
-    if (!request->serve && !has_access(request, &(uint32_t){0}, &served)) return served;
+    if (!request->parked_once && !has_access(request, &(uint32_t){0}, &served)) return served;
     if (request->too_big) return refuse_size(request);
-    if (request->no_room) return refuse_crowd(request, "the memory for large requests is in use");
+    if (request->no_room)
+        return cr_refuse_crowd(request, "the memory for large requests is in use");
     return dispatch(request);
 }
 
 void cr_request_free(struct cr_request *request)
 {
     cr_request_leave(request);
+    cr_request_stop_listening(request);
+    request->api->followers -= request->is_follower;
+    free(request->progress);
     free(request->answer.body);
     free(request->waiter.entries);
     free(request->submitted);

@@ -16,6 +16,7 @@ enum cr_served {
 enum cr_http_status {
     CR_HTTP_OK = 200,
     CR_HTTP_ACCEPTED = 202,
+    CR_HTTP_NO_CONTENT = 204,
     CR_HTTP_BAD_REQUEST = 400,
     CR_HTTP_UNAUTHORIZED = 401,
     CR_HTTP_FORBIDDEN = 403,
@@ -36,10 +37,12 @@ typedef bool cr_pair_visitor(void *context, const struct cr_pair *pair);
 struct cr_answer {
     unsigned status;
     uint32_t headers_count;
-    struct cr_http_field headers[8];
+    struct cr_http_field headers[16];
     char retry_after[16]; /* the value of that header */
     char *body;           /* from malloc; NULL: there is no answer */
     size_t body_count;
+    bool may_be_cached;
+    bool is_endless; /* when it has left, the request is served again, for more of the body */
 };
 
 struct cr_transport {

@@ -47,7 +47,7 @@ static void *watch_clock(void *context)
         const uint64_t now = cr_now_us();
         for (struct cr_waiter *i = w->first; i; i = i->next) {
             const bool shed = w->shedding && i->parked && w->has_left(i->wake_context);
-            if (shed || i->deadline_us <= now) unpark(w, i);
+            if (shed || (i->parked && i->deadline_us <= now)) unpark(w, i);
         }
         w->shedding = false;
     }
@@ -94,7 +94,7 @@ bool cr_waiters_join(struct cr_waiters *w, struct cr_waiter *waiter)
         if (w->first) w->first->previous = waiter;
         w->first = waiter;
         w->ids_count += waiter->entries_count;
-        cr_thread_wake(&w->thread);
+        if (!waiter->next) cr_thread_wake(&w->thread);
     }
     cr_thread_unlock(&w->thread);
     return room;

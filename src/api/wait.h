@@ -26,8 +26,8 @@ struct cr_waiter {
     uint32_t entries_count;
     uint32_t open; /* entries without a result */
     struct cr_wait_entry *entries;
-    uint64_t deadline_us;
-    bool parked; /* the request sleeps and wants to be woken */
+    uint64_t deadline_us; /* may change until it is parked */
+    bool parked;          /* the request sleeps and wants to be woken */
     void *wake_context;
     struct cr_waiter *next, *previous;
 };

@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* work.h: serves requests that take longer, one after the other, on a thread of its own: they read
  * the state or the log, or check signatures. The thread of the server stays free to answer health
- * checks, however much is asked of the node. Transactions, short reads and long reads have a thread
- * each, so payments do not wait behind queries. */
+ * checks, however much is asked of the node. Transactions, short reads, long reads and events have
+ * a thread each, so payments do not wait behind queries. */
 #ifndef CR_API_WORK_H
 #define CR_API_WORK_H
 
 #include "base/base.h"
 
-enum cr_work_queue { CR_WORK_TRANSACTIONS = 0, CR_WORK_SHORT, CR_WORK_LONG, CR_WORK_QUEUES };
+enum cr_work_queue {
+    CR_WORK_TRANSACTIONS = 0,
+    CR_WORK_SHORT,
+    CR_WORK_LONG,
+    CR_WORK_EVENTS,
+    CR_WORK_QUEUES
+};
 
 struct cr_request;
 struct cr_work;

@@ -139,6 +139,7 @@ static bool is_signed_later(struct cr_epoch_chain *chain, const struct cr_epoch_
 static bool may_follow(struct cr_epoch_chain *chain, const struct cr_epoch_proof *proof)
 {
     const struct cr_epoch *epoch = &proof->cert.epoch;
+    if (chain->begins_at_trusted && epoch->number == chain->trusted.number) return true;
     if (chain->epoch < cr_era_start(epoch->number)) {
         const uint64_t trusted = chain->trusted.number;
         return chain->takes_any_recovery ||

@@ -39,6 +39,7 @@ struct cr_epoch_chain {
     /* A recovery counts only on the way to the trusted checkpoint, which the caller must see
      * reached; or with this, where the result only names peers whose answers are verified. */
     bool takes_any_recovery;
+    bool begins_at_trusted; /* its origin alone proves that epoch */
     struct cr_genesis_validator validators[CR_VALIDATORS_MAX];
     struct cr_genesis_validator scratch[CR_VALIDATORS_MAX];
     char text[200]; /* why a certificate was refused */

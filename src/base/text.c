@@ -142,3 +142,12 @@ uint32_t cr_text_distance(const char *a, const char *b)
     }
     return row[b_count];
 }
+
+void cr_text_make_visible(char *text)
+{
+    while (*text != 0) {
+        const size_t bytes = cr_text_visible(text);
+        if (bytes == 0) *text = '?';
+        text += bytes > 0 ? bytes : 1;
+    }
+}

@@ -16,6 +16,8 @@ size_t cr_text_plain(const uint8_t *bytes, size_t count, char *out);
 /* The length in bytes of the first UTF-8 character of the zero-terminated `text`. 0: the character
  * is invalid, or would control a terminal instead of being displayed. */
 size_t cr_text_visible(const char *text);
+/* Replaces each byte of such characters by '?'. */
+void cr_text_make_visible(char *text);
 
 enum { CR_TEXT_WORD_BYTES = 64 };
 /* Edit distance: how many insertions, deletions and changes of a byte make one word the other. For

@@ -4,8 +4,9 @@
 find_package(Threads REQUIRED)
 cr_layer(cli
     SOURCES account_word.c assignments.c cli.c commands.c json_file.c load.c network.c nodes.c options.c
-        output.c progress.c public_files.c record_word.c requests.c shell.c signer.c version.c
-        audit/debug.c audit/epoch.c audit/forensics.c audit/proof.c audit/replay.c
+        output.c passphrase.c progress.c public_files.c record_word.c requests.c shell.c signer.c version.c
+        audit/debug.c audit/epoch.c audit/forensics.c audit/policy.c audit/proof.c audit/receipts.c
+        audit/replay.c audit/tlog.c audit/trust.c
         bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_report.c bench/bench_sign.c
         gateway/answers.c gateway/forward.c gateway/gateway.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
@@ -14,12 +15,12 @@ cr_layer(cli
         localnet/localnet.c localnet/localnet_access.c localnet/localnet_find.c localnet/localnet_make.c
         localnet/process.c
         query/history.c query/operations.c query/protocol.c query/query.c query/rewards.c query/status.c
-        query/transaction.c
+        query/transaction.c query/watch.c
         recover/losses.c recover/recover.c
         setup/backup.c setup/backup_manifest.c setup/config.c setup/genesis.c setup/genesis_accounts.c
         setup/genesis_quotas.c setup/guard.c setup/init.c setup/keys.c setup/token.c
         tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c tx/tx.c tx/tx_pending.c
-        tx/tx_report.c
+        tx/file.c tx/offline.c tx/tx_report.c
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c
         validator/validator_owner.c validator/validator_profile.c
     TESTS options_test.c shell_test.c

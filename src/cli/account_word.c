@@ -91,3 +91,8 @@ int cr_cli_account_hex(const char *word, char out[2 * CR_HASH_BYTES + 1])
     cr_hex_encode(id.bytes, CR_HASH_BYTES, out);
     return code;
 }
+
+bool cr_cli_find_account(const char *word, struct cr_hash *out)
+{
+    return cr_cli_account_of(word, out) == CR_EXIT_OK;
+}

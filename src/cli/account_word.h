@@ -13,5 +13,6 @@ int cr_cli_account_of(const char *word, struct cr_hash *out);
 int cr_cli_account_hex(const char *word, char out[2 * CR_HASH_BYTES + 1]);
 /* A file that `creto group id --json` has printed. */
 int cr_cli_group_load(const char *path, struct cr_genesis_group *out);
+cr_account_finder cr_cli_find_account;
 
 #endif

@@ -133,11 +133,10 @@ int cr_cli_lock(const char *folder)
     return fd;
 }
 
-static enum cr_err write_new(const char *path, const char *text, mode_t mode)
+static enum cr_err write_new(const char *path, const char *text, size_t left, mode_t mode)
 {
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0) return cr_path_error(errno);
-    size_t left = strlen(text);
     while (left > 0) {
         const ssize_t wrote = write(fd, text, left);
         if (wrote < 0 && errno == EINTR) continue;
@@ -155,12 +154,12 @@ static enum cr_err write_new(const char *path, const char *text, mode_t mode)
 
 enum cr_err cr_cli_write_new(const char *path, const char *text)
 {
-    return write_new(path, text, 0644);
+    return write_new(path, text, strlen(text), 0644);
 }
 
 enum cr_err cr_cli_write_secret(const char *path, const char *text)
 {
-    return write_new(path, text, 0600);
+    return write_new(path, text, strlen(text), 0600);
 }
 
 /* Root may replace a file that the user of a node has to read. */
@@ -190,15 +189,31 @@ enum cr_err cr_cli_replace_file(const char *path, const char *text)
     return cr_path_error(number);
 }
 
+int cr_cli_check_written(const char *path, enum cr_err err)
+{
+    if (err == CR_OK) return CR_EXIT_OK;
+    if (err == CR_ERR_EXISTS) return cr_cli_fail(CR_EXIT_CONFLICT, "%s exists already", path);
+    return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));
+}
+
+int cr_cli_save(const char *path, const void *bytes, size_t count)
+{
+    return cr_cli_check_written(path, write_new(path, bytes, count, 0644));
+}
+
+int cr_cli_save_json(const char *path, const json_t *json,
+                     enum cr_err (*write)(const char *path, const char *text))
+{
+    char *text = json_dumps(json, JSON_INDENT(1) | JSON_ENSURE_ASCII);
+    const int code = cr_cli_check_written(path, text != NULL ? write(path, text) : CR_ERR_FULL);
+    free(text);
+    return code;
+}
+
 int cr_cli_save_proof(const char *path, const json_t *json, const char *checker, const char *option)
 {
-    char *text = json_dumps(json, JSON_INDENT(1));
-    if (text == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
-    const enum cr_err err = cr_cli_write_new(path, text);
-    free(text);
-    if (err == CR_ERR_EXISTS) return cr_cli_fail(CR_EXIT_CONFLICT, "%s exists already", path);
-    if (err != CR_OK)
-        return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));
+    const int code = cr_cli_save_json(path, json, cr_cli_write_new);
+    if (code != CR_EXIT_OK) return code;
     char word[CR_SHELL_WORD_BYTES];
     fprintf(stderr, "creto: wrote %s; anyone can check it: %s %s %s %s\n", path, cr_shell_program(),
             checker, cr_shell_word(path, word), option);

@@ -16,6 +16,7 @@
 #include "crypto/keys.h"
 #include "ledger/genesis.h"
 #include "node/node.h"
+#include "json/print.h"
 #include "json/tx_file.h"
 
 #define CR_API_PRESET "http://127.0.0.1:7080"
@@ -39,12 +40,6 @@ int cr_cli_exit_of(enum cr_err err);
 const char *cr_cli_reason(enum cr_err err);
 /* Prints a JSON object as one line to stdout and releases it. */
 void cr_cli_print_json(json_t *json);
-/* Prints what a user has written, such as a key, a value or operations: as compact JSON, in which
- * control, direction and invisible characters are escaped. Returns the bytes printed. */
-size_t cr_cli_print_quoted(const json_t *json);
-/* A Unix time as "2026-01-31T12:00:00Z"; empty if it is 0. Returns `out`. */
-enum { CR_CLI_TIME_BYTES = 32 };
-const char *cr_cli_time(uint64_t unix_ms, char out[CR_CLI_TIME_BYTES]);
 
 /* The folder `name` below the data of this user (XDG base directory specification). Without HOME
  * it is /var/lib/creto/NAME if that exists, or if the user has no home to write to. False: the path
@@ -67,6 +62,11 @@ CR_MUST_CHECK enum cr_err cr_cli_write_new(const char *path, const char *text);
 CR_MUST_CHECK enum cr_err cr_cli_write_secret(const char *path, const char *text);
 /* Writes a file, or replaces it as a whole. It keeps its owner and mode, if we may set them. */
 CR_MUST_CHECK enum cr_err cr_cli_replace_file(const char *path, const char *text);
+/* These print a failure and return the exit code. `write` is one of the three above. */
+int cr_cli_check_written(const char *path, enum cr_err err);
+int cr_cli_save(const char *path, const void *bytes, size_t count); /* a new file */
+int cr_cli_save_json(const char *path, const json_t *json,
+                     enum cr_err (*write)(const char *path, const char *text));
 /* Reads a JSON file, or standard input if `path` is "-". NULL: printed the failure and set the exit
  * code. */
 json_t *cr_cli_load_json(const char *path, int *code);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/cli.h"
+#include "cli/passphrase.h"
 #include "cli/shell.h"
 
 int cr_cli_config_load(const char *flag, struct cr_config *out)
@@ -58,7 +59,12 @@ int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
 {
     struct stat status;
     char word[CR_SHELL_WORD_BYTES];
-    const enum cr_err err = cr_secret_key_load(path, out);
+    const enum cr_err err = cr_secret_key_unlock(path, cr_passphrase_ask, out);
+    const bool has_tried = cr_passphrase_repeat(path) != NULL;
+    cr_passphrase_forget();
+    if (err == CR_ERR_SIGNATURE)
+        return has_tried ? cr_cli_fail(CR_EXIT_AUTH, "wrong passphrase for %s", path)
+                         : CR_EXIT_AUTH;
     if (err == CR_OK) return CR_EXIT_OK;
     if (is_json(path)) {
         return cr_cli_fail(

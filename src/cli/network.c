@@ -182,9 +182,9 @@ struct cr_phrase cr_network_account(const char *id)
 
 static struct cr_phrase dated(const char *noun, uint64_t number, const char *link, uint64_t unix_ms)
 {
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     struct cr_phrase phrase;
-    const bool is_known = cr_cli_time(unix_ms, when)[0] != 0;
+    const bool is_known = cr_utc_time(unix_ms, when)[0] != 0;
     (void)snprintf(phrase.text, sizeof phrase.text, "%s %" PRIu64 "%s%s", noun, number,
                    is_known ? link : "", when);
     return phrase;
@@ -266,10 +266,10 @@ struct cr_phrase cr_network_future_epoch(uint64_t epoch)
 
 struct cr_phrase cr_network_from(const json_t *json, const char *epoch, const char *time)
 {
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     struct cr_phrase phrase;
     const uint64_t number = cr_client_number(json, epoch);
-    if (cr_cli_time(cr_client_number(json, time), when)[0] != 0) {
+    if (cr_utc_time(cr_client_number(json, time), when)[0] != 0) {
         (void)snprintf(phrase.text, sizeof phrase.text, "after %s, from about epoch %" PRIu64, when,
                        number);
     } else {

@@ -34,6 +34,20 @@ const char *cr_cli_signer(const char *flag, const struct cr_nodes *nodes, bool *
     return NULL;
 }
 
+int cr_cli_genesis_load(const char *flag, const struct cr_nodes *nodes, struct cr_genesis *out)
+{
+    struct cr_config_failure failure;
+    char path[CR_PATH_BYTES_MAX];
+    if (flag == NULL && !find_in(nodes->home, "genesis.json", path)) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--genesis FILE is missing: the genesis.json of the chain, from a source that you "
+            "trust");
+    }
+    const enum cr_err err = cr_genesis_load(flag != NULL ? flag : path, out, &failure);
+    return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+}
+
 bool cr_cli_is_person(void)
 {
     return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);

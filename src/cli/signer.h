@@ -12,6 +12,11 @@ const char *cr_cli_signer(const char *flag, const struct cr_nodes *nodes, bool *
 /* The key of a local network is not meant for other chains. A person is stopped; a script, which
  * may rely on it, gets a warning. Returns the exit code. */
 int cr_cli_check_local_signer(const struct cr_nodes *nodes, const struct cr_hash *genesis_id);
+#define CR_OPT_GENESIS(path)             \
+    CR_OPT_TEXT("genesis", "FILE", path, \
+                "the genesis of the chain; default: that of the local network")
+/* `flag`, or that of --home or of the local network. Prints a failure and returns the exit code. */
+int cr_cli_genesis_load(const char *flag, const struct cr_nodes *nodes, struct cr_genesis *out);
 /* Whether somebody types this command and reads its messages. */
 bool cr_cli_is_person(void);
 

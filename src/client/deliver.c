@@ -21,6 +21,7 @@ struct tx {
     enum cr_delivery delivery; /* OPEN until it is settled */
     json_t *item;
     bool may_be_somewhere, has_refusal; /* one that we believe */
+    bool has_failure;                   /* that one node has reported */
     /* nodes */
     struct cr_authors refusing;
     struct cr_authors spent;     /* have reported an outcome, or have pruned it */
@@ -142,7 +143,10 @@ static void take_outcome(struct sending *s, struct tx *tx, const struct cr_pool_
                    commit = cr_client_number(item, "commit_index");
     cr_authors_add(&tx->spent, reply->node);
     tx->may_be_somewhere = true;
-    if (!believe(s, tx, reply, delivery, item)) {
+    const bool is_doubted =
+        s->order.doubts_failure && delivery != CR_DELIVERY_FINAL && !tx->has_failure;
+    tx->has_failure |= is_doubted;
+    if (is_doubted || !believe(s, tx, reply, delivery, item)) {
         (void)snprintf(s->call.reply.text, sizeof s->call.reply.text,
                        "it may have executed, but too few validators report the same outcome");
         return;

@@ -22,6 +22,7 @@ struct cr_delivery_order {
     uint64_t received_ok_us; /* from then on RECEIVED is enough; 0: never */
     bool is_json;            /* there is one, in JSON */
     bool sent_before;        /* an earlier process has sent them, so a node may have them */
+    bool doubts_failure;     /* an outcome other than FINAL needs the word of a second node */
 };
 /* NULL: out of memory. */
 struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_delivery_order *order);

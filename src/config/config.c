@@ -68,6 +68,13 @@ static const struct cr_config_key keys[] = {
      FIELD(api_quic)},
     {"api.connections_max", CR_CONFIG_INTEGER, "1024",
      "HTTP connections at the same time, on each port", 4, 65536, FIELD(api_connections_max)},
+    {"api.streams_max", CR_CONFIG_INTEGER, "256",
+     "clients that follow events at the same time; on one port, a quarter of its connections", 0,
+     65536, FIELD(api_streams_max)},
+    {"api.origins", CR_CONFIG_ORIGINS, "",
+     "web sites whose pages may call this node, such as https://app.example; *: all", 0, 0,
+     FIELD(api_origins)},
+    {"api.page", CR_CONFIG_SWITCH, "true", "serve the live page at /", 0, 1, FIELD(api_page)},
     {"storage.path", CR_CONFIG_PATH, "HOME/data", "folder of log and state", 0, 0, FIELD(data)},
     {"storage.map_bytes", CR_CONFIG_SIZE, "8GiB", "without effect: the state has no maximum size",
      16 * CR_MIB, 1024 * CR_GIB, FIELD(state_map_bytes)},
@@ -122,9 +129,9 @@ const struct cr_config_key *cr_config_keys(uint32_t *count)
 
 const char *cr_config_kind_name(enum cr_config_kind kind)
 {
-    static const char *const names[] = {NULL,   "path",   "address", "integer", "integer or auto",
-                                        "size", "switch", "level",   "epoch",   "protocol",
-                                        "index"};
+    static const char *const names[] = {NULL,    "path",   "address", "integer", "integer or auto",
+                                        "size",  "switch", "level",   "epoch",   "protocol",
+                                        "index", "origins"};
     CR_ASSERT(kind > 0 && kind < CR_COUNT_OF(names));
     return names[kind];
 }
@@ -300,8 +307,8 @@ static enum cr_err set_switch(struct cr_config *config, const struct cr_config_k
                               const char *value, const struct origin *from,
                               struct cr_config_failure *failure)
 {
-    const bool on = strcasecmp(value, "true") == 0;
-    if (!on && strcasecmp(value, "false") != 0) {
+    const bool on = strcasecmp(value, "true") == 0 || strcasecmp(value, "on") == 0;
+    if (!on && strcasecmp(value, "false") != 0 && strcasecmp(value, "off") != 0) {
         return fail(failure, "%s%s: '%s' is neither true nor false", from->where, key->name, value);
     }
     memcpy((char *)config + key->offset, &on, sizeof on);
@@ -347,6 +354,28 @@ static enum cr_err set_index(struct cr_config *config, const char *value, const 
                 value);
 }
 
+static enum cr_err set_origins(struct cr_config *config, const char *value,
+                               const struct origin *from, struct cr_config_failure *failure)
+{
+    static const char host[] = "abcdefghijklmnopqrstuvwxyz0123456789.-_:[]";
+    bool is_good = copy_text(config->api_origins, sizeof config->api_origins, value);
+    for (const char *at = value; is_good && *at != 0 && strcmp(value, "*") != 0;
+         at += strspn(at, ", ")) {
+        const size_t scheme = strncmp(at, "https://", 8) == 0  ? 8
+                              : strncmp(at, "http://", 7) == 0 ? 7
+                                                               : 0;
+        const size_t count = strspn(at + scheme, host);
+        is_good = scheme > 0 && count > 0;
+        at += scheme + count;
+    }
+    if (is_good) return CR_OK;
+    return fail(
+        failure,
+        "%sapi.origins: write * or a list like https://app.example, http://localhost:3000; in "
+        "lower case, without paths",
+        from->where);
+}
+
 static enum cr_err set_key(struct cr_config *config, const struct cr_config_key *key,
                            const char *value, const struct origin *from,
                            struct cr_config_failure *failure)
@@ -361,6 +390,7 @@ static enum cr_err set_key(struct cr_config *config, const struct cr_config_key 
     case CR_CONFIG_LEVEL: return set_level(config, value, from, failure);
     case CR_CONFIG_EPOCH: return set_epoch(config, key, value, from, failure);
     case CR_CONFIG_PROTOCOL: return set_protocol(config, key, value, from, failure);
+    case CR_CONFIG_ORIGINS: return set_origins(config, value, from, failure);
     case CR_CONFIG_INDEX: return set_index(config, value, from, failure);
     }
     CR_UNREACHABLE();
@@ -663,6 +693,7 @@ static void print_key(const struct cr_config *config, const struct cr_config_key
     case CR_CONFIG_SWITCH: (void)snprintf(out, out_bytes, *field ? "true" : "false"); return;
     case CR_CONFIG_LEVEL: (void)snprintf(out, out_bytes, "%s", levels[config->log_level]); return;
     case CR_CONFIG_EPOCH: print_epoch(&config->trusted_epoch, out, out_bytes); return;
+    case CR_CONFIG_ORIGINS: (void)snprintf(out, out_bytes, "%s", config->api_origins); return;
     case CR_CONFIG_INDEX: (void)snprintf(out, out_bytes, *field ? INDEX_ON : "none"); return;
     }
     CR_UNREACHABLE();

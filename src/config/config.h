@@ -35,6 +35,9 @@ struct cr_config {
     char api_listen[CR_ADDRESS_BYTES_MAX]; /* [api] listen   = 127.0.0.1:7080 */
     char api_tls[CR_ADDRESS_BYTES_MAX];    /* [api] tls      = "": off */
     char api_quic[CR_ADDRESS_BYTES_MAX];   /* [api] quic     = auto; "": off */
+    char api_origins[CR_PATH_BYTES_MAX];
+    uint32_t api_streams_max;
+    bool api_page;
     char api_certificate[CR_PATH_BYTES_MAX], api_key[CR_PATH_BYTES_MAX];
     char api_client_ca[CR_PATH_BYTES_MAX], api_tokens[CR_PATH_BYTES_MAX];
     uint32_t api_connections_max;          /* [api] connections_max = 1024 */
@@ -81,6 +84,7 @@ enum cr_config_kind {
     CR_CONFIG_EPOCH,    /* NUMBER:ORIGIN, or nothing */
     CR_CONFIG_PROTOCOL, /* a protocol number that this program knows */
     CR_CONFIG_INDEX,    /* "records,accounts", which is true, or "none" */
+    CR_CONFIG_ORIGINS,
 };
 
 struct cr_config_key {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Secret keys in files: PKCS#8 PEM, "PRIVATE KEY". Keys have no pass phrase, and loading must never
- * prompt for one. */
+/* Secret keys in files: PKCS#8 PEM. OpenSSL must never prompt for a passphrase itself. */
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/bio.h>
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/pkcs12.h>
 #include <openssl/x509.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -34,14 +34,37 @@ static enum cr_err err_of_errno(void)
     return CR_ERR_IO;
 }
 
-/* `name`, `header` and `der` are what PEM_read_bio_ex gave. */
-static enum cr_err parse_der(const char *name, const char *header, const uint8_t *der, long count,
-                             struct cr_secret_key **out)
+struct source {
+    const char *path;
+    cr_passphrase_source *ask; /* NULL: an encrypted file is malformed */
+};
+
+static PKCS8_PRIV_KEY_INFO *decrypt(const struct source *source, const uint8_t **der, long count,
+                                    enum cr_err *err)
 {
-    if (strcmp(name, PEM_STRING_PKCS8INF) != 0 || header[0] != 0) return CR_ERR_MALFORMED;
+    X509_SIG *sealed = d2i_X509_SIG(NULL, der, count);
+    if (!sealed) return NULL;
+    const char *passphrase = source->ask(source->path);
+    PKCS8_PRIV_KEY_INFO *info = passphrase
+                                    ? PKCS8_decrypt_ex(sealed, passphrase, (int)strlen(passphrase),
+                                                       cr_openssl_context(), NULL)
+                                    : NULL;
+    X509_SIG_free(sealed);
+    *err = CR_ERR_SIGNATURE;
+    return info;
+}
+
+/* `name` and `der` are what PEM_read_bio_ex gave. */
+static enum cr_err parse_der(const struct source *source, const char *name, const uint8_t *der,
+                             long count, struct cr_secret_key **out)
+{
     const uint8_t *end = der;
-    PKCS8_PRIV_KEY_INFO *info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &end, count);
-    if (!info) return CR_ERR_MALFORMED;
+    enum cr_err err = CR_ERR_MALFORMED;
+    PKCS8_PRIV_KEY_INFO *info = NULL;
+    if (strcmp(name, PEM_STRING_PKCS8INF) == 0) info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &end, count);
+    if (strcmp(name, PEM_STRING_PKCS8) == 0 && source->ask)
+        info = decrypt(source, &end, count, &err);
+    if (!info) return err;
     EVP_PKEY *key = NULL;
     if (end == der + count) key = EVP_PKCS82PKEY_ex(info, cr_openssl_context(), NULL);
     PKCS8_PRIV_KEY_INFO_free(info); /* also wipes the secret */
@@ -69,7 +92,8 @@ static size_t strip_blanks(char *text, size_t count)
     return written;
 }
 
-static enum cr_err parse_pem(char *text, size_t text_count, struct cr_secret_key **out)
+static enum cr_err parse_pem(const struct source *source, char *text, size_t text_count,
+                             struct cr_secret_key **out)
 {
     const size_t count = strip_blanks(text, text_count);
     if (!cr_openssl_context()) return CR_ERR_CRYPTO;
@@ -82,7 +106,7 @@ static enum cr_err parse_pem(char *text, size_t text_count, struct cr_secret_key
     enum cr_err err = CR_ERR_MALFORMED;
     ERR_set_mark();
     if (PEM_read_bio_ex(bio, &name, &header, &der, &der_count, PEM_FLAG_SECURE) == 1) {
-        err = parse_der(name, header, der, der_count, out);
+        if (header[0] == 0) err = parse_der(source, name, der, der_count, out);
         OPENSSL_secure_free(name);
         OPENSSL_secure_free(header);
         OPENSSL_secure_clear_free(der, (size_t)der_count);
@@ -133,6 +157,12 @@ static enum cr_err read_all(int fd, uint8_t *bytes, size_t bytes_max, size_t *co
 
 enum cr_err cr_secret_key_load(const char *path, struct cr_secret_key **out)
 {
+    return cr_secret_key_unlock(path, NULL, out);
+}
+
+enum cr_err cr_secret_key_unlock(const char *path, cr_passphrase_source *ask,
+                                 struct cr_secret_key **out)
+{
     /* With O_NONBLOCK a FIFO does not block here, so check_file can refuse it. */
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0) return err_of_errno();
@@ -142,7 +172,7 @@ enum cr_err cr_secret_key_load(const char *path, struct cr_secret_key **out)
     enum cr_err err = check_file(fd);
     if (err == CR_OK) err = read_all(fd, bytes, sizeof bytes, &count);
     if (err == CR_OK) text_count = cr_text_plain(bytes, count, text);
-    if (err == CR_OK) err = parse_pem(text, text_count, out);
+    if (err == CR_OK) err = parse_pem(&(struct source){path, ask}, text, text_count, out);
     OPENSSL_cleanse(bytes, count);
     OPENSSL_cleanse(text, text_count);
     close(fd);
@@ -194,13 +224,37 @@ static enum cr_err create(const char *path, const char *pem, size_t count)
     return err;
 }
 
+/* N = 2^14 and r = 8 stay within the 32 MiB that OpenSSL allows by default. */
+static int write_encrypted(BIO *bio, const EVP_PKEY *key, const char *passphrase)
+{
+    PKCS8_PRIV_KEY_INFO *info = EVP_PKEY2PKCS8(key);
+    X509_ALGOR *scheme = PKCS5_pbe2_set_scrypt(EVP_aes_256_cbc(), NULL, 16, NULL, 1 << 14, 8, 5);
+    X509_SIG *sealed = info && scheme ? PKCS8_set0_pbe_ex(passphrase, (int)strlen(passphrase), info,
+                                                          scheme, cr_openssl_context(), NULL)
+                                      : NULL;
+    const int written = sealed ? PEM_write_bio_PKCS8(bio, sealed) : 0;
+    if (!sealed) X509_ALGOR_free(scheme);
+    X509_SIG_free(sealed);
+    PKCS8_PRIV_KEY_INFO_free(info);
+    return written;
+}
+
 enum cr_err cr_secret_key_save(const struct cr_secret_key *key, const char *path)
+{
+    return cr_secret_key_lock(key, path, NULL);
+}
+
+enum cr_err cr_secret_key_lock(const struct cr_secret_key *key, const char *path,
+                               const char *passphrase)
 {
     BIO *bio = BIO_new(BIO_s_mem()); /* wipes its buffer on growth and on free */
     if (!bio) return CR_ERR_CRYPTO;
     enum cr_err err = CR_ERR_CRYPTO;
     ERR_set_mark();
-    if (PEM_write_bio_PKCS8PrivateKey(bio, key->key, NULL, NULL, 0, NULL, NULL) == 1) {
+    const int written =
+        passphrase ? write_encrypted(bio, key->key, passphrase)
+                   : PEM_write_bio_PKCS8PrivateKey(bio, key->key, NULL, NULL, 0, NULL, NULL);
+    if (written == 1) {
         char *pem = NULL;
         const long count = BIO_get_mem_data(bio, &pem);
         if (count > 0 && count <= FILE_BYTES_MAX) err = create(path, pem, (size_t)count);

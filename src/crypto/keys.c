@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "crypto/hash.h"
 #include "crypto/mldsa/sign.h"
 #include "crypto/openssl.h"
 #include "crypto/verifier.h"
@@ -111,6 +112,27 @@ enum cr_err cr_secret_key_from_seed(enum cr_alg alg, const uint8_t seed[32],
                                     struct cr_secret_key **out)
 {
     return generate(alg, seed, out);
+}
+
+enum cr_err cr_secret_key_derive(const struct cr_secret_key *from, const struct cr_hash *purpose,
+                                 enum cr_alg alg, struct cr_secret_key **out)
+{
+    struct {
+        uint8_t key[CR_MLDSA_SECRET_BYTES_MAX];
+        struct cr_hasher hasher;
+        struct cr_hash seed;
+    } secret;
+    size_t count = 0;
+    if (EVP_PKEY_get_octet_string_param(from->key, OSSL_PKEY_PARAM_PRIV_KEY, secret.key,
+                                        sizeof secret.key, &count) != 1)
+        return CR_ERR_CRYPTO;
+    cr_hasher_init(&secret.hasher);
+    cr_hasher_add(&secret.hasher, purpose, sizeof *purpose);
+    cr_hasher_add(&secret.hasher, secret.key, count);
+    secret.seed = cr_hasher_end(&secret.hasher);
+    const enum cr_err err = generate(alg, secret.seed.bytes, out);
+    OPENSSL_cleanse(&secret, sizeof secret);
+    return err;
 }
 
 void cr_secret_key_free(struct cr_secret_key *key)

@@ -22,6 +22,10 @@ CR_MUST_CHECK enum cr_err cr_secret_key_new(enum cr_alg alg, struct cr_secret_ke
 /* Deterministic key from a 32-byte seed (FIPS 204 keygen xi): for tests and simulated clients. */
 CR_MUST_CHECK enum cr_err cr_secret_key_from_seed(enum cr_alg alg, const uint8_t seed[32],
                                                   struct cr_secret_key **out);
+/* The key whose seed is BLAKE3(purpose | the secret key `from`, as FIPS 204 encodes it). */
+CR_MUST_CHECK enum cr_err cr_secret_key_derive(const struct cr_secret_key *from,
+                                               const struct cr_hash *purpose, enum cr_alg alg,
+                                               struct cr_secret_key **out);
 /* CR_ERR_NOT_FOUND, CR_ERR_PERMISSION (mode wider than 0600, not a regular file, another user's),
  * CR_ERR_MALFORMED (not an ML-DSA PKCS#8 PEM), CR_ERR_IO. */
 CR_MUST_CHECK enum cr_err cr_secret_key_load(const char *path, struct cr_secret_key **out);
@@ -32,6 +36,13 @@ const char *cr_secret_key_other_user(const char *path, char out[CR_USER_NAME_BYT
 /* Writes the seed to a new file with mode 0600, and syncs it. CR_ERR_EXISTS when there is one
  * already. */
 CR_MUST_CHECK enum cr_err cr_secret_key_save(const struct cr_secret_key *key, const char *path);
+/* The same two for files that may be encrypted (AES-256 and scrypt). `ask` is called only for such
+ * a file, and may return NULL. CR_ERR_SIGNATURE: no passphrase, or a wrong one. */
+typedef const char *cr_passphrase_source(const char *path);
+CR_MUST_CHECK enum cr_err cr_secret_key_unlock(const char *path, cr_passphrase_source *ask,
+                                               struct cr_secret_key **out);
+CR_MUST_CHECK enum cr_err cr_secret_key_lock(const struct cr_secret_key *key, const char *path,
+                                             const char *passphrase);
 void cr_secret_key_free(struct cr_secret_key *key); /* NULL is allowed */
 
 void cr_secret_key_public(const struct cr_secret_key *key, struct cr_public_key *out);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* frames.c: checks the frames of peers and passes their messages to the core. */
 #include "host/host_internal.h"
+#include "wire/cosign_message.h"
 
 /* After this node was paused, a correct peer sends everything in its queues, and this node may have
  * all of it already. That must not exceed the budget for useless frames. */
@@ -146,6 +147,12 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
     if (cr_tx_message_check(bytes, count)) {
         cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
         cr_host_take_peer_tx(host, peer, bytes, count);
+        return true;
+    }
+    if (cr_cosign_message_decode(bytes, count, &(struct cr_cosign_message){0})) {
+        cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
+        if (host->io.take_cosignature)
+            host->io.take_cosignature(host->io.context, peer, bytes, count);
         return true;
     }
     if (cr_message_decode(bytes, count, &message) != CR_OK) {

@@ -30,6 +30,7 @@ struct cr_http_message {
     const struct cr_http_field *fields;
     const void *body;
     size_t body_count;
+    bool is_endless; /* an answer whose body goes on with `more`, until it is cancelled */
 };
 
 /* Why a connection has ended. */
@@ -54,6 +55,8 @@ struct cr_http_events {
     /* Only in a server, after `end`: the client has shut down its side of TCP. It may still
      * read. */
     void (*left)(struct cr_http_stream *stream);
+    /* All of an endless answer so far has left. */
+    void (*drained)(struct cr_http_stream *stream);
     /* Once for each stream, which is freed when this returns. It has failed if `end` did not
      * come. */
     void (*closed)(struct cr_http_stream *stream);
@@ -65,6 +68,8 @@ struct cr_http_conn_ops {
                                       const struct cr_http_message *message);
     /* Of a server, once. If the request is not complete yet, only `closed` follows. */
     void (*answer)(struct cr_http_stream *stream, const struct cr_http_message *message);
+    /* Once after each `drained`, with at least one byte. */
+    void (*more)(struct cr_http_stream *stream, const void *bytes, size_t count);
     /* Only `closed` follows, before the loop waits again. In HTTP/1.1 the connection ends, too. */
     void (*cancel)(struct cr_http_stream *stream);
     /* Only `closed` and `down` follow, before the loop waits again. It may be called twice. */
@@ -81,9 +86,8 @@ struct cr_http_conn {
     bool is_up, resumed;   /* `up` has come; the handshake used a ticket */
     uint32_t streams_free; /* of a client: how many more requests it takes now */
     uint64_t heard_us;     /* when the peer has last sent something, or taken some of our bytes */
-    uint64_t
-        /* A server may set it as it answers: TCP reads the next request only then. */
-        pause_until_us;
+    /* A server may set it as it answers: TCP reads the next request only then. */
+    uint64_t pause_until_us;
     enum cr_http_end end; /* set before its streams are closed */
     char why[120];        /* the same for people: "Connection refused" */
 };

@@ -80,6 +80,8 @@ void cr_h1_queue(struct cr_h1 *h1, const struct cr_http_message *message)
     char length[24];
     if (h1->now.queued) return; /* the parser has refused the request */
     h1->now.queued = true;
+    h1->now.is_endless = h1->now.is_draining = message->is_endless;
+    h1->now.is_last |= message->is_endless;
     lines.count = 0;
     if (h1->is_server)
         begin_answer(h1, message->status, &lines);
@@ -90,7 +92,8 @@ void cr_h1_queue(struct cr_h1 *h1, const struct cr_http_message *message)
     (void)snprintf(length, sizeof length, "%zu", message->body_count);
     const bool has_length =
         message->method ? strcmp(message->method, "POST") == 0 : message->status != 204;
-    if (has_length || message->body_count > 0) add_line(&lines, "Content-Length", ": ", length);
+    if ((has_length || message->body_count > 0) && !message->is_endless)
+        add_line(&lines, "Content-Length", ": ", length);
     add_text(&lines, "\r\n");
     if (lines.count > sizeof lines.text)
         cr_socket_fail(&h1->socket, CR_HTTP_END_BROKEN, "our header lines are too long");

@@ -17,10 +17,11 @@ struct cr_h1 {
     struct cr_h1_progress {
         bool is_open; /* `stream` is in use */
         bool is_after_cr, has_target, has_head, has_body;
-        bool received; /* no more of the peer's message is read */
-        bool queued;   /* our message */
-        bool is_head;  /* the method is HEAD */
-        bool is_last;  /* the connection ends after this stream */
+        bool received;                /* no more of the peer's message is read */
+        bool queued;                  /* our message */
+        bool is_endless, is_draining; /* that message; `drained` is due */
+        bool is_head;                 /* the method is HEAD */
+        bool is_last;                 /* the connection ends after this stream */
     } now;
 };
 

@@ -16,7 +16,9 @@ struct cr_h3_stream {
     bool is_silent;   /* it has no more events but `closed` */
     bool is_complete; /* the peer's message */
     bool is_ending, is_closed, is_closed_in_quic;
+    bool is_endless;
     nghttp3_vec body;
+    uint64_t unacknowledged; /* of `body`, once nghttp3 has it */
     LIST_ENTRY(cr_h3_stream) link, ending;
 };
 
@@ -120,10 +122,34 @@ void cr_h3_free(struct cr_h3 *h3)
 static nghttp3_ssize on_read_body(nghttp3_conn *http, int64_t id, nghttp3_vec *parts, size_t count,
                                   uint32_t *flags, void *context, void *stream)
 {
+    struct cr_h3_stream *s = stream;
     (void)http, (void)id, (void)count, (void)context;
-    parts[0] = ((const struct cr_h3_stream *)stream)->body;
-    *flags |= NGHTTP3_DATA_FLAG_EOF;
+    if (!s->body.base || s->unacknowledged > 0) return NGHTTP3_ERR_WOULDBLOCK;
+    parts[0] = s->body;
+    s->unacknowledged = s->body.len;
+    if (!s->is_endless) *flags |= NGHTTP3_DATA_FLAG_EOF;
     return 1;
+}
+
+static int on_body_acknowledged(nghttp3_conn *http, int64_t id, uint64_t count, void *context,
+                                void *stream)
+{
+    struct cr_h3 *h3 = context;
+    struct cr_h3_stream *s = stream;
+    (void)http, (void)id;
+    s->unacknowledged -= count;
+    if (!s->is_endless || s->unacknowledged > 0 || count == 0) return 0;
+    free(s->body.base);
+    s->body.base = NULL;
+    if (!s->is_ending && !h3->conn.end) h3->conn.events->drained(&s->stream);
+    return 0;
+}
+
+static bool copy_body(struct cr_h3_stream *s, const void *bytes, size_t count)
+{
+    s->body = (nghttp3_vec){malloc(count), count};
+    if (s->body.base) memcpy(s->body.base, bytes, count);
+    return s->body.base != NULL;
 }
 
 static nghttp3_nv field(const char *name, const char *value)
@@ -143,13 +169,11 @@ static int submit(struct cr_h3_stream *s, const struct cr_http_message *message,
     for (uint32_t i = 0; i < message->fields_count; i++)
         fields[count++] = field(message->fields[i].name, message->fields[i].value);
     (void)snprintf(length, sizeof length, "%zu", message->body_count);
-    if (message->body_count > 0) fields[count++] = field("content-length", length);
+    s->is_endless = message->is_endless;
+    if (message->body_count > 0 && !s->is_endless)
+        fields[count++] = field("content-length", length);
     const nghttp3_data_reader *body = message->body_count > 0 && !s->is_head ? &reader : NULL;
-    if (body) {
-        s->body = (nghttp3_vec){malloc(message->body_count), message->body_count};
-        if (!s->body.base) return NGHTTP3_ERR_NOMEM;
-        memcpy(s->body.base, message->body, message->body_count);
-    }
+    if (body && !copy_body(s, message->body, message->body_count)) return NGHTTP3_ERR_NOMEM;
     return h3->is_server ? nghttp3_conn_submit_response(h3->http, s->id, fields, count, body)
                          : nghttp3_conn_submit_request(h3->http, s->id, fields, count, body, s);
 }
@@ -181,6 +205,15 @@ void cr_h3_answer(struct cr_http_stream *stream, const struct cr_http_message *m
     /* Without memory for this, the rest of the request is read and dropped. */
     if (!s->is_complete)
         (void)ngtcp2_conn_shutdown_stream_read(h3_of(s)->quic, 0, s->id, NGHTTP3_H3_NO_ERROR);
+}
+
+void cr_h3_more(struct cr_http_stream *stream, const void *bytes, size_t count)
+{
+    struct cr_h3_stream *s = (struct cr_h3_stream *)stream;
+    if (s->is_ending || stream->conn->end) return;
+    (void)check(h3_of(s), copy_body(s, bytes, count)
+                              ? nghttp3_conn_resume_stream(h3_of(s)->http, s->id)
+                              : NGHTTP3_ERR_NOMEM);
 }
 
 /* An answer stays in memory until the client acknowledges the reset, which it may never do. */
@@ -285,6 +318,7 @@ bool cr_h3_start(struct cr_h3 *h3, const nghttp3_mem *memory)
 {
     static const nghttp3_callbacks callbacks = {.begin_headers = on_begin_headers,
                                                 .recv_header = on_header,
+                                                .acked_stream_data = on_body_acknowledged,
                                                 .end_headers = on_end_headers,
                                                 .recv_data = on_data,
                                                 .end_stream = on_end_stream,

@@ -37,6 +37,7 @@ void cr_h3_free(struct cr_h3 *h3);
 /* The operations of conn.h. */
 struct cr_http_stream *cr_h3_request(struct cr_h3 *h3, const struct cr_http_message *message);
 void cr_h3_answer(struct cr_http_stream *stream, const struct cr_http_message *message);
+void cr_h3_more(struct cr_http_stream *stream, const void *bytes, size_t count);
 void cr_h3_cancel(struct cr_http_stream *stream);
 
 /* A ngtcp2_write_pkt. */

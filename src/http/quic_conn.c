@@ -231,6 +231,12 @@ static void send_answer(struct cr_http_stream *stream, const struct cr_http_mess
     cr_h3_answer(stream, message);
 }
 
+static void send_more(struct cr_http_stream *stream, const void *bytes, size_t count)
+{
+    wake(stream->conn);
+    cr_h3_more(stream, bytes, count);
+}
+
 static void cancel_stream(struct cr_http_stream *stream)
 {
     wake(stream->conn);
@@ -243,7 +249,7 @@ static void close_connection(struct cr_http_conn *conn)
                "we have closed the connection");
 }
 
-static const struct cr_http_conn_ops ops = {send_request, send_answer, cancel_stream,
+static const struct cr_http_conn_ops ops = {send_request, send_answer, send_more, cancel_stream,
                                             close_connection};
 
 /* ---- the beginning ---- */

@@ -13,6 +13,7 @@
 enum {
     HANDSHAKE_US = 5 * 1000 * 1000,
     SILENCE_US = 15 * 1000 * 1000,
+    DRAIN_US = 300 * 1000 * 1000,
     SWEEP_US = 500 * 1000,
     STOP_US = 100 * 1000,
     SMALL_ANSWER_BYTES = 32 * 1024,
@@ -148,6 +149,8 @@ static uint32_t requests_of(const struct cr_http_server *server)
 
 static uint64_t deadline_of(const struct place *place)
 {
+    if (place->list == SUSPENDED)
+        return place->is_answered ? place->since_us + DRAIN_US : UINT64_MAX;
     if (!place->conn->is_up) return place->since_us + HANDSHAKE_US;
     if (place->stream && !place->is_answered) return place->since_us + SILENCE_US;
     return cr_max(place->since_us, place->conn->heard_us) + SILENCE_US;
@@ -155,7 +158,7 @@ static uint64_t deadline_of(const struct place *place)
 
 static void sweep(void *context)
 {
-    static const enum list lists[] = {STRANGERS, REGULARS, MOVING, LARGE};
+    static const enum list lists[] = {STRANGERS, REGULARS, MOVING, LARGE, SUSPENDED};
     struct cr_http_server *server = context;
     const uint64_t now_us = server->loop->now_us;
     for (size_t i = 0; i < CR_COUNT_OF(lists); i++) {
@@ -210,8 +213,17 @@ void cr_http_answer(struct cr_http_stream *stream, const struct cr_http_message 
     conn->refusals = answer->status == 401 || answer->status == 429 ? conn->refusals + 1 : 0;
     if (conn->refusals >= REFUSALS_MAX)
         stream->conn->pause_until_us = server->loop->now_us + PAUSE_US;
-    move_request(place, answer->body_count > SMALL_ANSWER_BYTES ? LARGE : MOVING);
+    if (!answer->is_endless)
+        move_request(place, answer->body_count > SMALL_ANSWER_BYTES ? LARGE : MOVING);
     stream->conn->ops->answer(stream, &dated);
+}
+
+void cr_http_answer_more(struct cr_http_stream *stream, const void *bytes, size_t count)
+{
+    struct place *place = stream->user;
+    if (place->list != SUSPENDED) return;
+    move_request(place, SUSPENDED);
+    stream->conn->ops->more(stream, bytes, count);
 }
 
 /* ---- what connections call ---- */
@@ -294,10 +306,16 @@ static void on_end(struct cr_http_stream *stream)
 static void on_left(struct cr_http_stream *stream)
 {
     struct place *place = stream->user;
-    if (place->server->handler.left)
+    if (place->server->handler.left && !place->is_answered)
         place->server->handler.left(place->request);
     else
         drop(place);
+}
+
+static void on_drained(struct cr_http_stream *stream)
+{
+    const struct place *place = stream->user;
+    place->server->handler.drained(place->request);
 }
 
 static void on_closed(struct cr_http_stream *stream)
@@ -316,6 +334,7 @@ static const struct cr_http_events events = {.up = on_up,
                                              .data = on_data,
                                              .end = on_end,
                                              .left = on_left,
+                                             .drained = on_drained,
                                              .closed = on_closed};
 
 /* ---- what the owner calls ---- */

@@ -18,6 +18,8 @@ struct cr_http_handler {
     void (*end)(void *request); /* the handler calls cr_http_answer or cr_http_suspend now */
     /* The client of a suspended request has probably left. If this is NULL, it is cancelled. */
     void (*left)(void *request);
+    /* Its endless answer can go on. */
+    void (*drained)(void *request);
     /* The stream is gone, with or without its answer. */
     void (*closed)(void *request);
 };
@@ -47,7 +49,9 @@ void cr_http_server_free(struct cr_http_server *server);
 /* The answer comes later: until then the request is not evicted and has no timeout. False: too many
  * wait already. */
 CR_MUST_CHECK bool cr_http_suspend(struct cr_http_stream *stream);
-/* Once, from `head` on. */
+/* Once, from `head` on. For an endless one the request must be suspended, and stays so. */
 void cr_http_answer(struct cr_http_stream *stream, const struct cr_http_message *answer);
+/* Once after each `drained`. A client has five minutes to take these bytes. */
+void cr_http_answer_more(struct cr_http_stream *stream, const void *bytes, size_t count);
 
 #endif

@@ -139,7 +139,7 @@ static void mute(struct cr_tcp *tcp, uint32_t events)
     tcp->muted |= events & (EPOLLIN | EPOLLRDHUP);
     if (events & (EPOLLERR | EPOLLHUP))
         cr_socket_fail(&h1->socket, CR_HTTP_END_BROKEN, "the connection was reset");
-    else if ((events & EPOLLRDHUP) && h1->now.received && !h1->now.queued)
+    else if ((events & EPOLLRDHUP) && h1->now.received && (!h1->now.queued || h1->now.is_endless))
         h1->conn.events->left(h1->stream);
 }
 
@@ -147,6 +147,12 @@ static void close_complete_stream(struct cr_tcp *tcp)
 {
     struct cr_h1 *h1 = &tcp->h1;
     if (!h1->now.received || !h1->now.queued || (h1->is_server && h1->socket.out)) return;
+    if (h1->now.is_endless) {
+        const bool is_due = h1->now.is_draining && !h1->conn.end;
+        h1->now.is_draining = false;
+        if (is_due) h1->conn.events->drained(h1->stream);
+        return;
+    }
     /* Tickets come after the handshake, and before the first answer. */
     if (tcp->ticket) cr_http_ticket_renew(tcp->ticket, h1->conn.tls);
     tcp->ticket = NULL;
@@ -204,7 +210,7 @@ static void settle(void *context)
     cr_timer_stop(tcp->loop, &tcp->timer);
     flush(tcp);
     close_complete_stream(tcp);
-    flush(tcp);
+    if (!tcp->h1.is_server) flush(tcp); /* its next request */
     if (!tcp->h1.conn.end && !cr_watch_set(tcp->loop, &tcp->watch, wanted_events(tcp)))
         cr_socket_fail(&tcp->h1.socket, CR_HTTP_END_BROKEN, "out of memory");
     if (tcp->h1.conn.end)
@@ -286,6 +292,13 @@ static void send_answer(struct cr_http_stream *stream, const struct cr_http_mess
     cr_h1_queue(wake(stream->conn), message);
 }
 
+static void send_more(struct cr_http_stream *stream, const void *bytes, size_t count)
+{
+    struct cr_h1 *h1 = wake(stream->conn);
+    h1->now.is_draining = true;
+    cr_socket_queue(&h1->socket, bytes, count);
+}
+
 static void close_connection(struct cr_http_conn *conn)
 {
     conn->streams_free = 0;
@@ -302,6 +315,7 @@ static void cancel_stream(struct cr_http_stream *stream)
 
 static const struct cr_http_conn_ops ops = {.request = send_request,
                                             .answer = send_answer,
+                                            .more = send_more,
                                             .cancel = cancel_stream,
                                             .close = close_connection};
 

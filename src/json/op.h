@@ -30,8 +30,13 @@ bool cr_op_json_read(const json_t *json, const struct cr_public_key *signer, uin
 
 /* The operations of a transaction, as cr_op_json_read takes them. */
 json_t *cr_json_operations(const struct cr_tx *tx);
-/* The same for a person who decides: a PROPOSE also shows the id, group and operations of its
- * proposal. */
+/* Those that have taken effect, by their results. */
+json_t *cr_json_effects(const struct cr_tx *tx, const uint8_t *results);
+/* The member "op" of an operation, and whether any has this one. */
+const char *cr_op_json_name(const struct cr_op *op);
+bool cr_op_json_is_name(const char *name);
+/* Like cr_json_operations, for a person who decides: a PROPOSE also shows the id, group and
+ * operations of its proposal. */
 json_t *cr_json_operations_opened(const struct cr_tx *tx);
 /* Of a group: `count` times CR_MEMBER_BYTES. */
 json_t *cr_json_group_members(const uint8_t *bytes, size_t count);

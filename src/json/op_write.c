@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/governance/settings.h"
+#include "ledger/ledger.h"
 #include "wire/op_form.h"
 #include "wire/profile.h"
 #include "json/op.h"
@@ -92,11 +93,29 @@ static json_t *form_json(const struct cr_op_form *form, const struct cr_op *op)
 
 /* ---- operations ---- */
 
+/* By type, from 1 on; those of VALIDATOR by action. */
+static const char *const first_names[] = {"register",        "transfer",         "put",
+                                          "delete",          "evidence",         "validator-add",
+                                          "validator-stake", "validator-standby"};
+
+const char *cr_op_json_name(const struct cr_op *op)
+{
+    if (op->type > CR_OP_VALIDATOR) return cr_op_form_find(op->type)->name;
+    const bool sets_stake = op->type == CR_OP_VALIDATOR && op->value == NULL;
+    return first_names[sets_stake ? op->type + op->flags[0] : op->type - 1];
+}
+
+bool cr_op_json_is_name(const char *name)
+{
+    for (size_t i = 0; i < CR_COUNT_OF(first_names); i++)
+        if (strcmp(first_names[i], name) == 0) return true;
+    return cr_op_form_named(name) != NULL;
+}
+
 static json_t *validator_json(const struct cr_op *op)
 {
-    const char *name = op->flags[0] ? "validator-standby" : "validator-stake";
-    json_t *json = json_pack("{s:s, s:I}", "op", op->value != NULL ? "validator-add" : name,
-                             "stake", (json_int_t)op->amount);
+    json_t *json =
+        json_pack("{s:s, s:I}", "op", cr_op_json_name(op), "stake", (json_int_t)op->amount);
     if (op->value != NULL)
         json_object_update_new(json, profile_json(cr_reader_of(op->value, op->value_bytes)));
     else
@@ -136,6 +155,15 @@ json_t *cr_json_operations(const struct cr_tx *tx)
     struct cr_op op;
     for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
         json_array_append_new(list, operation_json(&op));
+    return list;
+}
+
+json_t *cr_json_effects(const struct cr_tx *tx, const uint8_t *results)
+{
+    json_t *list = json_array();
+    struct cr_op op;
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op); results++)
+        if (*results == CR_RESULT_OK) json_array_append_new(list, operation_json(&op));
     return list;
 }
 

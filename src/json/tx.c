@@ -35,8 +35,8 @@ static bool refuse_size(char *why)
                           CR_TX_BYTES_MAX / 1024);
 }
 
-static bool read_signed_part(const json_t *json, uint8_t *bytes, struct cr_tx_builder *builder,
-                             struct cr_hash *id, char *why)
+bool cr_tx_json_read_signed_part(const json_t *json, uint8_t *bytes, struct cr_tx_builder *builder,
+                                 struct cr_hash *id, char *why)
 {
     const json_t *list = json_object_get(json, "operations");
     struct cr_tx fields = {0};
@@ -76,7 +76,7 @@ size_t cr_tx_json_read(const json_t *json, uint8_t bytes[CR_TX_BYTES_MAX],
 {
     struct cr_tx_builder builder = {0};
     struct cr_hash id;
-    const bool is_read = read_signed_part(json, bytes, &builder, &id, why) &&
+    const bool is_read = cr_tx_json_read_signed_part(json, bytes, &builder, &id, why) &&
                          add_signature(json_object_get(json, "signature"), &builder, why);
     return is_read ? builder.bytes_count : 0;
 }
@@ -104,7 +104,8 @@ size_t cr_tx_json_find_loss(const json_t *json, const struct cr_tx *tx,
     struct cr_tx_builder builder;
     struct cr_hash id;
     struct cr_op op;
-    if (read_signed_part(json, bytes, &builder, &id, why) && cr_hash_equal(&id, &tx->id)) return 0;
+    if (cr_tx_json_read_signed_part(json, bytes, &builder, &id, why) && cr_hash_equal(&id, &tx->id))
+        return 0;
     cr_tx_begin(&builder, bytes, CR_TX_BYTES_MAX, tx);
     for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
         cr_tx_add(&builder, &op);

@@ -12,7 +12,10 @@
 /* Encodes it into `bytes`, and returns their count. 0: `why` names the member and the mistake. */
 size_t cr_tx_json_read(const json_t *json, uint8_t bytes[CR_TX_BYTES_MAX],
                        char why[CR_JSON_WHY_BYTES]);
-/* The same from the body of a request; it also decodes the bytes. */
+/* The same without the signature, which can then be added to `builder`. */
+bool cr_tx_json_read_signed_part(const json_t *json, uint8_t *bytes, struct cr_tx_builder *builder,
+                                 struct cr_hash *id, char *why);
+/* cr_tx_json_read from the body of a request; it also decodes the bytes. */
 size_t cr_tx_json_parse(const char *text, size_t text_count, uint8_t bytes[CR_TX_BYTES_MAX],
                         struct cr_tx *tx, char why[CR_JSON_WHY_BYTES]);
 

@@ -2,6 +2,7 @@
 cr_layer(node
     SOURCES backend.c crash.c files.c frames.c halt.c host_io.c host_report.c node.c open.c open_api.c open_state.c
         signaller.c start_check.c state_sync_phase.c stop.c tx_message_io.c
+        receipts/collector.c receipts/cosigner.c receipts/cosigning.c
         recovery/era.c recovery/stopped_node.c
         metrics/meter.c metrics/metric_table.c metrics/metrics.c metrics/metrics_text.c metrics/monitor.c
         metrics/sample.c metrics/status.c
@@ -18,7 +19,7 @@ cr_layer(node
         peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
         pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/vertex_signer_test.c
-        upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
+        receipts/collector_test.c upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
     USES base crypto crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
     LIBS cr_dep_jansson)
 target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

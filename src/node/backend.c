@@ -263,6 +263,43 @@ static bool verify_vertex(void *context, const struct cr_public_key *key,
     return cr_verify_evidence(vertex, key, &node->genesis->id);
 }
 
+static void activity(void *context, struct cr_node_activity *out)
+{
+    struct cr_node *node = context;
+    const struct cr_node_figures *figures = &node->figures;
+    struct cr_mempool_delays delays;
+    cr_mempool_delays(node->mempool, &delays);
+    *out =
+        (struct cr_node_activity){.final_p50_us = cr_histogram_quantile(&delays.final_us, 50000),
+                                  .final_p99_us = cr_histogram_quantile(&delays.final_us, 99000)};
+    pthread_mutex_lock(&node->status_lock);
+    out->epoch = figures->status.epoch;
+    out->transactions = figures->executor.results[CR_RESULT_OK];
+    out->dag = figures->measures.dag;
+    out->absent = figures->core.absent_leaders;
+    out->bad = figures->core.bad_leaders;
+    out->seats_count = figures->status.validators_count;
+    for (uint32_t i = 0; i < out->seats_count; i++) {
+        const struct cr_series *slots = figures->measures.meter.seats[i].slots;
+        out->seats[i].name = cr_node_seat_name(node, i);
+        out->seats[i].slots_committed = slots[CR_SLOT_COMMITTED].value;
+        out->seats[i].slots_skipped = slots[CR_SLOT_SKIPPED].value;
+    }
+    pthread_mutex_unlock(&node->status_lock);
+}
+
+static struct cr_signed_head *find_signed(void *context, enum cr_tree_kind kind, uint64_t commit)
+{
+    const struct cr_node *node = context;
+    return cr_cosigning_find(node->cosigning, kind, commit);
+}
+
+static bool want_signed(void *context, enum cr_tree_kind kind, const struct cr_summary *summary)
+{
+    const struct cr_node *node = context;
+    return cr_cosigning_want(node->cosigning, kind, summary);
+}
+
 void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
 {
     *out = (struct cr_api_backend){.context = node,
@@ -271,6 +308,11 @@ void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
                                    .pending = pending,
                                    .metrics = cr_node_metrics,
                                    .offences = offences,
+                                   .activity = activity,
+                                   .find_signed = find_signed,
+                                   .want_signed = want_signed,
+                                   .cosigned =
+                                       node->cosigning ? cr_cosigning_file(node->cosigning) : NULL,
                                    .trials = {.context = node,
                                               .verify_vertex = verify_vertex,
                                               .verify_digest = cr_verify_digest},

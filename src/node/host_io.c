@@ -81,6 +81,7 @@ static void store(void *context, const struct cr_host_vertex *vertex)
                                       .last = vertex->own && may_linger(node, body->ref.round),
                                       .lost = vertex->lost,
                                       .guard = vertex->guard};
+    cr_monitor_on_vertex(&node->monitor, &body->ref, false);
     cr_body_take(&node->bodies, vertex->body);
     CR_ASSERT(cr_disk_put(node->disk, &item)); /* cr_node_has_room reserves room for a step */
 }
@@ -217,6 +218,7 @@ static void read_conflict(void *context, uint32_t body, uint32_t other)
     struct cr_net_block *blocks[2];
     struct cr_host_conflict conflict = {.author = cr_body_get(&node->bodies, body)->ref.author};
     for (uint32_t i = 0; i < 2; i++) {
+        cr_monitor_on_vertex(&node->monitor, &cr_body_get(&node->bodies, bodies[i])->ref, true);
         blocks[i] = cr_body_read(&node->bodies, bodies[i]);
         if (!blocks[i]) continue;
         conflict.rounds[i] = cr_body_get(&node->bodies, bodies[i])->ref.round;
@@ -356,6 +358,12 @@ static bool take_history(void *context, uint32_t peer, const struct cr_state_mes
     return cr_backfiller_take(node->backfiller, peer, answer);
 }
 
+static void take_cosignature(void *context, uint32_t peer, const uint8_t *frame, size_t count)
+{
+    const struct cr_node *node = context;
+    cr_cosigning_take(node->cosigning, peer, frame, count);
+}
+
 static void cut(void *context, uint32_t peer, uint32_t reason)
 {
     const struct cr_node *node = context;
@@ -380,6 +388,7 @@ static bool begin_epoch(void *context, uint32_t known, const struct cr_core_conf
                           cr_host_is_member(view) && !cr_host_awaits_trusted(node->host),
                           memory_order_release);
     node->last_round = 0;
+    node->monitor.measures.dag = (struct cr_node_dag){0};
     node->bodies.bytes_max = view->memory.bytes;
     cr_mempool_begin_epoch(node->mempool, view->committee.protocol, view->params.payload_bytes_max);
     cr_recorder_begin(node->recorder, view->core, config);
@@ -424,8 +433,9 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .sign_tx = sign_tx,
                             .submit = submit,
                             .is_pending = is_pending,
-                            .send_tx = cr_node_send_tx,
+                            .send_tx = cr_node_send_frame,
                             .take_tx = cr_node_take_tx,
+                            .take_cosignature = take_cosignature,
                             .commit = commit,
                             .head = head,
                             .replay = replay,

@@ -95,6 +95,7 @@ static void run_commits(struct cr_node *node)
     bool executed = false;
     if (cr_executor_run(node->executor, &executed, &failure) == CR_OK) {
         if (executed) cr_host_on_executed(node->host);
+        if (executed) cr_api_announce(node->api, CR_NEWS_EXECUTED);
         if (executed && node->index) node->index_is_behind = true;
         return;
     }
@@ -173,6 +174,7 @@ static void turn(struct cr_node *node)
     on_waiting(node);
     run_commits(node);
     if (!node->stopping) run_host(node);
+    if (!node->stopping) cr_cosigning_turn(node->cosigning);
     cr_node_watch_peers(node);
     cr_node_report_peers(node);
     cr_byz_turn(node);

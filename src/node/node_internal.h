@@ -25,6 +25,7 @@
 #include "node/pipeline/executor.h"
 #include "node/pipeline/mempool.h"
 #include "node/pipeline/vertex_signer.h"
+#include "node/receipts/cosigning.h"
 #include "node/signaller.h"
 #include "node/upkeep/degraded_mode.h"
 #include "node/upkeep/historian.h"
@@ -159,6 +160,7 @@ struct cr_node {
     struct cr_log_server *log_server;
     struct cr_historian *historian;
     struct cr_backfiller *backfiller;
+    struct cr_cosigning *cosigning;
     struct cr_scrubber *scrubber;
     struct cr_net *net;
     struct cr_net_peer *net_peers; /* borrowed by the net */
@@ -238,7 +240,7 @@ int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *fail
 struct cr_host_io cr_node_host_io(struct cr_node *node);
 bool cr_node_has_room(const struct cr_node *node); /* for all effects of one step */
 /* tx_message_io.c: those for the message TRANSACTION. */
-void cr_node_send_tx(void *context, uint32_t peer, const uint8_t *frame, size_t count);
+void cr_node_send_frame(void *context, uint32_t peer, const uint8_t *frame, size_t count);
 void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes);
 void cr_node_hand_over(struct cr_node *node); /* at most ten times a second */
 /* host_report.c: the reports of the host. */

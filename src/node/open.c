@@ -320,11 +320,13 @@ static int open_threads(struct cr_node *node)
     node->historian = cr_historian_start(node->history, node->log, node->db, node->epochs,
                                          node->config->scrub_days * DAY_US / 1000);
     node->backfiller = cr_backfiller_start(node);
+    node->cosigning = cr_cosigning_start(node);
     if (node->index)
         node->index_builder =
             cr_index_builder_start(node->index, node->history, node->log, node->db);
     if (node->verify && node->signer && node->scrubber && node->disk && node->log_server &&
-        node->historian && node->backfiller && (node->index_builder || !node->index))
+        node->historian && node->backfiller && node->cosigning &&
+        (node->index_builder || !node->index))
         return CR_EXIT_OK;
     return cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start the threads of the node");
 }
@@ -399,6 +401,7 @@ void cr_node_close(struct cr_node *node)
         node->exit_code = cr_node_refuse_store(&failure);
     cr_log_server_stop(node->log_server);
     cr_backfiller_stop(node->backfiller);
+    cr_cosigning_stop(node->cosigning);
     cr_historian_stop(node->historian);
     cr_scrubber_stop(node->scrubber);
     cr_epochs_close(node->epochs);

@@ -19,6 +19,9 @@ int cr_node_open_api(struct cr_node *node)
                                 .tls = config->api_tls[0] ? config->api_tls : NULL,
                                 .access = node->access,
                                 .connections_max = connections,
+                                .streams_max = config->api_streams_max,
+                                .origins = config->api_origins,
+                                .has_page = config->api_page,
                                 .version = CR_VERSION};
     cr_node_backend(node, &api.backend);
     if (cr_api_open(&api, &node->api, &failure) != CR_OK)

@@ -3,7 +3,7 @@
 #include "node/node_internal.h"
 #include "wire/tx_message.h"
 
-void cr_node_send_tx(void *context, uint32_t peer, const uint8_t *frame, size_t count)
+void cr_node_send_frame(void *context, uint32_t peer, const uint8_t *frame, size_t count)
 {
     const struct cr_node *node = context;
     struct cr_net_block *block = cr_net_block_copy(frame, count);
@@ -43,6 +43,6 @@ void cr_node_hand_over(struct cr_node *node)
             CR_TX_MESSAGE_HEAD_BYTES +
             cr_mempool_rotate(node->mempool, &own, frame + CR_TX_MESSAGE_HEAD_BYTES);
         frame[0] = CR_TX_MESSAGE;
-        if (cr_tx_message_check(frame, count)) cr_node_send_tx(node, peer, frame, count);
+        if (cr_tx_message_check(frame, count)) cr_node_send_frame(node, peer, frame, count);
     }
 }

@@ -137,6 +137,11 @@ CR_MUST_CHECK enum cr_err cr_tx_check_in(uint32_t protocol, const uint8_t *bytes
 bool cr_tx_fits_protocol(const struct cr_tx *tx, uint32_t protocol);
 /* The `bytes_count` bytes that it was decoded from. */
 const uint8_t *cr_tx_bytes(const struct cr_tx *tx);
+/* How many of them are the signed part. */
+static inline size_t cr_tx_signed_bytes(const struct cr_tx *tx)
+{
+    return (size_t)(tx->ops - cr_tx_bytes(tx)) + tx->ops_bytes;
+}
 
 /* cr_tx_decode for up to CR_TX_MANY transactions, with the ids hashed in one batch. out[i] is
  * undefined where good[i] is false. */

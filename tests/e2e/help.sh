@@ -38,7 +38,7 @@ in_bash() {
         echo "${COMPREPLY[*]}"' - creto "$@"
 }
 check 'bash: nouns' equal "$(in_bash val)" validator
-check 'bash: verbs' equal "$(in_bash tx s)" 'submit show status send'
+check 'bash: verbs' equal "$(in_bash tx s)" 'submit show status sign send'
 check 'bash: options' equal "$(in_bash put key --if-v)" '--if-version --if-value'
 check 'bash: files are left to the shell' equal "$(in_bash tx submit '')" ''
 

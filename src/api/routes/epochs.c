@@ -100,10 +100,8 @@ static enum cr_served answer(struct cr_request *request, const struct cr_epoch_c
 static uint64_t find_latest(struct cr_request *request)
 {
     struct cr_ledger_head head;
-    if (!cr_read_begin(request)) return 0;
-    const bool known = cr_state_reader_head(request->reader, &head);
-    (void)!cr_read_end(request); /* the head is in memory */
-    return known ? cr_epochs_latest(request->api->config.backend.epochs, head.epoch.number) : 0;
+    if (!cr_read_head(request, &head)) return 0;
+    return cr_epochs_latest(request->api->config.backend.epochs, head.epoch.number);
 }
 
 static enum cr_served answer_absence(struct cr_request *request, uint64_t number)

@@ -197,6 +197,10 @@ enum cr_served cr_serve_metrics(struct cr_request *request)
         api.requests[i] =
             atomic_load_explicit(&request->api->requests[2 + i], memory_order_relaxed);
     copy_listeners(request->api, &api);
+    api.streams = request->api->followers;
+    pthread_mutex_lock(&request->api->routes_lock);
+    memcpy(api.routes, request->api->routes, sizeof api.routes);
+    pthread_mutex_unlock(&request->api->routes_lock);
     cr_refusals_copy(&request->api->refusals, &api);
     backend->metrics(backend->context, &api, &text);
     const enum cr_served result =

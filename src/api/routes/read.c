@@ -107,47 +107,91 @@ static json_t *find_commit(struct cr_request *request, struct cr_history_cursor 
     return commit_json(&row, NULL, NULL);
 }
 
-/* Returns the first commit that is executed and not in the list; 0: none. */
-static uint64_t list_commits(struct cr_request *request, uint64_t index, uint64_t limit,
-                             json_t *list, uint8_t *buffer)
+struct page {
+    struct cr_place next;
+    uint64_t limit, with_transactions;
+    json_t *commits, *transactions; /* the latter of the last commit */
+    size_t bytes;                   /* of all transactions */
+};
+
+static bool add_transaction(void *context, const struct cr_history_item *item)
+{
+    struct page *page = context;
+    if (!item->is_tx) return true;
+    page->next.position = item->position;
+    if (page->bytes >= CR_BODY_BYTES_MAX) return false;
+    json_t *json = cr_executed_json(item);
+    json_object_set_new(json, "binary", cr_json_hex(cr_tx_bytes(&item->tx), item->tx.bytes_count));
+    json_array_append_new(page->transactions, json);
+    page->bytes += (size_t)3 * item->tx.bytes_count + (size_t)64 * item->tx.ops_count;
+    return true;
+}
+
+/* Takes `commit`. False: the page ends before or in it. */
+static bool add_commit(struct cr_request *request, struct page *page, json_t *commit)
+{
+    const struct cr_place from = page->next;
+    enum cr_err err = commit ? CR_OK : CR_ERR_NOT_FOUND;
+    if (commit && page->with_transactions) {
+        struct cr_replay *replay = cr_read_replay(request);
+        page->transactions = json_array();
+        err = replay ? cr_replay_commit(replay, from, add_transaction, page) : CR_ERR_FULL;
+        json_object_set_new(commit, "transaction_list", page->transactions);
+    }
+    if (err == CR_OK || err == CR_ERR_EXISTS) json_array_append(page->commits, commit);
+    if (err != CR_ERR_EXISTS)
+        page->next = err == CR_OK ? (struct cr_place){from.commit + 1, 0} : from;
+    json_decref(commit);
+    return err == CR_OK && page->bytes < CR_BODY_BYTES_MAX;
+}
+
+/* False: page->next is not executed yet. */
+static bool list_commits(struct cr_request *request, struct page *page, uint8_t *buffer)
 {
     struct cr_summaries chain;
     struct cr_history_cursor cursor = {.history = request->api->config.backend.history,
                                        .chain = &chain};
     struct cr_ledger_head head;
-    if (!cr_state_reader_head(request->reader, &head)) return 0;
-    while (json_array_size(list) < limit && index <= head.index &&
-           json_array_append_new(list, find_commit(request, &cursor, index, buffer)) == 0)
-        index++;
+    if (!cr_state_reader_head(request->reader, &head)) return false;
+    while (json_array_size(page->commits) < page->limit && page->next.commit <= head.index)
+        if (!add_commit(request, page, find_commit(request, &cursor, page->next.commit, buffer)))
+            break;
     cr_history_cursor_close(&cursor);
-    return index <= head.index ? index : 0;
+    return page->next.commit <= head.index;
 }
 
 enum cr_served cr_serve_commits(struct cr_request *request)
 {
-    uint64_t from, limit;
-    if (!take_number(request, "from", 0, &from) || !take_number(request, "limit", 20, &limit) ||
-        limit == 0 || limit > CR_COMMITS_PER_PAGE_MAX)
+    struct page page = {0};
+    uint64_t from, position;
+    if (!take_number(request, "from", 0, &from) ||
+        !take_number(request, "limit", 20, &page.limit) || page.limit == 0 ||
+        page.limit > CR_COMMITS_PER_PAGE_MAX)
         return cr_answer_malformed(request,
                                    "'from' is a commit index, 'limit' a number from 1 to 1000");
+    if (!take_number(request, "transactions", 0, &page.with_transactions) ||
+        !take_number(request, "position", 0, &position) || position > CR_POSITION_MAX)
+        return cr_answer_malformed(
+            request, "'transactions' is 0 or 1, 'position' the 'next_position' of an answer");
     if (from == 0) from = cr_request_floor(request) + 1;
     uint8_t *buffer = malloc(CR_LOG_RECORD_BYTES_MAX);
-    json_t *list = json_array();
-    if (!buffer || !list || !cr_read_begin(request)) {
+    page.next = (struct cr_place){from, (uint32_t)position};
+    page.commits = json_array();
+    if (!buffer || !page.commits || !cr_read_begin(request)) {
         free(buffer);
-        json_decref(list);
+        json_decref(page.commits);
         return CR_NOT_SERVED;
     }
-    const uint64_t next = list_commits(request, from, limit, list, buffer);
-    const bool good = cr_read_end(request);
+    const bool has_more = list_commits(request, &page, buffer), good = cr_read_end(request);
     free(buffer);
-    const uint64_t floor = cr_request_floor(request); /* it may have risen meanwhile */
-    if (!good || from <= floor || next == from) {
-        json_decref(list);
-        if (!good) return CR_NOT_SERVED;
-        return from <= floor ? cr_answer_pruned(request, floor + 1) : cr_answer_unreadable(request);
+    if (!good || from <= cr_request_floor(request) ||
+        (has_more && json_array_size(page.commits) == 0)) {
+        json_decref(page.commits);
+        return good ? cr_answer_lost(request, from) : CR_NOT_SERVED;
     }
-    json_t *json = json_pack("{s:o}", "commits", list);
-    if (json && next > 0) json_object_set_new(json, "next", json_integer((json_int_t)next));
+    json_t *json = json_pack("{s:o}", "commits", page.commits);
+    if (has_more) json_object_set_new(json, "next", cr_json_number(page.next.commit));
+    if (has_more && page.next.position > 0)
+        json_object_set_new(json, "next_position", json_integer(page.next.position));
     return cr_answer_json(request, CR_HTTP_OK, json);
 }

@@ -13,7 +13,7 @@
 struct list {
     uint64_t commit;
     struct cr_index_key key, prefix; /* the next key; what all keys begin with */
-    bool has_owner;
+    bool has_owner, without_values;
     struct cr_hash owner;
 };
 
@@ -63,12 +63,19 @@ static bool read_cursor(const char *text, size_t count, struct list *out)
 /* False: the request is malformed. */
 static bool read_list(struct cr_request *request, struct list *out, uint64_t *limit)
 {
-    struct cr_param params[] = {
-        {.name = "limit"}, {.name = "cursor"}, {.name = "prefix"}, {.name = "owner"}};
+    struct cr_param params[] = {{.name = "limit"},
+                                {.name = "cursor"},
+                                {.name = "prefix"},
+                                {.name = "owner"},
+                                {.name = "values"}};
+    uint64_t values = 1;
     const struct cr_param *cursor = &params[1], *prefix = &params[2], *owner = &params[3];
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !cr_param_limit(&params[0], limit))
         return false;
+    if (params[4].text && !cr_param_number(params[4].text, params[4].count, 1, &values))
+        return false;
+    out->without_values = values == 0;
     if (cursor->text != NULL) {
         return prefix->text == NULL && owner->text == NULL &&
                read_cursor(cursor->text, cursor->count, out);
@@ -133,6 +140,7 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
                                  (json_int_t)version.commit, "pruned", true);
             }
             if (!item) return CR_ERR_UNAVAILABLE;
+            if (list->without_values) json_object_del(item, "value");
             more = cr_search_add(search, records, item);
         }
         cr_index_key_succeed(&list->key);
@@ -165,8 +173,10 @@ enum cr_served cr_serve_list(struct cr_request *request)
     enum cr_served result;
     if (!read_list(request, &list, &limit)) {
         return cr_answer_malformed(
-            request, "the parameters are 'prefix', 'owner' (an account id) and 'limit', from 1 to "
-                     "1000; or 'cursor', which is the 'next' of an answer, and 'limit'");
+            request,
+            "the parameters are 'prefix', 'owner' (an account id) and 'limit', from 1 to "
+            "1000; or 'cursor', which is the 'next' of an answer, and 'limit'. Both may have "
+            "'values=0'");
     }
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
@@ -204,6 +214,10 @@ enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key
 {
     struct cr_index_key copy = {.count = key_bytes};
     enum cr_served result;
+    struct cr_ledger_head head;
+    cr_request_listen(request, CR_NEWS_EXECUTED);
+    if (cr_read_head(request, &head) && head.index < commit && cr_request_await(request, 0))
+        return CR_SERVED;
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
     memcpy(copy.bytes, key, key_bytes);

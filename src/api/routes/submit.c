@@ -7,34 +7,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "api/prefer.h"
 #include "api/request.h"
 #include "ledger/governance/admission.h"
 #include "os/clock.h"
 #include "wire/payload.h"
 #include "json/tx.h"
-
-struct wish {
-    bool found;
-    uint32_t seconds;
-};
-
-/* There may be several headers; the first `wait` counts. */
-static bool on_header(void *context, const struct cr_pair *header)
-{
-    struct wish *wish = context;
-    if (header->value && strcasecmp(header->name, "Prefer") == 0)
-        wish->found = cr_prefer_find_wait(header->value, &wish->seconds);
-    return !wish->found;
-}
-
-static uint64_t wait_us(struct cr_request *request)
-{
-    struct wish wish = {0};
-    request->transport->visit(request, CR_HEADERS, on_header, &wish);
-    return (wish.seconds < CR_WAIT_SECONDS_MAX ? wish.seconds : CR_WAIT_SECONDS_MAX) *
-           UINT64_C(1000000);
-}
 
 static bool make_room(struct cr_request *request, uint32_t count)
 {
@@ -256,13 +233,6 @@ void cr_request_leave(struct cr_request *request)
     request->counted = false;
 }
 
-/* The connection is already suspended. Waking the request returns it to the server thread. */
-void cr_request_park(void *context)
-{
-    struct cr_request *request = context;
-    request->at_work = false;
-}
-
 static enum cr_served wait_or_answer(struct cr_request *request)
 {
     request->parked_once = true;
@@ -286,7 +256,7 @@ static enum cr_served refuse(struct cr_request *request, unsigned status, const 
 static bool join(struct cr_request *request)
 {
     request->waiter.wake_context = request;
-    request->waiter.deadline_us = cr_now_us() + wait_us(request);
+    request->waiter.deadline_us = cr_now_us() + cr_request_wait_us(request, 0);
     request->counted = cr_waiters_join(request->api->waiters, &request->waiter);
     if (!request->counted) cr_waiters_shed(request->api->waiters);
     return request->counted;

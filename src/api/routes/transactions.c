@@ -78,11 +78,12 @@ static enum cr_served answer_unknown(struct cr_request *request, const struct cr
                              "validator: sending it again is safe");
 }
 
-static enum cr_served answer_pending(struct cr_request *request, const struct cr_hash *id)
+static enum cr_served answer_pending(struct cr_request *request, const struct cr_hash *id,
+                                     unsigned status)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
     if (!backend->pending(backend->context, id)) return answer_unknown(request, id);
-    return cr_answer_json(request, CR_HTTP_OK,
+    return cr_answer_json(request, status,
                           json_pack("{s:o, s:s, s:s}", "id", cr_json_id(id), "state", "received",
                                     "outcome", "unknown"));
 }
@@ -103,7 +104,38 @@ enum cr_served cr_serve_tx(struct cr_request *request)
     if (has_outcome) return cr_answer_json(request, CR_HTTP_OK, json);
     if (tx.is_unavailable) return cr_answer_unreadable(request);
     if (tx.found) return cr_answer_pruned_tx(request, &id);
-    return answer_pending(request, &id);
+    return answer_pending(request, &id, CR_HTTP_OK);
+}
+
+bool cr_read_outcome(struct cr_request *request, const struct cr_hash *id, struct cr_tx_row *out,
+                     enum cr_served *served)
+{
+    struct cr_tx_lookup tx;
+    *served = CR_NOT_SERVED;
+    request->searches = 0;
+    cr_request_listen(request, CR_NEWS_EXECUTED);
+    if (!cr_read_begin(request)) return false;
+    const bool has_outcome = look_up(request, id, &tx);
+    if (!cr_read_end(request)) return false;
+    if (has_outcome)
+        *out = tx.row;
+    else if (tx.is_unavailable)
+        *served = cr_answer_unreadable(request);
+    else if (tx.found)
+        *served = cr_answer_pruned_tx(request, id);
+    else
+        *served = cr_request_await(request, 0) ? CR_SERVED
+                                               : answer_pending(request, id, CR_HTTP_ACCEPTED);
+    return has_outcome;
+}
+
+json_t *cr_executed_json(const struct cr_history_item *item)
+{
+    return json_pack(
+        "{s:I, s:i, s:o, s:o, s:I, s:s, s:o}", "commit_index", (json_int_t)item->commit, "position",
+        (int)item->position, "id", cr_json_id(&item->tx.id), "account",
+        cr_json_id(&item->tx.account), "timestamp_ms", (json_int_t)item->timestamp_ms, "result",
+        cr_result_label(item->result), "operations", cr_json_effects(&item->tx, item->ops));
 }
 
 enum cr_served cr_serve_query(struct cr_request *request)

@@ -68,12 +68,17 @@ static bool send_answer(struct cr_request *request)
                                             .fields = answer->headers,
                                             .fields_count = answer->headers_count,
                                             .body = answer->body,
-                                            .body_count = answer->body_count};
-    cr_http_answer(exchange->stream, &message);
+                                            .body_count = answer->body_count,
+                                            .is_endless = answer->is_endless};
+    if (request->is_streaming)
+        cr_http_answer_more(exchange->stream, answer->body, answer->body_count);
+    else
+        cr_http_answer(exchange->stream, &message);
+    request->is_streaming = answer->is_endless;
     free(answer->body);
     answer->body = NULL;
     cr_upload_free(request);
-    stop_counting(request);
+    if (!request->is_streaming) stop_counting(request);
     return true;
 }
 
@@ -81,9 +86,9 @@ static bool send_answer(struct cr_request *request)
 static bool has_room(const struct cr_api_listener *listener, enum cr_work_queue queue, bool is_lone)
 {
     const uint32_t max = listener->api->config.connections_max, *waiting = listener->waiting;
-    const uint32_t reads = waiting[CR_WORK_SHORT] + waiting[CR_WORK_LONG];
+    const uint32_t reads = waiting[CR_WORK_SHORT] + waiting[CR_WORK_LONG] + waiting[CR_WORK_EVENTS];
     const uint32_t spare = is_lone ? max / 8 : 0;
-    if (queue == CR_WORK_LONG && waiting[queue] >= max / 4 + spare) return false;
+    if (queue >= CR_WORK_LONG && waiting[queue] >= max / 4 + spare) return false;
     if (queue != CR_WORK_TRANSACTIONS && reads >= max / 2 + spare) return false;
     return reads + waiting[CR_WORK_TRANSACTIONS] < max - max / 4;
 }
@@ -228,6 +233,7 @@ struct cr_api_listener *cr_api_listener_new(struct cr_api *api, enum cr_http_pro
                                             .data = on_data,
                                             .end = serve,
                                             .left = on_left,
+                                            .drained = serve,
                                             .closed = on_closed};
     listener->api = api;
     listener->wake = (struct cr_watch){

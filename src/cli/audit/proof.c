@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/audit/receipts.h"
 #include "cli/query/query.h"
 #include "ledger/entry.h"
 #include "ledger/state_proof.h"
@@ -57,7 +58,7 @@ static void print_bytes(const char *label, const uint8_t *bytes, size_t count)
     if (is_plain(json))
         fputs(json_string_value(json), stdout);
     else
-        (void)cr_cli_print_quoted(json);
+        (void)cr_print_quoted(json);
     putchar('\n');
     json_decref(json);
 }
@@ -119,18 +120,39 @@ static void print_claim(const struct claim *claim)
 
 /* ---- get ---- */
 
+static int get_receipt(struct cr_query *query, struct cr_receipt_order *order)
+{
+    char why[CR_WHY_BYTES];
+    int code = cr_cli_receipt_prepare(order);
+    if (code != CR_EXIT_OK) return code;
+    const enum cr_err err = cr_network_prefer_ready(&query->urls, why);
+    code = err == CR_OK ? cr_cli_receipt_fetch(&query->urls, order) : cr_network_fail(err, why);
+    if (code == CR_EXIT_OK && query->json)
+        cr_cli_print_json(cr_receipt_json(&order->receipt));
+    else if (code == CR_EXIT_OK)
+        cr_receipt_print(&order->receipt);
+    return code;
+}
+
 static int run_proof_get(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     static struct claim claim;
+    static struct cr_receipt_order order;
     const char *out = NULL;
-    const struct cr_option more[] = {CR_OPT_TEXT("out", "FILE", &out, "write it into a new file"),
-                                     CR_OPT_HEX(&query.hex)};
+    const struct cr_option more[] = {
+        CR_OPT_TEXT("out", "FILE", &out, "write it into a new file"),
+        CR_OPT_TEXT("receipt", "FILE", &order.path,
+                    "write a receipt instead, which a quorum has signed"),
+        CR_OPT_TRUST(&order.trust_flag), CR_OPT_HEX(&query.hex)};
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/proofs/";
     json_t *json = NULL;
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     if (!cr_record_key_read(query.words.list[0], query.hex, &claim.key)) return CR_EXIT_USAGE;
+    if (order.path && out) return cr_cli_fail(CR_EXIT_USAGE, "give either --receipt or --out");
+    order.key = &claim.key;
+    if (order.path) return get_receipt(&query, &order);
     cr_record_key_add(&claim.key, path, sizeof path);
     code = cr_cli_get_json(&query.urls, path, &json);
     if (code != CR_EXIT_OK) return code;
@@ -191,6 +213,7 @@ static int run_proof_verify(const struct cr_command *command, int words, char **
 const struct cr_command cr_proof_commands[] = {
     {"proof get", "KEY", run_proof_get,
      "Get a record with a proof that the state has it, or that it has none",
+     "  $ creto proof get invoice/42 --receipt invoice-42.tlog-proof\n"
      "  $ creto proof get invoice/42 --out invoice-42.json\n"
      "\nThe newest commit must have the rules of protocol 2.\n",
      NULL},

@@ -100,7 +100,8 @@ static bool ask(struct cr_forward *forward, bool is_post)
                     .path = field_of(forward, ":path"),
                     .content_type = type && strlen(type) < 256 ? type : NULL,
                     .body = forward->body,
-                    .body_bytes = is_post ? forward->body_count : 0}};
+                    .body_bytes = is_post ? forward->body_count : 0,
+                    .wait_seconds = (uint32_t)(wait_us(forward) / SECOND_US)}};
     if (!cr_ask_path_ok(question.request.path)) {
         cr_gateway_refuse(forward, 400, "malformed",
                           "a path begins with '/' and has at most 16 KiB");
@@ -121,13 +122,26 @@ static bool is_from_a_page(const struct cr_forward *forward)
            (count != 9 || strncasecmp(host, "localhost", 9) != 0);
 }
 
-static void route(struct cr_forward *forward, const char *path)
+static bool is_stream(const struct cr_http_target *target)
 {
+    for (uint32_t i = 0; i < target->parameters_count; i++)
+        if (strcmp(target->parameters[i].name, "limit") == 0) return false;
+    return strcmp(target->path, "/v1/events") == 0;
+}
+
+static void route(struct cr_forward *forward, const struct cr_http_target *target)
+{
+    const char *path = target->path;
     const char *method = field_of(forward, ":method");
     const bool is_post = strcmp(method, "POST") == 0;
     if (!is_post && strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
         cr_gateway_refuse(forward, 405, "method",
                           "the methods of this interface are GET, HEAD and POST");
+        return;
+    }
+    if (is_stream(target)) {
+        cr_gateway_refuse(forward, 400, "malformed",
+                          "a gateway passes events in pages: add limit=100 and 'Prefer: wait=30'");
         return;
     }
     if (cr_gateway_answer_itself(forward, path)) return;
@@ -185,7 +199,7 @@ static void on_end(void *context)
     struct cr_forward *forward = context;
     struct cr_http_target *target = cr_http_target_decode(field_of(forward, ":path"));
     if (target)
-        route(forward, target->path);
+        route(forward, target);
     else
         cr_gateway_refuse(forward, 503, "unavailable", "out of memory");
     free(target);

@@ -66,10 +66,10 @@ static int run_organisation_set(const struct cr_command *command, int words, cha
 static void print_organisation(const json_t *answer)
 {
     const json_t *window = json_object_get(answer, "window");
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     printf("organisation  %s\nwindow        from commit %" PRIu64, cr_client_text(answer, "id"),
            cr_client_number(window, "first_commit"));
-    if (cr_cli_time(cr_client_number(window, "ends_ms"), when)[0] != 0)
+    if (cr_utc_time(cr_client_number(window, "ends_ms"), when)[0] != 0)
         printf(" until %s\n", when);
     else
         printf(" to %s\n", cr_network_future_commit(cr_client_number(window, "last_commit")).text);
@@ -142,7 +142,7 @@ static int run_record_give(const struct cr_command *command, int words, char **w
 static void print_prefix(const json_t *answer)
 {
     printf("prefix  ");
-    (void)cr_cli_print_quoted(json_object_get(answer, "prefix"));
+    (void)cr_print_quoted(json_object_get(answer, "prefix"));
     printf("\nowner   %s\n", cr_network_account(cr_client_text(answer, "owner")).text);
 }
 

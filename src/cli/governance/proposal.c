@@ -44,7 +44,7 @@ static int run_proposals(const struct cr_command *command, int words, char **wor
 static void print_state(const json_t *proposal)
 {
     const char *failure = cr_client_text(proposal, "last_result");
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     if (json_object_get(proposal, "commit_index") != NULL) {
         printf("state       executed in %s, position %" PRIu64 "\n",
                cr_network_commit(proposal, "commit_index").text,
@@ -56,7 +56,7 @@ static void print_state(const json_t *proposal)
         printf(": %s\n", failure);
         return;
     }
-    if (cr_cli_time(cr_client_number(proposal, "expires_ms"), when)[0] != 0)
+    if (cr_utc_time(cr_client_number(proposal, "expires_ms"), when)[0] != 0)
         printf(", valid until %s\n", when);
     else
         printf(" until %s\n",

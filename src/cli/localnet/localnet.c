@@ -235,6 +235,9 @@ static void print_next(const struct cr_localnet *net)
     if (!net->standard_home || getenv("CRETO_API") != NULL || getenv("CRETO_NODE_HOME") != NULL)
         (void)snprintf(home, sizeof home, " --home %s", cr_shell_word(net->home, word));
     (void)snprintf(kill, sizeof kill, "kill node%u", net->nodes - net->standbys - 1);
+    char url[CR_URL_BYTES_MAX];
+    cr_localnet_url(net, 0, url);
+    printf("\nlive page: %s/\n", url);
     printf("\nnext:\n"
            "  %s put invoice/42 paid%s\n"
            "  %s get invoice/42%s\n"

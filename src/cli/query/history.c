@@ -53,7 +53,7 @@ int cr_cli_print_pages(struct cr_query *query, const char *path, const char *lis
 
 static void print_version(const json_t *version)
 {
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     int width;
     printf("%10" PRIu64 "  %s  ", cr_client_number(version, "version"),
            cr_client_text(version, "transaction"));
@@ -62,9 +62,9 @@ static void print_version(const json_t *version)
     else if (json_is_true(json_object_get(version, "given")))
         width = printf("given to %s", cr_client_text(version, "owner"));
     else
-        width = (int)cr_cli_print_quoted(json_object_get(version, "value"));
+        width = (int)cr_print_quoted(json_object_get(version, "value"));
     printf("%*s  %s\n", width < VALUE_COLUMNS ? VALUE_COLUMNS - width : 0, "",
-           cr_cli_time(cr_client_number(version, "timestamp_ms"), when));
+           cr_utc_time(cr_client_number(version, "timestamp_ms"), when));
 }
 
 static int run_history(const struct cr_command *command, int words, char **word)
@@ -83,12 +83,12 @@ static int run_history(const struct cr_command *command, int words, char **word)
 
 static void print_record(const json_t *record)
 {
-    (void)cr_cli_print_quoted(json_object_get(record, "key"));
+    (void)cr_print_quoted(json_object_get(record, "key"));
     printf("  ");
     if (json_is_true(json_object_get(record, "pruned")))
         printf("(changed meanwhile; the earlier value is pruned)");
     else
-        (void)cr_cli_print_quoted(json_object_get(record, "value"));
+        (void)cr_print_quoted(json_object_get(record, "value"));
     putchar('\n');
 }
 
@@ -117,10 +117,10 @@ static int run_list(const struct cr_command *command, int words, char **word)
 
 static void print_tx(const json_t *tx)
 {
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     printf("%10" PRIu64 " %6" PRIu64 "  %s  %s  %s\n", cr_client_number(tx, "commit_index"),
            cr_client_number(tx, "position"), cr_client_text(tx, "id"), cr_client_text(tx, "result"),
-           cr_cli_time(cr_client_number(tx, "timestamp_ms"), when));
+           cr_utc_time(cr_client_number(tx, "timestamp_ms"), when));
 }
 
 static int run_tx_list(const struct cr_command *command, int words, char **word)

@@ -32,7 +32,7 @@ static void print_value(const char *name, const json_t *value)
                                              : cr_network_account(cr_client_word(value)).text,
               stdout);
     } else {
-        (void)cr_cli_print_quoted(value);
+        (void)cr_print_quoted(value);
     }
 }
 

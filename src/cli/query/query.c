@@ -49,7 +49,7 @@ static void print_value(const json_t *record)
 {
     const json_t *value = json_object_get(record, "value");
     if (!is_plain(value) && isatty(STDOUT_FILENO)) {
-        (void)cr_cli_print_quoted(value);
+        (void)cr_print_quoted(value);
         putchar('\n');
         return;
     }
@@ -72,7 +72,7 @@ static void print_details(const json_t *record)
     printf("owner    %s\nversion  %" PRIu64 "\nwritten  in %s\nvalue    ",
            cr_network_account(cr_client_text(record, "owner")).text,
            cr_client_number(record, "version"), cr_network_commit(record, "version").text);
-    (void)cr_cli_print_quoted(json_object_get(record, "value"));
+    (void)cr_print_quoted(json_object_get(record, "value"));
     putchar('\n');
 }
 
@@ -142,7 +142,7 @@ static void print_keys(const json_t *account)
     const char *next = cr_client_text(change, "recovery");
     const uint64_t epoch = cr_client_number(change, "from_epoch");
     const char *by = json_is_true(json_object_get(change, "by_guardian")) ? ", by a guardian" : "";
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     if (organisation[0] != 0) printf("enrolled by %s\n", organisation);
     if (recovery[0] != 0) printf("recovery    %s\n", recovery);
     if (json_is_true(json_object_get(account, "locked")))
@@ -154,7 +154,7 @@ static void print_keys(const json_t *account)
                strcmp(next, cr_client_text(account, "id")) == 0 ? "none" : next,
                cr_network_from(change, "from_epoch", "recovery_from_ms").text, by);
     }
-    if (cr_cli_time(cr_client_number(account, "may_leave_from_ms"), when)[0] != 0)
+    if (cr_utc_time(cr_client_number(account, "may_leave_from_ms"), when)[0] != 0)
         printf("notice      it may leave its organisation from %s on\n", when);
 }
 
@@ -231,13 +231,13 @@ static int run_commits(const struct cr_command *command, int words, char **word)
     printf("%10s %10s %6s  %-64s  %s\n", "commit", "round", "txs", "digest", "time");
     for (size_t i = 0; i < json_array_size(commits); i++) {
         const json_t *commit = json_array_get(commits, i);
-        char when[CR_CLI_TIME_BYTES], round[24] = "-"; /* the history has no rounds */
+        char when[CR_UTC_TIME_BYTES], round[24] = "-"; /* the history has no rounds */
         if (json_object_get(commit, "leader_round"))
             (void)snprintf(round, sizeof round, "%" PRIu64,
                            cr_client_number(commit, "leader_round"));
         printf("%10" PRIu64 " %10s %6" PRIu64 "  %s  %s\n", cr_client_number(commit, "index"),
                round, cr_client_number(commit, "transactions"), cr_client_text(commit, "digest"),
-               cr_cli_time(cr_client_number(commit, "timestamp_ms"), when));
+               cr_utc_time(cr_client_number(commit, "timestamp_ms"), when));
     }
     json_decref(answer);
     return CR_EXIT_OK;
@@ -247,7 +247,7 @@ static int run_commits(const struct cr_command *command, int words, char **word)
 
 static void print_offences(const json_t *answer)
 {
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     const json_t *offences = json_object_get(answer, "offences");
     printf("%-12s %-12s %6s %10s %10s  %-33s %12s  %s\n", "validator", "conflict", "epoch", "round",
            "commit", "vertices", "charged", "time");
@@ -260,7 +260,7 @@ static void print_offences(const json_t *answer)
             cr_client_number(offence, "epoch"), cr_client_number(offence, "round"),
             cr_client_number(offence, "commit_index"), cr_client_word(json_array_get(vertices, 0)),
             cr_client_word(json_array_get(vertices, 1)), cr_network_money(offence, "charged").text,
-            cr_cli_time(cr_client_number(offence, "timestamp_ms"), when));
+            cr_utc_time(cr_client_number(offence, "timestamp_ms"), when));
     }
 }
 

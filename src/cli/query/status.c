@@ -148,9 +148,9 @@ static void print_level(const json_t *degraded)
 {
     const json_t *causes = json_object_get(degraded, "causes"),
                  *ended = json_object_get(degraded, "ended");
-    char time[CR_CLI_TIME_BYTES];
+    char time[CR_UTC_TIME_BYTES];
     printf("%-20s %s since %s\n", "level", cr_client_text(degraded, "name"),
-           cr_cli_time(cr_client_number(degraded, "since_ms"), time));
+           cr_utc_time(cr_client_number(degraded, "since_ms"), time));
     for (size_t i = 0; i < json_array_size(causes); i++) {
         const json_t *cause = json_array_get(causes, i);
         printf("%-20s %s: %s\n", "cause", cr_client_text(cause, "cause"),
@@ -159,7 +159,7 @@ static void print_level(const json_t *degraded)
     for (size_t i = 0; i < json_array_size(ended); i++) {
         const json_t *cause = json_array_get(ended, i);
         printf("%-20s %s, until %s: %s\n", "earlier", cr_client_text(cause, "cause"),
-               cr_cli_time(cr_client_number(cause, "ended_ms"), time),
+               cr_utc_time(cr_client_number(cause, "ended_ms"), time),
                cr_client_text(cause, "text"));
     }
 }

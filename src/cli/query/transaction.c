@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto tx status, creto tx show */
+/* creto tx status, creto tx show, creto tx receipt */
 #include <inttypes.h>
 #include <string.h>
 
+#include "cli/audit/receipts.h"
 #include "cli/query/query.h"
 #include "cli/tx/tx_report.h"
 
 static void print_status(const json_t *tx)
 {
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     const char *result = cr_client_text(tx, "result");
     printf("%s", cr_client_text(tx, "state"));
     if (result[0] != 0) printf("  result=%s", result);
@@ -16,7 +17,7 @@ static void print_status(const json_t *tx)
         printf("  commit=%" PRIu64 " pos=%" PRIu64, cr_client_number(tx, "commit_index"),
                cr_client_number(tx, "position"));
     }
-    if (cr_cli_time(cr_client_number(tx, "timestamp_ms"), when)[0] != 0) printf("  %s", when);
+    if (cr_utc_time(cr_client_number(tx, "timestamp_ms"), when)[0] != 0) printf("  %s", when);
     putchar('\n');
     cr_tx_print_operations(tx);
 }
@@ -46,6 +47,14 @@ static int exit_of(const json_t *tx)
     return strcmp(state, "final") == 0 && strcmp(result, "ok") != 0 ? CR_EXIT_FAILED : CR_EXIT_OK;
 }
 
+static const char *id_of(const char *word)
+{
+    if (strncmp(word, "tx=", 3) == 0) word += 3; /* as a command that signs prints it */
+    if (cr_cli_is_id(word)) return word;
+    (void)cr_cli_fail(CR_EXIT_USAGE, "'%s' is not a transaction id of 64 hexadecimal digits", word);
+    return NULL;
+}
+
 static int show(const struct cr_command *command, int words, char **word, const char *part,
                 void (*print)(const json_t *tx))
 {
@@ -54,12 +63,8 @@ static int show(const struct cr_command *command, int words, char **word, const 
     json_t *tx = NULL;
     int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
-    const char *id = query.words.list[0];
-    if (strncmp(id, "tx=", 3) == 0) id += 3; /* as a command that signs prints it */
-    if (!cr_cli_is_id(id)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not a transaction id of 64 hexadecimal digits",
-                           id);
-    }
+    const char *id = id_of(query.words.list[0]);
+    if (id == NULL) return CR_EXIT_USAGE;
     (void)snprintf(path, sizeof path, "/v1/transactions/%.64s%s", id, part);
     code = cr_cli_get_json(&query.urls, path, &tx);
     if (code != CR_EXIT_OK) return code;
@@ -82,10 +87,31 @@ static int run_tx_show(const struct cr_command *command, int words, char **word)
     return show(command, words, word, "/contents", print_contents);
 }
 
+static int run_tx_receipt(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_query query;
+    static struct cr_hash id;
+    static struct cr_receipt_order order;
+    const struct cr_option list[] = {
+        CR_OPT_TEXT("out", "FILE", &order.path, "a new file; default: standard output"),
+        CR_OPT_TRUST(&order.trust_flag), CR_OPT_NODES(&query.nodes)};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &query.words);
+    if (code >= 0) return code;
+    const char *hex = id_of(query.words.list[0]);
+    if (hex == NULL || cr_hex_decode(hex, strlen(hex), id.bytes, sizeof id) != CR_OK)
+        return CR_EXIT_USAGE;
+    order.id = &id;
+    code = cr_cli_urls(&query.nodes, &query.urls);
+    if (code == CR_EXIT_OK) code = cr_cli_receipt_prepare(&order);
+    return code == CR_EXIT_OK ? cr_cli_receipt_fetch(&query.urls, &order) : code;
+}
+
 const struct cr_command cr_transaction_commands[] = {
     {"tx show", "ID", run_tx_show, "Show who has sent a transaction, when, and all its operations",
      "  $ creto tx show 5f1c...\n\nThe exit code is 1 if the transaction was rejected.\n", NULL},
     {"tx status", "ID", run_tx_status, "Say what became of a transaction",
      "  $ creto tx status 5f1c...\n", NULL},
+    {"tx receipt", "ID", run_tx_receipt, "Fetch the receipt of a transaction, for creto-verify",
+     "  $ creto tx receipt 5f1c... --out pay.tlog-proof\n", NULL},
     {0},
 };

@@ -98,7 +98,7 @@ struct cr_losses cr_losses_find(const struct cr_stopped_node *node,
 void cr_losses_print(const struct cr_losses *losses)
 {
     const char *source = losses->is_claimed ? ", the author claims" : "";
-    char time[CR_CLI_TIME_BYTES];
+    char time[CR_UTC_TIME_BYTES];
     if (losses->commits == 0) {
         printf("loses       nothing that this node has%s\n", source);
     } else {
@@ -106,7 +106,7 @@ void cr_losses_print(const struct cr_losses *losses)
                " to commit %" PRIu64 " of %s%s\n",
                losses->is_exact ? "loses" : "may lose", losses->is_partial ? "at least " : "",
                losses->transactions, losses->transactions == 1 ? "" : "s", losses->common + 1,
-               losses->common + losses->commits, cr_cli_time(losses->last_ms, time), source);
+               losses->common + losses->commits, cr_utc_time(losses->last_ms, time), source);
     }
     if (losses->commits > 0 && !losses->is_exact) {
         puts("            not all of these commits can be compared; without a "

@@ -193,7 +193,7 @@ static void print_report(const struct recovery *r)
     const struct cr_committee *committee = &m->chain.committee;
     const uint64_t stake = cr_committee_stake_of(committee, &m->signers);
     const bool is_checked = r->continues || r->is_applied;
-    char origin[2 * CR_HASH_BYTES + 1], time[CR_CLI_TIME_BYTES];
+    char origin[2 * CR_HASH_BYTES + 1], time[CR_UTC_TIME_BYTES];
     cr_hex_encode(committee->origin.bytes, CR_HASH_BYTES, origin);
     if (r->as_json) {
         cr_cli_print_json(
@@ -211,7 +211,7 @@ static void print_report(const struct recovery *r)
     printf("recovery    %" PRIu64 ":%s\n", m->chain.epoch, origin);
     if (!r->next) {
         printf("keeps       all up to commit %" PRIu64 " of %s, and nothing later\n",
-               m->commit.index - 1, cr_cli_time(m->commit.timestamp_ms, time));
+               m->commit.index - 1, cr_utc_time(m->commit.timestamp_ms, time));
         cr_losses_print(&r->losses);
         printf("state       %s\n", is_checked ? "checked: this node is at that commit"
                                               : "not checked: this node is not at that commit");

@@ -50,12 +50,12 @@ static int add_standbys(const struct cr_words *files, struct cr_genesis *genesis
 /* A minute is more than clocks that are set differ by. */
 static void warn_of_future(const struct cr_genesis *genesis)
 {
-    char time[CR_CLI_TIME_BYTES];
+    char time[CR_UTC_TIME_BYTES];
     if (genesis->timestamp_ms <= cr_wall_ms() + 60000) return;
     fprintf(stderr,
             "warning: the time of this genesis, %s, is in the future; until then no epoch ends by "
             "time. Check --timestamp-ms, and the clocks of this machine and of its maker\n",
-            cr_cli_time(genesis->timestamp_ms, time));
+            cr_utc_time(genesis->timestamp_ms, time));
 }
 
 static int save(struct cr_genesis *genesis, const char *path, bool json)
@@ -388,13 +388,13 @@ static void print_governance(const struct cr_genesis *genesis)
 
 static void print_genesis(const struct cr_genesis *genesis)
 {
-    char id[2 * CR_HASH_BYTES + 1], time[CR_CLI_TIME_BYTES];
+    char id[2 * CR_HASH_BYTES + 1], time[CR_UTC_TIME_BYTES];
     char text[CR_QUANTITY_BYTES], idle[CR_QUANTITY_BYTES];
     const uint32_t decimals = (uint32_t)cr_settings_of_genesis(genesis).token_decimals;
     const struct cr_params *p = &genesis->params;
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
     printf("id      %s\nchain   %s\ntime    %s\n", id, genesis->chain,
-           cr_cli_time(genesis->timestamp_ms, time));
+           cr_utc_time(genesis->timestamp_ms, time));
     printf("round   %s, idle %s, keeps %u rounds\n", cr_quantity_text(p->round_delay_us, 1, text),
            cr_quantity_text(p->idle_delay_us, 1, idle), p->gc_depth);
     if (genesis->protocol >= CR_PROTOCOL_2) printf("rules   protocol %u\n", genesis->protocol);

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto key new|show|list */
-#include "cli/cli.h"
+/* creto key new|encrypt|show|list */
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/passphrase.h"
+#include "store/files.h"
 
 static json_t *key_json(const struct cr_public_key *key)
 {
@@ -31,11 +35,13 @@ static void print_key(const struct cr_public_key *key, bool with_bytes, bool jso
 static int run_keys_new(const struct cr_command *command, int words, char **word)
 {
     const char *name = "ml-dsa-44";
-    bool json = false;
+    bool json = false, encrypts = false;
     static struct cr_words files;
     const struct cr_option list[] = {
         CR_OPT_TEXT("alg", "NAME", &name,
                     "ml-dsa-44 (default, for clients), ml-dsa-65 or ml-dsa-87"),
+        CR_OPT_SWITCH("encrypt", &encrypts, "protect it with a passphrase"),
+        CR_OPT_PASSPHRASE,
         CR_OPT_JSON(&json),
     };
     const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
@@ -46,10 +52,14 @@ static int run_keys_new(const struct cr_command *command, int words, char **word
                            "unknown algorithm '%s'; choose ml-dsa-44, ml-dsa-65 or ml-dsa-87",
                            name);
     }
+    encrypts |= cr_passphrase_file != NULL;
+    const char *passphrase = encrypts ? cr_passphrase_ask_new(files.list[0]) : NULL;
+    if (encrypts && passphrase == NULL) return CR_EXIT_AUTH;
     struct cr_secret_key *key = NULL;
     enum cr_err err = cr_secret_key_new(alg, &key);
     if (err != CR_OK) return cr_cli_fail(CR_EXIT_FAILED, "%s", cr_err_text(err));
-    err = cr_secret_key_save(key, files.list[0]);
+    err = cr_secret_key_lock(key, files.list[0], passphrase);
+    cr_passphrase_forget();
     struct cr_public_key public;
     cr_secret_key_public(key, &public);
     cr_secret_key_free(key);
@@ -65,11 +75,62 @@ static int run_keys_new(const struct cr_command *command, int words, char **word
     return CR_EXIT_OK;
 }
 
+/* The new file is read back before it replaces the only copy. */
+static enum cr_err replace_key(const char *path, const struct cr_secret_key *key,
+                               const char *passphrase)
+{
+    char aside[CR_PATH_BYTES_MAX + 32];
+    struct cr_secret_key *again = NULL;
+    (void)snprintf(aside, sizeof aside, "%s.creto-%d", path, (int)getpid());
+    enum cr_err err = cr_secret_key_lock(key, aside, passphrase);
+    if (err != CR_OK) return err;
+    err = cr_secret_key_unlock(aside, cr_passphrase_repeat, &again);
+    cr_secret_key_free(again);
+    if (err == CR_OK && rename(aside, path) == 0)
+        return cr_files_sync_parent(&cr_files_system, path) ? CR_OK : CR_ERR_IO;
+    (void)unlink(aside); /* made above */
+    return err == CR_OK ? CR_ERR_IO : err;
+}
+
+static int run_keys_encrypt(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words files;
+    const char *next = NULL;
+    struct cr_secret_key *key = NULL;
+    struct stat status;
+    const struct cr_option list[] = {
+        CR_OPT_PASSPHRASE,
+        CR_OPT_TEXT("new-passphrase-file", "FILE", &next, "to change the passphrase in a script")};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
+    if (code >= 0) return code;
+    const char *path = files.list[0];
+    if (strcmp(basename(path), "consensus.key") == 0 ||
+        strcmp(basename(path), "transport.key") == 0) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "a node cannot start with an encrypted key; encrypt a copy with another name");
+    }
+    if (lstat(path, &status) == 0 &&
+        (S_ISLNK(status.st_mode) || (S_ISREG(status.st_mode) && status.st_nlink > 1)))
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "%s is a link or has other names, so the key would stay readable", path);
+    code = cr_cli_secret_key_load(path, &key);
+    if (code != CR_EXIT_OK) return code;
+    if (next != NULL) cr_passphrase_file = next;
+    const char *passphrase = cr_passphrase_ask_new(path);
+    code = passphrase != NULL ? cr_cli_check_written(path, replace_key(path, key, passphrase))
+                              : CR_EXIT_AUTH;
+    cr_passphrase_forget();
+    cr_secret_key_free(key);
+    return code;
+}
+
 static int run_keys_show(const struct cr_command *command, int words, char **word)
 {
     bool json = false;
     static struct cr_words files;
     const struct cr_option list[] = {
+        CR_OPT_PASSPHRASE,
         CR_OPT_JSON(&json),
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
@@ -123,6 +184,9 @@ static int run_keys_list(const struct cr_command *command, int words, char **wor
 const struct cr_command cr_keys_commands[] = {
     {"key new", "FILE", run_keys_new, "Make a secret key in a new file with mode 0600",
      "  $ creto key new client.key --alg ml-dsa-44\n", "keys new"},
+    {"key encrypt", "FILE", run_keys_encrypt,
+     "Protect a key file with a passphrase, or change that",
+     "  $ creto key encrypt client.key\n\nCopies and backups stay as they are.\n", "keys encrypt"},
     {"key show", "FILE", run_keys_show, "Show algorithm, account id and public key of a key file",
      "  $ creto key show client.key --json > client.json\n", "keys show"},
     {"key list", "", run_keys_list, "List the keys of a validator's folder",

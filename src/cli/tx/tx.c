@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "cli/account_word.h"
+#include "cli/audit/receipts.h"
+#include "cli/passphrase.h"
 #include "cli/shell.h"
 #include "cli/signer.h"
 #include "cli/tx/interrupt.h"
@@ -51,6 +53,7 @@ struct submit {
     uint64_t begin_us;
     struct cr_tx fields;
     struct cr_pending pending;
+    struct cr_receipt_order receipt;
     size_t bytes_count;
     uint8_t bytes[CR_TX_BYTES_MAX];
 };
@@ -73,6 +76,7 @@ static int read_options(const struct cr_command *command, int words, char **word
         CR_OPT_NODES(&s->nodes),
         CR_OPT_TEXT("key", "FILE", &s->key_path,
                     "the key that signs; default: $CRETO_KEY, or client.key of the local network"),
+        CR_OPT_PASSPHRASE,
         CR_OPT_TEXT("account", "ACCOUNT", &s->account,
                     "the account, if its key has changed; default: the hash of the key"),
         CR_OPT_TEXT("as", "GROUP", &s->as,
@@ -90,6 +94,8 @@ static int read_options(const struct cr_command *command, int words, char **word
             "the same in commits from now, or as a time at their recent pace; default 20000"),
         CR_OPT_SWITCH("new", &s->again,
                       "sign a new one, although an earlier run of this command was executed"),
+        CR_OPT_TEXT("receipt", "FILE", &s->receipt.path, "write its receipt into this new file"),
+        CR_OPT_TRUST(&s->receipt.trust_flag),
         CR_OPT_TEXT("pending", "DIR", &s->folder,
                     "where transactions are kept until their outcome is known"),
     };
@@ -209,9 +215,28 @@ static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *byt
         .count = 1,
         .deadline_us = cr_max(until_us, least_us),
         .received_ok_us = strcmp(s->wait, "final") != 0 ? s->begin_us : 0,
-        .sent_before = sent_before};
+        .sent_before = sent_before,
+        .doubts_failure = s->receipt.path != NULL && s->urls.count >= 3};
     cr_progress("waiting for the outcome of the transaction");
     cr_deliver(s->urls.client, &order, end);
+}
+
+/* Without its receipt the outcome is not closed, so the same command goes on with it. */
+static int add_receipt(struct submit *s, const struct cr_tx *tx, const struct cr_delivery_end *end,
+                       int code)
+{
+    const bool is_final = end->delivery == CR_DELIVERY_FINAL;
+    if (s->receipt.path == NULL || (!is_final && end->delivery != CR_DELIVERY_REJECTED))
+        return code;
+    if (s->receipt.path == s->own->receipt && (!is_final || tx->ops[0] == CR_OP_PROPOSE))
+        return code; /* its place is kept for one that shows the effect */
+    s->receipt.id = &tx->id;
+    s->receipt.state = end->delivery;
+    if (cr_cli_receipt_fetch(&s->urls, &s->receipt) == CR_EXIT_OK) return code;
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "there is no receipt for this outcome yet; %s",
+                       s->pending.fd >= 0
+                           ? "run the same command again, which sends nothing new"
+                           : "do not repeat the command, but use 'creto tx receipt'");
 }
 
 static int report(struct submit *s, const struct cr_tx *tx, const struct cr_delivery_end *end)
@@ -219,17 +244,17 @@ static int report(struct submit *s, const struct cr_tx *tx, const struct cr_deli
     const bool is_new = !cr_hash_is_zero(&s->from);
     const struct cr_hash *named = s->as != NULL ? &s->sender.as : &tx->account;
     struct cr_tx_outcome outcome = {.sender = is_new ? &s->from : named, .prints = !s->json};
-    const int code =
-        cr_tx_report(&(struct cr_tx_report){.tx = tx,
-                                            .operations = s->sender.file.operations,
-                                            .outcome = &outcome,
-                                            .end = end,
-                                            .latency_us = cr_now_us() - s->begin_us,
-                                            .json = s->json,
-                                            .received_ok = strcmp(s->wait, "final") != 0,
-                                            .kept = s->pending.fd >= 0,
-                                            .nodes = &s->nodes});
+    int code = cr_tx_report(&(struct cr_tx_report){.tx = tx,
+                                                   .operations = s->sender.file.operations,
+                                                   .outcome = &outcome,
+                                                   .end = end,
+                                                   .latency_us = cr_now_us() - s->begin_us,
+                                                   .json = s->json,
+                                                   .received_ok = strcmp(s->wait, "final") != 0,
+                                                   .kept = s->pending.fd >= 0,
+                                                   .nodes = &s->nodes});
     outcome.is_executed &= is_new;
+    code = add_receipt(s, tx, end, code);
     return s->own->conclude != NULL && code != CR_EXIT_UNKNOWN && !end->is_denied
                ? s->own->conclude(&outcome, code)
                : code;
@@ -534,15 +559,26 @@ static int go_on(struct submit *s, const json_t *root)
 
 /* ---- the command ---- */
 
-static bool find_account(const char *word, struct cr_hash *out)
-{
-    return cr_cli_account_of(word, out) == CR_EXIT_OK;
-}
-
 static json_t *read_file(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
     (void)urls;
-    return cr_cli_load_operations(words->list[0], find_account, code);
+    return cr_cli_load_operations(words->list[0], cr_cli_find_account, code);
+}
+
+static int prepare_receipt(struct submit *s)
+{
+    uint32_t protocol;
+    if (strcmp(s->wait, "final") != 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "a receipt needs --wait final");
+    int code = cr_cli_running_protocol(&s->urls, &protocol);
+    if (code == CR_EXIT_OK && protocol != CR_PROTOCOL_2)
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "receipts need protocol 2 (docs/guides/upgrade.md); nothing was sent");
+    if (code == CR_EXIT_OK) code = cr_cli_receipt_prepare(&s->receipt);
+    if (code == CR_EXIT_OK && s->receipt.trust.chain != NULL &&
+        !cr_hash_equal(&s->receipt.trust.genesis_id, &s->chain.genesis_id))
+        return cr_cli_fail(CR_EXIT_USAGE, "the trust file is of another chain; nothing was sent");
+    return code;
 }
 
 static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
@@ -560,6 +596,7 @@ static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
     code = cr_cli_chain(&s->urls, &s->chain);
     if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
     if (s->key_is_local) code = cr_cli_check_local_signer(&s->nodes, &s->chain.genesis_id);
+    if (code == CR_EXIT_OK && s->receipt.path != NULL) code = prepare_receipt(s);
     if (code != CR_EXIT_OK) return code;
     const uint64_t by_time = s->ttl_ms > 0 ? cr_network_commits_in(s->ttl_ms) : 0;
     if (s->ttl == 0)
@@ -582,6 +619,7 @@ int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
     if (code >= 0) return code;
     json_t *root = own->make(&s.words, &s.urls, &code);
     if (root == NULL) return code;
+    if (s.receipt.path == NULL) s.receipt.path = own->receipt;
     if (own->from != NULL) s.sender.from = *own->from;
     if (s.key_path == NULL && own->key != NULL && own->key[0] != 0) {
         s.key_path = own->key;

@@ -30,6 +30,7 @@ struct cr_tx_command {
     /* May be NULL. `make` can put here the path of the key that signs without --key. Its account is
      * registered if need be. */
     const char *key;
+    const char *receipt; /* may be NULL. `make` puts here the path for --receipt */
     /* May be NULL. Is asked before a proposal is signed, which would fail only after all have
      * approved. Prints a failure and returns the exit code. */
     int (*check_proposal)(const struct cr_hash *sender);

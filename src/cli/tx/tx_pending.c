@@ -7,12 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
-#include "cli/requests.h"
+#include "cli/query/query.h"
 #include "cli/shell.h"
 #include "cli/tx/tx_report.h"
 #include "client/pending.h"
 #include "os/clock.h"
+#include "json/tx.h"
 
 enum { TIMEOUT_PRESET_S = 30 };
 
@@ -60,14 +62,14 @@ static json_t *describe(const char *name, enum cr_err err, const struct cr_pendi
 
 static void print_one(const json_t *item)
 {
-    char when[CR_CLI_TIME_BYTES];
+    char when[CR_UTC_TIME_BYTES];
     if (json_object_get(item, "operations") == NULL) {
         printf("%s: %s\n", cr_client_text(item, "file"), cr_client_text(item, "state"));
         return;
     }
     printf("%s  %s  ", cr_client_text(item, "id"),
-           cr_cli_time(cr_client_number(item, "signed_at") * 1000, when));
-    (void)cr_cli_print_quoted(json_object_get(item, "operations"));
+           cr_utc_time(cr_client_number(item, "signed_at") * 1000, when));
+    (void)cr_print_quoted(json_object_get(item, "operations"));
     putchar('\n');
 }
 
@@ -186,6 +188,20 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     return code;
 }
 
+/* The user's file takes the place of a pending one. */
+static int open_signed(struct kept *kept, const char *path)
+{
+    struct cr_pending *p = &kept->pending;
+    char why[CR_JSON_WHY_BYTES] = "it is malformed";
+    int code;
+    json_t *json = cr_cli_load_json(path, &code);
+    if (json == NULL) return code;
+    p->bytes_count = cr_tx_json_read(json, p->bytes, why);
+    json_decref(json);
+    if (cr_tx_decode(p->bytes, p->bytes_count, &p->tx) == CR_OK) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE, "%s is not a file of 'creto tx sign': %s", path, why);
+}
+
 static int run_tx_send(const struct cr_command *command, int words, char **word)
 {
     static struct kept kept = {.pending.fd = -1, .timeout_s = TIMEOUT_PRESET_S};
@@ -199,7 +215,10 @@ static int run_tx_send(const struct cr_command *command, int words, char **word)
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &kept.words);
     if (code >= 0) return code;
     code = cr_cli_urls(&kept.nodes, &urls);
-    if (code == CR_EXIT_OK) code = open_id(&kept, kept.words.list[0]);
+    const char *named = kept.words.list[0];
+    const bool is_file =
+        !cr_cli_is_id(named) && (strpbrk(named, "./-") || access(named, F_OK) == 0);
+    if (code == CR_EXIT_OK) code = (is_file ? open_signed : open_id)(&kept, named);
     if (code != CR_EXIT_OK) return code;
     code = send_kept(&kept, &urls);
     cr_pending_close(&kept.pending);
@@ -209,8 +228,9 @@ static int run_tx_send(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_tx_pending_commands[] = {
     {"tx pending", "", run_tx_pending, "List signed transactions whose outcome was never reported",
      "  $ creto tx pending\n", NULL},
-    {"tx send", "ID", run_tx_send, "Send a pending transaction until its outcome is known",
-     "  $ creto tx send 5f1c...\n", NULL},
+    {"tx send", "ID|FILE", run_tx_send,
+     "Send a pending or signed transaction until its outcome is known",
+     "  $ creto tx send 5f1c...\n  $ creto tx send tx.json\n", NULL},
     {"tx forget", "ID", run_tx_forget,
      "Forget a pending transaction: the same command then signs a new one",
      "  $ creto tx forget 5f1c...\n", NULL},

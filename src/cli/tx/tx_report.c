@@ -287,7 +287,7 @@ int cr_tx_report(const struct cr_tx_report *r)
     const json_t *item = r->end->item;
     const char *result = cr_client_text(item, "result");
     char id[2 * CR_HASH_BYTES + 1], client_id[2 * CR_TX_CLIENT_ID_BYTES + 1],
-        when[CR_CLI_TIME_BYTES];
+        when[CR_UTC_TIME_BYTES];
     cr_hex_encode(r->tx->id.bytes, CR_HASH_BYTES, id);
     cr_hex_encode(r->tx->client_id, CR_TX_CLIENT_ID_BYTES, client_id);
     add_operations(r, id);
@@ -312,7 +312,7 @@ int cr_tx_report(const struct cr_tx_report *r)
         }
         if (result[0] != 0 && strcmp(result, "ok") != 0) printf("  result=%s", result);
         printf("  latency=%" PRIu64 "ms", r->latency_us / 1000);
-        if (cr_cli_time(cr_client_number(item, "timestamp_ms"), when)[0] != 0) printf("  %s", when);
+        if (cr_utc_time(cr_client_number(item, "timestamp_ms"), when)[0] != 0) printf("  %s", when);
         putchar('\n');
         cr_tx_print_operations(item);
         print_effect(effect);

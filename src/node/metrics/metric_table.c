@@ -59,6 +59,11 @@ static const char *problem_name(const struct cr_scrape *s, uint32_t at)
     return s->api.refusals[at].label;
 }
 
+static const char *route_name(const struct cr_scrape *s, uint32_t at)
+{
+    return s->api.routes[at].path;
+}
+
 static bool has_index(const struct cr_scrape *s)
 {
     return s->has_index;
@@ -71,6 +76,7 @@ static const struct cr_label
     seat = {"validator", CR_VALIDATORS_MAX, .value_in = seat_name},
     peer = {"validator", CR_VALIDATORS_MAX, .value_in = peer_name},
     problem = {"reason", CR_API_PROBLEMS_MAX, .value_in = problem_name},
+    route = {"route", CR_API_ROUTES_MAX, .value_in = route_name},
     tx_result = {"result", CR_RESULTS_END, .value_in = tx_result_name},
     path = {"path", 1, .text_offset = offsetof(struct cr_scrape, path)},
     protocol = {"protocol", 1, .text_offset = offsetof(struct cr_scrape, next_protocol)},
@@ -352,6 +358,12 @@ const struct cr_metric cr_metrics[] = {
     {"creto_api_reload_failed", "1 if a file was wrong at the last SIGHUP: the old ones apply.",
      ONE(api.access.has_failed)},
     {"creto_api_requests_total", "Answered HTTP requests.", EACH(code, api.requests)},
+    {"creto_api_request_seconds", "Time until a request has its answer, waiting included.",
+     EACH_OF(route, api.routes, us), .first_bucket_us = 1024, .hides_zero = true},
+    {"creto_api_streams", "Clients that follow events.", ONE(api.streams)},
+    {"creto_tlog_size", "Leaves of the transparency log.", ONE(tlog_size)},
+    {"creto_tlog_signed_size", "Those that a quorum has cosigned, so that they have receipts.",
+     ONE(tlog_signed_size)},
     {"creto_api_refused_total", "Answers that are problems, by the last part of their type.",
      EACH_OF(problem, api.refusals, count)},
     {"creto_quota_refused_total",

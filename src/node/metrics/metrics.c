@@ -32,6 +32,7 @@ static void gather(struct cr_node *node, struct cr_scrape *s)
     cr_history_stats(node->history, &s->history);
     s->history_missing = cr_backfiller_missing(node->backfiller);
     s->is_pruning_stalled = cr_historian_is_stalled(node->historian);
+    cr_cosigning_sizes(node->cosigning, &s->tlog_size, &s->tlog_signed_size);
     s->lines_dropped = cr_report_dropped();
     s->quota_refused = atomic_load_explicit(&node->quota_refused, memory_order_relaxed);
     s->sign_failures = cr_sign_failures();

@@ -7,6 +7,34 @@
 
 enum { SAMPLE_PERIOD_US = 1000 * 1000 };
 
+/* ---- the last rounds ---- */
+
+/* NULL: it is too old. */
+static struct cr_node_round *find_round(struct cr_node_dag *dag, uint32_t number)
+{
+    struct cr_node_round *round = &dag->rounds[number % CR_ROUNDS_SHOWN];
+    if (round->number < number) *round = (struct cr_node_round){.number = number};
+    return round->number == number ? round : NULL;
+}
+
+void cr_monitor_on_vertex(struct cr_monitor *monitor, const struct cr_ref *vertex, bool conflicts)
+{
+    struct cr_node_dag *dag = &monitor->measures.dag;
+    struct cr_node_round *round = find_round(dag, vertex->round);
+    dag->last_round[vertex->author] = cr_max32(dag->last_round[vertex->author], vertex->round);
+    if (!round) return;
+    if (conflicts) cr_authors_add(&round->equivocated, vertex->author);
+    cr_authors_add(&round->proposed, vertex->author);
+}
+
+static void note_leaders(struct cr_node_dag *dag, const struct cr_commit *commit)
+{
+    struct cr_node_round *round = find_round(dag, commit->leader_round);
+    dag->decided = commit->leader_round;
+    for (uint32_t i = 0; round && i < commit->leaders_count; i++)
+        cr_authors_add(&round->committed, commit->leaders[i].author);
+}
+
 /* ---- the core ---- */
 
 static void read_core(struct cr_node *node)
@@ -45,6 +73,7 @@ void cr_monitor_after_step(void *context, const struct cr_event *event,
                 (struct cr_proposed){effect->header->round, monitor->step_began_us};
         } else if (effect->kind == CR_EFFECT_COMMIT) {
             time_own_vertices(node, &effect->commit.record);
+            note_leaders(&monitor->measures.dag, &effect->commit.record);
             has_scored |= effect->commit.ends_window;
         }
     }

@@ -3,6 +3,7 @@
 #ifndef CR_NODE_METRICS_MONITOR_H
 #define CR_NODE_METRICS_MONITOR_H
 
+#include "api/api.h"
 #include "node/metrics/meter.h"
 
 struct cr_node;
@@ -11,6 +12,7 @@ struct cr_measures {
     struct cr_meter meter;
     struct cr_histogram commit_us; /* from the proposal of an own vertex to its commit */
     uint64_t proposals_open;
+    struct cr_node_dag dag;
 };
 
 struct cr_monitor {
@@ -24,6 +26,7 @@ struct cr_monitor {
     } proposed[CR_ROUND_WINDOW]; /* own vertices of this epoch, by round */
 };
 
+void cr_monitor_on_vertex(struct cr_monitor *monitor, const struct cr_ref *vertex, bool conflicts);
 void cr_monitor_before_step(struct cr_node *node);
 void cr_monitor_after_step(void *context, const struct cr_event *event,
                            const struct cr_effects *effects);

@@ -40,6 +40,7 @@ struct cr_scrape {
     struct {
         uint64_t results[2];
     } verifications[1]; /* of the implementation in use */
+    uint64_t tlog_size, tlog_signed_size;
     struct cr_histogram stages_us[2];
     struct cr_verify_batches batches[3];
     struct {

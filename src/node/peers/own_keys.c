@@ -47,7 +47,8 @@ static int load_key(const struct cr_node *node, const char *name, struct cr_secr
     if (err == CR_ERR_NOT_FOUND)
         advice = "; put it back from its backup, or make another validator by 'creto init'";
     if (err == CR_ERR_MALFORMED)
-        advice = "; it is damaged, or larger than 16 KiB: put your backup of it in its place";
+        advice =
+            "; it is damaged, encrypted, or larger than 16 KiB: put your backup of it in its place";
     if (user != NULL) {
         snprintf(text, sizeof text,
                  "'%s' belongs to user '%s', who alone may use this key: start the node as that "

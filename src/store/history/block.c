@@ -32,7 +32,7 @@ bool cr_summaries_are_whole(const struct cr_summaries *chain)
            cr_hash_equal(&root, &chain->last.log_root);
 }
 
-static void add_tx(struct cr_summaries *chain, const struct cr_history_item *item)
+void cr_history_item_leaf(const struct cr_history_item *item, uint8_t out[CR_TLOG_LEAF_BYTES])
 {
     const struct cr_tlog_leaf leaf = {.commit_index = item->commit,
                                       .position = item->position,
@@ -40,8 +40,13 @@ static void add_tx(struct cr_summaries *chain, const struct cr_history_item *ite
                                       .id = item->tx.id,
                                       .result = (uint8_t)item->result,
                                       .results = cr_hash_of(item->ops, item->tx.ops_count)};
+    cr_tlog_encode(&leaf, out);
+}
+
+static void add_tx(struct cr_summaries *chain, const struct cr_history_item *item)
+{
     uint8_t bytes[CR_TLOG_LEAF_BYTES];
-    cr_tlog_encode(&leaf, bytes);
+    cr_history_item_leaf(item, bytes);
     cr_tlog_add(&chain->log, bytes, sizeof bytes);
     struct cr_writer result = cr_writer_of(bytes, sizeof bytes); /* docs/spec/execution.md */
     cr_write_le(&result, 1, 1);

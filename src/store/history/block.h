@@ -30,6 +30,9 @@ struct cr_history_item {
     struct cr_hash effects;    /* zero: it follows from the summary */
 };
 
+/* The leaf of a transaction in the transparency log. */
+void cr_history_item_leaf(const struct cr_history_item *item, uint8_t out[CR_TLOG_LEAF_BYTES]);
+
 /* What all items so far lead to. */
 struct cr_summaries {
     struct cr_summary last; /* of the last whole commit */

@@ -21,6 +21,21 @@ enum cr_err cr_commit_walk_results(struct cr_commit_walk *walk, const struct cr_
     return find_execution(walk, &tx->id, walk->position);
 }
 
+enum cr_err cr_commit_walk_item(struct cr_commit_walk *walk, const struct cr_tx *tx,
+                                uint64_t timestamp_ms, struct cr_history_item *out)
+{
+    const enum cr_err err = cr_commit_walk_results(walk, tx);
+    if (err != CR_OK) return err;
+    *out = (struct cr_history_item){.commit = walk->commit,
+                                    .timestamp_ms = timestamp_ms,
+                                    .is_tx = true,
+                                    .tx = *tx,
+                                    .position = walk->position,
+                                    .result = walk->row.result,
+                                    .ops = walk->row.ops};
+    return CR_OK;
+}
+
 static enum cr_err visit(struct cr_commit_walk *walk, const struct cr_tx *tx,
                          const struct cr_tx_place *place)
 {

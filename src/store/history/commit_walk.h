@@ -6,6 +6,7 @@
 #define CR_STORE_HISTORY_COMMIT_WALK_H
 
 #include "ledger/governance/approvals.h"
+#include "store/history/block.h"
 #include "store/state/state.h"
 
 /* Where a transaction lies: in the log, or in the state if it is a proposal. */
@@ -46,5 +47,8 @@ CR_MUST_CHECK enum cr_err cr_commit_walk_record(struct cr_commit_walk *walk,
  * not run at this position. CR_ERR_CORRUPT: its result is lost. */
 CR_MUST_CHECK enum cr_err cr_commit_walk_results(struct cr_commit_walk *walk,
                                                  const struct cr_tx *tx);
+/* The same, as an item of the history. */
+CR_MUST_CHECK enum cr_err cr_commit_walk_item(struct cr_commit_walk *walk, const struct cr_tx *tx,
+                                              uint64_t timestamp_ms, struct cr_history_item *out);
 
 #endif

@@ -11,6 +11,7 @@
 #include "os/report.h"
 #include "store/history/backfill.h"
 #include "store/history/history_internal.h"
+#include "store/history/leaves.h"
 #include "store/history/transcriber.h"
 #include "store/memory_disk.h"
 
@@ -572,9 +573,50 @@ static void a_full_disk_and_a_power_failure_lose_nothing(void **state)
     }
 }
 
+static void prove_in_all_trees(struct cr_leaves *leaves, const struct executed *tx)
+{
+    struct cr_history_item item;
+    struct cr_tlog before;
+    struct cr_tlog_path path;
+    uint8_t leaf[CR_TLOG_LEAF_BYTES];
+    OK(cr_leaves_find(leaves, (struct cr_place){tx->commit, tx->position}, &before, &item));
+    cr_history_item_leaf(&item, leaf);
+    struct cr_tlog after = before;
+    cr_tlog_add(&after, leaf, sizeof leaf);
+    const struct cr_hash hash = cr_tlog_hash_leaf(leaf, sizeof leaf), then = cr_tlog_root(&after);
+    for (const struct cr_ledger_head *head = heads + tx->commit; head <= heads + COMMITS; head++) {
+        const struct cr_hash root = cr_tlog_root(&head->log);
+        OK(cr_leaves_prove(leaves, &before, head->log.size, &path));
+        assert_true(cr_tlog_includes(&root, head->log.size, hash, &path));
+        const struct cr_hash earlier = cr_tlog_root_at(head->log.size, hash, &path);
+        assert_memory_equal(&earlier, &then, sizeof then);
+    }
+}
+
+static void each_leaf_is_proven_in_each_later_tree(void **state)
+{
+    (void)state;
+    static struct cr_replay replay;
+    provide(16 * 1024);
+    replay.cursor.history = provider.history;
+    replay.walk.log = provider.log;
+    replay.walk.reader = provider.reader;
+    struct cr_leaves *leaves = cr_leaves_new(&replay);
+    OK(cr_state_reader_begin(provider.reader));
+    cr_leaves_begin(leaves, UINT64_MAX);
+    for (uint32_t i = 0; i < txs_count; i++) {
+        if (i % 4 == 0) cr_leaves_forget(leaves);
+        prove_in_all_trees(leaves, &txs[i]);
+    }
+    OK(cr_state_reader_end(provider.reader));
+    cr_history_cursor_close(&replay.cursor);
+    free(leaves);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_leaf_is_proven_in_each_later_tree),
         cmocka_unit_test_setup(the_log_gives_way_only_to_checked_pieces, begin),
         cmocka_unit_test_setup(one_honest_provider_is_enough, begin),
         cmocka_unit_test_setup(no_changed_or_missing_byte_of_an_answer_is_stored, begin),

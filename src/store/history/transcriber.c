@@ -29,17 +29,11 @@ static enum cr_err add_tx(struct cr_commit_walk *walk, const struct cr_tx *tx,
                           const struct cr_tx_place *place)
 {
     const struct cr_transcriber *t = walk->context;
-    const enum cr_err err = cr_commit_walk_results(walk, tx);
+    struct cr_history_item item;
+    const enum cr_err err = cr_commit_walk_item(walk, tx, t->timestamp_ms, &item);
     (void)place;
-    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
-    cr_piece_add(t->writer, &(struct cr_history_item){.commit = walk->commit,
-                                                      .timestamp_ms = t->timestamp_ms,
-                                                      .is_tx = true,
-                                                      .tx = *tx,
-                                                      .position = walk->position,
-                                                      .result = walk->row.result,
-                                                      .ops = walk->row.ops});
-    return CR_OK;
+    if (err == CR_OK) cr_piece_add(t->writer, &item);
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
 }
 
 static bool has_summaries(struct cr_transcriber *t, uint64_t epoch)

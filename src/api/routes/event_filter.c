@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "api/routes/event_filter.h"
+
+#include "api/request.h"
+#include "json/op.h"
+
+_Static_assert((int)CR_POSITION_MAX < (int)CR_POSITION_OF_COMMIT, "ids ascend");
+
+/* ---- reading ---- */
+
+bool cr_event_id_read(const char *text, size_t count, struct cr_place *out)
+{
+    const char *commit;
+    size_t commit_count;
+    uint64_t position = CR_POSITION_LAST;
+    if (cr_param_part(&text, &count, &commit, &commit_count) &&
+        !cr_param_number(text, count, CR_POSITION_LAST, &position))
+        return false;
+    out->position = (uint32_t)position;
+    return cr_param_number(commit, commit_count, INT64_MAX, &out->commit);
+}
+
+static bool add_after(struct cr_event_filter *f, const char *text, size_t count)
+{
+    f->has_after = true;
+    return cr_event_id_read(text, count, &f->after);
+}
+
+static bool add_limit(struct cr_event_filter *f, const char *text, size_t count)
+{
+    return cr_param_limit(&(struct cr_param){.text = text, .count = count}, &f->limit);
+}
+
+static bool add_result(struct cr_event_filter *f, const char *text, size_t count)
+{
+    f->with_rejected = count == 3 && memcmp(text, "all", 3) == 0;
+    return f->with_rejected || (count == 2 && memcmp(text, "ok", 2) == 0);
+}
+
+static bool add_prefix(struct cr_event_filter *f, const char *text, size_t count)
+{
+    if (f->prefixes_count == CR_FILTER_VALUES_MAX || count > CR_STATE_KEY_BYTES_MAX) return false;
+    f->prefixes[f->prefixes_count].count = count;
+    memcpy(f->prefixes[f->prefixes_count++].bytes, text, count);
+    return true;
+}
+
+static bool add_account(struct cr_event_filter *f, const char *text, size_t count)
+{
+    return f->accounts_count < CR_FILTER_VALUES_MAX &&
+           cr_hex_decode(text, count, f->accounts[f->accounts_count++].bytes, CR_HASH_BYTES) ==
+               CR_OK;
+}
+
+static bool add_type(struct cr_event_filter *f, const char *text, size_t count)
+{
+    if (f->types_count == CR_FILTER_VALUES_MAX || count >= sizeof f->types[0]) return false;
+    const char *type = memcpy(f->types[f->types_count++], text, count);
+    return strlen(type) == count && (cr_op_json_is_name(type) || strcmp(type, "transaction") == 0 ||
+                                     strcmp(type, "commit") == 0 || strcmp(type, "epoch") == 0);
+}
+
+static const struct parameter {
+    const char *name;
+    bool (*add)(struct cr_event_filter *filter, const char *text, size_t count);
+    bool has_commas;
+    const char *form;
+} parameters[] = {
+    {"after", add_after, false, "the id of an event is COMMIT.POSITION, such as 0.0"},
+    {"limit", add_limit, false, "'limit' is a number from 1 to 1000"},
+    {"result", add_result, false, "'result' is ok or all"},
+    {"prefix", add_prefix, false, "'prefix' has at most 256 bytes, and may come 8 times"},
+    {"account", add_account, true, "'account' has up to 8 ids of 64 hexadecimal digits"},
+    {"type", add_type, true,
+     "'type' has up to 8 of: transaction, commit, epoch, and names of operations, such as put"},
+};
+
+static bool add_values(struct cr_event_filter *filter, const struct parameter *p, const char *at,
+                       const char *end)
+{
+    for (const char *comma; p->has_commas && (comma = memchr(at, ',', (size_t)(end - at)));
+         at = comma + 1)
+        if (!p->add(filter, at, (size_t)(comma - at))) return false;
+    return p->add(filter, at, (size_t)(end - at));
+}
+
+const char *cr_event_filter_add(struct cr_event_filter *filter, const struct cr_pair *pair)
+{
+    for (const struct parameter *p = parameters; p < parameters + CR_COUNT_OF(parameters); p++) {
+        if (strlen(p->name) != pair->name_count || strcmp(p->name, pair->name) != 0) continue;
+        return pair->value && add_values(filter, p, pair->value, pair->value + pair->value_count)
+                   ? NULL
+                   : p->form;
+    }
+    return "the parameters are 'after', 'prefix', 'account', 'type', 'result' and 'limit'";
+}
+
+/* ---- matching ---- */
+
+bool cr_event_filter_names(const struct cr_event_filter *f, const char *type)
+{
+    for (uint32_t i = 0; i < f->types_count; i++)
+        if (strcmp(f->types[i], type) == 0) return true;
+    return false;
+}
+
+static bool has_type(const struct cr_event_filter *f, const struct cr_op *op)
+{
+    return f->types_count == 0 || cr_event_filter_names(f, "transaction") ||
+           cr_event_filter_names(f, cr_op_json_name(op));
+}
+
+static bool has_prefix(const struct cr_event_filter *f, const struct cr_op *op)
+{
+    const bool writes = op->type == CR_OP_PUT || op->type == CR_OP_DELETE || op->type == CR_OP_GIVE;
+    for (uint32_t i = 0; writes && i < f->prefixes_count; i++) {
+        const size_t count = f->prefixes[i].count;
+        if (count <= op->key_bytes && memcmp(op->key, f->prefixes[i].bytes, count) == 0)
+            return true;
+    }
+    return f->prefixes_count == 0;
+}
+
+static bool has_account(const struct cr_event_filter *f, const struct cr_tx *tx,
+                        const struct cr_op *op)
+{
+    for (const struct cr_hash *id = f->accounts; id < f->accounts + f->accounts_count; id++) {
+        const bool is_named = cr_hash_equal(id, &op->to) || cr_hash_equal(id, &op->other);
+        if (cr_hash_equal(id, &tx->account) || (is_named && !cr_hash_is_zero(id))) return true;
+    }
+    return f->accounts_count == 0;
+}
+
+bool cr_event_filter_takes(const struct cr_event_filter *f, const struct cr_history_item *tx)
+{
+    struct cr_op op;
+    for (size_t i = 0, position = 0; cr_tx_op_next(&tx->tx, &position, &op); i++) {
+        if (tx->ops[i] != CR_RESULT_OK && !f->with_rejected) continue;
+        if (has_type(f, &op) && has_prefix(f, &op) && has_account(f, &tx->tx, &op)) return true;
+    }
+    return false;
+}

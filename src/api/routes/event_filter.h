@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* event_filter.h: what a client of /v1/events asks for (docs/reference/http-events.md). */
+#ifndef CR_API_ROUTES_EVENT_FILTER_H
+#define CR_API_ROUTES_EVENT_FILTER_H
+
+#include "http/target.h"
+#include "store/history/replay.h"
+
+enum {
+    CR_FILTER_VALUES_MAX = 8,
+    /* Positions in the ids of events, above those of all transactions. */
+    CR_POSITION_OF_COMMIT = 999999998,
+    CR_POSITION_LAST = 999999999,
+};
+
+/* All zero: every transaction that took effect, from the next commit on, as a stream. */
+struct cr_event_filter {
+    bool has_after, with_rejected;
+    struct cr_place after;
+    uint64_t limit; /* of a page */
+    uint32_t prefixes_count, accounts_count, types_count;
+    struct {
+        size_t count;
+        uint8_t bytes[CR_STATE_KEY_BYTES_MAX];
+    } prefixes[CR_FILTER_VALUES_MAX];
+    struct cr_hash accounts[CR_FILTER_VALUES_MAX];
+    char types[CR_FILTER_VALUES_MAX][24];
+};
+
+/* Adds a parameter. Returns what is wrong with it, or NULL. */
+const char *cr_event_filter_add(struct cr_event_filter *filter, const struct cr_pair *pair);
+bool cr_event_filter_names(const struct cr_event_filter *filter, const char *type);
+bool cr_event_filter_takes(const struct cr_event_filter *filter, const struct cr_history_item *tx);
+
+/* "COMMIT.POSITION"; a commit alone stands for its end. */
+bool cr_event_id_read(const char *text, size_t count, struct cr_place *out);
+
+#endif

@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* events.c: GET /v1/events, as server-sent events or in pages. The node keeps only a place for each
+ * client, and reads on from there when the client has taken the last bytes. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "api/request.h"
+#include "api/routes/event_filter.h"
+#include "os/clock.h"
+
+enum { PART_BYTES = 32 * 1024, HEARTBEAT_US = 10 * 1000 * 1000, TURN_US = 5 * 1000, ID_BYTES = 32 };
+
+struct follower {
+    struct cr_event_filter filter; /* `after` moves on */
+    const char *fault;             /* of its parameters */
+    size_t sent;                   /* bytes of the event after that */
+    uint64_t heartbeat_us;
+};
+
+struct turn {
+    struct cr_request *request;
+    struct follower *follower;
+    struct cr_replay *replay;
+    bool has_failed, is_behind;
+    uint64_t era;
+    size_t bytes;
+    char *part;   /* of a stream */
+    json_t *list; /* of a page */
+};
+
+static const char *id_of(struct cr_place place, char out[ID_BYTES])
+{
+    (void)snprintf(out, ID_BYTES, "%" PRIu64 ".%" PRIu32, place.commit, place.position);
+    return out;
+}
+
+static struct cr_place place_after(struct cr_place place)
+{
+    if (place.commit == 0 || place.position == CR_POSITION_LAST)
+        return (struct cr_place){place.commit + 1, 0};
+    return (struct cr_place){place.commit, place.position + 1};
+}
+
+/* ---- which epoch begins after a commit ---- */
+
+static uint64_t search_certificates(struct turn *t, uint64_t commit)
+{
+    struct cr_epochs *epochs = t->request->api->config.backend.epochs;
+    uint8_t *bytes = malloc(CR_EPOCH_CERT_BYTES_MAX);
+    uint64_t found = 0;
+    t->has_failed |= !bytes;
+    for (uint64_t low = 1, high = cr_epochs_latest(epochs, INT64_MAX);
+         bytes && !found && low <= high;) {
+        const uint64_t middle = low + (high - low) / 2, epoch = cr_epochs_latest(epochs, middle);
+        struct cr_reader in =
+            cr_reader_of(bytes, epoch >= low ? cr_epochs_get(epochs, epoch, bytes) : 0);
+        struct cr_epoch_cert cert;
+        if (cr_epoch_cert_read(&in, &cert) != CR_OK || cert.epoch.index < commit)
+            low = middle + 1;
+        else if (cert.epoch.index > commit)
+            high = epoch - 1;
+        else
+            found = epoch;
+    }
+    free(bytes);
+    return found;
+}
+
+/* 0: none. The history does not name epochs, but a piece ends with each. */
+static uint64_t epoch_after(struct turn *t, uint64_t commit)
+{
+    const struct cr_piece *piece = t->replay->cursor.piece;
+    struct cr_commit_row row;
+    struct cr_commit_view record;
+    if (piece && commit < piece->range.last) return 0;
+    if (cr_state_reader_commit(t->request->reader, commit, &row) &&
+        cr_commit_walk_record(&t->replay->walk, &row, &record) == CR_OK)
+        return record.head.closing ? record.head.epoch + 1 : 0;
+    return search_certificates(t, commit);
+}
+
+/* ---- events. Each function returns false if the turn has no room for its event ---- */
+
+/* An event that does not fit is made again in the next turn, for its next bytes. */
+static bool add_to_part(struct turn *t, const char *id, const char *type, const json_t *data)
+{
+    char *json = json_dumps(data, JSON_COMPACT | JSON_ENSURE_ASCII), *text = NULL;
+    const int length =
+        json ? asprintf(&text, "id: %s\nevent: %s\ndata: %s\n\n", id, type, json) : -1;
+    size_t *sent = &t->follower->sent;
+    free(json);
+    t->has_failed |= length < 0 || (size_t)length <= *sent;
+    if (length < 0) return false;
+    const size_t count = t->has_failed ? 0 : cr_min((size_t)length - *sent, PART_BYTES - t->bytes);
+    if (count > 0) memcpy(t->part + t->bytes, text + *sent, count);
+    free(text);
+    t->bytes += count;
+    *sent += count;
+    if (*sent != (size_t)length) return false;
+    *sent = 0;
+    return true;
+}
+
+static bool add_to_page(struct turn *t, const char *id, const char *type, json_t *data)
+{
+    if (json_array_size(t->list) == t->follower->filter.limit || t->bytes >= CR_BODY_BYTES_MAX)
+        return false;
+    json_array_append_new(t->list,
+                          json_pack("{s:s, s:s, s:O}", "id", id, "event", type, "data", data));
+    t->bytes += json_dumpb(data, NULL, 0, JSON_COMPACT);
+    return true;
+}
+
+/* Takes `data`. NULL: the client does not want this event. */
+static bool pass(struct turn *t, struct cr_place place, const char *type, json_t *data)
+{
+    char id[ID_BYTES];
+    const bool fits = !data || (t->list ? add_to_page(t, id_of(place, id), type, data)
+                                        : add_to_part(t, id_of(place, id), type, data));
+    json_decref(data);
+    if (fits) t->follower->filter.after = place;
+    return fits;
+}
+
+static bool pass_commit(struct turn *t, const struct cr_history_item *end)
+{
+    const struct cr_event_filter *filter = &t->follower->filter;
+    const bool has_it =
+        filter->after.commit == end->commit && filter->after.position == CR_POSITION_OF_COMMIT;
+    if (has_it || !cr_event_filter_names(filter, "commit")) return true;
+    return pass(t, (struct cr_place){end->commit, CR_POSITION_OF_COMMIT}, "commit",
+                json_pack("{s:I, s:o, s:I, s:i}", "commit_index", (json_int_t)end->commit, "digest",
+                          cr_json_id(&end->digest), "timestamp_ms", (json_int_t)end->timestamp_ms,
+                          "transactions", (int)end->txs_count));
+}
+
+static bool pass_epoch(struct turn *t, const struct cr_history_item *end)
+{
+    const uint64_t epoch =
+        cr_event_filter_names(&t->follower->filter, "epoch") ? epoch_after(t, end->commit) : 0;
+    json_t *data = epoch == 0 ? NULL
+                              : json_pack("{s:I, s:I, s:I}", "epoch", (json_int_t)epoch,
+                                          "commit_index", (json_int_t)end->commit, "timestamp_ms",
+                                          (json_int_t)end->timestamp_ms);
+    return pass(t, (struct cr_place){end->commit, CR_POSITION_LAST}, "epoch", data);
+}
+
+static bool pass_item(void *context, const struct cr_history_item *item)
+{
+    struct turn *t = context;
+    if (!item->is_tx) return pass_commit(t, item) && pass_epoch(t, item);
+    const bool is_wanted = cr_event_filter_takes(&t->follower->filter, item);
+    return pass(t, (struct cr_place){item->commit, item->position}, "transaction",
+                is_wanted ? cr_executed_json(item) : NULL);
+}
+
+/* False: the next commit cannot be read. */
+static bool read_events(struct turn *t)
+{
+    struct cr_event_filter *filter = &t->follower->filter;
+    const uint64_t until_us = cr_now_us() + TURN_US;
+    struct cr_ledger_head head = {0};
+    enum cr_err err = CR_OK;
+    t->has_failed = !cr_read_begin(t->request);
+    if (t->has_failed) return true;
+    t->replay = cr_read_replay(t->request);
+    (void)cr_state_reader_head(t->request->reader, &head);
+    t->era = cr_era_start(head.epoch.number);
+    if (!filter->has_after) filter->after = (struct cr_place){head.index, CR_POSITION_LAST};
+    filter->has_after = true;
+    while (t->replay && err == CR_OK && place_after(filter->after).commit <= head.index) {
+        err = cr_replay_commit(t->replay, place_after(filter->after), pass_item, t);
+        if (cr_now_us() >= until_us) break;
+    }
+    t->is_behind = place_after(filter->after).commit <= head.index;
+    t->has_failed |= !cr_read_end(t->request) || !t->replay;
+    return err == CR_OK || err == CR_ERR_EXISTS || t->bytes > 0;
+}
+
+/* ---- answers ---- */
+
+/* Only a client that waits takes a place. */
+static bool take_place(struct cr_request *request)
+{
+    if (request->is_follower) return true;
+    request->is_follower = request->api->followers < request->api->config.streams_max;
+    request->api->followers += request->is_follower;
+    return request->is_follower;
+}
+
+static enum cr_served refuse_follower(struct cr_request *request)
+{
+    return cr_refuse_crowd(request, "as many clients follow events as api.streams_max allows");
+}
+
+static enum cr_served answer_page(struct turn *t, bool may_wait)
+{
+    char id[ID_BYTES];
+    if (t->bytes == 0 && !t->is_behind && may_wait) {
+        if (!take_place(t->request)) return refuse_follower(t->request);
+        if (cr_request_await(t->request, 0)) return CR_SERVED;
+    }
+    return cr_answer_json(t->request, CR_HTTP_OK,
+                          json_pack("{s:O, s:s, s:b, s:I}", "events", t->list, "next",
+                                    id_of(t->follower->filter.after, id), "more", t->is_behind,
+                                    "era", (json_int_t)t->era));
+}
+
+static enum cr_served answer_stream(struct turn *t)
+{
+    struct follower *f = t->follower;
+    char id[ID_BYTES];
+    if (t->bytes == 0 && cr_now_us() < f->heartbeat_us) {
+        if (t->is_behind) return cr_request_yield(t->request);
+        if (cr_request_sleep(t->request, f->heartbeat_us)) return CR_SERVED;
+        if (cr_now_us() < f->heartbeat_us) return CR_NOT_SERVED;
+    }
+    if (t->bytes == 0 && f->filter.has_after)
+        t->bytes = (size_t)snprintf(t->part, PART_BYTES, "id: %s\n\n", id_of(f->filter.after, id));
+    if (t->bytes == 0) t->bytes = (size_t)snprintf(t->part, PART_BYTES, ": the node starts\n\n");
+    f->heartbeat_us = cr_now_us() + HEARTBEAT_US;
+    const struct cr_answer answer = {.status = CR_HTTP_OK,
+                                     .headers = {{"X-Accel-Buffering", "no"}}, /* for proxies */
+                                     .headers_count = 1,
+                                     .body = t->part,
+                                     .body_count = t->bytes,
+                                     .is_endless = strcmp(t->request->method, "HEAD") != 0};
+    t->part = NULL;
+    return cr_answer_with(t->request, &answer, "text/event-stream");
+}
+
+/* A stream waits for a node that starts, because an EventSource gives up after an error status. */
+static enum cr_served take_turn(struct turn *t)
+{
+    const struct cr_event_filter *filter = &t->follower->filter;
+    const bool had_place = filter->has_after; /* else it must learn where it begins */
+    cr_request_listen(t->request, CR_NEWS_EXECUTED);
+    if (!cr_request_has_started(t->request))
+        return t->list ? cr_refuse_early(t->request) : answer_stream(t);
+    const bool is_read = read_events(t);
+    if (t->has_failed || cr_answer_is_spoiled()) return CR_NOT_SERVED;
+    if (!is_read) return cr_answer_lost(t->request, place_after(filter->after).commit);
+    return t->list ? answer_page(t, had_place) : answer_stream(t);
+}
+
+static bool add_parameter(void *context, const struct cr_pair *pair)
+{
+    struct follower *f = context;
+    f->fault = cr_event_filter_add(&f->filter, pair);
+    return !f->fault;
+}
+
+static struct follower *new_follower(struct cr_request *request)
+{
+    const struct cr_pair last = cr_request_find(request, CR_HEADERS, "Last-Event-ID");
+    struct follower *f = calloc(1, sizeof *f);
+    if (!f) return NULL;
+    request->transport->visit(request, CR_PARAMETERS, add_parameter, f);
+    if (!f->fault && last.value_count > 0)
+        (void)add_parameter(
+            f, &(struct cr_pair){"after", last.value, strlen("after"), last.value_count});
+    return f;
+}
+
+enum cr_served cr_serve_events(struct cr_request *request)
+{
+    if (!request->progress) request->progress = new_follower(request);
+    struct turn t = {.request = request, .follower = request->progress};
+    if (!t.follower) return CR_NOT_SERVED;
+    if (t.follower->fault) return cr_answer_malformed(request, t.follower->fault);
+    if (t.follower->filter.limit == 0 && !take_place(request)) return refuse_follower(request);
+    if (t.follower->filter.limit > 0)
+        t.list = json_array();
+    else
+        t.part = malloc(PART_BYTES);
+    const enum cr_served served = t.list || t.part ? take_turn(&t) : CR_NOT_SERVED;
+    json_decref(t.list);
+    free(t.part);
+    return served;
+}

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* receipts.c: receipts of transactions and records, and the keys that sign them. */
+#include <stdlib.h>
+
+#include "api/routes/tlog.h"
+#include "receipt/receipt.h"
+
+enum { KEYS_PER_PAGE = 32 };
+
+static enum cr_served await_quorum(struct cr_request *request)
+{
+    static const char text[] = "{\"state\":\"unsigned\",\"detail\":\"no quorum has signed a tree "
+                               "head with it yet; ask again\"}\n";
+    if (cr_request_await(request, CR_SIGNED_WAIT_S)) return CR_SERVED;
+    const struct cr_answer answer = {.status = CR_HTTP_ACCEPTED,
+                                     .headers = {{"Retry-After", "1"}},
+                                     .headers_count = 1,
+                                     .body = strdup(text),
+                                     .body_count = strlen(text)};
+    return cr_answer_with(request, &answer, "application/json");
+}
+
+static enum cr_served answer_receipt(struct cr_request *request,
+                                     const struct cr_receipt_claim *claim,
+                                     const struct cr_signed_head *head)
+{
+    const size_t max = CR_RECEIPT_BYTES_MAX - CR_NOTE_BYTES_MAX + head->count;
+    struct cr_writer out = cr_writer_of(malloc(max), max);
+    if (!out.bytes) return CR_NOT_SERVED;
+    cr_receipt_claim_write(&out, claim);
+    cr_write_bytes(&out, head->note, head->count);
+    const struct cr_answer answer = {
+        .status = CR_HTTP_OK, .body = (char *)out.bytes, .body_count = out.position};
+    return cr_answer_with(request, &answer, CR_TEXT_TYPE);
+}
+
+/* ---- GET /v1/transactions/{id}/receipt ---- */
+
+struct of_tx {
+    struct cr_hash id;
+    struct cr_tx_row row;
+    struct cr_signed_head *head;
+    struct cr_receipt_claim claim;
+};
+
+/* What would not verify is not sent. */
+static enum cr_err prove_tx(struct cr_leaves *leaves, void *context)
+{
+    struct of_tx *t = context;
+    const struct cr_summary *tree = &t->head->summary;
+    struct cr_history_item item;
+    struct cr_tlog before;
+    uint8_t leaf[CR_TLOG_LEAF_BYTES];
+    enum cr_err err = cr_leaves_find(
+        leaves, (struct cr_place){t->row.commit_index, t->row.position}, &before, &item);
+    if (err != CR_OK) return err;
+    if (!cr_hash_equal(&item.tx.id, &t->id) || before.size >= tree->log_size)
+        return CR_ERR_MISMATCH;
+    cr_history_item_leaf(&item, leaf);
+    cr_receipt_claim_tx(&t->claim, leaf, &item.tx, item.ops);
+    err = cr_leaves_prove(leaves, &before, tree->log_size, &t->claim.path);
+    if (err != CR_OK) return err;
+    const struct cr_hash hash = cr_tlog_hash_leaf(leaf, sizeof leaf);
+    return cr_tlog_includes(&tree->log_root, tree->log_size, hash, &t->claim.path)
+               ? CR_OK
+               : CR_ERR_MISMATCH;
+}
+
+enum cr_served cr_serve_tx_receipt(struct cr_request *request)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    struct of_tx t;
+    enum cr_served served;
+    if (!cr_param_id_between(request, "/v1/transactions/", "/receipt", &t.id))
+        return cr_answer_malformed(request, "a transaction id is 64 hexadecimal digits");
+    if (!cr_tlog_newest(request, &(struct cr_summary){0}, &served) ||
+        !cr_read_outcome(request, &t.id, &t.row, &served))
+        return served;
+    if (t.row.ops_results_count == 0)
+        return cr_answer_missing(request, "no-proof",
+                                 "the transaction was not executed, so it has no receipt");
+    cr_request_listen(request, CR_NEWS_SIGNED);
+    t.head = backend->find_signed(backend->context, CR_TREE_OF_LOG, 0);
+    if (t.head && t.head->summary.index >= t.row.commit_index) {
+        const enum cr_err err = cr_tlog_read(request, prove_tx, &t);
+        served = err == CR_OK ? answer_receipt(request, &t.claim, t.head)
+                              : cr_tlog_fail(request, err, t.row.commit_index);
+    } else {
+        (void)backend->want_signed(backend->context, CR_TREE_OF_LOG, NULL);
+        served = await_quorum(request);
+    }
+    free(t.head);
+    return served;
+}
+
+/* ---- GET /v1/receipts/{key} ---- */
+
+/* The state keeps no old roots. So the proof comes first, and then its commit is signed. */
+struct of_record {
+    bool is_proven;
+    struct cr_summary summary;
+    struct cr_receipt_claim claim;
+};
+
+static bool prove_record(struct cr_request *request, struct cr_state_value name,
+                         struct of_record *r)
+{
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, name.bytes, name.count);
+    const struct cr_state *state = cr_state_reader_state(request->reader);
+    uint8_t bytes[CR_STATE_PROOF_BYTES_MAX];
+    struct cr_ledger_head head;
+    struct cr_state_value entry;
+    if (!cr_read_begin(request)) return false;
+    const bool has_entry = state->get(state->context, &key, &entry);
+    const struct cr_state_value proof = {
+        bytes, (uint32_t)cr_state_reader_prove(request->reader, &key, bytes)};
+    r->is_proven = proof.count > 0 && cr_state_reader_head(request->reader, &head) &&
+                   cr_summary_of(&head, &r->summary);
+    if (r->is_proven)
+        cr_receipt_claim_record(&r->claim, &r->summary, name, proof, has_entry ? &entry : NULL);
+    return cr_read_end(request) && r->is_proven;
+}
+
+enum cr_served cr_serve_record_receipt(struct cr_request *request)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    const size_t at = strlen("/v1/receipts/");
+    const struct cr_state_value name = {(const uint8_t *)request->path + at,
+                                        (uint32_t)(request->path_count - at)};
+    enum cr_served served;
+    if (name.count == 0 || name.count > CR_STATE_KEY_BYTES_MAX)
+        return cr_answer_malformed(request, "a key has 1 to 256 bytes, percent-encoded");
+    if (!cr_tlog_newest(request, &(struct cr_summary){0}, &served)) return served;
+    if (!request->progress) request->progress = calloc(1, sizeof(struct of_record));
+    struct of_record *r = request->progress;
+    if (!r || (!r->is_proven && !prove_record(request, name, r))) return CR_NOT_SERVED;
+    cr_request_listen(request, CR_NEWS_SIGNED);
+    struct cr_signed_head *head =
+        backend->find_signed(backend->context, CR_TREE_OF_STATE, r->summary.index);
+    /* Those that have to wait for another commit prove again, together, and share the next one. */
+    if (!head) r->is_proven = backend->want_signed(backend->context, CR_TREE_OF_STATE, &r->summary);
+    served = head ? answer_receipt(request, &r->claim, head) : await_quorum(request);
+    free(head);
+    return served;
+}
+
+/* ---- GET /v1/cosigners ---- */
+
+static json_t *key_json(uint64_t seat, const struct cr_endorsement *e)
+{
+    return json_pack("{s:i, s:o, s:o, s:o, s:o}", "seat", (int)seat, "era",
+                     cr_json_number(cr_load_le(e->era, sizeof e->era)), "key",
+                     cr_json_hex(e->key, sizeof e->key), "consensus_key",
+                     cr_json_hex(e->consensus_key, sizeof e->consensus_key), "signature",
+                     cr_json_hex(e->signature, sizeof e->signature));
+}
+
+enum cr_served cr_serve_cosigners(struct cr_request *request)
+{
+    struct cr_param from = {.name = "from"};
+    struct cr_endorsement key;
+    uint64_t seat = 0;
+    enum cr_served served;
+    if (!cr_request_params(request, &from, 1) ||
+        (from.text && !cr_param_number(from.text, from.count, CR_VALIDATORS_MAX, &seat)))
+        return cr_answer_malformed(request,
+                                   "the only parameter is 'from', the 'next' of an answer");
+    if (!cr_tlog_newest(request, &(struct cr_summary){0}, &served)) return served;
+    json_t *list = json_array();
+    for (; seat < CR_VALIDATORS_MAX && json_array_size(list) < KEYS_PER_PAGE; seat++) {
+        for (uint32_t slot = 0; slot < CR_KEYS_OF_SEAT; slot++) {
+            if (cr_cosigned_get_key(request->api->config.backend.cosigned, (uint32_t)seat, slot,
+                                    &key))
+                json_array_append_new(list, key_json(seat, &key));
+        }
+    }
+    return cr_answer_json(request, CR_HTTP_OK,
+                          json_pack("{s:o, s:o*}", "cosigners", list, "next",
+                                    seat < CR_VALIDATORS_MAX ? cr_json_number(seat) : NULL));
+}

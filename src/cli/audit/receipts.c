@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/audit/receipts.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "json/tx.h"
+
+enum { PASSES = 3 }; /* over all nodes, while one waits for its quorum */
+
+json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out, int *code)
+{
+    static json_t *json;
+    const char *path = flag != NULL ? flag : getenv("CRETO_TRUST");
+    char why[CR_JSON_WHY_BYTES];
+    *code = CR_EXIT_OK;
+    if (path == NULL && is_needed)
+        *code = cr_cli_fail(CR_EXIT_USAGE, "--trust FILE is missing; 'creto trust new' makes it");
+    json = path != NULL ? cr_cli_load_long_json(path, code) : NULL;
+    if (json == NULL || cr_trust_read(json, out, why)) return json;
+    *code = cr_cli_fail(CR_EXIT_USAGE, "%s: %s", path, why);
+    return NULL;
+}
+
+int cr_cli_receipt_prepare(struct cr_receipt_order *order)
+{
+    char folder[CR_PATH_BYTES_MAX];
+    int code;
+    (void)cr_cli_trust_load(order->trust_flag, false, &order->trust, &code);
+    if (code != CR_EXIT_OK || order->path == NULL) return code;
+    enum cr_err err = cr_path_copy(folder, order->path) ? CR_OK : CR_ERR_TOO_BIG;
+    if (err == CR_OK && access(dirname(folder), W_OK | X_OK) != 0) err = cr_path_error(errno);
+    if (lstat(order->path, &(struct stat){0}) == 0) err = CR_ERR_EXISTS;
+    return cr_cli_check_written(order->path, err);
+}
+
+static bool is_ordered(const struct cr_receipt_order *order)
+{
+    const struct cr_receipt *r = &order->receipt;
+    if (order->state == (r->leaf.result == CR_RESULT_OK ? CR_DELIVERY_REJECTED : CR_DELIVERY_FINAL))
+        return false;
+    if (order->id != NULL)
+        return r->kind == CR_TREE_OF_LOG && cr_hash_equal(&r->leaf.id, order->id);
+    return r->kind == CR_TREE_OF_STATE && r->key.count == order->key->count &&
+           memcmp(r->key.bytes, order->key->bytes, r->key.count) == 0;
+}
+
+/* It may go to a terminal, so even without a trust file its last lines must be signatures. */
+static bool has_signatures(struct cr_reader in)
+{
+    struct cr_cosignature line;
+    do
+        cr_cosignature_read(&in, &line);
+    while (!in.bad && in.position < in.count);
+    return !in.bad;
+}
+
+static int judge(struct cr_receipt_order *order, const struct cr_pool_reply *reply)
+{
+    struct cr_receipt *receipt = &order->receipt;
+    if (!cr_receipt_read(receipt, reply->body, reply->body_bytes)) return CR_EXIT_VERIFICATION;
+    (void)cr_json_refuse(receipt->why,
+                         "it is about something else, shows another outcome, or has no signatures");
+    if (!is_ordered(order) || !has_signatures(receipt->signatures)) return CR_EXIT_VERIFICATION;
+    return order->trust.chain ? cr_cli_exit_of(cr_receipt_check(receipt, &order->trust))
+                              : CR_EXIT_OK;
+}
+
+static void write_path(const struct cr_receipt_order *order, const char *part, char *out,
+                       size_t bytes)
+{
+    char id[2 * CR_HASH_BYTES + 1];
+    if (order->id != NULL) {
+        cr_hex_encode(order->id->bytes, CR_HASH_BYTES, id);
+        (void)snprintf(out, bytes, "/v1/transactions/%s/%s", id, part);
+    } else {
+        (void)snprintf(out, bytes, "/v1/receipts/");
+        cr_record_key_add(order->key, out, bytes);
+    }
+}
+
+/* A large transaction becomes a file beside its receipt. */
+static int save_transaction(struct cr_urls *urls, struct cr_receipt_order *order)
+{
+    static uint8_t bytes[CR_TX_BYTES_MAX];
+    char path[CR_PATH_BYTES_MAX + 8], why[CR_JSON_WHY_BYTES];
+    struct cr_tx tx;
+    json_t *answer;
+    if (order->path == NULL)
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "this large transaction needs a second file: add --out FILE");
+    write_path(order, "contents", path, sizeof path);
+    int code = cr_cli_get_json(urls, path, &answer);
+    if (code != CR_EXIT_OK) return code;
+    const json_t *binary = json_object_get(answer, "binary");
+    size_t count = cr_min(json_string_length(binary) / 2, sizeof bytes);
+    if (!cr_json_read_hex(binary, bytes, count))
+        count = cr_tx_json_read(json_object_get(answer, "transaction"), bytes, why);
+    json_decref(answer);
+    if (cr_tx_decode(bytes, count, &tx) != CR_OK ||
+        !cr_receipt_attach(&order->receipt, bytes, cr_tx_signed_bytes(&tx)))
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "the node sends other contents; ask another one");
+    (void)snprintf(path, sizeof path, "%s.tx", order->path);
+    code = cr_cli_save(path, bytes, cr_tx_signed_bytes(&tx));
+    return code != CR_EXIT_OK
+               ? code
+               : cr_cli_fail(CR_EXIT_OK,
+                             "the transaction is large: verify its receipt with --transaction %s",
+                             path);
+}
+
+static int save(struct cr_urls *urls, struct cr_receipt_order *order,
+                const struct cr_pool_reply *reply)
+{
+    const bool is_large = order->id != NULL && order->receipt.tx.ops_count == 0;
+    const int code = is_large ? save_transaction(urls, order) : CR_EXIT_OK;
+    if (code != CR_EXIT_OK) return code;
+    if (order->path != NULL) return cr_cli_save(order->path, reply->body, reply->body_bytes);
+    fputs(reply->body, stdout);
+    return CR_EXIT_OK;
+}
+
+/* Which failure the user gets to see. */
+static int weight_of(int status)
+{
+    return status == 200 || status == 202 ? 3 : status == 404 ? 1 : status > 0 ? 2 : 0;
+}
+
+int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
+{
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 32], why[CR_WHY_BYTES], told[CR_WHY_BYTES] = "";
+    const uint32_t first = urls->client->favourite;
+    int failure = CR_EXIT_UNKNOWN, told_status = 0;
+    write_path(order, "receipt", path, sizeof path);
+    for (uint32_t i = 0; i < urls->count * (told_status == 202 ? PASSES : 1); i++) {
+        const uint32_t node = (first + i) % urls->count;
+        struct cr_call *call;
+        int code = cr_cli_get_from(urls, node, path, &call, why);
+        const int status = call != NULL ? call->reply.status : 0;
+        if (status == 200) {
+            code = judge(order, &call->reply);
+            (void)cr_client_fail(why, CR_OK, "the receipt of %s fails: %s", urls->list[node],
+                                 order->receipt.why);
+        }
+        const bool is_right = status == 200 && code == CR_EXIT_OK;
+        if (is_right) code = save(urls, order, &call->reply);
+        cr_call_free(call);
+        if (is_right) return code;
+        if (weight_of(status) < weight_of(told_status)) continue;
+        memcpy(told, why, sizeof told);
+        told_status = status;
+        failure = code;
+    }
+    return cr_cli_fail(failure, "%s", told);
+}

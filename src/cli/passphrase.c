@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/passphrase.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/text.h"
+
+const char *cr_passphrase_file;
+static char passphrase[1024];
+
+/* The bytes are taken as they are, so that `openssl -passin file:` gets the same. */
+static const char *read_line(const char *path)
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL) return strerror(errno);
+    (void)setvbuf(file, NULL, _IONBF, 0); /* leaves no copy */
+    const char *fault = NULL;
+    size_t count = 0;
+    for (int byte; fault == NULL && (byte = fgetc(file)) != EOF && byte != '\n';) {
+        if (byte == 0 || byte == '\r') fault = "it must be plain text, with Unix line ends";
+        if (count + 2 == sizeof passphrase) fault = "its first line is too long";
+        passphrase[count++] = (char)byte;
+    }
+    (void)fclose(file);
+    return fault;
+}
+
+static const char *read_terminal(const char *path, bool twice)
+{
+    char prompt[256];
+    const int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC);
+    if (terminal < 0) return "there is no terminal; use --passphrase-file or CRETO_PASSPHRASE_FILE";
+    close(terminal);
+    cr_progress_end();
+    (void)snprintf(prompt, sizeof prompt,
+                   "%s for %.200s: ", twice ? "New passphrase" : "Passphrase", path);
+    cr_text_make_visible(prompt);
+    return EVP_read_pw_string(passphrase, sizeof passphrase - 1, prompt, twice) == 0
+               ? NULL
+               : "it was not confirmed";
+}
+
+static const char *ask(const char *path, bool twice)
+{
+    const char *file =
+        cr_passphrase_file != NULL ? cr_passphrase_file : getenv("CRETO_PASSPHRASE_FILE");
+    cr_passphrase_forget();
+    const char *fault = file != NULL ? read_line(file) : read_terminal(path, twice);
+    if (fault == NULL && passphrase[0] != 0) return passphrase;
+    cr_passphrase_forget();
+    (void)cr_cli_fail(CR_EXIT_AUTH, "no passphrase %s %s: %s", file != NULL ? "in" : "for",
+                      file != NULL ? file : path, fault != NULL ? fault : "it is empty");
+    return NULL;
+}
+
+const char *cr_passphrase_ask(const char *path)
+{
+    return ask(path, false);
+}
+
+const char *cr_passphrase_ask_new(const char *path)
+{
+    return ask(path, true);
+}
+
+const char *cr_passphrase_repeat(const char *path)
+{
+    (void)path;
+    return passphrase[0] != 0 ? passphrase : NULL;
+}
+
+void cr_passphrase_forget(void)
+{
+    explicit_bzero(passphrase, sizeof passphrase);
+}

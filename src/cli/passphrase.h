@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* passphrase.h: of encrypted key files. It is the first line of a file, or is typed. */
+#ifndef CR_CLI_PASSPHRASE_H
+#define CR_CLI_PASSPHRASE_H
+
+#include "cli/cli.h"
+
+extern const char *cr_passphrase_file;
+#define CR_OPT_PASSPHRASE                                       \
+    CR_OPT_TEXT("passphrase-file", "FILE", &cr_passphrase_file, \
+                "for an encrypted key; default: $CRETO_PASSPHRASE_FILE, or ask")
+
+/* `path`: of the key. Valid until the next call. NULL: it has printed a failure. */
+cr_passphrase_source cr_passphrase_ask;
+/* A person types it twice. */
+cr_passphrase_source cr_passphrase_ask_new;
+/* The last one again. */
+cr_passphrase_source cr_passphrase_repeat;
+void cr_passphrase_forget(void);
+
+#endif

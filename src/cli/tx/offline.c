@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto tx build, creto tx sign: for a key on a machine without a network. */
+#include <inttypes.h>
+#include <sys/random.h>
+
+#include "cli/account_word.h"
+#include "cli/passphrase.h"
+#include "cli/query/query.h"
+#include "cli/signer.h"
+#include "client/sign.h"
+#include "json/tx.h"
+
+static struct {
+    struct cr_words words;
+    struct cr_nodes nodes; /* none */
+    const char *genesis_path, *account, *key_path;
+    bool yes;
+    struct cr_genesis genesis;
+    struct cr_tx_builder builder;
+    struct cr_tx tx;
+    uint8_t bytes[CR_TX_BYTES_MAX];
+} the;
+
+/* ---- build ---- */
+
+static bool registers(const json_t *operations)
+{
+    const json_t *first = json_is_array(operations) ? json_array_get(operations, 0) : operations;
+    return strcmp(cr_client_text(first, "op"), "register") == 0;
+}
+
+static int build(const json_t *root)
+{
+    struct cr_tx_file file;
+    struct cr_tx_file_failure failure = {"the transaction is too large; split its operations"};
+    struct cr_public_key key = {0};
+    enum cr_err err = cr_tx_file_read(root, &file, &failure);
+    if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", the.words.list[0], failure.text);
+    if (registers(file.operations) && cr_cli_public_key_load(the.account, &key) != CR_EXIT_OK) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "to register an account, --account names its file of 'creto key show --json'");
+    }
+    if (getrandom(the.tx.client_id, CR_TX_CLIENT_ID_BYTES, 0) != CR_TX_CLIENT_ID_BYTES)
+        return cr_cli_fail(CR_EXIT_FAILED, "no random bytes");
+    memcpy(the.tx.chain, the.genesis.id.bytes, sizeof the.tx.chain);
+    the.tx.flags = file.independent ? CR_TX_INDEPENDENT : 0;
+    cr_tx_begin(&the.builder, the.bytes, sizeof the.bytes, &the.tx);
+    err = cr_tx_file_add(&file, &key, &the.builder, &failure);
+    if (err == CR_OK) err = cr_tx_end(&the.builder, &the.tx.id);
+    if (err == CR_OK) err = cr_tx_decode_unsigned(the.bytes, the.builder.bytes_count, &the.tx);
+    if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", the.words.list[0], failure.text);
+    cr_cli_print_json(cr_tx_json(&the.tx));
+    return CR_EXIT_OK;
+}
+
+static int run_tx_build(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option list[] = {CR_OPT_GENESIS(&the.genesis_path),
+                                     CR_OPT_TEXT("account", "ACCOUNT", &the.account, "the sender"),
+                                     CR_OPT_NUMBER("valid-until", "N", &the.tx.valid_until_commit,
+                                                   1, INT64_MAX,
+                                                   "the last commit that may execute it")};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);
+    if (code >= 0) return code;
+    if (the.account == NULL || the.tx.valid_until_commit == 0) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "name the sender and the last commit: --account ACCOUNT --valid-until N");
+    }
+    code = cr_cli_genesis_load(the.genesis_path, &the.nodes, &the.genesis);
+    if (code == CR_EXIT_OK) code = cr_cli_account_of(the.account, &the.tx.account);
+    json_t *root = code == CR_EXIT_OK
+                       ? cr_cli_load_operations(the.words.list[0], cr_cli_find_account, &code)
+                       : NULL;
+    if (root != NULL) code = build(root);
+    json_decref(root);
+    return code;
+}
+
+/* ---- sign ---- */
+
+static int read_transaction(const char *path)
+{
+    char why[CR_JSON_WHY_BYTES] = "it is malformed";
+    int code;
+    json_t *json = cr_cli_load_json(path, &code);
+    if (json == NULL) return code;
+    const bool is_read =
+        cr_tx_json_read_signed_part(json, the.bytes, &the.builder, &the.tx.id, why) &&
+        cr_tx_decode_unsigned(the.bytes, the.builder.bytes_count, &the.tx) == CR_OK;
+    json_decref(json);
+    if (!is_read)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s is not a file of 'creto tx build': %s", path, why);
+    if (memcmp(the.tx.chain, the.genesis.id.bytes, sizeof the.tx.chain) == 0) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE, "%s was built for another chain than that of the genesis",
+                       path);
+}
+
+/* It shows the bytes that are signed, and not the file. */
+static int confirm(void)
+{
+    char id[2 * CR_HASH_BYTES + 1], answer[8] = "";
+    json_t *json = cr_tx_json(&the.tx);
+    cr_hex_encode(the.tx.id.bytes, CR_HASH_BYTES, id);
+    printf("transaction %s\nchain       %s\nsender      %s\nvalid until commit %" PRIu64 "\n", id,
+           the.genesis.chain, cr_client_text(json, "account"), the.tx.valid_until_commit);
+    cr_cli_print_operations(json, NULL);
+    json_decref(json);
+    if (!cr_cli_printed()) return CR_EXIT_FAILED;
+    if (the.yes) return CR_EXIT_OK;
+    fputs("Sign it? [y/N] ", stderr);
+    if (fgets(answer, sizeof answer, stdin) &&
+        (strcmp(answer, "y\n") == 0 || strcmp(answer, "yes\n") == 0))
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_FAILED, "nothing was signed; a script confirms with --yes");
+}
+
+static int sign(const char *path, const struct cr_secret_key *key)
+{
+    struct cr_public_key public;
+    char why[CR_WHY_BYTES];
+    size_t count;
+    cr_secret_key_public(key, &public);
+    const struct cr_hash own = cr_public_key_account(&public);
+    if (!cr_hash_equal(&own, &the.tx.account)) {
+        (void)cr_cli_fail(
+            CR_EXIT_OK,
+            "warning: this is not the sender's first key; that is right only after a change "
+            "of its key");
+    }
+    int code = confirm();
+    if (code != CR_EXIT_OK) return code;
+    if (cr_sign_built(key, public.alg, &the.builder, &count, why) != CR_OK)
+        return cr_cli_fail(CR_EXIT_FAILED, "%s: %s", path, why);
+    CR_ASSERT(cr_tx_decode(the.bytes, count, &the.tx) == CR_OK);
+    json_t *json = cr_tx_json(&the.tx);
+    code = cr_cli_save_json(path, json, cr_cli_replace_file);
+    json_decref(json);
+    return code;
+}
+
+static int run_tx_sign(const struct cr_command *command, int words, char **word)
+{
+    struct cr_secret_key *key = NULL;
+    const struct cr_option list[] = {
+        CR_OPT_GENESIS(&the.genesis_path),
+        CR_OPT_TEXT("key", "FILE", &the.key_path, "the key that signs; default: $CRETO_KEY"),
+        CR_OPT_PASSPHRASE, CR_OPT_SWITCH("yes", &the.yes, "do not ask")};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);
+    if (code >= 0) return code;
+    const char *path = the.words.list[0], *signer = cr_cli_signer(the.key_path, &the.nodes, NULL);
+    if (signer == NULL) return CR_EXIT_USAGE;
+    if (strcmp(path, "-") == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "name a file: it gets the signature");
+    code = cr_cli_genesis_load(the.genesis_path, &the.nodes, &the.genesis);
+    if (code == CR_EXIT_OK) code = read_transaction(path);
+    if (code == CR_EXIT_OK) code = cr_cli_secret_key_load(signer, &key);
+    if (code == CR_EXIT_OK) code = sign(path, key);
+    cr_secret_key_free(key);
+    return code;
+}
+
+const struct cr_command cr_offline_commands[] = {
+    {"tx build", "FILE|-", run_tx_build, "Print a transaction without a signature; it asks no node",
+     "  $ creto tx build ops.json --account cold.json --valid-until 50000 > tx.json\n"
+     "\nFILE is as for 'tx submit'. N may be at most tx_ttl_max commits ahead when it is sent.\n",
+     NULL},
+    {"tx sign", "FILE", run_tx_sign,
+     "Show such a transaction, ask, and add the signature to its file",
+     "  $ creto tx sign tx.json --key cold.key --genesis genesis.json\n", NULL},
+    {0},
+};

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* describe.c: says what a receipt proves, for programs and for people. */
+#include <inttypes.h>
+
+#include "receipt/receipt.h"
+#include "json/op.h"
+#include "json/print.h"
+
+/* A later protocol may have more. */
+static const char *label_of(uint8_t result)
+{
+    const char *label = cr_result_label((enum cr_result)result);
+    return label ? label : "unknown";
+}
+
+static const char *state_of(const struct cr_receipt *r)
+{
+    if (r->kind == CR_TREE_OF_STATE) return r->has_record ? "present" : "absent";
+    return r->leaf.result == CR_RESULT_OK ? "final" : "rejected";
+}
+
+static json_t *tx_json(const struct cr_receipt *r)
+{
+    return json_pack("{s:s, s:o, s:s, s:o, s:I, s:o, s:o, s:o}", "state", state_of(r), "id",
+                     cr_json_id(&r->leaf.id), "result", label_of(r->leaf.result), "commit_index",
+                     cr_json_number(r->leaf.commit_index), "position", (json_int_t)r->leaf.position,
+                     "timestamp_ms", cr_json_number(r->leaf.timestamp_ms), "account",
+                     cr_json_id(&r->tx.account), "operations",
+                     cr_json_effects(&r->tx, r->results.bytes));
+}
+
+static json_t *record_json(const struct cr_receipt *r)
+{
+    json_t *json = json_pack("{s:s, s:o, s:o, s:o}", "state", state_of(r), "key",
+                             cr_json_bytes(r->key.bytes, r->key.count), "commit_index",
+                             cr_json_number(r->summary.index), "timestamp_ms",
+                             cr_json_number(r->summary.timestamp_ms));
+    if (!r->has_record) return json;
+    json_object_set_new(json, "value", cr_json_bytes(r->record.value, r->record.value_bytes));
+    json_object_set_new(json, "owner", cr_json_id(&r->record.owner));
+    json_object_set_new(json, "version", cr_json_number(r->record.version));
+    return json;
+}
+
+json_t *cr_receipt_json(const struct cr_receipt *r)
+{
+    json_t *json = r->kind == CR_TREE_OF_LOG ? tx_json(r) : record_json(r), *names = json_array();
+    for (uint32_t i = 0; i < r->quorum.count; i++)
+        json_array_append_new(names, json_string(r->quorum.names[i]));
+    json_object_set_new(json, "signers", names);
+    json_object_set_new(json, "epoch", cr_json_number(r->quorum.epoch));
+    return json;
+}
+
+static void print_members(json_t *object)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach(object, name, value)
+    {
+        if (strcmp(name, "op") == 0) continue;
+        printf(" %s=", name);
+        (void)cr_print_quoted(value);
+    }
+    putchar('\n');
+}
+
+static void print_tx(const struct cr_receipt *r)
+{
+    char id[2 * CR_HASH_BYTES + 1], when[CR_UTC_TIME_BYTES];
+    json_t *operations = cr_json_operations(&r->tx);
+    cr_hex_encode(r->leaf.id.bytes, CR_HASH_BYTES, id);
+    printf("%s  tx=%s  commit=%" PRIu64 " pos=%" PRIu32 "  %s\n", state_of(r), id,
+           r->leaf.commit_index, r->leaf.position, cr_utc_time(r->leaf.timestamp_ms, when));
+    for (size_t i = 0; i < json_array_size(operations); i++) {
+        json_t *op = json_array_get(operations, i);
+        if (r->results.bytes[i] != CR_RESULT_OK)
+            printf("  WITHOUT EFFECT (%s):", label_of(r->results.bytes[i]));
+        printf("  %s", json_string_value(json_object_get(op, "op")));
+        print_members(op);
+        if (json_object_get(op, "transaction") || json_object_get(op, "proposal"))
+            puts("    only the proposal's own receipt shows that it has executed");
+    }
+    json_decref(operations);
+    cr_hex_encode(r->tx.account.bytes, CR_HASH_BYTES, id);
+    printf("  sent by account %s\n", id);
+}
+
+static void print_record(const struct cr_receipt *r)
+{
+    char when[CR_UTC_TIME_BYTES];
+    json_t *record = record_json(r);
+    printf("%s  commit=%" PRIu64 "  %s\n ", state_of(r), r->summary.index,
+           cr_utc_time(r->summary.timestamp_ms, when));
+    json_object_del(record, "state");
+    json_object_del(record, "commit_index");
+    json_object_del(record, "timestamp_ms");
+    print_members(record);
+    json_decref(record);
+}
+
+void cr_quorum_print(const struct cr_quorum *quorum)
+{
+    printf("  signed by");
+    for (uint32_t i = 0; i < quorum->count; i++)
+        printf(" %s", quorum->names[i]);
+    printf(": stake %" PRIu64 " of %" PRIu64 ", %" PRIu64 " needed, as in epoch %" PRIu64 "\n",
+           quorum->stake, quorum->total, quorum->needed, quorum->epoch);
+}
+
+void cr_receipt_print(const struct cr_receipt *r)
+{
+    (r->kind == CR_TREE_OF_LOG ? print_tx : print_record)(r);
+    if (r->quorum.count > 0) cr_quorum_print(&r->quorum);
+}

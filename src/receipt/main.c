@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto-verify: checks a receipt offline. It has no network, no storage and no OpenSSL. */
+#include <errno.h>
+#include <getopt.h>
+#include <stdlib.h>
+
+#include "base/text.h"
+#include "crypto/mldsa/verify.h"
+#include "os/exit.h"
+#include "receipt/receipt.h"
+#include "json/parse.h"
+#include "json/print.h"
+
+enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64 };
+
+static const char usage[] =
+    "Check the receipt of a transaction or record, offline.\n\n"
+    "usage: creto-verify RECEIPT --trust FILE [--transaction FILE] [--json]\n\n"
+    "  --trust FILE        made by 'creto trust new'\n"
+    "  --transaction FILE  of a transaction above 45,000 bytes, which is not in its receipt\n"
+    "  --json              print what is proven as JSON\n\n"
+    "Exit code 0: what it prints is proven; that can be a rejection. 4: the receipt is false.\n"
+    "5: the trust file does not show that its signers are a quorum. 2: wrong usage.\n";
+
+static struct {
+    const char *receipt, *trust, *transaction;
+    bool json;
+} given;
+
+static void print_json(json_t *json)
+{
+    (void)cr_print_quoted(json);
+    putchar('\n');
+    json_decref(json);
+}
+
+/* Whoever sends a receipt may have chosen the name of its file. */
+static _Noreturn void fail(enum cr_exit code, const char *path, const char *why)
+{
+    char text[1024];
+    (void)snprintf(text, sizeof text, "%.500s: %s", path, why);
+    cr_text_make_visible(text);
+    fprintf(stderr, "creto-verify: %s\n", text);
+    if (given.json) print_json(json_pack("{s:s, s:i}", "error", text, "exit_code", code));
+    exit((int)code);
+}
+
+/* ---- ML-DSA ---- */
+
+static struct cr_prepared_key *prepare(const struct cr_public_key *key)
+{
+    struct cr_prepared_key *prepared = aligned_alloc(64, cr_mldsa_key_bytes(key->alg));
+    CR_ASSERT(prepared != NULL);
+    cr_mldsa_prepare(cr_mldsa_kernels("scalar"), 1, &key, &prepared);
+    return prepared;
+}
+
+static void forget(struct cr_prepared_key *key)
+{
+    free(key);
+}
+
+static void verify(struct cr_verify_item *items, uint32_t count)
+{
+    cr_mldsa_verify(cr_mldsa_kernels("scalar"), items, count);
+}
+
+/* ---- files ---- */
+
+struct file {
+    uint8_t *bytes;
+    size_t count;
+};
+
+static struct file read_file(const char *path, size_t mib_max)
+{
+    const size_t max = mib_max << 20;
+    struct file file = {.bytes = malloc(max + 1)};
+    FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    if (!stream || !file.bytes) fail(CR_EXIT_USAGE, path, strerror(errno));
+    file.count = fread(file.bytes, 1, max + 1, stream);
+    if (ferror(stream)) fail(CR_EXIT_USAGE, path, strerror(errno));
+    if (file.count > max) fail(CR_EXIT_USAGE, path, "it is too large to be the right file");
+    if (stream != stdin) (void)fclose(stream);
+    return file;
+}
+
+static json_t *read_trust(struct cr_trust *out)
+{
+    const struct file file = read_file(given.trust, TRUST_MIB_MAX);
+    char why[CR_JSON_WHY_BYTES], *text = calloc(CR_TEXT_PLAIN_BYTES(file.count) + 1, 1);
+    CR_ASSERT(text != NULL);
+    json_t *json = cr_json_parse(text, cr_text_plain(file.bytes, file.count, text), 0, why);
+    free(file.bytes);
+    free(text);
+    if (!cr_trust_read(json, out, why)) fail(CR_EXIT_USAGE, given.trust, why);
+    return json;
+}
+
+static void read_options(int count, char **word)
+{
+    static const struct option options[] = {
+        {"trust", required_argument, NULL, 't'}, {"transaction", required_argument, NULL, 'x'},
+        {"json", no_argument, NULL, 'j'},        {"version", no_argument, NULL, 'v'},
+        {"help", no_argument, NULL, 'h'},        {0}};
+    for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
+        switch (option) {
+        case 't': given.trust = optarg; break;
+        case 'x': given.transaction = optarg; break;
+        case 'j': given.json = true; break;
+        case 'v':
+        case 'h':
+            /* A receipt whose file is called --help must not pass. */
+            fputs(option == 'h' ? usage : "creto-verify " CR_VERSION "\n", stdout);
+            exit(count == 2 ? CR_EXIT_OK : CR_EXIT_USAGE);
+        default: fail(CR_EXIT_USAGE, "usage", "see --help");
+        }
+    }
+    if (optind + 1 != count || !given.trust)
+        fail(CR_EXIT_USAGE, "usage", "creto-verify RECEIPT --trust FILE; see --help");
+    given.receipt = word[optind];
+}
+
+int main(int count, char **word)
+{
+    static const struct cr_verifier verifier = {"scalar", 1, prepare, forget, verify};
+    static struct cr_receipt receipt;
+    struct cr_trust trust;
+    struct file tx = {0};
+    read_options(count, word);
+    cr_verifier_use(&verifier);
+    const struct file text = read_file(given.receipt, RECEIPT_MIB_MAX);
+    json_t *trust_json = read_trust(&trust);
+    if (given.transaction) tx = read_file(given.transaction, RECEIPT_MIB_MAX);
+    if (!cr_receipt_read(&receipt, text.bytes, text.count) ||
+        (tx.bytes && !cr_receipt_attach(&receipt, tx.bytes, tx.count)))
+        fail(CR_EXIT_VERIFICATION, given.receipt, receipt.why);
+    const enum cr_err err = cr_receipt_check(&receipt, &trust);
+    if (err != CR_OK)
+        fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_VERIFICATION, given.receipt,
+             receipt.why);
+    if (receipt.kind == CR_TREE_OF_LOG && receipt.tx.ops_count == 0)
+        fail(CR_EXIT_USAGE, given.receipt,
+             "its transaction is a file of its own: add --transaction FILE");
+    if (given.json)
+        print_json(cr_receipt_json(&receipt));
+    else
+        cr_receipt_print(&receipt);
+    if (fflush(stdout) != 0) fail(CR_EXIT_USAGE, "standard output", strerror(errno));
+    json_decref(trust_json);
+    free(text.bytes);
+    free(tx.bytes);
+    return CR_EXIT_OK;
+}

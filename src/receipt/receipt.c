@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "receipt/receipt.h"
+
+#define BEGINNING "c2sp.org/tlog-proof@v1\nextra "
+
+_Static_assert(CR_ENTRY_BYTES_MAX + CR_STATE_PROOF_BYTES_MAX + 1024 <= CR_RECEIPT_EXTRA_BYTES_MAX,
+               "a record fits with its key and summary");
+
+/* ---- writing ---- */
+
+static void write_field(struct cr_writer *out, struct cr_state_value field)
+{
+    cr_write_le(out, field.count, 2);
+    cr_write_bytes(out, field.bytes, field.count);
+}
+
+void cr_receipt_claim_tx(struct cr_receipt_claim *out, const uint8_t leaf[CR_TLOG_LEAF_BYTES],
+                         const struct cr_tx *tx, const uint8_t *results)
+{
+    struct cr_writer extra = cr_writer_of(out->extra, sizeof out->extra);
+    cr_write_bytes(&extra, leaf, CR_TLOG_LEAF_BYTES);
+    write_field(&extra, (struct cr_state_value){results, tx->ops_count});
+    if (cr_tx_signed_bytes(tx) <= CR_RECEIPT_TX_BYTES_MAX)
+        cr_write_bytes(&extra, cr_tx_bytes(tx), cr_tx_signed_bytes(tx));
+    out->extra_count = extra.position;
+}
+
+/* One proof shows the absence of many keys. The entry key tells when the key was changed. */
+void cr_receipt_claim_record(struct cr_receipt_claim *out, const struct cr_summary *summary,
+                             struct cr_state_value key, struct cr_state_value proof,
+                             const struct cr_state_value *entry)
+{
+    struct cr_writer extra = {out->extra, sizeof out->extra,
+                              CR_STATE_LEAF_BYTES + CR_SUMMARY_BYTES};
+    const struct cr_hash entry_key = cr_entry_key(CR_ENTRY_RECORD, key.bytes, key.count);
+    cr_state_leaf_encode(summary, out->extra);
+    cr_summary_encode(summary, out->extra + CR_STATE_LEAF_BYTES);
+    cr_write_hash(&extra, &entry_key);
+    write_field(&extra, key);
+    write_field(&extra, proof);
+    if (entry) cr_write_bytes(&extra, entry->bytes, entry->count);
+    out->extra_count = extra.position;
+}
+
+void cr_receipt_claim_write(struct cr_writer *out, const struct cr_receipt_claim *claim)
+{
+    cr_line_write_text(out, BEGINNING);
+    cr_line_write_base64(out, claim->extra, claim->extra_count);
+    cr_line_write_text(out, "index ");
+    cr_line_write_number(out, claim->path.index);
+    for (uint32_t i = 0; i < claim->path.count; i++)
+        cr_line_write_base64(out, &claim->path.siblings[i], CR_HASH_BYTES);
+    cr_line_write_text(out, "\n");
+}
+
+/* ---- reading ---- */
+
+static bool read_lines(struct cr_reader in, struct cr_receipt *out)
+{
+    struct cr_receipt_claim *claim = &out->claim;
+    if (!cr_line_skip(&in, BEGINNING)) return false;
+    claim->extra_count = cr_line_read_base64(&in, claim->extra, sizeof claim->extra);
+    if (!cr_line_skip(&in, "index ")) return false;
+    claim->path.index = cr_line_read_number(&in);
+    while (!cr_line_skip(&in, "\n")) {
+        if (claim->path.count == CR_TLOG_ROOTS_MAX) return false;
+        claim->path.siblings[claim->path.count++] = cr_line_read_hash(&in);
+    }
+    out->head = cr_tree_head_read(&in);
+    out->signatures = in;
+    return !in.bad;
+}
+
+static struct cr_state_value read_view(struct cr_reader *in, size_t count)
+{
+    return (struct cr_state_value){cr_read_bytes(in, count), (uint32_t)count};
+}
+
+bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes, size_t count)
+{
+    return (cr_tx_decode_unsigned(bytes, count, &receipt->tx) == CR_OK &&
+            cr_hash_equal(&receipt->tx.id, &receipt->leaf.id) &&
+            receipt->tx.ops_count == receipt->results.count) ||
+           cr_json_refuse(receipt->why, "contents: the transaction is not that of the leaf");
+}
+
+static bool read_tx(struct cr_reader *extra, struct cr_receipt *out)
+{
+    out->results = read_view(extra, cr_read_le(extra, 2));
+    const struct cr_state_value tx = read_view(extra, extra->count - extra->position);
+    if (extra->bad) return false;
+    const struct cr_hash results = cr_hash_of(out->results.bytes, out->results.count);
+    return cr_hash_equal(&results, &out->leaf.results) &&
+           (tx.count == 0 || cr_receipt_attach(out, tx.bytes, tx.count));
+}
+
+static bool read_record(struct cr_reader *extra, struct cr_receipt *out)
+{
+    uint8_t leaf[CR_STATE_LEAF_BYTES];
+    const uint8_t *summary = cr_read_bytes(extra, CR_SUMMARY_BYTES);
+    const struct cr_hash named = cr_read_hash(extra);
+    out->key = read_view(extra, cr_read_le(extra, 2));
+    const struct cr_state_value proof = read_view(extra, cr_read_le(extra, 2));
+    const struct cr_state_value entry = read_view(extra, extra->count - extra->position);
+    if (extra->bad || out->key.count > CR_STATE_KEY_BYTES_MAX ||
+        cr_summary_decode(summary, CR_SUMMARY_BYTES, &out->summary) != CR_OK)
+        return false;
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, out->key.bytes, out->key.count);
+    cr_state_leaf_encode(&out->summary, leaf);
+    out->has_record = entry.count > 0;
+    if (memcmp(leaf, extra->bytes, sizeof leaf) != 0 || !cr_hash_equal(&key, &named)) return false;
+    if (out->has_record && cr_entry_decode_record(entry.bytes, entry.count, &out->record) != CR_OK)
+        return false;
+    return cr_state_proof_check(&out->summary.top, &key, out->has_record ? &entry : NULL,
+                                proof.bytes, proof.count) == CR_OK;
+}
+
+bool cr_receipt_read(struct cr_receipt *out, const void *text, size_t count)
+{
+    const struct cr_receipt_claim *claim = &out->claim;
+    memset(out, 0, sizeof *out);
+    if (!read_lines(cr_reader_of(text, count), out)) {
+        return cr_json_refuse(
+            out->why, "format: it is not a receipt, or it was changed%s",
+            count > 0 && memchr(text, '\r', count) ? "; convert its line ends back to LF" : "");
+    }
+    const bool is_of_tx = cr_tlog_decode(claim->extra, &out->leaf);
+    const size_t leaf_bytes = is_of_tx ? CR_TLOG_LEAF_BYTES : CR_STATE_LEAF_BYTES;
+    struct cr_reader extra = cr_reader_of(claim->extra, claim->extra_count);
+    out->kind = is_of_tx ? CR_TREE_OF_LOG : CR_TREE_OF_STATE;
+    (void)cr_read_bytes(&extra, leaf_bytes);
+    if (!(is_of_tx ? read_tx : read_record)(&extra, out))
+        return cr_json_refuse(out->why, "contents: they do not fit the leaf");
+    return cr_tlog_includes(&out->head.root, out->head.size,
+                            cr_tlog_hash_leaf(claim->extra, leaf_bytes), &claim->path) ||
+           cr_json_refuse(out->why, "inclusion: the path does not lead to the tree head");
+}
+
+enum cr_err cr_receipt_check(struct cr_receipt *receipt, const struct cr_trust *trust)
+{
+    const struct cr_tree_head expected =
+        cr_tree_head_of(trust->chain, &trust->genesis_id, receipt->kind, &receipt->summary);
+    struct cr_reader in = receipt->signatures;
+    if (strcmp(expected.origin, receipt->head.origin) == 0)
+        return cr_trust_check(trust, &receipt->head, &in, &receipt->quorum, receipt->why);
+    (void)cr_json_refuse(receipt->why, "chain: the trust file is not for %s", receipt->head.origin);
+    return CR_ERR_SIGNATURE;
+}

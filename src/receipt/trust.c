@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "receipt/trust.h"
+
+#include <stdio.h>
+
+#include "base/name.h"
+
+#define ADVICE "run 'creto trust update', or fetch the receipt again"
+
+void cr_trust_name_of(const char *signer, char out[CR_NAME_BYTES_MAX + 1])
+{
+    (void)snprintf(out, CR_NAME_BYTES_MAX + 1, "%.*s", (int)strcspn(signer, "/"), signer);
+}
+
+/* ---- the file ---- */
+
+static bool is_committee(const json_t *committee)
+{
+    json_t *stakes = json_object_get(committee, "stakes"), *stake;
+    const char *signer;
+    uint64_t total = 0;
+    json_object_foreach(stakes, signer, stake)
+    {
+        char name[CR_NAME_BYTES_MAX + 1];
+        cr_trust_name_of(signer, name);
+        total += (uint64_t)json_integer_value(stake);
+        if (!cr_name_ok(name) || json_integer_value(stake) <= 0 || total > INT64_MAX) return false;
+    }
+    return total > 0 && json_object_size(stakes) <= CR_VALIDATORS_MAX &&
+           cr_json_is_count(json_object_get(committee, "epoch"));
+}
+
+bool cr_trust_read(const json_t *json, struct cr_trust *out, char why[CR_JSON_WHY_BYTES])
+{
+    const char *format = cr_json_word(json_object_get(json, "format"));
+    out->chain = cr_json_word(json_object_get(json, "chain"));
+    out->committees = json_object_get(json, "committees");
+    out->keys = json_object_get(json, "keys");
+    bool is_whole =
+        out->chain && cr_name_ok(out->chain) && json_is_object(out->keys) &&
+        json_array_size(out->committees) > 0 &&
+        cr_json_read_hex(json_object_get(json, "genesis_id"), out->genesis_id.bytes, CR_HASH_BYTES);
+    for (size_t i = 0; i < json_array_size(out->committees); i++)
+        is_whole = is_whole && is_committee(json_array_get(out->committees, i));
+    if (!format || strcmp(format, CR_TRUST_FORMAT) != 0)
+        return cr_json_refuse(why, "it is not a trust file; 'creto trust new' makes one");
+    return is_whole || cr_json_refuse(why, "it is damaged; 'creto trust new' makes another one");
+}
+
+/* `signers` NULL: of all. */
+static uint64_t stake_of(const json_t *committee, const json_t *signers)
+{
+    json_t *stakes = json_object_get(committee, "stakes"), *stake;
+    const char *signer;
+    uint64_t sum = 0;
+    json_object_foreach(stakes, signer, stake)
+    {
+        if (!signers || json_object_get(signers, signer))
+            sum += (uint64_t)json_integer_value(stake);
+    }
+    return sum;
+}
+
+uint64_t cr_trust_quorum_of(const json_t *committee, uint64_t *total)
+{
+    *total = stake_of(committee, NULL);
+    return *total - (*total - 1) / 3;
+}
+
+/* ---- signatures ---- */
+
+/* Key ids are short, so a validator can make one that another has. */
+static enum cr_err try_keys(const json_t *keys, const struct cr_tree_head *head,
+                            const struct cr_cosignature *line)
+{
+    enum cr_err err = CR_ERR_UNAVAILABLE;
+    for (size_t i = 0; i < json_array_size(keys) && err != CR_OK; i++) {
+        struct cr_public_key key = {.alg = CR_ALG_MLDSA44};
+        uint8_t id[sizeof line->value.key_id];
+        if (!cr_json_read_hex(json_array_get(keys, i), key.bytes, CR_MLDSA44_KEY_BYTES)) continue;
+        cr_cosigner_key_id(line->name, &key, id);
+        if (memcmp(id, line->value.key_id, sizeof id) == 0)
+            err = cr_cosignature_is_valid(line, head, &key) ? CR_OK : CR_ERR_SIGNATURE;
+    }
+    return err;
+}
+
+/* Adds who has signed to the set `signers`. Any validator may sign in the name of the log, which
+ * does not count. */
+static enum cr_err check_line(const struct cr_trust *trust, const struct cr_tree_head *head,
+                              const struct cr_cosignature *line, json_t *signers)
+{
+    const bool is_of_log = strcmp(line->name, head->origin) == 0;
+    enum cr_err verdict = CR_ERR_UNAVAILABLE;
+    const char *signer;
+    json_t *keys;
+    json_object_foreach(trust->keys, signer, keys)
+    {
+        char validator[CR_NAME_BYTES_MAX + 1], name[CR_NOTE_NAME_BYTES];
+        cr_trust_name_of(signer, validator);
+        cr_cosigner_name(trust->chain, validator, name);
+        if (!is_of_log && strcmp(name, line->name) != 0) continue;
+        const enum cr_err err = try_keys(keys, head, line);
+        if (err == CR_OK && is_of_log) return CR_OK;
+        if (err == CR_OK) json_object_set_new(signers, signer, json_true());
+        if (err != CR_ERR_UNAVAILABLE && verdict != CR_OK) verdict = err;
+    }
+    return verdict;
+}
+
+static bool add_name(struct cr_quorum *quorum, const struct cr_cosignature *line)
+{
+    const char *name = strrchr(line->name, '/') + 1;
+    for (uint32_t i = 0; i < quorum->count; i++)
+        if (strcmp(quorum->names[i], name) == 0) return false;
+    if (quorum->count == CR_VALIDATORS_MAX) return false;
+    cr_trust_name_of(name, quorum->names[quorum->count++]);
+    return true;
+}
+
+static enum cr_err check_lines(const struct cr_trust *trust, const struct cr_tree_head *head,
+                               struct cr_reader *in, json_t *signers, struct cr_quorum *out,
+                               char *why)
+{
+    for (bool is_first = true; in->position < in->count; is_first = false) {
+        struct cr_cosignature line;
+        cr_cosignature_read(in, &line);
+        if (in->bad || is_first != (strcmp(line.name, head->origin) == 0)) {
+            (void)cr_json_refuse(
+                why, "signatures: a line is malformed; the last one ends with one line feed");
+            return CR_ERR_SIGNATURE;
+        }
+        const enum cr_err err = check_line(trust, head, &line, signers);
+        if (err == CR_ERR_UNAVAILABLE) {
+            (void)cr_json_refuse(why,
+                                 "quorum: the trust file does not have this key of %s; " ADVICE,
+                                 is_first ? "the log" : line.name);
+            return err;
+        }
+        if (err == CR_OK && (is_first || add_name(out, &line))) continue;
+        (void)cr_json_refuse(why, "signatures: that of %s is %s", is_first ? "the log" : line.name,
+                             err == CR_OK ? "repeated" : "false");
+        return CR_ERR_SIGNATURE;
+    }
+    return CR_OK;
+}
+
+static bool find_quorum(const struct cr_trust *trust, const json_t *signers, struct cr_quorum *out,
+                        char *why)
+{
+    for (size_t i = json_array_size(trust->committees); i-- > 0;) {
+        const json_t *committee = json_array_get(trust->committees, i);
+        out->epoch = (uint64_t)json_integer_value(json_object_get(committee, "epoch"));
+        out->needed = cr_trust_quorum_of(committee, &out->total);
+        out->stake = stake_of(committee, signers);
+        if (out->stake >= out->needed) return true;
+    }
+    return cr_json_refuse(why, "quorum: the signers have too little stake in every epoch of the "
+                               "trust file; " ADVICE);
+}
+
+enum cr_err cr_trust_check(const struct cr_trust *trust, const struct cr_tree_head *head,
+                           struct cr_reader *in, struct cr_quorum *out, char why[CR_JSON_WHY_BYTES])
+{
+    json_t *signers = json_object();
+    CR_ASSERT(signers != NULL); /* like the verifier, it gives no verdict without memory */
+    out->count = 0;
+    enum cr_err err = check_lines(trust, head, in, signers, out, why);
+    if (err == CR_OK && !find_quorum(trust, signers, out, why)) err = CR_ERR_UNAVAILABLE;
+    json_decref(signers);
+    return err;
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trust.h: the trust file, which says whose signatures make a quorum (docs/spec/receipts.md). */
+#ifndef CR_RECEIPT_TRUST_H
+#define CR_RECEIPT_TRUST_H
+
+#include "receipt/note.h"
+#include "json/value.h"
+
+#define CR_TRUST_FORMAT "creto-trust-1"
+
+/* Views into the JSON of the file. A signer is called NAME/ID-OF-CONSENSUS-KEY/ERA. */
+struct cr_trust {
+    const char *chain;
+    struct cr_hash genesis_id;
+    json_t *committees; /* [{"epoch": N, "stakes": {SIGNER: N}}], the oldest first */
+    json_t *keys;       /* {SIGNER: [HEX]} */
+};
+
+bool cr_trust_read(const json_t *json, struct cr_trust *out, char why[CR_JSON_WHY_BYTES]);
+/* The validator's name in a signer of a trust file. */
+void cr_trust_name_of(const char *signer, char out[CR_NAME_BYTES_MAX + 1]);
+/* The stake that a committee needs, and in *total all of it. */
+uint64_t cr_trust_quorum_of(const json_t *committee, uint64_t *total);
+
+struct cr_quorum {
+    uint64_t epoch; /* from which on the validators had these stakes */
+    uint64_t stake, needed, total;
+    uint32_t count;
+    char names[CR_VALIDATORS_MAX][CR_NAME_BYTES_MAX + 1];
+};
+
+/* Checks the rest of `in`: the signatures of a tree head. CR_ERR_SIGNATURE: one is false.
+ * CR_ERR_UNAVAILABLE: a key is not known, or the signers are no quorum. */
+CR_MUST_CHECK enum cr_err cr_trust_check(const struct cr_trust *trust,
+                                         const struct cr_tree_head *head, struct cr_reader *in,
+                                         struct cr_quorum *out, char why[CR_JSON_WHY_BYTES]);
+
+#endif

@@ -14,9 +14,10 @@ have_pruned() { # under load, because only whole segments go
 answers() {
     local path
     for path in "transactions/$id" "transactions/$id/contents" history/invoice "state/invoice?at=$first" \
-        "state?cursor=$first..." "accounts/$account/transactions" "commits?from=1&limit=$last"; do
+        "state?cursor=$first..." "accounts/$account/transactions" "commits?from=1&limit=$last" \
+        "commits?from=$first&limit=1&transactions=1" "events?after=$((first - 1))&limit=1"; do
         get "$1" "/v1/$path" || echo "{\"failed\":\"$path\"}"
-    done | jq -cS 'del(.commits[]? | .leader_round, .leaders) | del(.next)'
+    done | jq -cS 'del(.commits[]? | .leader_round, .leaders) | del(.next, .more)'
 }
 is_same() { [ "$(answers "$1")" = "$expected" ]; }
 has_all() { wait_until 40 is_same "$1" || { diff <(answers "$1") - <<<"$expected" | cut -c 1-300; false; }; }
@@ -36,6 +37,8 @@ for n in 0 1 2 3; do
     must "node $n with a new disk gets them back" eval "has_all $n && wait_until 40 is_ready $n"
 done
 check 'all have the whole history' equal "$(each /v1/node/status 0 1 2 3 | jq -sc 'map(.first_commit)')" '[1,1,1,1]'
+"$creto" trust new --out "$home/trust.json" --home "$home" >/dev/null
+check 'and its receipts' works "$creto" tx receipt "$id" --trust "$home/trust.json" --api "$(url 0)"
 
 piece=$(grep -l 'still open' "$home"/node0/data/history/*.piece)
 printf S | dd of="$piece" bs=1 seek="$(grep -abo 'still open' "$piece" | cut -d : -f 1)" conv=notrunc status=none
@@ -61,3 +64,4 @@ localnet kill 2
 CRETO_STORAGE_KEEP_BYTES=0 localnet restart 2
 check 'a node forgets if its operator says so' wait_until 20 eval '[ "$(field 2 .first_commit)" -gt "$last" ]'
 check 'and says so' equal "$(curl -s "$(url 2)/v1/commits?from=1" | jq .status)" 410
+check 'also to followers' equal "$(curl -s -m 9 "$(url 2)/v1/events?after=0" | jq .status)" 410

@@ -2,6 +2,7 @@
 # lib.sh: what the end-to-end tests share. Sourced first; it makes a folder of its own, ends every
 # process that was started, and prints "N passed, N failed" last. Each test has its own ports.
 # E2E_HTTP3=1 sends the requests of curl to nodes over HTTP/3 (tools/deps --check).
+# E2E_ANSWERS=FOLDER keeps what `get` fetches, to be compared with docs/openapi.json.
 # E2E_PROTOCOL=1 gives a local network that protocol instead of the default.
 set -uo pipefail
 
@@ -98,7 +99,12 @@ urls() { local list=; for n; do list+=${list:+,}$(url "$n"); done; printf %s "$l
 tls_url() { printf 'https://127.0.0.1:%d' $((api_port + 363 + $1)); } # of `up N --tls`
 curl3() { "${CRETO_ROOT:?}/.deps/curl/run" "$@"; }
 [ -z "${E2E_HTTP3:-}" ] || curl() { curl3 --http3-only --insecure "${@/#http:/https:}"; }
-get() { curl --silent --fail --max-time 5 "$(url "$1")$2"; }
+fetch_from() { curl --silent --fail --max-time 5 "$(url "$1")$2"; }
+get() {
+    [[ -n ${E2E_ANSWERS:-} && $2 == /v1/* ]] || { fetch_from "$@"; return; }
+    local copy=$E2E_ANSWERS/$BASHPID.$SRANDOM
+    echo "$2" >"$copy" && fetch_from "$@" | tee -pa "$copy"
+}
 field() { get "$1" /v1/node/status | jq -r "$2"; }
 commit_of() { field "$1" '.commit_index' 2>/dev/null || echo 0; }
 metric() { get "$1" /metrics | awk -v name="$2" '$1 == name {print $2}'; }

@@ -8,7 +8,7 @@
 # - Eight hexadecimal digits and "..." stand for an id: the same one on the whole page, also in later commands.
 . "$(dirname "$0")/lib.sh"
 cd "${CRETO_ROOT:?set it to the folder of the sources}" || exit 1
-unset XDG_DATA_HOME CRETO_API CRETO_KEY CRETO_NODE_HOME MAKEFLAGS MAKELEVEL
+unset XDG_DATA_HOME CRETO_API CRETO_KEY CRETO_TRUST CRETO_NODE_HOME MAKEFLAGS MAKELEVEL
 
 steady() { # takes out what differs from run to run: times, numbers of commits and rounds, process ids
     sed -E 's/[0-9-]{10}T[0-9:]{8}Z/TIME/g; s/(latency=|ready in |after )[0-9][0-9.hms]*/\1N/
@@ -48,7 +48,7 @@ literal() { sed 's/[][\\.*^$+?(){}|]/\\&/g' <<<"$1"; }
 
 make_clone() { # make_clone FOLDER: the real Makefile and demo; the build only checks what it is asked for
     mkdir -p "$1/tools" "$1/build/bin"
-    cp Makefile "$1/" && cp tools/demo "$1/tools/" && ln -s "$creto" "$1/build/bin/creto"
+    cp Makefile "$1/" && cp tools/demo "$1/tools/" && ln -s "$creto"{,-verify} "$1/build/bin/"
     printf '#!/bin/sh\n' >"$1/tools/deps"
     printf '#!/bin/sh\n[ "$*" = "release creto" ]\n' >"$1/tools/build"
     chmod +x "$1"/tools/*

@@ -36,6 +36,12 @@ wait_until 60 says 0 /v1/epochs/2 votes
 must 'nodes 0 and 1 have a newer one' on 0 backup new first.json.backup
 for n in 0 1 2 3; do ready $n; done
 must 'the guards get ahead of both' pass_epochs 0 3
+audit() { "$creto" "$@" --api "$(url 0)"; }
+if [ "${E2E_PROTOCOL:-}" != 1 ]; then # which has no receipts
+    audit trust new --genesis genesis.json && put 0 day lost --receipt lost.r
+    audit tlog check --trust trust.json --state head
+fi >/dev/null
+audit watch --after 0 --limit 1 --position place >/dev/null
 must 'and so does the history' wait_until 60 has_piece_of "$(commit_of 0)"
 stop 0 1 2 3
 cp -a node0/data/history lost-history
@@ -107,6 +113,13 @@ check 'the genesis proves no recovery' fails_with 4 --trusted verify
 check 'nor does another origin' \
     fails_with 4 'another history' verify --trusted "${trusted%:*}:$(jq -r .genesis_id first.json)"
 check 'its own origin does' works verify --trusted "$trusted"
+check 'a follower stops' fails_with 7 recovery audit watch --limit 1 --position place
+if [ -e trust.json ]; then
+    check 'a trust file needs that origin, too' fails_with 4 --trusted audit trust update --genesis genesis.json
+    works audit trust update --genesis genesis.json --trusted "$trusted"
+    check 'then an abandoned receipt fails' fails_with 5 quorum "$creto-verify" lost.r --trust trust.json
+    check 'and the log shows the loss' fails_with 4 evidence audit tlog check --trust trust.json --state head
+fi
 
 ready 0 1 2 3
 stop 0 1 2 3

@@ -28,6 +28,9 @@ must 'four nodes come up' up 4 --epoch-rounds 100
 bench=$!
 started+=($bench)
 
+trust() { "$creto" trust "$@" "$home/trust.json" --home "$home"; }
+proves() { "$creto-verify" "$home/$1" --trust "$home/trust.json"; }
+check 'an auditor has a receipt' eval 'works put 0 keys old --receipt "$home/old" && works trust new --out'
 id=$(about node0 .validator)
 backup() { "$creto" backup "$1" "$home/backup" --home "$home/node0" >/dev/null; }
 check 'node 0 is backed up' backup create
@@ -49,6 +52,12 @@ wait $bench
 check 'the benchmark lost nothing' equal "$? $(jq '.submitted - .final' "$home/bench.json")" '0 0'
 check 'no node has restarted' equal "$(cat "$home"/node?/node.log | grep -c event=started)" 4
 check 'no vote was left out or forged' eval '! grep -E "epoch-not-signed|peer-cut" "$home"/node?/node.log'
+
+put 0 keys new --receipt "$home/new" >/dev/null
+check 'new keys are not trusted' fails_with 5 'trust update' proves new
+check 'until the file is updated' eval 'works trust update && works proves new && works proves old'
+check 'former keys can be dropped' contains "$(trust update --since "${epoch[3]}" 2>&1)" 'the former file'
+check 'then they prove nothing' eval 'works proves new && fails_with 5 quorum proves old'
 
 old=$home/node0/keys/old/${id:0:16}/consensus.key
 check 'the id stays' equal "$(about node0 .validator)" "$id"

@@ -49,6 +49,10 @@ cr_fuzz(h3_fuzz http)
 cr_fuzz(inbox_fuzz net)
 cr_fuzz(tx_json_fuzz json)
 cr_fuzz(proposal_fuzz json)
+cr_fuzz(receipt_fuzz receipt)
+cr_fuzz(trust_fuzz receipt)
+cr_fuzz(cosign_fuzz store RUNS 2000)
+cr_fuzz(event_filter_fuzz api)
 cr_fuzz(prefer_fuzz api)
 cr_fuzz(request_fuzz api RUNS 4000) # each opens a connection
 cr_fuzz(genesis_fuzz config RUNS 4000) # each clears three megabytes

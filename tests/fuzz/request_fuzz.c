@@ -88,7 +88,7 @@ static void write_request(FILE *out, uint8_t number, const uint8_t *bytes, size_
                                          "GET /v1/history/",      "GET /v1/accounts/",
                                          "GET /v1/commits?",      "GET /v1/transactions/",
                                          "POST /v1/transactions", "POST /v1/transactions/query",
-                                         "POST /v1/trials"};
+                                         "POST /v1/trials",       "GET /tlog/tile/"};
     const char *route = routes[(uint8_t)(number - '0') % CR_COUNT_OF(routes)];
     const size_t path_bytes = route[0] == 'G' ? count : 0;
     (void)fputs(route, out);

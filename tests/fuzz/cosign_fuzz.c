@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "file.h"
+
+#include "store/cosigned.h"
+#include "wire/cosign_message.h"
+
+/* The input is a message, and also the file of tree heads. Whatever that has, it takes a new
+ * one. */
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
+{
+    static const struct cr_signed_head fields = {.era = 77, .count = 1};
+    static struct fuzz_file input;
+    struct cr_cosign_message message;
+    if (cr_cosign_message_decode(bytes, bytes_count, &message))
+        CR_ASSERT(bytes_count <= CR_COSIGN_BYTES_MAX && message.summary == bytes + 2);
+
+    (void)fuzz_file_set(&input, bytes, bytes_count);
+    const struct cr_cosigned file = {.io = &cr_files_system, .fd = input.fd};
+    struct cr_signed_head *head = calloc(1, sizeof *head + fields.count);
+    CR_ASSERT(head != NULL);
+    *head = fields;
+    free(cr_cosigned_get_head(&file));
+    cr_cosigned_put_head(&file, head);
+    free(head);
+    head = cr_cosigned_get_head(&file);
+    CR_ASSERT(head != NULL && head->era == fields.era);
+    free(head);
+    return 0;
+}

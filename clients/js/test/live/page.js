@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import axe from "axe-core";
+import { client, creto, key, openPage, put, trust, urls } from "./network.js";
+
+test("the live page", async (context) => {
+  const page = await openPage(context);
+  const faults = [];
+  const sees = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+  const drop = (name, bytes) =>
+    page.setInputFiles("#files", { name, mimeType: "text/plain", buffer: Buffer.from(bytes) });
+  page.on("pageerror", (error) => faults.push(error));
+  page.on(
+    "request",
+    (request) => request.url().startsWith(`${urls[3]}/`) || faults.push(request.url()),
+  );
+  await page.goto(urls[3]);
+  await sees("#feed li");
+  const nasty = "<img src=x>\u202e'&amp;";
+  const { id, commit_index } = await put(nasty, `"\n${nasty}`);
+  const receipt = await client.receipt(id);
+
+  await context.test("finds a transaction, and its text stays text", async () => {
+    const searches = {
+      [nasty]: "History",
+      [key.account]: "Account",
+      [commit_index]: "Commit",
+      [id]: "Transaction",
+    };
+    for (const [query, title] of Object.entries(searches)) {
+      await page.fill("#query", query);
+      await page.keyboard.press("Enter");
+      await sees("#found h2", title);
+    }
+    await page.getByRole("button", { name: "Check receipt" }).click();
+    for (const panel of ["#found", "#verdict"]) await sees(panel, "<img src=x>\\u{202e}'&amp;");
+    await page.mouse.move(0, 0);
+    await put("page/latest", nasty);
+    await sees("#feed", "page/latest");
+    assert.equal(await page.locator("main img").count(), 0);
+  });
+
+  await context.test("shows a killed validator, and its return", async () => {
+    await creto("localnet", "kill", "1");
+    await sees("#validators tr", /node1(down|suspected)/);
+    await put("page/without", "node1");
+    await sees("#dag tr:nth-child(2) .vertex:is(.missing, .skipped):visible");
+    await creto("localnet", "restart", "1");
+    await sees("#validators tr", "node1alive");
+  });
+
+  await context.test("is accessible on a desk and a phone", async () => {
+    await page.evaluate(axe.source);
+    for (const [width, colorScheme] of [
+      [1280, "light"],
+      [360, "dark"],
+    ]) {
+      await page.setViewportSize({ width, height: 800 });
+      await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
+      const { violations } = await page.evaluate("axe.run()");
+      const serious = violations.filter(({ impact }) => /serious|critical/.test(impact));
+      assert.deepEqual(
+        serious.map(({ id, nodes }) => `${id}: ${nodes[0].html}`),
+        [],
+      );
+      assert.ok((await page.evaluate("document.documentElement.scrollWidth")) <= width);
+    }
+  });
+
+  await context.test("checks receipts while its node is down, and recovers", async () => {
+    await creto("localnet", "kill", "3");
+    await sees("#health", "offline");
+    await drop("trust.json", trust);
+    await sees("#chosen", "trusting");
+    for (const [name, bytes] of [
+      ["forged", receipt.replace("AAAA", "AAAB")],
+      ["other.tx", "junk"],
+    ]) {
+      await drop("true", receipt);
+      await sees("#verdict", /^Proven: the transaction is final/);
+      await drop(name, bytes);
+      await sees("#verdict", "Not proven");
+    }
+    await creto("localnet", "restart", "3");
+    await sees("#health", "live");
+  });
+  assert.deepEqual(faults, []);
+});

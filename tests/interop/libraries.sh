@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: the libraries work as their READMEs say; receipts, key files, events, the live page and the OpenAPI file work
+# with programs that nobody here wrote.
+# Method: the packages are built, and installed outside the checkout. Four nodes run, and a proxy that lies.
+. "$(dirname "$0")/../e2e/lib.sh"
+js=$CRETO_ROOT/clients/js py=$CRETO_ROOT/clients/python python=$CRETO_ROOT/.deps/python/bin/python
+NODES=$(urls 0 1 2 3) LIAR=$(url 8) DEAD=$(url 9) PHRASE='six or more wörds'
+OPENSSL=$CRETO_ROOT/.deps/python/bin/openssl
+export NODES LIAR DEAD PHRASE OPENSSL PYTHONPATH=$home/site XDG_STATE_HOME=$home
+export GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$CRETO_ROOT/build/go
+export REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true
+at() { timeout 60 "$creto" "$@" --home "$home"; }
+example() { sed -n "/^\`\`\`$2\$/,/^\`\`\`/p" "$1/README.md" | sed "1d; \$d; s/:708/:${api_port%0}/g"; }
+live() { works timeout 200 node "$js/test/live/$1.js"; }
+
+cd "$js" || exit 1
+must 'npm has the tools' works npm ci --no-audit --prefer-offline
+must 'JavaScript: lint and types' works npm run check
+check 'its vectors' works npm test
+check 'the OpenAPI file has no warning' works npx redocly lint --config test/redocly.yaml ../../docs/openapi.json
+must 'the package is built' works npm pack --pack-destination "$home"
+cd "$home" || exit 1
+must 'and installs' works npm install --prefix . --no-audit --prefer-offline ./creto-*.tgz
+cp -r "$py" source
+check 'Python: types' works "$python" -m mypy --strict source/creto "$CRETO_ROOT/bench/readers.py"
+must 'the wheel is built' works "$python" -m pip wheel --no-index --no-deps --no-build-isolation ./source
+must 'and installs' works "$python" -m pip install --no-index --no-deps --target site ./creto-*.whl
+check 'its vectors' works "$python" -m unittest discover "$py/tests"
+
+umask 077
+mkdir net && cd net && outer=$home home=$PWD || exit 1
+also_ended() { home=$outer; }
+must 'four nodes come up' up 4
+must 'with a trust file and a receipt' eval 'works at trust new && works at put first one --receipt first.r'
+example "$js" js >first.mjs
+check 'the README for JavaScript' contains "$(node first.mjs)" 'final signed by'
+check 'the README for Python' contains "$(example "$py" python | "$python")" 'final signed by'
+
+node "$js/test/live/liar.js" &
+started+=($!)
+must 'a liar comes up' wait_until 20 alive 8
+echo "$PHRASE" >phrase
+cp client.key creto.locked && works "$creto" key encrypt creto.locked --passphrase-file phrase
+"$OPENSSL" pkey -in client.key -out openssl.plain
+"$OPENSSL" pkey -in client.key -out openssl.locked -aes256 -passout file:phrase
+check 'the library for JavaScript' live client
+check 'the library for Python' works timeout 200 "$python" "$py/tests/live.py"
+for file in creto.locked {openssl,js,python}.{plain,locked}; do
+    check "OpenSSL reads $file" cmp openssl.plain <("$OPENSSL" pkey -in "$file" -passin file:phrase)
+    check 'and the command' works at put first "$file" --key "$file" --passphrase-file phrase
+done
+check 'the liar makes no command pay twice' works at put lied about --receipt lied.r --trust trust.json \
+    --api "$LIAR,$NODES"
+check 'and hides no event' contains "$(at watch --prefix lied --after 0 --limit 1 --api "$LIAR,$NODES")" about
+
+check 'the live page' live page
+check 'the OpenAPI file' live openapi
+check 'streams of events' live events
+"$CRETO_ROOT/.deps/curl/run" -sN --http3-only --insecure \
+    "https://127.0.0.1:$api_port/v1/events?after=0&prefix=stream/" >stream &
+started+=($!)
+works at put stream/late one
+check 'also over HTTP/3' wait_until 20 eval '[ "$(grep -c ^data: stream)" = 401 ]'
+
+source=$CRETO_ROOT/tests/interop/tlog.go
+must 'Go: format, lint, build' eval 'equal "$(gofmt -d "$source")" "" && go vet "$source" && go build "$source"'
+"$creto" trust policy >policy && works at put last one --receipt last.r
+check 'Go and OpenSSL check receipts, growth and tiles' equal "$(./tlog "$(url 0)" policy first.r last.r)" \
+    '4 signatures, 4 signatures, 4 signatures, one log'
+check 'and refuse another size' fails_with 2 signature ./tlog "$(url 0)" policy <(sed 's/^1$/2/' first.r)

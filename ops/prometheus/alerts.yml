@@ -2,7 +2,8 @@
 # Alerts for the nodes of one chain, scraped as the job "creto". Each has a section in docs/guides/runbooks.md.
 #
 # A series with labels appears when it first differs from 0, and increase() does not see that first step. So a
-# rule about such a counter also asks whether the series is new: "x unless x offset 1h".
+# rule about such a counter also asks whether the series is new. It looks back over a day, because a failed
+# scrape hides a series.
 groups:
   - name: creto-node
     rules:
@@ -13,6 +14,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not answer'
           runbook: docs/guides/runbooks.md#cretonodedown
+
+      - alert: CretoNodeNotReady
+        expr: creto_ready == 0 unless creto_following == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} runs, but is not ready'
+          runbook: docs/guides/runbooks.md#cretonodenotready
 
       - alert: CretoSafetyHalt
         expr: creto_degraded_level == 4
@@ -41,7 +50,7 @@ groups:
           runbook: docs/guides/runbooks.md#cretoquorumatrisk
 
       - alert: CretoDiskNearlyFull
-        expr: creto_disk_used_ratio > 0.9 and creto_disk_free_bytes < 16 * 2^30
+        expr: creto_disk_used_ratio and creto_disk_level >= 2
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -90,11 +99,20 @@ groups:
           summary: 'an epoch has ended with invariant {{ $labels.invariant }} broken'
           runbook: docs/guides/runbooks.md#cretoinvariantbroken
 
+      - alert: CretoOffenceRecorded
+        expr: >-
+          max without (instance) (creto_validator_offence) == 1
+          unless max without (instance) (max_over_time(creto_validator_offence[1d] offset 1h)) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.validator }} has signed two things that contradict each other'
+          runbook: docs/guides/runbooks.md#cretooffencerecorded
+
       - alert: CretoValidatorSlashed
         expr: >-
           max without (instance) (
             increase(creto_stake_slashed_tokens_total[1h]) > 0
-            or (creto_stake_slashed_tokens_total unless creto_stake_slashed_tokens_total offset 1h))
+            or (creto_stake_slashed_tokens_total unless last_over_time(creto_stake_slashed_tokens_total[1d] offset 1h)))
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} has lost stake for an offence: {{ $labels.kind }}'
@@ -105,7 +123,7 @@ groups:
           max without (instance) (
             increase(creto_reputation_penalties_total{kind=~"equivocation|epoch"}[1h]) > 0
             or (creto_reputation_penalties_total{kind=~"equivocation|epoch"}
-              unless creto_reputation_penalties_total offset 1h))
+              unless last_over_time(creto_reputation_penalties_total[1d] offset 1h)))
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} is tombstoned: {{ $labels.kind }}'

@@ -16,6 +16,21 @@ tests:
               summary: 'a does not answer'
               runbook: docs/guides/runbooks.md#cretonodedown
 
+  - name: a validator signs nothing, a standby follows
+    interval: 1m
+    input_series:
+      - {series: 'creto_ready{instance="a"}', values: '0x12'}
+      - {series: 'creto_ready{instance="b"}', values: '0x12'}
+      - {series: 'creto_following{instance="b"}', values: '1x12'}
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: CretoNodeNotReady
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'a runs, but is not ready'
+              runbook: docs/guides/runbooks.md#cretonodenotready
+
   - name: a node halts, another is read-only
     interval: 1m
     input_series:
@@ -100,9 +115,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'creto_disk_used_ratio{instance="a"}', values: '0.95x3'}
-      - {series: 'creto_disk_free_bytes{instance="a"}', values: '1000000000x3'}
+      - {series: 'creto_disk_level{instance="a"}', values: '2x3'}
       - {series: 'creto_disk_used_ratio{instance="b"}', values: '0.95x3'}
-      - {series: 'creto_disk_free_bytes{instance="b"}', values: '500000000000x3'}
+      - {series: 'creto_disk_level{instance="b"}', values: '1x3'}
     alert_rule_test:
       - eval_time: 2m
         alertname: CretoDiskNearlyFull
@@ -193,6 +208,23 @@ tests:
             exp_annotations:
               summary: 'an epoch has ended with invariant I1 broken'
               runbook: docs/guides/runbooks.md#cretoinvariantbroken
+
+  - name: an offence is new only once, although a scrape fails
+    interval: 1m
+    input_series:
+      - {series: 'creto_validator_offence{validator="c"}', values: '0 1x8 stale 1x70'}
+      - {series: 'creto_stake_slashed_tokens_total{validator="c"}', values: '_ 1x8 stale 1x70'}
+      - {series: 'creto_reputation_penalties_total{kind="epoch"}', values: '_ 1x8 stale 1x70'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: CretoOffenceRecorded
+        exp_alerts:
+          - exp_labels: {severity: critical, validator: c}
+            exp_annotations:
+              summary: 'c has signed two things that contradict each other'
+              runbook: docs/guides/runbooks.md#cretooffencerecorded
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
 
   - name: the first charge makes the series, and a later one raises it
     interval: 1m

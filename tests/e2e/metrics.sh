@@ -75,6 +75,7 @@ started+=($!)
 check 'the equivocator loses a tenth' has 'creto_stake_slashed_tokens_total{validator="node3"}' '100 100 100'
 check 'as the interface says' equal "$(get 0 /v1/validators | jq '[.validators[].slashed] | add')" 10000
 check 'the alert of the slash fires' fires 'alertname="CretoValidatorSlashed", validator="node3"'
+check 'that of the offence' fires 'alertname="CretoOffenceRecorded", validator="node3"'
 check 'and that of the tombstone' fires 'alertname="CretoValidatorTombstoned", validator="node3"'
 must 'it loses its votes' has 'creto_stake_power_ratio{validator="node3"}' '0 0 0'
 # It keeps its votes to the end of the epoch in which the first proof is committed, so it may offend in several.

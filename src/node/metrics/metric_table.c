@@ -246,6 +246,8 @@ const struct cr_metric cr_metrics[] = {
      TAGGED(path, node.counters.disk_free_bytes)},
     {"creto_disk_used_ratio", "Used share of the disk of storage.path, 0 to 1.",
      TAGGED(path, disk_used_bps), .decimals = 4},
+    {"creto_disk_level", "0 ample, 1 low, 2 short, 3 clients are refused. The next save "
+    "counts as used.", TAGGED(path, node.counters.disk_level)},
     {"creto_state_saves_failed_total", "Saves and snapshots of the state that have failed.",
      ONE(node.counters.saves_failed)},
     {"creto_scrubs_total", "Times that the scrubber has read all files.",
@@ -341,6 +343,7 @@ const struct cr_metric cr_metrics[] = {
 
     {.help = "Process"},
     {"creto_ready", "1 when /readyz answers 200.", ONE(node.status.ready)},
+    {"creto_following", "1 when this node has no votes, but is caught up.", ONE(node.status.following)},
     {"creto_degraded_level", "0 normal, 1 strained, 2 impaired, 3 read-only, 4 halted.",
      ONE(node.status.degraded.level)},
     {"creto_degraded_cause", "1 while this cause of a degraded level holds; others are left out.",

@@ -118,7 +118,7 @@ static bool measure_disks(struct cr_node *node, uint64_t save_bytes)
             disk.f_fsid == data.f_fsid && disk.f_blocks == data.f_blocks ? "" : folders[i];
         c->disk_bytes = bytes;
         c->disk_free_bytes = free_bytes;
-        node->space = space;
+        c->disk_level = node->space = space;
         node->space_near = cr_space_of(spare / 3 * 2, bytes);
     }
     return least != UINT64_MAX;

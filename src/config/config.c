@@ -45,6 +45,8 @@ static const struct cr_config_key keys[] = {
      0, 0, FIELD(accept_protocol)},
     {"node.core_dumps", CR_CONFIG_SWITCH, "false",
      "allow core dumps and debuggers; a dump contains the secret keys", 0, 1, FIELD(core_dumps)},
+    {"node.sandbox", CR_CONFIG_SWITCH, "true", "confine the process by Landlock and seccomp", 0, 1,
+     FIELD(sandbox)},
     {"p2p.listen", CR_CONFIG_ADDRESS, "",
      "UDP address for other validators; empty: the one in the genesis, or all addresses of this "
      "machine if that one is a host name or belongs to another machine",

@@ -59,9 +59,10 @@ struct cr_config {
     struct cr_trusted_epoch trusted_epoch; /* [node] trusted_epoch  = "": none */
     uint32_t accept_protocol;              /* [node] accept_protocol = 1 */
     bool core_dumps;                       /* [node] core_dumps     = false */
-    bool gso;                              /* [p2p] gso             = true */
-    enum cr_log_level log_level;           /* [log] level           = info */
-    uint32_t peers_count; /* [p2p] peer.NAME = host:port : dial this instead of genesis */
+    bool sandbox;
+    bool gso;                    /* [p2p] gso             = true */
+    enum cr_log_level log_level; /* [log] level           = info */
+    uint32_t peers_count;        /* [p2p] peer.NAME = host:port : dial this instead of genesis */
     struct {
         char name[CR_NAME_BYTES_MAX + 1];
         char address[CR_ADDRESS_BYTES_MAX];

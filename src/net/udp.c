@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { SOCKET_BUFFER_BYTES = 8 * 1024 * 1024 };
+#include "os/machine.h"
 
 /* Room for the control messages that we use, aligned as the kernel wants it: the size of the
  * datagrams in a group, and our address. */
@@ -90,17 +90,6 @@ static bool set(int fd, int level, int option, int value)
     return setsockopt(fd, level, option, &value, sizeof value) == 0;
 }
 
-/* FORCE needs CAP_NET_ADMIN; without it net.core.[rw]mem_max is the bound. */
-static void set_buffers(int fd)
-{
-    if (!set(fd, SOL_SOCKET, SO_RCVBUFFORCE, SOCKET_BUFFER_BYTES)) {
-        (void)set(fd, SOL_SOCKET, SO_RCVBUF, SOCKET_BUFFER_BYTES);
-    }
-    if (!set(fd, SOL_SOCKET, SO_SNDBUFFORCE, SOCKET_BUFFER_BYTES)) {
-        (void)set(fd, SOL_SOCKET, SO_SNDBUF, SOCKET_BUFFER_BYTES);
-    }
-}
-
 static bool is_any(const struct cr_udp_address *address)
 {
     if (address->storage.ss_family == AF_INET)
@@ -111,7 +100,7 @@ static bool is_any(const struct cr_udp_address *address)
 static void set_options(struct cr_udp *udp, bool gso)
 {
     const bool ipv6 = udp->local.storage.ss_family == AF_INET6;
-    set_buffers(udp->fd);
+    (void)cr_machine_grow_buffers(udp->fd);
     /* A peer drops an answer that comes from another address than the one that it has dialled. */
     if (is_any(&udp->local)) {
         (void)(ipv6 ? set(udp->fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1)

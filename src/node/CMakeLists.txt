@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(node
     SOURCES backend.c crash.c files.c frames.c halt.c host_io.c host_report.c node.c open.c open_api.c open_state.c
-        signaller.c start_check.c state_sync_phase.c stop.c tx_message_io.c
+        sandbox.c signaller.c start_check.c state_sync_phase.c stop.c tx_message_io.c
         receipts/collector.c receipts/cosigner.c receipts/cosigning.c
         recovery/era.c recovery/stopped_node.c
         metrics/meter.c metrics/metric_table.c metrics/metrics.c metrics/metrics_text.c metrics/monitor.c
@@ -14,14 +14,14 @@ cr_layer(node
         upkeep/degraded_mode.c upkeep/degraded_text.c
         upkeep/historian.c upkeep/pruner.c upkeep/recorder.c upkeep/scrubber.c upkeep/space.c upkeep/watch_space.c
     TESTS epoch_state_test.c evidence_reporter_test.c files_test.c limits_doc_test.c open_state_test.c
-        pruned_test.c signaller_test.c state_sync_test.c trusted_epoch_test.c
+        pruned_test.c sandbox_test.c signaller_test.c state_sync_test.c trusted_epoch_test.c
         metrics/meter_test.c metrics/metric_table_golden_test.c metrics/metrics_text_test.c
         peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
         pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/vertex_signer_test.c
         receipts/collector_test.c upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
     USES base crypto crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
-    LIBS cr_dep_jansson)
+    LIBS cr_dep_jansson cr_dep_seccomp)
 target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 # peer_address_test is the resolver.
 target_link_options(peer_address_test PRIVATE LINKER:--wrap=getaddrinfo)

@@ -16,8 +16,11 @@
 #include "node/byz.h"
 #include "node/crash.h"
 #include "node/node_internal.h"
+#include "node/sandbox.h"
 #include "os/clock.h"
 #include "os/log_lines.h"
+#include "os/machine.h"
+#include "os/supervisor.h"
 
 enum {
     STATUS_PERIOD_US = 100 * 1000,
@@ -235,7 +238,9 @@ static void turn_until_stop(struct cr_node *node, void (*each)(struct cr_node *n
         node->now_us = cr_now_us();
         atomic_store_explicit(&node->turned_us, node->now_us, memory_order_relaxed);
         each(node);
+        cr_supervisor_turn(node->now_us);
     }
+    cr_supervisor_pause();
 }
 
 static int loop(struct cr_node *node)
@@ -314,20 +319,40 @@ static int run_phase(const struct cr_config *config, uint32_t before, enum cr_ph
     return code;
 }
 
+static void check_buffers(void)
+{
+    const uint32_t bytes = cr_machine_udp_buffer_bytes();
+    if (bytes >= CR_UDP_BUFFER_BYTES) return;
+    cr_report(CR_LOG_LEVEL_WARN, "net", "small-buffers",
+              "bytes=%u text=\"under load packets are lost; %s\"", bytes, CR_UDP_BUFFER_ADVICE);
+}
+
 static int run(const struct cr_config *config)
 {
     int code = CR_EXIT_OK;
     enum cr_phase phase = CR_PHASE_FIRST;
+    check_buffers();
     for (uint32_t i = 0; code == CR_EXIT_OK && phase != CR_PHASE_NONE; i++)
         code = run_phase(config, i, &phase);
     if (code == CR_EXIT_OK) cr_report(CR_LOG_LEVEL_INFO, "node", "stopped", "code=0");
     return code;
 }
 
+static void confine(const struct cr_config *config)
+{
+    if (!cr_sandbox_files(config)) {
+        cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined",
+                  "text=\"no Landlock (%s): it needs Linux 5.19\"", strerror(errno));
+    }
+    if (!cr_sandbox_calls(getenv("CRETO_SANDBOX_KILLS") != NULL))
+        cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined", "text=\"no seccomp\"");
+}
+
 int cr_node_run(const struct cr_config *config)
 {
     set_signals();
     cr_report_level(config->log_level);
+    if (config->sandbox) confine(config);
     const int code = cr_log_lines_start(STDERR_FILENO)
                          ? run(config)
                          : cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start a thread");

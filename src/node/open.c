@@ -18,6 +18,7 @@
 #include "node/halt.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
+#include "os/machine.h"
 #include "store/backup/backup.h"
 
 #define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
@@ -298,7 +299,7 @@ static int recover(struct cr_node *node)
 
 static int open_threads(struct cr_node *node)
 {
-    node->workers = cr_workers_count(node->config->workers, sysconf(_SC_NPROCESSORS_ONLN));
+    node->workers = cr_workers_count(node->config->workers, cr_machine_cores());
     const struct cr_verify_config config = {.workers = node->workers,
                                             .wake_fd = node->wake_fd,
                                             .genesis_id = node->genesis->id,

@@ -10,6 +10,7 @@ creto=${CRETO_BIN_DIR:?set it to the folder of the programs}/creto
 home=$(mktemp -d "${TMPDIR:-/tmp}/creto-e2e.XXXXXX")
 api_port=${E2E_API_PORT:-7480}
 p2p_port=${E2E_P2P_PORT:-7500}
+export CRETO_SANDBOX_KILLS=1
 passed=0 failed=0
 started=() # process ids that a test started itself
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "os/clock.h"
+#include "os/machine.h"
 
 enum {
     MAX_TXS_PER_SECOND = 2000, /* closed loop: transactions to sign in advance for each second */
@@ -138,10 +139,7 @@ static int read_plan(const struct cr_command *command, int words, char **word)
 
 static int prepare(void)
 {
-    const long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    bench.signers_count = cores < 1                      ? 1
-                          : cores > CR_BENCH_SIGNERS_MAX ? CR_BENCH_SIGNERS_MAX
-                                                         : (uint32_t)cores;
+    bench.signers_count = (uint32_t)cr_min(cr_machine_cores(), CR_BENCH_SIGNERS_MAX);
     bench.clients = calloc(bench.plan.clients, sizeof *bench.clients);
     bench.txs = calloc(bench.plan.txs_count, sizeof *bench.txs);
     if (bench.clients == NULL || bench.txs == NULL) {

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto doctor: checks whether this machine is fit for a validator. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/timex.h>
+#include <unistd.h>
+
+#include "cli/requests.h"
+#include "os/clock.h"
+#include "os/machine.h"
+
+enum { SYNCS = 20, SYNC_US_MAX = 10 * 1000, FILES_MIN = 8192 };
+
+static json_t *findings;
+static bool has_faults;
+
+/* Takes `found`. */
+static void add(const char *check, bool is_ok, json_t *found, const char *advice)
+{
+    has_faults |= !is_ok;
+    json_array_append_new(findings, json_pack("{s:s, s:b, s:o?, s:s*}", "check", check, "ok", is_ok,
+                                              "found", found, "advice", is_ok ? NULL : advice));
+}
+
+static void check_disk(const char *folder)
+{
+    static const uint8_t block[4096] = {1};
+    char path[CR_PATH_BYTES_MAX + 16];
+    (void)snprintf(path, sizeof path, "%s/doctor.XXXXXX", folder);
+    const int fd = mkostemp(path, O_CLOEXEC);
+    bool works = fd >= 0 && unlink(path) == 0;
+    const uint64_t began_us = cr_now_us();
+    for (uint32_t i = 0; works && i < SYNCS; i++)
+        works = pwrite(fd, block, sizeof block, 0) == sizeof block && fdatasync(fd) == 0;
+    const uint64_t us = (cr_now_us() - began_us) / SYNCS;
+    if (works)
+        add("disk", us <= SYNC_US_MAX, json_sprintf("%" PRIu64 " us for a sync", us),
+            "each round waits for one; put storage.path on a local SSD");
+    else
+        add("disk", false, json_sprintf("%s: %s", folder, strerror(errno)),
+            "the user of the node must be able to write there");
+    if (fd >= 0) (void)close(fd);
+}
+
+static void check_system(void)
+{
+    const uint32_t cores = cr_machine_cores(), buffer = cr_machine_udp_buffer_bytes();
+    const int clock = adjtimex(&(struct timex){0});
+    const bool is_synchronised = clock >= 0 && clock != TIME_ERROR;
+    struct rlimit files = {0};
+    (void)getrlimit(RLIMIT_NOFILE, &files);
+    add("clock", is_synchronised,
+        json_string(is_synchronised ? "synchronised" : "not synchronised"),
+        "run an NTP service, such as chrony");
+    add("cores", cores >= 2, json_sprintf("%u allowed", cores), "give the node two or more");
+    add("files", files.rlim_max >= FILES_MIN,
+        json_sprintf("%ju may be open", (uintmax_t)files.rlim_max),
+        "raise the hard limit to 8192 or more, as the service does");
+    add("udp", buffer >= CR_UDP_BUFFER_BYTES, json_sprintf("buffers of %u bytes", buffer),
+        CR_UDP_BUFFER_ADVICE);
+}
+
+static void check_key(const struct cr_config *config, const char *name)
+{
+    char path[CR_PATH_BYTES_MAX];
+    struct stat file;
+    if (!cr_path_join(path, config->keys, name) || stat(path, &file) != 0) {
+        add("key", false, json_sprintf("%s: %s", name, strerror(errno)),
+            "run this as the user of the node, after 'creto init'");
+        return;
+    }
+    add("key", file.st_uid == geteuid() && (file.st_mode & 0177) == 0,
+        json_sprintf("%s has mode %o and owner %u", name, file.st_mode & 0777, file.st_uid),
+        "it needs mode 600, and this command must run as its owner");
+}
+
+static void check_version(struct cr_urls *urls, uint32_t node)
+{
+    char why[CR_WHY_BYTES];
+    struct cr_call *call;
+    if (cr_cli_get_from(urls, node, "/v1/node/status", &call, why) == CR_EXIT_OK) {
+        json_t *status = cr_call_parse(&call->reply);
+        const char *version = cr_client_text(status, "version");
+        add("version", strcmp(version, CR_VERSION) == 0,
+            json_sprintf("%s has %s", urls->list[node], version),
+            "this is " CR_VERSION "; see docs/guides/upgrade.md");
+        json_decref(status);
+    } else {
+        add("version", false, json_string(why), "check --api");
+    }
+    cr_call_free(call);
+}
+
+static int run_doctor(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_config config;
+    static struct cr_nodes nodes;
+    static struct cr_urls urls;
+    bool json = false;
+    const struct cr_option list[] = {CR_OPT_JSON(&json), CR_OPT_NODES(&nodes)};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
+    if (code >= 0) return code;
+    code = cr_cli_config_load(nodes.home, &config);
+    if (code == CR_EXIT_OK && nodes.api != NULL) code = cr_cli_urls(&nodes, &urls);
+    if (code != CR_EXIT_OK) return code;
+    findings = json_array();
+    check_disk(access(config.data, F_OK) == 0 ? config.data : dirname(config.data));
+    check_system();
+    check_key(&config, "consensus.key");
+    check_key(&config, "transport.key");
+    for (uint32_t node = 0; node < urls.count; node++)
+        check_version(&urls, node);
+    cr_progress_end();
+    if (json) cr_cli_print_json(json_pack("{s:b, s:O}", "ok", !has_faults, "checks", findings));
+    for (size_t i = 0; !json && i < json_array_size(findings); i++) {
+        const json_t *one = json_array_get(findings, i);
+        const char *advice = cr_client_text(one, "advice");
+        printf("%-5s %-8s %s%s%s\n", advice[0] ? "FIX" : "ok", cr_client_text(one, "check"),
+               cr_client_text(one, "found"), advice[0] ? ": " : "", advice);
+    }
+    return has_faults ? CR_EXIT_FAILED : CR_EXIT_OK;
+}
+
+const struct cr_command cr_doctor_commands[] = {
+    {"doctor", "", run_doctor, "Check whether this machine is fit for a validator",
+     "  $ creto doctor --home /var/lib/creto --api http://a.example:7080\n", NULL},
+    {0},
+};

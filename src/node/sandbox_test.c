@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Goal: a confined process can write its data, and neither other files nor start programs. */
+#include "node/sandbox.h"
+#include "store/testing.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+enum { WITHOUT_LANDLOCK = 77 };
+
+static bool can_write(const char *name)
+{
+    return open(path_of(name).text, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) >= 0;
+}
+
+static int try_files(void)
+{
+    static struct cr_config config;
+    (void)snprintf(config.data, sizeof config.data, "%.200s", path_of("data").text);
+    if (mkdir(config.data, 0700) || mkdir(path_of("disk").text, 0700) ||
+        symlink("../disk", path_of("data/log").text))
+        return 1;
+    if (!cr_sandbox_files(&config)) return WITHOUT_LANDLOCK;
+    /* A new link would widen the sandbox of the next start. */
+    return !can_write("data/a") || !can_write("data/log/a") || can_write("creto.conf") ||
+           symlink("..", path_of("data/up").text) == 0;
+}
+
+static int try_calls(void)
+{
+    return !cr_sandbox_calls(false) || execl("/bin/false", "false", NULL) == 0 || errno != EPERM ||
+           kill(getpid(), 0) == 0;
+}
+
+static int try_fork(void)
+{
+    return cr_sandbox_calls(true) && fork() < 0;
+}
+
+static int status_of(int (*work)(void))
+{
+    int status;
+    const pid_t child = fork();
+    if (child == 0) (void)syscall(SYS_exit_group, work()); /* past the handlers of sanitizers */
+    assert_int_equal(waitpid(child, &status, 0), child);
+    return status;
+}
+
+static void only_its_folders_are_written(void **state)
+{
+    test_root_make();
+    const int status = status_of(try_files);
+    assert_int_equal(test_teardown(state), 0);
+    if (WEXITSTATUS(status) == WITHOUT_LANDLOCK) skip();
+    assert_int_equal(status, 0);
+}
+
+static void no_program_is_started(void **state)
+{
+    (void)state;
+    assert_int_equal(status_of(try_calls), 0);
+    assert_int_equal(WTERMSIG(status_of(try_fork)), SIGSYS);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_its_folders_are_written),
+        cmocka_unit_test(no_program_is_started),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

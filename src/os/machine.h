@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* machine.h: what the system allows this process. */
+#ifndef CR_OS_MACHINE_H
+#define CR_OS_MACHINE_H
+
+#include "base/base.h"
+
+/* By its affinity and its control groups; at least 1. */
+uint32_t cr_machine_cores(void);
+/* The lowest cpu.max of a control group and of the folders above it, rounded up to cores. It
+ * shortens `folder`. UINT32_MAX: there is none. */
+uint32_t cr_machine_cores_of_group(char *folder);
+
+enum { CR_UDP_BUFFER_BYTES = 8 * 1024 * 1024 };
+/* Asks for buffers of that size, and returns that of the smaller one. */
+uint32_t cr_machine_grow_buffers(int fd);
+/* The same for a new UDP socket. */
+uint32_t cr_machine_udp_buffer_bytes(void);
+#define CR_UDP_BUFFER_ADVICE "raise the sysctls net.core.rmem_max and wmem_max to 8388608"
+
+#endif

@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a node tells its supervisor when it has started, that it lives, and that it ends. The doctor finds faults.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+make_network 4
+python3 -uc 'from socket import *
+supervisor = socket(AF_UNIX, SOCK_DGRAM)
+supervisor.bind("notify")
+while True: print(supervisor.recv(99).decode())' >told &
+started+=($!)
+must 'a supervisor listens' wait_until 20 test -S notify
+export NOTIFY_SOCKET=$home/notify WATCHDOG_USEC=9000000
+check 'a broken node ends' fails_with 2 none.json "$creto" start --home node0 --set node.genesis=none.json
+check 'and has not started' test ! -s told
+"$creto" start --home node0 2>node0/node.log &
+started+=($!)
+check 'one without a quorum lives' wait_until 20 grep -q WATCHDOG=1 told
+verdicts() { "$creto" doctor --json "${@:2}" | jq -c --arg c "$1" '[.checks[] | select(.check == $c).ok]'; }
+chmod 644 node1/keys/transport.key
+check 'the doctor finds a key that others can read' equal "$(verdicts key --home node1)" '[true,false]'
+check 'a node that is down' equal "$(verdicts version --home node1 --api "$(urls 0 1)")" '[true,false]'
+check 'a low limit' equal "$(ulimit -n 500 && verdicts files --home node1)" '[false]'
+CRETO_STORAGE_PATH=none/data check 'a missing disk' fails_with 1 'FIX   disk' "$creto" doctor --home node1
+kill $! && wait $!
+wait_until 5 grep -q =0 told
+check 'until it ends' equal "$(uniq told | xargs)" 'READY=1 WATCHDOG_USEC=9000000 WATCHDOG=1 WATCHDOG_USEC=0'
+if command -v systemd-analyze >/dev/null; then
+    sed "s|/usr/bin/creto|$creto|" "$CRETO_ROOT/ops/systemd/creto@.service" >creto@.service
+    check 'the unit is valid' works systemd-analyze verify --man=no --recursive-errors=no ./creto@.service
+    check 'and confined' works systemd-analyze security --offline=true --threshold=19 ./creto@.service
+fi

@@ -29,6 +29,12 @@ check: ## all that continuous integration checks on top: format, lint, layers, p
 install: deps ## build and install the command, manual pages, completions and library below PREFIX=/usr/local
 	@tools/install $(PREFIX) $(PRESET)
 
+deb: deps ## build Debian packages, in build/deb
+	@tools/deb
+
+image: deps ## build the container image
+	@tools/image
+
 uninstall: ## remove what make install has put below PREFIX
 	@tools/install --remove $(PREFIX)
 
@@ -86,4 +92,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install uninstall test check localnet demo demo-faults demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install deb image uninstall test check localnet demo demo-faults demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean

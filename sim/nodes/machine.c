@@ -240,6 +240,7 @@ static void configure_node(struct cr_machine *machine)
     struct cr_config *config = &machine->config;
     struct cr_config_failure failure;
     if (cr_config_load("/", config, &failure) != CR_OK) cr_world_fail("%s", failure.text);
+    config->sandbox = false; /* all nodes share this process */
     snprintf(config->data, sizeof config->data, "data");
     snprintf(config->keys, sizeof config->keys, "keys");
     config->snapshot_seconds = 1;

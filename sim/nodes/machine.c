@@ -12,6 +12,7 @@
 #include "naive.h"
 #include "node/node.h"
 #include "os/log_lines.h"
+#include "os/machine.h"
 #include "store/history/history.h"
 #include "store/keys/guard_internal.h"
 #include "store/log/log_internal.h"
@@ -233,6 +234,11 @@ void cr_machine_set(struct cr_machine *machine, const char *key, const char *val
     cr_world_note(machine->number, "--- %s = %s", key, value);
     if (cr_config_set(&machine->config, key, value, &failure) != CR_OK)
         cr_world_fail("%s", failure.text);
+}
+
+uint32_t cr_machine_cores(void)
+{
+    return 1;
 }
 
 static void configure_node(struct cr_machine *machine)

@@ -8,6 +8,7 @@
 
 #include "kernel.h"
 #include "net/net.h"
+#include "os/machine.h"
 #include "wire/state_message.h"
 
 enum { HEARTBEAT_US = 50 * 1000, DELAY_US_MAX = 4000 };
@@ -175,6 +176,11 @@ void cr_net_run(struct cr_net *net, uint64_t now_us)
 }
 
 /* ---- the rest of net/net.h ---- */
+
+uint32_t cr_machine_udp_buffer_bytes(void)
+{
+    return CR_UDP_BUFFER_BYTES;
+}
 
 enum cr_err cr_net_open(const struct cr_net_config *config, struct cr_net **out,
                         struct cr_net_failure *failure)

@@ -352,7 +352,7 @@ int cr_node_run(const struct cr_config *config)
 {
     set_signals();
     cr_report_level(config->log_level);
-    if (config->sandbox) confine(config);
+    if (config->sandbox && !config->core_dumps) confine(config);
     const int code = cr_log_lines_start(STDERR_FILENO)
                          ? run(config)
                          : cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start a thread");

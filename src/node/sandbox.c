@@ -8,6 +8,7 @@
 #include <linux/landlock.h>
 #include <sched.h>
 #include <seccomp.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -84,7 +85,7 @@ static const char calls[] =
     "setpriority signalfd4 "
     /* the process */
     "getcwd getegid geteuid getgid getpid getrandom getrusage gettid getuid prctl prlimit64 "
-    "sysinfo uname "
+    "sysinfo uname wait4 "
     /* files */
     "access close faccessat faccessat2 fadvise64 fallocate fcntl fdatasync flock fstat fstatfs "
     "fsync ftruncate getdents64 lseek mkdir mkdirat name_to_handle_at newfstatat openat pread64 "
@@ -102,6 +103,8 @@ static bool add_calls(scmp_filter_ctx filter)
         struct scmp_arg_cmp only;
     } limited[] = {
         {SCMP_SYS(clone), {0, SCMP_CMP_MASKED_EQ, CLONE_THREAD, CLONE_THREAD}},
+        /* fork(): a child, which stays confined, converts an old state */
+        {SCMP_SYS(clone), {0, SCMP_CMP_EQ, CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID | SIGCHLD, 0}},
         {SCMP_SYS(tgkill), {0, SCMP_CMP_EQ, (scmp_datum_t)getpid(), 0}},
         {SCMP_SYS(ioctl), {1, SCMP_CMP_EQ, FIONREAD, 0}},
         {SCMP_SYS(ioctl), {1, SCMP_CMP_EQ, TCGETS, 0}},

@@ -34,9 +34,9 @@ static int try_calls(void)
            kill(getpid(), 0) == 0;
 }
 
-static int try_fork(void)
+static int try_strictly(void)
 {
-    return cr_sandbox_calls(true) && fork() < 0;
+    return cr_sandbox_calls(true) && execl("/bin/false", "false", NULL) < 0;
 }
 
 static int status_of(int (*work)(void))
@@ -61,7 +61,7 @@ static void no_program_is_started(void **state)
 {
     (void)state;
     assert_int_equal(status_of(try_calls), 0);
-    assert_int_equal(WTERMSIG(status_of(try_fork)), SIGSYS);
+    assert_int_equal(WTERMSIG(status_of(try_strictly)), SIGSYS);
 }
 
 int main(void)

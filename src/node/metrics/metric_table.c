@@ -343,7 +343,8 @@ const struct cr_metric cr_metrics[] = {
 
     {.help = "Process"},
     {"creto_ready", "1 when /readyz answers 200.", ONE(node.status.ready)},
-    {"creto_following", "1 when this node has no votes, but is caught up.", ONE(node.status.following)},
+    {"creto_following", "1 when this node has no votes, but is caught up.",
+     ONE(node.status.following)},
     {"creto_degraded_level", "0 normal, 1 strained, 2 impaired, 3 read-only, 4 halted.",
      ONE(node.status.degraded.level)},
     {"creto_degraded_cause", "1 while this cause of a degraded level holds; others are left out.",

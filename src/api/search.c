@@ -63,8 +63,9 @@ struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *res
         *result = refuse_unindexed(request);
         return NULL;
     }
-    struct cr_search *search = calloc(1, sizeof *search);
+    struct cr_search *search = malloc(sizeof *search);
     if (!search) return NULL;
+    memset(search, 0, offsetof(struct cr_search, record));
     search->request = request;
     const enum cr_err err = begin(search);
     search->end_us = cr_now_us() + CR_TURN_US;
@@ -89,7 +90,7 @@ bool cr_search_is_late(const struct cr_search *search)
 
 bool cr_search_add(struct cr_search *search, json_t *list, json_t *item)
 {
-    search->bytes += json_dumpb(item, NULL, 0, JSON_COMPACT) + 1;
+    search->bytes += cr_json_size(item) + 1;
     json_array_append_new(list, item);
     return search->bytes < ANSWER_BYTES && !cr_search_is_late(search);
 }

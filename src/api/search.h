@@ -21,7 +21,7 @@ struct cr_search {
     uint64_t loaded;        /* the log record in `vertex`; 0: none */
     struct cr_history_cursor cursor;
     struct cr_vertex vertex;
-    uint8_t record[CR_VERTEX_BYTES_MAX];
+    uint8_t record[CR_VERTEX_BYTES_MAX]; /* not cleared from here on */
     uint8_t proposal[CR_PROPOSAL_BYTES_MAX];
 };
 

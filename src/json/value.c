@@ -60,6 +60,27 @@ json_t *cr_json_number(uint64_t number)
     return number <= INT64_MAX ? json_integer((json_int_t)number) : json_real((double)number);
 }
 
+static size_t text_size(const char *text, size_t count)
+{
+    size_t escaped = 0;
+    for (size_t i = 0; i < count; i++)
+        escaped += (size_t)(((uint8_t)text[i] < ' ') | (text[i] == '"') | (text[i] == '\\'));
+    return 2 + count + 5 * escaped;
+}
+
+size_t cr_json_size(json_t *json) /* NOLINT(misc-no-recursion): as deep as our answers */
+{
+    if (json_is_string(json)) return text_size(json_string_value(json), json_string_length(json));
+    size_t size = json_is_number(json) ? 24 : 5;
+    for (size_t i = 0; i < json_array_size(json); i++)
+        size += cr_json_size(json_array_get(json, i)) + 1;
+    for (void *at = json_object_iter(json); at; at = json_object_iter_next(json, at)) {
+        const char *name = json_object_iter_key(at);
+        size += text_size(name, strlen(name)) + cr_json_size(json_object_iter_value(at)) + 2;
+    }
+    return size;
+}
+
 const char *cr_json_word(const json_t *json)
 {
     const char *text = json_string_value(json);

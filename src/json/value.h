@@ -22,6 +22,8 @@ json_t *cr_json_id(const struct cr_hash *id);
 json_t *cr_json_bytes(const uint8_t *bytes, size_t count);
 /* A JSON integer ends below 2^63. A larger number is rounded. */
 json_t *cr_json_number(uint64_t number);
+/* An upper bound on its compact text, close for ordinary values and much faster than writing it. */
+size_t cr_json_size(json_t *json);
 
 /* NULL: it is not text, or has a zero byte. */
 const char *cr_json_word(const json_t *json);

@@ -107,7 +107,7 @@ static bool add_to_page(struct turn *t, const char *id, const char *type, json_t
         return false;
     json_array_append_new(t->list,
                           json_pack("{s:s, s:s, s:O}", "id", id, "event", type, "data", data));
-    t->bytes += json_dumpb(data, NULL, 0, JSON_COMPACT);
+    t->bytes += cr_json_size(data);
     return true;
 }
 

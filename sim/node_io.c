@@ -471,13 +471,14 @@ static void read_conflict(void *context, uint32_t handle, uint32_t other)
 
 /* ---- transactions of this node ---- */
 
-static bool sign_tx(void *context, const struct cr_hash *id, uint8_t *signature, size_t *count)
+static bool sign_tx(void *context, const struct cr_tx_builder *tx, const struct cr_hash *id,
+                    uint8_t *signature)
 {
     const struct cr_sim_node *node = context;
     const struct cr_hash account =
         cr_public_key_account(&node->sim->genesis->validators[node->self].consensus_key);
-    *count = CR_MLDSA65_SIG_BYTES;
-    cr_stub_sign(id, account.bytes, CR_HASH_BYTES, signature, *count);
+    (void)tx;
+    cr_stub_sign(id, account.bytes, CR_HASH_BYTES, signature, CR_MLDSA65_SIG_BYTES);
     return true;
 }
 

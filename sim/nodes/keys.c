@@ -33,15 +33,21 @@ static enum cr_err load_key(const char *path, struct cr_secret_key **out)
 CR_REPLACE(cr_secret_key_load, load_key);
 
 static enum cr_err derive_key(const struct cr_secret_key *from, const struct cr_hash *purpose,
-                              enum cr_alg alg, struct cr_secret_key **out)
+                              struct cr_hash *seed)
 {
-    *out = cr_world_take(sizeof **out);
-    **out = (struct cr_secret_key){{.alg = alg}};
-    memcpy((*out)->public.bytes, hash_signed(&from->public, purpose->bytes, sizeof *purpose).bytes,
-           CR_HASH_BYTES);
+    *seed = hash_signed(&from->public, purpose->bytes, sizeof *purpose);
     return CR_OK;
 }
 CR_REPLACE(cr_secret_key_derive, derive_key);
+
+static enum cr_err make_key(enum cr_alg alg, const uint8_t seed[32], struct cr_secret_key **out)
+{
+    *out = cr_world_take(sizeof **out);
+    **out = (struct cr_secret_key){{.alg = alg}};
+    memcpy((*out)->public.bytes, seed, CR_HASH_BYTES);
+    return CR_OK;
+}
+CR_REPLACE(cr_secret_key_from_seed, make_key);
 
 static void free_key(struct cr_secret_key *key)
 {

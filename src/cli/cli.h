@@ -64,6 +64,7 @@ CR_MUST_CHECK enum cr_err cr_cli_write_secret(const char *path, const char *text
 CR_MUST_CHECK enum cr_err cr_cli_replace_file(const char *path, const char *text);
 /* These print a failure and return the exit code. `write` is one of the three above. */
 int cr_cli_check_written(const char *path, enum cr_err err);
+int cr_cli_check_only_name(const char *key_path); /* before a secret is replaced */
 int cr_cli_save(const char *path, const void *bytes, size_t count); /* a new file */
 int cr_cli_save_json(const char *path, const json_t *json,
                      enum cr_err (*write)(const char *path, const char *text));
@@ -113,6 +114,8 @@ int cr_cli_validator_key(const struct cr_config *config, const char *name, char 
                          struct cr_public_key *out);
 /* Loads a secret key. Prints a failure and returns the exit code. */
 int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out);
+/* Of a secret key, or of the file that refers to its signer. */
+int cr_cli_public_key_of(const char *path, struct cr_public_key *out);
 
 /* ---- validator.json and public keys (public_files.c) ---- */
 int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out);

@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 #include "cli/passphrase.h"
 #include "cli/shell.h"
+#include "node/signer/consensus_key.h"
 
 int cr_cli_config_load(const char *flag, struct cr_config *out)
 {
@@ -55,6 +56,15 @@ static bool is_json(const char *path)
     return begins_so;
 }
 
+static bool read_reference(const char *path, struct cr_public_key *out)
+{
+    struct cr_consensus_key *key = cr_consensus_key_read_reference(path);
+    if (!key) return false;
+    *out = key->public;
+    cr_consensus_key_free(key);
+    return true;
+}
+
 int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
 {
     struct stat status;
@@ -66,6 +76,12 @@ int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
         return has_tried ? cr_cli_fail(CR_EXIT_AUTH, "wrong passphrase for %s", path)
                          : CR_EXIT_AUTH;
     if (err == CR_OK) return CR_EXIT_OK;
+    if (read_reference(path, &(struct cr_public_key){0})) {
+        return cr_cli_fail(
+            CR_EXIT_AUTH,
+            "a signer has the key of %s, and signs only for the node; see docs/guides/signer.md",
+            path);
+    }
     if (is_json(path)) {
         return cr_cli_fail(
             err == CR_ERR_PERMISSION ? CR_EXIT_AUTH : CR_EXIT_USAGE,
@@ -103,13 +119,29 @@ static int explain_missing_key(const struct cr_config *config, const char *path)
 int cr_cli_validator_key(const struct cr_config *config, const char *name, char *path,
                          struct cr_public_key *out)
 {
-    struct cr_secret_key *key = NULL;
     if (!cr_path_join(path, config->keys, name))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", config->keys);
     if (access(path, F_OK) != 0) return explain_missing_key(config, path);
+    return cr_cli_public_key_of(path, out);
+}
+
+int cr_cli_public_key_of(const char *path, struct cr_public_key *out)
+{
+    struct cr_secret_key *key = NULL;
+    if (read_reference(path, out)) return CR_EXIT_OK;
     const int code = cr_cli_secret_key_load(path, &key);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(key, out);
     cr_secret_key_free(key);
     return CR_EXIT_OK;
+}
+
+int cr_cli_check_only_name(const char *key_path)
+{
+    struct stat status;
+    if (lstat(key_path, &status) != 0 ||
+        !(S_ISLNK(status.st_mode) || (S_ISREG(status.st_mode) && status.st_nlink > 1)))
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "%s is a link or has other names, so the key would stay readable", key_path);
 }

@@ -8,6 +8,7 @@
 
 #include "cli/cli.h"
 #include "cli/help/help.h"
+#include "crypto/pinning.h"
 #include "crypto/verifier.h"
 #include "node/crash.h"
 #include "os/log_lines.h"
@@ -24,6 +25,8 @@ _Noreturn void cr_assert_failed(const char *cond, const char *file, int line)
 
 static int run_command(const struct cr_command *command, int words, char **word)
 {
+    if (strcmp(command->name, "start") == 0 || strcmp(command->name, "signer start") == 0)
+        cr_pinning_start();
     OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
     const struct cr_verifier *verifier = cr_verifier_start(NULL);
     if (!verifier) {

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "crypto/pinning.h"
 
 const char *cr_passphrase_file;
 static char passphrase[1024];
@@ -44,10 +45,14 @@ static const char *read_terminal(const char *path, bool twice)
                : "it was not confirmed";
 }
 
+static const char *named_file(void)
+{
+    return cr_passphrase_file != NULL ? cr_passphrase_file : getenv("CRETO_PASSPHRASE_FILE");
+}
+
 static const char *ask(const char *path, bool twice)
 {
-    const char *file =
-        cr_passphrase_file != NULL ? cr_passphrase_file : getenv("CRETO_PASSPHRASE_FILE");
+    const char *file = named_file();
     cr_passphrase_forget();
     const char *fault = file != NULL ? read_line(file) : read_terminal(path, twice);
     if (fault == NULL && passphrase[0] != 0) return passphrase;
@@ -76,4 +81,11 @@ const char *cr_passphrase_repeat(const char *path)
 void cr_passphrase_forget(void)
 {
     explicit_bzero(passphrase, sizeof passphrase);
+}
+
+bool cr_passphrase_keep(void)
+{
+    cr_pin(passphrase, sizeof passphrase);
+    cr_secret_key_unlock_by(cr_passphrase_repeat);
+    return named_file() == NULL || ask("", false) != NULL;
 }

@@ -9,6 +9,9 @@ extern const char *cr_passphrase_file;
 #define CR_OPT_PASSPHRASE                                       \
     CR_OPT_TEXT("passphrase-file", "FILE", &cr_passphrase_file, \
                 "for an encrypted key; default: $CRETO_PASSPHRASE_FILE, or ask")
+#define CR_OPT_KEPT_PASSPHRASE                                  \
+    CR_OPT_TEXT("passphrase-file", "FILE", &cr_passphrase_file, \
+                "for encrypted keys; default: $CRETO_PASSPHRASE_FILE")
 
 /* `path`: of the key. Valid until the next call. NULL: it has printed a failure. */
 cr_passphrase_source cr_passphrase_ask;
@@ -17,5 +20,8 @@ cr_passphrase_source cr_passphrase_ask_new;
 /* The last one again. */
 cr_passphrase_source cr_passphrase_repeat;
 void cr_passphrase_forget(void);
+/* For a service, which loads keys while it runs: reads the file once, if one is named. False: it
+ * has printed a failure. */
+bool cr_passphrase_keep(void);
 
 #endif

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "crypto/keys.h"
 #include "crypto/openssl.h"
+#include "crypto/pinning.h"
 
 /* An ML-DSA-87 key with seed and expanded form is 6.8 KiB of PEM. */
 enum { FILE_BYTES_MAX = 16 * 1024, PATH_BYTES_MAX = 4096 };
@@ -155,9 +156,16 @@ static enum cr_err read_all(int fd, uint8_t *bytes, size_t bytes_max, size_t *co
     return CR_OK;
 }
 
+static cr_passphrase_source *usual_source;
+
+void cr_secret_key_unlock_by(cr_passphrase_source *ask)
+{
+    usual_source = ask;
+}
+
 enum cr_err cr_secret_key_load(const char *path, struct cr_secret_key **out)
 {
-    return cr_secret_key_unlock(path, NULL, out);
+    return cr_secret_key_unlock(path, usual_source, out);
 }
 
 enum cr_err cr_secret_key_unlock(const char *path, cr_passphrase_source *ask,
@@ -172,7 +180,9 @@ enum cr_err cr_secret_key_unlock(const char *path, cr_passphrase_source *ask,
     enum cr_err err = check_file(fd);
     if (err == CR_OK) err = read_all(fd, bytes, sizeof bytes, &count);
     if (err == CR_OK) text_count = cr_text_plain(bytes, count, text);
+    cr_pinning_begin();
     if (err == CR_OK) err = parse_pem(&(struct source){path, ask}, text, text_count, out);
+    cr_pinning_end();
     OPENSSL_cleanse(bytes, count);
     OPENSSL_cleanse(text, text_count);
     close(fd);

@@ -11,6 +11,7 @@
 #include "crypto/hash.h"
 #include "crypto/mldsa/sign.h"
 #include "crypto/openssl.h"
+#include "crypto/pinning.h"
 #include "crypto/verifier.h"
 
 static enum cr_alg alg_of(const EVP_PKEY *key)
@@ -48,6 +49,7 @@ static void prepare_signing(struct cr_secret_key *key)
                                                 sizeof secret, &count) == 1 &&
                 count == cr_mldsa_params(alg)->secret_bytes;
     if (good) {
+        cr_pin(key->signing, cr_mldsa_signing_key_bytes(alg));
         cr_mldsa_prepare(kernels, 1, &public, &key->prepared);
         good = cr_mldsa_prepare_secret(key->prepared, secret, key->signing);
     }
@@ -91,12 +93,14 @@ static enum cr_err generate(enum cr_alg alg, const uint8_t *seed, struct cr_secr
         params[0] = OSSL_PARAM_construct_octet_string(OSSL_PKEY_PARAM_ML_DSA_SEED, xi, sizeof xi);
     }
     ERR_set_mark();
+    cr_pinning_begin();
     EVP_PKEY *key = NULL;
     EVP_PKEY_CTX *call = EVP_PKEY_CTX_new_from_name(library, cr_alg_name(alg), NULL);
     const bool made = call && EVP_PKEY_keygen_init(call) == 1 &&
                       EVP_PKEY_CTX_set_params(call, params) == 1 &&
                       EVP_PKEY_generate(call, &key) == 1;
     EVP_PKEY_CTX_free(call);
+    cr_pinning_end();
     OPENSSL_cleanse(xi, sizeof xi);
     ERR_pop_to_mark();
     if (!made) return CR_ERR_CRYPTO;
@@ -115,12 +119,11 @@ enum cr_err cr_secret_key_from_seed(enum cr_alg alg, const uint8_t seed[32],
 }
 
 enum cr_err cr_secret_key_derive(const struct cr_secret_key *from, const struct cr_hash *purpose,
-                                 enum cr_alg alg, struct cr_secret_key **out)
+                                 struct cr_hash *seed)
 {
     struct {
         uint8_t key[CR_MLDSA_SECRET_BYTES_MAX];
         struct cr_hasher hasher;
-        struct cr_hash seed;
     } secret;
     size_t count = 0;
     if (EVP_PKEY_get_octet_string_param(from->key, OSSL_PKEY_PARAM_PRIV_KEY, secret.key,
@@ -129,10 +132,15 @@ enum cr_err cr_secret_key_derive(const struct cr_secret_key *from, const struct 
     cr_hasher_init(&secret.hasher);
     cr_hasher_add(&secret.hasher, purpose, sizeof *purpose);
     cr_hasher_add(&secret.hasher, secret.key, count);
-    secret.seed = cr_hasher_end(&secret.hasher);
-    const enum cr_err err = generate(alg, secret.seed.bytes, out);
+    *seed = cr_hasher_end(&secret.hasher);
     OPENSSL_cleanse(&secret, sizeof secret);
-    return err;
+    return CR_OK;
+}
+
+bool cr_secret_key_seed(const struct cr_secret_key *key, struct cr_hash *out)
+{
+    return EVP_PKEY_get_octet_string_param(key->key, OSSL_PKEY_PARAM_ML_DSA_SEED, out->bytes,
+                                           sizeof out->bytes, NULL) == 1;
 }
 
 void cr_secret_key_free(struct cr_secret_key *key)

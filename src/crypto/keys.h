@@ -22,10 +22,11 @@ CR_MUST_CHECK enum cr_err cr_secret_key_new(enum cr_alg alg, struct cr_secret_ke
 /* Deterministic key from a 32-byte seed (FIPS 204 keygen xi): for tests and simulated clients. */
 CR_MUST_CHECK enum cr_err cr_secret_key_from_seed(enum cr_alg alg, const uint8_t seed[32],
                                                   struct cr_secret_key **out);
-/* The key whose seed is BLAKE3(purpose | the secret key `from`, as FIPS 204 encodes it). */
+/* The seed of another key: BLAKE3(purpose | the secret key `from`, as FIPS 204 encodes it). */
 CR_MUST_CHECK enum cr_err cr_secret_key_derive(const struct cr_secret_key *from,
-                                               const struct cr_hash *purpose, enum cr_alg alg,
-                                               struct cr_secret_key **out);
+                                               const struct cr_hash *purpose, struct cr_hash *seed);
+/* Its own seed. False: its file had only the expanded key. */
+bool cr_secret_key_seed(const struct cr_secret_key *key, struct cr_hash *out);
 /* CR_ERR_NOT_FOUND, CR_ERR_PERMISSION (mode wider than 0600, not a regular file, another user's),
  * CR_ERR_MALFORMED (not an ML-DSA PKCS#8 PEM), CR_ERR_IO. */
 CR_MUST_CHECK enum cr_err cr_secret_key_load(const char *path, struct cr_secret_key **out);
@@ -43,6 +44,8 @@ CR_MUST_CHECK enum cr_err cr_secret_key_unlock(const char *path, cr_passphrase_s
                                                struct cr_secret_key **out);
 CR_MUST_CHECK enum cr_err cr_secret_key_lock(const struct cr_secret_key *key, const char *path,
                                              const char *passphrase);
+/* From now on cr_secret_key_load opens encrypted files, too. Call it before the first thread. */
+void cr_secret_key_unlock_by(cr_passphrase_source *ask);
 void cr_secret_key_free(struct cr_secret_key *key); /* NULL is allowed */
 
 void cr_secret_key_public(const struct cr_secret_key *key, struct cr_public_key *out);

@@ -18,6 +18,11 @@ static struct cr_vertex_memory divide_memory(const struct cr_host *host)
                                      host->config.vertex_bytes_min, host->config.vertex_bytes_max));
 }
 
+static uint64_t signer_epoch(const struct cr_host *host)
+{
+    return host->config.signer ? host->config.signer->epoch : 0;
+}
+
 static struct cr_core_config configure(const struct cr_host *host)
 {
     const struct cr_host_view *view = &host->view;
@@ -42,6 +47,7 @@ static struct cr_core_config configure(const struct cr_host *host)
                                    .open_bytes_max = view->memory.open_bytes,
                                    .observer = view->twin || !cr_host_is_member(view) ||
                                                cr_host_awaits_trusted(host) ||
+                                               signer_epoch(host) > view->epoch.number ||
                                                host->config.guard.epoch > view->epoch.number,
                                    .twin_expected = host->config.twin_expected};
 }
@@ -212,6 +218,9 @@ enum cr_err cr_host_begin_epoch(struct cr_host *host, struct cr_host_failure *fa
 
 bool cr_host_start_core(struct cr_host *host, uint32_t signed_round, enum cr_memory memory)
 {
+    host->view.skips_round =
+        signer_epoch(host) == host->view.epoch.number && host->config.signer->round > signed_round;
+    if (host->view.skips_round) signed_round = host->config.signer->round;
     struct cr_event start = {
         .kind = CR_EVENT_START, .signed_round = signed_round, .memory = memory};
     if (!host->io.random(host->io.context, &start.nonce, sizeof start.nonce)) return false;

@@ -126,7 +126,8 @@ struct cr_host_io {
     void (*read_conflict)(void *context, uint32_t body, uint32_t other);
 
     /* ---- transactions of this node, signed with the consensus key ---- */
-    bool (*sign_tx)(void *context, const struct cr_hash *id, uint8_t *signature, size_t *count);
+    bool (*sign_tx)(void *context, const struct cr_tx_builder *tx, const struct cr_hash *id,
+                    uint8_t *signature);
     bool (*submit)(void *context, const struct cr_tx *tx, const uint8_t *bytes, size_t count);
     bool (*is_pending)(void *context, const struct cr_hash *id); /* submitted, without a result */
     /* The message TRANSACTION (wire/tx_message.h); both may be NULL. `send_tx` sends a whole frame.
@@ -205,6 +206,8 @@ struct cr_host_config {
      * the running epoch. A stake in here may be old: those of the epoch are in the committee. */
     struct cr_genesis_validator *validators;
     struct cr_guard_record guard; /* as read at the start, or with a new key */
+    /* The last vertex of a signer process, which signs no round up to it; borrowed, or NULL. */
+    const struct cr_guard_record *signer;
     struct cr_trusted_epoch trusted;
     uint64_t vertex_bytes_min, vertex_bytes_max; /* memory for vertices (core/vertex_memory.h) */
     uint32_t record_bytes_max;                   /* of commit records in answers to SYNC */
@@ -235,6 +238,7 @@ struct cr_host_view {
     struct cr_vertex_memory memory;
     size_t core_bytes;
     uint32_t signed_round; /* of the newest vertex that this process has signed */
+    bool skips_round;      /* the signer process was ahead of log and guard */
     uint64_t paused_us;    /* last check for room while a peer was waiting */
     bool halted;
     bool twin;   /* another process signs with our key (docs/spec/signing.md 4.7) */

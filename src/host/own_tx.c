@@ -35,7 +35,6 @@ static size_t sign(struct cr_own_sender *s, struct cr_own_tx *own, const struct 
     const struct cr_op introduce = {.type = CR_OP_REGISTER, .register_key = *key};
     struct cr_tx_builder builder;
     uint8_t signature[CR_SIG_BYTES_MAX];
-    size_t signature_bytes = 0;
     memcpy(fields.chain, s->config->genesis->id.bytes, sizeof fields.chain);
     memcpy(fields.client_id, op->type == CR_OP_EVIDENCE ? "evidence" : "standing", 8);
     cr_store_le(fields.client_id + 8, own->number, 8);
@@ -44,8 +43,8 @@ static size_t sign(struct cr_own_sender *s, struct cr_own_tx *own, const struct 
     cr_tx_add(&builder, &introduce);
     cr_tx_add(&builder, op);
     if (cr_tx_end(&builder, &own->id) != CR_OK) return 0;
-    if (!s->io->sign_tx(s->io->context, &own->id, signature, &signature_bytes)) return 0;
-    return cr_tx_sign_with(&builder, key->alg, signature, signature_bytes);
+    if (!s->io->sign_tx(s->io->context, &builder, &own->id, signature)) return 0;
+    return cr_tx_sign_with(&builder, key->alg, signature, CR_MLDSA65_SIG_BYTES);
 }
 
 static bool submit(const struct cr_own_sender *s, size_t count)

@@ -48,11 +48,11 @@ static const struct cr_ledger_head *head(void *context)
     return world_head(world);
 }
 
-static bool sign_tx(void *context, const struct cr_hash *id, uint8_t *signature, size_t *count)
+static bool sign_tx(void *context, const struct cr_tx_builder *tx, const struct cr_hash *id,
+                    uint8_t *signature)
 {
-    (void)context, (void)id;
-    *count = CR_MLDSA65_SIG_BYTES;
-    memset(signature, 'V', *count);
+    (void)context, (void)tx, (void)id;
+    memset(signature, 'V', CR_MLDSA65_SIG_BYTES);
     return true;
 }
 

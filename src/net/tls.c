@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "crypto/pinning.h"
 
 enum {
     PRIVATE_BYTES_MAX = 8192, /* ML-DSA-65 has 4032 (FIPS 204, table 2) */
@@ -99,8 +100,10 @@ static EVP_PKEY *import(struct cr_tls *tls, const struct cr_secret_key *key)
     cr_hasher_add(&hasher, secret, count);
     struct cr_hash digest = cr_hasher_end(&hasher);
     memcpy(tls->reset_secret, digest.bytes, sizeof tls->reset_secret);
+    cr_pinning_begin();
     EVP_PKEY *ours = EVP_PKEY_new_raw_private_key_ex(tls->library, cr_alg_name(CR_ALG_MLDSA65),
                                                      NULL, secret, count);
+    cr_pinning_end();
     OPENSSL_cleanse(secret, sizeof secret);
     OPENSSL_cleanse(&hasher, sizeof hasher);
     OPENSSL_cleanse(&digest, sizeof digest);

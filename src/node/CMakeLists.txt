@@ -11,6 +11,7 @@ cr_layer(node
         peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/snapshot_server.c
         pipeline/body.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c pipeline/mempool.c
         pipeline/vertex_signer.c
+        signer/consensus_key.c signer/keyring.c signer/process.c signer/request.c signer/signed_headers.c
         upkeep/degraded_mode.c upkeep/degraded_text.c
         upkeep/historian.c upkeep/pruner.c upkeep/recorder.c upkeep/scrubber.c upkeep/space.c upkeep/watch_space.c
     TESTS epoch_state_test.c evidence_reporter_test.c files_test.c limits_doc_test.c open_state_test.c
@@ -19,7 +20,8 @@ cr_layer(node
         peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
         pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/vertex_signer_test.c
-        receipts/collector_test.c upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
+        receipts/collector_test.c signer/keyring_test.c
+        upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
     USES base crypto crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
     LIBS cr_dep_jansson cr_dep_seccomp)
 target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

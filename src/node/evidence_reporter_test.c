@@ -68,11 +68,13 @@ static const struct cr_ledger_head *head(void *context)
     return cr_ledger_head(ledger);
 }
 
-static bool sign_tx(void *context, const struct cr_hash *id, uint8_t *signature, size_t *count)
+static bool sign_tx(void *context, const struct cr_tx_builder *tx, const struct cr_hash *id,
+                    uint8_t *signature)
 {
-    (void)context;
+    size_t count;
+    (void)context, (void)tx;
     return cr_sign(keys[0], (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, id->bytes,
-                   CR_HASH_BYTES, signature, count) == CR_OK;
+                   CR_HASH_BYTES, signature, &count) == CR_OK;
 }
 
 static bool submit(void *context, const struct cr_tx *tx, const uint8_t *bytes, size_t count)

@@ -235,11 +235,12 @@ static void read_conflict(void *context, uint32_t body, uint32_t other)
 
 /* ---- transactions of our own ---- */
 
-static bool sign_tx(void *context, const struct cr_hash *id, uint8_t *signature, size_t *count)
+static bool sign_tx(void *context, const struct cr_tx_builder *tx, const struct cr_hash *id,
+                    uint8_t *signature)
 {
     const struct cr_node *node = context;
-    return cr_sign(node->report_key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, id->bytes,
-                   CR_HASH_BYTES, signature, count) == CR_OK;
+    (void)id;
+    return cr_consensus_key_sign_tx(node->consensus_key, tx->bytes, tx->bytes_count, signature);
 }
 
 static bool submit(void *context, const struct cr_tx *tx, const uint8_t *bytes, size_t count)

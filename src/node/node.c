@@ -54,8 +54,7 @@ static void take_signed_vertex(struct cr_node *node)
     struct cr_signer_job *job = cr_signer_done(node->signer);
     if (!job) return;
     if (job->failed) {
-        node->exit_code =
-            cr_node_refuse(CR_EXIT_FAILED, "key", "OpenSSL cannot sign with consensus.key");
+        node->exit_code = cr_node_refuse(CR_EXIT_FAILED, "key", job->failure.text);
         node->stopping = true;
         return;
     }
@@ -248,11 +247,22 @@ static int loop(struct cr_node *node)
     node->now_us = node->commit_us = cr_now_us();
     if (!cr_host_start(node->host))
         return cr_node_refuse(CR_EXIT_FAILED, "randomness", "the system has no random numbers");
+    if (node->view->skips_round) {
+        cr_report(
+            CR_LOG_LEVEL_WARN, "node", "round-skipped",
+            "round=%u text=\"the signer has signed a vertex that the log does not have; if the "
+            "chain stands, see docs/guides/signer.md\"",
+            node->signed_by_signer.round);
+    }
     cr_state_db_stagger_saves(node->db, node->view->self);
     cr_node_look_up_peers(node);
     do_periodic_chores(node);
     atomic_store_explicit(&node->accepting, true, memory_order_release);
     turn_until_stop(node, turn);
+    /* A signer process would not sign this round again. */
+    while (!node->consensus_key->secret && node->exit_code == CR_EXIT_OK &&
+           cr_signer_await(node->signer))
+        take_signed_vertex(node);
     atomic_store_explicit(&node->accepting, false, memory_order_release);
     if (node->exit_code == CR_EXIT_OK && node->view->halted) return CR_EXIT_HALT;
     if (node->exit_code == CR_EXIT_OK && node->view->twin) return CR_EXIT_TWIN;
@@ -338,21 +348,11 @@ static int run(const struct cr_config *config)
     return code;
 }
 
-static void confine(const struct cr_config *config)
-{
-    if (!cr_sandbox_files(config)) {
-        cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined",
-                  "text=\"no Landlock (%s): it needs Linux 5.19\"", strerror(errno));
-    }
-    if (!cr_sandbox_calls(getenv("CRETO_SANDBOX_KILLS") != NULL))
-        cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined", "text=\"no seccomp\"");
-}
-
 int cr_node_run(const struct cr_config *config)
 {
     set_signals();
     cr_report_level(config->log_level);
-    if (config->sandbox && !config->core_dumps) confine(config);
+    if (config->sandbox && !config->core_dumps) cr_sandbox_enter(config->keys, config->data);
     const int code = cr_log_lines_start(STDERR_FILENO)
                          ? run(config)
                          : cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start a thread");

@@ -132,9 +132,10 @@ struct cr_node {
     const struct cr_host_view *view; /* of the host */
     void *host_memory;
 
-    struct cr_secret_key *consensus_key, *transport_key;
-    struct cr_public_key own_key;     /* of consensus_key */
-    struct cr_secret_key *report_key; /* consensus.key again: each thread has its own */
+    struct cr_consensus_key *consensus_key;
+    struct cr_secret_key *transport_key;
+    struct cr_public_key own_key;            /* of consensus_key */
+    struct cr_guard_record signed_by_signer; /* before that key was loaded */
     struct cr_node_rotation rotation;
     struct cr_guard *guard;
     struct cr_guard_record guard_record; /* as read at the start */

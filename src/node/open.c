@@ -217,6 +217,7 @@ static bool open_host(struct cr_node *node)
                                           .key = &node->own_key,
                                           .validators = node->validators,
                                           .guard = node->guard_record,
+                                          .signer = &node->signed_by_signer,
                                           .trusted = node->config->trusted_epoch,
                                           .vertex_bytes_min = CR_NODE_BODY_BYTES_MIN,
                                           .vertex_bytes_max = CR_NODE_BODY_BYTES_MAX,
@@ -268,7 +269,7 @@ static int open_parts(struct cr_node *node)
                       &(struct cr_signaller_config){.genesis = node->genesis,
                                                     .accept = node->config->accept_protocol,
                                                     .newest = cr_byz_newest_protocol(),
-                                                    .key = node->report_key,
+                                                    .key = node->consensus_key,
                                                     .mempool = node->mempool,
                                                     .reader = node->reader});
     if (!open_host(node)) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
@@ -422,8 +423,7 @@ void cr_node_close(struct cr_node *node)
     cr_crash_watch_recorder(NULL);
     cr_recorder_close(node->recorder);
     cr_bodies_deinit(&node->bodies);
-    cr_secret_key_free(node->consensus_key);
-    cr_secret_key_free(node->report_key);
+    cr_consensus_key_free(node->consensus_key);
     cr_secret_key_free(node->transport_key);
     free(node->payload_scratch);
     free(node->submitted);

@@ -10,12 +10,16 @@
 #include <seccomp.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#include "config/config.h"
+#include "os/report.h"
 
 /* ---- files ---- */
 
@@ -55,19 +59,20 @@ static bool allow_with_links(struct rules rules, const char *folder)
     return true;
 }
 
-bool cr_sandbox_files(const struct cr_config *config)
+bool cr_sandbox_files(const char *keys, const char *data)
 {
     const long version =
         syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
     struct rules rules = {.rights = WRITING | (version >= 3 ? TRUNCATING : 0)};
     const struct landlock_ruleset_attr handled = {.handled_access_fs =
                                                       rules.rights | FS(MAKE_SYM) | FS(MAKE_SOCK)};
-    char data[CR_PATH_BYTES_MAX];
+    char above[CR_PATH_BYTES_MAX];
+    (void)snprintf(above, sizeof above, "%s", data);
     rules.fd = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
     if (rules.fd < 0) return false;
-    (void)allow_with_links(rules, config->keys);
-    if (!allow_with_links(rules, config->data)) /* the node will make it */
-        (void)allow(rules, dirname(memcpy(data, config->data, sizeof data)), ".");
+    (void)allow_with_links(rules, keys);
+    if (!allow_with_links(rules, data)) /* the node will make it */
+        (void)allow(rules, dirname(above), ".");
     const bool holds = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
                        syscall(SYS_landlock_restrict_self, rules.fd, 0) == 0;
     (void)close(rules.fd);
@@ -87,7 +92,7 @@ static const char calls[] =
     "getcwd getegid geteuid getgid getpid getrandom getrusage gettid getuid prctl prlimit64 "
     "sysinfo uname wait4 "
     /* files */
-    "access close faccessat faccessat2 fadvise64 fallocate fcntl fdatasync flock fstat fstatfs "
+    "access close faccessat faccessat2 fadvise64 fallocate fchmod fcntl fdatasync flock fstat fstatfs "
     "fsync ftruncate getdents64 lseek mkdir mkdirat name_to_handle_at newfstatat openat pread64 "
     "preadv2 pwrite64 read readlink readlinkat rename renameat rmdir statfs statx "
     "link linkat sync_file_range unlink unlinkat write writev "
@@ -131,4 +136,14 @@ bool cr_sandbox_calls(bool kills)
     const bool holds = filter && add_calls(filter) && seccomp_load(filter) == 0;
     seccomp_release(filter);
     return holds;
+}
+
+void cr_sandbox_enter(const char *keys, const char *data)
+{
+    if (!cr_sandbox_files(keys, data)) {
+        cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined",
+                  "text=\"no Landlock (%s): it needs Linux 5.19\"", strerror(errno));
+    }
+    if (!cr_sandbox_calls(getenv("CRETO_SANDBOX_KILLS") != NULL))
+        cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined", "text=\"no seccomp\"");
 }

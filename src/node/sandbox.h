@@ -3,11 +3,13 @@
 #ifndef CR_NODE_SANDBOX_H
 #define CR_NODE_SANDBOX_H
 
-#include "config/config.h"
+#include "base/base.h"
 
 /* Both last for ever, and must come before the first thread. False, with errno: the system does
  * not offer it. */
-bool cr_sandbox_files(const struct cr_config *config);
+bool cr_sandbox_files(const char *keys, const char *data);
 bool cr_sandbox_calls(bool kills);
+/* Both, with a warning for each that is not offered. */
+void cr_sandbox_enter(const char *keys, const char *data);
 
 #endif

@@ -17,12 +17,10 @@ static bool can_write(const char *name)
 
 static int try_files(void)
 {
-    static struct cr_config config;
-    (void)snprintf(config.data, sizeof config.data, "%.200s", path_of("data").text);
-    if (mkdir(config.data, 0700) || mkdir(path_of("disk").text, 0700) ||
+    if (mkdir(path_of("data").text, 0700) || mkdir(path_of("disk").text, 0700) ||
         symlink("../disk", path_of("data/log").text))
         return 1;
-    if (!cr_sandbox_files(&config)) return WITHOUT_LANDLOCK;
+    if (!cr_sandbox_files("", path_of("data").text)) return WITHOUT_LANDLOCK;
     /* A new link would widen the sandbox of the next start. */
     return !can_write("data/a") || !can_write("data/log/a") || can_write("creto.conf") ||
            symlink("..", path_of("data/up").text) == 0;

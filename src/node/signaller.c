@@ -25,16 +25,13 @@ static bool is_known(const struct cr_signaller *s, const struct cr_hash *id)
            cr_signal_is_executed(cr_state_reader_state(s->config.reader), id);
 }
 
-static void send(const struct cr_signaller *s, struct cr_tx_builder *builder,
-                 const struct cr_hash *id)
+static void send(const struct cr_signaller *s, struct cr_tx_builder *builder)
 {
-    uint8_t signature[CR_SIG_BYTES_MAX];
-    size_t signature_bytes = 0;
+    uint8_t signature[CR_MLDSA65_SIG_BYTES];
     struct cr_tx tx;
-    if (cr_sign(s->config.key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, id->bytes,
-                CR_HASH_BYTES, signature, &signature_bytes) != CR_OK)
+    if (!cr_consensus_key_sign_tx(s->config.key, builder->bytes, builder->bytes_count, signature))
         return;
-    const size_t count = cr_tx_sign_with(builder, CR_ALG_MLDSA65, signature, signature_bytes);
+    const size_t count = cr_tx_sign_with(builder, CR_ALG_MLDSA65, signature, sizeof signature);
     if (count == 0 || cr_tx_decode(builder->bytes, count, &tx) != CR_OK) return;
     (void)!cr_mempool_add(s->config.mempool, &tx, builder->bytes); /* or in the next run */
 }
@@ -48,12 +45,10 @@ static void renew(const struct cr_signaller *s, const struct cr_ledger_head *hea
         s->config.genesis, cr_state_reader_state(s->config.reader), s->outlook.running);
     uint8_t bytes[CR_SIGNAL_BYTES_MAX];
     struct cr_tx_builder builder;
-    struct cr_public_key key;
-    cr_secret_key_public(s->config.key, &key);
     const struct cr_hash id =
-        cr_signal_build(s->config.genesis, &key, protocol,
+        cr_signal_build(s->config.genesis, &s->config.key->public, protocol,
                         cr_signal_valid_until(params.tx_ttl_max, head->index), &builder, bytes);
-    if (!is_known(s, &id)) send(s, &builder, &id);
+    if (!is_known(s, &id)) send(s, &builder);
 }
 
 /* ---- signals of other validators ---- */

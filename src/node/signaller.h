@@ -6,16 +6,16 @@
 #ifndef CR_NODE_SIGNALLER_H
 #define CR_NODE_SIGNALLER_H
 
-#include "crypto/keys.h"
 #include "ledger/protocol.h"
 #include "node/pipeline/mempool.h"
+#include "node/signer/consensus_key.h"
 #include "store/state/state.h"
 
 struct cr_signaller_config {
     const struct cr_genesis *genesis;
-    uint32_t accept;           /* node.accept_protocol */
-    uint32_t newest;           /* the newest one that this program knows */
-    struct cr_secret_key *key; /* consensus key of this node, loaded separately for this thread */
+    uint32_t accept; /* node.accept_protocol */
+    uint32_t newest; /* the newest one that this program knows */
+    struct cr_consensus_key *key;
     struct cr_mempool *mempool;
     struct cr_state_reader *reader; /* of the main loop */
 };

@@ -9,7 +9,7 @@ enum { VALIDATORS = 4, TTL = 20, WINDOW = TTL / 2, DRAFT = CR_PROTOCOL_2 };
 #define SECOND UINT64_C(1000000)
 
 static struct cr_genesis genesis;
-static struct cr_secret_key *keys[VALIDATORS];
+static struct cr_consensus_key *keys[VALIDATORS];
 static struct cr_state_db *db;
 static struct cr_state_reader *reader;
 static struct cr_mempool *mempool;
@@ -47,8 +47,10 @@ static void open_genesis(void)
     genesis.validators_count = VALIDATORS;
     for (uint32_t i = 0; i < VALIDATORS; i++) {
         const uint8_t seed[32] = {(uint8_t)(i + 1)};
-        assert_int_equal(cr_secret_key_from_seed(CR_ALG_MLDSA65, seed, &keys[i]), CR_OK);
-        cr_secret_key_public(keys[i], &genesis.validators[i].consensus_key);
+        struct cr_secret_key *secret;
+        assert_int_equal(cr_secret_key_from_seed(CR_ALG_MLDSA65, seed, &secret), CR_OK);
+        keys[i] = cr_consensus_key_of(secret);
+        cr_secret_key_public(secret, &genesis.validators[i].consensus_key);
         genesis.validators[i].stake = 1;
     }
 }
@@ -87,7 +89,7 @@ static void close_world(void)
     cr_state_db_close(db);
     free(memory);
     for (uint32_t i = 0; i < VALIDATORS; i++)
-        cr_secret_key_free(keys[i]);
+        cr_consensus_key_free(keys[i]);
 }
 
 static struct cr_signaller signaller_of(uint32_t seat, uint32_t accept, uint32_t newest)

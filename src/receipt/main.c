@@ -34,7 +34,7 @@ static void print_json(json_t *json)
     json_decref(json);
 }
 
-/* Whoever sends a receipt may have chosen the name of its file. */
+/* The sender of a receipt may have chosen the name of its file. */
 static _Noreturn void fail(enum cr_exit code, const char *path, const char *why)
 {
     char text[1024];

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "cli/cli.h"
+#include "cli/passphrase.h"
 #include "cli/recover/losses.h"
 #include "config/config_text.h"
 #include "ledger/validators.h"
@@ -377,6 +378,7 @@ static int run(const struct cr_command *command, int words, char **word,
     if (code != CR_EXIT_OK) return code;
     (void)signal(SIGXFSZ, SIG_IGN);
     cr_report_level(CR_LOG_LEVEL_WARN);
+    cr_secret_key_unlock_by(cr_passphrase_ask);
     code = cr_stopped_node_open(&r.config, &r.node);
     if (code == CR_EXIT_OK) code = step(&r);
     cr_stopped_node_close(&r.node);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/cli.h"
+#include "cli/passphrase.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
 #include "node/start_check.h"
@@ -25,6 +26,7 @@ static int load(const struct cr_command *command, int words, char **word, struct
     const struct cr_option list[] = {
         CR_OPT_HOME(&flags->home),
         CR_OPT_LIST("set", "KEY=VALUE", flags->sets, "change one value, as section.key=value"),
+        CR_OPT_KEPT_PASSPHRASE,
         CR_OPT_JSON(&flags->json),
     };
     const bool starts = strcmp(command->name, "start") == 0; /* its output is its log */
@@ -57,7 +59,8 @@ static int run_start(const struct cr_command *command, int words, char **word)
     static struct cr_config config;
     struct home_flags flags = {.sets = &sets};
     const int code = load(command, words, word, &flags, &config);
-    return code >= 0 ? code : cr_node_run(&config);
+    if (code >= 0) return code;
+    return cr_passphrase_keep() ? cr_node_run(&config) : CR_EXIT_USAGE;
 }
 
 /* ---- check ---- */

@@ -66,20 +66,18 @@ int cr_cli_make_key(const char *home, const char *file, enum cr_alg alg, struct 
 {
     char path[CR_PATH_BYTES_MAX];
     if (!cr_path_join(path, home, file)) return cr_cli_fail(CR_EXIT_USAGE, "%s: too long", home);
-    struct cr_secret_key *key = NULL;
     if (access(path, F_OK) == 0) {
-        const int code = cr_cli_secret_key_load(path, &key);
+        const int code = cr_cli_public_key_of(path, out);
         if (code != CR_EXIT_OK) return code;
     } else {
+        struct cr_secret_key *key = NULL;
         enum cr_err err = cr_secret_key_new(alg, &key);
         if (err == CR_OK) err = cr_secret_key_save(key, path);
-        if (err != CR_OK) {
-            cr_secret_key_free(key);
+        if (err == CR_OK) cr_secret_key_public(key, out);
+        cr_secret_key_free(key);
+        if (err != CR_OK)
             return cr_cli_fail(cr_cli_exit_of(err), "cannot make %s: %s", path, cr_cli_reason(err));
-        }
     }
-    cr_secret_key_public(key, out);
-    cr_secret_key_free(key);
     if (out->alg == alg) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE, "%s: it is a key of %s; wanted is %s", path,
                        cr_alg_name(out->alg), cr_alg_name(alg));

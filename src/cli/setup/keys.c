@@ -97,24 +97,14 @@ static int run_keys_encrypt(const struct cr_command *command, int words, char **
     static struct cr_words files;
     const char *next = NULL;
     struct cr_secret_key *key = NULL;
-    struct stat status;
     const struct cr_option list[] = {
         CR_OPT_PASSPHRASE,
         CR_OPT_TEXT("new-passphrase-file", "FILE", &next, "to change the passphrase in a script")};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
     if (code >= 0) return code;
     const char *path = files.list[0];
-    if (strcmp(basename(path), "consensus.key") == 0 ||
-        strcmp(basename(path), "transport.key") == 0) {
-        return cr_cli_fail(
-            CR_EXIT_USAGE,
-            "a node cannot start with an encrypted key; encrypt a copy with another name");
-    }
-    if (lstat(path, &status) == 0 &&
-        (S_ISLNK(status.st_mode) || (S_ISREG(status.st_mode) && status.st_nlink > 1)))
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "%s is a link or has other names, so the key would stay readable", path);
-    code = cr_cli_secret_key_load(path, &key);
+    code = cr_cli_check_only_name(path);
+    if (code == CR_EXIT_OK) code = cr_cli_secret_key_load(path, &key);
     if (code != CR_EXIT_OK) return code;
     if (next != NULL) cr_passphrase_file = next;
     const char *passphrase = cr_passphrase_ask_new(path);
@@ -135,12 +125,9 @@ static int run_keys_show(const struct cr_command *command, int words, char **wor
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
     if (code >= 0) return code;
-    struct cr_secret_key *key = NULL;
-    code = cr_cli_secret_key_load(files.list[0], &key);
-    if (code != CR_EXIT_OK) return code;
     struct cr_public_key public;
-    cr_secret_key_public(key, &public);
-    cr_secret_key_free(key);
+    code = cr_cli_public_key_of(files.list[0], &public);
+    if (code != CR_EXIT_OK) return code;
     print_key(&public, true, json);
     return CR_EXIT_OK;
 }

@@ -8,6 +8,7 @@
 
 #include "audit/epoch_chain.h"
 #include "config/genesis/genesis_file.h"
+#include "crypto/pinning.h"
 #include "ledger/validators.h"
 #include "node/node_internal.h"
 #include "store/keys/key_folder.h"
@@ -33,11 +34,9 @@ static bool has_file(const struct cr_node *node, const char *name)
 
 /* ---- start ---- */
 
-static int load_key(const struct cr_node *node, const char *name, struct cr_secret_key **out)
+static int check_loaded(const char *path, enum cr_err err)
 {
-    char path[PATH_BYTES];
     char text[CR_PATH_BYTES_MAX + 200];
-    const enum cr_err err = cr_secret_key_load(path_of(node, name, path), out);
     if (err == CR_OK) return CR_EXIT_OK;
     char name_of_user[CR_USER_NAME_BYTES];
     const char *user =
@@ -47,17 +46,46 @@ static int load_key(const struct cr_node *node, const char *name, struct cr_secr
     if (err == CR_ERR_NOT_FOUND)
         advice = "; put it back from its backup, or make another validator by 'creto init'";
     if (err == CR_ERR_MALFORMED)
-        advice =
-            "; it is damaged, encrypted, or larger than 16 KiB: put your backup of it in its place";
+        advice = "; it is damaged, or larger than 16 KiB: put your backup of it in its place";
     if (user != NULL) {
         snprintf(text, sizeof text,
                  "'%s' belongs to user '%s', who alone may use this key: start the node as that "
                  "user, or change the owner (chown)",
                  path, user);
+    } else if (err == CR_ERR_SIGNATURE) {
+        snprintf(
+            text, sizeof text,
+            "'%s' is encrypted, and --passphrase-file or $CRETO_PASSPHRASE_FILE does not name its passphrase",
+            path);
     } else {
         snprintf(text, sizeof text, "cannot use key '%s': %s%s", path, cr_err_text(err), advice);
     }
     return cr_node_refuse(CR_EXIT_USAGE, "key", text);
+}
+
+static int load_key(const struct cr_node *node, const char *name, struct cr_secret_key **out)
+{
+    char path[PATH_BYTES];
+    return check_loaded(path, cr_secret_key_load(path_of(node, name, path), out));
+}
+
+static int load_consensus_key(const struct cr_node *node, const char *name,
+                              struct cr_consensus_key **out)
+{
+    char path[PATH_BYTES];
+    return check_loaded(path, cr_consensus_key_load(path_of(node, name, path), out));
+}
+
+static enum cr_err ask_for_last_vertex(struct cr_node *node, struct cr_consensus_key *key)
+{
+    union cr_key_answer answer = {0};
+    const enum cr_err err = key->secret ? CR_OK
+                                        : cr_consensus_key_use(key, CR_KEY_LAST, &node->genesis->id,
+                                                               "", 0, &answer, &node->failure);
+    if (err != CR_OK) return node->failure.err = CR_ERR_UNAVAILABLE; /* a later start may work */
+    node->signed_by_signer.epoch = cr_load_le(answer.last.epoch, 8);
+    node->signed_by_signer.round = (uint32_t)cr_load_le(answer.last.round, 4);
+    return CR_OK;
 }
 
 bool cr_node_keys_may_change(const struct cr_node *node)
@@ -86,16 +114,21 @@ static int compare_with_genesis(const struct cr_node *node)
 int cr_node_open_keys(struct cr_node *node)
 {
     const struct cr_key_folder folder = folder_of(node);
-    int code = load_key(node, "consensus.key", &node->consensus_key);
-    if (code == CR_EXIT_OK) code = load_key(node, "consensus.key", &node->report_key);
+    int code = load_consensus_key(node, "consensus.key", &node->consensus_key);
     if (code != CR_EXIT_OK) return code;
-    cr_secret_key_public(node->consensus_key, &node->own_key);
+    node->own_key = node->consensus_key->public;
     const struct cr_hash account = cr_public_key_account(&node->own_key);
+    if (ask_for_last_vertex(node, node->consensus_key) != CR_OK)
+        return cr_node_refuse(CR_EXIT_FAILED, "key", node->failure.text);
     if (cr_key_folder_recover(&folder, &account, &node->failure) != CR_OK)
         return cr_node_refuse_store(&node->failure);
     code = load_key(node, "transport.key", &node->transport_key);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(node->transport_key, &node->rotation.transport);
+    if (cr_pinning_has_failed()) {
+        cr_report(CR_LOG_LEVEL_WARN, "node", "keys-not-locked",
+                  "text=\"keys may be swapped out; raise 'ulimit -l' to 8192\"");
+    }
     return cr_node_keys_may_change(node) ? CR_EXIT_OK : compare_with_genesis(node);
 }
 
@@ -111,7 +144,8 @@ bool cr_node_had_key(const struct cr_node *node, const struct cr_public_key *key
 
 /* Everything in keys/next, opened. After the rotation: what it has replaced. */
 struct next_keys {
-    struct cr_secret_key *consensus, *report, *transport;
+    struct cr_consensus_key *consensus;
+    struct cr_secret_key *transport;
     struct cr_public_key own;
     struct cr_guard *guard;
     struct cr_guard_record record;
@@ -119,8 +153,7 @@ struct next_keys {
 
 static void close_next(struct next_keys *next)
 {
-    cr_secret_key_free(next->consensus);
-    cr_secret_key_free(next->report);
+    cr_consensus_key_free(next->consensus);
     cr_secret_key_free(next->transport);
     cr_guard_close(next->guard);
 }
@@ -130,12 +163,12 @@ static bool load_next(const struct cr_node *node, uint32_t seats, struct next_ke
 {
     bool is_named = false;
     if (!has_file(node, "next/consensus.key")) return false;
-    if (load_key(node, "next/consensus.key", &next->consensus) != CR_EXIT_OK) return false;
-    cr_secret_key_public(next->consensus, &next->own);
+    if (load_consensus_key(node, "next/consensus.key", &next->consensus) != CR_EXIT_OK)
+        return false;
+    next->own = next->consensus->public;
     for (uint32_t seat = 0; seat < seats; seat++)
         is_named |= cr_public_key_equal(&node->validators[seat].consensus_key, &next->own);
-    return is_named && load_key(node, "next/consensus.key", &next->report) == CR_EXIT_OK &&
-           load_key(node, "next/transport.key", &next->transport) == CR_EXIT_OK;
+    return is_named && load_key(node, "next/transport.key", &next->transport) == CR_EXIT_OK;
 }
 
 /* The mark comes first: the move replaces the only file that shows the loss. */
@@ -167,11 +200,15 @@ static void show_key(struct cr_node *node, const struct cr_secret_key *key)
 static void use_next(struct cr_node *node, struct next_keys *next)
 {
     const struct next_keys old = {.consensus = node->consensus_key,
-                                  .report = node->report_key,
+
                                   .transport = node->transport_key,
                                   .guard = node->guard};
-    node->consensus_key = next->consensus;
-    node->signaller.config.key = node->report_key = next->report;
+    if (!old.consensus->secret && next->consensus->secret) {
+        cr_report(
+            CR_LOG_LEVEL_WARN, "node", "signer-not-used",
+            "text=\"the node itself has the new consensus key; run 'creto signer add', and restart it\"");
+    }
+    node->signaller.config.key = node->consensus_key = next->consensus;
     node->transport_key = next->transport;
     node->own_key = next->own;
     node->guard = next->guard;
@@ -187,8 +224,9 @@ enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_r
 {
     struct cr_node *node = context;
     struct next_keys next = {0};
-    const enum cr_err err =
-        load_next(node, seats, &next) ? move_files(node, &next, guard->lost) : CR_ERR_NOT_FOUND;
+    enum cr_err err = load_next(node, seats, &next) ? ask_for_last_vertex(node, next.consensus)
+                                                    : CR_ERR_NOT_FOUND;
+    if (err == CR_OK) err = move_files(node, &next, guard->lost);
     if (err == CR_OK) {
         *guard = next.record;
         use_next(node, &next);
@@ -236,18 +274,17 @@ bool cr_node_verify_epoch(void *context, uint64_t epoch, uint32_t seat,
 }
 
 /* NULL: keys/old does not have it. */
-static struct cr_secret_key *load_old(const struct cr_node *node, const struct cr_public_key *key)
+static struct cr_consensus_key *load_old(const struct cr_node *node,
+                                         const struct cr_public_key *key)
 {
     const struct cr_key_folder folder = folder_of(node);
     const struct cr_hash account = cr_public_key_account(key);
-    struct cr_secret_key *old = NULL;
-    struct cr_public_key loaded;
+    struct cr_consensus_key *old = NULL;
     char path[CR_KEY_PATH_BYTES];
     if (!cr_key_folder_find_old(&folder, &account, path)) return NULL;
-    if (cr_secret_key_load(path, &old) != CR_OK) return NULL;
-    cr_secret_key_public(old, &loaded);
-    if (cr_public_key_equal(&loaded, key)) return old;
-    cr_secret_key_free(old);
+    if (cr_consensus_key_load(path, &old) != CR_OK) return NULL;
+    if (cr_public_key_equal(&old->public, key)) return old;
+    cr_consensus_key_free(old);
     return NULL;
 }
 
@@ -258,14 +295,13 @@ bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *ori
     const struct cr_node *node = context;
     const struct cr_public_key voter = find_voter(node, epoch, node->view->self);
     const bool is_replaced = !cr_public_key_equal(&voter, &node->own_key);
-    struct cr_secret_key *old = is_replaced ? load_old(node, &voter) : NULL;
-    const struct cr_secret_key *key = is_replaced ? old : node->report_key;
-    uint8_t bytes[CR_SIG_BYTES_MAX];
-    size_t count = 0;
-    const bool done = key != NULL && cr_epochs_may_sign(node->epochs, epoch, origin) &&
-                      cr_sign(key, (const uint8_t *)CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES,
-                              origin->bytes, CR_HASH_BYTES, bytes, &count) == CR_OK;
-    if (done) memcpy(signature, bytes, CR_MLDSA65_SIG_BYTES);
-    cr_secret_key_free(old);
+    struct cr_consensus_key *old = is_replaced ? load_old(node, &voter) : NULL;
+    struct cr_consensus_key *key = is_replaced ? old : node->consensus_key;
+    const struct cr_ballot *ballot = cr_certify_ballot(node->view->certify, epoch);
+    CR_ASSERT(ballot && cr_hash_equal(&ballot->origin, origin));
+    const bool done =
+        key != NULL && cr_epochs_may_sign(node->epochs, epoch, origin) &&
+        cr_consensus_key_sign_epoch(key, &node->genesis->id, &ballot->epoch, signature);
+    cr_consensus_key_free(old);
     return done;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/pipeline/vertex_signer.h"
 
+#include <sched.h>
 #include <stdlib.h>
 
 #include "crypto/hash.h"
@@ -12,9 +13,8 @@
 enum phase { FREE = 0, GIVEN, SMALL, DONE };
 
 struct cr_signer {
-    const struct cr_secret_key *key;
-    enum cr_alg alg;
-    uint8_t context[CR_VERTEX_CONTEXT_BYTES];
+    struct cr_consensus_key *key;
+    struct cr_hash genesis_id;
     int wake_fd;
     struct cr_thread thread;
     enum phase phase; /* under the lock */
@@ -29,18 +29,18 @@ size_t cr_signer_vertex_bytes(const struct cr_header *header, enum cr_alg alg)
 static void sign_vertex(const struct cr_signer *s, struct cr_signer_job *job)
 {
     uint8_t header[CR_HEADER_BYTES_MAX];
-    uint8_t signature[CR_SIG_BYTES_MAX];
-    size_t signature_bytes = 0;
+    union cr_key_answer answer;
     const size_t payload_offset = job->vertex_bytes - job->header.payload_bytes;
 
     job->header.payload_root = cr_hash_of(job->vertex + payload_offset, job->header.payload_bytes);
     const size_t header_bytes = cr_header_encode(&job->header, header, sizeof header);
     job->digest = cr_header_digest(header, header_bytes);
-    job->failed = cr_sign(s->key, s->context, sizeof s->context, job->digest.bytes, CR_HASH_BYTES,
-                          signature, &signature_bytes) != CR_OK;
+    job->failed = cr_consensus_key_use(s->key, CR_KEY_VERTEX, &s->genesis_id, header, header_bytes,
+                                       &answer, &job->failure) != CR_OK;
     if (job->failed) return;
-    const size_t head_bytes = cr_vertex_encode_head(&job->header, s->alg, signature,
-                                                    signature_bytes, job->vertex, payload_offset);
+    const size_t head_bytes =
+        cr_vertex_encode_head(&job->header, CR_ALG_MLDSA65, answer.signature, CR_MLDSA65_SIG_BYTES,
+                              job->vertex, payload_offset);
     CR_ASSERT(head_bytes == payload_offset);
 }
 
@@ -62,17 +62,14 @@ static void *run_signer(void *context)
     }
 }
 
-struct cr_signer *cr_signer_start(const struct cr_secret_key *key, const struct cr_hash *genesis_id,
+struct cr_signer *cr_signer_start(struct cr_consensus_key *key, const struct cr_hash *genesis_id,
                                   int wake_fd)
 {
-    struct cr_public_key public_key;
     struct cr_signer *s = calloc(1, sizeof *s);
     if (!s) return NULL;
-    cr_secret_key_public(key, &public_key);
     s->key = key;
-    s->alg = public_key.alg;
     s->wake_fd = wake_fd;
-    cr_vertex_context(genesis_id, s->context);
+    s->genesis_id = *genesis_id;
     cr_thread_init(&s->thread);
     if (cr_thread_start(&s->thread, "cr-signer", run_signer, s)) return s;
     free(s);
@@ -103,7 +100,7 @@ static void set_phase(struct cr_signer *s, enum phase phase)
     if (phase == GIVEN) cr_thread_wake(&s->thread);
 }
 
-void cr_signer_use_key(struct cr_signer *s, const struct cr_secret_key *key)
+void cr_signer_use_key(struct cr_signer *s, struct cr_consensus_key *key)
 {
     CR_ASSERT(is_in_phase(s, FREE));
     s->key = key;
@@ -134,6 +131,13 @@ struct cr_signer_job *cr_signer_done(struct cr_signer *s)
         set_phase(s, DONE);
     }
     return is_in_phase(s, DONE) ? &s->job : NULL;
+}
+
+bool cr_signer_await(struct cr_signer *s)
+{
+    while (is_in_phase(s, GIVEN))
+        (void)sched_yield();
+    return is_in_phase(s, DONE);
 }
 
 void cr_signer_release(struct cr_signer *s)

@@ -5,8 +5,8 @@
 #ifndef CR_NODE_PIPELINE_VERTEX_SIGNER_H
 #define CR_NODE_PIPELINE_VERTEX_SIGNER_H
 
-#include "crypto/keys.h"
 #include "node/pipeline/body.h"
+#include "node/signer/consensus_key.h"
 #include "wire/vertex.h"
 
 /* Up to this payload cr_signer_done signs itself: waking the thread and being woken by it takes
@@ -20,16 +20,17 @@ struct cr_signer_job {
     size_t vertex_bytes;   /* exactly cr_signer_vertex_bytes(header, alg) */
     struct cr_hash digest; /* out */
     bool failed;           /* out: signing has failed */
+    struct cr_store_failure failure;
 };
 
 struct cr_signer;
 
-struct cr_signer *cr_signer_start(const struct cr_secret_key *key, const struct cr_hash *genesis_id,
+struct cr_signer *cr_signer_start(struct cr_consensus_key *key, const struct cr_hash *genesis_id,
                                   int wake_fd);
 void cr_signer_stop(struct cr_signer *signer); /* waits for a running job; NULL is allowed */
 
-/* Main loop, while there is no job: later ones are signed with this key, of the same algorithm. */
-void cr_signer_use_key(struct cr_signer *signer, const struct cr_secret_key *key);
+/* Main loop, while there is no job: later ones are signed with this key. */
+void cr_signer_use_key(struct cr_signer *signer, struct cr_consensus_key *key);
 
 /* Size of the encoded vertex with this header. */
 size_t cr_signer_vertex_bytes(const struct cr_header *header, enum cr_alg alg);
@@ -41,6 +42,8 @@ void cr_signer_submit(struct cr_signer *signer);
 bool cr_signer_has_small(struct cr_signer *signer);
 /* Main loop: returns the job if it is done, else NULL. Call cr_signer_release afterwards. */
 struct cr_signer_job *cr_signer_done(struct cr_signer *signer);
+/* Main loop: waits for the thread. False: no job is done. */
+bool cr_signer_await(struct cr_signer *signer);
 void cr_signer_release(struct cr_signer *signer);
 
 #endif

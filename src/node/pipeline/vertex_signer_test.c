@@ -39,7 +39,8 @@ static void every_job_reaches_the_main_loop(void **state)
     cr_secret_key_public(key, &public_key);
     struct cr_prepared_key *prepared = cr_verifier()->prepare(&public_key);
     struct pollfd wake = {.fd = eventfd(0, EFD_CLOEXEC), .events = POLLIN};
-    struct cr_signer *signer = cr_signer_start(key, &genesis_id, wake.fd);
+    struct cr_consensus_key *consensus = cr_consensus_key_of(key);
+    struct cr_signer *signer = cr_signer_start(consensus, &genesis_id, wake.fd);
     for (size_t i = 0; i < CR_COUNT_OF(sizes); i++) {
         uint64_t count;
         submit(signer, sizes[i]);
@@ -58,7 +59,7 @@ static void every_job_reaches_the_main_loop(void **state)
     cr_signer_stop(signer);
     close(wake.fd);
     cr_verifier()->forget(prepared);
-    cr_secret_key_free(key);
+    cr_consensus_key_free(consensus);
 }
 
 int main(void)

@@ -14,7 +14,7 @@ static const struct cr_summary summary = {.index = 7, .timestamp_ms = 5000, .log
 static struct cr_genesis genesis;
 static struct cr_collector collector;
 static struct cr_cosigners all;
-static struct cr_secret_key *keys[SEATS];
+static struct cr_consensus_key *keys[SEATS];
 static struct cr_memory_disk *disk;
 static struct cr_cosigned file;
 static uint8_t frame[CR_COSIGN_BYTES_MAX];
@@ -34,10 +34,11 @@ static void open_all(void)
     all = (struct cr_cosigners){.quorum = 7, .count = SEATS};
     for (uint32_t seat = 0; seat < SEATS; seat++) {
         struct cr_public_key key;
+        struct cr_secret_key *secret;
         assert_int_equal(
-            cr_secret_key_from_seed(CR_ALG_MLDSA65, (uint8_t[32]){(uint8_t)seat}, &keys[seat]),
-            CR_OK);
-        cr_secret_key_public(keys[seat], &key);
+            cr_secret_key_from_seed(CR_ALG_MLDSA65, (uint8_t[32]){(uint8_t)seat}, &secret), CR_OK);
+        cr_secret_key_public(secret, &key);
+        keys[seat] = cr_consensus_key_of(secret);
         all.seats[seat] = (struct cr_cosigner_seat){
             seat + 1U, {(char)('a' + seat)}, cr_hash_of(key.bytes, CR_MLDSA65_KEY_BYTES)};
     }
@@ -50,12 +51,12 @@ static void open_all(void)
 static void close_all(void)
 {
     for (uint32_t seat = 0; seat < SEATS; seat++)
-        cr_secret_key_free(keys[seat]);
+        cr_consensus_key_free(keys[seat]);
     cr_files_close(file.io, file.fd);
     cr_memory_disk_free(disk);
 }
 
-static size_t answer(uint32_t seat, const struct cr_secret_key *key, uint64_t era,
+static size_t answer(uint32_t seat, struct cr_consensus_key *key, uint64_t era,
                      const struct cr_summary *executed)
 {
     struct cr_cosigner *cosigner = cr_cosigner_new(&genesis, all.seats[seat].name, era, key);

@@ -11,39 +11,24 @@ struct cr_cosigner {
     struct cr_endorsement endorsement;
 };
 
-static bool sign(const struct cr_secret_key *key, const char *context, const uint8_t *message,
-                 size_t count, struct cr_writer *out)
+static bool make_key(struct cr_cosigner *c, uint64_t era, struct cr_consensus_key *consensus_key)
 {
-    uint8_t signature[CR_SIG_BYTES_MAX];
-    size_t bytes = 0;
-    if (cr_sign(key, (const uint8_t *)context, strlen(context), message, count, signature,
-                &bytes) != CR_OK)
-        return false;
-    cr_write_bytes(out, signature, bytes);
+    union cr_key_answer answer;
+    uint8_t body[8];
+    cr_store_le(body, era, sizeof body);
+    enum cr_err err = cr_consensus_key_use(consensus_key, CR_KEY_COSIGNER, &c->genesis->id, body,
+                                           sizeof body, &answer, NULL);
+    if (err == CR_OK)
+        err = cr_secret_key_from_seed(CR_ALG_MLDSA44, answer.cosigner.seed.bytes, &c->secret);
+    explicit_bzero(&answer.cosigner.seed, sizeof answer.cosigner.seed);
+    if (err != CR_OK) return false;
+    cr_secret_key_public(c->secret, &c->public);
+    c->endorsement = answer.cosigner.endorsement;
     return true;
 }
 
-static bool make_key(struct cr_cosigner *c, uint64_t era, const struct cr_secret_key *consensus_key)
-{
-    struct cr_endorsement *e = &c->endorsement;
-    struct cr_writer signature = cr_writer_of(e->signature, sizeof e->signature);
-    struct cr_public_key consensus;
-    struct cr_hash parts[] = {{CR_COSIGNER_CONTEXT}, c->genesis->id, {{0}}};
-    cr_store_le(parts[2].bytes, era, 8);
-    const struct cr_hash purpose = cr_hash_of(parts, sizeof parts);
-    if (cr_secret_key_derive(consensus_key, &purpose, CR_ALG_MLDSA44, &c->secret) != CR_OK)
-        return false;
-    cr_secret_key_public(c->secret, &c->public);
-    cr_secret_key_public(consensus_key, &consensus);
-    cr_store_le(e->era, era, sizeof e->era);
-    memcpy(e->key, c->public.bytes, sizeof e->key);
-    memcpy(e->consensus_key, consensus.bytes, sizeof e->consensus_key);
-    const struct cr_hash digest = cr_endorsement_digest(e, &c->genesis->id);
-    return sign(consensus_key, CR_COSIGNER_CONTEXT, digest.bytes, sizeof digest, &signature);
-}
-
 struct cr_cosigner *cr_cosigner_new(const struct cr_genesis *genesis, const char *validator,
-                                    uint64_t era, const struct cr_secret_key *consensus_key)
+                                    uint64_t era, struct cr_consensus_key *consensus_key)
 {
     struct cr_cosigner *c = calloc(1, sizeof *c);
     if (!c) return NULL;
@@ -64,9 +49,14 @@ static bool cosign(const struct cr_cosigner *c, const char *name, const struct c
                    uint64_t timestamp_ms, struct cr_writer *out)
 {
     struct cr_cosignature line;
-    uint8_t message[CR_COSIGNED_BYTES_MAX];
+    uint8_t message[CR_COSIGNED_BYTES_MAX], signature[CR_SIG_BYTES_MAX];
+    size_t bytes = 0;
     cr_cosignature_begin(&line, name, &c->public, timestamp_ms / 1000);
-    return sign(c->secret, "", message, cr_cosignature_message(&line, head, message), out);
+    const size_t count = cr_cosignature_message(&line, head, message);
+    if (cr_sign(c->secret, (const uint8_t *)"", 0, message, count, signature, &bytes) != CR_OK)
+        return false;
+    cr_write_bytes(out, signature, bytes);
+    return true;
 }
 
 size_t cr_cosigner_answer(const struct cr_cosigner *c, const struct cr_cosign_message *request,

@@ -3,7 +3,7 @@
 #ifndef CR_NODE_RECEIPTS_COSIGNER_H
 #define CR_NODE_RECEIPTS_COSIGNER_H
 
-#include "crypto/keys.h"
+#include "node/signer/consensus_key.h"
 #include "receipt/note.h"
 #include "wire/cosign_message.h"
 
@@ -12,10 +12,9 @@ _Static_assert((int)CR_COSIGN_SUMMARY_BYTES == (int)CR_SUMMARY_BYTES &&
                    (int)CR_COSIGN_OF_STATE == (int)CR_TREE_OF_STATE,
                "the message has these parts");
 
-/* Its key follows from the consensus key, the chain and the era. It borrows `genesis`. NULL: out of
- * memory. */
+/* It borrows `genesis`. NULL: out of memory, or the consensus key does not sign. */
 struct cr_cosigner *cr_cosigner_new(const struct cr_genesis *genesis, const char *validator,
-                                    uint64_t era, const struct cr_secret_key *consensus_key);
+                                    uint64_t era, struct cr_consensus_key *consensus_key);
 void cr_cosigner_free(struct cr_cosigner *cosigner); /* NULL is allowed */
 
 /* `effects` is our own digest of the commit that the request names. Returns the length of the

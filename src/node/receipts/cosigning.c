@@ -323,7 +323,7 @@ static void pass_cosigners(struct cr_cosigning *c)
     if (memcmp(&now, &c->cosigners, sizeof now) == 0) return;
     cr_cosigner_free(c->next_cosigner);
     c->next_cosigner =
-        c->signs ? cr_cosigner_new(node->genesis, cr_node_name(node), now.era, node->report_key)
+        c->signs ? cr_cosigner_new(node->genesis, cr_node_name(node), now.era, node->consensus_key)
                  : NULL;
     if (!c->next_cosigner) now.self = CR_VALIDATORS_MAX;
     c->cosigners = now;

@@ -114,7 +114,6 @@ int cr_stopped_node_sign(struct cr_stopped_node *stopped,
     const struct cr_hash *origin = &manifest->chain.committee.origin;
     const uint64_t epoch = manifest->chain.epoch;
     enum cr_err err = CR_OK;
-    size_t count;
     /* The epoch has not begun, so even a lost guard knows that nothing was signed in it. */
     if (stopped->signed_epoch < epoch)
         err =
@@ -129,9 +128,10 @@ int cr_stopped_node_sign(struct cr_stopped_node *stopped,
                               "higher --number");
     }
     if (err != CR_OK) return exit_code_of(node, err);
-    err = cr_sign(node->consensus_key, (const uint8_t *)CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES,
-                  origin->bytes, CR_HASH_BYTES, signature, &count);
-    return err == CR_OK ? CR_EXIT_OK : cr_node_refuse(CR_EXIT_FAILED, "key", cr_err_text(err));
+    return cr_consensus_key_sign_epoch(node->consensus_key, &node->genesis->id,
+                                       &manifest->proof.cert.epoch, signature)
+               ? CR_EXIT_OK
+               : CR_EXIT_FAILED;
 }
 
 static enum cr_err make_data_folder(struct cr_node *node)

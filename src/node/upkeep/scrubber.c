@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "crypto/keys.h"
+#include "node/signer/consensus_key.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include "os/thread.h"
@@ -125,9 +125,9 @@ static bool is_guard_damaged(struct cr_scrubber *s)
 
 static bool is_key_damaged(struct cr_scrubber *s)
 {
-    struct cr_secret_key *key = NULL;
-    const enum cr_err err = cr_secret_key_load(s->path, &key);
-    cr_secret_key_free(key);
+    struct cr_consensus_key *key = NULL;
+    const enum cr_err err = cr_consensus_key_load(s->path, &key);
+    cr_consensus_key_free(key);
     return err == CR_ERR_MALFORMED;
 }
 

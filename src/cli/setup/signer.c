@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto signer: the process that keeps consensus keys from the node, and how they get there. */
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/cli.h"
+#include "cli/passphrase.h"
+#include "node/signer/consensus_key.h"
+#include "node/signer/process.h"
+
+static int run_signer_start(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words folder;
+    const struct cr_option list[] = {CR_OPT_KEPT_PASSPHRASE};
+    const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
+    if (code >= 0) return code;
+    if (!cr_passphrase_keep()) return CR_EXIT_USAGE;
+    return cr_signer_process_run(folder.list[0], cr_passphrase_repeat(NULL));
+}
+
+static int send_key(const char *path, const struct cr_secret_key *secret, const char *socket)
+{
+    struct cr_store_failure failure;
+    struct cr_public_key public;
+    union cr_key_answer answer;
+    struct cr_hash seed;
+    cr_secret_key_public(secret, &public);
+    if (!cr_secret_key_seed(secret, &seed))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s has no seed; rotate the keys first", path);
+    struct cr_consensus_key *key = cr_consensus_key_at(socket, &public);
+    if (!key) return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long for a socket", socket);
+    json_t *reference = cr_consensus_key_reference(key);
+    const enum cr_err err = cr_consensus_key_use(key, CR_KEY_ADD, &(struct cr_hash){0}, &seed,
+                                                 sizeof seed, &answer, &failure);
+    explicit_bzero(&seed, sizeof seed);
+    const int code = err == CR_OK ? cr_cli_save_json(path, reference, cr_cli_replace_file)
+                                  : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    json_decref(reference);
+    cr_consensus_key_free(key);
+    return code;
+}
+
+static int move_key(const char *path, const char *socket)
+{
+    struct cr_consensus_key *moved = cr_consensus_key_read_reference(path);
+    struct cr_secret_key *secret = NULL;
+    int code = CR_EXIT_OK;
+    if (!moved) {
+        code = cr_cli_check_only_name(path);
+        if (code == CR_EXIT_OK) code = cr_cli_secret_key_load(path, &secret);
+        if (code == CR_EXIT_OK) code = send_key(path, secret, socket);
+    } else if (strcmp(moved->signer.sun_path, socket) != 0) {
+        code = cr_cli_fail(CR_EXIT_CONFLICT, "%s refers to another signer, at %s", path,
+                           moved->signer.sun_path);
+    }
+    if (code == CR_EXIT_OK) printf("%s: %s\n", path, moved ? "the signer has it" : "moved");
+    cr_consensus_key_free(moved);
+    cr_secret_key_free(secret);
+    return code;
+}
+
+static int run_signer_add(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words folder;
+    static struct cr_config config;
+    char absolute[PATH_MAX], socket[CR_PATH_BYTES_MAX], key[CR_PATH_BYTES_MAX],
+        next[CR_PATH_BYTES_MAX];
+    struct cr_public_key public;
+    const char *home = NULL;
+    const struct cr_option list[] = {CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
+    if (code >= 0) return code;
+    code = cr_cli_config_load(home, &config);
+    if (code == CR_EXIT_OK) code = cr_cli_validator_key(&config, "consensus.key", key, &public);
+    if (code != CR_EXIT_OK) return code;
+    if (!realpath(folder.list[0], absolute) || !cr_path_join(socket, absolute, CR_SIGNER_SOCKET)) {
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s: %s; name the folder of a running signer",
+                           folder.list[0], strerror(errno));
+    }
+    code = move_key(key, socket);
+    if (code == CR_EXIT_OK && cr_path_join(next, config.keys, "next/consensus.key") &&
+        access(next, F_OK) == 0)
+        code = move_key(next, socket);
+    return code;
+}
+
+const struct cr_command cr_signer_commands[] = {
+    {"signer start", "FOLDER", run_signer_start, "Run a signer until SIGTERM",
+     "  $ creto signer start /var/lib/creto-signer/main\n", NULL},
+    {"signer add", "FOLDER", run_signer_add, "Move the consensus key of a node to a running signer",
+     "  $ creto signer add /var/lib/creto-signer/main --home /var/lib/creto/main\n"
+     "\nThe key file then only refers to the signer. A running node keeps the key that it has loaded\n"
+     "until it is restarted.\n",
+     NULL},
+    {0},
+};

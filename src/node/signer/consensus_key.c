@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/signer/consensus_key.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "os/clock.h"
+#include "os/report.h"
+
+enum { WAIT_MS = 5000, RETRY_MS = 20, REFERENCE_BYTES_MAX = 16 * 1024 };
+
+/* ---- files ---- */
+
+struct cr_consensus_key *cr_consensus_key_at(const char *socket, const struct cr_public_key *public)
+{
+    struct cr_consensus_key *key = NULL;
+    if (strlen(socket) < sizeof key->signer.sun_path) key = calloc(1, sizeof *key);
+    if (!key) return NULL;
+    key->public = *public;
+    key->signer.sun_family = AF_UNIX;
+    memcpy(key->signer.sun_path, socket, strlen(socket) + 1);
+    key->connection = -1;
+    pthread_mutex_init(&key->lock, NULL);
+    return key;
+}
+
+struct cr_consensus_key *cr_consensus_key_of(struct cr_secret_key *secret)
+{
+    struct cr_public_key public;
+    cr_secret_key_public(secret, &public);
+    struct cr_consensus_key *key = cr_consensus_key_at("", &public);
+    if (key)
+        key->secret = secret;
+    else
+        cr_secret_key_free(secret);
+    return key;
+}
+
+json_t *cr_consensus_key_reference(const struct cr_consensus_key *key)
+{
+    return json_pack("{s:s, s:o}", "signer", key->signer.sun_path, "consensus_key",
+                     cr_json_hex(key->public.bytes, CR_MLDSA65_KEY_BYTES));
+}
+
+struct cr_consensus_key *cr_consensus_key_read_reference(const char *path)
+{
+    struct cr_public_key public = {.alg = CR_ALG_MLDSA65};
+    struct cr_consensus_key *key = NULL;
+    struct stat file;
+    if (stat(path, &file) != 0 || !S_ISREG(file.st_mode) || file.st_size > REFERENCE_BYTES_MAX)
+        return NULL;
+    json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
+    const char *socket = cr_json_word(json_object_get(json, "signer"));
+    if (socket && socket[0] == '/' &&
+        cr_json_read_hex(json_object_get(json, "consensus_key"), public.bytes,
+                         CR_MLDSA65_KEY_BYTES))
+        key = cr_consensus_key_at(socket, &public);
+    json_decref(json);
+    return key;
+}
+
+/* The secret is tried first, so that it passes through no buffer of the JSON parser. */
+enum cr_err cr_consensus_key_load(const char *path, struct cr_consensus_key **out)
+{
+    struct cr_secret_key *secret = NULL;
+    const enum cr_err err = cr_secret_key_load(path, &secret);
+    if (err != CR_OK && err != CR_ERR_MALFORMED) return err;
+    *out = secret ? cr_consensus_key_of(secret) : cr_consensus_key_read_reference(path);
+    if (*out) return CR_OK;
+    return err == CR_OK ? CR_ERR_FULL : err;
+}
+
+static void disconnect(struct cr_consensus_key *key)
+{
+    if (key->connection >= 0) (void)close(key->connection);
+    key->connection = -1;
+}
+
+void cr_consensus_key_free(struct cr_consensus_key *key)
+{
+    if (!key) return;
+    disconnect(key);
+    cr_secret_key_free(key->secret);
+    pthread_mutex_destroy(&key->lock);
+    free(key);
+}
+
+/* ---- requests ---- */
+
+static bool send_request(struct cr_consensus_key *key, const struct cr_key_request *request)
+{
+    uint8_t bytes[CR_KEY_REQUEST_BYTES_MAX];
+    struct cr_writer out = cr_writer_of(bytes, sizeof bytes);
+    if (key->connection < 0) {
+        key->connection = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+        if (key->connection < 0 || connect(key->connection, (const struct sockaddr *)&key->signer,
+                                           sizeof key->signer) != 0)
+            return false;
+    }
+    cr_write_le(&out, request->use, 1);
+    cr_write_bytes(&out, &request->genesis_id, CR_HASH_BYTES);
+    cr_write_bytes(&out, &request->account, CR_HASH_BYTES);
+    cr_write_bytes(&out, request->body, request->count);
+    return send(key->connection, bytes, out.position, MSG_NOSIGNAL) > 0;
+}
+
+/* CR_ERR_UNAVAILABLE has errno, and no failure. */
+static enum cr_err receive_answer(const struct cr_consensus_key *key, enum cr_key_use use,
+                                  union cr_key_answer *out, struct cr_store_failure *failure)
+{
+    uint8_t is_refused = 0;
+    struct iovec parts[] = {{&is_refused, 1}, {out, sizeof *out}};
+    struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
+    errno = ETIMEDOUT;
+    if (poll(&(struct pollfd){.fd = key->connection, .events = POLLIN}, 1, WAIT_MS) != 1)
+        return CR_ERR_UNAVAILABLE;
+    const ssize_t count = recvmsg(key->connection, &message, 0) - 1;
+    if (count >= 0 && is_refused) {
+        return cr_store_fail(failure, CR_ERR_PERMISSION, "the signer refuses: %.*s", (int)count,
+                             (const char *)out);
+    }
+    errno = ECONNRESET;
+    return count == (ssize_t)cr_key_answer_bytes(use) ? CR_OK : CR_ERR_UNAVAILABLE;
+}
+
+/* Each request can be repeated, so a restart of the signer only delays it. */
+static enum cr_err ask_signer(struct cr_consensus_key *key, const struct cr_key_request *request,
+                              union cr_key_answer *out, struct cr_store_failure *failure)
+{
+    for (const uint64_t end_us = cr_now_us() + WAIT_MS * UINT64_C(1000);;) {
+        const enum cr_err err = send_request(key, request)
+                                    ? receive_answer(key, request->use, out, failure)
+                                    : CR_ERR_UNAVAILABLE;
+        if (err != CR_ERR_UNAVAILABLE) return err;
+        cr_store_fail(failure, err, "no signer answers at '%s': %s; see docs/guides/signer.md",
+                      key->signer.sun_path, strerror(errno));
+        disconnect(key);
+        if (cr_now_us() >= end_us) return err;
+        (void)poll(NULL, 0, RETRY_MS);
+    }
+}
+
+enum cr_err cr_consensus_key_use(struct cr_consensus_key *key, enum cr_key_use use,
+                                 const struct cr_hash *genesis_id, const void *body, size_t count,
+                                 union cr_key_answer *out, struct cr_store_failure *failure)
+{
+    struct cr_key_request request = {.use = use,
+                                     .genesis_id = *genesis_id,
+                                     .account = cr_public_key_account(&key->public),
+                                     .body = body,
+                                     .count = count};
+    struct cr_store_failure logged, *why = failure ? failure : &logged;
+    char quoted[900];
+    enum cr_err err = CR_OK;
+    pthread_mutex_lock(&key->lock);
+    if (!key->secret)
+        err = ask_signer(key, &request, out, why);
+    else if (!cr_key_request_decode(&request) ||
+             cr_key_request_sign(&request, key->secret, out) != CR_OK)
+        err = cr_store_fail(why, CR_ERR_CRYPTO, "cannot sign with consensus.key");
+    pthread_mutex_unlock(&key->lock);
+    if (err != CR_OK && !failure) {
+        cr_report(CR_LOG_LEVEL_ERROR, "node", "not-signed", "text=%s",
+                  cr_report_quote(why->text, quoted, sizeof quoted));
+    }
+    return err;
+}
+
+static bool sign(struct cr_consensus_key *key, enum cr_key_use use,
+                 const struct cr_hash *genesis_id, const uint8_t *body, size_t count,
+                 uint8_t *signature)
+{
+    union cr_key_answer answer;
+    if (cr_consensus_key_use(key, use, genesis_id, body, count, &answer, NULL) != CR_OK)
+        return false;
+    memcpy(signature, answer.signature, CR_MLDSA65_SIG_BYTES);
+    return true;
+}
+
+bool cr_consensus_key_sign_tx(struct cr_consensus_key *key, const uint8_t *signed_part,
+                              size_t count, uint8_t *signature)
+{
+    return sign(key, CR_KEY_TX, &(struct cr_hash){0}, signed_part, count, signature);
+}
+
+bool cr_consensus_key_sign_epoch(struct cr_consensus_key *key, const struct cr_hash *genesis_id,
+                                 const struct cr_epoch *epoch, uint8_t *signature)
+{
+    uint8_t body[CR_EPOCH_CERT_HEAD_BYTES];
+    struct cr_writer writer = cr_writer_of(body, sizeof body);
+    cr_epoch_cert_write(&writer, &(struct cr_epoch_cert){.epoch = *epoch});
+    return sign(key, CR_KEY_EPOCH, genesis_id, body, sizeof body, signature);
+}

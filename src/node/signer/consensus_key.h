@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* consensus_key.h: a file consensus.key has the secret, or refers to the signer process that has
+ * it. The node uses both in the same way, from any thread. */
+#ifndef CR_NODE_SIGNER_CONSENSUS_KEY_H
+#define CR_NODE_SIGNER_CONSENSUS_KEY_H
+
+#include <pthread.h>
+#include <sys/un.h>
+
+#include "node/signer/request.h"
+#include "store/files.h"
+#include "json/value.h"
+
+struct cr_consensus_key {
+    struct cr_public_key public;
+    struct cr_secret_key *secret; /* NULL: the signer has it */
+    struct sockaddr_un signer;
+    pthread_mutex_t lock;
+    int connection; /* -1: none */
+};
+
+/* Both: NULL if out of memory, or the path is too long. The first takes `secret`. */
+struct cr_consensus_key *cr_consensus_key_of(struct cr_secret_key *secret);
+struct cr_consensus_key *cr_consensus_key_at(const char *socket,
+                                             const struct cr_public_key *public);
+/* The contents of a file that refers to a signer. */
+json_t *cr_consensus_key_reference(const struct cr_consensus_key *key);
+/* NULL: it is no such file. */
+struct cr_consensus_key *cr_consensus_key_read_reference(const char *path);
+/* Either kind of file, with the errors of cr_secret_key_load. It does not connect. */
+CR_MUST_CHECK enum cr_err cr_consensus_key_load(const char *path, struct cr_consensus_key **out);
+void cr_consensus_key_free(struct cr_consensus_key *key); /* NULL is allowed */
+
+/* CR_ERR_UNAVAILABLE: the signer has not answered for 5 s. A NULL `failure` is logged. */
+CR_MUST_CHECK enum cr_err cr_consensus_key_use(struct cr_consensus_key *key, enum cr_key_use use,
+                                               const struct cr_hash *genesis_id, const void *body,
+                                               size_t count, union cr_key_answer *out,
+                                               struct cr_store_failure *failure);
+/* These two log a failure. A signature has CR_MLDSA65_SIG_BYTES. */
+bool cr_consensus_key_sign_tx(struct cr_consensus_key *key, const uint8_t *signed_part,
+                              size_t count, uint8_t *signature);
+bool cr_consensus_key_sign_epoch(struct cr_consensus_key *key, const struct cr_hash *genesis_id,
+                                 const struct cr_epoch *epoch, uint8_t *signature);
+
+#endif

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/signer/keyring.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "node/signer/signed_headers.h"
+#include "store/epochs.h"
+#include "store/keys/key_folder.h"
+
+static const struct cr_files *const io = &cr_files_system;
+
+struct path {
+    char text[CR_KEY_PATH_BYTES];
+};
+
+static struct path path_of(const struct cr_keyring *ring, const struct cr_hash *account,
+                           const char *kind)
+{
+    struct path path;
+    char id[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(account->bytes, CR_HASH_BYTES, id);
+    (void)snprintf(path.text, sizeof path.text, "%s/%s.%s", ring->folder, id, kind);
+    return path;
+}
+
+static bool has_account(const struct cr_secret_key *key, const struct cr_hash *account)
+{
+    struct cr_public_key public;
+    cr_secret_key_public(key, &public);
+    const struct cr_hash own = cr_public_key_account(&public);
+    return cr_hash_equal(&own, account);
+}
+
+static struct cr_secret_key *load(const struct cr_keyring *ring, const struct cr_hash *account,
+                                  struct cr_store_failure *failure)
+{
+    const struct path path = path_of(ring, account, "key");
+    struct cr_secret_key *key = NULL;
+    const enum cr_err err = cr_secret_key_load(path.text, &key);
+    if (err == CR_OK && has_account(key, account)) return key;
+    cr_secret_key_free(key);
+    cr_store_fail(failure, CR_ERR_CONFIG, "'%s' %s", path.text,
+                  err == CR_ERR_PERMISSION  ? "needs mode 0600, and the signer as its owner"
+                  : err == CR_ERR_SIGNATURE ? "needs its passphrase (--passphrase-file)"
+                                            : "is missing or damaged: put its backup there");
+    return NULL;
+}
+
+static struct cr_keyring_entry *find(struct cr_keyring *ring, const struct cr_hash *account,
+                                     struct cr_store_failure *failure)
+{
+    for (uint32_t i = 0; i < ring->count; i++)
+        if (cr_hash_equal(&ring->open[i].account, account)) return &ring->open[i];
+    if (ring->count == CR_KEYRING_KEYS_MAX) (void)cr_keyring_close(ring);
+    struct cr_keyring_entry *entry = &ring->open[ring->count];
+    const struct path path = path_of(ring, account, "headers");
+    *entry = (struct cr_keyring_entry){*account, load(ring, account, failure), -1};
+    if (!entry->secret) return NULL;
+    entry->headers = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (entry->headers >= 0) return &ring->open[ring->count++];
+    cr_store_fail_errno(failure, "open", path.text);
+    cr_secret_key_free(entry->secret);
+    return NULL;
+}
+
+static bool count_key(void *count, const char *name)
+{
+    *(uint32_t *)count += strstr(name, ".key") != NULL;
+    return true;
+}
+
+static bool has_room(const struct cr_keyring *ring)
+{
+    uint32_t count = 0;
+    const int folder = open(ring->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool is_listed = folder >= 0 && cr_files_list(io, folder, count_key, &count);
+    if (folder >= 0) (void)close(folder);
+    return is_listed && count < CR_KEYRING_KEYS_MAX;
+}
+
+/* The sender then removes its copy, so the file is whole, durable, and read back. */
+static enum cr_err add(const struct cr_keyring *ring, const struct cr_key_request *request,
+                       struct cr_store_failure *failure)
+{
+    const struct path path = path_of(ring, &request->account, "key");
+    const struct path aside = path_of(ring, &request->account, "new");
+    struct cr_secret_key *key = NULL;
+    enum cr_err err = cr_secret_key_from_seed(CR_ALG_MLDSA65, request->body, &key);
+    if (err == CR_OK && !has_account(key, &request->account)) err = CR_ERR_MISMATCH;
+    if (err == CR_OK && !cr_files_has(io, CR_NO_FOLDER, path.text)) {
+        (void)unlink(aside.text); /* left by a crash */
+        err = has_room(ring) ? cr_secret_key_lock(key, aside.text, ring->passphrase) : CR_ERR_FULL;
+        if (err == CR_OK && rename(aside.text, path.text) != 0) err = CR_ERR_IO;
+    }
+    if (err == CR_OK && !cr_files_sync_parent(io, path.text)) err = CR_ERR_IO;
+    cr_secret_key_free(key);
+    if (err != CR_OK)
+        return cr_store_fail(failure, err, "cannot add '%s': %s", path.text, cr_err_text(err));
+    key = load(ring, &request->account, failure);
+    err = key ? CR_OK : failure->err;
+    cr_secret_key_free(key);
+    return err;
+}
+
+static enum cr_err use_headers(const struct cr_keyring *ring, int file,
+                               const struct cr_key_request *request, union cr_key_answer *out,
+                               struct cr_store_failure *failure)
+{
+    struct cr_guard_record last = {0};
+    const enum cr_err err = request->use == CR_KEY_LAST
+                                ? cr_signed_headers_last(file, &last)
+                                : cr_signed_headers_add(file, &request->header, &request->digest);
+    cr_store_le(out->last.epoch, last.epoch, sizeof out->last.epoch);
+    cr_store_le(out->last.round, last.round, sizeof out->last.round);
+    if (err == CR_OK || err == CR_ERR_EXISTS) return err;
+    const struct path path = path_of(ring, &request->account, "headers");
+    if (err == CR_ERR_IO) return cr_store_fail_errno(failure, "use", path.text);
+    return cr_store_fail(failure, err, "'%s' is damaged: move it away, and restart the signer",
+                         path.text);
+}
+
+enum cr_err cr_keyring_answer(struct cr_keyring *ring, const uint8_t *bytes, size_t count,
+                              union cr_key_answer *out, struct cr_store_failure *failure)
+{
+    struct cr_key_request request;
+    enum cr_err err = CR_OK;
+    if (!cr_key_request_read(bytes, count, &request))
+        return cr_store_fail(failure, CR_ERR_MALFORMED, "no node of this version asks for that");
+    if (request.use == CR_KEY_ADD) return add(ring, &request, failure);
+    const struct cr_keyring_entry *key = find(ring, &request.account, failure);
+    if (!key) return failure->err;
+    if (request.use == CR_KEY_VERTEX || request.use == CR_KEY_LAST)
+        err = use_headers(ring, key->headers, &request, out, failure);
+    if (request.use == CR_KEY_EPOCH)
+        err = cr_epochs_record_vote(path_of(ring, &request.account, "epoch").text, request.epoch,
+                                    &request.digest, failure);
+    if (err == CR_ERR_EXISTS) {
+        return cr_store_fail(failure, err, "this %s may conflict with one that the key has signed",
+                             request.use == CR_KEY_EPOCH ? "epoch vote" : "vertex");
+    }
+    if (err != CR_OK || request.use == CR_KEY_LAST) return err;
+    err = cr_key_request_sign(&request, key->secret, out);
+    return err == CR_OK ? CR_OK : cr_store_fail(failure, err, "OpenSSL cannot sign");
+}
+
+bool cr_keyring_close(struct cr_keyring *ring)
+{
+    bool is_synced = true;
+    while (ring->count > 0) {
+        const struct cr_keyring_entry *entry = &ring->open[--ring->count];
+        is_synced &= cr_files_sync(io, entry->headers);
+        cr_files_close(io, entry->headers);
+        cr_secret_key_free(entry->secret);
+    }
+    return is_synced;
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/signer/process.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "node/crash.h"
+#include "node/sandbox.h"
+#include "node/signer/keyring.h"
+#include "node/start_check.h"
+#include "os/clock.h"
+#include "os/exit.h"
+#include "os/report.h"
+#include "os/supervisor.h"
+
+enum { SIGNALS, LISTENER, CLIENTS, WATCHED_MAX = CLIENTS + 16, REPORT_EVERY_US = 1000 * 1000 };
+
+struct process {
+    struct cr_keyring ring;
+    struct pollfd watched[WATCHED_MAX];
+    nfds_t count;
+    uint64_t quiet_until_us;
+    uint8_t request[CR_KEY_REQUEST_BYTES_MAX + 1];
+};
+
+static void report(const char *event, const struct cr_store_failure *failure)
+{
+    char quoted[900];
+    cr_report(CR_LOG_LEVEL_ERROR, "signer", event, "text=%s",
+              cr_report_quote(failure->text, quoted, sizeof quoted));
+}
+
+/* False: the connection has ended. A node that has left gets no signature: it would lose a round. */
+static bool serve(struct process *p, const struct pollfd *client)
+{
+    struct cr_store_failure failure = {0};
+    struct {
+        uint8_t is_refused;
+        union cr_key_answer answer;
+    } reply;
+    if (client->revents != POLLIN) return client->revents == 0;
+    const ssize_t count = recv(client->fd, p->request, sizeof p->request, 0);
+    if (count <= 0) return false;
+    size_t bytes = cr_key_answer_bytes((enum cr_key_use)p->request[0]);
+    reply.is_refused =
+        cr_keyring_answer(&p->ring, p->request, (size_t)count, &reply.answer, &failure) != CR_OK;
+    if (reply.is_refused) {
+        bytes = strlen(failure.text);
+        memcpy(&reply.answer, failure.text, bytes);
+    }
+    if (reply.is_refused && cr_now_us() >= p->quiet_until_us) {
+        report("refused", &failure);
+        p->quiet_until_us = cr_now_us() + REPORT_EVERY_US;
+    }
+    const bool is_sent = send(client->fd, &reply, 1 + bytes, MSG_NOSIGNAL) > 0;
+    explicit_bzero(p->request, (size_t)count); /* both can have a seed */
+    explicit_bzero(&reply, 1 + bytes);
+    return is_sent;
+}
+
+static void serve_until_signal(struct process *p)
+{
+    while (p->watched[SIGNALS].revents == 0) {
+        p->watched[LISTENER].events = p->count < WATCHED_MAX ? POLLIN : 0;
+        if (poll(p->watched, p->count, -1) <= 0) continue;
+        for (nfds_t i = p->count; i-- > CLIENTS;) {
+            if (serve(p, &p->watched[i])) continue;
+            (void)close(p->watched[i].fd);
+            p->watched[i] = p->watched[--p->count];
+        }
+        if (!(p->watched[LISTENER].revents & POLLIN)) continue;
+        const int fd = accept4(p->watched[LISTENER].fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+        if (fd >= 0) p->watched[p->count++] = (struct pollfd){.fd = fd, .events = POLLIN};
+    }
+}
+
+static int open_signals(void)
+{
+    static const int ignored[] = {SIGHUP, SIGPIPE, SIGUSR1, SIGXFSZ};
+    sigset_t signals;
+    for (size_t i = 0; i < CR_COUNT_OF(ignored); i++)
+        signal(ignored[i], SIG_IGN);
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGINT);
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+    return signalfd(-1, &signals, SFD_CLOEXEC);
+}
+
+/* The group of this process may connect. All that is opened here lasts as long as the process. */
+static enum cr_err open_process(struct process *p, struct cr_store_failure *failure)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    const char *folder = p->ring.folder, *path = address.sun_path;
+    struct stat file;
+    int lock;
+    if (snprintf(address.sun_path, sizeof address.sun_path, "%s/" CR_SIGNER_SOCKET, folder) >=
+        (int)sizeof address.sun_path)
+        return cr_store_fail(failure, CR_ERR_CONFIG,
+                             "the folder needs a path of at most 100 bytes");
+    (void)umask(0007);
+    if (mkdir(folder, 0710) == 0 ? !cr_files_sync_parent(&cr_files_system, folder)
+                                 : errno != EEXIST)
+        return cr_store_fail_errno(failure, "create", folder);
+    if (stat(folder, &file) != 0 || file.st_uid != geteuid() || (file.st_mode & 0022) != 0) {
+        return cr_store_fail(failure, CR_ERR_CONFIG,
+                             "'%s' must belong to this user, who alone may write it (chmod 710)",
+                             folder);
+    }
+    if (cr_files_lock_file(&cr_files_system, folder, &lock, failure) != CR_OK) return failure->err;
+    if (lstat(path, &file) == 0 && S_ISSOCK(file.st_mode)) (void)unlink(path);
+    const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    p->watched[LISTENER].fd = fd;
+    p->watched[SIGNALS] = (struct pollfd){.fd = open_signals(), .events = POLLIN};
+    p->count = CLIENTS;
+    if (fd < 0 || p->watched[SIGNALS].fd < 0 ||
+        bind(fd, (const struct sockaddr *)&address, sizeof address) != 0 || listen(fd, 16) != 0)
+        return cr_store_fail_errno(failure, "listen at", path);
+    return CR_OK;
+}
+
+int cr_signer_process_run(const char *folder, const char *passphrase)
+{
+    static struct process p;
+    struct cr_store_failure failure = {0};
+    p.ring.folder = folder;
+    p.ring.passphrase = passphrase;
+    cr_crash_forbid_dumps();
+    if (open_process(&p, &failure) == CR_OK) {
+        cr_sandbox_enter(folder, folder);
+        cr_report(CR_LOG_LEVEL_INFO, "signer", "started", "version=" CR_VERSION);
+        cr_supervisor_turn(cr_now_us());
+        serve_until_signal(&p);
+        if (cr_keyring_close(&p.ring)) return CR_EXIT_OK;
+        cr_store_fail_errno(&failure, "sync", folder);
+    }
+    report("failed", &failure);
+    return failure.err == CR_ERR_CONFIG ? CR_EXIT_USAGE : (int)cr_start_exit_of(failure.err);
+}

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/signer/request.h"
+
+#include "consensus/committee.h"
+#include "wire/tx.h"
+
+size_t cr_key_answer_bytes(enum cr_key_use use)
+{
+    const union cr_key_answer *answer = NULL;
+    if (use == CR_KEY_COSIGNER) return sizeof answer->cosigner;
+    if (use == CR_KEY_LAST) return sizeof answer->last;
+    return use == CR_KEY_ADD ? 0 : CR_MLDSA65_SIG_BYTES;
+}
+
+static bool decode_epoch(struct cr_key_request *request)
+{
+    struct cr_reader reader = cr_reader_of(request->body, request->count);
+    struct cr_epoch_cert cert;
+    if (request->count != CR_EPOCH_CERT_HEAD_BYTES || cr_epoch_cert_read(&reader, &cert) != CR_OK)
+        return false;
+    request->epoch = cert.epoch.number;
+    request->digest = cr_epoch_origin(&request->genesis_id, &cert.epoch);
+    return true;
+}
+
+static bool decode_tx(struct cr_key_request *request)
+{
+    struct cr_tx tx;
+    struct cr_op op;
+    if (cr_tx_decode_unsigned(request->body, request->count, &tx) != CR_OK ||
+        !cr_hash_equal(&tx.account, &request->account))
+        return false;
+    for (size_t at = 0; cr_tx_op_next(&tx, &at, &op);) {
+        if (op.type != CR_OP_REGISTER && op.type != CR_OP_EVIDENCE && op.type != CR_OP_UNJAIL &&
+            op.type != CR_OP_READY)
+            return false;
+    }
+    request->digest = tx.id;
+    return true;
+}
+
+bool cr_key_request_decode(struct cr_key_request *request)
+{
+    switch (request->use) {
+    case CR_KEY_VERTEX:
+        if (cr_header_decode(request->body, request->count, &request->header) != CR_OK) break;
+        request->digest = cr_header_digest(request->body, request->count);
+        return true;
+    case CR_KEY_EPOCH: return decode_epoch(request);
+    case CR_KEY_TX: return decode_tx(request);
+    case CR_KEY_COSIGNER: return request->count == 8;
+    case CR_KEY_LAST: return request->count == 0;
+    case CR_KEY_ADD: return request->count == CR_HASH_BYTES;
+    }
+    return false;
+}
+
+bool cr_key_request_read(const uint8_t *bytes, size_t count, struct cr_key_request *out)
+{
+    if (count < CR_KEY_HEAD_BYTES || count > CR_KEY_REQUEST_BYTES_MAX) return false;
+    out->use = (enum cr_key_use)bytes[0];
+    memcpy(&out->genesis_id, bytes + 1, CR_HASH_BYTES);
+    memcpy(&out->account, bytes + 1 + CR_HASH_BYTES, CR_HASH_BYTES);
+    out->body = bytes + CR_KEY_HEAD_BYTES;
+    out->count = count - CR_KEY_HEAD_BYTES;
+    return cr_key_request_decode(out);
+}
+
+static enum cr_err sign(const struct cr_secret_key *key, const void *context, size_t context_bytes,
+                        const struct cr_hash *digest, uint8_t out[CR_SIG_BYTES_MAX])
+{
+    size_t count;
+    return cr_sign(key, context, context_bytes, digest->bytes, CR_HASH_BYTES, out, &count);
+}
+
+/* Its key follows from the consensus key, the chain and the era. */
+static enum cr_err make_cosigner(const struct cr_key_request *request,
+                                 const struct cr_secret_key *key, union cr_key_answer *out)
+{
+    struct cr_endorsement *e = &out->cosigner.endorsement;
+    struct cr_hash parts[] = {{CR_COSIGNER_CONTEXT}, request->genesis_id, {{0}}};
+    struct cr_secret_key *made = NULL;
+    struct cr_public_key public;
+    uint8_t signature[CR_SIG_BYTES_MAX];
+    memcpy(e->era, request->body, sizeof e->era);
+    memcpy(parts[2].bytes, e->era, sizeof e->era);
+    const struct cr_hash purpose = cr_hash_of(parts, sizeof parts);
+    enum cr_err err = cr_secret_key_derive(key, &purpose, &out->cosigner.seed);
+    if (err == CR_OK)
+        err = cr_secret_key_from_seed(CR_ALG_MLDSA44, out->cosigner.seed.bytes, &made);
+    if (err != CR_OK) return err;
+    cr_secret_key_public(made, &public);
+    cr_secret_key_free(made);
+    memcpy(e->key, public.bytes, sizeof e->key);
+    cr_secret_key_public(key, &public);
+    memcpy(e->consensus_key, public.bytes, sizeof e->consensus_key);
+    const struct cr_hash digest = cr_endorsement_digest(e, &request->genesis_id);
+    err = sign(key, CR_COSIGNER_CONTEXT, strlen(CR_COSIGNER_CONTEXT), &digest, signature);
+    memcpy(e->signature, signature, sizeof e->signature);
+    return err;
+}
+
+enum cr_err cr_key_request_sign(const struct cr_key_request *request,
+                                const struct cr_secret_key *key, union cr_key_answer *out)
+{
+    uint8_t context[CR_VERTEX_CONTEXT_BYTES];
+    const struct cr_hash *digest = &request->digest;
+    if (request->use == CR_KEY_COSIGNER) return make_cosigner(request, key, out);
+    if (request->use == CR_KEY_TX)
+        return sign(key, CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, digest, out->signature);
+    if (request->use == CR_KEY_EPOCH)
+        return sign(key, CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES, digest, out->signature);
+    CR_ASSERT(request->use == CR_KEY_VERTEX);
+    cr_vertex_context(&request->genesis_id, context);
+    return sign(key, context, sizeof context, digest, out->signature);
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* request.h: all that a node may ask of its consensus key (docs/spec/signer.md). A request has the
+ * object, never a hash: the holder of the key decodes it and computes what is signed. */
+#ifndef CR_NODE_SIGNER_REQUEST_H
+#define CR_NODE_SIGNER_REQUEST_H
+
+#include "crypto/keys.h"
+#include "receipt/note.h"
+#include "wire/epoch_cert.h"
+#include "wire/vertex.h"
+
+enum cr_key_use {
+    CR_KEY_VERTEX = 1,
+    CR_KEY_EPOCH,
+    CR_KEY_TX,
+    CR_KEY_COSIGNER,
+    CR_KEY_LAST, /* these two only of a signer process */
+    CR_KEY_ADD,
+};
+
+enum {
+    CR_KEY_HEAD_BYTES = 1 + 2 * CR_HASH_BYTES,
+    CR_KEY_REQUEST_BYTES_MAX = CR_EVIDENCE_BYTES_MAX + 4096,
+};
+
+struct cr_key_request {
+    enum cr_key_use use;
+    struct cr_hash genesis_id, account; /* of the key */
+    const uint8_t *body;
+    size_t count;
+    /* cr_key_request_decode sets: */
+    struct cr_hash digest;   /* what is signed */
+    uint64_t epoch;          /* CR_KEY_EPOCH */
+    struct cr_header header; /* CR_KEY_VERTEX */
+};
+
+union cr_key_answer {
+    uint8_t signature[CR_SIG_BYTES_MAX];
+    struct {
+        struct cr_hash seed; /* secret */
+        struct cr_endorsement endorsement;
+    } cosigner;
+    struct {
+        uint8_t epoch[8], round[4];
+    } last;
+};
+
+size_t cr_key_answer_bytes(enum cr_key_use use);
+/* False: it is malformed, or a transaction that no node makes. */
+bool cr_key_request_decode(struct cr_key_request *request);
+/* The same for a whole message, into which `out` points. */
+bool cr_key_request_read(const uint8_t *bytes, size_t count, struct cr_key_request *out);
+/* For a decoded request up to CR_KEY_COSIGNER. */
+CR_MUST_CHECK enum cr_err cr_key_request_sign(const struct cr_key_request *request,
+                                              const struct cr_secret_key *key,
+                                              union cr_key_answer *out);
+
+#endif

@@ -1,0 +1,87 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a node works through a signer and with encrypted keys, and no secret is where it should not be.
+# Method: a network of one validator, so that every commit, certificate and receipt needs its key.
+. "$(dirname "$0")/lib.sh"
+finder=$(realpath "$(dirname "$0")/find_secret.py")
+cd "$home" || exit 1
+start_signer() {
+    "$creto" signer start signer --passphrase-file phrase 2>signer.log &
+    started+=($!) signer=$!
+}
+launch_node() { # the passphrase can be read only once
+    "$creto" start --home node0 --passphrase-file <(cat phrase) --set log.level=debug 2>>node0/node.log &
+    started+=($!) node=$!
+}
+start_node() { launch_node && wait_until 30 is_ready 0; }
+stop() { kill "$1" && wait "$1"; }
+logged() { grep -q "$1" node0/node.log; }
+add() { "$creto" signer add signer --home node0; }
+in_memory() { kill -STOP "$2" && python3 "$finder" "$@" 2>&1; kill -CONT "$2"; }
+
+idle_ms=20
+make_network 1 --epoch-rounds 100
+echo 'correct horse battery' >phrase
+cp node0/keys/*.key .
+check 'without a signer the key stays' eval 'fails_with 3 signer add && cmp consensus.key node0/keys/consensus.key'
+start_signer
+must 'the signer starts' wait_until 20 test -S signer/socket
+check 'a second one does not' fails_with 7 signer "$creto" signer start signer
+check 'the key moves' contains "$(add)" moved
+check 'once' contains "$(add)" 'has it'
+check 'and is encrypted there' grep -q ENCRYPTED signer/*.key
+check 'commands know its public key' equal "$("$creto" key show node0/keys/consensus.key)" \
+    "$("$creto" key show consensus.key)"
+works "$creto" key encrypt node0/keys/transport.key --passphrase-file phrase
+check 'an encrypted key needs its passphrase' fails_with 2 passphrase-file "$creto" start --home node0
+
+# As after a crash before the write to the log: the signer has signed round 1 of epoch 1.
+python3 -c 'import socket, struct, sys
+signer = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+signer.connect("signer/socket")
+signer.send(struct.pack("<B32x32s4sIQIHH177x", 1, bytes.fromhex(sys.argv[1]), b"CVX1", 1, 1, 1, 0, 1))
+signer.recv(1)' "$(basename signer/*.key .key)"
+launch_node
+check 'the node skips a round that its signer has signed' wait_until 30 logged 'round-skipped round=1 '
+check 'and does not ask for it' eval 'fails_with 5 "" put 0 a 0 --timeout 1s && stop $node'
+stop $signer && mv signer/*.headers old.headers && start_signer
+must 'the operator can release that round' start_node
+check 'its receipts verify' eval 'works put 0 a 1 --receipt r && works "$creto" trust new --home . &&
+    works "$creto-verify" r --trust trust.json'
+check 'it cannot pay with its key' fails_with 6 'signer has' "$creto" put a 2 --key node0/keys/consensus.key --home .
+
+if [ "$(id -u)" = 0 ]; then
+    check 'the consensus key is not in the node' equal "$(in_memory consensus.key $node)" ''
+    check 'but locked in the signer' equal "$(in_memory consensus.key $signer)" locked
+    check 'the transport key is locked' equal "$(in_memory transport.key $node)" locked
+fi
+
+stop $signer && start_signer
+check 'the node waits for a restart of the signer' works put 0 a 3
+works "$creto" put b 1 --register --key consensus.key --home .
+check 'the keys are rotated' works "$creto" validator rotate --home node0 --key consensus.key
+check 'the new one moves, too' eval 'wait_until 30 logged signer-not-used && works add'
+check 'the old one certifies the change' \
+    wait_until 20 eval '[ "$(metric 0 creto_epoch_certified)" = "$(field 0 .epoch)" ]'
+get 0 /metrics >metrics && get 0 /v1/node/status >status
+stop $node
+shown=(node0/node.log signer.log metrics status $(find node0/data/recording* -type f))
+for key in consensus.key transport.key; do
+    check "nothing shows $key" equal "$(python3 "$finder" $key $key "${shown[@]}")" $key
+done
+hex() { cat "$@" | od -An -v -tx1 | tr -d ' \n'; }
+secret=$(hex node0/data/state/secret)
+check 'nor passphrase or secret of the state' \
+    equal "$({ cat "${shown[@]}"; hex "${shown[@]}"; } | grep -ac -e horse -e "${secret:16:32}")" 0
+
+cp -a node0/data old_data && cp node0/keys/guard old_guard
+must 'the node runs with the new key' eval 'start_node && works put 0 a 4'
+epoch=$(field 0 .epoch)
+wait_until 30 eval '[ "$(field 0 .epoch)" -gt $epoch ]' && works put 0 a 4 && stop $node
+rm -r node0/data && mv old_data node0/data && cat old_guard >node0/keys/guard
+: >node0/node.log && launch_node
+wait_until 30 logged event=started
+check 'a node that was rolled back by an epoch signs nothing' fails_with 5 '' put 0 a 5 --timeout 1s
+check 'and keeps running' stop $node
+stop $signer
+check 'it does not start without the signer' fails_with 1 'no signer answers' "$creto" start --home node0

@@ -69,10 +69,15 @@ shown=(node0/node.log signer.log metrics status $(find node0/data/recording* -ty
 for key in consensus.key transport.key; do
     check "nothing shows $key" equal "$(python3 "$finder" $key $key "${shown[@]}")" $key
 done
-hex() { cat "$@" | od -An -v -tx1 | tr -d ' \n'; }
-secret=$(hex node0/data/state/secret)
-check 'nor passphrase or secret of the state' \
-    equal "$({ cat "${shown[@]}"; hex "${shown[@]}"; } | grep -ac -e horse -e "${secret:16:32}")" 0
+holders() { # holders FILE...: those with the last 16 bytes of the first, or with these in hexadecimal
+    python3 -c 'import sys
+files = {name: open(name, "rb").read() for name in sys.argv[1:]}
+secret = files[sys.argv[1]].strip()[-16:]
+print(*(name for name, data in files.items() if secret in data or secret.hex().encode() in data))' "$@"
+}
+for secret in phrase node0/data/state/secret; do
+    check "nor $secret" equal "$(holders $secret "${shown[@]}")" $secret
+done
 
 cp -a node0/data old_data && cp node0/keys/guard old_guard
 must 'the node runs with the new key' eval 'start_node && works put 0 a 4'

@@ -44,6 +44,7 @@ enum cr_segment_form cr_segment_header_decode(const uint8_t bytes[CR_SEGMENT_HEA
     header.genesis_id = cr_read_hash(&reader);
     header.first_sequence = cr_read_le(&reader, 8);
     header.segment_bytes = (uint32_t)cr_read_le(&reader, 4);
+    if (cr_read_le(&reader, 4) != 0) return CR_SEGMENT_BAD;
     const struct cr_hash hash = cr_hash_of(bytes, SEGMENT_CHECKSUM_AT);
     if (memcmp(hash.bytes, bytes + SEGMENT_CHECKSUM_AT, CR_RECORD_CHECKSUM_BYTES) != 0) {
         return CR_SEGMENT_BAD;

@@ -92,10 +92,10 @@ static const char calls[] =
     "getcwd getegid geteuid getgid getpid getrandom getrusage gettid getuid prctl prlimit64 "
     "sysinfo uname wait4 "
     /* files */
-    "access close faccessat faccessat2 fadvise64 fallocate fchmod fcntl fdatasync flock fstat fstatfs "
+    "access close faccessat faccessat2 fadvise64 fallocate fcntl fdatasync flock fstat fstatfs "
     "fsync ftruncate getdents64 lseek mkdir mkdirat name_to_handle_at newfstatat openat pread64 "
     "preadv2 pwrite64 read readlink readlinkat rename renameat rmdir statfs statx "
-    "link linkat sync_file_range unlink unlinkat write writev "
+    "fchmod link linkat sync_file_range unlink unlinkat write writev "
     /* sockets */
     "accept4 bind connect epoll_create1 epoll_ctl epoll_pwait epoll_wait eventfd2 getpeername "
     "getsockname getsockopt listen poll ppoll recvfrom recvmmsg recvmsg sendmmsg sendmsg sendto "

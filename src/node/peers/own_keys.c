@@ -53,10 +53,10 @@ static int check_loaded(const char *path, enum cr_err err)
                  "user, or change the owner (chown)",
                  path, user);
     } else if (err == CR_ERR_SIGNATURE) {
-        snprintf(
-            text, sizeof text,
-            "'%s' is encrypted, and --passphrase-file or $CRETO_PASSPHRASE_FILE does not name its passphrase",
-            path);
+        snprintf(text, sizeof text,
+                 "'%s' is encrypted, and --passphrase-file or $CRETO_PASSPHRASE_FILE does not "
+                 "name its passphrase",
+                 path);
     } else {
         snprintf(text, sizeof text, "cannot use key '%s': %s%s", path, cr_err_text(err), advice);
     }
@@ -204,9 +204,9 @@ static void use_next(struct cr_node *node, struct next_keys *next)
                                   .transport = node->transport_key,
                                   .guard = node->guard};
     if (!old.consensus->secret && next->consensus->secret) {
-        cr_report(
-            CR_LOG_LEVEL_WARN, "node", "signer-not-used",
-            "text=\"the node itself has the new consensus key; run 'creto signer add', and restart it\"");
+        cr_report(CR_LOG_LEVEL_WARN, "node", "signer-not-used",
+                  "text=\"the node itself has the new consensus key; run 'creto signer add', and "
+                  "restart it\"");
     }
     node->signaller.config.key = node->consensus_key = next->consensus;
     node->transport_key = next->transport;

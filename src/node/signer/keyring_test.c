@@ -71,7 +71,7 @@ static enum cr_err ask_vertex(struct cr_header header)
     return ask(CR_KEY_VERTEX, bytes, cr_header_encode(&header, bytes, sizeof bytes));
 }
 
-/* The judge is the rule of the chain. Between requests the signer restarts, or gets its key again. */
+/* The judge is the rule of the chain. At times the signer restarts, or gets its key again. */
 static void no_two_signed_headers_are_evidence(void **state)
 {
     (void)state;

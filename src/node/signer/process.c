@@ -37,7 +37,7 @@ static void report(const char *event, const struct cr_store_failure *failure)
               cr_report_quote(failure->text, quoted, sizeof quoted));
 }
 
-/* False: the connection has ended. A node that has left gets no signature: it would lose a round. */
+/* False: the connection ends. A node that has left gets no signature: it would lose a round. */
 static bool serve(struct process *p, const struct pollfd *client)
 {
     struct cr_store_failure failure = {0};

@@ -19,3 +19,7 @@ cr_program(lateness_search SOURCES lateness_search.c USES sim)
 cr_program(bench-validate SOURCES validate_bench.c USES base crypto crypto_ossl wire ledger os store verify)
 cr_program(pool_bench SOURCES pool_bench.c USES client)
 cr_program(crowd_bench SOURCES crowd_bench.c USES http config)
+
+add_library(bad_machine MODULE EXCLUDE_FROM_ALL bad_machine.c) # of tools/soak
+target_compile_definitions(bad_machine PRIVATE _GNU_SOURCE)
+set_target_properties(bad_machine PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

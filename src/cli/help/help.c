@@ -10,7 +10,7 @@
 
 void cr_help_overview(FILE *out)
 {
-    fputs("usage: creto COMMAND [options]\n\n"
+    fputs("usage: creto COMMAND [options]\n"
           "A post-quantum, Byzantine fault tolerant, replicated ledger.\n",
           out);
     for (const struct cr_subject *subject = cr_subjects; subject->word != NULL; subject++) {

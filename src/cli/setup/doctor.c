@@ -38,12 +38,13 @@ static void check_disk(const char *folder)
     for (uint32_t i = 0; works && i < SYNCS; i++)
         works = pwrite(fd, block, sizeof block, 0) == sizeof block && fdatasync(fd) == 0;
     const uint64_t us = (cr_now_us() - began_us) / SYNCS;
-    if (works)
+    if (works) {
         add("disk", us <= SYNC_US_MAX, json_sprintf("%" PRIu64 " us for a sync", us),
             "each round waits for one; put storage.path on a local SSD");
-    else
+    } else {
         add("disk", false, json_sprintf("%s: %s", folder, strerror(errno)),
             "the user of the node must be able to write there");
+    }
     if (fd >= 0) (void)close(fd);
 }
 

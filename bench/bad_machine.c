@@ -25,15 +25,15 @@ __attribute__((constructor)) static void map_faults(void)
     *(void **)&real_time = dlsym(RTLD_NEXT, "clock_gettime");
 }
 
-int fdatasync(int fd)
+int fdatasync(int fildes)
 {
     if (faults->sync_ms > 0) (void)usleep((useconds_t)faults->sync_ms * 1000);
-    return real_sync(fd);
+    return real_sync(fildes);
 }
 
-int clock_gettime(clockid_t clock, struct timespec *time)
+int clock_gettime(clockid_t clock_id, struct timespec *tp)
 {
-    const int result = real_time(clock, time);
-    if (clock == CLOCK_REALTIME) time->tv_sec += faults->clock_s;
+    const int result = real_time(clock_id, tp);
+    if (clock_id == CLOCK_REALTIME) tp->tv_sec += faults->clock_s;
     return result;
 }

@@ -29,6 +29,10 @@ check 'a record whose key has a zero byte' submit_all
 status_of "$base/v1/state/a%00b" >/dev/null
 check 'is answered under this key' equal "$(jq -c '[.key, .value]' "$home/answer")" '["a\u0000b","zero\u0000byte"]'
 check 'a key that is longer behind the zero byte' equal "$(status_of "$base/v1/state/a%00c")" 404
+operations='[{"op":"put","key":"b/../a","value":"dots"},{"op":"put","key":"..","value":"only dots"}]'
+check 'records whose keys look like relative paths' submit_all
+check 'are read with encoded slashes' equal "$(fetch_from 0 '/v1/state{/b%2F..%2Fa,%2F..}' | jq -sc 'map(.key)')" \
+    '["b/../a",".."]'
 check 'a path with a zero byte at its end' equal "$(status_of "$base/livez%00")" 404
 check 'an id with a zero byte at its end' equal "$(status_of "$base/v1/transactions/$(printf %064d 1)%00")" 400
 check 'a number with a zero byte at its end' equal "$(status_of "$base/v1/commits?limit=1%00")" 400

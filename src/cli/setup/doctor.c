@@ -80,6 +80,20 @@ static void check_key(const struct cr_config *config, const char *name)
         "it needs mode 600, and this command must run as its owner");
 }
 
+/* The newest protocol that the program of a node knows; 0: it does not say. Only this tells the
+ * preview of 0.2.0 from the release. */
+static uint64_t request_protocol(struct cr_urls *urls, uint32_t node)
+{
+    char why[CR_WHY_BYTES];
+    struct cr_call *call;
+    const int code = cr_cli_get_from(urls, node, "/v1/protocol", &call, why);
+    json_t *answer = code == CR_EXIT_OK ? cr_call_parse(&call->reply) : NULL;
+    const uint64_t known = cr_client_number(answer, "known");
+    json_decref(answer);
+    cr_call_free(call);
+    return known;
+}
+
 static void check_version(struct cr_urls *urls, uint32_t node)
 {
     char why[CR_WHY_BYTES];
@@ -87,9 +101,12 @@ static void check_version(struct cr_urls *urls, uint32_t node)
     if (cr_cli_get_from(urls, node, "/v1/node/status", &call, why) == CR_EXIT_OK) {
         json_t *status = cr_call_parse(&call->reply);
         const char *version = cr_client_text(status, "version");
-        add("version", strcmp(version, CR_VERSION) == 0,
-            json_sprintf("%s has %s", urls->list[node], version),
-            "this is " CR_VERSION "; see docs/guides/upgrade.md");
+        const uint64_t known = request_protocol(urls, node);
+        char knows[48] = "does not tell its protocol";
+        if (known > 0) (void)snprintf(knows, sizeof knows, "knows protocol %" PRIu64, known);
+        add("version", strcmp(version, CR_VERSION) == 0 && known == CR_PROTOCOL_2,
+            json_sprintf("%s has %s and %s", urls->list[node], version, knows),
+            "this is " CR_VERSION " with protocol 2; see docs/guides/upgrade.md");
         json_decref(status);
     } else {
         add("version", false, json_string(why), "check --api");

@@ -61,6 +61,7 @@ void cr_log_close(struct cr_log *log)
     if (log->spare.fd >= 0) cr_files_close(log->options.io, log->spare.fd);
     if (log->folder >= 0) cr_files_close(log->options.io, log->folder); /* releases the lock */
     pthread_mutex_destroy(&log->floor_lock);
+    pthread_mutex_destroy(&log->floor_file_lock);
     free(log->buffer);
     free(log->path);
     free(log);

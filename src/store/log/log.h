@@ -93,6 +93,9 @@ struct cr_log_floor cr_log_floor(struct cr_log *log);
  * the one that appends. A failure leaves the log usable. */
 CR_MUST_CHECK enum cr_err cr_log_prune(struct cr_log *log, const struct cr_log_floor *floor,
                                        struct cr_store_failure *failure);
+/* Durably makes the preview of 0.2.0 refuse this log, and so the data beside it, as a newer format.
+ * Only the first call writes. One thread at a time, beside those that append and prune. */
+CR_MUST_CHECK enum cr_err cr_log_fence(struct cr_log *log, struct cr_store_failure *failure);
 /* Starts a new segment, so that all records so far can be pruned. */
 CR_MUST_CHECK enum cr_err cr_log_begin_segment(struct cr_log *log,
                                                struct cr_store_failure *failure);

@@ -7,7 +7,8 @@
 #include "store/log/log_internal.h"
 #include "wire/cursor.h"
 
-enum { VERSION = 1, FLOOR_BYTES = 8 + 4 + 8 + 16 + 8 + 3 * CR_HASH_BYTES };
+/* Both versions have the same fields. */
+enum { VERSION = 1, VERSION_FENCED = 2, FLOOR_BYTES = 8 + 4 + 8 + 16 + 8 + 3 * CR_HASH_BYTES };
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'L', 'F', 'L'};
 
 static void encode(const struct cr_log_floor *floor, uint32_t version,
@@ -28,7 +29,7 @@ static void encode(const struct cr_log_floor *floor, uint32_t version,
 }
 
 static enum cr_err decode(const uint8_t bytes[FLOOR_BYTES], const struct cr_hash *genesis_id,
-                          struct cr_log_floor *out)
+                          struct cr_log_floor *out, bool *is_fenced)
 {
     uint8_t expected[FLOOR_BYTES];
     struct cr_reader reader = cr_reader_of(bytes + sizeof magic, FLOOR_BYTES - sizeof magic);
@@ -42,14 +43,16 @@ static enum cr_err decode(const uint8_t bytes[FLOOR_BYTES], const struct cr_hash
     const struct cr_hash chain = cr_read_hash(&reader);
     encode(&floor, version, &chain, expected);
     if (memcmp(bytes, expected, FLOOR_BYTES) != 0) return CR_ERR_CORRUPT;
-    if (version != VERSION) return CR_ERR_VERSION;
+    if (version != VERSION && version != VERSION_FENCED) return CR_ERR_VERSION;
     if (!cr_hash_equal(&chain, genesis_id)) return CR_ERR_MISMATCH;
     *out = floor;
+    *is_fenced = version == VERSION_FENCED;
     return CR_OK;
 }
 
-enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
-                              const struct cr_hash *genesis_id, struct cr_log_floor *out)
+static enum cr_err read_file(const struct cr_files *io, int folder,
+                             const struct cr_hash *genesis_id, struct cr_log_floor *out,
+                             bool *is_fenced)
 {
     uint8_t bytes[FLOOR_BYTES] = {0};
     const int fd = cr_files_open(io, folder, CR_LOG_FLOOR_NAME, O_RDONLY);
@@ -60,7 +63,18 @@ enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
     }
     const ssize_t got = cr_files_read(io, fd, bytes, sizeof bytes, 0);
     cr_files_close(io, fd);
-    return got < 0 ? CR_ERR_IO : decode(bytes, genesis_id, out);
+    return got < 0 ? CR_ERR_IO : decode(bytes, genesis_id, out, is_fenced);
+}
+
+enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
+                              const struct cr_hash *genesis_id, struct cr_log_floor *out)
+{
+    return read_file(io, folder, genesis_id, out, &(bool){false});
+}
+
+enum cr_err cr_log_floor_load(struct cr_log *log)
+{
+    return read_file(log->options.io, log->folder, &log->genesis_id, &log->floor, &log->is_fenced);
 }
 
 struct cr_log_floor cr_log_floor(struct cr_log *log)
@@ -79,15 +93,12 @@ void cr_log_delete_pruned(struct cr_log *log)
         if (!cr_segment_files_remove(&log->files, log->first_file)) return; /* until next time */
 }
 
-enum cr_err cr_log_prune(struct cr_log *log, const struct cr_log_floor *floor,
-                         struct cr_store_failure *failure)
+static enum cr_err write_file(const struct cr_log *log, const struct cr_log_floor *floor,
+                              bool is_fenced, struct cr_store_failure *failure)
 {
     const struct cr_files *io = log->options.io;
     uint8_t bytes[FLOOR_BYTES];
-    CR_ASSERT(floor->commit >= log->floor.commit);
-    CR_ASSERT(floor->position.sequence >= log->floor.position.sequence);
-    CR_ASSERT(floor->position.sequence <= cr_log_durable(log) + 1);
-    encode(floor, VERSION, &log->genesis_id, bytes);
+    encode(floor, is_fenced ? VERSION_FENCED : VERSION, &log->genesis_id, bytes);
     const int fd = cr_files_open(io, log->folder, "floor.new", O_WRONLY | O_CREAT | O_TRUNC);
     const bool written =
         fd >= 0 && cr_files_write(io, fd, bytes, sizeof bytes, 0) && cr_files_sync(io, fd);
@@ -95,9 +106,31 @@ enum cr_err cr_log_prune(struct cr_log *log, const struct cr_log_floor *floor,
     if (!written || io->rename(io->context, log->folder, "floor.new", CR_LOG_FLOOR_NAME) != 0 ||
         !cr_files_sync_folder(io, log->folder))
         return cr_store_fail_errno(failure, "write the floor of the log", log->path);
-    pthread_mutex_lock(&log->floor_lock);
-    log->floor = *floor;
-    pthread_mutex_unlock(&log->floor_lock);
-    cr_log_delete_pruned(log);
     return CR_OK;
+}
+
+enum cr_err cr_log_prune(struct cr_log *log, const struct cr_log_floor *floor,
+                         struct cr_store_failure *failure)
+{
+    CR_ASSERT(floor->commit >= log->floor.commit);
+    CR_ASSERT(floor->position.sequence >= log->floor.position.sequence);
+    CR_ASSERT(floor->position.sequence <= cr_log_durable(log) + 1);
+    pthread_mutex_lock(&log->floor_file_lock);
+    const enum cr_err err = write_file(log, floor, log->is_fenced, failure);
+    pthread_mutex_lock(&log->floor_lock);
+    if (err == CR_OK) log->floor = *floor;
+    pthread_mutex_unlock(&log->floor_lock);
+    pthread_mutex_unlock(&log->floor_file_lock);
+    if (err == CR_OK) cr_log_delete_pruned(log);
+    return err;
+}
+
+enum cr_err cr_log_fence(struct cr_log *log, struct cr_store_failure *failure)
+{
+    if (log->is_fenced) return CR_OK;
+    pthread_mutex_lock(&log->floor_file_lock);
+    const enum cr_err err = write_file(log, &log->floor, true, failure);
+    log->is_fenced = err == CR_OK;
+    pthread_mutex_unlock(&log->floor_file_lock);
+    return err;
 }

@@ -60,6 +60,8 @@ struct cr_log {
 
     struct cr_segment_files files;
 
+    pthread_mutex_t floor_file_lock; /* held while `is_fenced`, `floor` or their file changes */
+    bool is_fenced;
     pthread_mutex_t floor_lock;
     struct cr_log_floor floor;
     uint32_t first_file; /* older segments are deleted; owned by the pruning thread */
@@ -72,6 +74,8 @@ struct cr_log {
 CR_MUST_CHECK enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
                                             const struct cr_hash *genesis_id,
                                             struct cr_log_floor *out);
+/* The same, into a log that is being opened. */
+CR_MUST_CHECK enum cr_err cr_log_floor_load(struct cr_log *log);
 void cr_log_delete_pruned(struct cr_log *log);
 
 /* Remembers the failure for ever and returns it. */

@@ -69,8 +69,7 @@ static enum cr_err corrupt(const struct recovery *recovery, uint32_t index, uint
 static enum cr_err read_floor(struct recovery *recovery)
 {
     struct cr_log *log = recovery->log;
-    const enum cr_err err =
-        cr_log_floor_read(log->options.io, log->folder, &log->genesis_id, &log->floor);
+    const enum cr_err err = cr_log_floor_load(log);
     if (err == CR_ERR_IO) return cr_store_fail_errno(recovery->failure, "read files in", log->path);
     if (err == CR_ERR_CORRUPT)
         return cr_log_refuse(log, "the file 'floor' of the log is damaged", recovery->failure);
@@ -338,6 +337,7 @@ static struct cr_log *new_log(const char *path, const struct cr_hash *genesis_id
     log->sequence_next = 1;
     cr_segment_files_init(&log->files, options->io, -1);
     pthread_mutex_init(&log->floor_lock, NULL);
+    pthread_mutex_init(&log->floor_file_lock, NULL);
     log->path = strdup(path);
     log->buffer = malloc(options->buffer_bytes + CR_LOG_PAGE_BYTES);
     if (log->path != NULL && log->buffer != NULL) return log;

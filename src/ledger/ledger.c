@@ -329,6 +329,11 @@ void cr_ledger_start_at(struct cr_ledger *ledger, const struct cr_ledger_head *h
     read_settings(ledger, ledger->head.epoch.number);
 }
 
+uint32_t cr_ledger_protocol(const struct cr_ledger *ledger)
+{
+    return ledger->protocol;
+}
+
 uint32_t cr_ledger_unknown_protocol(const struct cr_ledger *ledger)
 {
     const uint32_t newest = ledger->host->newest_protocol;

@@ -250,6 +250,8 @@ void cr_ledger_start_at(struct cr_ledger *ledger, const struct cr_ledger_head *h
 
 void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *commit);
 const struct cr_ledger_head *cr_ledger_head(const struct cr_ledger *ledger);
+/* The protocol of the current epoch. */
+uint32_t cr_ledger_protocol(const struct cr_ledger *ledger);
 /* The protocol of the current epoch if the host does not support it, else 0. If nonzero, discard
  * the writes of the last commit: a newer version will execute it again. */
 uint32_t cr_ledger_unknown_protocol(const struct cr_ledger *ledger);

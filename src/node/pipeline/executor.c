@@ -182,13 +182,25 @@ static struct cr_ledger *make_ledger(struct cr_executor *e)
     return cr_ledger_init(&arena, e->config.genesis, &e->host);
 }
 
+/* The preview of 0.2.0 would take a state of protocol 2 for damaged, and condemn it. It refuses a
+ * genesis of that protocol by itself. */
+static enum cr_err store_execution(struct cr_executor *e, struct cr_store_failure *failure)
+{
+    const bool has_changed = cr_ledger_protocol(e->ledger) == CR_PROTOCOL_2 &&
+                             e->config.genesis->protocol != CR_PROTOCOL_2;
+    const enum cr_err err = has_changed ? cr_log_fence(e->config.log, failure) : CR_OK;
+    if (err == CR_OK) return cr_state_db_end(e->config.db, cr_ledger_head(e->ledger), failure);
+    cr_state_db_cancel(e->config.db);
+    return err;
+}
+
 /* Ends a database transaction. If an epoch with unknown rules has begun in it, the transaction is
  * discarded, and a newer program executes its commits again. */
 static enum cr_err end_execution(struct cr_executor *e, struct cr_store_failure *failure)
 {
     const struct cr_ledger_head *head = cr_ledger_head(e->ledger);
     const uint32_t protocol = cr_ledger_unknown_protocol(e->ledger);
-    if (protocol == 0) return cr_state_db_end(e->config.db, head, failure);
+    if (protocol == 0) return store_execution(e, failure);
     cr_state_db_cancel(e->config.db);
     failure->err = CR_ERR_PROTOCOL;
     (void)snprintf(failure->text, sizeof failure->text,

@@ -58,6 +58,15 @@ static void damage_page(enum damage damage)
     close(fd);
 }
 
+static void expect_mark(const char *name, const char *line)
+{
+    char text[21] = "";
+    const int fd = open(path_of(name).text, O_RDONLY);
+    assert_int_equal(read(fd, text, sizeof text - 1), sizeof text - 1);
+    assert_string_equal(text, line);
+    close(fd);
+}
+
 static void damaged_pages_are_noticed(void **state)
 {
     (void)state;
@@ -74,6 +83,8 @@ static void damaged_pages_are_noticed(void **state)
         assert_int_equal(rebuilt, damage != NONE);
         assert_int_equal(cr_tree_entries(db->tree), rebuilt ? 0 : ENTRIES);
         assert_int_equal(access(path_of("aside/data.mdb").text, F_OK), 0);
+        expect_mark("aside/mark", "creto state cache 1\n");
+        expect_mark("mark", "creto state cache 2\n");
         cr_state_db_close(db);
         remove_tree(test_root);
     }

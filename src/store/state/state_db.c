@@ -175,6 +175,19 @@ static enum cr_err fall_back(struct cr_state_db *db, uint64_t newest,
     return err == CR_ERR_CORRUPT ? start_again(db, true, failure) : err;
 }
 
+/* Makes version 0.1 refuse this folder as a newer format, instead of building a second state in it.
+ * A failure is no reason to keep this program from starting. */
+static void mark_as_converted(const struct cr_state_db *db)
+{
+    static const char text[] = "creto state cache 2\n";
+    const struct cr_files *io = db->options.io;
+    const int fd = cr_files_open(io, db->folder, "mark", O_WRONLY | O_CREAT | O_EXCL);
+    if (fd < 0) return;
+    if (cr_files_write(io, fd, text, sizeof text - 1, 0) && cr_files_sync(io, fd))
+        (void)!cr_files_sync_folder(io, db->folder);
+    cr_files_close(io, fd);
+}
+
 static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_store_failure *failure)
 {
     bool has_old = false, condemned = false;
@@ -191,7 +204,9 @@ static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_sto
         err = condemned ? CR_ERR_CORRUPT : open_parts(db, UINT64_MAX, failure);
     }
     *rebuilt = err == CR_ERR_CORRUPT;
-    return *rebuilt ? fall_back(db, UINT64_MAX, failure) : err;
+    if (*rebuilt) err = fall_back(db, UINT64_MAX, failure);
+    if (err == CR_OK && has_old) mark_as_converted(db);
+    return err;
 }
 
 static void free_db(struct cr_state_db *db)

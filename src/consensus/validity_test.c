@@ -45,6 +45,10 @@ static void each_rule_has_its_verdict(void **state)
     EXPECT(CR_VERDICT_WIDTH);
     make_valid(5), cr_authors_add(&header.parents, 4);
     EXPECT(CR_VERDICT_WIDTH);
+    make_valid(5), header.round = 0;
+    EXPECT(CR_VERDICT_OLD);
+    make_valid(5), header.payload_count = CR_PAYLOAD_TXS_MAX + 1;
+    EXPECT(CR_VERDICT_PAYLOAD);
     make_valid(5), header.payload_bytes = CR_PAYLOAD_BYTES_MAX + 1;
     EXPECT(CR_VERDICT_PAYLOAD);
     make_valid(5), cr_authors_remove(&header.parents, 0);

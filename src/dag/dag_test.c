@@ -401,6 +401,18 @@ static void cone_and_own_marks(void **state)
     assert_false(cr_dag_find(&dag, 4, 2, &side)->in_own_history);
 }
 
+/* After 2^32 walks the stamps repeat. A walk must not skip what an ancient one has visited. */
+static void old_stamps_do_not_survive_a_wrap(void **state)
+{
+    (void)state;
+    assert_int_equal(feed(1, 0, 0), 1);
+    struct cr_dag_vertex *v = &dag.pool[cr_dag_round(&dag, 1)->first];
+    v->stamp = 1;
+    dag.stamp = UINT32_MAX;
+    assert_int_equal(cr_dag_new_stamp(&dag), 1);
+    assert_int_equal(v->stamp, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -419,6 +431,7 @@ int main(void)
         cmocka_unit_test_setup(a_second_teller_is_asked, setup),
         cmocka_unit_test_setup(votes_are_counted_by_author, setup),
         cmocka_unit_test_setup(cone_and_own_marks, setup),
+        cmocka_unit_test_setup(old_stamps_do_not_survive_a_wrap, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

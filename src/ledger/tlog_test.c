@@ -61,11 +61,55 @@ static void a_leaf_is_as_documented(void **state)
     assert_memory_equal(bytes, expected, sizeof bytes);
 }
 
+static struct cr_hash leaf_at(uint64_t index)
+{
+    return cr_tlog_hash_leaf(&(uint8_t){(uint8_t)index}, 1);
+}
+
+static struct cr_hash root_of(uint64_t first, uint64_t count)
+{
+    struct cr_tlog log = {0};
+    for (uint64_t i = first; i < first + count; i++)
+        cr_tlog_add(&log, &(uint8_t){(uint8_t)i}, 1);
+    return cr_tlog_root(&log);
+}
+
+static enum cr_err subtree(void *context, uint32_t height, uint64_t index, struct cr_hash *out)
+{
+    (void)context;
+    *out = root_of(index << height, UINT64_C(1) << height);
+    return CR_OK;
+}
+
+/* For each leaf of each tree of up to 17 leaves, with every other index and length of the path. */
+static void a_path_proves_only_its_leaf_at_its_place(void **state)
+{
+    const struct cr_tlog_source source = {.subtree = subtree};
+    (void)state;
+    for (uint64_t size = 1; size <= 17; size++) {
+        const struct cr_hash root = root_of(0, size);
+        for (uint64_t i = 0; i < size; i++) {
+            struct cr_tlog_path path = {.index = i};
+            assert_int_equal(cr_tlog_prove(&source, size, &path), CR_OK);
+            const struct cr_hash then = cr_tlog_root_at(size, leaf_at(i), &path);
+            const struct cr_hash expected = root_of(0, i + 1);
+            assert_true(cr_hash_equal(&then, &expected));
+            assert_false(cr_tlog_includes(&root, size, leaf_at(i + 1), &path));
+            const uint32_t count = path.count;
+            for (path.index = 0; path.index <= 2 * size; path.index++)
+                for (path.count = 0; path.count <= count + 1; path.count++)
+                    assert_int_equal(cr_tlog_includes(&root, size, leaf_at(i), &path),
+                                     path.index == i && path.count == count);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(roots_are_those_of_rfc_6962),
         cmocka_unit_test(a_leaf_is_as_documented),
+        cmocka_unit_test(a_path_proves_only_its_leaf_at_its_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -530,6 +530,17 @@ static void a_thief_gains_nothing_by_sending_the_new_key_first(void **unused)
     world_close(world);
 }
 
+/* Otherwise a thief could take the account out of the organisation that is recovering it. */
+static void an_account_cannot_leave_while_its_key_is_replaced(void **unused)
+{
+    (void)unused;
+    struct world *world = accounts_world_open();
+    enrol(world, SAFE, OTHER);
+    EXPECT(send_op(world, SAFE, op_key(world, OTHER, NEW)), OK);
+    EXPECT(send_op(world, OTHER, op_leave(OTHER)), GUARDIAN_DECIDES);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -556,6 +567,7 @@ int main(void)
         cmocka_unit_test(a_lock_drops_what_the_decider_has_decided),
         cmocka_unit_test(a_locked_guardian_has_its_own_stand_in),
         cmocka_unit_test(a_thief_gains_nothing_by_sending_the_new_key_first),
+        cmocka_unit_test(an_account_cannot_leave_while_its_key_is_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,7 +14,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     const struct cr_vertex *a = &evidence.vertices[0];
     const struct cr_vertex *b = &evidence.vertices[1];
     CR_ASSERT(!cr_hash_equal(&a->digest, &b->digest));
-    CR_ASSERT(a->header.author == b->header.author && a->header.round == b->header.round);
+    CR_ASSERT(a->header.author == b->header.author && a->header.epoch == b->header.epoch);
+    CR_ASSERT(a->header.round == b->header.round ||
+              !cr_hash_equal(&a->header.commit_digest, &b->header.commit_digest) ||
+              !cr_hash_equal(&a->header.effects_digest, &b->header.effects_digest) ||
+              !cr_hash_equal(&a->header.state_root, &b->header.state_root));
     /* The two heads, given the other way round, give the same bytes. */
     const size_t first = a->header_bytes + 3 + a->signature_bytes;
     const uint8_t *second = bytes + 4 + 4 + first + 4;

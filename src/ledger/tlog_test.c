@@ -96,10 +96,11 @@ static void a_path_proves_only_its_leaf_at_its_place(void **state)
             assert_true(cr_hash_equal(&then, &expected));
             assert_false(cr_tlog_includes(&root, size, leaf_at(i + 1), &path));
             const uint32_t count = path.count;
-            for (path.index = 0; path.index <= 2 * size; path.index++)
+            for (path.index = 0; path.index <= 2 * size; path.index++) {
                 for (path.count = 0; path.count <= count + 1; path.count++)
                     assert_int_equal(cr_tlog_includes(&root, size, leaf_at(i), &path),
                                      path.index == i && path.count == count);
+            }
         }
     }
 }

@@ -4,6 +4,7 @@
 #include "fuzz.h"
 
 #include <arpa/inet.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -109,12 +110,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     char answer[4096] = "";
     if (address.sin_port == 0) start_server();
     if (bytes_count == 0 || bytes_count > INPUT_BYTES_MAX) return 0;
+    sigset_t timer; /* that of libFuzzer would interrupt the calls below */
+    sigemptyset(&timer);
+    sigaddset(&timer, SIGALRM);
+    CR_ASSERT(pthread_sigmask(SIG_BLOCK, &timer, NULL) == 0);
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     CR_ASSERT(connect(fd, (const struct sockaddr *)&address, sizeof address) == 0);
     FILE *out = fdopen(fd, "w");
     CR_ASSERT(out != NULL);
     write_request(out, bytes[0], bytes + 1, bytes_count - 1);
     CR_ASSERT(recv(fd, answer, sizeof answer, MSG_WAITALL) > 0);
+    CR_ASSERT(pthread_sigmask(SIG_UNBLOCK, &timer, NULL) == 0);
     CR_ASSERT(answer[strlen("HTTP/1.1 ")] != '5');
     (void)fclose(out);
     return 0;

@@ -293,7 +293,7 @@ static bool hold(struct cr_executor *e, struct pending *p, const struct cr_effec
     const struct cr_commit *commit = &effect->commit.record;
     const size_t bytes = cr_commit_record_bytes(record, commit);
     p->record = malloc(bytes);
-    p->bodies = malloc((commit->vertices_count + 1) * sizeof p->bodies[0]);
+    p->bodies = calloc(commit->vertices_count + 1, sizeof p->bodies[0]);
     if (!p->record || !p->bodies) return false;
     p->commit = (struct cr_ledger_commit){.index = commit->index,
                                           .digest = effect->commit.digest,

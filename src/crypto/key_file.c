@@ -226,7 +226,9 @@ static enum cr_err create(const char *path, const char *pem, size_t count)
 {
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) return err_of_errno();
-    enum cr_err err = fchmod(fd, 0600) == 0 ? CR_OK : err_of_errno(); /* whatever the umask */
+    struct stat made; /* a umask can take rights away; a sandbox forbids fchmod */
+    const bool has_mode = fstat(fd, &made) == 0 && (made.st_mode & 0777) == 0600;
+    enum cr_err err = has_mode || fchmod(fd, 0600) == 0 ? CR_OK : err_of_errno();
     if (err == CR_OK) err = write_all(fd, pem, count);
     if (close(fd) != 0 && err == CR_OK) err = err_of_errno();
     if (err == CR_OK) err = sync_folder(path);

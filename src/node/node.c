@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "config/genesis/genesis_file.h"
@@ -254,6 +255,11 @@ static int loop(struct cr_node *node)
             "chain stands, see docs/guides/signer.md\"",
             node->signed_by_signer.round);
     }
+    if (node->signed_by_signer.epoch > node->view->epoch.number) {
+        cr_report(CR_LOG_LEVEL_WARN, "node", "signer-ahead",
+                  "epoch=%" PRIu64 " text=\"the signer signs no vertex before this epoch\"",
+                  node->signed_by_signer.epoch);
+    }
     cr_state_db_stagger_saves(node->db, node->view->self);
     cr_node_look_up_peers(node);
     do_periodic_chores(node);
@@ -288,13 +294,15 @@ static void set_signals(void)
 }
 
 /* Runs one phase, and sets the next. */
-static int run_phase(const struct cr_config *config, uint32_t before, enum cr_phase *phase)
+static int run_phase(const struct cr_config *config, uint32_t before, bool has_new_data,
+                     enum cr_phase *phase)
 {
     struct cr_node *node = calloc(1, sizeof *node);
     if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     node->config = config;
     node->phase = *phase;
     node->phases_before = before;
+    node->has_new_data = has_new_data && before == 0;
     node->wake_fd = node->signal_fd = -1;
     snprintf(node->figures.status.not_ready_because, sizeof node->figures.status.not_ready_because,
              "recovering the log"); /* until the first cr_node_update_status */
@@ -337,13 +345,13 @@ static void check_buffers(void)
               "bytes=%u text=\"under load packets are lost; %s\"", bytes, CR_UDP_BUFFER_ADVICE);
 }
 
-static int run(const struct cr_config *config)
+static int run(const struct cr_config *config, bool has_new_data)
 {
     int code = CR_EXIT_OK;
     enum cr_phase phase = CR_PHASE_FIRST;
     check_buffers();
     for (uint32_t i = 0; code == CR_EXIT_OK && phase != CR_PHASE_NONE; i++)
-        code = run_phase(config, i, &phase);
+        code = run_phase(config, i, has_new_data, &phase);
     if (code == CR_EXIT_OK) cr_report(CR_LOG_LEVEL_INFO, "node", "stopped", "code=0");
     return code;
 }
@@ -352,10 +360,17 @@ int cr_node_run(const struct cr_config *config)
 {
     set_signals();
     cr_report_level(config->log_level);
-    if (config->sandbox && !config->core_dumps) cr_sandbox_enter(config->keys, config->data);
+    const bool is_confined = config->sandbox && !config->core_dumps;
+    /* The right to make it later would also cover the configuration beside it. */
+    const bool has_new_data = is_confined && mkdir(config->data, 0700) == 0;
+    if (is_confined)
+        cr_sandbox_enter(config->keys, config->data);
+    else
+        cr_report(CR_LOG_LEVEL_INFO, "node", "not-confined", "text=\"by its configuration\"");
     const int code = cr_log_lines_start(STDERR_FILENO)
-                         ? run(config)
+                         ? run(config, has_new_data)
                          : cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start a thread");
+    if (has_new_data) (void)rmdir(config->data); /* only if it was never used */
     cr_log_lines_flush();
     return code;
 }

@@ -125,6 +125,7 @@ struct cr_node {
     const struct cr_config *config;
     enum cr_phase phase, next_phase; /* the next one begins when `stopping` is set */
     uint32_t phases_before;          /* in this process */
+    bool has_new_data;               /* this process has made the empty folder */
     struct cr_node_state_sync state_sync;
     struct cr_genesis *genesis;
     struct cr_genesis_validator *validators; /* by seat; written by the host; main loop only */

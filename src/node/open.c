@@ -125,7 +125,7 @@ static int open_data(struct cr_node *node, uint64_t durable)
     struct cr_store_failure failure = {0};
     char lock[CR_PATH_BYTES_MAX + 32];
     const char *data = node->config->data;
-    const bool made = mkdir(data, 0700) == 0;
+    const bool made = node->has_new_data || mkdir(data, 0700) == 0;
     /* The owner of the parent may allow writing to it, but not reading. */
     if (made ? !cr_files_sync_parent(&cr_files_system, data) && errno != EACCES : errno != EEXIST) {
         snprintf(failure.text, sizeof failure.text, "cannot create '%.200s': %s", data,

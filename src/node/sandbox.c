@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -33,30 +34,27 @@ struct rules {
     uint64_t rights;
 };
 
-/* False: there is no such file. */
-static bool allow(struct rules rules, const char *folder, const char *name)
+static void allow(struct rules rules, const char *folder, const char *name)
 {
     char path[CR_PATH_BYTES_MAX + 32];
     (void)snprintf(path, sizeof path, "%s/%s", folder, name);
     struct landlock_path_beneath_attr rule = {rules.rights, open(path, O_PATH | O_CLOEXEC)};
-    if (rule.parent_fd < 0) return false;
+    if (rule.parent_fd < 0) return;
     if (syscall(SYS_landlock_add_rule, rules.fd, LANDLOCK_RULE_PATH_BENEATH, &rule, 0) != 0) {
         rule.allowed_access &= FS(WRITE_FILE) | TRUNCATING; /* it is no folder */
         (void)syscall(SYS_landlock_add_rule, rules.fd, LANDLOCK_RULE_PATH_BENEATH, &rule, 0);
     }
     (void)close(rule.parent_fd);
-    return true;
 }
 
 /* Each of its entries may be a link to another disk. */
-static bool allow_with_links(struct rules rules, const char *folder)
+static void allow_with_links(struct rules rules, const char *folder)
 {
     DIR *entries = opendir(folder);
-    if (!entries) return false;
+    if (!entries) return;
     for (const struct dirent *entry; (entry = readdir(entries)) != NULL;)
-        if (strcmp(entry->d_name, "..") != 0) (void)allow(rules, folder, entry->d_name);
+        if (strcmp(entry->d_name, "..") != 0) allow(rules, folder, entry->d_name);
     (void)closedir(entries);
-    return true;
 }
 
 bool cr_sandbox_files(const char *keys, const char *data)
@@ -70,9 +68,10 @@ bool cr_sandbox_files(const char *keys, const char *data)
     (void)snprintf(above, sizeof above, "%s", data);
     rules.fd = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
     if (rules.fd < 0) return false;
-    (void)allow_with_links(rules, keys);
-    if (!allow_with_links(rules, data)) /* the node will make it */
-        (void)allow(rules, dirname(above), ".");
+    allow_with_links(rules, keys);
+    allow_with_links(rules, data);
+    /* A start that fails removes the empty folder that it has made. */
+    allow((struct rules){rules.fd, FS(REMOVE_DIR)}, dirname(above), ".");
     const bool holds = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
                        syscall(SYS_landlock_restrict_self, rules.fd, 0) == 0;
     (void)close(rules.fd);
@@ -87,15 +86,15 @@ static const char calls[] =
     /* threads, signals and time */
     "clock_gettime clock_nanosleep exit exit_group futex gettimeofday nanosleep restart_syscall "
     "rseq rt_sigaction rt_sigprocmask rt_sigreturn sched_getaffinity sched_yield set_robust_list "
-    "setpriority signalfd4 "
+    "signalfd4 "
     /* the process */
-    "getcwd getegid geteuid getgid getpid getrandom getrusage gettid getuid prctl prlimit64 "
+    "getcwd getegid geteuid getgid getpid getrandom getrusage gettid getuid prctl "
     "sysinfo uname wait4 "
     /* files */
-    "access close faccessat faccessat2 fadvise64 fallocate fcntl fdatasync flock fstat fstatfs "
+    "access close faccessat faccessat2 fadvise64 fallocate fdatasync flock fstat fstatfs "
     "fsync ftruncate getdents64 lseek mkdir mkdirat name_to_handle_at newfstatat openat pread64 "
     "preadv2 pwrite64 read readlink readlinkat rename renameat rmdir statfs statx "
-    "fchmod link linkat sync_file_range unlink unlinkat write writev "
+    "link linkat sync_file_range unlink unlinkat write writev "
     /* sockets */
     "accept4 bind connect epoll_create1 epoll_ctl epoll_pwait epoll_wait eventfd2 getpeername "
     "getsockname getsockopt listen poll ppoll recvfrom recvmmsg recvmsg sendmmsg sendmsg sendto "
@@ -110,6 +109,9 @@ static bool add_calls(scmp_filter_ctx filter)
         {SCMP_SYS(clone), {0, SCMP_CMP_MASKED_EQ, CLONE_THREAD, CLONE_THREAD}},
         /* fork(): a child, which stays confined, converts an old state */
         {SCMP_SYS(clone), {0, SCMP_CMP_EQ, CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID | SIGCHLD, 0}},
+        /* other arguments of these would reach other processes */
+        {SCMP_SYS(fcntl), {1, SCMP_CMP_LT, F_SETOWN, 0}},
+        {SCMP_SYS(prlimit64), {0, SCMP_CMP_EQ, 0, 0}},
         {SCMP_SYS(tgkill), {0, SCMP_CMP_EQ, (scmp_datum_t)getpid(), 0}},
         {SCMP_SYS(ioctl), {1, SCMP_CMP_EQ, FIONREAD, 0}},
         {SCMP_SYS(ioctl), {1, SCMP_CMP_EQ, TCGETS, 0}},
@@ -121,6 +123,9 @@ static bool add_calls(scmp_filter_ctx filter)
     char names[sizeof calls], *rest = memcpy(names, calls, sizeof names);
     /* A filter cannot read the flags of clone3. Without it, the C library takes clone. */
     int failed = seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3), 0);
+    failed |= seccomp_rule_add(filter, SCMP_ACT_ALLOW, SCMP_SYS(setpriority), 2,
+                               (struct scmp_arg_cmp){0, SCMP_CMP_EQ, PRIO_PROCESS, 0},
+                               (struct scmp_arg_cmp){1, SCMP_CMP_EQ, 0, 0});
     while (rest)
         failed |= seccomp_rule_add(filter, SCMP_ACT_ALLOW,
                                    seccomp_syscall_resolve_name(strsep(&rest, " ")), 0);

@@ -5,6 +5,8 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -26,10 +28,18 @@ static int try_files(void)
            symlink("..", path_of("data/up").text) == 0;
 }
 
+static int try_without_data(void)
+{
+    return cr_sandbox_files("", path_of("none").text) && can_write("creto.conf");
+}
+
 static int try_calls(void)
 {
+    const int own = memfd_create("own", 0);
     return !cr_sandbox_calls(false) || execl("/bin/false", "false", NULL) == 0 || errno != EPERM ||
-           kill(getpid(), 0) == 0;
+           kill(getpid(), 0) == 0 || fcntl(own, F_SETOWN, getpid()) == 0 ||
+           fchmod(own, 0600) == 0 || prlimit(getpid(), RLIMIT_NOFILE, NULL, NULL) == 0 ||
+           setpriority(PRIO_PROCESS, (id_t)getpid(), 19) == 0;
 }
 
 static int try_strictly(void)
@@ -50,6 +60,7 @@ static void only_its_folders_are_written(void **state)
 {
     test_root_make();
     const int status = status_of(try_files);
+    assert_int_equal(status_of(try_without_data), 0);
     assert_int_equal(test_teardown(state), 0);
     if (WEXITSTATUS(status) == WITHOUT_LANDLOCK) skip();
     assert_int_equal(status, 0);

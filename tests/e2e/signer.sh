@@ -29,16 +29,18 @@ must 'the signer starts' wait_until 20 test -S signer/socket
 check 'a second one does not' fails_with 7 signer "$creto" signer start signer
 check 'the key moves' contains "$(add)" moved
 check 'once' contains "$(add)" 'has it'
+mv signer/*.key . && check 'a lost file is noticed' fails_with 6 'cannot find' add
+mv ./????????????????*.key signer/
 check 'and is encrypted there' grep -q ENCRYPTED signer/*.key
 check 'commands know its public key' equal "$("$creto" key show node0/keys/consensus.key)" \
     "$("$creto" key show consensus.key)"
 works "$creto" key encrypt node0/keys/transport.key --passphrase-file phrase
 check 'an encrypted key needs its passphrase' fails_with 2 passphrase-file "$creto" start --home node0
 
-# As after a crash before the write to the log: the signer has signed round 1 of epoch 1.
+# As after a crash before the write to the log: the signer has signed round 1 of epoch 1. Idle clients do not matter.
 python3 -c 'import socket, struct, sys
-signer = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-signer.connect("signer/socket")
+crowd = [socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) for _ in range(20)]
+for signer in crowd: signer.connect("signer/socket")
 signer.send(struct.pack("<B32x32s4sIQIHH177x", 1, bytes.fromhex(sys.argv[1]), b"CVX1", 1, 1, 1, 0, 1))
 signer.recv(1)' "$(basename signer/*.key .key)"
 launch_node
@@ -59,7 +61,10 @@ fi
 stop $signer && start_signer
 check 'the node waits for a restart of the signer' works put 0 a 3
 works "$creto" put b 1 --register --key consensus.key --home .
-check 'the keys are rotated' works "$creto" validator rotate --home node0 --key consensus.key
+rotate() { "$creto" validator rotate --home node0 --key consensus.key "$@"; }
+mkdir -m 700 node0/keys/next
+check 'new keys that the node may have planted are not used unasked' fails_with 7 intruder rotate
+check 'the keys are rotated' works rotate --resume
 check 'the new one moves, too' eval 'wait_until 30 logged signer-not-used && works add'
 check 'the old one certifies the change' \
     wait_until 20 eval '[ "$(metric 0 creto_epoch_certified)" = "$(field 0 .epoch)" ]'
@@ -85,7 +90,7 @@ epoch=$(field 0 .epoch)
 wait_until 30 eval '[ "$(field 0 .epoch)" -gt $epoch ]' && works put 0 a 4 && stop $node
 rm -r node0/data && mv old_data node0/data && cat old_guard >node0/keys/guard
 : >node0/node.log && launch_node
-wait_until 30 logged event=started
+check 'a node says when its signer is ahead' wait_until 30 logged signer-ahead
 check 'a node that was rolled back by an epoch signs nothing' fails_with 5 '' put 0 a 5 --timeout 1s
 check 'and keeps running' stop $node
 stop $signer

@@ -46,6 +46,7 @@ static int move_key(const char *path, const char *socket)
 {
     struct cr_consensus_key *moved = cr_consensus_key_read_reference(path);
     struct cr_secret_key *secret = NULL;
+    struct cr_store_failure failure;
     int code = CR_EXIT_OK;
     if (!moved) {
         code = cr_cli_check_only_name(path);
@@ -54,8 +55,14 @@ static int move_key(const char *path, const char *socket)
     } else if (strcmp(moved->signer.sun_path, socket) != 0) {
         code = cr_cli_fail(CR_EXIT_CONFLICT, "%s refers to another signer, at %s", path,
                            moved->signer.sun_path);
+    } else if (cr_consensus_key_use(moved, CR_KEY_LAST, &(struct cr_hash){0}, "", 0,
+                                    &(union cr_key_answer){0}, &failure) != CR_OK) {
+        code = cr_cli_fail(cr_cli_exit_of(failure.err), "%s", failure.text);
     }
-    if (code == CR_EXIT_OK) printf("%s: %s\n", path, moved ? "the signer has it" : "moved");
+    if (code == CR_EXIT_OK)
+        printf("%s: %s\n", path,
+               moved ? "the signer has it"
+                     : "moved; it is encrypted only if the signer has a passphrase");
     cr_consensus_key_free(moved);
     cr_secret_key_free(secret);
     return code;

@@ -11,12 +11,14 @@
 #include "cli/tx/possession.h"
 #include "cli/tx/tx.h"
 #include "cli/validator/validator_name.h"
+#include "node/signer/consensus_key.h"
 #include "store/files.h"
 #include "store/keys/guard.h"
 #include "json/members.h"
 
 static struct {
     const char *home, *owner;
+    bool resumes;
     struct cr_config config;
     char signer[CR_PATH_BYTES_MAX]; /* rotate: the consensus key, if its account is the owner */
     json_t *profile;                /* rotate: with the new keys */
@@ -174,6 +176,19 @@ static int find_balance(struct cr_urls *urls, const char *account)
     return code;
 }
 
+/* An operator with a signer does not trust the node, which can write keys/next. */
+static int refuse_planted_keys(const char *own_path)
+{
+    struct cr_consensus_key *moved = cr_consensus_key_read_reference(own_path);
+    const bool is_suspect = moved != NULL && has_file("next") && !wishes.resumes;
+    cr_consensus_key_free(moved);
+    if (!is_suspect) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "%s/next exists. If your last attempt has made it, add --resume; "
+                       "else an intruder may have, see docs/guides/signer.md",
+                       wishes.config.keys);
+}
+
 static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
 {
     const json_t *list = json_object_get(answer, "validators"), *item = NULL;
@@ -190,7 +205,8 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
                            path);
     }
     if (names_key(item, "owner", &own)) memcpy(wishes.signer, path, sizeof wishes.signer);
-    code = make_next_keys(item, &consensus, &transport);
+    code = refuse_planted_keys(path);
+    if (code == CR_EXIT_OK) code = make_next_keys(item, &consensus, &transport);
     if (code != CR_EXIT_OK) return code;
     wishes.profile = profile_json(item, &consensus, &transport);
     json_object_set(op, "validator", json_object_get(item, "validator"));
@@ -226,10 +242,13 @@ static void update_validator_json(void)
 
 static int run_validator_rotate(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option option = CR_OPT_HOME(&wishes.home);
+    const struct cr_option list[] = {
+        CR_OPT_HOME(&wishes.home),
+        CR_OPT_SWITCH("resume", &wishes.resumes,
+                      "with a signer: you have made the keys in keys/next")};
     const int code = cr_tx_submit_with(command, words, word,
-                                       &(struct cr_tx_command){.options = &option,
-                                                               .options_count = 1,
+                                       &(struct cr_tx_command){.options = list,
+                                                               .options_count = CR_COUNT_OF(list),
                                                                .make = make_rotation,
                                                                .home = &wishes.home,
                                                                .key = wishes.signer});

@@ -76,7 +76,7 @@ static void hash(struct cr_checkpoint *c)
 /* Nobody waits for it, unless its snapshot takes too much memory. */
 static void *work(void *context)
 {
-    (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS);
+    (void)setpriority(PRIO_PROCESS, 0, NICENESS);
     hash(context);
     return NULL;
 }

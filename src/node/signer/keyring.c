@@ -96,6 +96,8 @@ static enum cr_err add(const struct cr_keyring *ring, const struct cr_key_reques
     }
     if (err == CR_OK && !cr_files_sync_parent(io, path.text)) err = CR_ERR_IO;
     cr_secret_key_free(key);
+    if (err == CR_ERR_FULL)
+        return cr_store_fail(failure, err, "'%s' is full: move unused keys out", ring->folder);
     if (err != CR_OK)
         return cr_store_fail(failure, err, "cannot add '%s': %s", path.text, cr_err_text(err));
     key = load(ring, &request->account, failure);
@@ -131,6 +133,9 @@ enum cr_err cr_keyring_answer(struct cr_keyring *ring, const uint8_t *bytes, siz
     if (request.use == CR_KEY_ADD) return add(ring, &request, failure);
     const struct cr_keyring_entry *key = find(ring, &request.account, failure);
     if (!key) return failure->err;
+    if (request.use == CR_KEY_LAST &&
+        access(path_of(ring, &request.account, "key").text, F_OK) != 0)
+        return cr_store_fail_errno(failure, "find", path_of(ring, &request.account, "key").text);
     if (request.use == CR_KEY_VERTEX || request.use == CR_KEY_LAST)
         err = use_headers(ring, key->headers, &request, out, failure);
     if (request.use == CR_KEY_EPOCH)

@@ -68,7 +68,6 @@ static bool serve(struct process *p, const struct pollfd *client)
 static void serve_until_signal(struct process *p)
 {
     while (p->watched[SIGNALS].revents == 0) {
-        p->watched[LISTENER].events = p->count < WATCHED_MAX ? POLLIN : 0;
         if (poll(p->watched, p->count, -1) <= 0) continue;
         for (nfds_t i = p->count; i-- > CLIENTS;) {
             if (serve(p, &p->watched[i])) continue;
@@ -76,6 +75,7 @@ static void serve_until_signal(struct process *p)
             p->watched[i] = p->watched[--p->count];
         }
         if (!(p->watched[LISTENER].revents & POLLIN)) continue;
+        if (p->count == WATCHED_MAX) (void)close(p->watched[--p->count].fd); /* it can come again */
         const int fd = accept4(p->watched[LISTENER].fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
         if (fd >= 0) p->watched[p->count++] = (struct pollfd){.fd = fd, .events = POLLIN};
     }
@@ -117,7 +117,7 @@ static enum cr_err open_process(struct process *p, struct cr_store_failure *fail
     if (cr_files_lock_file(&cr_files_system, folder, &lock, failure) != CR_OK) return failure->err;
     if (lstat(path, &file) == 0 && S_ISSOCK(file.st_mode)) (void)unlink(path);
     const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    p->watched[LISTENER].fd = fd;
+    p->watched[LISTENER] = (struct pollfd){.fd = fd, .events = POLLIN};
     p->watched[SIGNALS] = (struct pollfd){.fd = open_signals(), .events = POLLIN};
     p->count = CLIENTS;
     if (fd < 0 || p->watched[SIGNALS].fd < 0 ||

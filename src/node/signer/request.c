@@ -27,7 +27,7 @@ static bool decode_tx(struct cr_key_request *request)
 {
     struct cr_tx tx;
     struct cr_op op;
-    if (cr_tx_decode_unsigned(request->body, request->count, &tx) != CR_OK ||
+    if (cr_tx_decode_unsigned(request->body, request->count, &tx) != CR_OK || tx.ops_count > 2 ||
         !cr_hash_equal(&tx.account, &request->account))
         return false;
     for (size_t at = 0; cr_tx_op_next(&tx, &at, &op);) {

@@ -28,9 +28,10 @@ start_signer
 must 'the signer starts' wait_until 20 test -S signer/socket
 check 'a second one does not' fails_with 7 signer "$creto" signer start signer
 check 'the key moves' contains "$(add)" moved
+first_key=$(basename signer/*.key .key)
 check 'once' contains "$(add)" 'has it'
 mv signer/*.key . && check 'a lost file is noticed' fails_with 6 'cannot find' add
-mv ./????????????????*.key signer/
+mv "$first_key.key" signer/
 check 'and is encrypted there' grep -q ENCRYPTED signer/*.key
 check 'commands know its public key' equal "$("$creto" key show node0/keys/consensus.key)" \
     "$("$creto" key show consensus.key)"
@@ -42,7 +43,7 @@ python3 -c 'import socket, struct, sys
 crowd = [socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) for _ in range(20)]
 for signer in crowd: signer.connect("signer/socket")
 signer.send(struct.pack("<B32x32s4sIQIHH177x", 1, bytes.fromhex(sys.argv[1]), b"CVX1", 1, 1, 1, 0, 1))
-signer.recv(1)' "$(basename signer/*.key .key)"
+signer.recv(1)' "$first_key"
 launch_node
 check 'the node skips a round that its signer has signed' wait_until 30 logged 'round-skipped round=1 '
 check 'and does not ask for it' eval 'fails_with 5 "" put 0 a 0 --timeout 1s && stop $node'
@@ -87,7 +88,25 @@ done
 cp -a node0/data old_data && cp node0/keys/guard old_guard
 must 'the node runs with the new key' eval 'start_node && works put 0 a 4'
 epoch=$(field 0 .epoch)
-wait_until 30 eval '[ "$(field 0 .epoch)" -gt $epoch ]' && works put 0 a 4 && stop $node
+wait_until 30 eval '[ "$(field 0 .epoch)" -gt $epoch ]' && works put 0 a 4
+python3 -c 'import os, socket, struct, sys
+signer = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+signer.connect("signer/socket")
+evidence = b"CEV2"
+for index in 1, 2:
+    os.remove(f"signer/{sys.argv[2]}.epoch")
+    end = struct.pack("<QQ96x", 2, index)
+    signer.send(bytes.fromhex("02" + sys.argv[1] + sys.argv[2]) + end + bytes(2))
+    evidence += end + struct.pack("<HH", 1, 0) + signer.recv(4096)[1:]
+ids = bytes.fromhex(sys.argv[1] + sys.argv[2])
+tx = struct.pack("<4sI8s32s16xQHBI", b"CTX1", 1, ids, ids[32:], 50000, 1, 5, len(evidence)) + evidence
+signer.send(bytes([3]) + ids + tx)
+tx += struct.pack("<BH", 2, 3309) + signer.recv(4096)[1:]
+sys.stdout.buffer.write(struct.pack("<I", len(tx)) + tx)' "$(field 0 .genesis_id)" "$first_key" >report
+check 'a signer without its record votes twice' contains "$(curl -s "$(url 0)/v1/transactions" --data-binary @report \
+    -H 'Content-Type: application/octet-stream' -H 'Prefer: wait=20')" '"final"'
+check 'the node shows that offence of a past epoch' wait_until 10 logged event=offence
+stop $node
 rm -r node0/data && mv old_data node0/data && cat old_guard >node0/keys/guard
 : >node0/node.log && launch_node
 check 'a node says when its signer is ahead' wait_until 30 logged signer-ahead

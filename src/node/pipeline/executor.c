@@ -12,6 +12,7 @@
 #include "node/pipeline/checkpoint.h"
 #include "os/clock.h"
 #include "verify/verify.h"
+#include "wire/epoch_cert.h"
 
 enum {
     PUT_OFF_MAX = 16,     /* commits; a node that catches up must not wait for its chores */
@@ -102,6 +103,14 @@ static bool verify_vertex(void *context, const struct cr_public_key *key,
     struct cr_executor *e = context;
     e->stats.evidence++;
     return cr_verify_evidence(vertex, key, &e->config.genesis->id);
+}
+
+static bool verify_digest(void *context, const struct cr_public_key *key, const char *fips_context,
+                          const struct cr_hash *digest, const uint8_t *signature, uint32_t bytes)
+{
+    struct cr_executor *e = context;
+    e->stats.evidence += strcmp(fips_context, CR_EPOCH_CONTEXT) == 0;
+    return cr_verify_digest(NULL, key, fips_context, digest, signature, bytes);
 }
 
 static void on_result(void *context, const struct cr_ledger_tx_result *result)
@@ -238,7 +247,7 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
                                       .on_result = on_result,
                                       .newest_protocol = config->newest_protocol,
                                       .read_payload = read_payload,
-                                      .verify_digest = cr_verify_digest,
+                                      .verify_digest = verify_digest,
                                       .on_key_change = on_key_change};
     e->host.state = *cr_state_db_writer(config->db);
     e->ledger = make_ledger(e);

@@ -85,7 +85,7 @@ const struct cr_ledger_head *cr_executor_head(const struct cr_executor *executor
 struct cr_executor_stats {
     uint64_t results[CR_RESULTS_END];
     uint64_t operations;
-    uint64_t evidence;             /* vertices verified for evidence */
+    uint64_t evidence;             /* vertices and epoch votes verified for evidence */
     struct cr_histogram commit_us; /* duration of runs */
     uint64_t checkpoint_us;        /* duration of the last checkpoint */
 };

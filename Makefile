@@ -63,8 +63,9 @@ demo-economy: deps ## members vote; a crash, a standby, an equivocator, rewards,
 sim: build ## all scenarios and crash points, some minutes; one run: make sim SEED=42
 	@$(if $(SEED),build/$(PRESET)/bin/creto-sim --scenario $(SCENARIO) --seed $(SEED) $(ARGS),tools/sim $(PRESET))
 
-golden: build ## rewrite the expected texts, the tables of metrics and the dashboard; then read the difference
+golden: build ## rewrite the expected texts, the tables of metrics and the dashboards; then read the difference
 	@CR_GOLDEN_REWRITE=1 CRETO_ROOT=$(CURDIR) tools/run-tests $(PRESET) -R golden
+	@ops/grafana/dashboards.py ops/grafana
 	@git --no-pager diff --stat -- tests/golden docs/reference ops/grafana
 
 bench: build ## measure; one line of JSON per result

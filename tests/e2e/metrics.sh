@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a real Prometheus scrapes a network with the economy on, has the values that the interface has, and fires the
-# alerts of an equivocator and of a crash. Alerts, runbooks, dashboard and manual fit the metrics that exist.
+# alerts of an equivocator and of a crash. Alerts, runbooks, dashboards and manual fit the metrics that exist.
 # Method: five nodes with short epochs; node 3 becomes creto-byz, and node 4 is killed.
 command -v promtool >/dev/null || { echo 'skipped: run tools/deps --prometheus'; exit 77; }
 . "$(dirname "$0")/lib.sh"
@@ -15,7 +15,7 @@ has() { # has QUERY VALUES: soon
     wait_until 40 answers "$@" || equal "$(value "$1" | xargs)" "$2"
 }
 fires() { has "ALERTS{alertstate=\"firing\", $1}" 1; }
-names_in() { grep -ohE 'creto_[a-z0-9_]+' "$@" | sed 's/_bucket$//' | sort -u; }
+names_in() { grep -ohE 'creto_[a-z0-9_]+' "$@" | sed -E 's/_seconds_(bucket|sum|count)$/_seconds/' | sort -u; }
 served() { awk '$2 == "TYPE" {print $3}' "$home/page.txt" | sort; }
 is_clean() { get "$1" /metrics >"$home/page.txt" && promtool check metrics <"$home/page.txt"; }
 
@@ -35,9 +35,13 @@ check 'and names it' equal "$(sed -n 's|^ *runbook: docs/guides/runbooks.md#||p'
 check 'a transaction is final' eval 'put 0 a b --wait final >/dev/null'
 get 0 /v1/state/none
 check 'promtool accepts the metrics' is_clean 0
-check 'alerts, runbooks and dashboard use only metrics that exist' equal \
+check 'alerts, runbooks and dashboards use only metrics that exist' equal \
     "$(comm -23 <(names_in "$rules/alerts.yml" "$root/docs/guides/runbooks.md" "$root"/ops/grafana/*.json) \
         <(served))" ''
+check 'the dashboards are what `make golden` writes' eval 'mkdir "$home/grafana" &&
+    "$root/ops/grafana/dashboards.py" "$home/grafana" && cmp <(cat "$home"/grafana/*) <(cat "$root"/ops/grafana/*.json)'
+check 'each metric of the economy has a panel' equal \
+    "$(comm -13 <(names_in "$root/ops/grafana/economy.json") <(served) | grep -E '^creto_(reput|stake|rewards)')" ''
 check 'the manual has every metric' equal "$(comm -13 <(names_in "$root/docs/reference/metrics.md") <(served))" ''
 
 # ---- a network at peace ----
@@ -95,9 +99,19 @@ check 'all money is that of the genesis, plus what is emitted, less what is burn
 check 'no invariant is broken' has creto_stake_invariant_failures_total ''
 check 'promtool still accepts the metrics' is_clean 1
 check 'no series is repeated' equal "$(grep -v '^#' "$home/page.txt" | cut -d' ' -f1 | sort | uniq -d)" ''
-panels=$(jq -r '[.panels[].targets[].expr | "count(\(.))" | sub("\\$node"; "node0")] | join(" or ")' \
-    "$root/ops/grafana/economy.json")
-check 'Prometheus takes the queries of the dashboard' equal "$(value "$panels")" 5
+
+# ---- the dashboards ----
+is_rejected() { contains "$("$creto" "$@" --key "$home/client.key" --api "$(url 0)" 2>&1)" result=not-owner; }
+check 'a rejected claim gives its panel a series' is_rejected validator claim node0
+check 'and so does a bond' is_rejected validator bond node0 1.00
+empty_queries() { # those that have had no number, or only NaN, during this test
+    "$root/tools/prometheus" table $port "$(jq -rs '[.[].panels[].targets[]?.expr |
+        gsub("\\$node"; "node0") | gsub("\\$__rate_interval"; "1m") |
+        "label_replace(absent_over_time(((\(.)) < Inf)[5m:1s]), `query`, `\(.)`, ``, ``)"] | join(" or ")' \
+        "$root"/ops/grafana/*.json)" || echo 'Prometheus refuses a query'
+}
+wait_until 20 eval 'empty=$(empty_queries); [ -z "$empty" ]'
+check 'each query returns data' equal "$empty" ''
 
 # ---- a restart ----
 emitted=$(metric 2 creto_rewards_emission_tokens_total)

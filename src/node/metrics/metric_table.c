@@ -282,7 +282,7 @@ const struct cr_metric cr_metrics[] = {
     {"creto_peer_rtt_seconds", "Smoothed round-trip time.",
      EACH_OF(peer, node.connections, rtt_us), .decimals = 6},
     {"creto_peer_faults_total",
-     "Messages that a correct peer does not send; only reasons that have occurred.",
+     "Invalid or untimely messages of the peer; only reasons that have occurred.",
      GRID(seat, blame, node.peers, score.counts), .hides_zero = true},
     {"creto_validator_last_round", "Highest accepted round of the validator.",
      EACH(seat, node.core.last_round)},

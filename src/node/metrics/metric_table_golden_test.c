@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether the tables of docs/reference/metrics.md and the dashboard are what the table of metrics
- * makes. With CR_GOLDEN_REWRITE set (`make golden`), the test writes them. */
+/* Whether the tables of docs/reference/metrics.md are what the table of metrics makes.
+ * With CR_GOLDEN_REWRITE set (`make golden`), the test writes them. */
 #include "base/unit.h"
 
 #include <stdio.h>
@@ -90,74 +90,10 @@ static void the_manual_has_the_table(void **state)
     expect_file("docs/reference/metrics.md", &made);
 }
 
-/* ---- the dashboard ---- */
-
-static void print_target(const struct cr_metric *metric, struct cr_text *out)
-{
-    static const char node[] = "{instance=\\\"$node\\\"}";
-    const char *type = cr_metric_type(metric);
-    cr_text_print(out, "\"targets\": [{\"refId\": \"A\", \"expr\": \"");
-    if (strcmp(type, "histogram") == 0)
-        cr_text_print(out, "histogram_quantile(0.99, rate(%s_bucket%s[2h]))", metric->name, node);
-    else
-        cr_text_print(out, "%s%s", metric->name, node);
-    cr_text_print(out, "\", \"legendFormat\": \"%s",
-                  strcmp(type, "histogram") == 0 ? "p99"
-                  : metric->axes[0].label        ? ""
-                                                 : "$node");
-    for (uint32_t i = 0; i < CR_METRIC_LABELS_MAX && metric->axes[i].label; i++)
-        cr_text_print(out, "%s{{%s}}", i == 0 ? "" : " ", metric->axes[i].label->name);
-    cr_text_print(out, "\"}]");
-}
-
-/* Three panels side by side. */
-static void print_panel(const struct cr_metric *metric, uint32_t place, struct cr_text *out)
-{
-    const char *unit = strstr(metric->name, "_ratio")     ? "percentunit"
-                       : strstr(metric->name, "_seconds") ? "s"
-                                                          : "short";
-    cr_text_print(out,
-                  "%s\n  {\"id\": %u, \"type\": \"timeseries\", \"title\": \"%s\",\n"
-                  "   \"description\": \"%s\",\n"
-                  "   \"datasource\": {\"type\": \"prometheus\", \"uid\": \"$source\"},\n"
-                  "   \"gridPos\": {\"x\": %u, \"y\": %u, \"w\": 8, \"h\": 8}, "
-                  "\"fieldConfig\": {\"defaults\": {\"unit\": \"%s\"}},\n   ",
-                  place == 0 ? "" : ",", place + 1, metric->name + strlen("creto_"), metric->help,
-                  place % 3 * 8, place / 3 * 8, unit);
-    print_target(metric, out);
-    cr_text_print(out, "}");
-}
-
-static bool is_of_economy(const char *name)
-{
-    return name && (strstr(name, "creto_reputation_") || strstr(name, "creto_stake_") ||
-                    strstr(name, "creto_rewards_"));
-}
-
-static void the_dashboard_has_a_panel_for_each_metric_of_the_economy(void **state)
-{
-    (void)state;
-    struct cr_text made = {0};
-    cr_text_print(&made,
-                  "{\"uid\": \"creto-economy\", \"title\": \"Creto: reputation, stake, rewards\",\n"
-                  " \"schemaVersion\": 36, \"time\": {\"from\": \"now-24h\", \"to\": \"now\"},\n"
-                  " \"templating\": {\"list\": [\n"
-                  "  {\"name\": \"source\", \"type\": \"datasource\", \"query\": \"prometheus\"},\n"
-                  "  {\"name\": \"node\", \"type\": \"query\", \"refresh\": 1,\n"
-                  "   \"query\": \"label_values(creto_stake_epoch, instance)\",\n"
-                  "   \"datasource\": {\"type\": \"prometheus\", \"uid\": \"$source\"}}]},\n"
-                  " \"panels\": [");
-    for (uint32_t i = 0, place = 0; i < cr_metrics_count; i++)
-        if (is_of_economy(cr_metrics[i].name)) print_panel(&cr_metrics[i], place++, &made);
-    cr_text_print(&made, "]}\n");
-    expect_file("ops/grafana/economy.json", &made);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_manual_has_the_table),
-        cmocka_unit_test(the_dashboard_has_a_panel_for_each_metric_of_the_economy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -89,6 +89,55 @@ groups:
           summary: '{{ $labels.instance }} does not know the next protocol'
           runbook: docs/guides/runbooks.md#cretoprogramtooold
 
+      - alert: CretoNodeBehind
+        expr: creto_executed_index < creto_commit_index_quorum offset 1m
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is more than a minute behind'
+          runbook: docs/guides/runbooks.md#cretonodebehind
+
+      - alert: CretoDiskSlow
+        expr: rate(creto_sync_seconds_sum[5m]) / rate(creto_sync_seconds_count[5m]) > 0.02
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'a sync takes {{ $value | humanizeDuration }} at {{ $labels.instance }}'
+          runbook: docs/guides/runbooks.md#cretodiskslow
+
+      - alert: CretoDiskFillsUp
+        expr: creto_disk_free_bytes + 4 * delta(creto_disk_free_bytes[6h]) < 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the disk of {{ $labels.instance }} will be full within a day'
+          runbook: docs/guides/runbooks.md#cretodiskfillsup
+
+      # These causes come and go within seconds, so a scrape without one does not end the alert.
+      - alert: CretoOverloaded
+        expr: max without (cause) (max_over_time(creto_degraded_cause{cause=~"mempool|signatures|overloaded"}[2m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} gets more transactions than it can take'
+          runbook: docs/guides/runbooks.md#cretooverloaded
+
+      - alert: CretoFinalitySlow
+        expr: max without (cause) (max_over_time(creto_degraded_cause{cause="slow-finality"}[2m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'transactions wait too long at {{ $labels.instance }}'
+          runbook: docs/guides/runbooks.md#cretofinalityslow
+
+      - alert: CretoNothingScraped
+        expr: absent(up{job="creto"})
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Prometheus has no target in the job creto'
+          runbook: docs/guides/runbooks.md#cretonothingscraped
+
   # All nodes report the same state, so these alerts do not name a node.
   - name: creto-chain
     rules:
@@ -144,6 +193,46 @@ groups:
         annotations:
           summary: '{{ $labels.validator }} has a reputation of {{ $value }}'
           runbook: docs/guides/runbooks.md#cretoreputationlow
+
+      - alert: CretoValidatorUnreachable
+        expr: count without (instance) (creto_peer_up == 0 and creto_stake_power_ratio > 0)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'nodes without a connection to {{ $labels.validator }}: {{ $value }}'
+          runbook: docs/guides/runbooks.md#cretovalidatorunreachable
+
+      - alert: CretoValidatorLate
+        expr: >-
+          max without (instance) (
+            max without (why) (creto_validator_suspended) == 1 and creto_stake_power_ratio > 0
+            unless creto_peer_up == 0)
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.validator }} is connected, but its vertices are late or missing'
+          runbook: docs/guides/runbooks.md#cretovalidatorlate
+
+      # The median of the nodes: one with a slow connection sees other clocks as behind, one that catches up reports 0.
+      - alert: CretoClockWrong
+        expr: quantile without (instance) (0.5, abs(creto_validator_clock_ahead_seconds)) >= 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the clock of {{ $labels.validator }} is wrong by {{ $value | humanizeDuration }}'
+          runbook: docs/guides/runbooks.md#cretoclockwrong
+
+      # The other reasons occur between correct nodes, too.
+      - alert: CretoPeerMisbehaves
+        expr: >-
+          max without (instance, reason) (
+            creto_peer_faults_total{reason=~"bad-(frame|signature|payload)|client-signatures|forged-range"}
+            unless (increase(creto_peer_faults_total[1h]) == 0
+              and last_over_time(creto_peer_faults_total[1d] offset 1h)))
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.validator }} sends messages that no correct node sends'
+          runbook: docs/guides/runbooks.md#cretopeermisbehaves
 
   - name: creto-access
     rules:

@@ -194,6 +194,102 @@ tests:
               summary: 'a does not know the next protocol'
               runbook: docs/guides/runbooks.md#cretoprogramtooold
 
+  - name: a node falls behind; another is many commits behind, but only seconds
+    interval: 1m
+    input_series:
+      - {series: 'creto_commit_index_quorum{instance="a"}', values: '0+9000x20'}
+      - {series: 'creto_executed_index{instance="a"}', values: '0+4000x20'}
+      - {series: 'creto_commit_index_quorum{instance="b"}', values: '900+9000x20'}
+      - {series: 'creto_executed_index{instance="b"}', values: '0+9000x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CretoNodeBehind, exp_alerts: []}
+      - eval_time: 15m
+        alertname: CretoNodeBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'a is more than a minute behind'
+              runbook: docs/guides/runbooks.md#cretonodebehind
+
+  - name: a disk is slow, another is only busy
+    interval: 1m
+    input_series:
+      - {series: 'creto_sync_seconds_sum{instance="a"}', values: '0+5x20'}
+      - {series: 'creto_sync_seconds_count{instance="a"}', values: '0+100x20'}
+      - {series: 'creto_sync_seconds_sum{instance="b"}', values: '0+50x20'}
+      - {series: 'creto_sync_seconds_count{instance="b"}', values: '0+10000x20'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: CretoDiskSlow, exp_alerts: []}
+      - eval_time: 20m
+        alertname: CretoDiskSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'a sync takes 50ms at a'
+              runbook: docs/guides/runbooks.md#cretodiskslow
+
+  - name: one disk lasts for 20 hours more, another for 30
+    interval: 1m
+    input_series:
+      - {series: 'creto_disk_free_bytes{instance="a"}', values: '100 77x35'}
+      - {series: 'creto_disk_free_bytes{instance="b"}', values: '100 83x35'}
+    alert_rule_test:
+      - {eval_time: 25m, alertname: CretoDiskFillsUp, exp_alerts: []}
+      - eval_time: 35m
+        alertname: CretoDiskFillsUp
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'the disk of a will be full within a day'
+              runbook: docs/guides/runbooks.md#cretodiskfillsup
+
+  - name: an overload changes its cause; a burst ends
+    interval: 1m
+    input_series:
+      - {series: 'creto_degraded_cause{instance="a",cause="mempool"}', values: '1x5 stale'}
+      - {series: 'creto_degraded_cause{instance="a",cause="overloaded"}', values: '_x7 1x9'}
+      - {series: 'creto_degraded_cause{instance="b",cause="overloaded"}', values: '1x4 stale'}
+      - {series: 'creto_degraded_cause{instance="b",cause="unreachable"}', values: '1x15'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CretoOverloaded, exp_alerts: []}
+      - eval_time: 12m
+        alertname: CretoOverloaded
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'a gets more transactions than it can take'
+              runbook: docs/guides/runbooks.md#cretooverloaded
+
+  - name: finality is slow again and again, or only once
+    interval: 1m
+    input_series:
+      - {series: 'creto_degraded_cause{instance="a",cause="slow-finality"}', values: '1x5 stale 1x9'}
+      - {series: 'creto_degraded_cause{instance="b",cause="slow-finality"}', values: '1x4 stale'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CretoFinalitySlow, exp_alerts: []}
+      - eval_time: 12m
+        alertname: CretoFinalitySlow
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'transactions wait too long at a'
+              runbook: docs/guides/runbooks.md#cretofinalityslow
+
+  - name: the job gets another name
+    interval: 1m
+    input_series:
+      - {series: 'up{job="creto",instance="a"}', values: '0x9 stale'}
+      - {series: 'up{job="ledger",instance="a"}', values: '_x10 1x19'}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: CretoNothingScraped, exp_alerts: []}
+      - eval_time: 26m
+        alertname: CretoNothingScraped
+        exp_alerts:
+          - exp_labels: {severity: critical, job: creto}
+            exp_annotations:
+              summary: 'Prometheus has no target in the job creto'
+              runbook: docs/guides/runbooks.md#cretonothingscraped
+
   - name: two nodes report one broken invariant
     interval: 1m
     input_series:
@@ -212,6 +308,7 @@ tests:
   - name: an offence is new only once, although a scrape fails
     interval: 1m
     input_series:
+      - {series: 'up{job="creto"}', values: '1x80'}
       - {series: 'creto_validator_offence{validator="c"}', values: '0 1x8 stale 1x70'}
       - {series: 'creto_stake_slashed_tokens_total{validator="c"}', values: '_ 1x8 stale 1x70'}
       - {series: 'creto_reputation_penalties_total{kind="epoch"}', values: '_ 1x8 stale 1x70'}
@@ -298,6 +395,79 @@ tests:
             exp_annotations:
               summary: 'c has a reputation of 0'
               runbook: docs/guides/runbooks.md#cretoreputationlow
+
+  - name: one link is broken; a validator without votes is not missed
+    interval: 1m
+    input_series:
+      - {series: 'creto_peer_up{instance="a",validator="c"}', values: '0x12'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="c"}', values: '0.1x12'}
+      - {series: 'creto_peer_up{instance="b",validator="c"}', values: '1x12'}
+      - {series: 'creto_stake_power_ratio{instance="b",validator="c"}', values: '0.1x12'}
+      - {series: 'creto_peer_up{instance="a",validator="d"}', values: '0x12'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="d"}', values: '0x12'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CretoValidatorUnreachable, exp_alerts: []}
+      - eval_time: 11m
+        alertname: CretoValidatorUnreachable
+        exp_alerts:
+          - exp_labels: {severity: warning, validator: c}
+            exp_annotations:
+              summary: 'nodes without a connection to c: 1'
+              runbook: docs/guides/runbooks.md#cretovalidatorunreachable
+
+  - name: a validator is late; not one that is down, or has no votes
+    interval: 1m
+    input_series:
+      - {series: 'creto_validator_suspended{instance="a",validator="b",why="absent"}', values: '1x25'}
+      - {series: 'creto_validator_suspended{instance="a",validator="c",why="absent"}', values: '1x25'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="c"}', values: '0.2x25'}
+      - {series: 'creto_validator_suspended{instance="a",validator="d",why="absent"}', values: '1x25'}
+      - {series: 'creto_stake_power_ratio{instance="a",validator="d"}', values: '0.2x25'}
+      - {series: 'creto_peer_up{instance="a",validator="d"}', values: '0x25'}
+    alert_rule_test:
+      - {eval_time: 19m, alertname: CretoValidatorLate, exp_alerts: []}
+      - eval_time: 21m
+        alertname: CretoValidatorLate
+        exp_alerts:
+          - exp_labels: {severity: warning, validator: c}
+            exp_annotations:
+              summary: 'c is connected, but its vertices are late or missing'
+              runbook: docs/guides/runbooks.md#cretovalidatorlate
+
+  - name: a clock is behind; another seems so to one node
+    interval: 1m
+    input_series:
+      - {series: 'creto_validator_clock_ahead_seconds{instance="a",validator="c"}', values: '-3x12'}
+      - {series: 'creto_validator_clock_ahead_seconds{instance="b",validator="c"}', values: '-3x12'}
+      - {series: 'creto_validator_clock_ahead_seconds{instance="a",validator="d"}', values: '-1x12'}
+      - {series: 'creto_validator_clock_ahead_seconds{instance="e",validator="c"}', values: '0x12'}
+      - {series: 'creto_validator_clock_ahead_seconds{instance="e",validator="d"}', values: '0x12'}
+      - {series: 'creto_validator_clock_ahead_seconds{instance="b",validator="d"}', values: '0.1x12'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CretoClockWrong, exp_alerts: []}
+      - eval_time: 11m
+        alertname: CretoClockWrong
+        exp_alerts:
+          - exp_labels: {severity: warning, validator: c}
+            exp_annotations:
+              summary: 'the clock of c is wrong by 3s'
+              runbook: docs/guides/runbooks.md#cretoclockwrong
+
+  - name: a single fault of a peer counts for an hour, a late vertex not at all
+    interval: 1m
+    input_series:
+      - {series: 'creto_peer_faults_total{instance="a",validator="c",reason="forged-range"}', values: '_x90 1x9'}
+      - {series: 'creto_peer_faults_total{instance="a",validator="d",reason="forged-range"}', values: '1x19 stale 1x79'}
+      - {series: 'creto_peer_faults_total{instance="a",validator="e",reason="wrong-epoch"}', values: '1+1x99'}
+    alert_rule_test:
+      - {eval_time: 80m, alertname: CretoPeerMisbehaves, exp_alerts: []}
+      - eval_time: 91m
+        alertname: CretoPeerMisbehaves
+        exp_alerts:
+          - exp_labels: {severity: warning, validator: c}
+            exp_annotations:
+              summary: 'c sends messages that no correct node sends'
+              runbook: docs/guides/runbooks.md#cretopeermisbehaves
 
   - name: a certificate expires, and is renewed
     interval: 1m

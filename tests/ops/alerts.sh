@@ -34,7 +34,8 @@ no_rule_has_failed() { ! grep 'Evaluating rule failed' "$home/prometheus/prometh
 inject() { local n; for n in "${@:3}"; do echo "$2" >"$home/next" && mv "$home/next" "$home/node$n/$1"; done; }
 stop() { { kill -KILL "${pids[$1]}" && wait "${pids[$1]}"; } 2>/dev/null; unset "pids[$1]"; }
 start() { # start NODE [OPTION...]: also one that runs; with $BYZ_STRATEGY it is creto-byz
-    [ -z "${pids[$1]:-}" ] || stop "$1"
+    # A restart on a busy machine takes minutes for these rules.
+    [ -z "${pids[$1]:-}" ] || { stop "$1"; may_fire NodeDown NodeNotReady QuorumAtRisk ValidatorUnreachable; }
     LD_PRELOAD="$top/inject.so ${preload:-}" "$creto${BYZ_STRATEGY:+-byz}" start --home "$home/node$1" "${@:2}" \
         2>>"$home/node$1/node.log" &
     pids[$1]=$!
@@ -138,18 +139,19 @@ scenario_damaged_log() {
     fires MachineFaulty instance=node0
 }
 
-# A lone validator that has pruned its log cannot repair its history.
+# Neither its pruned log nor a peer can repair the piece, because all copies are damaged.
 scenario_damaged_history() {
     local -x CRETO_STORAGE_SNAPSHOT_SECONDS=1 CRETO_STORAGE_LOG_BYTES=0
-    local id commit
-    idle_ms=20 network 1 --epoch-rounds 60
+    local id commit piece
+    idle_ms=20 network 4 --epoch-rounds 60
     read -r id commit < <(put 0 invoice 'still open' --wait final | jq -r '"\(.id) \(.commit_index)"')
     has_pruned() { # under load, because only whole segments go
         load --api "$(url 0)" --ops-per-tx 16 --op-bytes 4000 --keys 20 --seconds 1 &>/dev/null
-        holds "creto_first_commit > $commit"
+        holds "min(creto_first_commit) > $commit"
     }
     check 'damaged_history: the log is pruned' wait_until 120 has_pruned
-    damage 'still open' "$(grep -l 'still open' "$home"/node0/data/history/*.piece)"
+    may_fire Overloaded FinalitySlow # by that load, on a slow machine
+    for piece in $(grep -l 'still open' "$home"/node?/data/history/*.piece); do damage 'still open' "$piece"; done
     get 0 "/v1/transactions/$id/contents" >/dev/null
     fires HistoryAtRisk instance=node0
 }

@@ -4,6 +4,7 @@
 # compilers does not know are tried first.
 
 include(CheckCCompilerFlag)
+include(CheckCSourceCompiles)
 include(CheckPIESupported)
 check_pie_supported(LANGUAGES C)
 
@@ -53,7 +54,12 @@ else()
     add_compile_options(
         $<$<NOT:$<CONFIG:Debug>>:-fdebug-prefix-map=${CMAKE_SOURCE_DIR}=/usr/src/creto>)
     add_compile_options(-Wnull-dereference -U_FORTIFY_SOURCE)
-    add_compile_options($<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=2>)
+    # Level 3 also checks sizes that are known only at run time. It needs gcc 12 and glibc 2.35.
+    set(CMAKE_REQUIRED_FLAGS "-O2 -Werror -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
+    check_c_source_compiles("#include <string.h>\nint main(void) { return 0; }" CR_HAS_FORTIFY_3)
+    unset(CMAKE_REQUIRED_FLAGS)
+    add_compile_options(
+        $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=$<IF:$<BOOL:${CR_HAS_FORTIFY_3}>,3,2>>)
     cr_try_flags(-fstack-clash-protection -fcf-protection=full -fstrict-flex-arrays=3
         -ftrivial-auto-var-init=zero -fno-delete-null-pointer-checks)
 endif()

@@ -23,6 +23,9 @@ test: build ## run every test (PRESET=..., ARGS="-R name" for some of them)
 	@tools/deps --test
 	@tools/run-tests $(PRESET) $(ARGS)
 
+test-ops: ## packages, image, deployments, alerts, upgrades; slow, and needs root
+	@tools/ops
+
 check: ## all that continuous integration checks on top: format, lint, layers, purity, sanitizers
 	@tools/check $(STEPS)
 
@@ -93,4 +96,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install deb image uninstall test check localnet demo demo-faults demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install deb image uninstall test test-ops check localnet demo demo-faults demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean

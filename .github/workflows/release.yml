@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: Apache-2.0
+name: release
+on: {push: {tags: ['v*']}}
+permissions: {contents: read}
+jobs:
+  release:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with: {fetch-depth: 0, persist-credentials: false}
+      - run: .github/run env CR_DEPS_LOCKED=1 sh -c '.ci/run && make test-ops'
+      - run: mkdir dist && cp build/deb/*.deb build/deb/tree/creto.cdx.json build/image/creto.tar dist
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4
+        with: {name: dist, path: dist}
+  publish:
+    needs: release
+    runs-on: ubuntu-24.04
+    permissions: {contents: write, id-token: write, attestations: write}
+    steps:
+      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+        with: {name: dist, path: dist}
+      - uses: actions/attest-build-provenance@e8998f949152b193b063cb0ec769d69d929409be # v2.4.0
+        with: {subject-path: 'dist/*'}
+      - run: gh release create "$GITHUB_REF_NAME" dist/* --repo "$GITHUB_REPOSITORY" --draft --generate-notes
+        env: {GH_TOKEN: '${{ github.token }}'}

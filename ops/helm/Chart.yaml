@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: Apache-2.0
+apiVersion: v2
+name: creto
+description: Validators of a Creto network
+version: 0.2.0

@@ -11,7 +11,7 @@ node=$(jq '{Mounts: [.Volumes | keys[] | ["a", ., "rw"]]}' <<<"$image")
 run() { contain a "$node" "$@"; }
 
 check 'without a volume nothing can be written' fails_with 1 'ead-only' contain a '{}' init
-check 'a start with an empty volume says what is missing' fails_with 2 'init' run
+check 'a start with an empty volume says what is missing' fails_with 2 genesis.json run
 must 'init fills the volume' works run init --name a --address a:7000
 must 'a genesis is made' works run genesis new genesis.json --chain test --validator validator.json
 check 'the health check fails before the start' fails_with 5 '' is_healthy a "$node"

@@ -29,7 +29,7 @@ echo 'APT::Get::Assume-Yes "1"; APT::Install-Recommends "0";' >"$debian/etc/apt/
 echo "127.0.0.1 localhost f.example $HOSTNAME" >"$debian/etc/hosts"
 cat /etc/hosts >>"$debian/etc/hosts"
 install -D -m 644 -t "$debian/srv/build/deb" "$home"/deb/*.deb
-must 'a network runs' works isolated "$creto" localnet up -n 1 --home "$home" --epoch-rounds 100 \
+must 'a network runs' works isolated "$creto" localnet up -n 1 --home "$home" --set epoch_ms=10s \
     --api-port "$api_port" --p2p-port "$p2p_port"
 install -m 644 "$home/genesis.json" examples/{embed,pay}.c "$debian/srv"
 

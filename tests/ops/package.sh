@@ -28,6 +28,7 @@ mount -t proc proc "$debian/proc"
 echo 'APT::Get::Assume-Yes "1"; APT::Install-Recommends "0";' >"$debian/etc/apt/apt.conf.d/test"
 echo "127.0.0.1 localhost f.example $HOSTNAME" >"$debian/etc/hosts"
 cat /etc/hosts >>"$debian/etc/hosts"
+mount --bind "$debian/etc/hosts" /etc/hosts # the other validator dials f.example
 install -D -m 644 -t "$debian/srv/build/deb" "$home"/deb/*.deb
 must 'a network runs' works isolated "$creto" localnet up -n 1 --home "$home" --set epoch_ms=10s \
     --api-port "$api_port" --p2p-port "$p2p_port"

@@ -42,6 +42,7 @@ start_unit() { # in place of systemd
         exec setpriv --reuid $(unit User) --regid creto --init-groups --no-new-privs $(unit ExecStart)" \
         2>>"$home/node6/node.log" &
     node=$!
+    started+=($!)
 }
 stop_unit() { kill "$(<"$debian/srv/pid")" && wait "$node"; }
 writes() { works isolated "$creto" put "$1" yes --key "$home/client.key" --api http://127.0.0.1:7080; }

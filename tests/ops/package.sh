@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../e2e/lib.sh"
 cd "${CRETO_ROOT:?}" || exit
 debian=$home/debian
-also_ended() { umount --quiet "$debian/proc"; }
+also_ended() { umount --quiet --lazy "$debian/proc"; }
 
 # Only apt uses the network of this machine.
 touch "$home/net" && unshare --net="$home/net" ip link set lo up || exit

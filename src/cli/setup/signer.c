@@ -97,7 +97,7 @@ const struct cr_command cr_signer_commands[] = {
     {"signer start", "FOLDER", run_signer_start, "Run a signer until SIGTERM",
      "  $ creto signer start /var/lib/creto-signer/main\n", NULL},
     {"signer add", "FOLDER", run_signer_add, "Move the consensus key of a node to a running signer",
-     "  $ creto signer add /var/lib/creto-signer/main --home /var/lib/creto/main\n"
+     "  $ creto signer add /var/lib/creto-signer/main --home /var/lib/creto\n"
      "\nThe key file then only refers to the signer. A running node keeps the key in its memory\n"
      "until it is restarted.\n",
      NULL},

@@ -191,6 +191,11 @@ static bool find_own_token(const char *home, struct cr_hash *out)
     return is_written && cr_token_hash(token, out);
 }
 
+void cr_access_prepare(const struct cr_config *config)
+{
+    if (config->api_tokens[0]) (void)find_own_token(config->home, &(struct cr_hash){0});
+}
+
 static void warn_of_plain_port(const struct cr_config *config)
 {
     struct cr_addresses places;

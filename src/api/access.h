@@ -16,6 +16,8 @@ bool cr_access_check(const struct cr_config *config, struct cr_config_failure *f
 bool cr_access_open(const struct cr_config *config, struct cr_access **out,
                     struct cr_config_failure *failure);
 void cr_access_close(struct cr_access *access);
+/* Makes the own token, before a sandbox forbids that. cr_access_open reports a failure. */
+void cr_access_prepare(const struct cr_config *config);
 /* Has all files read again, and returns at once. If one is wrong, all old ones stay. */
 void cr_access_reload(struct cr_access *access);
 

@@ -34,7 +34,7 @@ static const char *read_terminal(const char *path, bool twice)
 {
     char prompt[256];
     const int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC);
-    if (terminal < 0) return "there is no terminal; use --passphrase-file or CRETO_PASSPHRASE_FILE";
+    if (terminal < 0) return "there is no terminal; set CRETO_PASSPHRASE_FILE";
     close(terminal);
     cr_progress_end();
     (void)snprintf(prompt, sizeof prompt,

@@ -363,6 +363,7 @@ int cr_node_run(const struct cr_config *config)
     const bool is_confined = config->sandbox && !config->core_dumps;
     /* The right to make it later would also cover the configuration beside it. */
     const bool has_new_data = is_confined && mkdir(config->data, 0700) == 0;
+    cr_access_prepare(config);
     if (is_confined)
         cr_sandbox_enter(config->keys, config->data);
     else

@@ -58,7 +58,7 @@ static int open_genesis(struct cr_node *node)
         char text[CR_PATH_BYTES_MAX + 128];
         (void)snprintf(text, sizeof text,
                        "there is no '%s'; put the genesis.json there that all validators of the "
-                       "chain have",
+                       "chain have, or mount its disk",
                        node->config->genesis);
         return cr_node_refuse(CR_EXIT_USAGE, "genesis", text);
     }
@@ -128,8 +128,8 @@ static int open_data(struct cr_node *node, uint64_t durable)
     const bool made = node->has_new_data || mkdir(data, 0700) == 0;
     /* The owner of the parent may allow writing to it, but not reading. */
     if (made ? !cr_files_sync_parent(&cr_files_system, data) && errno != EACCES : errno != EEXIST) {
-        snprintf(failure.text, sizeof failure.text, "cannot create '%.200s': %s", data,
-                 strerror(errno));
+        snprintf(failure.text, sizeof failure.text,
+                 "cannot create '%.200s': %s; is its disk mounted?", data, strerror(errno));
         return cr_node_refuse(CR_EXIT_USAGE, "storage", failure.text);
     }
     if (cr_files_lock_file(&cr_files_system, data, &node->data_lock, &failure) != CR_OK)

@@ -2,16 +2,38 @@
 #include "os/thread.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "os/clock.h"
+
+struct start {
+    char name[CR_THREAD_NAME_BYTES_MAX + 1];
+    void *(*run)(void *);
+    void *context;
+};
+
+/* A thread names itself: another one would have to write in /proc, which the sandbox forbids. */
+static void *run_named(void *context)
+{
+    const struct start start = *(struct start *)context;
+    free(context);
+    (void)pthread_setname_np(pthread_self(), start.name);
+    return start.run(start.context);
+}
 
 bool cr_thread_create(pthread_t *id, const char *name, void *(*run)(void *), void *context)
 {
     pthread_t created;
     CR_ASSERT(strlen(name) <= CR_THREAD_NAME_BYTES_MAX);
-    if (pthread_create(&created, NULL, run, context) != 0) return false; /* lint: allow, the one */
-    (void)pthread_setname_np(created, name); /* fails without /proc, or if it has ended already */
+    struct start *start = malloc(sizeof *start);
+    if (!start) return false;
+    *start = (struct start){.run = run, .context = context};
+    memcpy(start->name, name, strlen(name) + 1);
+    if (pthread_create(&created, NULL, run_named, start) != 0) { /* lint: allow, the one */
+        free(start);
+        return false;
+    }
     if (id)
         *id = created;
     else

@@ -31,6 +31,7 @@ check 'the key moves' contains "$(add)" moved
 first_key=$(basename signer/*.key .key)
 check 'once' contains "$(add)" 'has it'
 mv signer/*.key . && check 'a lost file is noticed' fails_with 6 'cannot find' add
+check 'also by the doctor' fails_with 1 'FIX   signer' "$creto" doctor --home node0
 mv "$first_key.key" signer/
 check 'and is encrypted there' grep -q ENCRYPTED signer/*.key
 check 'commands know its public key' equal "$("$creto" key show node0/keys/consensus.key)" \

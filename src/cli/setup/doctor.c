@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cli/requests.h"
+#include "node/signer/consensus_key.h"
 #include "os/clock.h"
 #include "os/machine.h"
 
@@ -80,6 +81,20 @@ static void check_key(const struct cr_config *config, const char *name)
         "it needs mode 600, and this command must run as its owner");
 }
 
+static void check_signer(const struct cr_config *config)
+{
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_store_failure failure;
+    union cr_key_answer answer;
+    if (!cr_path_join(path, config->keys, "consensus.key")) return;
+    struct cr_consensus_key *key = cr_consensus_key_read_reference(path);
+    if (key == NULL) return;
+    const bool works = cr_consensus_key_use(key, CR_KEY_LAST, &(struct cr_hash){0}, "", 0, &answer,
+                                            &failure) == CR_OK;
+    add("signer", works, json_string(works ? "it has the key" : failure.text), "the node needs it");
+    cr_consensus_key_free(key);
+}
+
 /* The newest protocol that the program of a node knows; 0: it does not say. Only this tells the
  * preview of 0.2.0 from the release. */
 static uint64_t request_protocol(struct cr_urls *urls, uint32_t node)
@@ -131,6 +146,7 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     check_system();
     check_key(&config, "consensus.key");
     check_key(&config, "transport.key");
+    check_signer(&config);
     for (uint32_t node = 0; node < urls.count; node++)
         check_version(&urls, node);
     cr_progress_end();

@@ -44,7 +44,8 @@ static int check_loaded(const char *path, enum cr_err err)
     const char *advice = "";
     if (err == CR_ERR_PERMISSION) advice = "; it must be a regular file with mode 0600";
     if (err == CR_ERR_NOT_FOUND)
-        advice = "; put it back from its backup, or make another validator by 'creto init'";
+        advice = "; mount its disk, put it back from its backup, or make "
+                 "another validator by 'creto init'";
     if (err == CR_ERR_MALFORMED)
         advice = "; it is damaged, or larger than 16 KiB: put your backup of it in its place";
     if (user != NULL) {

@@ -75,7 +75,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     const enum cr_err err =
         cr_state_db_open_with("state", &genesis_id, &options, &db, &head, &rebuilt, &failure);
     if (err == CR_OK) {
-        CR_ASSERT(head.index == 0 || head.index == 9); /* the seeds have commit 9 */
+        uint8_t index[8]; /* any: the fuzzer learns checksums from their comparison */
+        cr_store_le(index, head.index, sizeof index);
+        CR_ASSERT(head.index == 0 || memmem(bytes, bytes_count, index, sizeof index) != NULL);
         use(db, &head);
         cr_state_db_condemn(db); /* so that it is not saved */
         cr_state_db_close(db);

@@ -11,6 +11,7 @@ home=$(mktemp -d "${TMPDIR:-/tmp}/creto-e2e.XXXXXX")
 api_port=${E2E_API_PORT:-7480}
 p2p_port=${E2E_P2P_PORT:-7500}
 export CRETO_SANDBOX_KILLS=1
+[[ $creto != */[at]san/bin/creto ]] || export CRETO_NODE_SANDBOX=false # sanitizers start programs
 passed=0 failed=0
 started=() # process ids that a test started itself
 

@@ -59,10 +59,11 @@ static int move_key(const char *path, const char *socket)
                                     &(union cr_key_answer){0}, &failure) != CR_OK) {
         code = cr_cli_fail(cr_cli_exit_of(failure.err), "%s", failure.text);
     }
-    if (code == CR_EXIT_OK)
+    if (code == CR_EXIT_OK) {
         printf("%s: %s\n", path,
                moved ? "the signer has it"
                      : "moved; it is encrypted only if the signer has a passphrase");
+    }
     cr_consensus_key_free(moved);
     cr_secret_key_free(secret);
     return code;

@@ -2,8 +2,10 @@
 #include "os/thread.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "os/clock.h"
 
@@ -22,9 +24,19 @@ static void *run_named(void *context)
     return start.run(start.context);
 }
 
+/* The allocator reserves 64 MiB for each thread. Under a limit, that leaves no room for stacks. */
+static void save_address_space(void)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
+        (void)mallopt(M_ARENA_MAX, 1 + (int)cr_min(limit.rlim_cur >> 30, 64));
+}
+
 bool cr_thread_create(pthread_t *id, const char *name, void *(*run)(void *), void *context)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_t created;
+    pthread_once(&once, save_address_space);
     CR_ASSERT(strlen(name) <= CR_THREAD_NAME_BYTES_MAX);
     struct start *start = malloc(sizeof *start);
     if (!start) return false;

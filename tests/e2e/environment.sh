@@ -23,8 +23,10 @@ must 'a node has keys that the genesis does not know' make_newcomer 1
 "$creto" start --home "$home/node1" 2>"$home/node1/node.log" &
 started+=($!)
 
-must 'a node starts with a little more than 8 GiB of address space' start -v $((8300 * 1024))
+CRETO_NODE_WORKERS=16 must 'a node with many threads starts in 1,792 MiB of address space' start -v $((1792 * 1024))
 check 'the name of its data folder is durable' grep -qx "$(stat -c %i "$home/node0")" "$home/synced"
+stop
+must 'and in a little more than 8 GiB' start -v $((8300 * 1024))
 check 'it takes a record' works put 0 deed mine --wait final
 check 'it locks folders, as released programs do' eval '! flock -n "$data/log" true'
 

@@ -71,7 +71,10 @@ golden: build ## rewrite the expected texts, the tables of metrics and the dashb
 	@ops/grafana/dashboards.py ops/grafana
 	@git --no-pager diff --stat -- tests/golden docs/reference ops/grafana
 
-bench: build ## measure; one line of JSON per result
+report: deps ## measure all promises beside etcd and Redis, into one page; about 15 minutes (FULL=1: hours)
+	@tools/report $(ARGS)
+
+bench: build ## measure single parts; one line of JSON per result
 	@tools/bench $(PRESET) $(ARGS)
 
 fuzz: ## search for inputs that break a decoder, T seconds for each (T=60)
@@ -96,4 +99,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install deb image uninstall test test-ops check localnet demo demo-faults demo-economy sim golden bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install deb image uninstall test test-ops check localnet demo demo-faults demo-economy sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# One program per question; tools/bench runs them all. cluster.sh measures four real nodes.
+# One program per question; tools/bench runs them all. suite/ measures real nodes.
 cr_program(ledger_bench SOURCES ledger_bench.c USES ledger os)
 cr_program(store_bench SOURCES store_bench.c USES os store)
 cr_program(state_bench SOURCES state_bench.c state_stores.c USES os store LIBS cr_dep_lmdb)
@@ -9,6 +9,8 @@ if(CR_ROCKSDB)
     target_compile_definitions(state_bench PRIVATE CR_ROCKSDB)
     target_link_libraries(state_bench PRIVATE ${CR_ROCKSDB})
 endif()
+cr_program(hash_bench SOURCES hash_bench.c USES crypto os)
+cr_program(bad_link SOURCES bad_link.c USES base os)
 cr_program(peer_bench SOURCES peer_bench.c USES base peer os)
 cr_program(net_bench SOURCES net_bench.c USES base crypto crypto_ossl os net)
 cr_program(bench-mldsa SOURCES bench_mldsa.c USES base crypto crypto_ossl os)

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # bench/client.sh [PART...]: what clients get from four validators with TLS and tokens. One line for each run.
-#   pool        a warm connection beside a new one
-#   far         the same for HTTP/3 with a round trip of 25 ms
+#   far         a warm connection beside a new one, for HTTP/3 with a round trip of 25 ms
 #   failover    1,000 open transactions, and a node is killed or stopped
 #   throughput  plain, TLS, HTTP/3, and through the gateway
 #   warm        the share of requests that find a connection, in 60 s
@@ -29,12 +28,6 @@ pid0() { cut -d ' ' -f 1 node0/node.pid; }
 load() { "$bin/creto" bench --json --genesis genesis.json --api "$1" --transport "${@:2}" 2>/dev/null; }
 say() { printf '%-28s %s\n' "$1" "${*:2}"; }
 
-part_pool() {
-    fresh
-    for transport in tcp http3; do
-        say "pool $transport" "$("$bin/pool_bench" $transport "$(urls https $tls)")"
-    done
-}
 part_far() {
     fresh
     sed -i "s/:$tls /:$gateway /" client.tokens
@@ -103,5 +96,5 @@ part_crowd() {
     done
 }
 
-[ $# -gt 0 ] || set -- pool far failover throughput warm crowd
+[ $# -gt 0 ] || set -- far failover throughput warm crowd
 for part; do "part_$part"; done

@@ -3,7 +3,7 @@
 # bench/cluster.sh [RUNS [QUESTION...]]: what four validators on this machine do, everything on: QUIC, the
 # validators' and clients' signatures, fdatasync. Each run is a fresh network; `creto bench` checks every
 # transaction at every node. One JSON line per question: the median of RUNS (default 5), minimum, maximum.
-# Questions: batch single steady idle catchup; only when asked for: lone[:SECONDS] (one transaction every 40 s),
+# Questions: idle catchup; only when asked for: lone[:SECONDS] (one transaction every 40 s),
 # sustained[:SECONDS] (operations/s in each tenth of 600 s, with 10 million records: takes 80 GB of disk; RATE=N offers
 # so many transactions/s) and
 # full[:SECONDS[:VALIDATORS]] (full payloads, by default for 600 s and 16 validators: fails when nothing is committed
@@ -17,7 +17,7 @@ creto=$PWD/build/bin/creto
 runs=${1:-5}
 [ $# -eq 0 ] || shift
 questions=("$@")
-[ ${#questions[@]} -gt 0 ] || questions=(batch single steady idle catchup)
+[ ${#questions[@]} -gt 0 ] || questions=(idle catchup)
 home=$(mktemp -d "${TMPDIR:-/tmp}/creto-bench.XXXXXX")
 api=7380 p2p=7540
 
@@ -39,7 +39,6 @@ operations() { get 0 /metrics | awk '$1 == "creto_operations_total" {print $2}';
 stolen() { awk '$1 == "cpu" {print $9}' /proc/stat; } # ticks that the host has kept from this virtual machine
 commit_of() { get "$1" /v1/node/status | jq '.commit_index // 0'; }
 
-ask_batch() { load --clients 8 --ops-per-tx 64 --op-bytes 128 --rate max --seconds 8 --txs 48000; }
 ask_sustained() {
     local seconds=${1:-600} before now begin i ticks
     local step=$((seconds / 10))
@@ -63,8 +62,6 @@ the steps until then: $(jq -cs add "$home/steps")"
         --argjson c "$(metric_of 0 creto_checkpoint_index)" \
         'add + {rss_bytes_max: $m, disk_bytes: $d, checkpoint_index: $c}' "$home/steps" "$home/load"
 }
-ask_single() { load --clients 16 --ops-per-tx 1 --op-bytes 128 --rate max --seconds 5 --txs 120000; }
-ask_steady() { load --clients 8 --ops-per-tx 1 --op-bytes 128 --rate 500 --seconds 10; }
 ask_idle() { # CPU of one node over 20 s without load, and its memory after load
     load --clients 4 --rate 200 --seconds 5 >/dev/null
     local rss before

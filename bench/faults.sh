@@ -1,21 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # bench/faults.sh [QUESTION...]: what validators on this machine do when some of them fail, or when an epoch ends.
-# Everything is on: QUIC, signatures, fdatasync. One JSON line per question. Exit code 1 when two honest nodes differ
-# about a commit.
+# Everything is on: QUIC, signatures, fdatasync. One JSON line per question. Exit code 1 when a transaction is lost.
 #
 #   kill4 kill10     f die under load (SIGKILL): the longest time without a commit in the five seconds after it,
 #                    operations/s of the others before and after
-#   heal4 heal10     halves for 60 s ($SECONDS_APART), then joined: until the first new commit of the first node and of
-#                    the last one; needs root
 #   slow4            one of four becomes slow under load: 30 ms more for each vertex. Commits/s before, until the others
 #                    have suspended it, and after that
-#   silent10 equivocate10    three of ten are creto-byz: differing commits (none may), who is on record where
-#   detect4          idle: CPU of a node; the time from SIGKILL to the suspicion at the last of the others, 50 times
-#                    ($TRIALS)
 #   stops4           idle: false suspicions in 1,000 ($TRIALS) stops of 50 ms, of each node in turn
-#   join4            one of four is cut off until it has missed 10,000 vertices: the time from the repair until it is
-#                    two commits behind at most
 #   overload4        twice the highest rate is offered for 10 s: p99 from the attempt that a node has accepted.
 #                    OPS: operations in a transaction (64)
 #   epoch4           epochs end under load, with a state of 640,000 entries and more: the agreed time from each closing
@@ -28,7 +20,7 @@
 #                    After the load, node 2 starts with an empty disk, and node 1 from its backup.
 #                    KEYS: the records of the load (1M). Without pruning it takes about 4 GB of disk a minute
 #
-# PROTOCOL=1|2|draft and EPOCH_ROUNDS=N (not of heal) change the network. Nodes read CRETO_STORAGE_* and their other
+# PROTOCOL=1|2|draft and EPOCH_ROUNDS=N change the network. Nodes read CRETO_STORAGE_* and their other
 # settings from the environment.
 # The longest time without a commit is seen by asking a node every 20 ms or so, so it has that much error.
 set -euo pipefail
@@ -37,24 +29,17 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 bin=$PWD/build/release/bin
 creto=$bin/creto
 questions=("$@")
-[ ${#questions[@]} -gt 0 ] ||
-    questions=(kill4 kill10 slow4 detect4 stops4 join4 overload4 heal4 heal10 silent10 equivocate10 epoch4)
-apart=${SECONDS_APART:-60}
+[ ${#questions[@]} -gt 0 ] || questions=(kill4 kill10 slow4 stops4 overload4 epoch4)
 home=$(mktemp -d "${TMPDIR:-/tmp}/creto-faults.XXXXXX")
 net=$home/net
 api=7380 p2p=7390
 started=()
-split= # nodes are in namespaces
-# shellcheck source=tests/e2e/netns.sh
-. tests/e2e/netns.sh
 
 down() {
     for pid in "${started[@]}"; do kill -KILL "$pid" 2>/dev/null || true; done
     started=()
-    split=
     wait 2>/dev/null
     "$creto" localnet down --home "$net" >/dev/null 2>&1 || true
-    netns_down || true
     rm -rf "$net"
 }
 trap 'down; rm -rf "$home"' EXIT
@@ -64,12 +49,7 @@ up() { # up N [OPTION...]
 }
 url() { printf 'http://127.0.0.1:%d' $((api + $1)); }
 urls() { local list=; for i in $(seq 0 $(($1 - 1))); do list+=${list:+,}$(url "$i"); done; printf %s "$list"; }
-get() {
-    local from=() base
-    base=$(url "$1")
-    [ -z "$split" ] || { from=(ip netns exec "$tag-$1"); base=http://127.0.0.1:7080; }
-    "${from[@]}" curl --silent --fail --max-time 5 "$base$2"
-}
+get() { curl --silent --fail --max-time 5 "$(url "$1")$2"; }
 status() { get "$1" /v1/node/status; }
 commit_of() { status "$1" 2>/dev/null | jq '.commit_index // 0' || echo 0; }
 operations() { get "$1" /metrics | awk '$1 == "creto_operations_total" {print $2}'; }
@@ -159,29 +139,7 @@ ask_slow() { # ask_slow N
 
 # ---- the failure detector ----
 pid_of() { cut -d' ' -f1 "$net/node$1/node.pid"; }
-cpu_ns() { cat /proc/"$(pid_of "$1")"/task/*/schedstat | awk '{sum += $1} END {printf "%.0f", sum}'; }
 total() { get "$1" /metrics | awk -v name="$2" 'index($1, name) == 1 {sum += $2} END {print sum + 0}'; }
-ask_detect() { # ask_detect TRIALS
-    local trial pid at cpu last
-    up 4
-    sleep 8
-    cpu=$(cpu_ns 0)
-    sleep 10
-    cpu=$(($(cpu_ns 0) - cpu))
-    for ((trial = 0; trial < $1; trial++)); do
-        pid=$(pid_of 3) at=${EPOCHREALTIME/[.,]/}
-        kill -KILL "$pid"
-        sleep 0.5
-        last=$(for i in 0 1 2; do grep 'peer-suspected validator=node3' "$net/node$i/node.log" | tail -n 1; done | sort)
-        [ "$(date -d "${last%% *}" +%s%6N)" -gt "$at" ] || complain 'a node has no new suspicion' || return
-        last=${last##*$'\n'}
-        echo $(($(date -d "${last%% *}" +%s%3N) - at / 1000))
-        "$creto" localnet restart 3 --home "$net" >/dev/null
-        sleep 2.$((RANDOM % 90 + 10))
-    done >"$home/trials"
-    jq -sc --argjson cpu $cpu 'sort | {trials: length, least_ms: .[0], median_ms: .[length / 2 | floor], most_ms: .[-1],
-        above_100_ms: map(select(. > 100)) | length, idle_cpu_percent: ($cpu / 1e6 | round / 100)}' "$home/trials"
-}
 suspicions() { for i in 0 1 2 3; do total $i creto_peer_suspicions_total; done | jq -s add; }
 ask_stops() { # ask_stops STOPS
     local stop at took longest=0 before pids never
@@ -201,25 +159,6 @@ ask_stops() { # ask_stops STOPS
     printf '{"stops":%d,"longest_stop_ms":%d,"suspicions":%d}\n' "$1" $((longest / 1000)) $(($(suspicions) - before))
 }
 
-# ---- one of four is cut off ----
-ask_join() {
-    local missed at goal
-    "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$home/inject.so" tests/e2e/inject.c -ldl
-    LD_PRELOAD=$home/inject.so up 4
-    "$creto" bench --api "$(urls 3)" --clients 3 --rate 100 --seconds 120 &>/dev/null &
-    started+=($!)
-    sleep 3
-    echo $p2p $((p2p + 1)) $((p2p + 2)) >"$net/node3/cut-ports"
-    echo $((p2p + 3)) | tee "$net"/node{0,1,2}/cut-ports >/dev/null
-    missed() { echo $(($(total 0 creto_vertices_accepted_total) - $(total 3 creto_vertices_accepted_total))); }
-    until missed=$(missed) && [ "$missed" -ge 10000 ]; do sleep 0.1; done
-    rm "$net"/node?/cut-ports
-    at=$(now_ms)
-    index_of() { [[ $(status "$1") =~ \"commit_index\":([0-9]+) ]] && echo "${BASH_REMATCH[1]}"; }
-    until goal=$(index_of 0) && [ "$(index_of 3)" -ge $((goal - 2)) ]; do sleep 0.03; done
-    printf '{"missed_vertices":%d,"joined_ms":%d}\n' "$missed" $(($(now_ms) - at))
-}
-
 # ---- more than the network can take ----
 ask_overload() { # ask_overload OPERATIONS
     local shape=(--clients 16 --ops-per-tx "$1" --op-bytes 128) rate
@@ -232,74 +171,6 @@ ask_overload() { # ask_overload OPERATIONS
     jq -c --argjson rate "$rate" --argjson clocks "$(cat "$net"/node?/node.log | grep -c clock-wrong)" \
         '{ops_per_tx, highest_per_s: $rate, offered_per_s: .rate, final_per_s: (.transactions_per_second | floor),
           refusals, accepted_p99_ms, clock_warnings: $clocks}' "$home/load"
-}
-
-# ---- two halves ----
-ask_heal() { # ask_heal N
-    local validators=() first= last at i before=()
-    netns_up "$1" $(($1 / 2)) || { echo 'faults: no right to make namespaces' >&2; return 1; }
-    for ((i = 0; i < $1; i++)); do
-        "$creto" init --home "$net/node$i" --name node$i --address $prefix.$((i + 1)):7000 >/dev/null
-        validators+=(--validator "$net/node$i/validator.json")
-    done
-    "$creto" genesis new "$net/genesis.json" --chain split --profile lan "${validators[@]}" \
-        ${PROTOCOL:+--protocol "$PROTOCOL"} >/dev/null 2>&1
-    for ((i = 0; i < $1; i++)); do
-        cp "$net/genesis.json" "$net/node$i/genesis.json"
-        (exec ip netns exec "$tag-$i" "$creto" start --home "$net/node$i" --set api.listen=127.0.0.1:7080 \
-            2>"$net/node$i/node.log") &
-        started+=($!)
-    done
-    split=yes
-    for ((i = 0; i < $1; i++)); do until get $i /readyz >/dev/null; do sleep 0.2; done; done
-    sleep 3
-    unplug
-    sleep 3
-    for ((i = 0; i < $1; i++)); do before[i]=$(commit_of $i); done
-    sleep $((apart - 3))
-    for ((i = 0; i < $1; i++)); do
-        [ "$(commit_of $i)" = "${before[i]}" ] || { echo "faults: node $i committed in its half" >&2; return 1; }
-    done
-    plug
-    at=$(now_ms)
-    for ((i = 0; i < $1; i++)); do # node by node: the later ones have had the time of the earlier ones
-        until [ "$(commit_of $i)" -gt "${before[i]}" ]; do sleep 0.02; done
-        last=$(($(now_ms) - at))
-        first=${first:-$last}
-    done
-    printf '{"n":%d,"apart_s":%d,"node0_commit_ms":%d,"all_commit_ms":%d}\n' "$1" "$apart" "$first" "$last"
-}
-
-# ---- three of ten lie ----
-digests() { # every commit of a node up to an index
-    local from
-    for ((from = 1; from <= $2; from += 100)); do
-        get "$1" "/v1/commits?from=$from&limit=100" | jq -r '.commits[] | "\(.index) \(.digest)"'
-    done | awk -v top="$2" '$1 <= top'
-}
-ask_byz() { # ask_byz STRATEGY
-    local i top=999999999 index differing record first same=true
-    up 10
-    for i in 7 8 9; do
-        "$creto" localnet kill $i --home "$net" >/dev/null
-        BYZ_STRATEGY=$1 "$bin/creto-byz" start --home "$net/node$i" 2>>"$net/node$i/node.log" &
-        started+=($!)
-    done
-    sleep 2
-    load 7 --clients 4 --rate 40 --seconds 20 >"$home/load" || { echo 'faults: the load lost something' >&2; return 1; }
-    sleep 5
-    for i in 0 1 2 3 4 5 6; do index=$(commit_of $i); [ "$index" -ge $top ] || top=$index; done
-    for i in 0 1 2 3 4 5 6; do digests $i $top; done | sort -u >"$home/digests"
-    differing=$(($(wc -l <"$home/digests") - top))
-    first=$(get 0 /v1/offences | jq -c '[.offences[] | [.validator, .commit_index]]')
-    for i in 1 2 3 4 5 6; do
-        record=$(get $i /v1/offences | jq -c '[.offences[] | [.validator, .commit_index]]')
-        [ "$record" = "$first" ] || same=false
-    done
-    jq -cn --arg s "$1" --argjson c "$top" --argjson d "$differing" --argjson r "$first" --argjson e $same \
-        --argjson l "$(jq -c '{submitted, final, p50_ms: .latency_ms.p50}' "$home/load")" \
-        '{n: 10, strategy: $s, commits: $c, commits_that_differ: $d, on_record: $r, record_is_the_same: $e, load: $l}'
-    [ "$differing" = 0 ]
 }
 
 # ---- epochs end ----
@@ -405,14 +276,8 @@ for question in "${questions[@]}"; do
     kill4) ask=(ask_kill 4 --clients 8 --ops-per-tx 64 --rate max) ;;
     kill10) ask=(ask_kill 10 --clients 4 --ops-per-tx 8 --rate 30) ;;
     slow4) ask=(ask_slow 4) ;;
-    detect4) ask=(ask_detect "${TRIALS:-50}") ;;
     stops4) ask=(ask_stops "${TRIALS:-1000}") ;;
-    join4) ask=(ask_join) ;;
     overload4) ask=(ask_overload "${OPS:-64}") ;;
-    heal4) ask=(ask_heal 4) ;;
-    heal10) ask=(ask_heal 10) ;;
-    silent10) ask=(ask_byz silent) ;;
-    equivocate10) ask=(ask_byz equivocate) ;;
     epoch4) ask=(ask_epoch 4) ;;
     soak) ask=(ask_soak 10) ;;
     soak:*) ask=(ask_soak "${question#soak:}") ;;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The pool of the client library. bench/client.sh runs it in the folder of a `localnet up --tls`:
+/* The pool of the client library. It runs in the folder of a `localnet up --tls`:
  *
  *   pool_bench tcp|http3 URLS                       warm connections beside new ones
  *   pool_bench tcp|http3 URLS OPERATION PID SIGNAL  1,000 transactions; node 0 gets the signal */
@@ -118,7 +118,7 @@ int main(int count, char **word)
     struct cr_client_options options;
     struct cr_client_stats stats;
     struct cr_client *client;
-    if (count != 3 && count != 6) return fputs("pool_bench: run bench/client.sh\n", stderr), 2;
+    if (count != 3 && count != 6) return fputs("pool_bench: run tools/report pool\n", stderr), 2;
     cr_client_defaults(&options);
     options.transport = strcmp(word[1], "tcp") == 0 ? CR_TRANSPORT_TCP : CR_TRANSPORT_HTTP3;
     options.nodes = word[2];

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """bench/readers.py PART: what readers get from a local network. One line for each figure.
 
-verify   size of a receipt, and the time to verify it
+verify   the time to verify a receipt in Python and JavaScript
 follow   receipts and events, beside 500 transactions/s
 read     replay of events, contents, and pages out of 1,000,000 records; finality beside them
 
@@ -80,8 +80,7 @@ def verify() -> None:
             run("creto put invoice/42 paid --receipt r --home .")
             run("creto localnet down --home .")
             receipt, trust = Path("r").read_bytes(), Path("trust.json").read_bytes()
-            print(f"{nodes} validators: {len(receipt)} bytes")
-            say("creto-verify", [timed(lambda: run("creto-verify r --trust trust.json")) for _ in range(200)])
+            print(f"{nodes} validators")
             say("Python", [timed(lambda: verify_receipt(receipt, trust)) for _ in range(200)])
             subprocess.check_call(["node", "-e", IN_NODE_JS])
 

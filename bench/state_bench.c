@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_bench.c: how fast is the store of the state, compared with LMDB and RocksDB?
  *
- *   state_bench FOLDER STORE MILLIONS   an empty folder, whose files stay; creto, lmdb or rocksdb
+ *   state_bench FOLDER STORE MILLIONS [quick]
+ *
+ * An empty folder, whose files stay; creto, lmdb or rocksdb. A quick run ends before a save.
  *
  * A process loads the entries in the order of their keys, which is quick in every store. A second
  * one measures gets and three kinds of puts, all with random keys, and is killed. Two more measure
@@ -26,12 +28,13 @@ enum {
     MILLION = 1000000,
     SAVE_PUTS = 5600000,     /* 1 GiB, after which Creto saves its index */
     OTHERS_US = 5 * MILLION, /* for each kind of puts in the other stores */
+    QUICK_PUTS = 200000,
     GETS = 300000,
 };
 
 static const struct cr_bench_store *store = cr_bench_stores;
 static const char *folder;
-static uint64_t loaded, entries;
+static uint64_t loaded, entries, puts_count = SAVE_PUTS;
 static struct cr_prng prng = {1};
 
 _Noreturn void cr_assert_failed(const char *cond, const char *file, int line)
@@ -165,7 +168,7 @@ static void warm_up(void)
  * next one. Without compaction, a kill then gives the slowest start. */
 static void work_until_killed(void)
 {
-    const uint64_t inserts = cr_min(loaded / 4, MILLION);
+    const uint64_t inserts = cr_min(loaded / 4, cr_min(puts_count, MILLION));
     store->open(folder);
     warm_up();
     const struct cr_prng same = prng;
@@ -175,13 +178,13 @@ static void work_until_killed(void)
     get_some(GETS);
     print("get", begin, GETS);
     bench_puts(INSERT, inserts);
-    for (uint64_t i = inserts + MILLION / 10; store == cr_bench_stores && i < SAVE_PUTS;
+    for (uint64_t i = inserts + MILLION / 10; store == cr_bench_stores && i < puts_count;
          i += CR_BENCH_COMMIT_PUTS)
         commit(UPDATE);
     warm_up();
-    bench_puts(UPDATE, SAVE_PUTS);
+    bench_puts(UPDATE, puts_count);
     warm_up();
-    bench_puts(CHANGE, SAVE_PUTS);
+    bench_puts(CHANGE, puts_count);
     (void)raise(SIGKILL);
 }
 
@@ -217,6 +220,10 @@ static int run_process(void (*work)(void))
 
 int main(int argc, char **argv)
 {
+    if (argc == 5 && strcmp(argv[4], "quick") == 0) {
+        puts_count = QUICK_PUTS;
+        argc--;
+    }
     while (argc == 4 && store->name != NULL && strcmp(store->name, argv[2]) != 0)
         store++;
     if (argc == 4) loaded = entries = strtoull(argv[3], NULL, 10) * MILLION;

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* validate_bench.c (bench-validate): how much does a node validate, network and execution apart?
- * The path of the node (verify/verify.h) with one worker and with two, in turn, on vertices of
- * about half a megabyte:
+ * The path of the node (verify/verify.h) with one worker and one for each core, in turn, on
+ * vertices of about half a megabyte:
  *
  *   validate_records  1,000 puts of 512 bytes, 64 to a transaction. Payload hash, form of all
  *                     transactions, the author's ML-DSA-65 signature; not the clients'.
  *   validate_clients  250 transactions of 512 bytes, each with its own ML-DSA-44 signature behind
  *                     them (more do not fit a vertex). The same, and all of these signatures; their
  *                     keys are prepared already.
- *   hash_records      1,000 records of 512 bytes in one call, and one by one.
  *
  * Not in it: receiving, copying and decoding the frame, the core, execution. Figures are the best
  * tenth of short trials, for machines are shared.
@@ -25,6 +24,7 @@
 #include "crypto/keys.h"
 #include "crypto/verifier.h"
 #include "os/clock.h"
+#include "os/machine.h"
 #include "verify/verify.h"
 
 enum {
@@ -231,7 +231,8 @@ static double best_tenth(double *values, uint32_t count)
 
 static void ask(const char *name, bool clients, uint64_t seconds)
 {
-    static double values[3][TRIALS_MAX];
+    static double values[2][TRIALS_MAX];
+    const uint32_t workers[] = {1, (uint32_t)cr_min(cr_machine_cores(), 16)};
     /* Four places for remembered transactions: looked for and added, but never found. */
     struct cr_keycache *cache = cr_keycache_new(4 * CLIENTS, 4);
     uint32_t trials = 0;
@@ -240,41 +241,18 @@ static void ask(const char *name, bool clients, uint64_t seconds)
     const uint32_t rounds = rounds_for(cache, clients);
     const uint64_t end_us = cr_now_us() + seconds * 1000000;
     while (trials < TRIALS_MAX && (trials < 3 || cr_now_us() < end_us)) {
-        for (uint32_t workers = 1; workers <= 2; workers++)
-            values[workers][trials] = try_anew(workers, cache, clients, rounds);
+        for (uint32_t i = 0; i < 2; i++)
+            values[i][trials] = try_anew(workers[i], cache, clients, rounds);
         trials++;
     }
-    const double one = best_tenth(values[1], trials), two = best_tenth(values[2], trials);
-    for (uint32_t workers = 1; workers <= 2; workers++) {
+    const double best[] = {best_tenth(values[0], trials), best_tenth(values[1], trials)};
+    for (uint32_t i = 0; i < 2; i++) {
         printf("{\"bench\": \"%s\", \"workers\": %u, \"verifier\": \"%s\", \"hash\": \"%s\", "
                "\"trials\": %u, \"per_second\": %.0f, \"speedup\": %.2f}\n",
-               name, workers, cr_verifier()->name, cr_hash_kernel(), trials,
-               workers == 1 ? one : two, workers == 1 ? 1.0 : two / one);
+               name, workers[i], cr_verifier()->name, cr_hash_kernel(), trials, best[i],
+               best[i] / best[0]);
     }
     cr_keycache_free(cache);
-}
-
-static void ask_hash(void)
-{
-    static double many[TRIALS_MAX / 8], single[TRIALS_MAX / 8];
-    struct cr_hash_input inputs[RECORDS];
-    static struct cr_hash out[RECORDS];
-    for (uint32_t i = 0; i < RECORDS; i++)
-        inputs[i] =
-            (struct cr_hash_input){bench.payloads[0] + (size_t)i * RECORD_BYTES, RECORD_BYTES};
-    for (uint32_t trial = 0; trial < CR_COUNT_OF(many); trial++) {
-        uint64_t start_ns = cr_now_ns();
-        cr_hash_many(inputs, RECORDS, out);
-        many[trial] = RECORDS * RECORD_BYTES * 1e9 / (double)(cr_now_ns() - start_ns);
-        start_ns = cr_now_ns();
-        for (uint32_t i = 0; i < RECORDS; i++)
-            out[i] = cr_hash_of(inputs[i].bytes, RECORD_BYTES);
-        single[trial] = RECORDS * RECORD_BYTES * 1e9 / (double)(cr_now_ns() - start_ns);
-    }
-    printf("{\"bench\": \"hash_records\", \"hash\": \"%s\", \"lanes\": %u, \"bytes_per_second\": "
-           "%.3g, \"one_by_one\": %.3g}\n",
-           cr_hash_kernel(), cr_hash_lanes(), best_tenth(many, CR_COUNT_OF(many)),
-           best_tenth(single, CR_COUNT_OF(single)));
 }
 
 int main(int argc, char **argv)
@@ -287,7 +265,6 @@ int main(int argc, char **argv)
         need(cr_secret_key_new(CR_ALG_MLDSA44, &bench.clients[i]));
     for (uint32_t i = 0; i < VERTICES; i++)
         make_vertex(i, OPS);
-    ask_hash();
     ask("validate_records", false, seconds);
     for (uint32_t i = 0; i < VERTICES; i++)
         make_vertex(i, 1);

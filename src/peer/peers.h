@@ -45,7 +45,7 @@ struct cr_peer_record {
     struct cr_budget budget; /* its messages, its useless vertices, and our responses */
     struct cr_peer_score score;
 };
-_Static_assert(sizeof(struct cr_peer_record) <= 3072, "docs/benchmarks.md promises 3 KiB");
+_Static_assert(sizeof(struct cr_peer_record) <= 3072, "a peer may take 3 KiB");
 
 /* A zeroed table is the initial state. */
 struct cr_peers {

@@ -23,9 +23,10 @@ static json_t *report_json(const struct cr_bench *bench, double seconds, double 
         json_decref(rate);
         rate = json_real(1.0 / (double)plan->pause_s);
     }
-    json_t *latency = json_pack("{s:f,s:f,s:f,s:f,s:f}", "p50", ms(bench, 50000), "p90",
-                                ms(bench, 90000), "p99", ms(bench, 99000), "p999", ms(bench, 99900),
-                                "max", (double)bench->latency_us.max / 1000.0);
+    json_t *latency =
+        json_pack("{s:f,s:f,s:f,s:f,s:f,s:f}", "p50", ms(bench, 50000), "p90", ms(bench, 90000),
+                  "p95", ms(bench, 95000), "p99", ms(bench, 99000), "p999", ms(bench, 99900), "max",
+                  (double)bench->latency_us.max / 1000.0);
     return json_pack(
         "{s:f,s:f,s:o,s:I,s:I,s:I,s:I,s:f,s:I,s:I,s:I,s:o,s:b,s:i,s:i,s:I,s:f,s:I,s:I}",
         "transactions_per_second", tps, "operations_per_second", tps * (double)plan->ops_per_tx,

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Validators that lie, and links that fail."""
+import json
+import subprocess
+import time
+
+from .experiment import FULL, SECONDS, Rows, experiment, ms_since, require, wait_for, words
+from .network import Link, network
+from .speed import percentiles
+
+LINKS: dict[str, dict[str, int]] = {
+    "delay only": {}, "jitter of ±10 ms": {"jitter_ms": 10}, "1 % loss": {"loss_percent": 1},
+    "5 % loss": {"loss_percent": 5}, "10 Mbit/s": {"megabits": 10}}
+
+
+def simulate(scenario: str, seeds: int) -> Rows:
+    done = subprocess.run(words(f"bin/creto-sim --scenario {scenario} --nodes 10 --seconds 2 --count {seeds} --json"),
+                          capture_output=True, text=True)
+    runs = [json.loads(line) for line in done.stdout.splitlines() if line.startswith("{")]
+    yield f"simulated: {scenario}", {"violations": sum(not run["held"] for run in runs),
+                                     "commits": sum(run.get("commits", 0) for run in runs)}
+    require(done.returncode == 0 and len(runs) == seeds, f"{' '.join(done.args)}: {done.stderr[-600:]}")
+
+
+@experiment("Byzantine validators", "faulty", runs=(1, 3))
+def byzantine() -> Rows:
+    """Real processes lie while the others get 40 transactions/s. *Silent* ones stay connected, *equivocating* ones
+    sign two vertices in each round, and *late* ones stall for 30 ms before each vertex. A violation is a commit whose
+    order or effects differ between two honest nodes; all commits are compared.
+
+    Real processes seldom meet the worst order of messages. So the simulator also runs ten validators of which up to
+    three lie, with 8 seeds for a scenario, or 100 in the full form. There a violation is a seed that breaks any of
+    its checks."""
+    for scenario in "byz", "copies", "twins":
+        yield from simulate(scenario, 100 if FULL else 8)
+    for faulty, count in ((1, 4), (3, 10)) if FULL else ((3, 10),):
+        for name, lie in ("silent", "silent"), ("equivocating", "equivocate"), ("late", "slow"):
+            with network(count) as net:
+                liars = [net.nodes.pop() for _ in range(faulty)]
+                for liar in liars:
+                    liar.kill()
+                    liar.start(lie)
+                begun = "slow from now on" if lie == "slow" else "event=peer-up"
+                wait_for("the lies begin", lambda: all(begun in net.log(liar.name) for liar in liars))
+                result = net.load("--rate 40 --clients 4")
+                if lie == "equivocate":
+                    wait_for("each honest node has proof against each liar", lambda: all(
+                        len({offence["validator"] for offence in node.get("/v1/offences")["offences"]}) == faulty
+                        for node in net.nodes))
+                last = net.common_commit()
+                yield f"{faulty} of {count} {name}", {"violations": net.differences(1, last), "commits": last,
+                                                      **percentiles(result, "p50", "p99")}
+
+
+@experiment("Bad links", "link", runs=(1, 5), plots=("p99, ms", "puts/s"))
+def links() -> Rows:
+    """Four validators of the profile `wan` are 40 ms apart, one way, with packets of 1,500 bytes. The other rows add
+    one fault each. The narrow link limits what each node sends, and buffers 100 ms. Latency is at 50 transactions/s.
+    Then 128 transactions of 64 puts are kept open, or 512 in the full form. The process that plays the link runs on
+    the same cores."""
+    link = Link()
+    for name, fault in LINKS.items():
+        link.set(40)
+        with network(host=link.HOST, genesis="--profile wan") as net:
+            link.set(40, **fault)
+            calm = net.load("--rate 50 --clients 4")
+            busy = net.load(f"--rate max --clients 8 --ops-per-tx 64 --in-flight {64 if FULL else 16}")
+            yield name, {**percentiles(calm, "p50", "p99"), "puts/s": busy["operations_per_second"],
+                         "% of packets dropped": link.set(40)}
+
+
+@experiment("Partitions", "cut off")
+def partitions() -> Rows:
+    """Under a load of 200 transactions/s, one validator of four is cut off until it has missed 10,000 vertices. It is
+    reconciled when it is at most two commits behind. Then two halves are separated for 3 s, or 60 s in the full form,
+    in which neither may commit. They are reconciled when all four have a new commit."""
+    link = Link()
+    with network(host=link.HOST) as net:
+        first, last = net.nodes[0], net.nodes.pop()
+        net.keep_busy()
+        net.nodes.append(last)
+        link.set(side=0b1000)
+        goal = first.status("round") + 10000 / 3
+        wait_for("the others go on", lambda: first.status("round") > goal)
+        require(link.set() > 0, "the partition has dropped nothing")
+        begin = time.monotonic()
+        wait_for("it catches up", lambda: first.status() - 2 <= last.status())
+        yield "one of four", {"reconciled, ms": ms_since(begin)}
+        link.set(side=0b1100)
+        time.sleep(1)
+        stuck = max(node.status("ordered_index") for node in net.nodes)
+        time.sleep((60 if FULL else SECONDS) - 1)
+        require(all(node.status() <= stuck for node in net.nodes), "safety is violated: a half commits alone")
+        link.set()
+        begin = time.monotonic()
+        wait_for("all commit again", lambda: net.common_commit() > stuck)
+        yield "two halves", {"reconciled, ms": ms_since(begin)}

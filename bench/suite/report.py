@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Installs and builds what it needs, measures, and writes index.html and results.json below build/report.
+FULL=1 selects the full form. An interrupted run goes on where it was.
+Exit code 1: a promise is missed, or a run has failed. 2: it could not measure."""
+import json
+import os
+import re
+import sys
+from datetime import date
+from pathlib import Path
+
+from . import page
+from .command import PROGRAMS, exit_with, experiment_name, need, output, parser, works
+from .experiment import CORES, EXPERIMENTS, FULL, ROOT, Unavailable
+from .journal import Journal, write_whole
+from .runner import WORK, claim_machine
+from .verdicts import PROMISES, RED
+
+BIN = ROOT / "build/release/bin"
+PEERS = ["etcd-server", "wrk", "redis-server"]
+PACKAGES = {"transactions": PEERS, "batches": PEERS, "breakers": ["linux-perf"], "entries": ["librocksdb-dev"] * FULL}
+
+
+def prepare(names: list[str]) -> None:
+    print("report: installing and building what is missing", file=sys.stderr)
+    for package in dict.fromkeys(package for name in names for package in PACKAGES.get(name, [])):
+        if not works("tools/deps", f"--package={package}"):
+            print(f"report: going on without {package}", file=sys.stderr)
+    need("tools/build", "release", *PROGRAMS)
+    if FULL and "entries" in names:  # it looks for RocksDB again
+        need("tools/build", "release", "rebuild_cache")
+        need("tools/build", "release", "state_bench")
+    if {"transactions", "batches"} & set(names):
+        if not (works("tools/deps", "--package=libsodium-dev") and works("tools/build", "ed25519", "creto")):
+            (ROOT / "build/ed25519/bin/creto").unlink(missing_ok=True)  # it would be of older source
+
+
+def describe() -> dict[str, str]:
+    cpu = dict(re.findall(r"^(model name|cpu family|model)\s*: (.*)", Path("/proc/cpuinfo").read_text(), re.MULTILINE))
+    version = json.loads(output(str(BIN / "creto"), "version", "--json") or "{}")
+    peers = {name: re.search(r"\d+\.\d+\.\d+", output(name, "--version")) for name in ("etcd", "redis-server")}
+    return {"date": str(date.today()), "form": "full" if FULL else "quick",
+            "commit": output("git", "describe", "--always", "--dirty") or "unknown",
+            "build": ", ".join(f"{key} {value}" for key, value in version.items()),
+            "peers": ", ".join(f"{name} {found[0]}" for name, found in peers.items() if found) or "none",
+            "processor": ", ".join([cpu.pop("model name", os.uname().machine), *map(" ".join, cpu.items())]),
+            "cores": str(CORES),
+            "system": f"Linux {os.uname().release.split('-')[0]}, "
+                      f"{os.sysconf('SC_PHYS_PAGES') * os.sysconf('SC_PAGE_SIZE') / 2**30:.0f} GiB of memory, "
+                      + output("findmnt", "-fno", "FSTYPE", "-T", str(WORK.parent))}
+
+
+def measure(names: list[str], folder: Path) -> int:
+    claim_machine()
+    prepare(names)
+    about, journal = describe(), Journal(folder / "unfinished.json", BIN)
+    for turn in range(max(EXPERIMENTS[name].runs for name in names)):
+        for name in names:
+            if turn < EXPERIMENTS[name].runs:
+                journal.measure(name, turn, name, BIN)
+    runs = journal.runs
+    verdicts = {each.text: each.verdict(runs[each.experiment]) for each in PROMISES if each.experiment in runs}
+    verdicts |= {name: "failed" for name in runs if any(run["failure"] for run in runs[name])}
+    results = page.Results(about=about, verdicts=verdicts, experiments=runs)
+    write_whole(folder / "results.json", json.dumps(results, ensure_ascii=False) + "\n")
+    write_whole(folder / "index.html", page.html(results))
+    journal.path.unlink()
+    for text, verdict in verdicts.items():
+        print(f"{verdict:14}{text}")
+    print(folder / "index.html")
+    return any(verdict in RED for verdict in verdicts.values())
+
+
+def publish(path: Path) -> int:
+    try:
+        results: page.Results = json.loads(text := path.read_text(encoding="utf-8"))
+        if set(results["experiments"]) != set(EXPERIMENTS) or "failed" in results["verdicts"].values():
+            raise ValueError("an experiment is missing, or has failed")
+        files = {"benchmarks.json": text, "benchmarks.md": page.manual(results), **page.pictures(results)}
+        files["../README.md"], count = re.subn(r"\| on \d+ cores .*\n(\|.*\n)+", lambda _: page.headlines(results),
+                                               (ROOT / "README.md").read_text(encoding="utf-8"))
+    except (ValueError, LookupError, TypeError, AttributeError) as cause:
+        raise Unavailable(f"{path} is not the results.json of a whole report: {cause!r}")
+    if count != 1:
+        raise Unavailable("README.md needs one table that begins with '| on N cores'")
+    for name, content in files.items():
+        write_whole(ROOT / "docs" / name, content)
+    return 0
+
+
+def main() -> int:
+    options = parser("tools/report", __doc__)
+    options.add_argument("names", metavar="EXPERIMENT", nargs="*", type=experiment_name, help="default: all")
+    options.add_argument("--publish", metavar="RESULTS", type=Path,
+                         help="write docs/benchmarks.md, its pictures and the README's figures from this file")
+    given = options.parse_args()
+    need("tools/deps", "--package=python3-matplotlib", "--package=python3-markdown")
+    if given.publish:
+        return publish(given.publish)
+    names = [name for name in EXPERIMENTS if name in given.names]
+    return measure(names or list(EXPERIMENTS), WORK.parent / "-".join(["full" if FULL else "quick", *names]))
+
+
+if __name__ == "__main__":
+    exit_with("report", main)

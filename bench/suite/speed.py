@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Throughput and latency of whole networks."""
+import os
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from . import peers
+from .experiment import CORES, FULL, SECONDS, VERIFIERS, Failed, Figures, Rows, Unavailable, experiment, notes, run
+from .network import Network, network
+
+
+def at_full_load(net: Network, puts: int, signed: int = 0) -> Figures:
+    cpu = net.cpu_seconds()
+    result = net.full_load(puts, signed)
+    return peers.figures(result["final"] * puts, result["seconds"], result["latency_ms"]["p50"],
+                         result["latency_ms"]["p99"], net.cpu_seconds() - cpu)
+
+
+def percentiles(result: Any, *names: str) -> Figures:
+    ms = result["latency_ms"]
+    return {f"{name}, ms": ms[key] for name in names if (key := name.replace(".", "")) in ms}  # old builds lack p95
+
+
+def four_validators(creto: str, puts: int) -> Figures:
+    with network(creto=creto) as net:
+        figures = at_full_load(net, puts)
+        logged = net.nodes[0].metric("log_bytes_total") / net.nodes[0].metric("operations_total")
+        return figures | {"log for a put, bytes": logged}
+
+
+def beside_others(puts: int) -> Rows:
+    others: dict[str, Callable[[int], Figures]] = {
+        "Creto with Ed25519": partial(four_validators, "ed25519/creto"), "etcd": peers.etcd, "Redis": peers.redis}
+    yield "Creto", four_validators("bin/creto", puts)
+    for name, measure in () if "SUITE_ALONE" in os.environ else others.items():
+        try:
+            yield name, measure(puts)
+        except (Unavailable, Failed) as cause:
+            notes.append(f"{name}: {cause}")
+
+
+@experiment("Transactions", "system", plots=("puts/s", "CPU for a put, µs"))
+def transactions() -> Rows:
+    """One put in a request, at full load. Creto has 512 requests open, etcd and Redis 256. CPU is that of all
+    servers; for Creto it includes the check of every transaction after the run. The systems promise different things:
+
+    | | tolerates | a put is acknowledged when | clients sign | between servers |
+    |---|---|---|---|---|
+    | Creto, 4 nodes | one hostile node | a quorum has it on disk, and it is executed | ML-DSA-44 | QUIC |
+    | etcd, 3 nodes | one crash | two nodes have it on disk | no | not encrypted |
+    | Redis, 3 nodes | nothing: a failover loses puts | the primary has it on disk | no | not encrypted |
+
+    etcd gets JSON from `wrk`, which costs it more CPU than gRPC would. Redis has `appendfsync always`, and gets a
+    fixed number of puts from `redis-benchmark`. *Creto with Ed25519* shows the price of post-quantum signatures: it is
+    the same program with libsodium's signatures on transactions and vertices, and is for benchmarks only.
+    """
+    return beside_others(1)
+
+
+@experiment("Batches", "system", runs=(2, 5), plots=("puts/s", "CPU for a put, µs"))
+def batches() -> Rows:
+    """The same with 64 puts in a request: under one signature, in one transaction of etcd, in a pipeline of Redis.
+    Creto has 256 requests open, the others 32."""
+    return beside_others(64)
+
+
+@experiment("Latency", "transactions/s", plots=("p50, ms", "p95, ms", "p99, ms", "p99.9, ms"), curve=True)
+def latency() -> Rows:
+    """Transactions of one put are offered at a fixed rate. Beyond what the machine can do, they queue up. In the
+    quick form p99.9 rests on the slowest 2 to 24 transactions of a run."""
+    for rate in (100, 500, 1000, 2000, 4000, 8000, 16000) if FULL else (500, 2000, 4000, 8000):
+        with network() as net:
+            yield f"{rate:,}", percentiles(net.load(f"--rate {rate}"), "p50", "p95", "p99", "p99.9")
+
+
+@experiment("Lone transactions", "consensus key", runs=(2, 5))
+def lone() -> Rows:
+    """Ten transactions a second, so that each finds the network idle. Then each node gets a signing process."""
+    with network() as net:
+        yield "in the node", percentiles(net.load("--rate 10"), "p50", "p90")
+    if "signer" not in run("bin/creto --help"):
+        return
+    with network() as net:
+        for node in net.nodes:
+            node.kill()
+            net.start(f"{node.name}-signer", f"bin/creto signer start {node.home}-signer")
+            run(f"bin/creto signer add {node.home}-signer --home {node.home}")
+            node.start()
+        for node in net.nodes:
+            node.wait_ready()
+        yield "in a signer", percentiles(net.load("--rate 10"), "p50", "p90")
+
+
+@experiment("Code and workers", "verifier, workers", runs=(1, 5), plots=("puts/s", "CPU for a put, µs"))
+def workers() -> Rows:
+    """A network of one validator at full load, one put in a transaction. Only the verification of signatures
+    changes: scalar or vector code, one worker or one for each core."""
+    for code, environment in VERIFIERS.items():
+        for name, count in ("one", 1), ("all", min(CORES, 16)):
+            with network(1, standbys=0, CRETO_NODE_WORKERS=str(count), **environment) as net:
+                yield f"{code}, {name}", at_full_load(net, 1, 10000 * SECONDS)

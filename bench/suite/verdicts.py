@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the figures of several runs allow one to say."""
+import math
+from dataclasses import dataclass
+from statistics import median
+
+from .runner import Run
+
+BUSY = 0.2  # of the cores; the kernel's own threads take up to half of that
+RED = "missed", "failed"
+
+
+def table(runs: list[Run]) -> dict[str, dict[str, list[float]]]:
+    """The values of all runs, by row and column."""
+    rows: dict[str, dict[str, list[float]]] = {}
+    for run in runs:
+        for row, figures in run["rows"].items():
+            for column, value in figures.items():
+                rows.setdefault(row, {}).setdefault(column, []).append(value)
+    return rows
+
+
+def number(value: float) -> str:
+    """Three significant digits."""
+    return f"{float(f'{value:.3g}'):,.10g}"
+
+
+def spread(values: list[float]) -> str:
+    least, most = number(min(values)), number(max(values))
+    return number(median(values)) + (f" ({least} to {most})" if least != most else "")
+
+
+def direction(column: str) -> int:
+    """1 if more is better, -1 if less is, 0 for a count that only describes the run."""
+    return 1 if column.endswith(("/s", ", times")) else -1 if ", " in column or column == "violations" else 0
+
+
+@dataclass(frozen=True)
+class Promise:
+    text: str
+    includes: str
+    experiment: str
+    row: str | None  # None: the worst of all
+    column: str
+    limit: float
+
+    def value(self, run: Run) -> float | None:
+        values = [figures[self.column] for row, figures in run["rows"].items() if self.row in (row, None)]
+        if not values:
+            return None
+        if self.column == "violations":
+            return sum(values)
+        return min(values) if direction(self.column) > 0 else max(values)
+
+    def values(self, runs: list[Run]) -> list[float]:
+        return [value for run in runs if (value := self.value(run)) is not None]
+
+    def verdict(self, runs: list[Run]) -> str:
+        values = self.values(runs)
+        kept = [direction(self.column) * (value - self.limit) >= 0 for value in values]
+        if any(run["failure"] for run in runs) or (self.column == "violations" and any(values)):
+            return "failed"
+        if not values or (self.row is None and any(run["left_out"] for run in runs)):
+            return "not measured"
+        if all(kept):
+            return "met"
+        return "undecided" if any(kept) or all(run["other_work"] > BUSY for run in runs) else "missed"
+
+
+PROMISES = [
+    Promise("10,000 transactions/s", "four validators; each transaction signed, ordered, on disk and executed",
+            "transactions", "Creto", "puts/s", 10_000),
+    Promise("3.6 million records/s validated", "hash, format and the vertex's signature on all cores; no client "
+            "signatures, network or execution", "validation", "vector, all", "records/s", 3.6e6),
+    Promise("p99 of finality 200 ms", "four validators at 2,000 transactions/s, with no distance between them",
+            "latency", "2,000", "p99, ms", 200),
+    Promise("three faulty of ten, no violation", "silent, equivocating and late processes, and simulated liars",
+            "byzantine", None, "violations", 0),
+    Promise("hashing 2.34 times faster", "vector code against the portable C of BLAKE3, records of 512 bytes",
+            "hashing", "node", "against scalar, times", 2.34),
+    Promise("verification 5.41 times faster", "vector code against our scalar code, ML-DSA-65, prepared keys",
+            "signatures", "node", "against scalar, times", 5.41),
+    Promise("a pooled connection 50 times faster", "HTTP/3, against a new connection, until the request is sent",
+            "pool", "HTTP/3", "sent sooner, times", 50),
+    Promise("breakers below 0.8 %", "with detector and timeouts; of the nodes' CPU outside the kernel",
+            "breakers", None, "share of the CPU, %", 0.8),
+    Promise("detection in 100 ms", "from a crash until all others suspect the node",
+            "detection", None, "suspected by all, ms", 100),
+    Promise("replacement in 5,000 ms", "from a crash until a standby has made a transaction final",
+            "replacement", None, "replaced, ms", 5000),
+    Promise("reconciliation in 2,000 ms", "the slower of: 10,000 missed vertices, two halves",
+            "partitions", None, "reconciled, ms", 2000),
+    Promise("10,000 entries synced in 15,000 ms", "from a start with an empty disk until the node signs",
+            "sync", "10,000", "ready, ms", 15_000),
+]
+
+
+def change(column: str, old: list[float], new: list[float]) -> str:
+    """Empty unless all new values lie beyond all old ones, which chance must do less than once in a hundred times."""
+    apart = min(new) > max(old) or max(new) < min(old)
+    gain = direction(column) * (median(new) - median(old))
+    if not apart or math.comb(len(old) + len(new), len(old)) < 200 or abs(gain) <= 0.03 * median(old):
+        return ""
+    return "better" if gain > 0 else "worse"

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Verdicts, comparisons and the journal of bench/suite, and that the manual has the published figures."""
+import json
+import tempfile
+import unittest
+from pathlib import Path
+from unittest.mock import patch
+
+from suite import page
+from suite.experiment import ROOT
+from suite.journal import Journal
+from suite.verdicts import Promise, change, number
+
+
+def run(column="puts/s", *values, **more):
+    rows = {str(row): {column: value} for row, value in enumerate(values)}
+    return {"rows": rows, "failure": "", "left_out": [], "seconds": 1, "other_work": 0} | more
+
+
+def verdict(column, limit, *values, **more):
+    return Promise("", "", "", None, column, limit).verdict([run(column, *each, **more) for each in values])
+
+
+class Report(unittest.TestCase):
+    def test_a_promise_needs_every_run_and_row(self):
+        self.assertEqual(verdict("puts/s", 10, [10], [11]), "met")
+        self.assertEqual(verdict("puts/s", 10, [9], [11], [11]), "undecided")
+        self.assertEqual(verdict("puts/s", 10, [9, 11], [8, 12]), "missed")
+        self.assertEqual(verdict("p99, ms", 10, [9], [10]), "met")
+        self.assertEqual(verdict("p99, ms", 10, [9, 11]), "missed")
+        self.assertEqual(verdict("p99, ms", 10, []), "not measured")
+        self.assertEqual(verdict("violations", 0, [0], left_out=["creto-byz"]), "not measured")
+
+    def test_a_busy_machine_excuses_only_speed(self):
+        self.assertEqual(verdict("puts/s", 10, [9], other_work=0.5), "undecided")
+        self.assertEqual(verdict("puts/s", 10, [11], other_work=0.5, failure="lost"), "failed")
+        self.assertEqual(verdict("violations", 0, [0, 0], [0, 1], other_work=0.5), "failed")
+
+    def test_a_change_lies_beyond_the_noise(self):
+        low, high = [10, 11, 12, 13, 14], [15, 16, 17, 18, 19]
+        self.assertEqual(change("puts/s", low, high), "better")
+        self.assertEqual(change("puts/s", high, low), "worse")
+        self.assertEqual(change("p99, ms", low, high), "worse")
+        self.assertEqual(change("commits", low, high), "")
+        self.assertEqual(change("puts/s", low, high[1:] + [13]), "")
+        self.assertEqual(change("puts/s", low[:3], high[:3]), "")
+        self.assertEqual(change("puts/s", [100] * 5, [102] * 5), "")
+
+    def test_numbers(self):
+        self.assertEqual([number(n) for n in (0, 0.01234, 5, 999.7, 12345678)],
+                         ["0", "0.0123", "5", "1,000", "12,300,000"])
+
+    def test_a_journal_goes_on_only_with_the_same_programs(self):
+        def new_runs(turns, **more):
+            with patch("suite.journal.run_once", return_value=run(**more)) as run_once:
+                journal = Journal(folder / "in/journal", folder)
+                for turn in range(turns):
+                    journal.measure("a", turn, "a", folder)
+                return run_once.call_count
+
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.assertEqual([new_runs(2), new_runs(3)], [2, 1])
+        (folder / "creto").write_text("another program")
+        self.assertEqual(new_runs(3), 3)
+        (folder / "in/journal").write_text('{"torn')
+        self.assertEqual([new_runs(3, failure="lost"), new_runs(3)], [1, 0])
+
+    def test_a_failure_is_on_top_and_stays_text(self):
+        text = page.markdown({"about": {"form": "quick"}, "experiments": {"links": [run(failure="a\n\n<b>\x1b")]}}, "")
+        self.assertIn("**failed**", text.split("## Method")[0])
+        self.assertTrue(text.endswith("\n\n    a\n    <b>\n"))
+
+    def test_the_manual_has_the_published_figures(self):
+        results = json.loads((ROOT / "docs/benchmarks.json").read_bytes())
+        hint = "run tools/report --publish docs/benchmarks.json"
+        self.assertTrue(page.manual(results).encode() == (ROOT / "docs/benchmarks.md").read_bytes(), hint)
+        self.assertTrue(page.headlines(results).encode() in (ROOT / "README.md").read_bytes(), hint)
+
+
+unittest.main(buffer=True)

@@ -22,6 +22,11 @@ set(CMAKE_C_FLAGS_DEBUG "-O1 -g -fno-omit-frame-pointer")
 option(CR_WERROR "treat warnings as errors" ON)
 option(CR_FUZZ "instrument everything for libFuzzer (clang)" OFF)
 set(CR_SANITIZE "" CACHE STRING "sanitizers for everything, as in -fsanitize=")
+option(CR_BENCH_ED25519 "NOT SECURE, for benchmarks only: Ed25519 in place of ML-DSA" OFF)
+if(CR_BENCH_ED25519)
+    add_compile_definitions(CR_BENCH_ED25519)
+    string(APPEND PROJECT_VERSION +ed25519)
+endif()
 
 include(tools/flags.cmake)
 include(tools/find.cmake)
@@ -42,6 +47,11 @@ cr_program(creto SOURCES src/cli/main.c USES cli)
 add_library(cr_assert STATIC tests/assert.c)
 target_include_directories(cr_assert PRIVATE ${CMAKE_BINARY_DIR}/views/base)
 target_link_libraries(cr_base INTERFACE cr_assert)
+
+if(CR_BENCH_ED25519) # only the target creto works there
+    add_subdirectory(bench/ed25519)
+    return()
+endif()
 
 add_compile_definitions(_GNU_SOURCE)
 foreach(folder sim bench examples tests/byz tests tests/fuzz)

@@ -17,11 +17,18 @@ enum {
     CR_NAME_BYTES_MAX = 32,
     CR_ADDRESS_BYTES_MAX = 128, /* "host:port" and its terminating zero */
 
+#ifdef CR_BENCH_ED25519 /* not the product: see bench/ed25519/ed25519.c */
+    CR_MLDSA44_KEY_BYTES = 32,
+    CR_MLDSA44_SIG_BYTES = 64,
+    CR_MLDSA65_KEY_BYTES = 32,
+    CR_MLDSA65_SIG_BYTES = 64,
+#else
     /* ML-DSA (FIPS 204, table 2). */
     CR_MLDSA44_KEY_BYTES = 1312,
     CR_MLDSA44_SIG_BYTES = 2420,
     CR_MLDSA65_KEY_BYTES = 1952,
     CR_MLDSA65_SIG_BYTES = 3309,
+#endif
     CR_MLDSA87_KEY_BYTES = 2592,
     CR_MLDSA87_SIG_BYTES = 4627,
     CR_KEY_BYTES_MAX = CR_MLDSA87_KEY_BYTES,

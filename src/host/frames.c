@@ -5,10 +5,12 @@
 
 /* After this node was paused, a correct peer sends everything in its queues, and this node may have
  * all of it already. That must not exceed the budget for useless frames. */
+#ifndef CR_BENCH_ED25519
 _Static_assert((uint64_t)CR_BUDGET_USELESS_PER_S *(CR_BUDGET_BURST_MS / 1000) *
                        CR_MLDSA65_SIG_BYTES >
                    UINT64_C(2) * 16 * 1024 * 1024,
                "two full queues (net/net.h) of small vertices are within the budget");
+#endif
 
 static void on_certificate(struct cr_host *host, uint32_t peer, const struct cr_message *message)
 {

@@ -25,3 +25,5 @@ cr_program(crowd_bench SOURCES crowd_bench.c USES http config)
 add_library(bad_machine MODULE EXCLUDE_FROM_ALL bad_machine.c) # of tools/soak
 target_compile_definitions(bad_machine PRIVATE _GNU_SOURCE)
 set_target_properties(bad_machine PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+
+cr_program(costs SOURCES costs.c USES sim crypto_ossl verify LIBS -Wl,--wrap=RAND_priv_bytes_ex) # of tools/costs

@@ -147,13 +147,12 @@ const struct cr_command cr_version_commands[] = {
 /* Other commands could change the keys or the guard of a real node without reading its genesis. */
 const struct cr_command *__wrap_cr_command_find(const char *first, const char *second)
 {
-    static const char *const allowed[] = {"localnet", "start",   "status",
-                                          "bench",    "version", "--version"};
+    static const char *const allowed[] = {"localnet", "init",   "genesis new", "key new",
+                                          "start",    "status", "bench",       "version"};
     const struct cr_command *command = __real_cr_command_find(first, second);
     if (!command) return NULL;
     for (size_t i = 0; i < CR_COUNT_OF(allowed); i++) {
-        if (strcmp(first, allowed[i]) == 0) return command;
+        if (strncmp(command->name, allowed[i], strlen(allowed[i])) == 0) return command;
     }
-    exit(cr_cli_fail(CR_EXIT_USAGE, "this build with Ed25519 is for benchmarks only; its commands "
-                                    "are localnet, start, status, bench and version"));
+    exit(cr_cli_fail(CR_EXIT_USAGE, "this build with Ed25519 is for benchmarks only"));
 }

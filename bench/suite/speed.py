@@ -53,7 +53,8 @@ def transactions() -> Rows:
 
     etcd gets JSON from `wrk`, which costs it more CPU than gRPC would. Redis has `appendfsync always`, and gets a
     fixed number of puts from `redis-benchmark`. *Creto with Ed25519* shows the price of post-quantum signatures: it is
-    the same program with libsodium's signatures on transactions and vertices, and is for benchmarks only.
+    the same program with libsodium's signatures of 64 bytes, and the same handshakes. That library has neither
+    prepared keys nor batches, which Creto's ML-DSA has. This build is not secure, and only for benchmarks.
     """
     return beside_others(1)
 

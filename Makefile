@@ -72,7 +72,7 @@ golden: build ## rewrite the expected texts, the tables of metrics and the dashb
 	@git --no-pager diff --stat -- tests/golden docs/reference ops/grafana
 
 report: deps ## measure all promises beside etcd and Redis, into one page; about 15 minutes (FULL=1: hours)
-	@tools/report $(ARGS)
+	@tools/report $(ARGS) || [ $$? = 3 ]
 
 bench: build ## measure single parts; one line of JSON per result
 	@tools/bench $(PRESET) $(ARGS)

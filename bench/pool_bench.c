@@ -50,13 +50,11 @@ static void time_request(struct cr_client *client, struct times *times)
     cr_call_free(call);
 }
 
-/* The pause keeps below the handshakes that a node allows. */
 static void hang_up(struct cr_client *client, bool keeps_tickets)
 {
     struct cr_pool_node *node = client->pool.nodes[0];
     cr_links_drop(node, "");
     cr_client_run(client);
-    usleep(45000);
     if (keeps_tickets) return;
     SSL_SESSION_free(node->tcp.ticket.session);
     SSL_SESSION_free(node->quic.ticket.session);
@@ -65,8 +63,8 @@ static void hang_up(struct cr_client *client, bool keeps_tickets)
 
 static void compare_connections(struct cr_client *client)
 {
-    static const char *const names[] = {"new", "resumed", "warm"};
-    static struct times times[3];
+    static const char *const names[] = {"new", "resumed", "warm", "busy"};
+    static struct times times[CR_COUNT_OF(names)];
     printf("{\"acquire_ns\":%.1f", acquire_ns(&client->pool));
     client->pool.options.keeps_warm = false;
     for (uint32_t i = 1; i < client->pool.nodes_end; i++)
@@ -74,6 +72,8 @@ static void compare_connections(struct cr_client *client)
     for (uint32_t kind = 0; kind < CR_COUNT_OF(names); kind++) {
         for (uint32_t i = 0; i < SAMPLES; i++) {
             if (kind < 2) hang_up(client, kind == 1);
+            /* It keeps below the handshakes that a node allows, and cools the caches. */
+            if (kind < 3) usleep(45000);
             time_request(client, &times[kind]);
         }
         printf(",\"%s\":{\"sent_us\":%u,\"done_us\":%u}", names[kind],

@@ -5,6 +5,8 @@ import json
 import os
 import random
 import re
+import shutil
+import signal
 import struct
 import subprocess
 import sys
@@ -14,6 +16,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from statistics import median
+from threading import Timer
 from typing import Any
 from urllib.request import ProxyHandler, build_opener
 
@@ -26,6 +29,8 @@ fetch = build_opener(ProxyHandler({})).open
 
 def require(holds: object, fault: str) -> None:
     """A failure is recorded, so that a later run in the same folder cannot hide it."""
+    if shutil.disk_usage(".").free < 1024 * MIB:
+        sys.exit(f"soak: {Path.cwd()} has less than 1 GiB of free disk; make room, and run it again")
     if not holds:
         Path("failed").write_text(fault)
         sys.exit(f"soak: {fault}; see the logs in {Path.cwd()}")
@@ -44,7 +49,10 @@ class Journal(list[dict[str, Any]]):
         self.file = open(name, "a+b", buffering=0)
         text = Path(name).read_bytes()
         self.file.truncate(text.rfind(b"\n") + 1)  # a torn line
-        super().__init__(map(json.loads, text.split(b"\n")[:-1]))
+        try:
+            self.extend(map(json.loads, text.split(b"\n")[:-1]))
+        except ValueError:
+            sys.exit(f"soak: line {len(self) + 1} of {Path.cwd() / name} is damaged; remove that line")
 
     def add(self, **item: Any) -> None:
         self.file.write(json.dumps(item).encode() + b"\n")
@@ -122,19 +130,20 @@ def settle() -> None:
     write_until("all nodes are ready", lambda: all(node.get("/readyz") for node in nodes) and write_for(0.1))
 
 
+# A fault yields whether a quorum is left.
 @contextmanager
-def crash() -> Iterator[None]:
+def crash() -> Iterator[bool]:
     victims = random.sample(nodes[1:], random.randint(1, 3))  # node 0 lives long, so that a leak shows
     for node in victims:
-        node.process.kill()
-    yield
+        Timer(random.uniform(0, 0.05), node.process.kill).start()  # during the next write
+    yield len(victims) == 1
     for node in victims:
         node.process.wait()
         node.start()
 
 
 @contextmanager
-def partition() -> Iterator[None]:
+def partition() -> Iterator[bool]:
     side = random.sample(nodes, random.randint(1, 2))
     run("tc qdisc add dev lo root handle 1: htb")
     run("tc class add dev lo parent 1: classid 1:4 htb rate 1mbit")
@@ -142,32 +151,32 @@ def partition() -> Iterator[None]:
     for a, b in ((a, b) for a in nodes for b in nodes if (a in side) != (b in side)):
         run(f"tc filter add dev lo protocol ip u32 match ip sport {a.port} 0xffff match ip dport {b.port} 0xffff "
             "flowid 1:4")
-    yield
+    yield len(side) == 1
     require(json.loads(run("tc -s -j qdisc show dev lo"))[0]["drops"] > 0, "the partition has dropped nothing")
     run("tc qdisc del dev lo root")
 
 
 @contextmanager
-def slow_disk() -> Iterator[None]:
+def slow_disk() -> Iterator[bool]:
     node = random.choice(nodes)
     node.impair(sync_ms=random.choice([20, 200, 3000]))
-    yield
+    yield True
     node.impair()
 
 
 @contextmanager
-def clock_step() -> Iterator[None]:
+def clock_step() -> Iterator[bool]:
     node = random.choice(nodes)
     node.impair(clock_s=random.choice([-1, 1]) * random.choice([2, 3600, 400 * 86400]))
-    yield
+    yield True
     node.impair()
 
 
 @contextmanager
-def rotation() -> Iterator[None]:
+def rotation() -> Iterator[bool]:
     node = random.choice(nodes)
     run(f"creto validator rotate --home {node.home} --timeout 120s")
-    yield
+    yield True
     write_until(f"{node.home} has its new keys", lambda: not (node.home / "keys/next").exists())
 
 
@@ -185,17 +194,28 @@ def check_writes(some: list[dict[str, Any]]) -> None:
                     f"{node.home} has lost {write}: {found}")
 
 
+def check_growth(life: list[dict[str, Any]]) -> None:
+    """Of node 0 since its start. In the first quarter its buffers fill."""
+    if quarter := len(life) // 4:
+        early, late = life[quarter:2 * quarter], life[-quarter:]
+        old, new = (min(cycle["nodes"][0]["memory_bytes"] for cycle in part) for part in (early, late))
+        require(new - old <= 24 * MIB + 2048 * (late[0]["writes"] - early[0]["writes"]),
+                f"the memory of node 0 has grown from {old} to {new} bytes")
+
+
 def run_cycle() -> None:
     faults = crash, partition, slow_disk, clock_step, rotation
     fault, begin, before = faults[len(cycles) % len(faults)], time.monotonic(), len(writes)
-    with fault():
+    with fault() as has_quorum:
         write_for(random.uniform(2, 20))
+        require(not has_quorum or any(write_for(0.1) for _ in range(12)), f"no write beside one {fault.__name__}")
     settle()
     calm = write_for(10)
     require(calm, "no write is acknowledged, although all nodes are ready")
     check_writes(writes[before:])
     cycles.add(fault=fault.__name__, nodes=[node.resources() for node in nodes], p50_ms=round(median(calm), 1),
-               seconds=round(time.monotonic() - begin, 1))
+               seconds=round(time.monotonic() - begin, 1), writes=len(writes))
+    check_growth(cycles[cycles_before:])
     print(f"{hours():.2f} h  {fault.__name__:10}  {len(writes)} writes  p50 {median(calm):.0f} ms", file=sys.stderr)
 
 
@@ -216,17 +236,20 @@ def report() -> None:
 if __name__ == "__main__":
     if os.getpid() != 1:
         sys.exit(__doc__)
+    for number in signal.SIGHUP, signal.SIGINT, signal.SIGTERM:  # before it blames the nodes for their end
+        signal.signal(number, lambda number, _: os._exit(128 + number))
     os.makedirs(sys.argv[2], exist_ok=True)
     os.chdir(sys.argv[2])
-    if os.listdir() and not Path("cycles.jsonl").exists():
+    if set(os.listdir()) - {"lost+found"} and not Path("cycles.jsonl").exists():
         sys.exit(f"soak: {Path.cwd()} has other files; name a new folder")
     if Path("failed").exists():
-        sys.exit(f"soak: the run in {Path.cwd()} has failed: {Path('failed').read_text()}")
+        sys.exit(f"soak: name a new folder, for {Path.cwd()}/failed says: {Path('failed').read_text()}")
     try:
         fcntl.flock(os.open(".", os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
         sys.exit(f"soak: another one runs in {Path.cwd()}")
     cycles, writes = Journal("cycles.jsonl"), Journal("writes.jsonl")
+    cycles_before = len(cycles)
     os.environ.update(PATH=f"{BIN}:{os.environ['PATH']}", XDG_STATE_HOME=os.getcwd(), XDG_DATA_HOME=os.getcwd())
     run("ip link set lo up")
     if not writes:

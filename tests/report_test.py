@@ -7,8 +7,9 @@ from pathlib import Path
 from unittest.mock import patch
 
 from suite import page
-from suite.experiment import ROOT
+from suite.experiment import ROOT, Unavailable
 from suite.journal import Journal
+from suite.runner import claim_machine, run_once
 from suite.verdicts import Promise, change, number
 
 
@@ -27,12 +28,14 @@ class Report(unittest.TestCase):
         self.assertEqual(verdict("puts/s", 10, [9], [11], [11]), "undecided")
         self.assertEqual(verdict("puts/s", 10, [9, 11], [8, 12]), "missed")
         self.assertEqual(verdict("p99, ms", 10, [9], [10]), "met")
+        self.assertEqual(verdict("p99, ms", 10, [9], [99], [99], [99]), "missed")
         self.assertEqual(verdict("p99, ms", 10, [9, 11]), "missed")
         self.assertEqual(verdict("p99, ms", 10, []), "not measured")
         self.assertEqual(verdict("violations", 0, [0], left_out=["creto-byz"]), "not measured")
 
     def test_a_busy_machine_excuses_only_speed(self):
         self.assertEqual(verdict("puts/s", 10, [9], other_work=0.5), "undecided")
+        self.assertEqual(verdict("puts/s", 10, [0.9], other_work=0.5), "missed")
         self.assertEqual(verdict("puts/s", 10, [11], other_work=0.5, failure="lost"), "failed")
         self.assertEqual(verdict("violations", 0, [0, 0], [0, 1], other_work=0.5), "failed")
 
@@ -42,8 +45,9 @@ class Report(unittest.TestCase):
         self.assertEqual(change("puts/s", high, low), "worse")
         self.assertEqual(change("p99, ms", low, high), "worse")
         self.assertEqual(change("commits", low, high), "")
-        self.assertEqual(change("puts/s", low, high[1:] + [13]), "")
-        self.assertEqual(change("puts/s", low[:3], high[:3]), "")
+        self.assertEqual(change("puts/s", low, high[1:] + [13]), "undecided")
+        self.assertEqual(change("puts/s", low, [12, 13, 14, 15, 16]), "")
+        self.assertEqual(change("puts/s", low[:3], high[:3]), "undecided")
         self.assertEqual(change("puts/s", [100] * 5, [102] * 5), "")
 
     def test_numbers(self):
@@ -52,11 +56,11 @@ class Report(unittest.TestCase):
 
     def test_a_journal_goes_on_only_with_the_same_programs(self):
         def new_runs(turns, **more):
-            with patch("suite.journal.run_once", return_value=run(**more)) as run_once:
+            with patch("suite.journal.run_once", return_value=run(**more)) as mock:
                 journal = Journal(folder / "in/journal", folder)
                 for turn in range(turns):
                     journal.measure("a", turn, "a", folder)
-                return run_once.call_count
+                return mock.call_count
 
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.assertEqual([new_runs(2), new_runs(3)], [2, 1])
@@ -69,6 +73,14 @@ class Report(unittest.TestCase):
         text = page.markdown({"about": {"form": "quick"}, "experiments": {"links": [run(failure="a\n\n<b>\x1b")]}}, "")
         self.assertIn("**failed**", text.split("## Method")[0])
         self.assertTrue(text.endswith("\n\n    a\n    <b>\n"))
+
+    def test_an_experiment_runs_on_real_nodes(self):
+        try:
+            claim_machine()
+        except Unavailable as cause:
+            self.skipTest(str(cause))
+        result = run_once("safeguards", ROOT / "build/release/bin")
+        self.assertEqual((result["failure"], result["left_out"], list(result["rows"])), ("", [], ["slow disks"]))
 
     def test_the_manual_has_the_published_figures(self):
         results = json.loads((ROOT / "docs/benchmarks.json").read_bytes())

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs experiments with two versions in turn, five times, and says which figures have changed beyond the noise.
 An interrupted run goes on where it was. Exit code 1: a figure of B is worse, or a run has failed. 2: it could not
-compare."""
+compare. 3: noise or a missing figure leaves it open."""
 import sys
 from pathlib import Path
 from statistics import median
@@ -10,14 +10,15 @@ from .command import PROGRAMS, exit_with, experiment_name, need, output, parser
 from .experiment import ROOT, Unavailable
 from .journal import Journal
 from .runner import WORK, Run, claim_machine
-from .verdicts import BUSY, change, spread, table
+from .verdicts import BUSY, change, exit_code, spread, table
 
 TURNS = 5
 
 
 def resolve(version: str) -> Path | str:
     if Path(version, "creto").is_file():
-        return Path(version, "creto").resolve().parent
+        targets = {file.resolve().parent for file in Path(version).iterdir()}  # build/bin has only links
+        return targets.pop() if len(targets) == 1 else Path(version).resolve()
     if commit := output("git", "rev-parse", "--verify", "--end-of-options", version + "^{commit}"):
         return commit
     raise Unavailable(f"{version!r} is neither a commit nor a folder with the program creto")
@@ -37,8 +38,8 @@ def build(commit: str) -> Path:
     return folder / "bin"
 
 
-def judge(name: str, a: list[Run], b: list[Run]) -> int:
-    """Prints the figures of one experiment, and returns its exit code."""
+def judge(name: str, a: list[Run], b: list[Run]) -> list[str]:
+    """Prints the figures of one experiment, and returns their verdicts."""
     before, after, changes = table(a), table(b), []
     print(f"\n{name:44}{'A':32}{'B':32}B/A")
     for row, figures in before.items():
@@ -47,12 +48,15 @@ def judge(name: str, a: list[Run], b: list[Run]) -> int:
                 changes.append(change(column, old, new))
                 ratio = f"{median(new) / median(old):.2f}" if median(old) else "-"
                 print(f"  {row + ': ' + column:41} {spread(old):31} {spread(new):31} {ratio}  {changes[-1]}".rstrip())
+            else:
+                changes.append("not measured")
+                print(f"  {row}: {column}: B has no such figure")
     for side, runs in ("A", a), ("B", b):
         for text in dict.fromkeys(text for run in runs for text in [run["failure"], *run["left_out"]] if text):
             print(f"  {side}: {text!r}")
     if (most := max(run["other_work"] for run in a + b)) > BUSY:
         print(f"  Other work took up to {100 * most:.0f} % of the cores, which can hide a change.")
-    return 1 if "worse" in changes or any(run["failure"] for run in a + b) else 0 if changes else 2
+    return changes + ["failed" for run in a + b if run["failure"]] or ["not measured"]
 
 
 def main() -> int:
@@ -66,14 +70,15 @@ def main() -> int:
     claim_machine()
     need("tools/build", "release", "bad_link")
     sides = {side: version if isinstance(version, Path) else build(version) for side, version in zip("AB", versions)}
+    print(f"A: {sides['A']}\nB: {sides['B']}", flush=True)
     journal = Journal(WORK.parent / "unfinished-comparison.json", *sides.values())
     for turn in range(TURNS):
         for name in given.names:
             for side in "BA" if turn % 2 else "AB":
                 journal.measure(f"{name} {side}", turn, name, sides[side], SUITE_ALONE="1")
-    codes = [judge(name, journal.runs[f"{name} A"], journal.runs[f"{name} B"]) for name in given.names]
+    verdicts = [judge(name, journal.runs[f"{name} A"], journal.runs[f"{name} B"]) for name in given.names]
     journal.path.unlink()
-    return 1 if 1 in codes else max(codes)
+    return exit_code(sum(verdicts, []))
 
 
 if __name__ == "__main__":

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Validators that lie, and links that fail."""
 import json
+import struct
 import subprocess
 import time
+from pathlib import Path
 
-from .experiment import FULL, SECONDS, Rows, experiment, ms_since, require, wait_for, words
-from .network import Link, network
+from .experiment import FULL, SECONDS, Rows, experiment, ms_since, require, run, wait_for, words
+from .network import Link, fetch, network
 from .speed import percentiles
 
 LINKS: dict[str, dict[str, int]] = {
@@ -19,7 +21,32 @@ def simulate(scenario: str, seeds: int) -> Rows:
     runs = [json.loads(line) for line in done.stdout.splitlines() if line.startswith("{")]
     yield f"simulated: {scenario}", {"violations": sum(not run["held"] for run in runs),
                                      "commits": sum(run.get("commits", 0) for run in runs)}
-    require(done.returncode == 0 and len(runs) == seeds, f"{' '.join(done.args)}: {done.stderr[-600:]}")
+    require(done.returncode == 0 and len(runs) == seeds and any(run["commits"] for run in runs),
+            f"{' '.join(done.args)}: {done.stderr[-600:]}")
+
+
+@experiment("Safeguards", runs=(1, 1))
+def safeguards() -> Rows:
+    """A build that left out the costly parts would be faster. So this one must refuse a transaction with a forged
+    signature, take it with the right one, and show its value at each node. When each `fdatasync` takes 200 ms more,
+    a put must wait for that. No power is cut here: the simulator does that, at each disk operation (`make sim`)."""
+    words("bin/bad_machine.so")  # an old build has none
+    Path("faults").write_bytes(bytes(16))
+    Path("put").write_text('{"op": "put", "key": "probe", "value": "right"}')
+    with network(LD_PRELOAD="bin/bad_machine.so", BAD_MACHINE="faults") as net:
+        key, genesis, url = net.home / "client.key", net.home / "genesis.json", net.nodes[0].url + "/v1/transactions"
+        Path("tx").write_text(run(f"bin/creto tx build put --account {key} --genesis {genesis} --valid-until 50000"))
+        run(f"bin/creto tx sign tx --key {key} --genesis {genesis} --yes")
+        signed = Path("tx").read_bytes()
+        require(not fetch(url, signed.replace(b"right", b"wrong")), "a forged transaction is final")
+        require(fetch(url, signed), "a right transaction is refused")
+        require(all(node.get("/v1/state/probe")["value"] == "right" for node in net.nodes), "a node has another value")
+        with open("faults", "r+b") as file:
+            file.write(struct.pack("q", 200))
+        begin = time.monotonic()
+        net.put(net.nodes[0])
+        require(ms_since(begin) >= 200, "a transaction is final before it is on disk")
+        yield "slow disks", {"until final, ms": ms_since(begin)}
 
 
 @experiment("Byzantine validators", "faulty", runs=(1, 3))

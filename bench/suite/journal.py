@@ -7,7 +7,7 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
-from .experiment import CORES, FULL
+from .experiment import CORES, FULL, Unavailable
 from .runner import Run, run_once
 
 
@@ -18,21 +18,26 @@ def write_whole(path: Path, text: str) -> None:
     aside.replace(path)
 
 
+def identify(folders: tuple[Path, ...]) -> str:
+    files = (file for folder in (*folders, Path(__file__).parent) for file in sorted(folder.iterdir()))
+    return repr((FULL, CORES, os.uname(), [(file, file.stat().st_mtime_ns) for file in files if file.is_file()]))
+
+
 class Journal:
     """Runs are taken over only from the same programs, experiments, form and machine."""
 
     def __init__(self, path: Path, *folders: Path) -> None:
-        digest = hashlib.sha256(repr((FULL, CORES, os.uname())).encode())
-        for folder in *folders, Path(__file__).parent:
-            for file in filter(Path.is_file, sorted(folder.iterdir())):
-                digest.update(file.read_bytes())
-        self.path, self.identity = path, digest.hexdigest()
+        self.path, self.folders, self.identity = path, folders, identify(folders)
         self.runs: dict[str, list[Run]] = {}
         if path.exists():
-            with suppress(ValueError, KeyError, TypeError):
-                self.runs = json.loads(path.read_text())[self.identity]
+            with suppress(ValueError, TypeError):
+                seal, runs = json.loads(path.read_text())
+                self.runs = runs if seal == self.seal(runs) else {}
             print("An interrupted run", "goes on." if self.runs else "does not fit this one, and is not used.",
                   file=sys.stderr)
+
+    def seal(self, runs: object) -> str:
+        return hashlib.sha256(json.dumps([self.identity, runs]).encode()).hexdigest()
 
     def measure(self, label: str, turn: int, name: str, programs: Path, **environment: str) -> None:
         runs = self.runs.setdefault(label, [])
@@ -40,6 +45,8 @@ class Journal:
             return
         print(f"run {turn + 1}  {label:16}", end="", file=sys.stderr, flush=True)
         runs.append(run := run_once(name, programs, **environment))
-        write_whole(self.path, json.dumps({self.identity: self.runs}))
+        if identify(self.folders) != self.identity:
+            raise Unavailable("programs or experiments have changed meanwhile; run it again")
+        write_whole(self.path, json.dumps([self.seal(self.runs), self.runs]))
         print(f"{run['seconds']:4.0f} s", *(f"left out: {note!r}" for note in run["left_out"]),
               *([f"FAILED: {run['failure']!r}"] if run["failure"] else []), sep="  ", file=sys.stderr)

@@ -12,18 +12,19 @@ from contextlib import contextmanager
 from http.client import HTTPException
 from pathlib import Path
 from typing import Any, Self
-from urllib.request import ProxyHandler, build_opener
+from urllib.request import ProxyHandler, Request, build_opener
 
 from .experiment import SECONDS, Unavailable, require, run, run_json, wait_for, words
 
 P2P_PORT, API_PORT = 7040, 7080  # bad_link.c needs a multiple of 32 for the first
+HEADERS = {"Content-Type": "application/json", "Prefer": "wait=25"}
 opener = build_opener(ProxyHandler({}))
 
 
 def fetch(url: str, body: bytes | None = None) -> bytes:
     """Empty unless the status is 200."""
     try:
-        with opener.open(url, body, timeout=30) as answer:
+        with opener.open(Request(url, body, HEADERS if body else {}), timeout=30) as answer:
             return bytes(answer.read()) if answer.status == 200 else b""
     except (OSError, HTTPException):
         return b""
@@ -140,14 +141,16 @@ class Network(Servers):
                 f"not all transactions are final at all nodes: {result}")
         return result
 
-    def full_load(self, puts: int, signed: int = 0) -> Any:
+    def full_load(self, puts: int, signed: int = 0, bundle: int = 64) -> Any:
         """It ends early if the transactions that were signed for it run out."""
         clients, rate = (16, 60000) if puts == 1 else (8, 10000)
         signed = signed or rate * SECONDS // max(2, len(self.nodes))
-        return self.load(f"--rate max --clients {clients} --ops-per-tx {puts} --txs {signed}")
+        return self.load(f"--rate max --clients {clients} --ops-per-tx {puts} --txs {signed} --batch {bundle}")
 
     def keep_busy(self) -> None:
         self.start("load", self.bench("--rate 200 --clients 2 --keys 100 --seconds 600 --sign-live"))
+        goal = self.nodes[0].metric("operations_total") + 20
+        wait_for("the load begins", lambda: self.nodes[0].metric("operations_total") > goal)
 
     def put(self, node: Node, options: str = "") -> Any:
         return run_json(f"{self.creto} put a b --json --key {self.home}/client.key --api {node.url} {options}")[0]
@@ -170,6 +173,8 @@ def network(count: int = 4, *, standbys: int = 0, host: str = "127.0.0.1", genes
         for node in net.nodes[:count]:
             node.wait_ready()
         yield net
+        for name in net.processes:
+            net.check_alive(name)
         last = wait_for("a commit", net.common_commit)
         require(net.differences(last, last) == 0, f"safety is violated: the nodes differ in commit {last}")
 

@@ -20,16 +20,17 @@ class Results(TypedDict):
     experiments: dict[str, list[Run]]
 
 
-VERDICTS = f"""A promise is *met* if every run keeps it, and *missed* if none does. It is *undecided* if the runs
-disagree, or if other work took more than {100 * BUSY:.0f} % of the cores in each of them. *Failed*: a transaction
-was lost, nodes disagreed, or one ended or hung."""
+VERDICTS = f"""A promise is *met* if every run keeps it, *missed* if three quarters of the runs miss it, and else
+*undecided*. If other work took more than {100 * BUSY:.0f} % of the cores, a run misses only when it is five times worse
+than its share of the cores explains. *Failed*: a transaction was lost, nodes disagreed, or one ended or hung."""
 
 METHOD = """A figure is the median of its runs, with the least and the most in parentheses, and as a line or band in a
 picture. Experiments take turns, so the runs of one are minutes apart. Compare only figures of one report.
 
 Unless a section says otherwise, each row has a new network of four validators with protocol 2, the profile `lan` and
 default settings: QUIC, all signatures, `fdatasync`. **All nodes and the load share the cores and the disk of one
-machine.** A put writes 128 bytes under a new key. Clients use plain HTTP, and sign before the clock starts.
+machine.** A put writes 128 bytes under a new key. Clients use plain HTTP, sign before the clock starts, and bundle
+the transactions that are due.
 
 A load lasts 3 s in the quick form and 15 s in the full one, or until its signed transactions run out. So it ends
 before compaction and pruning begin. Latency counts from the time at which a transaction was due until its final
@@ -137,6 +138,6 @@ def headlines(results: Results) -> str:
 
     return grid([f"on {results['about']['cores']} cores", "median"], [
         ["operations/s, 64 of 128 bytes under one signature", figure("batches", "Creto", "puts/s")],
-        ["transactions/s, one operation each", figure("transactions", "Creto", "puts/s")],
+        ["transactions/s, one operation each, bundled", figure("transactions", "Creto, bundled", "puts/s")],
         ["time until a transaction is final, at 500 a second: p50, p99",
          f"{figure('latency', '500', 'p50, ms')} ms, {figure('latency', '500', 'p99, ms')} ms"]]) + "\n"

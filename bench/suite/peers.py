@@ -35,7 +35,7 @@ def etcd(puts: int) -> Figures:
 
 
 def redis(puts: int) -> Figures:
-    count = SECONDS * (30000 if puts == 1 else 128000)
+    count = SECONDS * (30000 if puts == 1 else 3000)
     with Servers() as servers:
         for n in range(3):
             (folder := servers.home / str(n)).mkdir()
@@ -44,7 +44,7 @@ def redis(puts: int) -> Figures:
             servers.start(str(n), f"redis-server {folder}/conf")
             wait_for("Redis is ready", lambda: ("Finished with success" if n else "Ready") in servers.log(str(n)))
         cpu = servers.cpu_seconds()
-        text = run(f"redis-benchmark -p 7820 -t set -d 128 -r 100000000 -c {256 if puts == 1 else 32} -P {puts} "
-                   f"-n {count} --csv")
+        text = run(f"redis-benchmark -p 7820 -r 100000000 -c {256 if puts == 1 else 32} -n {count} --csv MSET"
+                   + puts * f" key:__rand_int__ {'v' * 128}")
         rate, _, _, p50, _, p99, _ = map(float, text.replace('"', "").split(",")[-7:])
-        return figures(count, count / rate, p50, p99, servers.cpu_seconds() - cpu)
+        return figures(count * puts, count / rate, p50, p99, servers.cpu_seconds() - cpu)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Installs and builds what it needs, measures, and writes index.html and results.json below build/report.
 FULL=1 selects the full form. An interrupted run goes on where it was.
-Exit code 1: a promise is missed, or a run has failed. 2: it could not measure."""
+Exit code 1: a promise is missed, or a run has failed. 2: it could not measure. 3: a verdict is withheld."""
 import json
 import os
 import re
@@ -14,7 +14,7 @@ from .command import PROGRAMS, exit_with, experiment_name, need, output, parser,
 from .experiment import CORES, EXPERIMENTS, FULL, ROOT, Unavailable
 from .journal import Journal, write_whole
 from .runner import WORK, claim_machine
-from .verdicts import PROMISES, RED
+from .verdicts import PROMISES, exit_code, table
 
 BIN = ROOT / "build/release/bin"
 PEERS = ["etcd-server", "wrk", "redis-server"]
@@ -60,6 +60,7 @@ def measure(names: list[str], folder: Path) -> int:
                 journal.measure(name, turn, name, BIN)
     runs = journal.runs
     verdicts = {each.text: each.verdict(runs[each.experiment]) for each in PROMISES if each.experiment in runs}
+    verdicts |= {name: "not measured" for name in runs if not table(runs[name])}
     verdicts |= {name: "failed" for name in runs if any(run["failure"] for run in runs[name])}
     results = page.Results(about=about, verdicts=verdicts, experiments=runs)
     write_whole(folder / "results.json", json.dumps(results, ensure_ascii=False) + "\n")
@@ -68,14 +69,16 @@ def measure(names: list[str], folder: Path) -> int:
     for text, verdict in verdicts.items():
         print(f"{verdict:14}{text}")
     print(folder / "index.html")
-    return any(verdict in RED for verdict in verdicts.values())
+    return exit_code(verdicts.values())
 
 
 def publish(path: Path) -> int:
     try:
-        results: page.Results = json.loads(text := path.read_text(encoding="utf-8"))
-        if set(results["experiments"]) != set(EXPERIMENTS) or "failed" in results["verdicts"].values():
-            raise ValueError("an experiment is missing, or has failed")
+        results: page.Results = json.loads(text := path.read_text(encoding="utf-8"), parse_constant=int)
+        for name in EXPERIMENTS:
+            runs = results["experiments"].get(name, [])
+            if not table(runs) or any(run["failure"] for run in runs):
+                raise Unavailable(f"in {path} the experiment {name} is missing, or has failed; run `make report`")
         files = {"benchmarks.json": text, "benchmarks.md": page.manual(results), **page.pictures(results)}
         files["../README.md"], count = re.subn(r"\| on \d+ cores .*\n(\|.*\n)+", lambda _: page.headlines(results),
                                                (ROOT / "README.md").read_text(encoding="utf-8"))

@@ -3,6 +3,7 @@
 import fcntl
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -46,6 +47,8 @@ def idle_seconds() -> float:
 
 def run_once(name: str, programs: Path, **environment: str) -> Run:
     shutil.rmtree(WORK, ignore_errors=True)
+    if WORK.exists():
+        raise Unavailable(f"{WORK} is left from a run of another user; remove it as root")
     WORK.mkdir()
     if shutil.disk_usage(WORK).free < DISK_BYTES:
         raise Unavailable(f"{WORK} needs {DISK_BYTES // 10**9} GB of free disk; make room, and run it again")
@@ -63,6 +66,8 @@ def run_once(name: str, programs: Path, **environment: str) -> Run:
     if done.returncode != 0:
         raise Unavailable(f"the experiment {name} has ended with code {done.returncode}; run it again")
     result: Run = json.loads(done.stdout)
+    if re.search("No space left on device|Disk quota exceeded", done.stdout.decode(), re.IGNORECASE):
+        raise Unavailable(f"the disk of {WORK} has become full; make room, and run it again")
     return result
 
 
@@ -77,7 +82,7 @@ def run_inside(name: str) -> Run:
         run("ip link set lo up")
         for row, figures in EXPERIMENTS[name].measure():
             rows[row] = {column: float(f"{value:.6g}") for column, value in figures.items()}
-    except Unavailable as cause:
+    except (Unavailable, OSError) as cause:
         notes.append(str(cause))
     except Failed as cause:
         failure = str(cause)

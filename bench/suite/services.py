@@ -35,7 +35,8 @@ def detection() -> Rows:
 def breakers() -> Rows:
     """The share of four nodes' samples in `perf record` that fall into functions of `src/peer`: breakers, detector,
     timeouts, budgets and degraded levels. The load is 2,000 transactions/s. Samples of the kernel are not counted,
-    which makes the share larger."""
+    which makes the share larger. Callees in other layers and code inlined there are left out, which makes it smaller.
+    """
     record = "perf record --output perf.data --quiet --no-buildid --event cpu-clock:u --freq 4000"
     try:
         run(f"{record} true")
@@ -46,7 +47,7 @@ def breakers() -> Rows:
         net.start("perf", f"{record} --pid {','.join(str(process.pid) for process in net.processes.values())}")
         net.load("--rate 2000")
         net.processes["perf"].send_signal(signal.SIGINT)
-        net.processes["perf"].wait()
+        net.processes.pop("perf").wait()
     symbols = [line.split()[-1] for line in run("perf script --input perf.data --fields ip,sym").splitlines()]
     own = sum(symbol in names for symbol in symbols)
     if own == 0:
@@ -101,7 +102,8 @@ def sync() -> Rows:
 @experiment("Pool", "transport")
 def pool() -> Rows:
     """The C client asks a node on this machine for its status, with a token. Times are medians of 40, from the call
-    until the request is **sent**. The last column compares the times until it is answered."""
+    until the request is **sent**. Each request follows a pause of 45 ms; *busy* ones follow each other at once on
+    the pooled connection. The last column compares the times until the answer."""
     run("bin/creto localnet up --tls --home net")
     urls = ",".join(f"https://127.0.0.1:{7443 + n}#node{n}" for n in range(4))
     for name, transport in ("TLS", "tcp"), ("HTTP/3", "http3"):
@@ -109,7 +111,7 @@ def pool() -> Rows:
             result = run_json(f"../bin/pool_bench {transport} {urls}")[0]
         new, resumed, warm = result["new"], result["resumed"], result["warm"]
         yield name, {"new, µs": new["sent_us"], "resumed, µs": resumed["sent_us"], "pooled, µs": warm["sent_us"],
-                     "sent sooner, times": new["sent_us"] / warm["sent_us"],
+                     "busy, µs": result["busy"]["sent_us"], "sent sooner, times": new["sent_us"] / warm["sent_us"],
                      "answered sooner, times": new["done_us"] / warm["done_us"]}
 
 

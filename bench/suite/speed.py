@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Throughput and latency of whole networks."""
 import os
-from collections.abc import Callable
-from functools import partial
 from typing import Any
 
 from . import peers
@@ -10,9 +8,9 @@ from .experiment import CORES, FULL, SECONDS, VERIFIERS, Failed, Figures, Rows, 
 from .network import Network, network
 
 
-def at_full_load(net: Network, puts: int, signed: int = 0) -> Figures:
+def at_full_load(net: Network, puts: int, signed: int = 0, bundle: int = 64) -> Figures:
     cpu = net.cpu_seconds()
-    result = net.full_load(puts, signed)
+    result = net.full_load(puts, signed, bundle)
     return peers.figures(result["final"] * puts, result["seconds"], result["latency_ms"]["p50"],
                          result["latency_ms"]["p99"], net.cpu_seconds() - cpu)
 
@@ -22,18 +20,22 @@ def percentiles(result: Any, *names: str) -> Figures:
     return {f"{name}, ms": ms[key] for name in names if (key := name.replace(".", "")) in ms}  # old builds lack p95
 
 
-def four_validators(creto: str, puts: int) -> Figures:
+def four_validators(creto: str, puts: int, bundle: int) -> Figures:
     with network(creto=creto) as net:
-        figures = at_full_load(net, puts)
+        figures = at_full_load(net, puts, 10000 * SECONDS if puts == bundle == 1 else 0, bundle)
         logged = net.nodes[0].metric("log_bytes_total") / net.nodes[0].metric("operations_total")
         return figures | {"log for a put, bytes": logged}
 
 
 def beside_others(puts: int) -> Rows:
-    others: dict[str, Callable[[int], Figures]] = {
-        "Creto with Ed25519": partial(four_validators, "ed25519/creto"), "etcd": peers.etcd, "Redis": peers.redis}
-    yield "Creto", four_validators("bin/creto", puts)
-    for name, measure in () if "SUITE_ALONE" in os.environ else others.items():
+    yield "Creto", four_validators("bin/creto", puts, 1)
+    if "SUITE_ALONE" in os.environ:
+        return
+    try:
+        yield "Creto with Ed25519", four_validators("ed25519/creto", puts, 1)
+    except Unavailable as cause:
+        notes.append(str(cause))
+    for name, measure in ("etcd", peers.etcd), ("Redis", peers.redis):
         try:
             yield name, measure(puts)
         except (Unavailable, Failed) as cause:
@@ -42,7 +44,8 @@ def beside_others(puts: int) -> Rows:
 
 @experiment("Transactions", "system", plots=("puts/s", "CPU for a put, µs"))
 def transactions() -> Rows:
-    """One put in a request, at full load. Creto has 512 requests open, etcd and Redis 256. CPU is that of all
+    """One put in a request, at full load. Creto has 512 transactions open, etcd and Redis 256. Only in the row
+    *bundled* does a request carry up to 64 transactions, each with its own signature. CPU is that of all
     servers; for Creto it includes the check of every transaction after the run. The systems promise different things:
 
     | | tolerates | a put is acknowledged when | clients sign | between servers |
@@ -56,12 +59,13 @@ def transactions() -> Rows:
     the same program with libsodium's signatures of 64 bytes, and the same handshakes. That library has neither
     prepared keys nor batches, which Creto's ML-DSA has. This build is not secure, and only for benchmarks.
     """
-    return beside_others(1)
+    yield "Creto, bundled", four_validators("bin/creto", 1, 64)
+    yield from beside_others(1)
 
 
 @experiment("Batches", "system", runs=(2, 5), plots=("puts/s", "CPU for a put, µs"))
 def batches() -> Rows:
-    """The same with 64 puts in a request: under one signature, in one transaction of etcd, in a pipeline of Redis.
+    """The same with 64 puts in a request: under one signature, in one transaction of etcd, in one `MSET` of Redis.
     Creto has 256 requests open, the others 32."""
     return beside_others(64)
 
@@ -95,8 +99,8 @@ def lone() -> Rows:
 
 @experiment("Code and workers", "verifier, workers", runs=(1, 5), plots=("puts/s", "CPU for a put, µs"))
 def workers() -> Rows:
-    """A network of one validator at full load, one put in a transaction. Only the verification of signatures
-    changes: scalar or vector code, one worker or one for each core."""
+    """A network of one validator at full load, one put in a transaction, bundled. Only the verification of
+    signatures changes: scalar or vector code, one worker or one for each core."""
     for code, environment in VERIFIERS.items():
         for name, count in ("one", 1), ("all", min(CORES, 16)):
             with network(1, standbys=0, CRETO_NODE_WORKERS=str(count), **environment) as net:

@@ -16,6 +16,7 @@
 #include "api/access.h"
 #include "config/address.h"
 #include "config/genesis/genesis_file.h"
+#include "node/signer/consensus_key.h"
 #include "node/upkeep/space.h"
 #include "store/epochs.h"
 #include "store/keys/guard.h"
@@ -68,6 +69,21 @@ static enum cr_exit check_guard(const struct cr_config *config,
     *log_sequence = record.log_sequence;
     if (err == CR_OK || err == CR_ERR_BUSY) return CR_EXIT_OK;
     return fail(failure, cr_start_exit_of(err), "%s", why.text);
+}
+
+static enum cr_exit check_signer(const struct cr_config *config, const struct cr_genesis *genesis,
+                                 struct cr_config_failure *failure)
+{
+    char path[PATH_BYTES];
+    struct cr_store_failure why = {0};
+    union cr_key_answer answer;
+    (void)snprintf(path, sizeof path, "%s/consensus.key", config->keys);
+    struct cr_consensus_key *key = cr_consensus_key_read_reference(path);
+    if (key == NULL) return CR_EXIT_OK;
+    const enum cr_err err =
+        cr_consensus_key_use(key, CR_KEY_LAST, &genesis->id, "", 0, &answer, &why);
+    cr_consensus_key_free(key);
+    return err == CR_OK ? CR_EXIT_OK : fail(failure, CR_EXIT_FAILED, "%s", why.text);
 }
 
 static enum cr_exit check_vote(const struct cr_config *config, struct cr_config_failure *failure)
@@ -253,7 +269,8 @@ enum cr_exit cr_start_check(const struct cr_config *config, const struct cr_gene
     bool runs = false;
     uint64_t log_sequence = 0;
     if (!cr_access_check(config, failure)) return CR_EXIT_USAGE;
-    enum cr_exit code = check_guard(config, consensus, &runs, &log_sequence, failure);
+    enum cr_exit code = check_signer(config, genesis, failure);
+    if (code == CR_EXIT_OK) code = check_guard(config, consensus, &runs, &log_sequence, failure);
     if (runs) return CR_EXIT_OK;
     if (code == CR_EXIT_OK) code = cr_start_check_log(config, log_sequence, failure);
     if (code == CR_EXIT_OK) code = check_data_folder(config->data, failure);

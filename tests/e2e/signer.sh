@@ -32,8 +32,10 @@ first_key=$(basename signer/*.key .key)
 check 'once' contains "$(add)" 'has it'
 mv signer/*.key . && check 'a lost file is noticed' fails_with 6 'cannot find' add
 check 'also by the doctor' fails_with 1 'FIX   signer' "$creto" doctor --home node0
+check 'and by config check' fails_with 1 'cannot find' "$creto" config check --home node0
 mv "$first_key.key" signer/
-check 'and is encrypted there' grep -q ENCRYPTED signer/*.key
+check 'which passes when the key is back' works "$creto" config check --home node0
+check 'the key is encrypted there' grep -q ENCRYPTED signer/*.key
 check 'commands know its public key' equal "$("$creto" key show node0/keys/consensus.key)" \
     "$("$creto" key show consensus.key)"
 works "$creto" key encrypt node0/keys/transport.key --passphrase-file phrase

@@ -35,11 +35,7 @@ static int read_validator(const char *path, json_t *json, struct cr_genesis_vali
     }
     if (!cr_address_ok(address))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: address '%s' is not a host:port", path, address);
-    if (stake <= 0) {
-        return cr_cli_fail(
-            CR_EXIT_USAGE,
-            "%s: stake is not above 0; for a standby, write the votes that it is to get", path);
-    }
+    if (stake < 0) return cr_cli_fail(CR_EXIT_USAGE, "%s: stake is negative", path);
     if (!decode_key(json_object_get(json, "consensus_key"), CR_ALG_MLDSA65, &out->consensus_key) ||
         !decode_key(json_object_get(json, "transport_key"), CR_ALG_MLDSA65, &out->transport_key))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: a key is not ML-DSA-65 in hexadecimal", path);

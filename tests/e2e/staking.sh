@@ -22,8 +22,10 @@ host=$("$creto" keys show "$home/host.key" --json | jq -r .account)
 check 'a second account registers' equal "$(echo '{"op":"register"}' | send host tx submit -)" ok
 
 jq '.stake = 0' "$home/spare/validator.json" >"$home/spare.json"
-check 'a seat without votes is added' equal "$(owner add "$home/spare.json")" ok
-check 'and becomes a standby' equal "$(owner standby spare 1)" ok
+check 'a genesis takes no seat without votes' fails_with 2 'not above 0' \
+    "$creto" genesis new "$home/other.json" --chain other --validator "$home/spare.json"
+check 'a running network does, with an owner' equal "$(owner add "$home/spare.json" --owner "$host")" ok
+check 'it becomes a standby' equal "$(owner standby spare 1)" ok
 check 'which has no vote yet' equal "$(shown spare '"\(.state) \(.granted) \(.next_stake)"')" 'standby 1 0'
 check 'nobody joins with money yet' equal "$(owner join "$home/late/validator.json" --amount 5)" no-economy
 check 'rewards name the setting' contains "$(ask rewards 2>&1)" 'the setting economy'

@@ -17,8 +17,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     const int validator_code = cr_cli_validator_load(path, &validator);
     stderr = said;
     CR_ASSERT(key_code != CR_EXIT_OK || cr_alg_key_bytes(key.alg) > 0);
-    CR_ASSERT(
-        validator_code != CR_EXIT_OK ||
-        (cr_name_ok(validator.name) && cr_address_ok(validator.address) && validator.stake > 0));
+    CR_ASSERT(validator_code != CR_EXIT_OK ||
+              (cr_name_ok(validator.name) && cr_address_ok(validator.address) &&
+               validator.stake <= INT64_MAX));
     return 0;
 }

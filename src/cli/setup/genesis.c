@@ -18,6 +18,15 @@
 #include "json/group.h"
 #include "json/members.h"
 
+static int load_founder(const char *path, struct cr_genesis_validator *out)
+{
+    const int code = cr_cli_validator_load(path, out);
+    if (code != CR_EXIT_OK || out->stake > 0) return code;
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "%s: stake is not above 0; for a standby, write the votes that it is to get",
+                       path);
+}
+
 static int add_validators(const struct cr_words *validators, struct cr_genesis *genesis)
 {
     if (validators->count > CR_VALIDATORS_MAX) {
@@ -25,7 +34,7 @@ static int add_validators(const struct cr_words *validators, struct cr_genesis *
     }
     genesis->validators_count = validators->count;
     for (uint32_t i = 0; i < validators->count; i++) {
-        const int code = cr_cli_validator_load(validators->list[i], &genesis->validators[i]);
+        const int code = load_founder(validators->list[i], &genesis->validators[i]);
         if (code != CR_EXIT_OK) return code;
     }
     return CR_EXIT_OK;
@@ -38,7 +47,7 @@ static int add_standbys(const struct cr_words *files, struct cr_genesis *genesis
         return cr_cli_fail(CR_EXIT_USAGE, "--standby: more than %d seats", CR_VALIDATORS_MAX);
     for (uint32_t i = 0; i < files->count; i++) {
         struct cr_genesis_validator *v = &genesis->validators[genesis->validators_count++];
-        const int code = cr_cli_validator_load(files->list[i], v);
+        const int code = load_founder(files->list[i], v);
         if (code != CR_EXIT_OK) return code;
         v->standby_votes = v->stake;
         v->stake = 0;

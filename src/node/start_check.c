@@ -258,6 +258,7 @@ static enum cr_exit check_addresses(const struct cr_config *config, const char *
             check_address(ports[i].key, ports[i].text, &places, ports[i].type, failure);
         if (code != CR_EXIT_OK) return code;
     }
+    if (listen[0] == 0) return CR_EXIT_OK; /* only a later epoch has the address */
     cr_address_listen(config->p2p_listen, address, &places);
     return check_address("p2p.listen", listen, &places, SOCK_DGRAM, failure);
 }

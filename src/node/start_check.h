@@ -15,8 +15,8 @@ enum cr_exit cr_start_check_log(const struct cr_config *config, uint64_t log_seq
                                 struct cr_config_failure *failure);
 
 /* Returns the exit code that a start would have, and explains a failure. Changes nothing. It
- * succeeds while the node is running. `address` is that of this validator in the genesis; it may be
- * "" if p2p.listen is set. */
+ * succeeds while the node is running. `address` is that of this validator in the genesis; it is ""
+ * if the genesis does not have its key. */
 enum cr_exit cr_start_check(const struct cr_config *config, const struct cr_genesis *genesis,
                             const struct cr_public_key *consensus, const char *address,
                             struct cr_config_failure *failure);

@@ -79,6 +79,7 @@ check 'the operator gives the seat its keys' equal "$(operate profile node0 "$ho
 check 'an epoch begins with them' wait_until 30 eval '[ "$(about 1 node0 ".signer == .next_signer")" = true ]'
 prove 1 "$home/newest.json"
 check 'it gets the newest keys' eval '"$creto" init --home "$home/node0" --epochs "$home/newest.json" >/dev/null'
+check 'with them it needs no p2p.listen' works "$creto" config check --home "$home/node0" --set p2p.listen=
 check 'the other validators of the genesis stop' eval 'pass_epoch 4 && pass_epoch 4 &&
     localnet kill 1 && localnet kill 2 && stop 3'
 start 0

@@ -17,7 +17,7 @@ def validation() -> Rows:
 
 @experiment("Signatures", "back end", plots=("ML-DSA-44/s", "ML-DSA-65/s"))
 def signatures() -> Rows:
-    """One core verifies signatures of 32 bytes, four at a time, with 16 prepared keys that stay in the caches.
+    """One core verifies signed messages of 32 bytes, four at a time, with 16 prepared keys that stay in the caches.
     OpenSSL verifies one at a time. The last two columns are of ML-DSA-65. *node* is the back end that a node chooses
     on this processor. A run gives the best tenth of its short trials."""
     lines = run_json(f"bin/bench-mldsa {300 if FULL else 20}")

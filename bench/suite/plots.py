@@ -15,10 +15,11 @@ def draw_bars(axes: Any, rows: Table, column: str) -> None:
     for place, (row, figures) in enumerate(rows.items()):
         values = figures[column]
         axes.barh(place, median(values), 0.6, color="#a0a8b0" if row.startswith(OTHERS) else "#4a8bd0")
-        axes.hlines(place, min(values), max(values), color="black")
-        axes.text(max(values), place, "  " + number(median(values)), va="center")
+        if len(values) > 1:
+            axes.plot([min(values), max(values)], [place, place], "k|-", linewidth=0.8)
+        axes.annotate(number(median(values)), (max(values), place), (7, 0), textcoords="offset points", va="center")
     axes.set_yticks(range(len(rows)), list(rows))
-    axes.set(xticks=[], xmargin=0.3, ylim=(len(rows) - 0.5, -0.5))
+    axes.set(xticks=[], xmargin=0.4, ylim=(len(rows) - 0.5, -0.5))
     axes.set_title(column, loc="left", fontsize=10, fontweight="bold")
     axes.spines["bottom"].set_visible(False)
 

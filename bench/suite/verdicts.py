@@ -89,7 +89,8 @@ PROMISES = [
     Promise("verification 5.41 times faster", "vector code against our scalar code, ML-DSA-65, prepared keys; "
             "the best tenth of trials",
             "signatures", "node", "against scalar, times", 5.41),
-    Promise("a pooled connection 50 times faster", "HTTP/3, against a new connection, until the request is sent",
+    Promise("a pooled connection 50 times faster", "HTTP/3, against a new connection, until the request is sent; "
+            "both after a pause",
             "pool", "HTTP/3", "sent sooner, times", 50),
     Promise("breakers below 0.8 %", "with detector and timeouts; of the nodes' CPU outside the kernel",
             "breakers", None, "share of the CPU, %", 0.8),

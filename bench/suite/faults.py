@@ -83,7 +83,7 @@ def byzantine() -> Rows:
 def links() -> Rows:
     """Four validators of the profile `wan` are 40 ms apart, one way, with packets of 1,500 bytes. The other rows add
     one fault each. The narrow link limits what each node sends, and buffers 100 ms. Latency is at 50 transactions/s.
-    Then 128 transactions of 64 puts are kept open, or 512 in the full form. The process that plays the link runs on
+    Then 128 transactions of 64 puts are kept open, or 256 in the full form. The process that plays the link runs on
     the same cores."""
     link = Link()
     for name, fault in LINKS.items():
@@ -91,7 +91,7 @@ def links() -> Rows:
         with network(host=link.HOST, genesis="--profile wan") as net:
             link.set(40, **fault)
             calm = net.load("--rate 50 --clients 4")
-            busy = net.load(f"--rate max --clients 8 --ops-per-tx 64 --in-flight {64 if FULL else 16}")
+            busy = net.load(f"--rate max --clients 8 --ops-per-tx 64 --in-flight {32 if FULL else 16}")
             yield name, {**percentiles(calm, "p50", "p99"), "puts/s": busy["operations_per_second"],
                          "% of packets dropped": link.set(40)}
 

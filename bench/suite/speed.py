@@ -72,11 +72,14 @@ def batches() -> Rows:
 
 @experiment("Latency", "transactions/s", plots=("p50, ms", "p95, ms", "p99, ms", "p99.9, ms"), curve=True)
 def latency() -> Rows:
-    """Transactions of one put are offered at a fixed rate. Beyond what the machine can do, they queue up. In the
-    quick form p99.9 rests on the slowest 2 to 24 transactions of a run."""
+    """Transactions of one put are offered at a fixed rate. Beyond what the machine can do, they queue up, and the
+    curve ends where the median exceeds a second. In the quick form p99.9 rests on the slowest 2 to 24 of a run."""
     for rate in (100, 500, 1000, 2000, 4000, 8000, 16000) if FULL else (500, 2000, 4000, 8000):
         with network() as net:
-            yield f"{rate:,}", percentiles(net.load(f"--rate {rate}"), "p50", "p95", "p99", "p99.9")
+            figures = percentiles(net.load(f"--rate {rate}"), "p50", "p95", "p99", "p99.9")
+            yield f"{rate:,}", figures
+        if figures["p50, ms"] > 1000 and rate >= 2000:  # at twice that rate the load would give up
+            return
 
 
 @experiment("Lone transactions", "consensus key", runs=(2, 5))

@@ -121,7 +121,7 @@ class Network(Servers):
         self.nodes: list[Node] = []  # those that get the load, and must agree
 
     def found(self, count: int, standbys: int, host: str, options: str) -> None:
-        run(f"{self.creto} key new {self.home}/client.key")
+        run(f"{self.creto} keys new {self.home}/client.key")  # the name that old builds know
         for number in range(count + standbys):
             self.nodes.append(node := Node(self, number))
             run(f"{self.creto} init --home {node.home} --name {node.name} --address {host}:{P2P_PORT + number}")

@@ -17,7 +17,6 @@
 #include "node/files.h"
 #include "node/halt.h"
 #include "node/node_internal.h"
-#include "node/start_check.h"
 #include "os/clock.h"
 #include "os/machine.h"
 #include "store/backup/backup.h"
@@ -127,12 +126,6 @@ static int open_data(struct cr_node *node, uint64_t durable)
     char lock[CR_PATH_BYTES_MAX + 32];
     const char *data = node->config->data;
     const bool made = node->has_new_data || mkdir(data, 0700) == 0;
-    /* An empty mount point mostly belongs to root. That is no mistake of the configuration, so the
-     * service must try again. */
-    struct cr_config_failure unmounted;
-    if (access(data, W_OK) != 0 &&
-        cr_start_check_log(node->config, durable, &unmounted) != CR_EXIT_OK)
-        return cr_node_refuse(CR_EXIT_IO, "storage", unmounted.text);
     /* The owner of the parent may allow writing to it, but not reading. */
     if (made ? !cr_files_sync_parent(&cr_files_system, data) && errno != EACCES : errno != EEXIST) {
         snprintf(failure.text, sizeof failure.text,

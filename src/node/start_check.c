@@ -165,14 +165,14 @@ static enum cr_exit check_owners(const char *data, struct cr_config_failure *fai
 /* An operator may have moved the log away, so that the node fetches it again. Then the state is
  * still there. If both are missing, or the log is a broken link, its disk is probably not
  * mounted. */
-enum cr_exit cr_start_check_log(const struct cr_config *config, uint64_t log_sequence,
-                                struct cr_config_failure *failure)
+static enum cr_exit check_log(const struct cr_config *config, uint64_t log_sequence,
+                              struct cr_config_failure *failure)
 {
     char log[PATH_BYTES], state[PATH_BYTES];
     struct stat status;
     (void)snprintf(log, sizeof log, "%s/log", config->data);
     (void)snprintf(state, sizeof state, "%s/state", config->data);
-    if (log_sequence == 0 || access(log, F_OK) == 0 || errno != ENOENT) return CR_EXIT_OK;
+    if (log_sequence == 0 || access(log, F_OK) == 0) return CR_EXIT_OK;
     if (lstat(log, &status) != 0 && access(state, F_OK) == 0) return CR_EXIT_OK;
     return fail(failure, CR_EXIT_IO,
                 "storage.path: there is no %s, but this validator has had data: is its disk "
@@ -273,9 +273,9 @@ enum cr_exit cr_start_check(const struct cr_config *config, const struct cr_gene
     enum cr_exit code = check_signer(config, genesis, failure);
     if (code == CR_EXIT_OK) code = check_guard(config, consensus, &runs, &log_sequence, failure);
     if (runs) return CR_EXIT_OK;
-    if (code == CR_EXIT_OK) code = cr_start_check_log(config, log_sequence, failure);
     if (code == CR_EXIT_OK) code = check_data_folder(config->data, failure);
     if (code == CR_EXIT_OK) code = check_owners(config->data, failure);
+    if (code == CR_EXIT_OK) code = check_log(config, log_sequence, failure);
     if (code == CR_EXIT_OK) code = check_data(config, genesis, failure);
     if (code == CR_EXIT_OK) code = check_vote(config, failure);
     if (code == CR_EXIT_OK) code = check_addresses(config, address, failure);

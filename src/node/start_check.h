@@ -10,10 +10,6 @@
 /* The exit code of a start after this failure of the guard, the log or the state. */
 enum cr_exit cr_start_exit_of(enum cr_err err);
 
-/* CR_EXIT_IO if the guard knows `log_sequence` records, but their disk seems not to be mounted. */
-enum cr_exit cr_start_check_log(const struct cr_config *config, uint64_t log_sequence,
-                                struct cr_config_failure *failure);
-
 /* Returns the exit code that a start would have, and explains a failure. Changes nothing. It
  * succeeds while the node is running. `address` is that of this validator in the genesis; it is ""
  * if the genesis does not have its key. */

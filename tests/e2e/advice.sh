@@ -123,17 +123,10 @@ finds() { # finds CODE TEXT OPTION...: a start ends with the same code
 check 'the check passes' eval '"$creto" config check --home "$home/node3" >/dev/null'
 check 'it finds a port in use' finds 5 'api.listen: another program' --set api.listen=127.0.0.1:"$api_port"
 check 'it finds an address of another machine' finds 5 'p2p.listen: cannot listen' --set p2p.listen=192.0.2.1:7000
-check 'it finds data that is gone' finds 74 'is its disk mounted' --set storage.path="$top/none/data"
-mkdir -m 555 "$top/mount"
-for path in mount mount/data; do
-    check "a start is tried again until $path is there" finds 74 'is its disk mounted' --set storage.path="$top/$path"
-done
+check 'it finds data that is gone' finds 2 'is its disk mounted' --set storage.path="$top/none/data"
 check 'it finds a disk that is not mounted' finds 74 'is its disk mounted' --set storage.path="$top/data"
 check 'and again after a start has made the folder' finds 74 'is its disk mounted' --set storage.path="$top/data"
 check 'it finds a file in the place of the data' finds 74 'is no folder' --set storage.path="$top/other/validator.json"
-chmod 0 "$top/mount"
-check 'it finds a folder that it cannot enter' finds 2 'Permission denied' --set storage.path="$top/mount"
-rmdir "$top/mount"
 for part in epochs log log/00000000.seg state state/history index; do
     chmod u-rw "$home/node3/data/$part"
     check "it finds that $part cannot be opened" finds 2 "data/$part: Permission denied"

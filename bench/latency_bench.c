@@ -15,6 +15,7 @@
  * to its commit. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/core_internal.h"
 #include "testing.h"
@@ -42,6 +43,7 @@ static struct samples {
 
 static uint32_t slow; /* NODES: nobody */
 static uint32_t late_ms;
+static bool is_classic;
 
 static uint64_t late_us(struct cr_sim *in, uint32_t from, uint32_t to, struct cr_frame *frame)
 {
@@ -87,7 +89,9 @@ static void start(uint64_t seed, bool wan)
     slow = NODES;
     late_ms = 150;
     samples.from_us = UINT64_MAX;
-    sim = cr_testing_begin(NODES, seed, wan ? &cr_testing_wan : &cr_testing_lan, &hooks);
+    struct cr_testing_network network = wan ? cr_testing_wan : cr_testing_lan;
+    network.fast = !is_classic;
+    sim = cr_testing_begin(NODES, seed, &network, &hooks);
     cr_testing_start_all(sim);
 }
 
@@ -203,14 +207,17 @@ static void measure_lateness(bool wan, uint32_t ms)
            wan ? "wan" : "lan", ms, free_ms, out_ms, rate, mean_ms);
 }
 
-int main(void)
+/* latency_bench [fast | classic]: with a row, only the first question. */
+int main(int argc, char **argv)
 {
     static const uint32_t lateness_ms[2][8] = {{0, 5, 10, 15, 20, 40, 70, 100},
                                                {0, 40, 60, 80, 100, 150, 200, 300}};
     samples.us = malloc(SAMPLES_MAX * sizeof samples.us[0]);
+    is_classic = argc > 1 && strcmp(argv[1], "classic") == 0;
     measure(0);
     measure(1);
     measure(3);
+    if (argc > 1) return 0;
     for (uint32_t wan = 0; wan < 2; wan++) {
         measure_exclusion(wan, true);
         measure_exclusion(wan, false);

@@ -118,6 +118,7 @@ static void make_plan(struct cr_plan *plan, const struct script *script)
                              .scenario = cr_scenario_find("swarm"),
                              .nodes_count = script->nodes ? script->nodes : CR_SIM_NODES_MIN,
                              .faults_until_us = US(script->ms),
+                             .fast = 1,
                              .protocol = script->earlier ? script->earlier : CR_PROTOCOL_2,
                              .signal_ms = script->earlier != 0,
                              .setup = {.network_kind = 1,

@@ -539,6 +539,7 @@ void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uin
                              .expect = scenario->expect};
     draw_setup(plan);
     draw_protocol(plan);
+    plan->fast = plan->seed % 5 > 0;
     draw_epochs(plan);
     draw_changes(plan);
     draw_absent(plan);

@@ -189,11 +189,12 @@ struct cr_plan {
     const struct cr_scenario *scenario;
     uint32_t nodes_count;
     uint64_t faults_until_us; /* everything has ended by then */
-    /* A plan file may leave out these four: then they are 0. */
+    /* A plan file may leave out these five: then they are 0. */
     uint32_t protocol;  /* of the genesis: enum cr_protocol */
     uint32_t signal_ms; /* from then on the nodes signal protocol 2 (faults/programs.h); 0: never */
     uint32_t absent;    /* bit mask of the nodes that may go down for long (faults/absences.h) */
     uint32_t counters;  /* clients of the counter (counter.h) */
+    uint32_t fast;      /* the setting fast_commits of a genesis of protocol 2 */
     struct cr_sim_setup setup;
     enum cr_expect expect;
     uint32_t entries_count;

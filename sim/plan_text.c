@@ -7,7 +7,7 @@
  *      nodes 4
  *      ms 10000
  *      gc_depth 16                                  every value of CR_SETUP, one a line
- *      protocol 1003                                optional, like signal_ms, absent and counters
+ *      protocol 1003                                optional, like fast, signal_ms, absent and counters
  *      expect fork                                  what it must come to; held if it is not there
  *      fault 3 partition 1200000 3400000 2 0x5 0  number, kind, from, to, node, group, value
  *
@@ -58,6 +58,7 @@ static const struct {
     uint32_t most;
     size_t offset; /* in struct cr_plan */
 } optional_rows[] = {
+    {"fast", 1, offsetof(struct cr_plan, fast)},
     {"protocol", CR_PROTOCOL_DRAFT, offsetof(struct cr_plan, protocol)},
     {"signal_ms", CR_SIM_SECONDS_MAX * 1000, offsetof(struct cr_plan, signal_ms)},
     {"absent", (1u << CR_SIM_NODES_MAX) - 1, offsetof(struct cr_plan, absent)},

@@ -74,6 +74,7 @@ void cr_totals_add(struct cr_totals *totals, const struct cr_sim *sim, bool held
     totals->cores.fetches_total += sum->fetches_total;
     totals->cores.syncs_total += sum->syncs_total;
     totals->cores.timeouts_total += sum->timeouts_total;
+    totals->cores.slots_fast += sum->slots_fast;
     totals->cores.slots_direct += sum->slots_direct;
     totals->cores.slots_indirect += sum->slots_indirect;
     totals->cores.slots_skipped += sum->slots_skipped;
@@ -114,15 +115,15 @@ void cr_totals_print(const struct cr_totals *totals, double cpu_s, FILE *out)
             totals->virtual_s, cpu_s, totals->steps, (double)totals->steps / cpu_s, totals->rounds,
             totals->commits, totals->txs, totals->frames, totals->restarts);
     fprintf(out,
-            "reached: slots direct %" PRIu64 " indirect %" PRIu64 " skipped %" PRIu64
-            ", fetches %" PRIu64 ", syncs %" PRIu64 ", timeouts %" PRIu64 ", requeued %" PRIu64
-            ", refused %" PRIu64 ", evidence %" PRIu64 ", on record %" PRIu64
+            "reached: slots direct %" PRIu64 " (fast %" PRIu64 ") indirect %" PRIu64
+            " skipped %" PRIu64 ", fetches %" PRIu64 ", syncs %" PRIu64 ", timeouts %" PRIu64
+            ", requeued %" PRIu64 ", refused %" PRIu64 ", evidence %" PRIu64 ", on record %" PRIu64
             ", false evidence %" PRIu64 ", forks %" PRIu64 ", halts %" PRIu64 ", blames %" PRIu64
             ", epochs certified %" PRIu64 ", not %" PRIu64 "\n",
-            cores->slots_direct, cores->slots_indirect, cores->slots_skipped, cores->fetches_total,
-            cores->syncs_total, cores->timeouts_total, totals->requeued, totals->refused,
-            totals->evidence, totals->offences, totals->perjuries, totals->forks, totals->halts,
-            totals->blames, totals->certs, totals->gaps);
+            cores->slots_direct, cores->slots_fast, cores->slots_indirect, cores->slots_skipped,
+            cores->fetches_total, cores->syncs_total, cores->timeouts_total, totals->requeued,
+            totals->refused, totals->evidence, totals->offences, totals->perjuries, totals->forks,
+            totals->halts, totals->blames, totals->certs, totals->gaps);
     print_economy(totals, out);
     fprintf(out, "%" PRIu64 " seeds held, %" PRIu64 " failed\n", totals->held, totals->failed);
 }

@@ -71,6 +71,8 @@ struct cr_sim *cr_testing_begin(uint32_t nodes, uint64_t seed,
     static struct cr_plan plan;
     plan = (struct cr_plan){.seed = seed,
                             .nodes_count = nodes,
+                            .protocol = network->fast ? CR_PROTOCOL_2 : CR_PROTOCOL_1,
+                            .fast = network->fast,
                             .scenario = cr_scenario_find("storm"), /* demands least */
                             .faults_until_us = UINT64_MAX / 2,
                             .setup = setup_of(network)};

@@ -34,7 +34,7 @@ byte bound;    /* 0: its signing state is known */
 #define HAS(e, a, r) ((a) == 0 && epochs[e].shown[r] || (a) != 0 && epochs[e].own[a] >= (r))
 #define QUORUM(e, r) ((r) == 0 || HAS(e, 0, r) + HAS(e, 1, r) + HAS(e, 2, r) + 1 >= 3)
 /* A leader of a round is committed when a quorum has signed the second round after it. */
-#define COMMITTED(e, r) QUORUM(e, (r) + 2)
+#define COMMITTED(e, r) QUORUM(e, (r) + 1) /* at the earliest: by a fast commit */
 
 #define OWN(a) epochs[now[a]].own[a]
 

@@ -422,6 +422,7 @@ void cr_check_sum(struct cr_sim_node *node)
     sum->fetches_total += stats->fetches_total;
     sum->syncs_total += stats->syncs_total;
     sum->timeouts_total += stats->timeouts_total;
+    sum->slots_fast += stats->slots_fast;
     sum->slots_direct += stats->slots_direct;
     sum->slots_indirect += stats->slots_indirect;
     sum->slots_skipped += stats->slots_skipped;

@@ -283,6 +283,19 @@ static void request(struct cr_sim_node *node, uint32_t peer)
     }
 }
 
+/* The copy that an equivocator shows to some peers. In the row `fast` it also votes differently:
+ * it leaves out some leaders, so that nodes count votes on both sides of a threshold. */
+static struct cr_frame *forge_rival(const struct cr_sim_node *node, const struct cr_vertex *own,
+                                    uint32_t salt)
+{
+    static struct cr_vertex rival;
+    const struct cr_committee *committee = &node->view->committee;
+    rival = *own;
+    if (committee->row == CR_ROW_FAST && committee->epoch == own->header.epoch)
+        censor(node, &rival.header, (uint32_t)cr_load_le(own->digest.bytes + salt, 4));
+    return cr_forge_copy(&rival, salt);
+}
+
 /* What goes out beside the vertex, to peers of the group. */
 static void send_extras(struct cr_sim_node *node, uint32_t peer, const struct cr_vertex *own,
                         const struct cr_frame *frame)
@@ -308,7 +321,7 @@ static void send_extras(struct cr_sim_node *node, uint32_t peer, const struct cr
     entry = lie_to(node, CR_FAULT_LATE_COPY, peer);
     if (entry != NULL) {
         cr_act(CR_FAULT_LATE_COPY, 0);
-        send_later(node, peer, cr_forge_copy(own, 1), entry->value * UINT64_C(1000));
+        send_later(node, peer, forge_rival(node, own, 1), entry->value * UINT64_C(1000));
     }
     flood(node, peer, own);
     repeat(node, peer);
@@ -367,7 +380,7 @@ static void send_own(struct cr_sim_node *node, uint32_t peer, const struct cr_ve
     if (entry != NULL) {
         cr_act(CR_FAULT_EQUIVOCATE, 0);
         cr_frame_give(frame);
-        frame = cr_forge_copy(own, 1 + peer % entry->value);
+        frame = forge_rival(node, own, 1 + peer % entry->value);
     }
     struct cr_prng prng = chance(node, peer, CR_FAULT_BAD_SIGNATURE);
     entry = lie(node, CR_FAULT_BAD_SIGNATURE);
@@ -564,7 +577,7 @@ static void serve_copy(struct cr_sim_node *node, uint32_t peer, const struct cr_
         if (record->body->round != ref->round) continue;
         cr_sim_body_decode(record->body, &own);
         for (uint32_t salt = 1; salt <= COPIES_MAX; salt++) {
-            struct cr_frame *frame = cr_forge_copy(&own, salt);
+            struct cr_frame *frame = forge_rival(node, &own, salt);
             CR_ASSERT(cr_message_decode(frame->bytes, frame->bytes_count, &message) == CR_OK);
             CR_ASSERT(cr_vertex_decode(message.vertex, message.vertex_bytes, &copy) == CR_OK);
             if (cr_hash_equal(&copy.digest, &ref->digest)) {

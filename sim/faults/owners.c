@@ -87,6 +87,7 @@ void cr_owners_init(struct cr_sim *sim)
     struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_SETUP, 9);
     struct cr_genesis *genesis = sim->genesis;
     set(genesis, "half_life", cr_setting_named("half_life")->least);
+    if (genesis->protocol == CR_PROTOCOL_2) set(genesis, "fast_commits", sim->plan.fast);
     if (cr_scenario_is_gain(sim->plan.scenario)) {
         set(genesis, "economy", 1);
         set(genesis, "emission", 1000000);

@@ -81,6 +81,9 @@ struct cr_node_status {
     bool probing;             /* in signing recovery (docs/spec/signing.md 4.8) */
     bool halted;
     uint32_t leaders_absent, leaders_bad; /* validators that may not lead now, and why */
+    struct {
+        uint64_t fast, certified, anchored, skipped;
+    } slots;                  /* decided in this epoch, since the start */
     uint32_t contradicted_by; /* validators whose newest attestation differs from ours */
     char wrong_clocks[128];   /* validators with a skewed clock; empty: none */
     bool live;                /* the main loop turned less than 2 s ago and storage is writable */

@@ -12,7 +12,7 @@
 
 struct cr_committee {
     uint64_t epoch;
-    enum cr_row row;
+    enum cr_row row;       /* classic, unless the host changes it after init */
     struct cr_hash origin; /* cr_epoch_origin */
     struct cr_hash seed;   /* of the epoch: leader permutations */
     uint32_t protocol;     /* enum cr_protocol; the host sets this and the next field after init */

@@ -38,6 +38,11 @@ static void prepare(struct cr_decider *decider, uint32_t round)
     memset(leaders->slots, 0, leaders->count * sizeof leaders->slots[0]);
 }
 
+static bool quorum(const struct cr_decider *decider, const struct cr_authors *set)
+{
+    return cr_committee_stake_of(decider->committee, set) >= decider->committee->quorum;
+}
+
 /* ---- certificates ---- */
 
 static bool votes_for(const struct cr_dag *dag, const struct cr_dag_vertex *p,
@@ -46,13 +51,11 @@ static bool votes_for(const struct cr_dag *dag, const struct cr_dag_vertex *p,
     return cr_authors_has(&p->parents, b->author) && cr_dag_ref(dag, p, b->author) == b;
 }
 
-/* The leader clause: the parents of x reference two copies of b's slot, and x still has the
- * equivocator's next vertex among its parents (docs/spec/dag.md 3.4). */
-static bool breaks_clause(const struct cr_dag *dag, const struct cr_dag_vertex *x,
-                          const struct cr_dag_vertex *b)
+/* Whether the parents of x vote for two copies of b's slot. */
+static bool exposes(const struct cr_dag *dag, const struct cr_dag_vertex *x,
+                    const struct cr_dag_vertex *b)
 {
     if (cr_dag_slot(dag, b->round, b->author)->held < 2) return false;
-    if (!cr_authors_has(&x->parents, b->author)) return false;
     const struct cr_dag_vertex *seen = NULL;
     for (uint32_t a = cr_authors_next(&x->parents, 0); a < CR_VALIDATORS_MAX;
          a = cr_authors_next(&x->parents, a + 1)) {
@@ -60,19 +63,26 @@ static bool breaks_clause(const struct cr_dag *dag, const struct cr_dag_vertex *
         if (p == NULL || !cr_authors_has(&p->parents, b->author)) continue;
         const struct cr_dag_vertex *copy = cr_dag_ref(dag, p, b->author);
         if (copy == NULL || copy == seen) continue;
-        if (seen != NULL) {
-            CR_COVER(leader_clause_broken);
-            return true;
-        }
+        if (seen != NULL) return true;
         seen = copy;
     }
     return false;
 }
 
-/* The masks are exact unless an author equivocated in the round between b and x. In that case each
- * parent of x is checked. */
-bool cr_decider_certifies(const struct cr_decider *decider, const struct cr_dag_vertex *x,
+/* The leader clause: x exposes an equivocator, and still has its next vertex among its parents
+ * (docs/spec/dag.md 3.4). */
+static bool breaks_clause(const struct cr_dag *dag, const struct cr_dag_vertex *x,
                           const struct cr_dag_vertex *b)
+{
+    if (!cr_authors_has(&x->parents, b->author) || !exposes(dag, x, b)) return false;
+    CR_COVER(leader_clause_broken);
+    return true;
+}
+
+/* The stake of the parents of x that vote for b. The masks are exact unless an author equivocated
+ * in the round between. In that case each parent is checked. */
+static uint64_t count_votes(const struct cr_decider *decider, const struct cr_dag_vertex *x,
+                            const struct cr_dag_vertex *b)
 {
     const struct cr_dag *dag = decider->dag;
     CR_ASSERT(x->round == b->round + 2);
@@ -86,9 +96,14 @@ bool cr_decider_certifies(const struct cr_decider *decider, const struct cr_dag_
             if (p == NULL || !votes_for(dag, p, b)) cr_authors_remove(&votes, a);
         }
     }
-    if (cr_committee_stake_of(decider->committee, &votes) < decider->committee->quorum)
-        return false;
-    return !breaks_clause(dag, x, b);
+    return cr_committee_stake_of(decider->committee, &votes);
+}
+
+bool cr_decider_certifies(const struct cr_decider *decider, const struct cr_dag_vertex *x,
+                          const struct cr_dag_vertex *b)
+{
+    if (count_votes(decider, x, b) < decider->committee->quorum) return false;
+    return !breaks_clause(decider->dag, x, b);
 }
 
 bool cr_decider_accept(struct cr_decider *decider, const struct cr_dag_vertex *v)
@@ -108,12 +123,90 @@ bool cr_decider_accept(struct cr_decider *decider, const struct cr_dag_vertex *v
     return clean;
 }
 
-/* ---- decisions ---- */
+/* ---- the row `fast` ---- */
 
-static bool quorum(const struct cr_decider *decider, const struct cr_authors *set)
+static bool is_fast(const struct cr_decider *decider)
 {
-    return cr_committee_stake_of(decider->committee, set) >= decider->committee->quorum;
+    return decider->committee->row == CR_ROW_FAST;
 }
+
+/* P: the stake whose votes a fast commit of b can do without. */
+static uint64_t spare_stake(const struct cr_committee *committee, const struct cr_dag_vertex *b)
+{
+    return cr_min(committee->stake[b->author], committee->faulty);
+}
+
+static bool has_fast_commit(const struct cr_committee *committee, const struct cr_dag_vertex *b)
+{
+    const uint64_t votes = cr_committee_stake_of(committee, &b->voters);
+    return votes >= committee->total - spare_stake(committee, b);
+}
+
+/* False: the parents of x prove that b has no fast commit at any node. */
+static bool supports(const struct cr_decider *decider, const struct cr_dag_vertex *x,
+                     const struct cr_dag_vertex *b)
+{
+    const struct cr_committee *committee = decider->committee;
+    const uint64_t nonvotes =
+        cr_committee_stake_of(committee, &x->parents) - count_votes(decider, x, b);
+    if (breaks_clause(decider->dag, x, b)) return true;
+    if (exposes(decider->dag, x, b)) return nonvotes <= committee->faulty;
+    return nonvotes <= committee->faulty + spare_stake(committee, b);
+}
+
+struct sides {
+    struct cr_authors supporters, opponents; /* an equivocator may be in both */
+};
+
+/* Among the vertices two rounds above b that have this stamp; 0: among all. */
+static struct sides find_sides(const struct cr_decider *decider, const struct cr_dag_vertex *b,
+                               uint32_t stamp)
+{
+    const struct cr_dag *dag = decider->dag;
+    struct sides sides = {0};
+    for (uint32_t a = 0; a < dag->validators_count; a++) {
+        const struct cr_dag_vertex *x = cr_dag_slot_first(dag, b->round + 2, a);
+        for (; x != NULL; x = cr_dag_slot_next(dag, x)) {
+            if (x->state != CR_DAG_ACCEPTED || (stamp != 0 && x->stamp != stamp)) continue;
+            cr_authors_add(supports(decider, x, b) ? &sides.supporters : &sides.opponents, a);
+        }
+    }
+    return sides;
+}
+
+/* Whether no anchor can find a quorum of support for any copy, known or not. */
+static bool is_unsupported(const struct cr_decider *decider, uint32_t round, uint32_t author)
+{
+    const struct cr_dag *dag = decider->dag;
+    if (!cr_dag_in_window(dag, round + 2)) return false;
+    if (!quorum(decider, &cr_dag_round(dag, round + 2)->present)) return false;
+    const struct cr_dag_vertex *b = cr_dag_slot_first(dag, round, author);
+    for (; b != NULL; b = cr_dag_slot_next(dag, b)) {
+        if (b->state != CR_DAG_ACCEPTED) continue;
+        const struct sides sides = find_sides(decider, b, 0);
+        if (quorum(decider, &sides.opponents)) continue;
+        CR_COVER(skip_prevented_by_support);
+        return false;
+    }
+    return true;
+}
+
+/* What an anchor decides whose stamped history has no certificate. Copies ascend by digest. */
+static struct cr_leader_slot judge_support(const struct cr_decider *decider, uint32_t round,
+                                           uint32_t author, uint32_t stamp)
+{
+    const struct cr_dag_vertex *b = cr_dag_slot_first(decider->dag, round, author);
+    for (; b != NULL; b = cr_dag_slot_next(decider->dag, b)) {
+        if (b->state != CR_DAG_ACCEPTED) continue;
+        const struct sides sides = find_sides(decider, b, stamp);
+        if (!quorum(decider, &sides.supporters)) continue;
+        CR_COVER(commit_by_support);
+        return (struct cr_leader_slot){.decision = CR_DECISION_COMMIT, .vertex = b->id};
+    }
+    return (struct cr_leader_slot){.decision = CR_DECISION_SKIP};
+}
+
+/* ---- decisions ---- */
 
 static void conflict(struct cr_decider *decider, const char *why)
 {
@@ -132,14 +225,17 @@ static struct cr_leader_slot judge_direct(struct cr_decider *decider, uint32_t r
     for (; b != NULL; b = cr_dag_slot_next(dag, b)) {
         if (b->state != CR_DAG_ACCEPTED) continue;
         if (skip && !quorum(decider, &b->nonvoters)) skip = false;
-        if (!quorum(decider, &b->certifiers)) continue;
+        const bool fast = is_fast(decider) && has_fast_commit(decider->committee, b);
+        if (!fast && !quorum(decider, &b->certifiers)) continue;
         if (verdict.decision == CR_DECISION_COMMIT)
             conflict(decider, "two copies of one leader vertex are committed");
         verdict.decision = CR_DECISION_COMMIT;
+        verdict.fast = fast;
         verdict.vertex = b->id;
     }
     if (skip && verdict.decision == CR_DECISION_COMMIT)
         conflict(decider, "one leader slot is both committed and skipped");
+    if (skip && is_fast(decider)) skip = is_unsupported(decider, round, author);
     if (skip) verdict.decision = CR_DECISION_SKIP;
     return verdict;
 }
@@ -157,6 +253,7 @@ static void decide_direct(struct cr_decider *decider, uint32_t round)
         if (now.decision == CR_DECISION_NONE) continue;
         if (slot->decision == CR_DECISION_NONE) {
             *slot = now;
+            if (now.fast) CR_COVER(fast_commit);
             if (now.decision == CR_DECISION_COMMIT) CR_COVER(direct_commit);
             if (now.decision == CR_DECISION_SKIP) CR_COVER(direct_skip);
             continue;
@@ -204,6 +301,8 @@ static void decide_indirect(struct cr_decider *decider, uint32_t round,
                 conflict(decider, "two copies of one leader vertex have certificates");
             *slot = (struct cr_leader_slot){.decision = CR_DECISION_COMMIT, .vertex = b->id};
         }
+        if (slot->decision == CR_DECISION_SKIP && is_fast(decider))
+            *slot = judge_support(decider, round, leaders->order[i], stamp);
         if (slot->decision == CR_DECISION_COMMIT) CR_COVER(indirect_commit);
         if (slot->decision == CR_DECISION_SKIP) CR_COVER(indirect_skip);
     }
@@ -307,6 +406,7 @@ void cr_decider_deliver(struct cr_decider *decider, uint32_t round)
                 continue;
             }
             decider->committed_by[leaders->order[i]]++;
+            decider->fast += slot->fast;
             if (slot->direct)
                 decider->direct++;
             else

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* decide.h: which leader vertices are committed and which leader slots are skipped
- * (docs/spec/decisions.md 5).
+ * (docs/spec/decisions.md 5, docs/spec/fast.md).
  *
  * Deterministic. A decision reads accepted vertices above the last committed leader round, and,
  * where it is indirect, only its anchor's history. It never reads the horizon, time or arrival
@@ -24,8 +24,8 @@ enum cr_decision {
 
 struct cr_leader_slot {
     enum cr_decision decision;
-    bool direct;
-    uint32_t vertex; /* id, when committed */
+    bool direct, fast; /* fast: directly, by votes alone */
+    uint32_t vertex;   /* id, when committed */
 };
 
 struct cr_leader_round {
@@ -44,6 +44,7 @@ struct cr_decider {
     uint32_t delivered;                   /* leader round of the last commit */
     const char *conflict;                 /* describes the safety violation; NULL: none */
     uint64_t direct, indirect, skipped;   /* delivered slots */
+    uint64_t fast;                        /* of the direct ones */
     uint32_t committed_by[CR_VALIDATORS_MAX], skipped_by[CR_VALIDATORS_MAX]; /* by their leader */
 };
 

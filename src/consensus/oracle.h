@@ -15,7 +15,13 @@ struct oracle_slot {
     int vertex; /* when committed */
 };
 
+/* Added to the thresholds of 5.7, so that a test can show that each is needed. */
+struct oracle_errors {
+    int votes, plain, exposed, opponents, supporters;
+};
+
 struct oracle {
+    struct oracle_errors errors;
     const struct scene *scene; /* vertices in ascending rounds */
     bool known[SCENE_VERTICES_MAX];
     bool committed[SCENE_VERTICES_MAX];
@@ -77,12 +83,17 @@ static void oracle_read(struct oracle *o, const struct scene *scene)
     }
 }
 
-static bool oracle_quorum(const struct oracle *o, const bool *authors)
+static uint64_t oracle_stake(const struct oracle *o, const bool *authors)
 {
     uint64_t stake = 0;
     for (int a = 0; a < oracle_authors(o); a++)
         stake += authors[a] ? o->scene->committee.stake[a] : 0;
-    return stake >= o->scene->committee.quorum;
+    return stake;
+}
+
+static bool oracle_quorum(const struct oracle *o, const bool *authors)
+{
+    return oracle_stake(o, authors) >= o->scene->committee.quorum;
 }
 
 /* ---- 5: decisions ---- */
@@ -103,13 +114,76 @@ static bool oracle_certifies(const struct oracle *o, int x, int b)
     return oracle_quorum(o, votes) && !(other && o->parent[x][leader] != NOBODY);
 }
 
+/* 5.7 */
+static int oracle_p(const struct oracle *o, int b)
+{
+    const struct cr_committee *committee = &o->scene->committee;
+    return (int)cr_min(committee->stake[oracle_author(o, b)], committee->faulty);
+}
+
+static bool oracle_supports(const struct oracle *o, int x, int b)
+{
+    const uint32_t leader = oracle_author(o, b);
+    const int f = (int)o->scene->committee.faulty;
+    bool against[ORACLE_AUTHORS] = {0}, exposes = false;
+    int shown = NOBODY;
+    for (int a = 0; a < oracle_authors(o); a++) {
+        if (o->parent[x][a] == NOBODY) continue;
+        const int copy = o->parent[o->parent[x][a]][leader];
+        against[a] = copy != b;
+        if (shown == NOBODY) shown = copy;
+        exposes |= copy != NOBODY && copy != shown;
+    }
+    if (!exposes) return (int)oracle_stake(o, against) <= f + oracle_p(o, b) + o->errors.plain;
+    return o->parent[x][leader] != NOBODY || (int)oracle_stake(o, against) <= f + o->errors.exposed;
+}
+
+/* Whether a quorum `among` the vertices two rounds up supports b, or does not. */
+static bool oracle_side(const struct oracle *o, const bool *among, int b, bool supports)
+{
+    const int round = oracle_round(o, b);
+    const int error = supports ? o->errors.supporters : o->errors.opponents;
+    bool side[ORACLE_AUTHORS] = {0};
+    for (int x = o->begin[round + 2]; x < o->begin[round + 3]; x++)
+        side[oracle_author(o, x)] |= among[x] && oracle_supports(o, x, b) == supports;
+    return (int)oracle_stake(o, side) >= (int)o->scene->committee.quorum + error;
+}
+
+static bool oracle_commits_fast(const struct oracle *o, int b)
+{
+    const int round = oracle_round(o, b), n = (int)o->scene->committee.total;
+    bool votes[ORACLE_AUTHORS] = {0};
+    for (int x = o->begin[round + 1]; x < o->begin[round + 2]; x++)
+        votes[oracle_author(o, x)] |= o->known[x] && o->parent[x][oracle_author(o, b)] == b;
+    return (int)oracle_stake(o, votes) >= n - oracle_p(o, b) + o->errors.votes;
+}
+
+static struct oracle_slot oracle_supported(const struct oracle *o, const bool *history, int round,
+                                           int leader)
+{
+    const struct scene_vertex *all = o->scene->vertices;
+    int best = NOBODY;
+    for (int b = o->begin[round]; b < o->begin[round + 1]; b++) {
+        if ((int)oracle_author(o, b) != leader || !oracle_side(o, history, b, true)) continue;
+        if (best == NOBODY || memcmp(&all[b].digest, &all[best].digest, CR_HASH_BYTES) < 0)
+            best = b;
+    }
+    return (struct oracle_slot){best == NOBODY ? CR_DECISION_SKIP : CR_DECISION_COMMIT, best};
+}
+
+static bool oracle_has_round(const struct oracle *o, int round)
+{
+    bool present[ORACLE_AUTHORS] = {0};
+    for (int x = o->begin[round]; x < o->begin[round + 1]; x++)
+        present[oracle_author(o, x)] |= o->known[x];
+    return oracle_quorum(o, present);
+}
+
 /* 5.2 */
 static struct oracle_slot oracle_direct(const struct oracle *o, int round, int leader)
 {
-    bool present[ORACLE_AUTHORS] = {0};
-    for (int x = o->begin[round + 1]; x < o->begin[round + 2]; x++)
-        present[oracle_author(o, x)] |= o->known[x];
-    bool skip = oracle_quorum(o, present);
+    const bool fast = o->scene->committee.row == CR_ROW_FAST;
+    bool skip = oracle_has_round(o, round + 1) && (!fast || oracle_has_round(o, round + 2));
     for (int b = o->begin[round]; b < o->begin[round + 1]; b++) {
         if (!o->known[b] || (int)oracle_author(o, b) != leader) continue;
         bool certify[ORACLE_AUTHORS] = {0}, refuse[ORACLE_AUTHORS] = {0};
@@ -118,7 +192,9 @@ static struct oracle_slot oracle_direct(const struct oracle *o, int round, int l
         for (int x = o->begin[round + 2]; x < o->begin[round + 3]; x++)
             certify[oracle_author(o, x)] |= o->known[x] && oracle_certifies(o, x, b);
         if (oracle_quorum(o, certify)) return (struct oracle_slot){CR_DECISION_COMMIT, b};
+        if (fast && oracle_commits_fast(o, b)) return (struct oracle_slot){CR_DECISION_COMMIT, b};
         if (!oracle_quorum(o, refuse)) skip = false;
+        if (fast && skip) skip = oracle_side(o, o->known, b, false);
     }
     return (struct oracle_slot){skip ? CR_DECISION_SKIP : CR_DECISION_NONE, NOBODY};
 }
@@ -166,6 +242,22 @@ static int oracle_leaders(const struct oracle *o, int round, int *order)
 }
 
 /* 5.3 */
+static struct oracle_slot oracle_by_anchor(const struct oracle *o, int anchor, int round,
+                                           int leader)
+{
+    bool history[SCENE_VERTICES_MAX] = {0};
+    oracle_history(o, anchor, round, history);
+    for (int b = o->begin[round]; b < o->begin[round + 1]; b++) {
+        if (!o->known[b] || (int)oracle_author(o, b) != leader) continue;
+        for (int x = o->begin[round + 2]; x < o->begin[round + 3]; x++) {
+            if (history[x] && oracle_certifies(o, x, b))
+                return (struct oracle_slot){CR_DECISION_COMMIT, b};
+        }
+    }
+    if (o->scene->committee.row == CR_ROW_FAST) return oracle_supported(o, history, round, leader);
+    return (struct oracle_slot){CR_DECISION_SKIP, NOBODY};
+}
+
 static struct oracle_slot oracle_indirect(const struct oracle *o, int round, int leader)
 {
     const struct oracle_slot *anchor = NULL;
@@ -178,16 +270,7 @@ static struct oracle_slot oracle_indirect(const struct oracle *o, int round, int
     }
     if (anchor == NULL || anchor->decision == CR_DECISION_NONE)
         return (struct oracle_slot){CR_DECISION_NONE, NOBODY};
-    bool history[SCENE_VERTICES_MAX] = {0};
-    oracle_history(o, anchor->vertex, round, history);
-    for (int b = o->begin[round]; b < o->begin[round + 1]; b++) {
-        if (!o->known[b] || (int)oracle_author(o, b) != leader) continue;
-        for (int x = o->begin[round + 2]; x < o->begin[round + 3]; x++) {
-            if (history[x] && oracle_certifies(o, x, b))
-                return (struct oracle_slot){CR_DECISION_COMMIT, b};
-        }
-    }
-    return (struct oracle_slot){CR_DECISION_SKIP, NOBODY};
+    return oracle_by_anchor(o, anchor->vertex, round, leader);
 }
 
 /* Decides all slots above the last leader round, under the current schedule. */

@@ -24,6 +24,7 @@ struct story {
 /* What one seed has drawn. */
 struct draw {
     uint32_t protocol;
+    enum cr_row row;
     uint64_t begin_ms; /* when the epoch has begun */
     uint32_t validators, gc_depth;
     const uint64_t *stakes;
@@ -50,6 +51,7 @@ static void prepare(const struct draw *draw)
     }
     scene.schedule.allowed = cr_authors_without(scene.schedule.allowed, &scene.schedule.absent);
     scene.committee.protocol = draw->protocol;
+    scene.committee.row = draw->row;
     cr_chain_init(&chain, &scene.committee, draw->gc_depth);
     chain.timestamp_ms = draw->begin_ms;
 }
@@ -170,7 +172,7 @@ static void draw_suspended(struct draw *draw, struct cr_prng *random)
     }
 }
 
-static struct draw draw_dag(struct cr_prng *random)
+static struct draw draw_dag(enum cr_row row, uint32_t rounds, struct cr_prng *random)
 {
     static const struct draw kinds[] = {{.validators = 4},
                                         {.validators = 7},
@@ -181,11 +183,12 @@ static struct draw draw_dag(struct cr_prng *random)
     uint64_t stake = 0;
     draw.gc_depth = 4 + (uint32_t)cr_prng_below(random, 12);
     scene_init(&scene, draw.validators, draw.stakes);
+    scene.committee.row = draw.row = row;
     while (stake + scene.committee.stake[liars] <= scene.committee.faulty)
         stake += scene.committee.stake[liars++];
     liars = (uint32_t)cr_prng_below(random, liars + 1);
     draw_suspended(&draw, random);
-    scene_draw(&scene, 5 + (uint32_t)cr_prng_below(random, 15), liars, random);
+    scene_draw(&scene, rounds, liars, random);
     for (uint32_t i = 0; i < scene.count; i++) /* add clock skew */
         scene.vertices[i].header.timestamp_ms += cr_prng_below(random, 300);
     draw.protocol = cr_prng_below(random, 2) ? CR_PROTOCOL_1 : CR_PROTOCOL_2;
@@ -229,7 +232,8 @@ static void try_seed(uint64_t seed, struct totals *totals)
     struct cr_prng random = cr_prng_stream(seed, 0x0AC1E, 0);
     uint32_t order[SCENE_VERTICES_MAX] = {0};
     scene.count = 0;
-    const struct draw draw = draw_dag(&random);
+    const enum cr_row row = seed % 2 ? CR_ROW_FAST : CR_ROW_CLASSIC;
+    const struct draw draw = draw_dag(row, 5 + (uint32_t)cr_prng_below(&random, 15), &random);
 
     /* The whole DAG: fed at once, evaluated by the oracle, and fed vertex by vertex. */
     whole.count = definition.count = now.count = 0;
@@ -265,15 +269,20 @@ static void try_seed(uint64_t seed, struct totals *totals)
     totals->views += now.count > 0 && now.count < whole.count;
 }
 
+static uint64_t count_seeds(void)
+{
+    const char *more = getenv("CR_SEEDS");
+    return more != NULL ? strtoull(more, NULL, 10) : 3000;
+}
+
 /* Goal: the implementation, with its masks and caches, agrees with the oracle on decisions,
  * leaders, order, time, horizon and schedule. The order of arrival changes nothing, more vertices
  * change no commit, two views of one DAG never contradict each other. In protocol 1 and in protocol
- * 2. */
+ * 2, with both rows. */
 static void the_product_is_as_defined(void **state)
 {
     (void)state;
-    const char *more = getenv("CR_SEEDS");
-    const uint64_t seeds = more != NULL ? strtoull(more, NULL, 10) : 3000;
+    const uint64_t seeds = count_seeds();
     struct totals totals = {0};
     for (uint64_t seed = 1; seed <= seeds; seed++)
         try_seed(seed, &totals);
@@ -281,6 +290,47 @@ static void the_product_is_as_defined(void **state)
     assert_true(totals.commits > 2 * seeds);
     assert_true(totals.reschedules > seeds / 20);
     assert_true(totals.views > seeds / 20);
+}
+
+/* Whether some vertex of round 4, as an anchor, contradicts a direct decision of round 1. */
+static bool has_contradiction(uint64_t seed, uint32_t liars, struct oracle_errors errors)
+{
+    struct cr_prng random = cr_prng_stream(seed, 0xFA57, 0);
+    scene.count = 0;
+    scene.committee.row = CR_ROW_FAST;
+    scene_draw(&scene, 4, liars, &random);
+    oracle_read(&oracle, &scene);
+    oracle.errors = errors;
+    memset(oracle.known, true, scene.count);
+    for (int leader = 0; leader < oracle_authors(&oracle); leader++) {
+        const struct oracle_slot direct = oracle_direct(&oracle, 1, leader);
+        if (direct.decision == CR_DECISION_NONE) continue;
+        for (int anchor = oracle.begin[4]; anchor < (int)scene.count; anchor++)
+            if (oracle_by_anchor(&oracle, anchor, 1, leader).vertex != direct.vertex) return true;
+    }
+    return false;
+}
+
+/* The rule itself: it is safe, and with any threshold one off it is not. */
+static void fast_commits_need_each_threshold(void **state)
+{
+    static const struct oracle_errors wrong[] = {
+        {.votes = -1},     {.plain = -1},      {.exposed = -1},  {.exposed = 1},
+        {.opponents = -1}, {.supporters = -1}, {.supporters = 1}};
+    uint64_t seeds = count_seeds();
+    (void)state;
+    scene_init(&scene, 4, NULL);
+    for (size_t i = 0; i < CR_COUNT_OF(wrong); i++) {
+        uint64_t seed = 1;
+        while (!has_contradiction(seed, 1, wrong[i]))
+            assert_in_range(++seed, 1, 100000);
+        seeds = cr_max(seeds, seed);
+    }
+    for (uint64_t seed = 1; seed <= seeds; seed++)
+        assert_false(has_contradiction(seed, 1, (struct oracle_errors){0}));
+    scene_init(&scene, 7, seven);
+    for (uint64_t seed = 1; seed <= count_seeds(); seed++)
+        assert_false(has_contradiction(seed, 2, (struct oracle_errors){0}));
 }
 
 static int free_scene(void **state)
@@ -292,6 +342,7 @@ static int free_scene(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_product_is_as_defined)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_product_is_as_defined),
+                                       cmocka_unit_test(fast_commits_need_each_threshold)};
     return cmocka_run_group_tests(tests, NULL, free_scene);
 }

@@ -229,23 +229,53 @@ static void scene_refer_random(struct scene *s, struct scene_vertex *v, struct c
     }
 }
 
+static bool scene_breaks_clause(const struct scene *s, const struct cr_header *x, uint32_t leader)
+{
+    const struct cr_hash *seen = NULL;
+    for (uint32_t i = 0; i < s->count && cr_authors_has(&x->parents, leader); i++) {
+        const struct cr_header *p = &s->vertices[i].header;
+        if (p->round + 1 != x->round || !cr_authors_has(&p->parents, leader) ||
+            !cr_hash_equal(&s->vertices[i].digest, &x->parent_digests[p->author]))
+            continue;
+        if (seen != NULL && !cr_hash_equal(seen, &p->parent_digests[leader])) return true;
+        seen = &p->parent_digests[leader];
+    }
+    return false;
+}
+
+/* In the row `fast` a correct author draws again until it keeps the leader clause. */
+static void scene_add_random(struct scene *s, struct scene_vertex *v, uint32_t liars,
+                             struct cr_prng *random)
+{
+    const struct cr_header empty = v->header;
+    const bool must_keep = s->committee.row == CR_ROW_FAST && empty.author >= liars;
+    for (bool breaks = true; breaks;) {
+        v->header = empty;
+        scene_refer_random(s, v, random);
+        breaks = false;
+        for (uint32_t leader = 0; must_keep && leader < liars; leader++)
+            breaks |= scene_breaks_clause(s, &v->header, leader);
+    }
+}
+
 /* Authors below `liars` make up to three copies or none; every other author may be silent now and
  * then as long as each round keeps a quorum. */
 static inline void scene_draw(struct scene *s, uint32_t rounds, uint32_t liars,
                               struct cr_prng *random)
 {
     const uint32_t n = s->committee.validators_count;
+    const bool may_pause = s->committee.row != CR_ROW_FAST || liars == 0; /* for the clause */
     for (uint32_t round = 1; round <= rounds; round++) {
         uint64_t silent = 0;
         for (uint32_t a = 0; a < n; a++) {
             uint64_t copies = 1;
             if (a < liars) copies = cr_prng_below(random, 4);
             const uint64_t stake = s->committee.stake[a];
-            if (a >= liars && cr_prng_below(random, 6) == 0) copies = 0;
+            if (a >= liars && may_pause && cr_prng_below(random, 6) == 0) copies = 0;
             if (copies == 0 && silent + stake > s->committee.faulty) copies = 1;
             if (copies == 0) silent += stake;
             for (uint32_t copy = 0; copy < copies; copy++)
-                scene_refer_random(s, scene_add(s, round, a, copy), random);
+                scene_add_random(s, scene_add(s, round, a, copy), liars, random);
         }
     }
 }

@@ -364,6 +364,7 @@ struct cr_core_stats {
     uint32_t last_round[CR_VALIDATORS_MAX]; /* highest accepted round of each author */
     struct cr_authors timed;                /* authors whose clock was compared with ours ... */
     int32_t ahead_ms[CR_VALIDATORS_MAX];    /* ... and how far it was ahead */
+    uint64_t slots_fast;                    /* of slots_direct: committed by votes alone */
 };
 void cr_core_stats(const struct cr_core *core, struct cr_core_stats *out);
 

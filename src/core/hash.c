@@ -76,17 +76,17 @@ static void hash_decisions(struct cr_hasher *hasher, const struct cr_core *core)
     cr_schedule_save(&core->schedule, &core->score, &schedule);
     cr_hasher_add(hasher, schedule.bytes, sizeof schedule.bytes);
     const struct cr_decider *decider = &core->decider;
-    WHOLE(struct cr_decider, 1096);
+    WHOLE(struct cr_decider, 1104);
     WHOLE(struct cr_leader_round, 1688);
     HASH(hasher, decider->delivered, decider->conflict != NULL, decider->direct, decider->indirect,
-         decider->skipped);
+         decider->skipped, decider->fast);
     for (uint32_t i = 0; i < core->dag.window; i++) {
         const struct cr_leader_round *round = &decider->rounds[i];
         if (round->round <= decider->delivered) continue;
         HASH(hasher, round->round, round->schedule, round->count);
         for (uint32_t k = 0; k < round->count; k++)
             HASH(hasher, round->order[k], round->slots[k].decision, round->slots[k].direct,
-                 round->slots[k].vertex);
+                 round->slots[k].fast, round->slots[k].vertex);
     }
 }
 
@@ -206,7 +206,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 172416);
+    WHOLE(struct cr_core, 172432);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

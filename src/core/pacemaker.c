@@ -67,9 +67,11 @@ static uint32_t next_round(const struct cr_core *core)
 {
     const uint32_t gc_round = core->dag.gc_round;
     uint32_t round = core->own.proposed + 1;
-    if (gc_round > 0 && round < gc_round + 2) {
+    /* Fast commits need the grandparents too, for the leader clause. */
+    const uint32_t lowest = gc_round + (core->committee->row == CR_ROW_FAST ? 3 : 2);
+    if (gc_round > 0 && round < lowest) {
         CR_COVER(jump_past_the_horizon);
-        round = gc_round + 2;
+        round = lowest;
     }
     return round - gc_round < core->dag.window - 1 ? round : 0;
 }
@@ -77,7 +79,8 @@ static uint32_t next_round(const struct cr_core *core)
 /* Whether the others have gone on without waiting for our vertex of this round. */
 static bool is_behind(const struct cr_core *core, uint32_t round)
 {
-    return core->chain.leader_round > 0 && round <= core->chain.leader_round + 1;
+    const uint32_t deciding_rounds = core->committee->row == CR_ROW_FAST ? 1 : 2;
+    return core->chain.leader_round > 0 && round < core->chain.leader_round + deciding_rounds;
 }
 
 /* The round to propose in place of `next`. Missing rounds are signed one by one for a timeout,

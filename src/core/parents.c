@@ -37,25 +37,81 @@ static const struct cr_dag_vertex *find_vertex(const struct cr_core *core, uint3
     return best;
 }
 
-static void add_parent(struct cr_header *header, const struct cr_dag_vertex *v)
+struct parents {
+    struct cr_authors authors;
+    const struct cr_dag_vertex *of[CR_VALIDATORS_MAX]; /* NULL: not among them */
+};
+
+static void set_parent(struct parents *parents, uint32_t author, const struct cr_dag_vertex *v)
 {
-    cr_authors_add(&header->parents, v->author);
-    header->parent_digests[v->author] = v->digest;
+    parents->of[author] = v;
+    if (v != NULL)
+        cr_authors_add(&parents->authors, author);
+    else
+        cr_authors_remove(&parents->authors, author);
+}
+
+static bool vote_for_two_copies(const struct cr_core *core, const struct parents *parents,
+                                uint32_t leader)
+{
+    const struct cr_dag_vertex *seen = NULL;
+    for (uint32_t a = 0; a < core->validators_count; a++) {
+        const struct cr_dag_vertex *p = parents->of[a];
+        if (p == NULL || !cr_authors_has(&p->parents, leader)) continue;
+        const struct cr_dag_vertex *copy = cr_dag_ref(&core->dag, p, leader);
+        if (seen != NULL && seen != copy) return true;
+        seen = copy;
+    }
+    return false;
+}
+
+/* The row `fast` is safe only if correct validators keep the leader clause (docs/spec/fast.md). If
+ * our own key has signed two copies, we do not count as correct. */
+static bool keep_clause(const struct cr_core *core, uint32_t round, const struct parents *parents)
+{
+    if (core->committee->row != CR_ROW_FAST || round < 3) return true;
+    if (!cr_dag_round(&core->dag, round - 2)->variants) return true;
+    for (uint32_t a = 0; a < core->validators_count; a++) {
+        if (a != core->self && parents->of[a] != NULL && vote_for_two_copies(core, parents, a))
+            return false;
+    }
+    return true;
+}
+
+static bool are_usable(const struct cr_core *core, uint32_t round, const struct parents *parents)
+{
+    return cr_core_quorum(core, &parents->authors) && keep_clause(core, round, parents);
+}
+
+/* Takes the parents of another vertex of this round. If a correct validator has skipped the round
+ * before, they may be the only quorum that keeps the clause. */
+static bool borrow_parents(const struct cr_core *core, uint32_t round, struct parents *out)
+{
+    for (uint32_t author = 0; author < core->validators_count; author++) {
+        const struct cr_dag_vertex *x = find_vertex(core, round, author);
+        if (x == NULL) continue;
+        for (uint32_t a = 0; a < core->validators_count; a++)
+            set_parent(out, a,
+                       cr_authors_has(&x->parents, a) ? cr_dag_ref(&core->dag, x, a) : NULL);
+        if (are_usable(core, round, out)) return true;
+    }
+    return false;
 }
 
 /* Parents of the round before. Equivocators only if there is no quorum without them. */
-static void choose_parents(const struct cr_core *core, struct cr_header *header)
+static bool choose_parents(const struct cr_core *core, uint32_t round, struct parents *out)
 {
-    for (uint32_t pass = 0; pass < 2; pass++) {
-        for (uint32_t a = 0; a < core->validators_count; a++) {
-            if (is_equivocator(core, a) && a != core->self && pass == 0) continue;
-            if (pass == 1 && cr_core_quorum(core, &header->parents)) return;
-            if (cr_authors_has(&header->parents, a)) continue;
-            const struct cr_dag_vertex *v = find_vertex(core, header->round - 1, a);
-            if (v != NULL && pass == 1) CR_COVER(equivocator_needed_for_the_quorum);
-            if (v != NULL) add_parent(header, v);
-        }
+    for (uint32_t a = 0; a < core->validators_count; a++) {
+        if (is_equivocator(core, a) && a != core->self) continue;
+        set_parent(out, a, find_vertex(core, round - 1, a));
     }
+    for (uint32_t a = 0; a < core->validators_count && !cr_core_quorum(core, &out->authors); a++) {
+        if (out->of[a] != NULL) continue;
+        set_parent(out, a, find_vertex(core, round - 1, a));
+        if (out->of[a] != NULL) CR_COVER(equivocator_needed_for_the_quorum);
+        if (!keep_clause(core, round, out)) set_parent(out, a, NULL);
+    }
+    return are_usable(core, round, out) || borrow_parents(core, round, out);
 }
 
 static void add_old(struct cr_header *header, const struct cr_dag_vertex *v)
@@ -101,11 +157,8 @@ static const struct cr_dag_vertex *find_own(const struct cr_core *core, uint32_t
 
 bool cr_parents_have_quorum(const struct cr_core *core, uint32_t round)
 {
-    struct cr_authors complete = {0};
-    for (uint32_t a = 0; a < core->validators_count; a++) {
-        if (find_vertex(core, round - 1, a) != NULL) cr_authors_add(&complete, a);
-    }
-    return cr_core_quorum(core, &complete);
+    struct parents parents = {0};
+    return choose_parents(core, round, &parents);
 }
 
 bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header)
@@ -117,7 +170,11 @@ bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_hea
         }
         return true;
     }
-    choose_parents(core, header);
+    struct parents parents = {0};
+    if (!choose_parents(core, round, &parents)) return false;
+    header->parents = parents.authors;
+    for (uint32_t a = 0; a < core->validators_count; a++)
+        if (parents.of[a] != NULL) header->parent_digests[a] = parents.of[a]->digest;
     bool own = cr_authors_has(&header->parents, core->self);
     for (uint32_t a = 0; a < core->validators_count && round > 2; a++) {
         if (cr_authors_has(&header->parents, a)) continue;
@@ -135,5 +192,5 @@ bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_hea
         header->gc_round = round - 2;
         header->old_count = 0;
     }
-    return cr_core_quorum(core, &header->parents);
+    return true;
 }

@@ -74,7 +74,8 @@ static size_t write_config(const struct cr_core_config *config, uint8_t *bytes, 
         cr_write_bytes(&writer, (const uint8_t *)config + numbers[i].offset, numbers[i].bytes);
     cr_write_hash(&writer, &committee->origin);
     cr_write_le(&writer, committee->epoch, 8);
-    cr_write_le(&writer, committee->protocol, 4);
+    cr_write_le(&writer, committee->protocol, 3);
+    cr_write_le(&writer, committee->row == CR_ROW_FAST, 1);
     cr_write_le(&writer, committee->payload_bytes_max, 4);
     cr_write_le(&writer, committee->validators_count, 4);
     for (uint32_t i = 0; i < committee->validators_count; i++)
@@ -95,7 +96,8 @@ enum cr_err cr_recording_config(const struct cr_recording_segment *segment,
     }
     const struct cr_hash origin = cr_read_hash(&reader);
     const uint64_t epoch = cr_read_le(&reader, 8);
-    const uint32_t protocol = (uint32_t)cr_read_le(&reader, 4);
+    const uint32_t protocol = (uint32_t)cr_read_le(&reader, 3);
+    const bool is_fast = cr_read_le(&reader, 1) != 0;
     const uint32_t payload_bytes_max = (uint32_t)cr_read_le(&reader, 4);
     const uint64_t count = cr_read_le(&reader, 4);
     if (epoch != config.epoch.number) return CR_ERR_MALFORMED;
@@ -106,6 +108,7 @@ enum cr_err cr_recording_config(const struct cr_recording_segment *segment,
     enum cr_err err = cr_reader_end(&reader);
     if (err == CR_OK) err = cr_committee_init(committee, &origin, epoch, stake, (uint32_t)count);
     if (err != CR_OK) return err;
+    if (is_fast) committee->row = CR_ROW_FAST;
     committee->protocol = protocol;
     committee->payload_bytes_max = payload_bytes_max;
     *out = config;

@@ -80,6 +80,7 @@ void cr_core_stats(const struct cr_core *core, struct cr_core_stats *out)
         .sync_forged_total = core->sync_forged_total,
         .sync_lanes = cr_sync_requests_count(core),
         .sync_peers = asked_for_ranges(core),
+        .slots_fast = core->decider.fast,
         .slots_direct = core->decider.direct,
         .slots_indirect = core->decider.indirect,
         .slots_skipped = core->decider.skipped,

@@ -122,6 +122,7 @@ static enum cr_err begin_committee(struct cr_host *host, uint32_t known,
     enum cr_err err = log->begin(log->context);
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_OUTSIDE);
     const bool read = read_seats(host, known, &stakes);
+    const bool is_fast = cr_settings_running(genesis, log->state(log->context)).fast_commits;
     err = log->end(log->context);
     if (err == CR_OK && !read) err = CR_ERR_CORRUPT;
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
@@ -130,6 +131,7 @@ static enum cr_err begin_committee(struct cr_host *host, uint32_t known,
     err =
         cr_committee_init(committee, &origin, host->view.epoch.number, stakes.stake, stakes.count);
     CR_ASSERT(err == CR_OK); /* the genesis and all later changes were validated */
+    if (is_fast) committee->row = CR_ROW_FAST;
     committee->protocol = stakes.protocol;
     committee->payload_bytes_max = host->view.params.payload_bytes_max;
     cr_peers_begin_epoch(&host->view.peers, committee->stake, stakes.count, committee->faulty);

@@ -70,8 +70,9 @@ static void store(void *context, const struct cr_host_vertex *vertex)
 {
     struct cr_node *node = context;
     const struct cr_body *body = cr_body_get(&node->bodies, vertex->body);
-    if (body->payload_count > 0 && body->ref.round + 2 > node->last_round)
-        node->last_round = body->ref.round + 2; /* one round votes, the next one certifies */
+    /* One round votes, and without a fast commit the next one certifies. */
+    const uint32_t deciding = body->ref.round + (node->view->committee.row == CR_ROW_FAST ? 1 : 2);
+    if (body->payload_count > 0) node->last_round = cr_max32(node->last_round, deciding);
     const struct cr_disk_item item = {.kind = CR_LOG_VERTEX,
                                       .tag = vertex->body,
                                       .bytes = cr_block_vertex(body->block),

@@ -20,7 +20,8 @@ static const uint8_t tag[4] = {'C', 'C', 'M', '1'};
 static bool is_known(enum cr_row row)
 {
     switch (row) {
-    case CR_ROW_CLASSIC: return true;
+    case CR_ROW_CLASSIC:
+    case CR_ROW_FAST: return true;
     }
     return false;
 }

@@ -20,6 +20,7 @@ enum { CR_COMMIT_VERSION = 1 };
 /* The threshold table in force (docs/spec/terms.md 2). */
 enum cr_row {
     CR_ROW_CLASSIC = 1,
+    CR_ROW_FAST = 2, /* docs/spec/fast.md */
 };
 
 /* The protocol version of an epoch (docs/spec/upgrades.md 6.9); 0 counts as 1. A chain can have had

@@ -87,6 +87,11 @@ static json_t *status_json(const struct cr_node_status *s, const char *version)
     json_object_set_new(json, "halted", json_boolean(s->halted));
     json_object_set_new(json, "leaders_absent", json_integer((json_int_t)s->leaders_absent));
     json_object_set_new(json, "leaders_bad", json_integer((json_int_t)s->leaders_bad));
+    json_object_set_new(json, "slots",
+                        json_pack("{sI sI sI sI}", "fast", (json_int_t)s->slots.fast, "certified",
+                                  (json_int_t)s->slots.certified, "anchored",
+                                  (json_int_t)s->slots.anchored, "skipped",
+                                  (json_int_t)s->slots.skipped));
     json_object_set_new(json, "contradicted_by", json_integer((json_int_t)s->contradicted_by));
     if (s->wrong_clocks[0] != 0)
         json_object_set_new(json, "wrong_clocks", json_string(s->wrong_clocks));

@@ -123,6 +123,7 @@ static const struct bounds {
     {"proposal_ttl_ms", 21, 1200000, 31622400000},
     {"takeover_ms", 22, 5000, 7776000000},
     {"recovery_ms", 23, 5000, 31622400000},
+    {"fast_commits", 24, 0, 1},
     {"economy", 32, 0, 1},
     {"vote_value", 33, 1, 4294967296},
     {"min_stake", 34, 1, 4611686018427387904},

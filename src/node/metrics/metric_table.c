@@ -152,6 +152,7 @@ const struct cr_metric cr_metrics[] = {
     {"creto_commit_index_quorum", "Highest commit that validators with more than F stake report.",
      ONE(node.core.commit_index_quorum)},
     {"creto_leader_slots_total", "Decided leader slots.", EACH(decision, slots)},
+    {"creto_leader_slots_fast_total", "Direct slots that were committed after two message delays.", ONE(node.core.slots_fast)},
     {"creto_commit_seconds", "Time from the proposal of an own vertex to its commit.",
      ONE(node.measures.commit_us), .first_bucket_us = 4096},
     {"creto_round_timeouts_total", "Rounds that did not wait for all leaders.",

@@ -238,6 +238,10 @@ static void fill(struct cr_node *node, const struct cr_core_stats *core, struct 
     s->halted = node->view->halted;
     s->leaders_absent = cr_authors_count(&core->absent_leaders);
     s->leaders_bad = cr_authors_count(&core->bad_leaders);
+    s->slots.fast = core->slots_fast;
+    s->slots.certified = core->slots_direct - core->slots_fast;
+    s->slots.anchored = core->slots_indirect;
+    s->slots.skipped = core->slots_skipped;
     s->contradicted_by = count_contradicting(core);
     s->mempool_txs = mempool.txs;
     s->mempool_bytes = mempool.bytes;

@@ -3,7 +3,7 @@ cr_layer(ledger
     SOURCES accounts.c bulk.c check.c clock.c effects.c entry.c journal.c ledger.c named_entry.c ops.c
         protocol.c read.c result.c root.c rules.c signal.c state_memory.c state_proof.c subtree.c summary.c
         tlog.c tree.c tree_hash.c tree_memory.c tree_proof.c tree_readers.c tree_save.c trial.c validators.c
-        recovery.c view.c
+        prepare.c recovery.c view.c
         draft/account_rules.c draft/decisions.c draft/members.c draft/elections.c
         governance/account_keys.c governance/admission.c governance/allowance.c governance/approvals.c
         governance/decider.c governance/groups.c governance/key_rules.c governance/organisations.c

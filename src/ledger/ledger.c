@@ -12,6 +12,7 @@
 #include "ledger/governance/approvals.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/ops.h"
+#include "ledger/prepare.h"
 #include "ledger/protocol.h"
 #include "ledger/recovery.h"
 #include "ledger/root.h"
@@ -34,6 +35,8 @@ struct known {
 struct cr_ledger {
     const struct cr_genesis *genesis;  /* borrowed */
     const struct cr_ledger_host *host; /* borrowed */
+    struct cr_team *team;              /* borrowed; may be NULL */
+    struct cr_prepared *prepared;      /* [CR_TEAM_PARTS_MAX] */
     struct cr_ledger_head head;
     uint32_t protocol;                     /* of the current epoch */
     struct cr_settings settings;           /* the same */
@@ -59,12 +62,14 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
     struct cr_ledger *ledger = cr_arena_take(arena, 1, sizeof *ledger);
     cr_journal_init(ledger ? &ledger->ops.journal : NULL, arena,
                     (size_t)CR_RULE_OPS_MAX * CR_RULE_UNDO_BYTES);
+    struct cr_prepared *prepared = cr_arena_take_raw(arena, CR_TEAM_PARTS_MAX, sizeof *prepared);
     if (!ledger) return NULL; /* the arena only measures */
     CR_ASSERT(genesis->params.checkpoint_commits > 0);
     CR_ASSERT(genesis->params.tx_ttl_max <= CR_TX_TTL_MAX);
     CR_ASSERT(host->verify != NULL && host->verify_vertex != NULL);
     ledger->genesis = genesis;
     ledger->host = host;
+    ledger->prepared = prepared;
     ledger->ops.genesis = genesis;
     ledger->ops.host = host;
     ledger->settings = cr_settings_of_genesis(genesis);
@@ -75,6 +80,11 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
                                           .epoch = &ledger->head.epoch,
                                           .cache = &ledger->cache};
     return ledger;
+}
+
+void cr_ledger_use_team(struct cr_ledger *ledger, struct cr_team *team)
+{
+    ledger->team = team;
 }
 
 /* ---- checkpoints ---- */
@@ -510,7 +520,7 @@ static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
         if (!cr_approved_take_due(&approved, &ledger->context, bytes, &proposal)) return;
         enum cr_result result = cr_rules_admit_proposal(&context);
         if (result == CR_RESULT_OK)
-            result = cr_ops_run(&ledger->ops, &ledger->effects, &proposal, ledger->commit);
+            result = cr_ops_run(&ledger->ops, &ledger->effects, &proposal, NULL, ledger->commit);
         if (result == CR_RESULT_OK) {
             const struct cr_hash recent_key =
                 cr_entry_key(CR_ENTRY_RECENT, proposal.id.bytes, sizeof proposal.id.bytes);
@@ -525,33 +535,30 @@ static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
 }
 
 static void execute_tx(struct cr_ledger *ledger, const struct cr_tx *tx,
-                       enum cr_sig_verdict verdict)
+                       const struct cr_tx_keys *keys, enum cr_sig_verdict verdict)
 {
-    const struct cr_hash recent_key =
-        cr_entry_key(CR_ENTRY_RECENT, tx->id.bytes, sizeof tx->id.bytes);
-    const enum cr_result admitted = admit(ledger, tx, &recent_key, verdict);
+    const enum cr_result admitted = admit(ledger, tx, &keys->recent, verdict);
     if (admitted != CR_RESULT_OK) {
         if (admitted != CR_RESULT_DUPLICATE) count(ledger, &tx->id, admitted, NULL, 0);
         report_result(ledger, tx, admitted, false, NULL);
         return;
     }
 
-    conclude(ledger, tx, cr_ops_run(&ledger->ops, &ledger->effects, tx, ledger->commit),
-             &recent_key);
+    conclude(ledger, tx,
+             cr_ops_run(&ledger->ops, &ledger->effects, tx, keys->records, ledger->commit),
+             &keys->recent);
     if (tx->needs_protocol_2) execute_proposals(ledger, tx);
 }
 
-static void execute_some(struct cr_ledger *ledger, const struct cr_hash_input *views,
-                         uint32_t count_of_views, const uint8_t *verdicts)
+static void execute_part(struct cr_ledger *ledger, const struct cr_prepared *part,
+                         const uint8_t *verdicts)
 {
     static const struct cr_hash no_id;
-    struct cr_tx txs[CR_TX_MANY] __attribute__((uninitialized)); /* 8 KiB, written next */
-    bool good[CR_TX_MANY];
-    cr_tx_decode_many(views, count_of_views, txs, good);
-    for (uint32_t i = 0; i < count_of_views; i++, ledger->position++) {
+    const struct cr_tx *txs = part->txs;
+    for (uint32_t i = 0; i < part->count; i++, ledger->position++) {
         const uint8_t verdict = verdicts ? verdicts[i] : CR_SIG_UNKNOWN;
-        if (good[i] && cr_tx_fits_protocol(&txs[i], ledger->protocol))
-            execute_tx(ledger, &txs[i], (enum cr_sig_verdict)verdict);
+        if (part->good[i] && cr_tx_fits_protocol(&txs[i], ledger->protocol))
+            execute_tx(ledger, &txs[i], &part->keys[i], (enum cr_sig_verdict)verdict);
         else
             count(ledger, &no_id, CR_RESULT_MALFORMED, NULL, 0);
     }
@@ -561,18 +568,14 @@ static void execute_some(struct cr_ledger *ledger, const struct cr_hash_input *v
  * handles it identically. */
 static void execute_payload(struct cr_ledger *ledger, const struct cr_ledger_payload *payload)
 {
-    struct cr_payload walk =
+    struct cr_payload rest =
         cr_payload_begin(payload->bytes, payload->bytes_count, payload->txs_count);
-    struct cr_hash_input views[CR_TX_MANY];
-    uint32_t done = 0, some;
-    do {
-        const uint8_t *bytes;
-        uint32_t bytes_count;
-        for (some = 0; some < CR_TX_MANY && cr_payload_next(&walk, &bytes, &bytes_count); some++)
-            views[some] = (struct cr_hash_input){.bytes = bytes, .count = bytes_count};
-        execute_some(ledger, views, some, payload->verdicts ? payload->verdicts + done : NULL);
-        done += some;
-    } while (some == CR_TX_MANY);
+    uint32_t done = 0, parts;
+    while ((parts = cr_prepare(ledger->team, &rest, ledger->prepared)) > 0) {
+        for (uint32_t i = 0; i < parts; done += ledger->prepared[i++].count)
+            execute_part(ledger, &ledger->prepared[i],
+                         payload->verdicts ? payload->verdicts + done : NULL);
+    }
 }
 
 static void expire(struct cr_ledger *ledger, uint64_t commit_index)

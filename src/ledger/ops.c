@@ -357,12 +357,13 @@ static void forget(struct cr_ops *ops)
 /* The state reads many entries together faster than one by one, and need not read a record of which
  * it knows the owner. A rule may change an owner later, though. Returns whether an operation has a
  * rule. */
-static bool list_records(struct cr_ops *ops)
+static bool list_records(struct cr_ops *ops, const struct cr_hash *prepared)
 {
-    struct cr_op op;
+    struct cr_op op __attribute__((uninitialized));
     bool has_rule = false;
-    uint32_t count = 0;
-    for (size_t position = 0; cr_tx_op_next(ops->tx, &position, &op);) {
+    uint32_t count = prepared ? ops->tx->ops_count : 0;
+    if (prepared) memcpy(ops->records, prepared, count * sizeof prepared[0]);
+    for (size_t position = 0; !prepared && cr_tx_op_next(ops->tx, &position, &op);) {
         CR_ASSERT(count < CR_OPS_MAX);
         if (op.type == CR_OP_PUT || op.type == CR_OP_DELETE)
             ops->records[count++] = cr_entry_key(CR_ENTRY_RECORD, op.key, op.key_bytes);
@@ -535,11 +536,12 @@ static enum cr_result abort_at(struct cr_ops *ops, uint32_t failed, enum cr_resu
 }
 
 enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
-                          const struct cr_tx *tx, const struct cr_ledger_commit *commit)
+                          const struct cr_tx *tx, const struct cr_hash *records,
+                          const struct cr_ledger_commit *commit)
 {
     begin(ops, effects->state, tx, commit);
     cr_journal_begin(&ops->journal, effects->state);
-    const bool has_rule = list_records(ops);
+    const bool has_rule = list_records(ops, records);
     if (has_rule && tx->ops_count > CR_RULE_OPS_MAX)
         return abort_at(ops, CR_RULE_OPS_MAX, CR_RESULT_TOO_MANY);
     const bool independent = (tx->flags & CR_TX_INDEPENDENT) != 0;

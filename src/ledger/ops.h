@@ -70,9 +70,10 @@ struct cr_ops {
 };
 
 /* Fills ops->results (tx->ops_count of them) and the overlay; returns the transaction's result.
- * `tx` is borrowed until cr_ops_write. */
+ * `tx` is borrowed until cr_ops_write. `records`: see struct cr_tx_keys. */
 enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
-                          const struct cr_tx *tx, const struct cr_ledger_commit *commit);
+                          const struct cr_tx *tx, const struct cr_hash *records,
+                          const struct cr_ledger_commit *commit);
 /* Writes what the last run has changed: nothing when it failed. */
 void cr_ops_write(struct cr_ops *ops, struct cr_ledger_effects *effects);
 

@@ -15,13 +15,11 @@ static void start_empty(struct cr_tree *tree)
 {
     tree->unused_from = CR_TREE_UNIT_BYTES;
     tree->unused_to = tree->bytes_max;
-    tree->free_upper = 0;
-    memset(tree->free, 0, sizeof tree->free);
+    for (uint32_t i = 0; i < CR_TREE_BRANCHES; i++)
+        tree->branches[i] = (struct cr_tree_branch){.tree = tree};
     tree->version = 1;
-    tree->entries = 0;
-    tree->retired_last = 0;
-    tree->bytes_retired = 0;
-    tree->root = cr_tree_take(tree, 0);
+    tree->published_entries = 0;
+    tree->root = cr_tree_take(&tree->branches[CR_TREE_ROOT_BRANCH], 0);
     struct cr_tree_inner *root = cr_tree_at(tree, tree->root);
     memset(root, 0, sizeof *root);
     root->version = tree->version;
@@ -34,10 +32,9 @@ struct cr_tree *cr_tree_init(struct cr_arena *arena, size_t bytes,
     struct cr_tree_hashing *hashing = cr_arena_take_raw(arena, 1, sizeof *hashing);
     uint8_t *memory = cr_arena_take_raw(arena, 1, bytes);
     if (!tree) return NULL; /* the arena only measures */
-    tree->source = *source;
+    tree->writer = (struct cr_tree_writer){tree, *source, hashing};
     tree->memory = memory;
     tree->bytes_max = bytes / 64 * 64; /* upper nodes are whole cache lines */
-    tree->hashing = hashing;
     start_empty(tree);
     return tree;
 }
@@ -60,7 +57,10 @@ void cr_tree_clear(struct cr_tree *tree)
 
 uint64_t cr_tree_entries(const struct cr_tree *tree)
 {
-    return tree->entries;
+    uint64_t entries = 0;
+    for (uint32_t i = 0; i < CR_TREE_BRANCHES; i++)
+        entries += tree->branches[i].entries;
+    return entries;
 }
 
 uint64_t cr_tree_bytes_upper(const struct cr_tree *tree)
@@ -75,75 +75,77 @@ uint64_t cr_tree_bytes_used(const struct cr_tree *tree)
 
 uint64_t cr_tree_bytes_held(const struct cr_tree *tree)
 {
-    return tree->bytes_retired;
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < CR_TREE_BRANCHES; i++)
+        bytes += tree->branches[i].bytes_retired;
+    return bytes;
 }
 
 /* ---- nodes that may be changed ---- */
 
 /* The inner node at this link. If it was published, a copy replaces it first. */
-static struct cr_tree_inner *own_inner(struct cr_tree *tree, uint64_t *link, uint32_t depth,
-                                       uint32_t branch)
+static struct cr_tree_inner *own_inner(struct cr_tree_branch *branch, uint64_t *link,
+                                       uint32_t depth)
 {
-    struct cr_tree_inner *node = cr_tree_at(tree, *link);
-    if (node->version == tree->version) return node;
-    const uint64_t copy = cr_tree_take_copy(tree, depth);
-    struct cr_tree_inner *own = cr_tree_at(tree, copy);
+    struct cr_tree_inner *node = cr_tree_at(branch->tree, *link);
+    if (node->version == branch->tree->version) return node;
+    const uint64_t copy = cr_tree_take_copy(branch, depth);
+    struct cr_tree_inner *own = cr_tree_at(branch->tree, copy);
     memcpy(own, node, sizeof *own);
-    own->version = tree->version;
-    const uint64_t age = tree->version - node->version;
+    own->version = branch->tree->version;
+    const uint64_t age = branch->tree->version - node->version;
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         const uint64_t below = node->children[child];
         own->children[child] =
             cr_tree_count(below) > 0 ? cr_tree_with_age(below, cr_tree_age(below) + age) : below;
     }
-    cr_tree_retire(tree, *link, age, branch);
+    cr_tree_retire(branch, *link, age);
     *link = copy;
     return own;
 }
 
-static void drop_group(struct cr_tree *tree, struct cr_tree_inner *parent, uint32_t child,
-                       uint32_t branch)
+static void drop_group(struct cr_tree_branch *branch, struct cr_tree_inner *parent, uint32_t child)
 {
     const uint64_t group = parent->children[child];
     if (group == 0) return;
     if (cr_tree_age(group) == 0)
-        cr_tree_give(tree, group);
+        cr_tree_give(branch, group);
     else
-        cr_tree_retire(tree, group, cr_tree_age(group), branch);
+        cr_tree_retire(branch, group, cr_tree_age(group));
     parent->children[child] = 0;
 }
 
 /* The child must be empty, or an unpublished group of this size. */
-static void set_group(struct cr_tree *tree, struct cr_tree_inner *parent, uint32_t child,
+static void set_group(struct cr_tree_branch *branch, struct cr_tree_inner *parent, uint32_t child,
                       const struct cr_tree_leaf *leaves, uint32_t count)
 {
     if (parent->children[child] == 0 && count > 0)
-        parent->children[child] = cr_tree_take(tree, count);
+        parent->children[child] = cr_tree_take(branch, count);
     if (count > 0)
-        memcpy(cr_tree_at(tree, parent->children[child]), leaves, count * sizeof leaves[0]);
+        memcpy(cr_tree_at(branch->tree, parent->children[child]), leaves, count * sizeof leaves[0]);
 }
 
 /* Divides more entries than a group holds; returns the inner node above them. */
-static uint64_t divide(struct cr_tree *tree, const struct cr_tree_leaf *leaves, uint32_t count,
-                       uint32_t depth)
+static uint64_t divide(struct cr_tree_branch *branch, const struct cr_tree_source *source,
+                       const struct cr_tree_leaf *leaves, uint32_t count, uint32_t depth)
 {
-    const uint64_t reference = cr_tree_take(tree, 0);
-    struct cr_tree_inner *node = cr_tree_at(tree, reference);
+    const uint64_t reference = cr_tree_take(branch, 0);
+    struct cr_tree_inner *node = cr_tree_at(branch->tree, reference);
     memset(node, 0, sizeof *node);
-    node->version = tree->version;
+    node->version = branch->tree->version;
     node->changed = 0xff;
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         uint32_t share = 0;
         for (; share < count; share++) {
             uint32_t bits = 0;
             for (uint32_t i = 0; i < CR_TREE_LEVELS; i++)
-                bits = bits << 1 | cr_tree_leaf_bit(&tree->source, &leaves[share], depth + i);
+                bits = bits << 1 | cr_tree_leaf_bit(source, &leaves[share], depth + i);
             if (bits != child) break;
         }
         if (share > CR_TREE_GROUP_MAX)
-            node->children[child] = divide(tree, leaves, share, depth + CR_TREE_LEVELS);
+            node->children[child] = divide(branch, source, leaves, share, depth + CR_TREE_LEVELS);
         else
-            set_group(tree, node, child, leaves, share);
+            set_group(branch, node, child, leaves, share);
         leaves += share;
         count -= share;
     }
@@ -178,15 +180,15 @@ struct path {
 };
 
 /* Afterwards all nodes of the path may be changed in place. */
-static void follow(struct cr_tree *tree, const struct cr_hash *key, struct path *path)
+static void follow(struct cr_tree_branch *branch, const struct cr_hash *key, struct path *path)
 {
-    uint64_t *link = &tree->root;
+    uint64_t *link = &branch->tree->root;
     path->count = 0;
     do {
         const uint32_t depth = path->count * CR_TREE_LEVELS;
-        struct cr_tree_inner *node = own_inner(tree, link, depth, cr_tree_child(key, 0));
+        struct cr_tree_inner *node = own_inner(branch, link, depth);
         const uint32_t child = cr_tree_child(key, depth);
-        node->changed |= (uint8_t)(1u << child);
+        if (depth > 0) node->changed |= (uint8_t)(1u << child); /* threads share the root */
         path->nodes[path->count] = node;
         path->children[path->count] = child;
         path->count++;
@@ -195,7 +197,7 @@ static void follow(struct cr_tree *tree, const struct cr_hash *key, struct path 
 }
 
 /* Makes one group of the last node of the path if it has only groups with few entries. */
-static bool merge_last(struct cr_tree *tree, struct path *path)
+static bool merge_last(struct cr_tree_branch *branch, struct path *path)
 {
     struct cr_tree_leaf leaves[MERGE_MAX];
     struct cr_tree_inner *node = path->nodes[path->count - 1];
@@ -204,47 +206,48 @@ static bool merge_last(struct cr_tree *tree, struct path *path)
         const uint64_t group = node->children[child];
         const uint32_t share = cr_tree_count(group);
         if (cr_tree_is_inner(group) || count + share > MERGE_MAX) return false;
-        if (share > 0) memcpy(&leaves[count], cr_tree_at(tree, group), share * sizeof leaves[0]);
+        if (share > 0)
+            memcpy(&leaves[count], cr_tree_at(branch->tree, group), share * sizeof leaves[0]);
         count += share;
     }
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
-        drop_group(tree, node, child, path->children[0]);
+        drop_group(branch, node, child);
 
     path->count--;
     struct cr_tree_inner *parent = path->nodes[path->count - 1];
     const uint32_t child = path->children[path->count - 1];
-    cr_tree_give(tree, parent->children[child]);
+    cr_tree_give(branch, parent->children[child]);
     parent->children[child] = 0;
-    set_group(tree, parent, child, leaves, count);
+    set_group(branch, parent, child, leaves, count);
     return true;
 }
 
-static void change_entry(struct cr_tree *tree, struct cr_tree_change *change)
+static void change_entry(struct cr_tree_branch *branch, const struct cr_tree_source *source,
+                         struct cr_tree_change *change)
 {
     struct cr_tree_leaf leaves[CR_TREE_GROUP_MAX + 1] __attribute__((uninitialized));
     struct path path __attribute__((uninitialized)); /* both are filled as far as they are read */
-    follow(tree, &change->key, &path);
+    follow(branch, &change->key, &path);
     struct cr_tree_inner *parent = path.nodes[path.count - 1];
     const uint32_t child = path.children[path.count - 1];
     uint32_t count = cr_tree_count(parent->children[child]);
     if (count > 0)
-        memcpy(leaves, cr_tree_at(tree, parent->children[child]), count * sizeof leaves[0]);
+        memcpy(leaves, cr_tree_at(branch->tree, parent->children[child]), count * sizeof leaves[0]);
 
     bool found;
-    const uint32_t at =
-        find_leaf(&tree->source, leaves, count, &change->key, change->exists, &found);
+    const uint32_t at = find_leaf(source, leaves, count, &change->key, change->exists, &found);
     const uint64_t place = change->place;
     change->place = found ? leaves[at].place : 0;
     if (place == 0 && !found) return;
     if (place == 0) {
         count--;
-        tree->entries--;
+        branch->entries--;
         memmove(&leaves[at], &leaves[at + 1], (count - at) * sizeof leaves[0]);
     } else {
         if (!found) {
             memmove(&leaves[at + 1], &leaves[at], (count - at) * sizeof leaves[0]);
             count++;
-            tree->entries++;
+            branch->entries++;
         }
         leaves[at] = (struct cr_tree_leaf){.digest = change->digest,
                                            .prefix = cr_tree_prefix(&change->key),
@@ -254,14 +257,15 @@ static void change_entry(struct cr_tree *tree, struct cr_tree_change *change)
 
     if (count != cr_tree_count(parent->children[child]) ||
         cr_tree_age(parent->children[child]) != 0)
-        drop_group(tree, parent, child, path.children[0]);
+        drop_group(branch, parent, child);
     if (count > CR_TREE_GROUP_MAX) {
-        parent->children[child] = divide(tree, leaves, count, path.count * CR_TREE_LEVELS);
+        parent->children[child] =
+            divide(branch, source, leaves, count, path.count * CR_TREE_LEVELS);
         return;
     }
-    set_group(tree, parent, child, leaves, count);
+    set_group(branch, parent, child, leaves, count);
     if (place != 0) return;
-    while (path.count > 1 && merge_last(tree, &path))
+    while (path.count > 1 && merge_last(branch, &path))
         ;
 }
 
@@ -290,8 +294,10 @@ static void fetch_paths(const struct cr_tree *tree, const struct cr_hash *keys, 
     }
 }
 
-void cr_tree_apply(struct cr_tree *tree, struct cr_tree_change *changes, uint32_t count)
+static void change_entries(const struct cr_tree_writer *writer, struct cr_tree_change *changes,
+                           uint32_t count)
 {
+    struct cr_tree *tree = writer->tree;
     struct cr_hash keys[AHEAD] __attribute__((uninitialized)); /* `together` of them are in use */
     uint64_t groups[AHEAD] __attribute__((uninitialized));
     const bool digests = tree->version != 0; /* a start copies no node, and hashes at its end */
@@ -301,8 +307,36 @@ void cr_tree_apply(struct cr_tree *tree, struct cr_tree_change *changes, uint32_
             keys[i] = changes[at + i].key;
         if (together > 1) fetch_paths(tree, keys, together, digests, groups);
         for (uint32_t i = 0; i < together; i++)
-            change_entry(tree, &changes[at + i]);
+            change_entry(&tree->branches[cr_tree_branch_of(&keys[i])], &writer->source,
+                         &changes[at + i]);
     }
+}
+
+static struct cr_tree_inner *own_root(struct cr_tree *tree)
+{
+    return own_inner(&tree->branches[CR_TREE_ROOT_BRANCH], &tree->root, 0);
+}
+
+void cr_tree_apply(struct cr_tree *tree, struct cr_tree_change *changes, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        own_root(tree)->changed |= 1u << cr_tree_branch_of(&changes[i].key);
+    change_entries(&tree->writer, changes, count);
+}
+
+void cr_tree_share(struct cr_tree *tree)
+{
+    (void)own_root(tree);
+}
+
+void cr_tree_apply_shared(const struct cr_tree_writer *writer, struct cr_tree_change *changes,
+                          uint32_t count)
+{
+    const uint32_t branch = cr_tree_branch_of(&changes[0].key);
+    for (uint32_t i = 1; i < count; i++)
+        CR_ASSERT(cr_tree_branch_of(&changes[i].key) == branch);
+    change_entries(writer, changes, count);
+    cr_tree_hash_branch(writer, branch);
 }
 
 static struct cr_tree_match match_in_group(struct cr_tree *tree, uint64_t group, uint64_t prefix,
@@ -339,7 +373,7 @@ void cr_tree_move(struct cr_tree_leaf *leaf, uint64_t place)
 
 struct cr_tree_view cr_tree_now(const struct cr_tree *tree)
 {
-    return (struct cr_tree_view){.tree = tree, .source = tree->source, .root = tree->root};
+    return (struct cr_tree_view){.tree = tree, .source = tree->writer.source, .root = tree->root};
 }
 
 uint64_t cr_tree_find(const struct cr_tree_view *view, const struct cr_hash *key,

@@ -4,7 +4,7 @@
  * entries (docs/spec/state-tree.md). The caller stores the entries; the tree reads them through a
  * callback.
  *
- * One thread changes the tree. After cr_tree_publish, other threads read the state of that moment
+ * One thread changes the tree, or one for each branch. After cr_tree_publish, other threads read the state of that moment
  * without a lock, while changes go on: a published node is never changed, but replaced by a new
  * one, and its memory is used again when no reader can reach it. A tree that is never published is
  * changed in place.
@@ -64,6 +64,30 @@ struct cr_hash cr_tree_top(struct cr_tree *tree);
 void cr_tree_publish(struct cr_tree *tree);
 /* Undoes all changes since the last cr_tree_publish, which must have been called before. */
 void cr_tree_discard(struct cr_tree *tree);
+
+/* ---- several threads ---- */
+
+enum { CR_TREE_BRANCHES = 8 }; /* the subtrees below the root */
+
+static inline uint32_t cr_tree_branch_of(const struct cr_hash *key)
+{
+    return key->bytes[0] / (256 / CR_TREE_BRANCHES);
+}
+
+/* What a thread needs to change the tree. */
+struct cr_tree_writer {
+    struct cr_tree *tree;
+    struct cr_tree_source source;
+    struct cr_tree_hashing *hashing; /* cr_tree_hashing_bytes() of scratch memory */
+};
+size_t cr_tree_hashing_bytes(void);
+/* Until the next cr_tree_top, different threads may change different branches. */
+void cr_tree_share(struct cr_tree *tree);
+/* Like cr_tree_apply, for keys of one branch, which it also hashes. */
+void cr_tree_apply_shared(const struct cr_tree_writer *writer, struct cr_tree_change *changes,
+                          uint32_t count);
+
+/* ---- looking up and moving ---- */
 
 struct cr_tree_leaf; /* opaque; valid until the next cr_tree_apply or cr_tree_discard */
 

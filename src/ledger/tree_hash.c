@@ -32,11 +32,12 @@ static void hash_leaves(struct cr_tree_hashing *hashing)
     hashing->leaves_count = 0;
 }
 
-static void note_leaf(struct cr_tree *tree, struct cr_tree_leaf *leaf, struct cr_hash *out)
+static void note_leaf(const struct cr_tree_writer *writer, struct cr_tree_leaf *leaf,
+                      struct cr_hash *out)
 {
-    struct cr_tree_hashing *hashing = tree->hashing;
+    struct cr_tree_hashing *hashing = writer->hashing;
     const uint32_t i = hashing->leaves_count++;
-    const struct cr_tree_entry entry = cr_tree_read(&tree->source, leaf);
+    const struct cr_tree_entry entry = cr_tree_read(&writer->source, leaf);
     hashing->leaves[i] = leaf;
     hashing->leaf_out[i] = out;
     hashing->leaf_pairs[i][0] = entry.key ? *entry.key : (struct cr_hash){{0}};
@@ -114,8 +115,8 @@ static void note_job(struct cr_tree_hashing *hashing, const struct cr_hash *pair
 }
 
 /* Ascending entries that share `depth` bits. */
-static void note_group(struct cr_tree *tree, struct cr_tree_leaf *leaves, uint32_t count,
-                       uint32_t depth, struct cr_hash *out)
+static void note_group(const struct cr_tree_writer *writer, struct cr_tree_leaf *leaves,
+                       uint32_t count, uint32_t depth, struct cr_hash *out)
 {
     if (count == 0) {
         *out = (struct cr_hash){{0}};
@@ -125,14 +126,14 @@ static void note_group(struct cr_tree *tree, struct cr_tree_leaf *leaves, uint32
         if (cr_state_digest_is_leaf(&leaves[0].digest))
             *out = leaves[0].digest;
         else
-            note_leaf(tree, &leaves[0], out);
+            note_leaf(writer, &leaves[0], out);
         return;
     }
-    struct cr_hash *pair = tree->hashing->pairs[tree->hashing->jobs_count];
-    note_job(tree->hashing, pair, out, depth);
-    const uint32_t left = cr_tree_left_half(&tree->source, leaves, count, depth);
-    note_group(tree, leaves, left, depth + 1, &pair[0]);
-    note_group(tree, leaves + left, count - left, depth + 1, &pair[1]);
+    struct cr_hash *pair = writer->hashing->pairs[writer->hashing->jobs_count];
+    note_job(writer->hashing, pair, out, depth);
+    const uint32_t left = cr_tree_left_half(&writer->source, leaves, count, depth);
+    note_group(writer, leaves, left, depth + 1, &pair[0]);
+    note_group(writer, leaves + left, count - left, depth + 1, &pair[1]);
 }
 
 /* The subtree of these `count` children of an inner node. */
@@ -146,23 +147,45 @@ static void note_children(struct cr_tree_hashing *hashing, const struct cr_hash 
     note_children(hashing, digests + count / 2, count / 2, depth + 1, &pair[1]);
 }
 
-static void note_inner(struct cr_tree *tree, struct cr_tree_inner *node, uint32_t depth,
-                       struct cr_hash *out)
+static void note_node(const struct cr_tree_writer *writer, uint64_t reference, uint32_t depth,
+                      struct cr_hash *out)
 {
-    struct cr_tree_hashing *hashing = tree->hashing;
+    struct cr_tree_hashing *hashing = writer->hashing;
+    if (!cr_tree_is_inner(reference)) {
+        if (hashing->jobs_count > CR_TREE_JOBS_MAX - GROUP_JOBS_MAX) hash_jobs(hashing);
+        note_group(writer, cr_tree_at(writer->tree, reference), cr_tree_count(reference), depth,
+                   out);
+        return;
+    }
+    struct cr_tree_inner *node = cr_tree_at(writer->tree, reference);
     for (; node->changed != 0; node->changed &= node->changed - 1) {
         const uint32_t i = (uint32_t)__builtin_ctzll(node->changed);
-        const uint64_t child = node->children[i];
-        if (cr_tree_is_inner(child)) {
-            note_inner(tree, cr_tree_at(tree, child), depth + CR_TREE_LEVELS, &node->digests[i]);
-            continue;
-        }
-        if (hashing->jobs_count > CR_TREE_JOBS_MAX - GROUP_JOBS_MAX) hash_jobs(hashing);
-        note_group(tree, child == 0 ? NULL : cr_tree_at(tree, child), cr_tree_count(child),
-                   depth + CR_TREE_LEVELS, &node->digests[i]);
+        note_node(writer, node->children[i], depth + CR_TREE_LEVELS, &node->digests[i]);
     }
     if (hashing->jobs_count > CR_TREE_JOBS_MAX - CR_TREE_FANOUT) hash_jobs(hashing);
     note_children(hashing, node->digests, CR_TREE_FANOUT, depth, out);
+}
+
+static struct cr_hash hash_node(const struct cr_tree_writer *writer, uint64_t reference,
+                                uint32_t depth)
+{
+    struct cr_hash digest;
+    writer->hashing->jobs_count = writer->hashing->leaves_count = 0;
+    memset(writer->hashing->first, 0, sizeof writer->hashing->first);
+    note_node(writer, reference, depth, &digest);
+    hash_jobs(writer->hashing);
+    return digest;
+}
+
+size_t cr_tree_hashing_bytes(void)
+{
+    return sizeof(struct cr_tree_hashing);
+}
+
+void cr_tree_hash_branch(const struct cr_tree_writer *writer, uint32_t branch)
+{
+    struct cr_tree_inner *root = cr_tree_at(writer->tree, writer->tree->root);
+    root->digests[branch] = hash_node(writer, root->children[branch], CR_TREE_LEVELS);
 }
 
 static struct cr_hash digest_inner(const struct cr_tree_inner *node)
@@ -180,11 +203,5 @@ struct cr_hash cr_tree_view_top(const struct cr_tree_view *view)
 struct cr_hash cr_tree_top(struct cr_tree *tree)
 {
     struct cr_tree_inner *root = cr_tree_at(tree, tree->root);
-    struct cr_hash top;
-    if (root->changed == 0) return digest_inner(root);
-    tree->hashing->jobs_count = tree->hashing->leaves_count = 0;
-    memset(tree->hashing->first, 0, sizeof tree->hashing->first);
-    note_inner(tree, root, 0, &top);
-    hash_jobs(tree->hashing);
-    return top;
+    return root->changed == 0 ? digest_inner(root) : hash_node(&tree->writer, tree->root, 0);
 }

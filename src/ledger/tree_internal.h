@@ -21,6 +21,7 @@ enum {
     CR_TREE_GROUP_MAX = 16, /* entries; one more, and an inner node divides them */
     CR_TREE_LEVELS = 3,     /* bits of the key that an inner node tells apart */
     CR_TREE_FANOUT = 1 << CR_TREE_LEVELS,
+    CR_TREE_ROOT_BRANCH = CR_TREE_FANOUT - 1, /* its lists have the root: a save passes it last */
     CR_TREE_DEPTH_MAX = 8 * CR_HASH_BYTES,
     CR_TREE_PATH_MAX = CR_TREE_DEPTH_MAX / CR_TREE_LEVELS + 1, /* inner nodes on a path */
     CR_TREE_READERS_MAX = 128,                                 /* 64 workers plus other threads */
@@ -62,7 +63,7 @@ struct cr_tree_retired {
     uint64_t before, after; /* neighbouring lists, ascending by version; `after` only in a sweep */
     uint64_t version;       /* readers of this version or later cannot reach the nodes */
     uint64_t count;
-    uint64_t nodes[CR_TREE_RETIRED_MAX]; /* with the bits that tree_readers.c adds */
+    uint64_t nodes[CR_TREE_RETIRED_MAX]; /* each with its age */
 };
 
 /* A digest to be computed from two others. */
@@ -85,25 +86,35 @@ struct cr_tree_hashing {
     uint8_t bytes[CR_TREE_LEAVES_MAX][CR_TREE_LEAF_BYTES_MAX];
 };
 
-struct cr_tree {
-    struct cr_tree_source source;
-    uint8_t *memory; /* the first unit is unused, so that no node has reference 0 */
-    uint64_t bytes_max;
-    uint64_t unused_from, unused_to;      /* behind it lie the upper nodes */
-    uint64_t free_upper;                  /* the first list of free blocks among them */
+/* Each branch has its own lists, so that threads share nothing but the unused memory. */
+struct cr_tree_branch {
+    _Alignas(64) struct cr_tree *tree;
+    uint64_t free_upper;                  /* the first list of free blocks for upper nodes */
     uint64_t free[CR_TREE_GROUP_MAX + 1]; /* the same for the other blocks, by units */
-    uint64_t root;                        /* an inner node, also if there are few entries */
-    uint64_t version;                     /* the next to be published; from 1 on */
-    uint64_t entries, published_entries;
+    uint64_t retired_last;                /* the newest list */
     uint64_t bytes_retired;
-    uint64_t retired_last;                              /* the newest list */
+    uint64_t entries; /* only the sum of all branches has a meaning */
+};
+
+_Static_assert((int)CR_TREE_BRANCHES == CR_TREE_FANOUT, "a branch is a child of the root");
+
+struct cr_tree {
+    struct cr_tree_branch branches[CR_TREE_BRANCHES];
+    _Atomic uint64_t unused_from; /* each addition reserves a block, and publishes nothing */
+    uint8_t padding[56];          /* the rest is mostly read */
+    _Atomic uint64_t unused_to;   /* the same downward; behind it lie the upper nodes */
+    struct cr_tree_writer writer; /* of the thread that owns the tree */
+    uint8_t *memory;              /* the first unit is unused, so that no node has reference 0 */
+    uint64_t bytes_max;
+    uint64_t root;    /* an inner node, also if there are few entries */
+    uint64_t version; /* the next to be published; from 1 on */
+    uint64_t published_entries;
     _Atomic uint64_t published_root, published_version; /* 0: none */
     _Atomic uint64_t readers[CR_TREE_READERS_MAX];      /* the version that is read; 0: free */
     uint64_t readers_seen[CR_TREE_READERS_MAX];         /* by the last cr_tree_publish */
     /* The save has passed so many children of the root, and reads nothing on their paths again. */
     _Atomic uint32_t saved_children;
     uint32_t saved_children_seen; /* by the last cr_tree_publish */
-    struct cr_tree_hashing *hashing;
 };
 
 static inline uint64_t cr_tree_offset(uint64_t reference)
@@ -200,10 +211,14 @@ static inline void cr_tree_expand(const struct cr_tree_inner *node,
 /* ---- tree_memory.c ---- */
 
 /* Allocates a group of `count` entries; 0: an inner node. Not cleared. */
-uint64_t cr_tree_take(struct cr_tree *tree, uint32_t count);
+uint64_t cr_tree_take(struct cr_tree_branch *branch, uint32_t count);
 /* The same for the copy of an inner node of this depth. */
-uint64_t cr_tree_take_copy(struct cr_tree *tree, uint32_t depth);
-void cr_tree_give(struct cr_tree *tree, uint64_t reference);
+uint64_t cr_tree_take_copy(struct cr_tree_branch *branch, uint32_t depth);
+void cr_tree_give(struct cr_tree_branch *branch, uint64_t reference);
+
+/* ---- tree_hash.c ---- */
+
+void cr_tree_hash_branch(const struct cr_tree_writer *writer, uint32_t branch);
 
 /* ---- tree_proof.c ---- */
 
@@ -214,8 +229,7 @@ struct cr_hash cr_tree_group_digest(const struct cr_tree_source *source,
 
 /* ---- tree_readers.c ---- */
 
-/* Frees a published node after its last reader has ended. It was made `age` versions ago, and
- * lies on a path through the child `branch` of the root. */
-void cr_tree_retire(struct cr_tree *tree, uint64_t reference, uint64_t age, uint32_t branch);
+/* Frees a published node after its last reader has ended. It was made `age` versions ago. */
+void cr_tree_retire(struct cr_tree_branch *branch, uint64_t reference, uint64_t age);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tree_memory.c: blocks for nodes.
  *
- * There is a list of free blocks for each size. A missing size is cut from a larger free block,
+ * There is a list of free blocks for each size and branch. A missing size is cut from a larger free block,
  * else from unused memory. Blocks are never coalesced. Each size uses at most its own peak, so
  * repeated growing and shrinking does not increase memory use.
  *
@@ -46,42 +46,46 @@ static uint64_t pop(struct cr_tree *tree, uint64_t *first, uint32_t units)
     return block;
 }
 
-static uint64_t block_take(struct cr_tree *tree, uint32_t units)
+static uint64_t block_take(struct cr_tree_branch *branch, uint32_t units)
 {
+    struct cr_tree *tree = branch->tree;
     const uint64_t bytes = (uint64_t)units * CR_TREE_UNIT_BYTES;
     uint32_t from = units;
-    while (from <= CR_TREE_GROUP_MAX && tree->free[from] == 0)
+    while (from <= CR_TREE_GROUP_MAX && branch->free[from] == 0)
         from++;
     if (from > CR_TREE_GROUP_MAX) {
-        CR_ASSERT(tree->unused_to - tree->unused_from >= bytes);
-        tree->unused_from += bytes;
-        return (tree->unused_from - bytes) / CR_TREE_ALIGN;
+        const uint64_t offset = atomic_fetch_add(&tree->unused_from, bytes);
+        CR_ASSERT(offset + bytes <= tree->unused_to);
+        return offset / CR_TREE_ALIGN;
     }
-    const uint64_t block = pop(tree, &tree->free[from], from);
+    const uint64_t block = pop(tree, &branch->free[from], from);
     if (from > units)
-        push(tree, &tree->free[from - units], from - units, block + bytes / CR_TREE_ALIGN);
+        push(tree, &branch->free[from - units], from - units, block + bytes / CR_TREE_ALIGN);
     return block;
 }
 
-uint64_t cr_tree_take(struct cr_tree *tree, uint32_t count)
+uint64_t cr_tree_take(struct cr_tree_branch *branch, uint32_t count)
 {
-    return block_take(tree, count == 0 ? CR_TREE_INNER_UNITS : count) | (uint64_t)count << 56;
+    return block_take(branch, count == 0 ? CR_TREE_INNER_UNITS : count) | (uint64_t)count << 56;
 }
 
-uint64_t cr_tree_take_copy(struct cr_tree *tree, uint32_t depth)
+uint64_t cr_tree_take_copy(struct cr_tree_branch *branch, uint32_t depth)
 {
-    if (depth >= 64 || tree->entries >> depth < UPPER_ENTRIES) return cr_tree_take(tree, 0);
-    if (tree->free_upper != 0) return pop(tree, &tree->free_upper, CR_TREE_INNER_UNITS);
-    CR_ASSERT(tree->unused_to - tree->unused_from >= UPPER_BYTES);
-    tree->unused_to -= UPPER_BYTES;
-    return tree->unused_to / CR_TREE_ALIGN;
+    struct cr_tree *tree = branch->tree;
+    if (depth >= 64 || tree->published_entries >> depth < UPPER_ENTRIES)
+        return cr_tree_take(branch, 0);
+    if (branch->free_upper != 0) return pop(tree, &branch->free_upper, CR_TREE_INNER_UNITS);
+    const uint64_t end = atomic_fetch_sub(&tree->unused_to, UPPER_BYTES);
+    CR_ASSERT(end >= tree->unused_from + UPPER_BYTES);
+    return (end - UPPER_BYTES) / CR_TREE_ALIGN;
 }
 
-void cr_tree_give(struct cr_tree *tree, uint64_t reference)
+void cr_tree_give(struct cr_tree_branch *branch, uint64_t reference)
 {
+    struct cr_tree *tree = branch->tree;
     const uint32_t count = cr_tree_count(reference);
     const uint32_t units = count == 0 ? CR_TREE_INNER_UNITS : count;
     const bool is_upper = cr_tree_offset(reference) >= tree->unused_to;
-    push(tree, is_upper ? &tree->free_upper : &tree->free[units], units,
+    push(tree, is_upper ? &branch->free_upper : &branch->free[units], units,
          reference & ((UINT64_C(1) << 40) - 1));
 }

@@ -54,7 +54,7 @@ bool cr_tree_save(struct cr_tree *tree, const struct cr_tree_view *view, struct 
 
 uint8_t *cr_tree_load_begin(struct cr_tree *tree, uint64_t bytes)
 {
-    CR_ASSERT(tree->entries == 0 && atomic_load(&tree->published_version) == 0);
+    CR_ASSERT(cr_tree_entries(tree) == 0 && atomic_load(&tree->published_version) == 0);
     return bytes <= tree->bytes_max ? tree->memory : NULL;
 }
 
@@ -63,7 +63,7 @@ void cr_tree_load_end(struct cr_tree *tree, uint64_t bytes, uint64_t root, uint6
     CR_ASSERT(cr_tree_is_inner(root) && bytes % CR_TREE_ALIGN == 0);
     tree->unused_from = bytes;
     tree->root = root;
-    tree->entries = entries;
+    tree->branches[0].entries += entries;
     tree->version = 0; /* that of the saved nodes */
 }
 

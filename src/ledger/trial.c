@@ -83,5 +83,5 @@ enum cr_result cr_trial_run(struct cr_trial *trial, const struct cr_context *con
     if (admitted != CR_RESULT_OK) return admitted;
     trial->ops.context = &own;
     *results = trial->ops.results;
-    return cr_ops_run(&trial->ops, &trial->effects, context->tx, &commit);
+    return cr_ops_run(&trial->ops, &trial->effects, context->tx, NULL, &commit);
 }

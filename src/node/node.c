@@ -96,9 +96,11 @@ static void run_commits(struct cr_node *node)
 {
     struct cr_store_failure failure = {0};
     bool executed = false;
+    const bool was_busy = cr_executor_is_busy(node->executor);
     if (cr_executor_run(node->executor, &executed, &failure) == CR_OK) {
         if (executed) cr_host_on_executed(node->host);
         if (executed) cr_api_announce(node->api, CR_NEWS_EXECUTED);
+        if (executed && was_busy) cr_node_watch_space(node); /* under load, the only chance */
         if (executed && node->index) node->index_is_behind = true;
         return;
     }

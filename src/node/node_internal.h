@@ -197,7 +197,8 @@ struct cr_node {
     uint64_t sign_failures_told;
     uint32_t next_receiver; /* of a transaction that is handed over */
     struct cr_report_limit report_limit, equivocation_limit, forgery_limit;
-    uint64_t space_us; /* last check of the free space */
+    uint64_t space_us;                    /* last check of the free space */
+    struct cr_store_failure save_failure; /* of the last save, as of that time */
     enum cr_space space;
     enum cr_space space_near; /* with a third less free space */
     struct cr_degraded_mode degraded;

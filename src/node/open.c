@@ -328,7 +328,8 @@ static int open_threads(struct cr_node *node)
             cr_index_builder_start(node->index, node->history, node->log, node->db);
     if (node->verify && node->signer && node->scrubber && node->disk && node->log_server &&
         node->historian && node->backfiller && node->cosigning &&
-        (node->index_builder || !node->index))
+        (node->index_builder || !node->index) &&
+        cr_executor_use_team(node->executor, cr_verify_team(node->verify)))
         return CR_EXIT_OK;
     return cr_node_refuse(CR_EXIT_FAILED, "threads", "cannot start the threads of the node");
 }
@@ -393,6 +394,7 @@ void cr_node_close(struct cr_node *node)
     if (node->executor) cr_executor_set_api(node->executor, NULL);
     cr_net_close(node->net);
     cr_node_end_lookups(node);
+    if (node->executor) cr_executor_work_alone(node->executor);
     cr_verify_stop(node->verify);
     cr_signer_stop(node->signer);
     if (node->executor) cr_executor_hurry(node->executor);

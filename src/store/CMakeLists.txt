@@ -17,7 +17,7 @@ cr_layer(store
         state/state_check.c
         state/state_condemn.c state/state_convert.c state/state_db.c state/state_import.c state/state_index.c
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c
-        state/state_scan.c state/state_space.c state/state_writer.c
+        state/state_apply.c state/state_scan.c state/state_space.c state/state_writer.c
     TESTS epochs_test.c memory_disk_test.c protocol_change_test.c
         backup/backup_test.c
         history/history_test.c

@@ -335,6 +335,11 @@ struct cr_verify *cr_verify_start(const struct cr_verify_config *config)
     return NULL;
 }
 
+struct cr_team *cr_verify_team(struct cr_verify *v)
+{
+    return cr_workers_team(v->workers);
+}
+
 bool cr_verify_know(struct cr_verify *v, const struct cr_public_key *key)
 {
     const uint32_t index = cr_verify_known(v);

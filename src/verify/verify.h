@@ -60,6 +60,8 @@ bool cr_verify_know(struct cr_verify *verify, const struct cr_public_key *key);
 bool cr_verify_replace(struct cr_verify *verify, uint32_t author, const struct cr_public_key *key);
 uint32_t cr_verify_known(const struct cr_verify *verify);
 void cr_verify_stop(struct cr_verify *verify); /* NULL is allowed */
+/* Lends the workers to the executor. */
+struct cr_team *cr_verify_team(struct cr_verify *verify);
 
 /* Main loop only: a free job; fill it in and call cr_verify_put. NULL: all are in use. */
 struct cr_verify_job *cr_verify_new(struct cr_verify *verify);

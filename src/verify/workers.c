@@ -18,12 +18,28 @@ struct cr_worker {
     _Atomic(void *) slots[CR_WORKERS_TASKS_MAX];
 };
 
+struct part {
+    struct cr_task task; /* first: the task is cast to its part */
+    uint32_t number;
+};
+
+struct team {
+    struct cr_team base; /* first, too */
+    struct cr_workers *all;
+    cr_team_job *each;
+    void *job;
+    struct part parts[CR_TEAM_PARTS_MAX];
+    struct cr_thread caller; /* never started; its lock protects `done` */
+    uint32_t done;           /* parts that workers have ended */
+};
+
 struct cr_workers {
     struct cr_deque queues[CR_QUEUES_COUNT];
     _Alignas(64) struct cr_park park;
     _Atomic bool stopping; /* relaxed: workers are woken after it is set */
     uint32_t count, started;
     struct cr_worker *workers;
+    struct team team;
     _Atomic(void *) slots[CR_QUEUES_COUNT][CR_WORKERS_TASKS_MAX];
 };
 
@@ -49,6 +65,7 @@ static struct cr_task *steal_task(struct cr_worker *own)
 static struct cr_task *find_task(struct cr_worker *own)
 {
     struct cr_task *task = cr_deque_steal(&own->all->queues[CR_QUEUE_URGENT]);
+    if (!task) task = cr_deque_steal(&own->all->queues[CR_QUEUE_TEAM]);
     if (!task) task = cr_deque_take(&own->deque);
     if (!task) task = cr_deque_steal(&own->all->queues[CR_QUEUE_LATER]);
     if (!task) task = cr_deque_steal(&own->all->queues[CR_QUEUE_SHARED]);
@@ -94,6 +111,44 @@ static void *run_tasks(void *context)
     return NULL;
 }
 
+static void run_part(struct cr_task *task, struct cr_worker *worker)
+{
+    struct team *team = &worker->all->team;
+    team->each(team->job, ((struct part *)task)->number, 1 + worker->index);
+    cr_thread_lock(&team->caller);
+    team->done++;
+    cr_thread_unlock(&team->caller);
+    cr_thread_wake(&team->caller);
+}
+
+/* The caller takes back what no worker has begun, so it never waits for a busy one. */
+static void run_job(struct cr_team *base, cr_team_job *each, void *job, uint32_t parts)
+{
+    struct team *team = (struct team *)base;
+    struct cr_task *task;
+    CR_ASSERT(parts >= 1 && parts <= CR_TEAM_PARTS_MAX);
+    team->each = each;
+    team->job = job;
+    for (uint32_t i = 1; i < parts; i++) {
+        team->parts[i] = (struct part){{run_part}, i};
+        CR_ASSERT(cr_workers_put(team->all, CR_QUEUE_TEAM, &team->parts[i].task));
+    }
+    each(job, 0, 0);
+    uint32_t given = parts - 1;
+    for (; (task = cr_workers_take_back(team->all, CR_QUEUE_TEAM)) != NULL; given--)
+        each(job, ((struct part *)task)->number, 0);
+    cr_thread_lock(&team->caller);
+    while (team->done < given)
+        cr_thread_wait(&team->caller);
+    team->done = 0;
+    cr_thread_unlock(&team->caller);
+}
+
+struct cr_team *cr_workers_team(struct cr_workers *all)
+{
+    return &all->team.base;
+}
+
 static bool start_one(struct cr_workers *all, uint32_t index)
 {
     char name[CR_THREAD_NAME_BYTES_MAX + 1];
@@ -122,6 +177,8 @@ struct cr_workers *cr_workers_start(uint32_t count)
         return NULL;
     }
     memset(all->workers, 0, count * sizeof all->workers[0]);
+    all->team = (struct team){.base = {1 + count, run_job}, .all = all};
+    cr_thread_init(&all->team.caller);
     for (uint32_t i = 0; i < CR_QUEUES_COUNT; i++)
         cr_deque_init(&all->queues[i], all->slots[i], CR_WORKERS_TASKS_MAX);
     for (uint32_t i = 0; i < count; i++) {
@@ -145,6 +202,7 @@ void cr_workers_stop(struct cr_workers *all)
         cr_park_wake(&all->park);
     for (uint32_t i = 0; i < all->started; i++)
         pthread_join(all->workers[i].thread, NULL);
+    cr_thread_deinit(&all->team.caller);
     free(all->workers);
     free(all);
 }

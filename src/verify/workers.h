@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* workers.h: worker threads that run small tasks and steal tasks from each other.
  *
- * Tasks wait in deques without locks (base/deque.h). Each worker owns one. Three more, the queues,
+ * Tasks wait in deques without locks (base/deque.h). Each worker owns one. Four more, the queues,
  * are filled from outside, each by one thread. Before each task a worker looks into the urgent
- * queue first, then into its own deque (newest first), then into the other queues. If all are
+ * queue first, then into that of the team, then into its own deque (newest first), then into the other queues. If all are
  * empty, it steals the oldest task of another worker. If there is none either, it parks
  * (verify/park.h) until somebody puts a task.
  *
@@ -13,6 +13,7 @@
 #define CR_VERIFY_WORKERS_H
 
 #include "base/base.h"
+#include "base/team.h"
 
 enum {
     CR_WORKERS_MAX = 64,
@@ -24,6 +25,7 @@ enum cr_task_queue {
     CR_QUEUE_URGENT = 0,
     CR_QUEUE_LATER,
     CR_QUEUE_SHARED, /* its owner works, too: it takes back tasks that no worker has taken */
+    CR_QUEUE_TEAM,   /* the same, for the parts of an execution */
     CR_QUEUES_COUNT,
 };
 
@@ -53,6 +55,9 @@ bool cr_workers_put(struct cr_workers *all, enum cr_task_queue queue, struct cr_
 /* Only the thread that owns the queue may call it. Returns the newest task that no worker has
  * taken, or NULL. */
 struct cr_task *cr_workers_take_back(struct cr_workers *all, enum cr_task_queue queue);
+
+/* The workers together with the thread that runs a job. It must end before they are stopped. */
+struct cr_team *cr_workers_team(struct cr_workers *all);
 
 /* ---- only for a running task ---- */
 

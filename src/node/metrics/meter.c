@@ -215,6 +215,26 @@ void cr_meter_add_result(struct cr_meter *meter, const struct cr_ledger_tx_resul
         if (op.type >= CR_OP_EVIDENCE) count_op(meter, &op, (enum cr_result)result->ops[i]);
 }
 
+static void move(struct cr_series *to, struct cr_series *from, size_t length)
+{
+    for (size_t i = 0; i < length; i++) {
+        set(&to[i], to[i].value + from[i].value);
+        from[i].value = 0;
+    }
+}
+
+void cr_meter_take_results(struct cr_meter *meter, struct cr_meter *from)
+{
+    for (uint32_t kind = 0; kind < CR_STAKE_OPS; kind++)
+        move(meter->operations[kind], from->operations[kind], CR_RESULTS_END);
+    for (uint32_t kind = 0; kind < CR_VIOLATIONS; kind++)
+        move(meter->evidence[kind], from->evidence[kind], CR_EVIDENCE_FATES);
+    move(meter->claims, from->claims, CR_RESULTS_END);
+    move(meter->slashes, from->slashes, CR_VIOLATIONS);
+    meter->is_stale |= from->is_stale;
+    from->is_stale = false;
+}
+
 void cr_meter_add_closing(struct cr_meter *meter, uint64_t us)
 {
     if (meter->has_economy) cr_histogram_add(&meter->distribution_us, us);

@@ -77,6 +77,8 @@ struct cr_meter {
 /* Counters count what the running totals of the state have gained since the first sample. */
 void cr_meter_add_sample(struct cr_meter *meter, const struct cr_economy_sample *sample);
 void cr_meter_add_result(struct cr_meter *meter, const struct cr_ledger_tx_result *result);
+/* Moves what cr_meter_add_result has counted in `from`. */
+void cr_meter_take_results(struct cr_meter *meter, struct cr_meter *from);
 /* A commit that ends an epoch was executed in this time. */
 void cr_meter_add_closing(struct cr_meter *meter, uint64_t us);
 void cr_meter_add_core(struct cr_meter *meter, const struct cr_reputation_stats *stats);

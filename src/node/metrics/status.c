@@ -154,9 +154,8 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
                        "make space on the disk of storage.path: %" PRIu64
                        " %% of it is free, and the node ends before it is full",
                        node->counters.disk_free_bytes * 100 / node->counters.disk_bytes);
-    } else if (cr_state_db_save_failures(node->db)->last.err != CR_OK) {
-        (void)snprintf(s->advice, sizeof s->advice, "saves fail: %.180s",
-                       cr_state_db_save_failures(node->db)->last.text);
+    } else if (node->save_failure.err != CR_OK) {
+        (void)snprintf(s->advice, sizeof s->advice, "saves fail: %.180s", node->save_failure.text);
     } else if (has_damage(node)) {
         (void)snprintf(
             s->advice, sizeof s->advice,

@@ -174,17 +174,15 @@ void cr_body_verified(struct cr_bodies *bodies, uint32_t body)
     enter_cache(bodies, body);
 }
 
-static struct cr_net_block *read_log(struct cr_bodies *bodies, const struct cr_body *item)
+struct cr_net_block *cr_body_read_log(struct cr_log *log, const struct cr_body *item)
 {
     const size_t vertex_bytes = item->payload_offset + item->payload_bytes - 1;
     struct cr_net_block *block = cr_net_block_new(1 + vertex_bytes);
     enum cr_log_kind kind;
     size_t count;
     if (!block) return NULL;
-    bodies->reads_total++;
     block->bytes[0] = CR_MESSAGE_VERTEX;
-    if (cr_log_read(bodies->log, &item->position, &kind, block->bytes + 1, vertex_bytes, &count) ==
-            CR_OK &&
+    if (cr_log_read(log, &item->position, &kind, block->bytes + 1, vertex_bytes, &count) == CR_OK &&
         kind == CR_LOG_VERTEX && count == vertex_bytes)
         return block;
     cr_net_block_give(block);
@@ -195,7 +193,8 @@ struct cr_net_block *cr_body_read(struct cr_bodies *bodies, uint32_t body)
 {
     struct cr_body *item = cr_body_get(bodies, body);
     if (!item->block) {
-        struct cr_net_block *block = read_log(bodies, item);
+        struct cr_net_block *block = cr_body_read_log(bodies->log, item);
+        bodies->reads_total++;
         if (!block || !cr_bodies_have_room(bodies, block->bytes_count)) return block;
         item->block = block;
         bodies->bytes_used += block->bytes_count;
@@ -203,4 +202,14 @@ struct cr_net_block *cr_body_read(struct cr_bodies *bodies, uint32_t body)
     }
     item->block->references++;
     return item->block;
+}
+
+struct cr_body cr_body_lend(struct cr_bodies *bodies, uint32_t body)
+{
+    const struct cr_body *item = cr_body_get(bodies, body);
+    if (item->block)
+        item->block->references++;
+    else if (item->payload_count > 0)
+        bodies->reads_total++;
+    return *item;
 }

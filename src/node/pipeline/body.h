@@ -73,6 +73,10 @@ void cr_body_verified(struct cr_bodies *bodies, uint32_t body); /* ends `verifyi
 /* Returns the bytes from memory or from the log. The caller releases them with cr_net_block_give.
  * NULL: the log cannot be read, or out of memory. */
 struct cr_net_block *cr_body_read(struct cr_bodies *bodies, uint32_t body);
+/* A copy for another thread, with a reference to the block if there is one. Otherwise that thread
+ * reads the bytes with cr_body_read_log. */
+struct cr_body cr_body_lend(struct cr_bodies *bodies, uint32_t body);
+struct cr_net_block *cr_body_read_log(struct cr_log *log, const struct cr_body *item);
 
 static inline const uint8_t *cr_block_vertex(const struct cr_net_block *block)
 {

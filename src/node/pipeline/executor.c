@@ -9,6 +9,7 @@
 #include "audit/manifest.h"
 #include "ledger/protocol.h"
 #include "ledger/validators.h"
+#include "node/pipeline/background.h"
 #include "node/pipeline/checkpoint.h"
 #include "os/clock.h"
 #include "verify/verify.h"
@@ -19,6 +20,10 @@ enum {
     COMMITS_PER_RUN = 64, /* in one database transaction */
     RUN_US = 20 * 1000,   /* after this a run begins no further commit: timers and sockets wait */
     EXPIRED_PER_RUN = 1024,
+    LARGE_RUN_BYTES = 128 * 1024, /* of payloads; less is not worth waking the thread */
+    RUN_BYTES = 4 * 1024 * 1024, /* a run takes no further commit: its payloads cannot be evicted */
+    HANG_US =
+        1000 * 1000, /* then the main loop waits, so that its watchdog sees a disk that hangs */
 };
 
 struct pending {
@@ -27,20 +32,34 @@ struct pending {
     struct cr_log_position position; /* sequence 0: not in the log yet */
     uint8_t *record;                 /* owned; the disk thread writes it */
     uint32_t bodies_count;
-    uint32_t *bodies; /* owned, with a reference to each */
+    uint32_t *bodies;     /* owned, with a reference to each */
+    struct cr_body *lent; /* owned; their copies during a run */
 };
 
 /* The commit that is being executed. Payloads are read one by one, because a commit after a long
  * pause has more of them than fit into memory. */
 struct running {
-    const uint32_t *bodies;                 /* a commit of the core; NULL: a logged commit */
+    const struct cr_body *bodies;           /* a commit of the core; NULL: a logged commit */
     const struct cr_log_position *vertices; /* of a logged commit: the places of its vertices */
     struct cr_net_block *block;             /* block of the last payload */
     struct cr_vertex vertex;                /* scratch */
     bool failed;                            /* a payload could not be read */
 };
 
+/* The commits of one database transaction. While it is in the background, the ledger, the writer
+ * of the state, the results and `stats` belong to that thread. */
+struct run {
+    bool is_in_background, takes_checkpoint;
+    uint64_t start_us;
+    uint64_t planned, count; /* commits from `first` on; of these, the executed ones */
+    struct cr_meter *meter;
+    enum cr_err err;
+    struct cr_store_failure failure;
+};
+
 struct cr_executor {
+    struct cr_background *background; /* NULL: all runs are on the main loop */
+    struct run run;
     struct cr_executor_config config;
     struct running running;
     struct cr_api *api;
@@ -58,6 +77,10 @@ struct cr_executor {
     struct cr_api_result *results;
     uint32_t txs_in_commit;
     struct cr_executor_stats stats;
+    /* What the main loop sees of a run in the background, and what it gets afterwards. */
+    struct cr_ledger_head head_before;
+    struct cr_executor_stats stats_before;
+    struct cr_meter tally;
 };
 
 /* ---- callbacks of the ledger ---- */
@@ -118,7 +141,7 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
     struct cr_executor *e = context;
     e->stats.results[result->result]++;
     e->stats.operations += result->ops_count;
-    if (e->meter) cr_meter_add_result(e->meter, result);
+    if (e->run.meter) cr_meter_add_result(e->run.meter, result);
     if (result->result == CR_RESULT_DUPLICATE) return;
     e->txs_in_commit++;
     if (is_definite(result))
@@ -132,13 +155,14 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
                                                             .result = result->result};
 }
 
-static bool read_body(struct cr_executor *e, uint32_t handle, struct cr_ledger_payload *out)
+static bool read_body(struct cr_executor *e, const struct cr_body *body,
+                      struct cr_ledger_payload *out)
 {
-    const struct cr_body *body = cr_body_get(e->config.bodies, handle);
     if (body->payload_count == 0) return true;
-    e->running.block = cr_body_read(e->config.bodies, handle);
-    if (!e->running.block) return false;
-    *out = (struct cr_ledger_payload){.bytes = e->running.block->bytes + body->payload_offset,
+    const struct cr_net_block *block = body->block;
+    if (!block) block = e->running.block = cr_body_read_log(e->config.log, body);
+    if (!block) return false;
+    *out = (struct cr_ledger_payload){.bytes = block->bytes + body->payload_offset,
                                       .bytes_count = body->payload_bytes,
                                       .txs_count = body->payload_count,
                                       .verdicts = body->verdicts};
@@ -174,7 +198,7 @@ static bool read_payload(void *context, uint32_t place, struct cr_ledger_payload
     struct cr_executor *e = context;
     struct running *running = &e->running;
     end_reading(e);
-    const bool read = running->bodies ? read_body(e, running->bodies[place], out)
+    const bool read = running->bodies ? read_body(e, &running->bodies[place], out)
                                       : read_logged(e, &running->vertices[place], out);
     running->failed = !read;
     return read;
@@ -263,13 +287,26 @@ static void forget(struct cr_executor *e, struct pending *p)
     for (uint32_t i = 0; i < p->bodies_count; i++)
         cr_body_give(e->config.bodies, p->bodies[i]);
     free(p->bodies);
+    free(p->lent);
     free(p->record);
     *p = (struct pending){0};
+}
+
+static void return_bodies(struct cr_executor *e)
+{
+    while (e->run.planned > 0) {
+        const struct pending *p =
+            &e->pending[(e->first + --e->run.planned) % CR_EXECUTOR_COMMITS_MAX];
+        for (uint32_t i = 0; i < p->bodies_count; i++)
+            if (p->lent[i].block) cr_net_block_give(p->lent[i].block);
+    }
 }
 
 void cr_executor_free(struct cr_executor *e)
 {
     if (!e) return;
+    cr_executor_work_alone(e);
+    return_bodies(e);
     for (; e->first < e->end; e->first++)
         forget(e, &e->pending[e->first % CR_EXECUTOR_COMMITS_MAX]);
     end_reading(e);
@@ -303,7 +340,8 @@ static bool hold(struct cr_executor *e, struct pending *p, const struct cr_effec
     const size_t bytes = cr_commit_record_bytes(record, commit);
     p->record = malloc(bytes);
     p->bodies = calloc(commit->vertices_count + 1, sizeof p->bodies[0]);
-    if (!p->record || !p->bodies) return false;
+    p->lent = calloc(commit->vertices_count + 1, sizeof p->lent[0]);
+    if (!p->record || !p->bodies || !p->lent) return false;
     p->commit = (struct cr_ledger_commit){.index = commit->index,
                                           .digest = effect->commit.digest,
                                           .timestamp_ms = commit->timestamp_ms,
@@ -397,7 +435,7 @@ static void take_checkpoint(struct cr_executor *e)
 /* False: a payload cannot be read. Then the database transaction must be discarded (cannot_read),
  * and the ledger must not be used again. */
 static bool execute(struct cr_executor *e, const struct cr_ledger_commit *commit,
-                    const uint32_t *bodies, const struct cr_log_position *vertices)
+                    const struct cr_body *bodies, const struct cr_log_position *vertices)
 {
     e->running.bodies = bodies;
     e->running.vertices = vertices;
@@ -425,14 +463,14 @@ static bool is_checkpoint_due(const struct cr_executor *e, uint64_t index, bool 
 static bool execute_pending(struct cr_executor *e, struct pending *p)
 {
     for (uint32_t i = 0; i < p->bodies_count; i++) {
-        const struct cr_body *body = cr_body_get(e->config.bodies, p->bodies[i]);
+        const struct cr_body *body = &p->lent[i];
         cr_state_db_put_vertex(e->config.db, p->commit.index, &body->ref.digest, &body->position);
     }
     p->commit.payloads_count = p->bodies_count;
     p->commit.later = true;
     /* A closing commit may be the last one of protocol 1, which the ledger hashes at once. */
     p->commit.no_checkpoint = !is_checkpoint_due(e, p->commit.index, p->commit.closing);
-    if (!execute(e, &p->commit, p->bodies, NULL)) return false;
+    if (!execute(e, &p->commit, p->lent, NULL)) return false;
     put_rows(e, &p->commit, p->leader_round, p->gc_round, &p->position);
     return true;
 }
@@ -495,7 +533,12 @@ static uint64_t count_ready(const struct cr_executor *e)
 
 bool cr_executor_is_ready(const struct cr_executor *e)
 {
-    return count_ready(e) > 0;
+    return !cr_executor_is_busy(e) && count_ready(e) > 0;
+}
+
+bool cr_executor_is_busy(const struct cr_executor *e)
+{
+    return e->run.is_in_background;
 }
 
 /* Whether the last commit has opened a checkpoint. Then the database transaction must end, so that
@@ -530,29 +573,94 @@ static enum cr_err execute_ready(struct cr_executor *e, uint64_t ready, uint64_t
     return CR_OK;
 }
 
-enum cr_err cr_executor_run(struct cr_executor *e, bool *executed, struct cr_store_failure *failure)
+/* ---- a run ---- */
+
+/* Takes ready commits. True: they are for the background. The end of an epoch never is: the main
+ * loop must not read a state whose epoch its head does not have. */
+static bool plan_run(struct cr_executor *e)
 {
     const uint64_t ready = count_ready(e);
-    const bool hashed = cr_checkpoint_is_done(e->checkpoint);
-    uint64_t count = 0;
-    *executed = false;
-    if (ready == 0 && !hashed) return CR_OK;
+    uint64_t bytes = 0;
+    bool closes = false;
+    while (e->run.planned < ready && bytes < RUN_BYTES) {
+        struct pending *p = &e->pending[(e->first + e->run.planned++) % CR_EXECUTOR_COMMITS_MAX];
+        for (uint32_t i = 0; i < p->bodies_count; i++) {
+            p->lent[i] = cr_body_lend(e->config.bodies, p->bodies[i]);
+            bytes += p->lent[i].payload_bytes;
+        }
+        closes = p->commit.closing;
+    }
+    return e->background != NULL && bytes >= LARGE_RUN_BYTES && !closes;
+}
 
-    const uint64_t start_us = cr_now_us();
-    enum cr_err err = cr_state_db_begin(e->config.db, failure);
-    if (err == CR_OK && hashed) take_checkpoint(e);
-    if (err == CR_OK) err = execute_ready(e, ready, &count, failure);
-    if (err != CR_OK) return err;
+static void execute_run(void *context)
+{
+    struct cr_executor *e = context;
+    struct run *run = &e->run;
+    run->count = 0;
+    run->err = cr_state_db_begin(e->config.db, &run->failure);
+    if (run->err == CR_OK && run->takes_checkpoint) take_checkpoint(e);
+    if (run->err == CR_OK) run->err = execute_ready(e, run->planned, &run->count, &run->failure);
+    if (run->err != CR_OK) return;
     expire(e);
-    err = end_execution(e, failure);
-    if (err != CR_OK) return err;
+    run->err = end_execution(e, &run->failure);
+}
 
-    for (uint64_t i = 0; i < count; i++, e->first++)
+static enum cr_err end_run(struct cr_executor *e, bool *executed, struct cr_store_failure *failure)
+{
+    struct run *run = &e->run;
+    if (run->is_in_background && e->meter) cr_meter_take_results(e->meter, &e->tally);
+    run->is_in_background = false;
+    return_bodies(e);
+    if (run->err != CR_OK) {
+        *failure = run->failure;
+        return run->err;
+    }
+    for (uint64_t i = 0; i < run->count; i++, e->first++)
         forget(e, &e->pending[e->first % CR_EXECUTOR_COMMITS_MAX]);
     publish(e);
-    cr_histogram_add(&e->stats.commit_us, cr_now_us() - start_us);
+    cr_histogram_add(&e->stats.commit_us, cr_now_us() - run->start_us);
     *executed = true;
     return has_new_checkpoint(e) ? cr_checkpoint_begin(e->checkpoint, e->ledger, failure) : CR_OK;
+}
+
+enum cr_err cr_executor_run(struct cr_executor *e, bool *executed, struct cr_store_failure *failure)
+{
+    struct run *run = &e->run;
+    *executed = false;
+    if (run->is_in_background) {
+        const bool waits = cr_now_us() - run->start_us >= HANG_US;
+        if (e->background && !cr_background_end(e->background, waits)) return CR_OK;
+        return end_run(e, executed, failure);
+    }
+    run->takes_checkpoint = cr_checkpoint_is_done(e->checkpoint);
+    run->is_in_background = plan_run(e);
+    if (run->planned == 0 && !run->takes_checkpoint) return CR_OK;
+    run->start_us = cr_now_us();
+    run->meter = run->is_in_background ? &e->tally : e->meter;
+    if (!run->is_in_background) {
+        execute_run(e);
+        return end_run(e, executed, failure);
+    }
+    e->head_before = *cr_ledger_head(e->ledger);
+    e->stats_before = e->stats;
+    cr_background_begin(e->background);
+    return CR_OK;
+}
+
+bool cr_executor_use_team(struct cr_executor *e, struct cr_team *team)
+{
+    cr_ledger_use_team(e->ledger, team);
+    e->background = cr_background_start("cr-executor", execute_run, e, e->config.wake_fd);
+    return e->background != NULL && cr_state_db_use_team(e->config.db, team);
+}
+
+void cr_executor_work_alone(struct cr_executor *e)
+{
+    cr_background_stop(e->background);
+    e->background = NULL;
+    if (e->ledger) cr_ledger_use_team(e->ledger, NULL);
+    (void)cr_state_db_use_team(e->config.db, NULL);
 }
 
 /* ---- recovery ---- */
@@ -610,10 +718,10 @@ enum cr_err cr_executor_try_recovery(struct cr_executor *e, const struct cr_comm
 
 const struct cr_ledger_head *cr_executor_head(const struct cr_executor *e)
 {
-    return cr_ledger_head(e->ledger);
+    return cr_executor_is_busy(e) ? &e->head_before : cr_ledger_head(e->ledger);
 }
 
 void cr_executor_stats(const struct cr_executor *e, struct cr_executor_stats *out)
 {
-    *out = e->stats;
+    *out = cr_executor_is_busy(e) ? e->stats_before : e->stats;
 }

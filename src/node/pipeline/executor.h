@@ -5,7 +5,7 @@
  * is in the log and the workers have verified its clients' signatures. The record need not be
  * durable, because the vertices that make the commit final are durable at their authors. One
  * database transaction executes all ready commits. Then clients, mempool and core (EXECUTED) get
- * the results. A run is short; the next turn of the main loop continues.
+ * the results. A run is short; the next turn of the main loop continues. Large runs go to a thread of their own, which shares them with the workers. Only the main loop calls these functions.
  *
  * Checkpoints are hashed in a thread of their own (node/pipeline/checkpoint.h), except during
  * recovery. Those that are due meanwhile are left out; only the last commit of an epoch waits. */
@@ -33,7 +33,7 @@ struct cr_executor_config {
     struct cr_keycache *keycache;
     struct cr_mempool *mempool;
     uint32_t newest_protocol; /* the newest protocol number that this program knows */
-    int wake_fd;              /* is woken when a checkpoint is done */
+    int wake_fd;              /* is woken when a checkpoint or a run is done */
 };
 
 /* Starts from the genesis if `empty`, else from `head`. NULL: *failure says why: out of memory, the
@@ -43,6 +43,13 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
                                     const struct cr_ledger_head *head, bool empty,
                                     struct cr_store_failure *failure);
 void cr_executor_free(struct cr_executor *executor);
+/* From now on, large runs are in the background. False: no memory, or no thread. */
+bool cr_executor_use_team(struct cr_executor *executor, struct cr_team *team);
+/* Waits for such a run, and no longer uses the team. The next cr_executor_run takes the results. */
+void cr_executor_work_alone(struct cr_executor *executor);
+/* Whether a run is in the background. Then the main loop must not act as the writer of the state,
+ * and readers may see commits beyond cr_executor_head. */
+bool cr_executor_is_busy(const struct cr_executor *executor);
 /* Sets the API that receives results. NULL: none. */
 void cr_executor_set_api(struct cr_executor *executor, struct cr_api *api);
 /* Sets the meter that counts operations and ends of epochs. NULL: none. */
@@ -59,7 +66,7 @@ void cr_executor_hurry(struct cr_executor *executor);
 /* The disk thread has appended the record of slot `tag`. */
 void cr_executor_logged(struct cr_executor *executor, uint32_t tag,
                         const struct cr_log_position *position);
-/* Executes ready commits. *executed: the head has changed. An error is final. */
+/* Executes ready commits, or begins or ends a run in the background. *executed: the head has changed. An error is final. */
 CR_MUST_CHECK enum cr_err cr_executor_run(struct cr_executor *executor, bool *executed,
                                           struct cr_store_failure *failure);
 /* Whether ready commits are left. */

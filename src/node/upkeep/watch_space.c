@@ -85,6 +85,7 @@ static void watch_state(struct cr_node *node)
                   cr_report_quote(failures->last.text, quoted, sizeof quoted));
     }
     c->saves_failed = failures->count;
+    node->save_failure = failures->last;
     c->damage_found = cr_scrubber_findings(node->scrubber);
     c->scrubs = cr_scrubber_passes(node->scrubber);
     if (node->figures.status.ready || node->figures.status.following)
@@ -129,6 +130,7 @@ void cr_node_watch_space(struct cr_node *node)
     struct cr_node_counters *c = &node->counters;
     uint64_t save_bytes;
     if (node->space_us != 0 && node->now_us - node->space_us < SECOND) return;
+    if (cr_executor_is_busy(node->executor)) return;
     node->space_us = node->now_us;
     watch_state(node);
     keep_history(node);

@@ -221,15 +221,37 @@ static struct part *part_for(struct cr_batch_files *files, uint32_t bytes)
     return part;
 }
 
-uint64_t cr_batch_files_add(struct cr_batch_files *files, const struct cr_batch_record *record)
+uint64_t cr_batch_files_reserve(struct cr_batch_files *files, const struct cr_batch_record *record)
 {
     const uint32_t bytes = cr_batch_record_bytes(record->key_bytes, record->value_bytes);
     CR_ASSERT(bytes < CR_BATCH_RECORD_BYTES_MAX);
     struct part *part = part_for(files, bytes);
     if (part == NULL) return 0;
-    cr_batch_record_write(record, part->bytes + part->count);
     const uint64_t place = cr_place(part->file, part->offset + (uint32_t)part->count, bytes);
     part->count += bytes;
+    return place;
+}
+
+static uint8_t *find_added(const struct cr_batch_files *files, uint64_t place)
+{
+    for (uint32_t i = files->parts_count; i > 0; i--) {
+        const struct part *part = &files->parts[i - 1];
+        if (part->file == cr_place_file(place))
+            return part->bytes + (cr_place_offset(place) - part->offset);
+    }
+    CR_UNREACHABLE();
+}
+
+void cr_batch_files_fill(const struct cr_batch_files *files, uint64_t place,
+                         const struct cr_batch_record *record)
+{
+    cr_batch_record_write(record, find_added(files, place));
+}
+
+uint64_t cr_batch_files_add(struct cr_batch_files *files, const struct cr_batch_record *record)
+{
+    const uint64_t place = cr_batch_files_reserve(files, record);
+    if (place != 0) cr_batch_files_fill(files, place, record);
     return place;
 }
 
@@ -253,14 +275,8 @@ bool cr_batch_files_is_added(const struct cr_batch_files *files, uint64_t place)
 
 struct cr_batch_record cr_batch_files_added(const struct cr_batch_files *files, uint64_t place)
 {
-    struct cr_batch_record record = {0};
-    for (uint32_t i = files->parts_count; i > 0; i--) {
-        const struct part *part = &files->parts[i - 1];
-        if (part->file != cr_place_file(place)) continue;
-        const uint32_t at = cr_place_offset(place) - part->offset;
-        CR_ASSERT(cr_batch_record_read(part->bytes + at, part->count - at, &record) > 0);
-    }
-    CR_ASSERT(record.kind != 0);
+    struct cr_batch_record record;
+    CR_ASSERT(cr_batch_record_read(find_added(files, place), cr_place_bytes(place), &record) > 0);
     return record;
 }
 

@@ -58,6 +58,10 @@ CR_MUST_CHECK enum cr_err cr_batch_files_replay(struct cr_batch_files *files,
 
 /* The place that the record will have. 0: out of memory. */
 uint64_t cr_batch_files_add(struct cr_batch_files *files, const struct cr_batch_record *record);
+/* The same in two steps. Several threads may fill places while none is reserved. */
+uint64_t cr_batch_files_reserve(struct cr_batch_files *files, const struct cr_batch_record *record);
+void cr_batch_files_fill(const struct cr_batch_files *files, uint64_t place,
+                         const struct cr_batch_record *record);
 uint64_t cr_batch_files_added_bytes(const struct cr_batch_files *files);
 bool cr_batch_files_is_added(const struct cr_batch_files *files, uint64_t place);
 /* A view of a record that was added and not written yet. */

@@ -9,6 +9,7 @@
 struct cr_change {
     struct cr_hash key;
     const uint8_t *bytes; /* of the entry; NULL: there is none */
+    uint64_t place;       /* in the batch, while it is applied */
     uint32_t count;
     uint32_t slot; /* its index in `slots` */
     bool exists;   /* the key is in the tree; false: not known */

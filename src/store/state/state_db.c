@@ -12,19 +12,6 @@
 
 /* ---- the tree reads what it hashes ---- */
 
-static struct cr_tree_entry read_for_tree(void *context, uint64_t place,
-                                          const struct cr_hash *digest)
-{
-    struct cr_state_db *db = context;
-    const enum cr_err err = cr_state_read_newest(db, place, digest);
-    if (err == CR_ERR_UNAVAILABLE) cr_state_hinder(db, err);
-    if (err != CR_OK) {
-        cr_state_db_condemn(db);
-        return (struct cr_tree_entry){.key = NULL};
-    }
-    return (struct cr_tree_entry){.key = &db->read.key, .value = db->read.value};
-}
-
 /* ---- throwing away ---- */
 
 static bool is_old_or_foreign(const char *name)
@@ -75,7 +62,7 @@ static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *fa
 static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
                               struct cr_store_failure *failure)
 {
-    const struct cr_tree_source source = {.context = db, .read = read_for_tree};
+    const struct cr_tree_source source = cr_state_tree_source(db);
     db->head = (struct cr_ledger_head){.index = 0};
     db->has_head = false;
     db->read.place = 0;
@@ -218,6 +205,7 @@ static void free_db(struct cr_state_db *db)
     cr_changes_free(&db->changes);
     free(db->new_rows);
     free(db->moves);
+    (void)cr_state_db_use_team(db, NULL);
     free(db->path);
     free(db);
 }

@@ -217,6 +217,7 @@ struct cr_state_db {
     struct cr_state_entry read;
     struct cr_state_scan scan;
     struct cr_state_space space;
+    struct cr_state_team *team;  /* NULL: the writer works alone */
     struct cr_state_move *moves; /* of the execution */
     uint32_t moves_count, moves_max;
     struct cr_state_saved saved[2]; /* the newest first */
@@ -253,6 +254,12 @@ CR_MUST_CHECK enum cr_err cr_state_read_newest(struct cr_state_db *db, uint64_t 
 /* The writer cannot go on, although the files are intact: like cr_state_db_condemn, but only until
  * the next start. `err`: CR_ERR_FULL, or CR_ERR_UNAVAILABLE with errno. */
 void cr_state_hinder(struct cr_state_db *db, enum cr_err err);
+
+/* ---- state_apply.c ---- */
+
+struct cr_tree_source cr_state_tree_source(struct cr_state_db *db);
+/* Adds the entries that have changed since the last call to the batch and to the tree. */
+void cr_state_apply(struct cr_state_db *db);
 
 /* ---- state_memory.c ---- */
 

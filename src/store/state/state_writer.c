@@ -4,11 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/prefetch.h"
 #include "store/state/state_internal.h"
 
 #define HELD_BYTES_MAX (UINT64_C(1) << 30)
-enum { APPLIED_MAX = 64 }; /* changes whose nodes stay in the cache until they are hashed */
 
 static void fail(struct cr_state_db *db, enum cr_err err, const char *what)
 {
@@ -25,18 +23,6 @@ static void fail(struct cr_state_db *db, enum cr_err err, const char *what)
 }
 
 /* ---- entries ---- */
-
-enum cr_err cr_state_read_newest(struct cr_state_db *db, uint64_t place,
-                                 const struct cr_hash *digest)
-{
-    struct cr_state_entry *read = &db->read;
-    if (!cr_batch_files_is_added(db->files, place)) return cr_state_read(db, place, digest, read);
-    const struct cr_batch_record record = cr_batch_files_added(db->files, place);
-    memcpy(read->key.bytes, record.key, sizeof read->key.bytes);
-    read->value = (struct cr_state_value){.bytes = record.value, .count = record.value_bytes};
-    read->place = 0; /* do not cache it: the bytes of an unwritten record are temporary */
-    return CR_OK;
-}
 
 /* An entry as the execution sees it. NULL: something has failed. */
 static struct cr_change *entry_at(struct cr_state_db *db, const struct cr_hash *key,
@@ -188,64 +174,11 @@ static void add_record(struct cr_state_db *db, const struct cr_batch_record *rec
     if (*place == 0) fail(db, CR_ERR_FULL, "no memory for");
 }
 
-static void apply_some(struct cr_state_db *db, const uint32_t *items, uint32_t count)
-{
-    struct cr_tree_change changes[APPLIED_MAX] __attribute__((uninitialized)); /* `count` of them */
-    if (!cr_state_make_room(db, 0)) {
-        (void)cr_state_fail_memory(db, &db->failed);
-        return;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        const struct cr_change *change = &db->changes.items[items[i]];
-        if (change->bytes != NULL) cr_prefetch(change->bytes, cr_min(change->count, 256));
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        struct cr_change *change = &db->changes.items[items[i]];
-        const bool erased = change->bytes == NULL;
-        const struct cr_batch_record record = {.kind = erased ? CR_BATCH_ERASED : CR_BATCH_ENTRY,
-                                               .key = change->key.bytes,
-                                               .key_bytes = sizeof change->key.bytes,
-                                               .value = erased ? change->key.bytes : change->bytes,
-                                               .value_bytes = erased ? 0 : change->count,
-                                               .replaces = change->exists};
-        changes[i] = (struct cr_tree_change){.key = change->key, .exists = change->exists};
-        add_record(db, &record, &changes[i].place);
-        if (db->failed.err != CR_OK) return;
-        if (erased) changes[i].place = 0;
-        cr_state_space_replace(db, 0, changes[i].place);
-        change->exists = !erased;
-        change->written = false;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        const struct cr_change *change = &db->changes.items[items[i]];
-        const struct cr_state_value entry = {change->bytes, change->count};
-        if (change->exists)
-            cr_fingerprints_add(&db->fingerprints, &change->key, entry, &changes[i].fingerprint);
-    }
-    cr_fingerprints_flush(&db->fingerprints);
-    cr_tree_apply(db->tree, changes, count);
-    for (uint32_t i = 0; i < count; i++)
-        cr_state_space_prefetch(&db->space, changes[i].place);
-    (void)cr_tree_top(db->tree); /* now, for later it would read the entries from their file */
-    for (uint32_t i = 0; i < count; i++)
-        cr_state_space_replace(db, changes[i].place, 0);
-}
-
-/* Adds the entries that have changed since the last call to the batch and to the tree. They are
- * sorted, so that few nodes are hashed twice. */
-static void apply_changes(struct cr_state_db *db)
-{
-    const uint32_t *items = cr_changes_sort(&db->changes), count = db->changes.written_count;
-    for (uint32_t at = 0; db->failed.err == CR_OK && at < count; at += APPLIED_MAX)
-        apply_some(db, items + at, count - at < APPLIED_MAX ? count - at : APPLIED_MAX);
-    db->changes.written_count = 0;
-}
-
 static struct cr_hash keeper_top(void *context)
 {
     struct cr_state_db *db = context;
     CR_ASSERT(db->executing);
-    apply_changes(db);
+    cr_state_apply(db);
     if (db->failed.err != CR_OK) return (struct cr_hash){{0}};
     return cr_tree_top(db->tree);
 }
@@ -273,7 +206,7 @@ static void keeper_scan(void *context, uint32_t bucket, cr_state_each *each, voi
     struct cr_state_db *db = context;
     struct scan scan = {.db = db, .each = each, .each_context = each_context};
     CR_ASSERT(db->executing && bucket < CR_BUCKETS);
-    apply_changes(db);
+    cr_state_apply(db);
     const struct cr_hash first = cr_state_bucket_first(bucket);
     const struct cr_tree_view now = cr_tree_now(db->tree);
     cr_tree_scan(&now, &first, CR_BUCKETS_LOG2, scan_entry, &scan);
@@ -488,7 +421,7 @@ enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head 
     uint8_t bytes[CR_HEAD_ROW_BYTES_MAX];
     uint64_t place;
     CR_ASSERT(db->executing);
-    apply_changes(db);
+    cr_state_apply(db);
     const enum cr_err err = db->failed.err == CR_OK ? cr_state_compact(db) : CR_OK;
     if (err != CR_OK) fail(db, err, "cannot compact");
     for (uint32_t i = 0; db->failed.err == CR_OK && i < db->new_rows_count; i++)

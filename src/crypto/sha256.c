@@ -2,6 +2,11 @@
 #include "crypto/sha256.h"
 
 #include <string.h>
+#ifdef __x86_64__
+#include <cpuid.h>
+#include <immintrin.h>
+#include <stdatomic.h>
+#endif
 
 enum { BLOCK_BYTES = 64, LENGTH_BYTES = 8, ROUNDS = 64 };
 
@@ -40,7 +45,9 @@ static void expand(const uint8_t *block, uint32_t words[ROUNDS])
     }
 }
 
-static void compress(uint32_t state[8], const uint8_t *block)
+typedef void kernel(uint32_t state[8], const uint8_t *block);
+
+static void compress_portable(uint32_t state[8], const uint8_t *block)
 {
     uint32_t words[ROUNDS], v[8];
     expand(block, words);
@@ -58,7 +65,53 @@ static void compress(uint32_t state[8], const uint8_t *block)
         state[i] += v[i];
 }
 
-struct cr_hash cr_sha256(const void *bytes, size_t count)
+#ifdef __x86_64__
+
+/* The instructions want the eight words a to h in the order of these names. */
+__attribute__((target("sha,sse4.1"))) static void compress_sha_ni(uint32_t state[8],
+                                                                  const uint8_t *block)
+{
+    const __m128i big_endian = _mm_set_epi64x(0x0c0d0e0f08090a0b, 0x0405060700010203);
+    const __m128i abcd = _mm_shuffle_epi32(_mm_loadu_si128((const void *)state), 0x1b);
+    const __m128i efgh = _mm_shuffle_epi32(_mm_loadu_si128((const void *)(state + 4)), 0x1b);
+    __m128i abef = _mm_unpackhi_epi64(efgh, abcd), cdgh = _mm_unpacklo_epi64(efgh, abcd), w[4];
+    for (size_t i = 0; i < 4; i++)
+        w[i] = _mm_shuffle_epi8(_mm_loadu_si128((const void *)(block + 16 * i)), big_endian);
+#pragma GCC unroll 16
+    for (size_t i = 0; i < ROUNDS; i += 4) {
+        const __m128i sum = _mm_add_epi32(w[0], _mm_loadu_si128((const void *)(constants + i)));
+        cdgh = _mm_sha256rnds2_epu32(cdgh, abef, sum);
+        abef = _mm_sha256rnds2_epu32(abef, cdgh, _mm_shuffle_epi32(sum, 0x0e));
+        const __m128i next =
+            _mm_add_epi32(_mm_sha256msg1_epu32(w[0], w[1]), _mm_alignr_epi8(w[3], w[2], 4));
+        w[0] = w[1], w[1] = w[2], w[2] = w[3], w[3] = _mm_sha256msg2_epu32(next, w[3]);
+    }
+    const __m128i first = _mm_add_epi32(abcd, _mm_unpackhi_epi64(cdgh, abef));
+    const __m128i second = _mm_add_epi32(efgh, _mm_unpacklo_epi64(cdgh, abef));
+    _mm_storeu_si128((void *)state, _mm_shuffle_epi32(first, 0x1b));
+    _mm_storeu_si128((void *)(state + 4), _mm_shuffle_epi32(second, 0x1b));
+}
+
+/* Asks once: in a virtual machine CPUID takes longer than many digests. */
+static kernel *choose_kernel(void)
+{
+    static kernel *_Atomic chosen;
+    unsigned a, b = 0, c, d;
+    if (chosen != NULL) return chosen;
+    (void)__get_cpuid_count(7, 0, &a, &b, &c, &d);
+    return chosen = b & bit_SHA ? compress_sha_ni : compress_portable;
+}
+
+#else
+
+static kernel *choose_kernel(void)
+{
+    return compress_portable;
+}
+
+#endif
+
+static struct cr_hash hash_with(kernel *compress, const void *bytes, size_t count)
 {
     uint32_t state[8] = {0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a,
                          0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19};
@@ -78,4 +131,14 @@ struct cr_hash cr_sha256(const void *bytes, size_t count)
     for (uint32_t i = 0; i < 8; i++)
         store_be(digest.bytes + (size_t)4 * i, state[i], 4);
     return digest;
+}
+
+struct cr_hash cr_sha256(const void *bytes, size_t count)
+{
+    return hash_with(choose_kernel(), bytes, count);
+}
+
+struct cr_hash cr_sha256_portable(const void *bytes, size_t count)
+{
+    return hash_with(compress_portable, bytes, count);
 }

@@ -7,5 +7,7 @@
 #include "base/base.h"
 
 struct cr_hash cr_sha256(const void *bytes, size_t count);
+/* The same without the instructions that some processors have for it. For tests. */
+struct cr_hash cr_sha256_portable(const void *bytes, size_t count);
 
 #endif

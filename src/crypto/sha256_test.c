@@ -34,8 +34,11 @@ static void every_length_is_padded(void **state)
     uint8_t bytes[LENGTHS];
     for (uint32_t i = 0; i < LENGTHS; i++)
         bytes[i] = (uint8_t)i;
-    for (uint32_t count = 0; count < LENGTHS; count++)
+    for (uint32_t count = 0; count < LENGTHS; count++) {
         digests[count] = cr_sha256(bytes, count);
+        const struct cr_hash portable = cr_sha256_portable(bytes, count);
+        assert_true(cr_hash_equal(&portable, &digests[count]));
+    }
     assert_digest(cr_sha256(digests, sizeof digests),
                   "ba7b0fcea7d10c06b855b43d2b4dce1e3e842fff6be0acefb0faf4f2dd05bb47");
 }

@@ -11,7 +11,8 @@ enum { DRAFT_FILLER = 0xffff, DRAFT_FILLER_BYTES = 3 }; /* in its COMMITTEE entr
 
 struct cr_hash cr_entry_key(enum cr_entry_kind kind, const uint8_t *name, size_t name_bytes)
 {
-    uint8_t bytes[5 + CR_STATE_KEY_BYTES_MAX] = {'C', 'E', 'K', '1', (uint8_t)kind};
+    uint8_t bytes[5 + CR_STATE_KEY_BYTES_MAX] __attribute__((uninitialized));
+    memcpy(bytes, (uint8_t[]){'C', 'E', 'K', '1', (uint8_t)kind}, 5);
     CR_ASSERT(name_bytes <= CR_STATE_KEY_BYTES_MAX);
     if (name_bytes > 0) memcpy(bytes + 5, name, name_bytes);
     return cr_hash_of(bytes, 5 + name_bytes);

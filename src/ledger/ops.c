@@ -545,7 +545,7 @@ enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
     if (has_rule && tx->ops_count > CR_RULE_OPS_MAX)
         return abort_at(ops, CR_RULE_OPS_MAX, CR_RESULT_TOO_MANY);
     const bool independent = (tx->flags & CR_TX_INDEPENDENT) != 0;
-    struct cr_op op;
+    struct cr_op op __attribute__((uninitialized));
     size_t position = 0;
     uint32_t ops_count = 0;
     while (cr_tx_op_next(tx, &position, &op)) {

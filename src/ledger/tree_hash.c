@@ -68,10 +68,14 @@ static const struct cr_hash *only_leaf(const struct cr_hash pair[2])
     return NULL;
 }
 
-static void hash_pairs(const uint8_t *const *pairs, struct cr_hash *const *out, uint32_t count)
+static void hash_pairs(const uint8_t *pairs[TOGETHER], struct cr_hash *const *out, uint32_t count)
 {
     struct cr_hash digests[TOGETHER] __attribute__((uninitialized)); /* the call writes them */
-    cr_state_digest_inner(pairs, count, digests);
+    /* BLAKE3 would hash 7 as 4, 2 and 1, one after the other. 8 take half of that time. */
+    uint32_t lanes = count;
+    while (__builtin_popcount(lanes % 8) > 1)
+        pairs[lanes++] = pairs[0];
+    cr_state_digest_inner(pairs, lanes, digests);
     for (uint32_t i = 0; i < count; i++)
         *out[i] = digests[i];
 }

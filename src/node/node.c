@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <malloc.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -347,6 +348,14 @@ static void check_buffers(void)
               "bytes=%u text=\"under load packets are lost; %s\"", bytes, CR_UDP_BUFFER_ADVICE);
 }
 
+/* By default, glibc returns the memory of large vertices to the kernel, which clears it again for
+ * the next round. */
+static void keep_freed_memory(void)
+{
+    (void)mallopt(M_MMAP_THRESHOLD, 2 * CR_FRAME_BYTES_MAX);
+    (void)mallopt(M_TRIM_THRESHOLD, 8 * CR_FRAME_BYTES_MAX);
+}
+
 static int run(const struct cr_config *config, bool has_new_data)
 {
     int code = CR_EXIT_OK;
@@ -361,6 +370,7 @@ static int run(const struct cr_config *config, bool has_new_data)
 int cr_node_run(const struct cr_config *config)
 {
     set_signals();
+    keep_freed_memory();
     cr_report_level(config->log_level);
     const bool is_confined = config->sandbox && !config->core_dumps;
     /* The right to make it later would also cover the configuration beside it. */

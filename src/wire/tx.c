@@ -41,7 +41,7 @@ static enum cr_err read_register(struct cr_reader *reader, struct op_view *op)
     return CR_OK;
 }
 
-static enum cr_err read_key(struct cr_reader *reader, struct op_view *op)
+static inline enum cr_err read_key(struct cr_reader *reader, struct op_view *op)
 {
     op->key_bytes = (uint32_t)cr_read_le(reader, 2);
     if (reader->bad) return CR_ERR_TRUNCATED;
@@ -51,7 +51,8 @@ static enum cr_err read_key(struct cr_reader *reader, struct op_view *op)
     return CR_OK;
 }
 
-static enum cr_err read_key_and_value(struct cr_reader *reader, struct op_view *op)
+__attribute__((always_inline)) static inline enum cr_err
+read_key_and_value(struct cr_reader *reader, struct op_view *op)
 {
     const enum cr_err err = read_key(reader, op);
     if (err != CR_OK) return err;
@@ -123,13 +124,15 @@ static enum cr_err read_body(struct cr_reader *reader, struct op_view *op)
     return CR_ERR_MALFORMED; /* a type we do not know */
 }
 
-/* The one place that knows the form of operations. */
-static enum cr_err read_op(struct cr_reader *reader, struct op_view *op)
+/* The one place that knows the form of operations. Puts, which most of them are, need no call. */
+__attribute__((always_inline)) static inline enum cr_err read_op(struct cr_reader *reader,
+                                                                 struct op_view *op)
 {
     const uint8_t *type = cr_read_bytes(reader, 1);
     if (!type) return CR_ERR_TRUNCATED;
     *op = (struct op_view){.type = (enum cr_op_type)type[0]};
-    const enum cr_err err = read_body(reader, op);
+    const enum cr_err err =
+        op->type == CR_OP_PUT ? read_key_and_value(reader, op) : read_body(reader, op);
     if (err != CR_OK) return err;
     return reader->bad ? CR_ERR_TRUNCATED : CR_OK;
 }

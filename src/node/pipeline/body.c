@@ -5,6 +5,8 @@
 
 #include "wire/message.h"
 
+enum { LARGE_PAYLOAD_BYTES = 32 * 1024 };
+
 bool cr_bodies_init(struct cr_bodies *bodies, uint32_t count_max, uint64_t bytes_max,
                     struct cr_log *log)
 {
@@ -172,6 +174,14 @@ void cr_body_verified(struct cr_bodies *bodies, uint32_t body)
 {
     cr_body_get(bodies, body)->verifying = false;
     enter_cache(bodies, body);
+}
+
+void cr_body_executed(struct cr_bodies *bodies, uint32_t body)
+{
+    const struct cr_body *item = cr_body_get(bodies, body);
+    if (item->cached && item->payload_bytes >= LARGE_PAYLOAD_BYTES &&
+        item->position.sequence <= cr_log_durable(bodies->log))
+        drop_block(bodies, body);
 }
 
 struct cr_net_block *cr_body_read_log(struct cr_log *log, const struct cr_body *item)

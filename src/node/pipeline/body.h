@@ -69,6 +69,8 @@ void cr_body_describe(struct cr_body *body, const struct cr_vertex *vertex);
 void cr_body_logged(struct cr_bodies *bodies, uint32_t body,
                     const struct cr_log_position *position);
 void cr_body_verified(struct cr_bodies *bodies, uint32_t body); /* ends `verifying` */
+/* Evicts a large vertex. Few peers ask for it now, and the next one gets memory that is cached. */
+void cr_body_executed(struct cr_bodies *bodies, uint32_t body);
 
 /* Returns the bytes from memory or from the log. The caller releases them with cr_net_block_give.
  * NULL: the log cannot be read, or out of memory. */

@@ -284,8 +284,10 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
 
 static void forget(struct cr_executor *e, struct pending *p)
 {
-    for (uint32_t i = 0; i < p->bodies_count; i++)
+    for (uint32_t i = 0; i < p->bodies_count; i++) {
+        cr_body_executed(e->config.bodies, p->bodies[i]);
         cr_body_give(e->config.bodies, p->bodies[i]);
+    }
     free(p->bodies);
     free(p->lent);
     free(p->record);

@@ -17,6 +17,7 @@ enum {
     NEAR_RTT_US = 8000,
     HOLD_US = ACK_DELAY_US_MAX - NEAR_RTT_US / 8,
     HELD_BYTES_MAX = 8192,
+    LOSSY_US = 10 * 1000 * 1000, /* after a lost packet */
 };
 
 static const uint16_t path_probes[] = {1452, JUMBO_BYTES};
@@ -94,11 +95,14 @@ static void make_callbacks(ngtcp2_callbacks *callbacks, bool dial)
 
 /* --- making and freeing ----------------------------------------------------------------------- */
 
-static void make_settings(ngtcp2_settings *settings, uint64_t now_us)
+static void make_settings(ngtcp2_settings *settings, const struct cr_net_config *config,
+                          uint64_t now_us)
 {
     ngtcp2_settings_default(settings);
     settings->initial_ts = ns(now_us);
-    settings->cc_algo = NGTCP2_CC_ALGO_CUBIC;
+    /* CUBIC takes each loss for congestion, and needs many round trips to recover. BBR does not,
+     * but every 5 s it lets only half a round trip of data be in flight, which stalls near peers. */
+    settings->cc_algo = config->is_wide ? NGTCP2_CC_ALGO_BBR : NGTCP2_CC_ALGO_CUBIC;
     settings->initial_rtt = 30 * NGTCP2_MILLISECONDS;
     settings->handshake_timeout = ns(CR_CONN_HANDSHAKE_US);
     settings->ack_thresh = 10;
@@ -165,7 +169,7 @@ struct cr_conn *cr_conn_dial(struct cr_conn_shared *shared, const struct cr_conn
     ngtcp2_settings settings;
     ngtcp2_transport_params params;
     make_callbacks(&callbacks, conn->dialled);
-    make_settings(&settings, place->now_us);
+    make_settings(&settings, shared->config, place->now_us);
     make_params(&params);
     uint8_t bytes[FIRST_ID_BYTES];
     cr_tls_random(bytes, sizeof bytes);
@@ -192,7 +196,7 @@ struct cr_conn *cr_conn_accept(struct cr_conn_shared *shared, const struct cr_co
     ngtcp2_settings settings;
     ngtcp2_transport_params params;
     make_callbacks(&callbacks, conn->dialled);
-    make_settings(&settings, place->now_us);
+    make_settings(&settings, shared->config, place->now_us);
     make_params(&params);
     params.original_dcid = retried_id ? *retried_id : head->dcid;
     params.original_dcid_present = 1;
@@ -408,6 +412,15 @@ static bool awaits_ack(const struct cr_conn *conn)
     return awaits;
 }
 
+/* A congested path has a queue, here or on the way, which shows in its round-trip time. */
+static bool is_lossy(struct cr_conn *conn, const ngtcp2_conn_info *info, uint64_t now_us)
+{
+    if (info->pkt_lost > conn->lost_packets) conn->lossy_until_us = now_us + LOSSY_US;
+    conn->lost_packets = info->pkt_lost;
+    return now_us < conn->lossy_until_us && info->min_rtt >= ns(NEAR_RTT_US) &&
+           info->smoothed_rtt < info->min_rtt + info->min_rtt / 4 && !has_unwritten(conn);
+}
+
 static void after_write(struct cr_conn *conn, uint64_t now_us)
 {
     ngtcp2_conn_info info;
@@ -425,6 +438,7 @@ static void after_write(struct cr_conn *conn, uint64_t now_us)
         conn->stuck_since_us = now_us;
     }
     if (conn->phase != CR_CONN_UP) return;
+    conn->shared->stats[conn->peer].is_lossy = is_lossy(conn, &info, now_us);
     conn->shared->stats[conn->peer].rtt_us = info.smoothed_rtt / NGTCP2_MICROSECONDS;
 }
 
@@ -437,11 +451,15 @@ static bool write_group(struct cr_conn *conn, uint64_t now_us)
     ngtcp2_path_storage_zero(&path);
     ngtcp2_pkt_info info;
     size_t segment_bytes = 0;
-    const ngtcp2_ssize count =
-        ngtcp2_conn_write_aggregate_pkt(conn->quic, &path.path, &info, udp->tx, CR_UDP_TX_BYTES,
-                                        &segment_bytes, cr_stream_write, ns(now_us));
+    /* BBR would spread a small vertex over a whole round, because that is its average rate. */
+    const size_t burst =
+        cr_max(ngtcp2_conn_get_send_quantum(conn->quic), CR_NET_SMALL_BYTES + JUMBO_BYTES);
+    const ngtcp2_ssize count = ngtcp2_conn_write_aggregate_pkt2(
+        conn->quic, &path.path, &info, udp->tx, cr_min(burst, CR_UDP_TX_BYTES), &segment_bytes,
+        cr_stream_write, 0, ns(now_us));
     if (count < 0) cr_conn_fail(conn, (int)count);
     if (count <= 0) return false;
+    ngtcp2_conn_update_pkt_tx_time(conn->quic, ns(now_us));
     struct cr_udp_address to = address_of(&path.path.remote);
     to.ours = conn->remote.ours;
     cr_udp_send(udp, &to, (size_t)count, segment_bytes > 0 ? segment_bytes : (size_t)count);

@@ -117,6 +117,7 @@ struct cr_conn {
     uint64_t silent_packets_in; /* packets received until then */
     uint64_t heard_packets_in;  /* received until the failure detector was last told */
     uint64_t stuck_since_us;    /* since when no byte of sent frames was acknowledged; or 0 */
+    uint64_t lost_packets, lossy_until_us;
     int64_t stream_ids[CR_NET_CLASSES]; /* ours */
     struct cr_outbox outbox[CR_NET_CLASSES];
     struct cr_inbox inbox[CR_NET_CLASSES];

@@ -80,6 +80,7 @@ struct cr_net_callbacks {
 };
 
 struct cr_net_config {
+    bool is_wide; /* peers are far away: it chooses the congestion control */
     /* One address, or all ("::", which also serves IPv4, or "0.0.0.0"). */
     struct sockaddr_storage listen;
     socklen_t listen_bytes;
@@ -141,7 +142,11 @@ void cr_net_resume(struct cr_net *net, uint32_t peer);
  * next run. */
 void cr_net_disconnect(struct cr_net *net, uint32_t peer, const char *reason);
 
+/* A frame up to this size goes out in one burst, and before large ones of other classes. */
+enum { CR_NET_SMALL_BYTES = 16 * 1024 };
+
 struct cr_net_peer_stats {
+    bool is_lossy; /* a distant path has lost packets lately, although it is not congested */
     bool up;
     uint64_t rtt_us;                                     /* smoothed */
     uint64_t bytes_in, bytes_out, frames_in, frames_out; /* prefixes and hellos included */

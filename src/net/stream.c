@@ -214,15 +214,27 @@ static bool can_write(struct cr_conn *conn, uint32_t class)
            ngtcp2_conn_get_max_data_left(conn->quic) > 0;
 }
 
+/* The first class that has little to write, or else the first that has anything. So a request or a
+ * small vertex does not wait until a large one is out. CR_NET_CLASSES: none. */
+static uint32_t choose_class(struct cr_conn *conn, const bool blocked[CR_NET_CLASSES])
+{
+    uint32_t first = CR_NET_CLASSES;
+    for (uint32_t i = 0; i < CR_NET_CLASSES; i++) {
+        const struct cr_outbox *outbox = &conn->outbox[i];
+        if (blocked[i] || !can_write(conn, i)) continue;
+        if (outbox->offset_end - outbox->offset_written <= CR_NET_SMALL_BYTES) return i;
+        if (first == CR_NET_CLASSES) first = i;
+    }
+    return first;
+}
+
 ngtcp2_ssize cr_stream_write(ngtcp2_conn *quic, ngtcp2_path *path, ngtcp2_pkt_info *info,
                              uint8_t *packet, size_t packet_bytes, ngtcp2_tstamp now, void *context)
 {
     struct cr_conn *conn = context;
     bool blocked[CR_NET_CLASSES] = {false};
     for (;;) {
-        uint32_t class = 0;
-        while (class < CR_NET_CLASSES && (blocked[class] || !can_write(conn, class)))
-            class ++;
+        const uint32_t class = choose_class(conn, blocked);
         const bool none = class == CR_NET_CLASSES;
         ngtcp2_vec vectors[VECTORS_MAX];
         const size_t vectors_count =

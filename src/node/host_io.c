@@ -319,8 +319,13 @@ static void broadcast(void *context, uint32_t body)
     const struct cr_host_view *view = node->view;
     struct cr_net_block *block = cr_body_read(&node->bodies, body);
     for (uint32_t peer = 0; block && peer < view->committee.validators_count; peer++) {
-        if (peer != view->self && cr_authors_has(&view->up, peer))
-            (void)!cr_net_send(node->net, peer, CR_NET_CONSENSUS, block);
+        struct cr_net_peer_stats link;
+        if (peer == view->self || !cr_authors_has(&view->up, peer)) continue;
+        (void)!cr_net_send(node->net, peer, CR_NET_CONSENSUS, block);
+        /* A lost packet holds up its stream for a round trip. A copy on another one arrives. */
+        cr_net_peer_stats(node->net, peer, &link);
+        if (link.is_lossy && block->bytes_count <= CR_NET_SMALL_BYTES)
+            (void)!cr_net_send(node->net, peer, CR_NET_FETCH, block);
     }
     if (block) cr_net_block_give(block);
 }
@@ -330,7 +335,9 @@ static uint32_t send_vertex(void *context, uint32_t peer, uint32_t handle)
     struct cr_node *node = context;
     const struct cr_body *body = cr_body_get(&node->bodies, handle);
     if (!body->block) return 0;
-    (void)!cr_net_send(node->net, peer, CR_NET_FETCH, body->block);
+    /* Small ones must not wait behind it. */
+    const bool is_large = body->block->bytes_count > CR_NET_SMALL_BYTES;
+    (void)!cr_net_send(node->net, peer, is_large ? CR_NET_SYNC : CR_NET_FETCH, body->block);
     return body->block->bytes_count;
 }
 

@@ -9,6 +9,8 @@
 #include "node/node_internal.h"
 #include "os/clock.h"
 
+enum { WIDE_ROUND_US = 10 * 1000 }; /* between the round delays of the profiles `lan` and `wan` */
+
 static int find_places(struct cr_node *node, struct cr_addresses *places)
 {
     char text[300];
@@ -54,6 +56,8 @@ static enum cr_err open_at(struct cr_node *node, const struct cr_address *place,
                                          .genesis_id = node->genesis->id,
                                          .seed = cr_now_us() ^ ((uint64_t)getpid() << 32),
                                          .gso = node->config->gso,
+                                         .is_wide =
+                                             node->genesis->params.round_delay_us >= WIDE_ROUND_US,
                                          .callbacks = {.context = node,
                                                        .on_frame = cr_node_on_frame,
                                                        .on_peer = cr_node_on_peer,

@@ -207,7 +207,7 @@ static void measure_lateness(bool wan, uint32_t ms)
            wan ? "wan" : "lan", ms, free_ms, out_ms, rate, mean_ms);
 }
 
-/* latency_bench [fast | classic]: with a row, only the first question. */
+/* latency_bench [fast | classic]: with a row, only the first line. */
 int main(int argc, char **argv)
 {
     static const uint32_t lateness_ms[2][8] = {{0, 5, 10, 15, 20, 40, 70, 100},
@@ -215,9 +215,9 @@ int main(int argc, char **argv)
     samples.us = malloc(SAMPLES_MAX * sizeof samples.us[0]);
     is_classic = argc > 1 && strcmp(argv[1], "classic") == 0;
     measure(0);
+    if (argc > 1) return 0;
     measure(1);
     measure(3);
-    if (argc > 1) return 0;
     for (uint32_t wan = 0; wan < 2; wan++) {
         measure_exclusion(wan, true);
         measure_exclusion(wan, false);

@@ -240,6 +240,7 @@ static void the_window_never_fills_up(void **state)
         network.round_delay_us = network.idle_delay_us = 2 * MS;
         network.round_timeout_us = 25 * MS;
         network.round_window = window;
+        network.fast = false; /* the votes alone would commit */
         network.gc_depth = 8;
         ring_delay_us = 0;
         start_all(4, window, &network, &hooks);

@@ -23,7 +23,7 @@ for options in '--seed 0x100' '--seed 7 --nodes 7' '--seed 3 --scenario storm' \
 done
 
 "$sim" --seed 0x100 --write-plan "$plan"
-sed -E '/^(protocol|signal_ms|absent|counters) /d' "$plan" >"$dir/good" # lines that a plan may leave out
+sed -E '/^(fast|protocol|signal_ms|absent|counters) /d' "$plan" >"$dir/good" # lines that a plan may leave out
 refused() { # refused LINE SED-EXPRESSION
     sed "$2" "$dir/good" >"$plan"
     if "$sim" --replay "$plan" >"$dir/out" 2>&1; then die "a bad plan ran: sed $2"; fi

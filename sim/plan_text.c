@@ -7,7 +7,7 @@
  *      nodes 4
  *      ms 10000
  *      gc_depth 16                                  every value of CR_SETUP, one a line
- *      protocol 1003                                optional, like fast, signal_ms, absent and counters
+ *      protocol 1003                              optional, like fast, signal_ms, absent, counters
  *      expect fork                                  what it must come to; held if it is not there
  *      fault 3 partition 1200000 3400000 2 0x5 0  number, kind, from, to, node, group, value
  *

@@ -19,13 +19,15 @@ _Noreturn void cr_run_fail(const char *format, ...)
     abort();
 }
 
-const struct cr_testing_network cr_testing_lan = {.round_delay_us = 4000,
+const struct cr_testing_network cr_testing_lan = {.fast = true,
+                                                  .round_delay_us = 4000,
                                                   .idle_delay_us = 4000,
                                                   .round_timeout_us = 38000,
                                                   .score_window = 20,
                                                   .delay_us = 200,
                                                   .jitter_us = 200};
-const struct cr_testing_network cr_testing_wan = {.round_delay_us = 25000,
+const struct cr_testing_network cr_testing_wan = {.fast = true,
+                                                  .round_delay_us = 25000,
                                                   .idle_delay_us = 25000,
                                                   .round_timeout_us = 80000,
                                                   .score_window = 100,

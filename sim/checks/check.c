@@ -107,7 +107,8 @@ void cr_check_clock(struct cr_sim_node *node, uint64_t wall_ms)
 static void check_time(const struct cr_sim_node *node, const struct cr_commit *commit)
 {
     struct cr_check *check = &node->sim->check;
-    const bool has_risen = commit->timestamp_ms > check->time_ms;
+    const bool has_risen =
+        commit->timestamp_ms > cr_max(check->time_ms, node->sim->genesis->timestamp_ms);
     check->time_ms = commit->timestamp_ms;
     if (commit->timestamp_ms <= check->latest_ms || !has_risen) return;
     if (node->sim->plan.expect != CR_EXPECT_HELD) return;

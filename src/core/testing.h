@@ -15,7 +15,8 @@ enum { TESTING_ROUNDS = 4096 };
 #define TESTING_WALL_MS UINT64_C(1700000000000) /* when the core is made */
 
 static struct cr_committee committee;
-static uint32_t core_protocol; /* of the next core that is made */
+static uint32_t core_protocol;                /* of the next core that is made */
+static enum cr_row core_row = CR_ROW_CLASSIC; /* the same */
 static struct cr_core *core;
 static struct cr_effects effects; /* of the last step */
 static void *memory;
@@ -85,6 +86,7 @@ static inline void make_core(const uint64_t *stakes, uint32_t nodes,
     const enum cr_err err = cr_committee_init(&committee, &genesis_id, 0, stakes, nodes);
     CR_ASSERT(err == CR_OK);
     committee.protocol = core_protocol;
+    committee.row = core_row;
     struct cr_arena arena;
     cr_arena_init_measure(&arena);
     (void)cr_core_init(&arena, config);

@@ -75,6 +75,27 @@ static void forgive(struct cr_core *core, const struct cr_authors *debtors, uint
     }
 }
 
+/* Whether we have lately gone on without leaders, and all of them were in time for a quorum. Then
+ * they are far from us rather than late, and their fast commits need our vote. */
+static bool is_vote_missed(const struct cr_core *core, uint32_t round)
+{
+    const struct cr_dag *dag = &core->dag;
+    bool is_missed = false;
+    if (core->committee->row != CR_ROW_FAST) return false;
+    for (uint32_t r = round - 2; r > dag->gc_round + 1; r--) {
+        const struct cr_dag_vertex *own = cr_dag_slot_first(dag, r, core->self);
+        if (own == NULL) continue;
+        const struct cr_authors left = cr_authors_without(core->schedule.allowed, &own->parents);
+        for (uint32_t a = cr_authors_next(&left, 0); a < CR_VALIDATORS_MAX;
+             a = cr_authors_next(&left, a + 1)) {
+            const struct cr_dag_vertex *b = cr_dag_slot_first(dag, r - 1, a);
+            if (b == NULL || !cr_core_quorum(core, &b->voters)) return false;
+            is_missed = true;
+        }
+    }
+    return is_missed;
+}
+
 /* Each vertex of ours forgives a third of the time that a round takes without late leaders: once
  * to the validators that were in time for it, and once to those that were late but still send
  * vertices. So a distant leader is waited for again when it gets faster, and a crashed one is
@@ -90,6 +111,8 @@ void cr_waits_forgive(struct cr_core *core, uint32_t round)
         if (core->dag.last_round[a] + LATE_ROUNDS >= round) cr_authors_add(&there, a);
     }
     there = cr_authors_without(there, in_time);
+    const uint64_t unused_us = us - cr_min(us, owed_by(core, &there));
+    if (is_vote_missed(core, round)) forgive(core, in_time, unused_us);
     forgive(core, in_time, us);
     forgive(core, &there, us);
 }

@@ -131,7 +131,7 @@ static enum cr_err begin_committee(struct cr_host *host, uint32_t known,
     err =
         cr_committee_init(committee, &origin, host->view.epoch.number, stakes.stake, stakes.count);
     CR_ASSERT(err == CR_OK); /* the genesis and all later changes were validated */
-    if (is_fast) committee->row = CR_ROW_FAST;
+    if (is_fast && cr_authors_count(&committee->members) >= 4) committee->row = CR_ROW_FAST;
     committee->protocol = stakes.protocol;
     committee->payload_bytes_max = host->view.params.payload_bytes_max;
     cr_peers_begin_epoch(&host->view.peers, committee->stake, stakes.count, committee->faulty);

@@ -205,6 +205,11 @@ static void print_one(json_t *node)
             printf("%-20s %s\n", "sync", sync);
         } else if (strcmp(name, "degraded") == 0) {
             print_level(value);
+        } else if (strcmp(name, "slots") == 0) {
+            printf("%-20s %" PRIu64 " fast, %" PRIu64 " certified, %" PRIu64 " anchored, %" PRIu64
+                   " skipped\n",
+                   name, cr_client_number(value, "fast"), cr_client_number(value, "certified"),
+                   cr_client_number(value, "anchored"), cr_client_number(value, "skipped"));
         } else if (strcmp(name, "peers") == 0) {
             for (size_t i = 0; i < json_array_size(value); i++)
                 print_peer(json_array_get(value, i));

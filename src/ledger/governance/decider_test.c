@@ -123,7 +123,6 @@ static const struct bounds {
     {"proposal_ttl_ms", 21, 1200000, 31622400000},
     {"takeover_ms", 22, 5000, 7776000000},
     {"recovery_ms", 23, 5000, 31622400000},
-    {"fast_commits", 24, 0, 1},
     {"economy", 32, 0, 1},
     {"vote_value", 33, 1, 4294967296},
     {"min_stake", 34, 1, 4611686018427387904},
@@ -145,6 +144,7 @@ static const struct bounds {
     {"half_life_ms", 50, 1000, 31622400000},
     {"emission_ms", 51, 1, 31622400000},
     {"replace_ms", 52, 0, 3600000},
+    {"fast_commits", 53, 0, 1},
 };
 
 static void run_at_bound(const struct cr_setting *setting, uint64_t bound, uint64_t beyond,

@@ -39,7 +39,6 @@
     X(proposal_ttl_ms, 21, 1200000, CR_YEAR_MS, 14 * CR_DAY_MS, 2, 0)           \
     X(takeover_ms, 22, 5000, 90 * CR_DAY_MS, 0, 2, 0)                           \
     X(recovery_ms, 23, 5000, CR_YEAR_MS, 7 * CR_DAY_MS, 2, 0)                   \
-    X(fast_commits, 24, 0, 1, 1, 2, 0)                                          \
     X(economy, 32, 0, 1, 0, DRAFT, 0)                                           \
     X(vote_value, 33, 1, UINT64_C(1) << 32, 1, DRAFT, 0)                        \
     X(min_stake, 34, 1, UINT64_C(1) << 62, 1, DRAFT, 0)                         \
@@ -60,7 +59,8 @@
     X(jail_ms, 49, 1, CR_YEAR_MS, 0, 2, 0)                                      \
     X(half_life_ms, 50, 1000, CR_YEAR_MS, CR_DAY_MS / 4, 2, 0)                  \
     X(emission_ms, 51, 1, CR_YEAR_MS, 0, 2, 0)                                  \
-    X(replace_ms, 52, 0, CR_SILENCE_MS_MAX, 30000, 2, 0)
+    X(replace_ms, 52, 0, CR_SILENCE_MS_MAX, 30000, 2, 0)                        \
+    X(fast_commits, 53, 0, 1, 1, 2, 0)
 
 enum {
     CR_SETTINGS_OF_PARAMS = 8, /* the first rows: `protocol`, and those of struct cr_params */

@@ -321,12 +321,14 @@ void cr_tree_apply(struct cr_tree *tree, struct cr_tree_change *changes, uint32_
 {
     for (uint32_t i = 0; i < count; i++)
         own_root(tree)->changed |= 1u << cr_tree_branch_of(&changes[i].key);
+    cr_tree_balance(tree);
     change_entries(&tree->writer, changes, count);
 }
 
 void cr_tree_share(struct cr_tree *tree)
 {
     (void)own_root(tree);
+    cr_tree_balance(tree);
 }
 
 void cr_tree_apply_shared(const struct cr_tree_writer *writer, struct cr_tree_change *changes,

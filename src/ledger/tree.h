@@ -4,10 +4,10 @@
  * entries (docs/spec/state-tree.md). The caller stores the entries; the tree reads them through a
  * callback.
  *
- * One thread changes the tree, or one for each branch. After cr_tree_publish, other threads read the state of that moment
- * without a lock, while changes go on: a published node is never changed, but replaced by a new
- * one, and its memory is used again when no reader can reach it. A tree that is never published is
- * changed in place.
+ * One thread changes the tree, or one for each branch. After cr_tree_publish, other threads read
+ * the state of that moment without a lock, while changes go on: a published node is never changed,
+ * but replaced by a new one, and its memory is used again when no reader can reach it. A tree that
+ * is never published is changed in place.
  *
  * Keys are hashes. Keys that an attacker crafted to share long prefixes take more time and memory,
  * but slow down only each other. Pure. */

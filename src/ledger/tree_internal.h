@@ -86,12 +86,17 @@ struct cr_tree_hashing {
     uint8_t bytes[CR_TREE_LEAVES_MAX][CR_TREE_LEAF_BYTES_MAX];
 };
 
+/* A chain of lists of free blocks of one size. */
+struct cr_tree_free {
+    uint64_t first, lists;
+};
+
 /* Each branch has its own lists, so that threads share nothing but the unused memory. */
 struct cr_tree_branch {
     _Alignas(64) struct cr_tree *tree;
-    uint64_t free_upper;                  /* the first list of free blocks for upper nodes */
-    uint64_t free[CR_TREE_GROUP_MAX + 1]; /* the same for the other blocks, by units */
-    uint64_t retired_last;                /* the newest list */
+    struct cr_tree_free free_upper;                  /* blocks for upper nodes */
+    struct cr_tree_free free[CR_TREE_GROUP_MAX + 1]; /* the other blocks, by units */
+    uint64_t retired_last;                           /* the newest list */
     uint64_t bytes_retired;
     uint64_t entries; /* only the sum of all branches has a meaning */
 };
@@ -215,6 +220,9 @@ uint64_t cr_tree_take(struct cr_tree_branch *branch, uint32_t count);
 /* The same for the copy of an inner node of this depth. */
 uint64_t cr_tree_take_copy(struct cr_tree_branch *branch, uint32_t depth);
 void cr_tree_give(struct cr_tree_branch *branch, uint64_t reference);
+/* Gives each branch the same share of the free blocks. Otherwise keys that fill and empty one
+ * branch after the other would take eight times the memory. Not while the tree is shared. */
+void cr_tree_balance(struct cr_tree *tree);
 
 /* ---- tree_hash.c ---- */
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tree_memory.c: blocks for nodes.
  *
- * There is a list of free blocks for each size and branch. A missing size is cut from a larger free block,
- * else from unused memory. Blocks are never coalesced. Each size uses at most its own peak, so
- * repeated growing and shrinking does not increase memory use.
+ * There is a list of free blocks for each size and branch. A missing size is cut from a larger free
+ * block, else from unused memory. Blocks are never coalesced. Each size uses at most its own peak,
+ * so repeated growing and shrinking does not increase memory use.
  *
  * The upper nodes are few, and every change copies some of them. They have blocks of their own at
  * the end of the memory. Mixed with the others, each would need its own entry in the TLB. */
@@ -21,28 +21,30 @@ struct free_list {
     uint64_t blocks[];
 };
 
-static void push(struct cr_tree *tree, uint64_t *first, uint32_t units, uint64_t block)
+static void push(struct cr_tree *tree, struct cr_tree_free *chain, uint32_t units, uint64_t block)
 {
-    struct free_list *list = cr_tree_at(tree, *first);
+    struct free_list *list = cr_tree_at(tree, chain->first);
     const size_t most = ((size_t)units * CR_TREE_UNIT_BYTES - sizeof *list) / sizeof block;
-    if (*first != 0 && list->count < most) {
+    if (chain->first != 0 && list->count < most) {
         list->blocks[list->count++] = block;
         return;
     }
     list = cr_tree_at(tree, block);
-    list->next = *first;
+    list->next = chain->first;
     list->count = 0;
-    *first = block;
+    chain->first = block;
+    chain->lists++;
 }
 
-static uint64_t pop(struct cr_tree *tree, uint64_t *first, uint32_t units)
+static uint64_t pop(struct cr_tree *tree, struct cr_tree_free *chain, uint32_t units)
 {
-    const uint64_t block = *first;
+    const uint64_t block = chain->first;
     struct free_list *list = cr_tree_at(tree, block);
     const uint64_t soon = list->count > AHEAD ? list->blocks[list->count - 1 - AHEAD] : list->next;
     cr_prefetch(cr_tree_at(tree, soon), (size_t)units * CR_TREE_UNIT_BYTES);
     if (list->count > 0) return list->blocks[--list->count];
-    *first = list->next;
+    chain->first = list->next;
+    chain->lists--;
     return block;
 }
 
@@ -51,7 +53,7 @@ static uint64_t block_take(struct cr_tree_branch *branch, uint32_t units)
     struct cr_tree *tree = branch->tree;
     const uint64_t bytes = (uint64_t)units * CR_TREE_UNIT_BYTES;
     uint32_t from = units;
-    while (from <= CR_TREE_GROUP_MAX && branch->free[from] == 0)
+    while (from <= CR_TREE_GROUP_MAX && branch->free[from].first == 0)
         from++;
     if (from > CR_TREE_GROUP_MAX) {
         const uint64_t offset = atomic_fetch_add(&tree->unused_from, bytes);
@@ -74,7 +76,7 @@ uint64_t cr_tree_take_copy(struct cr_tree_branch *branch, uint32_t depth)
     struct cr_tree *tree = branch->tree;
     if (depth >= 64 || tree->published_entries >> depth < UPPER_ENTRIES)
         return cr_tree_take(branch, 0);
-    if (branch->free_upper != 0) return pop(tree, &branch->free_upper, CR_TREE_INNER_UNITS);
+    if (branch->free_upper.first != 0) return pop(tree, &branch->free_upper, CR_TREE_INNER_UNITS);
     const uint64_t end = atomic_fetch_sub(&tree->unused_to, UPPER_BYTES);
     CR_ASSERT(end >= tree->unused_from + UPPER_BYTES);
     return (end - UPPER_BYTES) / CR_TREE_ALIGN;
@@ -88,4 +90,29 @@ void cr_tree_give(struct cr_tree_branch *branch, uint64_t reference)
     const bool is_upper = cr_tree_offset(reference) >= tree->unused_to;
     push(tree, is_upper ? &branch->free_upper : &branch->free[units], units,
          reference & ((UINT64_C(1) << 40) - 1));
+}
+
+/* False: the branches have about as many. */
+static bool move_list(struct cr_tree *tree, uint32_t units)
+{
+    struct cr_tree_free *most = &tree->branches[0].free[units], *least = most;
+    for (uint32_t i = 1; i < CR_TREE_BRANCHES; i++) {
+        struct cr_tree_free *chain = &tree->branches[i].free[units];
+        if (chain->lists > most->lists) most = chain;
+        if (chain->lists < least->lists) least = chain;
+    }
+    if (most->lists <= 2 * least->lists + 1) return false;
+    const uint64_t block = most->first;
+    struct free_list *list = cr_tree_at(tree, block);
+    *most = (struct cr_tree_free){list->next, most->lists - 1};
+    list->next = least->first;
+    *least = (struct cr_tree_free){block, least->lists + 1};
+    return true;
+}
+
+void cr_tree_balance(struct cr_tree *tree)
+{
+    for (uint32_t units = 1; units <= CR_TREE_GROUP_MAX; units++)
+        while (move_list(tree, units))
+            continue;
 }

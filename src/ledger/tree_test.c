@@ -344,6 +344,25 @@ static void last_bit_counts(void **unused)
     end();
 }
 
+/* Crafted keys fill and empty one branch after the other. */
+static void branches_share_their_free_memory(void **unused)
+{
+    uint64_t bytes = 0;
+    (void)unused;
+    start(KEYS_MAX, false, ENOUGH);
+    for (uint32_t branch = 0; branch < CR_TREE_BRANCHES; branch++) {
+        for (uint32_t i = 0; i < KEYS_MAX; i++) {
+            model.keys[i].bytes[0] = (uint8_t)(branch << 5 | (model.keys[i].bytes[0] & 31));
+            change_one(i, 1u << NUMBER_BITS | i);
+        }
+        for (uint32_t i = 0; i < KEYS_MAX; i++)
+            change_one(i, 0);
+        if (branch == 0) bytes = cr_tree_bytes_used(model.tree);
+    }
+    assert_in_range(cr_tree_bytes_used(model.tree), bytes, 5 * bytes); /* each keeps a few */
+    end();
+}
+
 /* ---- readers ---- */
 
 /* Goal: a reader has the state that was published when it began, for as long as it wants; and
@@ -631,6 +650,7 @@ int main(void)
         cmocka_unit_test(computed_keys_fit),
         cmocka_unit_test(proofs_hold_and_show_nothing_else),
         cmocka_unit_test(last_bit_counts),
+        cmocka_unit_test(branches_share_their_free_memory),
         cmocka_unit_test(readers_keep_their_state),
         cmocka_unit_test(upper_nodes_lie_together),
         cmocka_unit_test(a_reader_holds_only_its_state),

@@ -98,7 +98,8 @@ void cr_state_db_renew_saves(struct cr_state_db *db);
 /* The state backend for the ledger. It lives as long as `db`, and may be called only between begin
  * and end. */
 const struct cr_state *cr_state_db_writer(struct cr_state_db *db);
-/* The writer shares large changes with this team from now on; NULL: with none. False: out of memory. */
+/* The writer shares large changes with this team from now on; NULL: with none. False: out of
+ * memory. */
 struct cr_team;
 bool cr_state_db_use_team(struct cr_state_db *db, struct cr_team *team);
 CR_MUST_CHECK enum cr_err cr_state_db_begin(struct cr_state_db *db,

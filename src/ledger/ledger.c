@@ -36,7 +36,8 @@ struct cr_ledger {
     const struct cr_genesis *genesis;  /* borrowed */
     const struct cr_ledger_host *host; /* borrowed */
     struct cr_team *team;              /* borrowed; may be NULL */
-    struct cr_prepared *prepared;      /* [CR_TEAM_PARTS_MAX] */
+    struct cr_prepared *prepared;      /* those of the team, or `part` */
+    struct cr_prepared part;
     struct cr_ledger_head head;
     uint32_t protocol;                     /* of the current epoch */
     struct cr_settings settings;           /* the same */
@@ -62,14 +63,13 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
     struct cr_ledger *ledger = cr_arena_take(arena, 1, sizeof *ledger);
     cr_journal_init(ledger ? &ledger->ops.journal : NULL, arena,
                     (size_t)CR_RULE_OPS_MAX * CR_RULE_UNDO_BYTES);
-    struct cr_prepared *prepared = cr_arena_take_raw(arena, CR_TEAM_PARTS_MAX, sizeof *prepared);
     if (!ledger) return NULL; /* the arena only measures */
     CR_ASSERT(genesis->params.checkpoint_commits > 0);
     CR_ASSERT(genesis->params.tx_ttl_max <= CR_TX_TTL_MAX);
     CR_ASSERT(host->verify != NULL && host->verify_vertex != NULL);
     ledger->genesis = genesis;
     ledger->host = host;
-    ledger->prepared = prepared;
+    ledger->prepared = &ledger->part;
     ledger->ops.genesis = genesis;
     ledger->ops.host = host;
     ledger->settings = cr_settings_of_genesis(genesis);
@@ -82,9 +82,10 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
     return ledger;
 }
 
-void cr_ledger_use_team(struct cr_ledger *ledger, struct cr_team *team)
+void cr_ledger_use_team(struct cr_ledger *ledger, struct cr_team *team, struct cr_prepared *parts)
 {
     ledger->team = team;
+    ledger->prepared = team ? parts : &ledger->part;
 }
 
 /* ---- checkpoints ---- */
@@ -455,7 +456,7 @@ static void remember(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_r
         recent.ops_count = tx->ops_count;
         recent.ops = ledger->ops.results;
     }
-    uint8_t bytes[CR_ENTRY_BYTES_MAX];
+    uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
     cr_ledger_effects_put(&ledger->effects, key, bytes, cr_entry_encode_recent(&recent, bytes));
     state->expiry_put(state->context, tx->valid_until_commit, key);
 }

@@ -241,10 +241,6 @@ struct cr_ledger; /* opaque, in the arena */
  * `genesis` and `host` are borrowed and must outlive the ledger. */
 struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis *genesis,
                                  const struct cr_ledger_host *host);
-/* Large payloads are decoded and hashed by this team (base/team.h); NULL: by the caller alone. The
- * results are the same, and only the caller uses the host. */
-struct cr_team;
-void cr_ledger_use_team(struct cr_ledger *ledger, struct cr_team *team);
 /* Starts from an empty state: writes the genesis accounts. head becomes that of commit 0, with the
  * genesis id as commit digest and a state root. */
 void cr_ledger_start_genesis(struct cr_ledger *ledger);

@@ -49,8 +49,7 @@ static bool take_part(struct cr_payload *rest, struct cr_prepared *part)
     return part->count > 0;
 }
 
-uint32_t cr_prepare(struct cr_team *team, struct cr_payload *rest,
-                    struct cr_prepared parts[CR_TEAM_PARTS_MAX])
+uint32_t cr_prepare(struct cr_team *team, struct cr_payload *rest, struct cr_prepared *parts)
 {
     uint32_t count = 0;
     while (count < (team ? CR_TEAM_PARTS_MAX : 1) && take_part(rest, &parts[count]))

@@ -25,8 +25,12 @@ struct cr_prepared {
 };
 
 /* Prepares the next transactions of the payload, and returns the number of parts; 0: none was
- * left. Without a team (NULL) it fills one part. */
-uint32_t cr_prepare(struct cr_team *team, struct cr_payload *rest,
-                    struct cr_prepared parts[CR_TEAM_PARTS_MAX]);
+ * left. Without a team (NULL) it fills one part, else up to CR_TEAM_PARTS_MAX. */
+uint32_t cr_prepare(struct cr_team *team, struct cr_payload *rest, struct cr_prepared *parts);
+
+/* From now on the ledger shares large payloads with this team; NULL: with none. It borrows `parts`.
+ * The results are the same, and only the calling thread uses the host. */
+struct cr_ledger;
+void cr_ledger_use_team(struct cr_ledger *ledger, struct cr_team *team, struct cr_prepared *parts);
 
 #endif

@@ -101,7 +101,8 @@ static void make_settings(ngtcp2_settings *settings, const struct cr_net_config 
     ngtcp2_settings_default(settings);
     settings->initial_ts = ns(now_us);
     /* CUBIC takes each loss for congestion, and needs many round trips to recover. BBR does not,
-     * but every 5 s it lets only half a round trip of data be in flight, which stalls near peers. */
+     * but every 5 s it lets only half a round trip of data be in flight, which stalls near
+     * peers. */
     settings->cc_algo = config->is_wide ? NGTCP2_CC_ALGO_BBR : NGTCP2_CC_ALGO_CUBIC;
     settings->initial_rtt = 30 * NGTCP2_MILLISECONDS;
     settings->handshake_timeout = ns(CR_CONN_HANDSHAKE_US);

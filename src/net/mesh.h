@@ -315,6 +315,8 @@ static inline void relay(void)
         if ((size_t)count > line.largest) line.largest = (size_t)count;
         if (line.bytes_max != 0 && (size_t)count > line.bytes_max) continue;
         if (line.delay_us != 0) {
+            if (line.lost_per_100 > 0 && line.passed[to == dialler] % 100 < line.lost_per_100)
+                continue;
             pass_later(bytes, (size_t)count, to, to == dialler);
             continue;
         }

@@ -207,10 +207,11 @@ static void busy_sockets_do_not_spin(void **state)
 }
 
 /* Two nodes that send frames of one size, with this delay each way. */
-static void start_far_pair(const size_t *size, uint32_t delay_us)
+static void start_far_pair(const size_t *size, uint32_t delay_us, bool is_wide)
 {
     prepare(2);
     for (uint32_t i = 0; i < 2; i++) {
+        world.nodes[i].config.is_wide = is_wide;
         world.nodes[i].sizes = size;
         world.nodes[i].sizes_count = 1;
         open_node(&world.nodes[i]);
@@ -226,7 +227,7 @@ static void bursts_suit_a_long_way(void **state)
 {
     (void)state;
     static const size_t size = 500000;
-    start_far_pair(&size, 20000);
+    start_far_pair(&size, 20000, false);
     const uint64_t begin_us = now_us;
     const uint32_t frames = 100;
     while (world.nodes[1].received[0][CR_NET_FETCH] < frames) {
@@ -326,10 +327,56 @@ static void far_peers_are_not_kept_waiting(void **state)
 {
     (void)state;
     static const size_t small = 1000;
-    start_far_pair(&small, 5000);
+    start_far_pair(&small, 5000, false);
     make_heartbeats_rare();
     run_for(300);
     assert_int_equal(answers_to_a_frame(0, 5 + 3), 1);
+    stop();
+}
+
+static bool is_lossy(void)
+{
+    struct cr_net_peer_stats stats;
+    cr_net_peer_stats(world.nodes[0].net, 1, &stats);
+    return stats.is_lossy;
+}
+
+/* In virtual milliseconds. */
+static uint64_t send_over_lossy_line(bool is_wide)
+{
+    static const size_t size = 100000;
+    start_far_pair(&size, 20000, is_wide);
+    assert_false(is_lossy());
+    line.lost_per_100 = 1;
+    for (uint32_t i = 0; i < 150; i++)
+        assert_int_equal(send_next(&world.nodes[0], 1, CR_NET_CONSENSUS), CR_OK);
+    const uint64_t ms = run_until(all_received, "frames arrive");
+    run_until(is_lossy, "the loss is noticed");
+    stop();
+    return ms;
+}
+
+static void wide_networks_do_not_take_loss_for_congestion(void **state)
+{
+    (void)state;
+    assert_in_range(send_over_lossy_line(true), 0, send_over_lossy_line(false) / 2);
+}
+
+static bool has_small_frame(void)
+{
+    return world.nodes[1].received[0][CR_NET_FETCH] > 0;
+}
+
+static void small_frames_overtake_a_busy_class(void **state)
+{
+    static const size_t size = 8000;
+    (void)state;
+    start_far_pair(&size, 20000, true);
+    for (uint32_t i = 0; i < 100; i++)
+        assert_int_equal(send_next(&world.nodes[0], 1, CR_NET_CONSENSUS), CR_OK);
+    assert_int_equal(send_next(&world.nodes[0], 1, CR_NET_FETCH), CR_OK);
+    run_until(has_small_frame, "the small frame arrives");
+    assert_in_range(world.nodes[1].received[0][CR_NET_CONSENSUS], 0, 50);
     stop();
 }
 
@@ -348,6 +395,8 @@ int main(void)
         cmocka_unit_test(narrower_paths_are_noticed),
         cmocka_unit_test(frames_carry_acknowledgements),
         cmocka_unit_test(far_peers_are_not_kept_waiting),
+        cmocka_unit_test(wide_networks_do_not_take_loss_for_congestion),
+        cmocka_unit_test(small_frames_overtake_a_busy_class),
     };
     return cmocka_run_group_tests(tests, make_keys, free_keys);
 }

@@ -70,8 +70,10 @@ static void store(void *context, const struct cr_host_vertex *vertex)
 {
     struct cr_node *node = context;
     const struct cr_body *body = cr_body_get(&node->bodies, vertex->body);
-    /* One round votes, and without a fast commit the next one certifies. */
-    const uint32_t deciding = body->ref.round + (node->view->committee.row == CR_ROW_FAST ? 1 : 2);
+    /* One round votes, and the next one certifies. Only a lone fast commit ends without that. */
+    const bool is_lone =
+        node->view->committee.row == CR_ROW_FAST && body->ref.round > node->last_round;
+    const uint32_t deciding = body->ref.round + (is_lone ? 1 : 2);
     if (body->payload_count > 0) node->last_round = cr_max32(node->last_round, deciding);
     const struct cr_disk_item item = {.kind = CR_LOG_VERTEX,
                                       .tag = vertex->body,

@@ -53,6 +53,8 @@ static void on_disk(struct cr_node *node)
 
 static void take_signed_vertex(struct cr_node *node)
 {
+    /* The last vertex may be queued, and peers can work on it while this thread signs. */
+    if (cr_signer_has_small(node->signer)) cr_net_flush(node->net, cr_now_us());
     struct cr_signer_job *job = cr_signer_done(node->signer);
     if (!job) return;
     if (job->failed) {
@@ -80,6 +82,7 @@ static void send_answers(struct cr_node *node)
     struct cr_log_answer answer;
     while (cr_log_server_take(node->log_server, &answer)) {
         if (answer.class == CR_NET_SYNC) node->counters.ranges_served++;
+        if (answer.frame->bytes_count > CR_NET_SMALL_BYTES) answer.class = CR_NET_SYNC;
         /* If this fails, the peer repeats its request. */
         (void)!cr_net_send(node->net, answer.peer, answer.class, answer.frame);
         cr_net_block_give(answer.frame);

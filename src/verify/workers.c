@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/deque.h"
+#include "os/clock.h"
 #include "os/thread.h"
 #include "verify/park.h"
 
@@ -29,8 +30,9 @@ struct team {
     cr_team_job *each;
     void *job;
     struct part parts[CR_TEAM_PARTS_MAX];
-    struct cr_thread caller; /* never started; its lock protects `done` */
-    uint32_t done;           /* parts that workers have ended */
+    struct cr_thread caller;  /* never started; its lock protects `done` */
+    uint32_t done;            /* parts that workers have ended */
+    _Atomic uint64_t kept_us; /* statistics */
 };
 
 struct cr_workers {
@@ -133,10 +135,12 @@ static void run_job(struct cr_team *base, cr_team_job *each, void *job, uint32_t
         team->parts[i] = (struct part){{run_part}, i};
         CR_ASSERT(cr_workers_put(team->all, CR_QUEUE_TEAM, &team->parts[i].task));
     }
+    const uint64_t begin_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID);
     each(job, 0, 0);
     uint32_t given = parts - 1;
     for (; (task = cr_workers_take_back(team->all, CR_QUEUE_TEAM)) != NULL; given--)
         each(job, ((struct part *)task)->number, 0);
+    team->kept_us += cr_clock_us(CLOCK_THREAD_CPUTIME_ID) - begin_us;
     cr_thread_lock(&team->caller);
     while (team->done < given)
         cr_thread_wait(&team->caller);
@@ -243,7 +247,7 @@ bool cr_worker_must_stop(const struct cr_worker *worker)
 
 void cr_workers_stats(const struct cr_workers *all, struct cr_workers_stats *out)
 {
-    *out = (struct cr_workers_stats){0};
+    *out = (struct cr_workers_stats){.kept_us = all->team.kept_us};
     for (uint32_t i = 0; i < all->count; i++) {
         const struct cr_worker *worker = &all->workers[i];
         out->tasks += atomic_load_explicit(&worker->tasks, memory_order_relaxed);

@@ -3,9 +3,9 @@
  *
  * Tasks wait in deques without locks (base/deque.h). Each worker owns one. Four more, the queues,
  * are filled from outside, each by one thread. Before each task a worker looks into the urgent
- * queue first, then into that of the team, then into its own deque (newest first), then into the other queues. If all are
- * empty, it steals the oldest task of another worker. If there is none either, it parks
- * (verify/park.h) until somebody puts a task.
+ * queue first, then into that of the team, then into its own deque (newest first), then into the
+ * other queues. If all are empty, it steals the oldest task of another worker. If there is none
+ * either, it parks (verify/park.h) until somebody puts a task.
  *
  * A large task splits itself: it takes one piece, puts the rest back with cr_worker_put, and does
  * the piece. Putting the rest wakes an idle worker, so all workers can share a large task. */
@@ -72,6 +72,7 @@ struct cr_workers_stats {
     uint64_t tasks;  /* tasks run */
     uint64_t steals; /* tasks stolen from another worker */
     uint64_t parks;
+    uint64_t kept_us; /* CPU time of the parts of jobs that their caller has done itself */
 };
 /* Any thread. */
 void cr_workers_stats(const struct cr_workers *all, struct cr_workers_stats *out);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "audit/manifest.h"
+#include "ledger/prepare.h"
 #include "ledger/protocol.h"
 #include "ledger/validators.h"
 #include "node/pipeline/background.h"
@@ -60,6 +61,7 @@ struct run {
 struct cr_executor {
     struct cr_background *background; /* NULL: all runs are on the main loop */
     struct run run;
+    struct cr_prepared prepared[CR_TEAM_PARTS_MAX];
     struct cr_executor_config config;
     struct running running;
     struct cr_api *api;
@@ -652,7 +654,7 @@ enum cr_err cr_executor_run(struct cr_executor *e, bool *executed, struct cr_sto
 
 bool cr_executor_use_team(struct cr_executor *e, struct cr_team *team)
 {
-    cr_ledger_use_team(e->ledger, team);
+    cr_ledger_use_team(e->ledger, team, e->prepared);
     e->background = cr_background_start("cr-executor", execute_run, e, e->config.wake_fd);
     return e->background != NULL && cr_state_db_use_team(e->config.db, team);
 }
@@ -661,7 +663,7 @@ void cr_executor_work_alone(struct cr_executor *e)
 {
     cr_background_stop(e->background);
     e->background = NULL;
-    if (e->ledger) cr_ledger_use_team(e->ledger, NULL);
+    if (e->ledger) cr_ledger_use_team(e->ledger, NULL, NULL);
     (void)cr_state_db_use_team(e->config.db, NULL);
 }
 

@@ -5,7 +5,8 @@
  * is in the log and the workers have verified its clients' signatures. The record need not be
  * durable, because the vertices that make the commit final are durable at their authors. One
  * database transaction executes all ready commits. Then clients, mempool and core (EXECUTED) get
- * the results. A run is short; the next turn of the main loop continues. Large runs go to a thread of their own, which shares them with the workers. Only the main loop calls these functions.
+ * the results. A run is short; the next turn of the main loop continues. Large runs go to a thread
+ * of their own, which shares them with the workers. Only the main loop calls these functions.
  *
  * Checkpoints are hashed in a thread of their own (node/pipeline/checkpoint.h), except during
  * recovery. Those that are due meanwhile are left out; only the last commit of an epoch waits. */
@@ -66,7 +67,8 @@ void cr_executor_hurry(struct cr_executor *executor);
 /* The disk thread has appended the record of slot `tag`. */
 void cr_executor_logged(struct cr_executor *executor, uint32_t tag,
                         const struct cr_log_position *position);
-/* Executes ready commits, or begins or ends a run in the background. *executed: the head has changed. An error is final. */
+/* Executes ready commits, or begins or ends a run in the background. *executed: the head has
+ * changed. An error is final. */
 CR_MUST_CHECK enum cr_err cr_executor_run(struct cr_executor *executor, bool *executed,
                                           struct cr_store_failure *failure);
 /* Whether ready commits are left. */

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: a commit is put off only if nobody waits for it. Method: commits of one vertex each, whose
- * records count as logged at once. None is executed. */
+/* When commits are put off, and that large ones have the same results with any number of threads.
+ * Each commit has one vertex, and its record counts as logged at once. */
 #include "node/pipeline/executor.h"
 
+#include <sched.h>
 #include <sys/eventfd.h>
 
+#include "ledger/entry.h"
 #include "ledger/testing.h"
 #include "store/testing.h"
+#include "verify/workers.h"
 
 static struct world *world;
 static struct cr_bodies bodies;
@@ -25,12 +28,19 @@ static int begin(void **state)
     (void)state;
     test_root_make();
     world = world_new();
+    world_set_validators(world, 4, 1);
+    world_set_protocol(world, CR_PROTOCOL_2);
+    world->host.newest_protocol = CR_PROTOCOL_2;
+    cr_ledger_start_genesis(world->ledger);
     commits = 0;
     const struct cr_hash *id = &world->genesis.id;
-    config = (struct cr_executor_config){.genesis = &world->genesis,
-                                         .bodies = &bodies,
-                                         .newest_protocol = CR_PROTOCOL_1,
-                                         .wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+    config = (struct cr_executor_config){
+        .genesis = &world->genesis,
+        .bodies = &bodies,
+        .newest_protocol = CR_PROTOCOL_2,
+        .mempool = cr_mempool_new(&(struct cr_mempool_limits){
+            .txs_max = 4, .txs_per_account_max = 4, .bytes_max = 1 << 20}),
+        .wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
     assert_int_equal(cr_log_open(path_of("log").text, id, 0, &config.log, &failure), CR_OK);
     assert_int_equal(cr_guard_open(path_of("guard").text, id, &guard, &record, &ignored, &failure),
                      CR_OK);
@@ -49,6 +59,7 @@ static int end(void **state)
     assert_true(cr_disk_stop(disk, &failure));
     cr_executor_free(executor);
     cr_bodies_deinit(&bodies);
+    cr_mempool_free(config.mempool);
     cr_state_db_close(config.db);
     cr_guard_close(guard);
     cr_log_close(config.log);
@@ -58,16 +69,16 @@ static int end(void **state)
     return 0;
 }
 
-/* Returns whether the commit is put off, by the executor and by the disk alike. */
-static bool put(uint32_t txs_count, bool closing)
+static void put_body(uint32_t body, bool closing)
 {
     const struct cr_log_position position = {.sequence = 1};
     const struct cr_ref ref = {.round = ++commits};
-    const uint32_t body = cr_body_new(&bodies, 100);
-    cr_body_get(&bodies, body)->payload_count = txs_count;
+    const uint64_t index = commits;
     const struct cr_effect effect = {.commit = {.bodies = &body,
+                                                .digest = cr_hash_of(&index, sizeof index),
                                                 .record = {.index = commits,
                                                            .epoch = 1,
+                                                           .timestamp_ms = 1000 + 10 * index,
                                                            .row = CR_ROW_CLASSIC,
                                                            .closing = closing,
                                                            .leaders_count = 1,
@@ -79,6 +90,14 @@ static bool put(uint32_t txs_count, bool closing)
     cr_body_give(&bodies, body);
     cr_executor_logged(executor, commits - 1, &position);
     cr_disk_kick_if_urgent(disk);
+}
+
+/* Returns whether the commit is put off, by the executor and by the disk alike. */
+static bool put(uint32_t txs_count, bool closing)
+{
+    const uint32_t body = cr_body_new(&bodies, 100);
+    cr_body_get(&bodies, body)->payload_count = txs_count;
+    put_body(body, closing);
     assert_int_equal(cr_disk_has_put_off(disk), cr_executor_has_put_off(executor));
     return cr_executor_has_put_off(executor);
 }
@@ -109,12 +128,88 @@ static void many_empty_commits_do_not_wait(void **state)
         assert_int_equal(put(0, false), i % 17 != 0);
 }
 
+/* ---- large commits ---- */
+
+enum keys { ANY_KEYS, ONE_KEY, ONE_BRANCH, KINDS_OF_KEYS };
+
+static void add_operation(enum keys keys, struct cr_prng *prng)
+{
+    char key[16];
+    do {
+        (void)snprintf(key, sizeof key, "k%u",
+                       keys == ONE_KEY ? 0 : (unsigned)cr_prng_below(prng, 15000));
+    } while (keys == ONE_BRANCH &&
+             cr_entry_key(CR_ENTRY_RECORD, (uint8_t *)key, strlen(key)).bytes[0] >= 32);
+    const uint64_t draw = cr_prng_below(prng, 256), value[8] = {draw};
+    if (draw == 0)
+        tx_transfer(world, 3, 1);
+    else if (draw < 50)
+        tx_delete(world, key);
+    else
+        tx_put_bytes(world, key, value, sizeof value);
+}
+
+/* Queues it, and executes it in the world, which has no threads and its state in memory. */
+static void put_large_commit(enum keys keys, struct cr_prng *prng)
+{
+    for (uint32_t i = 0; i < 80; i++) {
+        tx_begin(world, i % 8 == 0, CR_TX_INDEPENDENT);
+        for (uint32_t k = 0; k < (i == 7 ? CR_OPS_MAX : 64); k++)
+            add_operation(keys, prng);
+        world->verdicts[i] = i % 13 == 0 ? CR_SIG_INVALID : CR_SIG_VALID;
+        tx_end(world);
+    }
+    const uint32_t handle = cr_body_new(&bodies, world->payload_bytes);
+    struct cr_body *body = cr_body_get(&bodies, handle);
+    struct cr_disk_item logged;
+    body->payload_bytes = world->payload_bytes;
+    body->payload_count = world->txs_count;
+    body->verdicts = malloc(sizeof world->verdicts);
+    CR_ASSERT(body->verdicts != NULL);
+    memcpy(body->verdicts, world->verdicts, sizeof world->verdicts);
+    memcpy(body->block->bytes, world->payload, world->payload_bytes);
+    put_body(handle, false);
+    world->unchecked = true;
+    world_commit(world);
+    while (!cr_disk_take(disk, &logged))
+        (void)sched_yield();
+}
+
+static void execute_with(uint32_t workers_count)
+{
+    struct cr_workers *workers = cr_workers_start(workers_count);
+    struct cr_prng prng = cr_prng_stream(workers_count, 0, 0);
+    bool executed;
+    assert_true(cr_executor_use_team(executor, cr_workers_team(workers)));
+    for (uint32_t i = 0; i < 2 * KINDS_OF_KEYS; i++) {
+        put_large_commit(i % KINDS_OF_KEYS, &prng);
+        assert_int_equal(cr_executor_run(executor, &executed, &failure), CR_OK);
+        assert_true(cr_executor_is_busy(executor));
+        if (i + 1 == 2 * KINDS_OF_KEYS) cr_executor_work_alone(executor); /* as at a stop */
+        while (!executed) {
+            assert_int_equal(cr_executor_head(executor)->index, commits - 1);
+            assert_int_equal(cr_executor_run(executor, &executed, &failure), CR_OK);
+        }
+        expect_same_head(cr_executor_head(executor), world_head(world));
+    }
+    cr_workers_stop(workers);
+}
+
+static void threads_change_no_digest(void **state)
+{
+    (void)state;
+    execute_with(1);
+    execute_with(3);
+    execute_with(16);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(an_empty_commit_waits_for_the_chores, begin, end),
         cmocka_unit_test_setup_teardown(transactions_and_ends_of_epochs_do_not_wait, begin, end),
         cmocka_unit_test_setup_teardown(many_empty_commits_do_not_wait, begin, end),
+        cmocka_unit_test_setup_teardown(threads_change_no_digest, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

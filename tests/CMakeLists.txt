@@ -27,6 +27,7 @@ foreach(name byzantine greedy kept_history lying_server protocol state_sync)
 endforeach()
 if(NOT CR_SANITIZE) # others link without sanitizers
     cr_test(e2e.released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/released.sh TIMEOUT 300)
+    set_tests_properties(e2e.released PROPERTIES RESOURCE_LOCK released) # it has ports of its own
     cr_test(e2e.hung_disk COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/hung_disk.sh TIMEOUT 180)
     cr_test(e2e.environment COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/environment.sh TIMEOUT 180)
     cr_test(e2e.degraded COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/degraded.sh TIMEOUT 300)

@@ -48,6 +48,8 @@ if(CR_SANITIZE OR CR_FUZZ)
     # With sanitizers on, the optimiser sees null pointers in the checks themselves and
     # fortified calls would hide memory errors from them: so neither is asked for.
     add_compile_options(-fsanitize=${sanitizers} -fno-sanitize-recover=all)
+    # Their reports need only lines, and types take long to compile and link.
+    add_compile_options(-g1)
     add_link_options(-fsanitize=${sanitizers})
 else()
     # Where it was built does not change the program. In gdb: set substitute-path /usr/src/creto .

@@ -83,15 +83,17 @@ def byzantine() -> Rows:
 def links() -> Rows:
     """Four validators of the profile `wan` are 40 ms apart, one way, with packets of 1,500 bytes. The other rows add
     one fault each. The narrow link limits what each node sends, and buffers 100 ms. Latency is at 50 transactions/s.
-    Then 128 transactions of 64 puts are kept open, or 256 in the full form. The process that plays the link runs on
-    the same cores."""
+    Then 512 transactions of 64 puts are kept open for twice as long, or 128 in the last two rows. The process that
+    plays the link runs on the same cores."""
     link = Link()
     for name, fault in LINKS.items():
         link.set(40)
         with network(host=link.HOST, genesis="--profile wan") as net:
             link.set(40, **fault)
             calm = net.load("--rate 50 --clients 4")
-            busy = net.load(f"--rate max --clients 8 --ops-per-tx 64 --in-flight {32 if FULL else 16}")
+            each = 16 if name in list(LINKS)[-2:] else 64
+            busy = net.load(f"--rate max --clients 8 --ops-per-tx 64 --in-flight {each} --txs {3000 * SECONDS}",
+                            2 * SECONDS)
             yield name, {**percentiles(calm, "p50", "p99"), "puts/s": busy["operations_per_second"],
                          "% of packets dropped": link.set(40)}
 

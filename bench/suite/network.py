@@ -7,6 +7,7 @@ import shlex
 import shutil
 import subprocess
 import tempfile
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
 from http.client import HTTPException
@@ -69,7 +70,7 @@ class Servers:
 
 class Node:
     def __init__(self, net: "Network", number: int) -> None:
-        self.net, self.name, self.address = net, f"node{number}", f"127.0.0.1:{API_PORT + number}"
+        self.net, self.name, self.address = net, f"node{number}", f"127.0.0.1:{API_PORT + net.shift + number}"
         self.home, self.url = net.home / self.name, f"http://{self.address}"
 
     def start(self, lie: str = "") -> None:
@@ -106,6 +107,12 @@ class Node:
         status = Path(f"/proc/{self.net.processes[self.name].pid}/status").read_text()
         return 1024 * int(re.findall(r"VmHWM:\s*(\d+)", status)[0])
 
+    def thread_ns(self) -> Counter[str]:
+        """The CPU time of its threads, by their names and numbers."""
+        threads = Path(f"/proc/{self.net.processes[self.name].pid}/task").iterdir()
+        return Counter({f"{(each / 'comm').read_text().strip()} {each.name}":
+                        int((each / "schedstat").read_text().split()[0]) for each in threads})
+
     def digests(self, first: int, last: int) -> Iterator[tuple[str, str]]:
         while first <= last:
             path = f"/v1/commits?from={first}&limit={min(100, last + 1 - first)}"
@@ -115,16 +122,18 @@ class Node:
 
 
 class Network(Servers):
-    def __init__(self, creto: str, environment: dict[str, str]) -> None:
+    def __init__(self, creto: str, environment: dict[str, str], shift: int = 0) -> None:
         super().__init__()
         self.creto, self.environment = creto, environment
+        self.shift = shift  # of its ports, beside another network
         self.nodes: list[Node] = []  # those that get the load, and must agree
 
     def found(self, count: int, standbys: int, host: str, options: str) -> None:
         run(f"{self.creto} keys new {self.home}/client.key")  # the name that old builds know
         for number in range(count + standbys):
             self.nodes.append(node := Node(self, number))
-            run(f"{self.creto} init --home {node.home} --name {node.name} --address {host}:{P2P_PORT + number}")
+            port = P2P_PORT + self.shift + number
+            run(f"{self.creto} init --home {node.home} --name {node.name} --address {host}:{port}")
             (node.home / "genesis.json").symlink_to("../genesis.json")
             options += f" {'--validator' if number < count else '--standby'} {node.home}/validator.json"
         if "draft" in run(f"{self.creto} help genesis new"):  # a build from before protocol 2
@@ -164,9 +173,9 @@ class Network(Servers):
 
 @contextmanager
 def network(count: int = 4, *, standbys: int = 0, host: str = "127.0.0.1", genesis: str = "--profile lan",
-            creto: str = "bin/creto", **environment: str) -> Iterator[Network]:
+            creto: str = "bin/creto", shift: int = 0, **environment: str) -> Iterator[Network]:
     """New validators. At the end they must agree on a commit, whose digests cover all commits before it."""
-    with Network(creto, environment) as net:
+    with Network(creto, environment, shift) as net:
         net.found(count, standbys, host, genesis)
         for node in net.nodes:
             node.start()

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Throughput and latency of whole networks."""
 import os
+from statistics import median
 from typing import Any
 
 from . import peers
-from .experiment import CORES, FULL, SECONDS, VERIFIERS, Failed, Figures, Rows, Unavailable, experiment, notes, run
+from .experiment import (CORES, FULL, SECONDS, VERIFIERS, Failed, Figures, Rows, Unavailable, experiment, notes, run,
+                         run_json, wait_for)
 from .network import Network, network
 
 
@@ -82,22 +84,66 @@ def latency() -> Rows:
             return
 
 
-@experiment("Lone transactions", "consensus key", runs=(2, 5))
+@experiment("Lone transactions")
 def lone() -> Rows:
-    """Ten transactions a second, so that each finds the network idle. Then each node gets a signing process."""
+    """Ten transactions a second, so that each finds the network idle."""
     with network() as net:
-        yield "in the node", percentiles(net.load("--rate 10"), "p50", "p90")
-    if "signer" not in run("bin/creto --help"):
-        return
-    with network() as net:
+        yield "four validators", percentiles(net.load("--rate 10"), "p50", "p90")
+
+
+@experiment("Signing process", "consensus key", runs=(1, 5))
+def signer() -> Rows:
+    """Two networks take 15 turns with a second of 20 lone transactions each, so that they meet the same noise. In one
+    of them each node has a signing process. The last column is the median of the ratios of the turns."""
+    with network() as plain, network(shift=100) as net:
         for node in net.nodes:
             node.kill()
             net.start(f"{node.name}-signer", f"bin/creto signer start {node.home}-signer")
+            wait_for("the signer starts", lambda: "event=started" in net.log(f"{node.name}-signer"))
             run(f"bin/creto signer add {node.home}-signer --home {node.home}")
             node.start()
         for node in net.nodes:
             node.wait_ready()
-        yield "in a signer", percentiles(net.load("--rate 10"), "p50", "p90")
+        turns = [[each.load("--rate 20", 1)["latency_ms"]["p50"] for each in (plain, net)] for _ in range(15)]
+        yield "in the node", {"p50, ms": median(a for a, _ in turns)}
+        yield "in a signer", {"p50, ms": median(b for _, b in turns),
+                              "against the node, %": median(100 * b / a for a, b in turns)}
+
+
+def serial_load(net: Network) -> Figures:
+    node, shareable = net.nodes[0], "execution_shareable_seconds_total"
+    before = node.thread_ns()
+    result = net.load(f"--rate max --clients 8 --ops-per-tx 64 --in-flight 128 --txs {5000 * SECONDS}")
+    used = node.thread_ns() - before
+    serial = max(ns - (1e9 * node.metric(shareable) if name.startswith("cr-executor") else 0)
+                 for name, ns in used.items() if not name.startswith("cr-worker"))
+    return {"puts/s": result["operations_per_second"], "serial share, %": 100 * serial / used.total(),
+            "bound for 16 cores, puts/s": 64e9 * result["final"] / max(serial, used.total() / 16)}
+
+
+@experiment("Cores", "cores", plots=("puts/s",))
+def cores() -> Rows:
+    """One validator with 1,024 open transactions of 64 puts, and its load on the same cores. The *serial share* of the
+    node's CPU time is that of its busiest thread, without the parts that any worker could have taken. The bound is
+    computed from that time, not measured: it is what this thread could do if it never waited for another."""
+    allowed, alone = sorted(os.sched_getaffinity(0)), 0.0
+    for count in sorted({1, min(2, CORES), min(16, CORES)}):
+        os.sched_setaffinity(0, allowed[:count])
+        with network(1) as net:
+            figures = serial_load(net)
+        os.sched_setaffinity(0, allowed)
+        alone = alone or figures["puts/s"]
+        yield str(count), figures | {"against one, times": figures["puts/s"] / alone}
+
+
+@experiment("Five regions", "decision rule", runs=(1, 1))
+def regions() -> Rows:
+    """Ten simulated validators of the profile `wan`, two in each of five regions that are 32 to 108 ms apart, with 10 %
+    jitter. Signatures, disks and processors cost nothing, so the machine does not matter. The time is from the proposal
+    of a vertex to its commit, over all vertices and nodes in ten runs of a minute."""
+    for row in "fast", "classic":
+        line = run_json(f"bin/latency_bench {row}")[0]
+        yield row, {f"{name}, ms": line[name] for name in ("mean", "median", "p99")}
 
 
 @experiment("Code and workers", "verifier, workers", runs=(1, 5), plots=("puts/s", "CPU for a put, µs"))
@@ -106,5 +152,5 @@ def workers() -> Rows:
     signatures changes: scalar or vector code, one worker or one for each core."""
     for code, environment in VERIFIERS.items():
         for name, count in ("one", 1), ("all", min(CORES, 16)):
-            with network(1, standbys=0, CRETO_NODE_WORKERS=str(count), **environment) as net:
+            with network(1, standbys=0, shift=0, CRETO_NODE_WORKERS=str(count), **environment) as net:
                 yield f"{code}, {name}", at_full_load(net, 1, 10000 * SECONDS)

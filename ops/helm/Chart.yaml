@@ -2,4 +2,4 @@
 apiVersion: v2
 name: creto
 description: Validators of a Creto network
-version: 0.2.0
+version: 0.3.0

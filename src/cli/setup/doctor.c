@@ -95,8 +95,7 @@ static void check_signer(const struct cr_config *config)
     cr_consensus_key_free(key);
 }
 
-/* The newest protocol that the program of a node knows; 0: it does not say. Only this tells the
- * preview of 0.2.0 from the release. */
+/* The newest protocol that the program of a node knows; 0: it does not say. */
 static uint64_t request_protocol(struct cr_urls *urls, uint32_t node)
 {
     char why[CR_WHY_BYTES];

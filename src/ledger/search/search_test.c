@@ -10,6 +10,7 @@ enum { SEEDS = 200, BOUNDS = 2 * 64 /* two for each id of a setting */ };
 
 static struct history history;
 static struct tally tally;
+static struct cr_hash digests;   /* covers all commits of all histories so far */
 static bool met[BOUNDS][BOUNDS]; /* the two bounds were in force together when trials began */
 
 _Noreturn void cr_assert_failed(const char *cond, const char *file, int line)
@@ -71,6 +72,9 @@ static enum oracle run_history(const struct plan *plan)
         if (run_account_trials(h)) run_seat_trials(h);
         cr_ledger_check(h->world->ledger);
     }
+    const struct cr_ledger_head *head = world_head(h->world);
+    const struct cr_hash parts[] = {digests, head->effects_digest, head->epoch.committee};
+    digests = cr_hash_of(parts, sizeof parts);
     world_close(h->world);
     return h->violated;
 }
@@ -154,6 +158,9 @@ static void histories_of_protocol_2_break_no_principle(void **state)
            seeds, tally.transactions, tally.epochs, tally.changeovers, tally.reconciled,
            tally.undecided);
     if (seeds >= SEEDS) expect_reach(seeds);
+    /* Protocol 2 is frozen. After a change of the draws, get this from the ledger of 0.3.0. */
+    if (seeds == SEEDS)
+        expect_hash(&digests, "b60b5c55aeebad095d0920d717617f9e1a40625c832a5977aa46858c9fd3d5f0");
 }
 
 /* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS

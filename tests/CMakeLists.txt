@@ -10,7 +10,7 @@ endforeach()
 # Governance and economy mostly wait for epochs, so they run beside the others, on ports of their own.
 foreach(name rotation rotation_away settings staking epoch_counts groups consortium accounts metrics economy
     conditions second_validator protocol_1 draft owners manual replace operator recover access gateway receipts
-    service signer)
+    service signer stored)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
     set_tests_properties(e2e.${name} PROPERTIES RESOURCE_LOCK e2e_2)
     set_property(TEST e2e.${name} APPEND PROPERTY ENVIRONMENT E2E_API_PORT=7680 E2E_P2P_PORT=7730)

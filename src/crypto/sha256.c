@@ -99,7 +99,8 @@ static kernel *choose_kernel(void)
     unsigned a, b = 0, c, d;
     if (chosen != NULL) return chosen;
     (void)__get_cpuid_count(7, 0, &a, &b, &c, &d);
-    return chosen = b & bit_SHA ? compress_sha_ni : compress_portable;
+    atomic_store(&chosen, b & bit_SHA ? compress_sha_ni : compress_portable);
+    return chosen;
 }
 
 #else

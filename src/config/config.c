@@ -30,7 +30,7 @@ static const struct cr_config_key keys[] = {
     {"node.keys", CR_CONFIG_PATH, "HOME/keys",
      "folder with consensus.key, transport.key and the guard", 0, 0, FIELD(keys)},
     {"node.workers", CR_CONFIG_AUTO, "auto",
-     "threads that verify signatures; auto: one less than there are cores, at most 16", 0,
+     "threads that verify and execute; auto: one less than there are cores, at most 16", 0,
      CR_CONFIG_WORKERS_MAX, FIELD(workers)},
     {"node.cross_check", CR_CONFIG_INTEGER, "4096",
      "OpenSSL verifies one of so many signatures again; 0: none", 0, 1000000000,

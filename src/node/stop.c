@@ -34,6 +34,7 @@ int cr_node_refuse(int code, const char *what, const char *text)
 int cr_node_refuse_address(const char *what, enum cr_err err, const char *text)
 {
     const bool passes = err == CR_ERR_BUSY || err == CR_ERR_UNAVAILABLE;
+    if (err == CR_ERR_FULL) return cr_node_refuse(CR_EXIT_FAILED, what, text);
     return cr_node_refuse(passes ? CR_EXIT_UNKNOWN : CR_EXIT_USAGE, what, text);
 }
 

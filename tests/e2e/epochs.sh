@@ -26,6 +26,7 @@ check 'node 0 goes over several ends, and is asked 200 times' wait_until 30 aske
 kill $asking
 wait $asking
 check 'it was ready all the time' eval '! grep -v "200 $" "$home/ready.txt"'
+check 'it counts the fast slots of all epochs' test "$(metric 0 creto_leader_slots_fast_total)" -gt $((4 * 45))
 check 'node 2 is killed' localnet kill 2
 begun=$(epoch_of 0)
 check 'the others go over more ends' wait_until 20 in_epoch 0 $((begun + 3))

@@ -60,6 +60,26 @@ void cr_monitor_before_step(struct cr_node *node)
     node->monitor.step_began_us = cr_now_us();
 }
 
+void cr_monitor_add_counters(struct cr_core_stats *sum, const struct cr_core_stats *more)
+{
+    sum->accepted_total += more->accepted_total;
+    sum->proposed_total += more->proposed_total;
+    sum->fetches_total += more->fetches_total;
+    sum->syncs_total += more->syncs_total;
+    sum->timeouts_total += more->timeouts_total;
+    sum->sync_handovers_total += more->sync_handovers_total;
+    sum->sync_forged_total += more->sync_forged_total;
+    sum->equivocations_total += more->equivocations_total;
+    sum->stripped_total += more->stripped_total;
+    sum->differences_total += more->differences_total;
+    sum->slots_fast += more->slots_fast;
+    sum->slots_direct += more->slots_direct;
+    sum->slots_indirect += more->slots_indirect;
+    sum->slots_skipped += more->slots_skipped;
+    for (uint32_t i = 0; i < CR_VERDICTS_COUNT; i++)
+        sum->verdicts[i] += more->verdicts[i];
+}
+
 void cr_monitor_after_step(void *context, const struct cr_event *event,
                            const struct cr_effects *effects)
 {
@@ -81,6 +101,9 @@ void cr_monitor_after_step(void *context, const struct cr_event *event,
         cr_histogram_add(&monitor->measures.meter.scoring_us, cr_now_us() - monitor->step_began_us);
     if (event->kind != CR_EVENT_CLOSE) return;
     read_core(node);
+    struct cr_core_stats last;
+    cr_core_stats(node->view->core, &last);
+    cr_monitor_add_counters(&monitor->ended, &last);
     cr_meter_end_core(&monitor->measures.meter);
     memset(monitor->proposed, 0, sizeof monitor->proposed);
 }

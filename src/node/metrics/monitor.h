@@ -18,6 +18,7 @@ struct cr_measures {
 struct cr_monitor {
     struct cr_measures measures;
     struct cr_economy_sample sample; /* scratch */
+    struct cr_core_stats ended; /* the counters of the cores of past epochs */
     uint64_t sampled_us, sampled_index;
     uint64_t step_began_us;
     struct cr_proposed {
@@ -27,6 +28,7 @@ struct cr_monitor {
 };
 
 void cr_monitor_on_vertex(struct cr_monitor *monitor, const struct cr_ref *vertex, bool conflicts);
+void cr_monitor_add_counters(struct cr_core_stats *sum, const struct cr_core_stats *more);
 void cr_monitor_before_step(struct cr_node *node);
 void cr_monitor_after_step(void *context, const struct cr_event *event,
                            const struct cr_effects *effects);

@@ -309,6 +309,7 @@ static void gather_figures(struct cr_node *node, struct cr_node_figures *f)
     fill(node, &f->core, &f->status);
     cr_node_compare_clocks(node, &f->core, f->ahead_ms, f->status.wrong_clocks,
                            sizeof f->status.wrong_clocks);
+    cr_monitor_add_counters(&f->core, &node->monitor.ended);
     f->counters = node->counters;
     f->body_bytes = node->bodies.bytes_used;
     f->body_bytes_max = node->bodies.bytes_max;
@@ -359,7 +360,8 @@ void cr_node_print_plan(const struct cr_node *node)
 {
     cr_node_print_memory(node);
     cr_report(CR_LOG_LEVEL_INFO, "node", "threads",
-              "main=\"io, core, executor\" workers=%u signer=1 disk=1 api=llhttp", node->workers);
+              "main=\"io, core, small commits\" workers=%u signer=1 disk=1 api=llhttp executor=1",
+              node->workers);
     cr_report(CR_LOG_LEVEL_INFO, "node", "cpu",
               "verifier=%s hash=blake3-%s hash_kernel=%s hash_lanes=%u", cr_verifier()->name,
               blake3_version(), cr_hash_kernel(), cr_hash_lanes());

@@ -194,11 +194,12 @@ static int run(struct replay *replay, const uint8_t *file, uint64_t bytes)
     cr_core_check(replay->core);
     struct cr_core_stats stats;
     cr_core_stats(replay->core, &stats);
-    if (replay->trace)
+    if (replay->trace) {
         printf("slots of this epoch: %" PRIu64 " fast, %" PRIu64 " by certificates, %" PRIu64
                " by an anchor, %" PRIu64 " skipped\n",
                stats.slots_fast, stats.slots_direct - stats.slots_fast, stats.slots_indirect,
                stats.slots_skipped);
+    }
     printf("%" PRIu64 " events, %" PRIu64 " commits, %" PRIu64 " marks equal; at event %" PRIu64
            ": round %" PRIu32 ", commit %" PRIu64 ", state %016" PRIx64 "\n",
            replay->replayed, replay->commits, replay->marks, replay->event, stats.round,

@@ -68,8 +68,10 @@ def transactions() -> Rows:
 @experiment("Batches", "system", runs=(2, 5), plots=("puts/s", "CPU for a put, µs"))
 def batches() -> Rows:
     """The same with 64 puts in a request: under one signature, in one transaction of etcd, in one `MSET` of Redis.
-    Creto has 256 requests open, the others 32."""
-    return beside_others(64)
+    Creto has 256 requests open, the others 32. On a slow machine that is more than a node admits, and those that it
+    refuses wait for a second. In the row *bundled* a request carries up to 64 such transactions."""
+    yield "Creto, bundled", four_validators("bin/creto", 64, 64)
+    yield from beside_others(64)
 
 
 @experiment("Latency", "transactions/s", plots=("p50, ms", "p95, ms", "p99, ms", "p99.9, ms"), curve=True)

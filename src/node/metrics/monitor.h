@@ -18,7 +18,7 @@ struct cr_measures {
 struct cr_monitor {
     struct cr_measures measures;
     struct cr_economy_sample sample; /* scratch */
-    struct cr_core_stats ended; /* the counters of the cores of past epochs */
+    struct cr_core_stats ended;      /* the counters of the cores of past epochs */
     uint64_t sampled_us, sampled_index;
     uint64_t step_began_us;
     struct cr_proposed {

@@ -55,14 +55,6 @@ void cr_tree_clear(struct cr_tree *tree)
     start_empty(tree);
 }
 
-uint64_t cr_tree_entries(const struct cr_tree *tree)
-{
-    uint64_t entries = 0;
-    for (uint32_t i = 0; i < CR_TREE_BRANCHES; i++)
-        entries += tree->branches[i].entries;
-    return entries;
-}
-
 uint64_t cr_tree_bytes_upper(const struct cr_tree *tree)
 {
     return tree->bytes_max - tree->unused_to;

@@ -173,3 +173,11 @@ void cr_tree_reader_end(struct cr_tree *tree, const struct cr_tree_view *view)
 {
     atomic_store(&tree->readers[view->reader], 0);
 }
+
+uint64_t cr_tree_entries(const struct cr_tree *tree)
+{
+    uint64_t entries = 0;
+    for (uint32_t i = 0; i < CR_TREE_BRANCHES; i++)
+        entries += tree->branches[i].entries;
+    return entries;
+}

@@ -17,6 +17,7 @@
 #include "faults/programs.h"
 #include "faults/strategies.h"
 #include "heartbeats.h"
+#include "host/wall_clock.h"
 
 enum {
     /* A node may spend this share of its time waiting for distant leaders. Above it, a short
@@ -278,9 +279,11 @@ static void run_until_back(struct cr_sim *sim, uint64_t since_us)
     }
 }
 
+/* An epoch of protocol 1 may end by time alone. That stands still until nodes that have started
+ * with wrong clocks believe the correction. */
 static void run_until_upgraded(struct cr_sim *sim)
 {
-    const uint64_t until_us = sim->now_us + CR_SIM_HEAL_US;
+    const uint64_t until_us = sim->now_us + CR_WALL_PATIENCE_US + CR_SIM_HEAL_US;
     while (!cr_programs_have_upgraded(sim)) {
         if (sim->now_us >= until_us) {
             cr_cluster_report_stuck(sim);

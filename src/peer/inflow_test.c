@@ -63,11 +63,21 @@ static void the_window_opens_again_after_a_stall(void **state)
     assert_int_equal(run(5, 40, 50).refused, 0);
 }
 
+static void a_sudden_load_gets_a_window_by_its_own_rate(void **state)
+{
+    (void)state;
+    (void)run(15, 0, 50);
+    assert_int_equal(inflow.window_bytes, 0);
+    (void)run(1, 100, 50);
+    assert_in_range(inflow.window_bytes / TX_BYTES, 50 * 280, 50 * 300);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(overload_is_refused_at_full_throughput),
         cmocka_unit_test(the_window_opens_again_after_a_stall),
+        cmocka_unit_test(a_sudden_load_gets_a_window_by_its_own_rate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -69,7 +69,7 @@ def transactions() -> Rows:
 def batches() -> Rows:
     """The same with 64 puts in a request: under one signature, in one transaction of etcd, in one `MSET` of Redis.
     Creto has 256 requests open, the others 32. On a slow machine that is more than a node admits, and those that it
-    refuses wait for a second. In the row *bundled* a request carries up to 64 such transactions."""
+    refuses are sent again. In the row *bundled* a request carries up to 64 such transactions."""
     yield "Creto, bundled", four_validators("bin/creto", 64, 64)
     yield from beside_others(64)
 

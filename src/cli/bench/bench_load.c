@@ -18,9 +18,10 @@ enum {
     WAIT_S = 30,
     DOWN_US = 500000,   /* pause after a node has refused a connection */
     REFUSED_US = 50000, /* pause after a node has reported overload */
-    /* For a second after that, between two requests. Sending the whole queue again each time would
-     * offer a hundred times the chosen rate. */
+    /* For a second after that, after requests with room for CAREFUL_TXS. Sending the whole queue
+     * again each time would offer a hundred times the chosen rate. */
     CAREFUL_US = 20000,
+    CAREFUL_TXS = 64,
 };
 
 /* The transactions of an open request. */
@@ -198,9 +199,10 @@ static void flush_node(struct load *load, struct node *node)
         }
         return;
     }
-    while (node->head > 0 && node->blocked_until_us <= load->now_us) {
+    for (uint64_t room = 0; node->head > 0 && node->blocked_until_us <= load->now_us;) {
         if (node->requests >= load->bench->plan.connections || !send_some(load, node)) return;
-        if (load->now_us < node->careful_until_us)
+        room += load->bench->plan.batch_txs;
+        if (load->now_us < node->careful_until_us && room >= CAREFUL_TXS)
             node->blocked_until_us = load->now_us + CAREFUL_US;
     }
 }

@@ -16,7 +16,7 @@ cr_layer(ledger
     TESTS bulk_test.c check_test.c conditions_test.c digest_test.c entry_test.c journal_test.c
         ledger_test.c ledger_time_test.c model_test.c offence_test.c ops_test.c protocol_test.c
         released_digests_test.c signal_test.c state_memory_test.c subtree_test.c summary_test.c tlog_test.c
-        recovery_test.c tree_test.c trial_test.c validators_test.c
+        recovery_test.c tree_memory_test.c tree_test.c trial_test.c validators_test.c
         draft/changeover_test.c draft/draft_digests_test.c
         governance/account_keys_test.c governance/admission_test.c governance/allowance_test.c
         governance/approvals_model_test.c

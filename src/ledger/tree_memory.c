@@ -7,6 +7,7 @@
  *
  * The upper nodes are few, and every change copies some of them. They have blocks of their own at
  * the end of the memory. Mixed with the others, each would need its own entry in the TLB. */
+#include "base/steps.h"
 #include "ledger/tree_internal.h"
 
 enum {
@@ -56,7 +57,9 @@ static uint64_t block_take(struct cr_tree_branch *branch, uint32_t units)
     while (from <= CR_TREE_GROUP_MAX && branch->free[from].first == 0)
         from++;
     if (from > CR_TREE_GROUP_MAX) {
+        CR_STEP();
         const uint64_t offset = atomic_fetch_add(&tree->unused_from, bytes);
+        CR_STEP();
         CR_ASSERT(offset + bytes <= tree->unused_to);
         return offset / CR_TREE_ALIGN;
     }
@@ -77,7 +80,9 @@ uint64_t cr_tree_take_copy(struct cr_tree_branch *branch, uint32_t depth)
     if (depth >= 64 || tree->published_entries >> depth < UPPER_ENTRIES)
         return cr_tree_take(branch, 0);
     if (branch->free_upper.first != 0) return pop(tree, &branch->free_upper, CR_TREE_INNER_UNITS);
+    CR_STEP();
     const uint64_t end = atomic_fetch_sub(&tree->unused_to, UPPER_BYTES);
+    CR_STEP();
     CR_ASSERT(end >= tree->unused_from + UPPER_BYTES);
     return (end - UPPER_BYTES) / CR_TREE_ALIGN;
 }
@@ -87,6 +92,7 @@ void cr_tree_give(struct cr_tree_branch *branch, uint64_t reference)
     struct cr_tree *tree = branch->tree;
     const uint32_t count = cr_tree_count(reference);
     const uint32_t units = count == 0 ? CR_TREE_INNER_UNITS : count;
+    CR_STEP();
     const bool is_upper = cr_tree_offset(reference) >= tree->unused_to;
     push(tree, is_upper ? &branch->free_upper : &branch->free[units], units,
          reference & ((UINT64_C(1) << 40) - 1));

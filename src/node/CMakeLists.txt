@@ -15,8 +15,8 @@ cr_layer(node
         signer/consensus_key.c signer/keyring.c signer/process.c signer/request.c signer/signed_headers.c
         upkeep/degraded_mode.c upkeep/degraded_text.c
         upkeep/historian.c upkeep/pruner.c upkeep/recorder.c upkeep/scrubber.c upkeep/space.c upkeep/watch_space.c
-    TESTS epoch_state_test.c evidence_reporter_test.c files_test.c limits_doc_test.c open_state_test.c
-        pruned_test.c sandbox_test.c signaller_test.c state_sync_test.c trusted_epoch_test.c
+    TESTS epoch_state_test.c evidence_reporter_test.c files_test.c host_io_test.c limits_doc_test.c
+        open_state_test.c pruned_test.c sandbox_test.c signaller_test.c state_sync_test.c trusted_epoch_test.c
         metrics/meter_test.c metrics/metric_table_golden_test.c metrics/metrics_text_test.c
         peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
         pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
@@ -26,6 +26,8 @@ cr_layer(node
     USES base crypto crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
     LIBS cr_dep_jansson cr_dep_seccomp)
 target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+# host_io_test is the network.
+target_link_options(host_io_test PRIVATE LINKER:--wrap=cr_net_send,--wrap=cr_net_peer_stats)
 # peer_address_test is the resolver.
 target_link_options(peer_address_test PRIVATE LINKER:--wrap=getaddrinfo)
 # pruned_test prunes the log in the middle of a request.

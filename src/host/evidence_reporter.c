@@ -72,13 +72,16 @@ static bool is_by_kind(const struct cr_evidence_reporter *r)
 
 /* ---- new evidence ---- */
 
-/* NULL: such evidence is being reported already. */
+/* NULL: such evidence is being reported already, or is on record. Kept until the next run, that
+ * would take the place of evidence from the next epoch. */
 static struct proof *begin_proof(struct cr_evidence_reporter *r, uint32_t seat,
                                  enum cr_conflict kind, uint64_t epoch)
 {
     CR_ASSERT(seat < CR_VALIDATORS_MAX);
     struct proof *proof = &r->accused[seat].proofs[is_by_kind(r) ? kind - 1 : 0];
+    const struct cr_entry_offence *known = cr_evidence_recorded(r, seat);
     if (proof->count > 0) return NULL;
+    if (known && known->epoch == epoch && (known->conflict == kind || !is_by_kind(r))) return NULL;
     *proof = (struct proof){.bytes = proof->bytes, .kind = kind, .epoch = epoch};
     return proof;
 }

@@ -10,6 +10,7 @@
 #include "ledger/governance/decider.h"
 #include "ledger/governance/organisations.h"
 #include "ledger/governance/prefixes.h"
+#include "ledger/governance/rule_cache.h"
 #include "ledger/governance/seats.h"
 #include "ledger/staking/epoch_end.h"
 #include "ledger/staking/fees.h"
@@ -85,7 +86,10 @@ void cr_rules_begin_protocol_2(const struct cr_context *context, uint32_t earlie
 
 void cr_rules_begin_commit(const struct cr_context *context)
 {
-    if (is_draft(context)) cr_draft_expire(context->state, context->commit_index - 1);
+    if (is_draft(context))
+        cr_draft_expire(context->state, context->commit_index - 1);
+    else
+        cr_rule_cache_begin_commit(context->cache);
 }
 
 void cr_rules_end_commit(const struct cr_context *context)

@@ -54,7 +54,6 @@ static void write_usage(const struct cr_state *state, struct cr_cached_organisat
     cached->is_dirty = false;
 }
 
-/* Its usage is that of the running window. */
 static struct cr_cached_organisation *get_organisation(const struct cr_context *context,
                                                        const struct cr_hash *id)
 {
@@ -66,7 +65,6 @@ static struct cr_cached_organisation *get_organisation(const struct cr_context *
         *cached = (struct cr_cached_organisation){.generation = cache->generation, .id = *id};
         (void)cr_organisations_find(context->state, id, &cached->entry);
     }
-    cached->entry.usage = cr_usage_at(&cached->entry.usage, context);
     return cached;
 }
 
@@ -114,11 +112,13 @@ enum cr_result cr_admission_check_sender(const struct cr_context *context)
 }
 
 /* A quota of 0 is a suspension, which somebody will end. */
-static enum cr_result judge_usage(const struct cr_organisation *organisation, uint32_t bytes)
+static enum cr_result judge_usage(const struct cr_context *context, const struct cr_hash *id)
 {
+    const struct cr_organisation *organisation = &get_organisation(context, id)->entry;
+    const struct cr_usage usage = cr_usage_at(&organisation->usage, context);
     const struct cr_quota *quota = &organisation->quota;
-    if (organisation->usage.transactions < quota->transactions &&
-        organisation->usage.bytes + bytes <= quota->bytes)
+    const uint32_t bytes = context->tx->bytes_count;
+    if (usage.transactions < quota->transactions && usage.bytes + bytes <= quota->bytes)
         return CR_RESULT_OK;
     return quota->bytes > 0 && bytes > quota->bytes ? CR_RESULT_ABOVE_QUOTA : CR_RESULT_OVER_QUOTA;
 }
@@ -140,11 +140,9 @@ enum cr_result cr_admission_check_quota(const struct cr_context *context)
 {
     const struct cr_tx *tx = context->tx;
     const struct cr_cached_account *sender = get_sender(context, context->tx);
-    const enum cr_result result =
-        cr_hash_is_zero(&sender->organisation)
-            ? judge_without_quota(context, sender)
-            : judge_usage(&get_organisation(context, &sender->organisation)->entry,
-                          tx->bytes_count);
+    const enum cr_result result = cr_hash_is_zero(&sender->organisation)
+                                      ? judge_without_quota(context, sender)
+                                      : judge_usage(context, &sender->organisation);
     const bool is_stopped = result != CR_RESULT_OK &&
                             !cr_hash_equal(&tx->account, &context->settings->decider) &&
                             !cr_hash_equal(&tx->account, &context->settings->registrar);
@@ -161,6 +159,7 @@ void cr_admission_count(const struct cr_context *context)
     const struct cr_cached_account *sender = get_sender(context, context->tx);
     if (cr_hash_is_zero(&sender->organisation)) return;
     struct cr_cached_organisation *cached = get_organisation(context, &sender->organisation);
+    cached->entry.usage = cr_usage_at(&cached->entry.usage, context);
     cached->entry.usage.transactions++;
     cached->entry.usage.bytes += context->tx->bytes_count;
     cached->is_dirty = true;

@@ -87,6 +87,20 @@ static void a_transaction_above_the_quota_is_told_so(void **unused)
     world_close(world);
 }
 
+/* The state does not show it, so a node that restarts in between could not know of that window. */
+static void a_refused_transaction_begins_no_window(void **unused)
+{
+    static const uint8_t value[8000];
+    (void)unused;
+    struct world *world = open_with((struct cr_quota){1, sizeof value, 2});
+    tx_begin(world, ANN, 0);
+    tx_put_bytes(world, "large", value, sizeof value);
+    EXPECT(tx_run(world), ABOVE_QUOTA);
+    EXPECT(send_op(world, ANN, op_nothing()), OK);
+    assert_int_equal(get_organisation(world, BANK).usage.since_commit, world_head(world)->index);
+    world_close(world);
+}
+
 static void a_quota_changes_only_the_amounts_that_it_names(void **unused)
 {
     (void)unused;
@@ -333,6 +347,7 @@ int main(void)
         cmocka_unit_test(a_quota_is_exact_at_the_edges_of_a_window),
         cmocka_unit_test(a_window_is_a_time),
         cmocka_unit_test(a_transaction_above_the_quota_is_told_so),
+        cmocka_unit_test(a_refused_transaction_begins_no_window),
         cmocka_unit_test(a_quota_changes_only_the_amounts_that_it_names),
         cmocka_unit_test(bytes_are_counted_to_the_last_one),
         cmocka_unit_test(a_validator_that_lets_everything_pass_gains_nothing),

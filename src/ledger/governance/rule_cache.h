@@ -70,7 +70,7 @@ struct cr_rule_cache {
     struct cr_cached_account accounts[CR_CACHED_ACCOUNTS];
     struct cr_cached_organisation organisations[CR_CACHED_ORGANISATIONS];
     struct cr_cached_prefix prefixes[CR_CACHED_PREFIXES];
-    /* The group `validators` holds for a whole epoch, whatever the generation. */
+    /* The group `validators` holds for a whole commit, whatever the generation. */
     uint64_t validators_epoch;
     struct cr_group validators;
     struct cr_cached_seat seats[2][CR_VALIDATORS_MAX]; /* of an even and an odd epoch */
@@ -80,6 +80,14 @@ struct cr_rule_cache {
 static inline void cr_rule_cache_expire(struct cr_rule_cache *cache)
 {
     cache->generation++;
+}
+
+/* Nothing outlives its commit. So a node that has restarted has the same cache as all others, and a
+ * stale item cannot make them differ. */
+static inline void cr_rule_cache_begin_commit(struct cr_rule_cache *cache)
+{
+    cr_rule_cache_expire(cache);
+    cache->validators_epoch = 0;
 }
 
 static inline uint32_t cr_rule_cache_slot(const struct cr_hash *account)

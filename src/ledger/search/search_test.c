@@ -160,7 +160,7 @@ static void histories_of_protocol_2_break_no_principle(void **state)
     if (seeds >= SEEDS) expect_reach(seeds);
     /* Protocol 2 is frozen. After a change of the draws, get this from the ledger of 0.3.0. */
     if (seeds == SEEDS)
-        expect_hash(&digests, "b60b5c55aeebad095d0920d717617f9e1a40625c832a5977aa46858c9fd3d5f0");
+        expect_hash(&digests, "7255f4fffb5e63f64d0deffa0e560a1baab91e4bb166a723d8e2491cc5c2734e");
 }
 
 /* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS

@@ -27,6 +27,7 @@ struct entry {
     struct cr_hash account; /* or the name of a changed key */
     struct cr_prepared_key *key;
     enum cr_alg alg;
+    bool is_changed; /* a client can compute that name, and must not pass it off as an account */
 };
 
 /* A key while it is used. */
@@ -121,22 +122,24 @@ static void unpin(struct entry *entry)
 }
 
 /* Acquire: pairs with the release of the thread that wrote the entry (replace). */
-static bool pin_if(struct entry *entry, const struct cr_hash *account)
+static bool pin_if(struct entry *entry, const struct cr_hash *account, bool is_changed)
 {
     CR_STEP();
     if (atomic_load_explicit(&entry->tag, memory_order_relaxed) != tag_of(account)) return false;
     CR_STEP();
     const uint32_t before = atomic_fetch_add_explicit(&entry->pins, 1, memory_order_acquire);
-    if (before < BUSY && cr_hash_equal(&entry->account, account)) return true;
+    if (before < BUSY && entry->is_changed == is_changed && cr_hash_equal(&entry->account, account))
+        return true;
     unpin(entry);
     return false;
 }
 
-static bool find(struct cr_keycache *c, const struct cr_hash *account, struct use *use)
+static bool find(struct cr_keycache *c, const struct cr_hash *account, bool is_changed,
+                 struct use *use)
 {
     struct entry *set = set_of(c, account);
     for (uint32_t i = 0; i < WAYS; i++) {
-        if (!pin_if(&set[i], account)) continue;
+        if (!pin_if(&set[i], account, is_changed)) continue;
         const uint32_t now = atomic_load_explicit(&c->clock, memory_order_relaxed);
         /* Write it only if it differs: else all workers contend for this cache line. */
         if (atomic_load_explicit(&set[i].used, memory_order_relaxed) != now)
@@ -179,12 +182,13 @@ static struct entry *claim_oldest(struct cr_keycache *c, struct entry *set)
 
 /* Puts a key into a claimed entry. The entry stays pinned for the caller. */
 static void replace(struct cr_keycache *c, struct entry *entry, const struct cr_hash *account,
-                    const struct use *use)
+                    bool is_changed, const struct use *use)
 {
     add(entry->key ? &c->figures.evictions : &c->figures.size, 1);
     cr_verifier()->forget(entry->key);
     CR_STEP();
     entry->account = *account;
+    entry->is_changed = is_changed;
     entry->key = use->key;
     entry->alg = use->alg;
     const uint32_t now = atomic_fetch_add_explicit(&c->clock, 1, memory_order_relaxed) + 1;
@@ -205,18 +209,18 @@ static bool prepare_alone(struct cr_keycache *c, const struct cr_public_key *key
 }
 
 /* Prepares a key and caches it. */
-static bool prepare(struct cr_keycache *c, const struct cr_hash *account,
+static bool prepare(struct cr_keycache *c, const struct cr_hash *account, bool is_changed,
                     const struct cr_public_key *key, struct use *use)
 {
     struct use made = {.key = cr_verifier()->prepare(key), .alg = key->alg};
     if (!made.key) return false;
-    if (find(c, account, use)) { /* another thread was faster */
+    if (find(c, account, is_changed, use)) { /* another thread was faster */
         cr_verifier()->forget(made.key);
         return true;
     }
     made.entry = claim_oldest(c, set_of(c, account));
     if (made.entry)
-        replace(c, made.entry, account, &made);
+        replace(c, made.entry, account, is_changed, &made);
     else
         add(&c->figures.passed, 1);
     *use = made;
@@ -261,9 +265,10 @@ static bool find_signer(struct cr_state_reader *reader, const struct cr_hash *ac
     return cr_state_reader_end(reader) == CR_OK && known;
 }
 
-static bool find_counted(struct cr_keycache *c, const struct cr_hash *name, struct use *use)
+static bool find_counted(struct cr_keycache *c, const struct cr_hash *name, bool is_changed,
+                         struct use *use)
 {
-    const bool found = find(c, name, use);
+    const bool found = find(c, name, is_changed, use);
     add(found ? &c->figures.hits : &c->figures.misses, 1);
     return found;
 }
@@ -317,7 +322,7 @@ static bool begin_changed(struct cr_keycache *c, const struct cr_tx *tx,
         add(&c->figures.repeated, 1);
         return false;
     }
-    return find_counted(c, &name, &check->use) || prepare(c, &name, key, &check->use);
+    return find_counted(c, &name, true, &check->use) || prepare(c, &name, true, key, &check->use);
 }
 
 /* False: there is no key to verify with, or no need to; `verdict` says which. */
@@ -327,7 +332,7 @@ static bool begin_check(struct cr_keycache *c, struct cr_state_reader *reader,
     const bool is_suspect = may_have_changed(c, &tx->account);
     struct signer signer __attribute__((uninitialized));
     struct cr_public_key *key = &signer.key;
-    if (!is_suspect && find_counted(c, &tx->account, &check->use)) return true;
+    if (!is_suspect && find_counted(c, &tx->account, false, &check->use)) return true;
     check->verdict = CR_SIG_INVALID;
     if (!find_signer(reader, &tx->account, &signer)) {
         if (find_key_in_transaction(tx, key)) return prepare_alone(c, key, &check->use);
@@ -337,8 +342,8 @@ static bool begin_check(struct cr_keycache *c, struct cr_state_reader *reader,
     if (key->alg == 0) return false; /* a group */
     if (signer.may_change) cr_keycache_on_key_change(c, &tx->account);
     if (!signer.is_first) return begin_changed(c, tx, key, check);
-    return (is_suspect && find_counted(c, &tx->account, &check->use)) ||
-           prepare(c, &tx->account, key, &check->use);
+    return (is_suspect && find_counted(c, &tx->account, false, &check->use)) ||
+           prepare(c, &tx->account, false, key, &check->use);
 }
 
 /* ---- recent valid transactions ---- */
@@ -451,7 +456,8 @@ bool cr_keycache_verify_with(struct cr_keycache *c, const struct cr_public_key *
                              const struct cr_tx *tx)
 {
     struct use use;
-    if (!find_counted(c, &tx->account, &use) && !prepare(c, &tx->account, key, &use)) return false;
+    if (!find_counted(c, &tx->account, false, &use) && !prepare(c, &tx->account, false, key, &use))
+        return false;
     const bool valid = verify_one(c, tx, &use);
     end_use(&use);
     return valid;

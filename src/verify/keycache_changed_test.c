@@ -2,6 +2,7 @@
 /* The cache, a state database and real signatures, while the key of an account changes. */
 #include "store/testing.h"
 
+#include "crypto/hash.h"
 #include "crypto/keys.h"
 #include "crypto/verifier.h"
 #include "ledger/accounts.h"
@@ -166,12 +167,30 @@ static void the_executor_gets_the_verdict_of_its_own_key(void **state)
     close_fixture();
 }
 
+/* No lock and no quota would know that account, so a node would take all its transactions. */
+static void the_name_of_a_changed_key_is_no_account(void **state)
+{
+    uint8_t name[4 + 2 * CR_HASH_BYTES] = "CKCk";
+    enum cr_sig_verdict verdict;
+    (void)state;
+    open_fixture();
+    publish_key(1);
+    expect_only(1, 0);
+    const struct cr_hash parts[] = {f.account, cr_public_key_account(&f.keys[1])};
+    memcpy(name + 4, parts, sizeof parts);
+    f.txs[1].account = cr_hash_of(name, sizeof name);
+    assert_int_equal(cr_keycache_verify(f.cache, f.reader, &f.txs[1], 1, &verdict), 0);
+    assert_int_equal(verdict, CR_SIG_UNKNOWN);
+    close_fixture();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORE_TEST(verdicts_follow_the_key_and_blame_nobody),
         STORE_TEST(a_key_that_is_due_counts_before_it_is_written),
         STORE_TEST(the_executor_gets_the_verdict_of_its_own_key),
+        STORE_TEST(the_name_of_a_changed_key_is_no_account),
     };
     cr_verifier_use(cr_verifier_start(NULL));
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -127,7 +127,7 @@ static void full_set_of_pinned_keys_still_serves_another_key(void **state)
     for (uint32_t mark = 1; mark <= WAYS; mark++) {
         const struct cr_tx tx = tx_of((uint8_t)mark, signatures[mark]);
         const struct cr_public_key key = key_of((uint8_t)mark);
-        assert_true(prepare(cache, &tx.account, &key, &uses[mark - 1]));
+        assert_true(prepare(cache, &tx.account, false, &key, &uses[mark - 1]));
     }
     assert_true(verify_with(100));
     assert_int_equal(stats_of().passed, 1);

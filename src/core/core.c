@@ -234,14 +234,14 @@ static bool commit(struct cr_core *core)
     return true;
 }
 
-static void settle(struct cr_core *core)
+static void settle(struct cr_core *core, bool may_commit)
 {
     do {
         cr_sync_skip_unavailable(core);
         for (struct cr_dag_vertex *v = cr_dag_next_ready(&core->dag); v != NULL;
              v = cr_dag_next_ready(&core->dag))
             accept(core, v);
-    } while (commit(core));
+    } while (may_commit && commit(core));
 }
 
 /* ---- the other events ---- */
@@ -262,6 +262,16 @@ static void on_restore_head(struct cr_core *core, const struct cr_core_head *hea
                                              head->gc_round, &head->schedule);
     CR_ASSERT(err == CR_OK); /* what we saved, under the checksum of the host */
     core->chain.closed = cr_chain_ends(&core->chain, head->leader_round, head->timestamp_ms);
+}
+
+/* Scores must know all vertices up to the head before the next commit, and an old one can lie in
+ * the log behind those that decide it. So commits wait for START, or for a vertex beyond the
+ * window, which was logged after all of them. */
+static void on_restore_vertex(struct cr_core *core, const struct cr_event *event)
+{
+    const uint32_t round = event->vertex.header->round;
+    if (round > core->dag.gc_round && !cr_dag_in_window(&core->dag, round)) settle(core, true);
+    cr_arrival_restore(core, event);
 }
 
 /* The log must hold all committed vertices above the horizon. If some were missing, this node would
@@ -437,7 +447,7 @@ static void dispatch(struct cr_core *core, const struct cr_event *event)
 {
     switch (event->kind) {
     case CR_EVENT_RESTORE_HEAD: on_restore_head(core, event->head); return;
-    case CR_EVENT_RESTORE_VERTEX: cr_arrival_restore(core, event); return;
+    case CR_EVENT_RESTORE_VERTEX: on_restore_vertex(core, event); return;
     case CR_EVENT_START: on_start(core, event); return;
     case CR_EVENT_TICK: return;
     case CR_EVENT_VERTEX: cr_arrival_receive(core, event); return;
@@ -475,7 +485,7 @@ void cr_core_step(struct cr_core *core, const struct cr_event *event, struct cr_
     core->helped = 0;
 
     dispatch(core, event);
-    if (!core->ended) settle(core);
+    if (!core->ended) settle(core, core->started);
     if (core->started) {
         cr_sync_run(core);
         cr_signing_recovery_run(core);

@@ -53,13 +53,14 @@ bool cr_request_params(struct cr_request *request, struct cr_param *list, uint32
 bool cr_param_number(const char *text, size_t count, uint64_t most, uint64_t *out)
 {
     uint64_t number = 0;
-    if (count == 0 || count > 19) return false; /* below 2^63 */
+    if (count == 0 || count > 19) return false; /* below 2^64 */
     for (size_t i = 0; i < count; i++) {
         if (text[i] < '0' || text[i] > '9') return false;
         number = number * 10 + (uint64_t)(text[i] - '0');
     }
+    if (number > most) return false;
     *out = number;
-    return number <= most;
+    return true;
 }
 
 bool cr_param_limit(const struct cr_param *param, uint64_t *out)

@@ -239,7 +239,11 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
     pthread_mutex_lock(&node->status_lock);
     status->syncing = true;
     status->peers_up = cr_authors_count(&node->view->up);
-    if (view->target.index == 0) {
+    if (view->target.index == 0 && node->rotation.is_stranded && status->peers_up == 0) {
+        (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
+                       "needs a snapshot, but no handshake succeeds: if keys have changed, see "
+                       "'creto init --epochs' in docs/guides/keys.md");
+    } else if (view->target.index == 0) {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "waits for a validator with a snapshot; if none has one, restore a "
                        "backup, or see docs/guides/recovery.md");

@@ -69,6 +69,8 @@ check 'node 3 is back' wait_until 40 is_ready 3
 must 'a fifth has a folder' make_newcomer 4 --epochs "$home/proof.json"
 start 4
 check 'it says that the proof has no seat for it' wait_until 10 eval '[[ $(field 4 .advice) = *"newer proof"* ]]'
+CRETO_NODE_HOME=$home/node4 check 'a command that asks it by default advises another node' \
+    fails_with 5 'name another with --api' "$creto" put early x --key "$home/client.key" --timeout 1s
 check 'it is added' equal "$(operate add "$home/node4/validator.json")" ok
 check 'and joins, although three keys of the genesis are gone' wait_until 40 is_ready 4
 
@@ -88,3 +90,9 @@ start 1
 start 2
 check 'and is needed for a quorum' wait_until 60 eval 'is_ready 0 && is_ready 1 && pass_epoch 0'
 check 'nobody signed twice' equal "$(for n in 0 1 2 4; do metric $n creto_equivocations_total; done | sort -u)" 0
+
+stop 0
+rm -r "$home"/node0/{data/state,epochs.json}
+start 0
+check 'a node that needs a snapshot and knows no peer asks for keys, not for a recovery' \
+    wait_until 30 eval '[[ $(field 0 .not_ready_because) = *"init --epochs"* ]]'

@@ -95,7 +95,7 @@ static void print_next_step(const struct cr_tx_report *r, const char *id, const 
     }
     if (r->end->is_denied)
         fputs("       before that, " CR_ACCESS_HINT "\n", stderr);
-    else if (printed && r->nodes->api == NULL && r->nodes->home != NULL)
+    else if (printed && r->nodes->api == NULL)
         fputs("       if that node is not ready, or is no member yet, name another with --api\n",
               stderr);
 }

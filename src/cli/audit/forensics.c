@@ -156,7 +156,7 @@ static void print_finding(const struct cr_roster *roster, const struct cr_findin
     }
     print_guilty(roster, finding);
     if (finding->unverified > 0) {
-        printf("%" PRIu64 " more pairs prove nothing (a signature does not verify, or a seat"
+        printf("%" PRIu64 " more pairs prove nothing (a signature does not verify, or a key"
                " was added later: --epochs FILE tells whose it is)\n",
                finding->unverified);
     }
@@ -323,7 +323,7 @@ const struct cr_command cr_forensics_commands[] = {
      "  $ creto forensics proof.json --genesis genesis.json\n"
      "\nA and B: home folders of two nodes, or copies of them; nothing in them is changed.\n"
      "With one word, a file that --out wrote, it is checked: all that takes is the genesis, and\n"
-     "--epochs epochs.json (of 'creto epoch show --chain') when a validator was added later.\n",
+     "--epochs epochs.json (of 'creto epoch show --chain --out FILE') for newer keys.\n",
      NULL},
     {0},
 };

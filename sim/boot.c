@@ -123,6 +123,7 @@ void cr_sim_node_crash(struct cr_sim_node *node, bool power_lost)
     node->accused = 0;
     memset(node->offenders, 0, sizeof node->offenders);
     node->signalled = 0;
+    node->restored_round = 0;
     forget_bodies(node);
     cr_sim_executor_forget(&node->executor);
     node->mempool_count = 0;

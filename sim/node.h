@@ -127,7 +127,8 @@ struct cr_sim_node {
     uint32_t mempool_count, mempool_max;
 
     struct cr_sim_blame restored; /* equivocations in the log at the start */
-    uint32_t accused;             /* bit mask: whom this process has evidence against */
+    uint32_t restored_round;
+    uint32_t accused; /* bit mask: whom this process has evidence against */
     struct cr_sim_accused offenders[CR_SIM_NODES_MAX];
     uint64_t signalled; /* until which commit the signal of this process holds (programs.h) */
     bool forked;        /* on another branch than struct cr_check records */

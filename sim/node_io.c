@@ -605,6 +605,8 @@ static uint32_t restore(void *context, const struct cr_vertex *vertex, uint32_t 
     struct cr_sim_node *node = context;
     struct cr_sim_body *body = node->disk.records[position->sequence - 1].body;
     CR_ASSERT(cr_hash_equal(&body->digest, &vertex->digest) && body->vertex_bytes == vertex_bytes);
+    if (body->round < node->restored_round) cr_run_fail("restored rounds do not ascend");
+    node->restored_round = body->round;
     cr_sim_blame_add(&node->restored, body);
     return cr_sim_node_handle_take(node, cr_sim_body_share(body));
 }

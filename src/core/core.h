@@ -12,6 +12,8 @@
  *      order, then START. On an empty log: START alone. The head may lie behind the log (commits
  *      are then made again, the same), never ahead of it: every vertex of the commits up to the
  *      head and above its horizon is restored, with `committed`. Anything else would be a fork.
+ *      Ascending rounds are better than log order: then no liar can leave a committed vertex
+ *      without room.
  *   2. Before a vertex from outside becomes an event: decode, cr_core_admit, payload hash, payload
  *      form, signature of the header under the author's key. Only if all are right it becomes
  *      VERTEX.

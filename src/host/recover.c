@@ -244,17 +244,19 @@ static enum cr_err find_begin(struct cr_host *host, struct cr_log_position *begi
 
 /* ---- the core ---- */
 
-static enum cr_err restore_vertex(struct cr_host *host, const struct cr_log_position *position,
-                                  size_t count, struct cr_host_failure *failure)
+static enum cr_err restore_vertex(struct cr_host *host, const struct cr_log_position *position)
 {
     struct cr_recovery *r = host->recovery;
     const struct cr_log_reader *log = &host->io.log;
     const struct cr_header *header = &r->vertex.header;
-    struct cr_log_position committed_at;
+    struct cr_log_position committed_at, next = *position;
+    enum cr_log_kind kind;
+    size_t count;
+    enum cr_err err = read_next(host, &next, &kind, &count);
+    if (err == CR_OK) err = cr_vertex_decode(host->log_record, count, &r->vertex);
+    if (err != CR_OK) return err;
     const uint32_t body = host->io.restore(host->io.context, &r->vertex, (uint32_t)count, position);
-    if (body == CR_HOST_NO_BODY)
-        return damaged(failure, CR_ERR_FULL, "too many vertices", position);
-    cr_host_note_position(host, header->round, position);
+    if (body == CR_HOST_NO_BODY) return CR_ERR_FULL;
     if (header->author == host->view.self && header->round > r->own.round) {
         r->own = (struct cr_guard_record){
             .epoch = header->epoch, .round = header->round, .digest = r->vertex.digest};
@@ -267,35 +269,63 @@ static enum cr_err restore_vertex(struct cr_host *host, const struct cr_log_posi
     return CR_OK;
 }
 
-/* Restores every vertex of the running epoch above the horizon, each once: the log may contain it
- * twice. */
-static enum cr_err restore_window(struct cr_host *host, struct cr_host_failure *failure)
+/* Lists every vertex of the running epoch above the horizon, each once: the log may contain it
+ * twice. `position` ends where reading has stopped. */
+static enum cr_err list_window(struct cr_host *host, struct cr_log_position *position)
 {
     struct cr_recovery *r = host->recovery;
-    const struct cr_log_reader *log = &host->io.log;
-    const uint64_t epoch = host->view.epoch.number;
-    struct cr_log_position position = r->scan;
-    enum cr_err err = log->begin(log->context);
-    if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
+    const struct cr_header *header = &r->vertex.header;
+    enum cr_err err = CR_OK;
     clear_places(&r->places);
     while (err == CR_OK) {
         enum cr_log_kind kind;
         size_t count;
-        const struct cr_log_position here = position;
-        err = read_next(host, &position, &kind, &count);
+        const struct cr_log_position here = *position;
+        err = read_next(host, position, &kind, &count);
         if (err != CR_OK || kind != CR_LOG_VERTEX) continue;
         err = cr_vertex_decode(host->log_record, count, &r->vertex);
         if (err != CR_OK) continue;
-        const struct cr_header *header = &r->vertex.header;
-        if (header->epoch != epoch || header->round <= r->head.gc_round) continue;
+        if (header->epoch != host->view.epoch.number || header->round <= r->head.gc_round) continue;
         if (find_place(&r->places, &r->vertex.digest)->position.sequence > 0) continue;
-        if (!add_place(&r->places, &r->vertex, &here)) err = CR_ERR_FULL;
-        if (err == CR_OK) err = restore_vertex(host, &here, count, failure);
+        if (!add_place(&r->places, &r->vertex, &here)) return CR_ERR_FULL;
+        cr_host_note_position(host, header->round, &here);
     }
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+}
+
+/* Restores the listed vertices of *round, which then becomes the next that has any, or 0. */
+static enum cr_err restore_round(struct cr_host *host, uint32_t *round,
+                                 struct cr_log_position *position)
+{
+    const struct places *places = &host->recovery->places;
+    uint32_t next = 0;
+    for (const struct place *p = places->items; p < places->items + (1u << places->bits); p++) {
+        if (p->position.sequence == 0) continue;
+        if (p->round > *round && (next == 0 || p->round < next)) next = p->round;
+        if (p->round != *round) continue;
+        *position = p->position;
+        const enum cr_err err = restore_vertex(host, position);
+        if (err != CR_OK) return err;
+    }
+    *round = next;
+    return CR_OK;
+}
+
+/* By ascending rounds. In the order of the log a committed vertex can come before its ancestors,
+ * and liars can have used up the room for missing vertices with references that were never
+ * logged. */
+static enum cr_err restore_window(struct cr_host *host, struct cr_host_failure *failure)
+{
+    const struct cr_log_reader *log = &host->io.log;
+    struct cr_log_position position = host->recovery->scan;
+    enum cr_err err = log->begin(log->context);
+    if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
+    err = list_window(host, &position);
+    for (uint32_t round = 1; err == CR_OK && round > 0;)
+        err = restore_round(host, &round, &position);
     const enum cr_err of_state = log->end(log->context);
-    if (err != CR_ERR_NOT_FOUND) return damaged(failure, err, "cannot be restored", &position);
-    /* The end of the log. In a damaged state, committed vertices may have passed for uncommitted
-     * ones. */
+    if (err != CR_OK) return damaged(failure, err, "cannot be restored", &position);
+    /* In a damaged state, committed vertices may have passed for uncommitted ones. */
     return of_state == CR_OK ? CR_OK : cr_host_fail(failure, of_state, CR_HOST_STATE_DAMAGED);
 }
 

@@ -4,6 +4,6 @@ cr_layer(core
         hash.c range.c signing_recovery.c stats.c vertex_memory.c waits.c
         sync/sync.c sync/sync_requests.c sync/sync_peers.c sync/sync_claims.c
     TESTS arrival_test.c fast_test.c golden_test.c hostile_test.c idle_test.c parents_test.c attest_test.c ballot_test.c
-        certify_test.c signing_recovery_test.c range_test.c recording_test.c restart_test.c sync/sync_test.c sync/sync_peers_test.c twins_test.c
-        emit_test.c leaders_test.c liveness_test.c peer_state_test.c vertex_memory_test.c
+        certify_test.c signing_recovery_test.c range_test.c recording_test.c sync/sync_test.c sync/sync_peers_test.c twins_test.c
+        closing_test.c emit_test.c leaders_test.c liveness_test.c peer_state_test.c restart_test.c vertex_memory_test.c
     USES base crypto wire dag consensus)

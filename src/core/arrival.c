@@ -73,11 +73,20 @@ static struct cr_dag_vertex *find_header_only(const struct cr_core *core,
     return v != NULL && v->header_only ? v : NULL;
 }
 
+static bool may_close(const struct cr_core *core, const struct cr_header *header, uint32_t source)
+{
+    return core->peers[source].epoch > core->committee->epoch &&
+           header->round > core->decider.delivered;
+}
+
 bool cr_arrival_has_room(const struct cr_core *core, const struct cr_header *header,
                          const struct cr_hash *digest, uint32_t source)
 {
-    const struct cr_dag_arrival arrival = {
-        .header = header, .digest = digest, .source = source, .returning = !core->started};
+    const struct cr_dag_arrival arrival = {.header = header,
+                                           .digest = digest,
+                                           .source = source,
+                                           .returning = !core->started,
+                                           .may_close = may_close(core, header, source)};
     return cr_dag_has_room(&core->dag, &arrival);
 }
 
@@ -173,6 +182,7 @@ struct cr_dag_vertex *cr_arrival_take(struct cr_core *core, const struct cr_even
         .wait_above = cr_max32(gc_round, cr_sync_wait_above(core)),
         .holds = holds,
         .returning = !core->started,
+        .may_close = may_close(core, arrival->header, source),
     };
     if (core->sync.active && in.wait_above > gc_round) CR_COVER(relaxed_wait);
     const uint32_t missing = core->dag.missing;

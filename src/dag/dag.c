@@ -174,14 +174,21 @@ struct claim {
     bool copy;                           /* not the first of its slot */
     bool many;                           /* the slot already holds CR_VARIANTS_MAX copies */
     bool wanted;
+    bool returning;
 };
+
+/* What an equivocator plants here must fit into our quota at a peer that needs it from us. */
+static uint32_t copies_max(const struct cr_dag *dag, uint32_t payer, const struct claim *claim)
+{
+    if (dag->equivocal[payer] > dag->gc_round && !claim->returning) return dag->extra_max / 4;
+    return claim->wanted ? dag->extra_max : dag->extra_max / 2;
+}
 
 static bool can_pay(const struct cr_dag *dag, uint32_t author, const struct claim *claim)
 {
-    const uint32_t copies = claim->wanted ? dag->extra_max : dag->extra_max / 2;
     const uint32_t missing = claim->wanted ? dag->missing_max : dag->missing_max / 2;
     const bool refund = claim->missing != NULL && claim->missing->charged == author;
-    if (claim->copy && dag->extra[author] >= copies) {
+    if (claim->copy && dag->extra[author] >= copies_max(dag, author, claim)) {
         CR_COVER(copies_of_an_author_at_their_limit);
         return false;
     }
@@ -194,8 +201,7 @@ static uint32_t payer_of(const struct cr_dag *dag, const struct cr_dag_arrival *
 {
     const uint32_t n = dag->validators_count;
     const uint32_t author = arrival->header->author;
-    const bool returning = arrival->returning;
-    for (uint32_t i = 0; i < n && returning; i++) {
+    for (uint32_t i = 0; i < n && claim->returning; i++) {
         if (can_pay(dag, (author + i) % n, claim)) return (author + i) % n;
     }
     if (claim->missing == NULL) {
@@ -223,11 +229,15 @@ static uint32_t find_payer(const struct cr_dag *dag, const struct cr_dag_arrival
                           .brings_up = cr_authors_count(&header->parents) + header->old_count,
                           .copy = slot->held > 0,
                           .many = slot->held >= CR_VARIANTS_MAX,
-                          .wanted = v != NULL || arrival->returning};
+                          .wanted = v != NULL || arrival->returning,
+                          .returning = arrival->returning};
     uint32_t payer = payer_of(dag, arrival, &claim);
     if (payer < dag->validators_count) return payer;
     claim.brings_up = new_missing(dag, header);
-    return payer_of(dag, arrival, &claim);
+    payer = payer_of(dag, arrival, &claim);
+    if (payer < dag->validators_count || !arrival->may_close) return payer;
+    claim.wanted = true;
+    return can_pay(dag, arrival->source, &claim) ? arrival->source : payer;
 }
 
 bool cr_dag_has_room(const struct cr_dag *dag, const struct cr_dag_arrival *arrival)

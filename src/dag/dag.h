@@ -203,9 +203,10 @@ struct cr_dag_arrival {
     uint32_t wait_above;   /* wait only for references above this round, >= gc_round */
     uint32_t holds;        /* extra reasons to wait, each ended by cr_dag_unhold */
     bool returning;        /* it was held before a restart */
+    bool may_close;        /* it can decide a slot, and its source has left the epoch */
 };
 /* Whether the vertex is within the window and can be charged to the quotas of some validator, its
- * payer. Reads only header, digest, source and returning.
+ * payer. Reads only header, digest, source, returning and may_close.
  *
  * An unreferenced vertex is charged to its author or, failing that, to its sender, up to half of
  * their quotas. (A correct peer sends only committed, requested or its own vertices.) A vertex with
@@ -213,7 +214,8 @@ struct cr_dag_arrival {
  * Byzantine validators pay for whatever only they reference and send, and cannot keep out a vertex
  * that a correct validator references or sends.
  *
- * A vertex held before a restart (`returning`) fitted then, so any validator may be charged. */
+ * A peer that has left the epoch builds on nothing more, so its full quotas pay for what may have
+ * closed it. For a vertex that was held before a restart, any validator may be charged. */
 bool cr_dag_has_room(const struct cr_dag *dag, const struct cr_dag_arrival *arrival);
 /* Inserts a vertex that has room and is not held yet. It becomes ready once it waits for
  * nothing. */

@@ -276,6 +276,7 @@ static bool add_to_line(uint32_t round, uint32_t line)
  * 1 and can pay for it. */
 static void build_on_line(bool accepted)
 {
+    dag.extra_max *= 4; /* in so small a window, the quota of copies would end first */
     for (uint32_t round = 6; round > 3; round--)
         assert_true(add_to_line(round, 1));
     if (accepted) { /* in sync: with a gap */

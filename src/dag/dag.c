@@ -212,8 +212,8 @@ static uint32_t payer_of(const struct cr_dag *dag, const struct cr_dag_arrival *
     }
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t payer = (author + i) % n;
-        if (cr_authors_has(&claim->missing->backers, payer) && can_pay(dag, payer, claim))
-            return payer;
+        const bool backs = payer == author || cr_authors_has(&claim->missing->backers, payer);
+        if (backs && can_pay(dag, payer, claim)) return payer;
     }
     return n;
 }
@@ -359,6 +359,7 @@ struct cr_dag_vertex *cr_dag_insert(struct cr_dag *dag, const struct cr_dag_arri
         refer(dag, v, &header->old[i], arrival);
     }
     cr_authors_add(&v->backers, payer);
+    cr_authors_add(&v->backers, v->author);
     spread_backers(dag, v);
     if (v->waits == 0) push_ready(dag, v);
     return v;

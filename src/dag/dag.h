@@ -65,8 +65,8 @@ struct cr_dag_vertex {
      * (an equivocator may be in both), and authors of certificates two rounds up. */
     struct cr_authors voters, nonvoters, certifiers;
 
-    /* The payers of this vertex and of all its descendants. For an accepted vertex the set is
-     * complete only if an ancestor is missing. */
+    /* The payers and authors of this vertex and of all its descendants. For an accepted vertex the
+     * set is complete only if an ancestor is missing. */
     struct cr_authors backers;
 
     /* Fetch state of a missing vertex. Except for `charged`, also used by a header-only vertex that
@@ -210,7 +210,7 @@ struct cr_dag_arrival {
  *
  * An unreferenced vertex is charged to its author or, failing that, to its sender, up to half of
  * their quotas. (A correct peer sends only committed, requested or its own vertices.) A vertex with
- * a held descendant is charged to a payer of any such descendant, up to the full quotas. So
+ * a held descendant is charged to its author or to a backer, up to the full quotas. So
  * Byzantine validators pay for whatever only they reference and send, and cannot keep out a vertex
  * that a correct validator references or sends.
  *

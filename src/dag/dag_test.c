@@ -249,6 +249,7 @@ static void whoever_builds_on_it_pays(void **state)
     (void)state;
     use_up_account_of_0();
     const uint32_t of_liar = dag.missing_by[0];
+    dag.missing_max = of_liar; /* the half for referenced vertices is used up, too */
     struct cr_dag_arrival arrival = vertex(3, 1, 0);
     header.parent_digests[0] = name(2, 0, 7);
     cr_dag_insert(&dag, &arrival);
@@ -315,6 +316,19 @@ static void whoever_builds_above_a_gap_pays(void **state)
 {
     (void)state;
     build_on_line(true);
+}
+
+/* Goal: a Byzantine author that references a correct vertex first does not become the only one who
+ * can pay for it and its history (sim/plans/backed-by-a-liar.plan). */
+static void an_author_pays_for_what_a_liar_has_referenced(void **state)
+{
+    (void)state;
+    struct cr_dag_arrival arrival = vertex(7, 0, 0);
+    cr_dag_insert(&dag, &arrival);
+    arrival = vertex(6, 1, 0);
+    assert_int_equal(cr_dag_insert(&dag, &arrival)->payer, 1);
+    assert_int_equal(dag.missing_by[1], N);
+    cr_dag_check(&dag, 0);
 }
 
 /* Goal: a correct peer can send a committed vertex even if the vertex's author has exhausted its
@@ -429,6 +443,7 @@ int main(void)
         cmocka_unit_test_setup(whoever_builds_on_it_from_afar_pays, setup),
         cmocka_unit_test_setup(whoever_builds_above_a_gap_pays, setup),
         cmocka_unit_test_setup(else_the_sender_pays, setup),
+        cmocka_unit_test_setup(an_author_pays_for_what_a_liar_has_referenced, setup),
         cmocka_unit_test_setup(a_second_teller_is_asked, setup),
         cmocka_unit_test_setup(votes_are_counted_by_author, setup),
         cmocka_unit_test_setup(cone_and_own_marks, setup),

@@ -176,6 +176,7 @@ struct cr_core {
     uint32_t exposed[CR_VALIDATORS_MAX]; /* round whose two vertices were last sent to all peers */
     uint64_t sent_us[CR_ROUND_WINDOW];   /* when own vertices were broadcast, by round */
     uint64_t fetch_us;
+    uint64_t fetch_paid_us; /* the turns of requests so far have used up the time until then */
     uint64_t status_us;
     uint32_t helped; /* vertices of others pushed in this step */
 

@@ -8,6 +8,10 @@ enum {
     RETRY_US_MIN = 20 * 1000, /* while no peer is connected */
     RETRY_US_MAX = 2 * 1000 * 1000,
     FULL_US = 1000, /* until the next request to a peer when one was full */
+    /* Between two turns of requests, after a burst. Otherwise invented references would make us
+     * exceed the budget that correct peers have for our messages. */
+    TURN_US = 2000,
+    BURST_US = 64 * TURN_US,
     STATUS_BUSY_US = 200 * 1000,
     STATUS_IDLE_US = 1000 * 1000,
     ANSWER_AGAIN_US = 20 * 1000,
@@ -142,6 +146,11 @@ void cr_fetch_run(struct cr_core *core)
         return;
     }
     if (core->fetch_us != CR_NEVER && core->now_us < core->fetch_us) return;
+    if (core->fetch_paid_us > core->now_us + BURST_US) {
+        core->fetch_us = core->fetch_paid_us - BURST_US;
+        return;
+    }
+    const uint64_t paid_us = cr_max(core->fetch_paid_us, core->now_us) + TURN_US;
     for (uint32_t p = 0; p < core->validators_count; p++)
         core->fetch_counts[p] = 0;
 
@@ -163,6 +172,7 @@ void cr_fetch_run(struct cr_core *core)
         fetch->refs_count = core->fetch_counts[p];
         fetch->refs_owed = find_owed(core, fetch);
         core->fetches_total++;
+        core->fetch_paid_us = paid_us;
     }
 }
 

@@ -210,10 +210,10 @@ uint64_t cr_core_hash(const struct cr_core *core)
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,
-         core->checkpoint_index, core->fetch_us, core->status_us, core->accepted_total,
-         core->proposed_total, core->fetches_total, core->syncs_total, core->timeouts_total,
-         core->equivocations_total, core->stripped_total, core->ended, core->sync_handovers_total,
-         core->sync_forged_total, cr_core_deadline_us(core));
+         core->checkpoint_index, core->fetch_us, core->fetch_paid_us, core->status_us,
+         core->accepted_total, core->proposed_total, core->fetches_total, core->syncs_total,
+         core->timeouts_total, core->equivocations_total, core->stripped_total, core->ended,
+         core->sync_handovers_total, core->sync_forged_total, cr_core_deadline_us(core));
     hash_numbers(&hasher, core->verdicts, CR_VERDICTS_COUNT);
     cr_hasher_add(&hasher, core->effects_digest.bytes, CR_HASH_BYTES);
     cr_hasher_add(&hasher, core->state_root.bytes, CR_HASH_BYTES);

@@ -24,6 +24,17 @@ static enum cr_result give(struct world *world, uint32_t sender, const char *key
     return send_op(world, sender, op_on(CR_OP_GIVE, key, test_account(to)));
 }
 
+/* A put as the second transaction of a commit: the cache lasts no longer. */
+static void expect_reserved_after(struct world *world, enum cr_result first, uint32_t sender)
+{
+    tx_begin(world, sender, 0);
+    tx_put(world, "bank/2", "v");
+    tx_end(world);
+    world_commit(world);
+    assert_int_equal(world->results[0].result, first);
+    EXPECT(world->results[1].result, RESERVED);
+}
+
 static enum cr_result put(struct world *world, uint32_t sender, const char *key)
 {
     tx_begin(world, sender, 0);
@@ -156,8 +167,10 @@ static void a_right_is_not_shared_through_the_cache(void **unused)
     while (slot_of(clerk) != slot_of(STRANGER))
         assert_true(++clerk < 100 * CR_CACHED_ACCOUNTS);
     enrol(world, BANK, clerk);
-    EXPECT(put(world, clerk, "bank/1"), OK);
-    EXPECT(put(world, STRANGER, "bank/2"), RESERVED);
+    tx_begin(world, clerk, 0);
+    tx_put(world, "bank/1", "v");
+    tx_end(world);
+    expect_reserved_after(world, CR_RESULT_OK, STRANGER);
     world_close(world);
 }
 
@@ -171,8 +184,8 @@ static void an_undone_prefix_leaves_nothing_in_the_cache(void **unused)
     cr_tx_add(&world->builder, &take);
     tx_put(world, "bank/1", "v");
     tx_delete(world, "missing");
-    EXPECT(tx_run(world), NO_SUCH_KEY);
-    EXPECT(put(world, 0, "bank/1"), RESERVED);
+    tx_end(world);
+    expect_reserved_after(world, CR_RESULT_NO_SUCH_KEY, 0);
     EXPECT(put(world, BANK, "bank/1"), OK);
     world_close(world);
 }

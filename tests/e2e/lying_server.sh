@@ -17,8 +17,9 @@ faults() { # faults VALIDATOR: what node 2 has counted of it, by reason; what al
     get 2 /metrics | sed -n "s/^creto_peer_faults_total{validator=\"$1\",reason=\"\([a-z-]*\)\"} .*/\1/p" |
         grep -vx -e held-back -e far -e wrong-epoch | sort | paste -sd ' '
 }
-blamed() { [[ $(faults node3) =~ ^$1$ ]]; }
-connected() { get 2 /metrics | grep -qx 'creto_peer_up{validator="node3"} 1'; }
+blamed() { [[ $(faults node3) =~ ^$1$ ]] || equal "$(faults node3)" "$1"; }
+has_counted() { [ -n "$(metric 2 "creto_requests_total{class=\"range\",result=\"$1\"}")" ]; }
+is_found_out() { if [ -n "$1" ]; then [ -n "$(faults node3)" ]; else has_counted timed-out; fi; }
 
 lie() { # lie STRATEGY FAULTS: which ones node 2 shall know of node 3 (a pattern)
     BYZ_STRATEGY=$1 "$byz" start --home "$home/node3" 2>>"$home/node3/node.log" &
@@ -29,11 +30,11 @@ lie() { # lie STRATEGY FAULTS: which ones node 2 shall know of node 3 (a pattern
     goal=$(($(commit_of 0) + missed))
     "$creto" bench --api "$(urls 0 1)" --clients 2 --ops-per-tx 1 --op-bytes 32 --rate 250 --seconds 1 --json >/dev/null
     must "$1: $missed commits pass without it" wait_until 40 reached 0 $goal
-    # The honest ones stand still until the liar is connected, or they could be done before it is.
+    # The honest ones stand still until the liar is found out, or their answers could make its own unnecessary.
     check "$1: nodes 0 and 1 pause" eval 'localnet pause 0 && localnet pause 1'
     localnet restart 2 &
     local restarting=$!
-    check "$1: node 3 is connected to node 2" wait_until 20 connected
+    check "$1: node 2 asks node 3 in vain" wait_until 20 is_found_out "$2"
     check "$1: nodes 0 and 1 go on" eval 'localnet resume 0 && localnet resume 1'
     check "$1: node 2 restarts" wait $restarting
     check "$1: it gets there" wait_until 20 reached 2 $goal
@@ -46,10 +47,7 @@ lie() { # lie STRATEGY FAULTS: which ones node 2 shall know of node 3 (a pattern
 }
 
 lie range-silent ''
-check 'range-silent: somebody else was asked' eval '[ "$(metric 2 creto_sync_handovers_total)" -gt 0 ]'
-has_counted() { [ -n "$(metric 2 "creto_requests_total{class=\"range\",result=\"$1\"}")" ]; }
-check 'range-silent: its requests count as failures' wait_until 10 eval 'has_counted timed-out || has_counted lost'
-check 'range-silent: and those of the others do not' has_counted answered
+check 'range-silent: somebody else has answered' wait_until 5 has_counted answered
 lie range-cut forged-range
 lie range-swapped forged-range
 lie range-chain forged-range

@@ -118,6 +118,7 @@ struct cr_node_rotation {
     uint64_t connected_us, handshakes_bad; /* when a quorum was last connected; the count then */
     bool shows_next;                       /* the net shows keys/next/transport.key */
     bool is_stranded;                      /* it seems not to know the keys of its peers */
+    bool is_replaced;                      /* its seat has got a key that it does not have */
     struct cr_node_seat_name names[CR_VALIDATORS_MAX];
 };
 

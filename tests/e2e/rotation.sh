@@ -106,3 +106,11 @@ check 'with the proof it catches up and signs' eval \
     localnet restart 0 && wait_until 40 is_ready 0'
 check 'all agree' agree 0 1 2 3
 check 'nobody signed twice' equal "$(for n in 0 1 2 3; do metric $n creto_equivocations_total; done | sort -u)" 0
+
+# The transport key stays, so that node 3 is not cut off before it sees the epoch.
+"$creto" init --home "$home/heir" --name node3 --address "$(about node3 .address)" >/dev/null
+jq -s '.[0] + {transport_key: .[1].transport_key}' "$home"/{heir,node3}/validator.json >"$home/heir.json"
+check 'the decider replaces the key of node 3' equal \
+    "$(profile node3 "$home/heir.json" --home "$home/heir" --key "$home/client.key")" ok
+check 'node 3 says so' wait_until 30 grep -q event=key-replaced "$home/node3/node.log"
+check 'and what to do' wait_until 10 eval '[[ $(field 3 .advice) = *"stop this node"* ]]'

@@ -133,6 +133,10 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
                        "install a newer version: validators are ready for protocol %u, which this "
                        "one does not know",
                        outlook->next);
+    } else if (node->rotation.is_replaced) {
+        (void)snprintf(s->advice, sizeof s->advice,
+                       "its seat has got another consensus key: stop this node, and run the one "
+                       "that has the key (docs/guides/keys.md)");
     } else if (node->rotation.is_stranded) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "no handshake succeeds: if any validator has new keys, see 'creto init "

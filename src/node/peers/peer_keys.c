@@ -132,10 +132,12 @@ static void follow_own_address(struct cr_node *node)
 }
 
 /* Not while it catches up through epochs in which it had other keys. */
-static void report_lost_seat(const struct cr_node *node)
+static void report_lost_seat(struct cr_node *node)
 {
     const uint32_t seat = node->rotation.seat;
+    if (node->view->self != CR_NET_NOBODY) node->rotation.is_replaced = false;
     if (seat == CR_NET_NOBODY || node->view->self != CR_NET_NOBODY || !node->view->spoken) return;
+    node->rotation.is_replaced = true;
     cr_report(CR_LOG_LEVEL_ERROR, "node", "key-replaced",
               "epoch=%" PRIu64
               " seat=%u text=\"the seat has a consensus key that is neither in keys "
@@ -190,7 +192,7 @@ static void watch_handshakes(struct cr_node *node, bool cut_off)
     struct cr_node_rotation *rotation = &node->rotation;
     struct cr_net_stats stats;
     cr_net_stats(node->net, &stats);
-    if (!cut_off || rotation->connected_us == 0) {
+    if (!cut_off || rotation->is_replaced || rotation->connected_us == 0) {
         rotation->connected_us = node->now_us;
         rotation->handshakes_bad = stats.handshakes_refused;
         rotation->is_stranded = false;

@@ -16,7 +16,7 @@ struct cr_range_request {
     uint64_t from_commit;
     uint32_t skip;              /* vertices of from_commit that earlier answers contained */
     bool uncommitted;           /* requests uncommitted vertices instead of commits */
-    uint32_t peer;              /* the sender of the held answer */
+    uint32_t peer;              /* who was asked last; then the sender of the held answer */
     uint8_t *frame;             /* CR_FRAME_BYTES_MAX bytes: its vertices */
     struct cr_payload vertices; /* those not yet given to the verifier */
     bool verifying_all;         /* all have been given to the verifier */

@@ -43,6 +43,8 @@ void cr_ranges_on_answer(struct cr_host *host, uint32_t peer, const struct cr_me
     event.range.forged = !refusal && !cr_range_check(range, host->config.record_bytes_max,
                                                      &ranges->vertex, &ranges->claim);
     struct cr_range_request *request = find_request(ranges, range);
+    /* The rest is requested from the sender of a part, who could take it over again and again. */
+    if (request && request->peer != peer && range->to_commit < range->from_commit) request = NULL;
     if (!request && !event.range.forged) return;
     if (request) event.range.lane = (uint32_t)(request - ranges->items);
     if (!refusal && !event.range.forged) {

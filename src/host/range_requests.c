@@ -39,6 +39,7 @@ void cr_ranges_request(struct cr_host *host, const struct cr_effect *effect)
                                        .skip = effect->range.skip};
     renew(&host->ranges, effect->range.lane);
     request->open = true;
+    request->peer = effect->peer;
     request->from_commit = message.from_commit;
     request->skip = message.skip;
     request->uncommitted = effect->range.commits == 0;

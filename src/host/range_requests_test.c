@@ -412,6 +412,24 @@ static void the_first_answer_counts(void **state)
     }
 }
 
+static void a_late_part_does_not_displace_an_answer(void **state)
+{
+    (void)state;
+    static const uint8_t vertex[8] = {4};
+    const struct cr_message part = {.type = CR_MESSAGE_RANGE,
+                                    .from_commit = FROM,
+                                    .to_commit = FROM - 1,
+                                    .range = vertex,
+                                    .range_bytes = sizeof vertex,
+                                    .range_count = 1};
+    ask(0, SLOW, FROM);
+    ask(0, QUICK, FROM);
+    cr_ranges_on_answer(&requester, SLOW, &part);
+    cr_ranges_on_answer(&requester, QUICK, &part);
+    assert_int_equal(told_count, 1);
+    assert_int_equal(told[0].peer, QUICK);
+}
+
 /* Goal: the core may request the same range on another lane without saying that it has given up the
  * first. The answer belongs to the newest request. */
 static void the_newest_lane_gets_it(void **state)
@@ -568,6 +586,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(other_answers_are_ignored, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_refusal_has_no_claim, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_first_answer_counts, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_late_part_does_not_displace_an_answer, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_newest_lane_gets_it, set_up, tear_down),
         cmocka_unit_test_setup_teardown(leftovers_are_no_range, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_new_question_voids_the_answer, set_up, tear_down),

@@ -69,7 +69,8 @@ bool cr_sync_peers_is_avoided(const struct cr_core *core, uint32_t p)
 }
 
 /* Fast peers get more requests. A peer that was never asked counts as fast, so that it is tried,
- * and an avoided one as slower than all others. */
+ * and an avoided one as slower than all others. The last pause of a peer counts until it was of
+ * use again: quick liars could otherwise take turns for ever. */
 uint32_t cr_sync_peers_fastest(const struct cr_core *core, uint64_t from)
 {
     const uint32_t n = core->validators_count;
@@ -79,9 +80,10 @@ uint32_t cr_sync_peers_fastest(const struct cr_core *core, uint64_t from)
     for (uint32_t i = 1; i <= n; i++) {
         const uint32_t p = (core->self + i) % n;
         if (!can_be_asked(core, p, from)) continue;
-        const uint64_t wait_us =
-            (requests_to(core, p) + 1) * (core->sync_peers.peers[p].answer_us + 1) +
-            (cr_sync_peers_is_avoided(core, p) ? UINT64_MAX / 2 : 0);
+        const struct cr_sync_peer *peer = &core->sync_peers.peers[p];
+        const uint64_t wait_us = (requests_to(core, p) + 1) * (peer->answer_us + 1) +
+                                 peer->pause_us +
+                                 (cr_sync_peers_is_avoided(core, p) ? UINT64_MAX / 2 : 0);
         if (wait_us >= best_us) continue;
         best = p;
         best_us = wait_us;

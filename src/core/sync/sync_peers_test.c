@@ -4,6 +4,7 @@
  * requests, and at once. */
 #include "base/unit.h"
 
+#include "core/core_internal.h"
 #include "core/testing.h"
 
 #define SECOND UINT64_C(1000000)
@@ -175,6 +176,19 @@ static void a_single_missing_commit_is_requested(void **state)
     free_core();
 }
 
+static void a_slow_peer_comes_before_a_useless_one(void **state)
+{
+    (void)state;
+    start_behind(1000);
+    for (uint32_t p = 0; p < core->validators_count; p++)
+        core->sync_peers.peers[p].answer_us = p == FORGER ? SECOND / 1000 : SECOND / 30;
+    assert_int_equal(cr_sync_peers_fastest(core, 1), FORGER);
+    cr_sync_peers_pause(core, FORGER, SECOND);
+    core->now_us += 2 * SECOND;
+    assert_int_not_equal(cr_sync_peers_fastest(core, 1), FORGER);
+    free_core();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,6 +196,7 @@ int main(void)
         cmocka_unit_test(bad_signatures_are_forgery),
         cmocka_unit_test(the_end_of_an_epoch_is_requested_again),
         cmocka_unit_test(a_single_missing_commit_is_requested),
+        cmocka_unit_test(a_slow_peer_comes_before_a_useless_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,6 +17,9 @@ text=$(timeout 20 "$creto" start --home "$home/node3" 2>&1)
 check 'it does not start' equal $? 8
 check 'it says why' contains "$text" 'what=halted'
 check 'it names the file' contains "$text" 'data/halted.json'
+backup() { "$creto" backup new "$home/backup" --home "$home/node3"; }
+check 'it can be backed up' works backup
+check 'but replaces no backup' fails_with 7 'has halted' backup
 rm "$home/node3/data/halted.json"
 must 'without the mark it starts' localnet restart 3
 check 'and is ready' wait_until 20 is_ready 3

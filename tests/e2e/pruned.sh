@@ -50,11 +50,15 @@ check 'it proves the old record' eval 'get 2 /v1/proofs/old | jq -e .entry >/dev
 check 'its log is compared with a whole one' contains \
     "$("$creto" forensics "$home/node0" "$home/node2" --genesis "$home/genesis.json")" 'no commit differs'
 
+works env CRETO_STORAGE_ARCHIVE=true "$creto" backup new "$home/archive" --home "$home/node0"
+check 'it replaces no backup of an archive' fails_with 7 'log of an archive' \
+    "$creto" backup new "$home/archive" --home "$home/node2"
 must 'it is saved' "$creto" backup create "$home/backup" --home "$home/node2"
 check 'the backup is good' "$creto" backup verify "$home/backup"
 localnet kill 2
 rm -r "$home/node2/data" "$home/node2/keys/guard"
-must 'it is restored' "$creto" backup restore "$home/backup" --home "$home/node2"
+rm "$home/backup/chunks/$(jq -r '.files[] | select(.name == "log/floor").chunks[0]' "$home/backup/manifest.json")"
+must 'it is restored, even without its floor' "$creto" backup restore --salvage "$home/backup" --home "$home/node2"
 check 'and checked' eval '"$creto" config check --home "$home/node2" >/dev/null'
 must 'it comes back' eval 'localnet restart 2; wait_until 40 is_ready 2'
 check 'with the same history' equal "$(field 2 .first_commit)" "$first"

@@ -179,6 +179,7 @@ static int run_backup_create(const struct cr_command *command, int words, char *
     int file_lock = -1; /* that of a folder does not reach other clients of NFS */
     err = cr_files_lock_file(&cr_files_system, folder, &file_lock, &wishes.job.failure);
     wishes.job.data = config.data;
+    wishes.job.is_archive = config.archive;
     wishes.job.allows_gaps = !config.archive && (cr_config_is_set(&config, "storage.keep_days") ||
                                                  cr_config_is_set(&config, "storage.keep_bytes"));
     /* Other errors: the file system has no locks, or the first write will fail, too. */

@@ -90,6 +90,7 @@ static bool read_lists(const json_t *json, struct cr_backup *out, char why[CR_JS
                                   (struct cr_commit_range){(uint64_t)first, (uint64_t)last}))
             return false;
     }
+    out->is_archive = json_is_true(json_object_get(json, "archive"));
     return cr_json_read_hex(json_object_get(json, "genesis_id"), out->genesis_id.bytes,
                             CR_HASH_BYTES);
 }
@@ -256,9 +257,10 @@ static char *text_of(const struct cr_backup *backup)
     }
     for (uint32_t i = 0; i < backup->files_count; i++)
         (void)json_array_append_new(files, json_of_file(&backup->files[i]));
-    json_t *json = json_pack(
-        "{s:i,s:o,s:I,s:o,s:o}", "format", FORMAT, "genesis_id", hex(&backup->genesis_id), "commit",
-        (json_int_t)cr_backup_commit(backup), "files", files, "history", history);
+    json_t *json =
+        json_pack("{s:i,s:o,s:I,s:o,s:o,s:b}", "format", FORMAT, "genesis_id",
+                  hex(&backup->genesis_id), "commit", (json_int_t)cr_backup_commit(backup), "files",
+                  files, "history", history, "archive", backup->is_archive);
     char *text = NULL;
     if (json != NULL && digest_of(json, &digest) &&
         json_object_set_new(json, "digest", hex(&digest)) == 0)

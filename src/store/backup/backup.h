@@ -46,6 +46,7 @@ struct cr_backup {
     struct cr_backup_file *files; /* ascending by name */
     uint32_t files_count, files_max;
     struct cr_commit_ranges history; /* what its pieces must cover, ascending */
+    bool is_archive;                 /* its log is meant to be kept for ever */
 };
 
 /* Appends a file entry with room for the chunk digests of `bytes` bytes. NULL: out of memory, or
@@ -61,6 +62,7 @@ struct cr_backup_job {
     const char *folder, *data; /* of the backup, which exists; of the node */
     bool repairs;     /* create: reads what the backup has already, and replaces what is damaged */
     bool allows_gaps; /* create: the node is configured to delete history */
+    bool is_archive;  /* create: the node is configured to keep its log */
     bool salvages;    /* restore: goes on after damage */
     void (*report)(const char *text); /* a finding that does not end the command */
 
@@ -78,8 +80,8 @@ struct cr_backup_job {
 /* `older` is the backup in the folder, or empty. `out` has the genesis id of the chain and no
  * files. CR_ERR_NOT_FOUND: there is no log, or a pruned one without a saved state. CR_ERR_MISMATCH:
  * it is of another chain. CR_ERR_CORRUPT: no node could start with the copy. CR_ERR_EXISTS: `older`
- * has commits that would be lost, or is of another branch. CR_ERR_BUSY: the node changes its files
- * too fast. */
+ * has something that would be lost, or may be of another branch. CR_ERR_BUSY: the node changes its
+ * files too fast. */
 CR_MUST_CHECK enum cr_err cr_backup_create(struct cr_backup_job *job, const struct cr_backup *older,
                                            struct cr_backup *out);
 /* Deletes chunks that this backup does not have. */

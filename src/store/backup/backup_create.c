@@ -147,10 +147,26 @@ static enum cr_err copy_and_check(struct cr_copy *copy)
     return copy_and_check(copy);
 }
 
+/* The checks of the copy cannot show either case. */
+static enum cr_err protect_older(const struct cr_copy *copy)
+{
+    const struct cr_backup *older = copy->older;
+    const char *why = NULL;
+    if (older->files_count > 0 && faccessat(copy->data, "halted.json", F_OK, 0) == 0)
+        why = "this node has halted, so its data may be wrong";
+    if (older->is_archive && copy->floor.commit > cr_backup_floor(older))
+        why = "the backup has the log of an archive, and this node has only a part of it";
+    if (why == NULL) return CR_OK;
+    return cr_store_fail(&copy->job->failure, CR_ERR_EXISTS,
+                         "%s: use another folder" CR_BACKUP_UNCHANGED, why);
+}
+
 static enum cr_err copy_all(struct cr_copy *copy)
 {
     enum cr_err err = cr_copy_find_log(copy);
     if (err == CR_OK) err = copy_and_check(copy);
+    copy->out->is_archive = copy->older->is_archive || copy->job->is_archive;
+    if (err == CR_OK) err = protect_older(copy);
     if (err == CR_OK) err = cr_copy_check_log(copy);
     if (err == CR_OK) err = cr_copy_history(copy);
     if (err != CR_OK || cr_files_sync_folder(copy->job->io, copy->job->chunks)) return err;

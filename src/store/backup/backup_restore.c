@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "store/backup/backup_internal.h"
+#include "store/rows/rows.h"
 
 #define RESTORING "restoring" /* staging folder inside the data folder */
 
@@ -50,6 +51,23 @@ static bool remove_folder(int parent, const char *name, int depth)
 
 /* ---- staging ---- */
 
+/* Without its floor a node could use nothing of the log. This writes one into job->chunk. */
+static enum cr_err salvage_floor(struct cr_backup_job *job, const struct cr_backup *backup)
+{
+    struct cr_log_floor floor = {.commit = cr_backup_floor(backup)};
+    for (uint32_t i = 0; i < backup->files_count; i++) {
+        const struct cr_backup_file *file = &backup->files[i];
+        struct cr_segment_walk walk;
+        if (!cr_segment_parse_name(file->name + strlen("log/"), &floor.position.segment)) continue;
+        const enum cr_err err = cr_backup_walk(job, backup, file, job->image, &walk);
+        floor.position.offset = CR_SEGMENT_HEADER_BYTES;
+        floor.position.sequence = walk.sequence;
+        if (walk.sequence != 0) cr_log_floor_encode(&floor, &backup->genesis_id, job->chunk);
+        return err;
+    }
+    return CR_OK;
+}
+
 /* A salvaged chunk is written as it is: the node checks each record and entry that it reads. */
 static enum cr_err restore_file(const struct restore *restore, const struct cr_backup_file *file)
 {
@@ -57,8 +75,12 @@ static enum cr_err restore_file(const struct restore *restore, const struct cr_b
     const int fd = cr_files_open(job->io, restore->target, file->name, O_WRONLY | O_CREAT | O_EXCL);
     enum cr_err err = fd < 0 ? cannot_write(restore) : CR_OK;
     for (uint64_t i = 0; err == CR_OK && i < cr_backup_chunks(file); i++) {
+        const uint64_t damaged = job->damaged;
         err = cr_chunk_check(job, file, i);
         if (err == CR_OK) err = judge_damage(job);
+        if (err == CR_OK && job->damaged > damaged &&
+            strcmp(file->name, "log/" CR_LOG_FLOOR_NAME) == 0)
+            err = salvage_floor(job, restore->backup);
         if (err == CR_OK && !cr_files_write(job->io, fd, job->chunk, cr_backup_chunk_bytes(file, i),
                                             i * CR_BACKUP_CHUNK_BYTES))
             err = cannot_write(restore);
@@ -118,7 +140,8 @@ static enum cr_err stage_parts(struct restore *restore)
 {
     static const char *const folders[] = {"log", "state", "state/history", CR_BACKUP_HISTORY};
     /* A leftover index would hold positions in a different log. */
-    bool done = remove_folder(restore->data, "index", 0) &&
+    bool done = cr_files_empty_folder(restore->job->io, restore->data, "index", cr_rows_is_foreign,
+                                      &restore->job->failure) == CR_OK &&
                 remove_folder(restore->data, RESTORING, 2) &&
                 mkdirat(restore->data, RESTORING, 0700) == 0;
     if (done)

@@ -787,6 +787,60 @@ static void pieces_must_continue_each_other(void **state)
     assert_int_equal(verify(), CR_ERR_CORRUPT);
 }
 
+static void the_log_of_an_archive_is_not_replaced(void **state)
+{
+    (void)state;
+    job.is_archive = true;
+    assert_int_equal(create(), CR_OK);
+    job.is_archive = false;
+    assert_int_equal(create(), CR_OK); /* another node, which has not pruned yet */
+    prune(1);
+    assert_int_equal(create(), CR_ERR_EXISTS);
+    assert_int_equal(verify(), CR_OK);
+}
+
+static void a_backup_without_state_has_an_intact_log(void **state)
+{
+    (void)state;
+    flip_text(chunk_of("log/00000000.seg").text, "vertex 1;");
+    cr_state_db_condemn(node.db);
+    assert_int_equal(create(), CR_OK);
+    assert_int_equal(verify(), CR_OK);
+}
+
+static void a_log_that_ends_before_the_state_is_reported(void **state)
+{
+    (void)state;
+    save_at(6);
+    assert_int_equal(truncate(path_of("data/log/00000001.seg").text, node.begins[6].offset), 0);
+    assert_int_equal(create(), CR_OK);
+    assert_non_null(strstr(reports, "ends before its saved state"));
+}
+
+static void a_lost_floor_is_salvaged(void **state)
+{
+    (void)state;
+    prune(1);
+    assert_int_equal(create(), CR_OK);
+    flip(chunk_of("log/floor").text, 20);
+    job.salvages = true;
+    assert_int_equal(restore(), CR_OK);
+    check_restored();
+}
+
+static void a_restore_deletes_only_the_files_of_the_index(void **state)
+{
+    (void)state;
+    static const char run[] = "new/index/00000001-00000001.run", notes[] = "new/index/notes";
+    remove_tree(path_of("new").text);
+    assert_int_equal(mkdir(path_of("new").text, 0700), 0);
+    assert_int_equal(mkdir(path_of("new/index").text, 0700), 0);
+    file_write(path_of(run).text, 0, "x", 1);
+    file_write(path_of(notes).text, 0, "x", 1);
+    assert_int_equal(cr_backup_restore(job_for("new"), &backup, NULL), CR_OK);
+    assert_true(is_there(notes) && !is_there(run));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -817,6 +871,11 @@ int main(void)
         BACKUP_TEST(only_a_gap_keeps_the_former_backup),
         BACKUP_TEST(another_branch_is_not_mixed_in),
         BACKUP_TEST(pieces_must_continue_each_other),
+        BACKUP_TEST(the_log_of_an_archive_is_not_replaced),
+        BACKUP_TEST(a_backup_without_state_has_an_intact_log),
+        BACKUP_TEST(a_log_that_ends_before_the_state_is_reported),
+        BACKUP_TEST(a_lost_floor_is_salvaged),
+        BACKUP_TEST(a_restore_deletes_only_the_files_of_the_index),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,8 +32,11 @@ bool cr_copy_take_over(struct cr_copy *copy, const char *name, const struct stat
         return false;
     const bool is_state = !cr_backup_file_is(old, ".seg");
     if (repeated == NULL && is_state && copy->rereads_state) return false;
-    /* A log may have terabytes, so its chunks are read only on request. */
-    const bool reads = repeated == NULL && (copy->job->repairs || is_state);
+    /* A log may have terabytes, so its chunks are read only on request, or if a restore would
+     * need all of them. The saved index is copied first. */
+    const bool has_state =
+        copy->out->files_count > 0 && cr_backup_file_is(&copy->out->files[0], ".tree");
+    const bool reads = repeated == NULL && (copy->job->repairs || is_state || !has_state);
     if (!has_chunks(copy->job, old, reads)) return false;
     struct cr_backup_file *file = cr_backup_add(copy->out, name, old->bytes);
     if (file == NULL) return false;

@@ -296,6 +296,12 @@ enum cr_err cr_copy_check_log(struct cr_copy *copy)
 {
     struct cr_backup_commit saved;
     const enum cr_err err = cr_backup_find_commit(copy->job, copy->out, copy->head.index, &saved);
+    if (copy->head.index > cr_backup_commit(copy->out)) {
+        cr_backup_report(copy->job, false,
+                         "the log in '%s' ends before its saved state, so the newest commits are "
+                         "missing; back up again when the node is ready",
+                         copy->job->data);
+    }
     for (uint32_t i = 0; err == CR_OK && i < copy->out->files_count; i++) {
         const struct cr_backup_file *file = &copy->out->files[i];
         uint32_t index;

@@ -28,6 +28,12 @@ static void encode(const struct cr_log_floor *floor, uint32_t version,
     cr_write_hash(&writer, &check);
 }
 
+void cr_log_floor_encode(const struct cr_log_floor *floor, const struct cr_hash *genesis_id,
+                         uint8_t *out)
+{
+    encode(floor, VERSION_FENCED, genesis_id, out);
+}
+
 static enum cr_err decode(const uint8_t bytes[FLOOR_BYTES], const struct cr_hash *genesis_id,
                           struct cr_log_floor *out, bool *is_fenced)
 {

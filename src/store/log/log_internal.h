@@ -69,6 +69,9 @@ struct cr_log {
 
 /* log_floor.c */
 #define CR_LOG_FLOOR_NAME "floor"
+/* Writes the 140 bytes of that file. */
+void cr_log_floor_encode(const struct cr_log_floor *floor, const struct cr_hash *genesis_id,
+                         uint8_t *out);
 /* Reads the floor of the log in this folder. CR_ERR_CORRUPT: the file is damaged.
  * CR_ERR_MISMATCH, CR_ERR_VERSION; CR_ERR_IO and errno. */
 CR_MUST_CHECK enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,

@@ -25,6 +25,7 @@ struct cr_certify {
     uint32_t seats_max;
     uint64_t epoch; /* the running one */
     uint32_t self;
+    bool owes_vote;                        /* on the running epoch: signing it has failed */
     struct tally tallies[CR_CERTIFY_OPEN]; /* by epoch */
     struct cr_authors others; /* members of the running epoch that say they are on another branch */
     uint64_t show_us, remind_us, ask_us, second_us;
@@ -181,7 +182,8 @@ static void vote(struct cr_certify *c, struct tally *tally)
     uint8_t signature[CR_MLDSA65_SIG_BYTES];
     const struct cr_ballot *ballot = &tally->ballot;
     if (!cr_ballot_wants(ballot, c->self, &ballot->origin)) return; /* no member, or it has voted */
-    if (c->host.sign(c->host.context, ballot->epoch.number, &ballot->origin, signature))
+    c->owes_vote = !c->host.sign(c->host.context, ballot->epoch.number, &ballot->origin, signature);
+    if (!c->owes_vote)
         add_vote(c, tally, &ballot->epoch, c->self, signature);
     else
         report(c, CR_CERTIFY_NOT_SIGNED, c->self, ballot->epoch.number);
@@ -203,6 +205,7 @@ enum cr_err cr_certify_begin(struct cr_certify *c, const struct cr_epoch *epoch,
     uint64_t before[CR_VALIDATORS_MAX];
     c->epoch = epoch->number;
     c->self = self;
+    c->owes_vote = false;
     c->show_us = c->ask_us = 0;
     c->others = (struct cr_authors){0};
     if (c->stats.certified < cr_era_start(c->epoch))
@@ -527,6 +530,8 @@ void cr_certify_run(struct cr_certify *c, const struct cr_authors *up, uint64_t 
         const bool remind = now_us >= c->remind_us;
         c->show_us = now_us + SHOW_US;
         if (remind) c->remind_us = now_us + REMIND_US;
+        struct tally *running = &c->tallies[c->epoch % CR_CERTIFY_OPEN];
+        if (remind && c->owes_vote && !running->done) vote(c, running);
         store_again(c);
         show_votes(c, up, remind);
     }

@@ -30,7 +30,7 @@ struct node {
     struct kept certs[EPOCHS]; /* by epoch */
     uint32_t evidence;         /* votes kept */
     uint64_t decided;          /* commits, all of branch 0 */
-    bool disk_full, deaf;
+    bool disk_full, deaf, signer_down;
     uint64_t voted_epoch;
     struct cr_hash voted_origin;
     struct cr_epoch said[EPOCHS]; /* how each epoch began here */
@@ -87,7 +87,7 @@ static void stub_sign(uint32_t seat, const struct cr_hash *origin, uint8_t *sign
 static bool sign(void *context, uint64_t epoch, const struct cr_hash *origin, uint8_t *signature)
 {
     struct node *node = context;
-    if (epoch < node->voted_epoch) return false;
+    if (node->signer_down || epoch < node->voted_epoch) return false;
     if (epoch == node->voted_epoch && !cr_hash_equal(origin, &node->voted_origin)) return false;
     node->voted_epoch = epoch;
     node->voted_origin = *origin;
@@ -750,6 +750,20 @@ static void an_abandoned_branch_halts_nobody(void **state)
     assert_int_equal(cr_certify_stats(nodes[0].certify).certified, CR_ERA_EPOCHS - 1);
 }
 
+static void a_vote_that_failed_is_signed_later(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < NODES; i++)
+        nodes[i].signer_down = true;
+    enter_all(2);
+    run(&everybody, 2);
+    assert_int_equal(cr_certify_stats(nodes[0].certify).certified, 1);
+    for (uint32_t i = 0; i < NODES; i++)
+        nodes[i].signer_down = false;
+    run(&everybody, 11);
+    assert_int_equal(cr_certify_stats(nodes[0].certify).certified, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -771,6 +785,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(old_gaps_are_closed_while_epochs_are_short, begin, end),
         cmocka_unit_test_setup_teardown(certificates_are_stored_when_the_disk_has_room, begin, end),
         cmocka_unit_test_setup_teardown(requests_are_limited, begin, end),
+        cmocka_unit_test_setup_teardown(a_vote_that_failed_is_signed_later, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

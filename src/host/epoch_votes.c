@@ -67,6 +67,7 @@ static bool is_other(void *context, uint64_t index, const struct cr_hash *digest
 static bool sign(void *context, uint64_t epoch, const struct cr_hash *origin, uint8_t *signature)
 {
     const struct cr_host *host = context;
+    if (host->view.halted || host->view.twin) return false;
     return host->io.sign_epoch(host->io.context, epoch, origin, signature);
 }
 

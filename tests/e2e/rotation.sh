@@ -35,7 +35,9 @@ id=$(about node0 .validator)
 backup() { "$creto" backup "$1" "$home/backup" --home "$home/node0" >/dev/null; }
 check 'node 0 is backed up' backup create
 for n in 0 1 2 3; do
-    check "node $n asks for new keys" equal "$(rotate $n)" ok
+    by=()
+    [ $n != 1 ] || by=(--key "$home/client.key") # the operator account
+    check "node $n asks for new keys" equal "$(rotate $n "${by[@]}")" ok
     must 'it changes to them with an epoch' wait_until 30 has_rotated $n
     epoch[n]=$(rotated_in $n)
     check 'that epoch is certified' wait_until 20 certified 0 "${epoch[n]}"

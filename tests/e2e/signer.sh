@@ -65,8 +65,10 @@ fi
 stop $signer && start_signer
 check 'the node waits for a restart of the signer' works put 0 a 3
 works "$creto" put b 1 --register --key consensus.key --home .
-rotate() { "$creto" validator rotate --home node0 --key consensus.key "$@"; }
-mkdir -m 700 node0/keys/next
+rotate() { "$creto" validator rotate --home node0 --key client.key "$@"; }
+check 'the word of the node does not make its next key the owner' fails_with 7 'owns this validator' rotate
+works "$creto" validator profile node0 --owner client.key --key consensus.key --api "$(url 0)"
+wait_until 30 eval 'get 0 /v1/validators | jq -e ".validators[0] | .owner != .signer" >/dev/null'
 check 'new keys that the node may have planted are not used unasked' fails_with 7 intruder rotate
 check 'the keys are rotated' works rotate --resume
 check 'the new one moves, too' eval 'wait_until 30 logged signer-not-used && works add'
@@ -117,3 +119,10 @@ check 'a node that was rolled back by an epoch signs nothing' fails_with 5 '' pu
 check 'and keeps running' stop $node
 stop $signer
 check 'it does not start without the signer' fails_with 1 'no signer answers' "$creto" start --home node0
+
+start_signer
+recover() { CRETO_PASSPHRASE_FILE=phrase "$creto" recover "$1" recovery.json --home node0; }
+check 'the signer takes no part in a recovery unasked' eval 'works recover new && fails_with 1 recovery-1 recover sign'
+touch signer/recovery-1
+check 'but when its operator allows it' eval 'works recover sign && works recover apply'
+check 'then the chain goes on' eval 'start_node && works put 0 a 6 --pending recovered'

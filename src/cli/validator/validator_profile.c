@@ -11,6 +11,7 @@
 #include "cli/tx/possession.h"
 #include "cli/tx/tx.h"
 #include "cli/validator/validator_name.h"
+#include "config/genesis/genesis_file.h"
 #include "node/signer/consensus_key.h"
 #include "store/files.h"
 #include "store/keys/guard.h"
@@ -21,6 +22,7 @@ static struct {
     bool resumes;
     struct cr_config config;
     char signer[CR_PATH_BYTES_MAX]; /* rotate: the consensus key, if its account is the owner */
+    struct cr_hash held;            /* rotate: its account; zeros if only a signer has the key */
     json_t *profile;                /* rotate: with the new keys */
     uint64_t balance;               /* rotate: of the account of the old consensus key */
     json_t *item;                   /* profile: the validator, if there is a file */
@@ -176,13 +178,29 @@ static int find_balance(struct cr_urls *urls, const char *account)
     return code;
 }
 
-/* An operator with a signer does not trust the node, which can write keys/next. */
-static int refuse_planted_keys(const char *own_path)
+/* The node can change the file meanwhile, and a reference can name any key. So only a secret counts
+ * as held. */
+static int load_own_key(char path[CR_PATH_BYTES_MAX], struct cr_public_key *out)
 {
-    struct cr_consensus_key *moved = cr_consensus_key_read_reference(own_path);
-    const bool is_suspect = moved != NULL && has_file("next") && !wishes.resumes;
-    cr_consensus_key_free(moved);
-    if (!is_suspect) return CR_EXIT_OK;
+    struct cr_secret_key *secret = NULL;
+    struct cr_consensus_key *moved = NULL;
+    if (!cr_path_join(path, wishes.config.keys, "consensus.key") || access(path, F_OK) != 0 ||
+        (moved = cr_consensus_key_read_reference(path)) != NULL) {
+        cr_consensus_key_free(moved);
+        return cr_cli_validator_key(&wishes.config, "consensus.key", path, out);
+    }
+    const int code = cr_cli_secret_key_load(path, &secret);
+    if (code != CR_EXIT_OK) return code;
+    cr_secret_key_public(secret, out);
+    cr_secret_key_free(secret);
+    wishes.held = cr_public_key_account(out);
+    return CR_EXIT_OK;
+}
+
+/* An operator with a signer does not trust the node, which can write keys/next. */
+static int refuse_planted_keys(void)
+{
+    if (!cr_hash_is_zero(&wishes.held) || !has_file("next") || wishes.resumes) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "%s/next exists. If your last attempt has made it, add --resume; "
                        "else an intruder may have, see docs/guides/signer.md",
@@ -194,7 +212,7 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
     const json_t *list = json_object_get(answer, "validators"), *item = NULL;
     struct cr_public_key own, consensus = {0}, transport = {0};
     char path[CR_PATH_BYTES_MAX];
-    int code = cr_cli_validator_key(&wishes.config, "consensus.key", path, &own);
+    int code = load_own_key(path, &own);
     if (code != CR_EXIT_OK) return code;
     for (size_t i = 0; i < json_array_size(list); i++)
         if (names_key(json_array_get(list, i), "signer", &own)) item = json_array_get(list, i);
@@ -205,7 +223,7 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
                            path);
     }
     if (names_key(item, "owner", &own)) memcpy(wishes.signer, path, sizeof wishes.signer);
-    code = refuse_planted_keys(path);
+    code = refuse_planted_keys();
     if (code == CR_EXIT_OK) code = make_next_keys(item, &consensus, &transport);
     if (code != CR_EXIT_OK) return code;
     wishes.profile = profile_json(item, &consensus, &transport);
@@ -226,6 +244,28 @@ static json_t *make_rotation(const struct cr_words *words, struct cr_urls *urls,
     if (*code == CR_EXIT_OK) *code = fetch_validators(urls, &answer);
     if (*code == CR_EXIT_OK) *code = fill_rotation(op, answer, urls);
     return finish(op, answer, *code);
+}
+
+static bool is_operator(const struct cr_hash *account)
+{
+    static struct cr_genesis genesis;
+    struct cr_config_failure failure;
+    return cr_genesis_load(wishes.config.genesis, &genesis, &failure) == CR_OK &&
+           cr_hash_equal(account, &genesis.operator_account);
+}
+
+/* The node can read the new key, so its word alone must not make that key the owner. The operator
+ * account can take a validator back. */
+static int complete_rotation(json_t *op, struct cr_urls *urls, const struct cr_hash *sender)
+{
+    (void)urls;
+    if (!json_object_get(op, "owner") || cr_hash_equal(sender, &wishes.held)) return CR_EXIT_OK;
+    if (!cr_hash_is_zero(&wishes.held) && is_operator(sender)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "the node says that its consensus key owns this validator. If that is "
+                       "wrong, look for an intruder; else first run: %s validator profile NAME "
+                       "--owner ACCOUNT",
+                       cr_shell_program());
 }
 
 /* The keys are on their way to the chain, so a failure here is only reported. */
@@ -251,7 +291,8 @@ static int run_validator_rotate(const struct cr_command *command, int words, cha
                                                                .options_count = CR_COUNT_OF(list),
                                                                .make = make_rotation,
                                                                .home = &wishes.home,
-                                                               .key = wishes.signer});
+                                                               .key = wishes.signer,
+                                                               .complete = complete_rotation});
     if (code == CR_EXIT_OK && wishes.profile != NULL) {
         update_validator_json();
         fprintf(stderr,
@@ -395,6 +436,8 @@ static int complete_profile(json_t *op, struct cr_urls *urls, const struct cr_ha
         move_owner(op, wishes.item, &wishes.key,
                    json_equal(account, json_object_get(wishes.item, "owner")));
     json_decref(account);
+    if (wishes.owner == NULL && json_object_get(op, "owner") != NULL)
+        fprintf(stderr, "the new consensus key becomes the owner; --owner names another\n");
     return CR_EXIT_OK;
 }
 

@@ -2,6 +2,7 @@
 #include "node/signer/keyring.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -123,6 +124,23 @@ static enum cr_err use_headers(const struct cr_keyring *ring, int file,
                          path.text);
 }
 
+/* An intruder could otherwise sign a manifest, or use up the epochs of all recoveries. */
+static enum cr_err check_era(const struct cr_keyring *ring, const struct cr_key_request *request,
+                             struct cr_store_failure *failure)
+{
+    struct path path;
+    if (request->use != CR_KEY_VERTEX && request->use != CR_KEY_EPOCH) return CR_OK;
+    const uint64_t era =
+        (request->use == CR_KEY_VERTEX ? request->header.epoch : request->epoch) / CR_ERA_EPOCHS;
+    if (era == 0) return CR_OK;
+    (void)snprintf(path.text, sizeof path.text, "%s/recovery-%" PRIu64, ring->folder, era);
+    if (access(path.text, F_OK) == 0) return CR_OK;
+    return cr_store_fail(failure, CR_ERR_PERMISSION,
+                         "if the members have agreed on this recovery, create the empty file '%s' "
+                         "and try again",
+                         path.text);
+}
+
 enum cr_err cr_keyring_answer(struct cr_keyring *ring, const uint8_t *bytes, size_t count,
                               union cr_key_answer *out, struct cr_store_failure *failure)
 {
@@ -132,7 +150,7 @@ enum cr_err cr_keyring_answer(struct cr_keyring *ring, const uint8_t *bytes, siz
         return cr_store_fail(failure, CR_ERR_MALFORMED, "no node of this version asks for that");
     if (request.use == CR_KEY_ADD) return add(ring, &request, failure);
     const struct cr_keyring_entry *key = find(ring, &request.account, failure);
-    if (!key) return failure->err;
+    if (!key || check_era(ring, &request, failure) != CR_OK) return failure->err;
     if (request.use == CR_KEY_LAST &&
         access(path_of(ring, &request.account, "key").text, F_OK) != 0)
         return cr_store_fail_errno(failure, "find", path_of(ring, &request.account, "key").text);

@@ -80,7 +80,7 @@ static json_t *progress_json(struct cr_request *request, const struct cr_view *v
 
 /* NULL: out of memory, or the state is damaged. */
 static json_t *proposal_json(struct cr_request *request, const struct cr_view *view,
-                             const struct cr_group_proposal *proposal)
+                             const struct cr_group_proposal *proposal, bool with_bytes)
 {
     uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
     struct cr_tx tx;
@@ -91,6 +91,7 @@ static json_t *proposal_json(struct cr_request *request, const struct cr_view *v
                   (tx.flags & CR_TX_INDEPENDENT) != 0 ? "independent" : "atomic", "operations",
                   cr_json_operations_opened(&tx), "approvals", approvals_json(request, proposal),
                   "valid_until_commit", (json_int_t)proposal->valid_until_commit);
+    if (with_bytes) json_object_set_new(json, "transaction", cr_json_hex(bytes, tx.bytes_count));
     if (json_object_update_new(json, progress_json(request, view, proposal)) == 0) return json;
     json_decref(json);
     return NULL;
@@ -112,7 +113,7 @@ enum cr_served cr_serve_proposal(struct cr_request *request)
         return cr_answer_malformed(request, "a proposal id is 64 hexadecimal digits");
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
     if (cr_read_view(request, &view) && cr_proposals_find(view.context.state, &id, &proposal))
-        return answer_read(request, proposal_json(request, &view, &proposal));
+        return answer_read(request, proposal_json(request, &view, &proposal, true));
     if (!cr_read_end(request)) return CR_NOT_SERVED;
     return cr_answer_missing(request, "no-such-proposal",
                              "there is no such proposal; it may have expired or been withdrawn");
@@ -128,7 +129,7 @@ static json_t *page_json(struct cr_request *request, const struct cr_view *view,
     while (slot > 0 && json_array_size(list) < limit) {
         struct cr_group_proposal proposal;
         if (cr_proposals_find_open(view->context.state, --slot, &proposal) &&
-            json_array_append_new(list, proposal_json(request, view, &proposal)) == 0)
+            json_array_append_new(list, proposal_json(request, view, &proposal, false)) == 0)
             continue;
         json_decref(list);
         return NULL;

@@ -6,6 +6,7 @@
 #include "cli/query/query.h"
 #include "cli/tx/proposing.h"
 #include "cli/tx/tx.h"
+#include "json/op.h"
 
 static int refuse_id(const char *word)
 {
@@ -84,15 +85,47 @@ static void print_proposal(const json_t *proposal)
     json_decref(status);
 }
 
+/* A member approves the id, so the contents are taken from bytes that have this hash. */
+static int check_contents(json_t *proposal, const char *word)
+{
+    uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
+    struct cr_hash id;
+    struct cr_tx tx;
+    const json_t *hex = json_object_get(proposal, "transaction");
+    const size_t count = json_string_length(hex) / 2;
+    if (hex == NULL) {
+        return cr_cli_fail(CR_EXIT_OK, "warning: this node does not prove the contents, so it is "
+                                       "old or lies; ask another one before you approve");
+    }
+    if (count > sizeof bytes || !cr_json_read_hex(hex, bytes, count) ||
+        cr_tx_decode_unsigned(bytes, count, &tx) != CR_OK ||
+        cr_hex_decode(word, strlen(word), id.bytes, CR_HASH_BYTES) != CR_OK ||
+        !cr_hash_equal(&id, &tx.id))
+        return cr_cli_fail(CR_EXIT_FAILED, "the node has forged this proposal; ask another one");
+    json_t *contents =
+        json_pack("{s:o, s:o, s:s, s:o}", "id", cr_json_id(&id), "group", cr_json_id(&tx.account),
+                  "mode", (tx.flags & CR_TX_INDEPENDENT) != 0 ? "independent" : "atomic",
+                  "operations", cr_json_operations_opened(&tx));
+    if (json_object_update_new(proposal, contents) == 0) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+}
+
 static int run_proposal_show(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     char path[32 + 2 * CR_HASH_BYTES];
-    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
+    json_t *proposal = NULL;
+    int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
     if (!cr_cli_is_id(query.words.list[0])) return refuse_id(query.words.list[0]);
     (void)snprintf(path, sizeof path, "/v1/proposals/%.64s", query.words.list[0]);
-    return cr_cli_show(&query.urls, path, query.json, print_proposal);
+    code = cr_cli_get_json(&query.urls, path, &proposal);
+    if (code != CR_EXIT_OK) return code;
+    code = check_contents(proposal, query.words.list[0]);
+    if (code == CR_EXIT_OK && query.json) cr_cli_print_json(json_incref(proposal));
+    if (code == CR_EXIT_OK && !query.json) print_proposal(proposal);
+    json_decref(proposal);
+    return code;
 }
 
 /* ---- approving ---- */

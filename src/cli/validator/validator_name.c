@@ -14,6 +14,7 @@ json_t *cr_cli_find_validator(const json_t *answer, const char *name, int *code)
     for (size_t i = 0; i < json_array_size(list); i++) {
         json_t *item = json_array_get(list, i);
         if (strcmp(cr_client_text(item, "validator"), name) == 0) return item;
+        if (strlen(name) > CR_NAME_BYTES_MAX) continue; /* a node cannot redirect an id */
         if (strcmp(cr_client_text(item, "name"), name) != 0) continue;
         if (cr_client_number(item, "stake") > 0 || cr_client_number(item, "next_stake") > 0)
             return item;

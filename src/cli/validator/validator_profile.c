@@ -207,6 +207,22 @@ static int refuse_planted_keys(void)
                        wishes.config.keys);
 }
 
+/* The ledger compares the name with the id, so the node cannot get the seat of another. */
+static int check_name(const json_t *item)
+{
+    char path[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, wishes.config.home, "validator.json")) return CR_EXIT_OK;
+    json_t *own = json_load_file(path, 0, NULL);
+    const json_t *name = json_object_get(own, "name");
+    const bool differs = name != NULL && !json_equal(name, json_object_get(item, "name"));
+    json_decref(own);
+    if (!differs) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "the node claims another name than that in %s; correct that file, or look "
+                       "for an intruder",
+                       path);
+}
+
 static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
 {
     const json_t *list = json_object_get(answer, "validators"), *item = NULL;
@@ -223,7 +239,8 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
                            path);
     }
     if (names_key(item, "owner", &own)) memcpy(wishes.signer, path, sizeof wishes.signer);
-    code = refuse_planted_keys();
+    code = check_name(item);
+    if (code == CR_EXIT_OK) code = refuse_planted_keys();
     if (code == CR_EXIT_OK) code = make_next_keys(item, &consensus, &transport);
     if (code != CR_EXIT_OK) return code;
     wishes.profile = profile_json(item, &consensus, &transport);
@@ -263,8 +280,8 @@ static int complete_rotation(json_t *op, struct cr_urls *urls, const struct cr_h
     if (!cr_hash_is_zero(&wishes.held) && is_operator(sender)) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "the node says that its consensus key owns this validator. If that is "
-                       "wrong, look for an intruder; else first run: %s validator profile NAME "
-                       "--owner ACCOUNT",
+                       "wrong, look for an intruder; else remove keys/next, and run with a backup "
+                       "of that key or as the decider: %s validator profile NAME --owner ACCOUNT",
                        cr_shell_program());
 }
 

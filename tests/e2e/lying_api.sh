@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a node that lies cannot make a command sign, or a member approve, something else than was meant.
+# Method: one validator, and before it a proxy that passes each answer through the jq program in the file `lie`.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+must 'a node comes up' up 1
+python3 -c 'import http.server, subprocess, sys
+class Proxy(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    def do_GET(self):
+        true = subprocess.check_output(["curl", "--silent", sys.argv[1] + self.path])
+        body = subprocess.check_output(["jq", "--from-file", "lie"], input=true)
+        self.send_response(200)
+        self.send_header("Content-Length", len(body))
+        self.end_headers()
+        self.wfile.write(body)
+http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])), Proxy).serve_forever()' \
+    "$(url 0)" $((api_port + 1)) 2>proxy.log &
+started+=($!)
+lied() { echo "$1" >lie && "$creto" "${@:2}" --api "$(url 1)"; } # lied PROGRAM COMMAND...
+send() { "$creto" "$@" --key client.key --api "$(url 0)" --pending pending --json; }
+must 'the proxy answers' wait_until 20 eval 'lied . validator list &>/dev/null'
+
+works "$creto" key new other.key
+works "$creto" account register --key other.key --api "$(url 0)" --pending pending
+group=$(send group new --threshold 2 --member client.key --member other.key | jq -r .group)
+id=$(send put k meant --as "$group" | jq -r .proposal.id)
+harmless=$(send put k harmless --as "$group" | jq .proposal.transaction)
+check 'a proposal is shown from its bytes' contains "$(lied '.operations = []' proposal show "$id")" meant
+check 'which must have its id' fails_with 1 forged lied ".transaction = $harmless" proposal show "$id"
+check 'without them there is a warning' fails_with 0 'does not prove' lied 'del(.transaction)' proposal show "$id"
+
+validator='(.validators[]? | objects)'
+check 'an id is not taken for a name' fails_with 3 'is not a validator' \
+    lied "$validator.name = \"$id\"" validator stake "$id" 2 --key client.key --pending pending
+rotate=(validator rotate --home node0 --key other.key --pending pending)
+check 'new keys go to no other validator' fails_with 7 'another name' lied "$validator.name = \"bank\"" "${rotate[@]}"
+check 'an owner does not give its validator to them' fails_with 7 'owns this validator' \
+    lied "$validator |= (.next_owner = .next_signer)" "${rotate[@]}"

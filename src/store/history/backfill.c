@@ -308,9 +308,11 @@ static enum cr_err fill(struct cr_backfill *b, struct cr_gap *gap, struct cr_bac
                              cr_err_text(err));
     if (!fetch_end(b, gap, &anchor)) return CR_ERR_NOT_FOUND;
     set_settled(b->history, false);
-    /* Before the piece joins older ones to the history. */
-    (void)cr_history_contradicts(b->history, b->transfer.writer->first - 1,
-                                 &b->transfer.chain.effects);
+    /* Before the piece joins older ones to the history. Unwritten pieces all look the same. */
+    if (b->transfer.writer->error == 0) {
+        (void)cr_history_contradicts(b->history, b->transfer.writer->first - 1,
+                                     &b->transfer.chain.effects);
+    }
     err = cr_history_add(b->history, b->transfer.writer, failure);
     if (err != CR_OK) return err;
     gap->range.first = b->transfer.writer->first;

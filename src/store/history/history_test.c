@@ -227,6 +227,7 @@ static struct {
     size_t at;         /* for FLIPS and CUTS */
     uint32_t peer, block, requests[PEERS], named[PEERS];
     uint64_t commit;
+    bool changes_start; /* for INVENTS */
 } net;
 
 static void request(void *context, uint32_t peer, uint64_t commit, uint32_t block)
@@ -259,6 +260,7 @@ static void rewrite(enum manner manner, struct cr_writer *answer)
         item.effects = heads[item.commit].effects_digest;
         cr_summaries_add(&chain, &item);
     }
+    if (manner == INVENTS) chain.effects.bytes[0] ^= net.changes_start;
     cr_block_begin(&out, bytes, &chain);
     while (cr_block_next(&in, &item) == CR_OK) {
         item.effects = heads[item.commit].effects_digest;
@@ -282,7 +284,7 @@ static bool await(void *context, uint64_t until_us, struct cr_reader *answer)
         bytes[net.at % out.position] ^= (uint8_t)(1 << net.at % 8);
     else if (manner == CUTS)
         out.position = net.at % out.position;
-    else if (manner >= HIDES && net.commit == COMMITS)
+    else if (manner >= HIDES && (net.commit == COMMITS || net.changes_start))
         rewrite(manner, &out);
     *answer = cr_reader_of(bytes, out.position);
     return manner != SILENT;
@@ -573,6 +575,27 @@ static void a_full_disk_and_a_power_failure_lose_nothing(void **state)
     }
 }
 
+static int create_nothing(void *disk, int folder, const char *name, int flags)
+{
+    errno = ENOSPC;
+    return flags & O_CREAT ? -1 : cr_files_open(cr_memory_disk_files(disk), folder, name, flags);
+}
+
+static void a_full_disk_confirms_no_forgery(void **state)
+{
+    static struct cr_files full;
+    (void)state;
+    OK(fetch(HONEST, AWAY, AWAY));
+    flip(&newcomer, COMMITS, 1000);
+    const uint32_t missing = count_missing(&newcomer);
+    full = *cr_memory_disk_files(newcomer.disk);
+    full.open = create_nothing;
+    newcomer.history->folder.io = &full;
+    net.has_old_keys = net.changes_start = true;
+    assert_int_equal(fetch(HONEST, INVENTS, AWAY), CR_ERR_NO_SPACE);
+    assert_int_equal(count_missing(&newcomer), missing);
+}
+
 static void prove_in_all_trees(struct cr_leaves *leaves, const struct executed *tx)
 {
     struct cr_history_item item;
@@ -630,6 +653,7 @@ int main(void)
         cmocka_unit_test_setup(only_limits_delete_pieces, begin),
         cmocka_unit_test_setup(a_piece_of_another_branch_is_set_aside, begin),
         cmocka_unit_test_setup(another_branch_is_never_served, begin),
+        cmocka_unit_test_setup(a_full_disk_confirms_no_forgery, begin),
         cmocka_unit_test_setup(an_overlong_piece_is_passed_over, begin),
         cmocka_unit_test_setup(a_full_disk_and_a_power_failure_lose_nothing, begin),
     };

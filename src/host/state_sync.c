@@ -39,8 +39,9 @@ struct request {
 struct cr_state_sync {
     struct cr_state_sync_config config;
     struct cr_state_sync_view view;
-    struct provider *providers; /* by seat */
-    uint64_t proven_max;        /* the newest epoch that any peer has proven */
+    struct provider *providers;  /* by seat */
+    uint64_t proven_max;         /* the newest epoch that any peer has proven */
+    uint64_t chosen_us, stay_us; /* the target stays that long, if any peer serves it */
     uint32_t last_id;
     uint32_t requested; /* subtrees in open requests */
     struct request requests[REQUESTS_MAX];
@@ -170,6 +171,11 @@ static void on_proof(struct cr_state_sync *s, uint32_t peer, struct cr_reader bo
         s->view.progress_us = now_us;
     }
     if (p->stepped) return;
+    /* It may be of an abandoned branch, whose results would outlast a later choice. */
+    if (p->proven->number < cr_era_start(s->config.checker.trusted.number)) {
+        drop_provider(s, peer, p->proof_us);
+        return;
+    }
     if (s->view.offered_us == 0) s->view.offered_us = now_us;
     /* It has the snapshot but could not read it. Its next offer counts again. */
     if (p->offer.index == p->missing) p->offer.index = p->missing = 0;
@@ -263,10 +269,12 @@ static bool awaits_offers(const struct cr_state_sync *s, uint64_t now_us)
 
 /* Follows the most stake, so that faulty peers cannot hold the node on a snapshot that only they
  * serve. What was fetched for an earlier choice mostly does not differ from the next one. */
-static void choose_snapshot(struct cr_state_sync *s)
+static void choose_snapshot(struct cr_state_sync *s, uint64_t now_us)
 {
     const struct cr_ledger_head *best = NULL;
     uint64_t most = weight_of(s, s->view.target.index, false);
+    const bool is_served = most > 0;
+    if (is_served && now_us < s->chosen_us + s->stay_us) return;
     for (uint32_t peer = 0; peer < s->config.peers_count; peer++) {
         const struct cr_ledger_head *offer = &s->providers[peer].offer;
         if (offer->index < s->config.commit_min || offer->index == s->view.target.index) continue;
@@ -276,6 +284,9 @@ static void choose_snapshot(struct cr_state_sync *s)
         most = weight;
     }
     if (!best) return;
+    /* A change can undo all work, and one peer may outweigh the others by the old stakes. */
+    if (is_served) s->stay_us = 2 * s->stay_us + CHOICE_US;
+    s->chosen_us = now_us;
     for (uint32_t i = 0; i < REQUESTS_MAX; i++)
         if (s->requests[i].id != 0) close_request(s, &s->requests[i], s->requests[i].count);
     s->stack_count = 0;
@@ -422,7 +433,7 @@ void cr_state_sync_run(struct cr_state_sync *s, uint64_t now_us)
     for (uint32_t peer = 0; peer < s->config.peers_count; peer++)
         request_proof(s, peer, now_us);
     if (awaits_offers(s, now_us)) return;
-    choose_snapshot(s);
+    choose_snapshot(s, now_us);
     send_requests(s, now_us);
     drop_stragglers(s, now_us);
     send_requests(s, now_us); /* what the stragglers had */

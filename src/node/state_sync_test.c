@@ -219,7 +219,10 @@ struct network {
     enum manner manners[PEERS];
     struct cr_trusted_epoch trusted;
     uint32_t subtrees_max;
-    uint32_t moves_at; /* after so many answers, provider 0 replaces both of its snapshots */
+    uint32_t moves_at;      /* after so many answers, provider 0 replaces both of its snapshots */
+    uint64_t delay_us;      /* of all peers but 0 */
+    bool is_uneven;         /* peer 0 has a little more stake than each other */
+    uint32_t quota, served; /* peer 0 answers only so many requests after each offer; 0: all */
     struct cr_prng prng;
     uint64_t now_us, end_us;
     struct flight {
@@ -253,6 +256,7 @@ static void send_request(void *context, uint32_t peer, const uint8_t *bytes, siz
     flight->peer = peer;
     flight->count = (uint32_t)count;
     flight->due_us = net.now_us + (slow ? 3900000 : cr_prng_below(&net.prng, 10000));
+    if (peer > 0) flight->due_us += net.delay_us;
     memcpy(flight->bytes, bytes, count);
 }
 
@@ -293,6 +297,10 @@ static void deliver(struct cr_state_sync *sync, const struct flight *flight)
     const enum manner manner = net.manners[flight->peer];
     if (++net.answers == net.moves_at)
         execute_to(net.providers[0], world_head(net.providers[0]->world)->index + 6);
+    if (flight->peer == 0 && net.quota > 0) {
+        net.served = flight->bytes[1] == CR_STATE_EPOCH ? 0 : net.served + 1;
+        if (net.served > net.quota) return;
+    }
     if (manner == FLAPS && flight->bytes[1] == CR_STATE_SUBTREES) {
         cr_state_sync_on_peer(sync, flight->peer, false);
         cr_state_sync_on_peer(sync, flight->peer, true);
@@ -332,6 +340,8 @@ static enum cr_err sync_state(void)
     struct replica *r = net.receiver;
     struct cr_arena arena;
     read_epoch(r, r->db->head.epoch.number, &own);
+    for (uint32_t peer = 0; net.is_uneven && peer < PEERS; peer++)
+        own.validators[peer].stake = peer == 0 ? 11 : 10;
     const struct cr_state_sync_config config = {
         .checker = {r->world->genesis.id, net.trusted, verify},
         .own = &own,
@@ -509,6 +519,55 @@ static void the_trusted_epoch_tells_histories_apart(void **state)
     expect_same_head(&receiver.db->head, world_head(real.world));
     close_replica(&real);
     close_replica(&forged);
+    close_replica(&receiver);
+}
+
+static void trust_newest_epoch(const struct replica *r)
+{
+    const struct cr_epoch *epoch = &world_head(r->world)->epoch;
+    net.trusted =
+        (struct cr_trusted_epoch){epoch->number, cr_epoch_origin(&r->world->genesis.id, epoch)};
+}
+
+/* Peer 0 has stayed on that branch, and is the first to answer. */
+static void an_abandoned_branch_is_not_fetched(void **state)
+{
+    struct replica real = replica_at(2, 4), left = replica_at(2, 9), receiver = replica_at(2, 0);
+    const struct cr_commit recovery = {.epoch = CR_ERA_EPOCHS - 1};
+    (void)state;
+    real.world->recovery = &recovery;
+    real.world->closing = true;
+    begin(&real);
+    world_commit(real.world);
+    end(&real);
+    certify(&real);
+    connect_to(&real, &receiver, 0);
+    trust_newest_epoch(&real);
+    net.providers[0] = &left;
+    net.delay_us = 600000;
+    assert_int_equal(sync_state(), CR_OK);
+    assert_int_equal(receiver.db->head.epoch.number, CR_ERA_EPOCHS);
+    close_replica(&real);
+    close_replica(&left);
+    close_replica(&receiver);
+}
+
+/* Peer 0 outweighs the only honest provider, and serves a part of an old snapshot. */
+static void more_stake_cannot_undo_the_work_for_ever(void **state)
+{
+    struct replica real = replica_at(2, 60), old = replica_at(2, 3), receiver = replica_at(2, 0);
+    (void)state;
+    connect_to(&real, &receiver, 0);
+    net.providers[0] = &old;
+    net.providers[2] = net.providers[3] = &receiver; /* they have none */
+    net.is_uneven = true;
+    net.quota = 12;
+    net.delay_us = 100000;
+    net.subtrees_max = 32;
+    net.end_us = UINT64_C(600) * SECOND_US;
+    assert_int_equal(sync_state(), CR_OK);
+    close_replica(&real);
+    close_replica(&old);
     close_replica(&receiver);
 }
 
@@ -726,6 +785,8 @@ int main(void)
         cmocka_unit_test(changes_of_the_choice_leave_no_trace),
         cmocka_unit_test(any_request_gets_an_answer),
         cmocka_unit_test(the_trusted_epoch_tells_histories_apart),
+        cmocka_unit_test(an_abandoned_branch_is_not_fetched),
+        cmocka_unit_test(more_stake_cannot_undo_the_work_for_ever),
         cmocka_unit_test(a_changed_proof_is_refused),
         cmocka_unit_test(an_interrupted_sync_leaves_the_old_state_or_the_new),
         cmocka_unit_test(a_full_disk_ends_the_sync_and_keeps_the_state),

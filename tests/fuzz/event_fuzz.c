@@ -30,6 +30,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     while (cr_recording_next(&walk, &record))
         CR_ASSERT(record.count > 0);
     if (cr_recording_config(&bare, &committee, &config) == CR_OK)
-        CR_ASSERT(config.self < committee.validators_count);
+        CR_ASSERT(config.self < committee.validators_count || config.observer);
     return 0;
 }

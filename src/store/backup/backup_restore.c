@@ -9,9 +9,10 @@
 #include "store/backup/backup_internal.h"
 #include "store/rows/rows.h"
 
-#define RESTORING "restoring" /* staging folder inside the data folder */
+#define RESTORING     "restoring"                     /* staging folder inside the data folder */
+#define STAGED_PIECES CR_BACKUP_HISTORY "/" RESTORING /* the history may have a disk of its own */
 
-static const char *const parts[] = {"log", "state", "epochs", CR_BACKUP_HISTORY};
+static const char *const parts[] = {"log", "state", "epochs"};
 
 struct restore {
     struct cr_backup_job *job;
@@ -50,6 +51,12 @@ static bool remove_folder(int parent, const char *name, int depth)
 }
 
 /* ---- staging ---- */
+
+static bool remove_staged(const struct restore *restore)
+{
+    return remove_folder(restore->data, RESTORING, 2) &&
+           remove_folder(restore->data, STAGED_PIECES, 0);
+}
 
 /* Without its floor a node could use nothing of the log. This writes one into job->chunk. */
 static enum cr_err salvage_floor(struct cr_backup_job *job, const struct cr_backup *backup)
@@ -116,8 +123,7 @@ static enum cr_err restore_pieces(const struct restore *restore, bool intact)
                                      intact ? CR_BACKUP_HISTORY : CR_BACKUP_DAMAGED, false, &from);
     if (err == CR_OK && intact) cr_pieces_report_missing(&from, &restore->backup->history);
     if (err == CR_OK) err = judge_damage(job);
-    if (err == CR_OK)
-        err = cr_pieces_open(job, id, job->data, RESTORING "/" CR_BACKUP_HISTORY, false, &to);
+    if (err == CR_OK) err = cr_pieces_open(job, id, job->data, STAGED_PIECES, false, &to);
     for (size_t i = 0; err == CR_OK && i < from.ranges.count; i++) {
         struct cr_commit_range wanted = from.ranges.list[i];
         if (wanted.last <= newest && cr_commit_ranges_miss(&to.ranges, &wanted))
@@ -130,7 +136,7 @@ static enum cr_err restore_pieces(const struct restore *restore, bool intact)
 
 static bool sync_folder_at(const struct restore *restore, const char *name)
 {
-    const int fd = openat(restore->target, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int fd = openat(restore->data, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const bool done = fd >= 0 && cr_files_sync_folder(restore->job->io, fd);
     if (fd >= 0) close(fd);
     return done;
@@ -138,17 +144,18 @@ static bool sync_folder_at(const struct restore *restore, const char *name)
 
 static enum cr_err stage_parts(struct restore *restore)
 {
-    static const char *const folders[] = {"log", "state", "state/history", CR_BACKUP_HISTORY};
+    static const char *const folders[] = {RESTORING,          RESTORING "/log",
+                                          RESTORING "/state", RESTORING "/state/history",
+                                          CR_BACKUP_HISTORY,  STAGED_PIECES};
     /* A leftover index would hold positions in a different log. */
     bool done = cr_files_empty_folder(restore->job->io, restore->data, "index", cr_rows_is_foreign,
                                       &restore->job->failure) == CR_OK &&
-                remove_folder(restore->data, RESTORING, 2) &&
-                mkdirat(restore->data, RESTORING, 0700) == 0;
+                remove_staged(restore);
+    for (uint32_t i = 0; done && i < CR_COUNT_OF(folders); i++)
+        done = mkdirat(restore->data, folders[i], 0700) == 0 || errno == EEXIST;
     if (done)
         restore->target = openat(restore->data, RESTORING, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    for (uint32_t i = 0; done && i < CR_COUNT_OF(folders); i++)
-        done = restore->target >= 0 && mkdirat(restore->target, folders[i], 0700) == 0;
-    enum cr_err err = done ? CR_OK : cannot_write(restore);
+    enum cr_err err = restore->target >= 0 ? CR_OK : cannot_write(restore);
     for (uint32_t i = 0; err == CR_OK && i < restore->backup->files_count; i++)
         err = restore_file(restore, &restore->backup->files[i]);
     if (err == CR_OK) err = restore_pieces(restore, true);
@@ -172,9 +179,7 @@ static enum cr_err check_places(const struct restore *restore)
 {
     for (uint32_t i = 0; i < CR_COUNT_OF(parts); i++) {
         const bool is_moved = restore->target >= 0 && !has_part(restore->target, parts[i]);
-        if (is_moved || strcmp(parts[i], CR_BACKUP_HISTORY) == 0 ||
-            !has_part(restore->data, parts[i]))
-            continue;
+        if (is_moved || !has_part(restore->data, parts[i])) continue;
         return cr_store_fail(&restore->job->failure, CR_ERR_EXISTS,
                              "'%s/%s' exists already: a backup is restored only where there is no "
                              "data; move it away first",
@@ -183,48 +188,57 @@ static enum cr_err check_places(const struct restore *restore)
     return CR_OK;
 }
 
-struct merge {
-    int from, to;
-    bool done;
-};
-
-static bool merge_piece(void *argument, const char *name)
+/* A piece of the node may be the last copy. It makes way only if it is damaged and the staged one
+ * is not, and even then it is kept. */
+static enum cr_err merge_piece(const struct restore *restore, const struct cr_pieces *staged,
+                               const struct cr_pieces *own, struct cr_commit_range range)
 {
-    struct merge *merge = argument;
-    struct cr_commit_range range;
-    if (cr_piece_parse_name(name, &range) && !has_part(merge->to, name))
-        merge->done = renameat(merge->from, name, merge->to, name) == 0;
-    return merge->done;
+    char name[CR_PIECE_NAME_BYTES], aside[sizeof name + sizeof ".damaged"];
+    struct cr_piece_check check = {0};
+    const int to = own->folder.fd;
+    cr_piece_name(range, name);
+    (void)snprintf(aside, sizeof aside, "%s.damaged", name);
+    if (has_part(to, name)) {
+        if (has_part(to, aside) || cr_piece_verify(&own->folder, range, &check) != CR_ERR_CORRUPT ||
+            cr_piece_verify(&staged->folder, range, &check) != CR_OK)
+            return CR_OK;
+        if (renameat(to, name, to, aside) != 0) return cannot_write(restore);
+        cr_backup_report(restore->job, false,
+                         "%s/%s was damaged and is replaced; what was left of it is in %s",
+                         own->path, name, aside);
+    }
+    return renameat(staged->folder.fd, name, to, name) == 0 ? CR_OK : cannot_write(restore);
 }
 
-/* A node that has kept its history only gains pieces: its own may be the last copy. */
-static bool merge_history(const struct restore *restore)
+static enum cr_err merge_history(const struct restore *restore)
 {
-    const struct cr_files *io = restore->job->io;
-    if (!has_part(restore->target, CR_BACKUP_HISTORY) ||
-        !has_part(restore->data, CR_BACKUP_HISTORY))
-        return true;
-    struct merge merge = {
-        cr_files_open(io, restore->target, CR_BACKUP_HISTORY, O_RDONLY | O_DIRECTORY),
-        cr_files_open(io, restore->data, CR_BACKUP_HISTORY, O_RDONLY | O_DIRECTORY), true};
-    const bool done = merge.from >= 0 && merge.to >= 0 &&
-                      cr_files_list(io, merge.from, merge_piece, &merge) && merge.done &&
-                      cr_files_sync_folder(io, merge.to);
-    if (merge.from >= 0) cr_files_close(io, merge.from);
-    if (merge.to >= 0) cr_files_close(io, merge.to);
-    return done && remove_folder(restore->target, CR_BACKUP_HISTORY, 1);
+    struct cr_backup_job *job = restore->job;
+    const struct cr_hash *id = &restore->backup->genesis_id;
+    struct cr_pieces own, staged = {0};
+    enum cr_err err = cr_pieces_open(job, id, job->data, CR_BACKUP_HISTORY, false, &own);
+    if (err == CR_OK) err = cr_pieces_open(job, id, job->data, STAGED_PIECES, false, &staged);
+    for (size_t i = 0; err == CR_OK && i < staged.ranges.count; i++)
+        err = merge_piece(restore, &staged, &own, staged.ranges.list[i]);
+    if (err == CR_OK && staged.folder.fd >= 0 &&
+        !(sync_folder_at(restore, CR_BACKUP_HISTORY) &&
+          remove_folder(restore->data, STAGED_PIECES, 0)))
+        err = cr_store_fail_errno(&job->failure, "write to", own.path);
+    cr_pieces_close(&own);
+    cr_pieces_close(&staged);
+    return err;
 }
 
 /* Can be repeated until the staging folder is gone. */
 static enum cr_err move_parts(const struct restore *restore, struct cr_guard *guard)
 {
     const struct cr_files *io = restore->job->io;
-    bool done = cr_files_sync_folder(io, restore->data) && merge_history(restore);
+    bool done = cr_files_sync_folder(io, restore->data);
+    enum cr_err err = done ? merge_history(restore) : cannot_write(restore);
+    if (err != CR_OK) return err;
     for (uint32_t i = 0; done && i < CR_COUNT_OF(parts); i++)
         done = renameat(restore->target, parts[i], restore->data, parts[i]) == 0 || errno == ENOENT;
     if (!done || !cr_files_sync_folder(io, restore->data)) return cannot_write(restore);
-    const enum cr_err err =
-        guard != NULL ? cr_guard_forget_log(guard, &restore->job->failure) : CR_OK;
+    if (guard != NULL) err = cr_guard_forget_log(guard, &restore->job->failure);
     if (err != CR_OK) return err;
     if (unlinkat(restore->data, CR_BACKUP_RESTORED, AT_REMOVEDIR) != 0)
         return cannot_write(restore);
@@ -243,9 +257,11 @@ static enum cr_err restore_all(struct restore *restore, struct cr_guard *guard)
         cr_backup_report(restore->job, false,
                          "completing an interrupted restore, with the files that it has written");
     } else {
+        const bool had_history = has_part(restore->data, CR_BACKUP_HISTORY);
         err = stage_parts(restore);
-        if (err != CR_OK)
-            (void)remove_folder(restore->data, RESTORING, 2); /* it may have filled the disk */
+        if (err != CR_OK) (void)remove_staged(restore); /* it may have filled the disk */
+        if (err != CR_OK && !had_history) /* a recovery would take it for data */
+            (void)unlinkat(restore->data, CR_BACKUP_HISTORY, AT_REMOVEDIR);
     }
     return err == CR_OK ? move_parts(restore, guard) : err;
 }

@@ -400,12 +400,14 @@ static void an_interrupted_restore_is_repeated(void **state)
         const bool is_marked = is_there("new/" CR_BACKUP_RESTORED);
         marks += is_marked;
         assert_true(is_marked || !is_there("new/log"));
+        assert_true(is_marked || !is_there("new/history"));
         assert_false(is_there("new/restoring"));
         assert_int_equal(cr_backup_restore(&job, &backup, NULL), CR_OK);
         assert_false(is_there("new/" CR_BACKUP_RESTORED));
+        assert_true(is_there("new/history" PIECE(1, 1)) && !is_there("new/history/restoring"));
         check_restored();
     }
-    assert_int_equal(marks, 2);
+    assert_int_equal(marks, 3);
 }
 
 static void save_again(void)
@@ -523,6 +525,15 @@ static void a_damaged_state_replaces_no_backup(void **state)
     create_and_restore();
     remove_tree(path_of(places[2][0]).text);
     assert_int_equal(create(), CR_ERR_CORRUPT);
+}
+
+static void a_missing_older_run_replaces_no_backup(void **state)
+{
+    (void)state;
+    save_at(4);
+    remove_tree(path_of("data/state/history/00000001-00000001.run").text);
+    assert_int_equal(create(), CR_ERR_CORRUPT);
+    assert_int_equal(verify(), CR_OK);
 }
 
 /* All checksums are right in this test and the next two. */
@@ -841,6 +852,41 @@ static void a_restore_deletes_only_the_files_of_the_index(void **state)
     assert_true(is_there(notes) && !is_there(run));
 }
 
+/* Piece 1 is intact, piece 2 is damaged at the node, piece 3 also in the backup. */
+static void only_a_damaged_piece_makes_way_for_an_intact_one(void **state)
+{
+    (void)state;
+    write_piece("data/history", 2, 2);
+    write_piece("data/history", 3, 3);
+    assert_int_equal(create(), CR_OK);
+    assert_int_equal(mkdir(path_of("new").text, 0700), 0);
+    assert_int_equal(symlink("../data/history", path_of("new/history").text), 0);
+    file_write(path_of("new/history" PIECE(2, 2)).text, 0, "spoiled", 7);
+    file_write(path_of("new/history" PIECE(3, 3)).text, 0, "spoiled", 7);
+    flip("backup/history" PIECE(3, 3), 0);
+    job.salvages = true;
+    assert_int_equal(cr_backup_restore(job_for("new"), &backup, NULL), CR_OK);
+    assert_false(is_there("data/history" PIECE(1, 1) ".damaged"));
+    assert_int_equal(find_text("data/history" PIECE(2, 2), "spoiled"), -1);
+    assert_int_equal(find_text("data/history" PIECE(2, 2) ".damaged", "spoiled"), 0);
+    assert_int_equal(find_text("data/history" PIECE(3, 3), "spoiled"), 0);
+    assert_int_equal(unlink(path_of("new/history").text), 0);
+}
+
+static void the_history_may_have_a_disk_of_its_own(void **state)
+{
+    (void)state;
+    char disk[] = "/dev/shm/store_test_XXXXXX";
+    if (mkdtemp(disk) == NULL) skip();
+    assert_int_equal(mkdir(path_of("new").text, 0700), 0);
+    assert_int_equal(symlink(disk, path_of("new/history").text), 0);
+    const enum cr_err err = cr_backup_restore(job_for("new"), &backup, NULL);
+    const bool has_piece = is_there("new/history" PIECE(1, 1));
+    remove_tree(disk);
+    assert_int_equal(err, CR_OK);
+    assert_true(has_piece);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -853,6 +899,7 @@ int main(void)
         BACKUP_TEST(a_wrong_folder_is_refused),
         BACKUP_TEST(names_never_lead_out_of_the_folder),
         BACKUP_TEST(a_damaged_state_replaces_no_backup),
+        BACKUP_TEST(a_missing_older_run_replaces_no_backup),
         BACKUP_TEST(a_tree_must_have_the_root_of_its_head),
         BACKUP_TEST(verify_follows_the_chain_of_commits),
         BACKUP_TEST(verify_finds_an_entry_that_was_copied_damaged),
@@ -876,6 +923,8 @@ int main(void)
         BACKUP_TEST(a_log_that_ends_before_the_state_is_reported),
         BACKUP_TEST(a_lost_floor_is_salvaged),
         BACKUP_TEST(a_restore_deletes_only_the_files_of_the_index),
+        BACKUP_TEST(only_a_damaged_piece_makes_way_for_an_intact_one),
+        BACKUP_TEST(the_history_may_have_a_disk_of_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

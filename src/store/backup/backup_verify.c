@@ -50,6 +50,7 @@ enum cr_err cr_backup_check_state(struct cr_backup_job *job, const struct cr_bac
     struct cr_checked_save save = {0};
     const struct cr_backup_file *checked = NULL;
     uint64_t newest_run = 0;
+    bool has_gap = false; /* among the runs: a node would discard the state */
     enum cr_err err = CR_OK;
     for (uint32_t i = 0; err == CR_OK && i < backup->files_count; i++) {
         const struct cr_backup_file *file = &backup->files[i];
@@ -57,6 +58,7 @@ enum cr_err cr_backup_check_state(struct cr_backup_job *job, const struct cr_bac
         *bad = file->name;
         if (cr_backup_file_is(file, ".run") && dash != NULL) {
             err = check_run(job, backup, file->name);
+            has_gap |= strtoull(strrchr(file->name, '/') + 1, NULL, 10) > newest_run + 1;
             newest_run = cr_max(newest_run, strtoull(dash + 1, NULL, 10));
         }
         if (!cr_backup_file_is(file, ".tree") && !cr_backup_file_is(file, ".snapshot")) continue;
@@ -65,7 +67,7 @@ enum cr_err cr_backup_check_state(struct cr_backup_job *job, const struct cr_bac
         checked = file;
     }
     *head = save.head;
-    if (err != CR_OK || newest_run >= save.newest_run) return err;
+    if (err != CR_OK || (!has_gap && newest_run >= save.newest_run)) return err;
     *bad = "state/history";
     return CR_ERR_CORRUPT;
 }

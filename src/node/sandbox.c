@@ -147,7 +147,9 @@ void cr_sandbox_enter(const char *keys, const char *data)
 {
     if (!cr_sandbox_files(keys, data)) {
         cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined",
-                  "text=\"no Landlock (%s): it needs Linux 5.19\"", strerror(errno));
+                  "text=\"no Landlock (%s): %s\"", strerror(errno),
+                  errno == EPERM ? "allow its system calls in the unit or container"
+                                 : "it needs Linux 5.19");
     }
     if (!cr_sandbox_calls(getenv("CRETO_SANDBOX_KILLS") != NULL))
         cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined", "text=\"no seccomp\"");

@@ -467,6 +467,7 @@ enum cr_err cr_store_fail_errno(struct cr_store_failure *failure, const char *wh
         way_out = "; free space there (or raise the limit) and start again";
     } else if (error == EACCES || error == EPERM || error == EROFS) {
         err = CR_ERR_PERMISSION;
+        if (error == EROFS) way_out = "; check the disk, and ReadWritePaths in the systemd unit";
     } else if (error == EMFILE) {
         way_out = "; raise 'ulimit -n', or LimitNOFILE in the systemd unit";
     }

@@ -1,17 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-# An emulated machine with Debian 12, its kernel and its systemd, and without a network. Its /srv has the package.
+# An emulated machine with Debian 12, its kernel and its systemd, and without a network.
 # OPS_MACHINE=FOLDER copies that result of debootstrap, instead of fetching one.
 root=$home/root
 
-make_machine() {
-    local packages=sudo,systemd-sysv,dbus,udev,linux-image-cloud-amd64
-    packages+=,$(dpkg --field "$CRETO_ROOT"/build/deb/creto_*.deb Depends | sed 's/([^)]*)//g; s/ //g')
+make_machine() { # make_machine PACKAGE,... FILE...: the files go to /srv
+    local packages=sudo,systemd-sysv,dbus,udev,linux-image-cloud-amd64,$1
     if [ -n "${OPS_MACHINE:-}" ]; then
         cp -a "$OPS_MACHINE" "$root" || return
     else
         unshare --mount debootstrap --variant=minbase --include="$packages" bookworm "$root" || return
     fi
-    install -m 644 "$CRETO_ROOT"/build/deb/creto_*.deb "$root/srv"
+    cp -rL "${@:2}" "$root/srv" || return
     echo localhost >"$root/etc/hostname"
     echo 127.0.0.1 localhost >"$root/etc/hosts"
     install /dev/stdin "$root/srv/shell" <<'END'
@@ -29,19 +28,23 @@ END
 
 await_answer() {
     local line
-    while IFS= read -r -t 300 line; do
+    while IFS= read -r -t 900 line; do
         [[ ! $line =~ ^(.*)'exit code '([0-9]+)$ ]] || { printf %s "${BASH_REMATCH[1]}"; return "${BASH_REMATCH[2]}"; }
         echo "$line"
     done <>"$home/shell.out"
+    echo "the machine does not answer" >&2
+    rm -f "$home/shell.in" # a late answer would be taken for the next one
     return 124
 }
-inside() { printf '%s\n' "$(base64 -w 0 <<<"$1")" 1<>"$home/shell.in" && await_answer; } # inside SCRIPT: as root
+inside() { # inside SCRIPT: as root
+    [ -p "$home/shell.in" ] && printf '%s\n' "$(base64 -w 0 <<<"$1")" 1<>"$home/shell.in" && await_answer
+}
 
 boot() {
-    qemu-system-x86_64 -accel tcg -cpu Westmere -m 1536 -nodefaults -nic none -display none -device virtio-rng \
+    qemu-system-x86_64 -accel tcg -cpu Westmere -smp 2 -m 2048 -nodefaults -nic none -display none \
         -kernel "$root/vmlinuz" -initrd "$root/initrd.img" -drive file="$home/disk",format=raw,if=virtio \
         -append 'root=/dev/vda rw console=ttyS0 quiet systemd.wants=shell.service' \
-        -serial file:"$home/console" -serial pipe:"$home/shell" &
+        -device virtio-rng -serial file:"$home/console" -serial pipe:"$home/shell" &
     machine=$!
     started+=($!)
     await_answer || { tail "$home/console"; false; }

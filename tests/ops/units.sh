@@ -3,7 +3,9 @@
 # The units of the package under systemd, with the steps of the guides. It needs root, and a package for amd64.
 . "$(dirname "$0")/../e2e/lib.sh"
 . "$(dirname "$0")/machine.bash"
-must 'a machine is installed' works make_machine
+package=$(echo "${CRETO_ROOT:?}"/build/deb/creto_*.deb)
+needs=$(dpkg --field "$package" Depends | sed 's/([^)]*)//g; s/ //g')
+must 'a machine is installed' works make_machine "$needs" "$package"
 must 'it boots' boot
 
 unit=creto folder=/var/lib/creto

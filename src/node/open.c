@@ -93,25 +93,33 @@ static int refuse_halted(const struct cr_node *node)
     return cr_node_refuse(CR_EXIT_HALT, "halted", text);
 }
 
+static bool has_in_data(const struct cr_node *node, const char *name)
+{
+    char path[CR_PATH_BYTES_MAX + 32];
+    snprintf(path, sizeof path, "%s/%s", node->config->data, name);
+    return access(path, F_OK) == 0;
+}
+
 /* Opens the log. If it is missing but the state is there, the disk is mounted, and an operator has
  * moved the log away so that the node fetches it again. Then it begins a new log. */
 static enum cr_err open_log(struct cr_node *node, uint64_t durable,
                             struct cr_store_failure *failure)
 {
-    char path[CR_PATH_BYTES_MAX + 32], state[CR_PATH_BYTES_MAX + 32];
+    char path[CR_PATH_BYTES_MAX + 32];
     struct stat stat;
-    snprintf(path, sizeof path, "%s/" CR_BACKUP_RESTORED, node->config->data);
-    if (access(path, F_OK) == 0) {
+    if (has_in_data(node, CR_BACKUP_RESTORED) ||
+        (has_in_data(node, CR_BACKUP_RESTORING) && !has_in_data(node, "log"))) {
         return cr_store_fail(
             failure, CR_ERR_CONFIG,
-            "a restore into '%s' was interrupted: run 'creto backup restore' again",
+            "a restore into '%s' was interrupted: run 'creto backup restore' again, or move that "
+            "folder away",
             node->config->data);
     }
     snprintf(path, sizeof path, "%s/log", node->config->data);
-    snprintf(state, sizeof state, "%s/state", node->config->data);
     enum cr_err err = cr_log_open(path, &node->genesis->id, durable, &node->log, failure);
     /* A dangling link may point to a disk that is not mounted. */
-    if (err != CR_ERR_NOT_FOUND || lstat(path, &stat) == 0 || access(state, F_OK) != 0) return err;
+    if (err != CR_ERR_NOT_FOUND || lstat(path, &stat) == 0 || !has_in_data(node, "state"))
+        return err;
     cr_report(CR_LOG_LEVEL_WARN, "store", "log-begins-anew",
               "text=\"the log was moved away; it is fetched from the other validators\"");
     err = cr_guard_forget_log(node->guard, failure);

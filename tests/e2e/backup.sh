@@ -60,7 +60,10 @@ mkdir "$home/spare"
 cp -r "$home"/node3/{keys,creto.conf} "$home/spare/"
 restore_spare() { backup restore "$bad" --home "$home/spare" "$@"; }
 check 'it is not restored' fails_with 4 salvage restore_spare
-check 'unless the operator says so' eval 'restore_spare --salvage 2>&1 | grep "^salvaged"'
+mkdir "$home/spare/data/restoring"
+check 'no node starts after a restore was killed' fails_with 74 'was interrupted' \
+    timeout 20 "$creto" start --home "$home/spare"
+check 'the operator can ask for what is left' eval 'restore_spare --salvage 2>&1 | grep "^salvaged"'
 mkdir "$home/spare/data/restoring.checked"
 check 'no node starts in the middle of a restore' fails_with 74 'backup restore' \
     timeout 20 "$creto" start --home "$home/spare"

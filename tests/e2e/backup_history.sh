@@ -44,7 +44,8 @@ start_alone() { # localnet would wait until it is ready
     "$creto" start --home "$home/node3" 2>>"$home/node3/node.log" &
     started+=($!)
 }
-find "$folder/history" -maxdepth 1 -name '*.piece' -exec cp -n -t "$home/node3/data/history" {} +
+env -C "$home/node3/data/history" sh -ec 'for p in "$0"/history/*.piece; do
+    [ -e ${p##*/} ] || { cp "$p" copying; mv copying ${p##*/}; }; done' "$folder"
 start_alone
 check 'a node serves the pieces that are copied to it' wait_until 20 has_it
 kill $! && wait $!

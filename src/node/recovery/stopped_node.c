@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/recovery/stopped_node.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,6 +11,7 @@
 #include "node/halt.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
+#include "store/backup/backup.h"
 
 struct path {
     char text[CR_PATH_BYTES_MAX + 64];
@@ -29,14 +31,28 @@ static int exit_code_of(const struct cr_node *node, enum cr_err err)
 
 /* ---- opening ---- */
 
+/* An empty folder may be a new disk. One that cannot be read may have anything. */
+static bool has_history(const char *path)
+{
+    struct cr_commit_range range;
+    const struct dirent *entry;
+    DIR *folder = opendir(path);
+    if (folder == NULL) return lstat(path, &(struct stat){0}) == 0 || errno != ENOENT;
+    bool found = false;
+    while (!found && (entry = readdir(folder)) != NULL)
+        found = cr_piece_parse_name(entry->d_name, &range);
+    closedir(folder);
+    return found;
+}
+
 static bool has_data(const struct cr_config *config)
 {
-    static const char *const parts[] = {"log", "state", "history"};
+    static const char *const parts[] = {"log", "state", CR_BACKUP_RESTORING, CR_BACKUP_RESTORED};
     struct stat status;
     for (size_t i = 0; i < CR_COUNT_OF(parts); i++)
         if (lstat(path_of(config->data, parts[i]).text, &status) == 0 || errno != ENOENT)
             return true;
-    return false;
+    return has_history(path_of(config->data, "history").text);
 }
 
 static int open_guard(struct cr_node *node)

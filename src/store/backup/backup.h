@@ -101,8 +101,9 @@ CR_MUST_CHECK enum cr_err cr_backup_verify(struct cr_backup_job *job,
 CR_MUST_CHECK enum cr_err cr_backup_restore(struct cr_backup_job *job,
                                             const struct cr_backup *backup, struct cr_guard *guard);
 
-/* In a data folder: a restore has not moved all files into place yet, so no node may start. */
-#define CR_BACKUP_RESTORED "restoring.checked"
+/* In a data folder: a restore is writing its files, or has not moved all of them into place. */
+#define CR_BACKUP_RESTORING "restoring"
+#define CR_BACKUP_RESTORED  "restoring.checked"
 
 /* "chunks" in the folder of a backup. */
 #define CR_BACKUP_CHUNKS "chunks"

@@ -2,6 +2,7 @@
 /* backup_restore.c: writes a backup into a staging folder, and then moves its parts into place. */
 #include <dirent.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -9,7 +10,7 @@
 #include "store/backup/backup_internal.h"
 #include "store/rows/rows.h"
 
-#define RESTORING     "restoring"                     /* staging folder inside the data folder */
+#define RESTORING     CR_BACKUP_RESTORING
 #define STAGED_PIECES CR_BACKUP_HISTORY "/" RESTORING /* the history may have a disk of its own */
 
 static const char *const parts[] = {"log", "state", "epochs"};
@@ -18,6 +19,7 @@ struct restore {
     struct cr_backup_job *job;
     const struct cr_backup *backup;
     int data, target; /* `target` is the staging folder */
+    char label[32];   /* an empty file in it, which tells one backup from another */
 };
 
 static enum cr_err cannot_write(const struct restore *restore)
@@ -28,6 +30,11 @@ static enum cr_err cannot_write(const struct restore *restore)
 static enum cr_err judge_damage(const struct cr_backup_job *job)
 {
     return job->damaged > 0 && !job->salvages ? CR_ERR_CORRUPT : CR_OK;
+}
+
+static bool has_part(int folder, const char *name)
+{
+    return faccessat(folder, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 /* Deletes the remains of a failed or interrupted restore. `depth`: levels of subfolders. */
@@ -97,6 +104,11 @@ static enum cr_err restore_file(const struct restore *restore, const struct cr_b
     return err;
 }
 
+static enum cr_err check_piece(const struct cr_pieces *pieces, struct cr_commit_range range)
+{
+    return cr_piece_verify(&pieces->folder, range, &(struct cr_piece_check){0});
+}
+
 static enum cr_err restore_piece(const struct cr_pieces *from, const struct cr_pieces *to,
                                  struct cr_commit_range range, bool was_intact)
 {
@@ -118,19 +130,22 @@ static enum cr_err restore_pieces(const struct restore *restore, bool intact)
     struct cr_backup_job *job = restore->job;
     const struct cr_hash *id = &restore->backup->genesis_id;
     const uint64_t newest = cr_backup_commit(restore->backup);
-    struct cr_pieces from, to = {0};
+    struct cr_pieces from, to = {0}, own = {0};
     enum cr_err err = cr_pieces_open(job, id, job->folder,
                                      intact ? CR_BACKUP_HISTORY : CR_BACKUP_DAMAGED, false, &from);
     if (err == CR_OK && intact) cr_pieces_report_missing(&from, &restore->backup->history);
     if (err == CR_OK) err = judge_damage(job);
     if (err == CR_OK) err = cr_pieces_open(job, id, job->data, STAGED_PIECES, false, &to);
+    if (err == CR_OK) err = cr_pieces_open(job, id, job->data, CR_BACKUP_HISTORY, false, &own);
     for (size_t i = 0; err == CR_OK && i < from.ranges.count; i++) {
         struct cr_commit_range wanted = from.ranges.list[i];
-        if (wanted.last <= newest && cr_commit_ranges_miss(&to.ranges, &wanted))
+        if (wanted.last <= newest && check_piece(&own, wanted) != CR_OK &&
+            cr_commit_ranges_miss(&to.ranges, &wanted))
             err = restore_piece(&from, &to, from.ranges.list[i], intact);
     }
     cr_pieces_close(&from);
     cr_pieces_close(&to);
+    cr_pieces_close(&own);
     return err;
 }
 
@@ -153,9 +168,10 @@ static enum cr_err stage_parts(struct restore *restore)
                 remove_staged(restore);
     for (uint32_t i = 0; done && i < CR_COUNT_OF(folders); i++)
         done = mkdirat(restore->data, folders[i], 0700) == 0 || errno == EEXIST;
-    if (done)
-        restore->target = openat(restore->data, RESTORING, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    enum cr_err err = restore->target >= 0 ? CR_OK : cannot_write(restore);
+    if (!done) return cannot_write(restore);
+    restore->target = openat(restore->data, RESTORING, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int label = openat(restore->target, restore->label, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    enum cr_err err = label >= 0 && close(label) == 0 ? CR_OK : cannot_write(restore);
     for (uint32_t i = 0; err == CR_OK && i < restore->backup->files_count; i++)
         err = restore_file(restore, &restore->backup->files[i]);
     if (err == CR_OK) err = restore_pieces(restore, true);
@@ -169,11 +185,6 @@ static enum cr_err stage_parts(struct restore *restore)
 }
 
 /* ---- moving into place ---- */
-
-static bool has_part(int folder, const char *name)
-{
-    return faccessat(folder, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
-}
 
 static enum cr_err check_places(const struct restore *restore)
 {
@@ -194,13 +205,12 @@ static enum cr_err merge_piece(const struct restore *restore, const struct cr_pi
                                const struct cr_pieces *own, struct cr_commit_range range)
 {
     char name[CR_PIECE_NAME_BYTES], aside[sizeof name + sizeof ".damaged"];
-    struct cr_piece_check check = {0};
     const int to = own->folder.fd;
     cr_piece_name(range, name);
     (void)snprintf(aside, sizeof aside, "%s.damaged", name);
     if (has_part(to, name)) {
-        if (has_part(to, aside) || cr_piece_verify(&own->folder, range, &check) != CR_ERR_CORRUPT ||
-            cr_piece_verify(&staged->folder, range, &check) != CR_OK)
+        if (has_part(to, aside) || check_piece(own, range) != CR_ERR_CORRUPT ||
+            check_piece(staged, range) != CR_OK)
             return CR_OK;
         if (renameat(to, name, to, aside) != 0) return cannot_write(restore);
         cr_backup_report(restore->job, false,
@@ -215,13 +225,19 @@ static enum cr_err merge_history(const struct restore *restore)
     struct cr_backup_job *job = restore->job;
     const struct cr_hash *id = &restore->backup->genesis_id;
     struct cr_pieces own, staged = {0};
+    if (!has_part(restore->target, parts[0])) return CR_OK; /* that is moved after the pieces */
+    if (!has_part(restore->data, STAGED_PIECES)) {
+        return cr_store_fail(&job->failure, CR_ERR_NOT_FOUND,
+                             "'%s/" STAGED_PIECES
+                             "' is missing: mount its disk, or delete '%s/" CR_BACKUP_RESTORED
+                             "' to begin again",
+                             job->data, job->data);
+    }
     enum cr_err err = cr_pieces_open(job, id, job->data, CR_BACKUP_HISTORY, false, &own);
     if (err == CR_OK) err = cr_pieces_open(job, id, job->data, STAGED_PIECES, false, &staged);
     for (size_t i = 0; err == CR_OK && i < staged.ranges.count; i++)
         err = merge_piece(restore, &staged, &own, staged.ranges.list[i]);
-    if (err == CR_OK && staged.folder.fd >= 0 &&
-        !(sync_folder_at(restore, CR_BACKUP_HISTORY) &&
-          remove_folder(restore->data, STAGED_PIECES, 0)))
+    if (err == CR_OK && !sync_folder_at(restore, CR_BACKUP_HISTORY))
         err = cr_store_fail_errno(&job->failure, "write to", own.path);
     cr_pieces_close(&own);
     cr_pieces_close(&staged);
@@ -240,7 +256,7 @@ static enum cr_err move_parts(const struct restore *restore, struct cr_guard *gu
     if (!done || !cr_files_sync_folder(io, restore->data)) return cannot_write(restore);
     if (guard != NULL) err = cr_guard_forget_log(guard, &restore->job->failure);
     if (err != CR_OK) return err;
-    if (unlinkat(restore->data, CR_BACKUP_RESTORED, AT_REMOVEDIR) != 0)
+    if (!remove_staged(restore) || !remove_folder(restore->data, CR_BACKUP_RESTORED, 0))
         return cannot_write(restore);
     (void)!cr_files_sync_folder(io,
                                 restore->data); /* if it comes back, the node names the way out */
@@ -257,13 +273,17 @@ static enum cr_err restore_all(struct restore *restore, struct cr_guard *guard)
         cr_backup_report(restore->job, false,
                          "completing an interrupted restore, with the files that it has written");
     } else {
-        const bool had_history = has_part(restore->data, CR_BACKUP_HISTORY);
         err = stage_parts(restore);
         if (err != CR_OK) (void)remove_staged(restore); /* it may have filled the disk */
-        if (err != CR_OK && !had_history) /* a recovery would take it for data */
-            (void)unlinkat(restore->data, CR_BACKUP_HISTORY, AT_REMOVEDIR);
     }
-    return err == CR_OK ? move_parts(restore, guard) : err;
+    if (err != CR_OK) return err;
+    const bool is_this_backup = has_part(restore->target, restore->label);
+    err = move_parts(restore, guard);
+    if (err != CR_OK || is_this_backup) return err;
+    return cr_store_fail(&restore->job->failure, CR_ERR_EXISTS,
+                         "the restore into '%s' is complete, but may be of another backup: start "
+                         "the node with it, or move log, state and epochs away and restore again",
+                         restore->job->data);
 }
 
 enum cr_err cr_backup_restore(struct cr_backup_job *job, const struct cr_backup *backup,
@@ -271,6 +291,8 @@ enum cr_err cr_backup_restore(struct cr_backup_job *job, const struct cr_backup 
 {
     struct restore restore = {.job = job, .backup = backup, .data = -1, .target = -1};
     int lock = -1;
+    (void)snprintf(restore.label, sizeof restore.label, "commit-%" PRIu64,
+                   cr_backup_commit(backup));
     enum cr_err err = cr_backup_begin(job, false);
     if (err == CR_OK) err = cr_files_open_folder(job->io, job->data, &restore.data, &job->failure);
     if (err == CR_OK) err = cr_files_lock_file(job->io, job->data, &lock, &job->failure);

@@ -400,7 +400,7 @@ static void an_interrupted_restore_is_repeated(void **state)
         const bool is_marked = is_there("new/" CR_BACKUP_RESTORED);
         marks += is_marked;
         assert_true(is_marked || !is_there("new/log"));
-        assert_true(is_marked || !is_there("new/history"));
+        assert_true(is_marked || !is_there("new/history/restoring"));
         assert_false(is_there("new/restoring"));
         assert_int_equal(cr_backup_restore(&job, &backup, NULL), CR_OK);
         assert_false(is_there("new/" CR_BACKUP_RESTORED));
@@ -852,7 +852,7 @@ static void a_restore_deletes_only_the_files_of_the_index(void **state)
     assert_true(is_there(notes) && !is_there(run));
 }
 
-/* Piece 1 is intact, piece 2 is damaged at the node, piece 3 also in the backup. */
+/* Piece 1 is damaged in the backup, piece 2 at the node, piece 3 in both. */
 static void only_a_damaged_piece_makes_way_for_an_intact_one(void **state)
 {
     (void)state;
@@ -863,9 +863,11 @@ static void only_a_damaged_piece_makes_way_for_an_intact_one(void **state)
     assert_int_equal(symlink("../data/history", path_of("new/history").text), 0);
     file_write(path_of("new/history" PIECE(2, 2)).text, 0, "spoiled", 7);
     file_write(path_of("new/history" PIECE(3, 3)).text, 0, "spoiled", 7);
+    flip("backup/history" PIECE(1, 1), 0);
     flip("backup/history" PIECE(3, 3), 0);
     job.salvages = true;
     assert_int_equal(cr_backup_restore(job_for("new"), &backup, NULL), CR_OK);
+    assert_null(strstr(reports, PIECE(1, 1))); /* it was not copied */
     assert_false(is_there("data/history" PIECE(1, 1) ".damaged"));
     assert_int_equal(find_text("data/history" PIECE(2, 2), "spoiled"), -1);
     assert_int_equal(find_text("data/history" PIECE(2, 2) ".damaged", "spoiled"), 0);
@@ -885,6 +887,48 @@ static void the_history_may_have_a_disk_of_its_own(void **state)
     remove_tree(disk);
     assert_int_equal(err, CR_OK);
     assert_true(has_piece);
+}
+
+static void interrupt_the_move(void)
+{
+    for (uint64_t call = 1; !is_there("new/" CR_BACKUP_RESTORED); call++) {
+        fill_disk_at(call);
+        assert_int_equal(restore(), CR_ERR_NO_SPACE);
+    }
+}
+
+static void a_restore_is_not_completed_without_its_history(void **state)
+{
+    (void)state;
+    interrupt_the_move();
+    assert_int_equal(rename(path_of("new/history").text, path_of("disk").text), 0);
+    assert_int_equal(mkdir(path_of("new/history").text, 0700), 0);
+    assert_int_equal(cr_backup_restore(&job, &backup, NULL), CR_ERR_NOT_FOUND);
+    assert_int_equal(rename(path_of("disk").text, path_of("new/history").text), 0);
+    assert_int_equal(cr_backup_restore(&job, &backup, NULL), CR_OK);
+    assert_true(is_there("new/history" PIECE(1, 1)));
+}
+
+static void completing_another_backup_is_no_success(void **state)
+{
+    (void)state;
+    interrupt_the_move();
+    save_at(4);
+    assert_int_equal(create(), CR_OK);
+    assert_int_equal(cr_backup_restore(job_for("new"), &backup, NULL), CR_ERR_EXISTS);
+    cr_state_db_close(open_state("new/state", 3));
+}
+
+static void a_history_that_is_not_mounted_is_noticed(void **state)
+{
+    (void)state;
+    cr_backup_free(&backup);
+    prune(2);
+    remove_tree(path_of("data/history").text);
+    assert_int_equal(create(), CR_OK);
+    assert_non_null(strstr(reports, "commits 2 to 2"));
+    assert_int_equal(symlink("nowhere", path_of("data/history").text), 0);
+    assert_int_equal(create(), CR_ERR_IO);
 }
 
 int main(void)
@@ -925,6 +969,9 @@ int main(void)
         BACKUP_TEST(a_restore_deletes_only_the_files_of_the_index),
         BACKUP_TEST(only_a_damaged_piece_makes_way_for_an_intact_one),
         BACKUP_TEST(the_history_may_have_a_disk_of_its_own),
+        BACKUP_TEST(a_restore_is_not_completed_without_its_history),
+        BACKUP_TEST(completing_another_backup_is_no_success),
+        BACKUP_TEST(a_history_that_is_not_mounted_is_noticed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

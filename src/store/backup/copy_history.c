@@ -223,6 +223,16 @@ static enum cr_err check_dropped(const struct history *h)
                          h->job->folder, gap.first, gap.last, h->job->data);
 }
 
+static void report_gap(const struct history *h)
+{
+    struct cr_commit_range gap = {1, h->copy->floor.commit};
+    if (h->job->allows_gaps || !cr_commit_ranges_miss(&h->kept.ranges, &gap)) return;
+    cr_backup_report(h->job, false,
+                     "the backup lacks the history of commits %" PRIu64 " to %" PRIu64
+                     ", which is missing or damaged in %s",
+                     gap.first, gap.last, h->node.path);
+}
+
 static bool is_no_piece(const char *name)
 {
     struct cr_commit_range range;
@@ -251,6 +261,7 @@ enum cr_err cr_copy_history(struct cr_copy *copy)
     }
     if (err == CR_OK) err = list_history(&h);
     if (err == CR_OK) err = check_dropped(&h);
+    if (err == CR_OK) report_gap(&h);
     cr_pieces_close(&h.node);
     cr_pieces_close(&h.kept);
     cr_pieces_close(&h.unchecked);

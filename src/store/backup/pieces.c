@@ -36,7 +36,10 @@ enum cr_err cr_pieces_open(struct cr_backup_job *job, const struct cr_hash *gene
         .job = job, .folder = {.io = job->io, .path = out->path, .genesis_id = *genesis_id}};
     (void)snprintf(out->path, sizeof out->path, "%s/%s", parent, name);
     out->folder.fd = cr_backup_open_folder(job->io, parent, name, makes);
-    if (out->folder.fd < 0) return errno == ENOENT && !makes ? CR_OK : fail_in(out, "open folder");
+    if (out->folder.fd < 0) { /* a dangling link may point to a disk that is not mounted */
+        const bool is_absent = errno == ENOENT && lstat(out->path, &(struct stat){0}) != 0;
+        return is_absent && !makes ? CR_OK : fail_in(out, "open folder");
+    }
     if (!cr_files_list(job->io, out->folder.fd, list_piece, &listing)) return fail_in(out, "list");
     cr_commit_ranges_sort(&out->ranges);
     return listing.has_memory ? CR_OK : cr_backup_out_of_memory(job);

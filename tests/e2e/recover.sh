@@ -17,7 +17,7 @@ in_epoch() { [ "$(field "$1" .epoch)" -ge "$2" ] 2>/dev/null; }
 pass_epochs() { wait_until 60 in_epoch "$1" $(($(field "$1" .epoch) + $2)); }
 move_aside() { mv "node$1/data" "$(mktemp -d aside.XXXX)"; }
 follow() { # follow NODE MANIFEST: protocol 1 has no snapshots, so it takes the data of node 0
-    move_aside "$1"
+    move_aside "$1" && mkdir -p "node$1/data/history" # an empty disk for the history is no data
     [ "${E2E_PROTOCOL:-}" != 1 ] || on "$1" backup restore "$2.backup"
     on "$1" recover apply "$2"
 }
@@ -134,7 +134,7 @@ must 'another branch' writes 1 side lost
 pass_epochs 1 2
 start 0
 must 'node 0 halts' wait_until 60 test -e node0/data/halted.json
-check 'and names the way on' wait_until 10 says 0 /v1/node/status docs/guides/recovery.md
+check 'and names the way on' wait_until 10 says 0 /v1/node/status docs/guides/incidents.md
 stop 0 1
 check 'the culprits are found' fails_with 4 'guilty stake' \
     "$creto" forensics node0 node1 --epochs epochs.json --trusted "$trusted" --out proof.json

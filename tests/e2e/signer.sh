@@ -49,6 +49,7 @@ signer.send(struct.pack("<B32x32s4sIQIHH177x", 1, bytes.fromhex(sys.argv[1]), b"
 signer.recv(1)' "$first_key"
 launch_node
 check 'the node skips a round that its signer has signed' wait_until 30 logged 'round-skipped round=1 '
+check 'it names the way on' wait_until 60 eval 'get 0 /v1/node/status | grep -q guides/signer.md'
 check 'and does not ask for it' eval 'fails_with 5 "" put 0 a 0 --timeout 1s && stop $node'
 stop $signer && mv signer/*.headers old.headers && start_signer
 must 'the operator can release that round' start_node

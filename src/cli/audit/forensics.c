@@ -161,8 +161,8 @@ static void print_finding(const struct cr_roster *roster, const struct cr_findin
                finding->unverified);
     }
     if (finding->conflict > 0 && !is_a_third(finding))
-        puts("That is too little for a fork: vertices are missing from these logs. Compare the logs"
-             " of other nodes, or undamaged copies.");
+        puts("That is too little for a fork: vertices are missing from these logs, or the machine"
+             " of one node is faulty. Compare the logs of other nodes, or undamaged copies.");
 }
 
 /* Exit code 0: the nodes agree; 4: they do not; 5: their logs do not overlap. */

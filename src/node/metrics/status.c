@@ -148,8 +148,15 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
             "epoch %" PRIu64 " of epochs.json has no seat with its keys, so it dials "
             "nobody: if it has one since, give it a newer proof by 'creto init --epochs'",
             node->rotation.file_epoch);
-    } else if (s->halted ||
-               (s->degraded.causes[CR_CAUSE_NO_COMMITS].active && s->stake_up == s->stake_total)) {
+    } else if (s->halted) {
+        (void)snprintf(s->advice, sizeof s->advice,
+                       "see 'Safety halt' in docs/guides/incidents.md; only a fork needs "
+                       "docs/guides/recovery.md");
+    } else if (s->degraded.causes[CR_CAUSE_NO_COMMITS].active && node->view->skips_round) {
+        (void)snprintf(s->advice, sizeof s->advice,
+                       "it has skipped a round: if the chain stands since then, see "
+                       "docs/guides/signer.md; if many have lost data, docs/guides/recovery.md");
+    } else if (s->degraded.causes[CR_CAUSE_NO_COMMITS].active && s->stake_up == s->stake_total) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "after a fork, or if more than a third of the stake has lost its log,"
                        " see docs/guides/recovery.md");

@@ -604,6 +604,8 @@ static bool work_once(struct cr_rows *rows)
         return false;
     if (err == CR_OK) return true;
     rows->failure = failure;
+    if (strstr(failure.text, rows->path) == NULL) /* a run knows only its name */
+        (void)cr_store_fail(&rows->failure, failure.err, "in '%s': %s", rows->path, failure.text);
     cr_thread_wake(&rows->thread);
     return true;
 }

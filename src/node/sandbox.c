@@ -146,8 +146,8 @@ bool cr_sandbox_calls(bool kills)
 void cr_sandbox_enter(const char *keys, const char *data)
 {
     if (!cr_sandbox_files(keys, data)) {
-        cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined",
-                  "text=\"no Landlock (%s): %s\"", strerror(errno),
+        cr_report(CR_LOG_LEVEL_WARN, "node", "not-confined", "text=\"no Landlock (%s): %s\"",
+                  strerror(errno),
                   errno == EPERM ? "allow its system calls in the unit or container"
                                  : "it needs Linux 5.19");
     }

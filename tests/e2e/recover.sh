@@ -19,7 +19,7 @@ move_aside() { mv "node$1/data" "$(mktemp -d aside.XXXX)"; }
 follow() { # follow NODE MANIFEST: protocol 1 has no snapshots, so it takes the data of node 0
     move_aside "$1" && mkdir -p "node$1/data/history" # an empty disk for the history is no data
     [ "${E2E_PROTOCOL:-}" != 1 ] || on "$1" backup restore "$2.backup"
-    on "$1" recover apply "$2"
+    on "$1" recover apply "$2" && [[ ${E2E_PROTOCOL:-} == 1 || ! -e node$1/data/log ]]
 }
 name_of() { at "$2" recover show "$1" --json | jq -r '"\(.epoch):\(.origin)"'; }
 newest_piece() { ls node0/data/history | grep -v other | sed -n 's/^[0-9]*-0*\([0-9]*\).*/\1/p' | sort -n | tail -1; }

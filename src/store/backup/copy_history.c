@@ -228,7 +228,7 @@ static void report_gap(const struct history *h)
     struct cr_commit_range gap = {1, h->copy->floor.commit};
     if (h->job->allows_gaps || !cr_commit_ranges_miss(&h->kept.ranges, &gap)) return;
     cr_backup_report(h->job, false,
-                     "the backup lacks the history of commits %" PRIu64 " to %" PRIu64
+                     "the backup has no history of commits %" PRIu64 " to %" PRIu64
                      ", which is missing or damaged in %s",
                      gap.first, gap.last, h->node.path);
 }

@@ -237,12 +237,19 @@ static void sync_new_node(void)
     import_snapshot(all);
 }
 
+static void report_gap(const char *text)
+{
+    assert_non_null(strstr(text, "the backup has no history of commits 1 to 2,"));
+    function_called();
+}
+
 static void restore_backup(void)
 {
     struct cr_backup backup = {.genesis_id = world->genesis.id};
     const struct test_path folder = path_of("backup"), data = path_of(node.data),
                            restored = path_of("restored");
-    struct cr_backup_job job = {.io = &cr_files_system, .folder = folder.text, .data = data.text};
+    struct cr_backup_job job = {
+        .io = &cr_files_system, .folder = folder.text, .data = data.text, .report = report_gap};
     close_node();
     assert_int_equal(mkdir(folder.text, 0700), 0);
     assert_int_equal(cr_backup_create(&job, &(struct cr_backup){0}, &backup), CR_OK);
@@ -381,6 +388,7 @@ static void a_synced_node_never_calls_the_payment_expired(void **state)
     sync_new_node();
     expect_payment(0);
     expect_record();
+    expect_function_call(report_gap);
     restore_backup();
     order_copy(CR_RESULT_DUPLICATE);
     order_copy(CR_RESULT_EXPIRED);

@@ -2,7 +2,6 @@
 #include "api/access.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include "config/address.h"
 #include "config/path.h"
 #include "config/text_file.h"
+#include "crypto/new_file.h"
 #include "http/tls.h"
 #include "os/clock.h"
 #include "os/thread.h"
@@ -181,14 +181,10 @@ static bool find_own_token(const char *home, struct cr_hash *out)
     char token[CR_TOKEN_TEXT_BYTES], path[CR_PATH_BYTES_MAX];
     if (cr_token_of_home(home, token)) return cr_token_hash(token, out);
     cr_token_new(token);
-    const int fd = cr_path_join(path, home, CR_OWN_TOKEN_FILE)
-                       ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)
-                       : -1;
-    if (fd < 0) return false;
-    const bool is_written = dprintf(fd, "%s\n", token) == CR_TOKEN_TEXT_BYTES && fsync(fd) == 0;
-    (void)close(fd);
-    if (!is_written) (void)unlink(path);
-    return is_written && cr_token_hash(token, out);
+    token[sizeof token - 1] = '\n';
+    return cr_path_join(path, home, CR_OWN_TOKEN_FILE) &&
+           cr_new_file(path, token, sizeof token, CR_READERS_OWNER) &&
+           cr_token_of_home(home, token) && cr_token_hash(token, out);
 }
 
 void cr_access_prepare(const struct cr_config *config)

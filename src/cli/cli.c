@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cli/shell.h"
+#include "crypto/new_file.h"
 #include "os/clock.h"
 #include "store/files.h"
 
@@ -133,33 +134,20 @@ int cr_cli_lock(const char *folder)
     return fd;
 }
 
-static enum cr_err write_new(const char *path, const char *text, size_t left, mode_t mode)
+static enum cr_err write_new(const char *path, const void *bytes, size_t count,
+                             enum cr_readers readers)
 {
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    if (fd < 0) return cr_path_error(errno);
-    while (left > 0) {
-        const ssize_t wrote = write(fd, text, left);
-        if (wrote < 0 && errno == EINTR) continue;
-        if (wrote < 0) break;
-        text += wrote;
-        left -= (size_t)wrote;
-    }
-    int number = left == 0 && fsync(fd) == 0 ? 0 : errno;
-    if (close(fd) != 0 && number == 0) number = errno;
-    if (number == 0) return CR_OK;
-    (void)unlink(path); /* remove the partial file */
-    errno = number;
-    return cr_path_error(number);
+    return cr_new_file(path, bytes, count, readers) ? CR_OK : cr_path_error(errno);
 }
 
 enum cr_err cr_cli_write_new(const char *path, const char *text)
 {
-    return write_new(path, text, strlen(text), 0644);
+    return write_new(path, text, strlen(text), CR_READERS_ALL);
 }
 
 enum cr_err cr_cli_write_secret(const char *path, const char *text)
 {
-    return write_new(path, text, strlen(text), 0600);
+    return write_new(path, text, strlen(text), CR_READERS_OWNER);
 }
 
 /* Root may replace a file that the user of a node has to read. */
@@ -198,7 +186,7 @@ int cr_cli_check_written(const char *path, enum cr_err err)
 
 int cr_cli_save(const char *path, const void *bytes, size_t count)
 {
-    return cr_cli_check_written(path, write_new(path, bytes, count, 0644));
+    return cr_cli_check_written(path, write_new(path, bytes, count, CR_READERS_ALL));
 }
 
 int cr_cli_save_json(const char *path, const json_t *json,

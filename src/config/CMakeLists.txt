@@ -7,4 +7,4 @@ cr_layer(config
         genesis/genesis_profile.c
     TESTS config_test.c quantity_test.c
         genesis/genesis_file_test.c genesis/genesis_organisations_test.c
-    USES base crypto wire ledger os json LIBS cr_dep_inih cr_dep_jansson Threads::Threads)
+    USES base crypto crypto_ossl wire ledger os json LIBS cr_dep_inih cr_dep_jansson Threads::Threads)

@@ -7,9 +7,11 @@ cr_layer(crypto
         mldsa/neon.c mldsa/xof.c mldsa/prepare.c mldsa/verify.c mldsa/sign.c mldsa/known.c mldsa/known_cases.c
     TESTS hash_test.c sha256_test.c mldsa_test.c mldsa/kernels_test.c mldsa/known_test.c mldsa/streams_test.c mldsa/bounds_test.c
     USES base LIBS cr_dep_blake3)
-cr_layer(crypto_ossl FOLDER crypto SOURCES keys.c key_file.c openssl.c pinning.c verifier.c
-    TESTS keys_test.c key_file_test.c sigver_test.c oom_test.c mldsa/verify_test.c mldsa/sign_test.c verifier_test.c
+cr_layer(crypto_ossl FOLDER crypto SOURCES keys.c key_file.c new_file.c openssl.c pinning.c verifier.c
+    TESTS keys_test.c key_file_test.c new_file_test.c sigver_test.c oom_test.c
+        mldsa/verify_test.c mldsa/sign_test.c verifier_test.c
     USES base crypto LIBS cr_dep_openssl)
+target_link_options(new_file_test PRIVATE LINKER:--wrap=linkat,--wrap=fsync)
 target_compile_definitions(sigver_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
 # BLAKE3 of many short inputs at once needs functions that its header does not show; an archive has them.

@@ -16,11 +16,12 @@
 
 #include "base/text.h"
 #include "crypto/keys.h"
+#include "crypto/new_file.h"
 #include "crypto/openssl.h"
 #include "crypto/pinning.h"
 
 /* An ML-DSA-87 key with seed and expanded form is 6.8 KiB of PEM. */
-enum { FILE_BYTES_MAX = 16 * 1024, PATH_BYTES_MAX = 4096 };
+enum { FILE_BYTES_MAX = 16 * 1024 };
 
 static enum cr_err err_of_errno(void)
 {
@@ -189,53 +190,6 @@ enum cr_err cr_secret_key_unlock(const char *path, cr_passphrase_source *ask,
     return err;
 }
 
-static enum cr_err write_all(int fd, const char *bytes, size_t count)
-{
-    for (size_t done = 0; done < count;) {
-        const ssize_t put = write(fd, bytes + done, count - done);
-        if (put > 0)
-            done += (size_t)put;
-        else if (put == 0 || errno != EINTR)
-            return put == 0 ? CR_ERR_IO : err_of_errno();
-    }
-    return fsync(fd) == 0 ? CR_OK : err_of_errno();
-}
-
-/* A new file name is durable only after its folder is synced. */
-static enum cr_err sync_folder(const char *path)
-{
-    char folder[PATH_BYTES_MAX];
-    const size_t count = strlen(path);
-    if (count >= sizeof folder) return CR_ERR_IO;
-    memcpy(folder, path, count + 1);
-    char *slash = strrchr(folder, '/');
-    if (!slash)
-        memcpy(folder, ".", 2);
-    else if (slash == folder)
-        folder[1] = 0;
-    else
-        *slash = 0;
-    const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) return err_of_errno();
-    const enum cr_err err = fsync(fd) == 0 ? CR_OK : err_of_errno();
-    close(fd);
-    return err;
-}
-
-static enum cr_err create(const char *path, const char *pem, size_t count)
-{
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd < 0) return err_of_errno();
-    struct stat made; /* a umask can take rights away; a sandbox forbids fchmod */
-    const bool has_mode = fstat(fd, &made) == 0 && (made.st_mode & 0777) == 0600;
-    enum cr_err err = has_mode || fchmod(fd, 0600) == 0 ? CR_OK : err_of_errno();
-    if (err == CR_OK) err = write_all(fd, pem, count);
-    if (close(fd) != 0 && err == CR_OK) err = err_of_errno();
-    if (err == CR_OK) err = sync_folder(path);
-    if (err != CR_OK) (void)unlink(path); /* leave no partial key; `err` reports the failure */
-    return err;
-}
-
 /* N = 2^14 and r = 8 stay within the 32 MiB that OpenSSL allows by default. */
 static int write_encrypted(BIO *bio, const EVP_PKEY *key, const char *passphrase)
 {
@@ -269,7 +223,8 @@ enum cr_err cr_secret_key_lock(const struct cr_secret_key *key, const char *path
     if (written == 1) {
         char *pem = NULL;
         const long count = BIO_get_mem_data(bio, &pem);
-        if (count > 0 && count <= FILE_BYTES_MAX) err = create(path, pem, (size_t)count);
+        if (count > 0 && count <= FILE_BYTES_MAX)
+            err = cr_new_file(path, pem, (size_t)count, CR_READERS_OWNER) ? CR_OK : err_of_errno();
     }
     ERR_pop_to_mark();
     BIO_free(bio);

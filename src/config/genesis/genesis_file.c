@@ -2,18 +2,16 @@
 #include "config/genesis/genesis_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "config/genesis/genesis_internal.h"
 #include "config/text_file.h"
 #include "crypto/hash.h"
+#include "crypto/new_file.h"
 #include "wire/commit.h"
 #include "json/members.h"
 #include "json/parse.h"
@@ -544,37 +542,15 @@ static enum cr_err sort(struct cr_genesis *genesis, struct cr_config_failure *fa
     return ok ? CR_OK : cr_genesis_fail(failure, CR_ERR_IO, "memory is out");
 }
 
-/* Writes a temporary file and links it to its path: a link never replaces a file. */
 static enum cr_err publish(const char *path, const char *bytes, size_t count,
                            struct cr_config_failure *failure)
 {
-    char temporary[CR_PATH_BYTES_MAX + 32];
-    const int length = snprintf(temporary, sizeof temporary, "%s.%ld.tmp", path, (long)getpid());
-    if (length < 0 || (size_t)length >= sizeof temporary) {
+    if (cr_new_file(path, bytes, count, CR_READERS_ALL)) return CR_OK;
+    if (errno == EEXIST)
+        return cr_genesis_fail(failure, CR_ERR_EXISTS, "it exists already; remove it first");
+    if (strlen(path) >= CR_PATH_BYTES_MAX)
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "the path is too long");
-    }
-    (void)unlink(temporary); /* of a killed command that had the same process id */
-    const int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    if (fd < 0) return cr_genesis_fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
-
-    enum cr_err err = CR_OK;
-    size_t done = 0;
-    while (done < count) {
-        const ssize_t wrote = write(fd, bytes + done, count - done);
-        if (wrote < 0 && errno == EINTR) continue;
-        if (wrote < 0) break;
-        done += (size_t)wrote;
-    }
-    if (done < count || fsync(fd) != 0) {
-        err = cr_genesis_fail(failure, CR_ERR_IO, "cannot write: %s", strerror(errno));
-    } else if (link(temporary, path) != 0) {
-        err = errno == EEXIST
-                  ? cr_genesis_fail(failure, CR_ERR_EXISTS, "it exists already; remove it first")
-                  : cr_genesis_fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
-    }
-    (void)close(fd);         /* synced, or removed below */
-    (void)unlink(temporary); /* at worst a stray .tmp stays */
-    return err;
+    return cr_genesis_fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
 }
 
 enum cr_err cr_genesis_save(struct cr_genesis *genesis, const char *path,

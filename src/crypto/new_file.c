@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "crypto/new_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct file {
+    const char *path, *folder, *bytes;
+    size_t count;
+    enum cr_readers readers;
+    bool has_name;
+};
+
+/* The static functions return 0 or an error number. */
+
+static int fill(const struct file *file, int fd)
+{
+    struct stat made; /* a umask can take rights away; a sandbox forbids fchmod */
+    if (fstat(fd, &made) != 0) return errno;
+    if (file->readers == CR_READERS_OWNER && (made.st_mode & 0777) != CR_READERS_OWNER &&
+        fchmod(fd, CR_READERS_OWNER) != 0)
+        return errno;
+    for (size_t done = 0; done < file->count;) {
+        const ssize_t wrote = write(fd, file->bytes + done, file->count - done);
+        if (wrote < 0 && errno == EINTR) continue;
+        if (wrote <= 0) return wrote == 0 ? EIO : errno;
+        done += (size_t)wrote;
+    }
+    return fsync(fd) == 0 ? 0 : errno;
+}
+
+/* 0 without `has_name`: that does not work here. */
+static int write_then_name(struct file *file)
+{
+    char unnamed[32];
+    const int fd = open(file->folder, O_WRONLY | O_TMPFILE | O_CLOEXEC, file->readers);
+    if (fd < 0) return 0;
+    (void)snprintf(unnamed, sizeof unnamed, "/proc/self/fd/%d", fd);
+    int error = fill(file, fd);
+    file->has_name =
+        error == 0 && linkat(AT_FDCWD, unnamed, AT_FDCWD, file->path, AT_SYMLINK_FOLLOW) == 0;
+    if (file->has_name && fsync(fd) != 0) error = errno; /* its count of links has changed */
+    (void)close(fd);
+    return error;
+}
+
+static int name_then_write(struct file *file)
+{
+    const int fd = open(file->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file->readers);
+    if (fd < 0) return errno;
+    file->has_name = true;
+    const int error = fill(file, fd);
+    return close(fd) != 0 && error == 0 ? errno : error;
+}
+
+/* Some folders cannot be synced at all: one that we may not read, or that of a network share. */
+static int sync_folder(const struct file *file)
+{
+    const int fd = open(file->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) return errno == EACCES ? 0 : errno;
+    const int error = fsync(fd) == 0 || errno == EINVAL ? 0 : errno;
+    (void)close(fd);
+    return error;
+}
+
+bool cr_new_file(const char *path, const void *bytes, size_t count, enum cr_readers readers)
+{
+    char copy[PATH_MAX];
+    int error = snprintf(copy, sizeof copy, "%s", path) < PATH_MAX ? 0 : ENAMETOOLONG;
+    struct file file = {path, dirname(copy), bytes, count, readers, false};
+    if (lstat(path, &(struct stat){0}) == 0) error = EEXIST; /* also on a full disk */
+    if (error == 0) error = write_then_name(&file);
+    if (error == 0 && !file.has_name) error = name_then_write(&file);
+    if (error == 0) error = sync_folder(&file);
+    if (error != 0 && file.has_name) (void)unlink(path);
+    errno = error;
+    return error == 0;
+}

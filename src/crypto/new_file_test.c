@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Goal: a new file is whole or absent, and replaces nothing. Method: a limit on the size of files
+ * interrupts the write; a wrapped linkat stands for a file system without unnamed files. */
+#include "base/unit.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "crypto/new_file.h"
+
+enum { KILLED = 200 };
+
+static char folder[32];
+static bool can_link, has_rival;
+static int good_syncs; /* before one fails; negative: all are */
+
+int real_linkat(int from, const char *old, int to, const char *name,
+                int flags) __asm__("__real_linkat");
+int wrap_linkat(int from, const char *old, int to, const char *name,
+                int flags) __asm__("__wrap_linkat");
+int wrap_linkat(int from, const char *old, int to, const char *name, int flags)
+{
+    if (has_rival) assert_int_equal(symlink("target", name), 0);
+    errno = EPERM;
+    return can_link ? real_linkat(from, old, to, name, flags) : -1;
+}
+
+int wrap_fsync(int fd) __asm__("__wrap_fsync");
+int wrap_fsync(int fd)
+{
+    (void)fd;
+    errno = EIO;
+    return good_syncs-- == 0 ? -1 : 0;
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    can_link = true;
+    has_rival = false;
+    good_syncs = -1;
+    (void)snprintf(folder, sizeof folder, "/tmp/creto-new-XXXXXX");
+    return mkdtemp(folder) ? chdir(folder) : -1;
+}
+
+static bool has_unnamed_files(void)
+{
+    return close(open(".", O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600)) == 0;
+}
+
+static void expect_nothing_left(void)
+{
+    assert_int_equal(rmdir(folder), 0);
+}
+
+static void a_file_is_written_once(void **state)
+{
+    (void)state;
+    for (int way = 0; way < 2; way++) {
+        char text[8] = "";
+        can_link = way == 0;
+        assert_true(cr_new_file("file", "first", 5, CR_READERS_ALL));
+        assert_false(cr_new_file("file", "second", 6, CR_READERS_ALL));
+        assert_int_equal(errno, EEXIST);
+        const int fd = open("file", O_RDONLY | O_CLOEXEC);
+        assert_int_equal(read(fd, text, sizeof text - 1), 5);
+        assert_string_equal(text, "first");
+        assert_int_equal(close(fd), 0);
+        assert_int_equal(unlink("file"), 0);
+    }
+    expect_nothing_left();
+}
+
+static void a_name_that_appears_meanwhile_stays(void **state)
+{
+    char target[8];
+    (void)state;
+    has_rival = has_unnamed_files();
+    if (!has_rival) assert_int_equal(symlink("target", "file"), 0);
+    assert_false(cr_new_file("file", "secret", 6, CR_READERS_OWNER));
+    assert_int_equal(errno, EEXIST);
+    assert_int_equal(readlink("file", target, sizeof target), 6);
+    assert_int_equal(unlink("file"), 0);
+    expect_nothing_left();
+}
+
+static void die(int number)
+{
+    (void)number;
+    _exit(KILLED);
+}
+
+/* Returns the error number, or KILLED. */
+static int write_beyond_limit(void (*on_limit)(int))
+{
+    int status;
+    const pid_t child = fork();
+    if (child == 0) {
+        (void)signal(SIGXFSZ, on_limit);
+        (void)setrlimit(RLIMIT_FSIZE, &(struct rlimit){3, 3});
+        _exit(cr_new_file("file", "secret", 6, CR_READERS_OWNER) ? 0 : errno);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    return WEXITSTATUS(status);
+}
+
+static void a_failed_write_leaves_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(write_beyond_limit(SIG_IGN), EFBIG);
+    for (int i = 0; i < (has_unnamed_files() ? 6 : 4); i++) {
+        can_link = i % 2 == 0;
+        good_syncs = i / 2;
+        assert_false(cr_new_file("file", "secret", 6, CR_READERS_OWNER));
+        assert_int_equal(errno, EIO);
+    }
+    expect_nothing_left();
+}
+
+static void a_crash_leaves_nothing(void **state)
+{
+    (void)state;
+    const bool is_promised = has_unnamed_files();
+    if (is_promised) assert_int_equal(write_beyond_limit(die), KILLED);
+    expect_nothing_left();
+    if (!is_promised) skip();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_file_is_written_once, begin),
+        cmocka_unit_test_setup(a_name_that_appears_meanwhile_stays, begin),
+        cmocka_unit_test_setup(a_failed_write_leaves_nothing, begin),
+        cmocka_unit_test_setup(a_crash_leaves_nothing, begin),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -3,7 +3,7 @@
 # Tests with real processes. Each script is a ctest of its own and counts its checks.
 foreach(name commit_under_load kill_one kill_all catch_up partition advice bad_input saved_files disk_full damage crash
     halt epochs proofs history key_twice pay_once pruned retry names validators amnesia backup backup_history
-    maintenance mistakes lying_api
+    maintenance mistakes lying_api second_attempt
     trusted_epoch debug_mldsa http resources last_copy alone everyday help localnet)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
 endforeach()

@@ -161,12 +161,20 @@ static void copy_rights(const char *from, const char *to)
     (void)close(fd);
 }
 
+/* Such a file must stay private even if copy_rights may not set its group. */
+static bool is_our_secret(const char *path)
+{
+    struct stat old;
+    return stat(path, &old) == 0 && old.st_uid == geteuid() && (old.st_mode & 077) == 0;
+}
+
 enum cr_err cr_cli_replace_file(const char *path, const char *text)
 {
     char aside[CR_PATH_BYTES_MAX + 64]; /* a name of its own: PATH.new may be a user's file */
     (void)snprintf(aside, sizeof aside, "%s.creto-%" PRIu64 "-%d", path, cr_wall_ms(),
                    (int)getpid());
-    const enum cr_err err = cr_cli_write_new(aside, text);
+    const enum cr_err err =
+        is_our_secret(path) ? cr_cli_write_secret(aside, text) : cr_cli_write_new(aside, text);
     if (err != CR_OK) return err;
     copy_rights(path, aside);
     if (rename(aside, path) == 0)

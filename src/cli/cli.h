@@ -93,11 +93,14 @@ struct cr_validator_plan {
     const char *local_tls;    /* api.tls, with the files of a local network; NULL: none */
     const char *p2p_listen;   /* NULL: the default */
     const char *genesis_path; /* NULL: the default */
+    const char *genesis;      /* the text of genesis.json; NULL: none */
     uint64_t stake;
 };
 /* Makes folders, keys, creto.conf and validator.json, and leaves existing files as they are. Prints
  * a failure and returns the exit code. */
 int cr_cli_make_validator(const struct cr_validator_plan *plan, struct cr_genesis_validator *out);
+/* Only for a key that has signed nothing. An existing guard must be that of this key. */
+int cr_cli_make_guard(const char *path, const struct cr_public_key *key);
 /* Loads the key HOME/FILE, or makes one with algorithm `alg`. Prints a failure and returns the exit
  * code. */
 int cr_cli_make_key(const char *home, const char *file, enum cr_alg alg, struct cr_public_key *out);

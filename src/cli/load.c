@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* load.c: configuration and keys from files, and what to do when that fails. */
+#include <dirent.h>
 #include <errno.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -136,11 +137,34 @@ int cr_cli_public_key_of(const char *path, struct cr_public_key *out)
     return CR_EXIT_OK;
 }
 
+/* A command that was killed while it replaced the key leaves KEY.creto-NUMBER. */
+static bool has_leftover(const char *key_path)
+{
+    char path[CR_PATH_BYTES_MAX + 16];
+    const struct dirent *entry;
+    bool has = false;
+    (void)snprintf(path, sizeof path, "%s/%s.creto-", key_path[0] == '/' ? "" : ".", key_path);
+    char *prefix = strrchr(path, '/');
+    *prefix++ = 0;
+    DIR *folder = opendir(path);
+    if (folder == NULL) return false;
+    while (!has && (entry = readdir(folder)) != NULL)
+        has = strncmp(entry->d_name, prefix, strlen(prefix)) == 0;
+    closedir(folder);
+    return has;
+}
+
 int cr_cli_check_only_name(const char *key_path)
 {
     struct stat status;
-    if (lstat(key_path, &status) != 0 ||
-        !(S_ISLNK(status.st_mode) || (S_ISREG(status.st_mode) && status.st_nlink > 1)))
+    if (lstat(key_path, &status) != 0) return CR_EXIT_OK;
+    if (has_leftover(key_path)) {
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "an interrupted command has left %s.creto-*, which may be a copy of the "
+                           "key; move that away first",
+                           key_path);
+    }
+    if (!S_ISLNK(status.st_mode) && !(S_ISREG(status.st_mode) && status.st_nlink > 1))
         return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE,
                        "%s is a link or has other names, so the key would stay readable", key_path);

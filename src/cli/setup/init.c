@@ -83,17 +83,40 @@ int cr_cli_make_key(const char *home, const char *file, enum cr_alg alg, struct 
                        cr_alg_name(out->alg), cr_alg_name(alg));
 }
 
-/* Only for a new key: an existing key may have signed rounds that nobody here knows. */
-static int make_guard(const char *home, const struct cr_public_key *key)
+int cr_cli_make_guard(const char *path, const struct cr_public_key *key)
 {
-    char path[CR_PATH_BYTES_MAX];
-    struct cr_store_failure failure = {0};
     const struct cr_hash owner = cr_public_key_account(key);
-    if (!cr_path_join(path, home, "keys/guard")) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: too long", home);
-    }
-    const enum cr_err err = cr_guard_make(path, &owner, &failure);
+    struct cr_store_failure failure = {0};
+    struct cr_guard_record record;
+    struct cr_guard *guard = NULL;
+    bool found;
+    enum cr_err err = cr_guard_make(path, &owner, &failure);
+    if (err == CR_ERR_EXISTS) err = cr_guard_open(path, &owner, &guard, &record, &found, &failure);
+    cr_guard_close(guard);
     return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+}
+
+/* An existing key gets no guard: it may have signed rounds that nobody here knows. So a new one has
+ * a name that no node reads until its guard is there, and an interrupted command can go on. */
+static int make_consensus_key(const char *keys, struct cr_public_key *out)
+{
+    char path[CR_PATH_BYTES_MAX], unused[CR_PATH_BYTES_MAX], guard[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, keys, "consensus.key") ||
+        !cr_path_join(unused, keys, "creto-init.key") || !cr_path_join(guard, keys, "guard"))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: too long", keys);
+    if (lstat(path, &(struct stat){0}) == 0 || errno != ENOENT)
+        return cr_cli_make_key(keys, "consensus.key", CR_ALG_MLDSA65, out);
+    if (access(guard, F_OK) == 0 && access(unused, F_OK) != 0) {
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "%s has a guard but no consensus.key: put that key back, or choose another --home",
+            keys);
+    }
+    int code = cr_cli_make_key(keys, "creto-init.key", CR_ALG_MLDSA65, out);
+    if (code == CR_EXIT_OK) code = cr_cli_make_guard(guard, out);
+    if (code != CR_EXIT_OK) return code;
+    const bool done = rename(unused, path) == 0 && cr_files_sync_parent(&cr_files_system, path);
+    return cr_cli_check_written(path, done ? CR_OK : CR_ERR_IO);
 }
 
 static int make_file(const char *home, const char *name, const char *text)
@@ -104,6 +127,38 @@ static int make_file(const char *home, const char *name, const char *text)
     const enum cr_err err = cr_cli_write_new(path, text);
     if (err == CR_OK || err == CR_ERR_EXISTS) return CR_EXIT_OK;
     return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));
+}
+
+static bool file_equals(const char *home, const char *name, const char *text)
+{
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_text_file file;
+    if (!cr_path_join(path, home, name) || !cr_text_file_open(path, strlen(text), &file))
+        return false;
+    const bool equals = strcmp(file.text, text) == 0;
+    cr_text_file_free(&file);
+    return equals;
+}
+
+static int make_genesis(const char *home, const char *text)
+{
+    const int code = make_file(home, "genesis.json", text);
+    if (code != CR_EXIT_OK || file_equals(home, "genesis.json", text)) return code;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "%s has another genesis.json; move it away, or choose another --home", home);
+}
+
+static int make_config(const struct cr_validator_plan *plan)
+{
+    char *text = make_config_text(plan);
+    if (text == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    const int code = make_file(plan->home, "creto.conf", text);
+    const bool has_ports = plan->api_listen != NULL || plan->p2p_listen != NULL;
+    if (code == CR_EXIT_OK && has_ports && !file_equals(plan->home, "creto.conf", text))
+        fprintf(stderr, "warning: %s keeps its creto.conf; check listen under [api] and [p2p]\n",
+                plan->home);
+    free(text);
+    return code;
 }
 
 /* The text of validator.json, which describes this validator for the genesis. */
@@ -144,22 +199,13 @@ int cr_cli_make_validator(const struct cr_validator_plan *plan, struct cr_genesi
     *out = (struct cr_genesis_validator){.stake = plan->stake};
     memcpy(out->name, plan->name, strlen(plan->name) + 1);
     memcpy(out->address, plan->address, strlen(plan->address) + 1);
-    char path[CR_PATH_BYTES_MAX];
-    const bool is_new =
-        cr_path_join(path, plan->home, "keys/consensus.key") && access(path, F_OK) != 0;
-    int code =
-        cr_cli_make_key(plan->home, "keys/consensus.key", CR_ALG_MLDSA65, &out->consensus_key);
-    if (code == CR_EXIT_OK && is_new) code = make_guard(plan->home, &out->consensus_key);
+    int code = plan->genesis != NULL ? make_genesis(plan->home, plan->genesis) : CR_EXIT_OK;
+    if (code == CR_EXIT_OK) code = make_consensus_key(keys, &out->consensus_key);
     if (code == CR_EXIT_OK)
-        code =
-            cr_cli_make_key(plan->home, "keys/transport.key", CR_ALG_MLDSA65, &out->transport_key);
+        code = cr_cli_make_key(keys, "transport.key", CR_ALG_MLDSA65, &out->transport_key);
+    if (code == CR_EXIT_OK) code = make_config(plan);
     if (code != CR_EXIT_OK) return code;
-
-    char *config = make_config_text(plan);
-    code = make_file(plan->home, "creto.conf", config);
-    free(config);
-    if (code != CR_EXIT_OK) return code;
-    char *validator = validator_text(out);
+    char *validator = validator_text(out); /* the last file: it says that the folder is complete */
     code = make_file(plan->home, "validator.json", validator);
     free(validator);
     return code;
@@ -259,15 +305,15 @@ static int read_genesis(const char *path, struct cr_text_file *out)
                        path);
 }
 
-static int make_with_genesis(const struct cr_validator_plan *plan, const char *validator_json,
+static int make_with_genesis(struct cr_validator_plan plan, const char *validator_json,
                              const char *genesis, struct cr_genesis_validator *made)
 {
     struct cr_text_file file;
-    if (genesis == NULL) return make_locked(plan, validator_json, made);
+    if (genesis == NULL) return make_locked(&plan, validator_json, made);
     int code = read_genesis(genesis, &file);
     if (code != CR_EXIT_OK) return code;
-    code = make_locked(plan, validator_json, made);
-    if (code == CR_EXIT_OK) code = make_file(plan->home, "genesis.json", file.text);
+    plan.genesis = file.text;
+    code = make_locked(&plan, validator_json, made);
     cr_text_file_free(&file);
     return code;
 }
@@ -350,7 +396,7 @@ static int run_init(const struct cr_command *command, int words, char **word)
     plan.home = home;
     struct cr_genesis_validator made = {0};
     if (genesis != NULL) plan.p2p_listen = listen_address_of(plan.address, listen);
-    code = make_with_genesis(&plan, path, genesis, &made);
+    code = make_with_genesis(plan, path, genesis, &made);
     if (code != CR_EXIT_OK) return code;
     if (epochs != NULL) code = cr_cli_install_epochs(home, epochs);
     if (code != CR_EXIT_OK) return code;

@@ -14,7 +14,6 @@
 #include "config/genesis/genesis_file.h"
 #include "node/signer/consensus_key.h"
 #include "store/files.h"
-#include "store/keys/guard.h"
 #include "json/members.h"
 
 static struct {
@@ -104,18 +103,9 @@ static bool has_file(const char *name)
  * guard that says "nothing signed". */
 static int make_guard(const struct cr_public_key *key, bool is_accepted)
 {
-    const struct cr_hash owner = cr_public_key_account(key);
-    struct cr_store_failure failure = {0};
-    struct cr_guard_record record;
-    struct cr_guard *guard = NULL;
     char path[CR_PATH_BYTES_MAX];
-    bool found;
-    if (is_accepted) return CR_EXIT_OK;
     CR_ASSERT(cr_path_join(path, wishes.config.keys, "next/guard")); /* shorter than the keys' */
-    enum cr_err err = cr_guard_make(path, &owner, &failure);
-    if (err == CR_ERR_EXISTS) err = cr_guard_open(path, &owner, &guard, &record, &found, &failure);
-    cr_guard_close(guard);
-    return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    return is_accepted ? CR_EXIT_OK : cr_cli_make_guard(path, key);
 }
 
 /* Keys that are there already are used, so the command can be repeated. */

@@ -11,7 +11,7 @@
 
 enum { DECIMALS_MAX = 9, PACE_COMMITS = 64 };
 
-static struct cr_urls *nodes;
+static struct cr_urls *nodes; /* NULL: the command works offline */
 static json_t *settings;
 
 void cr_network_use(struct cr_urls *urls)
@@ -43,6 +43,8 @@ static enum cr_err call(const char *path, json_t **answer, char why[CR_WHY_BYTES
 {
     const struct cr_question question = {.request = {.method = "GET", .path = path}};
     int status;
+    *answer = NULL;
+    if (nodes == NULL) return cr_client_fail(why, CR_ERR_UNAVAILABLE, "this command asks no node");
     const enum cr_err err = cr_ask_json(nodes->client, &question, &status, answer, why);
     if (err != CR_OK || status == 200) return err;
     json_decref(*answer);
@@ -209,7 +211,7 @@ static double pace_ms(uint64_t *newest)
     char why[CR_WHY_BYTES];
     char path[96];
     *newest = 0;
-    if (cr_ask_chain(nodes->client, &chain, why) != CR_OK) return -1;
+    if (nodes == NULL || cr_ask_chain(nodes->client, &chain, why) != CR_OK) return -1;
     *newest = chain.commit_index;
     const uint64_t from = *newest > PACE_COMMITS ? *newest - PACE_COMMITS : 1;
     (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=%d",

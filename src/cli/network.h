@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* network.h: what makes ids and numbers readable: names, decimals, dates. The nodes of cr_cli_urls
- * are asked when it is first needed. If they do not answer, the id or number stands alone. */
+ * are asked when it is first needed. If the command has none, or they do not answer, the id or
+ * number stands alone. */
 #ifndef CR_CLI_NETWORK_H
 #define CR_CLI_NETWORK_H
 

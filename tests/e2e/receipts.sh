@@ -74,6 +74,10 @@ check 'a wrong passphrase' fails_with 6 passphrase at put k v --key other.key --
     jq '.chain = "0000000000000000"' >foreign.json
 check 'another chain is not signed' \
     fails_with 2 chain "$creto" tx sign foreign.json --genesis genesis.json --key client.key --yes
+echo '{"op":"transfer","to":"client.key","amount":100}' |
+    "$creto" tx build - --genesis genesis.json --account client.key --valid-until 9999 >payment.json
+check 'a payment is shown and signed without a node' \
+    fails_with 0 '100 units' "$creto" tx sign payment.json --genesis genesis.json --key client.key --yes
 
 localnet down
 CRETO_API_STREAMS_MAX=1 CRETO_API_PAGE=off "$creto" start --home node0 2>>node0/node.log &

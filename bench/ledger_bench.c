@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "ledger/epochs/signal.h"
 #include "ledger/ledger.h"
 #include "ledger/root.h"
-#include "ledger/signal.h"
 #include "ledger/staking/economy.h"
 #include "ledger/staking/stake.h"
 #include "ledger/state_memory.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* disk.h: the log and the guard of one node: the product's code (store/log/log.h,
- * store/keys/guard.h) on a disk in memory (store/memory_disk.h).
+ * store/keys/guard.h) on a disk in memory (store/testing/memory_disk.h).
  *
  * This file takes the place of the disk thread (node/pipeline/disk.h). It appends all waiting
  * records together and syncs them, which takes virtual time, while new records wait. Then it writes
@@ -20,7 +20,7 @@
 #include "memory.h"
 #include "store/keys/guard.h"
 #include "store/log/log.h"
-#include "store/memory_disk.h"
+#include "store/testing/memory_disk.h"
 
 struct cr_sim_body;
 

@@ -7,7 +7,7 @@
 
 #include "cluster.h"
 #include "consensus/chain.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "stored_state.h"
 #include "wire/payload.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When nodes propose: with leaders that are slow, crashed or back again, in idle networks, and in
  * networks in which nothing is committed. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "testing.h"
 

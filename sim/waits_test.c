@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How much F late validators can slow down the others, whatever timing they choose. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "lateness.h"
 

@@ -6,7 +6,7 @@
 #include "cluster.h"
 #include "faults/operator.h"
 #include "faults/programs.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 static struct cr_certs_epoch *epoch_at(struct cr_sim *sim, uint64_t epoch)
 {

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/invariants.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
-#include "ledger/validators.h"
 
 enum {
     LEAST_CHARGE_BPS = 500,

@@ -3,8 +3,8 @@
 
 #include "cluster.h"
 #include "faults/fault_coverage.h"
-#include "ledger/protocol.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/protocol.h"
+#include "ledger/epochs/validators.h"
 
 enum { RELEASED = 0, NEW = CR_PROTOCOL_2 };
 

@@ -3,7 +3,7 @@
 #ifndef CR_SIM_FAULTS_STATE_DISK_H
 #define CR_SIM_FAULTS_STATE_DISK_H
 
-#include "store/memory_disk.h"
+#include "store/testing/memory_disk.h"
 
 struct cr_sim_node;
 

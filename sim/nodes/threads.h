@@ -4,7 +4,7 @@
 #ifndef CR_SIM_NODES_THREADS_H
 #define CR_SIM_NODES_THREADS_H
 
-#include "store/memory_disk.h"
+#include "store/testing/memory_disk.h"
 #include "world.h"
 
 /* One run of the program on a machine. */

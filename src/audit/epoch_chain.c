@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 bool cr_epoch_vote_valid(const struct cr_hash *origin, const struct cr_public_key *key,
                          const uint8_t *signature)

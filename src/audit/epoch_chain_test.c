@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tests certificate files, intact and forged, verified from the genesis on as a light client does.
  * Uses real keys: four genesis validators, and a fifth that joins in epoch 3. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <stdio.h>
 
 #include "audit/epoch_json.h"
 #include "audit/roster.h"
 #include "crypto/keys.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 enum { FIRST = 4, SEATS = 5, LAST_EPOCH = 5 };
 

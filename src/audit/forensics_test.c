@@ -5,7 +5,7 @@
 
 #include "crypto/keys.h"
 #include "crypto/verifier.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "store/testing.h"
 #include "verify/verify.h"
 #include "wire/commit_record.h"

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "audit/forensics.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/staking/economy.h"
-#include "ledger/validators.h"
 
 enum { FORMAT = 1 };
 

@@ -2,7 +2,7 @@
 #include <stdalign.h>
 
 #include "base/arena.h"
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 static alignas(64) uint8_t memory[1024];
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/authors.h"
 #include "base/prng.h"
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 /* Goal: the mask behaves as a set. Method: random changes beside an array of bools. */
 static void mask_is_a_set(void **state)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/backoff.h"
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #define MS     UINT64_C(1000)
 #define SECOND UINT64_C(1000000)

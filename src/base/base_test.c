@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/prng.h"
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 /* Goal: every code has its own name and a text, and unknown ones are handled safely. */
 static void errors_have_names_and_texts(void **state)

@@ -4,8 +4,8 @@
 
 #include <pthread.h>
 
-#include "base/interleave.h"
-#include "base/unit.h"
+#include "base/testing/interleave.h"
+#include "base/testing/unit.h"
 
 enum { SLOTS = 4, ITEMS = 50000, THIEVES = 3 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/histogram.h"
 #include "base/prng.h"
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 enum { VALUES = 3000 };
 

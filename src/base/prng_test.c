@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/prng.h"
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 /* Goal: it is splitmix64. Method: the published first outputs for seed 1234567. */
 static void known_answers(void **state)

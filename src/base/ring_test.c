@@ -5,7 +5,7 @@
 #include <sched.h>
 
 #include "base/prng.h"
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 enum { SLOTS = 8, ITEMS = 200000 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/text.h"
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #define PLAIN(bytes) plain(bytes, sizeof(bytes) - 1)
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 /* Must hold: a shell that prints the quoted word returns the original. */
 static void the_shell_reads_the_same_word(void **state)

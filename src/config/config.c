@@ -15,7 +15,7 @@
 #include "config/config_text.h"
 #include "config/quantity.h"
 #include "config/text_file.h"
-#include "ledger/protocol.h"
+#include "ledger/epochs/protocol.h"
 
 enum { FILE_BYTES_MAX = 1024 * 1024 };
 #define INDEX_ON "records,accounts"

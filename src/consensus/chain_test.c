@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
-#include "consensus/scene.h"
+#include "consensus/testing/scene.h"
 
 static struct scene scene;
 static struct cr_chain chain;

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
-#include "consensus/scene.h"
+#include "consensus/testing/scene.h"
 
-#include "consensus/oracle.h"
+#include "consensus/testing/oracle.h"
 
 static struct scene scene;
 static struct oracle oracle;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks the example of docs/spec/commits.md 6.2, which other implementations use as a test
  * vector. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The saved state of the schedule: its versions, and what a load refuses. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
-#include "consensus/scene.h"
+#include "consensus/testing/scene.h"
 
 static struct scene scene;
 static struct cr_score score;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdio.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
-#include "consensus/scene.h"
+#include "consensus/testing/scene.h"
 
 static const struct cr_hash genesis_id = {{5}};
 

@@ -7,7 +7,7 @@
  * implementation. */
 #include <stdio.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 enum {
     AUTHORS = 4,

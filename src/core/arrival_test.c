@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What one core of four does with a vertex that arrives: the second one of its slot, one from the
  * future, one without ancestors where memory is short. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Statements about the history (protocol 5.5): a core halts when more than F stake contradicts it,
  * and never because of F stake. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/core_internal.h"
 #include "core/testing.h"

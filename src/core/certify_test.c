@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "crypto/hash.h"
 
 enum { NODES = 7, MAIL_MAX = 4096, EPOCHS = 24 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A liar shows the vote that closes an epoch to one node alone. That node leaves the epoch, so the
  * others have no quorum any more: they must find room for the vote among the liar's copies. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When a member that may have to be replaced keeps a core from being idle. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/core_internal.h"
 

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

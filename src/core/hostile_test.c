@@ -4,7 +4,7 @@
  * random rounds, epochs, horizons and claims; random status, probe, fetch and range messages; and
  * enough vertices of correct peers that commits are made. Stakes are equal or not, and the core
  * starts with and without its guard. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "base/prng.h"
 #include "core/core.h"

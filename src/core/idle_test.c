@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One core of four in a network without transactions: how long the pauses between its rounds are,
  * and what ends them (docs/spec/proposing.md 4.2). */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a core of protocol 2 does with reputation, and what it reports about its windows. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One core of four: how it gets back to the round of the others, and what it does about a member
  * that shows its vertices to one node only. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

@@ -3,7 +3,7 @@
  * lost its log and gets its own vertices back, with or without their ancestors; what it does
  * when another process uses its key; when it proposes; and what it sends to peers that are
  * behind. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Answers to SYNC that are consistent, and all ways in which they may not be. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
-#include "core/range_sample.h"
+#include "core/testing/range_sample.h"
 
 enum { FROM = 7, COMMITS = 3 };
 

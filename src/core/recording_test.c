@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Replaying a recording gives the recorded core: from its first event, from an image, after old
  * segments were overwritten, and after a restart. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/recording.h"
 #include "core/testing.h"

@@ -3,7 +3,7 @@
  *
  * Set up: two liars of seven withhold a vertex each, and name it as an old parent much later. One
  * of these arrives after the vertices that decide the next commit, so one step makes several. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

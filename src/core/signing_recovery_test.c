@@ -2,7 +2,7 @@
 /* Starts of a node that may have signed more than it knows (docs/spec/signing.md 4.8). One core of
  * four; the test answers its probes. That no round is signed twice while whole nodes lose their
  * disks is checked by the simulator (scenarios amnesia, replace, doubles). */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/core.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Memory for vertices: the plan. What a core does without: arrival_test.c. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/vertex_memory.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "crypto/hash.h"
 
 static void assert_hash(struct cr_hash hash, const char *hex)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Goal: a new file is whole or absent, and replaces nothing. Method: a limit on the size of files
  * interrupts the write; a wrapped linkat stands for a file system without unnamed files. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 static void assert_digest(struct cr_hash digest, const char *hex)
 {

@@ -5,11 +5,11 @@
  * shared/vectors beside the project. Cases for the internal function (message-encoding:0) skip
  * OpenSSL, whose verifier here does not offer it; cases that give mu instead of a message are left
  * out. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <stdio.h>
 
-#include "crypto/mldsa/everybody_testing.h"
+#include "crypto/testing/everybody.h"
 
 enum { PUBLIC_NAME_BYTES = 64 };
 
@@ -170,7 +170,7 @@ static void own_cases(void **state)
 {
     (void)state;
     struct counts counts = {0};
-    assert_true(run_file(CR_SOURCE_DIR "/src/crypto", "sigver_cases.txt", &counts));
+    assert_true(run_file(CR_SOURCE_DIR "/src/crypto/testing", "sigver_cases.txt", &counts));
     assert_int_equal(counts.accepted, 3);
     assert_int_equal(counts.refused, 0);
 }

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "host/host_internal.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 /* ---- the executed state ---- */
 

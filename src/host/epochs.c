@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "host/host_internal.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/settings.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/service.h"
-#include "ledger/validators.h"
 
 /* The memory for vertices depends on the committee, which may have grown. */
 static struct cr_vertex_memory divide_memory(const struct cr_host *host)

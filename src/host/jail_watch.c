@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "host/jail_watch.h"
 
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/seats.h"
 #include "ledger/rules.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
-#include "ledger/validators.h"
 
 /* What one snapshot of the state shows. It is used only if all of it could be read. */
 struct reading {

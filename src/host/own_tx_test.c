@@ -2,7 +2,7 @@
 /* What a node sends by itself in protocol 2, and what a member takes from its peers. Method: a host
  * without a core, on the real ledger. Its mempool and its network are the lists below. */
 #include "host/host_internal.h"
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 
 enum { MEMBERS = 5, SELF = 0, CULPRIT = 1, VOTES = 1000, LIST_MAX = 16, SECOND_US = 1000 * 1000 };
 

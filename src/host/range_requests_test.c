@@ -2,9 +2,9 @@
 /* Requests for old commits and their answers, with peers that answer, lie, stay silent and
  * disconnect. Method: range_requests.c and range_answers.c run alone. Core, verifier and network
  * are the functions below, which record their calls. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
-#include "core/range_sample.h"
+#include "core/testing/range_sample.h"
 #include "host/host_internal.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Why a recovery is refused: a damaged log and a damaged state need different ways out. Method:
  * recover.c runs alone; log and state are the callbacks below. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "host/host_internal.h"
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "consensus/committee.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/summary.h"
-#include "ledger/validators.h"
 
 _Static_assert(96 + CR_EPOCH_CERT_BYTES_MAX + CR_VALIDATORS_MAX * (8 + CR_PROFILE_BYTES_MAX) +
                        CR_SUMMARY_BYTES + CR_TLOG_ROOTS_MAX * CR_HASH_BYTES <=

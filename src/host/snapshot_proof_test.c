@@ -3,7 +3,7 @@
  * signature is a hash of origin and key. */
 #include "host/snapshot_proof.h"
 
-#include "ledger/governance/seats_testing.h"
+#include "ledger/testing/seats.h"
 
 enum { MEMBERS = 4, EPOCHS = 12, CERT_BYTES = 256 + MEMBERS * CR_EPOCH_VOTE_BYTES };
 

@@ -9,7 +9,7 @@
 #define CR_HOST_STATE_SYNC_H
 
 #include "host/snapshot_proof.h"
-#include "ledger/subtree.h"
+#include "ledger/tree/subtree.h"
 #include "peer/peers.h"
 #include "wire/state_message.h"
 

@@ -3,7 +3,7 @@
  * former validators an attacker can sign another history from their epoch on, and a new node cannot
  * tell it from the real one. So the operator names a later epoch, learned from a trusted source. */
 #include "host/host_internal.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 bool cr_host_awaits_trusted(const struct cr_host *host)
 {

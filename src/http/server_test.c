@@ -10,7 +10,7 @@
 
 #include <openssl/ssl.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "http/tcp.h"
 
 #define GET(path) "GET " path " HTTP/1.1\r\n\r\n"

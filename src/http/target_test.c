@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "http/target.h"
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 static void path_and_query_are_decoded(void **state)
 {

@@ -3,7 +3,7 @@
 #ifndef CR_HTTP_TESTING_H
 #define CR_HTTP_TESTING_H
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "crypto/keys.h"
 #include "http/quic.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* op_json_test.c: each operation of protocol 2, from JSON to the wire and back. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "wire/profile.h"
 #include "json/tx.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "json/value.h"
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 static void the_size_is_never_below_the_text(void **state)
 {

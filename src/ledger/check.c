@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "ledger/entry.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/named_entry.h"
 #include "ledger/root.h"
 #include "ledger/staking/invariants.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
-#include "ledger/validators.h"
 
 struct walk {
     const struct cr_genesis *genesis;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* CHECK: a transaction that is executed only if records are as its sender has read them. */
-#include "ledger/governance/groups_testing.h"
+#include "ledger/testing/groups.h"
 
 enum { ANN = 1, BOB = 2 };
 

@@ -4,7 +4,7 @@
 
 #include "ledger/entry.h"
 #include "ledger/root.h"
-#include "wire/doc_sample.h"
+#include "wire/testing/doc_sample.h"
 
 /* ---- a fixed scenario: all operations, failures, duplicates, expiry, a registration ---- */
 

@@ -14,7 +14,7 @@
  * value. A duplicate adds no item. A transaction that cannot be decoded has a zero id.
  * Genesis (commit 0): the previous digest is zero, the commit digest is the genesis id, the items
  * are the accounts in the genesis' order, then the stakes of the first epoch if the state stores
- * them (ledger/validators.h). docs/spec/protocol-1.md, "Effects digest", has every byte.
+ * them (ledger/epochs/validators.h). docs/spec/protocol-1.md, "Effects digest", has every byte.
  *
  * From protocol 2 on, only the items of kind 1 are hashed here, without the prefix. The top digest
  * of the state covers the writes, and ledger/summary.h defines the effects digest. */

@@ -28,7 +28,7 @@
  *     a validator added after the genesis; the entry is permanent
  *   COMMITTEE 6 name: epoch u64
  *     kind u8 | 1 u8 | epoch u64 | count u16 | count x stake u64
- *     by seat; in protocol 1, only on a chain with an operator (ledger/validators.h)
+ *     by seat; in protocol 1, only on a chain with an operator (ledger/epochs/validators.h)
  *     kind u8 | 3 u8 | epoch u64 | protocol u32 | settings[32] | count u16 | count x stake u64
  *     from protocol 2 on. The draft has version 2, with ff ff 00 after the settings
  *

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is promised to people is measured in ledger time, whatever the traffic. */
-#include "ledger/clock.h"
+#include "ledger/epochs/clock.h"
 
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 #include "ledger/view.h"
 
 static uint64_t now_ms(const struct world *world)

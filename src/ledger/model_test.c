@@ -4,7 +4,7 @@
 #include "ledger/testing.h"
 
 #include "ledger/entry.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 enum {
     PEOPLE = 7, /* the first four are in the genesis */

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "base/cover.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/admission.h"
 #include "ledger/governance/prefixes.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/rules.h"
-#include "ledger/validators.h"
 
 static void load(struct cr_ops *ops, struct cr_ops_slot *slot)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/rules.h"
 
-#include "ledger/clock.h"
 #include "ledger/draft/draft.h"
+#include "ledger/epochs/clock.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/admission.h"
 #include "ledger/governance/allowance.h"
@@ -15,7 +16,6 @@
 #include "ledger/staking/epoch_end.h"
 #include "ledger/staking/fees.h"
 #include "ledger/staking/staking.h"
-#include "ledger/validators.h"
 
 static cr_rule *const rules[CR_OP_READY + 1] = {
     [CR_OP_EVIDENCE] = cr_rule_evidence,

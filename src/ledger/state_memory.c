@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "ledger/entry.h"
-#include "ledger/tree.h"
+#include "ledger/tree/tree.h"
 
 enum {
     BLOCK_BYTES = 64, /* the smallest; class c has BLOCK_BYTES << c */

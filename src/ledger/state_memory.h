@@ -2,7 +2,7 @@
 /* state_memory.h: a state backend (ledger/state.h) in memory, for tests, the simulator and
  * benchmarks: fixed capacity, taken from the arena once. Running out of it is a bug of the caller.
  *
- * The entries are indexed by a Merkle tree (ledger/tree.h), so the state has a top digest, and
+ * The entries are indexed by a Merkle tree (ledger/tree/tree.h), so the state has a top digest, and
  * single entries can be proven. Digests are computed when they are asked for. Keys are hashes.
  * Pure. */
 #ifndef CR_LEDGER_STATE_MEMORY_H

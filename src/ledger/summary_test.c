@@ -5,9 +5,9 @@
 
 #include "crypto/sha256.h"
 #include "ledger/entry.h"
-#include "ledger/naive_tree.h"
 #include "ledger/testing.h"
-#include "wire/doc_sample.h"
+#include "ledger/testing/naive_tree.h"
+#include "wire/testing/doc_sample.h"
 
 enum { COMMITS = 12, LEAVES_MAX = 64, ENTRIES_MAX = 256 };
 

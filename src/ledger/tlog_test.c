@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 static void assert_root(const struct cr_tlog *log, const char *hex)
 {

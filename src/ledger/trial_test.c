@@ -2,7 +2,7 @@
 /* A trial gives the results of a proposal, and leaves the state alone. */
 #include "ledger/trial.h"
 
-#include "ledger/governance/accounts_testing.h"
+#include "ledger/testing/accounts.h"
 #include "ledger/view.h"
 
 static uint8_t results[CR_OPS_MAX];

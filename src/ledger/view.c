@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/view.h"
 
-#include "ledger/clock.h"
+#include "ledger/epochs/clock.h"
 
 void cr_view_init(struct cr_view *view, const struct cr_genesis *genesis,
                   const struct cr_state *state, const struct cr_ledger_head *head, uint64_t wall_ms)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "net/mesh.h"
+#include "net/testing/mesh.h"
 
 /* Goal: every size arrives whole and in order, both ways, in all classes, in a mesh of four. */
 static void frames_of_all_sizes_arrive(void **state)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "base/prng.h"
 #include "net/outbox.h"

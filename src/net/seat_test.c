@@ -2,7 +2,7 @@
 /* Goal: a member that names the transport key or address of another validator does not disturb that
  * validator. Method: a mesh in which the hostile seat runs no node; the others are told what it has
  * named. */
-#include "net/mesh.h"
+#include "net/testing/mesh.h"
 
 enum { SEATS = 4, NAMES_KEY = 1, NAMES_LATER_KEY = 2, NAMES_ADDRESS = 4 };
 

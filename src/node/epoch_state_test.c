@@ -2,7 +2,7 @@
 /* How an epoch began, by a real state database. */
 #include "host/host_internal.h"
 
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "node/peers/log_source.h"
 #include "store/testing.h"
 

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "node/halt.h"
 #include "wire/evidence.h"
 #include "json/value.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* On which streams vertices travel. Set up: the test is the network, with one lossy path. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "node/node_internal.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether docs/reference/limits.md gives each limit the value that the code has. A limit that is
  * added there is added here. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,10 +17,10 @@
 #include "core/core_internal.h"
 #include "host/host.h"
 #include "host/wall_clock.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/genesis.h"
 #include "ledger/governance/allowance.h"
 #include "ledger/governance/approvals.h"
-#include "ledger/validators.h"
 #include "net/conn.h"
 #include "net/gate.h"
 #include "net/net.h"

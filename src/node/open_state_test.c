@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A state that is ahead of its log. */
 #include "node/node_internal.h"
-#include "node/ranges_sample.h"
+#include "node/testing/ranges_sample.h"
 
 enum { EXECUTED = 6 };
 

@@ -2,8 +2,8 @@
 /* Goal: a node whose log has a floor says what it does not know, and everything else is right.
  * Method: the HTTP interface over a real ledger, state, index and log. Each commit has one
  * transaction. Skipped commits leave entries but no rows and no records, as a state sync does. */
-#include "store/history/testing.h"
 #include "store/testing.h"
+#include "store/testing/history.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>

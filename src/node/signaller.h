@@ -6,7 +6,7 @@
 #ifndef CR_NODE_SIGNALLER_H
 #define CR_NODE_SIGNALLER_H
 
-#include "ledger/protocol.h"
+#include "ledger/epochs/protocol.h"
 #include "node/pipeline/mempool.h"
 #include "node/signer/consensus_key.h"
 #include "store/state/state.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "audit/epoch_chain.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
 #include "store/history/transcriber.h"

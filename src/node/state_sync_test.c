@@ -3,12 +3,12 @@
  * peers and disks do. Method: the product's ledger, state, server and receiver on disks in memory,
  * in virtual time. Four peers answer from one provider and spoil the answers as a seed says. Only
  * signatures are a stub. CR_SEEDS in the environment asks for more seeds. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include "consensus/committee.h"
 #include "host/state_sync.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/testing.h"
-#include "ledger/validators.h"
 #include "node/peers/snapshot_server.h"
 #include "store/epochs_internal.h"
 #include "store/state/state_internal.h"

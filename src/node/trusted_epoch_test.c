@@ -2,7 +2,7 @@
 /* The epoch that the operator trusts, against a log and a state of four epochs: whether it is found
  * where it began, and what is said when it is another one. */
 #include "host/host_internal.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "node/peers/log_source.h"
 #include "store/testing.h"
 

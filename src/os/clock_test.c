@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "os/clock.h"
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 /* Set up: durations on both sides of a whole second. Must hold: nanoseconds stay below a second,
  * because system calls refuse anything else. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Log lines for a reader that hangs: a pipe that the test does not read at first. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

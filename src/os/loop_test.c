@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/prng.h"
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 enum { TIMERS = 100, WATCHES = 200 };
 

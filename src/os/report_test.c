@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "os/report.h"
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 /* Must hold: a quoted path can be read back, and text that another party has chosen can neither
  * begin a new line nor control a terminal. */

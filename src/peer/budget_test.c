@@ -2,7 +2,7 @@
 /* What a peer may cost. Method: a budget that is charged with invented costs at invented times. */
 #include "peer/budget.h"
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 enum { START_US = 5000, SECOND_US = 1000 * 1000 };
 

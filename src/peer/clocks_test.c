@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "peer/clocks.h"
 
 enum { MINUTE = 60 * 1000 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A queue of transactions before a network that needs 50 ms for each, at a limited rate. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "peer/inflow.h"
 

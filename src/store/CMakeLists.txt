@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 find_package(Threads REQUIRED)
 cr_layer(store
-    SOURCES batch.c cosigned.c epochs.c files.c memory_disk.c
+    SOURCES batch.c cosigned.c epochs.c files.c testing/memory_disk.c
         backup/backup.c backup/backup_create.c backup/backup_restore.c backup/backup_verify.c backup/chunks.c
         backup/copy_epochs.c backup/copy_file.c backup/copy_history.c backup/copy_log.c backup/pieces.c
         backup/segments.c backup/view.c
@@ -18,7 +18,7 @@ cr_layer(store
         state/state_condemn.c state/state_convert.c state/state_db.c state/state_import.c state/state_index.c
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c
         state/state_apply.c state/state_scan.c state/state_space.c state/state_writer.c
-    TESTS epochs_test.c memory_disk_test.c protocol_change_test.c
+    TESTS epochs_test.c testing/memory_disk_test.c protocol_change_test.c
         backup/backup_test.c
         history/history_test.c
         index/index_given_test.c index/index_test.c

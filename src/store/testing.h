@@ -4,7 +4,7 @@
 #ifndef CR_STORE_TESTING_H
 #define CR_STORE_TESTING_H
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "verify/batch.h"
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 /* Set up: the costs of a slow verifier, of a fast one, and of hashing. Must hold: a batch is small
  * while nothing waits and large under load, a multiple of the lanes, and at most 200 us of work. */

@@ -6,9 +6,9 @@
 
 #include <pthread.h>
 
-#include "base/interleave.h"
 #include "base/prng.h"
-#include "base/unit.h"
+#include "base/testing/interleave.h"
+#include "base/testing/unit.h"
 
 enum { THREADS = 3, ROUNDS = 20000, SET_ENTRIES = WAYS, KEYS = 64 };
 

@@ -2,8 +2,8 @@
 #define CR_STEPS
 #include "verify/park.h"
 
-#include "base/interleave.h"
-#include "base/unit.h"
+#include "base/testing/interleave.h"
+#include "base/testing/unit.h"
 
 enum { ITEMS = 2 };
 

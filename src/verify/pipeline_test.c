@@ -10,7 +10,7 @@
 #include <sys/eventfd.h>
 
 #include "base/prng.h"
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "crypto/hash.h"
 #include "wire/commit.h"
 #include "wire/payload.h"

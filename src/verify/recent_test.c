@@ -4,9 +4,9 @@
 
 #include <pthread.h>
 
-#include "base/interleave.h"
 #include "base/prng.h"
-#include "base/unit.h"
+#include "base/testing/interleave.h"
+#include "base/testing/unit.h"
 
 enum { SETS = 64, THREADS = 3, ROUNDS = 100000 };
 

@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <time.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 enum { TASKS = 1000, PIECES = 100, WORKERS = 4 };
 

@@ -39,7 +39,7 @@ struct cr_epoch {
     uint64_t index;
     struct cr_hash digest;
     struct cr_hash effects_digest; /* of that commit: all results and writes up to it */
-    struct cr_hash committee;      /* hash of the validator table (ledger/validators.h) */
+    struct cr_hash committee;      /* hash of the validator table (ledger/epochs/validators.h) */
     uint64_t timestamp_ms;
 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "wire/commit_record.h"
-#include "wire/sample.h"
+#include "wire/testing/sample.h"
 
 enum { REFS = 40 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "wire/cursor.h"
 
 /* Goal: a reader never passes its end. Method: every count of bytes, every width. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "wire/evidence.h"
-#include "wire/sample.h"
+#include "wire/testing/sample.h"
 
 static uint8_t copies[2 * CR_HEADER_BYTES_MAX + 100];
 static uint8_t bytes[CR_EVIDENCE_BYTES_MAX + 1], again[CR_EVIDENCE_BYTES_MAX];

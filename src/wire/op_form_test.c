@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The operations of protocol 2 on the wire: their bytes, and which protocol accepts them. */
-#include "base/unit.h"
-#include "wire/sample.h"
+#include "base/testing/unit.h"
+#include "wire/testing/sample.h"
 
 enum { AT_FLAGS = 6, AT_OP = 74, SIGNATURE_BYTES = 3 + CR_MLDSA44_SIG_BYTES };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "wire/payload.h"
-#include "wire/sample.h"
+#include "wire/testing/sample.h"
 
 enum { TXS = 5 };
 

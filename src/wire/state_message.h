@@ -16,7 +16,8 @@ enum cr_state_what {
     /* number: the epoch that the serving peer has proven so far. Request: the requester's trusted
      * epoch u64, or 0. Answer: the proof of a later epoch (host/snapshot_proof.h). */
     CR_STATE_EPOCH = 0,
-    /* number: the commit of a snapshot. Request: paths. Answer: subtrees (ledger/subtree.h). */
+    /* number: the commit of a snapshot. Request: paths. Answer: subtrees
+     * (ledger/tree/subtree.h). */
     CR_STATE_SUBTREES = 1,
     /* number: a commit. Request: a block u32 of its piece. Answer: store/history/backfill.h. It is
      * sent as SUBTREES with the highest bit of `number` set, so that an older program answers "not

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "crypto/hash.h"
-#include "wire/sample.h"
+#include "wire/testing/sample.h"
 
 static uint8_t bytes[CR_TX_BYTES_MAX + 1];
 static uint8_t again[CR_TX_BYTES_MAX + 1];

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The examples of docs/spec that are encodings of one object. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "wire/commit.h"
-#include "wire/doc_sample.h"
 #include "wire/message.h"
+#include "wire/testing/doc_sample.h"
 #include "wire/tx.h"
 #include "wire/vertex.h"
 

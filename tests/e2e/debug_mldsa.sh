@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: `creto debug mldsa-verify` gives one answer to a line, the right one, by every back end, alone and in batches.
-# Method: the valid cases of src/crypto/sigver_cases.txt as JSON lines, each followed by six wrong ones made of it.
+# Method: the valid cases of src/crypto/testing/sigver_cases.txt as JSON lines, each followed by six wrong ones.
 . "$(dirname "$0")/lib.sh"
-cases=$(dirname "$0")/../../src/crypto/sigver_cases.txt
+cases=$(dirname "$0")/../../src/crypto/testing/sigver_cases.txt
 
 awk -v answers="$home/expected" '
 function line(level, pk, msg, ctx, sig, answer) {

@@ -2,7 +2,7 @@
 #include "fuzz.h"
 
 #include "store/log/log_internal.h"
-#include "store/memory_disk.h"
+#include "store/testing/memory_disk.h"
 
 /* The input is the file log/floor without its checksum, which is added here. An empty log is opened
  * with that file. */

@@ -4,8 +4,8 @@
 #include "store/history/backfill.h"
 #include "store/history/history_internal.h"
 #include "store/log/log_internal.h"
-#include "store/memory_disk.h"
 #include "store/state/state_internal.h"
+#include "store/testing/memory_disk.h"
 
 enum { LAST = 2 };
 

@@ -5,7 +5,7 @@
 #include "seeds.h"
 #include "trial_samples.h"
 #include "wire/epoch_cert.h"
-#include "wire/sample.h"
+#include "wire/testing/sample.h"
 
 static const uint8_t signature[CR_MLDSA44_SIG_BYTES];
 static uint8_t bytes[2 * CR_PROPOSAL_BYTES_MAX];

@@ -12,8 +12,8 @@
 #include "api/api.h"
 #include "store/index/index_internal.h"
 #include "store/log/log_internal.h"
-#include "store/memory_disk.h"
 #include "store/state/state_internal.h"
+#include "store/testing/memory_disk.h"
 
 enum { INPUT_BYTES_MAX = 8192, NEWEST = 1000 };
 

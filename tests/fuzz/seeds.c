@@ -10,7 +10,7 @@
 
 #include "consensus/schedule.h"
 #include "core/event.h"
-#include "core/range_sample.h"
+#include "core/testing/range_sample.h"
 #include "crypto/hash.h"
 #include "seeds.h"
 #include "store/history/piece.h"
@@ -19,7 +19,7 @@
 #include "store/state/state_internal.h"
 #include "wire/evidence.h"
 #include "wire/profile.h"
-#include "wire/sample.h"
+#include "wire/testing/sample.h"
 
 enum { TX_BYTES_MAX = 32 * 1024 };
 

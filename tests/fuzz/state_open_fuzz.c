@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "store/memory_disk.h"
 #include "store/state/state_check.h"
 #include "store/state/state_internal.h"
+#include "store/testing/memory_disk.h"
 
 /* The first bytes of a file tell which one it is. */
 static const char *name_for(const uint8_t *bytes, size_t count)

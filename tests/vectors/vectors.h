@@ -6,7 +6,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 static inline json_t *vectors_load(const char *name)
 {

@@ -6,7 +6,7 @@
 
 #include "api/request.h"
 #include "consensus/committee.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 static enum cr_served missing(struct cr_request *request, const char *what)
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* protocol.c: which protocol the running epoch has, and which validators are ready for the next
  * one. */
-#include "ledger/protocol.h"
+#include "ledger/epochs/protocol.h"
 
 #include "api/request.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 static json_t *names_json(const struct cr_genesis *genesis, const struct cr_state *state,
                           uint64_t epoch, const struct cr_authors *seats)

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "api/request.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/seats.h"
 #include "ledger/staking/economy.h"
-#include "ledger/validators.h"
 
 struct view {
     const char *path;

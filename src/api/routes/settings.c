@@ -3,8 +3,8 @@
 #include "ledger/governance/settings.h"
 
 #include "api/request.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/decider.h"
-#include "ledger/validators.h"
 
 static json_t *account_json(const struct cr_hash *id)
 {

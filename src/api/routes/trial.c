@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "api/request.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/approvals.h"
-#include "ledger/validators.h"
 
 static json_t *result_json(enum cr_result result, const uint8_t *results, uint32_t count)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* validators.c: the validators of this epoch and, as far as decided, of the next. In protocol 2
  * also their state, reputation and money. */
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 #include "api/request.h"
-#include "ledger/clock.h"
 #include "ledger/draft/periods.h"
+#include "ledger/epochs/clock.h"
 #include "ledger/governance/seats.h"
 #include "ledger/rules.h"
 #include "ledger/staking/amounts.h"

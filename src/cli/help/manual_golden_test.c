@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables of commands, and the reference page that is made from them. With CR_GOLDEN_REWRITE set
  * (`make golden`), the test writes that page. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The exact text of `creto status` for a node that catches up. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "cli/query/status.h"
 

@@ -8,7 +8,7 @@
 #include "cli/passphrase.h"
 #include "cli/recover/losses.h"
 #include "config/config_text.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "os/clock.h"
 #include "os/report.h"
 

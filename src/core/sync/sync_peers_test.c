@@ -2,7 +2,7 @@
 /* What follows when a peer sends a forged range, or leaves something out of one
  * (docs/spec/sync.md 8.2 and 8.5). One core of four is behind; only this peer answers its
  * requests, and at once. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/core_internal.h"
 #include "core/testing.h"

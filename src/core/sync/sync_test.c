@@ -2,7 +2,7 @@
 /* Catching up from several peers (docs/spec/sync.md 8.2): the order of the ranges, silent peers,
  * and chains that do not fit together. One core of four is behind; the test answers its requests.
  * That whole nodes catch up while peers lie is checked by the simulator (scenario servers). */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "core/testing.h"
 

@@ -9,7 +9,7 @@
  *   floor: r = a z - floor(a z' / 2^32) q = a e / 2^32 + f q with f in [0, 1)
  *   round: r = a e / 2^31 + f q with f in [-1/2, 1/2]
  * which is exact arithmetic of integers; only r has to fit into 32 bits. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Every kernel of every back end against the reference: at its edges, on random input, and over its
  * whole domain where that is small enough. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <stdio.h>
 

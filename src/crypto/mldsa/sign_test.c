@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The signer against OpenSSL, byte for byte: with key, message and randomness given, FIPS 204
  * leaves one signature only. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <openssl/core_names.h>
 #include <openssl/evp.h>

@@ -3,7 +3,7 @@
  * a polynomial of the matrix that needs a sixth. Method: kernels whose Keccak is replaced by one
  * that returns bytes chosen by the test; the result is compared with the loops of FIPS 204's
  * algorithms 29 and 30 on the same bytes. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include "base/prng.h"
 #include "crypto/mldsa/known.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tests whole verifications: all verifiers must agree, and match the expected result where it is
  * known. Signatures with exactly one defect are made under keys with t1 = 0 (reference.h). */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <stdio.h>
 
 #include "base/prng.h"
-#include "crypto/mldsa/everybody_testing.h"
 #include "crypto/mldsa/known.h"
+#include "crypto/testing/everybody.h"
 
 enum { N = CR_MLDSA_N, MESSAGE_BYTES_MAX = 600 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a chain of the draft takes along into protocol 2 (docs/spec/protocol-1.md). */
 #include "ledger/governance/account_keys.h"
-#include "ledger/governance/accounts_testing.h"
-#include "ledger/staking/testing.h"
+#include "ledger/testing/accounts.h"
+#include "ledger/testing/staking.h"
 
 enum { MEMBERS = 5, SAFE = 3, CLERK = 100, NEW = 103 };
 

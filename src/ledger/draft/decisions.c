@@ -4,11 +4,11 @@
  * List n of PROPOSALS has the proposals that were made with valid_until_commit n. The entry without
  * a name has the oldest expired list that is not emptied yet, as a u64. */
 #include "ledger/draft/draft.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/approvals.h"
 #include "ledger/governance/decider.h"
 #include "ledger/named_entry.h"
 #include "ledger/staking/economy.h"
-#include "ledger/validators.h"
 
 enum { TAKEOVER_EPOCHS = 8 };
 

@@ -6,7 +6,7 @@
  *
  * The test uses public interfaces only, so that it can stay as it is when the ledger changes.
  * No expression has two unsequenced draws: compilers would order them differently. */
-#include "ledger/signal.h"
+#include "ledger/epochs/signal.h"
 #include "ledger/testing.h"
 #include "wire/epoch_cert.h"
 

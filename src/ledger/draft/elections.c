@@ -2,11 +2,11 @@
 /* elections.c: the next votes and the end of an epoch in the draft. Seats move one at a time,
  * whether their nodes run or not. */
 #include "ledger/draft/draft.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/epoch_end.h"
 #include "ledger/staking/goals.h"
 #include "ledger/staking/invariants.h"
-#include "ledger/validators.h"
 
 #define ABSENT_BELOW (CR_REPUTATION_ONE / 20)
 

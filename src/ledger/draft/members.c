@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "ledger/draft/draft.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/decider.h"
 #include "ledger/governance/possession.h"
 #include "ledger/governance/seats.h"
 #include "ledger/staking/economy.h"
 #include "ledger/staking/target.h"
-#include "ledger/validators.h"
 
 /* False: the key was used before. */
 static bool use_key(const struct cr_context *context, const uint8_t *bytes)

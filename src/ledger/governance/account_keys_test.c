@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/governance/account_keys.h"
 
-#include "ledger/governance/accounts_testing.h"
+#include "ledger/testing/accounts.h"
 
 enum { ANN = 1, SAFE = 2, STRANGER = 3, NEW = 100, OTHER = 101, THIEF = 102 };
 

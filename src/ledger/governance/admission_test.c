@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/governance/admission.h"
 
-#include "ledger/governance/accounts_testing.h"
 #include "ledger/governance/organisations.h"
+#include "ledger/testing/accounts.h"
 
 enum { BANK = 1, STRANGER = 2, ANN = 100, BOB = 103, WINDOW = 50, WINDOW_MS = 10 * WINDOW };
 

@@ -2,13 +2,13 @@
 #include "ledger/governance/allowance.h"
 
 #include "ledger/accounts.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/approvals.h"
 #include "ledger/governance/organisations.h"
 #include "ledger/governance/seats.h"
 #include "ledger/named_entry.h"
 #include "ledger/staking/target.h"
-#include "ledger/validators.h"
 
 /* ---- what a node sends ---- */
 

@@ -2,8 +2,8 @@
 /* No fee and no quota closes the way to the deciding account, to a lock, or to an owner's money. */
 #include "ledger/governance/allowance.h"
 
-#include "ledger/governance/accounts_testing.h"
-#include "ledger/staking/testing.h"
+#include "ledger/testing/accounts.h"
+#include "ledger/testing/staking.h"
 
 enum { ANN = 4, BOB = 5, REGISTRAR = 6, CLERK = 100 };
 #define FEE (UINT64_C(1) << 32)

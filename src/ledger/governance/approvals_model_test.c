@@ -2,7 +2,7 @@
 /* Goal: the ledger does what docs/spec/groups.md says, for any members, weights, thresholds and
  * nesting. Method: a model of plain arrays predicts every result and position of seeded random
  * commits, and the proposals that are left after each. */
-#include "ledger/governance/groups_testing.h"
+#include "ledger/testing/groups.h"
 
 enum {
     SEEDS = 40,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Proposals from PROPOSE to their execution or expiry. */
 #include "ledger/entry.h"
-#include "ledger/governance/groups_testing.h"
+#include "ledger/testing/groups.h"
 
 static struct cr_op op_put(const char *key)
 {

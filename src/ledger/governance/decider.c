@@ -3,11 +3,11 @@
 
 #include "ledger/accounts.h"
 #include "ledger/entry.h"
+#include "ledger/epochs/protocol.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/named_entry.h"
-#include "ledger/protocol.h"
 #include "ledger/staking/economy.h"
 #include "ledger/staking/stake.h"
-#include "ledger/validators.h"
 
 static const struct cr_entry_name takeover_name = {CR_ENTRY_DECIDER, "", 0};
 

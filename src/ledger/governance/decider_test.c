@@ -3,10 +3,10 @@
 #include "ledger/governance/decider.h"
 
 #include "ledger/entry.h"
+#include "ledger/epochs/protocol.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/named_entry.h"
-#include "ledger/protocol.h"
 #include "ledger/testing.h"
-#include "ledger/validators.h"
 #include "ledger/view.h"
 #include "wire/op_form.h"
 

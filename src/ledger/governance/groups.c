@@ -2,10 +2,10 @@
 #include "ledger/governance/groups.h"
 
 #include "ledger/accounts.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/governance/seats.h"
 #include "ledger/named_entry.h"
-#include "ledger/validators.h"
 
 _Static_assert((int)CR_GROUP_MEMBERS_MAX <= (int)CR_VALIDATORS_MAX, "struct cr_group holds both");
 _Static_assert(sizeof((struct cr_genesis_group *)0)->salt == CR_GROUP_SALT_BYTES &&

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rules of groups, and the built-in group `validators`. */
+#include "ledger/epochs/signal.h"
 #include "ledger/governance/decider.h"
-#include "ledger/governance/groups_testing.h"
-#include "ledger/signal.h"
+#include "ledger/testing/groups.h"
 
 /* Goal: ids are the hashes that docs/spec/groups.md defines. */
 static void ids_are_as_documented(void **state)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/governance/prefixes.h"
 
-#include "ledger/governance/accounts_testing.h"
 #include "ledger/governance/rule_cache.h"
+#include "ledger/testing/accounts.h"
 
 enum { BANK = 1, DESK = 2, STRANGER = 3, CLERK = 100, NOBODY = 101 };
 

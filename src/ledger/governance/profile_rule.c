@@ -5,11 +5,11 @@
  * addresses were, too, one member could veto a newcomer by naming them first. */
 #include <string.h>
 
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/groups.h"
 #include "ledger/governance/possession.h"
 #include "ledger/governance/seats.h"
 #include "ledger/staking/stake.h"
-#include "ledger/validators.h"
 
 struct cr_profile cr_seats_profile_of(const struct cr_op *op)
 {

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "ledger/clock.h"
 #include "ledger/entry.h"
+#include "ledger/epochs/clock.h"
 #include "ledger/named_entry.h"
 
 enum { OPEN_LIST = 0 };

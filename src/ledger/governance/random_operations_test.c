@@ -4,10 +4,10 @@
  * sometimes from a snapshot. CR_SEEDS sets the number of histories. */
 #include "ledger/accounts.h"
 #include "ledger/governance/account_keys.h"
-#include "ledger/governance/groups_testing.h"
 #include "ledger/governance/organisations.h"
-#include "ledger/governance/seats_testing.h"
 #include "ledger/named_entry.h"
+#include "ledger/testing/groups.h"
+#include "ledger/testing/seats.h"
 
 enum {
     CROWD = CR_GROUP_MEMBERS_MAX, /* accounts of the genesis */

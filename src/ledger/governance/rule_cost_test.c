@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rule_cost_test.c: the work that accounts can cause is bounded, and counts for their quota. */
-#include "ledger/governance/groups_testing.h"
 #include "ledger/governance/organisations.h"
-#include "ledger/governance/seats_testing.h"
+#include "ledger/testing/groups.h"
+#include "ledger/testing/seats.h"
 
 static struct cr_state plain;
 static uint64_t reads;

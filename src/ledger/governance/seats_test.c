@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Profiles by epoch, the operation PROFILE, and keys that are never used twice. */
-#include "ledger/governance/seats_testing.h"
+#include "ledger/testing/seats.h"
 
-#include "ledger/governance/accounts_testing.h"
+#include "ledger/epochs/signal.h"
 #include "ledger/governance/groups.h"
 #include "ledger/governance/used_keys.h"
-#include "ledger/signal.h"
+#include "ledger/testing/accounts.h"
 
 enum { MEMBERS = 5, VOTES = 1000, FRESH = 100 }; /* keys from FRESH on are unused */
 

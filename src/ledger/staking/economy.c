@@ -2,8 +2,8 @@
 #include "ledger/staking/economy.h"
 
 #include "ledger/accounts.h"
-#include "ledger/clock.h"
 #include "ledger/draft/periods.h"
+#include "ledger/epochs/clock.h"
 #include "ledger/named_entry.h"
 
 /* The body is the u64 members of the struct in their order; in version 2 without `failures`. */

@@ -4,7 +4,7 @@
  * Account n of the model is node_key(n). CR_SEEDS sets the number of histories, CR_FIRST_SEED the
  * first one. */
 #include "ledger/staking/replacement.h"
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 
 #include <fcntl.h>
 #include <spawn.h>
@@ -13,7 +13,7 @@
 
 #include <jansson.h>
 
-#include "ledger/clock.h"
+#include "ledger/epochs/clock.h"
 
 enum { HISTORIES = 50 };
 

@@ -3,13 +3,13 @@
 
 #include <string.h>
 
-#include "ledger/clock.h"
+#include "ledger/epochs/clock.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/seats.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/goals.h"
 #include "ledger/staking/offences.h"
 #include "ledger/staking/rewards.h"
-#include "ledger/validators.h"
 
 enum {
     /* A member is live if it has a committed vertex in the last eighth of the epoch's rounds. */

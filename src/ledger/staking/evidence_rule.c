@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* evidence_rule.c: EVIDENCE from protocol 2 on: two vertices, or two votes on the end of an
  * epoch. */
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/seats.h"
 #include "ledger/staking/offences.h"
 #include "ledger/staking/slashing.h"
 #include "ledger/staking/staking.h"
 #include "ledger/staking/target.h"
 #include "ledger/staking/votes.h"
-#include "ledger/validators.h"
 #include "wire/epoch_cert.h"
 
 struct accusation {

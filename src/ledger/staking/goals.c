@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/staking/goals.h"
 
+#include "ledger/epochs/validators.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/economy.h"
 #include "ledger/staking/stake.h"
-#include "ledger/validators.h"
 
 bool cr_election_begin(struct cr_election *e, const struct cr_genesis *genesis,
                        const struct cr_state *state, uint64_t epoch,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/staking/invariants.h"
 
+#include "ledger/epochs/validators.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/stake.h"
 #include "ledger/staking/votes.h"
-#include "ledger/validators.h"
 
 struct audit {
     struct cr_economy economy;

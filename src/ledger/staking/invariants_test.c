@@ -2,7 +2,7 @@
 /* The invariants notice damage, and hold in histories that the independent model does not make. */
 #include "ledger/staking/invariants.h"
 
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 
 static uint32_t broken_in(const struct world *world)
 {

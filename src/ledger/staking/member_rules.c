@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/cover.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/allowance.h"
 #include "ledger/governance/decider.h"
 #include "ledger/governance/possession.h"
@@ -12,7 +13,6 @@
 #include "ledger/staking/staking.h"
 #include "ledger/staking/target.h"
 #include "ledger/staking/vacancy.h"
-#include "ledger/validators.h"
 
 /* ---- new validators ---- */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* No change of the committee takes the quorum from a running chain, and no member can keep another
  * one from leaving. */
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 
 static struct cr_entry_committee table(uint32_t count, const uint64_t *votes)
 {

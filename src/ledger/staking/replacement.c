@@ -2,9 +2,9 @@
 #include "ledger/staking/replacement.h"
 
 #include "base/cover.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/named_entry.h"
 #include "ledger/staking/votes.h"
-#include "ledger/validators.h"
 
 /* ---- the entry ---- */
 

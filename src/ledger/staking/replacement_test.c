@@ -2,9 +2,9 @@
 /* What the ledger does about silent members. The first seats are members, the last two standbys. */
 #include "ledger/staking/replacement.h"
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 
 enum { LIMIT_MS = 3000 };
 

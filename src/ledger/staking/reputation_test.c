@@ -2,7 +2,7 @@
 /* Decay in integers, and reputation and absence at the end of an epoch. */
 #include "ledger/staking/reputation.h"
 
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 
 /* Goal: the vectors of docs/spec/economy.md. */
 static void decay_has_its_vectors(void **state)

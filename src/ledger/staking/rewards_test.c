@@ -4,7 +4,7 @@
 
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/fees.h"
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 
 static struct cr_service service;
 

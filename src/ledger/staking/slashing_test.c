@@ -3,7 +3,7 @@
 #include "ledger/staking/slashing.h"
 
 #include "ledger/staking/amounts.h"
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 
 #define STATEMENT    CR_CONFLICT_STATEMENT
 #define EQUIVOCATION CR_CONFLICT_EQUIVOCATION

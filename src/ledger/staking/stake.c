@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/staking/stake.h"
 
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/settings.h"
 #include "ledger/named_entry.h"
 #include "ledger/staking/amounts.h"
-#include "ledger/validators.h"
 
 enum { STANDBY = 1, TOMBSTONED = 2, EXPELLED = 4 };
 

@@ -2,10 +2,10 @@
 #include "ledger/staking/vacancy.h"
 
 #include "ledger/accounts.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/governance/seats.h"
 #include "ledger/staking/economy.h"
 #include "ledger/staking/stake.h"
-#include "ledger/validators.h"
 
 static uint64_t money_of_owner(const struct cr_stake *stake)
 {

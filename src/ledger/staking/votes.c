@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/staking/votes.h"
 
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 
 enum { NO_SEAT = CR_VALIDATORS_MAX };
 

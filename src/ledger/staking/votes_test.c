@@ -2,7 +2,7 @@
 /* The votes of the next epoch: granted by the deciding account, or following bonded money. */
 #include "ledger/staking/votes.h"
 
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 
 /* ---- the economy is off ---- */
 

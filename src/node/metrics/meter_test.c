@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A meter beside a real ledger. The tests read what /metrics would answer. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
-#include "ledger/staking/testing.h"
+#include "ledger/testing/staking.h"
 #include "node/metrics/metrics_text.h"
 
 static struct cr_meter meter;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether the tables of docs/reference/metrics.md are what the table of metrics makes.
  * With CR_GOLDEN_REWRITE set (`make golden`), the test writes them. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <stdio.h>
 #include <stdlib.h>

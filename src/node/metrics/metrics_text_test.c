@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rows of the table, and the forms in which their values are printed. */
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 
-#include "node/ranges_sample.h"
+#include "node/testing/ranges_sample.h"
 #include "os/clock.h"
 #include "peer/budget.h"
 #include "wire/state_message.h"

@@ -4,7 +4,7 @@
 
 #include "core/range.h"
 #include "node/peers/log_source.h"
-#include "node/ranges_sample.h"
+#include "node/testing/ranges_sample.h"
 #include "wire/payload.h"
 
 static struct cr_log_source source;

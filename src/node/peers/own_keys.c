@@ -9,7 +9,7 @@
 #include "audit/epoch_chain.h"
 #include "config/genesis/genesis_file.h"
 #include "crypto/pinning.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "node/node_internal.h"
 #include "store/keys/key_folder.h"
 

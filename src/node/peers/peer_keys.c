@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "audit/epoch_json.h"
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "node/node_internal.h"
 #include "json/list_file.h"
 

@@ -8,9 +8,9 @@
 #include <sys/eventfd.h>
 
 #include "os/clock.h"
-#include "store/disk_testing.h"
 #include "store/keys/guard_internal.h"
 #include "store/log/log_internal.h"
+#include "store/testing/disk.h"
 
 enum { SYNCS_MAX = 64, PATIENCE_US = 20 * 1000 * 1000 };
 

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "audit/manifest.h"
+#include "ledger/epochs/protocol.h"
+#include "ledger/epochs/validators.h"
 #include "ledger/prepare.h"
-#include "ledger/protocol.h"
-#include "ledger/validators.h"
 #include "node/pipeline/background.h"
 #include "node/pipeline/checkpoint.h"
 #include "os/clock.h"

@@ -4,9 +4,9 @@
 
 #include <stdlib.h>
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 #include "node/receipts/cosigner.h"
-#include "store/memory_disk.h"
+#include "store/testing/memory_disk.h"
 
 enum { SEATS = 4 };
 

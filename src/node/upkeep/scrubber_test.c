@@ -3,7 +3,7 @@
  * on the real disk, and a scrubber without pauses. */
 #include "node/upkeep/scrubber.h"
 
-#include "node/ranges_sample.h"
+#include "node/testing/ranges_sample.h"
 #include "store/epochs.h"
 #include "store/keys/guard.h"
 #include "store/state/state_internal.h"

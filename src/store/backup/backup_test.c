@@ -4,9 +4,9 @@
  * Method: a real log, state, certificates and pieces of made-up commits. */
 #include "store/backup/backup_internal.h"
 
-#include "store/disk_testing.h"
 #include "store/epochs_internal.h"
 #include "store/state/state_internal.h"
+#include "store/testing/disk.h"
 #include "wire/commit_record.h"
 
 static const struct cr_hash genesis = {{1, 2, 3}};

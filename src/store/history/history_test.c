@@ -3,8 +3,8 @@
  * do.
  * Method: a real ledger executes one chain. The provider transcribes it from its log. The newcomer
  * has only the last head, as after a state sync. Both keep their pieces on disks in memory. */
-#include "store/history/testing.h"
 #include "store/testing.h"
+#include "store/testing/history.h"
 
 #include <errno.h>
 
@@ -13,7 +13,7 @@
 #include "store/history/history_internal.h"
 #include "store/history/leaves.h"
 #include "store/history/transcriber.h"
-#include "store/memory_disk.h"
+#include "store/testing/memory_disk.h"
 
 enum { COMMITS = 24, EPOCH = 8, LARGE = 11, TXS_MAX = 128, PEERS = 3 };
 

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "ledger/validators.h"
+#include "ledger/epochs/validators.h"
 #include "os/report.h"
 #include "store/history/commit_walk.h"
 #include "store/history/history_internal.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Compares the index with a table of who owned each record after each commit, while records are
  * written, deleted and given, also several times in one commit. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include "store/index/index_internal.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Compares index searches with a plain list of all writes. A commit's writes depend only on its
  * number, so the index of a killed process can be checked too. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include <signal.h>
 #include <sys/wait.h>

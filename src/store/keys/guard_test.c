@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include "store/keys/guard_internal.h"
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "store/keys/guard_internal.h"
-#include "store/memory_disk.h"
+#include "store/testing/memory_disk.h"
 
 enum { CRASHES = 40 }; /* at each disk operation; they differ in what survives */
 

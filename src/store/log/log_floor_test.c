@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/log/log_internal.h"
 
-#include "base/unit.h"
-#include "store/memory_disk.h"
+#include "base/testing/unit.h"
+#include "store/testing/memory_disk.h"
 
 static struct cr_store_failure failure;
 

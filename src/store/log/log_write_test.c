@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Goal: no write to the log makes the kernel read the zeros of a page that is not cached. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include "store/log/log_internal.h"
 

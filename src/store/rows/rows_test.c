@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Rows of the history in memory and in runs, against a plain table of what was put. */
-#include "store/disk_testing.h"
 #include "store/rows/rows.h"
+#include "store/testing/disk.h"
 
 enum { KEYS = 3000, VALUE_MAX = 60, MEMORY = 24 * 1024 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Goal: neither damage nor the environment costs the last copy of a state. Method: a real ledger
  * with snapshots, on a disk in memory whose calls fail one after the other. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include "ledger/testing.h"
 #include "store/state/state_internal.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The files with the entries of the state: their bytes, and which executions a start finds. */
-#include "store/disk_testing.h"
 #include "store/state/batch_files.h"
+#include "store/testing/disk.h"
 
 enum { FILE_BYTES = 4096, VALUE_BYTES = 300 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/state/expiries.h"
 
-#include "base/unit.h"
+#include "base/testing/unit.h"
 
 void *real_malloc(size_t bytes) __asm__("__real_malloc");
 void *wrap_malloc(size_t bytes) __asm__("__wrap_malloc");

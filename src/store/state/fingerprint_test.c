@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Fingerprints, and the reads that they spare the state and the ledger. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
-#include "ledger/governance/accounts_testing.h"
+#include "ledger/testing/accounts.h"
 #include "store/state/state_internal.h"
 
 enum { WHOLE = sizeof(struct cr_state_beginning), ENTRY_BYTES = 100 };

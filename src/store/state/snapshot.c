@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ledger/tree_save.h"
+#include "ledger/tree/tree_save.h"
 #include "store/state/state_internal.h"
 
 enum {

@@ -5,7 +5,7 @@
 #ifndef CR_STORE_STATE_SNAPSHOT_H
 #define CR_STORE_STATE_SNAPSHOT_H
 
-#include "ledger/subtree.h"
+#include "ledger/tree/subtree.h"
 #include "store/state/state.h"
 
 enum { CR_SNAPSHOTS = 2 };

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "ledger/summary.h"
-#include "ledger/tree_save.h"
+#include "ledger/tree/tree_save.h"
 #include "store/state/state_internal.h"
 
 /* The tree is ordered by hash. So many entries are collected, and read in the order of the disk. */

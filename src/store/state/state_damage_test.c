@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Damaged files of the state: no read returns a wrong value, and the node recovers after a few
  * restarts. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include "store/state/state_internal.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "ledger/summary.h"
-#include "ledger/tree_save.h"
+#include "ledger/tree/tree_save.h"
 #include "store/state/aside.h"
 #include "store/state/state_internal.h"
 #include "wire/cursor.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_internal.h: the insides of the state: entries in files (batch_files.h), found by a Merkle
- * tree in memory (ledger/tree.h); rows (rows.h); expiries. Internal to store/. */
+ * tree in memory (ledger/tree/tree.h); rows (rows.h); expiries. Internal to store/. */
 #ifndef CR_STORE_STATE_STATE_INTERNAL_H
 #define CR_STORE_STATE_STATE_INTERNAL_H
 
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "ledger/tree.h"
+#include "ledger/tree/tree.h"
 #include "store/rows/rows.h"
 #include "store/state/batch_files.h"
 #include "store/state/changes.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tests start-up after damage, with foreign files, and after the log has lost its end. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include "store/state/state_internal.h"
 

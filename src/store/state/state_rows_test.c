@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which rows of the state are pruned. */
-#include "store/disk_testing.h"
 #include "store/state/state_internal.h"
+#include "store/testing/disk.h"
 
 enum { OLD = 1000, FLOOR = CR_TX_TTL_MAX + OLD };
 

@@ -2,7 +2,7 @@
 /* state_save.c: saves the index on a thread of its own, while executions go on. */
 #include <stdlib.h>
 
-#include "ledger/tree_save.h"
+#include "ledger/tree/tree_save.h"
 #include "os/thread.h"
 #include "store/state/state_internal.h"
 

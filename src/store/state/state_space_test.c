@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Compaction changes places in nodes that readers and saves share. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include "store/state/state_internal.h"
 

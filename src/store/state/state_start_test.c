@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tests start-up after kills, and with files that the disk cannot read: the state always recovers,
  * and no files pile up. */
-#include "store/disk_testing.h"
+#include "store/testing/disk.h"
 
 #include "store/state/state_internal.h"
 

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tree_hash.c: recomputes changed digests in batches.
+ *
+ * Entries are independent of each other, and so are subtrees of the same depth. So changes are
+ * queued, then hashed together: first the entries, then the subtrees, deepest first. A group is
+ * queued as a whole and an inner node after its children, so a flush never misses an input. */
+#include "ledger/tree/tree_internal.h"
+
+enum {
+    TOGETHER = 64, /* four times the widest kernel of BLAKE3 */
+    /* Of 16 entries, at most 8 subtrees of the same depth have more than one. */
+    GROUP_JOBS_MAX = CR_TREE_DEPTH_MAX * CR_TREE_GROUP_MAX / 2,
+};
+
+_Static_assert(CR_TREE_JOBS_MAX >= 2 * GROUP_JOBS_MAX, "a group finds room without many flushes");
+
+/* ---- entries ---- */
+
+static void hash_leaves(struct cr_tree_hashing *hashing)
+{
+    const uint8_t *pairs[CR_TREE_LEAVES_MAX];
+    struct cr_hash digests[CR_TREE_LEAVES_MAX];
+    const uint32_t count = hashing->leaves_count;
+    cr_hash_many(hashing->inputs, count, digests);
+    for (uint32_t i = 0; i < count; i++) {
+        if (hashing->inputs[i].count > 0) hashing->leaf_pairs[i][1] = digests[i];
+        pairs[i] = hashing->leaf_pairs[i][0].bytes;
+    }
+    cr_state_digest_leaves(pairs, count, digests);
+    for (uint32_t i = 0; i < count; i++)
+        *hashing->leaf_out[i] = hashing->leaves[i]->digest = digests[i];
+    hashing->leaves_count = 0;
+}
+
+static void note_leaf(const struct cr_tree_writer *writer, struct cr_tree_leaf *leaf,
+                      struct cr_hash *out)
+{
+    struct cr_tree_hashing *hashing = writer->hashing;
+    const uint32_t i = hashing->leaves_count++;
+    const struct cr_tree_entry entry = cr_tree_read(&writer->source, leaf);
+    hashing->leaves[i] = leaf;
+    hashing->leaf_out[i] = out;
+    hashing->leaf_pairs[i][0] = entry.key ? *entry.key : (struct cr_hash){{0}};
+    hashing->inputs[i] = (struct cr_hash_input){.bytes = hashing->bytes[i]};
+    if (entry.value.count <= CR_TREE_LEAF_BYTES_MAX - CR_STATE_TAG_BYTES) {
+        hashing->inputs[i].count = cr_state_tag_value(&entry.value, hashing->bytes[i]);
+    } else {
+        hashing->leaf_pairs[i][1] = cr_state_digest_value(&entry.value);
+    }
+    if (hashing->leaves_count == CR_TREE_LEAVES_MAX) hash_leaves(hashing);
+}
+
+/* ---- subtrees ---- */
+
+static bool is_empty(const struct cr_hash *digest)
+{
+    static const struct cr_hash zero;
+    return cr_hash_equal(digest, &zero);
+}
+
+/* A subtree with one entry has the digest of that entry, and an empty subtree has zeros. */
+static const struct cr_hash *only_leaf(const struct cr_hash pair[2])
+{
+    if (cr_load_le(pair[0].bytes, 8) != 0 && cr_load_le(pair[1].bytes, 8) != 0) return NULL;
+    if (is_empty(&pair[0]) && (cr_state_digest_is_leaf(&pair[1]) || is_empty(&pair[1])))
+        return &pair[1];
+    if (is_empty(&pair[1]) && cr_state_digest_is_leaf(&pair[0])) return &pair[0];
+    return NULL;
+}
+
+static void hash_pairs(const uint8_t *pairs[TOGETHER], struct cr_hash *const *out, uint32_t count)
+{
+    struct cr_hash digests[TOGETHER] __attribute__((uninitialized)); /* the call writes them */
+    /* BLAKE3 would hash 7 as 4, 2 and 1, one after the other. 8 take half of that time. */
+    uint32_t lanes = count;
+    while (__builtin_popcount(lanes % 8) > 1)
+        pairs[lanes++] = pairs[0];
+    cr_state_digest_inner(pairs, lanes, digests);
+    for (uint32_t i = 0; i < count; i++)
+        *out[i] = digests[i];
+}
+
+static void hash_depth(struct cr_tree_hashing *hashing, uint32_t depth)
+{
+    const uint8_t *pairs[TOGETHER] __attribute__((uninitialized)); /* `count` of them are in use */
+    struct cr_hash *out[TOGETHER] __attribute__((uninitialized));
+    uint32_t count = 0;
+    for (uint32_t next = hashing->first[depth]; next != 0;) {
+        const struct cr_tree_job *job = &hashing->jobs[next - 1];
+        const struct cr_hash *leaf = only_leaf(job->pair);
+        next = job->next;
+        if (leaf) {
+            *job->out = *leaf;
+        } else {
+            pairs[count] = job->pair->bytes;
+            out[count++] = job->out;
+        }
+        if (count < TOGETHER && (next != 0 || count == 0)) continue;
+        hash_pairs(pairs, out, count);
+        count = 0;
+    }
+    hashing->first[depth] = 0;
+}
+
+static void hash_jobs(struct cr_tree_hashing *hashing)
+{
+    hash_leaves(hashing);
+    for (uint32_t depth = CR_TREE_DEPTH_MAX; depth-- > 0;)
+        if (hashing->first[depth] != 0) hash_depth(hashing, depth);
+    hashing->jobs_count = 0;
+}
+
+static void note_job(struct cr_tree_hashing *hashing, const struct cr_hash *pair,
+                     struct cr_hash *out, uint32_t depth)
+{
+    const uint32_t job = hashing->jobs_count++;
+    hashing->jobs[job] = (struct cr_tree_job){pair, out, hashing->first[depth]};
+    hashing->first[depth] = job + 1;
+}
+
+/* Ascending entries that share `depth` bits. */
+static void note_group(const struct cr_tree_writer *writer, struct cr_tree_leaf *leaves,
+                       uint32_t count, uint32_t depth, struct cr_hash *out)
+{
+    if (count == 0) {
+        *out = (struct cr_hash){{0}};
+        return;
+    }
+    if (count == 1) {
+        if (cr_state_digest_is_leaf(&leaves[0].digest))
+            *out = leaves[0].digest;
+        else
+            note_leaf(writer, &leaves[0], out);
+        return;
+    }
+    struct cr_hash *pair = writer->hashing->pairs[writer->hashing->jobs_count];
+    note_job(writer->hashing, pair, out, depth);
+    const uint32_t left = cr_tree_left_half(&writer->source, leaves, count, depth);
+    note_group(writer, leaves, left, depth + 1, &pair[0]);
+    note_group(writer, leaves + left, count - left, depth + 1, &pair[1]);
+}
+
+/* The subtree of these `count` children of an inner node. */
+static void note_children(struct cr_tree_hashing *hashing, const struct cr_hash *digests,
+                          uint32_t count, uint32_t depth, struct cr_hash *out)
+{
+    struct cr_hash *pair = hashing->pairs[hashing->jobs_count];
+    note_job(hashing, count == 2 ? digests : pair, out, depth);
+    if (count == 2) return;
+    note_children(hashing, digests, count / 2, depth + 1, &pair[0]);
+    note_children(hashing, digests + count / 2, count / 2, depth + 1, &pair[1]);
+}
+
+static void note_node(const struct cr_tree_writer *writer, uint64_t reference, uint32_t depth,
+                      struct cr_hash *out)
+{
+    struct cr_tree_hashing *hashing = writer->hashing;
+    if (!cr_tree_is_inner(reference)) {
+        if (hashing->jobs_count > CR_TREE_JOBS_MAX - GROUP_JOBS_MAX) hash_jobs(hashing);
+        note_group(writer, cr_tree_at(writer->tree, reference), cr_tree_count(reference), depth,
+                   out);
+        return;
+    }
+    struct cr_tree_inner *node = cr_tree_at(writer->tree, reference);
+    for (; node->changed != 0; node->changed &= node->changed - 1) {
+        const uint32_t i = (uint32_t)__builtin_ctzll(node->changed);
+        note_node(writer, node->children[i], depth + CR_TREE_LEVELS, &node->digests[i]);
+    }
+    if (hashing->jobs_count > CR_TREE_JOBS_MAX - CR_TREE_FANOUT) hash_jobs(hashing);
+    note_children(hashing, node->digests, CR_TREE_FANOUT, depth, out);
+}
+
+static struct cr_hash hash_node(const struct cr_tree_writer *writer, uint64_t reference,
+                                uint32_t depth)
+{
+    struct cr_hash digest;
+    writer->hashing->jobs_count = writer->hashing->leaves_count = 0;
+    memset(writer->hashing->first, 0, sizeof writer->hashing->first);
+    note_node(writer, reference, depth, &digest);
+    hash_jobs(writer->hashing);
+    return digest;
+}
+
+size_t cr_tree_hashing_bytes(void)
+{
+    return sizeof(struct cr_tree_hashing);
+}
+
+void cr_tree_hash_branch(const struct cr_tree_writer *writer, uint32_t branch)
+{
+    struct cr_tree_inner *root = cr_tree_at(writer->tree, writer->tree->root);
+    root->digests[branch] = hash_node(writer, root->children[branch], CR_TREE_LEVELS);
+}
+
+static struct cr_hash digest_inner(const struct cr_tree_inner *node)
+{
+    struct cr_hash digests[2 * CR_TREE_FANOUT];
+    cr_tree_expand(node, digests);
+    return digests[1];
+}
+
+struct cr_hash cr_tree_view_top(const struct cr_tree_view *view)
+{
+    return digest_inner(cr_tree_at(view->tree, view->root));
+}
+
+struct cr_hash cr_tree_top(struct cr_tree *tree)
+{
+    struct cr_tree_inner *root = cr_tree_at(tree, tree->root);
+    return root->changed == 0 ? digest_inner(root) : hash_node(&tree->writer, tree->root, 0);
+}

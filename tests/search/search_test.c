@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* search_test.c: the search for faults in the rules (docs/internals/search.md).
+ *
+ *   CR_SEEDS=N          so many histories of protocol 2
+ *   CR_SEED=N           prints one, shrunk if it has a violation; draft-N: one of protocol 1003
+ *   CR_DRAFT_SEEDS=N    lists the violations in so many histories of protocol 1003 */
+#include "tests/search/search.h"
+
+enum { SEEDS = 200, BOUNDS = 2 * 64 /* two for each id of a setting */ };
+
+static struct history history;
+static struct tally tally;
+static struct cr_hash digests;   /* covers all commits of all histories so far */
+static bool met[BOUNDS][BOUNDS]; /* the two bounds were in force together when trials began */
+
+_Noreturn void cr_assert_failed(const char *cond, const char *file, int line)
+{
+    violate(&history, ORACLE_CHECKS, "%s:%d: %s", file, line, cond);
+    abort();
+}
+
+/* ---- bounds of settings ---- */
+
+/* BOUNDS: the setting is at neither. */
+static uint32_t bound_of(const struct cr_settings *settings, const struct cr_setting *setting)
+{
+    const uint64_t value = cr_setting_get(settings, setting);
+    if (value != setting->least && value != setting->most) return BOUNDS;
+    return 2 * setting->id + (value == setting->most);
+}
+
+static void note_bounds(const struct cr_settings *settings)
+{
+    const struct cr_setting *a, *b;
+    for (uint32_t i = 0; (a = cr_setting_at(i)) != NULL; i++) {
+        for (uint32_t k = 0; bound_of(settings, a) < BOUNDS && (b = cr_setting_at(k)) != NULL; k++)
+            if (bound_of(settings, b) < BOUNDS)
+                met[bound_of(settings, a)][bound_of(settings, b)] = true;
+    }
+}
+
+/* The setting `protocol` has only one value that can be in force. */
+static uint32_t count_unmet_pairs(void)
+{
+    const struct cr_settings settings = {.rules = CR_PROTOCOL_2};
+    const struct cr_setting *a, *b;
+    uint32_t count = 0;
+    for (uint32_t i = 1; (a = cr_setting_at(i)) != NULL; i++) {
+        for (uint32_t k = i + 1; (b = cr_setting_at(k)) != NULL; k++) {
+            for (uint32_t corner = 0; corner < 4; corner++)
+                count += cr_settings_store(&settings, a) && cr_settings_store(&settings, b) &&
+                         !met[2 * a->id + corner / 2][2 * b->id + corner % 2];
+        }
+    }
+    return count;
+}
+
+/* ---- histories ---- */
+
+static enum oracle run_history(const struct plan *plan)
+{
+    struct history *const h = &history;
+    memset(h, 0, sizeof *h);
+    h->plan = plan;
+    h->tally = &tally;
+    h->world = world_new();
+    if (setjmp(h->end) == 0) {
+        start_chain(h);
+        run_steps(h);
+        cr_ledger_check(h->world->ledger);
+        if (is_protocol(h, CR_PROTOCOL_2)) note_bounds(&h->view.settings);
+        if (run_account_trials(h)) run_seat_trials(h);
+        cr_ledger_check(h->world->ledger);
+    }
+    const struct cr_ledger_head *head = world_head(h->world);
+    const struct cr_hash parts[] = {digests, head->effects_digest, head->epoch.committee};
+    digests = cr_hash_of(parts, sizeof parts);
+    world_close(h->world);
+    return h->violated;
+}
+
+/* The reason of the last violation, without its numbers. */
+static void read_kind(char kind[LINE_BYTES])
+{
+    for (const char *at = history.reason; *at != 0; at++)
+        if (*at < '0' || *at > '9') *kind++ = *at;
+    *kind = 0;
+}
+
+/* Leaves out every part without which the same kind of violation still occurs. */
+static void shrink(struct plan *plan)
+{
+    const enum oracle violated = run_history(plan);
+    char wanted[LINE_BYTES], found[LINE_BYTES];
+    read_kind(wanted);
+    for (bool has_shrunk = violated != ORACLE_NONE; has_shrunk;) {
+        has_shrunk = false;
+        for (uint32_t part = PARTS; part-- > 0;) {
+            if (plan->omits[part]) continue;
+            plan->omits[part] = true;
+            (void)run_history(plan);
+            read_kind(found);
+            plan->omits[part] = strcmp(found, wanted) == 0;
+            has_shrunk |= plan->omits[part];
+        }
+    }
+}
+
+static enum oracle print_history(struct plan plan)
+{
+    shrink(&plan);
+    plan.is_printed = true;
+    return run_history(&plan);
+}
+
+static uint32_t read_number(const char *text)
+{
+    char *end;
+    const unsigned long number = strtoul(text, &end, 10);
+    if (end == text || *end != 0 || number > UINT32_MAX) fail_msg("'%s' is not a number", text);
+    return (uint32_t)number;
+}
+
+/* ---- tests ---- */
+
+/* A search that does not get far would hold, too. */
+static void expect_reach(uint32_t seeds)
+{
+    /* By cr_settings_conflict: three of the delays and tx_ttl_max, three fees, and open_joining. */
+    enum { PAIRS_IN_CONFLICT = 7 };
+    static const enum oracle trials[] = {ORACLE_GUARDIAN, ORACLE_DECIDE,  ORACLE_ADMIT,
+                                         ORACLE_WITHDRAW, ORACLE_REPLACE, ORACLE_EXPEL};
+    for (uint32_t type = 0; type <= UINT8_MAX; type++)
+        if (is_op_type(type) && tally.successes[type] == 0)
+            fail_msg("operation %u has never succeeded", type);
+    for (size_t i = 0; i < CR_COUNT_OF(trials); i++)
+        assert_true(tally.passed[trials[i]] > seeds / 4);
+    assert_true(tally.changeovers > seeds / 8);
+    assert_true(tally.replaced > 0);
+    assert_true(tally.reconciled < seeds / 4);
+    assert_true(tally.undecided < seeds / 50);
+    assert_int_equal(count_unmet_pairs(), PAIRS_IN_CONFLICT);
+}
+
+static void histories_of_protocol_2_break_no_principle(void **state)
+{
+    const char *wanted = getenv("CR_SEEDS");
+    const uint32_t seeds = wanted ? read_number(wanted) : SEEDS;
+    struct plan plan = {.protocol = CR_PROTOCOL_2};
+    (void)state;
+    for (; plan.seed < seeds; plan.seed++) {
+        if (run_history(&plan) == ORACLE_NONE) continue;
+        (void)print_history(plan);
+        fail_msg("CR_SEED=%u: %s", plan.seed, history.reason);
+    }
+    printf("%u histories, %" PRIu64 " transactions, %" PRIu64 " epochs, %" PRIu64
+           " changeovers; %" PRIu64 " left no honest majority, %" PRIu64 " have no verdict\n",
+           seeds, tally.transactions, tally.epochs, tally.changeovers, tally.reconciled,
+           tally.undecided);
+    if (seeds >= SEEDS) expect_reach(seeds);
+    /* Protocol 2 is frozen. After a change of the draws, get this from the ledger of 0.3.0. */
+    if (seeds == SEEDS)
+        expect_hash(&digests, "7255f4fffb5e63f64d0deffa0e560a1baab91e4bb166a723d8e2491cc5c2734e");
+}
+
+/* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS
+ * lists them, and only reading a history tells which fault it has. */
+static void the_faults_of_the_draft_are_found(void **state)
+{
+    static const struct {
+        uint32_t fault, seed;
+        enum oracle oracle;
+    } finds[] = {
+        {1, 769, ORACLE_COMMIT},   {3, 677, ORACLE_WITHDRAW},  {4, 4902, ORACLE_EXPEL},
+        {5, 3105, ORACLE_DECIDE},  {6, 568, ORACLE_DECIDE},    {7, 284, ORACLE_HANDOVER},
+        {8, 93, ORACLE_REPLACE},   {9, 1088, ORACLE_ADMIT},    {10, 7124, ORACLE_GUARDIAN},
+        {11, 64, ORACLE_GUARDIAN}, {12, 613, ORACLE_GUARDIAN}, {14, 2837, ORACLE_ONCE},
+        {15, 859, ORACLE_PROPOSE}, {17, 1204, ORACLE_FREE},    {18, 42, ORACLE_FEE},
+        {19, 836, ORACLE_RECORD},  {20, 38, ORACLE_EMISSION},  {21, 23, ORACLE_QUOTA},
+        {22, 658, ORACLE_COMMIT},  {23, 52, ORACLE_JAIL},
+    };
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(finds); i++) {
+        const struct plan plan = {.seed = finds[i].seed, .protocol = CR_PROTOCOL_DRAFT};
+        if (run_history(&plan) != finds[i].oracle)
+            fail_msg("CR_SEED=draft-%u does not show fault %02u", plan.seed, finds[i].fault);
+    }
+}
+
+/* ---- on request ---- */
+
+static void one_history_is_printed(void **state)
+{
+    static const char draft[] = "draft-";
+    const char *text = *state;
+    const bool is_draft = strncmp(text, draft, strlen(draft)) == 0;
+    const struct plan plan = {.seed = read_number(text + (is_draft ? strlen(draft) : 0)),
+                              .protocol = is_draft ? CR_PROTOCOL_DRAFT : CR_PROTOCOL_2};
+    if (print_history(plan) != ORACLE_NONE) fail_msg("%s", history.reason);
+}
+
+static void violations_of_the_draft_are_listed(void **state)
+{
+    const uint32_t seeds = read_number(*state);
+    for (struct plan plan = {.protocol = CR_PROTOCOL_DRAFT}; plan.seed < seeds; plan.seed++)
+        if (run_history(&plan) != ORACLE_NONE)
+            printf("draft-%u %s: %s\n", plan.seed, oracle_label(history.violated), history.reason);
+}
+
+int main(void)
+{
+    char *seed = getenv("CR_SEED"), *draft_seeds = getenv("CR_DRAFT_SEEDS");
+    const struct CMUnitTest replay[] = {cmocka_unit_test_prestate(one_history_is_printed, seed)};
+    const struct CMUnitTest list[] = {
+        cmocka_unit_test_prestate(violations_of_the_draft_are_listed, draft_seeds)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(histories_of_protocol_2_break_no_principle),
+        cmocka_unit_test(the_faults_of_the_draft_are_found),
+    };
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    if (seed != NULL) return cmocka_run_group_tests(replay, NULL, NULL);
+    if (draft_seeds != NULL) return cmocka_run_group_tests(list, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

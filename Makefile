@@ -66,10 +66,10 @@ demo-economy: deps ## members vote; a crash, a standby, an equivocator, rewards,
 sim: build ## all scenarios and crash points, some minutes; one run: make sim SEED=42
 	@$(if $(SEED),build/$(PRESET)/bin/creto-sim --scenario $(SCENARIO) --seed $(SEED) $(ARGS),tools/sim $(PRESET))
 
-golden: build ## rewrite the expected texts, the tables of metrics and the dashboards; then read the difference
+golden: build ## rewrite expected texts, reference pages, tables of the libraries, dashboards; then read the difference
 	@CR_GOLDEN_REWRITE=1 CRETO_ROOT=$(CURDIR) tools/run-tests $(PRESET) -R golden
 	@ops/grafana/dashboards.py ops/grafana
-	@git --no-pager diff --stat -- tests/golden docs/reference ops/grafana
+	@git --no-pager diff --stat -- tests/golden docs/reference clients ops/grafana
 
 report: deps ## measure all promises beside etcd and Redis, into one page; about 15 minutes (FULL=1: hours)
 	@tools/report $(ARGS) || [ $$? = 3 ]

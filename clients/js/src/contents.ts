@@ -3,19 +3,8 @@
 import { blake3 } from "@noble/hashes/blake3.js";
 import { concat, equal, littleEndian, Reader, type Text, toBytes, toHex, toText } from "./bytes.js";
 import type { Operation } from "./operations.js";
+import { RESULTS } from "./tables.js";
 import { decodeSignedPart } from "./transaction.js";
-
-const RESULTS = `
-0:ok 1:malformed 2:wrong-chain 3:expired 4:ttl-too-long 5:duplicate 6:unknown-account
-7:bad-signature 8:overdraft 9:unknown-receiver 10:overflow 11:not-owner 12:no-such-key
-13:already-registered 14:key-mismatch 15:aborted 16:bad-evidence 17:known-offence 18:wrong-epoch
-19:unknown-validator 20:not-operator 21:known-validator 22:stake-too-large 23:validators-limit
-24:change-too-large 25:check-failed 32:needs-protocol 33:bad-setting 34:bad-group 35:not-member
-36:too-many 37:bad-proposal 38:no-such-proposal 39:known-key 40:bad-proof 41:account-locked
-42:not-admitted 43:over-quota 44:reserved 45:bad-prefix 46:no-such-organisation 47:above-quota
-48:no-guardian 49:guardian-decides 50:no-such-prefix 64:no-economy 65:economy-on 66:fee-unpaid
-67:below-minimum 68:zero-amount 69:tombstoned 70:not-bonded 71:too-early 72:not-jailed
-73:nothing-to-claim 74:not-invited 75:expelled`;
 
 export type Contents = { commit_index: number; timestamp_ms: number } & (
   | {
@@ -46,7 +35,7 @@ function readTransaction(extra: Reader, apart?: Uint8Array): Contents {
     timestamp_ms: extra.number(8),
     id: extra.id(),
   };
-  const result = new RegExp(`\\s${extra.number(1)}:(\\S+)`).exec(RESULTS)?.[1] ?? "unknown";
+  const result = RESULTS[extra.number(1)] ?? "unknown";
   const [digest, results] = [extra.take(32), extra.sized(2)];
   const bytes = extra.rest.length > 0 ? extra.rest : apart;
   demand(bytes, "the transaction is too large for its receipt: give its bytes, too");

@@ -12,38 +12,16 @@ import {
   toHex,
   toText,
 } from "./bytes.js";
+import { OPERATIONS } from "./tables.js";
 
 export const ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"] as const;
 export type Algorithm = (typeof ALGORITHMS)[number];
 
 type Data = Text | Uint8Array;
-type Governance =
-  | "evidence"
-  | "validator-add"
-  | "validator-stake"
-  | "validator-standby"
-  | "group"
-  | "propose"
-  | "approve"
-  | "key"
-  | "profile"
-  | "settings"
-  | "decider"
-  | "quota"
-  | "enrol"
-  | "prefix"
-  | "give"
-  | "leave"
-  | "release"
-  | "join"
-  | "bond"
-  | "unbond"
-  | "withdraw"
-  | "unjail"
-  | "claim"
-  | "commission"
-  | "pardon"
-  | "ready";
+type Governance = Exclude<
+  keyof typeof OPERATIONS,
+  "register" | "transfer" | "put" | "delete" | "check"
+>;
 
 /** As in docs/reference/json-operations.md, but `profile` and `settings` are hexadecimal bytes. */
 export type Operation =
@@ -54,47 +32,14 @@ export type Operation =
   | { op: "check"; key: Data; absent?: true; version?: number; value?: Data }
   | { op: Governance; [member: string]: unknown };
 
-// Name, first bytes, and members with their kinds. A member with ? is optional.
-const FORMS = `register 01 algorithm:algorithm key:hex
-transfer 02 to:id amount:number
-put 03 key:text value:value
-delete 04 key:text
-evidence 05 hex:evidence
-validator-add 0601 stake:number profile:newcomer
-validator-stake 0602 stake:number validator:id
-validator-standby 0603 stake:number validator:id
-check 07 key:text absent?flag version?number value?text
-group 20 salt?hex threshold:number members:members
-propose 21 transaction:hex
-approve 22 proposal:id withdraw?flag
-key 23 account:id key?key proof?hex recovery?id lock?flag cancel?flag
-profile 24 validator:id profile?hex proof?hex owner?id
-settings 25 settings:hex
-decider 26 account:id registrar?id
-quota 27 account:id transactions?limit bytes?limit accounts?limit
-enrol 28 key:key proof?hex
-prefix 29 prefix:text account:id
-give 2a key:text account:id
-leave 2b account:id
-release 2c prefix:text
-join 30 profile:hex proof:hex amount:number
-bond 31 validator:id amount:number
-unbond 32 validator:id amount?number all?flag
-withdraw 33 validator:id
-unjail 34 validator:id
-claim 35 validator:id
-commission 36 validator:id account:id share_bps:number
-pardon 37 validator:id
-ready 38 validator:id`
-  .split("\n")
-  .map((line) => {
-    const [op, tag, ...words] = line.split(" ");
-    const members = words.map((word) => {
-      const [name, kind] = word.split(/[:?]/);
-      return { name, kind, isOptional: word.includes("?") };
-    });
-    return { op, tag: fromHex(tag), members };
+const FORMS = Object.entries(OPERATIONS).map(([op, row]) => {
+  const [tag, ...words] = row.split(" ");
+  const members = words.map((word) => {
+    const [name, kind] = word.split(/[:?]/);
+    return { name, kind, isOptional: word.includes("?") };
   });
+  return { op, tag: fromHex(tag), members };
+});
 
 export function encodeId(id: string, bytes = 32): Uint8Array {
   if (id?.length !== 2 * bytes) throw new RangeError(`an id has ${2 * bytes} hexadecimal digits`);

@@ -5,47 +5,20 @@ from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 from ._bytes import Reader, demand, encode_id, little_endian, sized, to_bytes, to_text
+from ._tables import OPERATIONS
 
 # As in docs/reference/json-operations.md, but "profile" and "settings" are hexadecimal bytes.
 Operation = Mapping[str, Any]
 
 ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"]
 
-# Name, first bytes, and members with their kinds. A member with ? is optional.
-TABLE = """\
-register 01 algorithm:algorithm key:hex
-transfer 02 to:id amount:number
-put 03 key:text value:value
-delete 04 key:text
-evidence 05 hex:evidence
-validator-add 0601 stake:number profile:newcomer
-validator-stake 0602 stake:number validator:id
-validator-standby 0603 stake:number validator:id
-check 07 key:text absent?flag version?number value?text
-group 20 salt?hex threshold:number members:members
-propose 21 transaction:hex
-approve 22 proposal:id withdraw?flag
-key 23 account:id key?key proof?hex recovery?id lock?flag cancel?flag
-profile 24 validator:id profile?hex proof?hex owner?id
-settings 25 settings:hex
-decider 26 account:id registrar?id
-quota 27 account:id transactions?limit bytes?limit accounts?limit
-enrol 28 key:key proof?hex
-prefix 29 prefix:text account:id
-give 2a key:text account:id
-leave 2b account:id
-release 2c prefix:text
-join 30 profile:hex proof:hex amount:number
-bond 31 validator:id amount:number
-unbond 32 validator:id amount?number all?flag
-withdraw 33 validator:id
-unjail 34 validator:id
-claim 35 validator:id
-commission 36 validator:id account:id share_bps:number
-pardon 37 validator:id
-ready 38 validator:id"""
-FORMS = {op: (bytes.fromhex(tag), [re.split("([:?])", member) for member in members])
-         for op, tag, *members in map(str.split, TABLE.splitlines())}
+
+def parse_form(row: str) -> tuple[bytes, list[list[str]]]:
+    tag, *members = row.split()
+    return bytes.fromhex(tag), [re.split("([:?])", member) for member in members]
+
+
+FORMS = {op: parse_form(row) for op, row in OPERATIONS.items()}
 
 
 def encode_algorithm(name: str) -> bytes:

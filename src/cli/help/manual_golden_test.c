@@ -1,37 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables of commands, and the reference page that is made from them. With CR_GOLDEN_REWRITE set
  * (`make golden`), the test writes that page. */
-#include "base/testing/unit.h"
+#include "base/testing/golden.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "cli/help/help.h"
 
-enum { PAGE_BYTES_MAX = 128 * 1024 };
-
 static void the_page_is_current(void **state)
 {
-    static char stored[PAGE_BYTES_MAX];
-    const char *root = getenv("CRETO_ROOT");
-    const bool rewrites = getenv("CR_GOLDEN_REWRITE") != NULL;
-    char path[4096], *made = NULL;
-    size_t made_count = 0;
     (void)state;
-    FILE *out = open_memstream(&made, &made_count);
-    assert_non_null(out);
-    cr_manual_markdown(out);
-    assert_int_equal(fclose(out), 0);
-    (void)snprintf(path, sizeof path, "%s/docs/reference/commands.md", root ? root : ".");
-    FILE *file = fopen(path, rewrites ? "w+" : "r");
-    assert_non_null(file);
-    if (rewrites) assert_true(fputs(made, file) >= 0);
-    assert_int_equal(fseek(file, 0, SEEK_SET), 0);
-    stored[fread(stored, 1, sizeof stored - 1, file)] = 0;
-    assert_int_equal(fclose(file), 0);
-    const bool is_same = strcmp(stored, made) == 0;
-    free(made);
-    if (!is_same) fail_msg("%s differs from the tables of commands: run make golden", path);
+    golden_expect_printed("docs/reference/commands.md", cr_manual_markdown);
 }
 
 /* Else the help would not lead to it, or another command would hide it. */

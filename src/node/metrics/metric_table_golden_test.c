@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether the tables of docs/reference/metrics.md are what the table of metrics makes.
  * With CR_GOLDEN_REWRITE set (`make golden`), the test writes them. */
-#include "base/testing/unit.h"
+#include "base/testing/golden.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,42 +9,7 @@
 
 #include "node/metrics/metrics_text.h"
 
-enum { FILE_BYTES_MAX = 256 * 1024, LISTED_VALUES_MAX = 8 };
-
-/* ---- files ---- */
-
-static FILE *open_file(const char *name, const char *mode)
-{
-    char path[4096];
-    const char *root = getenv("CRETO_ROOT");
-    (void)snprintf(path, sizeof path, "%s/%s", root ? root : ".", name);
-    FILE *file = fopen(path, mode);
-    assert_non_null(file);
-    return file;
-}
-
-/* Valid until the next call. */
-static const char *read_file(const char *name)
-{
-    static char text[FILE_BYTES_MAX];
-    FILE *file = open_file(name, "r");
-    text[fread(text, 1, sizeof text - 1, file)] = 0;
-    assert_int_equal(fclose(file), 0);
-    return text;
-}
-
-/* Frees `made`. */
-static void expect_file(const char *name, struct cr_text *made)
-{
-    if (getenv("CR_GOLDEN_REWRITE")) {
-        FILE *file = open_file(name, "w");
-        assert_int_equal(fwrite(made->bytes, 1, made->count, file), made->count);
-        assert_int_equal(fclose(file), 0);
-    }
-    const bool is_same = strcmp(read_file(name), made->bytes) == 0;
-    free(made->bytes);
-    if (!is_same) fail_msg("%s differs from the table of metrics: run make golden", name);
-}
+enum { LISTED_VALUES_MAX = 8 };
 
 /* ---- the manual ---- */
 
@@ -77,7 +42,7 @@ static void the_manual_has_the_table(void **state)
     (void)state;
     static const char begin[] = "<!-- `make golden` writes the tables from here on. -->\n";
     struct cr_text made = {0};
-    const char *old = read_file("docs/reference/metrics.md"), *tables = strstr(old, begin);
+    const char *old = golden_read("docs/reference/metrics.md"), *tables = strstr(old, begin);
     assert_non_null(tables);
     cr_text_print(&made, "%.*s%s", (int)(tables - old), old, begin);
     for (const struct cr_metric *m = cr_metrics; m < cr_metrics + cr_metrics_count; m++) {
@@ -87,7 +52,7 @@ static void the_manual_has_the_table(void **state)
             cr_text_print(&made, "\n## %s\n\n| metric | kind | meaning |\n|---|---|---|\n",
                           m->help);
     }
-    expect_file("docs/reference/metrics.md", &made);
+    golden_expect("docs/reference/metrics.md", made.bytes);
 }
 
 int main(void)

@@ -6,6 +6,7 @@
 
 #include "ledger/governance/proposals.h"
 #include "os/clock.h"
+#include "wire/applied.h"
 #include "wire/payload.h"
 
 enum {
@@ -149,12 +150,14 @@ static bool load_tx(struct cr_search *search, const struct cr_tx_place *place, s
     return cr_tx_decode(bytes, count, tx) == CR_OK;
 }
 
-static bool load_operation(const struct cr_tx *tx, const uint8_t *key, uint32_t key_bytes,
-                           const struct cr_version *version, struct cr_op *op)
+/* `results` is NULL where the index has shown that the operation took effect. */
+static bool load_operation(const struct cr_tx *tx, const uint8_t *results, const uint8_t *key,
+                           uint32_t key_bytes, const struct cr_version *version, struct cr_op *op)
 {
-    size_t position = 0;
-    for (uint32_t i = 0; i <= version->operation; i++)
-        if (!cr_tx_op_next(tx, &position, op)) return false;
+    struct cr_applied applied;
+    cr_applied_begin(&applied, tx, results);
+    if (!cr_applied_seek(&applied, version->operation)) return false;
+    *op = applied.op;
     return (op->type == CR_OP_PUT || op->type == CR_OP_DELETE) && op->key_bytes == key_bytes &&
            memcmp(op->key, key, key_bytes) == 0;
 }
@@ -169,14 +172,13 @@ static bool load_from_history(struct cr_search *search, const uint8_t *key, uint
     for (uint32_t next = found; version->place.vertex.sequence > 0; next = item->position + 1) {
         if (cr_history_seek(cursor, version->value_commit, next) != CR_OK) return false;
         if (!item->is_tx) break;
-        if (load_operation(&item->tx, key, key_bytes, version, op) &&
-            item->ops[version->operation] == CR_RESULT_OK)
+        if (load_operation(&item->tx, item->ops, key, key_bytes, version, op))
             found = item->position;
     }
     if (cr_history_seek(cursor, version->value_commit, found) != CR_OK || !item->is_tx)
         return false;
     *tx = item->tx;
-    return load_operation(tx, key, key_bytes, version, op);
+    return load_operation(tx, item->ops, key, key_bytes, version, op);
 }
 
 bool cr_search_operation(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
@@ -185,7 +187,8 @@ bool cr_search_operation(struct cr_search *search, const uint8_t *key, uint32_t 
     if (version->value_commit <= search->floor) return false;
     /* Below its floor, a log that has begun anew has other records in the same places. */
     if (version->value_commit > cr_log_floor(search->request->api->config.backend.log).commit &&
-        load_tx(search, &version->place, tx) && load_operation(tx, key, key_bytes, version, op))
+        load_tx(search, &version->place, tx) &&
+        load_operation(tx, NULL, key, key_bytes, version, op))
         return true;
     if (load_from_history(search, key, key_bytes, version, tx, op)) return true;
     search->floor = cr_max(search->floor, cr_request_floor(search->request));

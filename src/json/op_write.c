@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/governance/settings.h"
-#include "ledger/ledger.h"
+#include "wire/applied.h"
 #include "wire/op_form.h"
 #include "wire/profile.h"
 #include "json/op.h"
@@ -149,22 +149,18 @@ static json_t *operation_json(const struct cr_op *op)
     return form_json(cr_op_form_find(op->type), op);
 }
 
-json_t *cr_json_operations(const struct cr_tx *tx)
-{
-    json_t *list = json_array();
-    struct cr_op op;
-    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
-        json_array_append_new(list, operation_json(&op));
-    return list;
-}
-
 json_t *cr_json_effects(const struct cr_tx *tx, const uint8_t *results)
 {
     json_t *list = json_array();
-    struct cr_op op;
-    for (size_t position = 0; cr_tx_op_next(tx, &position, &op); results++)
-        if (*results == CR_RESULT_OK) json_array_append_new(list, operation_json(&op));
+    struct cr_applied applied;
+    for (cr_applied_begin(&applied, tx, results); cr_applied_next(&applied);)
+        json_array_append_new(list, operation_json(&applied.op));
     return list;
+}
+
+json_t *cr_json_operations(const struct cr_tx *tx)
+{
+    return cr_json_effects(tx, NULL);
 }
 
 /* One level only: the proposals within a nested proposal stay hexadecimal. */

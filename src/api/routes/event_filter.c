@@ -2,6 +2,7 @@
 #include "api/routes/event_filter.h"
 
 #include "api/request.h"
+#include "wire/applied.h"
 #include "json/op.h"
 
 _Static_assert((int)CR_POSITION_MAX < (int)CR_POSITION_OF_COMMIT, "ids ascend");
@@ -121,22 +122,22 @@ static bool has_prefix(const struct cr_event_filter *f, const struct cr_op *op)
     return f->prefixes_count == 0;
 }
 
-static bool has_account(const struct cr_event_filter *f, const struct cr_tx *tx,
-                        const struct cr_op *op)
+static bool has_account(const struct cr_event_filter *f, const struct cr_applied *applied)
 {
+    const struct cr_op *op = &applied->op;
     for (const struct cr_hash *id = f->accounts; id < f->accounts + f->accounts_count; id++) {
         const bool is_named = cr_hash_equal(id, &op->to) || cr_hash_equal(id, &op->other);
-        if (cr_hash_equal(id, &tx->account) || (is_named && !cr_hash_is_zero(id))) return true;
+        if (cr_hash_equal(id, applied->account) || (is_named && !cr_hash_is_zero(id))) return true;
     }
     return f->accounts_count == 0;
 }
 
 bool cr_event_filter_takes(const struct cr_event_filter *f, const struct cr_history_item *tx)
 {
-    struct cr_op op;
-    for (size_t i = 0, position = 0; cr_tx_op_next(&tx->tx, &position, &op); i++) {
-        if (tx->ops[i] != CR_RESULT_OK && !f->with_rejected) continue;
-        if (has_type(f, &op) && has_prefix(f, &op) && has_account(f, &tx->tx, &op)) return true;
-    }
+    struct cr_applied applied;
+    cr_applied_begin(&applied, &tx->tx, f->with_rejected ? NULL : tx->ops);
+    while (cr_applied_next(&applied))
+        if (has_type(f, &applied.op) && has_prefix(f, &applied.op) && has_account(f, &applied))
+            return true;
     return false;
 }

@@ -13,6 +13,7 @@
 #include "config/text_file.h"
 #include "crypto/openssl.h"
 #include "store/files.h"
+#include "wire/applied.h"
 
 static struct {
     struct cr_words words;
@@ -147,14 +148,12 @@ static bool is_value(const uint8_t *bytes, size_t count)
 
 static bool has_value(const struct cr_receipt *r)
 {
-    struct cr_op op;
+    struct cr_applied applied;
     if (r->kind == CR_TREE_OF_STATE)
         return r->has_record && is_value(r->record.value, r->record.value_bytes);
-    for (size_t i = 0, position = 0; i < r->tx.ops_count && cr_tx_op_next(&r->tx, &position, &op);
-         i++) {
-        if (op.type == CR_OP_PUT && r->results.bytes[i] == CR_RESULT_OK &&
-            is_value(op.value, op.value_bytes))
-            return true;
+    for (cr_applied_begin(&applied, &r->tx, r->results.bytes); cr_applied_next(&applied);) {
+        const struct cr_op *op = &applied.op;
+        if (op->type == CR_OP_PUT && is_value(op->value, op->value_bytes)) return true;
     }
     return false;
 }

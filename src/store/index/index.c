@@ -9,6 +9,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 #include "store/index/index_keys.h"
+#include "wire/applied.h"
 #include "wire/cursor.h"
 
 enum {
@@ -177,22 +178,21 @@ static bool put_account(struct cr_index *index, const struct cr_ledger_tx_result
 bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *result,
                      const struct cr_tx_place *place)
 {
-    struct cr_op op;
-    size_t position = 0;
+    struct cr_applied applied;
     CR_ASSERT(result->tx != NULL && result->ops != NULL && result->position <= CR_POSITION_MAX);
     bool done = put_account(index, result, &result->tx->account);
-    for (uint32_t i = 0; done && cr_tx_op_next(result->tx, &position, &op); i++) {
-        if (result->ops[i] != CR_RESULT_OK) continue;
+    for (cr_applied_begin(&applied, result->tx, result->ops); done && cr_applied_next(&applied);) {
+        const struct cr_op *op = &applied.op;
         const struct cr_version version = {.commit = result->commit_index,
-                                           .deleted = op.type == CR_OP_DELETE,
+                                           .deleted = op->type == CR_OP_DELETE,
                                            .place = *place,
-                                           .operation = i};
-        if (op.type == CR_OP_PUT || op.type == CR_OP_DELETE)
-            done = put_version(index, &result->tx->account, &op, &version);
-        else if (op.type == CR_OP_TRANSFER)
-            done = put_account(index, result, &op.to);
-        else if (op.type == CR_OP_GIVE)
-            done = put_given(index, result, &op) && put_account(index, result, &op.to);
+                                           .operation = applied.number};
+        if (op->type == CR_OP_PUT || op->type == CR_OP_DELETE)
+            done = put_version(index, applied.account, op, &version);
+        else if (op->type == CR_OP_TRANSFER)
+            done = put_account(index, result, &op->to);
+        else if (op->type == CR_OP_GIVE)
+            done = put_given(index, result, op) && put_account(index, result, &op->to);
     }
     return done;
 }

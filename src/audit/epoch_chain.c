@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "ledger/epochs/validators.h"
+#include "wire/features.h"
 
 bool cr_epoch_vote_valid(const struct cr_hash *origin, const struct cr_public_key *key,
                          const uint8_t *signature)
@@ -56,7 +57,8 @@ __attribute__((format(printf, 2, 3))) static bool refuse(struct cr_epoch_chain *
 static const struct cr_genesis_validator *
 holder_of(const struct cr_epoch_chain *chain, const struct cr_epoch_proof *proof, uint32_t seat)
 {
-    if (proof->protocol < CR_PROTOCOL_2 && seat < chain->committee.validators_count)
+    if (!cr_protocol_has(proof->protocol, CR_FEATURE_KEY_ROTATION) &&
+        seat < chain->committee.validators_count)
         return &chain->validators[seat];
     if (seat < chain->genesis->validators_count && proof->added[seat].name[0] == 0)
         return &chain->genesis->validators[seat];
@@ -149,7 +151,8 @@ static bool may_follow(struct cr_epoch_chain *chain, const struct cr_epoch_proof
                       "members for its origin, and give --trusted %" PRIu64 ":ORIGIN",
                       epoch->number);
     }
-    const bool skips = epoch->number > chain->epoch + 1 && proof->protocol >= CR_PROTOCOL_2;
+    const bool skips = epoch->number > chain->epoch + 1 &&
+                       cr_protocol_has(proof->protocol, CR_FEATURE_KEY_ROTATION);
     if (epoch->number != chain->epoch + 1 && !skips) {
         return refuse(chain,
                       "it is of epoch %" PRIu64 ", and the next one to be proved is %" PRIu64,

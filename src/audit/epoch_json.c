@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "os/protocol.h"
+
 struct parse {
     uint32_t genesis_seats;
     struct cr_epoch_proof *out;
@@ -67,11 +69,12 @@ static bool take_list(const struct parse *parse, const json_t *object, const cha
 static bool take_protocol(const struct parse *parse, const json_t *json)
 {
     uint64_t protocol = CR_PROTOCOL_1;
+    char why[CR_PROTOCOL_WHY_BYTES];
     if (json_object_get(json, "protocol") && !take_number(parse, json, "protocol", 1, &protocol))
         return false;
-    if (protocol > UINT32_MAX) return refuse(parse, "'protocol' is above %u", UINT32_MAX);
+    if (!cr_knows_protocol(protocol, why)) return refuse(parse, "%s", why);
     parse->out->protocol = (uint32_t)protocol;
-    return protocol < CR_PROTOCOL_2 ||
+    return !cr_protocol_has(parse->out->protocol, CR_FEATURE_GOVERNANCE) ||
            take_bytes(parse, json, "settings", parse->out->settings.bytes, CR_HASH_BYTES);
 }
 

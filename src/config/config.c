@@ -16,6 +16,7 @@
 #include "config/quantity.h"
 #include "config/text_file.h"
 #include "ledger/epochs/protocol.h"
+#include "os/protocol.h"
 
 enum { FILE_BYTES_MAX = 1024 * 1024 };
 #define INDEX_ON "records,accounts"
@@ -339,11 +340,12 @@ static enum cr_err set_protocol(struct cr_config *config, const struct cr_config
     uint64_t number = 0;
     const bool parsed = cr_config_parse_digits(value, strlen(value), &number);
     if (!parsed || number == 0 || number > UINT32_MAX ||
-        !cr_protocol_is_known((uint32_t)number, CR_PROTOCOL_2)) {
-        return fail(failure, "%s%s: '%s' is no protocol that this program knows; the newest is %d",
-                    from->where, key->name, value, CR_PROTOCOL_2);
+        !cr_protocol_is_known((uint32_t)number, cr_newest_protocol())) {
+        return fail(failure, "%s%s: '%s' is no protocol that this program knows; the newest is %u",
+                    from->where, key->name, value, cr_newest_protocol());
     }
-    config->accept_protocol = number == CR_PROTOCOL_DRAFT ? CR_PROTOCOL_2 : (uint32_t)number;
+    config->accept_protocol =
+        cr_protocol_is_draft((uint32_t)number) ? CR_PROTOCOL_2 : (uint32_t)number;
     return CR_OK;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cover.h"
+#include "wire/features.h"
 
 void cr_chain_init(struct cr_chain *chain, const struct cr_committee *committee, uint32_t gc_depth)
 {
@@ -28,7 +29,8 @@ static uint32_t bounded_ms(uint32_t ms)
 uint32_t cr_chain_rounds(const struct cr_committee *committee, uint32_t rounds, uint32_t ms,
                          uint32_t round_delay_us)
 {
-    if (rounds > 0 || committee->protocol < CR_PROTOCOL_2) return rounds;
+    if (rounds > 0 || !cr_protocol_has(committee->protocol, CR_FEATURE_AGREED_LIMITS))
+        return rounds;
     CR_ASSERT(round_delay_us > 0);
     const uint64_t fit = (uint64_t)bounded_ms(ms) * 1000 / round_delay_us;
     if (fit < CR_EPOCH_ROUNDS_MIN) return CR_EPOCH_ROUNDS_MIN;
@@ -43,7 +45,7 @@ void cr_chain_begin(struct cr_chain *chain, const struct cr_epoch *epoch, uint32
     chain->digest = epoch->digest;
     chain->timestamp_ms = epoch->timestamp_ms;
     if (rounds > 0) chain->end_round = rounds;
-    if (chain->committee->protocol >= CR_PROTOCOL_2) {
+    if (cr_protocol_has(chain->committee->protocol, CR_FEATURE_AGREED_LIMITS)) {
         ms = bounded_ms(ms);
         if (epoch->timestamp_ms > UINT64_MAX - ms) return; /* end_ms is UINT64_MAX */
     }
@@ -220,7 +222,8 @@ static uint64_t agreed_time(const struct cr_chain *chain, const struct cr_dag *d
         samples[count++] = (struct sample){p->timestamp_ms, chain->committee->stake[a]};
     }
     if (count == 0) { /* round 1: parents have no time */
-        if (chain->committee->protocol >= CR_PROTOCOL_2) return chain->timestamp_ms;
+        if (cr_protocol_has(chain->committee->protocol, CR_FEATURE_AGREED_LIMITS))
+            return chain->timestamp_ms;
         /* Protocol 1: a Byzantine leader that is committed alone can set any time. */
         for (; count < leaders->count; count++) {
             const struct cr_dag_vertex *v = leaders->vertex[count];

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "consensus/schedule.h"
+#include "wire/features.h"
 
 enum {
     VERSION_PLAIN = 2,
@@ -64,8 +65,9 @@ static struct cr_authors *leaders_at(const struct cr_score *score, uint32_t roun
 
 static uint32_t version_of(const struct cr_committee *committee)
 {
-    if (committee->protocol == CR_PROTOCOL_DRAFT) return VERSION_DRAFT;
-    return committee->protocol >= CR_PROTOCOL_2 ? VERSION_WITH_SILENCE : VERSION_PLAIN;
+    if (cr_protocol_has(committee->protocol, CR_FEATURE_REPLACEMENT)) return VERSION_WITH_SILENCE;
+    return cr_protocol_has(committee->protocol, CR_FEATURE_REPUTATION) ? VERSION_DRAFT
+                                                                       : VERSION_PLAIN;
 }
 
 static bool is_version_of(const struct cr_committee *committee, uint64_t version)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "consensus/validity.h"
 
+#include "wire/features.h"
+
 #define ROW(name, code, text) {name, text},
 static const struct {
     enum cr_verdict verdict;
@@ -67,7 +69,8 @@ static bool genesis_fits(const struct cr_committee *committee, const struct cr_h
 /* In protocol 1 the limit is the same for all chains. */
 static uint32_t payload_bytes_max(const struct cr_committee *committee)
 {
-    const bool limited = committee->protocol >= CR_PROTOCOL_2 && committee->payload_bytes_max > 0;
+    const bool limited = cr_protocol_has(committee->protocol, CR_FEATURE_AGREED_LIMITS) &&
+                         committee->payload_bytes_max > 0;
     return limited ? committee->payload_bytes_max : CR_PAYLOAD_BYTES_MAX;
 }
 

@@ -5,6 +5,7 @@
  */
 #include "base/cover.h"
 #include "core/core_internal.h"
+#include "wire/features.h"
 
 /* The approximate memory that a vertex takes. */
 static uint32_t memory_of(const struct cr_header *header)
@@ -32,7 +33,8 @@ static bool may_refill(const struct cr_core *core, const struct cr_dag_vertex *v
  * those that a vertex here references. */
 static bool is_early(const struct cr_core *core, const struct cr_header *header)
 {
-    if (header->round > 1 || core->committee->protocol >= CR_PROTOCOL_2) return false;
+    if (header->round > 1 || cr_protocol_has(core->committee->protocol, CR_FEATURE_AGREED_LIMITS))
+        return false;
     if (core->sync.active) return false;
     if (core->now_us - core->sync.moved_us >= CR_CLOCK_PATIENCE_US) return false;
     return header->timestamp_ms > core->wall_ms &&

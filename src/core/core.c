@@ -3,6 +3,7 @@
 
 #include "base/cover.h"
 #include "core/core_internal.h"
+#include "wire/features.h"
 
 static uint32_t window_of(const struct cr_core_config *config)
 {
@@ -55,7 +56,7 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
     core->decider.dag = &core->dag;
     core->decider.schedule = &core->schedule;
     cr_schedule_init(&core->schedule, core->committee);
-    if (core->committee->protocol >= CR_PROTOCOL_2)
+    if (cr_protocol_has(core->committee->protocol, CR_FEATURE_REPUTATION))
         cr_schedule_begin(&core->schedule, config->reputation);
     cr_chain_init(&core->chain, core->committee, config->gc_depth);
     cr_chain_begin(&core->chain, &config->epoch,

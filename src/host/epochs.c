@@ -8,6 +8,7 @@
 #include "ledger/governance/settings.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/service.h"
+#include "wire/features.h"
 
 /* The memory for vertices depends on the committee, which may have grown. */
 static struct cr_vertex_memory divide_memory(const struct cr_host *host)
@@ -71,7 +72,8 @@ static bool read_seats(struct cr_host *host, uint32_t known, struct cr_entry_com
     host->view.replaced = (struct cr_authors){0};
     if (!cr_validators_stakes(genesis, state, epoch, out)) return false;
     host->view.params = cr_settings_params(genesis, state, out->protocol);
-    for (uint32_t seat = out->protocol < CR_PROTOCOL_2 ? known : 0; seat < out->count; seat++) {
+    const bool keys_change = cr_protocol_has(out->protocol, CR_FEATURE_KEY_ROTATION);
+    for (uint32_t seat = keys_change ? 0 : known; seat < out->count; seat++) {
         struct cr_genesis_validator *before = &host->config.validators[seat], now;
         if (!cr_validators_find(genesis, state, epoch, seat, &now)) return false;
         if (seat < known && (!cr_public_key_equal(&before->consensus_key, &now.consensus_key) ||
@@ -88,8 +90,8 @@ static enum cr_err take_seat(struct cr_host *host, const struct cr_entry_committ
 {
     const struct cr_host_io *io = &host->io;
     host->view.self = find_seat(host, stakes->count);
-    if (host->view.self != CR_VALIDATORS_MAX || stakes->protocol < CR_PROTOCOL_2 ||
-        !io->rotate_keys)
+    if (host->view.self != CR_VALIDATORS_MAX ||
+        !cr_protocol_has(stakes->protocol, CR_FEATURE_KEY_ROTATION) || !io->rotate_keys)
         return CR_OK;
     host->config.guard.lost = host->guard_lost;
     const enum cr_err err = io->rotate_keys(io->context, stakes->count, &host->config.guard);
@@ -201,7 +203,8 @@ enum cr_err cr_host_begin_epoch(struct cr_host *host, struct cr_host_failure *fa
     view->memory = divide_memory(host);
     cr_evidence_begin_epoch(host->evidence, view->epoch.number, view->committee.validators_count);
     struct cr_core_config config = configure(host);
-    if (view->committee.protocol >= CR_PROTOCOL_2) err = read_reputation(host, &config, failure);
+    if (cr_protocol_has(view->committee.protocol, CR_FEATURE_REPUTATION))
+        err = read_reputation(host, &config, failure);
     if (err != CR_OK) return err;
     if (!io->random(io->context, &config.table_key, sizeof config.table_key) ||
         !make_core(host, &config) || !io->begin_epoch(io->context, known, &config))

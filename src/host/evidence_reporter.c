@@ -6,6 +6,7 @@
 #include "ledger/governance/seats.h"
 #include "ledger/staking/economy.h"
 #include "ledger/staking/offences.h"
+#include "wire/features.h"
 
 enum {
     PAST_LOOKUPS = 1024, /* per run; they take some milliseconds */
@@ -67,7 +68,7 @@ void cr_evidence_begin_epoch(struct cr_evidence_reporter *r, uint64_t epoch, uin
 /* Protocol 1 records one offence of a validator in each epoch, protocol 2 one of each kind. */
 static bool is_by_kind(const struct cr_evidence_reporter *r)
 {
-    return r->sender->view->committee.protocol != CR_PROTOCOL_1;
+    return cr_protocol_has(r->sender->view->committee.protocol, CR_FEATURE_REPUTATION);
 }
 
 /* ---- new evidence ---- */

@@ -7,6 +7,7 @@
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
+#include "wire/features.h"
 
 /* What one snapshot of the state shows. It is used only if all of it could be read. */
 struct reading {
@@ -39,8 +40,8 @@ static bool needs_ready(const struct cr_host_view *view)
     uint32_t members = 0;
     for (uint32_t seat = 0; seat < committee->validators_count; seat++)
         members += committee->stake[seat] > 0;
-    return committee->protocol != CR_PROTOCOL_DRAFT && !cr_host_is_member(view) &&
-           members < CR_VALIDATORS_LEAST;
+    return cr_protocol_has(committee->protocol, CR_FEATURE_REVISED_RULES) &&
+           !cr_host_is_member(view) && members < CR_VALIDATORS_LEAST;
 }
 
 static bool awaits_votes(const struct cr_own_sender *s, const struct cr_state *state)
@@ -140,7 +141,9 @@ void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *
 {
     const struct cr_log_reader *log = &s->io->log;
     const bool reads_all = watch->epoch != s->view->epoch.number || watch->has_evidence;
-    if (s->view->committee.protocol == CR_PROTOCOL_1 || (!reads_all && !watch->is_waiting)) return;
+    if (!cr_protocol_has(s->view->committee.protocol, CR_FEATURE_REPUTATION) ||
+        (!reads_all && !watch->is_waiting))
+        return;
     struct reading reading = {0};
     if (log->begin(log->context) != CR_OK) return;
     if (reads_all) read_seats(s, log->state(log->context), &reading);

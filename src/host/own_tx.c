@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "wire/features.h"
+
 enum {
     /* Long enough for a slow network, short enough to send it again soon. */
     TTL_COMMITS = 1000,
@@ -58,8 +60,9 @@ static bool submit(const struct cr_own_sender *s, size_t count)
 /* Version 0.1 cuts off a peer that sends this message, but it takes no part in protocol 2. */
 static bool is_forward_due(const struct cr_own_sender *s)
 {
-    return s->view->committee.protocol != CR_PROTOCOL_1 && !cr_host_is_member(s->view) &&
-           s->io->send_tx != NULL && s->io->now_us(s->io->context) >= s->forward_us;
+    return cr_protocol_has(s->view->committee.protocol, CR_FEATURE_FORWARDING) &&
+           !cr_host_is_member(s->view) && s->io->send_tx != NULL &&
+           s->io->now_us(s->io->context) >= s->forward_us;
 }
 
 static void forward(struct cr_own_sender *s, size_t count)
@@ -83,7 +86,7 @@ void cr_own_tx_send(struct cr_own_sender *s, struct cr_own_tx *last, const struc
     const bool pending = s->io->is_pending(s->io->context, &last->id);
     const bool forwards = is_forward_due(s);
     if (pending && !forwards) return;
-    if (!pending && s->view->committee.protocol != CR_PROTOCOL_1 &&
+    if (!pending && cr_protocol_has(s->view->committee.protocol, CR_FEATURE_GOVERNANCE) &&
         index < last->valid_until_commit)
         return;
     struct cr_own_tx own = pending ? *last : plan_next(s, index);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "host/host_internal.h"
+#include "wire/features.h"
 #include "wire/tx_message.h"
 
 /* No blame: a slow link delivers together what was sent apart. The sender repeats it. */
@@ -29,8 +30,8 @@ void cr_host_take_peer_tx(struct cr_host *host, uint32_t peer, const uint8_t *fr
 {
     const uint8_t *bytes = frame + CR_TX_MESSAGE_HEAD_BYTES;
     struct cr_tx tx;
-    if (host->view.committee.protocol == CR_PROTOCOL_1 || !cr_host_is_member(&host->view) ||
-        !host->io.take_tx)
+    if (!cr_protocol_has(host->view.committee.protocol, CR_FEATURE_FORWARDING) ||
+        !cr_host_is_member(&host->view) || !host->io.take_tx)
         return;
     if (cr_tx_decode(bytes, count - CR_TX_MESSAGE_HEAD_BYTES, &tx) == CR_OK &&
         is_within_limit(host, peer, &tx) && is_wanted(host, &tx))

@@ -149,7 +149,7 @@ static bool is_signed(const struct cr_snapshot_checker *checker, const struct cr
 static bool read_table(struct cr_reader *reader, const struct cr_epoch *epoch,
                        struct cr_proven_epoch *out)
 {
-    const uint32_t protocol = (uint32_t)cr_read_le(reader, 4);
+    out->protocol = (uint32_t)cr_read_le(reader, 4);
     const struct cr_hash settings = cr_read_hash(reader);
     out->number = epoch->number;
     out->count = (uint32_t)cr_read_le(reader, 2);
@@ -161,7 +161,7 @@ static bool read_table(struct cr_reader *reader, const struct cr_epoch *epoch,
         cr_validator_of(&profile, stake, &out->validators[seat]);
     }
     const struct cr_hash table =
-        cr_validators_hash(protocol, &settings, out->validators, out->count);
+        cr_validators_hash(out->protocol, &settings, out->validators, out->count);
     return cr_hash_equal(&table, &epoch->committee);
 }
 

@@ -28,6 +28,7 @@ CR_MUST_CHECK bool cr_snapshot_proof_write(const struct cr_snapshot_prover *prov
 /* An epoch whose validators are known. About 700 KiB. */
 struct cr_proven_epoch {
     uint64_t number;
+    uint32_t protocol; /* only if a step has proven the epoch */
     uint32_t count;
     struct cr_genesis_validator validators[CR_VALIDATORS_MAX];
 };

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "host/state_sync.h"
 
+#include "wire/features.h"
+
 enum {
     REQUESTS_MAX = 4 * CR_STATE_SYNC_WINDOW,
     PATHS_MAX = 512, /* in a request */
@@ -173,6 +175,13 @@ static void on_proof(struct cr_state_sync *s, uint32_t peer, struct cr_reader bo
     if (p->stepped) return;
     /* It may be of an abandoned branch, whose results would outlast a later choice. */
     if (p->proven->number < cr_era_start(s->config.checker.trusted.number)) {
+        drop_provider(s, peer, p->proof_us);
+        return;
+    }
+    if (!cr_protocol_is_known(p->proven->protocol, s->config.newest_protocol)) {
+        /* Retired keys can forge an epoch before the trusted one. */
+        if (p->proven->number >= s->config.checker.trusted.number)
+            s->view.unknown_protocol = p->proven->protocol;
         drop_provider(s, peer, p->proof_us);
         return;
     }

@@ -22,6 +22,7 @@ struct cr_state_sync_config {
     uint32_t peers_count;              /* if there are more peers than seats in that epoch */
     uint64_t commit_min;               /* older snapshots are of no use */
     uint32_t subtrees_max;             /* that are known to differ at a time; 72 bytes each */
+    uint32_t newest_protocol;          /* no snapshot of a later one is fetched */
 
     void *context; /* the first argument of every call */
     void (*send)(void *context, uint32_t peer, const uint8_t *frame, size_t count);
@@ -39,6 +40,7 @@ struct cr_state_sync_view {
     bool done;                    /* the own state has its root */
     uint64_t entries, bytes;      /* received and verified */
     uint64_t progress_us;         /* when the last of them came, or a new step of a proof */
+    uint32_t unknown_protocol;    /* that the chain is proven to have reached; 0: none */
 };
 
 struct cr_state_sync;

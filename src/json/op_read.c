@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "ledger/governance/settings.h"
+#include "os/protocol.h"
 #include "wire/profile.h"
 #include "json/members.h"
 
@@ -230,11 +231,13 @@ static bool has_only(const json_t *json, const char *op, const char *const *name
 /* clang-format off */
 #define NEEDS(name, kind) {name, CR_FIELD_##kind, false, false}
 static const struct cr_op_form first_forms[] = {
-    {CR_OP_TRANSFER, "transfer", {NEEDS("to", TO), NEEDS("amount", AMOUNT)}},
-    {CR_OP_PUT, "put", {NEEDS("key", NAME), NEEDS("value", VALUE)}},
-    {CR_OP_DELETE, "delete", {NEEDS("key", NAME)}},
-    {CR_OP_VALIDATOR, "validator-stake", {NEEDS("validator", TO), NEEDS("stake", AMOUNT)}},
-    {CR_OP_VALIDATOR, "validator-standby", {NEEDS("validator", TO), NEEDS("stake", AMOUNT)}},
+    {CR_OP_TRANSFER, "transfer", CR_PROTOCOL_1, {NEEDS("to", TO), NEEDS("amount", AMOUNT)}},
+    {CR_OP_PUT, "put", CR_PROTOCOL_1, {NEEDS("key", NAME), NEEDS("value", VALUE)}},
+    {CR_OP_DELETE, "delete", CR_PROTOCOL_1, {NEEDS("key", NAME)}},
+    {CR_OP_VALIDATOR, "validator-stake", CR_PROTOCOL_1,
+     {NEEDS("validator", TO), NEEDS("stake", AMOUNT)}},
+    {CR_OP_VALIDATOR, "validator-standby", CR_PROTOCOL_DRAFT,
+     {NEEDS("validator", TO), NEEDS("stake", AMOUNT)}},
 };
 static const struct cr_field stake_field = NEEDS("stake", AMOUNT);
 static const struct cr_field profile_field = NEEDS("", PROFILE);
@@ -337,6 +340,16 @@ static bool is_good_check(const json_t *json, const struct cr_op *check, uint32_
         why, "a check needs one of \"absent\": true, \"version\" from 1, and \"value\"");
 }
 
+/* The ledger takes the next number even if no program knows it. The choice would then take effect
+ * much later, when the validators install such a program. */
+static bool chooses_known_protocol(const json_t *json, char *why)
+{
+    const json_t *choice = json_object_get(json_object_get(json, "settings"), "protocol");
+    char unknown[CR_PROTOCOL_WHY_BYTES];
+    return choice == NULL || cr_knows_protocol((uint64_t)json_integer_value(choice), unknown) ||
+           cr_json_refuse(why, "%s", unknown);
+}
+
 static bool refuse_name(const json_t *json, char *why)
 {
     static const char common[] = "the common ones are put, delete, transfer and check";
@@ -364,5 +377,6 @@ bool cr_op_json_read(const json_t *json, const struct cr_public_key *signer, uin
     if (!read_form(json, form, signer == NULL, out, why)) return false;
     if (op->type == CR_OP_TRANSFER && op->amount == 0 && signer != NULL)
         return cr_json_refuse(why, "\"amount\" must be above 0");
+    if (op->type == CR_OP_SETTINGS && signer != NULL) return chooses_known_protocol(json, why);
     return op->type != CR_OP_CHECK || is_good_check(json, op, flags, why);
 }

@@ -18,7 +18,8 @@ cr_layer(ledger
         ledger_time_test.c model_test.c offence_test.c ops_test.c released_digests_test.c state_memory_test.c
         summary_test.c tlog_test.c trial_test.c
         draft/changeover_test.c draft/draft_digests_test.c
-        epochs/protocol_test.c epochs/recovery_test.c epochs/signal_test.c epochs/validators_test.c
+        epochs/features_test.c epochs/protocol_test.c epochs/recovery_test.c epochs/signal_test.c
+        epochs/validators_test.c
         governance/account_keys_test.c governance/admission_test.c governance/allowance_test.c
         governance/approvals_model_test.c governance/approvals_test.c governance/decider_test.c
         governance/groups_test.c governance/prefixes_test.c governance/random_operations_test.c

@@ -10,6 +10,7 @@
 #include "ledger/staking/invariants.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
+#include "wire/features.h"
 
 struct walk {
     const struct cr_genesis *genesis;
@@ -123,7 +124,8 @@ static void check_invariants(const struct cr_state *state, const struct cr_genes
                              const struct cr_economy *economy, uint64_t epoch)
 {
     struct cr_entry_committee running;
-    if (!cr_validators_stakes(genesis, state, epoch, &running) || running.protocol < CR_PROTOCOL_2)
+    if (!cr_validators_stakes(genesis, state, epoch, &running) ||
+        !cr_protocol_has(running.protocol, CR_FEATURE_GOVERNANCE))
         return;
     const uint32_t broken = cr_invariants_broken(genesis, state, epoch);
     for (uint32_t i = 0; i < CR_INVARIANTS; i++)

@@ -6,6 +6,7 @@
 #include "crypto/hash.h"
 #include "ledger/named_entry.h"
 #include "wire/cursor.h"
+#include "wire/features.h"
 
 enum { DRAFT_FILLER = 0xffff, DRAFT_FILLER_BYTES = 3 }; /* in its COMMITTEE entries */
 
@@ -114,7 +115,8 @@ uint32_t cr_entry_encode_validator(const struct cr_entry_validator *validator, u
 
 static uint64_t committee_version(uint32_t protocol)
 {
-    return protocol == CR_PROTOCOL_DRAFT ? 2 : protocol >= CR_PROTOCOL_2 ? 3 : 1;
+    if (cr_protocol_has(protocol, CR_FEATURE_REVISED_RULES)) return 3;
+    return cr_protocol_has(protocol, CR_FEATURE_GOVERNANCE) ? 2 : 1;
 }
 
 uint32_t cr_entry_encode_committee(const struct cr_entry_committee *committee, uint8_t *out)

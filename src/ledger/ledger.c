@@ -19,6 +19,7 @@
 #include "ledger/root.h"
 #include "ledger/rules.h"
 #include "ledger/summary.h"
+#include "wire/features.h"
 #include "wire/payload.h"
 
 enum {
@@ -92,7 +93,7 @@ void cr_ledger_use_team(struct cr_ledger *ledger, struct cr_team *team, struct c
 
 bool cr_ledger_is_checkpoint(const struct cr_ledger *ledger, uint64_t index)
 {
-    return ledger->protocol < CR_PROTOCOL_2 &&
+    return !cr_protocol_has(ledger->protocol, CR_FEATURE_SUMMARIES) &&
            index % ledger->genesis->params.checkpoint_commits == 0;
 }
 
@@ -120,7 +121,8 @@ void cr_ledger_take_checkpoint(struct cr_ledger *ledger)
 {
     CR_ASSERT(ledger->is_open);
     ledger->is_open = false;
-    if (ledger->protocol >= CR_PROTOCOL_2) return; /* obsolete after the protocol upgrade */
+    if (cr_protocol_has(ledger->protocol, CR_FEATURE_SUMMARIES))
+        return; /* obsolete after the protocol upgrade */
     cr_root_cache(&ledger->root, &ledger->host->state, &ledger->effects.touched);
     ledger->head.checkpoint_index = ledger->opened_at.index;
     ledger->head.state_root = cr_root_seal(&ledger->opened_at, &ledger->root.nodes[1]);
@@ -137,7 +139,7 @@ static void finish_checkpoint(struct cr_ledger *ledger)
 static void begin_effects(struct cr_ledger *ledger, const struct cr_ledger_commit *commit)
 {
     const struct cr_state *state = &ledger->host->state;
-    if (ledger->protocol >= CR_PROTOCOL_2)
+    if (cr_protocol_has(ledger->protocol, CR_FEATURE_SUMMARIES))
         cr_ledger_effects_begin_results(&ledger->effects, state);
     else
         cr_ledger_effects_begin(&ledger->effects, state, &ledger->head.effects_digest, commit);
@@ -150,7 +152,7 @@ static void end_effects(struct cr_ledger *ledger)
     struct cr_ledger_head *head = &ledger->head;
     struct cr_summary summary;
     const struct cr_hash digest = cr_ledger_effects_end(&ledger->effects);
-    if (ledger->protocol < CR_PROTOCOL_2) {
+    if (!cr_protocol_has(ledger->protocol, CR_FEATURE_SUMMARIES)) {
         head->effects_digest = digest;
         return;
     }
@@ -214,13 +216,14 @@ static struct protocols find_protocols(const struct cr_ledger *ledger, uint64_t 
  * last commit writes the protocol 2 committee only after the digests are computed. */
 static bool leaves_protocol_1(struct protocols protocols)
 {
-    return protocols.running < CR_PROTOCOL_2 && protocols.next >= CR_PROTOCOL_2;
+    return !cr_protocol_has(protocols.running, CR_FEATURE_GOVERNANCE) &&
+           cr_protocol_has(protocols.next, CR_FEATURE_GOVERNANCE);
 }
 
 static void read_settings(struct cr_ledger *ledger, uint64_t epoch)
 {
     const struct cr_state *state = &ledger->host->state;
-    ledger->settings = ledger->protocol < CR_PROTOCOL_2
+    ledger->settings = !cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE)
                            ? cr_settings_of_genesis(ledger->genesis)
                            : cr_settings_running(ledger->genesis, state);
     ledger->epoch_began_ms =
@@ -236,9 +239,7 @@ static void begin_epoch(struct cr_ledger *ledger, uint64_t number, struct protoc
     cr_rule_cache_expire(&ledger->cache);
     if (leaves_protocol_1(protocols)) {
         ledger->context.commit_index = head->index; /* not set yet after a restart */
-        cr_groups_begin(&ledger->context);
-        if (protocols.next == CR_PROTOCOL_2)
-            cr_rules_begin_protocol_2(&ledger->context, protocols.running);
+        cr_rules_upgrade(&ledger->context, protocols.running, protocols.next);
         fix_committee(ledger, number, protocols.next, cr_ledger_effects_put_unhashed);
     }
     read_settings(ledger, number);
@@ -304,7 +305,8 @@ void cr_ledger_start_genesis(struct cr_ledger *ledger)
         put_genesis_account(ledger, &genesis->accounts[i]);
     put_genesis_stakes(ledger);
     ledger->context.commit_index = 0;
-    if (ledger->protocol >= CR_PROTOCOL_2) cr_rules_write_genesis(&ledger->context);
+    if (cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
+        cr_rules_write_genesis(&ledger->context);
     end_effects(ledger);
     if (cr_ledger_is_checkpoint(ledger, 0)) {
         open_checkpoint(ledger);
@@ -325,7 +327,8 @@ static void begin_epoch_again(struct cr_ledger *ledger)
     if (epoch->number == CR_GENESIS_EPOCH || epoch->index != ledger->head.index) return;
     /* After protocol 1 the signals cannot be counted again: the settings have moved on. */
     struct protocols protocols = {ledger->protocol, ledger->protocol};
-    if (ledger->protocol < CR_PROTOCOL_2 && !cr_epoch_is_recovery(epoch->number))
+    if (!cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE) &&
+        !cr_epoch_is_recovery(epoch->number))
         protocols = find_protocols(ledger, epoch->number - 1, epoch->index);
     begin_epoch(ledger, epoch->number, protocols);
 }
@@ -435,7 +438,8 @@ static enum cr_result admit(struct cr_ledger *ledger, const struct cr_tx *tx,
     }
     if (state->get(state->context, recent_key, &value)) return CR_RESULT_DUPLICATE;
     const enum cr_result result = check_signature(ledger, tx, verdict);
-    if (result != CR_RESULT_OK || ledger->protocol < CR_PROTOCOL_2) return result;
+    if (result != CR_RESULT_OK || !cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
+        return result;
     struct cr_context context = ledger->context;
     context.tx = tx;
     return cr_rules_admit(&context);
@@ -449,7 +453,7 @@ static void remember(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_r
 {
     const struct cr_state *state = &ledger->host->state;
     struct cr_entry_recent recent = {.id = tx->id, .valid_until_commit = tx->valid_until_commit};
-    if (ledger->protocol >= CR_PROTOCOL_2) {
+    if (cr_protocol_has(ledger->protocol, CR_FEATURE_SUMMARIES)) {
         recent.commit_index = ledger->commit->index;
         recent.position = ledger->position;
         recent.result = (uint8_t)result;
@@ -501,7 +505,7 @@ static void conclude(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_r
     struct cr_ops *ops = &ledger->ops;
     count(ledger, &tx->id, result, ops->results, tx->ops_count);
     report_result(ledger, tx, result, true, ops->results);
-    if (ledger->protocol >= CR_PROTOCOL_2) add_to_log(ledger, tx, result);
+    if (cr_protocol_has(ledger->protocol, CR_FEATURE_SUMMARIES)) add_to_log(ledger, tx, result);
     remember(ledger, tx, result, recent_key);
     cr_ops_write(ops, &ledger->effects);
 }
@@ -600,10 +604,10 @@ static struct protocols close_epoch(struct cr_ledger *ledger, const struct cr_le
         return (struct protocols){ledger->protocol, ledger->protocol};
     }
     const struct protocols protocols = find_protocols(ledger, epoch, commit->index);
-    if (ledger->protocol >= CR_PROTOCOL_2)
+    if (cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
         cr_rules_close_epoch(&ledger->context, commit->counts ? commit->counts : &no_counts);
-    if (protocols.running == CR_PROTOCOL_DRAFT && protocols.next == CR_PROTOCOL_2)
-        cr_rules_begin_protocol_2(&ledger->context, protocols.running);
+    if (protocols.next != protocols.running && !leaves_protocol_1(protocols))
+        cr_rules_upgrade(&ledger->context, protocols.running, protocols.next);
     fix_committee(ledger, epoch + 1,
                   leaves_protocol_1(protocols) ? protocols.running : protocols.next,
                   cr_ledger_effects_put);
@@ -621,11 +625,13 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     if (ledger->epoch_began_ms > 0)
         ledger->context.now_ms =
             ledger->epoch_began_ms + cr_clock_elapsed(&ledger->context, commit->timestamp_ms);
-    ledger->ops.context = ledger->protocol >= CR_PROTOCOL_2 ? &ledger->context : NULL;
+    ledger->ops.context =
+        cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE) ? &ledger->context : NULL;
 
     begin_effects(ledger, commit);
     expire(ledger, commit->index - 1);
-    if (ledger->protocol >= CR_PROTOCOL_2) cr_rules_begin_commit(&ledger->context);
+    if (cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
+        cr_rules_begin_commit(&ledger->context);
     for (uint32_t i = 0; i < commit->payloads_count; i++) {
         struct cr_ledger_payload payload = {0};
         if (commit->payloads)
@@ -635,7 +641,8 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
         if (payload.txs_count > 0) execute_payload(ledger, &payload);
     }
 
-    if (ledger->protocol >= CR_PROTOCOL_2) cr_rules_end_commit(&ledger->context);
+    if (cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
+        cr_rules_end_commit(&ledger->context);
     struct protocols protocols = {0};
     if (commit->closing) protocols = close_epoch(ledger, commit);
     head->index = commit->index;

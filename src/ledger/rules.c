@@ -16,6 +16,7 @@
 #include "ledger/staking/epoch_end.h"
 #include "ledger/staking/fees.h"
 #include "ledger/staking/staking.h"
+#include "wire/features.h"
 
 static cr_rule *const rules[CR_OP_READY + 1] = {
     [CR_OP_EVIDENCE] = cr_rule_evidence,
@@ -73,7 +74,7 @@ void cr_rules_write_genesis(const struct cr_context *context)
 }
 
 /* All other entries of the draft stay as they are until they change. */
-void cr_rules_begin_protocol_2(const struct cr_context *context, uint32_t earlier)
+static void upgrade_to_2(const struct cr_context *context, uint32_t earlier)
 {
     const struct cr_settings before = cr_settings_running(context->genesis, context->state);
     const struct cr_settings settings = cr_settings_upgrade(&before, earlier);
@@ -82,6 +83,25 @@ void cr_rules_begin_protocol_2(const struct cr_context *context, uint32_t earlie
     cr_economy_put(context->state, &economy);
     cr_settings_put_running(context->state, &settings);
     cr_draft_leave_keys(context);
+}
+
+static void upgrade_to_3(const struct cr_context *context)
+{
+    const struct cr_settings before = cr_settings_running(context->genesis, context->state);
+    const struct cr_settings settings = cr_settings_carry_over(&before, CR_PROTOCOL_3);
+    cr_settings_put_running(context->state, &settings);
+}
+
+void cr_rules_upgrade(const struct cr_context *context, uint32_t earlier, uint32_t next)
+{
+    CR_ASSERT(!cr_protocol_reaches(earlier, next));
+    if (!cr_protocol_has(earlier, CR_FEATURE_GOVERNANCE)) cr_groups_begin(context);
+    switch ((enum cr_protocol)next) { /* lint: allow, the compiler asks for each protocol */
+    case CR_PROTOCOL_1:
+    case CR_PROTOCOL_DRAFT: return;
+    case CR_PROTOCOL_2: upgrade_to_2(context, earlier); return;
+    case CR_PROTOCOL_3: upgrade_to_3(context); return;
+    }
 }
 
 void cr_rules_begin_commit(const struct cr_context *context)
@@ -193,9 +213,9 @@ bool cr_rules_next_votes(const struct cr_genesis *genesis, const struct cr_state
     struct cr_vote_goals unused;
     if (goals == NULL) goals = &unused;
     if (!cr_validators_stakes(genesis, state, epoch, &now)) return false;
-    if (now.protocol == CR_PROTOCOL_DRAFT)
+    if (cr_protocol_is_draft(now.protocol))
         return cr_draft_next_votes(genesis, state, epoch, next, goals);
-    if (now.protocol >= CR_PROTOCOL_2)
+    if (cr_protocol_has(now.protocol, CR_FEATURE_GOVERNANCE))
         return cr_staking_next_votes(genesis, state, epoch, next, goals);
     if (!cr_validators_stakes(genesis, state, epoch + 1, next)) return false;
     *goals = (struct cr_vote_goals){0};

@@ -12,8 +12,9 @@ cr_rule *cr_rules_find(const struct cr_context *context, enum cr_op_type type);
 
 /* Writes what a genesis of protocol 2 has besides accounts and validators. */
 void cr_rules_write_genesis(const struct cr_context *context);
-/* At the end of the last epoch of an earlier protocol. */
-void cr_rules_begin_protocol_2(const struct cr_context *context, uint32_t earlier);
+/* Upgrades the state to protocol `next`, at the end of the last epoch of `earlier`. If `next` is
+ * unknown, the host must discard the commit: see cr_ledger_unknown_protocol. */
+void cr_rules_upgrade(const struct cr_context *context, uint32_t earlier, uint32_t next);
 
 /* Before and after the transactions of a commit. */
 void cr_rules_begin_commit(const struct cr_context *context);

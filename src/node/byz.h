@@ -18,8 +18,8 @@ void cr_byz_turn(struct cr_node *node);
 bool cr_byz_answer(struct cr_message *range);
 /* Changes an answer to STATE_GET, and returns its length; 0: nothing is answered. */
 size_t cr_byz_snapshot(void *frame, size_t count);
-/* The newest protocol that it knows: less in a test that plays an older program. */
-uint32_t cr_byz_newest_protocol(void);
+/* Lowers the newest protocol that the node follows, to play an older program. */
+uint32_t cr_byz_play_older(uint32_t newest);
 #else
 #define CR_BYZ_TWIN_EXPECTED false
 static inline void cr_byz_wrap(struct cr_node *node, struct cr_host_io *io)
@@ -41,9 +41,9 @@ static inline size_t cr_byz_snapshot(void *frame, size_t count)
     (void)frame;
     return count;
 }
-static inline uint32_t cr_byz_newest_protocol(void)
+static inline uint32_t cr_byz_play_older(uint32_t newest)
 {
-    return CR_PROTOCOL_2;
+    return newest;
 }
 #endif
 

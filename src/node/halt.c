@@ -14,6 +14,7 @@
 #include "ledger/epochs/validators.h"
 #include "node/halt.h"
 #include "wire/evidence.h"
+#include "wire/features.h"
 #include "json/value.h"
 
 enum {
@@ -215,7 +216,7 @@ static uint32_t protocol_missed(const struct cr_genesis *genesis, struct cr_stat
         !cr_validators_stakes(genesis, state, head.epoch.number, &running))
         return 0;
     const uint32_t due = cr_protocol_next(genesis, state, &before, head.index);
-    *is_state_wrong = before.protocol != CR_PROTOCOL_1;
+    *is_state_wrong = cr_protocol_has(before.protocol, CR_FEATURE_GOVERNANCE);
     return due == running.protocol ? 0 : due;
 }
 

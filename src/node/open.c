@@ -19,6 +19,7 @@
 #include "node/node_internal.h"
 #include "os/clock.h"
 #include "os/machine.h"
+#include "os/protocol.h"
 #include "store/backup/backup.h"
 
 #define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
@@ -80,7 +81,7 @@ static int refuse_halted(const struct cr_node *node)
                        "this node has halted because its program did not know protocol %u: %s "
                        "move '%s'%s away and start it again; nothing is lost",
                        protocol,
-                       cr_protocol_is_known(protocol, cr_byz_newest_protocol())
+                       cr_protocol_is_known(protocol, cr_newest_protocol())
                            ? "this one does,"
                            : "install a newer one,",
                        path, is_state_wrong ? " and the folder 'state' beside it" : "");
@@ -267,7 +268,8 @@ static int open_parts(struct cr_node *node)
                                               .bodies = &node->bodies,
                                               .keycache = node->keycache,
                                               .mempool = node->mempool,
-                                              .newest_protocol = cr_byz_newest_protocol(),
+                                              .newest_protocol =
+                                                  cr_byz_play_older(cr_newest_protocol()),
                                               .wake_fd = node->wake_fd};
     const bool empty =
         node->recovered_head.index == 0 && cr_hash_is_zero(&node->recovered_head.commit_digest);
@@ -276,7 +278,7 @@ static int open_parts(struct cr_node *node)
     cr_signaller_init(&node->signaller,
                       &(struct cr_signaller_config){.genesis = node->genesis,
                                                     .accept = node->config->accept_protocol,
-                                                    .newest = cr_byz_newest_protocol(),
+                                                    .newest = config.newest_protocol,
                                                     .key = node->consensus_key,
                                                     .mempool = node->mempool,
                                                     .reader = node->reader});

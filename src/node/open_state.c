@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "node/node_internal.h"
+#include "wire/features.h"
 
 static bool is_log_empty(const struct cr_node *node)
 {
@@ -71,7 +72,7 @@ bool cr_node_may_drop_history(const struct cr_node *node)
 {
     const struct cr_config *config = node->config;
     /* An upgrade deletes nothing that the operator has not asked for. */
-    return !config->archive && (node->genesis->protocol >= CR_PROTOCOL_2 ||
+    return !config->archive && (cr_protocol_has(node->genesis->protocol, CR_FEATURE_SUMMARIES) ||
                                 cr_config_is_set(config, "storage.log_days") ||
                                 cr_config_is_set(config, "storage.log_bytes") ||
                                 cr_config_is_set(config, "storage.keep_days") ||

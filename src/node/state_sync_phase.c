@@ -9,6 +9,7 @@
 #include "ledger/epochs/validators.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
+#include "os/protocol.h"
 #include "store/history/transcriber.h"
 
 enum {
@@ -41,7 +42,8 @@ static bool prefers_snapshot(const struct cr_node *node)
     const uint64_t first_ms =
         node->genesis->timestamp_ms + node->config->snapshot_seconds * UINT64_C(1000);
     return node->recovered_head.index == 0 && node->replayed == 0 && !node->view->spoken &&
-           node->phase == CR_PHASE_FIRST && node->view->committee.protocol >= CR_PROTOCOL_2 &&
+           node->phase == CR_PHASE_FIRST &&
+           cr_protocol_has(node->view->committee.protocol, CR_FEATURE_SUMMARIES) &&
            cr_wall_ms() > first_ms && has_correct_member(node->view, &node->view->ahead);
 }
 
@@ -161,6 +163,7 @@ int cr_node_open_state_sync(struct cr_node *node)
         .peers_count = node->rotation.later_count,
         .commit_min = cr_max(node->recovered_head.index + 1, cr_log_floor(node->log).commit),
         .subtrees_max = SUBTREES_MAX,
+        .newest_protocol = cr_newest_protocol(),
         .context = node,
         .send = send_frame,
         .digest = digest,
@@ -261,12 +264,24 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
     cr_report(CR_LOG_LEVEL_INFO, "node", "not-ready", "because=\"%s\"", status->not_ready_because);
 }
 
+static enum cr_err check_protocol(const struct cr_state_sync_view *view,
+                                  struct cr_store_failure *failure)
+{
+    char why[CR_PROTOCOL_WHY_BYTES];
+    if (view->unknown_protocol == 0 || cr_knows_protocol(view->unknown_protocol, why)) return CR_OK;
+    failure->err = CR_ERR_PROTOCOL;
+    (void)snprintf(failure->text, sizeof failure->text,
+                   "the snapshot of the other validators: %s; nothing is lost", why);
+    return failure->err;
+}
+
 void cr_node_run_state_sync(struct cr_node *node)
 {
     const struct cr_node_state_sync *s = &node->state_sync;
     const struct cr_state_sync_view *view = cr_state_sync_view(s->sync);
     struct cr_store_failure failure;
-    enum cr_err err = cr_import_flush(node->db, &failure);
+    enum cr_err err = check_protocol(view, &failure);
+    if (err == CR_OK) err = cr_import_flush(node->db, &failure);
     if (err == CR_OK) cr_state_sync_run(s->sync, node->now_us);
     if (err == CR_OK && view->done) err = finish(node, view, &failure);
     if (err != CR_OK) {

@@ -221,6 +221,7 @@ struct network {
     uint32_t subtrees_max;
     uint32_t moves_at;      /* after so many answers, provider 0 replaces both of its snapshots */
     uint64_t delay_us;      /* of all peers but 0 */
+    bool is_too_old;        /* the receiver does not know the protocol */
     bool is_uneven;         /* peer 0 has a little more stake than each other */
     uint32_t quota, served; /* peer 0 answers only so many requests after each offer; 0: all */
     struct cr_prng prng;
@@ -348,6 +349,7 @@ static enum cr_err sync_state(void)
         .peers = &net.peers,
         .commit_min = r->db->head.index + 1,
         .subtrees_max = net.subtrees_max,
+        .newest_protocol = net.is_too_old ? CR_PROTOCOL_1 : CR_PROTOCOL_2,
         .context = r->db,
         .send = send_request,
         .digest = digest,
@@ -527,6 +529,23 @@ static void trust_newest_epoch(const struct replica *r)
     const struct cr_epoch *epoch = &world_head(r->world)->epoch;
     net.trusted =
         (struct cr_trusted_epoch){epoch->number, cr_epoch_origin(&r->world->genesis.id, epoch)};
+}
+
+/* Before the trusted epoch the offer may be forged, so it must not end the node. */
+static void a_snapshot_of_an_unknown_protocol_is_not_fetched(void **state)
+{
+    struct replica provider = replica_at(2, 9), receiver = replica_at(2, 0);
+    (void)state;
+    for (uint64_t trusted = 0; trusted <= 1000; trusted += 1000) {
+        connect_to(&provider, &receiver, 0);
+        net.is_too_old = true;
+        net.trusted.number = trusted;
+        assert_int_equal(sync_state(), CR_ERR_UNAVAILABLE);
+        assert_int_equal(net.view.entries, 0);
+        assert_int_equal(net.view.unknown_protocol, trusted == 0 ? CR_PROTOCOL_2 : 0);
+    }
+    close_replica(&provider);
+    close_replica(&receiver);
 }
 
 /* Peer 0 has stayed on that branch, and is the first to answer. */
@@ -786,6 +805,7 @@ int main(void)
         cmocka_unit_test(any_request_gets_an_answer),
         cmocka_unit_test(the_trusted_epoch_tells_histories_apart),
         cmocka_unit_test(an_abandoned_branch_is_not_fetched),
+        cmocka_unit_test(a_snapshot_of_an_unknown_protocol_is_not_fetched),
         cmocka_unit_test(more_stake_cannot_undo_the_work_for_ever),
         cmocka_unit_test(a_changed_proof_is_refused),
         cmocka_unit_test(an_interrupted_sync_leaves_the_old_state_or_the_new),

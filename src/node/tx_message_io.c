@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tx_message_io.c: the message TRANSACTION in a real node (wire/tx_message.h). */
 #include "node/node_internal.h"
+#include "wire/features.h"
 #include "wire/tx_message.h"
 
 void cr_node_send_frame(void *context, uint32_t peer, const uint8_t *frame, size_t count)
@@ -32,7 +33,8 @@ void cr_node_hand_over(struct cr_node *node)
     const struct cr_host_view *view = node->view;
     uint8_t *frame = node->payload_scratch;
     struct cr_mempool_stats mempool;
-    if (cr_host_is_member(view) || view->committee.protocol == CR_PROTOCOL_1 || view->halted)
+    if (cr_host_is_member(view) ||
+        !cr_protocol_has(view->committee.protocol, CR_FEATURE_FORWARDING) || view->halted)
         return;
     const struct cr_hash own = cr_public_key_account(&node->own_key); /* the host sends those */
     cr_mempool_stats(node->mempool, &mempool);

@@ -24,11 +24,11 @@ enum cr_row {
 };
 
 /* The protocol version of an epoch (docs/spec/upgrades.md 6.9); 0 counts as 1. A chain can have had
- * the draft between 1 and 2. Outside of the ledger's rules the draft is like protocol 2, so `>=
- * CR_PROTOCOL_2` means both. */
+ * the draft between 1 and 2. wire/features.h says what each one has. */
 enum cr_protocol {
     CR_PROTOCOL_1 = 1,
     CR_PROTOCOL_2 = 2,
+    CR_PROTOCOL_3 = 3,
     CR_PROTOCOL_DRAFT = 1003,
 };
 

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "wire/commit.h"
 #include "wire/profile.h"
 
 /* clang-format off */
@@ -12,37 +11,40 @@
 #define STAYS(name, kind) {name, CR_FIELD_##kind, false, true}
 static const struct cr_op_form forms[] = {
     /* Without `absent` and `version` it compares the value, also an empty one. */
-    {CR_OP_CHECK, "check", {NEEDS("key", NAME), MAY("absent", FLAG_0), MAY("version", AMOUNT),
-                            MAY("value", VALUE)}},
+    {CR_OP_CHECK, "check", CR_PROTOCOL_2,
+     {NEEDS("key", NAME), MAY("absent", FLAG_0), MAY("version", AMOUNT), MAY("value", VALUE)}},
     /* Without a salt it changes the rule of the sender. */
-    {CR_OP_GROUP, "group", {MAY("salt", SALT), NEEDS("threshold", AMOUNT),
-                            NEEDS("members", MEMBERS)}},
-    {CR_OP_PROPOSE, "propose", {NEEDS("transaction", PROPOSAL)}},
-    {CR_OP_APPROVE, "approve", {NEEDS("proposal", TO), MAY("withdraw", FLAG_0)}},
-    {CR_OP_KEY, "key", {NEEDS("account", TO), MAY("key", PUBLIC_KEY), MAY("proof", PROOF),
-                        MAY("recovery", OTHER), MAY("lock", FLAG_0), MAY("cancel", FLAG_1)}},
-    {CR_OP_PROFILE, "profile", {NEEDS("validator", TO), MAY("profile", PROFILE),
-                                MAY("proof", PROOF), MAY("owner", OTHER)}},
-    {CR_OP_SETTINGS, "settings", {NEEDS("settings", SETTINGS)}},
-    {CR_OP_DECIDER, "decider", {NEEDS("account", TO), MAY("registrar", OTHER)}},
-    {CR_OP_QUOTA, "quota", {NEEDS("account", TO), STAYS("transactions", AMOUNT),
-                            STAYS("bytes", NUMBER_0), STAYS("accounts", NUMBER_1)}},
-    {CR_OP_ENROL, "enrol", {NEEDS("key", PUBLIC_KEY), MAY("proof", PROOF)}},
-    {CR_OP_PREFIX, "prefix", {NEEDS("prefix", NAME), NEEDS("account", TO)}},
-    {CR_OP_GIVE, "give", {NEEDS("key", NAME), NEEDS("account", TO)}},
-    {CR_OP_LEAVE, "leave", {NEEDS("account", TO)}},
-    {CR_OP_RELEASE, "release", {NEEDS("prefix", NAME)}},
-    {CR_OP_JOIN, "join", {NEEDS("profile", PROFILE), NEEDS("proof", PROOF),
-                          NEEDS("amount", AMOUNT)}},
-    {CR_OP_BOND, "bond", {NEEDS("validator", TO), NEEDS("amount", AMOUNT)}},
-    {CR_OP_UNBOND, "unbond", {NEEDS("validator", TO), MAY("amount", AMOUNT), MAY("all", FLAG_0)}},
-    {CR_OP_WITHDRAW, "withdraw", {NEEDS("validator", TO)}},
-    {CR_OP_UNJAIL, "unjail", {NEEDS("validator", TO)}},
-    {CR_OP_CLAIM, "claim", {NEEDS("validator", TO)}},
-    {CR_OP_COMMISSION, "commission", {NEEDS("validator", TO), NEEDS("account", OTHER),
-                                      NEEDS("share_bps", AMOUNT)}},
-    {CR_OP_PARDON, "pardon", {NEEDS("validator", TO)}},
-    {CR_OP_READY, "ready", {NEEDS("validator", TO)}},
+    {CR_OP_GROUP, "group", CR_PROTOCOL_DRAFT,
+     {MAY("salt", SALT), NEEDS("threshold", AMOUNT), NEEDS("members", MEMBERS)}},
+    {CR_OP_PROPOSE, "propose", CR_PROTOCOL_DRAFT, {NEEDS("transaction", PROPOSAL)}},
+    {CR_OP_APPROVE, "approve", CR_PROTOCOL_DRAFT, {NEEDS("proposal", TO), MAY("withdraw", FLAG_0)}},
+    {CR_OP_KEY, "key", CR_PROTOCOL_DRAFT,
+     {NEEDS("account", TO), MAY("key", PUBLIC_KEY), MAY("proof", PROOF),
+      MAY("recovery", OTHER), MAY("lock", FLAG_0), MAY("cancel", FLAG_1)}},
+    {CR_OP_PROFILE, "profile", CR_PROTOCOL_DRAFT,
+     {NEEDS("validator", TO), MAY("profile", PROFILE), MAY("proof", PROOF), MAY("owner", OTHER)}},
+    {CR_OP_SETTINGS, "settings", CR_PROTOCOL_DRAFT, {NEEDS("settings", SETTINGS)}},
+    {CR_OP_DECIDER, "decider", CR_PROTOCOL_DRAFT, {NEEDS("account", TO), MAY("registrar", OTHER)}},
+    {CR_OP_QUOTA, "quota", CR_PROTOCOL_DRAFT,
+     {NEEDS("account", TO), STAYS("transactions", AMOUNT), STAYS("bytes", NUMBER_0),
+      STAYS("accounts", NUMBER_1)}},
+    {CR_OP_ENROL, "enrol", CR_PROTOCOL_DRAFT, {NEEDS("key", PUBLIC_KEY), MAY("proof", PROOF)}},
+    {CR_OP_PREFIX, "prefix", CR_PROTOCOL_DRAFT, {NEEDS("prefix", NAME), NEEDS("account", TO)}},
+    {CR_OP_GIVE, "give", CR_PROTOCOL_DRAFT, {NEEDS("key", NAME), NEEDS("account", TO)}},
+    {CR_OP_LEAVE, "leave", CR_PROTOCOL_2, {NEEDS("account", TO)}},
+    {CR_OP_RELEASE, "release", CR_PROTOCOL_2, {NEEDS("prefix", NAME)}},
+    {CR_OP_JOIN, "join", CR_PROTOCOL_DRAFT,
+     {NEEDS("profile", PROFILE), NEEDS("proof", PROOF), NEEDS("amount", AMOUNT)}},
+    {CR_OP_BOND, "bond", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO), NEEDS("amount", AMOUNT)}},
+    {CR_OP_UNBOND, "unbond", CR_PROTOCOL_DRAFT,
+     {NEEDS("validator", TO), MAY("amount", AMOUNT), MAY("all", FLAG_0)}},
+    {CR_OP_WITHDRAW, "withdraw", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO)}},
+    {CR_OP_UNJAIL, "unjail", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO)}},
+    {CR_OP_CLAIM, "claim", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO)}},
+    {CR_OP_COMMISSION, "commission", CR_PROTOCOL_DRAFT,
+     {NEEDS("validator", TO), NEEDS("account", OTHER), NEEDS("share_bps", AMOUNT)}},
+    {CR_OP_PARDON, "pardon", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO)}},
+    {CR_OP_READY, "ready", CR_PROTOCOL_2, {NEEDS("validator", TO)}},
 };
 /* clang-format on */
 
@@ -181,14 +183,18 @@ static bool do_fields_agree(const struct cr_op_form *form, const struct cr_op *o
            op->flags[0] + (op->amount > 0) + (op->value_bytes > 0) <= 1;
 }
 
-bool cr_op_is_beyond_draft(const struct cr_op *op)
+/* Protocol 2 has given more values to some operations of the draft. */
+static bool has_revised_value(const struct cr_op *op)
 {
     if (op->type == CR_OP_QUOTA)
         return cr_max(op->amount, cr_max(op->numbers[0], op->numbers[1])) == CR_NUMBER_STAYS;
-    if (op->type == CR_OP_PROFILE || op->type == CR_OP_JOIN)
-        return op->value != NULL && op->value[0] == 0; /* the long form */
-    return op->type == CR_OP_CHECK || op->type == CR_OP_LEAVE || op->type == CR_OP_RELEASE ||
-           op->type == CR_OP_READY;
+    const bool may_have_profile = op->type == CR_OP_PROFILE || op->type == CR_OP_JOIN;
+    return may_have_profile && op->value != NULL && op->value[0] == 0; /* the long form */
+}
+
+uint32_t cr_op_first_protocol(const struct cr_op_form *form, const struct cr_op *op)
+{
+    return has_revised_value(op) ? CR_PROTOCOL_2 : form->since;
 }
 
 enum cr_err cr_op_form_read(const struct cr_op_form *form, struct cr_reader *reader,
@@ -244,6 +250,6 @@ struct cr_hash cr_possession_digest(const struct cr_hash *genesis_id, uint32_t p
     struct cr_writer writer = cr_writer_of(bytes, sizeof bytes);
     cr_write_hash(&writer, genesis_id);
     cr_write_hash(&writer, holder);
-    if (purpose != CR_OP_KEY && protocol != CR_PROTOCOL_DRAFT) cr_write_le(&writer, purpose, 1);
+    if (purpose != CR_OP_KEY && !cr_protocol_is_draft(protocol)) cr_write_le(&writer, purpose, 1);
     return cr_hash_of(bytes, writer.position);
 }

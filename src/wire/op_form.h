@@ -8,6 +8,7 @@
 #ifndef CR_WIRE_OP_FORM_H
 #define CR_WIRE_OP_FORM_H
 
+#include "wire/features.h"
 #include "wire/tx.h"
 
 enum {
@@ -51,7 +52,8 @@ struct cr_field {
 
 struct cr_op_form {
     enum cr_op_type type;
-    const char *name; /* in JSON */
+    const char *name;       /* in JSON */
+    enum cr_protocol since; /* the first protocol that has it */
     struct cr_field fields[CR_OP_FIELDS_MAX + 1];
 };
 
@@ -67,8 +69,8 @@ size_t cr_op_form_bytes(const struct cr_op_form *form, const struct cr_op *op);
 void cr_op_form_write(const struct cr_op_form *form, const struct cr_op *op,
                       struct cr_writer *writer);
 
-/* Whether an operation of this table is malformed in the draft. */
-bool cr_op_is_beyond_draft(const struct cr_op *op);
+/* The first protocol in which this operation of the form is well-formed. */
+uint32_t cr_op_first_protocol(const struct cr_op_form *form, const struct cr_op *op);
 
 /* A field of any kind. Ids are in `bytes`, flags in `number`. */
 struct cr_field_value {

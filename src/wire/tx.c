@@ -28,7 +28,7 @@ struct op_view {
     const uint8_t *value;
     const uint8_t *to;
     bool is_standby;
-    bool is_beyond_draft;
+    uint32_t since; /* its first protocol; 0: all have it */
 };
 
 static enum cr_err read_register(struct cr_reader *reader, struct op_view *op)
@@ -80,6 +80,7 @@ static enum cr_err read_validator(struct cr_reader *reader, struct op_view *op)
     if (reader->bad) return CR_ERR_TRUNCATED;
     if (op->amount > CR_STAKE_MAX) return CR_ERR_MALFORMED;
     op->is_standby = action == CR_VALIDATOR_STANDBY;
+    if (op->is_standby) op->since = CR_PROTOCOL_DRAFT;
     if (action == CR_VALIDATOR_STAKE || op->is_standby) {
         op->to = cr_read_bytes(reader, CR_HASH_BYTES);
         return CR_OK;
@@ -89,7 +90,7 @@ static enum cr_err read_validator(struct cr_reader *reader, struct op_view *op)
     const enum cr_err err = cr_profile_read(reader, &profile);
     if (err != CR_OK) return err;
     if (profile.address[0] == 0) return CR_ERR_MALFORMED;
-    op->is_beyond_draft = profile.is_long;
+    if (profile.is_long) op->since = CR_PROTOCOL_2;
     op->value = reader->bytes + begin;
     op->value_bytes = (uint32_t)(reader->position - begin);
     return CR_OK;
@@ -101,8 +102,9 @@ __attribute__((noinline)) static enum cr_err check_form(struct cr_reader *reader
 {
     struct cr_op op __attribute__((uninitialized));
     op.type = view->type;
-    const enum cr_err err = cr_op_form_read(cr_op_form_find(op.type), reader, &op);
-    view->is_beyond_draft = err == CR_OK && cr_op_is_beyond_draft(&op);
+    const struct cr_op_form *form = cr_op_form_find(op.type);
+    const enum cr_err err = cr_op_form_read(form, reader, &op);
+    if (err == CR_OK) view->since = cr_op_first_protocol(form, &op);
     return err;
 }
 
@@ -170,6 +172,7 @@ static enum cr_err read_ops(struct cr_reader *reader, struct cr_tx *tx)
 {
     tx->ops = reader->bytes + reader->position;
     tx->needs_protocol_2 = tx->is_beyond_draft = false;
+    tx->first_protocol = CR_PROTOCOL_1;
     /* Each operation tells where the next begins, so their cache misses would not overlap. */
     const size_t ahead = cr_min(reader->count - reader->position, (size_t)tx->ops_count * 128);
     if (ahead > 0) cr_prefetch(tx->ops, ahead);
@@ -177,10 +180,11 @@ static enum cr_err read_ops(struct cr_reader *reader, struct cr_tx *tx)
         struct op_view op;
         const enum cr_err err = read_op(reader, &op);
         if (err != CR_OK) return err;
-        if (op.type < CR_OP_CHECK && !op.is_standby && !op.is_beyond_draft) continue;
+        if (op.since == 0) continue;
         if (!fits_mode(op.type, tx->flags)) return CR_ERR_MALFORMED;
+        if (cr_protocol_reaches(op.since, tx->first_protocol)) tx->first_protocol = op.since;
         tx->needs_protocol_2 = true;
-        tx->is_beyond_draft |= op.is_beyond_draft;
+        tx->is_beyond_draft = !cr_protocol_is_draft(tx->first_protocol);
     }
     tx->ops_bytes = (uint32_t)(reader->position - FIXED_BYTES);
     return CR_OK;
@@ -224,8 +228,7 @@ enum cr_err cr_tx_check_in(uint32_t protocol, const uint8_t *bytes, size_t count
 
 bool cr_tx_fits_protocol(const struct cr_tx *tx, uint32_t protocol)
 {
-    if (protocol == CR_PROTOCOL_DRAFT) return !tx->is_beyond_draft;
-    return !tx->needs_protocol_2 || protocol >= CR_PROTOCOL_2;
+    return cr_protocol_reaches(protocol, tx->first_protocol);
 }
 
 enum cr_err cr_tx_decode(const uint8_t *bytes, size_t count, struct cr_tx *out)

@@ -119,9 +119,10 @@ struct cr_tx {
     enum cr_alg sig_alg;
     const uint8_t *signature;
     uint32_t signature_bytes;
-    uint32_t bytes_count;  /* of the whole encoded transaction */
-    bool needs_protocol_2; /* it is malformed in an epoch of protocol 1 */
-    bool is_beyond_draft;  /* and in one of the draft */
+    uint32_t bytes_count;    /* of the whole encoded transaction */
+    bool needs_protocol_2;   /* it is malformed in an epoch of protocol 1 */
+    bool is_beyond_draft;    /* and in one of the draft */
+    uint32_t first_protocol; /* that has all its operations; the two flags follow from it */
 };
 
 /* Decodes one transaction that fills `bytes` exactly and checks the form of every operation. `out`

@@ -7,6 +7,7 @@
 #include "api/request.h"
 #include "consensus/committee.h"
 #include "ledger/epochs/validators.h"
+#include "wire/features.h"
 
 static enum cr_served missing(struct cr_request *request, const char *what)
 {
@@ -61,7 +62,7 @@ static bool add_table(struct cr_request *request, uint64_t epoch, json_t *json)
     }
     json_object_set_new(json, "validators", table);
     json_object_set_new(json, "protocol", json_integer(committee.protocol));
-    if (committee.protocol < CR_PROTOCOL_2) return true;
+    if (!cr_protocol_has(committee.protocol, CR_FEATURE_GOVERNANCE)) return true;
     json_object_set_new(json, "settings", cr_json_id(&committee.settings));
     return true;
 }

@@ -46,9 +46,9 @@ enum cr_served cr_serve_protocol(struct cr_request *request)
         return CR_NOT_SERVED;
     }
     /* `draft` is the protocol that `--protocol draft` chooses. */
-    json_t *json = json_pack(
-        "{s:I, s:I, s:I, s:I, s:o}", "epoch", (json_int_t)outlook.epoch, "protocol",
-        (json_int_t)outlook.running, "known", (json_int_t)backend->newest_protocol, "draft",
-        (json_int_t)backend->newest_protocol, "next", next_json(&outlook, names));
+    json_t *json =
+        json_pack("{s:I, s:I, s:I, s:I, s:o}", "epoch", (json_int_t)outlook.epoch, "protocol",
+                  (json_int_t)outlook.running, "known", (json_int_t)backend->newest_protocol,
+                  "draft", (json_int_t)CR_PROTOCOL_2, "next", next_json(&outlook, names));
     return cr_answer_json(request, CR_HTTP_OK, json);
 }

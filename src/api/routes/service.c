@@ -8,6 +8,7 @@
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/seats.h"
 #include "ledger/staking/economy.h"
+#include "wire/features.h"
 
 struct view {
     const char *path;
@@ -118,7 +119,7 @@ static enum cr_served serve(struct cr_request *request, const struct view *view)
         return CR_NOT_SERVED;
     }
     if (found && !is_unpaid) return cr_answer_json(request, CR_HTTP_OK, json);
-    if (committee.protocol == CR_PROTOCOL_1)
+    if (!cr_protocol_has(committee.protocol, CR_FEATURE_REPUTATION))
         return refuse(request, "needs-protocol",
                       "protocol 1 keeps no record of service and pays no rewards");
     if (is_unpaid) {

@@ -5,6 +5,7 @@
 #include "api/request.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/decider.h"
+#include "wire/features.h"
 
 static json_t *account_json(const struct cr_hash *id)
 {
@@ -71,11 +72,14 @@ enum cr_served cr_serve_settings(struct cr_request *request)
     const bool known = cr_read_view(request, &view) &&
                        cr_validators_stakes(view.context.genesis, view.context.state,
                                             view.epoch.number, &committee);
-    json_t *json = known && committee.protocol >= CR_PROTOCOL_2 ? describe(&view) : NULL;
+    json_t *json = known && cr_protocol_has(committee.protocol, CR_FEATURE_GOVERNANCE)
+                       ? describe(&view)
+                       : NULL;
     if (!cr_read_end(request) || !known) {
         json_decref(json);
         return CR_NOT_SERVED;
     }
-    if (committee.protocol < CR_PROTOCOL_2) return refuse_protocol_1(request);
+    if (!cr_protocol_has(committee.protocol, CR_FEATURE_GOVERNANCE))
+        return refuse_protocol_1(request);
     return cr_answer_json(request, CR_HTTP_OK, json);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "os/clock.h"
+#include "wire/features.h"
 
 enum { TILE_HEIGHT = 8, TILE_WIDTH = 1 << TILE_HEIGHT, GIVE_UP_US = 30 * 1000 * 1000 };
 
@@ -22,8 +23,8 @@ bool cr_tlog_newest(struct cr_request *request, struct cr_summary *out, enum cr_
     *served = CR_NOT_SERVED;
     cr_request_node_status(request, &status);
     if (!cr_read_head(request, &head)) return false;
-    if (request->api->config.backend.cosigned && status.protocol == CR_PROTOCOL_2 &&
-        cr_summary_of(&head, out))
+    if (request->api->config.backend.cosigned &&
+        cr_protocol_has(status.protocol, CR_FEATURE_RECEIPTS) && cr_summary_of(&head, out))
         return true;
     *served = refuse_protocol(request);
     return false;

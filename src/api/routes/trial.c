@@ -7,6 +7,7 @@
 #include "api/request.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/approvals.h"
+#include "wire/features.h"
 
 static json_t *result_json(enum cr_result result, const uint8_t *results, uint32_t count)
 {
@@ -45,7 +46,8 @@ static json_t *try_proposal(struct cr_request *request, struct cr_view *view,
     context.tx = tx;
     if (!cr_validators_stakes(context.genesis, context.state, view->epoch.number, &committee))
         return NULL;
-    if (committee.protocol < CR_PROTOCOL_2 || !cr_tx_fits_protocol(tx, committee.protocol))
+    if (!cr_protocol_has(committee.protocol, CR_FEATURE_GOVERNANCE) ||
+        !cr_tx_fits_protocol(tx, committee.protocol))
         return result_json(CR_RESULT_NEEDS_PROTOCOL, NULL, 0);
     if (!cr_approvals_decode(&context, &propose, &unused))
         return result_json(CR_RESULT_BAD_PROPOSAL, NULL, 0);

@@ -12,6 +12,7 @@
 #include "ledger/staking/economy.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
+#include "wire/features.h"
 
 struct listing {
     const struct cr_genesis *genesis;
@@ -142,8 +143,10 @@ static json_t *describe_seats(struct listing *l)
         set_id(json, "validator", &holder.id);
         set_number(json, "stake", votes);
         set_number(json, "next_stake", l->next.stake[seat]);
-        if (l->now.protocol != CR_PROTOCOL_1) add_keys(l, seat, &holder, json);
-        if (l->now.protocol != CR_PROTOCOL_1) add_standing(l, seat, votes, json);
+        if (cr_protocol_has(l->now.protocol, CR_FEATURE_KEY_ROTATION))
+            add_keys(l, seat, &holder, json);
+        if (cr_protocol_has(l->now.protocol, CR_FEATURE_REPUTATION))
+            add_standing(l, seat, votes, json);
         json_array_append_new(list, json);
     }
     return list;

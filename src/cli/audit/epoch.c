@@ -11,6 +11,7 @@
 #include "cli/shell.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
+#include "wire/features.h"
 
 /* ---- show ---- */
 
@@ -104,7 +105,8 @@ static int fetch_proof(struct show *show, const json_t *last, json_t **out)
 {
     const uint64_t end = cr_client_number(last, "epoch");
     int code = CR_EXIT_OK;
-    if (cr_client_number(last, "protocol") <= CR_PROTOCOL_1) return fetch_chain(show, last, out);
+    if (!cr_protocol_has((uint32_t)cr_client_number(last, "protocol"), CR_FEATURE_KEY_ROTATION))
+        return fetch_chain(show, last, out);
     *out = json_array();
     const uint64_t first = cr_max(2, cr_era_start(end));
     for (uint64_t from = first - 1; from < end && code == CR_EXIT_OK;) {

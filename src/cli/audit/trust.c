@@ -90,14 +90,17 @@ static int try_epoch(uint32_t node, uint64_t epoch)
     (void)snprintf(path, sizeof path, "/v1/epochs/%" PRIu64, epoch);
     const int code = get_json(node, path, &json);
     if (code != CR_EXIT_OK) return code;
-    const bool is_read = cr_epoch_proof_from_json(json, the.genesis.validators_count, &the.proof) &&
-                         the.proof.cert.epoch.number == epoch;
+    const bool is_read = cr_epoch_proof_from_json(json, the.genesis.validators_count, &the.proof);
+    const char *why = is_read ? "it is of another epoch" : the.proof.text;
     json_decref(json);
     the.trial = the.chain;
-    if (is_read && cr_epoch_chain_add(&the.trial, &the.proof)) return CR_EXIT_OK;
+    if (is_read && the.proof.cert.epoch.number == epoch) {
+        if (cr_epoch_chain_add(&the.trial, &the.proof)) return CR_EXIT_OK;
+        why = the.trial.text;
+    }
     (void)cr_client_fail(the.why, CR_OK,
                          "%s: the certificate of epoch %" PRIu64 " proves nothing: %s",
-                         the.urls.list[node], epoch, is_read ? the.trial.text : "it is malformed");
+                         the.urls.list[node], epoch, why);
     return CR_EXIT_VERIFICATION;
 }
 

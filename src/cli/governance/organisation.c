@@ -8,6 +8,7 @@
 #include "cli/record_word.h"
 #include "cli/tx/tx.h"
 #include "ledger/governance/prefixes.h"
+#include "wire/features.h"
 
 /* An operation with the account that `word` names. */
 static json_t *begin_op(const char *name, const char *word, int *code)
@@ -47,7 +48,7 @@ static json_t *make_quota(const struct cr_words *words, struct cr_urls *urls, in
             json_object_set_new(op, name, json_integer((json_int_t)given));
         else if (old == NULL)
             *code = cr_cli_fail(CR_EXIT_USAGE, "a new organisation needs --%s N", name);
-        else if (protocol == CR_PROTOCOL_DRAFT)
+        else if (cr_protocol_is_draft(protocol))
             json_object_set(op, name, old);
     }
     json_decref(answer);

@@ -126,10 +126,11 @@ static int check_known(const struct cr_settings *running, const json_t *values)
 static int check_together(const json_t *values, struct cr_urls *urls)
 {
     json_t *answer = NULL;
-    const int code = cr_cli_get_json(urls, "/v1/settings", &answer);
+    uint32_t protocol; /* the setting of this name may be a choice that still waits */
+    int code = cr_cli_running_protocol(urls, &protocol);
+    if (code == CR_EXIT_OK) code = cr_cli_get_json(urls, "/v1/settings", &answer);
     if (code != CR_EXIT_OK) return code;
-    struct cr_settings running = {
-        .rules = cr_client_number(json_object_get(answer, "settings"), "protocol")};
+    struct cr_settings running = {.rules = protocol};
     struct cr_settings next = running;
     copy_values(json_object_get(answer, "settings"), &running);
     copy_values(json_object_get(json_object_get(answer, "next"), "settings"), &next);

@@ -18,6 +18,7 @@
 #include "client/deliver.h"
 #include "config/genesis/genesis_file.h"
 #include "os/clock.h"
+#include "os/protocol.h"
 
 enum { STOP_GRACE_MS = 3000, KILL_GRACE_MS = 5000, POLL_MS = 10, READY_PRESET_S = 30 };
 
@@ -304,7 +305,8 @@ static int plan_network(const struct up_flags *flags, struct cr_localnet *net)
     char command[CR_LOCALNET_COMMAND_BYTES], path[CR_PATH_BYTES_MAX];
     net->nodes = flags->nodes > 0 ? (uint32_t)flags->nodes : 4;
     net->standbys = (uint32_t)flags->standbys;
-    if (net->standbys > 0 && (net->nodes < 4 || net->protocol == CR_PROTOCOL_1))
+    if (net->standbys > 0 &&
+        (net->nodes < 4 || !cr_protocol_has(net->protocol, CR_FEATURE_REPLACEMENT)))
         return cr_cli_fail(CR_EXIT_USAGE, "--standbys needs protocol 2 and four members or more");
     net->nodes += net->standbys;
     if (net->nodes > CR_VALIDATORS_MAX)
@@ -423,8 +425,10 @@ static int run_localnet_up(const struct cr_command *command, int words, char **w
     struct cr_localnet net = {.standard_home = flags.home == NULL,
                               .settings = &flags.settings,
                               .epoch_rounds = (uint32_t)flags.epoch_rounds};
-    if (flags.protocol != NULL && !cr_genesis_protocol(flags.protocol, &net.protocol))
-        return cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor 2", flags.protocol);
+    net.protocol_name = flags.protocol;
+    if (!cr_genesis_protocol(net.protocol_name, &net.protocol))
+        return cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is not a number from 1 to %u",
+                           net.protocol_name, cr_newest_protocol());
     if (!cr_cli_localnet_home(flags.home, net.home)) {
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
     }

@@ -19,7 +19,8 @@ struct cr_localnet {
     uint32_t nodes;
     uint32_t standbys;               /* of these, the last ones */
     uint32_t epoch_rounds;           /* of a new network; 0: from the profile */
-    uint32_t protocol;               /* likewise; 0: the newest */
+    uint32_t protocol;               /* likewise */
+    const char *protocol_name;       /* as --protocol has it; NULL: the default */
     const struct cr_words *settings; /* likewise: of --set */
     uint32_t api_port, p2p_port;     /* of node 0; node i adds i */
     uint32_t tls_port;               /* the same; 0: no TLS and no tokens */

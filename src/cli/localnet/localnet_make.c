@@ -9,6 +9,7 @@
 #include "ledger/governance/settings.h"
 #include "os/clock.h"
 #include "wire/commit.h"
+#include "wire/features.h"
 
 static int make_nodes(const struct cr_localnet *net, struct cr_genesis *genesis)
 {
@@ -43,7 +44,7 @@ static int choose_rules(const struct cr_localnet *net, struct cr_genesis *genesi
     (void)snprintf(genesis->chain, sizeof genesis->chain, "localnet");
     CR_ASSERT(cr_genesis_profile("lan", &genesis->params));
     if (net->epoch_rounds > 0) genesis->params.epoch_rounds = net->epoch_rounds;
-    genesis->protocol = net->protocol != 0 ? net->protocol : CR_PROTOCOL_2;
+    genesis->protocol = net->protocol;
     cr_genesis_profile_settings("lan", genesis);
     const int code = cr_assignments_apply(net->settings, genesis);
     struct cr_config_failure failure;
@@ -112,7 +113,8 @@ static int check_setting(const struct cr_localnet *net, const struct cr_genesis 
 {
     static struct cr_genesis wanted;
     struct cr_config_failure failure;
-    wanted.protocol = made->protocol == CR_PROTOCOL_1 ? CR_PROTOCOL_2 : made->protocol;
+    const bool has_settings = cr_protocol_has(made->protocol, CR_FEATURE_GOVERNANCE);
+    wanted.protocol = has_settings ? made->protocol : CR_PROTOCOL_2;
     wanted.params = made->params;
     wanted.settings_count = 0;
     if (cr_genesis_set(&wanted, name, value, &failure) != CR_OK)
@@ -122,8 +124,7 @@ static int check_setting(const struct cr_localnet *net, const struct cr_genesis 
         const struct cr_setting *setting = cr_setting_named(name);
         const struct cr_settings before = cr_settings_of_genesis(made);
         const struct cr_settings after = cr_settings_of_genesis(&wanted);
-        same = made->protocol > CR_PROTOCOL_1 &&
-               cr_setting_get(&before, setting) == cr_setting_get(&after, setting);
+        same = has_settings && cr_setting_get(&before, setting) == cr_setting_get(&after, setting);
     }
     return same ? CR_EXIT_OK : refuse_option(net, "--set ", name);
 }
@@ -134,7 +135,8 @@ static int compare_rules(const struct cr_localnet *net, json_t *values,
     const char *name;
     json_t *value;
     /* `--protocol draft` means 2, and has also made the networks of the draft. */
-    if (net->protocol != 0 && (net->protocol == CR_PROTOCOL_1) != (made->protocol == CR_PROTOCOL_1))
+    const uint32_t chosen = cr_protocol_is_draft(made->protocol) ? CR_PROTOCOL_2 : made->protocol;
+    if (net->protocol_name != NULL && net->protocol != chosen)
         return refuse_option(net, "--protocol", "");
     if (net->epoch_rounds != 0 && net->epoch_rounds != made->params.epoch_rounds &&
         json_object_get(values, "epoch_rounds") == NULL)
@@ -151,7 +153,7 @@ int cr_localnet_check_rules(const struct cr_localnet *net, const char *path)
 {
     static struct cr_genesis made;
     struct cr_config_failure failure;
-    if (net->protocol == 0 && net->epoch_rounds == 0 && net->settings->count == 0)
+    if (net->protocol_name == NULL && net->epoch_rounds == 0 && net->settings->count == 0)
         return CR_EXIT_OK;
     const enum cr_err err = cr_genesis_load(path, &made, &failure);
     if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);

@@ -4,6 +4,7 @@
 
 #include "cli/query/query.h"
 #include "wire/commit.h"
+#include "wire/features.h"
 
 static void print_next(const json_t *answer)
 {
@@ -26,7 +27,9 @@ static void print_next(const json_t *answer)
     } else if (stake >= quorum) {
         printf("The next epoch has protocol %" PRIu64 ".\n", protocol);
     }
-    if (stake > 0 && protocol > cr_client_number(answer, "known") && protocol != CR_PROTOCOL_DRAFT)
+    const uint32_t known = (uint32_t)cr_client_number(answer, "known");
+    if (stake > 0 && !cr_protocol_reaches(known, (uint32_t)protocol) &&
+        !cr_protocol_is_draft((uint32_t)protocol))
         printf("The program of this node does not know it: install a newer one.\n");
 }
 

@@ -11,6 +11,7 @@
 #include "ledger/epochs/validators.h"
 #include "os/clock.h"
 #include "os/report.h"
+#include "wire/features.h"
 
 enum {
     HOUR_MS = 60 * 60 * 1000,
@@ -333,7 +334,8 @@ static int apply(struct recovery *r)
                            m->chain.committee.quorum);
     }
     const bool has_state = r->continues || r->is_applied;
-    const bool may_fetch = m->proof.protocol >= CR_PROTOCOL_2 && !r->config.archive;
+    const bool may_fetch =
+        cr_protocol_has(m->proof.protocol, CR_FEATURE_SUMMARIES) && !r->config.archive;
     if (!has_state && (r->node.head.index > 0 || !may_fetch)) {
         return cr_cli_fail(
             CR_EXIT_CONFLICT,

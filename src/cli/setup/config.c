@@ -12,6 +12,7 @@
 #include "config/genesis/genesis_file.h"
 #include "node/start_check.h"
 #include "store/keys/key_folder.h"
+#include "wire/features.h"
 
 struct home_flags {
     const char *home;
@@ -99,7 +100,7 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
     const struct cr_genesis_validator *first = own != NULL ? own : find_rotated(config, genesis);
     *address = first != NULL ? first->address : "";
     if (own == NULL && first != NULL) return CR_EXIT_OK;
-    const bool may_change = genesis->protocol >= CR_PROTOCOL_2;
+    const bool may_change = cr_protocol_has(genesis->protocol, CR_FEATURE_KEY_ROTATION);
     const bool may_join = may_change || cr_genesis_is_open(genesis);
     if (own == NULL && may_join && config->p2p_listen[0] == 0 && !knows_later_epochs(config)) {
         return cr_cli_fail(CR_EXIT_USAGE,

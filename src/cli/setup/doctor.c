@@ -14,6 +14,7 @@
 #include "node/signer/consensus_key.h"
 #include "os/clock.h"
 #include "os/machine.h"
+#include "os/protocol.h"
 
 enum { SYNCS = 20, SYNC_US_MAX = 10 * 1000, FILES_MIN = 8192 };
 
@@ -118,9 +119,9 @@ static void check_version(struct cr_urls *urls, uint32_t node)
         const uint64_t known = request_protocol(urls, node);
         char knows[48] = "does not tell its protocol";
         if (known > 0) (void)snprintf(knows, sizeof knows, "knows protocol %" PRIu64, known);
-        add("version", strcmp(version, CR_VERSION) == 0 && known == CR_PROTOCOL_2,
+        add("version", strcmp(version, CR_VERSION) == 0 && known == cr_newest_protocol(),
             json_sprintf("%s has %s and %s", urls->list[node], version, knows),
-            "this is " CR_VERSION " with protocol 2; see docs/guides/upgrade.md");
+            "this is " CR_VERSION "; see docs/guides/upgrade.md");
         json_decref(status);
     } else {
         add("version", false, json_string(why), "check --api");

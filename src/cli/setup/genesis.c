@@ -14,6 +14,7 @@
 #include "ledger/governance/groups.h"
 #include "ledger/governance/settings.h"
 #include "os/clock.h"
+#include "os/protocol.h"
 #include "wire/commit.h"
 #include "json/group.h"
 #include "json/members.h"
@@ -105,7 +106,7 @@ struct new_genesis {
 static int read_account(const char *word, uint32_t protocol, struct cr_hash *out)
 {
     struct cr_public_key key;
-    if (protocol >= CR_PROTOCOL_2) return cr_cli_account_of(word, out);
+    if (cr_protocol_has(protocol, CR_FEATURE_GOVERNANCE)) return cr_cli_account_of(word, out);
     const int code = cr_cli_public_key_load(word, &key);
     if (code == CR_EXIT_OK) *out = cr_public_key_account(&key);
     return code;
@@ -124,7 +125,8 @@ static int add_groups(const struct cr_words *files, struct cr_genesis *genesis)
 static int set_deciders(const struct new_genesis *new, struct cr_genesis *genesis)
 {
     const uint32_t protocol = genesis->protocol;
-    const char *preset = protocol >= CR_PROTOCOL_2 ? CR_VALIDATORS_GROUP_NAME : "none";
+    const char *preset =
+        cr_protocol_has(protocol, CR_FEATURE_GOVERNANCE) ? CR_VALIDATORS_GROUP_NAME : "none";
     const char *decider = new->operator_key != NULL ? new->operator_key : preset;
     int code = CR_EXIT_OK;
     if (strcmp(decider, "none") != 0)
@@ -144,7 +146,8 @@ static int set_epochs(const struct new_genesis *new, struct cr_genesis *genesis)
         if (rounds > 0) params->epoch_rounds = rounds < 1u << 30 ? (uint32_t)rounds : 1u << 30;
     }
     if (new->epoch_rounds != UINT64_MAX) params->epoch_rounds = (uint32_t) new->epoch_rounds;
-    if (params->epoch_rounds > 0 || params->epoch_ms == 0 || genesis->protocol >= CR_PROTOCOL_2)
+    if (params->epoch_rounds > 0 || params->epoch_ms == 0 ||
+        cr_protocol_has(genesis->protocol, CR_FEATURE_AGREED_LIMITS))
         return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE,
                        "--epoch-rounds 0: after clocks that were ahead once, no epoch would end by "
@@ -164,7 +167,8 @@ static int make_genesis(const struct new_genesis *new)
     } else if (!cr_genesis_profile(new->profile, &genesis->params)) {
         code = cr_cli_fail(CR_EXIT_USAGE, "--profile: '%s' is neither lan nor wan", new->profile);
     } else if (!cr_genesis_protocol(new->protocol, &genesis->protocol)) {
-        code = cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is neither 1 nor 2", new->protocol);
+        code = cr_cli_fail(CR_EXIT_USAGE, "--protocol: '%s' is not a number from 1 to %u",
+                           new->protocol, cr_newest_protocol());
     } else {
         memcpy(genesis->chain, new->chain, strlen(new->chain) + 1);
         cr_genesis_profile_settings(new->profile, genesis);
@@ -184,7 +188,7 @@ static int make_genesis(const struct new_genesis *new)
 }
 
 static struct new_genesis given = {
-    .profile = "wan", .protocol = "2", .epoch_rounds = UINT64_MAX, .epoch_ms = UINT64_MAX};
+    .profile = "wan", .epoch_rounds = UINT64_MAX, .epoch_ms = UINT64_MAX};
 
 static const struct cr_option new_options[] = {
     CR_OPT_TEXT("chain", "NAME", &given.chain, "name of the chain (required)"),
@@ -308,7 +312,7 @@ static json_t *genesis_json(const struct cr_genesis *genesis)
         "score_window", (json_int_t)p->score_window, "tx_ttl_max", (json_int_t)p->tx_ttl_max,
         "payload_bytes_max", (json_int_t)p->payload_bytes_max, "operator",
         has_operator ? account : NULL, "validators", validators, "accounts", accounts);
-    if (genesis->protocol >= CR_PROTOCOL_2) add_settings(genesis, json);
+    if (cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE)) add_settings(genesis, json);
     if (genesis->groups_count > 0) json_object_set_new(json, "groups", groups_json(genesis));
     (void)cr_genesis_encode_organisations(genesis, json);
     return json;
@@ -373,7 +377,7 @@ static void print_validator(const struct cr_genesis *genesis, uint32_t seat)
     cr_hex_encode(transport.bytes, CR_HASH_BYTES, id);
     printf("       transport  %s\n", id);
     cr_hex_encode(genesis->owners[seat].bytes, CR_HASH_BYTES, id);
-    if (genesis->protocol < CR_PROTOCOL_2) return;
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE)) return;
     printf("       owner      %s\n",
            cr_hash_is_zero(&genesis->owners[seat]) ? "its consensus key" : id);
 }
@@ -406,7 +410,8 @@ static void print_genesis(const struct cr_genesis *genesis)
            cr_utc_time(genesis->timestamp_ms, time));
     printf("round   %s, idle %s, keeps %u rounds\n", cr_quantity_text(p->round_delay_us, 1, text),
            cr_quantity_text(p->idle_delay_us, 1, idle), p->gc_depth);
-    if (genesis->protocol >= CR_PROTOCOL_2) printf("rules   protocol %u\n", genesis->protocol);
+    if (cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE))
+        printf("rules   protocol %u\n", genesis->protocol);
     printf("leaders judged every %u commits\n", p->score_window);
     printf("state   checkpoint every %u commits\n", p->checkpoint_commits);
     if (p->epoch_rounds > 0) printf("epoch   ends after %u rounds\n", p->epoch_rounds);

@@ -8,6 +8,7 @@
 #include "config/quantity.h"
 #include "ledger/governance/groups.h"
 #include "ledger/governance/settings.h"
+#include "wire/features.h"
 
 static const struct cr_genesis_account *find_account(const struct cr_genesis *genesis,
                                                      const struct cr_hash *id)
@@ -118,7 +119,7 @@ int cr_cli_add_accounts(const struct cr_words *accounts, const struct cr_words *
                         struct cr_genesis *genesis)
 {
     int code = CR_EXIT_OK;
-    if (owners->count > 0 && genesis->protocol != CR_PROTOCOL_2)
+    if (owners->count > 0 && !cr_protocol_has(genesis->protocol, CR_FEATURE_GENESIS_OWNERS))
         return cr_cli_fail(CR_EXIT_USAGE, "--owner needs protocol 2");
     for (uint32_t i = 0; i < accounts->count && code == CR_EXIT_OK; i++)
         code = add_account(accounts->list[i], genesis);
@@ -147,7 +148,7 @@ void cr_cli_warn_of_owners(const struct cr_genesis *genesis)
     const struct cr_hash validators = cr_validators_group();
     const struct cr_settings settings = cr_settings_of_genesis(genesis);
     const bool has_fees = settings.fee_transaction || settings.fee_operation || settings.fee_kib;
-    const bool they_decide = genesis->protocol == CR_PROTOCOL_2 &&
+    const bool they_decide = cr_protocol_has(genesis->protocol, CR_FEATURE_GENESIS_OWNERS) &&
                              cr_hash_equal(&genesis->operator_account, &validators);
     for (uint32_t seat = 0; seat < genesis->validators_count; seat++) {
         const char *name = genesis->validators[seat].name;

@@ -22,6 +22,7 @@
 #include "config/quantity.h"
 #include "ledger/ledger.h"
 #include "os/clock.h"
+#include "wire/features.h"
 #include "json/tx_file.h"
 
 enum {
@@ -571,7 +572,7 @@ static int prepare_receipt(struct submit *s)
     if (strcmp(s->wait, "final") != 0)
         return cr_cli_fail(CR_EXIT_USAGE, "a receipt needs --wait final");
     int code = cr_cli_running_protocol(&s->urls, &protocol);
-    if (code == CR_EXIT_OK && protocol != CR_PROTOCOL_2)
+    if (code == CR_EXIT_OK && !cr_protocol_has(protocol, CR_FEATURE_RECEIPTS))
         return cr_cli_fail(CR_EXIT_USAGE,
                            "receipts need protocol 2 (docs/guides/upgrade.md); nothing was sent");
     if (code == CR_EXIT_OK) code = cr_cli_receipt_prepare(&s->receipt);

@@ -14,6 +14,7 @@
 #include "config/genesis/genesis_file.h"
 #include "node/signer/consensus_key.h"
 #include "store/files.h"
+#include "wire/features.h"
 #include "json/members.h"
 
 static struct {
@@ -152,7 +153,7 @@ static int add_new_keys(json_t *op, struct cr_urls *urls)
     uint32_t protocol;
     const int code = cr_cli_running_protocol(urls, &protocol);
     json_t *profile = json_copy(wishes.profile);
-    if (protocol != CR_PROTOCOL_DRAFT) json_object_del(profile, "address");
+    if (!cr_protocol_is_draft(protocol)) json_object_del(profile, "address");
     json_object_set_new(op, "profile", profile);
     return code;
 }

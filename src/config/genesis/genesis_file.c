@@ -12,6 +12,7 @@
 #include "config/text_file.h"
 #include "crypto/hash.h"
 #include "crypto/new_file.h"
+#include "os/protocol.h"
 #include "wire/commit.h"
 #include "json/members.h"
 #include "json/parse.h"
@@ -61,7 +62,8 @@ static enum cr_err check_validator(const struct cr_genesis *genesis, uint32_t in
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': '%s' is no host:port",
                                v->name, v->address);
     }
-    if (v->standby_votes > 0 && (v->stake > 0 || genesis->protocol != CR_PROTOCOL_2)) {
+    if (v->standby_votes > 0 &&
+        (v->stake > 0 || !cr_protocol_has(genesis->protocol, CR_FEATURE_REPLACEMENT))) {
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "validator '%s': a standby needs %s",
                                v->name, v->stake > 0 ? "the stake 0" : "protocol 2");
     }
@@ -168,15 +170,11 @@ static enum cr_err check_accounts(const struct cr_genesis *genesis,
     return CR_OK;
 }
 
-static enum cr_err check_protocol(const struct cr_genesis *genesis,
-                                  struct cr_config_failure *failure)
+static enum cr_err check_protocol(uint64_t number, struct cr_config_failure *failure)
 {
-    if (genesis->protocol <= CR_PROTOCOL_2 || genesis->protocol == CR_PROTOCOL_DRAFT) return CR_OK;
-    return cr_genesis_fail(failure, CR_ERR_CONFIG,
-                           "the network begins with protocol %" PRIu32
-                           ", and this program knows 1, 2 and %d: "
-                           "use the program that has made it",
-                           genesis->protocol, CR_PROTOCOL_DRAFT);
+    char why[CR_PROTOCOL_WHY_BYTES];
+    if (cr_knows_protocol(number, why)) return CR_OK;
+    return cr_genesis_fail(failure, CR_ERR_CONFIG, "%s", why);
 }
 
 static enum cr_err check(const struct cr_genesis *genesis, struct cr_config_failure *failure)
@@ -189,7 +187,7 @@ static enum cr_err check(const struct cr_genesis *genesis, struct cr_config_fail
     if (genesis->timestamp_ms == 0 || genesis->timestamp_ms > sum_max) {
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "timestamp_ms: out of range");
     }
-    enum cr_err err = check_protocol(genesis, failure);
+    enum cr_err err = check_protocol(genesis->protocol, failure);
     if (err == CR_OK) err = cr_genesis_check_parameters(genesis, failure);
     if (err == CR_OK) err = check_validators(genesis, failure);
     if (err == CR_OK) err = check_accounts(genesis, failure);
@@ -220,8 +218,8 @@ static json_t *account_json(const struct cr_genesis_account *account)
 
 static int format_of(const struct cr_genesis *genesis)
 {
-    if (genesis->protocol <= CR_PROTOCOL_1) return FORMAT_1;
-    if (genesis->protocol == CR_PROTOCOL_DRAFT) return FORMAT_2;
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE)) return FORMAT_1;
+    if (cr_protocol_is_draft(genesis->protocol)) return FORMAT_2;
     return cr_genesis_has_owners(genesis) ? FORMAT_4 : FORMAT_3;
 }
 
@@ -238,7 +236,7 @@ static char *encode(const struct cr_genesis *genesis, size_t *count)
                              genesis->chain, "timestamp_ms", (json_int_t)genesis->timestamp_ms,
                              "parameters", cr_genesis_encode_parameters(genesis), "validators",
                              validators, "accounts", accounts);
-    if (genesis->protocol > CR_PROTOCOL_1)
+    if (cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE))
         ok &= json_object_set_new(root, "protocol", json_integer(genesis->protocol)) == 0;
     ok = ok && root != NULL && cr_genesis_encode_governance(genesis, root);
     char *text = ok ? json_dumps(root, JSON_SORT_KEYS | JSON_COMPACT) : NULL;
@@ -380,16 +378,14 @@ static enum cr_err decode_protocol(const json_t *root, struct cr_genesis *out,
 {
     const json_t *member = json_object_get(root, "protocol");
     const json_int_t format = number_of(root, "format");
-    const json_int_t protocol = member == NULL ? CR_PROTOCOL_1 : json_integer_value(member);
-    if (format < FORMAT_1 || format > FORMAT_4) {
-        return cr_genesis_fail(failure, CR_ERR_CONFIG,
-                               "format %" JSON_INTEGER_FORMAT " is not known here, only %d to %d",
-                               format, FORMAT_1, FORMAT_4);
-    }
-    if (protocol < CR_PROTOCOL_1 || protocol > UINT32_MAX)
+    const json_int_t number = member == NULL ? CR_PROTOCOL_1 : json_integer_value(member);
+    if (number < 1 || number > UINT32_MAX)
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "protocol: out of range");
-    out->protocol = (uint32_t)protocol;
-    return check_protocol(out, failure);
+    out->protocol = (uint32_t)number;
+    if (format >= FORMAT_1 && format <= FORMAT_4) return CR_OK;
+    return cr_genesis_fail(failure, CR_ERR_CONFIG,
+                           "format %" JSON_INTEGER_FORMAT " is not known here, only %d to %d",
+                           format, FORMAT_1, FORMAT_4);
 }
 
 static enum cr_err check_format(const json_t *root, const struct cr_genesis *genesis,
@@ -410,7 +406,10 @@ static enum cr_err decode(json_t *root, struct cr_genesis *out, struct cr_config
         {"operator", JSON_STRING, true},       {"protocol", JSON_INTEGER, true},
         {"registrar", JSON_STRING, true},      {"groups", JSON_ARRAY, true},
         {"organisations", JSON_ARRAY, true},   {"prefixes", JSON_ARRAY, true}};
-    enum cr_err err = check_members(root, "", members, CR_COUNT_OF(members), failure);
+    /* The protocol comes first: a later one may have another format and other members. */
+    const json_int_t number = number_of(root, "protocol");
+    enum cr_err err = number > 0 ? check_protocol((uint64_t)number, failure) : CR_OK;
+    if (err == CR_OK) err = check_members(root, "", members, CR_COUNT_OF(members), failure);
     if (err == CR_OK) err = decode_protocol(root, out, failure);
     if (err != CR_OK) return err;
     const json_int_t timestamp = number_of(root, "timestamp_ms");

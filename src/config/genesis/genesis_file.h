@@ -43,7 +43,8 @@ void cr_genesis_profile_settings(const char *name, struct cr_genesis *genesis);
 /* With the economy on, only a full committee keeps a seat with money a standby. So if the genesis
  * has standbys and does not set `committee_max`, this sets it to the number of members. */
 void cr_genesis_keep_standbys(struct cr_genesis *genesis);
-/* The number of a protocol: "1", "2", or "draft" for the newest. False: no such protocol. */
+/* The protocol of a new network: a number, "draft" for 2, or NULL for the default. False: a new
+ * network cannot have it. */
 bool cr_genesis_protocol(const char *name, uint32_t *out);
 
 #endif

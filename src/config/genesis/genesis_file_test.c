@@ -528,7 +528,8 @@ static void wrong_files_are_explained(void **state)
     replace("\"format\":1", "\"format\":2,\"protocol\":2", "protocol: 2 needs format 3");
     replace("\"format\":1", "\"format\":3,\"protocol\":1003", "protocol: 1003 needs format 2");
     replace("\"format\":1", "\"format\":3,\"protocol\":0", "protocol: out of range");
-    replace("\"format\":1", "\"format\":2,\"protocol\":1000", "begins with protocol 1000");
+    replace("\"format\":1", "\"format\":2,\"protocol\":1000",
+            "protocol 1000 needs a newer program; this one knows up to 2");
     replace("\"timestamp_ms\":1700000000000", "\"timestamp_ms\":0", "timestamp_ms");
     replace("\"gc_depth\":64", "\"gc_depth\":65", "must be 8 to 64");
     replace("\"gc_depth\":64,", "", "gc_depth is missing");

@@ -6,6 +6,7 @@
 #include "ledger/governance/settings.h"
 #include "ledger/staking/economy.h"
 #include "wire/commit.h"
+#include "wire/features.h"
 
 bool cr_genesis_is_open(const struct cr_genesis *genesis)
 {
@@ -21,7 +22,7 @@ enum cr_err cr_genesis_check_governance(const struct cr_genesis *genesis,
     if (err == CR_OK) err = cr_genesis_check_organisations(genesis, failure);
     if (err == CR_OK) err = cr_genesis_check_owners(genesis, failure);
     if (err != CR_OK) return err;
-    if (genesis->protocol <= CR_PROTOCOL_1) {
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE)) {
         if (cr_hash_is_zero(&genesis->registrar)) return CR_OK;
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "registrar: it needs protocol 2");
     }
@@ -39,7 +40,8 @@ static bool encode_account(const struct cr_genesis *genesis, json_t *root, const
     const struct cr_hash validators = cr_validators_group();
     char text[2 * CR_HASH_BYTES + 1] = CR_VALIDATORS_GROUP_NAME;
     if (cr_hash_is_zero(account)) return true;
-    if (genesis->protocol <= CR_PROTOCOL_1 || !cr_hash_equal(account, &validators))
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE) ||
+        !cr_hash_equal(account, &validators))
         cr_hex_encode(account->bytes, CR_HASH_BYTES, text);
     return json_object_set_new(root, name, json_string(text)) == 0;
 }
@@ -57,7 +59,8 @@ static enum cr_err decode_account(const json_t *root, const char *name, uint32_t
 {
     const char *text = json_string_value(json_object_get(root, name));
     if (text == NULL) return CR_OK;
-    if (protocol > CR_PROTOCOL_1 && strcmp(text, CR_VALIDATORS_GROUP_NAME) == 0) {
+    if (cr_protocol_has(protocol, CR_FEATURE_GOVERNANCE) &&
+        strcmp(text, CR_VALIDATORS_GROUP_NAME) == 0) {
         *out = cr_validators_group();
         return CR_OK;
     }

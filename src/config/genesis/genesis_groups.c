@@ -4,6 +4,7 @@
 
 #include "config/genesis/genesis_internal.h"
 #include "ledger/governance/groups.h"
+#include "wire/features.h"
 #include "json/group.h"
 
 enum { ACCOUNTS_MAX = CR_GENESIS_GROUPS_MAX + 1 + CR_GENESIS_ACCOUNTS_MAX + CR_VALIDATORS_MAX };
@@ -45,7 +46,7 @@ enum cr_err cr_genesis_check_groups(const struct cr_genesis *genesis,
     struct cr_hash ids[ACCOUNTS_MAX];
     char hex[2 * CR_HASH_BYTES + 1];
     if (genesis->groups_count == 0) return CR_OK;
-    if (genesis->protocol <= CR_PROTOCOL_1)
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE))
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "groups: they need protocol 2");
     const uint32_t count = list_accounts(genesis, ids);
     for (uint32_t i = 0; i < genesis->groups_count; i++) {

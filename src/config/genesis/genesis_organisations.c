@@ -6,6 +6,7 @@
 #include "config/genesis/genesis_internal.h"
 #include "ledger/governance/prefixes.h"
 #include "wire/commit.h"
+#include "wire/features.h"
 #include "json/members.h"
 
 /* ---- checks ---- */
@@ -48,7 +49,7 @@ enum cr_err cr_genesis_check_organisations(const struct cr_genesis *genesis,
 {
     const char *why;
     if (genesis->organisations_count + genesis->prefixes_count > 0 &&
-        genesis->protocol <= CR_PROTOCOL_1)
+        !cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE))
         return cr_genesis_fail(failure, CR_ERR_CONFIG,
                                "organisations and prefixes need protocol 2");
     for (uint32_t i = 0; i < genesis->organisations_count; i++)

@@ -2,6 +2,7 @@
 /* genesis_owners.c: the member `owner` of the validators of a genesis. */
 #include "config/genesis/genesis_internal.h"
 #include "ledger/governance/groups.h"
+#include "wire/features.h"
 #include "json/members.h"
 
 bool cr_genesis_has_owners(const struct cr_genesis *genesis)
@@ -29,7 +30,8 @@ static bool can_own(const struct cr_genesis *genesis, uint32_t seat)
 enum cr_err cr_genesis_check_owners(const struct cr_genesis *genesis,
                                     struct cr_config_failure *failure)
 {
-    if (cr_genesis_has_owners(genesis) && genesis->protocol != CR_PROTOCOL_2)
+    if (cr_genesis_has_owners(genesis) &&
+        !cr_protocol_has(genesis->protocol, CR_FEATURE_GENESIS_OWNERS))
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "owners of validators need protocol 2");
     for (uint32_t seat = 0; seat < genesis->validators_count; seat++) {
         char hex[2 * CR_HASH_BYTES + 1];

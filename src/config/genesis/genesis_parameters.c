@@ -8,6 +8,7 @@
 #include "config/genesis/genesis_internal.h"
 #include "ledger/governance/settings.h"
 #include "wire/commit.h"
+#include "wire/features.h"
 #include "json/members.h"
 
 struct param {
@@ -60,7 +61,7 @@ static const struct cr_setting *extra_at(const struct cr_genesis *genesis, uint3
 {
     const struct cr_settings of_protocol = {.rules = genesis->protocol};
     const struct cr_setting *setting;
-    if (genesis->protocol <= CR_PROTOCOL_1) return NULL;
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE)) return NULL;
     for (uint32_t at = CR_SETTINGS_OF_PARAMS; (setting = cr_setting_at(at)) != NULL; at++)
         if (cr_settings_store(&of_protocol, setting) && i-- == 0) break;
     return setting;
@@ -96,7 +97,7 @@ enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name, uint64_
     if (setting == NULL || setting < cr_setting_at(CR_SETTINGS_OF_PARAMS))
         return cr_genesis_fail(failure, CR_ERR_CONFIG, "'%s' is not a parameter of a genesis",
                                name);
-    if (genesis->protocol <= CR_PROTOCOL_1)
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE))
         return cr_genesis_fail(failure, CR_ERR_CONFIG,
                                "%s is a setting of protocol 2; leave out --protocol 1", name);
     set_extra(genesis, setting->id, value);
@@ -107,7 +108,7 @@ enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name, uint64_
  * holds: routes take longer to heal. */
 void cr_genesis_profile_settings(const char *name, struct cr_genesis *genesis)
 {
-    if (genesis->protocol == CR_PROTOCOL_2 && strcmp(name, "lan") == 0)
+    if (cr_protocol_has(genesis->protocol, CR_FEATURE_REPLACEMENT) && strcmp(name, "lan") == 0)
         set_extra(genesis, cr_setting_named("replace_ms")->id, 4000);
 }
 
@@ -146,7 +147,7 @@ enum cr_err cr_genesis_check_parameters(const struct cr_genesis *genesis,
                                         struct cr_config_failure *failure)
 {
     const enum cr_err err = check_params(&genesis->params, failure);
-    if (err != CR_OK || genesis->protocol <= CR_PROTOCOL_1) return err;
+    if (err != CR_OK || !cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE)) return err;
     for (uint32_t i = 0; i < genesis->settings_count; i++) {
         const struct cr_setting *setting = cr_setting_find(genesis->settings[i].id);
         const uint64_t value = genesis->settings[i].value;

@@ -2,8 +2,9 @@
 /* genesis_profile.c: parameters and protocols that a new network chooses by name. */
 #include <string.h>
 
+#include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
-#include "wire/commit.h"
+#include "os/protocol.h"
 
 static const struct {
     const char *name;
@@ -43,8 +44,12 @@ bool cr_genesis_profile(const char *name, struct cr_params *out)
 
 bool cr_genesis_protocol(const char *name, uint32_t *out)
 {
-    const bool is_newest = strcmp(name, "2") == 0 || strcmp(name, "draft") == 0;
-    if (!is_newest && strcmp(name, "1") != 0) return false;
-    *out = is_newest ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
+    uint64_t number = cr_newest_protocol();
+    if (name != NULL && strcmp(name, "draft") == 0)
+        number = CR_PROTOCOL_2;
+    else if (name != NULL && !cr_config_parse_digits(name, strlen(name), &number))
+        return false;
+    if (number == 0 || number > cr_newest_protocol()) return false; /* also the draft's number */
+    *out = (uint32_t)number;
     return true;
 }

@@ -9,6 +9,7 @@
 #include "ledger/governance/decider.h"
 #include "ledger/named_entry.h"
 #include "ledger/staking/economy.h"
+#include "wire/features.h"
 
 enum { TAKEOVER_EPOCHS = 8 };
 
@@ -96,7 +97,8 @@ enum cr_result cr_draft_settings(const struct cr_context *context, const struct 
     struct cr_settings next;
     struct cr_entry_committee votes;
     if (!cr_decider_is_sender(context)) return CR_RESULT_NOT_OPERATOR;
-    if (!cr_decider_read_settings(context, op, &next) || next.protocol != CR_PROTOCOL_DRAFT)
+    if (!cr_decider_read_settings(context, op, &next) ||
+        !cr_protocol_is_draft((uint32_t)next.protocol))
         return CR_RESULT_BAD_SETTING;
     if (next.economy && !context->settings->economy &&
         !(cr_validators_stakes(context->genesis, context->state, context->epoch->number, &votes) &&

@@ -4,18 +4,6 @@
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/settings.h"
 
-/* The draft lies between 1 and 2. */
-static uint64_t age_of(uint32_t protocol)
-{
-    return protocol == CR_PROTOCOL_DRAFT ? 2 * CR_PROTOCOL_1 + 1 : 2 * (uint64_t)protocol;
-}
-
-bool cr_protocol_is_known(uint32_t protocol, uint32_t newest)
-{
-    if (protocol <= CR_PROTOCOL_1) return true;
-    return age_of(protocol) <= cr_min(age_of(newest), age_of(CR_PROTOCOL_2));
-}
-
 /* ---- possible successors ---- */
 
 /* The protocol numbers that members can signal, in order of precedence. */
@@ -26,8 +14,9 @@ struct followers {
 /* No program signals the draft any more, but logs have such signals. */
 static struct followers followers_of(uint32_t running)
 {
-    if (running == CR_PROTOCOL_1) return (struct followers){2, {CR_PROTOCOL_2, CR_PROTOCOL_DRAFT}};
-    return (struct followers){1, {running == CR_PROTOCOL_DRAFT ? CR_PROTOCOL_2 : running + 1}};
+    const bool may_get_draft = !cr_protocol_has(running, CR_FEATURE_GOVERNANCE);
+    return (struct followers){may_get_draft ? 2 : 1,
+                              {cr_protocol_after(running), CR_PROTOCOL_DRAFT}};
 }
 
 bool cr_protocol_may_follow(uint32_t running, uint32_t next)
@@ -44,7 +33,7 @@ bool cr_protocol_may_follow(uint32_t running, uint32_t next)
 static uint32_t find_decision(const struct cr_genesis *genesis, const struct cr_state *state,
                               uint32_t running)
 {
-    if (running <= CR_PROTOCOL_1 || running == CR_PROTOCOL_DRAFT) return 0;
+    if (!cr_protocol_has(running, CR_FEATURE_REVISED_RULES)) return 0;
     const struct cr_settings settings = cr_settings_running(genesis, state);
     if (cr_hash_is_zero(&settings.decider)) return 0;
     return (uint32_t)cr_settings_next(genesis, state).protocol;
@@ -53,9 +42,9 @@ static uint32_t find_decision(const struct cr_genesis *genesis, const struct cr_
 uint32_t cr_protocol_to_signal(const struct cr_protocol_outlook *outlook, uint32_t accepted,
                                uint32_t newest)
 {
-    if (outlook->decision == 0 && outlook->running != CR_PROTOCOL_DRAFT)
-        return cr_protocol_may_follow(outlook->running, accepted) ? accepted : 0;
-    const uint32_t next = followers_of(outlook->running).protocol[0];
+    const uint32_t next = cr_protocol_after(outlook->running);
+    if (outlook->decision == 0 && !cr_protocol_is_draft(outlook->running))
+        return cr_protocol_reaches(accepted, next) ? next : 0;
     return cr_protocol_is_known(next, newest) ? next : 0;
 }
 

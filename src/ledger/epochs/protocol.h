@@ -8,9 +8,8 @@
 
 #include "ledger/epochs/signal.h"
 #include "ledger/ledger.h"
+#include "wire/features.h"
 
-/* Whether a program that knows protocols up to `newest` has the rules of `protocol`. */
-bool cr_protocol_is_known(uint32_t protocol, uint32_t newest);
 /* Whether an epoch of protocol `next` can come after one of `running`. */
 bool cr_protocol_may_follow(uint32_t running, uint32_t next);
 
@@ -33,9 +32,9 @@ struct cr_protocol_outlook {
 struct cr_protocol_outlook cr_protocol_look(const struct cr_genesis *genesis,
                                             const struct cr_state *state,
                                             const struct cr_ledger_head *head, uint32_t newest);
-/* The protocol that a validator signals; 0: none. Where the validators decide alone, it is the one
- * that its operator has `accepted`. Elsewhere, and in the draft, it is the next one as soon as its
- * program knows that. */
+/* The next protocol if a validator signals it, else 0. Where the validators decide alone, its
+ * operator must have `accepted` that protocol or a later one. Elsewhere, and in the draft, it is
+ * enough that its program knows the protocol. */
 uint32_t cr_protocol_to_signal(const struct cr_protocol_outlook *outlook, uint32_t accepted,
                                uint32_t newest);
 

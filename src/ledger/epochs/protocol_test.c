@@ -3,6 +3,7 @@
 #include "ledger/epochs/protocol.h"
 
 #include "ledger/epochs/validators.h"
+#include "ledger/governance/settings.h"
 #include "ledger/testing.h"
 
 enum { MEMBERS = 4, SECOND = CR_PROTOCOL_2, UNKNOWN = 3 };
@@ -173,6 +174,27 @@ static void unknown_numbers_are_seen(void **state)
     world_close(world);
 }
 
+/* Goal: each step takes an epoch, and the settings belong to the protocol after it. */
+static void a_chain_goes_on_to_protocol_3(void **state)
+{
+    (void)state;
+    struct world *world = open_with(CR_PROTOCOL_3, false);
+    close_with(world, MEMBERS, CR_PROTOCOL_3);
+    assert_int_equal(protocol_of(world, 2), CR_PROTOCOL_1);
+    close_with(world, MEMBERS, SECOND);
+    struct cr_settings expected = cr_settings_running(&world->genesis, &world->host.state);
+    assert_int_equal(expected.rules, SECOND);
+    close_with(world, MEMBERS, CR_PROTOCOL_3);
+    assert_int_equal(protocol_of(world, 4), CR_PROTOCOL_3);
+    assert_int_equal(cr_ledger_unknown_protocol(world->ledger), 0);
+    expected.rules = expected.protocol = CR_PROTOCOL_3;
+    const struct cr_settings settings = cr_settings_next(&world->genesis, &world->host.state);
+    assert_memory_equal(&settings, &expected, sizeof settings);
+    close_with(world, MEMBERS, 4);
+    assert_int_equal(cr_ledger_unknown_protocol(world->ledger), 4);
+    world_close(world);
+}
+
 /* Goal: a chain that has gone to the draft is replayed, but protocol 2 wins if both are
  * signalled. */
 static void protocol_2_goes_before_the_draft(void **state)
@@ -210,6 +232,7 @@ int main(void)
         cmocka_unit_test(an_upgrade_begins_the_epoch_again),
         cmocka_unit_test(an_open_checkpoint_ends_with_its_protocol),
         cmocka_unit_test(unknown_numbers_are_seen),
+        cmocka_unit_test(a_chain_goes_on_to_protocol_3),
         cmocka_unit_test(protocol_2_goes_before_the_draft),
         cmocka_unit_test(numbers_follow_each_other),
     };

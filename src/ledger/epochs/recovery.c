@@ -8,6 +8,7 @@
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/slashing.h"
 #include "ledger/staking/votes.h"
+#include "wire/features.h"
 
 static void put_committee(struct cr_ledger_effects *effects, struct cr_entry_committee *committee,
                           uint64_t epoch)
@@ -104,7 +105,7 @@ void cr_recovery_execute(const struct cr_context *context, struct cr_ledger_effe
         return; /* the backend has failed */
     while (votes.count < planned.count)
         votes.stake[votes.count++] = 0;
-    if (votes.protocol >= CR_PROTOCOL_2) {
+    if (cr_protocol_has(votes.protocol, CR_FEATURE_GOVERNANCE)) {
         const struct cr_economy economy = cr_economy_get(context->genesis, context->state);
         cr_votes_scale(&votes, cr_economy_vote_units(&economy, running));
         punish_excluded(context, &votes, commit);
@@ -115,7 +116,7 @@ void cr_recovery_execute(const struct cr_context *context, struct cr_ledger_effe
     /* The members of the epoch before sign a certificate. */
     put_committee(effects, &votes, commit->epoch);
     put_committee(effects, &votes, commit->epoch + 1);
-    if (votes.protocol >= CR_PROTOCOL_2)
+    if (cr_protocol_has(votes.protocol, CR_FEATURE_GOVERNANCE))
         bridge_epochs(context, commit->epoch);
     else if (cr_authors_is_empty(&commit->excluded))
         put_committee(effects, &planned, commit->epoch + 2);

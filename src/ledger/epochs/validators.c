@@ -5,6 +5,7 @@
 
 #include "crypto/hash.h"
 #include "ledger/governance/seats.h"
+#include "wire/features.h"
 
 static bool read_stakes(const struct cr_state *state, uint64_t epoch,
                         struct cr_entry_committee *out)
@@ -17,7 +18,8 @@ static bool read_stakes(const struct cr_state *state, uint64_t epoch,
 
 bool cr_validators_are_written(const struct cr_genesis *genesis, uint32_t protocol)
 {
-    return protocol >= CR_PROTOCOL_2 || !cr_hash_is_zero(&genesis->operator_account);
+    return cr_protocol_has(protocol, CR_FEATURE_GOVERNANCE) ||
+           !cr_hash_is_zero(&genesis->operator_account);
 }
 
 bool cr_validators_stakes(const struct cr_genesis *genesis, const struct cr_state *state,
@@ -103,13 +105,10 @@ static void add_text(struct cr_hasher *hasher, const char *text)
 static void begin_hash(struct cr_hasher *hasher, uint32_t protocol, const struct cr_hash *settings,
                        uint32_t count)
 {
-    const bool has_protocol = protocol >= CR_PROTOCOL_2;
+    const bool has_protocol = cr_protocol_has(protocol, CR_FEATURE_GOVERNANCE);
+    const bool has_algorithms = cr_protocol_has(protocol, CR_FEATURE_LONG_PROFILES);
     cr_hasher_init(hasher);
-    cr_hasher_add(hasher,
-                  protocol == CR_PROTOCOL_DRAFT ? "CVT2"
-                  : has_protocol                ? "CVT3"
-                                                : "CVT1",
-                  4);
+    cr_hasher_add(hasher, has_algorithms ? "CVT3" : has_protocol ? "CVT2" : "CVT1", 4);
     if (has_protocol) {
         cr_hasher_add_le(hasher, protocol, 4);
         cr_hasher_add(hasher, settings->bytes, sizeof settings->bytes);
@@ -119,8 +118,7 @@ static void begin_hash(struct cr_hasher *hasher, uint32_t protocol, const struct
 
 static void add_key(struct cr_hasher *hasher, uint32_t protocol, const struct cr_public_key *key)
 {
-    if (protocol >= CR_PROTOCOL_2 && protocol != CR_PROTOCOL_DRAFT)
-        cr_hasher_add_le(hasher, key->alg, 1);
+    if (cr_protocol_has(protocol, CR_FEATURE_LONG_PROFILES)) cr_hasher_add_le(hasher, key->alg, 1);
     cr_hasher_add(hasher, key->bytes, CR_MLDSA65_KEY_BYTES);
 }
 

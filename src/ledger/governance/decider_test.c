@@ -560,6 +560,7 @@ static void nodes_signal_by_themselves_where_an_account_decides(void **state)
                                      draft = {.running = CR_PROTOCOL_DRAFT};
     assert_int_equal(cr_protocol_to_signal(&first, 1, 3), 0);
     assert_int_equal(cr_protocol_to_signal(&first, 2, 3), 2);
+    assert_int_equal(cr_protocol_to_signal(&first, 3, 3), 2); /* one step after the other */
     assert_int_equal(cr_protocol_to_signal(&alone, 2, 3), 0);
     assert_int_equal(cr_protocol_to_signal(&alone, 3, 3), 3);
     assert_int_equal(cr_protocol_to_signal(&decided, 3, 2), 0); /* the program does not know it */

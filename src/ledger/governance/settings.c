@@ -54,8 +54,7 @@ const struct cr_setting *cr_setting_named(const char *name)
 
 bool cr_settings_know(const struct cr_settings *settings, const struct cr_setting *setting)
 {
-    if (setting->since == CR_PROTOCOL_DRAFT) return true;
-    return !cr_settings_are_draft(settings) && setting->since <= settings->rules;
+    return cr_protocol_reaches((uint32_t)settings->rules, setting->since);
 }
 
 bool cr_settings_store(const struct cr_settings *settings, const struct cr_setting *setting)
@@ -153,16 +152,25 @@ const char *cr_settings_conflict(const struct cr_settings *running, const struct
 
 /* ---- the genesis ---- */
 
-struct cr_settings cr_settings_upgrade(const struct cr_settings *earlier, uint32_t protocol)
+struct cr_settings cr_settings_carry_over(const struct cr_settings *earlier, uint32_t protocol)
 {
     struct cr_settings settings = *earlier;
-    settings.rules = settings.protocol = CR_PROTOCOL_2;
-    for (size_t i = 0; i < CR_COUNT_OF(table); i++)
-        if (!cr_settings_know(earlier, &table[i])) store(&settings, &table[i], table[i].preset);
+    CR_ASSERT(cr_protocol_reaches(protocol, (uint32_t)earlier->rules));
+    settings.rules = settings.protocol = protocol;
+    for (size_t i = 0; i < CR_COUNT_OF(table); i++) {
+        if (cr_settings_know(&settings, &table[i]) && !cr_settings_know(earlier, &table[i]))
+            store(&settings, &table[i], table[i].preset);
+    }
+    return settings;
+}
+
+struct cr_settings cr_settings_upgrade(const struct cr_settings *earlier, uint32_t protocol)
+{
+    struct cr_settings settings = cr_settings_carry_over(earlier, CR_PROTOCOL_2);
     for (size_t i = 0; i < CR_COUNT_OF(table); i++) {
         if (table[i].successor == 0) continue;
         store(&settings, &table[i], 0);
-        if (protocol == CR_PROTOCOL_DRAFT || cr_setting_find(table[i].successor)->preset == 0)
+        if (cr_protocol_is_draft(protocol) || cr_setting_find(table[i].successor)->preset == 0)
             cr_setting_set(&settings, &table[i], load(earlier, &table[i]));
     }
     settings.emission_ms = cr_settings_idle_epoch_ms(earlier);
@@ -199,8 +207,10 @@ struct cr_settings cr_settings_of_genesis(const struct cr_genesis *genesis)
     settings.score_window = params->score_window;
     settings.tx_ttl_max = params->tx_ttl_max;
     settings.payload_bytes_max = params->payload_bytes_max;
-    if (genesis->protocol == CR_PROTOCOL_2)
+    if (cr_protocol_has(genesis->protocol, CR_FEATURE_REVISED_RULES)) {
         settings = cr_settings_upgrade(&settings, CR_PROTOCOL_1);
+        settings = cr_settings_carry_over(&settings, genesis->protocol);
+    }
     for (uint32_t i = 0; i < genesis->settings_count; i++) {
         const struct cr_setting *setting = cr_setting_find(genesis->settings[i].id);
         CR_ASSERT(setting != NULL);
@@ -270,7 +280,7 @@ struct cr_params cr_settings_params(const struct cr_genesis *genesis, const stru
                                     uint32_t protocol)
 {
     struct cr_params params = genesis->params;
-    if (protocol < CR_PROTOCOL_2) return params;
+    if (!cr_protocol_has(protocol, CR_FEATURE_GOVERNANCE)) return params;
     const struct cr_settings settings = cr_settings_running(genesis, state);
     params.epoch_ms = (uint32_t)settings.epoch_ms;
     params.epoch_rounds = (uint32_t)settings.epoch_rounds;

@@ -12,7 +12,7 @@
 
 #include "ledger/genesis.h"
 #include "ledger/state.h"
-#include "wire/commit.h"
+#include "wire/features.h"
 #include "wire/silence.h"
 
 #define CR_DAY_MS  UINT64_C(86400000)
@@ -82,7 +82,7 @@ struct cr_settings {
 
 static inline bool cr_settings_are_draft(const struct cr_settings *settings)
 {
-    return settings->rules == CR_PROTOCOL_DRAFT;
+    return cr_protocol_is_draft((uint32_t)settings->rules);
 }
 
 struct cr_setting {
@@ -110,6 +110,8 @@ const char *cr_settings_conflict(const struct cr_settings *running, const struct
 
 /* How long an epoch of an idle chain takes; above 0. */
 uint64_t cr_settings_idle_epoch_ms(const struct cr_settings *settings);
+/* The same settings in a later protocol. Those that it adds have their defaults. */
+struct cr_settings cr_settings_carry_over(const struct cr_settings *earlier, uint32_t protocol);
 /* The settings of protocol 2 that follow those of `protocol`. The periods of the draft are
  * converted; after protocol 1 they have their defaults. */
 struct cr_settings cr_settings_upgrade(const struct cr_settings *earlier, uint32_t protocol);

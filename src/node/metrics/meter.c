@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "wire/epoch_cert.h"
+#include "wire/features.h"
 
 static void set(struct cr_series *series, uint64_t value)
 {
@@ -82,7 +83,8 @@ static void sample_seat(struct cr_seat_meter *meter, const struct cr_economy_sam
     const struct cr_service *paid = &sample->paid;
     if (!cr_hash_equal(&meter->id, &seat->id)) *meter = (struct cr_seat_meter){.id = seat->id};
     label_seat(meter, sample, (uint8_t)i);
-    if (sample->protocol >= CR_PROTOCOL_2) set_reputation(meter, &stake->reputation);
+    if (cr_protocol_has(sample->protocol, CR_FEATURE_REPUTATION))
+        set_reputation(meter, &stake->reputation);
     follow_seat(meter, &stake->totals, counts);
     set(&meter->bonded, sample->economy.since > 0 ? stake->bonded : seat->votes);
     set(&meter->unbonding, cr_stake_unbonding(stake, 0));

@@ -7,6 +7,7 @@
 #include "ledger/rules.h"
 #include "ledger/staking/invariants.h"
 #include "ledger/staking/replacement.h"
+#include "wire/features.h"
 
 static void read_money(const struct cr_genesis *genesis, const struct cr_state *state,
                        struct cr_economy_sample *out)
@@ -46,8 +47,9 @@ bool cr_economy_sample_read(const struct cr_genesis *genesis, const struct cr_st
     out->total = committee->total;
     out->quorum = committee->quorum;
     out->seats_count = next.count;
-    out->broken =
-        out->protocol >= CR_PROTOCOL_2 ? cr_invariants_broken(genesis, state, out->epoch) : 0;
+    out->broken = cr_protocol_has(out->protocol, CR_FEATURE_GOVERNANCE)
+                      ? cr_invariants_broken(genesis, state, out->epoch)
+                      : 0;
     read_money(genesis, state, out);
     for (uint32_t i = 0; i < next.count; i++) {
         struct cr_seat_sample *seat = &out->seats[i];
@@ -56,7 +58,8 @@ bool cr_economy_sample_read(const struct cr_genesis *genesis, const struct cr_st
         seat->goal = goals.goal[i];
         seat->is_ready = cr_standby_is_ready(genesis, state, out->epoch, &seat->stake, seat->votes);
         /* Protocol 1 has no STAKE entries: the operator writes the votes of the next epoch. */
-        if (out->protocol < CR_PROTOCOL_2) seat->stake.granted = seat->goal;
+        if (!cr_protocol_has(out->protocol, CR_FEATURE_GOVERNANCE))
+            seat->stake.granted = seat->goal;
     }
     return true;
 }

@@ -12,6 +12,7 @@
 #include "ledger/epochs/validators.h"
 #include "node/node_internal.h"
 #include "store/keys/key_folder.h"
+#include "wire/features.h"
 
 enum { PATH_BYTES = CR_PATH_BYTES_MAX + 32 };
 
@@ -91,8 +92,10 @@ static enum cr_err ask_for_last_vertex(struct cr_node *node, struct cr_consensus
 
 bool cr_node_keys_may_change(const struct cr_node *node)
 {
-    return node->genesis->protocol >= CR_PROTOCOL_2 || node->rotation.file_epoch > 0 ||
-           node->config->accept_protocol >= CR_PROTOCOL_2 || has_file(node, "old");
+    return cr_protocol_has(node->genesis->protocol, CR_FEATURE_KEY_ROTATION) ||
+           node->rotation.file_epoch > 0 ||
+           cr_protocol_has(node->config->accept_protocol, CR_FEATURE_KEY_ROTATION) ||
+           has_file(node, "old");
 }
 
 static int compare_with_genesis(const struct cr_node *node)
@@ -258,7 +261,7 @@ void cr_node_choose_transport_key(struct cr_node *node, bool is_cut_off)
 static struct cr_public_key find_voter(const struct cr_node *node, uint64_t epoch, uint32_t seat)
 {
     struct cr_genesis_validator voter = node->validators[seat];
-    if (node->view->committee.protocol >= CR_PROTOCOL_2 &&
+    if (cr_protocol_has(node->view->committee.protocol, CR_FEATURE_KEY_ROTATION) &&
         cr_state_reader_begin(node->reader) == CR_OK) {
         (void)cr_validators_find(node->genesis, cr_state_reader_state(node->reader), epoch - 1,
                                  seat, &voter);

@@ -11,6 +11,7 @@
 #include "audit/epoch_json.h"
 #include "ledger/epochs/validators.h"
 #include "node/node_internal.h"
+#include "wire/features.h"
 #include "json/list_file.h"
 
 enum {
@@ -72,7 +73,7 @@ static void read_next_epoch(struct cr_node *node)
     struct cr_node_rotation *rotation = &node->rotation;
     if (cr_node_is_behind_file(node)) return;
     rotation->later_count = 0;
-    if (node->view->committee.protocol < CR_PROTOCOL_2) return;
+    if (!cr_protocol_has(node->view->committee.protocol, CR_FEATURE_KEY_ROTATION)) return;
     if (cr_state_reader_begin(node->reader) != CR_OK) return;
     const uint32_t count = cr_validators_list(node->genesis, cr_state_reader_state(node->reader),
                                               node->view->epoch.number + 1, rotation->later);
@@ -202,7 +203,9 @@ static void watch_handshakes(struct cr_node *node, bool cut_off)
     const bool is_unplaced = rotation->seat == CR_NET_NOBODY && !cr_node_is_behind_file(node) &&
                              cr_authors_is_empty(&node->view->up);
     if (stats.handshakes_refused == rotation->handshakes_bad && !is_unplaced) return;
-    if (node->view->committee.protocol < CR_PROTOCOL_2 && !cr_node_keys_may_change(node)) return;
+    if (!cr_protocol_has(node->view->committee.protocol, CR_FEATURE_KEY_ROTATION) &&
+        !cr_node_keys_may_change(node))
+        return;
     rotation->is_stranded = true;
     cr_report(CR_LOG_LEVEL_WARN, "net", "unknown-keys",
               "epoch=%" PRIu64

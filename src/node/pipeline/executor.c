@@ -15,6 +15,7 @@
 #include "os/clock.h"
 #include "verify/verify.h"
 #include "wire/epoch_cert.h"
+#include "wire/features.h"
 
 enum {
     PUT_OFF_MAX = 16,     /* commits; a node that catches up must not wait for its chores */
@@ -221,8 +222,9 @@ static struct cr_ledger *make_ledger(struct cr_executor *e)
  * genesis of that protocol by itself. */
 static enum cr_err store_execution(struct cr_executor *e, struct cr_store_failure *failure)
 {
-    const bool has_changed = cr_ledger_protocol(e->ledger) == CR_PROTOCOL_2 &&
-                             e->config.genesis->protocol != CR_PROTOCOL_2;
+    const bool has_changed =
+        cr_protocol_has(cr_ledger_protocol(e->ledger), CR_FEATURE_REVISED_RULES) &&
+        !cr_protocol_has(e->config.genesis->protocol, CR_FEATURE_REVISED_RULES);
     const enum cr_err err = has_changed ? cr_log_fence(e->config.log, failure) : CR_OK;
     if (err == CR_OK) return cr_state_db_end(e->config.db, cr_ledger_head(e->ledger), failure);
     cr_state_db_cancel(e->config.db);

@@ -178,7 +178,7 @@ static void new_operations_wait_for_their_protocol(void **state)
     static const uint8_t bytes[TX_BYTES];
     struct cr_mempool *m = cr_mempool_new(&limits);
     struct cr_tx tx = tx_of(1, 1, 10);
-    tx.needs_protocol_2 = true;
+    tx.first_protocol = CR_PROTOCOL_2;
     assert_int_equal(cr_mempool_add(m, &tx, bytes), CR_ERR_VERSION);
     cr_mempool_begin_epoch(m, CR_PROTOCOL_1, limits.payload_bytes_max);
     assert_int_equal(cr_mempool_add(m, &tx, bytes), CR_ERR_VERSION);

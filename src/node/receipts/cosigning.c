@@ -11,6 +11,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 #include "os/wake.h"
+#include "wire/features.h"
 
 enum {
     PACE_US = 40 * 1000,          /* between two collections of a kind, at least */
@@ -312,7 +313,7 @@ static void pass_cosigners(struct cr_cosigning *c)
                                .quorum = committee->quorum,
                                .count = committee->validators_count,
                                .self = c->signs ? node->view->self : CR_VALIDATORS_MAX};
-    if (committee->protocol != CR_PROTOCOL_2) return;
+    if (!cr_protocol_has(committee->protocol, CR_FEATURE_RECEIPTS)) return;
     for (uint32_t i = 0; i < now.count; i++) {
         const struct cr_genesis_validator *validator = &node->validators[i];
         now.seats[i].stake = committee->stake[i];

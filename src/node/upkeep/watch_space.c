@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 
 #include "node/node_internal.h"
+#include "wire/features.h"
 
 #define MIB    (UINT64_C(1) << 20)
 #define DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
@@ -16,7 +17,9 @@
 static bool may_prune(const struct cr_node *node)
 {
     const struct cr_committee *committee = &node->view->committee;
-    if (!cr_node_may_drop_history(node) || committee->protocol < CR_PROTOCOL_2) return false;
+    if (!cr_node_may_drop_history(node) ||
+        !cr_protocol_has(committee->protocol, CR_FEATURE_SUMMARIES))
+        return false;
     if (node->view->halted) return false; /* the log is evidence */
     /* A lone validator has only its log to repair its state from. */
     return cr_authors_count(&committee->members) > 1;

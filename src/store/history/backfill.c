@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "store/history/history_internal.h"
+#include "wire/features.h"
 
 /* What a provider may use for one piece. Both double after a run in which one needed more. */
 enum {
@@ -90,8 +91,8 @@ static bool is_start_proven(const struct cr_backfill *b, const struct cr_summari
     struct cr_summaries empty;
     cr_summaries_begin(&empty, &head);
     return cr_summaries_are_whole(start) ||
-           (b->history->genesis->protocol < CR_PROTOCOL_2 && start->log.size == 0 &&
-            memcmp(&start->last, &empty.last, sizeof empty.last) == 0);
+           (!cr_protocol_has(b->history->genesis->protocol, CR_FEATURE_SUMMARIES) &&
+            start->log.size == 0 && memcmp(&start->last, &empty.last, sizeof empty.last) == 0);
 }
 
 static void verify_signatures(struct cr_backfill *b, struct transfer *t)

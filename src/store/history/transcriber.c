@@ -8,6 +8,7 @@
 #include "os/report.h"
 #include "store/history/commit_walk.h"
 #include "store/history/history_internal.h"
+#include "wire/features.h"
 
 enum { STEP_BYTES = 1024 * 1024, STEP_COMMITS = 256 }; /* under one snapshot of the state */
 
@@ -17,9 +18,9 @@ struct cr_transcriber {
     struct cr_piece_writer *writer; /* NULL: no piece is begun */
     bool is_complete;               /* that piece is */
     bool drains;
-    uint64_t unreadable;       /* a commit that could not be read; a piece ends before it */
-    uint64_t timestamp_ms;     /* of the commit that is being added */
-    uint64_t protocol_2_epoch; /* this one and all later ones have summaries */
+    uint64_t unreadable;      /* a commit that could not be read; a piece ends before it */
+    uint64_t timestamp_ms;    /* of the commit that is being added */
+    uint64_t summaries_epoch; /* this one and all later ones have summaries */
     struct cr_commit_walk walk;
 };
 
@@ -39,12 +40,12 @@ static enum cr_err add_tx(struct cr_commit_walk *walk, const struct cr_tx *tx,
 static bool has_summaries(struct cr_transcriber *t, uint64_t epoch)
 {
     struct cr_entry_committee committee;
-    if (epoch < t->protocol_2_epoch &&
+    if (epoch < t->summaries_epoch &&
         cr_validators_stakes(t->history->genesis, cr_state_reader_state(t->reader), epoch,
                              &committee) &&
-        committee.protocol >= CR_PROTOCOL_2)
-        t->protocol_2_epoch = epoch;
-    return epoch >= t->protocol_2_epoch;
+        cr_protocol_has(committee.protocol, CR_FEATURE_SUMMARIES))
+        t->summaries_epoch = epoch;
+    return epoch >= t->summaries_epoch;
 }
 
 static enum cr_err add_commit(struct cr_transcriber *t, uint64_t index, bool *is_closing)
@@ -214,7 +215,8 @@ struct cr_transcriber *cr_transcriber_new(struct cr_history *history, struct cr_
         return NULL;
     }
     t->history = history;
-    t->protocol_2_epoch = history->genesis->protocol >= CR_PROTOCOL_2 ? 0 : UINT64_MAX;
+    t->summaries_epoch =
+        cr_protocol_has(history->genesis->protocol, CR_FEATURE_SUMMARIES) ? 0 : UINT64_MAX;
     t->walk.log = history->log;
     t->walk.reader = t->reader;
     t->walk.visit = add_tx;

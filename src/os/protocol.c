@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "os/protocol.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+uint32_t cr_newest_protocol(void)
+{
+    const char *next = getenv("CR_NEXT_PROTOCOL");
+    return next != NULL && strcmp(next, "1") == 0 ? CR_PROTOCOL_UNFROZEN : CR_PROTOCOL_NEWEST;
+}
+
+bool cr_knows_protocol(uint64_t number, char why[CR_PROTOCOL_WHY_BYTES])
+{
+    const uint32_t newest = cr_newest_protocol();
+    if (number <= UINT32_MAX && cr_protocol_is_known((uint32_t)number, newest)) return true;
+    (void)snprintf(why, CR_PROTOCOL_WHY_BYTES,
+                   "protocol %" PRIu64 " needs a newer program; this one knows up to %" PRIu32,
+                   number, newest);
+    return false;
+}

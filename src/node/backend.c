@@ -3,6 +3,7 @@
  * state of the node. */
 #include <string.h>
 
+#include "ledger/epochs/validators.h"
 #include "ledger/rules.h"
 #include "ledger/view.h"
 #include "node/node_internal.h"
@@ -25,13 +26,39 @@ static enum cr_submit look_up(const struct cr_node *node, struct cr_submission *
                                                                 : CR_SUBMIT_RECEIVED;
 }
 
-/* Looks up existing results. The caller holds the lock of the reader. False: the state cannot be
- * read, so there may be more. */
-static bool find_executed(const struct cr_node *node, struct cr_submission *list, uint32_t count)
+/* New transactions are judged by the state that clients can read. The status of the node is older:
+ * it would refuse what a new epoch has just allowed. */
+struct progress {
+    uint64_t index; /* all results up to this commit were looked up */
+    uint32_t protocol, tx_ttl_max;
+};
+
+static bool read_progress(const struct cr_node *node, struct progress *out)
+{
+    const struct cr_state *state = cr_state_reader_state(node->submit_reader);
+    struct cr_node_submitted *known = node->submitted;
+    struct cr_ledger_head head;
+    if (!cr_state_reader_head(node->submit_reader, &head)) return false;
+    if (!cr_hash_equal(&known->committee, &head.epoch.committee)) {
+        struct cr_entry_committee running;
+        if (!cr_validators_stakes(node->genesis, state, head.epoch.number, &running)) return false;
+        known->committee = head.epoch.committee;
+        known->protocol = running.protocol;
+        known->tx_ttl_max = cr_settings_params(node->genesis, state, running.protocol).tx_ttl_max;
+    }
+    *out = (struct progress){head.index, known->protocol, known->tx_ttl_max};
+    return true;
+}
+
+/* Looks up existing results, and the progress of the same state. The caller holds the lock of the
+ * reader. False: the state cannot be read, so there may be more. */
+static bool find_executed(const struct cr_node *node, struct cr_submission *list, uint32_t count,
+                          struct progress *now)
 {
     struct cr_state_reader *reader = node->submit_reader;
     struct cr_tx_lookup tx;
     if (cr_state_reader_begin(reader) != CR_OK) return false;
+    const bool has_progress = read_progress(node, now);
     for (uint32_t i = 0; i < count; i++) {
         struct cr_submission *s = &list[i];
         if (s->answer == CR_SUBMIT_REJECTED) continue;
@@ -47,7 +74,9 @@ static bool find_executed(const struct cr_node *node, struct cr_submission *list
         s->commit_index = tx.row.commit_index;
         s->position = tx.row.position;
     }
-    return cr_state_reader_end(reader) == CR_OK;
+    if (cr_state_reader_end(reader) == CR_OK) return has_progress;
+    node->submitted->committee = (struct cr_hash){{0}}; /* its rules may be misread */
+    return false;
 }
 
 /* Whether the state certainly has no such account. The caller holds the lock of the reader. */
@@ -58,12 +87,6 @@ static bool is_unregistered(struct cr_state_reader *reader, const struct cr_hash
     const bool found = cr_ledger_find_account(cr_state_reader_state(reader), id, &account);
     return cr_state_reader_end(reader) == CR_OK && !found;
 }
-
-/* The part of the node's status by which it judges new transactions. */
-struct progress {
-    uint64_t index; /* all results up to this commit were looked up */
-    uint32_t protocol, tx_ttl_max;
-};
 
 /* Takes a transaction without a result. If it was valid only until `now->index`, it has expired. */
 static enum cr_submit judge_new(const struct progress *now, enum cr_submit may,
@@ -198,15 +221,12 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     struct cr_node *node = context;
     enum cr_submit may = may_submit(node);
     bool any = false;
-    pthread_mutex_lock(&node->status_lock);
-    struct progress now = {node->figures.status.executed_index, node->figures.status.protocol,
-                           node->figures.status.tx_ttl_max};
-    pthread_mutex_unlock(&node->status_lock);
+    struct progress now = {0};
     CR_ASSERT(count <= CR_SUBMISSIONS_MAX);
     for (uint32_t i = 0; i < count; i++)
         list[i].answer = look_up(node, &list[i]);
     pthread_mutex_lock(&node->submit_lock);
-    if (!find_executed(node, list, count)) {
+    if (!find_executed(node, list, count, &now)) {
         may = CR_SUBMIT_UNAVAILABLE;
         now.index = 0;
     }

@@ -66,6 +66,8 @@ struct cr_node_submitted {
     struct cr_submission *of[CR_SUBMISSIONS_MAX];
     enum cr_sig_verdict verdicts[CR_SUBMISSIONS_MAX];
     struct cr_rule_cache cache; /* for the checks of their accounts */
+    struct cr_hash committee;   /* of the epoch that has the following rules */
+    uint32_t protocol, tx_ttl_max;
 };
 _Static_assert((int)CR_SUBMISSIONS_MAX <= (int)CR_VERIFY_SUBMITTED_MAX,
                "the verifier takes all transactions of a request");

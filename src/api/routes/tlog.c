@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "ledger/epochs/validators.h"
 #include "os/clock.h"
 #include "wire/features.h"
 
@@ -18,13 +19,18 @@ static enum cr_served refuse_protocol(struct cr_request *request)
 
 bool cr_tlog_newest(struct cr_request *request, struct cr_summary *out, enum cr_served *served)
 {
-    struct cr_node_status status;
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    struct cr_entry_committee running;
     struct cr_ledger_head head;
     *served = CR_NOT_SERVED;
-    cr_request_node_status(request, &status);
-    if (!cr_read_head(request, &head)) return false;
-    if (request->api->config.backend.cosigned &&
-        cr_protocol_has(status.protocol, CR_FEATURE_RECEIPTS) && cr_summary_of(&head, out))
+    if (!cr_read_begin(request)) return false;
+    const bool is_read =
+        cr_state_reader_head(request->reader, &head) &&
+        cr_validators_stakes(backend->genesis, cr_state_reader_state(request->reader),
+                             head.epoch.number, &running);
+    if (!cr_read_end(request) || !is_read) return false;
+    if (backend->cosigned && cr_protocol_has(running.protocol, CR_FEATURE_RECEIPTS) &&
+        cr_summary_of(&head, out))
         return true;
     *served = refuse_protocol(request);
     return false;

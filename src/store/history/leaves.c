@@ -3,8 +3,10 @@
 
 #include <stdlib.h>
 
+#include "ledger/epochs/validators.h"
 #include "os/clock.h"
 #include "store/history/history_internal.h"
+#include "wire/features.h"
 
 enum {
     NODES_LOG2 = 16,
@@ -79,15 +81,26 @@ static void consider(const struct mark *mark, const struct goal *goal, struct ma
         *best = *mark;
 }
 
-/* A head of protocol 1 will do only if protocol 2 begins after it. */
 static void consider_head(const struct cr_leaves *leaves, uint64_t commit, const struct goal *goal,
                           struct mark *best)
 {
     struct cr_ledger_head head;
     if (commit >= best->next.commit &&
-        cr_state_reader_old_head(leaves->replay->walk.reader, commit, &head) &&
-        (!cr_hash_is_zero(&head.results) || commit == leaves->head.epoch.index))
+        cr_state_reader_old_head(leaves->replay->walk.reader, commit, &head))
         consider(&(struct mark){{commit + 1, 0}, head.log}, goal, best);
+}
+
+/* Protocol 1 stores no heads. The first epoch after it begins with an empty log. */
+static void consider_first_epoch(const struct cr_leaves *leaves, const struct goal *goal,
+                                 struct mark *best)
+{
+    const struct cr_state *state = cr_state_reader_state(leaves->replay->walk.reader);
+    const struct cr_epoch *epoch = &leaves->head.epoch;
+    struct cr_entry_committee before;
+    if (cr_validators_stakes(leaves->replay->cursor.history->genesis, state, epoch->number - 1,
+                             &before) &&
+        !cr_protocol_has(before.protocol, CR_FEATURE_SUMMARIES))
+        consider(&(struct mark){.next = {epoch->index + 1, 0}}, goal, best);
 }
 
 /* Of the open piece. */
@@ -180,6 +193,7 @@ static struct mark find_start(struct cr_leaves *leaves, const struct goal *goal)
     }
     consider_head(leaves, leaves->head.epoch.index, goal, &best);
     consider_head(leaves, cr_log_floor(leaves->replay->walk.log).commit, goal, &best);
+    if (best.next.commit == 0) consider_first_epoch(leaves, goal, &best);
     if (best.next.commit == 0 || goal->index - best.edge.size > NEAR_LEAVES)
         consider_history(leaves, goal, &best);
     return best;

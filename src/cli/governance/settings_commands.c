@@ -123,7 +123,19 @@ static int check_known(const struct cr_settings *running, const json_t *values)
     return CR_EXIT_OK;
 }
 
-static int check_together(const json_t *values, struct cr_urls *urls)
+/* The two exclude each other, and scripts for the draft do not know `open_joining`. */
+static void close_joining_for_admission(json_t *values, struct cr_settings *next)
+{
+    if (!next->admission || !next->open_joining || json_object_get(values, "admission") == NULL ||
+        json_object_get(values, "open_joining") != NULL)
+        return;
+    next->open_joining = 0;
+    json_object_set_new(values, "open_joining", json_integer(0));
+    (void)cr_cli_fail(
+        CR_EXIT_OK, "admission=1 also sets open_joining=0: new validators then need an invitation");
+}
+
+static int check_together(json_t *values, struct cr_urls *urls)
 {
     json_t *answer = NULL;
     uint32_t protocol; /* the setting of this name may be a choice that still waits */
@@ -135,6 +147,7 @@ static int check_together(const json_t *values, struct cr_urls *urls)
     copy_values(json_object_get(answer, "settings"), &running);
     copy_values(json_object_get(json_object_get(answer, "next"), "settings"), &next);
     copy_values(values, &next);
+    close_joining_for_admission(values, &next);
     json_decref(answer);
     const char *conflict = cr_settings_conflict(&running, &next);
     return conflict == NULL ? check_known(&running, values)

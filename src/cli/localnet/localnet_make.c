@@ -47,6 +47,7 @@ static int choose_rules(const struct cr_localnet *net, struct cr_genesis *genesi
     genesis->protocol = net->protocol;
     cr_genesis_profile_settings("lan", genesis);
     const int code = cr_assignments_apply(net->settings, genesis);
+    cr_genesis_protocol_settings(net->protocol_name, genesis);
     struct cr_config_failure failure;
     if (code != CR_EXIT_OK || cr_genesis_check_parameters(genesis, &failure) == CR_OK) return code;
     return cr_cli_fail(CR_EXIT_USAGE, "--set: %s", failure.text);

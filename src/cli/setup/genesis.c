@@ -174,6 +174,7 @@ static int make_genesis(const struct new_genesis *new)
         cr_genesis_profile_settings(new->profile, genesis);
         code = set_epochs(new, genesis);
         if (code == CR_EXIT_OK) code = cr_assignments_apply(&new->settings, genesis);
+        cr_genesis_protocol_settings(new->protocol, genesis);
         if (code == CR_EXIT_OK) code = add_validators(&new->validators, genesis);
         if (code == CR_EXIT_OK) code = add_standbys(&new->standbys, genesis);
         if (code == CR_EXIT_OK) code = add_groups(&new->groups, genesis);

@@ -46,5 +46,8 @@ void cr_genesis_keep_standbys(struct cr_genesis *genesis);
 /* The protocol of a new network: a number, "draft" for 2, or NULL for the default. False: a new
  * network cannot have it. */
 bool cr_genesis_protocol(const char *name, uint32_t *out);
+/* In the draft a validator joined without an invitation. So the name "draft" sets `open_joining`,
+ * unless the user's settings rule that out. Call it after these are applied. */
+void cr_genesis_protocol_settings(const char *name, struct cr_genesis *genesis);
 
 #endif

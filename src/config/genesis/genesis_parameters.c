@@ -112,12 +112,25 @@ void cr_genesis_profile_settings(const char *name, struct cr_genesis *genesis)
         set_extra(genesis, cr_setting_named("replace_ms")->id, 4000);
 }
 
+static bool is_set(const struct cr_genesis *genesis, const struct cr_setting *setting)
+{
+    for (uint32_t i = 0; i < genesis->settings_count; i++)
+        if (genesis->settings[i].id == setting->id) return true;
+    return false;
+}
+
+void cr_genesis_protocol_settings(const char *name, struct cr_genesis *genesis)
+{
+    const struct cr_setting *setting = cr_setting_named("open_joining");
+    if (name == NULL || strcmp(name, "draft") != 0 || is_set(genesis, setting)) return;
+    if (!cr_settings_of_genesis(genesis).admission) set_extra(genesis, setting->id, 1);
+}
+
 void cr_genesis_keep_standbys(struct cr_genesis *genesis)
 {
     const struct cr_setting *setting = cr_setting_named("committee_max");
     uint32_t members = 0;
-    for (uint32_t i = 0; i < genesis->settings_count; i++)
-        if (genesis->settings[i].id == setting->id) return;
+    if (is_set(genesis, setting)) return;
     for (uint32_t i = 0; i < genesis->validators_count; i++)
         members += genesis->validators[i].stake > 0;
     if (members < genesis->validators_count && cr_settings_of_genesis(genesis).economy)

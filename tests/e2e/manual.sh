@@ -98,7 +98,7 @@ for page in README.md docs/start.md docs/guides/network.md; do
 done
 at_most() { [ "$1" -le "$2" ] || { echo "      $1 bytes, more than $2"; false; }; }
 check 'the README is short' at_most "$(wc -c <README.md)" 5000
-check 'start page and guides are short' at_most "$(cat docs/start.md docs/guides/*.md | wc -c)" 150000
+check 'each guide has one task, so at most 12 KB' equal "$(find docs/start.md docs/guides -size +12288c -type f)" ''
 mapfile -t sizes < <(find docs -name '*.md' -printf '%s\n' | sort -n)
 check 'the median page is short' at_most "${sizes[${#sizes[@]} / 2]}" 8000
 indexed() { # the pages that an index links to; three more only serve the messages of released versions

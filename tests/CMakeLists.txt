@@ -22,7 +22,7 @@ foreach(name commit_under_load kill_one catch_up validators)
     set_property(TEST e2e.protocol_1.${name} APPEND PROPERTY ENVIRONMENT
         E2E_API_PORT=7680 E2E_P2P_PORT=7730 E2E_PROTOCOL=1)
 endforeach()
-foreach(name byzantine greedy kept_history lying_server protocol protocol_3 state_sync)
+foreach(name byzantine greedy kept_history lying_server operations preview protocol protocol_3 state_sync)
     cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
 endforeach()
 if(NOT CR_SANITIZE) # others link without sanitizers

@@ -371,7 +371,7 @@ bool cr_op_json_read(const json_t *json, const struct cr_public_key *signer, uin
     if (name == NULL) return refuse_name(json, why);
     if (strcmp(name, "register") == 0) return read_register(json, signer, op, why);
     if (strcmp(name, "validator-add") == 0) return read_validator(json, out, why);
-    if (strcmp(name, "evidence") == 0 && signer == NULL) return read_evidence(json, out, why);
+    if (strcmp(name, "evidence") == 0) return read_evidence(json, out, why);
     const struct cr_op_form *form = find_form(name);
     if (form == NULL) return refuse_name(json, why);
     if (!read_form(json, form, signer == NULL, out, why)) return false;

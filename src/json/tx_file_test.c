@@ -99,7 +99,7 @@ static void mistakes_are_refused(void **state)
         {"{\"op\":\"transfer\",\"to\":\"shop.key\",\"amount\":\"100\"}", "it is text"},
         {"{\"op\":\"put\",\"key\":\"k\",\"value\":null}", "it is null"},
         {"{\"op\":\"put\",\"key\":\"k\",\"value\":{\"hex\":12}}", "two hexadecimal digits"},
-        {"{\"op\":\"evidence\",\"hex\":\"00\"}", "no operation"},
+        {"{\"op\":\"evidence\",\"hex\":\"0\"}", "in hexadecimal"},
         {"{\"op\":\"register\"}\n\n{\"op\":\"delete\"}\n", "line 3: \"key\" is missing"},
         {"{\"op\":\"put\",\"key\":\"k\",\"value\":[1,\n2]}\n{\"op\":1}", "line 3: \"op\" must be"},
         {"{\"op\":\"register\"}\n{\"op\":\"register\",}", "line 2: string or '}' expected"},

@@ -28,6 +28,8 @@ must 'the wheel is built' works "$python" -m pip wheel --no-index --no-deps --no
 must 'and installs' works "$python" -m pip install --no-index --no-deps --target site ./creto-*.whl
 check 'its vectors' works "$python" -m unittest discover "$py/tests"
 
+PYTHON=$python check 'every operation passes both libraries' works "$CRETO_ROOT/tests/e2e/operations.sh" --libraries
+
 umask 077
 mkdir net && cd net && outer=$home home=$PWD || exit 1
 also_ended() { home=$outer; }

@@ -311,6 +311,18 @@ json_t *cr_proposing_results(const json_t *proposal)
     return status;
 }
 
+/* Independent operations can fail in a proposal that is executed. */
+static bool has_failed_operation(const json_t *proposal)
+{
+    json_t *status = cr_proposing_results(proposal);
+    const json_t *results = json_object_get(status, "operations");
+    bool has_failed = false;
+    for (size_t i = 0; i < json_array_size(results); i++)
+        has_failed |= strcmp(cr_client_word(json_array_get(results, i)), "ok") != 0;
+    json_decref(status);
+    return has_failed;
+}
+
 json_t *cr_proposing_follow(const struct cr_tx *tx)
 {
     struct cr_op op;
@@ -321,7 +333,8 @@ json_t *cr_proposing_follow(const struct cr_tx *tx)
     json_t *proposal = fetch_proposal(tx, &id);
     for (uint32_t i = 1; i < CR_EXECUTIONS_MAX; i++) {
         id = id_of(json_array_get(json_object_get(proposal, "operations"), 0), "proposal");
-        if (cr_hash_is_zero(&id) || strcmp(cr_client_text(proposal, "state"), "executed") != 0)
+        if (cr_hash_is_zero(&id) || strcmp(cr_client_text(proposal, "state"), "executed") != 0 ||
+            has_failed_operation(proposal))
             break;
         json_decref(proposal);
         proposal = fetch_proposal(tx, &id);

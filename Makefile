@@ -19,9 +19,13 @@ deps: ## install or fetch what the build needs (does nothing when all is there)
 build: deps ## compile; programs appear in build/bin (PRESET=release|debug|clang|asan|tsan|fuzz)
 	@tools/build $(PRESET)
 
-test: build ## run every test (PRESET=..., ARGS="-R name" for some of them)
+test: build ## run the quick tests (PRESET=...; ARGS="-R name" chooses among all tests)
 	@tools/deps --test
-	@tools/run-tests $(PRESET) $(ARGS)
+	@tools/run-tests $(PRESET) $(or $(ARGS),-LE long)
+
+test-long: build ## run the other tests: more seeds, coverage, slow end-to-end tests, released versions
+	@tools/deps --test
+	@tools/run-tests $(PRESET) -L long $(ARGS)
 
 test-ops: ## packages, image, deployments, alerts, upgrades; slow, and needs root
 	@tools/ops
@@ -99,4 +103,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install deb image uninstall test test-ops check localnet demo demo-faults demo-economy sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install deb image uninstall test test-long test-ops check localnet demo demo-faults demo-economy sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean

@@ -1,38 +1,46 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Tests with real processes. Each script is a ctest of its own and counts its checks.
-foreach(name commit_under_load kill_one kill_all catch_up partition advice bad_input saved_files disk_full damage crash
-    halt epochs proofs history key_twice pay_once pruned retry names validators amnesia backup backup_history
-    maintenance mistakes lying_api second_attempt
-    trusted_epoch debug_mldsa http resources last_copy alone everyday help localnet)
-    cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
-endforeach()
-# Governance and economy mostly wait for epochs, so they run beside the others, on ports of their own.
-foreach(name rotation rotation_away settings staking epoch_counts groups consortium accounts metrics economy
-    conditions second_validator protocol_1 draft owners manual replace operator recover access gateway receipts
-    service signer stored)
-    cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
-    set_tests_properties(e2e.${name} PROPERTIES RESOURCE_LOCK e2e_2)
-    set_property(TEST e2e.${name} APPEND PROPERTY ENVIRONMENT E2E_API_PORT=7680 E2E_P2P_PORT=7730)
-endforeach()
-# These run once more with protocol 1, in that second group.
-foreach(name commit_under_load kill_one catch_up validators)
-    cr_test(e2e.protocol_1.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
-    set_tests_properties(e2e.protocol_1.${name} PROPERTIES RESOURCE_LOCK e2e_2)
-    set_property(TEST e2e.protocol_1.${name} APPEND PROPERTY ENVIRONMENT
-        E2E_API_PORT=7680 E2E_P2P_PORT=7730 E2E_PROTOCOL=1)
-endforeach()
-foreach(name byzantine greedy kept_history lying_server operations preview protocol protocol_3 state_sync)
-    cr_test(e2e.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${name}.sh TIMEOUT 180)
-endforeach()
-if(NOT CR_SANITIZE) # others link without sanitizers
-    cr_test(e2e.released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/released.sh TIMEOUT 300)
-    set_tests_properties(e2e.released PROPERTIES RESOURCE_LOCK released) # it has ports of its own
-    cr_test(e2e.hung_disk COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/hung_disk.sh TIMEOUT 180)
-    cr_test(e2e.environment COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/environment.sh TIMEOUT 180)
-    cr_test(e2e.degraded COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/degraded.sh TIMEOUT 300)
-    set_tests_properties(e2e.degraded PROPERTIES RESOURCE_LOCK e2e_2)
-    set_property(TEST e2e.degraded APPEND PROPERTY ENVIRONMENT E2E_API_PORT=7680 E2E_P2P_PORT=7730)
-    cr_test(e2e.client_failover COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/client_failover.sh TIMEOUT 180)
-    cr_test(e2e.embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/embed.sh)
+# Tests with real processes. Each is a ctest of its own and counts its checks.
+
+# Each test has a hundred ports, so that all can run side by side: HTTP from the first one on, and the peers from the
+# twentieth. `localnet up --tls` adds 363 to a port of HTTP, so no test uses its own ports 63 to 69.
+set(next_port 10000)
+
+# cr_e2e([LONG] [VARIANT name SET variable=value] [TIMEOUT seconds] SCRIPTS name...)
+function(cr_e2e)
+    cmake_parse_arguments(PARSE_ARGV 0 E "LONG" "VARIANT;SET;TIMEOUT" "SCRIPTS")
+    if(NOT E_TIMEOUT)
+        set(E_TIMEOUT 300)
+    endif()
+    foreach(script ${E_SCRIPTS})
+        string(JOIN . name e2e ${E_VARIANT} ${script})
+        math(EXPR p2p_port "${next_port} + 20")
+        cr_test(${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${script}.sh TIMEOUT ${E_TIMEOUT})
+        set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT
+            E2E_API_PORT=${next_port} E2E_P2P_PORT=${p2p_port} ${E_SET})
+        if(E_LONG)
+            cr_long(${name})
+        endif()
+        math(EXPR next_port "${next_port} + 100")
+    endforeach()
+    set(next_port ${next_port} PARENT_SCOPE)
+endfunction()
+
+if(NOT CR_SANITIZE) # these link or preload code without sanitizers
+    cr_e2e(LONG TIMEOUT 600 SCRIPTS released degraded)
+    cr_e2e(SCRIPTS client_failover embed environment hung_disk)
 endif()
+
+cr_e2e(SCRIPTS access accounts advice alone amnesia backup backup_history bad_input catch_up commit_under_load
+    conditions consortium crash damage debug_mldsa disk_full economy epoch_counts epochs everyday gateway greedy
+    groups halt help history http key_twice kill_all kill_one localnet lying_api maintenance metrics mistakes names
+    operations owners partition pay_once preview proofs protocol_1 protocol_3 pruned receipts recover replace
+    resources retry rotation saved_files second_attempt second_validator service settings staking state_sync stored
+    trusted_epoch validators)
+
+# Each of these takes about 30 s or more.
+cr_e2e(LONG SCRIPTS byzantine draft kept_history last_copy lying_server manual operator protocol rotation_away signer)
+
+# The same scripts on networks that begin with another protocol.
+cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up commit_under_load kill_one validators)
+cr_e2e(LONG VARIANT protocol_3 SET CR_NEXT_PROTOCOL=1 SCRIPTS receipts recover state_sync)

@@ -119,8 +119,8 @@ function(cr_program name)
 endfunction()
 
 # cr_test(label.rest COMMAND ... [TIMEOUT seconds]): the first part of the name is
-# the label: unit, sim, e2e, fuzz or lint. e2e tests start real processes: one at a time, from the
-# beginning, for they mostly wait. A test can find the programs in $CRETO_BIN_DIR; exit code 77 means skipped.
+# the label: unit, sim, e2e, fuzz or lint. e2e tests mostly wait, and the others compute; tests/slots.json says how many
+# of each kind run at once. A test can find the programs in $CRETO_BIN_DIR; exit code 77 means skipped.
 function(cr_test name)
     cmake_parse_arguments(PARSE_ARGV 1 T "" "TIMEOUT" "COMMAND")
     string(REGEX MATCH "^[a-z0-9]+" label ${name})
@@ -134,8 +134,15 @@ function(cr_test name)
     set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${T_TIMEOUT} SKIP_RETURN_CODE 77
         ENVIRONMENT "CRETO_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};CRETO_ROOT=${CMAKE_SOURCE_DIR}")
     if(label STREQUAL e2e)
-        set_tests_properties(${name} PROPERTIES RESOURCE_LOCK e2e COST 1000)
+        set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS waiting:1 COST 1000)
+    else()
+        set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS computing:1)
     endif()
+endfunction()
+
+# cr_long(test...): `make test-long` runs these, and `make test` does not.
+function(cr_long)
+    set_property(TEST ${ARGN} APPEND PROPERTY LABELS long)
 endfunction()
 
 # A libFuzzer target, in the preset fuzz. `ctest -L fuzz` replays tests/fuzz/corpus/<name>; `make fuzz`

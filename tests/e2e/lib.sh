@@ -12,6 +12,7 @@ api_port=${E2E_API_PORT:-7480}
 p2p_port=${E2E_P2P_PORT:-7500}
 export CRETO_SANDBOX_KILLS=1
 [[ $creto != */[at]san/bin/creto ]] || export CRETO_NODE_SANDBOX=false # sanitizers start programs
+[ -z "${E2E_ANSWERS:-}" ] || rm -f "$E2E_ANSWERS/$api_port".* # of its last run
 passed=0 failed=0
 started=() # process ids that a test started itself
 
@@ -104,7 +105,7 @@ curl3() { "${CRETO_ROOT:?}/.deps/curl/run" "$@"; }
 fetch_from() { curl --silent --fail --max-time 5 "$(url "$1")$2"; }
 get() {
     [[ -n ${E2E_ANSWERS:-} && $2 == /v1/* ]] || { fetch_from "$@"; return; }
-    local copy=$E2E_ANSWERS/$BASHPID.$SRANDOM
+    local copy=$E2E_ANSWERS/$api_port.$BASHPID.$SRANDOM
     echo "$2" >"$copy" && fetch_from "$@" | tee -pa "$copy"
 }
 field() { get "$1" /v1/node/status | jq -r "$2"; }

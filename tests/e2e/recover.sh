@@ -85,7 +85,9 @@ check 'other data must be moved aside' fails_with 7 aside at 2 recover apply fir
 limited() (ulimit -f "$1" && "${@:2}")
 check 'applying fails where the log cannot grow' \
     fails_with 74 'too large' limited $(($(stat -c %s node0/data/epochs) / 1024 + 16)) at 0 recover apply first.json
-for ms in 10 20 40; do timeout -s KILL 0.0$ms "$creto" recover apply first.json --home node0; done &>/dev/null
+for ms in 10 20 40; do # without --foreground, timeout kills itself, and does not wait for the command
+    timeout --foreground -s KILL 0.0$ms "$creto" recover apply first.json --home node0
+done &>/dev/null
 must 'after that and some kills it works, also twice' on '0 0' recover apply first.json
 [ "${E2E_PROTOCOL:-}" = 1 ] || check 'abandoned pieces are kept' works ls node0/data/history/*.other-*
 check 'but not as history' test "$(($(newest_piece)))" -lt "$(jq .commit_index first.json)"

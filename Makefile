@@ -57,7 +57,7 @@ demo: deps ## four nodes on this machine, load, a crash, a recovery; ends by its
 
 demo-faults: deps ## validators are stalled, slowed, partitioned and killed under load; ends by itself
 	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
-	@tools/build release creto
+	@tools/build release creto inject
 	@tools/demo-faults
 
 demo-economy: deps ## members vote; a crash, a standby, an equivocator, rewards, Prometheus; ends by itself

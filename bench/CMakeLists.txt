@@ -22,8 +22,10 @@ cr_program(bench-validate SOURCES validate_bench.c USES base crypto crypto_ossl 
 cr_program(pool_bench SOURCES pool_bench.c USES client)
 cr_program(crowd_bench SOURCES crowd_bench.c USES http config)
 
-add_library(bad_machine MODULE EXCLUDE_FROM_ALL bad_machine.c) # of tools/soak
-target_compile_definitions(bad_machine PRIVATE _GNU_SOURCE)
-set_target_properties(bad_machine PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+if(NOT CR_SANITIZE) # the runtime of a sanitizer intercepts the same calls
+    add_library(inject MODULE ../tests/e2e/inject.c)
+    target_link_libraries(inject PRIVATE ${CMAKE_DL_LIBS})
+    set_target_properties(inject PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+endif()
 
 cr_program(costs SOURCES costs.c USES sim crypto_ossl verify LIBS -Wl,--wrap=RAND_priv_bytes_ex) # of tools/costs

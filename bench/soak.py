@@ -7,7 +7,6 @@ import random
 import re
 import shutil
 import signal
-import struct
 import subprocess
 import sys
 import time
@@ -62,19 +61,22 @@ class Journal(list[dict[str, Any]]):
 class Node:
     def __init__(self, number: int) -> None:
         self.home, self.url, self.port = Path(f"net/node{number}"), f"http://127.0.0.1:{7080 + number}", 7000 + number
-        self.faults = os.open(self.home / "faults", os.O_WRONLY | os.O_CREAT, 0o600)
         self.impair()
         self.start()
 
     def start(self) -> None:
         command = f"creto start --home {self.home} --set storage.log_bytes={LOG_BYTES}"
-        more = {"LD_PRELOAD": str(BIN / "bad_machine.so"), "BAD_MACHINE": str(self.home / "faults"),
-                "CRETO_STORAGE_SNAPSHOT_SECONDS": "30", "CRETO_SANDBOX_KILLS": "1"}
+        more = {"LD_PRELOAD": str(BIN / "inject.so"), "CRETO_STORAGE_SNAPSHOT_SECONDS": "30",
+                "CRETO_SANDBOX_KILLS": "1"}
         with open(self.home / "node.log", "a") as log:
             self.process = subprocess.Popen(command.split(), stderr=log, env=os.environ | more)
 
     def impair(self, sync_ms: int = 0, clock_s: int = 0) -> None:
-        os.pwrite(self.faults, struct.pack("qq", sync_ms, clock_s), 0)
+        for name, value in ("sync-ms", sync_ms), ("clock-s", clock_s):
+            if value:
+                (self.home / name).write_text(str(value))
+            else:  # a sync-ms of 0 would skip the syncs
+                (self.home / name).unlink(missing_ok=True)
 
     def get(self, path: str) -> Any:
         """None if it fails."""

@@ -9,7 +9,7 @@ from textwrap import fill
 from .experiment import EXPERIMENTS, ROOT, Unavailable
 
 PROGRAMS = ("creto creto-verify creto-byz creto-sim bench-mldsa bench-validate hash_bench state_bench pool_bench "
-            "latency_bench bad_link bad_machine").split()
+            "latency_bench bad_link inject").split()
 
 
 def parser(name: str, description: str) -> ArgumentParser:

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Validators that lie, and links that fail."""
 import json
-import struct
 import subprocess
 import time
 from pathlib import Path
@@ -30,10 +29,9 @@ def safeguards() -> Rows:
     """A build that left out the costly parts would be faster. So this one must refuse a transaction with a forged
     signature, take it with the right one, and show its value at each node. When each `fdatasync` takes 200 ms more,
     a put must wait for that. No power is cut here: the simulator does that, at each disk operation (`make sim`)."""
-    words("bin/bad_machine.so")  # an old build has none
-    Path("faults").write_bytes(bytes(16))
+    words("bin/inject.so")  # an old build has none
     Path("put").write_text('{"op": "put", "key": "probe", "value": "right"}')
-    with network(LD_PRELOAD="bin/bad_machine.so", BAD_MACHINE="faults") as net:
+    with network(LD_PRELOAD="bin/inject.so") as net:
         key, genesis, url = net.home / "client.key", net.home / "genesis.json", net.nodes[0].url + "/v1/transactions"
         Path("tx").write_text(run(f"bin/creto tx build put --account {key} --genesis {genesis} --valid-until 50000"))
         run(f"bin/creto tx sign tx --key {key} --genesis {genesis} --yes")
@@ -41,8 +39,8 @@ def safeguards() -> Rows:
         require(not fetch(url, signed.replace(b"right", b"wrong")), "a forged transaction is final")
         require(fetch(url, signed), "a right transaction is refused")
         require(all(node.get("/v1/state/probe")["value"] == "right" for node in net.nodes), "a node has another value")
-        with open("faults", "r+b") as file:
-            file.write(struct.pack("q", 200))
+        for node in net.nodes:
+            (node.home / "sync-ms").write_text("200")
         begin = time.monotonic()
         net.put(net.nodes[0])
         require(ms_since(begin) >= 200, "a transaction is final before it is on disk")

@@ -3,11 +3,11 @@
 # Goal: each degraded level is reached by a fault of its own, names it everywhere, has its effect, and is left again.
 # Method: stopped processes, a copied key, and the faults of inject.c, which also keeps the real disk out of the test.
 . "$(dirname "$0")/lib.sh"
-must 'the library is built' "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$home/inject.so" "$(dirname "$0")/inject.c" -ldl
+must 'the library is built' test -e "$CRETO_BIN_DIR/inject.so"
 make_network 4
 echo 0 | tee "$home"/node{0,1,2,3}/sync-ms >/dev/null
 echo 50000 | tee "$home"/node{0,1,2,3}/free-mib >/dev/null
-LD_PRELOAD=$home/inject.so must 'four nodes come up' up 4
+LD_PRELOAD=$CRETO_BIN_DIR/inject.so must 'four nodes come up' up 4
 at_level() { [[ $(get "$1" /v1/status) == *"\"degraded_level\":$2,"* ]]; }
 has() { get "$1" /v1/status | jq -e --arg cause "$2" 'any(.degraded.causes[]; .cause == $cause)' >/dev/null; }
 reaches() { wait_until 40 eval "${4:-true}; has $1 $3 && at_level $1 $2"; } # reaches NODE LEVEL CAUSE [LOAD]

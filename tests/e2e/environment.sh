@@ -6,17 +6,18 @@
 also_ended() { umount -l "$home/small" 2>/dev/null; }
 data=$home/node0/data log=$home/node0/node.log
 start() { # start [OPTION of ulimit...]
-    (ulimit "$@" >/dev/null && LD_PRELOAD=$home/syncs.so exec "$creto" start --home "$home/node0") \
+    (ulimit "$@" >/dev/null && LD_PRELOAD=$CRETO_BIN_DIR/inject.so exec "$creto" start --home "$home/node0") \
         >"$home/synced" 2>"$log" &
     started+=($!)
     wait_until 30 is_ready 0
 }
 stop() { kill $! && wait $!; }
 advises() { [[ $(field "$1" .advice) = *"$2"* ]]; }
-must 'the library is built' "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$home/syncs.so" "$(dirname "$0")/noted_syncs.c"
+must 'the library is built' test -e "$CRETO_BIN_DIR/inject.so"
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1 CRETO_RECORDER_BYTES=0
 idle_ms=20
 make_network 1 --epoch-rounds 20
+touch "$home/node0/print-syncs"
 
 # As a validator that is restored after a rotation.
 must 'a node has keys that the genesis does not know' make_newcomer 1

@@ -2,17 +2,16 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a node whose disk hangs under load fills its memory for vertices up to the plan and waits: it does not turn
 # without a pause, harms nobody, blames no clock, and catches up. If its last sync fails, its exit code says so.
-# Method: syncs of node 3 wait as long as a file is there (hung_disk.c).
+# Method: syncs of node 3 wait as long as a file is there (inject.c).
 . "$(dirname "$0")/lib.sh"
-export HUNG_DISK=$home/hangs FAILED_DISK=$home/fails
-must 'the library is built' "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$home/hung_disk.so" \
-    "$(dirname "$0")/hung_disk.c" -ldl
+hangs=$home/node3/sync-hangs
+must 'the library is built' test -e "$CRETO_BIN_DIR/inject.so"
 # With the usual rounds, the queue of commits that wait for the disk may be full before the memory is.
 make_network 4
 sed -i 's/"round_delay_us":[0-9]*/"round_delay_us":20000/' "$home/genesis.json"
 must 'four nodes come up' up 4
 check 'node 3 stops' localnet kill 3
-LD_PRELOAD=$home/hung_disk.so "$creto" start --home "$home/node3" 2>>"$home/node3/node.log" &
+LD_PRELOAD=$CRETO_BIN_DIR/inject.so "$creto" start --home "$home/node3" 2>>"$home/node3/node.log" &
 node3=$!
 started+=($node3)
 must 'node 3 is back' wait_until 20 is_ready 3
@@ -21,7 +20,7 @@ must 'node 3 is back' wait_until 20 is_ready 3
 load=$!
 started+=($load)
 wait_until 10 reached 3 20
-touch "$HUNG_DISK"
+touch "$hangs"
 mib() { echo $(($(metric 3 "$1") >> 20)); }
 is_full() { [ "$(mib creto_vertex_memory_bytes)" -ge $(($(mib creto_vertex_memory_bytes_max) - 1)) ]; }
 must 'its memory for vertices is full' wait_until 50 is_full
@@ -33,15 +32,15 @@ check 'it waits' test $turns -lt 5000
 check 'and takes no more' test "$(mib creto_vertex_memory_bytes)" -le "$(mib creto_vertex_memory_bytes_max)"
 check 'the others go on' test "$(commit_of 0)" -gt "$commit"
 kill $load
-rm "$HUNG_DISK"
+rm "$hangs"
 check 'it catches up' wait_until 60 eval 'reached 3 "$(commit_of 0)"'
 check 'nobody blames a clock' eval '! grep -h event=clock-wrong "$home"/node?/node.log'
 check 'all nodes agree' agree 0 1 2 3
 
-touch "$HUNG_DISK"
+touch "$hangs"
 put 0 last sync >/dev/null
 kill -TERM $node3
 check 'it stops while a sync hangs' wait_until 10 grep -q event=stopping "$home/node3/node.log"
-mv "$HUNG_DISK" "$FAILED_DISK"
+mv "$hangs" "$home/node3/sync-fails"
 wait $node3
 check 'and ends with the code of a failed disk' equal $? 74

@@ -36,7 +36,7 @@ stop() { { kill -KILL "${pids[$1]}" && wait "${pids[$1]}"; } 2>/dev/null; unset 
 start() { # start NODE [OPTION...]: also one that runs; with $BYZ_STRATEGY it is creto-byz
     # A restart on a busy machine takes minutes for these rules.
     [ -z "${pids[$1]:-}" ] || { stop "$1"; may_fire NodeDown NodeNotReady QuorumAtRisk ValidatorUnreachable; }
-    LD_PRELOAD="$top/inject.so ${preload:-}" "$creto${BYZ_STRATEGY:+-byz}" start --home "$home/node$1" "${@:2}" \
+    LD_PRELOAD=$CRETO_BIN_DIR/inject.so "$creto${BYZ_STRATEGY:+-byz}" start --home "$home/node$1" "${@:2}" \
         2>>"$home/node$1/node.log" &
     pids[$1]=$!
     started+=($!)
@@ -81,10 +81,10 @@ scenario_crashes() {
 
 scenario_wrong_clock() {
     network 4
-    preload=$top/wrong_clock.so start 3
+    inject clock-s 5 3 && start 3
     fires ClockWrong validator=node3
     check 'wrong_clock: only for that node' holds "count($(firing ClockWrong)) == 1"
-    start 3
+    inject clock-s 0 3 && start 3
     ends ClockWrong
 }
 
@@ -258,10 +258,7 @@ import re, sys
 minutes = {"m": 1, "h": 60, "d": 1440}
 print(re.sub(r"\b(\d+)([mhd])\b", lambda t: f"{max(5, int(t[1]) * minutes[t[2]])}s", sys.stdin.read()))' \
     <"$root/ops/prometheus/alerts.yml" >"$ALERT_RULES"
-for library in e2e/inject ops/wrong_clock; do
-    must "$library.c is built" \
-        "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$top/${library#*/}.so" "$root/tests/$library.c" -ldl
-done
+must 'the library is built' test -e "$CRETO_BIN_DIR/inject.so"
 for scenario in ${*:-$(grep -oP '^scenario_\K\w+' "$0")}; do
     declare -F "scenario_$scenario" >/dev/null || must "there is a scenario $scenario" false
     home=$top/$scenario allowed= pids=() failed_before=$failed

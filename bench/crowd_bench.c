@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Other clients of a node, for bench/client.sh. It runs in the folder of a `localnet up --tls`:
+/* Other clients of a node, for bench/suite. It runs in the folder of a `localnet up --tls`:
  *
  *   crowd_bench plain|tls|quic PORT SECONDS CONNECTIONS PER-SECOND [METHOD PATH [HEADER-FILE]]
  *
@@ -98,7 +98,7 @@ int main(int count, char **word)
     static struct cr_text_file header;
     unsigned dialled = 0;
     if (count < 6 || count == 7 || !cr_loop_open(&loop))
-        return fputs("crowd_bench: run bench/client.sh\n", stderr), 2;
+        return fputs("crowd_bench: run tools/report crowds\n", stderr), 2;
     const uint64_t begin_us = loop.now_us, end_us = begin_us + strtoul(word[3], NULL, 10) * 1000000;
     const uint64_t most = strtoul(word[4], NULL, 10),
                    each_us = 1000000 / strtoul(word[5], NULL, 10);

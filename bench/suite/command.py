@@ -9,12 +9,14 @@ from textwrap import fill
 from .experiment import EXPERIMENTS, ROOT, Unavailable
 
 PROGRAMS = ("creto creto-verify creto-byz creto-sim bench-mldsa bench-validate hash_bench state_bench pool_bench "
-            "latency_bench bad_link inject").split()
+            "crowd_bench latency_bench bad_link inject").split()
+REPORTED = [name for name, each in EXPERIMENTS.items() if not each.on_request]
 
 
 def parser(name: str, description: str) -> ArgumentParser:
+    lists = ["experiments:", *REPORTED], ["only on request:", *(each for each in EXPERIMENTS if each not in REPORTED)]
     return ArgumentParser(name, description=description, formatter_class=RawDescriptionHelpFormatter,
-                          epilog=fill("experiments: " + " ".join(EXPERIMENTS), 100))
+                          epilog="\n".join(fill(" ".join(words), 100) for words in lists))
 
 
 def experiment_name(word: str) -> str:

@@ -37,6 +37,7 @@ class Experiment:
     runs: int
     plots: tuple[str, ...]  # columns
     curve: bool  # the names of the rows are numbers, and the plots share one picture
+    on_request: bool  # it runs only if it is named
 
 
 EXPERIMENTS: dict[str, Experiment] = {}
@@ -44,10 +45,10 @@ notes: list[str] = []  # what this run has left out
 
 
 def experiment(title: str, heading: str = "", *, runs: tuple[int, int] = (3, 5), plots: tuple[str, ...] = (),
-               curve: bool = False) -> Callable[[Callable[[], Rows]], None]:
+               curve: bool = False, on_request: bool = False) -> Callable[[Callable[[], Rows]], None]:
     """`runs`: in the quick form, and in the full one."""
     def add(measure: Callable[[], Rows]) -> None:
-        EXPERIMENTS[measure.__name__] = Experiment(measure, title, heading, runs[FULL], plots, curve)
+        EXPERIMENTS[measure.__name__] = Experiment(measure, title, heading, runs[FULL], plots, curve, on_request)
     return add
 
 

@@ -3,9 +3,8 @@
 import json
 import subprocess
 import time
-from pathlib import Path
 
-from .experiment import FULL, SECONDS, Rows, experiment, ms_since, require, run, wait_for, words
+from .experiment import FULL, SECONDS, Rows, experiment, ms_since, require, wait_for, words
 from .network import Link, fetch, network
 from .speed import percentiles
 
@@ -30,12 +29,8 @@ def safeguards() -> Rows:
     signature, take it with the right one, and show its value at each node. When each `fdatasync` takes 200 ms more,
     a put must wait for that. No power is cut here: the simulator does that, at each disk operation (`make sim`)."""
     words("bin/inject.so")  # an old build has none
-    Path("put").write_text('{"op": "put", "key": "probe", "value": "right"}')
     with network(LD_PRELOAD="bin/inject.so") as net:
-        key, genesis, url = net.home / "client.key", net.home / "genesis.json", net.nodes[0].url + "/v1/transactions"
-        Path("tx").write_text(run(f"bin/creto tx build put --account {key} --genesis {genesis} --valid-until 50000"))
-        run(f"bin/creto tx sign tx --key {key} --genesis {genesis} --yes")
-        signed = Path("tx").read_bytes()
+        url, signed = net.nodes[0].url + "/v1/transactions", net.sign_put("probe", "right")
         require(not fetch(url, signed.replace(b"right", b"wrong")), "a forged transaction is final")
         require(fetch(url, signed), "a right transaction is refused")
         require(all(node.get("/v1/state/probe")["value"] == "right" for node in net.nodes), "a node has another value")

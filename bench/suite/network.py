@@ -7,6 +7,7 @@ import shlex
 import shutil
 import subprocess
 import tempfile
+import time
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -15,7 +16,7 @@ from pathlib import Path
 from typing import Any, Self
 from urllib.request import ProxyHandler, Request, build_opener
 
-from .experiment import SECONDS, Unavailable, require, run, run_json, wait_for, words
+from .experiment import SECONDS, Unavailable, ms_since, require, run, run_json, wait_for, words
 
 P2P_PORT, API_PORT = 7040, 7080  # bad_link.c needs a multiple of 32 for the first
 HEADERS = {"Content-Type": "application/json", "Prefer": "wait=25"}
@@ -29,6 +30,10 @@ def fetch(url: str, body: bytes | None = None) -> bytes:
             return bytes(answer.read()) if answer.status == 200 else b""
     except (OSError, HTTPException):
         return b""
+
+
+def memory_of(pid: int, kind: str = "VmHWM") -> int:
+    return 1024 * int(re.findall(rf"{kind}:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[0])
 
 
 class Servers:
@@ -80,6 +85,18 @@ class Node:
     def kill(self) -> None:
         self.net.kill(self.name)
 
+    def lose_disk(self) -> None:
+        self.kill()
+        shutil.rmtree(self.home / "data")
+        (self.home / "keys/guard").unlink()
+
+    def time_start(self) -> float:
+        """Starts the node, and returns the milliseconds until it is ready."""
+        begin = time.monotonic()
+        self.start()
+        self.wait_ready()
+        return ms_since(begin)
+
     def fetch(self, path: str) -> bytes:
         self.net.check_alive(self.name)
         return fetch(self.url + path)
@@ -90,22 +107,35 @@ class Node:
     def wait_ready(self) -> None:
         wait_for(f"{self.name} is ready", lambda: self.fetch("/readyz"))
 
+    def wait_epochs(self, count: int) -> None:
+        goal = self.status("epoch") + count
+        wait_for(f"epoch {goal}", lambda: self.status("epoch") >= goal)
+
     def status(self, member: str = "commit_index") -> int:
         return int(self.get("/v1/node/status")[member])
 
-    def metric(self, name: str) -> float:
+    def metric(self, name: str, hides_zero: bool = False) -> float:
         values = re.findall(rf"^creto_{name}\b.* (\S+)$", self.fetch("/metrics").decode(), re.MULTILINE)
-        require(values, f"{self.name} has no metric {name}")
+        require(values or hides_zero, f"{self.name} has no metric {name}")
         return sum(map(float, values))
+
+    def rate(self, metric: str, seconds: int = SECONDS) -> float:
+        before, begin = self.metric(metric), time.monotonic()
+        time.sleep(seconds)
+        return 1000 * (self.metric(metric) - before) / ms_since(begin)
 
     def events(self, text: str) -> list[dict[str, str]]:
         lines = (shlex.split("time=" + line) for line in self.net.log(self.name).split("\n")[:-1]
                  if f" event={text}" in line)
         return [dict(word.partition("=")[::2] for word in line) for line in lines]
 
-    def memory_bytes(self) -> int:
-        status = Path(f"/proc/{self.net.processes[self.name].pid}/status").read_text()
-        return 1024 * int(re.findall(r"VmHWM:\s*(\d+)", status)[0])
+    def memory_bytes(self, kind: str = "VmHWM") -> int:
+        return memory_of(self.net.processes[self.name].pid, kind)
+
+    def disk_bytes(self, name: str = "") -> int:
+        """The size of a file or folder of its data. find complains of files that the node deletes meanwhile."""
+        command = words(f"find {self.home}/data/{name} -type f -printf %s\\n")
+        return sum(map(int, subprocess.run(command, capture_output=True).stdout.split()))
 
     def thread_ns(self) -> Counter[str]:
         """The CPU time of its threads, by their names and numbers."""
@@ -114,10 +144,13 @@ class Node:
                         int((each / "schedstat").read_text().split()[0]) for each in threads})
 
     def digests(self, first: int, last: int) -> Iterator[tuple[str, str]]:
+        return ((commit["digest"], commit["effects_digest"]) for commit in self.commits(first, last))
+
+    def commits(self, first: int, last: int) -> Iterator[Any]:
         while first <= last:
             path = f"/v1/commits?from={first}&limit={min(100, last + 1 - first)}"
             commits = wait_for(f"{self.name} shows commit {first}", lambda: list(self.get(path)["commits"]))
-            yield from ((commit["digest"], commit["effects_digest"]) for commit in commits)
+            yield from commits
             first += len(commits)
 
 
@@ -145,7 +178,22 @@ class Network(Servers):
         return f"{self.creto} bench --json --api {','.join(node.url for node in self.nodes)} {options}"
 
     def load(self, options: str, seconds: int = SECONDS) -> Any:
-        result = run_json(self.bench(f"--seconds {seconds} {options}"))[0]
+        return self.check_load(run_json(self.bench(f"--seconds {seconds} {options}"))[0])
+
+    @contextmanager
+    def under_load(self, options: str, seconds: int) -> Iterator[dict[str, Any]]:
+        """A load runs beside the block, which waits for it at its end. Then the dictionary has the result."""
+        result, before = dict[str, Any](), self.nodes[0].metric("operations_total")
+        supply = f"--txs {8000 * seconds}" if "--rate max" in options else ""
+        self.start("load", self.bench(f"--seconds {seconds} --sign-live {supply} {options}"))
+        wait_for("the load begins", lambda: self.nodes[0].metric("operations_total") > before)
+        yield result
+        require(self.processes.pop("load").wait() == 0, f"the load has failed: {self.log('load')[-600:]}")
+        result |= self.check_load(json.loads(re.findall(r"^\{.*", self.log("load"), re.MULTILINE)[0]))
+        require(result["rejected"] == 0 and result["seconds"] > seconds - 2,
+                f"the load was rejected, or has ended early: {result}")
+
+    def check_load(self, result: Any) -> Any:
         require(0 < result["final"] == result["submitted"] and result["verified_nodes"] == len(self.nodes),
                 f"not all transactions are final at all nodes: {result}")
         return result
@@ -163,6 +211,13 @@ class Network(Servers):
 
     def put(self, node: Node, options: str = "") -> Any:
         return run_json(f"{self.creto} put a b --json --key {self.home}/client.key --api {node.url} {options}")[0]
+
+    def sign_put(self, key: str, value: str) -> bytes:
+        client = f"{self.home}/client.key --genesis {self.home}/genesis.json"
+        Path("put").write_text(json.dumps({"op": "put", "key": key, "value": value}))
+        Path("tx").write_text(run(f"{self.creto} tx build put --account {client} --valid-until 50000"))
+        run(f"{self.creto} tx sign tx --key {client} --yes")
+        return Path("tx").read_bytes()
 
     def common_commit(self) -> int:
         return min(node.status() for node in self.nodes)

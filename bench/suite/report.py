@@ -10,7 +10,7 @@ from datetime import date
 from pathlib import Path
 
 from . import page
-from .command import PROGRAMS, exit_with, experiment_name, need, output, parser, works
+from .command import PROGRAMS, REPORTED, exit_with, experiment_name, need, output, parser, works
 from .experiment import CORES, EXPERIMENTS, FULL, ROOT, Unavailable
 from .journal import Journal, write_whole
 from .runner import WORK, claim_machine
@@ -75,7 +75,7 @@ def measure(names: list[str], folder: Path) -> int:
 def publish(path: Path) -> int:
     try:
         results: page.Results = json.loads(text := path.read_text(encoding="utf-8"), parse_constant=int)
-        for name in EXPERIMENTS:
+        for name in REPORTED:
             runs = results["experiments"].get(name, [])
             if not table(runs) or any(run["failure"] for run in runs):
                 raise Unavailable(f"in {path} the experiment {name} is missing, or has failed; run `make report`")
@@ -93,7 +93,8 @@ def publish(path: Path) -> int:
 
 def main() -> int:
     options = parser("tools/report", __doc__)
-    options.add_argument("names", metavar="EXPERIMENT", nargs="*", type=experiment_name, help="default: all")
+    options.add_argument("names", metavar="EXPERIMENT", nargs="*", type=experiment_name,
+                         help="default: all but those on request")
     options.add_argument("--publish", metavar="RESULTS", type=Path,
                          help="write docs/benchmarks.md, its pictures and the README's figures from this file")
     given = options.parse_args()
@@ -101,7 +102,7 @@ def main() -> int:
     if given.publish:
         return publish(given.publish)
     names = [name for name in EXPERIMENTS if name in given.names]
-    return measure(names or list(EXPERIMENTS), WORK.parent / "-".join(["full" if FULL else "quick", *names]))
+    return measure(names or REPORTED, WORK.parent / "-".join(["full" if FULL else "quick", *names]))
 
 
 if __name__ == "__main__":

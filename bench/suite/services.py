@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What surrounds consensus: detection, breakers, replacement, state sync, pool and receipts."""
 import random
-import shutil
 import signal
 import time
 from contextlib import chdir
@@ -83,15 +82,9 @@ def sync() -> Rows:
             first, last = net.nodes[0], net.nodes.pop()
             net.load(f"--rate max --clients 4 --txs 5000 --ops-per-tx {records // 5000}", 600)
             net.keep_busy()
-            epoch = first.status("epoch")
-            wait_for("a snapshot", lambda: first.status("epoch") >= epoch + (10 if FULL else 3))
-            last.kill()
-            shutil.rmtree(last.home / "data")
-            (last.home / "keys/guard").unlink()
-            begin = time.monotonic()
-            last.start()
-            last.wait_ready()
-            ready, events = ms_since(begin), last.events("state-synced")
+            first.wait_epochs(10 if FULL else 3)
+            last.lose_disk()
+            ready, events = last.time_start(), last.events("state-synced")
             require(events and int(events[0]["entries"]) >= records, f"the records have not come by a sync: {events}")
             yield f"{records:,}", {"entries": int(events[0]["entries"]), "ready, ms": ready,
                                    "transfer, ms": int(events[0]["fetch_ms"]) + int(events[0]["save_ms"])}

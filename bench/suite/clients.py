@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What clients get from nodes with TLS and tokens."""
+import os
+import re
+import resource
+import signal
+import time
+from collections.abc import Iterator
+from contextlib import chdir, contextmanager
+from pathlib import Path
+from threading import Timer
+from typing import Any
+
+from .experiment import SECONDS, Rows, experiment, require, run, run_json, wait_for
+from .network import API_PORT, Link, Servers, fetch, memory_of
+
+TLS_PORT, GATEWAY = 7443, "127.0.0.1:7090"
+TLS_URLS = [f"https://127.0.0.1:{TLS_PORT + n}#node{n}" for n in range(4)]
+TRANSPORTS = {"TLS": "tcp", "HTTP/3": "http3"}
+CREDENTIALS = "--genesis genesis.json --token-file client.tokens --ca-file tls.crt"
+CROWDS = {  # protocol, connections, new connections a second, request
+    "10 new connections a second, TLS": ("tls", 100, 10, ""),
+    "10 new connections a second, QUIC": ("quic", 100, 10, ""),
+    "10,000 silent connections": ("plain", 10000, 2500, ""),
+    "2,000 handshakes a second, TLS": ("tls", 10000, 2000, ""),
+    "2,000 handshakes a second, QUIC": ("quic", 10000, 2000, ""),
+    "600 list records": ("tls", 600, 2000, "GET /v1/state?limit=1000 reader"),
+    "600 read the status": ("tls", 600, 2000, "GET /v1/node/status reader"),
+    "600 have a wrong token": ("tls", 600, 2000, "GET /v1/status"),
+    "600 send broken HTTP/3 requests": ("quic", 600, 2000, "( /")}
+
+
+@contextmanager
+def tls_network(count: int = 4, **environment: str) -> Iterator[int]:
+    """Changes into the folder of a new local network, and yields the process id of node 0."""
+    with Servers() as folder, chdir(folder.home):
+        run(f"../bin/creto localnet up --tls -n {count} --home .", **environment)
+        yield int(Path("node0/node.pid").read_text().split()[0])
+        run("../bin/creto localnet down --home .")
+
+
+def load(urls: list[str], transport: str, options: str) -> Any:
+    return run_json(f"../bin/creto bench --json {CREDENTIALS} --api {','.join(urls)} --transport {transport} "
+                    + options)[0]
+
+
+@experiment("A distant node", "connection", on_request=True, runs=(1, 3))
+def distance() -> Rows:
+    """The C client asks a lone validator for its status over HTTP/3, with a round trip of 24 ms. Times are medians of
+    40, and count from the call."""
+    link = Link()
+    link.set(12)
+    with tls_network(1, CRETO_API_TLS=f"0.0.0.0:{TLS_PORT}"):
+        tokens = Path("client.tokens")
+        tokens.write_text(tokens.read_text().replace("https://127.0.0.1", f"https://{link.HOST}"))
+        result = run_json(f"../bin/pool_bench http3 https://{link.HOST}:{TLS_PORT}#node0")[0]
+    for row, kind in ("new", "new"), ("resumed", "resumed"), ("pooled", "warm"):
+        yield row, {"sent, ms": result[kind]["sent_us"] / 1000, "answered, ms": result[kind]["done_us"] / 1000}
+
+
+@experiment("Failover", "the node is", on_request=True)
+def failover() -> Rows:
+    """The C client has 1,000 transactions open at four nodes when one node gets SIGKILL or SIGSTOP. The time is from
+    the signal until all transactions are final."""
+    put = '{"op":"put","key":"k","value":"v"}'
+    for fault, number in ("killed", signal.SIGKILL), ("stopped", signal.SIGSTOP):
+        for name, transport in TRANSPORTS.items():
+            with tls_network() as pid:
+                result = run_json(f"../bin/pool_bench {transport} {','.join(TLS_URLS)} {put} {pid} {number}")[0]
+                require(result["final"] == 1000, f"not all transactions are final: {result}")
+                yield f"{fault}, {name}", {"all final, ms": result["ms"]}
+
+
+@experiment("Transports", "transport", on_request=True)
+def transports() -> Rows:
+    """A load of 500 transactions/s gives the share of requests that find an open connection. Full load follows, with
+    one put in a transaction. The gateway takes plain HTTP, and uses HTTP/3 to the nodes."""
+    plain = [f"http://127.0.0.1:{API_PORT + n}#node{n}" for n in range(4)]
+    for row, urls, transport in (("plain", plain, "tcp"), ("TLS", TLS_URLS, "tcp"), ("HTTP/3", TLS_URLS, "http3"),
+                                 ("gateway", [f"http://{GATEWAY}"], "tcp")):
+        with tls_network(), Servers() as servers:
+            if row == "gateway":
+                servers.start(row, f"../bin/creto gateway --home . {CREDENTIALS} --listen {GATEWAY}")
+                wait_for("the gateway is ready", lambda: fetch(f"http://{GATEWAY}/readyz"))
+            calm = load(urls, transport, f"--rate 500 --seconds {SECONDS}")
+            busy = load(urls, transport, f"--rate max --seconds {SECONDS} --txs {10000 * SECONDS}")
+            yield row, {"transactions/s": busy["transactions_per_second"],
+                        "% of requests pooled": 100 * calm["requests_warm"] / calm["requests"]}
+
+
+@experiment("Other clients", "other clients", on_request=True, runs=(1, 3))
+def crowds() -> Rows:
+    """A client sends 500 transactions/s to one node for 4 s, first alone and then beside other clients of that node.
+    These stand for other machines, so they run at the lowest priority. If they send requests, they connect before the
+    load begins and never pause. Otherwise they begin 0.7 s after the client, which shares their address and thus their
+    limit of handshakes. The node must answer its health check over TLS."""
+    _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    for row, (protocol, connections, rate, request) in CROWDS.items():
+        client = TLS_URLS[:1], "http3" if protocol == "quic" else "tcp", "--rate 500 --seconds 4"
+        with tls_network() as pid, Servers() as servers:
+            Path("reader").write_text("Bearer " + run("../bin/creto token new crowd --right read --home node0"))
+            os.kill(pid, signal.SIGHUP)
+            alone, seconds = load(*client)["latency_ms"], 9 if request else 5
+            crowd = f"nice -n 19 ../bin/crowd_bench {protocol} {TLS_PORT} {seconds} {connections} {rate} {request}"
+            Timer(0 if request else 0.7, servers.start, ("crowd", crowd)).start()
+            time.sleep(3 if request else 0)
+            crowded = load(*client)["latency_ms"]
+            run(f"curl --fail --max-time 30 --cacert tls.crt https://127.0.0.1:{TLS_PORT}/livez")
+            servers.processes["crowd"].wait()
+            count, said = "answered" if request.endswith("reader") else "connected", servers.log("crowd")
+            require(re.search(f'"{count}":[1-9]', said), f"none of the other clients was {count}: {said}")
+            yield row, {**{f"{name} against alone, %": 100 * crowded[name] / alone[name] for name in ("p50", "p99")},
+                        "memory of the node, MB": memory_of(pid) / 1e6}

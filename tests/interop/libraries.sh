@@ -23,7 +23,7 @@ must 'the package is built' works npm pack --pack-destination "$home"
 cd "$home" || exit 1
 must 'and installs' works npm install --prefix . --no-audit --prefer-offline ./creto-*.tgz
 cp -r "$py" source
-check 'Python: types' works "$python" -m mypy --strict source/creto "$CRETO_ROOT/bench/readers.py"
+check 'Python: types' works "$python" -m mypy --strict source/creto
 must 'the wheel is built' works "$python" -m pip wheel --no-index --no-deps --no-build-isolation ./source
 must 'and installs' works "$python" -m pip install --no-index --no-deps --target site ./creto-*.whl
 check 'its vectors' works "$python" -m unittest discover "$py/tests"

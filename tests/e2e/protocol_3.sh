@@ -61,7 +61,8 @@ check 'the older node has stopped' wait_until 30 eval '! alive 3'
 check 'and says why' fails_with 9 'has protocol 3, this program knows 2' older start --home node3
 check 'the newer program goes on with its data' eval 'come_back 3 && executes_alike 3'
 localnet kill 3
-check 'the older one then refuses that data' fails_with 9 'has protocol 3, this program knows 2' older start --home node3
+check 'the older one then refuses that data' \
+    fails_with 9 'has protocol 3, this program knows 2' older start --home node3
 check 'and does it no harm' eval 'come_back 3 && has_history 3'
 works at epoch show --proof --out epochs.json
 check 'certificates lead across the change' works "$creto" epoch verify epochs.json --genesis genesis.json

@@ -26,14 +26,17 @@ static enum cr_submit look_up(const struct cr_node *node, struct cr_submission *
                                                                 : CR_SUBMIT_RECEIVED;
 }
 
-/* New transactions are judged by the state that clients can read. The status of the node is older:
- * it would refuse what a new epoch has just allowed. */
+/* The rules for new transactions come from the state that clients can read. The status of the node
+ * is older: it would refuse what a new epoch has just allowed. */
 struct progress {
-    uint64_t index; /* all results up to this commit were looked up */
-    uint32_t protocol, tx_ttl_max;
+    /* All results up to this commit were looked up. It comes from the status, because during a
+     * state sync the head of the state is ahead of the results. */
+    uint64_t index;
+    uint64_t valid_until_max;
+    uint32_t protocol;
 };
 
-static bool read_progress(const struct cr_node *node, struct progress *out)
+static bool read_rules(const struct cr_node *node, struct progress *out)
 {
     const struct cr_state *state = cr_state_reader_state(node->submit_reader);
     struct cr_node_submitted *known = node->submitted;
@@ -46,11 +49,12 @@ static bool read_progress(const struct cr_node *node, struct progress *out)
         known->protocol = running.protocol;
         known->tx_ttl_max = cr_settings_params(node->genesis, state, running.protocol).tx_ttl_max;
     }
-    *out = (struct progress){head.index, known->protocol, known->tx_ttl_max};
+    out->valid_until_max = head.index + known->tx_ttl_max;
+    out->protocol = known->protocol;
     return true;
 }
 
-/* Looks up existing results, and the progress of the same state. The caller holds the lock of the
+/* Looks up existing results, and the rules of the same state. The caller holds the lock of the
  * reader. False: the state cannot be read, so there may be more. */
 static bool find_executed(const struct cr_node *node, struct cr_submission *list, uint32_t count,
                           struct progress *now)
@@ -58,7 +62,7 @@ static bool find_executed(const struct cr_node *node, struct cr_submission *list
     struct cr_state_reader *reader = node->submit_reader;
     struct cr_tx_lookup tx;
     if (cr_state_reader_begin(reader) != CR_OK) return false;
-    const bool has_progress = read_progress(node, now);
+    const bool has_rules = read_rules(node, now);
     for (uint32_t i = 0; i < count; i++) {
         struct cr_submission *s = &list[i];
         if (s->answer == CR_SUBMIT_REJECTED) continue;
@@ -74,7 +78,7 @@ static bool find_executed(const struct cr_node *node, struct cr_submission *list
         s->commit_index = tx.row.commit_index;
         s->position = tx.row.position;
     }
-    if (cr_state_reader_end(reader) == CR_OK) return has_progress;
+    if (cr_state_reader_end(reader) == CR_OK) return has_rules;
     node->submitted->committee = (struct cr_hash){{0}}; /* its rules may be misread */
     return false;
 }
@@ -98,7 +102,7 @@ static enum cr_submit judge_new(const struct progress *now, enum cr_submit may,
         return may;
     else if (!cr_tx_fits_protocol(s->tx, now->protocol))
         s->result = CR_RESULT_NEEDS_PROTOCOL;
-    else if (s->tx->valid_until_commit > now->index + now->tx_ttl_max)
+    else if (s->tx->valid_until_commit > now->valid_until_max)
         s->result = CR_RESULT_TTL_TOO_LONG;
     else
         return CR_SUBMIT_RECEIVED;
@@ -221,7 +225,9 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     struct cr_node *node = context;
     enum cr_submit may = may_submit(node);
     bool any = false;
-    struct progress now = {0};
+    pthread_mutex_lock(&node->status_lock);
+    struct progress now = {.index = node->figures.status.executed_index};
+    pthread_mutex_unlock(&node->status_lock);
     CR_ASSERT(count <= CR_SUBMISSIONS_MAX);
     for (uint32_t i = 0; i < count; i++)
         list[i].answer = look_up(node, &list[i]);

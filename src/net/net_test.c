@@ -404,7 +404,9 @@ static void idle_is_cheap(void **state)
     const double ms = (double)(after.tv_sec - before.tv_sec) * 1e3 +
                       (double)(after.tv_nsec - before.tv_nsec) / 1e6;
     printf("idle mesh of 4: %.1f ms of CPU and %u turns in 2 s\n", ms, turns);
-    assert_true(turns < 500);
+    /* About 300. On a busy machine the timers drift apart, so that each of some 750 heartbeats may
+     * be sent in one turn and received in another. A loop that polls each millisecond has more. */
+    assert_true(turns < 1600);
     assert_true(all_up());
     stop();
 }

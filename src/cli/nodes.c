@@ -157,7 +157,13 @@ void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct c
 {
     static struct cr_urls own;
     struct local_access local = {0};
-    if (home == NULL || nodes->api != NULL || getenv("CRETO_API") != NULL) return;
+    if (home == NULL || nodes->api != NULL) return;
+    add_localnet(home, &own, &local);
+    if (own.count > 0) { /* it names all nodes of a network, so no other one may stand in */
+        if (open_client(nodes, &local, &own) == CR_EXIT_OK) *urls = own;
+        return;
+    }
+    if (getenv("CRETO_API") != NULL) return;
     if (access(home, F_OK) != 0 || add_home(home, &own, &local) != CR_EXIT_OK ||
         open_client(nodes, &local, &own) != CR_EXIT_OK)
         return;

@@ -28,6 +28,10 @@ struct cr_json_op {
 bool cr_op_json_read(const json_t *json, const struct cr_public_key *signer, uint32_t flags,
                      struct cr_json_op *out, char why[CR_JSON_WHY_BYTES]);
 
+/* False: the operation chooses a protocol that this program does not know, and must not be
+ * signed. */
+bool cr_op_json_check_protocol(const json_t *json, char why[CR_JSON_WHY_BYTES]);
+
 /* The operations of a transaction, as cr_op_json_read takes them. */
 json_t *cr_json_operations(const struct cr_tx *tx);
 /* Those that have taken effect, by their results. */

@@ -342,7 +342,7 @@ static bool is_good_check(const json_t *json, const struct cr_op *check, uint32_
 
 /* The ledger takes the next number even if no program knows it. The choice would then take effect
  * much later, when the validators install such a program. */
-static bool chooses_known_protocol(const json_t *json, char *why)
+bool cr_op_json_check_protocol(const json_t *json, char why[CR_JSON_WHY_BYTES])
 {
     const json_t *choice = json_object_get(json_object_get(json, "settings"), "protocol");
     char unknown[CR_PROTOCOL_WHY_BYTES];
@@ -377,6 +377,6 @@ bool cr_op_json_read(const json_t *json, const struct cr_public_key *signer, uin
     if (!read_form(json, form, signer == NULL, out, why)) return false;
     if (op->type == CR_OP_TRANSFER && op->amount == 0 && signer != NULL)
         return cr_json_refuse(why, "\"amount\" must be above 0");
-    if (op->type == CR_OP_SETTINGS && signer != NULL) return chooses_known_protocol(json, why);
+    if (op->type == CR_OP_SETTINGS && signer != NULL) return cr_op_json_check_protocol(json, why);
     return op->type != CR_OP_CHECK || is_good_check(json, op, flags, why);
 }

@@ -264,6 +264,7 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
     cr_report(CR_LOG_LEVEL_INFO, "node", "not-ready", "because=\"%s\"", status->not_ready_because);
 }
 
+/* Only if no peer offers a snapshot that this program can use: one offer may be forged. */
 static enum cr_err check_protocol(const struct cr_state_sync_view *view,
                                   struct cr_store_failure *failure)
 {
@@ -280,7 +281,8 @@ void cr_node_run_state_sync(struct cr_node *node)
     const struct cr_node_state_sync *s = &node->state_sync;
     const struct cr_state_sync_view *view = cr_state_sync_view(s->sync);
     struct cr_store_failure failure;
-    enum cr_err err = check_protocol(view, &failure);
+    const bool has_waited = node->now_us >= s->began_us + NO_OFFER_US;
+    enum cr_err err = has_waited && view->offered_us == 0 ? check_protocol(view, &failure) : CR_OK;
     if (err == CR_OK) err = cr_import_flush(node->db, &failure);
     if (err == CR_OK) cr_state_sync_run(s->sync, node->now_us);
     if (err == CR_OK && view->done) err = finish(node, view, &failure);

@@ -36,6 +36,9 @@ must 'and a receipt' eval 'works at trust new && has_receipt 0 before'
 must 'a quorum signals protocol 3' wait_until 30 shows /v1/protocol '[.next.protocol, .next.stake]' '[3,3]'
 check 'an older command does not choose it' refuses 2 settings set protocol=3 --home "$home"
 check 'nor from a file' refuses 2 tx submit - --home "$home" <<<'{"op":"settings","settings":{"protocol":3}}'
+echo '{"op":"settings","settings":{"protocol":3}}' |
+    "$creto" tx build - --genesis genesis.json --account client.key --valid-until 9999 >choice.json
+check 'nor offline' refuses 2 tx sign choice.json --genesis genesis.json --key client.key --yes
 check 'and this one does not choose 4' fails_with 2 'protocol 4 needs a newer program; this one knows up to 3' \
     at settings set protocol=4
 check 'so the chain waits for its decider' eval 'pass_epoch && shows /v1/protocol .protocol 2'
@@ -43,7 +46,8 @@ check 'so the chain waits for its decider' eval 'pass_epoch && shows /v1/protoco
 write_until_told &
 writer=$!
 started+=("$writer")
-must 'the decider chooses it, with another setting' works at settings set protocol=3 token_decimals=2
+must 'the decider chooses it, with another setting' \
+    fails_with 0 'each member and standby' at settings set protocol=3 token_decimals=2
 must 'the chain changes' wait_until 60 shows /v1/protocol .protocol 3
 changed=$(get 0 '/v1/events?limit=1' | jq '.next | split(".")[0] | tonumber')
 check 'and ends epochs' pass_epoch

@@ -97,6 +97,18 @@ static int read_transaction(const char *path)
                        path);
 }
 
+/* A newer program may have built the transaction. */
+static int check_protocols(const char *path)
+{
+    char why[CR_JSON_WHY_BYTES];
+    json_t *operations = cr_json_operations(&the.tx);
+    bool are_known = true;
+    for (size_t i = 0; are_known && i < json_array_size(operations); i++)
+        are_known = cr_op_json_check_protocol(json_array_get(operations, i), why);
+    json_decref(operations);
+    return are_known ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_USAGE, "%s: %s", path, why);
+}
+
 /* It shows the bytes that are signed, and not the file. */
 static int confirm(void)
 {
@@ -155,6 +167,7 @@ static int run_tx_sign(const struct cr_command *command, int words, char **word)
         return cr_cli_fail(CR_EXIT_USAGE, "name a file: it gets the signature");
     code = cr_cli_genesis_load(the.genesis_path, &the.nodes, &the.genesis);
     if (code == CR_EXIT_OK) code = read_transaction(path);
+    if (code == CR_EXIT_OK) code = check_protocols(path);
     if (code == CR_EXIT_OK) code = cr_cli_secret_key_load(signer, &key);
     if (code == CR_EXIT_OK) code = sign(path, key);
     cr_secret_key_free(key);

@@ -30,10 +30,11 @@ must 'a network of the preview comes up' up 1 --protocol draft --epoch-rounds 8
 must 'the economy starts' works at settings set economy=1 vote_value=100000 min_stake=50000 emission=10000
 must 'with the next epoch' await_setting economy 1
 make_newcomer 1 2>/dev/null
+works "$creto" key new owner.key && works at account register --key owner.key && works at transfer owner.key 60000
 check 'a validator joins without an invitation' \
-    works "$creto" validator join node1/validator.json --amount 60000 --key client.key --api "$(url 0)"
+    works "$creto" validator join node1/validator.json --amount 60000 --key owner.key --api "$(url 0)"
 CRETO_API=$(url 9) check 'the folder of the network names its nodes' \
-    works at validator profile node1 --owner client.key --key client.key
+    works at validator profile node1 --owner client.key --key owner.key
 check 'admission excludes that' fails_with 2 'needs admission=0' at settings set admission=1 open_joining=1
 check 'and alone ends it' fails_with 0 'also sets open_joining=0' at settings set admission=1
 check 'from the next epoch on' await_setting open_joining 0

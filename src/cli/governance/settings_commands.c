@@ -151,9 +151,10 @@ static int check_together(json_t *values, struct cr_urls *urls)
     json_decref(answer);
     if (json_object_get(values, "protocol") != NULL &&
         next.protocol == cr_protocol_after(protocol)) {
-        (void)cr_cli_fail(
-            CR_EXIT_OK,
-            "warning: each member and standby whose program does not know this protocol stops when it begins, which can be within seconds; 'creto doctor --api URL,URL' shows their programs");
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "warning: each member and standby whose program does not know "
+                          "this protocol stops when it begins, which can be within seconds; "
+                          "'creto doctor --api URL,URL' shows their programs");
     }
     const char *conflict = cr_settings_conflict(&running, &next);
     return conflict == NULL ? check_known(&running, values)

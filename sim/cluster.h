@@ -16,6 +16,7 @@
 #include "checks/liveness.h"
 #include "clients.h"
 #include "counter.h"
+#include "faults/adversary.h"
 #include "faults/byz.h"
 #include "faults/twins.h"
 #include "heap.h"
@@ -41,7 +42,7 @@ struct cr_sim_options {
     bool trace;
     uint64_t trace_from_us;
     /* Kinds of faults (1 << kind) that must not overlap: docs/internals/testing.md. */
-    uint64_t canary;
+    cr_u128 canary;
 };
 
 struct cr_sim {
@@ -67,6 +68,7 @@ struct cr_sim {
     struct cr_committee committee;
     uint32_t liars;  /* bit mask (byz.h) */
     uint32_t absent; /* bit mask of the nodes that are down for long (absences.h) */
+    struct cr_adversary adversary;
     struct cr_sim_clients clients;
     struct cr_sim_counter counter;
     struct cr_accusations accusations;

@@ -22,8 +22,28 @@ static uint32_t within(struct cr_prng *prng, uint32_t least, uint32_t most)
     return least + (uint32_t)cr_prng_below(prng, (uint64_t)most - least + 1);
 }
 
+static void use_regions(struct cr_sim *sim)
+{
+    enum { REGIONS = 5 };
+    static const uint32_t one_way_ms[REGIONS][REGIONS] = {
+        {1, 38, 32, 78, 108}, {38, 1, 64, 105, 87}, {32, 64, 1, 50, 83},
+        {78, 105, 50, 1, 35}, {108, 87, 83, 35, 1},
+    };
+    for (uint32_t from = 0; from < sim->nodes_count; from++) {
+        for (uint32_t to = 0; to < sim->nodes_count; to++) {
+            struct cr_link *link = &sim->network.links[from][to];
+            link->delay_us = 1000 * one_way_ms[from % REGIONS][to % REGIONS];
+            link->jitter_us = link->delay_us / 10;
+        }
+    }
+}
+
 void cr_network_init(struct cr_sim *sim)
 {
+    if (sim->plan.setup.network_kind == CR_NETWORK_REGIONS) {
+        use_regions(sim);
+        return;
+    }
     static const struct kind {
         uint32_t delay_us_min, delay_us_max, jitter_per_100;
     } kinds[] = {{50, 400, 100}, {500, 5000, 50}, {4000, 60000, 20}, {100, 90000, 50}};
@@ -117,6 +137,7 @@ static void apply_entry(const struct cr_sim *sim, struct cr_link *link,
     case CR_FAULT_ORPHAN:
     case CR_FAULT_REPLACE:
     case CR_FAULT_STATE:
+    case CR_FAULT_COLLUDE:
     case CR_FAULT_GREED:
     case CR_FAULT_SLEEP: CR_LIES(CASE)
     case CR_FAULT_NONE:

@@ -102,6 +102,7 @@ struct cr_sim_node {
     uint64_t tick_at_us;                     /* virtual time of the newest TICK; UINT64_MAX: none */
     uint32_t tick_number;                    /* of that TICK: older ones are stale */
     uint64_t commit_index;                   /* last commit of this process, or of its log */
+    uint64_t committed_us;                   /* when it was made, in scenario `pauses` */
     uint64_t stored_last;                    /* newest STORE */
     uint64_t stored_durable;                 /* newest STORE that is durable */
     struct cr_core_stats stats;              /* after the last step */

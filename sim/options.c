@@ -135,9 +135,9 @@ static const struct cr_scenario *scenario_of(const char *name)
 }
 
 /* "partition,crash" */
-static uint64_t faults_of(const char *list)
+static cr_u128 faults_of(const char *list)
 {
-    uint64_t faults = 0;
+    cr_u128 faults = 0;
     for (;;) {
         const size_t bytes = strcspn(list, ",");
         const enum cr_fault fault = cr_fault_find(list, bytes);
@@ -146,7 +146,7 @@ static uint64_t faults_of(const char *list)
                     list);
             exit(CR_SIM_EXIT_USAGE);
         }
-        faults |= UINT64_C(1) << fault;
+        faults |= (cr_u128)1 << fault;
         if (list[bytes] == 0) return faults;
         list += bytes + 1;
     }

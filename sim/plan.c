@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "faults/adversary.h"
 #include "faults/minority.h"
 #include "faults/strategies.h"
 #include "wire/commit.h"
@@ -33,14 +34,15 @@ enum {
     FULL_US = 10 * 1000 * 1000, /* a shorter run has fewer, at the same rate */
 };
 
-_Static_assert(CR_FAULTS_END <= 64, "a set of kinds is one word");
+_Static_assert(CR_FAULTS_END < 128, "a set of kinds is one number");
 
-#define BIT(kind) (UINT64_C(1) << CR_FAULT_##kind)
+#define BIT(kind) ((cr_u128)1 << CR_FAULT_##kind)
 /* These are in scenarios of their own. */
-#define SPECIAL (BIT(SLEEP) | BIT(DOUBLE) | BIT(OLD_PROGRAM) | BIT(REPLACE) | BIT(STATE))
-#define ALL     (((UINT64_MAX >> (64 - CR_FAULTS_END)) - 1) & ~SPECIAL)
-#define SPLITS  (BIT(BRIDGE) | BIT(RING) | BIT(FLAP))
-#define CUTS    (BIT(PARTITION) | BIT(ISOLATE) | BIT(ONE_WAY) | SPLITS)
+#define SPECIAL \
+    (BIT(SLEEP) | BIT(DOUBLE) | BIT(OLD_PROGRAM) | BIT(REPLACE) | BIT(STATE) | BIT(COLLUDE))
+#define ALL    ((((cr_u128)1 << CR_FAULTS_END) - 2) & ~SPECIAL)
+#define SPLITS (BIT(BRIDGE) | BIT(RING) | BIT(FLAP))
+#define CUTS   (BIT(PARTITION) | BIT(ISOLATE) | BIT(ONE_WAY) | SPLITS)
 #define NOISE                                                                             \
     (BIT(LOSS) | BIT(DUPLICATE) | BIT(REORDER) | BIT(CORRUPT) | BIT(DELAY) | BIT(RESET) | \
      BIT(LINK) | BIT(BANDWIDTH) | BIT(STALL))
@@ -72,6 +74,9 @@ _Static_assert(CR_FAULTS_END <= 64, "a set of kinds is one word");
 #define DOUBTS   (SERVERS | BIT(WITHHOLD) | BIT(FLAP) | BIT(LOSS) | BIT(DELAY) | BIT(RESET))
 #define MINORITY (BIT(MUTE) | BIT(WITHHOLD) | BIT(ONE_LISTENER) | BIT(BRIDGE) | BIT(CRASH) | STALLS)
 #define COUNTER  (CUTS | DEATHS | STALLS | COPIES | BIT(JUNK) | BIT(DUPLICATE) | BIT(DELAY))
+#define COLLUSION                                                                             \
+    (BIT(COLLUDE) | BIT(LIE_RANGE) | BIT(CRASH) | BIT(POWER) | BIT(CRASH_AT) | BIT(ISOLATE) | \
+     BIT(PARTITION) | BIT(LINK) | BIT(LOSS) | BIT(RESET))
 
 static const struct cr_scenario scenarios[] = {
     {"swarm", "a random half of all kinds of faults (the default)", ALL, true, false, false,
@@ -108,6 +113,10 @@ static const struct cr_scenario scenarios[] = {
      false, false, false, CR_EXPECT_HELD},
     {"byz", "a random half of all lies", LIES, true, false, false, CR_EXPECT_HELD},
     {"copies", "equivocation in every form", COPIES, false, false, false, CR_EXPECT_HELD},
+    {"collusion", "all F liars act together, while correct nodes crash and fall behind", COLLUSION,
+     true, false, false, CR_EXPECT_HELD},
+    {"pauses", "the same without other faults: commits go on meanwhile, in lan and wan",
+     BIT(COLLUDE), false, false, false, CR_EXPECT_HELD},
     {"doubles", "a correct node is started a second time, by mistake",
      BIT(DOUBLE) | BIT(REORDER) | BIT(STALL) | BIT(DUPLICATE), false, false, false, CR_EXPECT_HELD},
     {"twins", "several processes with one key", TWINS | BIT(SPLIT), false, false, false,
@@ -165,7 +174,7 @@ static uint32_t between(struct cr_prng *prng, uint32_t least, uint32_t most)
 
 bool cr_fault_is_lie(enum cr_fault fault)
 {
-    return (LIES >> fault) & 1;
+    return ((LIES | BIT(COLLUDE)) >> fault) & 1;
 }
 
 static const char *const expectations[] = {[CR_EXPECT_HELD] = "held",
@@ -207,17 +216,17 @@ enum cr_fault cr_fault_find(const char *name, size_t name_bytes)
 static uint32_t draw_liars(const struct cr_plan *plan)
 {
     struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 2);
-    const uint64_t faults = plan->scenario->faults;
+    const cr_u128 faults = plan->scenario->faults;
     const bool meant =
         (faults & ~(LIES | BIT(SPLIT))) == 0 || (faults & LIES) != LIES || plan->scenario->operated;
     const bool lot = cr_prng_below(&prng, 3) == 0;
     /* Without liars a correct node may forget. */
     const bool lies = faults == ECONOMY || faults == COUNTER ? !lot : lot || meant;
-    if ((faults & LIES) == 0 || !lies) return 0;
+    if ((faults & (LIES | BIT(COLLUDE))) == 0 || !lies) return 0;
     uint32_t most = (plan->nodes_count - 1) / 3;
     const bool broken = plan->scenario->expect != CR_EXPECT_HELD;
     if (broken) most = plan->nodes_count / 2;
-    uint32_t count = broken ? most : between(&prng, 1, most);
+    uint32_t count = broken || (faults & BIT(COLLUDE)) ? most : between(&prng, 1, most);
     uint32_t liars = 0;
     while (count > 0) {
         const uint32_t bit = 1u << cr_prng_below(&prng, plan->nodes_count);
@@ -296,6 +305,11 @@ bool cr_scenario_is_suspicious(const struct cr_scenario *scenario)
 bool cr_scenario_is_minority(const struct cr_scenario *scenario)
 {
     return scenario->faults == MINORITY;
+}
+
+bool cr_scenario_is_pauses(const struct cr_scenario *scenario)
+{
+    return scenario->faults == BIT(COLLUDE);
 }
 
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario)
@@ -490,6 +504,25 @@ static void make_late(struct cr_plan *plan)
     }
 }
 
+/* The rhythm of the profile lan, or that of wan in five regions. */
+static void use_profile(struct cr_plan *plan)
+{
+    const bool is_wan = plan->seed / 2 % 2 == 1;
+    const uint32_t delay_us = is_wan ? 25000 : 4000;
+    plan->protocol = CR_PROTOCOL_2;
+    plan->signal_ms = 0;
+    plan->setup = (struct cr_sim_setup){.network_kind = is_wan ? CR_NETWORK_REGIONS : 0,
+                                        .equal_stakes = 1,
+                                        .gc_depth = CR_GC_DEPTH,
+                                        .round_delay_us = delay_us,
+                                        .idle_delay_us = delay_us,
+                                        .round_timeout_us = 2 * delay_us + 30000,
+                                        .checkpoint_commits = 256,
+                                        .payload_bytes_max = 64 * 1024,
+                                        .txs_count = plan->setup.txs_count,
+                                        .liars = plan->setup.liars};
+}
+
 /* The operator changes the validators in half of the seeds that have epochs. Liars are F at most in
  * each (cr_sim_byz_is_bounded); where they may be more, what that is does not change. */
 static void draw_changes(struct cr_plan *plan)
@@ -560,11 +593,13 @@ void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uin
         cr_minority_plan(plan);
         return;
     }
+    if (cr_scenario_is_pauses(scenario)) use_profile(plan);
+    if (scenario->faults & BIT(COLLUDE)) cr_adversary_plan(plan);
     struct cr_prng coin = cr_prng_stream(seed, CR_PURPOSE_SWARM, 0);
     for (uint32_t kind = 1; kind < CR_FAULTS_END; kind++) {
         const bool heads = cr_prng_next(&coin) & 1;
         const bool left_out = scenario->swarm && !heads && !(SPECIAL >> kind & 1);
-        if (!(scenario->faults & (UINT64_C(1) << kind)) || left_out) continue;
+        if (!(scenario->faults >> kind & 1) || left_out || kind == CR_FAULT_COLLUDE) continue;
         if (cr_fault_is_lie((enum cr_fault)kind) && plan->setup.liars == 0) continue;
         struct cr_prng prng = cr_prng_stream(seed, CR_PURPOSE_FAULTS, kind);
         const uint32_t count = between(&prng, 1, rows[kind].entries_max);

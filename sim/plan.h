@@ -18,6 +18,7 @@ enum {
     CR_SIM_SECONDS_MAX = 100000,
     CR_SIM_COUNTERS_MAX = 64,
     CR_PLAN_ENTRIES_MAX = 256,
+    CR_NETWORK_REGIONS = 4, /* network_kind: five regions of the world, as for the profile wan */
 };
 
 /* The purposes of random streams. Do not change the numbers: that would change what every seed
@@ -42,6 +43,7 @@ enum cr_purpose {
     CR_PURPOSE_COUNTER,        /* by time and client */
     CR_PURPOSE_ABSENCE,        /* by node */
     CR_PURPOSE_SUSPICION,      /* by time and node */
+    CR_PURPOSE_ADVERSARY,      /* by plan entry and number of the move */
 };
 
 /* kind, name, entries at most, interval in ms (least, most), value (least, most), what it is */
@@ -125,14 +127,16 @@ enum cr_purpose {
     X(REPLACE, "replace", 1, 20000, 20000, 10, 200,                                                \
       "ms between looks: one node after the other gets a new disk, when all are ready")            \
     X(GREED, "greed", 2, 500, 2000, 1, 20, "number of expensive requests with each (a lie)")       \
-    X(STATE, "state", 12, 500, 5000, 0, 5, "the disk under the state of one node fails in this way")
+    X(STATE, "state", 12, 500, 5000, 0, 5,                                                         \
+      "the disk under the state of one node fails in this way")                                    \
+    X(COLLUDE, "collude", 0, 0, 0, 0, 0, "all liars together make this move against the group")
 
 #define CR_FAULTS_ENUM(name, ...) CR_FAULT_##name,
 enum cr_fault { CR_FAULT_NONE = 0, CR_FAULTS(CR_FAULTS_ENUM) CR_FAULTS_END };
 
 /* What a seed decides about the cluster itself: name, least, most. */
 #define CR_SETUP(X)                                                                      \
-    X(network_kind, 0, 3)                                                                \
+    X(network_kind, 0, CR_NETWORK_REGIONS)                                               \
     X(equal_stakes, 0, 1)                                                                \
     X(gc_depth, 3, CR_GC_DEPTH)                                                          \
     X(round_window, 0, CR_ROUND_WINDOW)                                                  \
@@ -177,10 +181,10 @@ enum cr_expect {
 struct cr_scenario {
     const char *name;
     const char *text;
-    uint64_t faults; /* bit mask of kinds (1 << kind) that are allowed */
-    bool swarm;      /* each run has a random half of them; else all */
-    bool steady;     /* no faults; the limits for the work per round are lowest */
-    bool operated;   /* every run has liars and changes of the validators */
+    cr_u128 faults; /* bit mask of kinds (1 << kind) that are allowed */
+    bool swarm;     /* each run has a random half of them; else all */
+    bool steady;    /* no faults; the limits for the work per round are lowest */
+    bool operated;  /* every run has liars and changes of the validators */
     enum cr_expect expect;
 };
 
@@ -232,6 +236,8 @@ bool cr_scenario_is_late(const struct cr_scenario *scenario);
 bool cr_scenario_is_suspicious(const struct cr_scenario *scenario);
 /* Whether liveness is judged during the faults, too (faults/minority.h). */
 bool cr_scenario_is_minority(const struct cr_scenario *scenario);
+/* Whether pauses of the commits are judged while liars act together (checks/service.h). */
+bool cr_scenario_is_pauses(const struct cr_scenario *scenario);
 /* Whether clients send more than the payloads can carry. */
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario);
 /* Whether owners and the deciding account send operations of the economy (faults/owners.h). */

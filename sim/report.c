@@ -39,6 +39,10 @@ static void print_economy(const struct cr_totals *totals, FILE *out)
                 all->epochs, all->operations, all->absences, all->returns, all->slashes, all->joins,
                 all->upgrades, all->outlasted);
     }
+    if (totals->pause_us[0] + totals->pause_us[1] > 0) {
+        fprintf(out, "longest pause: %" PRIu64 " ms in lan, %" PRIu64 " ms in wan\n",
+                totals->pause_us[0] / 1000, totals->pause_us[1] / 1000);
+    }
     if (totals->counter_runs > 0) {
         fprintf(out, "counter: runs %" PRIu64 ", increased %" PRIu64 ", check-failed %" PRIu64 "\n",
                 totals->counter_runs, totals->counter_successes, totals->counter_refusals);
@@ -63,6 +67,8 @@ void cr_totals_add(struct cr_totals *totals, const struct cr_sim *sim, bool held
         totals->requeued += sim->nodes[i].counters.requeued;
     }
     const struct cr_core_stats *sum = &sim->check.sum;
+    uint64_t *pause_us = &totals->pause_us[sim->plan.setup.network_kind == CR_NETWORK_REGIONS];
+    *pause_us = cr_max(*pause_us, sim->check.pause_us);
     totals->evidence += sim->check.evidence_total;
     totals->forks += sim->check.forks_total;
     totals->halts += sim->check.halts_total;

@@ -12,6 +12,7 @@ struct cr_totals {
     uint64_t held, failed, steps, frames, rounds, commits, txs, restarts;
     uint64_t vertices, refused, requeued, evidence, offences, perjuries, forks, halts, blames;
     uint64_t certs, gaps;
+    uint64_t pause_us[2];       /* the longest of scenario `pauses`: in lan, in wan */
     struct cr_core_stats cores; /* totals of rarely used paths */
     struct cr_economy_totals economy;
     uint64_t counter_runs, counter_successes, counter_refusals;

@@ -35,17 +35,11 @@ const struct cr_testing_network cr_testing_wan = {.fast = true,
 
 static void set_links(const struct cr_testing_network *network)
 {
-    enum { REGIONS = 5 };
-    static const uint32_t one_way_ms[REGIONS][REGIONS] = {
-        {1, 38, 32, 78, 108}, {38, 1, 64, 105, 87}, {32, 64, 1, 50, 83},
-        {78, 105, 50, 1, 35}, {108, 87, 83, 35, 1},
-    };
     for (uint32_t from = 0; from < cluster.nodes_count; from++) {
         for (uint32_t to = 0; to < cluster.nodes_count; to++) {
             struct cr_link *link = &cluster.network.links[from][to];
-            const uint32_t wide_us = 1000 * one_way_ms[from % REGIONS][to % REGIONS];
-            link->delay_us = network->wide ? wide_us : network->delay_us;
-            link->jitter_us = network->wide ? wide_us / 10 : network->jitter_us;
+            link->delay_us = network->delay_us;
+            link->jitter_us = network->jitter_us;
         }
     }
 }
@@ -53,6 +47,7 @@ static void set_links(const struct cr_testing_network *network)
 static struct cr_sim_setup setup_of(const struct cr_testing_network *network)
 {
     return (struct cr_sim_setup){
+        .network_kind = network->wide ? CR_NETWORK_REGIONS : 0,
         .equal_stakes = 1,
         .gc_depth = network->gc_depth > 0 ? network->gc_depth : CR_GC_DEPTH,
         .round_window = network->round_window,
@@ -82,7 +77,7 @@ struct cr_sim *cr_testing_begin(uint32_t nodes, uint64_t seed,
     cluster.hooks = hooks;
     cluster.genesis->params.score_window =
         network->score_window > 0 ? network->score_window : CR_SCORE_WINDOW;
-    set_links(network);
+    if (!network->wide) set_links(network);
     for (uint32_t i = 0; i < nodes; i++) {
         cr_sim_node_init(&cluster.nodes[i], &cluster, i);
         cluster.nodes[i].clock.rate_ppm = 0;

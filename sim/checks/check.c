@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "checks/service.h"
 #include "cluster.h"
 #include "crypto/hash.h"
 #include "faults/programs.h"
@@ -49,6 +50,7 @@ void cr_check_commit(struct cr_sim_node *node, const struct cr_commit *commit,
         cr_run_fail("node %" PRIu32 " goes from commit %" PRIu64 " to commit %" PRIu64, node->self,
                     node->commit_index, commit->index);
     }
+    if (cr_scenario_is_pauses(node->sim->plan.scenario)) cr_sim_service_on_commit(node);
     if (commit->epoch != node->config.epoch.number) {
         cr_run_fail("commit %" PRIu64 " of node %" PRIu32 " is of epoch %" PRIu64
                     ", its core of epoch %" PRIu64,
@@ -189,12 +191,25 @@ static void count_round(struct cr_check *check, uint64_t epoch, uint32_t round)
     check->newest_round = round;
 }
 
+static struct cr_hash round_key(uint64_t epoch, uint32_t round)
+{
+    const uint64_t name[2] = {epoch, round};
+    return cr_hash_of(name, sizeof name);
+}
+
+const struct cr_hash *cr_check_sent(const struct cr_sim *sim, uint32_t author, uint64_t epoch,
+                                    uint32_t round)
+{
+    const struct cr_hash key = round_key(epoch, round);
+    const uint32_t at = cr_map_find(&sim->check.sent[author].rounds, &key);
+    return at == CR_MAP_NONE ? NULL : &sim->check.sent[author].digests[at];
+}
+
 /* Returns whether this vertex has been on the wire before. */
 static bool check_one_voice(struct cr_sim_node *node, const struct cr_sim_body *own)
 {
     struct cr_check *check = &node->sim->check;
-    const uint64_t name[2] = {own->epoch, own->round};
-    const struct cr_hash key = cr_hash_of(name, sizeof name);
+    const struct cr_hash key = round_key(own->epoch, own->round);
     const uint32_t at = cr_map_find(&check->sent[node->self].rounds, &key);
     count_round(check, own->epoch, own->round);
     if (at == CR_MAP_NONE && cr_twins_is_double(node)) {
@@ -458,11 +473,11 @@ void cr_check_price(struct cr_sim *sim)
 
 void cr_check_canary(const struct cr_sim *sim)
 {
-    uint64_t active = 0;
+    cr_u128 active = 0;
     for (uint32_t i = 0; i < sim->plan.entries_count; i++) {
-        if (sim->active[i]) active |= UINT64_C(1) << sim->plan.entries[i].fault;
+        if (sim->active[i]) active |= (cr_u128)1 << sim->plan.entries[i].fault;
     }
-    const uint64_t canary = sim->options->canary;
+    const cr_u128 canary = sim->options->canary;
     if (canary != 0 && (active & canary) == canary)
         cr_run_fail("CANARY: the faults that --canary names are there at the same time");
 }

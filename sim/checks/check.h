@@ -46,6 +46,7 @@ struct cr_check {
     bool far;           /* a distant leader may be suspended without a fault: see cr_check_step */
     uint64_t latest_ms; /* latest time on the clock of any correct node */
     uint64_t time_ms;   /* of the newest commit */
+    uint64_t pause_us;  /* the longest between two commits of a node, in scenario `pauses` */
     uint64_t steps_until_walk;
     uint64_t steps_in_instant; /* in the current INSTANT_US of virtual time */
     uint64_t instant;
@@ -69,6 +70,9 @@ void cr_check_clock(struct cr_sim_node *node, uint64_t wall_ms); /* before a ste
 void cr_check_twin(struct cr_sim_node *node, uint32_t round);
 void cr_check_double(const struct cr_sim_node *node, uint64_t lived_us); /* it still runs */
 void cr_check_wire(struct cr_sim_node *node, const struct cr_sim_body *own);
+/* The vertex that a correct author has sent for a round; NULL: none. */
+const struct cr_hash *cr_check_sent(const struct cr_sim *sim, uint32_t author, uint64_t epoch,
+                                    uint32_t round);
 void cr_check_commit(struct cr_sim_node *node, const struct cr_commit *commit,
                      const struct cr_hash *digest);
 /* Checks the vertices of a commit that cr_check_commit accepted, and the leaders after it. */

@@ -8,6 +8,7 @@
 
 enum {
     PAUSE_US_MAX = 500 * 1000,
+    PAUSE_US_MAX_WAN = 2000 * 1000,
     LATENCY_US_MAX = 1000 * 1000,
     LATENCY_SYNCS =
         6, /* are added: three for the vertex before, three for that of the transaction */
@@ -76,4 +77,16 @@ void cr_sim_service_check(struct cr_sim_service *service, const struct cr_sim *s
     }
     for (uint32_t i = 0; i < sim->clients.txs_count; i++)
         check_latency(service, sim, i);
+}
+
+void cr_sim_service_on_commit(struct cr_sim_node *node)
+{
+    struct cr_sim *sim = node->sim;
+    const bool is_wan = sim->plan.setup.network_kind == CR_NETWORK_REGIONS;
+    const uint64_t pause_us = node->committed_us > 0 ? sim->now_us - node->committed_us : 0;
+    node->committed_us = sim->now_us;
+    sim->check.pause_us = cr_max(sim->check.pause_us, pause_us);
+    if (pause_us < (is_wan ? PAUSE_US_MAX_WAN : PAUSE_US_MAX)) return;
+    cr_run_fail("PAUSE: node %" PRIu32 " has made no commit for %" PRIu64 " ms", node->self,
+                pause_us / 1000);
 }

@@ -8,6 +8,7 @@
 #include "plan.h"
 
 struct cr_sim;
+struct cr_sim_node;
 
 enum {
     CR_SERVICE_FROM_US = 500 * 1000, /* all nodes are connected by then */
@@ -23,5 +24,7 @@ struct cr_sim_service {
 void cr_sim_service_init(struct cr_sim_service *service, const struct cr_sim *sim);
 /* Call it every CR_SERVICE_STEP_US. */
 void cr_sim_service_check(struct cr_sim_service *service, const struct cr_sim *sim);
+/* Scenario `pauses`: judges the time since the node's last commit. */
+void cr_sim_service_on_commit(struct cr_sim_node *node);
 
 #endif

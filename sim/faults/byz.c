@@ -67,6 +67,7 @@ bool cr_sim_byz_is_liar(const struct cr_sim *sim, uint32_t node)
 bool cr_sim_byz_goes_on(const struct cr_sim *sim, uint32_t number)
 {
     const struct cr_plan_entry *entry = &sim->plan.entries[number];
+    if (entry->fault == CR_FAULT_COLLUDE) return false;
     return cr_fault_is_lie(entry->fault) && entry->to_us >= sim->plan.faults_until_us;
 }
 
@@ -347,6 +348,7 @@ static bool leads(const struct cr_sim_node *node, uint32_t round)
 /* Whether nobody shall see this vertex, or not this peer. */
 static bool withholds(const struct cr_sim_node *node, uint32_t peer, uint32_t round, bool pushed)
 {
+    if (cr_adversary_hides(node->sim, peer)) return true;
     const struct cr_plan_entry *entry = lie_to(node, CR_FAULT_WITHHOLD, peer);
     if (entry != NULL && (pushed || entry->value == 1)) {
         cr_act(CR_FAULT_WITHHOLD, entry->value);
@@ -598,6 +600,7 @@ void cr_sim_byz_answer(struct cr_sim_node *node, uint32_t peer, const struct cr_
     const struct cr_plan_entry *foreign = lie_to(node, CR_FAULT_FOREIGN, peer);
     const bool grafts = foreign != NULL && foreign->value == CR_CHAIN_GRAFTED;
     for (uint32_t i = 0; i < fetch->refs_count; i++) {
+        cr_adversary_serve(node, peer, &fetch->refs[i]);
         if (fetch->refs[i].author == node->self) serve_copy(node, peer, &fetch->refs[i]);
         struct cr_frame *parent = grafts ? cr_forge_foreign_parent(node, &fetch->refs[i]) : NULL;
         if (parent != NULL) send(node, peer, parent);

@@ -81,6 +81,7 @@ static void wish(struct wishes *wishes, const struct cr_plan_entry *entry)
     case CR_FAULT_OLD_PROGRAM:
     case CR_FAULT_LIE_TIME:
     case CR_FAULT_ORPHAN:
+    case CR_FAULT_COLLUDE:
     case CR_FAULT_REPLACE: /* of all nodes in turn */
     case CR_FAULT_STATE:   /* state_disk.c */
     case CR_FAULT_NONE:
@@ -166,7 +167,8 @@ static bool happens_again(const struct cr_plan_entry *entry)
 {
     return entry->fault == CR_FAULT_RESET || entry->fault == CR_FAULT_FLAP ||
            entry->fault == CR_FAULT_TWIN || entry->fault == CR_FAULT_OLD_TWIN ||
-           entry->fault == CR_FAULT_DOUBLE || entry->fault == CR_FAULT_REPLACE;
+           entry->fault == CR_FAULT_DOUBLE || entry->fault == CR_FAULT_REPLACE ||
+           entry->fault == CR_FAULT_COLLUDE;
 }
 
 /* What works as soon as it begins; all others are counted where something comes of them. */
@@ -338,6 +340,8 @@ void cr_faults_again(struct cr_sim *sim, struct cr_happening again)
     const struct cr_plan_entry *entry = &sim->plan.entries[again.number];
     if (entry->fault == CR_FAULT_RESET) {
         again.at_us = reset_one(sim, entry, again.incarnation);
+    } else if (entry->fault == CR_FAULT_COLLUDE) {
+        again.at_us = cr_adversary_move(sim, entry, again.incarnation);
     } else {
         if (entry->fault == CR_FAULT_FLAP) cr_network_apply(sim);
         if (entry->fault == CR_FAULT_REPLACE) cr_replace_next(sim, entry, again.incarnation);

@@ -3,11 +3,11 @@
 # The deterministic simulator (docs/internals/simulator.md): of what lies below the host, only the store is linked.
 cr_layers_again(covered LAYERS dag consensus ledger core host DEFINE CR_COVER_COUNTS)
 cr_layer(sim
-    SOURCES cluster.c node.c node_io.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c clients.c counter.c plan.c plan_text.c
+    SOURCES cluster.c node.c node_bars.c node_io.c bar_file.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c clients.c counter.c plan.c plan_text.c
         recorder.c trace.c heap.c heartbeats.c memory.c testing.c
-        faults/absences.c faults/adversary.c faults/attack.c faults/byz.c faults/false_evidence.c faults/fault_coverage.c faults/faults.c faults/floods.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/minority.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
-        checks/accuse.c checks/certs.c checks/check.c checks/distance.c checks/economy.c checks/forks.c checks/gain.c checks/liveness.c checks/order.c checks/ranges.c checks/reorder.c checks/service.c
-    TESTS pacemaker_test.c waits_test.c
+        faults/absences.c faults/adversary.c faults/attack.c faults/byz.c faults/false_evidence.c faults/false_lists.c faults/fault_coverage.c faults/faults.c faults/floods.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/minority.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
+        checks/accuse.c checks/certs.c checks/check.c checks/copies.c checks/distance.c checks/economy.c checks/forks.c checks/gain.c checks/liveness.c checks/order.c checks/ranges.c checks/reorder.c checks/service.c
+    TESTS floods_test.c pacemaker_test.c waits_test.c
     USES base crypto wire peer covered store)
 target_compile_definitions(cr_sim PUBLIC CR_COVER_COUNTS)
 target_include_directories(cr_sim PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
@@ -55,6 +55,11 @@ cr_sim(servers 60 --scenario servers)
 cr_sim(programs 50 --scenario programs)
 cr_sim(programs_seven 20 --scenario programs --nodes 7)
 cr_sim(copies 15 --scenario copies --nodes 7)
+cr_sim(collusion 60 --scenario collusion --nodes 7 --seconds 4)
+cr_sim(collusion_four 60 --scenario collusion --nodes 4 --seconds 4)
+cr_sim(collusion_ten 12 --scenario collusion --nodes 10 --seconds 4)
+cr_sim(pauses 18 --scenario pauses --nodes 7 --seconds 4)
+cr_sim(rolling 30 --scenario rolling --nodes 7 --seconds 4)
 cr_sim(twins 15 --scenario twins --nodes 7)
 cr_sim(doubles 60 --scenario doubles)
 cr_sim(fork 30 --scenario fork --nodes 4)

@@ -48,7 +48,8 @@ static struct cr_host_config configure(const struct cr_sim_node *node)
 static void make_host(struct cr_sim_node *node)
 {
     const struct cr_host_config config = configure(node);
-    const struct cr_host_io io = cr_sim_node_io(node);
+    struct cr_host_io io = cr_sim_node_io(node);
+    cr_sim_node_add_bars(node, &io);
     struct cr_arena arena;
     if (!node->host_memory) {
         cr_arena_init_measure(&arena);

@@ -132,6 +132,7 @@ static void at_host(struct cr_sim_node *node, const struct cr_happening *happeni
     case CR_HAPPENING_SEALED: cr_sim_node_on_sealed(node, happening->item); return;
     case CR_HAPPENING_SYNCED: cr_sim_node_on_synced(node); return;
     case CR_HAPPENING_EXECUTE: cr_sim_node_on_execute(node); return;
+    case CR_HAPPENING_BARS_SYNCED: cr_sim_node_on_bars_synced(node); return;
     case CR_HAPPENING_VERIFIED: return;
     case CR_HAPPENING_PEER_DOWN: cr_sim_node_on_peer(node, happening->peer, false); return;
     case CR_HAPPENING_ANSWER:
@@ -201,6 +202,7 @@ static void dispatch(struct cr_sim *sim, const struct cr_happening *happening)
     case CR_HAPPENING_SYNCED:
     case CR_HAPPENING_EXECUTE:
     case CR_HAPPENING_VERIFIED:
+    case CR_HAPPENING_BARS_SYNCED:
     case CR_HAPPENING_ANSWER:
     case CR_HAPPENING_RELEASE:
     case CR_HAPPENING_PEER_DOWN: dispatch_to_host(sim, happening); return;

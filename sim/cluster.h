@@ -11,6 +11,7 @@
 #include "checks/accuse.h"
 #include "checks/certs.h"
 #include "checks/check.h"
+#include "checks/copies.h"
 #include "checks/economy.h"
 #include "checks/gain.h"
 #include "checks/liveness.h"
@@ -74,6 +75,7 @@ struct cr_sim {
     struct cr_accusations accusations;
     struct cr_check check;
     struct cr_certs certs;
+    struct cr_copies_check copies;
     struct cr_calm calm;
     struct cr_sim_economy economy;
     struct cr_gain gain;

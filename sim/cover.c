@@ -16,8 +16,9 @@ enum { MARKS_MAX = 1024 };
 /* NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming): the linker's */
 extern struct cr_cover_mark __start_cr_cover[], __stop_cr_cover[]; /* lint: allow, linker's names */
 
-#define RARE    "seen, but in less than one of a hundred seeds"
-#define SERVERS "reached by scenario servers"
+#define RARE      "seen, but in less than one of a hundred seeds"
+#define SERVERS   "reached by scenario servers"
+#define COLLUSION "scenario collusion"
 
 /* Marks that a thousand random seeds need not reach, and why. */
 static const struct {
@@ -79,6 +80,19 @@ static const struct {
     {"state 3", "scenario states"},
     {"state 4", "scenario states"},
     {"state 5", "scenario states"},
+    {"collude 0", COLLUSION},
+    {"collude 1", COLLUSION},
+    {"collude 2", COLLUSION},
+    {"collude 3", COLLUSION},
+    {"collude 4", COLLUSION},
+    {"collude 5", COLLUSION},
+    {"collude 6", COLLUSION},
+    {"collude 7", COLLUSION},
+    {"collude 8", COLLUSION},
+    {"gap_without_an_entry", COLLUSION},
+    {"record_in_slices", "needs a large commit: sim/floods_test.c"},
+    {"no-bars", "scenario rolling"},
+    {"copy_without_bars", "scenario rolling"},
     {"sync_stuck", "needs ten seconds in sync without a commit"},
 };
 

@@ -299,6 +299,7 @@ void cr_sim_disk_crash(struct cr_sim_disk *disk, struct cr_prng *prng, bool all_
     if (!all_written) {
         cr_memory_disk_crash(disk->files, prng);
         cr_epoch_file_lose(&disk->epochs, prng);
+        cr_bar_file_lose_power(&disk->bars, prng);
     }
     open_files(disk);
     if (disk->count < durable)
@@ -314,6 +315,7 @@ void cr_sim_disk_wipe(struct cr_sim_disk *disk)
     cr_memory_disk_remove_folder(disk->files, log_path);
     open_files(disk);
     cr_epoch_file_clear(&disk->epochs);
+    cr_bar_file_clear(&disk->bars);
 }
 
 void cr_sim_disk_restore_guard(struct cr_sim_disk *disk, const struct cr_guard_record *guard,
@@ -369,6 +371,7 @@ void cr_sim_disk_restore(struct cr_sim_disk *disk, uint32_t count)
     close_files(disk);
     open_files(disk); /* which refuses a log that is shorter than the guard knows */
     cr_epoch_file_clear(&disk->epochs);
+    cr_bar_file_clear(&disk->bars);
 }
 
 static void *copy_of(const void *bytes, size_t count)

@@ -14,6 +14,7 @@
 #ifndef CR_SIM_DISK_H
 #define CR_SIM_DISK_H
 
+#include "bar_file.h"
 #include "base/prng.h"
 #include "core/core.h"
 #include "epoch_file.h"
@@ -70,6 +71,7 @@ struct cr_sim_disk {
     uint32_t *commits;      /* commit index -> record; a later record of the same index wins */
     uint32_t commits_count, commits_max;
     struct cr_epoch_file epochs;
+    struct cr_bar_file bars;
 };
 
 /* An empty disk, with a guard for a new key. */

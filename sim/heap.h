@@ -24,6 +24,7 @@ enum cr_happening_kind {
     CR_HAPPENING_VERIFIED, /* the oldest vertex at the verifier is verified */
     CR_HAPPENING_ANSWER,   /* an answer from the log for `peer` is ready; number: connection */
     CR_HAPPENING_COUNT,    /* number: a client of the counter, which turns to the node */
+    CR_HAPPENING_BARS_SYNCED,
 };
 
 struct cr_happening {

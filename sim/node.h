@@ -95,6 +95,11 @@ struct cr_sim_node {
     size_t host_bytes;
     void *core_memory;
     size_t core_bytes;
+    struct cr_sim_bar_memory {
+        void *start;
+        size_t bytes;
+    } bar_memory[CR_HOST_BARS_MAX];
+    bool has_no_bars;                        /* it runs an older program */
     struct cr_genesis_validator *validators; /* by seat; written by the host */
     struct cr_core_config config;            /* of the running core */
     struct cr_committee committee_before;    /* of the epoch before */
@@ -181,7 +186,12 @@ static inline bool cr_sim_node_is_member(const struct cr_sim_node *node)
     return cr_host_is_member(node->view);
 }
 
+/* ---- node_bars.c ---- */
+void cr_sim_node_add_bars(struct cr_sim_node *node, struct cr_host_io *io);
+void cr_sim_node_on_bars_synced(struct cr_sim_node *node);
+
 /* ---- node_io.c ---- */
+bool cr_sim_node_may_write(struct cr_sim_node *node); /* false: the process ends here */
 struct cr_host_io cr_sim_node_io(struct cr_sim_node *node);
 void cr_sim_node_send(struct cr_sim_node *node, uint32_t peer, enum cr_stream stream,
                       struct cr_frame *frame);

@@ -157,8 +157,7 @@ static struct cr_log_reader reader_of(struct cr_sim_node *node)
 
 /* ---- writing ---- */
 
-/* False: the disk is full, and the process ends here. */
-static bool may_write(struct cr_sim_node *node)
+bool cr_sim_node_may_write(struct cr_sim_node *node)
 {
     if (is_dying(node)) return false;
     if (!node->faults.disk_full) return true;
@@ -217,8 +216,9 @@ static void store(void *context, const struct cr_host_vertex *vertex)
     /* Only vertices that this node has signed are `own`, not those that it has lost and got back
      * from a peer. */
     CR_ASSERT(CR_IMPLIES(vertex->own, body->author == node->self));
-    if (!may_write(node)) return;
+    if (!cr_sim_node_may_write(node)) return;
     node->stored_last = vertex->sequence;
+    cr_copies_check_stored(node, body);
     cr_sim_disk_append(&node->disk, &(struct cr_sim_disk_record){.kind = CR_RECORD_VERTEX,
                                                                  .sequence = vertex->sequence,
                                                                  .body = cr_sim_body_share(body)});
@@ -454,6 +454,12 @@ static void release(void *context, uint32_t handle, enum cr_verdict verdict)
     cr_sim_node_handle_give(node, handle);
 }
 
+/* Bodies are shared, so nothing is freed. */
+static void strip(void *context, uint32_t handle)
+{
+    (void)body_of(context, handle);
+}
+
 static void read_conflict(void *context, uint32_t handle, uint32_t other)
 {
     struct cr_sim_node *node = context;
@@ -461,7 +467,6 @@ static void read_conflict(void *context, uint32_t handle, uint32_t other)
     if (is_dying(node)) return;
     cr_check_evidence(node, a, b);
     if (cr_sim_byz_is_liar(node->sim, node->self)) return;
-    cr_sim_accuse_on_evidence(node, a->author);
     cr_host_on_conflict(node->host,
                         &(struct cr_host_conflict){.author = a->author,
                                                    .rounds = {a->round, b->round},
@@ -540,7 +545,7 @@ static bool log_commit(struct cr_sim_node *node, const struct cr_commit *commit,
                        const struct cr_commit_record *content)
 {
     struct cr_sim_disk_record record = {.kind = CR_RECORD_COMMIT, .sequence = node->stored_last};
-    if (!may_write(node)) return false;
+    if (!cr_sim_node_may_write(node)) return false;
     const size_t bytes = cr_commit_record_bytes(content, commit);
     record.commit = cr_run_take_raw(bytes);
     record.commit_bytes = (uint32_t)bytes;
@@ -786,6 +791,8 @@ static void report(void *context, const struct cr_host_news *news)
 {
     struct cr_sim_node *node = context;
     if (is_dying(node)) return;
+    if (news->kind == CR_HOST_CONFLICT && !cr_sim_byz_is_liar(node->sim, node->self))
+        cr_sim_accuse_on_evidence(node, news->seat);
     if (news->kind == CR_HOST_OFFENCE) cr_sim_accuse_on_news(node, news->offence);
     if (news->kind == CR_HOST_FORGED_RANGE) cr_check_forged(node, news->seat, news->number);
     if (news->kind == CR_HOST_EPOCH_TWO_VOTES) cr_certs_two_votes(node, news->seat);
@@ -843,6 +850,7 @@ struct cr_host_io cr_sim_node_io(struct cr_sim_node *node)
                                .propose = propose,
                                .requeue = requeue,
                                .release = release,
+                               .strip = strip,
                                .read_conflict = read_conflict,
                                .sign_tx = sign_tx,
                                .submit = submit,

@@ -38,8 +38,9 @@ _Static_assert(CR_FAULTS_END < 128, "a set of kinds is one number");
 
 #define BIT(kind) ((cr_u128)1 << CR_FAULT_##kind)
 /* These are in scenarios of their own. */
-#define SPECIAL \
-    (BIT(SLEEP) | BIT(DOUBLE) | BIT(OLD_PROGRAM) | BIT(REPLACE) | BIT(STATE) | BIT(COLLUDE))
+#define SPECIAL                                                                               \
+    (BIT(SLEEP) | BIT(DOUBLE) | BIT(OLD_PROGRAM) | BIT(REPLACE) | BIT(STATE) | BIT(COLLUDE) | \
+     BIT(NO_BARS))
 #define ALL    ((((cr_u128)1 << CR_FAULTS_END) - 2) & ~SPECIAL)
 #define SPLITS (BIT(BRIDGE) | BIT(RING) | BIT(FLAP))
 #define CUTS   (BIT(PARTITION) | BIT(ISOLATE) | BIT(ONE_WAY) | SPLITS)
@@ -117,6 +118,8 @@ static const struct cr_scenario scenarios[] = {
      true, false, false, CR_EXPECT_HELD},
     {"pauses", "the same without other faults: commits go on meanwhile, in lan and wan",
      BIT(COLLUDE), false, false, false, CR_EXPECT_HELD},
+    {"rolling", "one liar equivocates while the nodes change to a program with bars",
+     BIT(NO_BARS) | COPIES | BIT(MUTE) | BIT(CRASH), true, false, false, CR_EXPECT_HELD},
     {"doubles", "a correct node is started a second time, by mistake",
      BIT(DOUBLE) | BIT(REORDER) | BIT(STALL) | BIT(DUPLICATE), false, false, false, CR_EXPECT_HELD},
     {"twins", "several processes with one key", TWINS | BIT(SPLIT), false, false, false,
@@ -224,6 +227,7 @@ static uint32_t draw_liars(const struct cr_plan *plan)
     const bool lies = faults == ECONOMY || faults == COUNTER ? !lot : lot || meant;
     if ((faults & (LIES | BIT(COLLUDE))) == 0 || !lies) return 0;
     uint32_t most = (plan->nodes_count - 1) / 3;
+    if (faults & BIT(NO_BARS)) most = 1; /* two could stop the older programs */
     const bool broken = plan->scenario->expect != CR_EXPECT_HELD;
     if (broken) most = plan->nodes_count / 2;
     uint32_t count = broken || (faults & BIT(COLLUDE)) ? most : between(&prng, 1, most);
@@ -379,6 +383,7 @@ static struct cr_plan_entry draw(const struct cr_plan *plan, enum cr_fault fault
          * cannot run the draft. */
         if (plan->setup.liars != 0 || plan->protocol == CR_PROTOCOL_DRAFT) entry.value = 1;
     }
+    if (fault == CR_FAULT_NO_BARS) entry.from_us = 0;
     if (cr_fault_is_lie(fault)) entry.node = nth_liar(plan->setup.liars, entry.node);
     return entry;
 }

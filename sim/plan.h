@@ -129,7 +129,8 @@ enum cr_purpose {
     X(GREED, "greed", 2, 500, 2000, 1, 20, "number of expensive requests with each (a lie)")       \
     X(STATE, "state", 12, 500, 5000, 0, 5,                                                         \
       "the disk under the state of one node fails in this way")                                    \
-    X(COLLUDE, "collude", 0, 0, 0, 0, 0, "all liars together make this move against the group")
+    X(COLLUDE, "collude", 0, 0, 0, 0, 0, "all liars together make this move against the group")    \
+    X(NO_BARS, "no-bars", 4, 500, 9000, 0, 0, "one node runs a program without bars until then")
 
 #define CR_FAULTS_ENUM(name, ...) CR_FAULT_##name,
 enum cr_fault { CR_FAULT_NONE = 0, CR_FAULTS(CR_FAULTS_ENUM) CR_FAULTS_END };

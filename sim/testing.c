@@ -54,6 +54,7 @@ static struct cr_sim_setup setup_of(const struct cr_testing_network *network)
         .round_delay_us = network->round_delay_us,
         .idle_delay_us = network->idle_delay_us,
         .round_timeout_us = network->round_timeout_us,
+        .epoch_rounds = network->epoch_rounds,
         .checkpoint_commits = 100,
         .payload_bytes_max = 64 * 1024,
         .txs_count = 100,
@@ -66,13 +67,15 @@ struct cr_sim *cr_testing_begin(uint32_t nodes, uint64_t seed,
 {
     static const struct cr_sim_options options = {.check_every = CR_SIM_CHECK_EVERY};
     static struct cr_plan plan;
-    plan = (struct cr_plan){.seed = seed,
-                            .nodes_count = nodes,
-                            .protocol = network->fast ? CR_PROTOCOL_2 : CR_PROTOCOL_1,
-                            .fast = network->fast,
-                            .scenario = cr_scenario_find("storm"), /* demands least */
-                            .faults_until_us = UINT64_MAX / 2,
-                            .setup = setup_of(network)};
+    const uint64_t minute_us = 60 * 1000 * 1000; /* the state needs room for each epoch */
+    plan =
+        (struct cr_plan){.seed = seed,
+                         .nodes_count = nodes,
+                         .protocol = network->fast ? CR_PROTOCOL_2 : CR_PROTOCOL_1,
+                         .fast = network->fast,
+                         .scenario = cr_scenario_find("storm"), /* demands least */
+                         .faults_until_us = network->epoch_rounds > 0 ? minute_us : UINT64_MAX / 2,
+                         .setup = setup_of(network)};
     cr_cluster_init(&cluster, &options, &plan);
     cluster.hooks = hooks;
     cluster.genesis->params.score_window =

@@ -20,7 +20,7 @@ struct cr_sim_hooks {
 struct cr_testing_network {
     bool fast; /* protocol 2 with the row `fast`; else protocol 1 */
     uint32_t round_delay_us, idle_delay_us, round_timeout_us;
-    uint32_t score_window, gc_depth, round_window;
+    uint32_t score_window, gc_depth, round_window, epoch_rounds;
     uint32_t delay_us, jitter_us; /* of every link */
     bool wide;                    /* five regions instead, with the delays between them */
 };

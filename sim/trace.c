@@ -59,6 +59,10 @@ static void mix_facts(struct cr_trace *trace, const struct cr_event *event)
     case CR_EVENT_PROBE:
     case CR_EVENT_PROBE_REPLY:
     case CR_EVENT_GIVEN:
+    case CR_EVENT_BARS:
+    case CR_EVENT_LISTED:
+    case CR_EVENT_CERTIFIED:
+    case CR_EVENT_ADOPT:
     case CR_EVENT_REFUTED:
     case CR_EVENT_CLOSE: return;
     }
@@ -112,6 +116,12 @@ static const char *describe(const struct cr_event *event, char *out)
         return event->range.forged ? "forged" : "range";
     case CR_EVENT_GIVEN: snprintf(out, room, "lane %" PRIu32, event->range.lane); return "given";
     case CR_EVENT_REFUTED: return "refuted";
+    case CR_EVENT_BARS:
+        snprintf(out, room, "%04" PRIx64, event->bars.authors.words[0]);
+        return event->bars.in_force ? "bars" : "nobars";
+    case CR_EVENT_LISTED: print_refs(event, out, room); return "listed";
+    case CR_EVENT_CERTIFIED: snprintf(out, room, "%" PRIu64, event->certified.index); return "cert";
+    case CR_EVENT_ADOPT: snprintf(out, room, "%" PRIu64, event->adopted.index); return "adopt";
     }
     CR_UNREACHABLE();
 }
@@ -196,6 +206,10 @@ void cr_trace_step(struct cr_sim_node *node, const struct cr_event *event,
     case CR_EVENT_RESTORE_VERTEX:
     case CR_EVENT_CLOSE:
     case CR_EVENT_GIVEN:
+    case CR_EVENT_BARS:
+    case CR_EVENT_LISTED:
+    case CR_EVENT_CERTIFIED:
+    case CR_EVENT_ADOPT:
     case CR_EVENT_REFUTED:
     case CR_EVENT_START:
     case CR_EVENT_TICK:

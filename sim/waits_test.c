@@ -51,6 +51,16 @@ static void a_validator_that_is_late_for_some_is_relayed(void **state)
     assert_in_range(measure_speed(4, true, &late).commits_per_minute, 668, 950);
 }
 
+/* Two of seven send their vertices in bursts and out of order, more than their share of memory
+ * holds. Of most only the header is kept, and the bytes must not come back one by one. */
+static void bursts_beyond_the_memory_pause_commits_briefly(void **state)
+{
+    (void)state;
+    const struct timing bursts = {{99242, 99242}, .late = 1,   .period = 2,        .stagger = 1,
+                                  .victims = 5,   .moving = 1, .burst_us = 2939708};
+    assert_in_range(measure_speed(7, true, &bursts).pause_us, 0, 800000);
+}
+
 enum { LATE = 9, RECEIVERS = 3 };
 
 static uint64_t late_for_some(struct cr_sim *sim, uint32_t from, uint32_t to,
@@ -116,6 +126,7 @@ int main(void)
         cmocka_unit_test(a_validator_that_is_late_for_some_is_relayed),
         cmocka_unit_test(nodes_that_receive_late_remain_leaders),
         cmocka_unit_test(clocks_that_are_ahead_cost_no_speed),
+        cmocka_unit_test(bursts_beyond_the_memory_pause_commits_briefly),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -347,8 +347,8 @@ static void check_bounds(struct cr_sim_node *node)
     const struct cr_sim *sim = node->sim;
     const struct cr_core_stats *stats = &node->stats;
     const uint32_t window = node->config.round_window ? node->config.round_window : CR_ROUND_WINDOW;
-    const uint32_t extra = window > sim->nodes_count ? window : sim->nodes_count;
-    const uint32_t slots = sim->nodes_count * (window + (sim->liars != 0 ? extra : 0));
+    const uint32_t liars = (uint32_t)__builtin_popcount(sim->liars);
+    const uint32_t slots = window * sim->nodes_count * (1 + liars);
     const uint32_t live = node->bodies_count - node->handles_free_count;
     if (stats->vertices > slots || stats->suspended > slots || stats->missing > slots ||
         live > slots * 2) {

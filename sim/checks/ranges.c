@@ -105,6 +105,7 @@ void cr_ranges_after_frame(struct cr_sim_node *node, uint32_t peer, const struct
         return;
     }
     ranges->owed[peer]--;
+    if (message.records_count == 0 && !message.leftovers) return; /* it may have slices */
     const bool forged = !cr_range_is_refusal(&message) &&
                         !cr_range_check(&message, CR_SIM_RECORD_BYTES_MAX, &scratch, &claim);
     if (forged != ranges->told_forged)

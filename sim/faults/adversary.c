@@ -12,7 +12,8 @@ enum {
 static void (*const moves[CR_MOVES])(struct cr_attack *) = {
     [CR_MOVE_PRIVATE] = cr_attack_private, [CR_MOVE_CHAINS] = cr_attack_chains,
     [CR_MOVE_TREE] = cr_attack_tree,       [CR_MOVE_CROWD] = cr_attack_crowd,
-    [CR_MOVE_INVENT] = cr_attack_invent,
+    [CR_MOVE_INVENT] = cr_attack_invent,   [CR_MOVE_LISTS] = cr_attack_lists,
+    [CR_MOVE_SINGLES] = cr_attack_singles, [CR_MOVE_NONSENSE] = cr_attack_nonsense,
 };
 
 /* ---- the plan ---- */
@@ -87,17 +88,17 @@ uint64_t cr_adversary_move(struct cr_sim *sim, const struct cr_plan_entry *entry
         cr_prng_stream(sim->seed, CR_PURPOSE_ADVERSARY, (uint64_t)entry->number << 32 | times);
     const enum cr_move move = (enum cr_move)(entry->value % CR_MOVES);
     const uint64_t round_us = sim->plan.setup.round_delay_us;
-    const bool is_steady = move == CR_MOVE_PRIVATE;
+    const bool is_steady = move == CR_MOVE_PRIVATE || move == CR_MOVE_SINGLES;
     if (move == CR_MOVE_HIDE || (!is_steady && sim->adversary.forged_count > FORGED_MAX))
         return UINT64_MAX;
     for (uint32_t node = 0; node < sim->nodes_count; node++) {
         struct cr_attack attack;
         if (!(entry->group >> node & 1) || !cr_attack_begin(&attack, sim, node, &prng)) continue;
-        attack.group = entry->group;
         cr_act(CR_FAULT_COLLUDE, move);
         moves[move](&attack);
     }
-    return sim->now_us + 1 + (is_steady ? round_us / 2 : cr_prng_below(&prng, 200 * round_us));
+    if (is_steady) return sim->now_us + 1 + round_us / 2;
+    return sim->now_us + 1 + cr_prng_below(&prng, (move >= CR_MOVE_LISTS ? 20 : 200) * round_us);
 }
 
 bool cr_adversary_hides(const struct cr_sim *sim, uint32_t peer)

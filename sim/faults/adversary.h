@@ -22,6 +22,9 @@ enum cr_move {
     CR_MOVE_TREE,     /* copies that build on each other's copies: a fork bomb */
     CR_MOVE_CROWD,    /* several copies of each recent slot */
     CR_MOVE_INVENT,   /* vertices whose references name nothing */
+    CR_MOVE_LISTS,    /* proofs, two lists, echoes and readies, each for some nodes only */
+    CR_MOVE_SINGLES,  /* private chains, which their barred authors broadcast in the same way */
+    CR_MOVE_NONSENSE, /* proofs and votes that are false, malformed or of another epoch */
     CR_MOVES,
 };
 
@@ -36,6 +39,9 @@ struct cr_adversary {
     uint32_t forged_count, forged_max;
     struct cr_map by_digest; /* -> place in `forged` */
     struct cr_map private;   /* node and slot, hashed -> the copy that was made for this node */
+    struct {
+        uint32_t first, end;    /* places in `forged` */
+    } listed[CR_SIM_NODES_MAX]; /* by victim: the copies of its last lists */
 };
 
 /* Adds the moves of a seed to a plan. Afterwards the liars mostly fall silent for ever. */

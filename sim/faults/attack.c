@@ -115,9 +115,9 @@ static void send_forged(struct cr_attack *attack, uint32_t liar, uint32_t node, 
 }
 
 /* Newest first, each vertex is referenced when it arrives. Oldest first, it can be accepted. */
-void cr_attack_show(struct cr_attack *attack, uint32_t node, uint32_t first)
+void cr_attack_show_part(struct cr_attack *attack, uint32_t first, uint32_t end)
 {
-    const uint32_t end = attack->sim->adversary.forged_count;
+    const uint32_t node = attack->victim->self;
     if (first == end) return;
     const uint32_t liar = attack->sim->adversary.forged[end - 1].ref.author;
     if (end - first > 1 && cr_attack_draw(attack, 0, 3) > 0) {
@@ -126,4 +126,9 @@ void cr_attack_show(struct cr_attack *attack, uint32_t node, uint32_t first)
     }
     for (uint32_t place = first; place < end; place++)
         send_forged(attack, liar, node, place);
+}
+
+void cr_attack_show(struct cr_attack *attack, uint32_t first)
+{
+    cr_attack_show_part(attack, first, attack->sim->adversary.forged_count);
 }

@@ -10,7 +10,6 @@ struct cr_attack {
     struct cr_sim *sim;
     const struct cr_sim_node *victim;
     const struct cr_committee *committee; /* of the victim */
-    uint32_t group;                       /* of the plan entry */
     uint32_t liars[CR_SIM_NODES_MAX];     /* those that are members */
     uint32_t liars_count;
     uint32_t round; /* the highest for which correct nodes have sent a quorum of parents */
@@ -48,14 +47,22 @@ bool cr_attack_begin(struct cr_attack *attack, struct cr_sim *sim, uint32_t vict
                      struct cr_prng *prng);
 /* Signs a valid vertex without payload. CR_MAP_NONE: it would have no quorum of parents. */
 uint32_t cr_attack_forge(struct cr_attack *attack, const struct cr_forgery *forgery);
-/* Sends `node` all that was forged from place `first` on, in some order. */
-void cr_attack_show(struct cr_attack *attack, uint32_t node, uint32_t first);
+/* Sends the victim the forged vertices from place `first` on, in some order: all, or up to `end`. */
+void cr_attack_show(struct cr_attack *attack, uint32_t first);
+void cr_attack_show_part(struct cr_attack *attack, uint32_t first, uint32_t end);
 
-/* ---- floods.c: one function for each move ---- */
+/* ---- floods.c and false_lists.c: one function for each move ---- */
 void cr_attack_private(struct cr_attack *attack);
 void cr_attack_chains(struct cr_attack *attack);
 void cr_attack_tree(struct cr_attack *attack);
 void cr_attack_crowd(struct cr_attack *attack);
 void cr_attack_invent(struct cr_attack *attack);
+void cr_attack_lists(struct cr_attack *attack);
+void cr_attack_singles(struct cr_attack *attack);
+void cr_attack_nonsense(struct cr_attack *attack);
+
+/* floods.c: a chain of up to `rounds` vertices that ends in round `last`. Returns the last one. */
+uint32_t cr_attack_forge_chain(struct cr_attack *attack, uint32_t author, uint32_t last,
+                               uint32_t rounds);
 
 #endif

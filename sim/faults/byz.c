@@ -12,6 +12,7 @@
 #include "faults/forge_epoch.h"
 #include "faults/forge_range.h"
 #include "faults/forge_request.h"
+#include "wire/bar_message.h"
 
 /* Values of lie-range from here on; below, see twist_range. */
 enum {
@@ -522,6 +523,13 @@ void cr_sim_byz_send(struct cr_sim_node *node, uint32_t peer, enum cr_stream str
     if (lie_to(node, CR_FAULT_MUTE, peer) != NULL) {
         cr_act(CR_FAULT_MUTE, 0);
         cr_frame_give(frame);
+        return;
+    }
+    if (frame->bytes[0] == CR_BAR_MESSAGE) {
+        if (cr_adversary_hides(node->sim, peer))
+            cr_frame_give(frame);
+        else
+            send(node, peer, frame);
         return;
     }
     CR_ASSERT(cr_message_decode(frame->bytes, frame->bytes_count, &message) == CR_OK);

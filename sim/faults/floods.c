@@ -54,13 +54,13 @@ void cr_attack_private(struct cr_attack *attack)
             if (forged != CR_MAP_NONE) cr_map_put(&attack->sim->adversary.private, &key, forged);
         }
     }
-    cr_attack_show(attack, attack->victim->self, first);
+    cr_attack_show(attack, first);
 }
 
 /* ---- copies that build on copies ---- */
 
-static uint32_t forge_chain(struct cr_attack *attack, uint32_t author, uint32_t last,
-                            uint32_t rounds)
+uint32_t cr_attack_forge_chain(struct cr_attack *attack, uint32_t author, uint32_t last,
+                               uint32_t rounds)
 {
     uint32_t tip = CR_MAP_NONE;
     for (uint32_t round = first_round(attack, last, rounds); round <= last; round++) {
@@ -82,9 +82,9 @@ void cr_attack_chains(struct cr_attack *attack)
         const uint32_t first = forged_count(attack);
         struct cr_forgery forgery = {.author = y, .round = round};
         cr_forgery_build_on(&forgery, tip);
-        cr_forgery_build_on(&forgery, forge_chain(attack, x, round - 1, rounds));
+        cr_forgery_build_on(&forgery, cr_attack_forge_chain(attack, x, round - 1, rounds));
         tip = cr_attack_forge(attack, &forgery);
-        cr_attack_show(attack, attack->victim->self, first);
+        cr_attack_show(attack, first);
     }
 }
 
@@ -105,7 +105,7 @@ void cr_attack_tree(struct cr_attack *attack)
             level[i] = cr_attack_forge(attack, &forgery);
         }
     }
-    cr_attack_show(attack, attack->victim->self, first);
+    cr_attack_show(attack, first);
 }
 
 /* ---- filling memory ---- */
@@ -121,7 +121,7 @@ void cr_attack_crowd(struct cr_attack *attack)
             for (uint32_t copy = 0; copy < copies; copy++)
                 (void)cr_attack_forge(attack, &forgery);
         }
-        cr_attack_show(attack, attack->victim->self, first);
+        cr_attack_show(attack, first);
     }
 }
 
@@ -141,5 +141,5 @@ void cr_attack_invent(struct cr_attack *attack)
         forgery.round = round;
         if (round > old_round + 1) (void)cr_attack_forge(attack, &forgery);
     }
-    cr_attack_show(attack, attack->victim->self, first);
+    cr_attack_show(attack, first);
 }

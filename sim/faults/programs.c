@@ -59,7 +59,8 @@ void cr_programs_upgrade(struct cr_sim *sim, uint32_t place)
 {
     const struct cr_plan_entry *entry = &sim->plan.entries[place];
     struct cr_sim_node *node = &sim->nodes[entry->node];
-    if (entry->fault == CR_FAULT_OLD_PROGRAM && node->alive) cr_sim_node_crash(node, false);
+    const bool is_old = entry->fault == CR_FAULT_OLD_PROGRAM || entry->fault == CR_FAULT_NO_BARS;
+    if (is_old && node->alive) cr_sim_node_crash(node, false);
 }
 
 bool cr_programs_is_over(struct cr_sim_node *node)

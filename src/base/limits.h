@@ -57,7 +57,11 @@ enum {
     CR_GC_DEPTH = 64,     /* rounds below a committed leader round that may still be committed */
     CR_ROUNDS_AHEAD = 64, /* rounds above the highest accepted round that are held suspended */
     CR_SCORE_WINDOW = 20, /* default commits between evaluations of the leaders */
-    CR_VARIANTS_MAX = 4,  /* equivocating copies kept per author and round */
+    CR_VARIANTS_MAX = 4,  /* copies of a slot that a core without bars takes unreferenced */
+    CR_HELD_VERTICES_MAX = 110000, /* in a DAG: so many fit into one commit record of the log */
+
+    /* Accepted in one step of the core, so that its host can reserve room for their records. */
+    CR_STEP_ACCEPTS_MAX = 4096,
 
     /* Peer messages. */
     CR_FRAME_BYTES_MAX = 1024 * 1024,

@@ -127,8 +127,9 @@ static bool walk(struct cr_dag *dag, uint32_t from, uint32_t stamp, uint32_t *lo
     root->stamp = stamp;
     dag->stack[depth++] = from;
     while (depth > 0) {
-        const struct cr_dag_vertex *v = &dag->pool[cr_dag_index(dag->stack[--depth])];
+        const struct cr_dag_vertex *v = cr_dag_at(dag, cr_dag_index(dag->stack[--depth]));
         if (v->round < *lowest) *lowest = v->round;
+        if (v->unlinked_round != 0) return wait_for_history();
         for (uint32_t a = 0; a < dag->validators_count; a++) {
             struct cr_dag_vertex *to = cr_dag_ref(dag, v, a);
             if (to == NULL || to->committed || to->stamp == stamp) continue;
@@ -271,7 +272,7 @@ bool cr_chain_append(struct cr_chain *chain, struct cr_dag *dag, const struct cr
     uint32_t lowest = round;
     for (uint32_t i = 0; i < leaders.count; i++) {
         if (!walk(dag, ids[i], stamp, &lowest)) return false;
-        leaders.vertex[i] = &dag->pool[cr_dag_index(ids[i])];
+        leaders.vertex[i] = cr_dag_at(dag, cr_dag_index(ids[i]));
         leaders.stake += chain->committee->stake[leaders.vertex[i]->author];
         CR_ASSERT(i < out->refs_max);
         out->refs[i] = ref_of(leaders.vertex[i]);

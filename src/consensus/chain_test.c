@@ -49,7 +49,7 @@ static const char *deliver_all(uint32_t gc_depth)
         while (scene.dag.gc_round < chain.gc_round) {
             struct cr_dag_round *lowest = cr_dag_round(&scene.dag, scene.dag.gc_round + 1);
             while (lowest->first != 0)
-                cr_dag_release(&scene.dag, &scene.dag.pool[lowest->first]);
+                cr_dag_release(&scene.dag, cr_dag_at(&scene.dag, lowest->first));
             cr_dag_raise_horizon(&scene.dag);
         }
     }

@@ -378,6 +378,31 @@ uint32_t cr_decider_run(struct cr_decider *decider)
     return deliverable(decider, lowest, highest);
 }
 
+void cr_decider_adopt(struct cr_decider *decider, const struct cr_ref *leaders, uint32_t count)
+{
+    uint32_t ids[CR_VALIDATORS_MAX] = {CR_DAG_NONE}; /* by author */
+    CR_ASSERT(count > 0);
+    const uint32_t last = leaders[0].round;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cr_dag_vertex *v =
+            cr_dag_find(decider->dag, last, leaders[i].author, &leaders[i].digest);
+        if (v == NULL || v->state != CR_DAG_ACCEPTED) return;
+        ids[v->author] = v->id;
+    }
+    for (uint32_t round = decider->delivered + 1; round <= last; round++) {
+        prepare(decider, round);
+        struct cr_leader_round *in = at(decider, round);
+        for (uint32_t i = 0; i < in->count; i++) {
+            const uint32_t id = round == last ? ids[in->order[i]] : CR_DAG_NONE;
+            if (in->slots[i].decision != CR_DECISION_NONE) continue;
+            CR_COVER(slot_adopted);
+            in->slots[i] = (struct cr_leader_slot){
+                .decision = id != CR_DAG_NONE ? CR_DECISION_COMMIT : CR_DECISION_SKIP,
+                .vertex = id};
+        }
+    }
+}
+
 uint32_t cr_decider_leaders(const struct cr_decider *decider, uint32_t round,
                             uint32_t ids[CR_VALIDATORS_MAX])
 {

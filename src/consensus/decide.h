@@ -55,6 +55,9 @@ void cr_decider_init(struct cr_decider *decider, struct cr_arena *arena, struct 
 bool cr_decider_accept(struct cr_decider *decider, const struct cr_dag_vertex *v);
 /* Decides what can be decided. Returns the next leader round to deliver, or 0. */
 uint32_t cr_decider_run(struct cr_decider *decider);
+/* Takes the leaders of the next commit from a validator that has decided them: all other slots up
+ * to their round are skipped. Does nothing unless all leaders are accepted. */
+void cr_decider_adopt(struct cr_decider *decider, const struct cr_ref *leaders, uint32_t count);
 /* The ids of the committed leaders of a round, in the order of the schedule. */
 uint32_t cr_decider_leaders(const struct cr_decider *decider, uint32_t round,
                             uint32_t ids[CR_VALIDATORS_MAX]);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* arrival.c: decides whether a vertex enters the DAG, be it from a peer, from our own log or just
- * signed by us: it must be valid, in the window, and there must be room (docs/spec/dag.md 3). A
- * second vertex in the same slot is evidence of an equivocation.
+ * signed by us: it must be valid, in the window, and an allowed copy (docs/spec/dag.md 3). A second
+ * vertex in the same slot is evidence of an equivocation.
  */
 #include "base/cover.h"
 #include "core/core_internal.h"
@@ -19,12 +19,13 @@ static bool may_wait(const struct cr_core *core, uint32_t author, uint64_t more)
     return max == 0 || core->dag.memory_by[author] + more <= max;
 }
 
-/* Only the header of this vertex was kept. Whether its bytes can be taken now. */
+/* Whether a held vertex is of use when it arrives again. The ancestors of a requested one may be
+ * just ahead of it at the verifier. */
 static bool may_refill(const struct cr_core *core, const struct cr_dag_vertex *v,
                        const struct cr_header *header)
 {
-    return v->header_only &&
-           (cr_dag_wants_bytes(v) || may_wait(core, v->author, memory_of(header)));
+    if (cr_dag_is_wanted(v)) return true;
+    return v->header_only && (v->asks > 0 || may_wait(core, v->author, memory_of(header)));
 }
 
 /* Whether its timestamp is ahead of our clock. This matters only in round 1 of protocol 1, where a
@@ -67,43 +68,26 @@ static enum cr_verdict judge_round(const struct cr_core *core, const struct cr_h
     return CR_VERDICT_OK;
 }
 
-static struct cr_dag_vertex *find_header_only(const struct cr_core *core,
-                                              const struct cr_header *header,
-                                              const struct cr_hash *digest)
+static struct cr_dag_vertex *find_held(const struct cr_core *core, const struct cr_header *header,
+                                       const struct cr_hash *digest)
 {
     struct cr_dag_vertex *v = cr_dag_find(&core->dag, header->round, header->author, digest);
-    return v != NULL && v->header_only ? v : NULL;
-}
-
-static bool may_close(const struct cr_core *core, const struct cr_header *header, uint32_t source)
-{
-    return core->peers[source].epoch > core->committee->epoch &&
-           header->round > core->decider.delivered;
-}
-
-bool cr_arrival_has_room(const struct cr_core *core, const struct cr_header *header,
-                         const struct cr_hash *digest, uint32_t source)
-{
-    const struct cr_dag_arrival arrival = {.header = header,
-                                           .digest = digest,
-                                           .source = source,
-                                           .returning = !core->started,
-                                           .may_close = may_close(core, header, source)};
-    return cr_dag_has_room(&core->dag, &arrival);
+    return v != NULL && v->state != CR_DAG_MISSING ? v : NULL;
 }
 
 enum cr_verdict cr_core_admit(const struct cr_core *core, uint32_t peer,
                               const struct cr_header *header, const struct cr_hash *digest)
 {
+    const struct cr_ref ref = {header->round, header->author, *digest};
     enum cr_verdict verdict = cr_header_judge(core->committee, header);
     if (verdict == CR_VERDICT_OK) verdict = judge_round(core, header, digest);
     if (verdict != CR_VERDICT_OK) return verdict;
-    if (find_header_only(core, header, digest) != NULL) return CR_VERDICT_OK;
-    if (cr_arrival_has_room(core, header, digest, peer)) return CR_VERDICT_OK;
+    if (find_held(core, header, digest) != NULL) return CR_VERDICT_OK;
+    if (cr_copies_judge(core, &ref, peer, false) != CR_COPY_REFUSED) return CR_VERDICT_OK;
     /* The first equivocation in a slot is worth a signature check for the evidence alone. */
     CR_COVER(no_room_for_a_vertex);
     const struct cr_dag_slot *slot = cr_dag_slot(&core->dag, header->round, header->author);
-    return slot->held > 0 && !slot->evidence ? CR_VERDICT_OK : CR_VERDICT_CROWDED;
+    return !slot->evidence ? CR_VERDICT_OK : CR_VERDICT_CROWDED;
 }
 
 enum cr_verdict cr_core_admit_requested(const struct cr_core *core, const struct cr_header *header,
@@ -113,32 +97,20 @@ enum cr_verdict cr_core_admit_requested(const struct cr_core *core, const struct
     const enum cr_verdict verdict = cr_header_judge(core->committee, header);
     if (verdict != CR_VERDICT_OK) return verdict;
     if (header->round <= dag->gc_round) return CR_VERDICT_OLD;
-    if (!cr_dag_in_window(dag, header->round)) return CR_VERDICT_OK;
-    const struct cr_dag_vertex *v = cr_dag_find(dag, header->round, header->author, digest);
-    return v != NULL && v->state != CR_DAG_MISSING && !v->header_only ? CR_VERDICT_KNOWN
-                                                                      : CR_VERDICT_OK;
+    /* One that waits may be listed now, and what it attests may confirm a commit. */
+    const struct cr_dag_vertex *v = find_held(core, header, digest);
+    if (v == NULL || v->header_only || cr_dag_is_wanted(v)) return CR_VERDICT_OK;
+    const bool may_help = v->state == CR_DAG_SUSPENDED && !cr_authors_is_empty(&core->bars.authors);
+    return may_help ? CR_VERDICT_OK : CR_VERDICT_KNOWN;
 }
 
-/* Sends one of two conflicting vertices to all peers. Otherwise half of them may know and reference
- * only the one, half only the other, and the slots of this author stay undecided
- * (docs/spec/dag.md 3.5). */
-static void send_to_all(struct cr_core *core, uint32_t author, uint32_t body)
-{
-    for (uint32_t p = 0; p < core->validators_count; p++) {
-        if (!core->peers[p].up || p == author || p == core->self) continue;
-        struct cr_effect *send = cr_core_emit(core, CR_EFFECT_SEND);
-        send->peer = p;
-        send->body = body;
-    }
-}
-
-/* Another vertex of the same slot whose bytes are here; NULL: none. */
+/* Another vertex of the same slot whose signature is here; NULL: none. */
 static const struct cr_dag_vertex *find_other(const struct cr_core *core,
                                               const struct cr_event_vertex *arrival)
 {
     const struct cr_header *header = arrival->header;
     const struct cr_dag_vertex *v = cr_dag_slot_first(&core->dag, header->round, header->author);
-    while (v != NULL && (!cr_dag_has_bytes(v) || cr_hash_equal(&v->digest, &arrival->digest)))
+    while (v != NULL && (!cr_dag_has_body(v) || cr_hash_equal(&v->digest, &arrival->digest)))
         v = cr_dag_slot_next(&core->dag, v);
     return v;
 }
@@ -157,41 +129,55 @@ static void report_equivocation(struct cr_core *core, const struct cr_event_vert
     struct cr_effect *evidence = cr_core_emit(core, CR_EFFECT_EVIDENCE);
     evidence->body = arrival->body;
     evidence->body_other = other->body;
-    if (!core->started) { /* reported again: the node may have stopped before the first report */
-        CR_COVER(evidence_of_an_earlier_life);
-        return;
-    }
-    uint32_t *shown = &core->exposed[header->author];
-    if (*shown > 0 && header->round < *shown + core->config.gc_depth / 2) return;
-    *shown = header->round;
-    send_to_all(core, header->author, arrival->body);
-    send_to_all(core, header->author, other->body);
+    /* Reported again: the node may have stopped before the first report. */
+    if (!core->started) CR_COVER(evidence_of_an_earlier_life);
+    if (other->header_only) CR_COVER(evidence_from_a_head);
+    uint32_t *equivocal = &core->dag.equivocal[header->author];
+    *equivocal = cr_max32(*equivocal, header->round);
 }
 
-struct cr_dag_vertex *cr_arrival_take(struct cr_core *core, const struct cr_event_vertex *arrival,
-                                      uint32_t source, uint32_t holds)
+static struct cr_dag_arrival describe(const struct cr_core *core,
+                                      const struct cr_event_vertex *arrival, uint32_t source)
 {
-    const uint32_t gc_round = core->dag.gc_round;
-    /* These need no memory of their own: they are in the log, or on their way there. */
-    const bool passes = holds > 0 || !core->started;
-    const struct cr_dag_arrival in = {
+    return (struct cr_dag_arrival){
         .header = arrival->header,
         .digest = &arrival->digest,
         .body = arrival->body,
-        .memory_bytes = passes ? 0 : memory_of(arrival->header),
+        .memory_bytes = memory_of(arrival->header),
         .source = source,
         .ask_at_us = core->now_us + cr_fetch_first_us(core),
-        .wait_above = cr_max32(gc_round, cr_sync_wait_above(core)),
-        .holds = holds,
-        .returning = !core->started,
-        .may_close = may_close(core, arrival->header, source),
+        .wait_above = cr_max32(core->dag.gc_round, cr_sync_wait_above(core)),
     };
-    if (core->sync.active && in.wait_above > gc_round) CR_COVER(relaxed_wait);
+}
+
+/* A header that has lost its signature would be no evidence against a second copy. */
+static void strip(struct cr_core *core, struct cr_dag_vertex *v)
+{
+    CR_COVER(header_kept_alone);
+    core->stripped_total++;
+    cr_dag_strip(&core->dag, v);
+    v->stored = false; /* the host knows no place in the log for the next body */
+    v->has_head = core->bars.are_run && !cr_authors_has(&core->bars.authors, v->author);
+    cr_core_drop(core, v->body, CR_VERDICT_FAR)->payload_only = v->has_head;
+}
+
+static struct cr_dag_vertex *insert(struct cr_core *core, const struct cr_dag_arrival *in)
+{
+    if (core->sync.active && in->wait_above > core->dag.gc_round) CR_COVER(relaxed_wait);
     const uint32_t missing = core->dag.missing;
-    struct cr_dag_vertex *v = cr_dag_insert(&core->dag, &in);
+    struct cr_dag_vertex *v = cr_dag_insert(&core->dag, in);
     if (core->dag.missing > missing) CR_COVER(ancestor_missing);
-    if (core->dag.missing > 0) cr_fetch_expect(core, in.ask_at_us);
+    if (core->dag.missing > 0 || core->dag.refetch != 0) cr_fetch_expect(core, in->ask_at_us);
     return v;
+}
+
+struct cr_dag_vertex *cr_arrival_take_own(struct cr_core *core,
+                                          const struct cr_event_vertex *sealed)
+{
+    struct cr_dag_arrival in = describe(core, sealed, core->self);
+    in.memory_bytes = 0; /* it is on its way to the log */
+    in.holds = 1;
+    return insert(core, &in);
 }
 
 /* A vertex of our key that this node does not know. Others may reference it, so it enters the DAG
@@ -222,22 +208,30 @@ static void note_own(struct cr_core *core, const struct cr_event_vertex *arrival
 /* When the vertices of an author that wait for ancestors exceed its share of memory, only their
  * headers are kept. Their bytes are fetched again when the ancestors are here (docs/spec/dag.md
  * 3.6). */
-static void insert(struct cr_core *core, const struct cr_event_vertex *arrival, uint32_t peer)
+static void take(struct cr_core *core, const struct cr_event *event, bool is_unlisted)
 {
-    struct cr_dag_vertex *v = cr_arrival_take(core, arrival, peer, 0);
-    if (v->waits == 0 || may_wait(core, v->author, 0)) return;
-    CR_COVER(header_kept_alone);
-    core->stripped_total++;
-    cr_dag_strip(&core->dag, v, peer);
-    cr_core_drop(core, arrival->body, CR_VERDICT_FAR);
+    struct cr_dag_arrival in = describe(core, &event->vertex, event->peer);
+    in.holds = is_unlisted;
+    struct cr_dag_vertex *v = insert(core, &in);
+    v->unlisted = is_unlisted;
+    cr_copies_note(core, v, event->peer);
+    if (v->unlinked_round > in.wait_above || (v->waits > 0 && !may_wait(core, v->author, 0)))
+        strip(core, v);
 }
 
-static void refill(struct cr_core *core, const struct cr_event_vertex *arrival,
-                   struct cr_dag_vertex *v)
+static void refill(struct cr_core *core, const struct cr_event *event, struct cr_dag_vertex *v)
 {
+    const struct cr_dag_arrival in = describe(core, &event->vertex, event->peer);
+    const uint32_t head = v->body;
+    const bool had_head = v->has_head;
     CR_COVER(bytes_came_again);
-    report_equivocation(core, arrival);
-    cr_dag_refill(&core->dag, v, arrival->body, memory_of(arrival->header));
+    report_equivocation(core, &event->vertex);
+    if (!cr_dag_refill(&core->dag, v, &in, may_wait(core, v->author, in.memory_bytes)))
+        cr_core_drop(core, in.body, CR_VERDICT_KNOWN);
+    else if (had_head)
+        cr_core_drop(core, head, CR_VERDICT_RELEASED);
+    if (core->dag.missing > 0) cr_fetch_expect(core, in.ask_at_us);
+    core->undecided = true; /* a commit may have waited for its references */
 }
 
 /* A vertex may wait for seconds, in queues or stalls. So a clock that seems to be behind counts as
@@ -273,50 +267,62 @@ static void note_clock(struct cr_core *core, const struct cr_event *event)
     core->peers[event->peer].shows_time = true;
 }
 
+/* What a valid header says of its author's past. */
+static void note_statements(struct cr_core *core, const struct cr_event_vertex *arrival)
+{
+    const struct cr_header *header = arrival->header;
+    struct cr_peer *author = &core->peers[header->author];
+    if (header->commit_index > author->claimed_index) author->claimed_index = header->commit_index;
+    cr_attest_check_header(core, arrival);
+    cr_sync_confirm_vouch(core, header->author, header->commit_index, &header->commit_digest);
+}
+
 void cr_arrival_receive(struct cr_core *core, const struct cr_event *event)
 {
     const struct cr_event_vertex *arrival = &event->vertex;
     const struct cr_header *header = arrival->header;
+    struct cr_dag_vertex *held = NULL;
     CR_ASSERT(event->peer < core->validators_count);
     enum cr_verdict verdict = cr_header_judge(core->committee, header);
     if (verdict == CR_VERDICT_OK) {
-        struct cr_peer *author = &core->peers[header->author];
-        if (header->commit_index > author->claimed_index)
-            author->claimed_index = header->commit_index;
-        cr_attest_check_header(core, arrival);
+        note_statements(core, arrival);
+        held = find_held(core, header, &arrival->digest);
+        if (held != NULL && event->listed) cr_copies_release(core, held);
         verdict = judge_round(core, header, &arrival->digest);
-    }
-    struct cr_dag_vertex *known = find_header_only(core, header, &arrival->digest);
-    if (verdict == CR_VERDICT_OK && known != NULL) {
-        refill(core, arrival, known);
-        return;
-    }
-    if (verdict == CR_VERDICT_OK) {
-        if (header->author == core->self) note_own(core, arrival);
-        report_equivocation(core, arrival);
-        if (!cr_arrival_has_room(core, header, &arrival->digest, event->peer))
-            verdict = CR_VERDICT_CROWDED;
     }
     if (verdict != CR_VERDICT_OK) {
         cr_core_drop(core, arrival->body, verdict);
         return;
     }
+    if (held != NULL) {
+        refill(core, event, held);
+        return;
+    }
+    if (header->author == core->self) note_own(core, arrival);
+    report_equivocation(core, arrival);
+    const struct cr_ref ref = {header->round, header->author, arrival->digest};
+    const enum cr_copy_verdict copy = cr_copies_judge(core, &ref, event->peer, event->listed);
+    if (copy == CR_COPY_REFUSED) {
+        cr_core_drop(core, arrival->body, CR_VERDICT_CROWDED);
+        return;
+    }
     note_clock(core, event);
-    insert(core, arrival, event->peer);
+    take(core, event, copy == CR_COPY_WAITS);
 }
 
+/* All that was accepted comes back, whatever the lists say now. */
 void cr_arrival_restore(struct cr_core *core, const struct cr_event *event)
 {
     const struct cr_event_vertex *arrival = &event->vertex;
-    /* An observer has no share of memory in this committee (core.h, `self`). */
-    const uint32_t source =
-        core->self < core->validators_count ? core->self : arrival->header->author;
+    const struct cr_header *header = arrival->header;
     CR_ASSERT(!core->started);
-    enum cr_verdict verdict = cr_header_judge(core->committee, arrival->header);
-    if (verdict == CR_VERDICT_OK) verdict = judge_round(core, arrival->header, &arrival->digest);
+    enum cr_verdict verdict = cr_header_judge(core->committee, header);
+    if (verdict == CR_VERDICT_OK) verdict = judge_round(core, header, &arrival->digest);
+    if (verdict == CR_VERDICT_OK && find_held(core, header, &arrival->digest) != NULL)
+        verdict = CR_VERDICT_KNOWN;
     if (verdict == CR_VERDICT_OK) {
         report_equivocation(core, arrival);
-        if (!cr_arrival_has_room(core, arrival->header, &arrival->digest, source))
+        if (!cr_dag_has_room(&core->dag, header->round, header->author))
             verdict = CR_VERDICT_CROWDED;
     }
     /* Forgetting that a vertex was committed would commit it again: a fork. */
@@ -325,8 +331,11 @@ void cr_arrival_restore(struct cr_core *core, const struct cr_event *event)
         cr_core_drop(core, arrival->body, verdict);
         return;
     }
-    struct cr_dag_vertex *v = cr_arrival_take(core, arrival, source, 0);
+    struct cr_dag_arrival in = describe(core, arrival, header->author);
+    in.memory_bytes = 0; /* it is in the log */
+    struct cr_dag_vertex *v = insert(core, &in);
     v->stored = true;
     v->committed = event->committed;
     if (v->committed) cr_score_restore(&core->score, v->round, v->author, &v->parents);
+    if (v->unlinked_round > in.wait_above && !v->committed) strip(core, v);
 }

@@ -17,10 +17,8 @@ static uint32_t count_sent(uint32_t peer, uint32_t body)
     return count;
 }
 
-/* Two vertices of one slot are evidence, reported once. Both are sent to all others at once:
- * otherwise half of the nodes could reference one, half the other, and the slots of the
- * equivocator would stay undecided. Both can be fetched. */
-static void both_vertices_of_an_equivocation_are_sent(void **state)
+/* Two vertices of one slot are evidence, reported once. Without bars both can be fetched. */
+static void an_equivocation_is_reported_once(void **state)
 {
     (void)state;
     struct cr_ref refs[2];
@@ -31,10 +29,6 @@ static void both_vertices_of_an_equivocation_are_sent(void **state)
         deliver(header);
         refs[copy] = (struct cr_ref){1, EQUIVOCATOR, digests[1][EQUIVOCATOR]};
         assert_int_equal(count_effects(CR_EFFECT_EVIDENCE), copy);
-    }
-    for (uint32_t peer = 1; peer < NODES; peer++) {
-        assert_int_equal(count_sent(peer, bodies - 1), peer != EQUIVOCATOR);
-        assert_int_equal(count_sent(peer, bodies), peer != EQUIVOCATOR);
     }
     struct cr_event fetch = {.kind = CR_EVENT_FETCH, .peer = 2, .refs = refs, .refs_count = 2};
     step(&fetch);
@@ -132,7 +126,7 @@ static void observers_sign_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_vertices_of_an_equivocation_are_sent),
+        cmocka_unit_test(an_equivocation_is_reported_once),
         cmocka_unit_test(vertices_from_the_future_are_accepted_later),
         cmocka_unit_test(clocks_of_peers_are_reported),
         cmocka_unit_test(without_memory_only_headers_wait),

@@ -93,7 +93,7 @@ static void report_contradiction(struct cr_core *core, const struct cr_attest_cl
     if (claim->index == 0 || claim->index != last->index) return;
     if (cr_hash_equal(&claim->digest, &last->digest)) return;
     const struct cr_dag_vertex *v = cr_dag_find(&core->dag, last->round, author, &last->vertex);
-    if (v == NULL || !cr_dag_has_bytes(v)) return;
+    if (v == NULL || !cr_dag_has_body(v)) return;
     if (cr_authors_has(&core->attest.reported, author)) return;
     CR_COVER(two_statements_about_one_index);
     cr_authors_add(&core->attest.reported, author);

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A liar shows the vote that closes an epoch to one node alone. That node leaves the epoch, so the
- * others have no quorum any more: they must find room for the vote among the liar's copies. */
+ * others have no quorum any more: they must find room for the vote among the liar's copies.
+ * No bars are in force here; copies_test.c has those. */
 #include "base/testing/unit.h"
 
 #include "core/testing.h"
 
-enum { CLOSER = 1, LIAR = 3, CORRECT = ALL & ~(1 << LIAR), LAST = 30, QUOTA = CR_ROUND_WINDOW };
+enum { CLOSER = 1, LIAR = 3, CORRECT = ALL & ~(1 << LIAR), LAST = 30 };
 
 static struct cr_header vote;
 
@@ -30,7 +31,7 @@ static struct cr_header invent(uint32_t round, uint32_t parents)
 static uint32_t flood(uint32_t peer)
 {
     uint32_t kept = 0;
-    for (uint32_t i = 0; i < 2 * QUOTA; i++) {
+    for (uint32_t i = 0; i < 2 * CR_ROUND_WINDOW; i++) {
         const struct cr_header junk = invent(3 + i % (LAST - 3), ALL);
         kept += send_from(peer, &junk);
     }
@@ -78,11 +79,18 @@ static void expect_that_the_vote_closes(void)
     assert_int_equal(commits, LAST);
 }
 
-static void a_liar_plants_less_than_a_peer_can_pass_on(void **state)
+static void a_liar_cannot_fill_the_pool(void **state)
 {
     (void)state;
-    assert_int_equal(flood(LIAR), QUOTA / 4);
-    assert_int_equal(flood(CLOSER), QUOTA / 2);
+    step(&(struct cr_event){.kind = CR_EVENT_STATUS, .peer = LIAR, .status.epoch = 1});
+    uint32_t kept = flood(LIAR);
+    for (uint32_t i = 0; i < 2 * CR_ROUND_WINDOW; i++) {
+        const struct cr_header junk = invent(LAST + 1, CORRECT);
+        kept += send_from(LIAR, &junk);
+    }
+    assert_in_range(kept, CR_ROUND_WINDOW / 4, CR_ROUND_WINDOW);
+    tell_next_epoch();
+    expect_that_the_vote_closes();
 }
 
 static void copies_of_decided_rounds_leave_room_for_the_vote(void **state)
@@ -100,7 +108,6 @@ static void a_liar_cannot_keep_the_vote_out_by_referencing_it(void **state)
     digests[LAST + 1][LIAR] = digest_of(&vote);
     assert_true(send_from(LIAR, write_header(LAST + 2, LIAR, ALL)));
     (void)flood(LIAR);
-    assert_false(send_from(CLOSER, &vote)); /* it needs its quota for what it builds on */
     tell_next_epoch();
     expect_that_the_vote_closes();
 }
@@ -110,7 +117,7 @@ static void a_liar_cannot_keep_the_vote_out_by_referencing_it(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_liar_plants_less_than_a_peer_can_pass_on),
+        TEST(a_liar_cannot_fill_the_pool),
         TEST(copies_of_decided_rounds_leave_room_for_the_vote),
         TEST(a_liar_cannot_keep_the_vote_out_by_referencing_it),
     };

@@ -10,6 +10,52 @@ static uint32_t window_of(const struct cr_core_config *config)
     return config->round_window != 0 ? config->round_window : CR_ROUND_WINDOW;
 }
 
+/* The most members that are F stake together, and at least one, which may equivocate by mistake. */
+static uint32_t equivocators_max(const struct cr_committee *committee)
+{
+    struct cr_authors left = committee->members;
+    uint64_t stake = 0;
+    for (uint32_t count = 0;; count++) {
+        uint32_t least = cr_authors_next(&left, 0);
+        for (uint32_t a = least; a < CR_VALIDATORS_MAX; a = cr_authors_next(&left, a + 1)) {
+            if (committee->stake[a] < committee->stake[least]) least = a;
+        }
+        stake += committee->stake[least];
+        if (stake > committee->faulty) return cr_max32(count, 1);
+        cr_authors_remove(&left, least);
+    }
+}
+
+static void init_dag(struct cr_dag *dag, struct cr_arena *arena,
+                     const struct cr_core_config *config)
+{
+    const struct cr_dag_size size = {.validators_count = config->committee->validators_count,
+                                     .equivocators = equivocators_max(config->committee),
+                                     .window = window_of(config)};
+    cr_dag_init(dag, arena, &size, config->table_key);
+}
+
+/* The pool of the DAG is the last that an image needs (image.c). The rest is for single steps. */
+static void take_memory(struct cr_core *core, struct cr_arena *arena)
+{
+    const struct cr_core_config *config = &core->config;
+    const uint32_t n = core->validators_count, window = window_of(config);
+    core->header = cr_arena_take(arena, 1, sizeof *core->header);
+    cr_score_init(&core->score, arena, config->committee,
+                  config->score_window != 0 ? config->score_window : CR_SCORE_WINDOW, window);
+    core->dag.window = window; /* all that the decider reads so far */
+    cr_decider_init(&core->decider, arena, &core->dag, config->committee, &core->schedule);
+    init_dag(&core->dag, arena, config);
+    const uint32_t held_max = cr_dag_held_max(&core->dag);
+    core->fetch_refs =
+        cr_arena_take_raw(arena, (size_t)n * CR_FETCH_REFS_MAX, sizeof(struct cr_ref));
+    core->fetch_counts = cr_arena_take(arena, n, sizeof(uint32_t));
+    core->commit_refs_max = held_max + n * window; /* the leaders are named twice */
+    core->commit_refs = cr_arena_take_raw(arena, core->commit_refs_max, sizeof(struct cr_ref));
+    core->commit_bodies = cr_arena_take_raw(arena, held_max, sizeof(uint32_t));
+    core->commit_schedules = cr_arena_take_raw(arena, window, sizeof(struct cr_schedule_state));
+}
+
 struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config *config)
 {
     const uint32_t n = config->committee->validators_count;
@@ -21,7 +67,6 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
     CR_ASSERT(config->round_timeout_us > 0);
     CR_ASSERT(config->round_timeout_us <= config->round_timeout_us_max);
 
-    const size_t before = arena->bytes_used;
     struct cr_core *core = cr_arena_take(arena, 1, sizeof *core);
     struct cr_core plan = {
         .config = *config,
@@ -34,25 +79,13 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
         .sequence = config->sequence,
         .stored = config->sequence,
     };
-    cr_dag_init(&plan.dag, arena, n, window, config->table_key);
-    plan.header = cr_arena_take(arena, 1, sizeof *plan.header);
-    plan.fetch_refs =
-        cr_arena_take_raw(arena, (size_t)n * CR_FETCH_REFS_MAX, sizeof(struct cr_ref));
-    plan.fetch_counts = cr_arena_take(arena, n, sizeof(uint32_t));
-    plan.commit_refs_max = 2 * plan.dag.pool_max;
-    plan.commit_refs = cr_arena_take_raw(arena, plan.commit_refs_max, sizeof(struct cr_ref));
-    plan.commit_bodies = cr_arena_take_raw(arena, plan.dag.pool_max, sizeof(uint32_t));
-    plan.commit_schedules = cr_arena_take_raw(arena, window, sizeof(struct cr_schedule_state));
-    cr_score_init(&plan.score, arena, config->committee,
-                  config->score_window != 0 ? config->score_window : CR_SCORE_WINDOW, window);
-    cr_decider_init(&plan.decider, arena, &plan.dag, config->committee, &plan.schedule);
+    take_memory(&plan, arena);
     if (core == NULL) return NULL;
     const bool seated = config->self < n;
     if (!seated) CR_COVER(core_without_a_seat);
     if (seated && config->committee->stake[config->self] == 0) CR_COVER(core_without_a_voice);
 
     *core = plan;
-    core->memory_bytes = arena->bytes_used - before;
     core->decider.dag = &core->dag;
     core->decider.schedule = &core->schedule;
     cr_schedule_init(&core->schedule, core->committee);
@@ -70,14 +103,14 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
     return core;
 }
 
-/* The most effects of one step. Every vertex in the DAG may be accepted (STORE), committed in at
- * most `window` commits and dropped, own ones with a REQUEUE before. The arriving one adds EVIDENCE
- * of two kinds with 2n SENDs, or a DROP. PEER, STATUS and FETCH add SENDs. Each part that acts on
- * time adds a message per peer. Sync adds a FORGED per claim, two SYNCs and a GIVE per request, and
- * two more SYNCs. */
-static uint32_t effects_max(uint32_t n, uint32_t window, uint32_t pool)
+/* The most effects of one step. Up to CR_STEP_ACCEPTS_MAX vertices are accepted (STORE). Every held
+ * vertex may be committed, in at most `window` commits, and dropped, own ones with a REQUEUE
+ * before. The arriving one adds EVIDENCE of two kinds, and a DROP. PEER, STATUS and FETCH add
+ * SENDs. Each part that acts on time adds a message per peer. Sync adds a FORGED per claim, two
+ * SYNCs and a GIVE per request, and two more SYNCs. */
+static uint32_t effects_max(uint32_t n, uint32_t window, uint32_t held)
 {
-    return 2 * pool + 2 * window + pool / n + 6 * n + CR_STATUS_PUSH_MAX + CR_HELP_MAX +
+    return CR_STEP_ACCEPTS_MAX + 2 * held + window + 5 * n + CR_STATUS_PUSH_MAX + CR_HELP_MAX +
            CR_FETCH_REFS_MAX + CR_UNASKED_MAX + CR_SYNC_CLAIMS_KEPT + 5 * CR_SYNC_LANES + 18;
 }
 
@@ -89,8 +122,8 @@ void cr_effects_init(struct cr_arena *arena, struct cr_effects *effects,
     struct cr_arena measure;
     struct cr_dag dag;
     cr_arena_init_measure(&measure);
-    cr_dag_init(&dag, &measure, n, window, 0);
-    const uint32_t max = effects_max(n, window, dag.pool_max);
+    init_dag(&dag, &measure, config);
+    const uint32_t max = effects_max(n, window, cr_dag_held_max(&dag));
     *effects = (struct cr_effects){
         .count_max = max,
         .items = cr_arena_take_raw(arena, max, sizeof(struct cr_effect)),
@@ -116,6 +149,7 @@ static void accept(struct cr_core *core, struct cr_dag_vertex *v)
 {
     cr_dag_accept(&core->dag, v);
     core->accepted_total++;
+    core->accepts += !v->stored;
     core->undecided = true;
     if (!cr_decider_accept(&core->decider, v)) core->verdicts[CR_VERDICT_LEADER_CLAUSE]++;
     if (!v->stored) store(core, v, false);
@@ -130,18 +164,22 @@ static void accept(struct cr_core *core, struct cr_dag_vertex *v)
     if (core->started) cr_fetch_relay(core, v);
 }
 
+/* Gives a body back to the host. An own vertex that is not committed never will be. */
+static void give_back(struct cr_core *core, const struct cr_dag_vertex *v)
+{
+    if (cr_dag_has_bytes(v) && v->author == core->self && !v->committed) {
+        if (!core->ended) CR_COVER(own_vertex_requeued);
+        if (core->ended) CR_COVER(own_vertex_void_at_an_epochs_end);
+        cr_core_emit(core, CR_EFFECT_REQUEUE)->body = v->body;
+    }
+    if (cr_dag_has_body(v)) cr_core_drop(core, v->body, CR_VERDICT_RELEASED);
+}
+
 static void release(struct cr_core *core, struct cr_dag_vertex *v)
 {
-    if (cr_dag_has_bytes(v)) {
-        if (v->state == CR_DAG_ACCEPTED && v->payload && !v->committed) core->payload_pending--;
-        if (v->state == CR_DAG_SUSPENDED) CR_COVER(suspended_below_the_horizon);
-        if (v->author == core->self && !v->committed) {
-            CR_COVER(own_vertex_requeued);
-            struct cr_effect *requeue = cr_core_emit(core, CR_EFFECT_REQUEUE);
-            requeue->body = v->body;
-        }
-        cr_core_drop(core, v->body, CR_VERDICT_RELEASED);
-    }
+    if (v->state == CR_DAG_ACCEPTED && v->payload && !v->committed) core->payload_pending--;
+    if (v->state == CR_DAG_SUSPENDED) CR_COVER(suspended_below_the_horizon);
+    give_back(core, v);
     cr_dag_release(&core->dag, v);
 }
 
@@ -151,7 +189,7 @@ static void raise_horizon(struct cr_core *core)
     while (dag->gc_round < core->chain.gc_round) {
         const struct cr_dag_round *round = cr_dag_round(dag, dag->gc_round + 1);
         while (round->first != 0)
-            release(core, &dag->pool[round->first]);
+            release(core, cr_dag_at(dag, round->first));
         cr_dag_raise_horizon(dag);
     }
 }
@@ -217,6 +255,8 @@ static bool commit(struct cr_core *core)
         core->undecided = false; /* until the missing vertices are accepted */
         return false;
     }
+    if (!cr_sync_confirm_commit(core, made.record.index, &made.digest))
+        cr_core_halt(core, "more than a third of the stake has confirmed another commit than ours");
     core->commit_refs_used += made.record.leaders_count + made.record.vertices_count;
     core->commit_bodies_used += made.record.vertices_count;
     if (core->commits == 1) CR_COVER(two_commits_in_a_step);
@@ -239,9 +279,11 @@ static void settle(struct cr_core *core, bool may_commit)
 {
     do {
         cr_sync_skip_unavailable(core);
-        for (struct cr_dag_vertex *v = cr_dag_next_ready(&core->dag); v != NULL;
-             v = cr_dag_next_ready(&core->dag))
+        while (core->accepts < CR_STEP_ACCEPTS_MAX) {
+            struct cr_dag_vertex *v = cr_dag_next_ready(&core->dag);
+            if (v == NULL) break;
             accept(core, v);
+        }
     } while (may_commit && commit(core));
 }
 
@@ -282,7 +324,7 @@ static void check_restored(const struct cr_core *core)
     const struct cr_dag *dag = &core->dag;
     bool leader = core->chain.leader_round == 0;
     for (uint32_t i = 1; i < dag->pool_end; i++) {
-        const struct cr_dag_vertex *v = &dag->pool[i];
+        const struct cr_dag_vertex *v = cr_dag_at(dag, i);
         if (v->state == CR_DAG_FREE || !v->committed) continue;
         CR_ASSERT(v->state == CR_DAG_ACCEPTED);
         if (v->round == core->chain.leader_round) leader = true;
@@ -336,9 +378,8 @@ static enum cr_verdict judge_sealed(const struct cr_core *core,
     if (round <= core->dag.gc_round) return CR_VERDICT_OLD; /* sealing took too long */
     /* Meanwhile a vertex of an earlier run came, or another process signs with our key. */
     if (core->own.twin || round < core->own.proposed) return CR_VERDICT_CROWDED;
-    if (cr_dag_slot(&core->dag, round, core->self)->held > 0) return CR_VERDICT_CROWDED;
-    const bool room = cr_arrival_has_room(core, sealed->header, &sealed->digest, core->self);
-    return room ? CR_VERDICT_OK : CR_VERDICT_CROWDED;
+    const bool is_taken = cr_dag_slot(&core->dag, round, core->self)->held > 0;
+    return is_taken ? CR_VERDICT_CROWDED : CR_VERDICT_OK;
 }
 
 static void on_sealed(struct cr_core *core, const struct cr_event_vertex *sealed)
@@ -355,7 +396,7 @@ static void on_sealed(struct cr_core *core, const struct cr_event_vertex *sealed
         own->proposal = CR_PROPOSAL_NONE;
         return;
     }
-    struct cr_dag_vertex *v = cr_arrival_take(core, sealed, core->self, 1);
+    struct cr_dag_vertex *v = cr_arrival_take_own(core, sealed);
     store(core, v, true);
     own->pending = v->id;
     own->sequence = core->sequence;
@@ -426,22 +467,24 @@ static void on_peer_state(struct cr_core *core, const struct cr_event *event)
     core->suspected = too_many ? (struct cr_authors){0} : all;
 }
 
-/* Gives all bodies back to the host. Own vertices that are not committed never will be. */
 static void on_close(struct cr_core *core)
 {
     CR_ASSERT(core->chain.closed);
     CR_ASSERT(core->own.proposal != CR_PROPOSAL_SEALING);
-    for (uint32_t i = 1; i < core->dag.pool_end; i++) {
-        const struct cr_dag_vertex *v = &core->dag.pool[i];
-        if (!cr_dag_has_bytes(v)) continue;
-        if (v->author == core->self && !v->committed) {
-            CR_COVER(own_vertex_void_at_an_epochs_end);
-            cr_core_emit(core, CR_EFFECT_REQUEUE)->body = v->body;
-        }
-        cr_core_drop(core, v->body, CR_VERDICT_RELEASED);
-    }
     core->started = false;
     core->ended = true;
+    for (uint32_t i = 1; i < core->dag.pool_end; i++)
+        give_back(core, cr_dag_at(&core->dag, i));
+}
+
+/* The leaders of a confirmed commit need no decision here. The commit is then made like any other,
+ * and must get the confirmed digest. */
+static void on_adopt(struct cr_core *core, const struct cr_event *event)
+{
+    if (core->halted || core->chain.closed || event->adopted.index != core->chain.index + 1) return;
+    if (!cr_sync_is_confirmed(core, event->adopted.index, &event->adopted.digest)) return;
+    cr_decider_adopt(&core->decider, event->adopted.leaders, event->adopted.leaders_count);
+    core->undecided = true;
 }
 
 static void dispatch(struct cr_core *core, const struct cr_event *event)
@@ -465,6 +508,10 @@ static void dispatch(struct cr_core *core, const struct cr_event *event)
     case CR_EVENT_PROBE: cr_signing_recovery_on_probe(core, event); return;
     case CR_EVENT_PROBE_REPLY: cr_signing_recovery_on_reply(core, event); return;
     case CR_EVENT_GIVEN: cr_sync_requests_on_given(core, event); return;
+    case CR_EVENT_BARS: cr_copies_on_bars(core, event); return;
+    case CR_EVENT_LISTED: cr_copies_on_listed(core, event); return;
+    case CR_EVENT_CERTIFIED: cr_sync_confirm_certify(core, event); return;
+    case CR_EVENT_ADOPT: on_adopt(core, event); return;
     case CR_EVENT_REFUTED:
         cr_core_halt(core, "more than a third of the stake says that its past is another one");
         return;
@@ -484,6 +531,7 @@ void cr_core_step(struct cr_core *core, const struct cr_event *event, struct cr_
     core->commit_bodies_used = 0;
     core->commits = 0;
     core->helped = 0;
+    core->accepts = 0;
 
     dispatch(core, event);
     if (!core->ended) settle(core, core->started);
@@ -500,6 +548,7 @@ void cr_core_step(struct cr_core *core, const struct cr_event *event, struct cr_
 uint64_t cr_core_deadline_us(const struct cr_core *core)
 {
     if (!core->started) return CR_NEVER;
+    if (core->dag.ready_count > 0) return core->now_us; /* more than one step could accept */
     const uint64_t wishes[] = {core->pacemaker.wake_us, core->fetch_us, core->sync.wake_us,
                                core->status_us, core->recovery.wake_us};
     uint64_t first = CR_NEVER;

@@ -42,6 +42,12 @@
  *      for each connection.
  *  12. Optional: PEER_STATE says what a failure detector and circuit breakers know about a peer.
  *      It changes whom the core asks first and waits for, so a wrong one costs only time.
+ *  13. Optional: the host runs the bars of docs/spec/copies.md, and says so by BARS before START.
+ *      Without them, two equivocators that act together can stop the commits. EVIDENCE of one slot
+ *      bars its author: BARS again, and cr_core_first_copy for our list. LISTED passes on each list
+ *      that counts, and VERTEX says whether one names it. Other vertices of a barred author are not
+ *      worth a FETCH. Of a GIVE that is `confirmed`, only the vertices that the records name become
+ *      events, as `listed`; an ADOPT for each record comes before GIVEN.
  */
 #ifndef CR_CORE_CORE_H
 #define CR_CORE_CORE_H
@@ -94,7 +100,7 @@ enum cr_event_kind {
                                   (cr_core_signed_round); memory, nonce: how far that can be
                                   relied on */
     CR_EVENT_TICK,
-    CR_EVENT_VERTEX,      /* vertex, peer: verified, from outside */
+    CR_EVENT_VERTEX,      /* vertex, peer, listed: verified, from outside */
     CR_EVENT_SEALED,      /* vertex: our proposal with payload and signature */
     CR_EVENT_STORED,      /* sequence */
     CR_EVENT_EXECUTED,    /* executed */
@@ -109,6 +115,10 @@ enum cr_event_kind {
     CR_EVENT_GIVEN, /* range.lane, range.forged: the vertices of the lane have been VERTEX events */
     CR_EVENT_REFUTED,    /* more than F stake has another history than this node (core/certify.h) */
     CR_EVENT_PEER_STATE, /* peer, health: holds until the next one */
+    CR_EVENT_BARS,       /* bars: holds until the next one */
+    CR_EVENT_LISTED,     /* refs, at most CR_VALIDATORS_MAX: a list that counts names them */
+    CR_EVENT_CERTIFIED,  /* certified: signatures on the end of this epoch, verified */
+    CR_EVENT_ADOPT,      /* adopted: a record of a range that is confirmed */
 };
 
 /* All zeros until the host says otherwise (docs/spec/peers.md). */
@@ -152,6 +162,7 @@ struct cr_event {
         struct {
             struct cr_event_vertex vertex; /* RESTORE_VERTEX, VERTEX, SEALED */
             bool committed;                /* RESTORE_VERTEX: part of the prefix up to head */
+            bool listed; /* VERTEX: a list that counts names it, or a confirmed commit does */
         };
         struct {
             uint32_t signed_round;
@@ -183,6 +194,21 @@ struct cr_event {
         } range;
         struct cr_probe probe;
         struct cr_probe_reply probe_reply;
+        struct {
+            struct cr_authors authors; /* that are barred */
+            bool in_force;             /* false while too many members run older programs */
+        } bars;
+        struct {
+            struct cr_authors signers;
+            uint64_t index; /* of the closing commit */
+            struct cr_hash digest;
+        } certified;
+        struct {
+            uint64_t index;
+            struct cr_hash digest;
+            const struct cr_ref *leaders; /* borrowed */
+            uint32_t leaders_count;
+        } adopted;
     };
 };
 
@@ -201,7 +227,9 @@ enum cr_effect_kind {
     CR_EFFECT_FETCH,       /* peer, refs */
     CR_EFFECT_SYNC,        /* peer, range: request old commits */
     CR_EFFECT_COMMIT,      /* commit. Some bodies may be DROPped later in the same step */
-    CR_EFFECT_DROP,        /* body, verdict: the core does not need it any more */
+    CR_EFFECT_DROP,        /* body, verdict: the core does not need it any more. After BARS also
+                              `payload_only`: the handle keeps header and signature, for EVIDENCE,
+                              until another DROP */
     CR_EFFECT_REQUEUE,     /* body: own vertex fell below the horizon uncommitted; its transactions
                               go back to the mempool. Its DROP follows */
     CR_EFFECT_EVIDENCE,    /* body, body_other: two vertices that conflict (wire/evidence.h) */
@@ -211,7 +239,7 @@ enum cr_effect_kind {
                        else goes on */
     CR_EFFECT_SEND_PROBE,       /* peer, probe */
     CR_EFFECT_SEND_PROBE_REPLY, /* peer, probe_reply */
-    CR_EFFECT_GIVE,             /* range.lane: deliver the answer that is held there */
+    CR_EFFECT_GIVE,   /* range.lane, range.confirmed: deliver the answer that is held there */
     CR_EFFECT_FORGED, /* peer, range.from_commit: its answer to SYNC is proven wrong there */
 };
 
@@ -237,7 +265,8 @@ struct cr_effect {
             uint64_t from_commit;
             uint32_t commits; /* 0: the uncommitted vertices before from_commit (protocol 8.4) */
             uint32_t lane;
-            uint32_t skip; /* vertices of from_commit that are here already */
+            uint32_t skip;  /* vertices of from_commit that are here already */
+            bool confirmed; /* GIVE: a correct validator has made these commits */
         } range;
         struct {
             struct cr_commit record; /* its arrays are valid until the next step */
@@ -246,7 +275,10 @@ struct cr_effect {
             const struct cr_schedule_state *schedule; /* after this commit; for cr_core_head */
             bool ends_window;                         /* this step has scored all validators */
         } commit;
-        enum cr_verdict verdict;
+        struct {
+            enum cr_verdict verdict;
+            bool payload_only;
+        };
         uint32_t round; /* TWIN */
         struct cr_probe probe;
         struct cr_probe_reply probe_reply;
@@ -290,9 +322,13 @@ enum cr_verdict cr_core_admit(const struct cr_core *core, uint32_t peer,
 enum cr_verdict cr_core_admit_requested(const struct cr_core *core, const struct cr_header *header,
                                         const struct cr_hash *digest);
 
+/* For our list (duty 13): the copy of a slot that this core has taken without one. False: none. */
+bool cr_core_first_copy(const struct cr_core *core, uint32_t round, uint32_t author,
+                        struct cr_hash *out);
+
 /* For recordings: the state of a core as the bytes of its memory, and loading it into a fresh core
- * with the same configuration. False: the sizes differ. Bytes of another build, or of something
- * else, are not recognised. */
+ * with the same configuration. The image grows with the memory in use. False: the sizes differ.
+ * Bytes of another build, or of something else, are not recognised. */
 size_t cr_core_image_bytes(const struct cr_core *core);
 const uint8_t *cr_core_image(const struct cr_core *core); /* valid until the next step */
 CR_MUST_CHECK bool cr_core_load(struct cr_core *core, const uint8_t *image, size_t bytes);
@@ -367,6 +403,7 @@ struct cr_core_stats {
     struct cr_authors timed;                /* authors whose clock was compared with ours ... */
     int32_t ahead_ms[CR_VALIDATORS_MAX];    /* ... and how far it was ahead */
     uint64_t slots_fast;                    /* of slots_direct: committed by votes alone */
+    struct cr_authors barred;               /* while bars are in force (duty 13) */
 };
 void cr_core_stats(const struct cr_core *core, struct cr_core_stats *out);
 

@@ -77,6 +77,7 @@ struct cr_peer {
     int32_t ahead_ms;       /* ... whose time was so far ahead of our clock */
     struct cr_peer_health health;
     uint32_t suspected_round; /* of its newest vertex when the suspicion began */
+    uint32_t closing_copies;  /* taken from it because it is in a later epoch */
 };
 
 /* What is passed on to one peer (docs/spec/sync.md 7). */
@@ -132,13 +133,18 @@ struct cr_attest {
     struct cr_authors reported; /* for two statements about one index */
 };
 
+struct cr_core_bars {
+    struct cr_authors authors; /* empty unless `in_force` */
+    bool in_force;
+    bool are_run; /* the host has sent BARS */
+};
+
 struct cr_core {
     struct cr_core_config config;
     const struct cr_committee *committee;
     uint32_t self;
     uint32_t validators_count;
     uint32_t rounds_ahead;
-    size_t memory_bytes; /* of this structure and all that it points to, in one piece */
 
     struct cr_dag dag;
     struct cr_schedule schedule;
@@ -169,16 +175,18 @@ struct cr_core {
     struct cr_sync_requests sync_requests;
     struct cr_sync_peers sync_peers;
     struct cr_sync_claims sync_claims;
+    struct cr_sync_confirm sync_confirm;
+    struct cr_core_bars bars;
     struct cr_attest attest;
     struct cr_peer peers[CR_VALIDATORS_MAX];
     struct cr_authors suspected; /* the suspicions that count */
     struct cr_relay relays[CR_VALIDATORS_MAX];
-    uint32_t exposed[CR_VALIDATORS_MAX]; /* round whose two vertices were last sent to all peers */
-    uint64_t sent_us[CR_ROUND_WINDOW];   /* when own vertices were broadcast, by round */
+    uint64_t sent_us[CR_ROUND_WINDOW]; /* when own vertices were broadcast, by round */
     uint64_t fetch_us;
     uint64_t fetch_paid_us; /* the turns of requests so far have used up the time until then */
     uint64_t status_us;
-    uint32_t helped; /* vertices of others pushed in this step */
+    uint32_t helped;  /* vertices of others pushed in this step */
+    uint32_t accepts; /* in this step */
 
     /* What the effects of one step point to. */
     struct cr_effects *effects;
@@ -202,7 +210,7 @@ struct cr_core {
 /* emit.c: effects that several files emit, and questions that several files ask. */
 /* The next effect of this step, with all members 0 but its kind. */
 struct cr_effect *cr_core_emit(struct cr_core *core, enum cr_effect_kind kind);
-void cr_core_drop(struct cr_core *core, uint32_t body, enum cr_verdict verdict);
+struct cr_effect *cr_core_drop(struct cr_core *core, uint32_t body, enum cr_verdict verdict);
 void cr_core_halt(struct cr_core *core, const char *reason);
 /* Another process signs with our key, as a vertex of this round proves: sign nothing more. */
 void cr_core_twin(struct cr_core *core, uint32_t round);
@@ -213,15 +221,24 @@ bool cr_sync_is_behind(const struct cr_core *core);
 /* Ancestors up to this round are fetched, but not waited for (docs/spec/sync.md 8.3). */
 uint32_t cr_sync_wait_above(const struct cr_core *core);
 
+/* image.c: the size of an image when so many entries of the DAG's pool have been used. */
+size_t cr_core_image_bytes_with(const struct cr_core *core, uint32_t entries);
+
 /* arrival.c: how a vertex gets into the DAG. */
 void cr_arrival_receive(struct cr_core *core, const struct cr_event *event);
 void cr_arrival_restore(struct cr_core *core, const struct cr_event *event); /* from our own log */
-/* The room is charged to `source`. `holds`: how many calls of cr_dag_unhold the vertex waits for
- * before it is accepted. */
-bool cr_arrival_has_room(const struct cr_core *core, const struct cr_header *header,
-                         const struct cr_hash *digest, uint32_t source);
-struct cr_dag_vertex *cr_arrival_take(struct cr_core *core, const struct cr_event_vertex *arrival,
-                                      uint32_t source, uint32_t holds);
+/* Our new vertex. It is accepted after a cr_dag_unhold. */
+struct cr_dag_vertex *cr_arrival_take_own(struct cr_core *core,
+                                          const struct cr_event_vertex *sealed);
+
+/* copies.c: which copies of a slot enter the DAG. */
+enum cr_copy_verdict { CR_COPY_REFUSED, CR_COPY_WAITS /* until it is listed */, CR_COPY_TAKEN };
+enum cr_copy_verdict cr_copies_judge(const struct cr_core *core, const struct cr_ref *ref,
+                                     uint32_t source, bool is_listed);
+void cr_copies_note(struct cr_core *core, struct cr_dag_vertex *v, uint32_t source); /* is taken */
+void cr_copies_release(struct cr_core *core, struct cr_dag_vertex *v); /* it is listed */
+void cr_copies_on_bars(struct cr_core *core, const struct cr_event *event);
+void cr_copies_on_listed(struct cr_core *core, const struct cr_event *event);
 
 /* signing_recovery.c: which rounds may our key have signed before this start (protocol 4.8)? */
 void cr_signing_recovery_start(struct cr_core *core, const struct cr_event *start);

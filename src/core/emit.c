@@ -17,12 +17,13 @@ struct cr_effect *cr_core_emit(struct cr_core *core, enum cr_effect_kind kind)
     return effect;
 }
 
-void cr_core_drop(struct cr_core *core, uint32_t body, enum cr_verdict verdict)
+struct cr_effect *cr_core_drop(struct cr_core *core, uint32_t body, enum cr_verdict verdict)
 {
     struct cr_effect *drop = cr_core_emit(core, CR_EFFECT_DROP);
     drop->body = body;
     drop->verdict = verdict;
     core->verdicts[verdict]++;
+    return drop;
 }
 
 void cr_core_halt(struct cr_core *core, const char *reason)

@@ -88,22 +88,43 @@ static void vertex(struct codec *codec, struct cr_event_vertex *vertex)
     vertex->digest = cr_header_digest(view, header_bytes);
 }
 
-static void refs(struct codec *codec, struct cr_event *event)
+static void refs(struct codec *codec, const struct cr_ref **refs, uint32_t *count, uint32_t most)
 {
-    u32(codec, &event->refs_count);
-    if (event->refs_count > CR_FETCH_REFS_MAX) {
+    u32(codec, count);
+    if (*count > most) {
         codec->bad = true;
         return;
     }
-    for (uint32_t i = 0; i < event->refs_count; i++) {
+    for (uint32_t i = 0; i < *count; i++) {
         struct cr_ref ref = {0};
-        if (codec->writer) ref = event->refs[i];
+        if (codec->writer) ref = (*refs)[i];
         u32(codec, &ref.round);
         u32(codec, &ref.author);
         hash(codec, &ref.digest);
         if (codec->reader) codec->parts->refs[i] = ref;
     }
-    if (codec->reader) event->refs = codec->parts->refs;
+    if (codec->reader) *refs = codec->parts->refs;
+}
+
+static void authors(struct codec *codec, struct cr_authors *set)
+{
+    for (uint32_t i = 0; i < CR_AUTHOR_WORDS; i++)
+        u64(codec, &set->words[i], 8);
+}
+
+static void certified(struct codec *codec, struct cr_event *event)
+{
+    authors(codec, &event->certified.signers);
+    u64(codec, &event->certified.index, 8);
+    hash(codec, &event->certified.digest);
+}
+
+static void adopted(struct codec *codec, struct cr_event *event)
+{
+    u64(codec, &event->adopted.index, 8);
+    hash(codec, &event->adopted.digest);
+    refs(codec, &event->adopted.leaders, &event->adopted.leaders_count, CR_VALIDATORS_MAX);
+    codec->bad = codec->bad || event->adopted.leaders_count == 0;
 }
 
 static void status(struct codec *codec, struct cr_status *status)
@@ -207,6 +228,9 @@ static void fields(struct codec *codec, struct cr_event *event)
     case CR_EVENT_CLOSE:
     case CR_EVENT_REFUTED: return;
     case CR_EVENT_VERTEX:
+        flag(codec, &event->listed);
+        vertex(codec, &event->vertex);
+        return;
     case CR_EVENT_SEALED: vertex(codec, &event->vertex); return;
     case CR_EVENT_STORED: u64(codec, &event->sequence, 8); return;
     case CR_EVENT_EXECUTED: executed(codec, event); return;
@@ -214,7 +238,14 @@ static void fields(struct codec *codec, struct cr_event *event)
     case CR_EVENT_PEER: flag(codec, &event->up); return;
     case CR_EVENT_PEER_STATE: health(codec, &event->health); return;
     case CR_EVENT_STATUS: status(codec, &event->status); return;
-    case CR_EVENT_FETCH: refs(codec, event); return;
+    case CR_EVENT_FETCH: refs(codec, &event->refs, &event->refs_count, CR_FETCH_REFS_MAX); return;
+    case CR_EVENT_LISTED: refs(codec, &event->refs, &event->refs_count, CR_VALIDATORS_MAX); return;
+    case CR_EVENT_BARS:
+        authors(codec, &event->bars.authors);
+        flag(codec, &event->bars.in_force);
+        return;
+    case CR_EVENT_CERTIFIED: certified(codec, event); return;
+    case CR_EVENT_ADOPT: adopted(codec, event); return;
     case CR_EVENT_RANGE: range(codec, event); return;
     case CR_EVENT_GIVEN:
         u32(codec, &event->range.lane);
@@ -282,6 +313,10 @@ const char *cr_event_kind_text(enum cr_event_kind kind)
     case CR_EVENT_GIVEN: return "GIVEN";
     case CR_EVENT_REFUTED: return "REFUTED";
     case CR_EVENT_PEER_STATE: return "PEER_STATE";
+    case CR_EVENT_BARS: return "BARS";
+    case CR_EVENT_LISTED: return "LISTED";
+    case CR_EVENT_CERTIFIED: return "CERTIFIED";
+    case CR_EVENT_ADOPT: return "ADOPT";
     }
     return "?";
 }

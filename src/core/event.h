@@ -14,7 +14,7 @@ enum {
     CR_EVENT_HEAD_BYTES = 1 + 8 + 8 + 4,
     CR_EVENT_BYTES_MAX = CR_EVENT_HEAD_BYTES + 16 + CR_HEADER_BYTES_MAX,
 };
-_Static_assert(sizeof(struct cr_core_head) + CR_FETCH_REFS_MAX * CR_REF_BYTES <=
+_Static_assert(sizeof(struct cr_core_head) + CR_VALIDATORS_MAX * sizeof(struct cr_ref) <=
                    CR_HEADER_BYTES_MAX,
                "a vertex is the longest event");
 _Static_assert(sizeof(struct cr_claim) + 64 <= CR_HEADER_BYTES_MAX,
@@ -24,7 +24,7 @@ _Static_assert(sizeof(struct cr_claim) + 64 <= CR_HEADER_BYTES_MAX,
 struct cr_event_parts {
     struct cr_header header;
     struct cr_core_head head;
-    struct cr_ref refs[CR_FETCH_REFS_MAX];
+    struct cr_ref refs[CR_VALIDATORS_MAX];
     struct cr_claim claim;
 };
 

@@ -97,6 +97,15 @@ static uint32_t choose_peer(const struct cr_core *core, const struct cr_dag_vert
     return next_peer(core, members, v->author + v->asks); /* all were asked: again in turn */
 }
 
+static void add_request(struct cr_core *core, struct cr_dag_vertex *v, uint32_t peer)
+{
+    struct cr_ref *refs = core->fetch_refs + (size_t)peer * CR_FETCH_REFS_MAX;
+    refs[core->fetch_counts[peer]++] = (struct cr_ref){v->round, v->author, v->digest};
+    v->asks++;
+    cr_authors_add(&v->asked, peer);
+    v->ask_at_us = core->now_us + retry_us(core, v->asks);
+}
+
 /* Adds a missing vertex to the request for a peer, if it is due. Returns when it is due next. */
 static uint64_t request_vertex(struct cr_core *core, struct cr_dag_vertex *v)
 {
@@ -111,11 +120,7 @@ static uint64_t request_vertex(struct cr_core *core, struct cr_dag_vertex *v)
         return core->now_us + FULL_US;
     }
     if (v->asks == 2) CR_COVER(fetch_from_anybody);
-    struct cr_ref *refs = core->fetch_refs + (size_t)peer * CR_FETCH_REFS_MAX;
-    refs[core->fetch_counts[peer]++] = (struct cr_ref){v->round, v->author, v->digest};
-    v->asks++;
-    cr_authors_add(&v->asked, peer);
-    v->ask_at_us = core->now_us + retry_us(core, v->asks);
+    add_request(core, v, peer);
     return v->ask_at_us;
 }
 
@@ -134,8 +139,77 @@ static uint32_t find_owed(const struct cr_core *core, const struct cr_effect *fe
     return owed;
 }
 
-/* Vertices of which only the bytes are missing come first. Then the lowest rounds, because the
- * higher ones wait for them. */
+/* Whether a vertex will be accepted once the header-only vertices with this stamp are here. */
+static bool follows_stamped(const struct cr_dag *dag, const struct cr_dag_vertex *v, uint32_t stamp)
+{
+    uint32_t waits = v->header_only;
+    for (uint32_t a = 0; a < dag->validators_count; a++) {
+        const struct cr_dag_vertex *to = cr_dag_ref(dag, v, a);
+        waits += to != NULL && to->stamp == stamp;
+    }
+    return v->waits <= waits;
+}
+
+/* The bytes of a chain are requested together, lowest first, so that each can be accepted as it
+ * arrives. They are requested from one peer: answers of several could overtake each other. */
+static void request_bytes(struct cr_core *core)
+{
+    struct cr_dag *dag = &core->dag;
+    const uint32_t none = core->validators_count;
+    uint32_t peer = none, lowest = UINT32_MAX;
+    for (uint32_t i = dag->refetch; i != 0; i = cr_dag_at(dag, i)->missing_next) {
+        struct cr_dag_vertex *v = cr_dag_at(dag, i);
+        if (v->header_only && core->now_us >= v->ask_at_us && v->round < lowest) {
+            lowest = v->round;
+            peer = choose_peer(core, v);
+        }
+        cr_fetch_expect(core, request_vertex(core, v));
+    }
+    if (peer == none) return;
+    const uint32_t stamp = cr_dag_new_stamp(dag);
+    for (uint32_t r = lowest; cr_dag_in_window(dag, r); r++) {
+        for (uint32_t i = cr_dag_round(dag, r)->first; i != 0; i = cr_dag_at(dag, i)->round_next) {
+            struct cr_dag_vertex *v = cr_dag_at(dag, i);
+            if (core->fetch_counts[peer] == CR_FETCH_REFS_MAX) return;
+            if (v->state != CR_DAG_SUSPENDED || !follows_stamped(dag, v, stamp)) continue;
+            v->stamp = stamp;
+            if (!v->header_only || cr_dag_is_wanted(v) || core->now_us < v->ask_at_us) continue;
+            CR_COVER(chain_of_bytes_requested);
+            add_request(core, v, peer);
+        }
+    }
+}
+
+/* Takes a turn of one of the vertex's backers. False: all have had theirs. */
+static bool take_turn(const struct cr_dag_vertex *v, uint8_t *turns, uint32_t turns_max)
+{
+    for (uint32_t a = cr_authors_next(&v->backers, 0); a < CR_VALIDATORS_MAX;
+         a = cr_authors_next(&v->backers, a + 1)) {
+        if (turns[a] == turns_max) continue;
+        turns[a]++;
+        return true;
+    }
+    return false;
+}
+
+/* Lowest rounds first, because the higher ones wait for them. With `turns_max` > 0 only so many for
+ * each backer: invented references must not keep those of others out of the requests. */
+static void request_missing(struct cr_core *core, uint32_t turns_max)
+{
+    const struct cr_dag *dag = &core->dag;
+    uint8_t turns[CR_VALIDATORS_MAX] = {0};
+    for (uint32_t r = dag->gc_round + 1, seen = 0; seen < dag->missing; r++) {
+        for (uint32_t i = cr_dag_round(dag, r)->missing; i != 0;
+             i = cr_dag_at(dag, i)->missing_next) {
+            struct cr_dag_vertex *v = cr_dag_at(dag, i);
+            seen++;
+            if (turns_max > 0 && (core->now_us < v->ask_at_us || !take_turn(v, turns, turns_max)))
+                continue;
+            cr_fetch_expect(core, request_vertex(core, v));
+        }
+    }
+}
+
 void cr_fetch_run(struct cr_core *core)
 {
     const struct cr_dag *dag = &core->dag;
@@ -155,15 +229,10 @@ void cr_fetch_run(struct cr_core *core)
         core->fetch_counts[p] = 0;
 
     core->fetch_us = CR_NEVER;
-    for (uint32_t i = dag->refetch; i != 0; i = dag->pool[i].missing_next)
-        cr_fetch_expect(core, request_vertex(core, &dag->pool[i]));
-    uint32_t seen = 0;
-    for (uint32_t r = dag->gc_round + 1; seen < dag->missing; r++) {
-        for (uint32_t i = cr_dag_round(dag, r)->missing; i != 0; i = dag->pool[i].missing_next) {
-            seen++;
-            cr_fetch_expect(core, request_vertex(core, &dag->pool[i]));
-        }
-    }
+    if (dag->missing > CR_FETCH_REFS_MAX)
+        request_missing(core, cr_max32(1, CR_FETCH_REFS_MAX / 2 / core->validators_count));
+    request_bytes(core);
+    request_missing(core, 0);
     for (uint32_t p = 0; p < core->validators_count; p++) {
         if (core->fetch_counts[p] == 0) continue;
         struct cr_effect *fetch = cr_core_emit(core, CR_EFFECT_FETCH);
@@ -208,7 +277,7 @@ static bool is_loaded(const struct cr_core *core)
 void cr_fetch_relay(struct cr_core *core, const struct cr_dag_vertex *v)
 {
     const struct cr_dag *dag = &core->dag;
-    if (dag->equivocal[v->author] > dag->gc_round || is_loaded(core)) return;
+    if (cr_dag_is_equivocator(dag, v->author) || is_loaded(core)) return;
     for (uint32_t p = 0; p < core->validators_count && core->helped < CR_HELP_MAX; p++) {
         const struct cr_relay *relay = &core->relays[p];
         if (dag->highest >= relay->end_round || !cr_authors_has(&relay->authors, v->author))
@@ -277,8 +346,8 @@ static void add_deciding_vertices(struct cr_core *core, struct answer *answer)
 {
     struct cr_dag *dag = &core->dag;
     for (uint32_t r = core->chain.leader_round + 1; r <= dag->highest; r++) {
-        for (uint32_t i = cr_dag_round(dag, r)->first; i != 0; i = dag->pool[i].round_next) {
-            struct cr_dag_vertex *v = &dag->pool[i];
+        for (uint32_t i = cr_dag_round(dag, r)->first; i != 0; i = cr_dag_at(dag, i)->round_next) {
+            struct cr_dag_vertex *v = cr_dag_at(dag, i);
             if (v->state == CR_DAG_ACCEPTED && !v->in_own_history && v->author != answer->peer)
                 add_unasked(answer, v);
         }
@@ -338,8 +407,7 @@ void cr_fetch_help(struct cr_core *core, const struct cr_dag_vertex *v)
     const struct cr_dag *dag = &core->dag;
     const uint32_t n = core->validators_count;
     if (v->author == core->self || !core->peers[v->author].up) return;
-    if (dag->equivocal[v->author] > dag->gc_round)
-        return; /* each of its copies would cost as much */
+    if (cr_dag_is_equivocator(dag, v->author)) return; /* each of its copies would cost as much */
     if (v->round + 2 < dag->highest || !cr_dag_in_window(dag, v->round - 1)) return;
     const struct cr_authors missing =
         cr_authors_without(cr_dag_round(dag, v->round - 1)->present, &v->parents);
@@ -347,7 +415,7 @@ void cr_fetch_help(struct cr_core *core, const struct cr_dag_vertex *v)
          a = cr_authors_next(&missing, a + 1)) {
         const struct cr_dag_vertex *y = cr_dag_slot_first(dag, v->round - 1, a);
         if ((core->self + n - (a + v->round) % n) % n >= CR_HELPERS) continue;
-        if (a == core->self || a == v->author || dag->equivocal[a] > dag->gc_round) continue;
+        if (a == core->self || a == v->author || cr_dag_is_equivocator(dag, a)) continue;
         if (y == NULL || y->state != CR_DAG_ACCEPTED || core->helped == CR_HELP_MAX) continue;
         CR_COVER(peer_helped);
         core->helped++;
@@ -412,8 +480,6 @@ void cr_status_receive(struct cr_core *core, uint32_t peer, const struct cr_stat
     if (status->commit_index > from->claimed_index) from->claimed_index = status->commit_index;
     from->oldest = status->oldest_commit;
     if (status->epoch > from->epoch) from->epoch = status->epoch;
-    if (status->commit_index > core->chain.index && core->sync.behind_us == 0)
-        core->sync.behind_us = core->now_us;
     if (!core->started) return;
     if (status->epoch == core->committee->epoch) {
         push_own(core, peer, status->round_of_receiver);

@@ -35,15 +35,16 @@ static void hash_vertex(struct cr_hasher *hasher, const struct cr_dag_vertex *v)
     WHOLE(struct cr_dag_vertex, 256);
     cr_hasher_add(hasher, v->digest.bytes, CR_HASH_BYTES);
     HASH(hasher, v->id, v->state, v->body, v->payload_bytes, v->memory_bytes, v->header_only,
-         v->waits, v->payer, v->spare, v->committed, v->in_own_history, v->payload, v->gap,
-         v->stored, v->charged, v->source, v->asks, v->ask_at_us);
+         v->waits, v->has_head, v->unlisted, v->came_first, v->own_missing, v->unlinked_round,
+         v->committed, v->in_own_history, v->payload, v->gap, v->stored, v->reserve, v->source,
+         v->asks, v->ask_at_us);
     hash_authors(hasher, &v->backers);
     hash_authors(hasher, &v->asked);
 }
 
 static void hash_dag(struct cr_hasher *hasher, const struct cr_dag *dag)
 {
-    WHOLE(struct cr_dag, 3224);
+    WHOLE(struct cr_dag, 2712);
     WHOLE(struct cr_dag_round, 32);
     WHOLE(struct cr_dag_slot, 12);
     CR_ASSERT(dag->pool != NULL);
@@ -57,14 +58,14 @@ static void hash_dag(struct cr_hasher *hasher, const struct cr_dag *dag)
         }
         const struct cr_dag_round *round = cr_dag_round(dag, r);
         HASH(hasher, round->missing_count, round->variants);
-        for (uint32_t i = round->missing; i != 0; i = dag->pool[i].missing_next)
-            hash_vertex(hasher, &dag->pool[i]);
+        for (uint32_t i = round->missing; i != 0; i = cr_dag_at(dag, i)->missing_next)
+            hash_vertex(hasher, cr_dag_at(dag, i));
     }
     HASH(hasher, dag->gc_round, dag->highest, dag->gap_round, dag->accepted, dag->suspended,
          dag->missing, dag->refetch, dag->pool_end, dag->free_first, dag->ready_head,
          dag->ready_count);
     for (uint32_t a = 0; a < dag->validators_count; a++)
-        HASH(hasher, dag->last_round[a], dag->equivocal[a], dag->extra[a], dag->missing_by[a],
+        HASH(hasher, dag->last_round[a], dag->equivocal[a], dag->reserve_used[a],
              dag->memory_by[a]);
 }
 
@@ -131,19 +132,32 @@ static void hash_claim(struct cr_hasher *hasher, const struct cr_claim *claim)
         cr_hasher_add(hasher, claim->digests[i].bytes, CR_HASH_BYTES);
 }
 
+static void hash_confirm(struct cr_hasher *hasher, const struct cr_core *core)
+{
+    const struct cr_sync_confirm *confirm = &core->sync_confirm;
+    WHOLE(struct cr_sync_confirm, 21520);
+    HASH(hasher, confirm->last, confirm->confirmed);
+    for (uint64_t index = core->chain.index + 1; index <= confirm->last; index++)
+        cr_hasher_add(hasher, confirm->digests[index % CR_SYNC_CHAIN_MAX].bytes, CR_HASH_BYTES);
+    for (uint32_t a = 0; a < core->validators_count; a++) {
+        HASH(hasher, confirm->vouchers[a].index);
+        cr_hasher_add(hasher, confirm->vouchers[a].digest.bytes, CR_HASH_BYTES);
+    }
+}
+
 static void hash_sync(struct cr_hasher *hasher, const struct cr_core *core)
 {
     const struct cr_sync *sync = &core->sync;
     const struct cr_sync_requests *requests = &core->sync_requests;
     WHOLE(struct cr_sync, 64);
-    WHOLE(struct cr_sync_requests, 8752);
+    WHOLE(struct cr_sync_requests, 8760);
     WHOLE(struct cr_sync_claim, 2136);
     HASH(hasher, sync->active, sync->rescue, sync->start_index, requests->next_commit,
          requests->last_commit, requests->conflicts, core->sync_peers.answered,
          core->sync_peers.timeout_us, requests->parts_us, requests->delivered_us,
          requests->needs_uncommitted, core->sync_peers.turn, sync->index, sync->moved_us,
          sync->behind_us, sync->not_before_us, sync->skipped_round, sync->wake_us,
-         core->sync_claims.oldest, sync->far);
+         core->sync_claims.oldest, sync->far, requests->adopting);
     for (uint32_t i = 0; i < CR_SYNC_LANES; i++) {
         const struct cr_sync_request *request = &requests->items[i];
         HASH(hasher, request->state, request->peer, request->from, request->to, request->skip,
@@ -184,17 +198,20 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
         HASH(hasher, core->waits.owed_us[a], cr_authors_has(&core->waits.awaited, a));
     HASH(hasher, core->waits.since_us);
     hash_sync(hasher, core);
+    hash_confirm(hasher, core);
+    HASH(hasher, core->bars.in_force, core->bars.are_run);
+    hash_authors(hasher, &core->bars.authors);
     for (uint32_t p = 0; p < core->validators_count; p++) {
         WHOLE(struct cr_peer, 72);
         WHOLE(struct cr_sync_peer, 40);
         const struct cr_peer *peer = &core->peers[p];
         const struct cr_sync_peer *sync_peer = &core->sync_peers.peers[p];
         HASH(hasher, peer->up, peer->fresh, peer->epoch, peer->claimed_index, peer->oldest,
-             peer->answered_us, peer->down_us, peer->shows_time, (uint64_t)peer->ahead_ms,
-             sync_peer->answer_us, sync_peer->commits_max, sync_peer->not_before_us,
-             sync_peer->pause_us, sync_peer->exclusion_us, core->exposed[p], peer->health.suspected,
-             peer->health.fails_fetches, peer->health.fails_ranges, peer->health.range_timeout_us,
-             peer->suspected_round);
+             peer->closing_copies, peer->answered_us, peer->down_us, peer->shows_time,
+             (uint64_t)peer->ahead_ms, sync_peer->answer_us, sync_peer->commits_max,
+             sync_peer->not_before_us, sync_peer->pause_us, sync_peer->exclusion_us,
+             peer->health.suspected, peer->health.fails_fetches, peer->health.fails_ranges,
+             peer->health.range_timeout_us, peer->suspected_round);
         WHOLE(struct cr_relay, 24);
         HASH(hasher, core->relays[p].end_round);
         hash_authors(hasher, &core->relays[p].authors);
@@ -206,7 +223,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 172432);
+    WHOLE(struct cr_core, 192944);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

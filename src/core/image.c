@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* image.c: a core as the bytes of its memory. The state of a core is one piece of the arena, and
- * only `struct cr_core` at its beginning has pointers. So an image is a copy of that piece, and
- * loading it keeps the pointers of the core that it is loaded into. Only the same program can
- * load it. */
+ * only `struct cr_core` at its beginning has pointers. So an image is a copy of that piece, up to
+ * the last entry of the DAG's pool that was ever used. Loading it keeps the pointers of the core
+ * that it is loaded into. Only the same program can load it. */
 #include <string.h>
 
 #include "core/core_internal.h"
 
+size_t cr_core_image_bytes_with(const struct cr_core *core, uint32_t entries)
+{
+    return (size_t)((const uint8_t *)cr_dag_at(&core->dag, entries) - (const uint8_t *)core);
+}
+
 size_t cr_core_image_bytes(const struct cr_core *core)
 {
-    return core->memory_bytes;
+    return cr_core_image_bytes_with(core, core->dag.pool_end);
 }
 
 const uint8_t *cr_core_image(const struct cr_core *core)
@@ -20,8 +25,6 @@ const uint8_t *cr_core_image(const struct cr_core *core)
 static void keep_dag_pointers(struct cr_dag *dag, const struct cr_dag *of)
 {
     dag->pool = of->pool;
-    dag->refs = of->refs;
-    dag->links = of->links;
     dag->rounds = of->rounds;
     dag->slots = of->slots;
     dag->table = of->table;
@@ -57,12 +60,14 @@ static void keep_pointers(struct cr_core *core, const struct cr_core *of)
 
 bool cr_core_load(struct cr_core *core, const uint8_t *image, size_t bytes)
 {
-    if (bytes != core->memory_bytes) return false;
+    if (bytes < cr_core_image_bytes(core) ||
+        bytes > cr_core_image_bytes_with(core, core->dag.pool_max))
+        return false;
     CR_ASSERT(!core->started && core->sequence == 0); /* as cr_core_init left it */
     const struct cr_core fresh = *core;
     memcpy(core, image, bytes);
     keep_pointers(core, &fresh);
-    return core->memory_bytes == fresh.memory_bytes &&
+    return core->dag.entry_bytes == fresh.dag.entry_bytes && cr_core_image_bytes(core) == bytes &&
            core->validators_count == fresh.validators_count &&
            core->dag.window == fresh.dag.window && core->dag.pool_max == fresh.dag.pool_max &&
            core->dag.table_mask == fresh.dag.table_mask;

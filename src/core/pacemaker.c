@@ -123,7 +123,7 @@ static bool settles_all(const struct cr_core *core, uint32_t round,
     if (round == 2 || !cr_dag_in_window(dag, round - 2)) return true;
     for (uint32_t a = 0; a < dag->validators_count; a++) {
         if (!cr_authors_has(&core->schedule.allowed, a)) continue;
-        if (dag->equivocal[a] > dag->gc_round) continue;
+        if (cr_dag_is_equivocator(dag, a)) continue;
         if (cr_decider_slot(&core->decider, round - 2, a) != CR_DECISION_NONE) continue;
         const struct cr_dag_vertex *b = cr_dag_slot_first(dag, round - 2, a);
         for (; b != NULL; b = cr_dag_slot_next(dag, b)) {
@@ -139,7 +139,7 @@ static bool trusted_quorum(const struct cr_core *core, const struct cr_authors *
 {
     struct cr_authors trusted = *present;
     for (uint32_t a = 0; a < core->validators_count; a++) {
-        if (core->dag.equivocal[a] > core->dag.gc_round) cr_authors_remove(&trusted, a);
+        if (cr_dag_is_equivocator(&core->dag, a)) cr_authors_remove(&trusted, a);
     }
     return cr_core_quorum(core, &trusted);
 }
@@ -155,7 +155,7 @@ static struct cr_authors awaited_for(const struct cr_core *core, uint32_t round,
     struct cr_authors awaited = cr_authors_without(core->committee->members, present);
     awaited = cr_authors_without(awaited, given_up);
     for (uint32_t a = 0; a < dag->validators_count; a++) {
-        if (dag->equivocal[a] <= dag->gc_round || !cr_authors_has(&awaited, a)) continue;
+        if (!cr_dag_is_equivocator(dag, a) || !cr_authors_has(&awaited, a)) continue;
         CR_COVER(equivocator_not_waited_for);
         cr_authors_remove(&awaited, a);
     }
@@ -372,7 +372,7 @@ void cr_pacemaker_run(struct cr_core *core)
     cr_waits_end(core);
     if (core->halted || core->chain.closed || core->config.observer) return;
     if (core->own.twin || !cr_signing_recovery_is_over(core) || cr_sync_is_behind(core)) return;
-    if (core->own.proposal != CR_PROPOSAL_NONE) return;
+    if (core->own.proposal != CR_PROPOSAL_NONE || core->dag.ready_count > 0) return;
     const uint32_t next = next_round(core);
     if (next == 0) return;
     const uint32_t round = skip_decided_rounds(core, next);

@@ -3,11 +3,6 @@
 #include "base/cover.h"
 #include "core/core_internal.h"
 
-static bool is_equivocator(const struct cr_core *core, uint32_t author)
-{
-    return core->dag.equivocal[author] > core->dag.gc_round;
-}
-
 /* A reference promises the whole causal history of a vertex. Sync accepts vertices with gaps in it
  * (protocol 8.3). They must not be referenced: if no node has the missing vertices any more, every
  * commit that contains them would wait for ever. */
@@ -102,7 +97,7 @@ static bool borrow_parents(const struct cr_core *core, uint32_t round, struct pa
 static bool choose_parents(const struct cr_core *core, uint32_t round, struct parents *out)
 {
     for (uint32_t a = 0; a < core->validators_count; a++) {
-        if (is_equivocator(core, a) && a != core->self) continue;
+        if (cr_dag_is_equivocator(&core->dag, a) && a != core->self) continue;
         set_parent(out, a, find_vertex(core, round - 1, a));
     }
     for (uint32_t a = 0; a < core->validators_count && !cr_core_quorum(core, &out->authors); a++) {
@@ -181,7 +176,7 @@ bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_hea
         const struct cr_dag_vertex *v = NULL;
         if (a == core->self)
             v = find_own(core, round);
-        else if (!is_equivocator(core, a))
+        else if (!cr_dag_is_equivocator(&core->dag, a))
             v = find_unreferenced(core, round, a);
         if (v != NULL) CR_COVER(old_parent);
         if (v != NULL) add_old(header, v);

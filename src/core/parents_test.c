@@ -228,9 +228,8 @@ static void expected_twins_change_nothing(void **state)
     free_core();
 }
 
-/* A vertex of ours arrives that does not enter the DAG for want of room: its ancestors are
- * missing, and no author has room left. Its round is still never signed. */
-static void own_rounds_without_room_are_not_signed(void **state)
+/* Vertices of ours arrive whose ancestors never do. Their rounds are still never signed. */
+static void own_rounds_without_ancestors_are_not_signed(void **state)
 {
     (void)state;
     enum { SHOWN = LAST - 2 };
@@ -243,7 +242,6 @@ static void own_rounds_without_room_are_not_signed(void **state)
             digests[r - 1][a] = (struct cr_hash){{(uint8_t)r, (uint8_t)a, 77}};
         deliver(write_header(r, SELF, ALL));
     }
-    assert_true(dropped > 0);
     memcpy(digests[1], first, sizeof first);
     for (uint32_t r = 2; r <= LAST; r++)
         deliver_round(r, OTHERS, OTHERS);
@@ -375,7 +373,7 @@ static void equivocators_get_no_help(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(own_rounds_without_room_are_not_signed, begin),
+        cmocka_unit_test_setup(own_rounds_without_ancestors_are_not_signed, begin),
         cmocka_unit_test_setup(rounds_far_ahead_are_refused, begin),
         cmocka_unit_test_setup(own_vertices_with_gaps_are_not_referenced, begin),
         cmocka_unit_test_setup(without_a_complete_own_vertex_there_is_no_own_parent, begin),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/recording.h"
 
+#include "core/core_internal.h"
 #include <string.h>
 
 #include "crypto/hash.h"
@@ -117,11 +118,18 @@ enum cr_err cr_recording_config(const struct cr_recording_segment *segment,
 
 /* ---- writing ---- */
 
+static uint64_t segment_bytes_for(size_t image_bytes)
+{
+    return up_to_line(CR_RECORDING_HEAD_BYTES + CR_RECORDING_CONFIG_BYTES_MAX + 2 * 64 +
+                      image_bytes + ROOM_FOR_RECORDS);
+}
+
+/* For a full window, and as many missing vertices as the reserves allow. */
 uint64_t cr_recording_bytes_min(const struct cr_core *core)
 {
-    const uint64_t segment = CR_RECORDING_HEAD_BYTES + CR_RECORDING_CONFIG_BYTES_MAX + 2 * 64 +
-                             cr_core_image_bytes(core) + ROOM_FOR_RECORDS;
-    return CR_RECORDING_SEGMENTS * up_to_line(segment);
+    const struct cr_dag *dag = &core->dag;
+    const uint32_t entries = dag->validators_count * (dag->window + dag->reserve_max);
+    return CR_RECORDING_SEGMENTS * segment_bytes_for(cr_core_image_bytes_with(core, entries));
 }
 
 static bool put(struct cr_recording *recording, uint64_t at, const void *bytes, size_t count)
@@ -144,6 +152,10 @@ static void open_segment(struct cr_recording *recording, bool fresh)
     const size_t config_bytes = write_config(&recording->config, config, sizeof config);
     const uint64_t image_at = up_to_line(CR_RECORDING_HEAD_BYTES + config_bytes);
 
+    if (segment_bytes_for(image_bytes) > recording->segment_bytes) { /* after a flood of copies */
+        recording->on = false;
+        return;
+    }
     recording->number++;
     put(recording, 0, nothing, sizeof nothing);
     put(recording, CR_RECORDING_HEAD_BYTES, config, config_bytes);
@@ -198,6 +210,7 @@ void cr_recording_add(struct cr_recording *recording, const struct cr_event *eve
     const uint64_t room = recording->segment_bytes - recording->at;
     if (room < CR_RECORDING_RECORD_BYTES_MAX + RECORD_HEAD_BYTES + MARK_BYTES)
         open_segment(recording, false);
+    if (!recording->on) return;
     if (recording->events % CR_RECORDING_MARK_EVENTS == 0 && recording->records > 0) {
         bytes[0] = MARK_KIND;
         cr_store_le(bytes + 1, cr_core_hash(recording->core), 8);

@@ -85,6 +85,7 @@ void cr_core_stats(const struct cr_core *core, struct cr_core_stats *out)
         .slots_indirect = core->decider.indirect,
         .slots_skipped = core->decider.skipped,
         .equivocations_total = core->equivocations_total,
+        .barred = core->bars.authors,
         .stripped_total = core->stripped_total,
         .differences_total = core->attest.differences_total,
         .round_timeout_us = cr_pacemaker_wait_us(core),
@@ -139,11 +140,11 @@ void cr_core_reputation_stats(const struct cr_core *core, struct cr_reputation_s
 void cr_core_check(const struct cr_core *core)
 {
     const struct cr_dag *dag = &core->dag;
-    CR_ASSERT(dag->gc_round == core->chain.gc_round);               /* P7 */
-    CR_ASSERT(core->chain.leader_round == core->decider.delivered); /* P5 */
-    CR_ASSERT(core->stored <= core->sequence);                      /* P1 */
-    CR_ASSERT(core->own.round <= core->own.proposed);               /* P1 */
-    CR_ASSERT(dag->ready_count == 0);                               /* P2 */
+    CR_ASSERT(dag->gc_round == core->chain.gc_round);                         /* P7 */
+    CR_ASSERT(core->chain.leader_round == core->decider.delivered);           /* P5 */
+    CR_ASSERT(core->stored <= core->sequence);                                /* P1 */
+    CR_ASSERT(core->own.round <= core->own.proposed);                         /* P1 */
+    CR_ASSERT(dag->ready_count == 0 || core->accepts == CR_STEP_ACCEPTS_MAX); /* P2 */
     CR_ASSERT(core->executed_index <= core->chain.index);
     CR_ASSERT(cr_committee_stake_of(core->committee, &core->schedule.allowed) >=
               core->committee->quorum);          /* P8 */
@@ -151,11 +152,11 @@ void cr_core_check(const struct cr_core *core)
     cr_decider_check(&core->decider);            /* P4 */
     const uint64_t waiting_max = core->config.waiting_bytes_max;
     for (uint32_t a = 0; waiting_max > 0 && a < core->validators_count; a++)
-        CR_ASSERT(dag->memory_by[a] <= waiting_max);
+        CR_ASSERT(dag->memory_by[a] <= waiting_max || dag->ready_count > 0);
 
     uint32_t payload = 0;
     for (uint32_t i = 1; i < dag->pool_end; i++) {
-        const struct cr_dag_vertex *v = &dag->pool[i];
+        const struct cr_dag_vertex *v = cr_dag_at(dag, i);
         if (v->state == CR_DAG_ACCEPTED && v->payload && !v->committed) payload++;
     }
     CR_ASSERT(payload == core->payload_pending);

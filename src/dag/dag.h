@@ -15,7 +15,7 @@
  * Invariants:
  *   an accepted vertex has every reference accepted or at or below the horizon at its acceptance;
  *   `voters` and `nonvoters` are exactly what a recomputation from the references gives;
- *   counts per author stay within their quota, whatever arrives.
+ *   whatever arrives, the missing vertices are at most one for each held one, and the reserves.
  */
 #ifndef CR_DAG_DAG_H
 #define CR_DAG_DAG_H
@@ -44,17 +44,20 @@ struct cr_dag_vertex {
     enum cr_dag_state state;
 
     /* Valid for suspended and accepted vertices. */
-    uint32_t body;          /* the host's handle of the bytes; invalid if `header_only` */
+    uint32_t body;          /* the host's handle of the bytes, or of the head if `has_head` */
     uint32_t payload_bytes; /* 0: no transactions, or size unknown */
     uint32_t memory_bytes;  /* charged to its author's budget while it is suspended */
     bool header_only;       /* suspended without its bytes: see cr_dag_strip */
+    bool has_head;          /* header_only, and the host still has header and signature */
+    bool unlisted;          /* one of its holds: no list names it yet (docs/spec/copies.md) */
+    bool came_first;        /* into its slot, from a peer */
     uint64_t timestamp_ms;
     struct cr_authors parents; /* authors referenced at round - 1 */
     struct cr_authors old;     /* authors referenced below round - 1 */
     uint32_t slot_next;        /* index: next held copy of this author and round, by digest */
     uint32_t waits;            /* references not yet accepted, plus holds */
-    uint32_t payer;            /* author charged for this vertex and its missing references */
-    bool spare;                /* not the first copy of its slot: counts in extra[payer] */
+    uint32_t own_missing;      /* id of the one missing vertex for which it needs no reserve */
+    uint32_t unlinked_round;   /* of its highest reference that has got no entry; 0: none */
     bool committed;
     bool in_own_history; /* an ancestor of a vertex of ours, or ours */
     bool payload;        /* has transactions */
@@ -65,14 +68,13 @@ struct cr_dag_vertex {
      * (an equivocator may be in both), and authors of certificates two rounds up. */
     struct cr_authors voters, nonvoters, certifiers;
 
-    /* The payers and authors of this vertex and of all its descendants. For an accepted vertex the
-     * set is complete only if an ancestor is missing. */
+    /* The authors of this vertex and of all its descendants: a correct one of them can deliver it.
+     * For an accepted vertex the set is complete only if an ancestor is missing. */
     struct cr_authors backers;
 
-    /* Fetch state of a missing vertex. Except for `charged`, also used by a header-only vertex that
-     * waits only for its bytes. */
-    uint32_t charged;                    /* payer of the first vertex that referenced this one */
-    uint32_t source;                     /* peer that sent that vertex */
+    /* Fetch state of a missing vertex. Except for `reserve`, also of one in dag->refetch. */
+    uint32_t reserve;                    /* author whose reserve it uses; CR_VALIDATORS_MAX: none */
+    uint32_t source;                     /* peer that sent the first reference to it */
     uint32_t asks;                       /* requests sent so far */
     struct cr_authors asked;             /* peers asked so far; accepted: peers served */
     uint64_t ask_at_us;                  /* when to ask next */
@@ -81,6 +83,10 @@ struct cr_dag_vertex {
     uint32_t waiting;    /* link + 1 of the first child that waits for this one */
     uint32_t round_next; /* index: all vertices of the round */
     uint32_t stamp;      /* marks of graph walks */
+
+    /* By author: the ids of its references. Then, again by author, the link + 1 of the next child
+     * that waits for the same reference. A link is the index of a child and an author. */
+    uint32_t refs[];
 };
 
 /* One author in one round. */
@@ -102,25 +108,23 @@ struct cr_dag {
     uint32_t validators_count;
     uint32_t window;      /* rounds gc_round + 1 .. gc_round + window - 1 can be held */
     uint32_t pool_max;    /* index 0 is not used */
-    uint32_t pool_end;    /* indices from here on were never taken */
-    uint32_t extra_max;   /* quota per payer: second and later copies */
-    uint32_t missing_max; /* quota per payer: missing vertices */
+    uint32_t pool_end;    /* indices from here on were never taken, and their memory not touched */
+    uint32_t entry_bytes; /* of the pool: a vertex with its `refs` */
+    uint32_t copies_max;  /* held vertices that are not the first of their slot */
+    uint32_t reserve_max; /* for each author: missing vertices beyond one for each vertex of it */
     uint64_t key;
 
     uint32_t gc_round;
     uint32_t highest;                       /* round of the highest accepted vertex */
     uint32_t gap_round;                     /* highest round of a gap below an accepted vertex */
     uint32_t last_round[CR_VALIDATORS_MAX]; /* highest accepted round, per author */
-    uint32_t equivocal[CR_VALIDATORS_MAX];  /* highest round with two copies seen, per author */
-    uint32_t extra[CR_VALIDATORS_MAX];
-    uint32_t missing_by[CR_VALIDATORS_MAX];
+    uint32_t equivocal[CR_VALIDATORS_MAX];  /* highest round of an equivocation, per author */
+    uint32_t reserve_used[CR_VALIDATORS_MAX];
     uint64_t memory_by[CR_VALIDATORS_MAX]; /* sums of memory_bytes */
-    uint32_t accepted, suspended, missing;
-    uint32_t refetch; /* index: list of the header-only vertices whose references are all here */
+    uint32_t accepted, suspended, missing, copies;
+    uint32_t refetch; /* index: list of the vertices that must arrive again (cr_dag_is_wanted) */
 
-    struct cr_dag_vertex *pool;
-    uint32_t *refs;              /* [pool_max][validators_count]: ids by author */
-    uint32_t *links;             /* the same shape: next child that waits for the same parent */
+    uint8_t *pool;               /* [pool_max][entry_bytes] */
     struct cr_dag_round *rounds; /* [window] */
     struct cr_dag_slot *slots;   /* [window][validators_count] */
     uint32_t *table;             /* open addressing: indices */
@@ -132,9 +136,25 @@ struct cr_dag {
     uint32_t stamp;
 };
 
-/* With a measuring arena the DAG is only sized and must not be used. `window` is a power of 2. */
-void cr_dag_init(struct cr_dag *dag, struct cr_arena *arena, uint32_t validators_count,
-                 uint32_t window, uint64_t key);
+struct cr_dag_size {
+    uint32_t validators_count;
+    uint32_t equivocators; /* so many authors may each have a copy for each validator in a slot */
+    uint32_t window;       /* a power of 2 */
+};
+/* With a measuring arena the DAG is only sized and must not be used. What it takes from the arena
+ * after the pool has no meaning between two calls. */
+void cr_dag_init(struct cr_dag *dag, struct cr_arena *arena, const struct cr_dag_size *size,
+                 uint64_t key);
+
+static inline uint32_t cr_dag_held_max(const struct cr_dag *dag)
+{
+    return dag->validators_count * dag->window + dag->copies_max;
+}
+
+static inline struct cr_dag_vertex *cr_dag_at(const struct cr_dag *dag, uint32_t index)
+{
+    return (struct cr_dag_vertex *)(void *)(dag->pool + (size_t)index * dag->entry_bytes);
+}
 
 static inline uint32_t cr_dag_index(uint32_t id)
 {
@@ -144,7 +164,7 @@ static inline uint32_t cr_dag_index(uint32_t id)
 /* NULL: CR_DAG_NONE, or the vertex has been dropped. */
 static inline struct cr_dag_vertex *cr_dag_get(const struct cr_dag *dag, uint32_t id)
 {
-    struct cr_dag_vertex *v = &dag->pool[cr_dag_index(id)];
+    struct cr_dag_vertex *v = cr_dag_at(dag, cr_dag_index(id));
     return id != CR_DAG_NONE && v->state != CR_DAG_FREE && v->id == id ? v : NULL;
 }
 
@@ -152,7 +172,7 @@ static inline struct cr_dag_vertex *cr_dag_get(const struct cr_dag *dag, uint32_
 static inline struct cr_dag_vertex *cr_dag_ref(const struct cr_dag *dag,
                                                const struct cr_dag_vertex *v, uint32_t author)
 {
-    return cr_dag_get(dag, dag->refs[(size_t)cr_dag_index(v->id) * dag->validators_count + author]);
+    return cr_dag_get(dag, v->refs[author]);
 }
 
 static inline bool cr_dag_in_window(const struct cr_dag *dag, uint32_t round)
@@ -179,13 +199,13 @@ static inline struct cr_dag_vertex *cr_dag_slot_first(const struct cr_dag *dag, 
                                                       uint32_t author)
 {
     const uint32_t index = cr_dag_slot(dag, round, author)->first;
-    return index != 0 ? &dag->pool[index] : NULL;
+    return index != 0 ? cr_dag_at(dag, index) : NULL;
 }
 
 static inline struct cr_dag_vertex *cr_dag_slot_next(const struct cr_dag *dag,
                                                      const struct cr_dag_vertex *v)
 {
-    return v->slot_next != 0 ? &dag->pool[v->slot_next] : NULL;
+    return v->slot_next != 0 ? cr_dag_at(dag, v->slot_next) : NULL;
 }
 
 /* Round, author and digest must all match. A reference with a false round names a different vertex,
@@ -202,42 +222,48 @@ struct cr_dag_arrival {
     uint64_t ask_at_us;    /* when to request its missing references */
     uint32_t wait_above;   /* wait only for references above this round, >= gc_round */
     uint32_t holds;        /* extra reasons to wait, each ended by cr_dag_unhold */
-    bool returning;        /* it was held before a restart */
-    bool may_close;        /* it can decide a slot, and its source has left the epoch */
 };
-/* Whether the vertex is within the window and can be charged to the quotas of some validator, its
- * payer. Reads only header, digest, source, returning and may_close.
+/* Whether a vertex of the window fits: as the first of its slot it always does. */
+static inline bool cr_dag_has_room(const struct cr_dag *dag, uint32_t round, uint32_t author)
+{
+    return cr_dag_slot(dag, round, author)->held == 0 || dag->copies < dag->copies_max;
+}
+/* Inserts a vertex that has room and is not held yet. It becomes ready once it waits for nothing.
  *
- * An unreferenced vertex is charged to its author or, failing that, to its sender, up to half of
- * their quotas. (A correct peer sends only committed, requested or its own vertices.) A vertex with
- * a held descendant is charged to its author or to a backer, up to the full quotas. So
- * Byzantine validators pay for whatever only they reference and send, and cannot keep out a vertex
- * that a correct validator references or sends.
- *
- * A peer that has left the epoch builds on nothing more, so its full quotas pay for what may have
- * closed it. For a vertex that was held before a restart, any validator may be charged. */
-bool cr_dag_has_room(const struct cr_dag *dag, const struct cr_dag_arrival *arrival);
-/* Inserts a vertex that has room and is not held yet. It becomes ready once it waits for
- * nothing. */
+ * Its highest missing reference always gets an entry, and the others do while the reserve of its
+ * author lasts. So invented references cost only their author. The vertex has to arrive again for
+ * the rest: if `unlinked_round` is above `wait_above`, the caller must strip it. */
 struct cr_dag_vertex *cr_dag_insert(struct cr_dag *dag, const struct cr_dag_arrival *arrival);
 void cr_dag_unhold(struct cr_dag *dag, struct cr_dag_vertex *v);
 
-/* Keeps only the header of a suspended vertex that came from `source`. Its references are still
- * fetched. Once they are accepted, the vertex joins dag->refetch so that its bytes are
- * requested. */
-void cr_dag_strip(struct cr_dag *dag, struct cr_dag_vertex *v, uint32_t source);
-/* Restores the bytes of a header-only vertex. */
-void cr_dag_refill(struct cr_dag *dag, struct cr_dag_vertex *v, uint32_t body,
-                   uint32_t memory_bytes);
+/* Keeps only the header of a suspended vertex. Its references are still fetched. Once they are
+ * accepted, the vertex joins dag->refetch. */
+void cr_dag_strip(struct cr_dag *dag, struct cr_dag_vertex *v);
+/* A header-only vertex, or an accepted one with `unlinked_round`, has arrived again. Returns
+ * whether it takes the new body. A header-only one does, unless it must arrive once more, or would
+ * wait although there is no memory for that (`may_wait`). */
+bool cr_dag_refill(struct cr_dag *dag, struct cr_dag_vertex *v,
+                   const struct cr_dag_arrival *arrival, bool may_wait);
 /* Whether the host holds the bytes of the vertex under `body`. */
 static inline bool cr_dag_has_bytes(const struct cr_dag_vertex *v)
 {
     return (v->state == CR_DAG_SUSPENDED || v->state == CR_DAG_ACCEPTED) && !v->header_only;
 }
-/* Whether a header-only vertex waits for nothing but its bytes. */
-static inline bool cr_dag_wants_bytes(const struct cr_dag_vertex *v)
+/* The same, or at least its head. */
+static inline bool cr_dag_has_body(const struct cr_dag_vertex *v)
 {
+    return cr_dag_has_bytes(v) || (v->state == CR_DAG_SUSPENDED && v->has_head);
+}
+/* Whether a held vertex must arrive again now: it waits for nothing but its bytes, or it was
+ * accepted with a gap that has no entry. */
+static inline bool cr_dag_is_wanted(const struct cr_dag_vertex *v)
+{
+    if (v->state == CR_DAG_ACCEPTED) return v->unlinked_round != 0;
     return v->header_only && v->waits == 1;
+}
+static inline bool cr_dag_is_equivocator(const struct cr_dag *dag, uint32_t author)
+{
+    return dag->equivocal[author] > dag->gc_round;
 }
 
 /* Children stop waiting for vertices of the rounds `from` to `to`, inclusive. */

@@ -15,7 +15,7 @@ static int setup(void **state)
     (void)state;
     if (memory == NULL) memory = aligned_alloc(64, MEMORY);
     cr_arena_init(&arena, memory, MEMORY);
-    cr_dag_init(&dag, &arena, N, WINDOW, 42);
+    cr_dag_init(&dag, &arena, &(struct cr_dag_size){N, 1, WINDOW}, 42);
     return 0;
 }
 
@@ -54,7 +54,6 @@ static uint32_t accept_ready(void)
 static uint32_t feed(uint32_t round, uint32_t author, uint32_t copy)
 {
     const struct cr_dag_arrival arrival = vertex(round, author, copy);
-    assert_true(cr_dag_has_room(&dag, &arrival));
     cr_dag_insert(&dag, &arrival);
     return accept_ready();
 }
@@ -63,7 +62,7 @@ static void raise_horizon(void)
 {
     struct cr_dag_round *round = cr_dag_round(&dag, dag.gc_round + 1);
     while (round->first != 0)
-        cr_dag_release(&dag, &dag.pool[round->first]);
+        cr_dag_release(&dag, cr_dag_at(&dag, round->first));
     cr_dag_raise_horizon(&dag);
 }
 
@@ -92,7 +91,8 @@ static void headers_alone_find_their_ancestors(void **state)
     for (uint32_t r = 3; r > 1; r--) {
         struct cr_dag_arrival arrival = vertex(r, 1, 0);
         arrival.memory_bytes = 100;
-        cr_dag_strip(&dag, cr_dag_insert(&dag, &arrival), 2);
+        arrival.source = 2;
+        cr_dag_strip(&dag, cr_dag_insert(&dag, &arrival));
         cr_dag_check(&dag, 0);
     }
     assert_int_equal(dag.missing, 2 * N - 1); /* rounds 1 and 2 without the one that is known */
@@ -100,10 +100,12 @@ static void headers_alone_find_their_ancestors(void **state)
         assert_int_equal(dag.refetch, 0);
         feed(1, a, 0);
     }
-    struct cr_dag_vertex *v = &dag.pool[dag.refetch];
+    struct cr_dag_vertex *v = cr_dag_at(&dag, dag.refetch);
     assert_int_equal(v->round, 2);
     assert_int_equal(v->source, 2);
-    cr_dag_refill(&dag, v, 7, 100);
+    struct cr_dag_arrival again = vertex(2, 1, 0);
+    again.memory_bytes = 100;
+    assert_true(cr_dag_refill(&dag, v, &again, false));
     assert_int_equal(dag.refetch, 0);
     assert_int_equal(dag.memory_by[1], 100);
     assert_int_equal(accept_ready(), 1);
@@ -111,7 +113,7 @@ static void headers_alone_find_their_ancestors(void **state)
     for (uint32_t a = 0; a < N; a++) {
         if (a != 1) feed(2, a, 0);
     }
-    assert_int_equal(dag.pool[dag.refetch].round, 3);
+    assert_int_equal(cr_dag_at(&dag, dag.refetch)->round, 3);
     for (uint32_t r = 1; r <= 3; r++) /* the horizon takes it off the list */
         raise_horizon();
     assert_int_equal(dag.refetch, 0);
@@ -165,187 +167,115 @@ static void lying_reference_is_another_vertex(void **state)
     cr_dag_check(&dag, 0);
 }
 
-/* Goal: an equivocator cannot fill the pool, and a copy that others reference is still admitted. */
-static void copies_have_a_quota(void **state)
+/* Copies fill their share of the pool. The first vertex of any slot still fits, and the horizon
+ * makes room again. */
+static void copies_never_take_the_room_of_a_first_vertex(void **state)
 {
     (void)state;
-    for (uint32_t copy = 0; copy < CR_VARIANTS_MAX; copy++)
-        feed(1, 0, copy);
-    struct cr_dag_arrival arrival = vertex(1, 0, 9);
-    assert_false(cr_dag_has_room(&dag, &arrival));
-    arrival = vertex(2, 1, 0);
-    header.parent_digests[0] = name(1, 0, 9);
-    cr_dag_insert(&dag, &arrival);
-    arrival = vertex(1, 0, 9);
-    assert_true(cr_dag_has_room(&dag, &arrival)); /* wanted */
-    cr_dag_insert(&dag, &arrival);
-    accept_ready();
-
-    for (uint32_t round = 2; round < 8; round++) {
-        for (uint32_t copy = 0; copy < 8; copy++) {
-            arrival = vertex(round, 0, copy);
-            if (cr_dag_has_room(&dag, &arrival)) cr_dag_insert(&dag, &arrival);
-        }
-    }
-    assert_true(dag.extra[0] <= dag.extra_max);
-    cr_dag_check(&dag, 0);
-}
-
-/* Goal: a copy beyond the limit is admitted and charged to its sender, because other nodes may have
- * based a decision on it and send it in a range (simulator scenario floods, 7 nodes, seed
- * 0x2340). */
-static void a_copy_too_many_is_paid_by_its_sender(void **state)
-{
-    (void)state;
-    for (uint32_t copy = 0; copy < CR_VARIANTS_MAX; copy++)
-        feed(1, 0, copy);
-    struct cr_dag_arrival arrival = vertex(1, 0, 9);
-    assert_false(cr_dag_has_room(&dag, &arrival));
-    const uint32_t of_liar = dag.extra[0];
-    arrival.source = 2;
-    assert_true(cr_dag_has_room(&dag, &arrival));
-    cr_dag_insert(&dag, &arrival);
-    accept_ready();
-    assert_int_equal(dag.extra[0], of_liar);
-    assert_int_equal(dag.extra[2], 1);
-}
-
-/* Goal: invented references cannot fill the pool. */
-static void missing_vertices_have_a_quota(void **state)
-{
-    (void)state;
-    uint32_t taken = 0;
-    for (uint32_t i = 0; i < 40; i++) {
-        const struct cr_dag_arrival arrival = vertex(2 + i % 12, 2, i / 12);
-        for (uint32_t a = 0; a < N; a++)
-            header.parent_digests[a].bytes[9] = (uint8_t)(i + 1);
-        if (!cr_dag_has_room(&dag, &arrival)) continue;
+    for (uint32_t copy = 0; cr_dag_has_room(&dag, 1 + copy / 200, 0); copy++) {
+        const struct cr_dag_arrival arrival = vertex(1 + copy / 200, 0, copy % 200);
         cr_dag_insert(&dag, &arrival);
-        taken++;
     }
-    assert_int_equal(taken, dag.missing_max / 2 / N);
-    cr_dag_check(&dag, 0);
+    accept_ready();
+    assert_int_equal(dag.copies, N * WINDOW);
+    assert_false(cr_dag_has_room(&dag, 1, 0));
+    assert_true(cr_dag_has_room(&dag, 1, 1));
+    raise_horizon();
+    accept_ready();
+    assert_true(cr_dag_has_room(&dag, 2, 0));
 }
 
-/* Author 0 invents references until its quota admits no further unreferenced vertex. */
-static void use_up_account_of_0(void)
+/* Author 0 uses up its reserve with vertices of round 9 whose parents do not exist. */
+static void use_up_reserve(void)
 {
-    for (uint32_t i = 0; i < 200; i++) {
-        const struct cr_dag_arrival arrival = vertex(3 + i % 10, 0, i / 10);
+    for (uint32_t copy = 1; dag.reserve_used[0] < dag.reserve_max; copy++) {
+        const struct cr_dag_arrival arrival = vertex(9, 0, copy);
         for (uint32_t a = 0; a < N; a++)
-            header.parent_digests[a].bytes[9] = (uint8_t)(i + 1);
-        if (cr_dag_has_room(&dag, &arrival)) cr_dag_insert(&dag, &arrival);
+            header.parent_digests[a] = name(8, a, copy);
+        cr_dag_insert(&dag, &arrival);
     }
-    const uint32_t before = dag.missing_by[0];
-    const struct cr_dag_arrival more = vertex(2, 0, 0);
-    assert_false(cr_dag_has_room(&dag, &more));
-    assert_true(before > dag.missing_max / 2 - N);
-}
-
-/* Goal: a Byzantine author that has used up its quotas cannot keep out a vertex of its own that a
- * correct author has built on: the latter pays (found by simulator scenario floods, seed 0x3a). */
-static void whoever_builds_on_it_pays(void **state)
-{
-    (void)state;
-    use_up_account_of_0();
-    const uint32_t of_liar = dag.missing_by[0];
-    dag.missing_max = of_liar; /* the half for referenced vertices is used up, too */
-    struct cr_dag_arrival arrival = vertex(3, 1, 0);
-    header.parent_digests[0] = name(2, 0, 7);
-    cr_dag_insert(&dag, &arrival);
-    arrival = vertex(2, 0, 7);
-    assert_true(cr_dag_has_room(&dag, &arrival));
-    cr_dag_insert(&dag, &arrival);
-    assert_int_equal(dag.missing_by[0], of_liar);
     cr_dag_check(&dag, 0);
 }
 
-/* Adds a vertex to one of author 0's parallel chains (`line`). Its other parents are invented. */
-static bool add_to_line(uint32_t round, uint32_t line)
+static void invented_references_cost_only_their_author(void **state)
 {
-    const struct cr_dag_arrival arrival = vertex(round, 0, line);
-    header.parent_digests[0] = name(round - 1, 0, line);
-    for (uint32_t a = 1; a < N; a++)
-        header.parent_digests[a].bytes[9] = (uint8_t)line;
-    if (!cr_dag_has_room(&dag, &arrival)) return false;
-    cr_dag_insert(&dag, &arrival);
-    return true;
+    (void)state;
+    use_up_reserve();
+    const uint32_t before = dag.missing;
+    const struct cr_dag_arrival arrival = vertex(2, 1, 0);
+    assert_int_equal(cr_dag_insert(&dag, &arrival)->unlinked_round, 0);
+    assert_int_equal(dag.missing, before + N);
 }
 
-/* Rounds 4 to 6 of line 1 are held and round 3 is missing. Author 0 exhausts its full quota with
- * other lines, whose vertices after the first are already referenced. Then author 1 builds on line
- * 1 and can pay for it. */
-static void build_on_line(bool accepted)
+/* Without a reserve, a vertex gets one missing parent each time that it arrives. */
+static void a_vertex_without_a_reserve_is_completed_step_by_step(void **state)
 {
-    dag.extra_max *= 4; /* in so small a window, the quota of copies would end first */
-    for (uint32_t round = 6; round > 3; round--)
-        assert_true(add_to_line(round, 1));
-    if (accepted) { /* in sync: with a gap */
-        cr_dag_stop_waiting(&dag, 1, 5);
-        for (struct cr_dag_vertex *v = cr_dag_next_ready(&dag); v != NULL;
-             v = cr_dag_next_ready(&dag))
-            cr_dag_accept(&dag, v);
-        assert_int_equal(dag.accepted, 3);
+    (void)state;
+    use_up_reserve();
+    const uint32_t before = dag.missing;
+    struct cr_dag_arrival arrival = vertex(2, 0, 0);
+    struct cr_dag_vertex *v = cr_dag_insert(&dag, &arrival);
+    assert_int_equal(v->unlinked_round, 1);
+    cr_dag_strip(&dag, v);
+    for (uint32_t a = 0; a < N; a++) {
+        arrival = vertex(2, 0, 0);
+        assert_int_equal(cr_dag_refill(&dag, v, &arrival, true), a == N - 1);
+        assert_int_equal(dag.missing, before + 1); /* however often it comes */
+        assert_int_equal(feed(1, a, 0), a == N - 1 ? 2 : 1);
+        assert_int_equal(cr_dag_is_wanted(v), a < N - 1);
     }
-    for (uint32_t round = 14; round > 7; round--) {
-        for (uint32_t line = 2; line < 5; line++)
-            (void)add_to_line(round, line);
+}
+
+static struct cr_dag_vertex *accept_without_entries(void)
+{
+    use_up_reserve();
+    struct cr_dag_arrival arrival = vertex(2, 0, 0);
+    arrival.wait_above = 1;
+    struct cr_dag_vertex *v = cr_dag_insert(&dag, &arrival);
+    cr_dag_accept(&dag, cr_dag_next_ready(&dag));
+    assert_int_equal(v->state, CR_DAG_ACCEPTED);
+    return v;
+}
+
+/* A vertex with gaps is accepted without a reserve, too. The gaps stay until it arrives again,
+ * although all its parents are here: it has no entry for them. */
+static void a_gap_without_an_entry_closes_when_the_vertex_comes_again(void **state)
+{
+    (void)state;
+    struct cr_dag_vertex *v = accept_without_entries();
+    for (uint32_t a = 0; a < N; a++) {
+        const struct cr_dag_arrival parent = vertex(1, a, 0);
+        cr_dag_insert(&dag, &parent);
+        cr_dag_accept(&dag, cr_dag_next_ready(&dag));
     }
-    assert_false(add_to_line(3, 1));
-    const struct cr_dag_arrival arrival = vertex(7, 1, 0);
-    header.parent_digests[0] = name(6, 0, 1);
-    cr_dag_insert(&dag, &arrival);
-    const uint32_t of_correct = dag.missing_by[1];
-    assert_true(add_to_line(3, 1));
-    assert_int_equal(dag.missing_by[1], of_correct + N);
-    cr_dag_check(&dag, accepted ? 6 : 0);
+    cr_dag_mark_gaps(&dag);
+    assert_true(v->gap && cr_dag_is_wanted(v));
+    const struct cr_dag_arrival again = vertex(2, 0, 0);
+    assert_false(cr_dag_refill(&dag, v, &again, true));
+    cr_dag_mark_gaps(&dag);
+    assert_false(v->gap || cr_dag_is_wanted(v));
+    cr_dag_check(&dag, 1);
 }
 
-/* Goal: a correct author also pays for a distant ancestor when the Byzantine author has sent and
- * paid for all vertices in between (found by simulator scenario twins, 7 nodes, seed 0x238;
- * sim/plans/twin-line.plan). */
-static void whoever_builds_on_it_from_afar_pays(void **state)
+static void a_gap_without_an_entry_closes_at_the_horizon(void **state)
 {
     (void)state;
-    build_on_line(false);
+    const struct cr_dag_vertex *v = accept_without_entries();
+    raise_horizon();
+    assert_false(cr_dag_is_wanted(v));
+    cr_dag_check(&dag, 1);
 }
 
-/* Goal: a correct author also pays when the vertices in between are accepted already, with a gap
- * (scenario twins, 4 nodes, seed 0x3d0e70; sim/plans/gap-unpaid.plan). */
-static void whoever_builds_above_a_gap_pays(void **state)
+/* Whoever builds on a vertex, directly or not, is asked for its missing ancestors. */
+static void backers_reach_the_lowest_missing_vertex(void **state)
 {
     (void)state;
-    build_on_line(true);
-}
-
-/* Goal: a Byzantine author that references a correct vertex first does not become the only one who
- * can pay for it and its history (sim/plans/backed-by-a-liar.plan). */
-static void an_author_pays_for_what_a_liar_has_referenced(void **state)
-{
-    (void)state;
-    struct cr_dag_arrival arrival = vertex(7, 0, 0);
-    cr_dag_insert(&dag, &arrival);
-    arrival = vertex(6, 1, 0);
-    assert_int_equal(cr_dag_insert(&dag, &arrival)->payer, 1);
-    assert_int_equal(dag.missing_by[1], N);
-    cr_dag_check(&dag, 0);
-}
-
-/* Goal: a correct peer can send a committed vertex even if the vertex's author has exhausted its
- * quota (found by simulator scenario byz, 7 nodes, seed 0x2338). */
-static void else_the_sender_pays(void **state)
-{
-    (void)state;
-    use_up_account_of_0();
-    const uint32_t of_liar = dag.missing_by[0];
-    struct cr_dag_arrival arrival = vertex(2, 0, 7);
-    assert_false(cr_dag_has_room(&dag, &arrival));
-    arrival.source = 3;
-    assert_true(cr_dag_has_room(&dag, &arrival));
-    cr_dag_insert(&dag, &arrival);
-    assert_int_equal(dag.missing_by[0], of_liar);
-    assert_true(dag.missing_by[3] > 0);
-    cr_dag_check(&dag, 0);
+    feed(2, 0, 0);
+    feed(3, 1, 0);
+    const struct cr_hash digest = name(1, 3, 0);
+    const struct cr_dag_vertex *missing = cr_dag_find(&dag, 1, 3, &digest);
+    assert_non_null(missing);
+    assert_int_equal(missing->backers.words[0], 0x3);
 }
 
 /* Goal: a vertex that its author withholds is requested from a peer that has built on it. */
@@ -408,7 +338,7 @@ static void cone_and_own_marks(void **state)
     cr_dag_stamp_history(&dag, cr_dag_find(&dag, 4, 1, &top), 2, stamp);
     uint32_t stamped = 0;
     for (uint32_t i = 1; i < dag.pool_max; i++)
-        stamped += dag.pool[i].stamp == stamp;
+        stamped += cr_dag_at(&dag, i)->stamp == stamp;
     assert_int_equal(stamped, 1 + 2 * N);
     assert_true(cr_dag_find(&dag, 1, 3, &low)->stamp != stamp);
     cr_dag_mark_own(&dag, cr_dag_find(&dag, 4, 1, &top));
@@ -421,7 +351,7 @@ static void old_stamps_do_not_survive_a_wrap(void **state)
 {
     (void)state;
     assert_int_equal(feed(1, 0, 0), 1);
-    struct cr_dag_vertex *v = &dag.pool[cr_dag_round(&dag, 1)->first];
+    struct cr_dag_vertex *v = cr_dag_at(&dag, cr_dag_round(&dag, 1)->first);
     v->stamp = 1;
     dag.stamp = UINT32_MAX;
     assert_int_equal(cr_dag_new_stamp(&dag), 1);
@@ -436,14 +366,12 @@ int main(void)
         cmocka_unit_test_setup(horizon_releases_what_waits, setup),
         cmocka_unit_test_setup(ids_of_dropped_vertices_resolve_to_nothing, setup),
         cmocka_unit_test_setup(lying_reference_is_another_vertex, setup),
-        cmocka_unit_test_setup(copies_have_a_quota, setup),
-        cmocka_unit_test_setup(a_copy_too_many_is_paid_by_its_sender, setup),
-        cmocka_unit_test_setup(missing_vertices_have_a_quota, setup),
-        cmocka_unit_test_setup(whoever_builds_on_it_pays, setup),
-        cmocka_unit_test_setup(whoever_builds_on_it_from_afar_pays, setup),
-        cmocka_unit_test_setup(whoever_builds_above_a_gap_pays, setup),
-        cmocka_unit_test_setup(else_the_sender_pays, setup),
-        cmocka_unit_test_setup(an_author_pays_for_what_a_liar_has_referenced, setup),
+        cmocka_unit_test_setup(copies_never_take_the_room_of_a_first_vertex, setup),
+        cmocka_unit_test_setup(invented_references_cost_only_their_author, setup),
+        cmocka_unit_test_setup(a_vertex_without_a_reserve_is_completed_step_by_step, setup),
+        cmocka_unit_test_setup(a_gap_without_an_entry_closes_when_the_vertex_comes_again, setup),
+        cmocka_unit_test_setup(a_gap_without_an_entry_closes_at_the_horizon, setup),
+        cmocka_unit_test_setup(backers_reach_the_lowest_missing_vertex, setup),
         cmocka_unit_test_setup(a_second_teller_is_asked, setup),
         cmocka_unit_test_setup(votes_are_counted_by_author, setup),
         cmocka_unit_test_setup(cone_and_own_marks, setup),

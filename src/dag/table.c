@@ -26,7 +26,7 @@ static uint32_t place(const struct cr_dag *dag, uint32_t round, uint32_t author,
                       const struct cr_hash *digest)
 {
     uint32_t at = home(dag, digest);
-    while (dag->table[at] != 0 && !same(&dag->pool[dag->table[at]], round, author, digest))
+    while (dag->table[at] != 0 && !same(cr_dag_at(dag, dag->table[at]), round, author, digest))
         at = (at + 1) & dag->table_mask;
     return at;
 }
@@ -43,7 +43,7 @@ struct cr_dag_vertex *cr_dag_find(const struct cr_dag *dag, uint32_t round, uint
         if (cr_dag_round(dag, round)->missing_count == 0) return NULL;
     }
     const uint32_t index = dag->table[place(dag, round, author, digest)];
-    return index != 0 ? &dag->pool[index] : NULL;
+    return index != 0 ? cr_dag_at(dag, index) : NULL;
 }
 
 void cr_dag_table_add(struct cr_dag *dag, const struct cr_dag_vertex *v)
@@ -60,7 +60,7 @@ void cr_dag_table_remove(struct cr_dag *dag, const struct cr_dag_vertex *v)
     CR_ASSERT(dag->table[hole] == cr_dag_index(v->id));
     for (uint32_t at = (hole + 1) & dag->table_mask; dag->table[at] != 0;
          at = (at + 1) & dag->table_mask) {
-        const uint32_t wanted = home(dag, &dag->pool[dag->table[at]].digest);
+        const uint32_t wanted = home(dag, &cr_dag_at(dag, dag->table[at])->digest);
         if (((at - wanted) & dag->table_mask) < ((at - hole) & dag->table_mask)) continue;
         dag->table[hole] = dag->table[at];
         hole = at;
@@ -77,7 +77,7 @@ void cr_dag_table_check(const struct cr_dag *dag)
             entries += dag->table[at + i] != 0;
     }
     for (uint32_t i = 1; i < dag->pool_end; i++) {
-        const struct cr_dag_vertex *v = &dag->pool[i];
+        const struct cr_dag_vertex *v = cr_dag_at(dag, i);
         if (v->state == CR_DAG_FREE) continue;
         CR_ASSERT(dag->table[place(dag, v->round, v->author, &v->digest)] == i);
         found++;

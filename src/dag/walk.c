@@ -9,7 +9,7 @@ uint32_t cr_dag_new_stamp(struct cr_dag *dag)
 {
     if (++dag->stamp == 0) { /* wrapped: old stamps would look new */
         for (uint32_t i = 1; i < dag->pool_end; i++)
-            dag->pool[i].stamp = 0;
+            cr_dag_at(dag, i)->stamp = 0;
         dag->stamp = 1;
     }
     return dag->stamp;
@@ -23,7 +23,7 @@ void cr_dag_stamp_history(struct cr_dag *dag, struct cr_dag_vertex *from, uint32
     from->stamp = stamp;
     dag->stack[depth++] = from->id;
     while (depth > 0) {
-        const struct cr_dag_vertex *v = &dag->pool[cr_dag_index(dag->stack[--depth])];
+        const struct cr_dag_vertex *v = cr_dag_at(dag, cr_dag_index(dag->stack[--depth]));
         for (uint32_t a = 0; a < dag->validators_count; a++) {
             struct cr_dag_vertex *to = cr_dag_ref(dag, v, a);
             if (to == NULL || to->round < lowest || to->stamp == stamp) continue;
@@ -42,7 +42,7 @@ void cr_dag_mark_own(struct cr_dag *dag, struct cr_dag_vertex *own)
     own->in_own_history = true;
     dag->stack[depth++] = own->id;
     while (depth > 0) {
-        const struct cr_dag_vertex *v = &dag->pool[cr_dag_index(dag->stack[--depth])];
+        const struct cr_dag_vertex *v = cr_dag_at(dag, cr_dag_index(dag->stack[--depth]));
         for (uint32_t a = 0; a < dag->validators_count; a++) {
             struct cr_dag_vertex *to = cr_dag_ref(dag, v, a);
             if (to == NULL || to->in_own_history || to->state != CR_DAG_ACCEPTED) continue;
@@ -56,6 +56,7 @@ void cr_dag_mark_own(struct cr_dag *dag, struct cr_dag_vertex *own)
 static bool has_gap(const struct cr_dag *dag, const struct cr_dag_vertex *v)
 {
     if (v->committed) return false; /* its commit has waited for all ancestors */
+    if (v->unlinked_round != 0) return true;
     for (uint32_t a = 0; a < dag->validators_count; a++) {
         const struct cr_dag_vertex *to = cr_dag_ref(dag, v, a);
         if (to != NULL && (to->state != CR_DAG_ACCEPTED || to->gap)) return true;
@@ -67,9 +68,9 @@ static bool has_gap(const struct cr_dag *dag, const struct cr_dag_vertex *v)
 void cr_dag_mark_gaps(struct cr_dag *dag)
 {
     for (uint32_t r = dag->gc_round + 1; r <= dag->highest; r++) {
-        for (uint32_t i = cr_dag_round(dag, r)->first; i != 0; i = dag->pool[i].round_next) {
-            if (dag->pool[i].state == CR_DAG_ACCEPTED)
-                dag->pool[i].gap = has_gap(dag, &dag->pool[i]);
+        for (uint32_t i = cr_dag_round(dag, r)->first; i != 0; i = cr_dag_at(dag, i)->round_next) {
+            if (cr_dag_at(dag, i)->state == CR_DAG_ACCEPTED)
+                cr_dag_at(dag, i)->gap = has_gap(dag, cr_dag_at(dag, i));
         }
     }
 }
@@ -115,7 +116,7 @@ static void check_vertex(const struct cr_dag *dag, const struct cr_dag_vertex *v
             CR_ASSERT(cr_authors_is_empty(&lacks));
         }
     }
-    CR_ASSERT(cr_authors_has(&v->backers, v->payer));
+    CR_ASSERT(cr_authors_has(&v->backers, v->author));
     if (v->state == CR_DAG_ACCEPTED && v->round > votes_above) check_votes(dag, v);
 }
 
@@ -124,8 +125,8 @@ static void check_round(const struct cr_dag *dag, uint32_t round)
     const struct cr_dag_round *in = cr_dag_round(dag, round);
     struct cr_authors present = {0};
     uint32_t missing = 0;
-    for (uint32_t i = in->first; i != 0; i = dag->pool[i].round_next) {
-        const struct cr_dag_vertex *v = &dag->pool[i];
+    for (uint32_t i = in->first; i != 0; i = cr_dag_at(dag, i)->round_next) {
+        const struct cr_dag_vertex *v = cr_dag_at(dag, i);
         CR_ASSERT(v->round == round);
         if (v->state == CR_DAG_ACCEPTED) cr_authors_add(&present, v->author);
         if (v->state == CR_DAG_MISSING) missing++;
@@ -153,35 +154,34 @@ static void check_round(const struct cr_dag *dag, uint32_t round)
     }
 }
 
-static void check_payers(const struct cr_dag *dag)
+static void check_counts(const struct cr_dag *dag)
 {
-    uint32_t extra[CR_VALIDATORS_MAX] = {0}, missing[CR_VALIDATORS_MAX] = {0};
+    uint32_t reserve[CR_VALIDATORS_MAX + 1] = {0}, copies = 0;
     uint64_t memory[CR_VALIDATORS_MAX] = {0};
     for (uint32_t i = 1; i < dag->pool_end; i++) {
-        const struct cr_dag_vertex *v = &dag->pool[i];
+        const struct cr_dag_vertex *v = cr_dag_at(dag, i);
         if (v->state == CR_DAG_FREE) continue;
         if (v->state == CR_DAG_SUSPENDED) memory[v->author] += v->memory_bytes;
-        if (v->state == CR_DAG_MISSING)
-            missing[v->charged]++;
-        else if (v->spare)
-            extra[v->payer]++;
+        if (v->state == CR_DAG_MISSING) reserve[v->reserve]++;
+        copies += v->slot_next != 0;
     }
+    CR_ASSERT(copies == dag->copies);
+    CR_ASSERT(copies <= dag->copies_max);
+    CR_ASSERT(reserve[CR_VALIDATORS_MAX] <= dag->accepted + dag->suspended);
     for (uint32_t a = 0; a < dag->validators_count; a++) {
-        CR_ASSERT(missing[a] == dag->missing_by[a]);
-        CR_ASSERT(extra[a] == dag->extra[a]);
+        CR_ASSERT(reserve[a] == dag->reserve_used[a]);
+        CR_ASSERT(reserve[a] <= dag->reserve_max);
         CR_ASSERT(memory[a] == dag->memory_by[a]);
     }
 }
 
-/* Exactly the header-only vertices whose references are all here are fetched again. */
 static void check_refetch(const struct cr_dag *dag)
 {
     uint32_t wanted = 0;
     for (uint32_t i = 1; i < dag->pool_end; i++)
-        wanted += dag->pool[i].state == CR_DAG_SUSPENDED && cr_dag_wants_bytes(&dag->pool[i]);
-    for (uint32_t i = dag->refetch; i != 0; i = dag->pool[i].missing_next, wanted--) {
-        CR_ASSERT(dag->pool[i].state == CR_DAG_SUSPENDED);
-        CR_ASSERT(cr_dag_wants_bytes(&dag->pool[i]));
+        wanted += cr_dag_at(dag, i)->state != CR_DAG_FREE && cr_dag_is_wanted(cr_dag_at(dag, i));
+    for (uint32_t i = dag->refetch; i != 0; i = cr_dag_at(dag, i)->missing_next, wanted--) {
+        CR_ASSERT(cr_dag_is_wanted(cr_dag_at(dag, i)));
         CR_ASSERT(wanted > 0);
     }
     CR_ASSERT(wanted == 0);
@@ -191,7 +191,7 @@ void cr_dag_check(const struct cr_dag *dag, uint32_t votes_above)
 {
     uint32_t counts[CR_DAG_ACCEPTED + 1] = {0};
     for (uint32_t i = 1; i < dag->pool_end; i++) {
-        const struct cr_dag_vertex *v = &dag->pool[i];
+        const struct cr_dag_vertex *v = cr_dag_at(dag, i);
         counts[v->state]++;
         if (v->state != CR_DAG_FREE) check_vertex(dag, v, votes_above);
     }
@@ -200,11 +200,7 @@ void cr_dag_check(const struct cr_dag *dag, uint32_t votes_above)
     CR_ASSERT(counts[CR_DAG_ACCEPTED] == dag->accepted);
     for (uint32_t r = dag->gc_round + 1; r < dag->gc_round + dag->window; r++)
         check_round(dag, r);
-    check_payers(dag);
-    for (uint32_t a = 0; a < dag->validators_count; a++) {
-        CR_ASSERT(dag->missing_by[a] <= dag->missing_max);
-        CR_ASSERT(dag->extra[a] <= dag->extra_max);
-    }
+    check_counts(dag);
     check_refetch(dag);
     cr_dag_table_check(dag);
 }

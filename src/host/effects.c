@@ -39,13 +39,18 @@ static void send_vertex(struct cr_host *host, uint32_t peer, uint32_t body)
 
 static void request_vertices(struct cr_host *host, const struct cr_effect *effect)
 {
-    struct cr_message message = {.type = CR_MESSAGE_FETCH, .refs_count = effect->refs_count};
-    CR_ASSERT(effect->refs_count <= CR_FETCH_REFS_MAX);
-    memcpy(message.refs, effect->refs, effect->refs_count * sizeof message.refs[0]);
-    const bool sent = host->io.send(host->io.context, effect->peer, CR_STREAM_FETCH, &message);
-    if (!sent || effect->refs_owed == 0) return;
+    struct cr_message message = {.type = CR_MESSAGE_FETCH};
     /* The last one has the highest round, so the peer is least likely to have forgotten it. */
-    const struct cr_ref *timed = &effect->refs[31 - __builtin_clz(effect->refs_owed)];
+    const struct cr_ref *timed = NULL;
+    CR_ASSERT(effect->refs_count <= CR_FETCH_REFS_MAX);
+    for (uint32_t i = 0; i < effect->refs_count; i++) {
+        if (cr_bars_forbid(host, &effect->refs[i])) continue;
+        message.refs[message.refs_count++] = effect->refs[i];
+        if (effect->refs_owed >> i & 1) timed = &effect->refs[i];
+    }
+    if (message.refs_count == 0) return;
+    const bool sent = host->io.send(host->io.context, effect->peer, CR_STREAM_FETCH, &message);
+    if (!sent || timed == NULL) return;
     cr_host_time_request(host, effect->peer, CR_REQUEST_FETCH, cr_host_vertex_tag(&timed->digest));
 }
 
@@ -118,15 +123,21 @@ static void perform(struct cr_host *host, const struct cr_effect *effect)
     case CR_EFFECT_BROADCAST:
         host->view.sent = true;
         io->broadcast(io->context, effect->body);
+        cr_bars_on_own_vertex(host, host->view.signed_round);
         return;
     case CR_EFFECT_SEND: send_vertex(host, effect->peer, effect->body); return;
     case CR_EFFECT_SEND_STATUS: send_status(host, effect); return;
     case CR_EFFECT_FETCH: request_vertices(host, effect); return;
     case CR_EFFECT_SYNC: cr_ranges_request(host, effect); return;
-    case CR_EFFECT_GIVE: cr_ranges_take(host, effect->range.lane); return;
+    case CR_EFFECT_GIVE: cr_ranges_take(host, effect); return;
     case CR_EFFECT_FORGED: accuse_forger(host, effect); return;
     case CR_EFFECT_COMMIT: commit(host, effect); return;
-    case CR_EFFECT_DROP: io->release(io->context, effect->body, effect->verdict); return;
+    case CR_EFFECT_DROP:
+        if (effect->payload_only)
+            io->strip(io->context, effect->body);
+        else
+            io->release(io->context, effect->body, effect->verdict);
+        return;
     case CR_EFFECT_REQUEUE: io->requeue(io->context, effect->body); return;
     case CR_EFFECT_EVIDENCE:
         io->read_conflict(io->context, effect->body, effect->body_other);

@@ -209,6 +209,9 @@ enum cr_err cr_host_begin_epoch(struct cr_host *host, struct cr_host_failure *fa
     if (!io->random(io->context, &config.table_key, sizeof config.table_key) ||
         !make_core(host, &config) || !io->begin_epoch(io->context, known, &config))
         return cr_host_fail(failure, CR_ERR_FULL, CR_HOST_MEMORY);
+    err = cr_bars_begin_epoch(host);
+    if (err != CR_OK)
+        return cr_host_fail(failure, err, err == CR_ERR_FULL ? CR_HOST_MEMORY : CR_HOST_OUTSIDE);
     const bool may_sign = !view->halted && !view->twin && !cr_host_awaits_trusted(host);
     err = cr_certify_begin(view->certify, &view->epoch, view->self, may_sign);
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
@@ -230,6 +233,7 @@ bool cr_host_start_core(struct cr_host *host, uint32_t signed_round, enum cr_mem
         .kind = CR_EVENT_START, .signed_round = signed_round, .memory = memory};
     if (!host->io.random(host->io.context, &start.nonce, sizeof start.nonce)) return false;
     host->view.peers.prng = cr_prng_stream(start.nonce, 0, 0);
+    cr_bars_tell_core(host);
     cr_host_step(host, &start);
     return true;
 }

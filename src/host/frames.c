@@ -14,6 +14,8 @@ _Static_assert((uint64_t)CR_BUDGET_USELESS_PER_S *(CR_BUDGET_BURST_MS / 1000) *
 
 static void on_certificate(struct cr_host *host, uint32_t peer, const struct cr_message *message)
 {
+    if (message->type == CR_MESSAGE_EPOCH_CERT && message->epoch_cert.votes_count > 0)
+        cr_ranges_on_cert(host, peer, &message->epoch_cert);
     switch (cr_certify_receive(host->view.certify, peer, message)) {
     case CR_CERTIFY_FINE: return;
     case CR_CERTIFY_FORM: cr_host_blame(host, peer, CR_BLAME_FRAME, 1); return;
@@ -92,6 +94,7 @@ static void on_message(struct cr_host *host, uint32_t peer, const struct cr_mess
         cr_certify_check_commit(host->view.certify, peer, message->status.commit_index,
                                 &message->status.commit_digest);
         note_status(host, peer, &message->status);
+        cr_bars_on_status(host, peer, message->status.epoch);
         event.kind = CR_EVENT_STATUS;
         event.status = message->status;
         cr_host_step(host, &event);
@@ -135,6 +138,7 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
 {
     struct cr_message message;
     struct cr_state_message state;
+    struct cr_bar_message bar;
     struct cr_peer_record *record = &host->view.peers.items[peer];
     const uint64_t now_us = cr_host_now_us(host);
     if (cr_blame_is_cut(&record->score, now_us))
@@ -157,10 +161,17 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
             host->io.take_cosignature(host->io.context, peer, bytes, count);
         return true;
     }
+    if (cr_bar_message_decode(bytes, count, &bar)) {
+        /* News are bounded by the bars, and liars decide how many a correct peer has. */
+        if (!cr_bars_on_message(host, peer, &bar))
+            cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
+        return true;
+    }
     if (cr_message_decode(bytes, count, &message) != CR_OK) {
         cr_host_blame(host, peer, CR_BLAME_FRAME, 1);
         return true;
     }
+    message.with_slices = !cr_authors_has(&host->view.older, peer);
     if (message.type != CR_MESSAGE_VERTEX) {
         if (!host->io.has_room(host->io.context)) return pause_peer(host, peer);
         if (is_charged(host, peer, message.type))
@@ -186,6 +197,10 @@ void cr_host_on_peer(struct cr_host *host, uint32_t peer, bool up)
     if (up) {
         cr_authors_add(set, peer);
         cr_peers_connected(&host->view.peers, peer, cr_host_now_us(host));
+        cr_authors_remove(&host->view.older, peer);
+        if (host->io.is_older && host->io.is_older(host->io.context, peer))
+            cr_authors_add(&host->view.older, peer);
+        cr_bars_on_peer(host, peer);
     } else {
         cr_authors_remove(set, peer);
         cr_peers_disconnected(&host->view.peers, peer, cr_host_now_us(host));

@@ -28,12 +28,8 @@ void cr_host_on_evidence(struct cr_host *host)
 
 void cr_host_on_conflict(struct cr_host *host, const struct cr_host_conflict *conflict)
 {
-    cr_evidence_add(host->evidence, conflict);
-    cr_host_tell(host,
-                 &(struct cr_host_news){.kind = CR_HOST_CONFLICT,
-                                        .seat = conflict->author,
-                                        .number = conflict->rounds[0],
-                                        .reason = conflict->rounds[0] == conflict->rounds[1]});
+    cr_host_report_conflict(host, conflict);
+    cr_bars_on_conflict(host, conflict);
 }
 
 const struct cr_entry_offence *cr_host_offence(const struct cr_host *host, uint32_t seat)
@@ -103,6 +99,7 @@ enum cr_err cr_host_run(struct cr_host *host, struct cr_host_failure *failure)
     cr_ranges_run(host);
     if (cr_core_deadline_us(host->view.core) <= now_us && host->io.has_room(host->io.context))
         cr_host_step(host, &tick);
+    if (!cr_bars_run(host, now_us)) return cr_host_fail(failure, CR_ERR_IO, CR_HOST_OUTSIDE);
     const enum cr_err err = cr_host_end_epoch(host, failure);
     if (err != CR_OK) return err;
     cr_host_watch_peers(host, now_us);
@@ -118,7 +115,8 @@ enum cr_err cr_host_run(struct cr_host *host, struct cr_host_failure *failure)
 uint64_t cr_host_deadline_us(const struct cr_host *host)
 {
     const uint64_t core_us = cr_core_deadline_us(host->view.core), room_us = retry_us(host);
-    return cr_min(cr_min(core_us, room_us), cr_peers_deadline_us(&host->view.peers));
+    const uint64_t peers_us = cr_peers_deadline_us(&host->view.peers);
+    return cr_min(cr_min(core_us, room_us), cr_min(peers_us, cr_bars_deadline_us(host)));
 }
 
 /* ---- start ---- */
@@ -129,6 +127,8 @@ struct cr_host *cr_host_init(struct cr_arena *arena, const struct cr_host_config
     struct cr_host *host = cr_arena_take(arena, 1, sizeof *host);
     uint8_t *cert_read = cr_arena_take_raw(arena, 1, CR_EPOCH_CERT_BYTES_MAX);
     uint8_t *cert_written = cr_arena_take_raw(arena, 1, CR_EPOCH_CERT_BYTES_MAX);
+    struct cr_host_bars *bars = cr_arena_take(arena, 1, sizeof *bars);
+    uint8_t *record = cr_arena_take_raw(arena, 1, CR_LOG_RECORD_BYTES_MAX);
     const struct cr_genesis *genesis = config->genesis;
     uint64_t stake[CR_VALIDATORS_MAX];
     cr_ranges_init(arena, host ? &host->ranges : NULL);
@@ -137,6 +137,8 @@ struct cr_host *cr_host_init(struct cr_arena *arena, const struct cr_host_config
         host->guard_lost = config->guard.lost;
         host->io = *io;
         cr_own_sender_init(&host->sender, &host->config, &host->io, &host->view);
+        host->bars = bars;
+        bars->record = record;
         host->cert_read = cert_read;
         host->cert_written = cert_written;
         host->view.self = CR_VALIDATORS_MAX;

@@ -38,8 +38,9 @@ enum cr_stream {
 enum {
     /* Vertices that have a handle, in memory or in the log. Twice what a core can hold, because
      * commits that wait for execution also hold their vertices. */
-    CR_HOST_BODIES_MAX = 2 * CR_VALIDATORS_MAX * 2 * CR_ROUND_WINDOW,
-    CR_HOST_RANGE_JOBS_MAX = 64, /* vertices of ranges that are verified at a time */
+    CR_HOST_BODIES_MAX = 2 * CR_HELD_VERTICES_MAX,
+    CR_HOST_BARS_MAX = CR_VALIDATORS_MAX, /* of all epochs together */
+    CR_HOST_RANGE_JOBS_MAX = 64,          /* vertices of ranges that are verified at a time */
 };
 
 #define CR_HOST_NO_BODY UINT32_MAX
@@ -121,9 +122,26 @@ struct cr_host_io {
     /* This own vertex will not be committed: its transactions go back to the mempool. */
     void (*requeue)(void *context, uint32_t body);
     void (*release)(void *context, uint32_t body, enum cr_verdict verdict);
+    /* Frees the payload. Only read_conflict and release get this handle afterwards. */
+    void (*strip)(void *context, uint32_t body);
     /* Two vertices of one author conflict. Reads their bytes and passes them to cr_host_on_conflict
      * before it returns. */
     void (*read_conflict)(void *context, uint32_t body, uint32_t other);
+
+    /* ---- bars (core/bar/bar.h), each at a `place` below CR_HOST_BARS_MAX ---- */
+    /* As core_memory; 0 bytes free it. If this callback is NULL, the host runs no bars. */
+    void *(*bar_memory)(void *context, uint32_t place, size_t bytes);
+    /* Reads the first bytes of a record; zeros where none was written. False, in both: the disk has
+     * failed. */
+    bool (*read_bar)(void *context, uint32_t place, uint8_t *bytes, size_t count);
+    bool (*write_bar)(void *context, uint32_t place, size_t offset, const uint8_t *bytes,
+                      size_t count);
+    void (*sync_bars)(void *context); /* -> cr_host_on_bars_synced */
+    /* Waits. Verifies the signature of a head with the key that its author has in its epoch. */
+    bool (*verify_head)(void *context, const struct cr_vertex *head);
+    void (*send_bar)(void *context, uint32_t peer, const uint8_t *frame, size_t count);
+    /* Whether a peer that has just connected runs a program without bars. */
+    bool (*is_older)(void *context, uint32_t peer);
 
     /* ---- transactions of this node, signed with the consensus key ---- */
     bool (*sign_tx)(void *context, const struct cr_tx_builder *tx, const struct cr_hash *id,
@@ -235,6 +253,7 @@ struct cr_host_view {
     struct cr_authors ahead, pruned;
     struct cr_authors same_era;  /* those that share this node's history */
     struct cr_authors recovered; /* those in a later era (docs/spec/recovery.md) */
+    struct cr_authors older; /* peers that ran a program without bars when they last connected */
     struct cr_vertex_memory memory;
     size_t core_bytes;
     uint32_t signed_round; /* of the newest vertex that this process has signed */
@@ -332,6 +351,7 @@ void cr_host_on_logged(struct cr_host *host, uint32_t round,
                        const struct cr_log_position *position);
 /* Everything up to this sequence is durable. */
 void cr_host_on_stored(struct cr_host *host, uint64_t sequence);
+void cr_host_on_bars_synced(struct cr_host *host);
 void cr_host_on_executed(struct cr_host *host); /* io.head has changed */
 void cr_host_on_evidence(struct cr_host *host); /* evidence was executed, of any sender */
 void cr_host_on_waiting(struct cr_host *host, uint32_t transactions);

@@ -3,25 +3,39 @@
 #ifndef CR_HOST_HOST_INTERNAL_H
 #define CR_HOST_HOST_INTERNAL_H
 
+#include "host/bars.h"
 #include "host/evidence_reporter.h"
 #include "host/host.h"
 #include "host/jail_watch.h"
 #include "host/wall_clock.h"
 #include "wire/payload.h"
 
+/* {bytes u32, record} repeated. */
+struct cr_range_records {
+    uint8_t *bytes; /* [4 + CR_LOG_RECORD_BYTES_MAX] */
+    uint32_t bytes_count;
+    uint32_t count;  /* of whole records */
+    uint32_t slices; /* in which the one record has come so far; 0: it came whole */
+};
+
 /* A request for old commits, and its answer until the core takes it. */
 struct cr_range_request {
     bool open;       /* waits for an answer */
     uint32_t number; /* unique; vertices of an older request of this lane are ignored */
     uint64_t from_commit;
-    uint32_t skip;              /* vertices of from_commit that earlier answers contained */
-    bool uncommitted;           /* requests uncommitted vertices instead of commits */
-    uint32_t peer;              /* who was asked last; then the sender of the held answer */
-    uint8_t *frame;             /* CR_FRAME_BYTES_MAX bytes: its vertices */
-    struct cr_payload vertices; /* those not yet given to the verifier */
-    bool verifying_all;         /* all have been given to the verifier */
-    uint32_t verifying;         /* vertices at the verifier */
-    bool forged;                /* a vertex had a wrong signature or payload */
+    uint32_t skip;                   /* vertices of from_commit that earlier answers contained */
+    bool uncommitted;                /* requests uncommitted vertices instead of commits */
+    uint32_t peer;                   /* who was asked last; then the sender of the held answer */
+    uint8_t *frame;                  /* CR_FRAME_BYTES_MAX bytes: its vertices */
+    struct cr_payload vertices;      /* those not yet given to the verifier */
+    bool verifying_all;              /* all have been given to the verifier */
+    uint32_t verifying;              /* vertices at the verifier */
+    bool forged;                     /* a vertex had a wrong signature or payload */
+    struct cr_range_records records; /* of the answer; slices outlast it */
+    uint32_t named;                  /* vertices of the answer that the records name */
+    bool is_closing;                 /* the answer ends with the closing commit of the epoch */
+    bool is_confirmed;               /* says the core */
+    struct cr_payload unadopted;     /* the records that the core has not got yet */
 };
 
 struct cr_range_requests {
@@ -31,8 +45,9 @@ struct cr_range_requests {
     uint32_t queue_count;
     uint32_t verifying;               /* vertices at the verifier, also of void requests */
     uint32_t owed[CR_VALIDATORS_MAX]; /* answers that a peer owes us */
-    struct cr_claim claim;            /* scratch for the check of an answer */
-    struct cr_vertex vertex;          /* also scratch */
+    struct cr_authors owe_cert; /* peers that were asked for the certificate of the next epoch */
+    struct cr_claim claim;      /* scratch for the check of an answer */
+    struct cr_vertex vertex;    /* also scratch */
 };
 
 struct cr_recovery;
@@ -63,6 +78,7 @@ struct cr_host {
         uint32_t rounds[CR_VALIDATORS_MAX];
     } last_level; /* what cr_host_update_level saw */
     struct cr_range_requests ranges;
+    struct cr_host_bars *bars;
     struct cr_own_sender sender;
     struct cr_bucket peer_txs[CR_VALIDATORS_MAX];  /* limits the messages TRANSACTION */
     struct cr_bucket handovers[CR_VALIDATORS_MAX]; /* the same, for those of other accounts */
@@ -123,6 +139,9 @@ void cr_host_watch_peers(struct cr_host *host, uint64_t now_us);
 /* Counts faults of a peer, and cuts it off if a correct peer would not have made them. */
 void cr_host_blame(struct cr_host *host, uint32_t peer, uint32_t reason, uint32_t count);
 
+/* Tells the operator and the chain that an author of the running epoch has signed both. */
+void cr_host_report_conflict(struct cr_host *host, const struct cr_host_conflict *conflict);
+
 /* peer_tx.c: the frame has passed cr_tx_message_check. */
 void cr_host_take_peer_tx(struct cr_host *host, uint32_t peer, const uint8_t *frame, size_t count);
 
@@ -136,13 +155,26 @@ enum cr_host_taken cr_host_verify_vertex(struct cr_host *host, uint32_t peer, co
 /* range_requests.c */
 void cr_ranges_init(struct cr_arena *arena, struct cr_range_requests *ranges);
 void cr_ranges_request(struct cr_host *host, const struct cr_effect *effect);
-void cr_ranges_take(struct cr_host *host, uint32_t lane); /* the core wants its answer */
-void cr_ranges_on_verified(struct cr_host *host, const struct cr_host_verified *verified);
+void cr_ranges_take(struct cr_host *host, const struct cr_effect *give);
+/* Returns whether a confirmed commit names the vertex. */
+bool cr_ranges_on_verified(struct cr_host *host, const struct cr_host_verified *verified);
 void cr_ranges_void(struct cr_host *host); /* drops all requests and answers */
 
 /* range_answers.c */
 void cr_ranges_on_answer(struct cr_host *host, uint32_t peer, const struct cr_message *range);
 void cr_ranges_run(struct cr_host *host); /* verifies the answers that the core wants */
+
+/* The certificate of the next epoch confirms the closing commit of this one. */
+void cr_ranges_on_cert(struct cr_host *host, uint32_t peer, const struct cr_epoch_cert *cert);
+
+/* range_records.c */
+/* Takes the slices of a large record out of an answer, and puts the record in when it is whole.
+ * `request` NULL: they are only taken out. False: they do not fit together. */
+CR_MUST_CHECK bool cr_ranges_join_slices(struct cr_range_request *request,
+                                         struct cr_message *range);
+void cr_ranges_keep_records(struct cr_range_request *request, const struct cr_message *range);
+/* Gives the core the next record of a confirmed answer. False: there is none. */
+bool cr_ranges_adopt_next(struct cr_host *host, struct cr_range_request *request);
 
 /* epochs.c: begins the epoch that the executed state is in, with a new core. */
 CR_MUST_CHECK enum cr_err cr_host_begin_epoch(struct cr_host *host,

@@ -7,7 +7,10 @@ void cr_ranges_init(struct cr_arena *arena, struct cr_range_requests *ranges)
 {
     for (uint32_t lane = 0; lane < CR_SYNC_LANES; lane++) {
         uint8_t *frame = cr_arena_take_raw(arena, 1, CR_FRAME_BYTES_MAX);
-        if (ranges) ranges->items[lane].frame = frame;
+        uint8_t *records = cr_arena_take_raw(arena, 1, 4 + CR_LOG_RECORD_BYTES_MAX);
+        if (ranges)
+            ranges->items[lane] =
+                (struct cr_range_request){.frame = frame, .records.bytes = records};
     }
 }
 
@@ -15,7 +18,8 @@ void cr_ranges_init(struct cr_arena *arena, struct cr_range_requests *ranges)
 static void renew(struct cr_range_requests *ranges, uint32_t lane)
 {
     struct cr_range_request *request = &ranges->items[lane];
-    *request = (struct cr_range_request){.number = ++ranges->newest, .frame = request->frame};
+    *request = (struct cr_range_request){
+        .number = ++ranges->newest, .frame = request->frame, .records = request->records};
     uint32_t kept = 0;
     for (uint32_t i = 0; i < ranges->queue_count; i++) {
         if (ranges->queue[i] != lane) ranges->queue[kept++] = ranges->queue[i];
@@ -27,6 +31,7 @@ void cr_ranges_void(struct cr_host *host)
 {
     for (uint32_t lane = 0; lane < CR_SYNC_LANES; lane++)
         renew(&host->ranges, lane);
+    host->ranges.owe_cert = (struct cr_authors){0};
 }
 
 void cr_ranges_request(struct cr_host *host, const struct cr_effect *effect)
@@ -48,20 +53,25 @@ void cr_ranges_request(struct cr_host *host, const struct cr_effect *effect)
     cr_host_time_request(host, effect->peer, CR_REQUEST_RANGE, cr_host_range_tag(&message));
 }
 
-void cr_ranges_take(struct cr_host *host, uint32_t lane)
+void cr_ranges_take(struct cr_host *host, const struct cr_effect *give)
 {
     struct cr_range_requests *ranges = &host->ranges;
-    CR_ASSERT(!ranges->items[lane].open && ranges->queue_count < CR_SYNC_LANES);
-    ranges->queue[ranges->queue_count++] = lane;
+    struct cr_range_request *request = &ranges->items[give->range.lane];
+    CR_ASSERT(!request->open && ranges->queue_count < CR_SYNC_LANES);
+    ranges->queue[ranges->queue_count++] = give->range.lane;
+    request->is_confirmed = give->range.confirmed;
+    /* Nobody has confirmed the uncommitted vertices at the end of an epoch. */
+    if (request->is_confirmed) request->vertices.count_left = request->named;
 }
 
 /* Call it before the core gets the vertex. */
-void cr_ranges_on_verified(struct cr_host *host, const struct cr_host_verified *verified)
+bool cr_ranges_on_verified(struct cr_host *host, const struct cr_host_verified *verified)
 {
-    if (verified->lane == CR_SYNC_LANES) return;
+    if (verified->lane == CR_SYNC_LANES) return false;
     struct cr_range_request *request = &host->ranges.items[verified->lane];
     host->ranges.verifying--;
-    if (request->number != verified->request) return;
+    if (request->number != verified->request) return false;
     request->verifying--;
     if (verified->fault != 0) request->forged = true;
+    return request->is_confirmed;
 }

@@ -190,7 +190,7 @@ static void an_answer_goes_its_way(void **state)
     cr_ranges_run(&requester);
     assert_int_equal(jobs_count, 0);
 
-    cr_ranges_take(&requester, 1);
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 1});
     cr_ranges_run(&requester);
     assert_int_equal(jobs_count, VERTICES);
     const uint8_t *vertex;
@@ -220,8 +220,8 @@ static void the_order_is_the_cores(void **state)
     ask(1, SLOW, FROM + COMMITS);
     answer_from(SLOW, FROM + COMMITS);
     answer_from(QUICK, FROM);
-    cr_ranges_take(&requester, 0);
-    cr_ranges_take(&requester, 1);
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 0});
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 1});
     verify_all();
     assert_int_equal(told_count, 2 + 2 * (VERTICES + 1));
     for (uint32_t i = 0; i <= VERTICES; i++) {
@@ -237,7 +237,7 @@ static void no_room(void **state)
 {
     ask(0, QUICK, FROM);
     answer(QUICK);
-    cr_ranges_take(&requester, 0);
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 0});
     for (uint32_t i = 0; i < VERTICES; i++) {
         room = 1;
         cr_ranges_run(&requester);
@@ -258,7 +258,7 @@ static void no_room(void **state)
     known = true;
     ask(0, QUICK, FROM);
     answer(QUICK);
-    cr_ranges_take(&requester, 0);
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 0});
     cr_ranges_run(&requester);
     assert_int_equal(last_told()->kind, CR_EVENT_GIVEN);
 }
@@ -310,8 +310,8 @@ static void bad_vertices_are_told(void **state)
         ask(1, SLOW, FROM + COMMITS);
         answer_from(QUICK, FROM);
         answer_from(SLOW, FROM + COMMITS);
-        cr_ranges_take(&requester, 0);
-        cr_ranges_take(&requester, 1);
+        cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 0});
+        cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 1});
         cr_ranges_run(&requester);
         verify(0);
         verify(faults[r]);
@@ -399,7 +399,7 @@ static void the_first_answer_counts(void **state)
         assert_int_equal(told_count, 1);
         assert_int_equal(told[0].peer, SLOW);
         assert_int_equal(requester.ranges.items[0].peer, SLOW);
-        cr_ranges_take(&requester, 0);
+        cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 0});
         if (late_lies) range.message.range_bytes--;
         answer(QUICK);
         assert_int_equal(told_count, 1 + late_lies);
@@ -481,8 +481,8 @@ static void a_new_question_voids_the_answer(void **state)
     ask(1, SLOW, FROM + COMMITS);
     answer_from(QUICK, FROM);
     answer_from(SLOW, FROM + COMMITS);
-    cr_ranges_take(&requester, 0);
-    cr_ranges_take(&requester, 1);
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 0});
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 1});
     room = VERTICES - 1;
     cr_ranges_run(&requester);
     assert_int_equal(jobs_count, VERTICES - 1);
@@ -491,7 +491,7 @@ static void a_new_question_voids_the_answer(void **state)
     room = CR_HOST_RANGE_JOBS_MAX;
     cr_ranges_run(&requester);
     answer_from(SLOW, FROM);
-    cr_ranges_take(&requester, 0);
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 0});
     for (uint32_t i = 0; i < VERTICES - 1; i++)
         verify(CR_BLAME_SIGNATURE);
     verify_all();
@@ -515,8 +515,8 @@ static void all_lanes_are_voided(void **state)
         ask(i, QUICK, FROM + i * COMMITS);
     for (uint32_t i = 1; i < CR_SYNC_LANES; i++) /* the first one is silent */
         answer_from(QUICK, FROM + i * COMMITS);
-    cr_ranges_take(&requester, 2);
-    cr_ranges_take(&requester, 3);
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 2});
+    cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 3});
     room = VERTICES + 1;
     cr_ranges_run(&requester);
     told_count = 0;
@@ -556,7 +556,7 @@ static void bounds_hold(void **state)
         room = UINT32_MAX;
         ask(0, QUICK, FROM);
         cr_ranges_on_answer(&requester, QUICK, &huge);
-        cr_ranges_take(&requester, 0);
+        cr_ranges_take(&requester, &(struct cr_effect){.range.lane = 0});
         cr_ranges_run(&requester);
         assert_int_equal(jobs_count, CR_HOST_RANGE_JOBS_MAX);
     }

@@ -83,6 +83,31 @@ static void add_record(const struct cr_range_server *server, const struct cr_com
     answer->records_count++;
 }
 
+/* A record that is too large comes in slices before the vertices, and `*skip` counts them too.
+ * Returns whether all of them fit. */
+static bool add_slices(const struct cr_range_server *server, const struct cr_commit_view *commit,
+                       uint32_t *skip, struct answer *answer)
+{
+    for (size_t at = 0; at < commit->bytes_count; at += server->limits.record_bytes) {
+        const size_t count = cr_min(commit->bytes_count - at, server->limits.record_bytes);
+        if (*skip > 0) {
+            --*skip;
+            continue;
+        }
+        if (answer->vertices > 0 && answer->bytes_count + count > server->limits.answer_bytes)
+            return false;
+        struct cr_writer out = cr_writer_of(answer->bytes + answer->bytes_count,
+                                            CR_FRAME_BYTES_MAX - answer->bytes_count);
+        cr_write_le(&out, CR_SLICE_HEAD_BYTES + count, 4);
+        cr_write_bytes(&out, CR_SLICE_TAG, CR_SLICE_TAG_BYTES);
+        cr_write_le(&out, commit->bytes_count, 4);
+        cr_write_bytes(&out, commit->bytes + at, count);
+        answer->bytes_count += (uint32_t)out.position;
+        answer->vertices++;
+    }
+    return true;
+}
+
 static bool read_commit(struct cr_range_server *server, uint64_t index, struct logged *out)
 {
     struct cr_commit_place place;
@@ -159,13 +184,17 @@ static bool add_uncommitted(struct cr_range_server *server, struct uncommitted *
 
 /* Adds the vertices of one commit after the first `skip`, as many as fit. After a closing commit it
  * also adds the uncommitted vertices of the epoch. Returns whether everything fits. */
-static bool add_commit(struct cr_range_server *server, uint64_t from, uint64_t index, uint32_t skip,
-                       struct answer *answer)
+static bool add_commit(struct cr_range_server *server, const struct cr_message *sync,
+                       uint64_t index, struct answer *answer)
 {
+    const uint64_t from = sync->from_commit;
+    uint32_t skip = index == from ? sync->skip : 0;
     struct logged logged;
     if (!read_commit(server, index, &logged) || logged.commit.head.recovery) return false;
     const struct cr_commit *commit = &logged.commit.head;
     add_record(server, &logged.commit, answer);
+    const bool has_slices = sync->with_slices && index == from && answer->records_count == 0;
+    if (has_slices && !add_slices(server, &logged.commit, &skip, answer)) return false;
     for (uint32_t i = skip; i < commit->vertices_count; i++) {
         const struct cr_ref vertex = cr_commit_view_vertex(&logged.commit, i);
         if (!add_vertex(server, &vertex, answer)) return false;
@@ -203,7 +232,7 @@ static uint64_t answer_commits(struct cr_range_server *server, const struct cr_m
     while (!answer->closing && index <= sync->to_commit) {
         const struct answer before = *answer;
         const bool first = index == from;
-        bool whole = add_commit(server, from, index, first ? sync->skip : 0, answer);
+        bool whole = add_commit(server, sync, index, answer);
         const bool has_record = answer->records_count == index - from + 1;
         if (!has_record && !first) whole = false;
         /* Only the first commit of an answer may be incomplete: the peer requests its rest. */

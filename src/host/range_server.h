@@ -10,6 +10,11 @@
 #include "host/log_reader.h"
 #include "wire/message.h"
 
+/* A slice of a large commit record takes the place of a vertex:
+ * tag | bytes of the record u32 | part */
+#define CR_SLICE_TAG "CRS1"
+enum { CR_SLICE_TAG_BYTES = 4, CR_SLICE_HEAD_BYTES = CR_SLICE_TAG_BYTES + 4 };
+
 struct cr_range_limits {
     uint32_t answer_bytes; /* of records and vertices in one answer, <= CR_SYNC_BYTES_MAX */
     uint32_t record_bytes; /* larger commit records are left out; <= CR_SYNC_RECORD_BYTES_MAX */

@@ -19,7 +19,7 @@ enum {
     PLACES_MAX = 1 << PLACES_BITS_MAX,
     VERTICES_MAX = CR_LOG_RECORD_BYTES_MAX / CR_REF_BYTES, /* of one commit */
 };
-_Static_assert((int)PLACES_MAX >= 2 * (int)CR_HOST_BODIES_MAX, "all that can be restored fits");
+_Static_assert((int)PLACES_MAX >= 2 * (int)CR_HELD_VERTICES_MAX, "all that can be restored fits");
 
 struct place {
     struct cr_hash digest;

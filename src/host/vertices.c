@@ -18,9 +18,11 @@ enum cr_host_taken cr_host_verify_vertex(struct cr_host *host, uint32_t peer, co
     cr_peers_ended(&host->view.peers, peer, CR_REQUEST_FETCH, cr_host_vertex_tag(&vertex->digest),
                    CR_REQUEST_ANSWERED, cr_host_now_us(host));
     const bool requested = lane < CR_SYNC_LANES;
-    const enum cr_verdict verdict =
+    enum cr_verdict verdict =
         requested ? cr_core_admit_requested(host->view.core, &vertex->header, &vertex->digest)
                   : cr_core_admit(host->view.core, peer, &vertex->header, &vertex->digest);
+    const struct cr_ref ref = {vertex->header.round, vertex->header.author, vertex->digest};
+    if (verdict == CR_VERDICT_CROWDED && cr_bars_allow(host, &ref, false)) verdict = CR_VERDICT_OK;
     if (verdict != CR_VERDICT_OK) {
         /* Duplicate and late vertices are normal. */
         if (verdict != CR_VERDICT_KNOWN && verdict != CR_VERDICT_OLD)
@@ -43,9 +45,13 @@ enum cr_host_taken cr_host_verify_vertex(struct cr_host *host, uint32_t peer, co
 void cr_host_on_verified(struct cr_host *host, const struct cr_host_verified *verified)
 {
     if (verified->fault != 0) cr_host_blame(host, verified->peer, verified->fault, 1);
-    cr_ranges_on_verified(host, verified);
+    const bool is_confirmed = cr_ranges_on_verified(host, verified);
     if (verified->fault != 0) return;
-    struct cr_event event = {
-        .kind = CR_EVENT_VERTEX, .peer = verified->peer, .vertex = verified->vertex};
+    const struct cr_header *header = verified->vertex.header;
+    const struct cr_ref ref = {header->round, header->author, verified->vertex.digest};
+    struct cr_event event = {.kind = CR_EVENT_VERTEX,
+                             .peer = verified->peer,
+                             .vertex = verified->vertex,
+                             .listed = cr_bars_allow(host, &ref, is_confirmed)};
     cr_host_step(host, &event);
 }

@@ -147,6 +147,7 @@ enum { CR_NET_SMALL_BYTES = 16 * 1024 };
 
 struct cr_net_peer_stats {
     bool is_lossy; /* a distant path has lost packets lately, although it is not congested */
+    bool is_older; /* its program knows neither BAR nor slices (docs/spec/messages.md) */
     bool up;
     uint64_t rtt_us;                                     /* smoothed */
     uint64_t bytes_in, bytes_out, frames_in, frames_out; /* prefixes and hellos included */

@@ -22,10 +22,10 @@ enum {
 /* OpenSSL's macros cast const away. */
 static char groups[] = "X25519MLKEM768", schemes[] = "mldsa65";
 
-/* With its length in front. */
+/* Names with their lengths in front, the preferred one first, and a zero at the end. */
 static const uint8_t *alpn_of(const struct cr_tls *tls)
 {
-    return (const uint8_t *)(tls->is_h3 ? "\2h3" : "\7creto/1");
+    return (const uint8_t *)(tls->is_h3 ? "\2h3" : "\7creto/2\7creto/1");
 }
 
 void cr_tls_random(uint8_t *bytes, size_t count)
@@ -64,24 +64,39 @@ static int verify(X509_STORE_CTX *store, void *context)
 static int select_alpn(SSL *session, const unsigned char **out, unsigned char *out_bytes,
                        const unsigned char *in, unsigned in_bytes, void *context)
 {
-    const uint8_t *alpn = alpn_of(context);
     (void)session;
-    for (unsigned at = 0; at < in_bytes; at += 1u + in[at]) {
-        if (in_bytes - at <= alpn[0] || memcmp(in + at, alpn, 1u + alpn[0]) != 0) continue;
-        *out = in + at + 1;
-        *out_bytes = in[at];
-        return SSL_TLSEXT_ERR_OK;
+    for (const uint8_t *alpn = alpn_of(context); alpn[0] != 0; alpn += 1 + alpn[0]) {
+        for (unsigned at = 0; at < in_bytes; at += 1u + in[at]) {
+            if (in_bytes - at <= alpn[0] || memcmp(in + at, alpn, 1u + alpn[0]) != 0) continue;
+            *out = in + at + 1;
+            *out_bytes = in[at];
+            return SSL_TLSEXT_ERR_OK;
+        }
     }
     return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-bool cr_tls_alpn_agreed(const SSL *session)
+/* The place of the agreed name among ours; -1: none. */
+static int find_agreed(const SSL *session)
 {
     const unsigned char *name = NULL;
     unsigned count = 0;
     SSL_get0_alpn_selected(session, &name, &count);
     const uint8_t *alpn = alpn_of(SSL_CTX_get_app_data(SSL_get_SSL_CTX(session)));
-    return count == alpn[0] && memcmp(name, alpn + 1, count) == 0;
+    for (int place = 0; alpn[0] != 0; alpn += 1 + alpn[0], place++) {
+        if (count == alpn[0] && memcmp(name, alpn + 1, count) == 0) return place;
+    }
+    return -1;
+}
+
+bool cr_tls_alpn_agreed(const SSL *session)
+{
+    return find_agreed(session) >= 0;
+}
+
+bool cr_tls_alpn_is_older(const SSL *session)
+{
+    return find_agreed(session) > 0;
 }
 
 /* Moves the key into our library context and derives the secret of the stateless reset tokens from
@@ -144,17 +159,18 @@ static SSL_CTX *make_role(struct cr_tls *tls, const SSL_METHOD *method, EVP_PKEY
     SSL_CTX_set_cert_verify_callback(role, verify, tls);
     SSL_CTX_set_max_cert_list(role, CERTIFICATES_BYTES_MAX);
     SSL_CTX_set_alpn_select_cb(role, select_alpn, tls);
-    const bool good = SSL_CTX_set_min_proto_version(role, TLS1_3_VERSION) == 1 &&
-                      SSL_CTX_set_max_proto_version(role, TLS1_3_VERSION) == 1 &&
-                      SSL_CTX_set_ciphersuites(role, "TLS_AES_256_GCM_SHA384") == 1 &&
-                      SSL_CTX_set1_groups_list(role, groups) == 1 &&
-                      SSL_CTX_set1_sigalgs_list(role, schemes) == 1 &&
-                      SSL_CTX_set1_client_sigalgs_list(role, schemes) == 1 &&
-                      SSL_CTX_set_num_tickets(role, tls->is_h3) == 1 &&
-                      SSL_CTX_set_app_data(role, tls) == 1 &&
-                      SSL_CTX_set_alpn_protos(role, alpn_of(tls), 1u + alpn_of(tls)[0]) == 0 &&
-                      (!key || (SSL_CTX_use_certificate(role, certificate) == 1 &&
-                                SSL_CTX_use_PrivateKey(role, key) == 1));
+    const bool good =
+        SSL_CTX_set_min_proto_version(role, TLS1_3_VERSION) == 1 &&
+        SSL_CTX_set_max_proto_version(role, TLS1_3_VERSION) == 1 &&
+        SSL_CTX_set_ciphersuites(role, "TLS_AES_256_GCM_SHA384") == 1 &&
+        SSL_CTX_set1_groups_list(role, groups) == 1 &&
+        SSL_CTX_set1_sigalgs_list(role, schemes) == 1 &&
+        SSL_CTX_set1_client_sigalgs_list(role, schemes) == 1 &&
+        SSL_CTX_set_num_tickets(role, tls->is_h3) == 1 && SSL_CTX_set_app_data(role, tls) == 1 &&
+        SSL_CTX_set_alpn_protos(role, alpn_of(tls), (unsigned)strlen((const char *)alpn_of(tls))) ==
+            0 &&
+        (!key || (SSL_CTX_use_certificate(role, certificate) == 1 &&
+                  SSL_CTX_use_PrivateKey(role, key) == 1));
     if (good) return role;
     SSL_CTX_free(role);
     return NULL;

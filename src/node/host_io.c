@@ -11,11 +11,7 @@
 #include "os/clock.h"
 #include "wire/message.h"
 
-enum {
-    /* When a missing vertex arrives, one step can store CR_ROUNDS_AHEAD vertices of each author,
-     * and commit the whole window. */
-    STORES_PER_STEP_MAX = CR_VALIDATORS_MAX * CR_ROUNDS_AHEAD,
-};
+enum { STORES_PER_STEP_MAX = CR_STEP_ACCEPTS_MAX + 1 }; /* and an own vertex */
 _Static_assert(CR_DISK_ITEMS_MAX >= 2 * STORES_PER_STEP_MAX, "a step's stores fit the disk queue");
 _Static_assert(CR_EXECUTOR_COMMITS_MAX >= 3 * CR_ROUND_WINDOW, "a step's commits fit the executor");
 _Static_assert(CR_HOST_NO_BODY == CR_BODY_NONE, "handles are those of node/pipeline/body.h");
@@ -44,16 +40,19 @@ static bool random_bytes(void *context, void *bytes, size_t count)
     return getrandom(bytes, count, 0) == (ssize_t)count;
 }
 
-/* Keeps the memory of the last core, unless an epoch with more seats needs more. */
+/* Keeps the memory of the last core, unless an epoch with more seats needs more. It is zeroed,
+ * because the recorder writes parts that the core has not written. Most of it is for floods of
+ * copies, and calloc leaves that untouched. */
 static void *core_memory(void *context, size_t bytes)
 {
     struct cr_node *node = context;
-    if (bytes <= node->core_bytes) return node->core_memory;
-    free(node->core_memory);
-    node->core_memory = aligned_alloc(64, bytes);
-    node->core_bytes = node->core_memory ? bytes : 0;
-    if (node->core_memory) memset(node->core_memory, 0, bytes); /* the recorder writes all of it */
-    return node->core_memory;
+    if (bytes > node->core_bytes) {
+        free(node->core_memory);
+        node->core_memory = calloc(1, bytes + 63);
+        node->core_bytes = node->core_memory ? bytes : 0;
+    }
+    if (!node->core_memory) return NULL;
+    return (uint8_t *)node->core_memory + -(uintptr_t)node->core_memory % 64;
 }
 
 /* ---- disk ---- */
@@ -212,6 +211,12 @@ static void release(void *context, uint32_t body, enum cr_verdict verdict)
     struct cr_node *node = context;
     (void)verdict;
     cr_body_give(&node->bodies, body);
+}
+
+static void strip(void *context, uint32_t body)
+{
+    struct cr_node *node = context;
+    cr_body_strip(&node->bodies, body);
 }
 
 static void read_conflict(void *context, uint32_t body, uint32_t other)
@@ -440,6 +445,7 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .propose = propose,
                             .requeue = requeue,
                             .release = release,
+                            .strip = strip,
                             .read_conflict = read_conflict,
                             .sign_tx = sign_tx,
                             .submit = submit,
@@ -470,6 +476,7 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .report = cr_node_on_news,
                             .before_step = before_step,
                             .after_step = cr_monitor_after_step};
+    cr_node_add_bars_io(&io);
     cr_byz_wrap(node, &io);
     return io;
 }

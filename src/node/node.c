@@ -175,6 +175,7 @@ static void turn(struct cr_node *node)
     node->counters.wakeups++;
     cr_net_run(node->net, node->now_us);
     on_disk(node);
+    cr_node_on_bars_synced(node);
     cr_node_take_verified(node);
     take_signed_vertex(node);
     cr_disk_kick_if_urgent(node->disk); /* it works while commits are executed */

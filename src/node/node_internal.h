@@ -124,6 +124,15 @@ struct cr_node_rotation {
     struct cr_node_seat_name names[CR_VALIDATORS_MAX];
 };
 
+struct cr_node_bars {
+    void *memory[CR_HOST_BARS_MAX];
+    char path[CR_PATH_BYTES_MAX + 32];
+    bool is_open, is_syncing;
+    int file;
+    struct cr_background *thread;
+    int sync_error; /* errno; the thread's while it syncs */
+};
+
 struct cr_node {
     const struct cr_config *config;
     enum cr_phase phase, next_phase; /* the next one begins when `stopping` is set */
@@ -153,6 +162,7 @@ struct cr_node {
     struct cr_ledger_head recovered_head;
     struct cr_log_source log_source;
     struct cr_epochs *epochs; /* certificates */
+    struct cr_node_bars bars;
 
     struct cr_bodies bodies;
     struct cr_mempool *mempool;
@@ -292,6 +302,7 @@ enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_r
 void cr_node_choose_transport_key(struct cr_node *node, bool is_cut_off);
 bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *origin,
                         uint8_t *signature);
+struct cr_public_key cr_node_find_key(const struct cr_node *node, uint64_t epoch, uint32_t seat);
 bool cr_node_verify_epoch(void *context, uint64_t epoch, uint32_t seat,
                           const struct cr_hash *origin, const uint8_t *signature);
 /* peer_keys.c */
@@ -353,5 +364,10 @@ void cr_node_print_plan(const struct cr_node *node);
 void cr_node_print_memory(const struct cr_node *node);
 /* metrics.c; any thread */
 void cr_node_metrics(void *context, const struct cr_api_figures *api, struct cr_text *out);
+
+/* bars_io.c */
+void cr_node_add_bars_io(struct cr_host_io *io);
+void cr_node_on_bars_synced(struct cr_node *node); /* does nothing unless a sync has ended */
+void cr_node_close_bars(struct cr_node *node);
 
 #endif

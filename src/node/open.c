@@ -419,6 +419,7 @@ void cr_node_close(struct cr_node *node)
     cr_historian_stop(node->historian);
     cr_scrubber_stop(node->scrubber);
     cr_epochs_close(node->epochs);
+    cr_node_close_bars(node);
     cr_executor_free(node->executor);
     cr_index_builder_stop(node->index_builder);
     cr_index_close(node->index);

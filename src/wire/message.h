@@ -79,9 +79,10 @@ struct cr_message {
     uint32_t refs_count;               /* FETCH: in `refs` */
     uint64_t from_commit, to_commit;   /* SYNC: from and from + commits - 1; RANGE */
     uint32_t skip;                     /* SYNC, RANGE: vertices of from_commit left out */
-    bool leftovers;                    /* RANGE: answers a SYNC of no commits */
-    uint32_t range_count;              /* RANGE: vertices */
-    const uint8_t *range;              /* RANGE: {bytes u32, vertex} repeated; walk with
+    bool with_slices;     /* SYNC, not on the wire: its sender takes a large record in slices */
+    bool leftovers;       /* RANGE: answers a SYNC of no commits */
+    uint32_t range_count; /* RANGE: vertices */
+    const uint8_t *range; /* RANGE: {bytes u32, vertex} repeated; walk with
                                           cr_payload_begin/next (wire/payload.h) */
     uint32_t range_bytes;
     uint32_t records_count; /* RANGE: {bytes u32, record} repeated; the same walk */

@@ -34,6 +34,7 @@ cr_fuzz(state_proof_fuzz ledger)
 cr_fuzz(trial_fuzz ledger RUNS 4000) # each reads 128 seats
 cr_fuzz(event_fuzz core)
 cr_fuzz(range_fuzz core)
+cr_fuzz(bar_fuzz core RUNS 2000) # each clears a bar
 cr_fuzz(state_message_fuzz host)
 cr_fuzz(log_fuzz store)
 cr_fuzz(floor_fuzz store RUNS 4000)

@@ -17,6 +17,7 @@
 #include "store/keys/guard_internal.h"
 #include "store/log/record.h"
 #include "store/state/state_internal.h"
+#include "wire/bar_message.h"
 #include "wire/evidence.h"
 #include "wire/profile.h"
 #include "wire/testing/sample.h"
@@ -153,6 +154,34 @@ static void put_evidence(struct cr_prng *prng)
     put("evidence_fuzz", "copies",
         cr_evidence_encode(copies, first, copies + first, both - first, bytes));
     put("tx_fuzz", "evidence", make_tx(prng, CR_OP_EVIDENCE, 1, bytes));
+}
+
+static size_t add_bar_frame(size_t at, uint8_t peer, const struct cr_bar_message *message)
+{
+    const size_t count = cr_bar_message_encode(message, bytes + at + 3);
+    bytes[at] = peer;
+    cr_store_le(bytes + at + 1, count, 2);
+    return at + 3 + count;
+}
+
+/* Frames as bar_fuzz.c reads them, about author 3. */
+static void put_bars(void)
+{
+    uint8_t list[CR_BAR_LIST_BYTES_MAX] = {0}, votes[4 * CR_BAR_VOTE_BYTES];
+    cr_bar_list_append(list, 5, &(struct cr_hash){{5}});
+    cr_bar_list_append(list, 7, &(struct cr_hash){{7}});
+    for (enum cr_bar_step step = CR_BAR_ECHO; step <= CR_BAR_READY; step++) {
+        cr_bar_vote_store(votes, step, &(struct cr_bar_vote){step, 1, 0, cr_bar_list_hash(list)});
+        cr_bar_vote_store(votes, 2 + step, &(struct cr_bar_vote){step, 3, 9, {{9}}});
+    }
+    const struct cr_bar_message voted = {CR_BAR_VOTES, 0, 3, 0, votes, sizeof votes};
+    size_t at = add_bar_frame(
+        0, 1, &(struct cr_bar_message){CR_BAR_LIST, 0, 3, 1, list, cr_bar_list_bytes(list)});
+    for (uint8_t peer = 1; peer <= 3; peer++)
+        at = add_bar_frame(at, peer, &voted);
+    put("bar_fuzz", "broadcasts", at);
+    put("bar_fuzz", "proof",
+        add_bar_frame(0, 1, &(struct cr_bar_message){CR_BAR_PROOF, 0, 3, 0, list, 40}));
 }
 
 /* The PRNG picks validator-add or validator-stake; three seeds cover both. */
@@ -522,6 +551,7 @@ int main(int argc, char **argv)
     put_commits(&prng);
     put_messages(&prng);
     put_evidence(&prng);
+    put_bars();
     put_events(&prng);
     put_ranges(&prng);
     put_validators(&prng);

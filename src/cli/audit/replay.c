@@ -123,6 +123,10 @@ static void print_event(const struct replay *replay, const struct cr_event *even
     case CR_EVENT_PROBE:
     case CR_EVENT_PROBE_REPLY:
     case CR_EVENT_GIVEN:
+    case CR_EVENT_BARS:
+    case CR_EVENT_LISTED:
+    case CR_EVENT_CERTIFIED:
+    case CR_EVENT_ADOPT:
     case CR_EVENT_REFUTED: break;
     }
     printf("%10" PRIu64 " %14" PRIu64 " %-14s peer %-3" PRIu32 " %3" PRIu32 " effects %s\n",

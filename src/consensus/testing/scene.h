@@ -47,7 +47,7 @@ static void scene_init(struct scene *s, uint32_t validators, const uint64_t *sta
     struct cr_arena arena;
     cr_arena_init(&arena, s->memory, SCENE_MEMORY);
     cr_schedule_init(&s->schedule, &s->committee);
-    cr_dag_init(&s->dag, &arena, validators, 64, 0);
+    cr_dag_init(&s->dag, &arena, &(struct cr_dag_size){validators, validators, 64}, 0);
     cr_decider_init(&s->decider, &arena, &s->dag, &s->committee, &s->schedule);
     s->count = 0;
 }
@@ -169,12 +169,12 @@ static void scene_settle(struct scene *s)
 static void scene_feed(struct scene *s, uint32_t i)
 {
     const struct scene_vertex *v = &s->vertices[i];
-    const struct cr_dag_arrival arrival = {.header = &v->header,
-                                           .digest = &v->digest,
-                                           .body = i,
-                                           .wait_above = s->dag.gc_round,
-                                           .returning = true};
-    CR_ASSERT(cr_dag_has_room(&s->dag, &arrival));
+    const struct cr_dag_arrival arrival = {
+        .header = &v->header,
+        .digest = &v->digest,
+        .body = i,
+        .wait_above = s->dag.gc_round,
+    };
     cr_dag_insert(&s->dag, &arrival);
     scene_settle(s);
 }

@@ -11,9 +11,9 @@
 
 enum {
     STUCK_US = 10 * 1000 * 1000, /* without a commit: leave it to ordinary fetching for a while */
-    RESCUE_US = 1000 * 1000,     /* without a commit while a peer has more (protocol 8.4) */
     LATER_EPOCH_US = 100 * 1000, /* without a commit while a peer is in a later epoch */
-    PAUSE_US = 1000 * 1000,      /* between the last range and the next attempt */
+    PATIENCE_US_MIN = 100 * 1000,
+    PATIENCE_US_MAX = 1000 * 1000,
 };
 
 uint64_t cr_sync_claimed_stake(const struct cr_core *core, uint64_t index)
@@ -48,24 +48,42 @@ static bool behind_by(const struct cr_core *core, uint64_t commits)
     return is_claimed(core, core->chain.index + commits);
 }
 
+/* How long ordinary fetching has: before a rescue, and between two attempts. */
+static uint64_t patience_us(const struct cr_core *core)
+{
+    const uint64_t us = UINT64_C(4) * core->config.round_timeout_us;
+    return cr_min(cr_max(us, PATIENCE_US_MIN), PATIENCE_US_MAX);
+}
+
+static bool has_a_peer_more(const struct cr_core *core)
+{
+    for (uint32_t p = 0; p < core->validators_count; p++) {
+        if (core->peers[p].up && core->peers[p].claimed_index > core->chain.index) return true;
+    }
+    return false;
+}
+
 /* A peer has had more commits for a while, and none is made here: what decided them may be in its
  * log only. The claim of a single peer is enough, because this node goes on proposing and fetching
  * meanwhile. */
-static bool needs_rescue(const struct cr_core *core)
+static uint64_t rescue_at_us(struct cr_core *core)
 {
-    const struct cr_sync *sync = &core->sync;
-    if (stake_in_later_epoch(core) > 0 && core->now_us - sync->moved_us >= LATER_EPOCH_US)
-        return true;
-    return sync->behind_us > 0 && core->now_us - sync->behind_us >= RESCUE_US;
+    struct cr_sync *sync = &core->sync;
+    if (!has_a_peer_more(core))
+        sync->behind_us = 0;
+    else if (sync->behind_us == 0)
+        sync->behind_us = core->now_us;
+    const uint64_t at_us = sync->behind_us > 0 ? sync->behind_us + patience_us(core) : CR_NEVER;
+    return stake_in_later_epoch(core) > 0 ? cr_min(at_us, sync->moved_us + LATER_EPOCH_US) : at_us;
 }
 
 /* False: not needed, or not yet. */
 static bool start_sync(struct cr_core *core)
 {
     struct cr_sync *sync = &core->sync;
-    if (core->now_us < sync->not_before_us) return false;
     const bool behind = behind_by(core, CR_SYNC_LAG);
-    if (!behind && !needs_rescue(core)) return false;
+    sync->wake_us = cr_max(behind ? 0 : rescue_at_us(core), sync->not_before_us);
+    if (core->now_us < sync->wake_us) return false;
     if (!behind) CR_COVER(rescue);
     sync->active = true;
     sync->rescue = !behind;
@@ -88,7 +106,7 @@ static void stop_sync(struct cr_core *core, uint64_t pause_us)
     struct cr_sync *sync = &core->sync;
     sync->active = false;
     sync->not_before_us = core->now_us + pause_us;
-    sync->wake_us = CR_NEVER;
+    sync->wake_us = pause_us > 0 ? sync->not_before_us : CR_NEVER;
     cr_sync_requests_cancel(core);
     cr_fetch_expect(core, core->now_us); /* missing vertices were not fetched meanwhile */
 }
@@ -120,7 +138,7 @@ void cr_sync_run(struct cr_core *core)
         return;
     }
     if (!cr_sync_requests_run(core)) {
-        stop_sync(core, PAUSE_US); /* what is left is new enough to be fetched */
+        stop_sync(core, patience_us(core)); /* what is left is new enough to be fetched */
         return;
     }
     /* The newest commits are decided by vertices that no range contains yet. With ranges alone a

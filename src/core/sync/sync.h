@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sync.h: catching up with old commits (docs/spec/sync.md 8). Only the files of the core include
- * this header. Each of the four files below keeps its state in a structure of its own. */
+ * this header. Each of the five files below keeps its state in a structure of its own. */
 #ifndef CR_CORE_SYNC_SYNC_H
 #define CR_CORE_SYNC_SYNC_H
 
@@ -13,6 +13,9 @@ enum {
     CR_SYNC_PAUSE_US = CR_BACKOFF_USELESS_US,
     CR_SYNC_NO_PROGRESS_US = 1000 * 1000, /* ranges without a commit are useless after this */
     CR_SYNC_CLAIMS_KEPT = 8,              /* what peers said about commits not decided here */
+    /* Commits within which some are confirmed: a validator attests a commit of its own window. */
+    CR_SYNC_CONFIRM_LAG = CR_ROUND_WINDOW,
+    CR_SYNC_CHAIN_MAX = 2 * CR_SYNC_CONFIRM_LAG,
 };
 
 /* ---- sync.c: when to catch up, and when to stop ---- */
@@ -70,6 +73,7 @@ struct cr_sync_requests {
     uint64_t parts_us;      /* how long all parts of a commit may take */
     bool needs_uncommitted; /* ranges came, commits did not (protocol 8.4) */
     uint64_t delivered_us;  /* when the host was last told to deliver a range */
+    uint64_t adopting;      /* last commit that was delivered as confirmed, since the restart */
 };
 
 void cr_sync_requests_start(struct cr_core *core);
@@ -161,5 +165,30 @@ void cr_sync_claims_pause_useless(struct cr_core *core);
 /* Compares the kept claims with a commit of ours. Returns a peer whose claim is false; the caller
  * excludes it and calls again. validators_count: none. */
 uint32_t cr_sync_claims_find_false(struct cr_core *core, uint64_t index, const struct cr_hash *own);
+
+/* ---- sync_confirm.c: which commits beyond ours a correct validator has made ---- */
+
+struct cr_sync_voucher {
+    uint64_t index;
+    struct cr_hash digest;
+};
+
+struct cr_sync_confirm {
+    struct cr_hash digests[CR_SYNC_CHAIN_MAX]; /* by index: a chain after our last commit ... */
+    uint64_t last;                             /* ... up to this one, ... */
+    uint64_t confirmed;                        /* ... which is confirmed up to this one */
+    struct cr_sync_voucher vouchers[CR_VALIDATORS_MAX];
+};
+
+/* Adds a delivered range of `peer` to the chain, in place of what differs from it. */
+void cr_sync_confirm_extend(struct cr_core *core, uint32_t peer, const struct cr_claim *claim);
+/* A member says that it has made this commit. */
+void cr_sync_confirm_vouch(struct cr_core *core, uint32_t member, uint64_t index,
+                           const struct cr_hash *digest);
+void cr_sync_confirm_certify(struct cr_core *core, const struct cr_event *event);
+/* Whether this commit is confirmed, and not made here yet. */
+bool cr_sync_is_confirmed(const struct cr_core *core, uint64_t index, const struct cr_hash *digest);
+/* This node has computed a commit. False: another one is confirmed. */
+bool cr_sync_confirm_commit(struct cr_core *core, uint64_t index, const struct cr_hash *digest);
 
 #endif

@@ -146,18 +146,18 @@ static void the_end_of_an_epoch_is_requested_again(void **state)
 }
 
 /* The peers have one commit more than this core, and nothing that it knows of is missing. After a
- * second without a commit it requests the range, and then the vertices that no commit contains:
+ * while without a commit it requests the range, and then the vertices that no commit contains:
  * what decided the commit may be among these. */
 static void a_single_missing_commit_is_requested(void **state)
 {
     (void)state;
     start_behind(1);
-    now_us = SECOND;
+    now_us = SECOND / 20;
     struct cr_event tick = {.kind = CR_EVENT_TICK};
     step(&tick);
     assert_int_equal(asked + asked_others, 0);
     (void)wait_for_request();
-    assert_in_range(now_us, SECOND, 2 * SECOND + 100);
+    assert_in_range(now_us, SECOND / 10, SECOND / 10 + 100);
     assert_int_equal(request.range.from_commit, 1);
     assert_int_equal(request.range.commits, 1);
     const struct cr_claim claim = {.from = 1, .count = 1};

@@ -35,10 +35,12 @@ static void send_request(struct cr_core *core, struct cr_sync_request *request, 
     CR_COVER(range_sync);
 }
 
-static void deliver_range(struct cr_core *core, struct cr_sync_request *request)
+static void deliver_range(struct cr_core *core, struct cr_sync_request *request, bool confirmed)
 {
+    struct cr_effect *give = cr_core_emit(core, CR_EFFECT_GIVE);
     request->state = CR_SYNC_REQUEST_DELIVERING;
-    cr_core_emit(core, CR_EFFECT_GIVE)->range.lane = lane_of(core, request);
+    give->range.lane = lane_of(core, request);
+    give->range.confirmed = confirmed;
 }
 
 /* The ranges that were delivered above our last commit may be wrong: requests everything above it
@@ -47,6 +49,7 @@ static void restart(struct cr_core *core)
 {
     core->sync_requests.next_commit = core->chain.index + 1;
     core->sync_requests.conflicts = 0;
+    core->sync_requests.adopting = 0;
     core->sync_requests.delivered_us = core->now_us;
     cr_sync_claims_reset(core);
 }
@@ -168,6 +171,7 @@ static void request_next_ranges(struct cr_core *core)
         const uint32_t peer = cr_sync_peers_fastest(core, from);
         if (peer == core->validators_count) return;
         to = cr_sync_peers_range_end(core, peer, from, to);
+        if (from <= core->sync_confirm.confirmed) to = cr_min(to, core->sync_confirm.confirmed);
         *request = (struct cr_sync_request){.from = from, .to = to, .started_us = core->now_us};
         send_request(core, request, peer);
     }
@@ -187,7 +191,7 @@ static bool check_claim(struct cr_core *core, struct cr_sync_request *request, u
     if (core->halted) return false;
     request->peer = peer;
     request->part = false;
-    deliver_range(core, request);
+    deliver_range(core, request, false);
     return false;
 }
 
@@ -278,6 +282,19 @@ static struct cr_sync_request *next_answered(struct cr_sync_requests *requests)
     return NULL;
 }
 
+/* Notes what the records of a range say. Returns whether all its commits are confirmed. */
+static bool confirm_range(struct cr_core *core, const struct cr_sync_request *request)
+{
+    const struct cr_claim *claim = &request->claim;
+    cr_sync_confirm_extend(core, request->peer, claim);
+    if (claim->count == 0 || !core->bars.are_run) return false;
+    const uint64_t last = claim->from + claim->count - 1;
+    if (!cr_sync_is_confirmed(core, last, &claim->digests[claim->count - 1])) return false;
+    if (claim->from <= cr_max(core->chain.index, core->sync_requests.adopting) + 1)
+        core->sync_requests.adopting = last;
+    return true;
+}
+
 /* Delivers the ranges that follow those delivered before. They may lie beyond the window of the
  * DAG: the host keeps the order, and the commits before them will have made room. */
 static void deliver_answers(struct cr_core *core)
@@ -295,9 +312,21 @@ static void deliver_answers(struct cr_core *core)
         if (request->from > core->chain.index + 1) CR_COVER(range_delivered_ahead);
         cr_sync_claims_keep(core, request, true);
         if (!request->part) requests->next_commit = request->to + 1;
-        deliver_range(core, request);
+        deliver_range(core, request, confirm_range(core, request));
         if (request->part && !request->uncommitted) return;
     }
+}
+
+/* The vertices up to commit `given` have come, and have confirmed commits that are not made here.
+ * Copies in them were refused, or wait for lists: so these commits are requested once more. */
+static void request_confirmed(struct cr_core *core, uint64_t given)
+{
+    const uint64_t next = core->chain.index + 1;
+    if (cr_authors_is_empty(&core->bars.authors) || core->sync_confirm.confirmed < next) return;
+    if (given < next || core->sync_requests.next_commit <= next) return;
+    if (core->sync_requests.adopting >= next) return;
+    CR_COVER(confirmed_range_requested);
+    restart(core);
 }
 
 void cr_sync_requests_on_given(struct cr_core *core, const struct cr_event *event)
@@ -310,6 +339,7 @@ void cr_sync_requests_on_given(struct cr_core *core, const struct cr_event *even
         cr_sync_requests_exclude(core, request->peer, request->from);
         return;
     }
+    if (!request->part) request_confirmed(core, request->to);
     if (!request->part || request->from <= core->chain.index || !core->peers[request->peer].up) {
         request->state = CR_SYNC_REQUEST_FREE;
         return;
@@ -402,7 +432,9 @@ static void check_progress(struct cr_core *core)
 {
     struct cr_sync_requests *requests = &core->sync_requests;
     const uint64_t useless_us = useless_from_us(core);
-    const bool far = requests->next_commit > core->chain.index + UINT64_C(2) * CR_SYNC_COMMITS_MAX;
+    const bool has_bars = !cr_authors_is_empty(&core->bars.authors);
+    const uint64_t ahead_max = has_bars ? CR_SYNC_CONFIRM_LAG : 2 * CR_SYNC_COMMITS_MAX;
+    const bool far = requests->next_commit > core->chain.index + ahead_max;
     if (useless_us == CR_NEVER || (!far && core->now_us < useless_us)) return;
     CR_COVER(range_without_commits);
     if (has_all_commits(core))

@@ -171,6 +171,8 @@ const struct cr_metric cr_metrics[] = {
      ONE(node.core.stripped_total)},
     {"creto_equivocations_total", "Second vertices of one author for one round.",
      ONE(node.core.equivocations_total)},
+    {"creto_barred_validators", "Equivocators of this epoch whose vertices need a list.",
+     ONE(barred_count)},
     {"creto_contradictions_total", "Attestations that differ from this node's digests.",
      ONE(node.core.differences_total)},
     {"creto_probing",

@@ -63,6 +63,7 @@ static void derive(struct cr_scrape *s)
                  used = total - (double)s->node.counters.disk_free_bytes;
     s->is_probing = core->probe.open || core->probe.listening;
     s->is_running = true;
+    s->barred_count = cr_authors_count(&core->barred);
     (void)snprintf(s->next_protocol, sizeof s->next_protocol, "%u", s->node.outlook.next);
     s->disk_used_bps = used > 0 ? (uint64_t)((used * 20000 / total + 1) / 2) : 0; /* rounded */
     s->slots[0] = core->slots_direct;

@@ -34,7 +34,7 @@ struct cr_scrape {
 
     /* Derived from the above. The values of a label are the indices of an array. */
     bool is_probing, is_running;
-    uint64_t disk_used_bps;
+    uint64_t barred_count, disk_used_bps;
     char next_protocol[12];
     uint64_t slots[3], lookups[2];
     struct {

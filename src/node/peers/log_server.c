@@ -24,6 +24,7 @@ struct request {
     struct cr_log_position vertex;   /* sequence 0: the request is for a range */
     uint64_t from_commit, to_commit; /* as in SYNC */
     uint32_t skip;
+    bool with_slices;
 };
 
 /* The requests of a peer, oldest first, and its answer that the main loop has not taken yet. */
@@ -113,7 +114,8 @@ static struct cr_net_block *read_answer(struct cr_range_server *ranges,
         cr_range_server_answer(ranges, &(struct cr_message){.type = CR_MESSAGE_SYNC,
                                                             .from_commit = request->from_commit,
                                                             .to_commit = request->to_commit,
-                                                            .skip = request->skip});
+                                                            .skip = request->skip,
+                                                            .with_slices = request->with_slices});
     return cr_byz_answer(&answer) ? frame_of(&answer) : NULL;
 }
 
@@ -252,7 +254,8 @@ bool cr_log_server_request_range(struct cr_log_server *s, uint32_t peer,
     return put(s, peer,
                &(struct request){.from_commit = sync->from_commit,
                                  .to_commit = sync->to_commit,
-                                 .skip = sync->skip});
+                                 .skip = sync->skip,
+                                 .with_slices = sync->with_slices});
 }
 
 bool cr_log_server_request_vertex(struct cr_log_server *s, uint32_t peer,

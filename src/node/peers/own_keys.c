@@ -258,13 +258,13 @@ void cr_node_choose_transport_key(struct cr_node *node, bool is_cut_off)
 /* ---- votes on how an epoch began: signed with the keys of the epoch before ---- */
 
 /* If the state cannot be read, the key of the running epoch is the best guess. */
-static struct cr_public_key find_voter(const struct cr_node *node, uint64_t epoch, uint32_t seat)
+struct cr_public_key cr_node_find_key(const struct cr_node *node, uint64_t epoch, uint32_t seat)
 {
     struct cr_genesis_validator voter = node->validators[seat];
     if (cr_protocol_has(node->view->committee.protocol, CR_FEATURE_KEY_ROTATION) &&
         cr_state_reader_begin(node->reader) == CR_OK) {
-        (void)cr_validators_find(node->genesis, cr_state_reader_state(node->reader), epoch - 1,
-                                 seat, &voter);
+        (void)cr_validators_find(node->genesis, cr_state_reader_state(node->reader), epoch, seat,
+                                 &voter);
         (void)!cr_state_reader_end(node->reader);
     }
     return voter.consensus_key;
@@ -273,7 +273,7 @@ static struct cr_public_key find_voter(const struct cr_node *node, uint64_t epoc
 bool cr_node_verify_epoch(void *context, uint64_t epoch, uint32_t seat,
                           const struct cr_hash *origin, const uint8_t *signature)
 {
-    const struct cr_public_key key = find_voter(context, epoch, seat);
+    const struct cr_public_key key = cr_node_find_key(context, epoch - 1, seat);
     return cr_epoch_vote_valid(origin, &key, signature);
 }
 
@@ -297,7 +297,7 @@ bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *ori
                         uint8_t *signature)
 {
     const struct cr_node *node = context;
-    const struct cr_public_key voter = find_voter(node, epoch, node->view->self);
+    const struct cr_public_key voter = cr_node_find_key(node, epoch - 1, node->view->self);
     const bool is_replaced = !cr_public_key_equal(&voter, &node->own_key);
     struct cr_consensus_key *old = is_replaced ? load_old(node, &voter) : NULL;
     struct cr_consensus_key *key = is_replaced ? old : node->consensus_key;

@@ -56,7 +56,7 @@ static void drop_block(struct cr_bodies *bodies, uint32_t body)
     struct cr_body *item = &bodies->items[body];
     if (!item->block) return;
     leave_cache(bodies, body);
-    bodies->bytes_used -= item->block->bytes_count;
+    if (!item->is_head || item->verifying) bodies->bytes_used -= item->block->bytes_count;
     cr_net_block_give(item->block);
     item->block = NULL;
 }
@@ -170,9 +170,29 @@ void cr_body_logged(struct cr_bodies *bodies, uint32_t body, const struct cr_log
     enter_cache(bodies, body);
 }
 
+/* Without memory for the head, the whole block stays. */
+static void drop_payload(struct cr_bodies *bodies, struct cr_body *item)
+{
+    struct cr_net_block *head = cr_net_block_copy(item->block->bytes, item->payload_offset);
+    bodies->bytes_used -= item->block->bytes_count;
+    if (!head) return;
+    cr_net_block_give(item->block);
+    item->block = head;
+}
+
+void cr_body_strip(struct cr_bodies *bodies, uint32_t body)
+{
+    struct cr_body *item = cr_body_get(bodies, body);
+    if (item->position.sequence > 0) return; /* the log has it */
+    item->is_head = true;
+    if (!item->verifying) drop_payload(bodies, item);
+}
+
 void cr_body_verified(struct cr_bodies *bodies, uint32_t body)
 {
-    cr_body_get(bodies, body)->verifying = false;
+    struct cr_body *item = cr_body_get(bodies, body);
+    item->verifying = false;
+    if (item->is_head) drop_payload(bodies, item);
     enter_cache(bodies, body);
 }
 

@@ -28,6 +28,7 @@ struct cr_body {
     uint8_t *verdicts; /* an enum cr_sig_verdict for each transaction; NULL: not verified */
     bool verifying;    /* workers are writing the verdicts and reading the bytes */
     bool cached;       /* the vertex is in the log, so its block can be evicted */
+    bool is_head;      /* cr_body_strip was called */
     struct cr_log_position position; /* sequence 0: not in the log yet */
 };
 
@@ -69,6 +70,9 @@ void cr_body_describe(struct cr_body *body, const struct cr_vertex *vertex);
 void cr_body_logged(struct cr_bodies *bodies, uint32_t body,
                     const struct cr_log_position *position);
 void cr_body_verified(struct cr_bodies *bodies, uint32_t body); /* ends `verifying` */
+/* Keeps only header and signature, as soon as no worker reads the rest. They count for no limit of
+ * bytes: the core keeps at most one for a slot. */
+void cr_body_strip(struct cr_bodies *bodies, uint32_t body);
 /* Evicts a large vertex. Few peers ask for it now, and the next one gets memory that is cached. */
 void cr_body_executed(struct cr_bodies *bodies, uint32_t body);
 

@@ -131,6 +131,23 @@ static void logged_bodies_begin_without_bytes(void **state)
     assert_reads(again, 5);
 }
 
+/* Workers may still read the payload when the core gives it up. */
+static void a_head_stays_without_its_payload(void **state)
+{
+    (void)state;
+    const uint32_t handle = new_body(3);
+    struct cr_body *body = cr_body_get(&bodies, handle);
+    body->verifying = true;
+    cr_body_strip(&bodies, handle);
+    assert_int_equal(body->block->bytes_count, BLOCK);
+    cr_body_verified(&bodies, handle);
+    assert_int_equal(body->block->bytes_count, BLOCK - PAYLOAD);
+    assert_int_equal(body->block->bytes[BLOCK - PAYLOAD - 1], 3);
+    assert_int_equal(bodies.bytes_used, 0);
+    cr_body_give(&bodies, handle);
+    assert_int_equal(bodies.bytes_used, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +155,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(own_vertices_always_fit, set_up, tear_down),
         cmocka_unit_test_setup_teardown(bytes_stay_while_they_are_verified, set_up, tear_down),
         cmocka_unit_test_setup_teardown(logged_bodies_begin_without_bytes, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_head_stays_without_its_payload, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -79,7 +79,7 @@ static void run_with_pauses(struct cr_sim *sim, uint64_t until_us)
 static struct speed measure_speed(uint32_t count, bool wide, const struct timing *when)
 {
     static const struct cr_sim_hooks hooks = {.late_us = late_by_timing, .on_commit = end_pause};
-    const uint64_t from_us = wide ? 10000000 : 1000000, took_us = wide ? 50000000 : 3000000;
+    const uint64_t from_us = wide ? 10000000 : 2000000, took_us = wide ? 50000000 : 3000000;
     uint64_t before[CR_SIM_NODES_MAX] = {0}, least = UINT64_MAX;
     liars = (count - 1) / 3;
     timing = *when;

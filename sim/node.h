@@ -139,6 +139,8 @@ struct cr_sim_node {
     uint64_t signalled; /* until which commit the signal of this process holds (programs.h) */
     bool forked;        /* on another branch than struct cr_check records */
     bool halted;
+    bool is_old_unprovably; /* its data went back in time, and peers may not know; over all lives */
+    bool has_trusted_guard; /* since then it has signed on because the chain stood */
     bool peers_up[CR_SIM_NODES_MAX];
     struct cr_sim_node_orders orders;
     struct cr_sim_node_counters counters;

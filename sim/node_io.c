@@ -809,6 +809,13 @@ static void before_step(void *context, const struct cr_event *event)
     cr_sim_recorder_add(node->place, event);
 }
 
+static void note_trust(struct cr_sim_node *node)
+{
+    struct cr_core_stats stats;
+    cr_core_stats(node->view->core, &stats);
+    node->has_trusted_guard |= stats.probe.trusts_guard;
+}
+
 static void after_step(void *context, const struct cr_event *event,
                        const struct cr_effects *effects)
 {
@@ -824,6 +831,7 @@ static void after_step(void *context, const struct cr_event *event,
     cr_ranges_after_step(node, effects);
     cr_trace_step(node, event, effects);
     cr_check_count_step(node);
+    if (node->is_old_unprovably) note_trust(node);
     if (event->kind != CR_EVENT_CLOSE) return;
     cr_core_stats(node->view->core, &node->stats);
     cr_check_sum(node);

@@ -227,6 +227,10 @@ static bool check_one_voice(struct cr_sim_node *node, const struct cr_sim_body *
     }
     const struct cr_hash *sent = &check->sent[node->self].digests[at];
     if (cr_hash_equal(sent, &own->digest)) return true;
+    if (node->has_trusted_guard) { /* no rule can prevent this one: from now on it is a liar */
+        node->sim->liars |= 1u << node->self;
+        return false;
+    }
     cr_run_fail("EQUIVOCATION: node %" PRIu32 " sends %s for round %" PRIu32
                 " and has sent %s before",
                 node->self, digest_text(&own->digest), own->round, digest_text(sent));

@@ -47,7 +47,7 @@ bool cr_attack_begin(struct cr_attack *attack, struct cr_sim *sim, uint32_t vict
                      struct cr_prng *prng);
 /* Signs a valid vertex without payload. CR_MAP_NONE: it would have no quorum of parents. */
 uint32_t cr_attack_forge(struct cr_attack *attack, const struct cr_forgery *forgery);
-/* Sends the victim the forged vertices from place `first` on, in some order: all, or up to `end`. */
+/* Sends the victim the forged vertices from place `first` on, in some order. */
 void cr_attack_show(struct cr_attack *attack, uint32_t first);
 void cr_attack_show_part(struct cr_attack *attack, uint32_t first, uint32_t end);
 

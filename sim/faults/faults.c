@@ -240,7 +240,7 @@ static bool has_newer(const struct cr_sim_disk *disk, uint32_t from, uint32_t au
 
 /* Whether in any answers that a start waits for there is one of a correct node that has accepted
  * a vertex of `node` newer than this copy of its guard, and will not forget it. Without that, a
- * copy that passes for the newest guard is beyond what the protocol promises (4.8). */
+ * node that the chain needs may sign a round twice (4.8). */
 static bool is_remembered(const struct cr_sim *sim, const struct cr_sim_node *node,
                           const struct cr_guard_record *guard)
 {
@@ -284,7 +284,7 @@ static void restore(struct cr_sim *sim, uint32_t place)
     if (node->alive) cr_sim_node_crash(node, false);
     if (entry->fault == CR_FAULT_BACKUP && passes_for_whole(node, sim->backups[place]) &&
         !is_remembered(sim, node, &node->disk.guard_durable))
-        return;
+        node->is_old_unprovably = true;
     cr_trace_note(sim, node->self, "data of old", sim->backups[place]);
     cr_act(entry->fault, entry->value);
     if (entry->fault == CR_FAULT_ROLLBACK) {
@@ -293,8 +293,9 @@ static void restore(struct cr_sim *sim, uint32_t place)
          * nothing (docs/spec/signing.md 4.8; seed 0x1513c8b). */
         struct cr_guard_record covered = *guard;
         covered.round++;
-        cr_sim_disk_restore_guard(&node->disk, guard,
-                                  entry->value == 0 || !is_remembered(sim, node, &covered));
+        const bool is_noticed = entry->value == 0; /* the guard is in another file */
+        if (!is_noticed && !is_remembered(sim, node, &covered)) node->is_old_unprovably = true;
+        cr_sim_disk_restore_guard(&node->disk, guard, is_noticed);
     }
     cr_sim_disk_restore(&node->disk, sim->backups[place]);
 }

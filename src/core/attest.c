@@ -83,6 +83,35 @@ void cr_attest_own(struct cr_core *core, enum cr_attested kind, uint64_t index,
     }
 }
 
+/* A vertex attests only commits with a lower leader round than its own. */
+void cr_attest_on_commit(struct cr_core *core)
+{
+    cr_attest_own(core, CR_ATTESTED_COMMIT, core->chain.index, &core->chain.digest);
+    if (core->chain.leader_round < core->own.inherited)
+        core->attest.earlier_index = core->chain.index;
+}
+
+/* An earlier run may have had a fault, which was repaired since. Another digest for the same index
+ * would be evidence, so we attest index 0 instead. A commit that comes from our log is the same. */
+void cr_attest_state(struct cr_core *core, struct cr_header *header)
+{
+    const struct cr_own *own = &core->own;
+    if (core->proposed_total == 0 && own->inherited > 0)
+        core->attest.earlier_index = core->chain.index;
+    if (own->has_whole_log || core->chain.leader_round >= own->inherited) {
+        header->commit_index = core->chain.index;
+        header->commit_digest = core->chain.digest;
+    }
+    if (core->executed_index > core->attest.earlier_index) {
+        header->executed_index = core->executed_index;
+        header->effects_digest = core->effects_digest;
+    }
+    if (core->checkpoint_index > core->attest.earlier_index) {
+        header->checkpoint_index = core->checkpoint_index;
+        header->state_root = core->state_root;
+    }
+}
+
 /* Two statements of an author about one index that differ are evidence, if both vertices are here.
  * Reported once for each author. */
 static void report_contradiction(struct cr_core *core, const struct cr_attest_claim *last,

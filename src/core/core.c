@@ -268,7 +268,7 @@ static bool commit(struct cr_core *core)
     struct cr_schedule_state *schedule = &core->commit_schedules[core->commits++];
     cr_schedule_save(&core->schedule, &core->score, schedule);
     announce(core, &made, schedule);
-    cr_attest_own(core, CR_ATTESTED_COMMIT, made.record.index, &made.digest);
+    cr_attest_on_commit(core);
     cr_sync_on_commit(core, made.record.index, &made.digest);
     raise_horizon(core);
     cr_pacemaker_on_commit(core);
@@ -355,6 +355,7 @@ static void on_start(struct cr_core *core, const struct cr_event *start)
     check_restored(core);
     core->started = true;
     if (core->chain.leader_round > 0) CR_COVER(restart_from_a_head);
+    core->own.has_whole_log = signed_round <= core->own.proposed && start->memory != CR_MEMORY_LOST;
     if (signed_round > core->own.proposed) {
         CR_COVER(restart_with_a_burned_round);
         core->own.proposed = signed_round;

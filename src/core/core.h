@@ -363,6 +363,7 @@ struct cr_probe_stats {
     uint32_t bound;             /* this key has signed nothing above this round; 0: not known */
     uint64_t listen_us;         /* not used any more: 0 */
     struct cr_authors answered; /* peers whose answers count */
+    bool trusts_guard;          /* the chain stood, so this node signs on by its guard alone */
 };
 
 struct cr_core_stats {

@@ -36,6 +36,7 @@ struct cr_own {
     uint32_t proposed;  /* highest round that may be signed already: only higher ones are signed */
     uint32_t inherited; /* highest round that earlier runs of this node can have signed */
     bool twin;          /* another process signs with our key: we do not (protocol 4.7) */
+    bool has_whole_log; /* at START it had the vertex of round `inherited` */
     uint32_t round;     /* of our highest accepted vertex */
     uint32_t pending;   /* id of our vertex that is not durable yet ... */
     uint64_t sequence;  /* ... and of its STORE */
@@ -54,8 +55,9 @@ struct cr_pacemaker {
     uint32_t idle_rounds;     /* own rounds since there was something to order, or a peer came */
     uint32_t announced_round; /* a member has said that it proposes this one */
     bool stalled;
-    bool pausing;          /* the next round is put off because there is nothing to order */
-    uint8_t prompt_rounds; /* own rounds that need not wait for the round delay */
+    bool pausing;           /* the next round is put off because there is nothing to order */
+    uint8_t hurried_rounds; /* own rounds without an idle delay, for a peer that has started */
+    uint8_t prompt_rounds;  /* own rounds that need not wait for the round delay */
     uint64_t wake_us;
 };
 
@@ -94,11 +96,16 @@ struct cr_signing_answer {
     uint32_t round_of_ours; /* highest one of our key that it has accepted */
 };
 struct cr_signing_recovery {
-    enum cr_memory memory; /* SURE: recovery is over */
-    bool may_be_copy;      /* the guard may be an old copy, until we sign */
-    bool is_copy;          /* it was proven */
-    uint32_t bound;        /* after LOST: no earlier run has signed above it; 0: not known */
-    bool twin_asked;       /* the last probe, after the bound was passed */
+    enum cr_memory memory;      /* SURE: recovery is over */
+    bool may_be_copy;           /* the guard may be an old copy, until we sign */
+    bool is_copy;               /* it was proven */
+    bool was_lost;              /* at the start, or by that proof */
+    bool trusts_guard;          /* the chain stood, so this node has not waited for a bound */
+    uint32_t bound;             /* no earlier run has signed above it; 0: not known */
+    uint32_t guess;             /* KEPT: becomes the bound when a leader above it is committed */
+    uint64_t answered_us;       /* KEPT: since when a quorum has answered; 0: none has */
+    struct cr_authors starting; /* peers that have probed us */
+    bool twin_asked;            /* the last probe, after the bound was passed */
     uint64_t nonce;
     uint32_t highest_seen;  /* round of a vertex of our key that came from outside */
     uint32_t start_horizon; /* at START: vertices up to here may have been accepted and forgotten */
@@ -131,6 +138,7 @@ struct cr_attest {
     struct cr_contradiction differed[CR_ATTESTED_COUNT][CR_VALIDATORS_MAX]; /* ... and how */
     uint64_t differences_total;
     struct cr_authors reported; /* for two statements about one index */
+    uint64_t earlier_index;     /* earlier runs may have attested the commits up to here */
 };
 
 struct cr_core_bars {
@@ -294,6 +302,8 @@ void cr_attest_own(struct cr_core *core, enum cr_attested kind, uint64_t index,
 void cr_attest_range(struct cr_core *core, uint32_t peer, uint64_t index, const struct cr_hash *own,
                      const struct cr_hash *claimed);
 /* The statements in the signed header of another author. */
+void cr_attest_on_commit(struct cr_core *core);
+void cr_attest_state(struct cr_core *core, struct cr_header *header); /* for our next vertex */
 void cr_attest_check_header(struct cr_core *core, const struct cr_event_vertex *arrival);
 /* Our own value of that index; NULL: not kept, or not reached. */
 const struct cr_hash *cr_attest_find(const struct cr_core *core, enum cr_attested kind,

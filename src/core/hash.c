@@ -103,7 +103,7 @@ static void hash_contradiction(struct cr_hasher *hasher, const struct cr_contrad
 static void hash_attest(struct cr_hasher *hasher, const struct cr_core *core)
 {
     const struct cr_attest *attest = &core->attest;
-    WHOLE(struct cr_attest, 104544);
+    WHOLE(struct cr_attest, 104552);
     HASH(hasher, attest->differences_total);
     hash_authors(hasher, &attest->reported);
     for (uint32_t k = 0; k < CR_ATTESTED_COUNT; k++) {
@@ -179,17 +179,21 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
     const struct cr_pacemaker *pace = &core->pacemaker;
     WHOLE(struct cr_own, 48);
     WHOLE(struct cr_pacemaker, 80);
-    WHOLE(struct cr_signing_recovery, 1592);
+    WHOLE(struct cr_signing_recovery, 1624);
     WHOLE(struct cr_waits, 1048);
     HASH(hasher, own->proposal, own->proposed, own->inherited, own->twin, own->round, own->pending,
          own->sequence, own->proposed_us, own->unserved);
     HASH(hasher, pace->waiting_round, pace->since_us, pace->timeout_us, pace->grown_round,
          pace->wake_us, pace->quorum_us, pace->committed_us, pace->idle_rounds, pace->stalled);
-    HASH(hasher, pace->pausing, pace->prompt_rounds, pace->announced_round, pace->behind_us);
+    HASH(hasher, pace->pausing, pace->prompt_rounds, pace->hurried_rounds, pace->announced_round,
+         pace->behind_us);
     const struct cr_signing_recovery *recovery = &core->recovery;
     HASH(hasher, recovery->memory, recovery->may_be_copy, recovery->is_copy, recovery->bound,
          recovery->twin_asked, recovery->nonce, recovery->highest_seen, recovery->start_horizon,
          recovery->attempts, recovery->retry_us, recovery->wake_us);
+    HASH(hasher, recovery->was_lost, recovery->trusts_guard, recovery->guess, recovery->answered_us,
+         core->own.has_whole_log, core->attest.earlier_index);
+    hash_authors(hasher, &recovery->starting);
     for (uint32_t p = 0; p < core->validators_count; p++) {
         const struct cr_signing_answer *answer = &recovery->answers[p];
         HASH(hasher, answer->valid, answer->recovering, answer->round, answer->round_of_ours);
@@ -223,7 +227,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 192944);
+    WHOLE(struct cr_core, 192992);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

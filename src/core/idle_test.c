@@ -179,7 +179,7 @@ static void the_first_vertex_ends_the_pause(void **state)
 }
 
 /* A validator that has just started may need rounds of the others before it can sign. It may be
- * connected for long by then, because it had to catch up first; so its probes count as well. */
+ * connected for long by then, because it had to catch up first; so its probes end the pauses. */
 static void peers_that_start_make_rounds_quick(void **state)
 {
     (void)state;
@@ -189,7 +189,8 @@ static void peers_that_start_make_rounds_quick(void **state)
     for (size_t i = 0; i < CR_COUNT_OF(events); i++) {
         assert_true(idle_until(&config, LONG) > 29 * SECOND);
         step(&events[i]);
-        assert_in_range(pause_after(LONG), IDLE_US, IDLE_US + 1000);
+        const uint64_t pause_us = events[i].kind == CR_EVENT_PROBE ? DELAY_US : IDLE_US;
+        assert_in_range(pause_after(LONG), pause_us, pause_us + 1000);
         free_core();
     }
 }

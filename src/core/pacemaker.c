@@ -97,7 +97,8 @@ static uint32_t skip_decided_rounds(struct cr_core *core, uint32_t next)
     }
     if (pacemaker->behind_us == 0) pacemaker->behind_us = core->now_us;
     const bool has_time = core->now_us - pacemaker->behind_us < core->config.round_timeout_us;
-    if (has_time && core->own.proposed >= core->dag.gc_round) return next;
+    const bool may_be_signed = core->recovery.trusts_guard && core->proposed_total == 0;
+    if (has_time && !may_be_signed && core->own.proposed >= core->dag.gc_round) return next;
     if (core->dag.gap_round > core->dag.gc_round) cr_dag_mark_gaps(&core->dag);
     uint32_t round = core->chain.leader_round + 3;
     while (round > next && !cr_parents_have_quorum(core, round))
@@ -212,6 +213,7 @@ static uint64_t earliest_us(const struct cr_core *core, uint32_t round)
     if (proposed_us == 0) return 0;
     if (core->waiting > 0 || core->payload_pending > 0)
         return proposed_us + (core->pacemaker.prompt_rounds > 0 ? 0 : config->round_delay_us);
+    if (core->pacemaker.hurried_rounds > 0) return proposed_us + config->round_delay_us;
     if (core->pacemaker.announced_round == round ||
         !cr_authors_is_empty(&cr_dag_round(&core->dag, round)->present)) {
         CR_COVER(pause_ended_by_a_vertex);
@@ -272,12 +274,7 @@ static void propose(struct cr_core *core, uint32_t round)
     header->timestamp_ms = core->wall_ms;
     header->payload_bytes = payload_max(core, round);
     header->gc_round = core->dag.gc_round;
-    header->commit_index = core->chain.index;
-    header->commit_digest = core->chain.digest;
-    header->executed_index = core->executed_index;
-    header->effects_digest = core->effects_digest;
-    header->checkpoint_index = core->checkpoint_index;
-    header->state_root = core->state_root;
+    cr_attest_state(core, header);
     if (!cr_parents_choose(core, round, header)) {
         CR_COVER(parents_with_gaps);
         pacemaker->wake_us = core->now_us + GAPS_US;
@@ -295,6 +292,7 @@ static void propose(struct cr_core *core, uint32_t round)
     pacemaker->idle_rounds = cr_core_is_idle(core) ? pacemaker->idle_rounds + 1 : 0;
     const bool ends_pause = pacemaker->pausing && !cr_core_is_idle(core);
     count_prompt_rounds(core);
+    if (pacemaker->hurried_rounds > 0) pacemaker->hurried_rounds--;
     core->own.proposal = CR_PROPOSAL_SEALING;
     core->own.proposed = round;
     core->own.proposed_us = core->now_us;

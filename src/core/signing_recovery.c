@@ -3,16 +3,17 @@
  * process signing with it (docs/spec/signing.md 4.8)? Answered before this node signs its first
  * vertex.
  *
- * KEPT: guard and log look complete, but may be an old copy. A quorum that includes this node must
- * answer a probe. That costs no liveness: without a quorum no node can go on. A vertex of ours that
- * is not in the log proves an old copy; then the memory counts as LOST.
+ * LOST: a quorum without this node must answer a probe. Our last vertex had a quorum of parents, so
+ * one of their authors is correct, remembers its own round, and is among those that answer. Hence
+ * we have signed nothing above the highest answer plus one: the bound. Then the others must commit
+ * a leader above the bound, which they can do without us; that shows that no earlier run of this
+ * node has reached a later epoch. In the end this node probes once more: another process with our
+ * key would have signed above the bound by now, and the others would know.
  *
- * LOST: a quorum without this node must answer. Our last vertex had a quorum of parents, so one of
- * their authors is correct, remembers its own round, and is among those that answer. Hence we have
- * signed nothing above the highest answer plus one: the bound. Then the others must commit a leader
- * above the bound, which they can do without us; that shows that no earlier run of this node has
- * reached a later epoch. In the end this node probes once more, as with KEPT: another process with
- * our key would have signed above the bound by now, and the others would know.
+ * KEPT: guard and log look complete, but may be an old copy. So the node does the same, with a
+ * quorum that includes itself. Only if the chain stands without it does it trust its guard, and
+ * sign the next round. A vertex of ours that is not in the log proves an old copy; then the memory
+ * counts as LOST.
  *
  * An earlier run: this node before it was started the last time. */
 #include <string.h>
@@ -23,6 +24,8 @@
 enum {
     ASK_US_MIN = 100 * 1000,
     ASK_US_MAX = 2 * 1000 * 1000,
+    STANDS_US = 1000 * 1000, /* without a commit, and at least four timeouts */
+    HURRIED_ROUNDS = 8,      /* that a peer needs for a commit above its bound, with some slack */
 };
 
 void cr_signing_recovery_start(struct cr_core *core, const struct cr_event *start)
@@ -35,6 +38,7 @@ void cr_signing_recovery_start(struct cr_core *core, const struct cr_event *star
     recovery->start_horizon = core->dag.gc_round;
     if (start->memory != CR_MEMORY_LOST) return;
     CR_COVER(start_without_memory);
+    recovery->was_lost = true;
     core->own.inherited = UINT32_MAX; /* an earlier run may have signed any vertex that comes */
 }
 
@@ -62,11 +66,18 @@ static void start_twin_check(struct cr_core *core)
     struct cr_signing_recovery *recovery = &core->recovery;
     CR_COVER(bound_passed);
     recovery->twin_asked = true;
+    recovery->answered_us = 0;
     recovery->memory = CR_MEMORY_KEPT;
     recovery->nonce = ~recovery->nonce; /* earlier answers say nothing about that */
     memset(recovery->answers, 0, sizeof recovery->answers);
     recovery->attempts = 0;
     recovery->retry_us = core->now_us;
+}
+
+/* The round after the highest one here may be signed by now, but no later one. */
+static bool is_plausible(const struct cr_core *core, uint32_t peer)
+{
+    return core->recovery.answers[peer].round <= core->dag.highest + 1;
 }
 
 /* An answer counts only while it is plausible here. A faulty peer that names rounds far away has no
@@ -78,8 +89,7 @@ static bool counts(const struct cr_core *core, uint32_t peer)
     /* The vertex of ours that it has accepted must arrive here, or fall below the horizon. */
     if (answer->round_of_ours > core->own.proposed && answer->round_of_ours > core->dag.gc_round)
         return false;
-    /* The round after the highest one here may be signed by now, but no later one. */
-    return core->recovery.memory != CR_MEMORY_LOST || answer->round <= core->dag.highest + 1;
+    return core->recovery.memory != CR_MEMORY_LOST || is_plausible(core, peer);
 }
 
 static struct cr_authors peers_that_count(const struct cr_core *core)
@@ -98,17 +108,22 @@ static bool is_enough(const struct cr_core *core, const struct cr_authors *answe
     return cr_core_quorum(core, &set);
 }
 
-static void set_bound(struct cr_core *core, const struct cr_authors *answered)
+static uint32_t bound_by(const struct cr_core *core, const struct cr_authors *answered)
+{
+    uint32_t highest = 0;
+    for (uint32_t p = 0; p < core->validators_count; p++) {
+        if (cr_authors_has(answered, p))
+            highest = cr_max32(highest, core->recovery.answers[p].round);
+    }
+    return highest + 1;
+}
+
+static void set_bound(struct cr_core *core, uint32_t bound)
 {
     struct cr_signing_recovery *recovery = &core->recovery;
     struct cr_own *own = &core->own;
-    uint32_t highest = 0;
-    for (uint32_t p = 0; p < core->validators_count; p++) {
-        if (cr_authors_has(answered, p) && recovery->answers[p].round > highest)
-            highest = recovery->answers[p].round;
-    }
     CR_COVER(signing_state_bounded);
-    recovery->bound = highest + 1;
+    recovery->bound = bound;
     if (recovery->bound > own->proposed) own->proposed = recovery->bound;
     if (recovery->highest_seen > recovery->bound && !core->config.twin_expected) {
         CR_COVER(twin_met_at_start);
@@ -147,6 +162,55 @@ static void send_probes(struct cr_core *core)
     recovery->wake_us = recovery->retry_us;
 }
 
+/* ---- KEPT ---- */
+
+/* Nothing is retired by this bound yet: the chain may need those very rounds. */
+static void guess_bound(struct cr_core *core, struct cr_authors answered)
+{
+    for (uint32_t p = 0; p < core->validators_count; p++) {
+        if (!is_plausible(core, p)) cr_authors_remove(&answered, p);
+    }
+    if (!is_enough(core, &answered)) return;
+    core->recovery.guess = cr_max32(bound_by(core, &answered), core->own.proposed);
+}
+
+/* When the chain has stood for long enough. Waiting is of no use if all members have answered, and
+ * those that have not just started are no quorum. */
+static uint64_t needed_us(const struct cr_core *core, const struct cr_authors *answered)
+{
+    const struct cr_signing_recovery *recovery = &core->recovery;
+    struct cr_authors others = core->committee->members;
+    cr_authors_remove(&others, core->self);
+    const struct cr_authors silent = cr_authors_without(others, answered);
+    const struct cr_authors running = cr_authors_without(others, &recovery->starting);
+    if (cr_sync_is_behind(core)) return CR_NEVER;
+    if (cr_authors_is_empty(&silent) && !cr_core_quorum(core, &running)) return 0;
+    return cr_max(recovery->answered_us, core->pacemaker.committed_us) +
+           cr_max(STANDS_US, UINT64_C(4) * core->config.round_timeout_us);
+}
+
+static void listen_with_kept_guard(struct cr_core *core, const struct cr_authors *answered)
+{
+    struct cr_signing_recovery *recovery = &core->recovery;
+    if (recovery->answered_us == 0) recovery->answered_us = core->now_us + 1;
+    if (recovery->guess == 0) guess_bound(core, *answered);
+    if (recovery->guess != 0 && core->chain.leader_round > recovery->guess) {
+        set_bound(core, recovery->guess);
+        start_twin_check(core);
+        send_probes(core);
+        return;
+    }
+    const uint64_t at_us = needed_us(core, answered);
+    if (core->now_us < at_us) {
+        send_probes(core);
+        recovery->wake_us = cr_min(recovery->wake_us, at_us);
+        return;
+    }
+    CR_COVER(guard_trusted);
+    recovery->trusts_guard = true;
+    recovery->memory = CR_MEMORY_SURE;
+}
+
 void cr_signing_recovery_run(struct cr_core *core)
 {
     struct cr_signing_recovery *recovery = &core->recovery;
@@ -156,11 +220,14 @@ void cr_signing_recovery_run(struct cr_core *core)
     if (!is_probing(core) || core->own.twin || core->chain.closed) return;
     const struct cr_authors answered = peers_that_count(core);
     if (!is_enough(core, &answered)) {
+        recovery->answered_us = 0;
         send_probes(core);
-        return;
+    } else if (recovery->may_be_copy && !recovery->twin_asked) {
+        listen_with_kept_guard(core, &answered);
+    } else {
+        if (recovery->memory == CR_MEMORY_LOST) set_bound(core, bound_by(core, &answered));
+        recovery->memory = CR_MEMORY_SURE;
     }
-    if (recovery->memory == CR_MEMORY_LOST) set_bound(core, &answered);
-    recovery->memory = CR_MEMORY_SURE;
 }
 
 /* The answer covers everything that this node has signed, in earlier runs, too. A vertex that is
@@ -169,7 +236,10 @@ void cr_signing_recovery_on_probe(struct cr_core *core, const struct cr_event *e
 {
     const uint32_t peer = event->peer;
     CR_ASSERT(peer < core->validators_count && peer != core->self);
-    core->pacemaker.idle_rounds = 0; /* the peer may need a commit before it can sign */
+    /* The peer needs a commit before it signs, also while there is nothing to order. */
+    core->pacemaker.idle_rounds = 0;
+    core->pacemaker.hurried_rounds = HURRIED_ROUNDS;
+    cr_authors_add(&core->recovery.starting, peer);
     const bool lost = core->recovery.memory == CR_MEMORY_LOST;
     const bool same = event->probe.epoch == core->committee->epoch;
     const uint32_t known = core->dag.last_round[peer];
@@ -220,7 +290,9 @@ bool cr_signing_recovery_explains(struct cr_core *core, uint32_t round)
     CR_ASSERT(round > core->own.inherited);
     recovery->memory = CR_MEMORY_LOST;
     recovery->may_be_copy = false;
-    recovery->is_copy = true;
+    recovery->is_copy = recovery->was_lost = true;
+    recovery->trusts_guard = recovery->twin_asked = false;
+    recovery->bound = 0;
     core->own.inherited = UINT32_MAX;
     return true;
 }
@@ -246,18 +318,19 @@ void cr_signing_recovery_stats(const struct cr_core *core, struct cr_probe_stats
 {
     const struct cr_signing_recovery *recovery = &core->recovery;
     struct cr_authors reachable = {0};
-    *out =
-        (struct cr_probe_stats){.memory = recovery->memory,
-                                .open = is_probing(core),
-                                .lost = recovery->bound > 0 || recovery->memory == CR_MEMORY_LOST,
-                                .listening = !is_past_bound(core),
-                                .bound = recovery->bound};
+    const bool has_answers = recovery->memory == CR_MEMORY_KEPT && recovery->answered_us > 0;
+    *out = (struct cr_probe_stats){.memory = recovery->memory,
+                                   .open = is_probing(core) && !has_answers,
+                                   .lost = recovery->was_lost,
+                                   .listening = has_answers || !is_past_bound(core),
+                                   .bound = has_answers ? recovery->guess : recovery->bound,
+                                   .trusts_guard = recovery->trusts_guard};
     if (out->open) out->answered = peers_that_count(core);
     /* The core of the next epoch must probe again if this node has signed nothing in this one: the
      * guard may still be an old copy. And if this epoch ends below the bound, an earlier run may
      * have signed in the next one. */
-    if (recovery->may_be_copy && core->proposed_total == 0) out->memory = CR_MEMORY_KEPT;
-    if (out->listening) out->memory = CR_MEMORY_LOST;
+    if (recovery->trusts_guard && core->proposed_total == 0) out->memory = CR_MEMORY_KEPT;
+    if (!is_past_bound(core)) out->memory = CR_MEMORY_LOST;
     if (!out->open) return;
     if (recovery->memory != CR_MEMORY_LOST) cr_authors_add(&reachable, core->self);
     for (uint32_t p = 0; p < core->validators_count; p++) {

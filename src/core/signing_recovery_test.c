@@ -66,7 +66,48 @@ static void a_complete_state_needs_a_quorum_with_us(void **state)
     assert_int_equal(proposals, 0);
     answer(2, 0);
     assert_false(is_open());
+    wait_us(900000);
+    assert_int_equal(proposals, 0);
+    wait_us(200000); /* the chain stands */
+    assert_int_equal(proposals, 1);
+    free_core();
+}
+
+/* A disk cannot prove that it is current: round 7 may be signed, and seen by a peer that is away. */
+static void a_complete_state_is_not_trusted_while_the_chain_goes_on(void **state)
+{
+    (void)state;
+    start_with(CR_MEMORY_KEPT, 0);
+    deliver_rounds(1, 6);
+    answer(1, 6);
+    answer(2, 6);
+    answer(3, 1000); /* a lie */
+    for (uint32_t r = 7; core_stats().leader_round <= 7; r++) {
+        assert_true(core_stats().probe.listening && !core_stats().probe.lost);
+        assert_int_equal(core_stats().probe.memory, CR_MEMORY_KEPT);
+        deliver_rounds(r, r);
+        wait_us(600000);
+        assert_int_equal(proposals, 0);
+    }
+    answer(1, 12);
+    answer(2, 12);
     wait_us(200);
+    assert_int_equal(proposals, 1);
+    assert_int_equal(proposal.round, 8);
+    assert_int_equal(core_stats().probe.memory, CR_MEMORY_SURE);
+    free_core();
+}
+
+/* When all start together, nobody waits for the others. */
+static void a_complete_state_is_trusted_at_once_if_nobody_can_know_more(void **state)
+{
+    (void)state;
+    start_with(CR_MEMORY_KEPT, 0);
+    step(&(struct cr_event){.kind = CR_EVENT_PROBE, .peer = 1});
+    answer(1, 0);
+    answer(2, 0);
+    assert_int_equal(proposals, 0);
+    answer(3, 0);
     assert_int_equal(proposals, 1);
     free_core();
 }
@@ -280,6 +321,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_complete_state_needs_a_quorum_with_us),
+        cmocka_unit_test(a_complete_state_is_not_trusted_while_the_chain_goes_on),
+        cmocka_unit_test(a_complete_state_is_trusted_at_once_if_nobody_can_know_more),
         cmocka_unit_test(a_lost_state_is_bounded_by_the_others),
         cmocka_unit_test(recovery_is_hopeless_with_more_than_f),
         cmocka_unit_test(implausible_answers_do_not_count_yet),

@@ -52,6 +52,8 @@ static void explain_recovery(const struct cr_node *node, const struct cr_probe_s
                  probe->memory == CR_MEMORY_LOST ? "does not know what its key has signed"
                                                  : "asks the others what its key has signed");
         name_unanswered(node, probe, text, room);
+    } else if (!probe->lost) {
+        snprintf(text, room, "signs when the others have committed some rounds, or need it");
     } else {
         snprintf(text, room, "signs again when the others have committed a leader above round %u",
                  probe->bound);

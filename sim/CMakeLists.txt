@@ -3,7 +3,7 @@
 # The deterministic simulator (docs/internals/simulator.md): of what lies below the host, only the store is linked.
 cr_layers_again(covered LAYERS dag consensus ledger core host DEFINE CR_COVER_COUNTS)
 cr_layer(sim
-    SOURCES cluster.c node.c node_bars.c node_io.c bar_file.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c clients.c counter.c plan.c plan_text.c
+    SOURCES cluster.c node.c node_bars.c node_io.c node_signer.c bar_file.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c clients.c counter.c plan.c plan_text.c
         recorder.c trace.c heap.c heartbeats.c memory.c testing.c
         faults/absences.c faults/adversary.c faults/attack.c faults/byz.c faults/false_evidence.c faults/false_lists.c faults/fault_coverage.c faults/faults.c faults/floods.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/minority.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
         checks/accuse.c checks/certs.c checks/check.c checks/copies.c checks/distance.c checks/economy.c checks/forks.c checks/gain.c checks/liveness.c checks/order.c checks/ranges.c checks/reorder.c checks/service.c
@@ -61,6 +61,8 @@ cr_sim(collusion_ten 12 --scenario collusion --nodes 10 --seconds 4)
 cr_sim(pauses 18 --scenario pauses --nodes 7 --seconds 4)
 cr_sim(rolling 30 --scenario rolling --nodes 7 --seconds 4)
 cr_sim(twins 15 --scenario twins --nodes 7)
+cr_sim(signers 90 --scenario signers --seconds 5)
+cr_sim(signers_seven 30 --scenario signers --nodes 7 --seconds 5)
 cr_sim(doubles 60 --scenario doubles)
 cr_sim(fork 30 --scenario fork --nodes 4)
 cr_sim(fork_seven 30 --scenario fork --nodes 7)

@@ -33,6 +33,7 @@ static struct cr_host_config configure(const struct cr_sim_node *node)
         .key = &sim->genesis->validators[node->self].consensus_key,
         .validators = node->validators,
         .guard = node->disk.guard_durable,
+        .signer = &node->signer.at_start,
         .vertex_bytes_min = bytes,
         .vertex_bytes_max = bytes,
         .record_bytes_max = CR_SIM_RECORD_BYTES_MAX,
@@ -50,6 +51,7 @@ static void make_host(struct cr_sim_node *node)
     const struct cr_host_config config = configure(node);
     struct cr_host_io io = cr_sim_node_io(node);
     cr_sim_node_add_bars(node, &io);
+    cr_sim_node_add_signer_io(&io);
     struct cr_arena arena;
     if (!node->host_memory) {
         cr_arena_init_measure(&arena);
@@ -189,6 +191,7 @@ void cr_sim_node_start(struct cr_sim_node *node)
     if (stored) cr_stored_state_start(stored);
     if (cr_programs_is_over(node) || node->pending_crash != CR_CRASH_NONE) return;
     node->random = prng;
+    node->signer.at_start = node->signer.last;
     make_host(node);
     node->commit_index = cr_sim_disk_commits_durable(&node->disk);
     if (!recover(node)) return;

@@ -129,6 +129,7 @@ static void at_host(struct cr_sim_node *node, const struct cr_happening *happeni
     case CR_HAPPENING_TICK:
         node->tick_at_us = UINT64_MAX;
         return; /* cr_sim_node_run does the rest */
+    case CR_HAPPENING_SIGNED: cr_sim_node_on_signed(node, happening->number); return;
     case CR_HAPPENING_SEALED: cr_sim_node_on_sealed(node, happening->item); return;
     case CR_HAPPENING_SYNCED: cr_sim_node_on_synced(node); return;
     case CR_HAPPENING_EXECUTE: cr_sim_node_on_execute(node); return;
@@ -198,6 +199,7 @@ static void dispatch(struct cr_sim *sim, const struct cr_happening *happening)
     switch (happening->kind) {
     case CR_HAPPENING_FRAME:
     case CR_HAPPENING_TICK:
+    case CR_HAPPENING_SIGNED:
     case CR_HAPPENING_SEALED:
     case CR_HAPPENING_SYNCED:
     case CR_HAPPENING_EXECUTE:

@@ -18,6 +18,7 @@ extern struct cr_cover_mark __start_cr_cover[], __stop_cr_cover[]; /* lint: allo
 
 #define RARE      "seen, but in less than one of a hundred seeds"
 #define SERVERS   "reached by scenario servers"
+#define SIGNERS   "scenario signers"
 #define COLLUSION "scenario collusion"
 
 /* Marks that a thousand random seeds need not reach, and why. */
@@ -91,6 +92,9 @@ static const struct {
     {"collude 8", COLLUSION},
     {"gap_without_an_entry", COLLUSION},
     {"record_in_slices", "needs a large commit: sim/floods_test.c"},
+    {"signer", SIGNERS},
+    {"draft_resumed", SIGNERS},
+    {"draft_withdrawn", SIGNERS},
     {"no-bars", "scenario rolling"},
     {"copy_without_bars", "scenario rolling"},
     {"sync_stuck", "needs ten seconds in sync without a commit"},

@@ -56,7 +56,7 @@ static void cut(struct cr_sim_disk *disk, uint32_t count)
     if (disk->rotten > count) disk->rotten = 0;
     while (disk->count > count) {
         const struct cr_sim_disk_record *record = &disk->records[--disk->count];
-        if (record->kind == CR_RECORD_VERTEX) cr_sim_body_give(record->body);
+        if (record->kind != CR_RECORD_COMMIT) cr_sim_body_give(record->body);
         cr_run_give(record->commit);
     }
 }
@@ -68,10 +68,8 @@ static void find_all(struct cr_sim_disk *disk)
     disk->commits_count = 0;
     for (uint32_t i = 0; i < disk->count; i++) {
         const struct cr_sim_disk_record *record = &disk->records[i];
-        if (record->kind == CR_RECORD_VERTEX) {
-            note_vertex(disk, record, i);
-            continue;
-        }
+        if (record->kind == CR_RECORD_VERTEX) note_vertex(disk, record, i);
+        if (record->kind != CR_RECORD_COMMIT) continue;
         if (disk->commits_count == 0) note_commit(disk, 0, UINT32_MAX);
         note_commit(disk, cr_sim_disk_record_commit_index(record), i);
     }
@@ -386,7 +384,7 @@ void cr_sim_disk_copy(struct cr_sim_disk *disk, const struct cr_sim_disk *from, 
     CR_ASSERT(disk->count == 0 && count <= from->durable);
     for (uint32_t i = 0; i < count; i++) {
         struct cr_sim_disk_record record = from->records[i];
-        if (record.kind == CR_RECORD_VERTEX) {
+        if (record.kind != CR_RECORD_COMMIT) {
             record.body = cr_sim_body_share(record.body);
             cr_sim_disk_append(disk, &record);
             continue;

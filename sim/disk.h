@@ -27,6 +27,7 @@ struct cr_sim_body;
 
 enum cr_sim_disk_record_kind {
     CR_RECORD_VERTEX = 1,
+    CR_RECORD_DRAFT, /* its body has the form of wire/draft.h */
     CR_RECORD_COMMIT,
 };
 

@@ -5,18 +5,32 @@
 
 #include "faults/attack.h"
 #include "testing.h"
+#include "wire/bar_message.h"
+#include "wire/evidence.h"
 
 enum { MS = 1000, SECOND = 1000 * MS };
 
 static struct cr_sim *sim;
 static struct cr_prng prng;
-static uint32_t correct;        /* their count */
-static bool hides;              /* the processes of the liars reach no correct node */
+static uint32_t correct; /* their count */
+static bool hides;       /* the processes of the liars reach no correct node */
+static bool holds_certificates;
+static struct {
+    uint64_t epoch;
+    uint32_t count;
+} list;                         /* the last one of node 0 */
 static uint32_t largest_commit; /* its vertices */
 
 static uint64_t late_us(struct cr_sim *cluster, uint32_t from, uint32_t to, struct cr_frame *frame)
 {
-    (void)cluster, (void)frame;
+    struct cr_bar_message bar;
+    (void)cluster;
+    if (cr_bar_message_decode(frame->bytes, frame->bytes_count, &bar) && bar.kind == CR_BAR_LIST &&
+        bar.sender == 0) {
+        list.epoch = bar.epoch;
+        list.count = cr_bar_list_count(bar.body);
+    }
+    if (holds_certificates && frame->bytes[0] == CR_MESSAGE_EPOCH_VOTE) return UINT32_MAX;
     return hides && from >= correct && to < correct ? UINT32_MAX : 0;
 }
 
@@ -35,6 +49,8 @@ static void begin(uint32_t nodes, uint32_t epoch_rounds)
     network.epoch_rounds = epoch_rounds;
     correct = nodes - (nodes - 1) / 3;
     hides = true;
+    holds_certificates = false;
+    list.epoch = list.count = 0;
     prng = cr_prng_stream(1, CR_PURPOSE_ADVERSARY, 0);
     sim = cr_testing_begin(nodes, 1, &network, &hooks);
     sim->liars = (1u << nodes) - (1u << correct);
@@ -169,6 +185,46 @@ static void a_barred_validator_completes_a_quorum(void **state)
     expect_commits();
 }
 
+/* A node that is behind may still need what has fallen below the horizon here. */
+static void a_list_reaches_below_the_horizon(void **state)
+{
+    (void)state;
+    begin(4, 0);
+    hides = false;
+    cr_testing_start_all(sim);
+    run_to_round(150);
+    show_chains(0, 1);
+    run_for(100 * MS);
+    assert_true(sim->nodes[0].stats.gc_round > 80);
+    assert_in_range(list.count, 145, 152);
+}
+
+/* Without a certificate, some node may still be in the epoch, and need the lists to close it. */
+static void an_epoch_has_lists_until_it_is_certified(void **state)
+{
+    (void)state;
+    static uint8_t proof[CR_EVIDENCE_BYTES_MAX], bytes[CR_BAR_BYTES_MAX];
+    struct cr_bar_message message = {CR_BAR_PROOF, CR_GENESIS_EPOCH, 3, .body = proof};
+    begin(4, 40);
+    hides = false;
+    holds_certificates = true;
+    cr_testing_start_all(sim);
+    run_to_round(20);
+    struct cr_attack attack = attack_on(0);
+    for (uint32_t copy = 0; copy < 2; copy++)
+        (void)cr_attack_forge_chain(&attack, 3, 10, 1);
+    const struct cr_frame *a = sim->adversary.forged[0].frame, *b = sim->adversary.forged[1].frame;
+    message.body_bytes = cr_evidence_encode(a->bytes + 1, a->bytes_count - 1, b->bytes + 1,
+                                            b->bytes_count - 1, proof);
+    run_for(SECOND);
+    assert_int_equal(sim->nodes[0].view->epoch.number, CR_GENESIS_EPOCH + 1);
+    cr_network_send(sim, 3, 1, CR_STREAM_CONSENSUS,
+                    cr_frame_of_bytes(bytes, cr_bar_message_encode(&message, bytes)));
+    run_for(100 * MS);
+    assert_int_equal(list.epoch, CR_GENESIS_EPOCH);
+    assert_in_range(list.count, 40, 43);
+}
+
 /* Each node builds on other copies, so one commit has more vertices than a record in a range. The
  * lists are gone with the epoch. */
 static void one_archive_brings_a_new_node_through_a_flood(void **state)
@@ -201,6 +257,8 @@ int main(void)
         cmocka_unit_test_teardown(others_get_what_one_has_built_on, end),
         cmocka_unit_test_teardown(restarts_keep_the_lists, end),
         cmocka_unit_test_teardown(a_barred_validator_completes_a_quorum, end),
+        cmocka_unit_test_teardown(a_list_reaches_below_the_horizon, end),
+        cmocka_unit_test_teardown(an_epoch_has_lists_until_it_is_certified, end),
         cmocka_unit_test_teardown(one_archive_brings_a_new_node_through_a_flood, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,6 +25,7 @@ enum cr_happening_kind {
     CR_HAPPENING_ANSWER,   /* an answer from the log for `peer` is ready; number: connection */
     CR_HAPPENING_COUNT,    /* number: a client of the counter, which turns to the node */
     CR_HAPPENING_BARS_SYNCED,
+    CR_HAPPENING_SIGNED, /* number: of the request to the signer */
 };
 
 struct cr_happening {

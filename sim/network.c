@@ -139,6 +139,7 @@ static void apply_entry(const struct cr_sim *sim, struct cr_link *link,
     case CR_FAULT_STATE:
     case CR_FAULT_COLLUDE:
     case CR_FAULT_NO_BARS:
+    case CR_FAULT_SIGNER:
     case CR_FAULT_GREED:
     case CR_FAULT_SLEEP: CR_LIES(CASE)
     case CR_FAULT_NONE:

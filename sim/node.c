@@ -159,8 +159,11 @@ void cr_sim_node_on_sealed(struct cr_sim_node *node, struct cr_sim_body *body)
 {
     const struct cr_vertex *vertex = cr_sim_body_look(node->sim->arrivals, body);
     const uint32_t handle = cr_sim_node_handle_take(node, body);
-    cr_host_on_signed(node->host,
-                      &(struct cr_event_vertex){.header = &vertex->header, vertex->digest, handle});
+    const struct cr_event_vertex own = {&vertex->header, vertex->digest, handle};
+    if (cr_sim_has_signer(node))
+        cr_host_on_drafted(node->host, &own);
+    else
+        cr_host_on_signed(node->host, &own);
 }
 
 void cr_sim_node_on_synced(struct cr_sim_node *node)

@@ -122,6 +122,10 @@ struct cr_sim_node {
     struct cr_sim_held held[CR_SIM_NODES_MAX];
     uint32_t resumed; /* peers whose held frames the host can take now */
 
+    struct {
+        struct cr_guard_record last, at_start; /* what it has signed; over all lives */
+        uint32_t requests;
+    } signer; /* a process beside the node */
     struct cr_sim_disk disk;
     struct cr_sim_executor executor;
     bool executing; /* an EXECUTE is scheduled */
@@ -148,6 +152,12 @@ struct cr_sim_node {
     struct cr_served served[CR_SIM_NODES_MAX];
     struct cr_sim_ranges ranges;
 };
+
+/* ---- node_signer.c ---- */
+bool cr_sim_has_signer(const struct cr_sim_node *node);
+struct cr_sim_body *cr_sim_signer_draft_of(struct cr_sim_node *node, struct cr_sim_body *vertex);
+void cr_sim_node_on_signed(struct cr_sim_node *node, uint32_t request);
+void cr_sim_node_add_signer_io(struct cr_host_io *io);
 
 /* ---- boot.c ---- */
 void cr_sim_node_init(struct cr_sim_node *node, struct cr_sim *sim, uint32_t self);

@@ -196,7 +196,7 @@ static void tell_positions(struct cr_sim_node *node)
     struct cr_sim_disk *disk = &node->disk;
     while (disk->told < disk->written) {
         const struct cr_sim_disk_record *record = &disk->records[disk->told++];
-        if (record->kind == CR_RECORD_VERTEX)
+        if (record->kind != CR_RECORD_COMMIT)
             cr_host_on_logged(node->host, record->body->round, &record->position);
     }
 }
@@ -219,9 +219,11 @@ static void store(void *context, const struct cr_host_vertex *vertex)
     if (!cr_sim_node_may_write(node)) return;
     node->stored_last = vertex->sequence;
     cr_copies_check_stored(node, body);
-    cr_sim_disk_append(&node->disk, &(struct cr_sim_disk_record){.kind = CR_RECORD_VERTEX,
-                                                                 .sequence = vertex->sequence,
-                                                                 .body = cr_sim_body_share(body)});
+    const struct cr_sim_disk_record record = {
+        .kind = vertex->is_draft ? CR_RECORD_DRAFT : CR_RECORD_VERTEX,
+        .sequence = vertex->sequence,
+        .body = vertex->is_draft ? cr_sim_signer_draft_of(node, body) : cr_sim_body_share(body)};
+    cr_sim_disk_append(&node->disk, &record);
     if (vertex->lost) cr_sim_disk_mark_guard_lost(&node->disk);
     if (vertex->own) {
         CR_ASSERT(vertex->guard.round == body->round && vertex->guard.epoch == body->epoch);

@@ -40,7 +40,7 @@ _Static_assert(CR_FAULTS_END < 128, "a set of kinds is one number");
 /* These are in scenarios of their own. */
 #define SPECIAL                                                                               \
     (BIT(SLEEP) | BIT(DOUBLE) | BIT(OLD_PROGRAM) | BIT(REPLACE) | BIT(STATE) | BIT(COLLUDE) | \
-     BIT(NO_BARS))
+     BIT(NO_BARS) | BIT(SIGNER))
 #define ALL    ((((cr_u128)1 << CR_FAULTS_END) - 2) & ~SPECIAL)
 #define SPLITS (BIT(BRIDGE) | BIT(RING) | BIT(FLAP))
 #define CUTS   (BIT(PARTITION) | BIT(ISOLATE) | BIT(ONE_WAY) | SPLITS)
@@ -120,6 +120,9 @@ static const struct cr_scenario scenarios[] = {
      BIT(COLLUDE), false, false, false, CR_EXPECT_HELD},
     {"rolling", "one liar equivocates while the nodes change to a program with bars",
      BIT(NO_BARS) | COPIES | BIT(MUTE) | BIT(CRASH), true, false, false, CR_EXPECT_HELD},
+    {"signers", "all nodes have signers, which are away, while the nodes die and go back in time",
+     BIT(SIGNER) | DEATHS | MEMORY | BIT(CRASH_AT) | BIT(PARTITION) | BIT(DISK), false, false,
+     false, CR_EXPECT_HELD},
     {"doubles", "a correct node is started a second time, by mistake",
      BIT(DOUBLE) | BIT(REORDER) | BIT(STALL) | BIT(DUPLICATE), false, false, false, CR_EXPECT_HELD},
     {"twins", "several processes with one key", TWINS | BIT(SPLIT), false, false, false,

@@ -130,7 +130,9 @@ enum cr_purpose {
     X(STATE, "state", 12, 500, 5000, 0, 5,                                                         \
       "the disk under the state of one node fails in this way")                                    \
     X(COLLUDE, "collude", 0, 0, 0, 0, 0, "all liars together make this move against the group")    \
-    X(NO_BARS, "no-bars", 4, 500, 9000, 0, 0, "one node runs a program without bars until then")
+    X(NO_BARS, "no-bars", 4, 500, 9000, 0, 0, "one node runs a program without bars until then")   \
+    X(SIGNER, "signer", 8, 20, 2000, 0, 0,                                                         \
+      "all nodes have signers, and that of one answers only then")
 
 #define CR_FAULTS_ENUM(name, ...) CR_FAULT_##name,
 enum cr_fault { CR_FAULT_NONE = 0, CR_FAULTS(CR_FAULTS_ENUM) CR_FAULTS_END };

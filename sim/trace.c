@@ -45,6 +45,7 @@ static void mix_facts(struct cr_trace *trace, const struct cr_event *event)
     case CR_EVENT_RESTORE_HEAD: mix_digest(trace, &event->head->commit_digest); return;
     case CR_EVENT_RESTORE_VERTEX:
     case CR_EVENT_VERTEX:
+    case CR_EVENT_DRAFTED:
     case CR_EVENT_SEALED: mix_digest(trace, &event->vertex.digest); return;
     case CR_EVENT_EXECUTED: mix_digest(trace, &event->executed.effects_digest); return;
     case CR_EVENT_START:
@@ -93,6 +94,7 @@ static const char *describe(const struct cr_event *event, char *out)
     case CR_EVENT_TICK: return "tick";
     case CR_EVENT_CLOSE: return "close";
     case CR_EVENT_VERTEX: print_vertex(&event->vertex, out); return "vertex";
+    case CR_EVENT_DRAFTED: print_vertex(&event->vertex, out); return "draft";
     case CR_EVENT_SEALED: print_vertex(&event->vertex, out); return "sealed";
     case CR_EVENT_STORED: snprintf(out, room, "%" PRIu64, event->sequence); return "stored";
     case CR_EVENT_EXECUTED:
@@ -213,6 +215,7 @@ void cr_trace_step(struct cr_sim_node *node, const struct cr_event *event,
     case CR_EVENT_REFUTED:
     case CR_EVENT_START:
     case CR_EVENT_TICK:
+    case CR_EVENT_DRAFTED:
     case CR_EVENT_SEALED:
     case CR_EVENT_STORED:
     case CR_EVENT_EXECUTED:

@@ -39,7 +39,8 @@ cr_e2e(SCRIPTS access accounts advice alone amnesia backup backup_history bad_in
     trusted_epoch validators)
 
 # Each of these takes about 30 s or more.
-cr_e2e(LONG SCRIPTS byzantine draft kept_history last_copy lying_server manual operator protocol rotation_away signer)
+cr_e2e(LONG SCRIPTS byzantine draft flood kept_history last_copy lying_server manual operator protocol rotation_away
+    signer signers)
 
 # The same scripts on networks that begin with another protocol.
 cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up commit_under_load kill_one validators)

@@ -42,16 +42,38 @@ def safeguards() -> Rows:
         yield "slow disks", {"until final, ms": ms_since(begin)}
 
 
+def flood(faulty: int, count: int) -> Rows:
+    with network(count, round_ms=150) as net:
+        liars = [net.nodes.pop() for _ in range(faulty)]
+        for liar, ally in zip(liars, liars[1:] + liars[:1]):
+            liar.kill()
+            liar.start("copies", BYZ_ALLY=str(ally.home / "keys/consensus.key"))
+        hidden = net.common_commit() + 70
+        wait_for("the liars have hidden a horizon of rounds", lambda: net.common_commit() > hidden)
+        for liar in liars:
+            (liar.home / "data/flood").touch()
+        wait_for("the liars flood", lambda: all("flooded" in net.log(liar.name) for liar in liars))
+        before = net.common_commit()
+        time.sleep(10)
+        last = net.common_commit()
+        yield f"{faulty} of {count} flooding", {"violations": net.differences(1, last) + (last < before + 20),
+                                                "commits": last}
+
+
 @experiment("Byzantine validators", "faulty", runs=(1, 3))
 def byzantine() -> Rows:
     """Real processes lie while the others get 40 transactions/s. *Silent* ones stay connected, *equivocating* ones
     sign two vertices in each round, and *late* ones stall for 30 ms before each vertex. A violation is a commit whose
     order or effects differ between two honest nodes; all commits are compared.
 
+    *Flooding* ones share their keys, show each honest node 500 copies of its own, and are silent otherwise. There a
+    round takes 150 ms, so that the copies are signed in time, and it is a violation too if an honest node makes
+    fewer than 20 commits in the next 10 s.
+
     Real processes seldom meet the worst order of messages. So the simulator also runs ten validators of which up to
     three lie, with 8 seeds for a scenario, or 100 in the full form. There a violation is a seed that breaks any of
     its checks."""
-    for scenario in "byz", "copies", "twins":
+    for scenario in "byz", "copies", "twins", "collusion":
         yield from simulate(scenario, 100 if FULL else 8)
     for faulty, count in ((1, 4), (3, 10)) if FULL else ((3, 10),):
         for name, lie in ("silent", "silent"), ("equivocating", "equivocate"), ("late", "slow"):
@@ -70,6 +92,7 @@ def byzantine() -> Rows:
                 last = net.common_commit()
                 yield f"{faulty} of {count} {name}", {"violations": net.differences(1, last), "commits": last,
                                                       **percentiles(result, "p50", "p99")}
+    yield from flood(3, 10)
 
 
 @experiment("Bad links", "link", runs=(1, 5), plots=("p99, ms", "puts/s"))

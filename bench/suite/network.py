@@ -78,9 +78,10 @@ class Node:
         self.net, self.name, self.address = net, f"node{number}", f"127.0.0.1:{API_PORT + net.shift + number}"
         self.home, self.url = net.home / self.name, f"http://{self.address}"
 
-    def start(self, lie: str = "") -> None:
+    def start(self, lie: str = "", **environment: str) -> None:
         self.net.start(self.name, f"{'bin/creto-byz' if lie else self.net.creto} start --home {self.home} "
-                       f"--set api.listen={self.address}", BYZ_STRATEGY=lie, **self.net.environment)
+                       f"--set api.listen={self.address}", BYZ_STRATEGY=lie,
+                       **self.net.environment, **environment)
 
     def kill(self) -> None:
         self.net.kill(self.name)
@@ -228,10 +229,13 @@ class Network(Servers):
 
 @contextmanager
 def network(count: int = 4, *, standbys: int = 0, host: str = "127.0.0.1", genesis: str = "--profile lan",
-            creto: str = "bin/creto", shift: int = 0, **environment: str) -> Iterator[Network]:
+            creto: str = "bin/creto", shift: int = 0, round_ms: int = 0, **environment: str) -> Iterator[Network]:
     """New validators. At the end they must agree on a commit, whose digests cover all commits before it."""
     with Network(creto, environment, shift) as net:
         net.found(count, standbys, host, genesis)
+        if round_ms:
+            path = net.home / "genesis.json"
+            path.write_text(re.sub(r'("(round|idle)_delay_us":)\d+', rf"\g<1>{round_ms}000", path.read_text()))
         for node in net.nodes:
             node.start()
         for node in net.nodes[:count]:

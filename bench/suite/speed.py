@@ -154,5 +154,5 @@ def workers() -> Rows:
     signatures changes: scalar or vector code, one worker or one for each core."""
     for code, environment in VERIFIERS.items():
         for name, count in ("one", 1), ("all", min(CORES, 16)):
-            with network(1, standbys=0, shift=0, CRETO_NODE_WORKERS=str(count), **environment) as net:
+            with network(1, standbys=0, shift=0, round_ms=0, CRETO_NODE_WORKERS=str(count), **environment) as net:
                 yield f"{code}, {name}", at_full_load(net, 1, 10000 * SECONDS)

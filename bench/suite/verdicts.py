@@ -82,7 +82,8 @@ PROMISES = [
             "validation", "vector, all", "records/s", 3.6e6),
     Promise("p99 of finality 200 ms", "four validators at 2,000 transactions/s, with no distance between them",
             "latency", "2,000", "p99, ms", 200),
-    Promise("three faulty of ten, no violation", "silent, equivocating and late processes, and simulated liars",
+    Promise("three faulty of ten, no violation", "silent, equivocating, late and flooding processes, and simulated "
+            "liars; commits go on",
             "byzantine", None, "violations", 0),
     Promise("hashing 2.34 times faster", "vector code against the portable C of BLAKE3, records of 512 bytes",
             "hashing", "node", "against scalar, times", 2.34),

@@ -274,7 +274,8 @@ void cr_check_wire(struct cr_sim_node *node, const struct cr_sim_body *own)
 {
     if (cr_sim_byz_is_liar(node->sim, node->self)) return;
     if (check_one_voice(node, own)) return; /* of an earlier life, from the log or from a peer */
-    if (!cr_sim_disk_is_durable(&node->disk, &own->digest)) {
+    const bool was_drafted = cr_hash_equal(&node->signer.last.digest, &own->digest);
+    if (!was_drafted && !cr_sim_disk_is_durable(&node->disk, &own->digest)) {
         cr_run_fail("node %" PRIu32 " sends its vertex of round %" PRIu32 " before it is durable",
                     node->self, own->round);
     }

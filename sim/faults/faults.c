@@ -83,6 +83,7 @@ static void wish(struct wishes *wishes, const struct cr_plan_entry *entry)
     case CR_FAULT_ORPHAN:
     case CR_FAULT_COLLUDE:
     case CR_FAULT_NO_BARS:
+    case CR_FAULT_SIGNER:
     case CR_FAULT_REPLACE: /* of all nodes in turn */
     case CR_FAULT_STATE:   /* state_disk.c */
     case CR_FAULT_NONE:

@@ -111,6 +111,7 @@ static int poll_for(struct pollfd *fds, nfds_t count, const struct timespec *tim
         uint64_t next_us = until_us;
         int ready = 0;
         for (nfds_t i = 0; i < count; i++) {
+            if (fds[i].fd < 0) continue;
             struct descriptor *descriptor = descriptor_of(fds[i].fd);
             descriptor->poller = fds;
             fds[i].revents = descriptor->readable_us <= cr_world.now_us ? POLLIN : 0;

@@ -6,6 +6,7 @@
 
 #include "verify/verify.h"
 #include "wire/commit_record.h"
+#include "wire/draft.h"
 
 enum {
     PAIRS_OF_ONE = 32, /* pairs checked per author: some may have invalid signatures */
@@ -165,11 +166,18 @@ static bool note_commit(struct commits *commits, const struct cr_commit_view *vi
     return true;
 }
 
+static bool is_vertex(struct search *search, enum cr_log_kind kind, const uint8_t *body,
+                      size_t bytes)
+{
+    return kind == CR_LOG_VERTEX && cr_vertex_decode(body, bytes, &search->vertex) == CR_OK &&
+           cr_draft_epoch(&search->vertex) == 0;
+}
+
 static bool first_pass(void *context, enum cr_log_kind kind, const uint8_t *body, size_t bytes)
 {
     struct search *search = context;
     bool enough_memory = true;
-    if (kind == CR_LOG_VERTEX && cr_vertex_decode(body, bytes, &search->vertex) == CR_OK) {
+    if (is_vertex(search, kind, body, bytes)) {
         const struct slot seen = slot_of_vertex(&search->vertex);
         enough_memory = note_signed(search, &seen);
     } else if (kind == CR_LOG_COMMIT) {
@@ -240,8 +248,7 @@ static bool keep_signed(struct search *search, const struct slot *seen, const ui
 static bool second_pass(void *context, enum cr_log_kind kind, const uint8_t *body, size_t bytes)
 {
     struct search *search = context;
-    if (kind != CR_LOG_VERTEX || cr_vertex_decode(body, bytes, &search->vertex) != CR_OK)
-        return true;
+    if (!is_vertex(search, kind, body, bytes)) return true;
     const struct slot seen = slot_of_vertex(&search->vertex);
     return keep_signed(search, &seen, body, bytes);
 }

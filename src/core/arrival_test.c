@@ -37,6 +37,38 @@ static void an_equivocation_is_reported_once(void **state)
     free_core();
 }
 
+/* The node may have stopped before its report was final. */
+static void an_equivocation_in_the_log_is_reported_again(void **state)
+{
+    (void)state;
+    const struct cr_core_config config = usual_config();
+    make_core((uint64_t[]){1, 1, 1, 1}, NODES, &config);
+    for (uint32_t copy = 0; copy < 2; copy++) {
+        struct cr_header *header = write_header(1, EQUIVOCATOR, ALL);
+        header->timestamp_ms += copy;
+        step(&(struct cr_event){.kind = CR_EVENT_RESTORE_VERTEX,
+                                .vertex = {header, digest_of(header), ++bodies}});
+        assert_int_equal(count_effects(CR_EFFECT_EVIDENCE), copy);
+    }
+    free_core();
+}
+
+/* An author has withheld a vertex until the requests for it have become rare. */
+static void a_new_builder_is_asked_soon(void **state)
+{
+    (void)state;
+    start_core(0, 0);
+    deliver_round(1, 1 << 1 | 1 << 2, ALL);
+    digests[1][3] = digest_of(write_header(1, 3, ALL));
+    deliver(write_header(2, 2, OTHERS));
+    while (now_us < 10000000 || count_effects(CR_EFFECT_FETCH) == 0)
+        wait_us(1000);
+    deliver(write_header(2, 1, OTHERS));
+    wait_us(1000);
+    assert_int_equal(count_effects(CR_EFFECT_FETCH), 1);
+    free_core();
+}
+
 /* The clock of an author is a day ahead. Its vertex of round 1 could set the time of the chain, so
  * it is refused, but not for ever: a quorum may need it. Later ones are accepted. */
 static void vertices_from_the_future_are_accepted_later(void **state)
@@ -127,6 +159,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_equivocation_is_reported_once),
+        cmocka_unit_test(an_equivocation_in_the_log_is_reported_again),
+        cmocka_unit_test(a_new_builder_is_asked_soon),
         cmocka_unit_test(vertices_from_the_future_are_accepted_later),
         cmocka_unit_test(clocks_of_peers_are_reported),
         cmocka_unit_test(without_memory_only_headers_wait),

@@ -27,6 +27,13 @@ static struct cr_header invent(uint32_t round, uint32_t parents)
     return header;
 }
 
+static struct cr_header invent_without_vote(void)
+{
+    struct cr_header header = invent(LAST + 1, CORRECT);
+    header.old[header.old_count++] = (struct cr_ref){LAST - 1, LIAR, digests[LAST - 1][LIAR]};
+    return header;
+}
+
 /* Returns how many copies the core has kept. */
 static uint32_t flood(uint32_t peer)
 {
@@ -53,8 +60,7 @@ static int set_up(void **state)
         deliver_round(round, ALL, ALL);
     deliver_round(LAST + 1, 1 << SELF | 1 << CLOSER, ALL);
     deliver_round(LAST + 1, 1 << 2, CORRECT);
-    struct cr_header other = invent(LAST + 1, CORRECT);
-    other.old[other.old_count++] = (struct cr_ref){LAST - 1, LIAR, digests[LAST - 1][LIAR]};
+    const struct cr_header other = invent_without_vote();
     assert_true(send_from(LIAR, &other));
     vote = invent(LAST + 1, ALL);
     return 0;
@@ -85,7 +91,7 @@ static void a_liar_cannot_fill_the_pool(void **state)
     step(&(struct cr_event){.kind = CR_EVENT_STATUS, .peer = LIAR, .status.epoch = 1});
     uint32_t kept = flood(LIAR);
     for (uint32_t i = 0; i < 2 * CR_ROUND_WINDOW; i++) {
-        const struct cr_header junk = invent(LAST + 1, CORRECT);
+        const struct cr_header junk = invent_without_vote();
         kept += send_from(LIAR, &junk);
     }
     assert_in_range(kept, CR_ROUND_WINDOW / 4, CR_ROUND_WINDOW);

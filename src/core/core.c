@@ -355,6 +355,11 @@ static void on_start(struct cr_core *core, const struct cr_event *start)
     check_restored(core);
     core->started = true;
     if (core->chain.leader_round > 0) CR_COVER(restart_from_a_head);
+    if (start->has_draft) {
+        core->own.proposal = CR_PROPOSAL_SEALING;
+        core->own.is_drafted = true;
+        core->own.proposed = core->header->round = signed_round;
+    }
     core->own.has_whole_log = signed_round <= core->own.proposed && start->memory != CR_MEMORY_LOST;
     if (signed_round > core->own.proposed) {
         CR_COVER(restart_with_a_burned_round);
@@ -376,11 +381,34 @@ static enum cr_verdict judge_sealed(const struct cr_core *core,
 {
     const uint32_t round = sealed->header->round;
     if (core->chain.closed) return CR_VERDICT_OLD;
-    if (round <= core->dag.gc_round) return CR_VERDICT_OLD; /* sealing took too long */
+    if (round <= core->dag.gc_round) return CR_VERDICT_OLD;   /* sealing took too long */
+    if (round <= core->recovery.bound) return CR_VERDICT_OLD; /* a draft of an earlier run */
     /* Meanwhile a vertex of an earlier run came, or another process signs with our key. */
     if (core->own.twin || round < core->own.proposed) return CR_VERDICT_CROWDED;
+    const struct cr_dag_vertex *same = cr_dag_find(&core->dag, round, core->self, &sealed->digest);
+    if (same != NULL && same->state != CR_DAG_MISSING) return CR_VERDICT_KNOWN; /* from a peer */
     const bool is_taken = cr_dag_slot(&core->dag, round, core->self)->held > 0;
     return is_taken ? CR_VERDICT_CROWDED : CR_VERDICT_OK;
+}
+
+static void on_drafted(struct cr_core *core, const struct cr_event_vertex *draft)
+{
+    CR_ASSERT(core->own.proposal == CR_PROPOSAL_SEALING && !core->own.is_drafted);
+    struct cr_effect *effect = cr_core_emit(core, CR_EFFECT_STORE);
+    effect->body = draft->body;
+    effect->store.sequence = core->own.sequence = ++core->sequence;
+    effect->store.own = core->own.is_drafted = true;
+    effect->store.round = draft->header->round;
+    effect->store.digest = draft->digest;
+}
+
+/* Our vertex is durable: only now may it be sent or referenced. */
+static void send_own(struct cr_core *core, struct cr_dag_vertex *v)
+{
+    CR_ASSERT(core->stored >= core->own.sequence);
+    cr_dag_unhold(&core->dag, v);
+    core->sent_us[v->round % CR_ROUND_WINDOW] = core->now_us;
+    cr_core_emit(core, CR_EFFECT_BROADCAST)->body = v->body;
 }
 
 static void on_sealed(struct cr_core *core, const struct cr_event_vertex *sealed)
@@ -390,6 +418,8 @@ static void on_sealed(struct cr_core *core, const struct cr_event_vertex *sealed
     CR_ASSERT(sealed->header->author == core->self);
     CR_ASSERT(sealed->header->round == core->header->round);
     const enum cr_verdict verdict = judge_sealed(core, sealed);
+    const bool is_durable = own->is_drafted;
+    own->is_drafted = false;
     if (verdict != CR_VERDICT_OK) {
         CR_COVER(sealed_too_late);
         cr_core_emit(core, CR_EFFECT_REQUEUE)->body = sealed->body;
@@ -398,13 +428,17 @@ static void on_sealed(struct cr_core *core, const struct cr_event_vertex *sealed
         return;
     }
     struct cr_dag_vertex *v = cr_arrival_take_own(core, sealed);
-    store(core, v, true);
+    store(core, v, !is_durable);
+    if (is_durable) {
+        own->proposal = CR_PROPOSAL_NONE;
+        send_own(core, v);
+        return;
+    }
     own->pending = v->id;
     own->sequence = core->sequence;
     own->proposal = CR_PROPOSAL_STORING;
 }
 
-/* Our vertex is durable: only now may it be sent or referenced. */
 static void on_stored(struct cr_core *core, uint64_t sequence)
 {
     struct cr_own *own = &core->own;
@@ -420,9 +454,7 @@ static void on_stored(struct cr_core *core, uint64_t sequence)
         CR_COVER(horizon_took_the_own_vertex);
         return;
     }
-    cr_dag_unhold(&core->dag, v);
-    core->sent_us[v->round % CR_ROUND_WINDOW] = core->now_us;
-    cr_core_emit(core, CR_EFFECT_BROADCAST)->body = v->body;
+    send_own(core, v);
 }
 
 static void on_executed(struct cr_core *core, const struct cr_event *event)
@@ -496,6 +528,7 @@ static void dispatch(struct cr_core *core, const struct cr_event *event)
     case CR_EVENT_START: on_start(core, event); return;
     case CR_EVENT_TICK: return;
     case CR_EVENT_VERTEX: cr_arrival_receive(core, event); return;
+    case CR_EVENT_DRAFTED: on_drafted(core, &event->vertex); return;
     case CR_EVENT_SEALED: on_sealed(core, &event->vertex); return;
     case CR_EVENT_STORED: on_stored(core, event->sequence); return;
     case CR_EVENT_EXECUTED: on_executed(core, event); return;

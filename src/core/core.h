@@ -48,6 +48,9 @@
  *      that counts, and VERTEX says whether one names it. Other vertices of a barred author are not
  *      worth a FETCH. Of a GIVE that is `confirmed`, only the vertices that the records name become
  *      events, as `listed`; an ADOPT for each record comes before GIVEN.
+ *  14. Optional, for a signer that signs each round only once: DRAFTED comes before SEALED. Its
+ *      STORE makes the vertex durable without a signature, and only after STORED is it signed. If
+ *      a restart finds that draft and not the vertex, START says so, and SEALED follows.
  */
 #ifndef CR_CORE_CORE_H
 #define CR_CORE_CORE_H
@@ -119,6 +122,7 @@ enum cr_event_kind {
     CR_EVENT_LISTED,     /* refs, at most CR_VALIDATORS_MAX: a list that counts names them */
     CR_EVENT_CERTIFIED,  /* certified: signatures on the end of this epoch, verified */
     CR_EVENT_ADOPT,      /* adopted: a record of a range that is confirmed */
+    CR_EVENT_DRAFTED,    /* vertex: our proposal with its payload; the host keeps the body */
 };
 
 /* All zeros until the host says otherwise (docs/spec/peers.md). */
@@ -169,6 +173,7 @@ struct cr_event {
             enum cr_memory memory;
             uint64_t nonce;     /* differs from that of every other START */
             uint64_t listen_us; /* not used any more: 0 */
+            bool has_draft;     /* of `signed_round`: a SEALED is outstanding */
         };
         uint64_t sequence;
         struct {

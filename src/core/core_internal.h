@@ -36,6 +36,7 @@ struct cr_own {
     uint32_t proposed;  /* highest round that may be signed already: only higher ones are signed */
     uint32_t inherited; /* highest round that earlier runs of this node can have signed */
     bool twin;          /* another process signs with our key: we do not (protocol 4.7) */
+    bool is_drafted;    /* SEALING: our vertex is durable when it is signed */
     bool has_whole_log; /* at START it had the vertex of round `inherited` */
     uint32_t round;     /* of our highest accepted vertex */
     uint32_t pending;   /* id of our vertex that is not durable yet ... */
@@ -104,6 +105,7 @@ struct cr_signing_recovery {
     uint32_t bound;             /* no earlier run has signed above it; 0: not known */
     uint32_t guess;             /* KEPT: becomes the bound when a leader above it is committed */
     uint64_t answered_us;       /* KEPT: since when a quorum has answered; 0: none has */
+    uint64_t listen_until_us;   /* LOST: the last probe is not sent before */
     struct cr_authors starting; /* peers that have probed us */
     bool twin_asked;            /* the last probe, after the bound was passed */
     uint64_t nonce;

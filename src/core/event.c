@@ -153,6 +153,7 @@ static void start(struct codec *codec, struct cr_event *event)
     u64(codec, &memory, 1);
     u64(codec, &event->nonce, 8);
     u64(codec, &event->listen_us, 8);
+    flag(codec, &event->has_draft);
     codec->bad = codec->bad || memory > CR_MEMORY_LOST;
     event->memory = (enum cr_memory)memory;
 }
@@ -231,6 +232,7 @@ static void fields(struct codec *codec, struct cr_event *event)
         flag(codec, &event->listed);
         vertex(codec, &event->vertex);
         return;
+    case CR_EVENT_DRAFTED:
     case CR_EVENT_SEALED: vertex(codec, &event->vertex); return;
     case CR_EVENT_STORED: u64(codec, &event->sequence, 8); return;
     case CR_EVENT_EXECUTED: executed(codec, event); return;
@@ -299,6 +301,7 @@ const char *cr_event_kind_text(enum cr_event_kind kind)
     case CR_EVENT_START: return "START";
     case CR_EVENT_TICK: return "TICK";
     case CR_EVENT_VERTEX: return "VERTEX";
+    case CR_EVENT_DRAFTED: return "DRAFTED";
     case CR_EVENT_SEALED: return "SEALED";
     case CR_EVENT_STORED: return "STORED";
     case CR_EVENT_EXECUTED: return "EXECUTED";

@@ -179,7 +179,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
     const struct cr_pacemaker *pace = &core->pacemaker;
     WHOLE(struct cr_own, 48);
     WHOLE(struct cr_pacemaker, 80);
-    WHOLE(struct cr_signing_recovery, 1624);
+    WHOLE(struct cr_signing_recovery, 1632);
     WHOLE(struct cr_waits, 1048);
     HASH(hasher, own->proposal, own->proposed, own->inherited, own->twin, own->round, own->pending,
          own->sequence, own->proposed_us, own->unserved);
@@ -192,7 +192,8 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
          recovery->twin_asked, recovery->nonce, recovery->highest_seen, recovery->start_horizon,
          recovery->attempts, recovery->retry_us, recovery->wake_us);
     HASH(hasher, recovery->was_lost, recovery->trusts_guard, recovery->guess, recovery->answered_us,
-         core->own.has_whole_log, core->attest.earlier_index);
+         recovery->listen_until_us, core->own.has_whole_log, core->own.is_drafted,
+         core->attest.earlier_index);
     hash_authors(hasher, &recovery->starting);
     for (uint32_t p = 0; p < core->validators_count; p++) {
         const struct cr_signing_answer *answer = &recovery->answers[p];

@@ -24,8 +24,9 @@
 enum {
     ASK_US_MIN = 100 * 1000,
     ASK_US_MAX = 2 * 1000 * 1000,
-    STANDS_US = 1000 * 1000, /* without a commit, and at least four timeouts */
-    HURRIED_ROUNDS = 8,      /* that a peer needs for a commit above its bound, with some slack */
+    STANDS_US = 1000 * 1000,     /* without a commit, and at least four timeouts */
+    LISTEN_US = 2 * 1000 * 1000, /* LOST: in which a twin gets back the connections that we took */
+    HURRIED_ROUNDS = 8, /* that a peer needs for a commit above its bound, with some slack */
 };
 
 void cr_signing_recovery_start(struct cr_core *core, const struct cr_event *start)
@@ -55,9 +56,14 @@ static bool is_past_bound(const struct cr_core *core)
     return core->recovery.bound == 0 || core->chain.leader_round > core->recovery.bound;
 }
 
+static bool awaits_twin_check(const struct cr_core *core)
+{
+    return core->recovery.bound != 0 && !core->recovery.twin_asked;
+}
+
 bool cr_signing_recovery_is_over(const struct cr_core *core)
 {
-    return core->recovery.memory == CR_MEMORY_SURE && is_past_bound(core);
+    return core->recovery.memory == CR_MEMORY_SURE && !awaits_twin_check(core);
 }
 
 /* If another process signs with our key, it has passed the bound like everyone else. */
@@ -215,8 +221,12 @@ void cr_signing_recovery_run(struct cr_core *core)
 {
     struct cr_signing_recovery *recovery = &core->recovery;
     recovery->wake_us = CR_NEVER;
-    if (recovery->bound != 0 && !recovery->twin_asked && is_past_bound(core))
-        start_twin_check(core);
+    if (awaits_twin_check(core) && is_past_bound(core)) {
+        if (core->now_us >= recovery->listen_until_us)
+            start_twin_check(core);
+        else
+            recovery->wake_us = recovery->listen_until_us;
+    }
     if (!is_probing(core) || core->own.twin || core->chain.closed) return;
     const struct cr_authors answered = peers_that_count(core);
     if (!is_enough(core, &answered)) {
@@ -226,6 +236,7 @@ void cr_signing_recovery_run(struct cr_core *core)
         listen_with_kept_guard(core, &answered);
     } else {
         if (recovery->memory == CR_MEMORY_LOST) set_bound(core, bound_by(core, &answered));
+        recovery->listen_until_us = core->now_us + LISTEN_US;
         recovery->memory = CR_MEMORY_SURE;
     }
 }
@@ -322,7 +333,7 @@ void cr_signing_recovery_stats(const struct cr_core *core, struct cr_probe_stats
     *out = (struct cr_probe_stats){.memory = recovery->memory,
                                    .open = is_probing(core) && !has_answers,
                                    .lost = recovery->was_lost,
-                                   .listening = has_answers || !is_past_bound(core),
+                                   .listening = has_answers || awaits_twin_check(core),
                                    .bound = has_answers ? recovery->guess : recovery->bound,
                                    .trusts_guard = recovery->trusts_guard};
     if (out->open) out->answered = peers_that_count(core);
@@ -330,7 +341,8 @@ void cr_signing_recovery_stats(const struct cr_core *core, struct cr_probe_stats
      * guard may still be an old copy. And if this epoch ends below the bound, an earlier run may
      * have signed in the next one. */
     if (recovery->trusts_guard && core->proposed_total == 0) out->memory = CR_MEMORY_KEPT;
-    if (!is_past_bound(core)) out->memory = CR_MEMORY_LOST;
+    if (awaits_twin_check(core))
+        out->memory = is_past_bound(core) ? CR_MEMORY_KEPT : CR_MEMORY_LOST;
     if (!out->open) return;
     if (recovery->memory != CR_MEMORY_LOST) cr_authors_add(&reachable, core->self);
     for (uint32_t p = 0; p < core->validators_count; p++) {

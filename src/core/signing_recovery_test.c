@@ -73,7 +73,7 @@ static void a_complete_state_needs_a_quorum_with_us(void **state)
     free_core();
 }
 
-/* A disk cannot prove that it is current: round 7 may be signed, and seen by a peer that is away. */
+/* A disk cannot prove that it is current: round 7 may be signed, and seen by an absent peer. */
 static void a_complete_state_is_not_trusted_while_the_chain_goes_on(void **state)
 {
     (void)state;
@@ -95,6 +95,32 @@ static void a_complete_state_is_not_trusted_while_the_chain_goes_on(void **state
     assert_int_equal(proposals, 1);
     assert_int_equal(proposal.round, 8);
     assert_int_equal(core_stats().probe.memory, CR_MEMORY_SURE);
+    free_core();
+}
+
+/* An earlier run with faulty memory has signed up to round 8, with wrong digests in them. The chain
+ * stands without this node. */
+static void a_new_process_attests_nothing_twice(void **state)
+{
+    (void)state;
+    start_with(CR_MEMORY_KEPT, 8);
+    deliver_rounds(1, 8);
+    answer(1, 8);
+    answer(2, 8);
+    const uint64_t checkpoint = commits;
+    for (uint32_t round = 9; round < 16; round++) {
+        step(&(struct cr_event){.kind = CR_EVENT_EXECUTED,
+                                .executed = {commits, {{1}}, checkpoint, {{2}}}});
+        const uint64_t executed = commits;
+        const bool is_new = core_stats().leader_round >= 8;
+        wait_us(1100000);
+        assert_int_equal(proposal.round, round);
+        assert_int_equal(proposal.checkpoint_index, 0);
+        if (round == 9) assert_int_equal(proposal.commit_index + proposal.executed_index, 0);
+        if (round == 15) assert_true(is_new && proposal.executed_index + 1 >= executed);
+        sign_own();
+        deliver_round(round, OTHERS, round == 9 ? OTHERS : ALL);
+    }
     free_core();
 }
 
@@ -135,6 +161,9 @@ static void a_lost_state_is_bounded_by_the_others(void **state)
         wait_us(200000);
         assert_int_equal(proposals, 0);
     }
+    assert_true(core_stats().probe.listening);
+    assert_int_equal(core_stats().probe.memory, CR_MEMORY_KEPT);
+    wait_us(2000000); /* for a twin that has lost its connections to us */
     assert_true(is_open());
     assert_true(probe.nonce != first);
     answer(1, 12);
@@ -323,6 +352,7 @@ int main(void)
         cmocka_unit_test(a_complete_state_needs_a_quorum_with_us),
         cmocka_unit_test(a_complete_state_is_not_trusted_while_the_chain_goes_on),
         cmocka_unit_test(a_complete_state_is_trusted_at_once_if_nobody_can_know_more),
+        cmocka_unit_test(a_new_process_attests_nothing_twice),
         cmocka_unit_test(a_lost_state_is_bounded_by_the_others),
         cmocka_unit_test(recovery_is_hopeless_with_more_than_f),
         cmocka_unit_test(implausible_answers_do_not_count_yet),

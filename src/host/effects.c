@@ -9,6 +9,8 @@ static void store(struct cr_host *host, const struct cr_effect *effect)
     struct cr_host_vertex vertex = {.body = effect->body,
                                     .sequence = effect->store.sequence,
                                     .own = effect->store.own,
+                                    .is_draft =
+                                        effect->store.own && host->draft.state == CR_DRAFT_STORING,
                                     .lost = effect->store.lost};
     if (vertex.own) {
         vertex.guard = (struct cr_guard_record){.epoch = host->view.epoch.number,
@@ -191,14 +193,6 @@ void cr_host_on_signed(struct cr_host *host, const struct cr_event_vertex *verte
     struct cr_event event = {.kind = CR_EVENT_SEALED, .vertex = *vertex};
     host->signing = false;
     host->view.signed_round = vertex->header->round;
-    cr_host_step(host, &event);
-}
-
-void cr_host_on_stored(struct cr_host *host, uint64_t sequence)
-{
-    struct cr_event event = {.kind = CR_EVENT_STORED, .sequence = sequence};
-    if (sequence <= host->durable_told) return;
-    host->durable_told = sequence;
     cr_host_step(host, &event);
 }
 

@@ -203,6 +203,7 @@ enum cr_err cr_host_begin_epoch(struct cr_host *host, struct cr_host_failure *fa
     view->memory = divide_memory(host);
     cr_evidence_begin_epoch(host->evidence, view->epoch.number, view->committee.validators_count);
     struct cr_core_config config = configure(host);
+    host->is_observer = config.observer;
     if (cr_protocol_has(view->committee.protocol, CR_FEATURE_REPUTATION))
         err = read_reputation(host, &config, failure);
     if (err != CR_OK) return err;
@@ -233,6 +234,7 @@ bool cr_host_start_core(struct cr_host *host, uint32_t signed_round, enum cr_mem
         .kind = CR_EVENT_START, .signed_round = signed_round, .memory = memory};
     if (!host->io.random(host->io.context, &start.nonce, sizeof start.nonce)) return false;
     host->view.peers.prng = cr_prng_stream(start.nonce, 0, 0);
+    start.has_draft = cr_drafts_resume(host, signed_round);
     cr_bars_tell_core(host);
     cr_host_step(host, &start);
     return true;
@@ -248,12 +250,11 @@ static void tell_peers(struct cr_host *host)
     }
 }
 
-/* Whether the closing commit is executed, and the old core waits for no signature and no record. */
+/* Whether the closing commit is executed, and the old core waits for no record. */
 static bool is_over(const struct cr_host *host)
 {
     return host->io.head(host->io.context)->epoch.number != host->view.epoch.number &&
-           !host->signing && host->stores_open == 0 && host->durable_told == host->stored &&
-           !host->view.halted;
+           host->stores_open == 0 && host->durable_told == host->stored && !host->view.halted;
 }
 
 enum cr_err cr_host_retire_round(struct cr_host *host, uint32_t round,
@@ -279,6 +280,8 @@ enum cr_err cr_host_end_epoch(struct cr_host *host, struct cr_host_failure *fail
 {
     const struct cr_host_view *view = &host->view;
     if (!is_over(host)) return CR_OK;
+    cr_drafts_withdraw(host);
+    if (host->signing) return CR_OK;
     struct cr_event close = {.kind = CR_EVENT_CLOSE};
     struct cr_core_stats before;
     cr_core_stats(view->core, &before);

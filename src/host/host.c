@@ -119,6 +119,15 @@ uint64_t cr_host_deadline_us(const struct cr_host *host)
     return cr_min(cr_min(core_us, room_us), cr_min(peers_us, cr_bars_deadline_us(host)));
 }
 
+void cr_host_on_stored(struct cr_host *host, uint64_t sequence)
+{
+    struct cr_event event = {.kind = CR_EVENT_STORED, .sequence = sequence};
+    if (sequence <= host->durable_told) return;
+    host->durable_told = sequence;
+    cr_host_step(host, &event);
+    cr_drafts_sign_if_durable(host);
+}
+
 /* ---- start ---- */
 
 struct cr_host *cr_host_init(struct cr_arena *arena, const struct cr_host_config *config,
@@ -164,5 +173,6 @@ bool cr_host_start(struct cr_host *host)
     if (host->config.trusts_itself) memory = CR_MEMORY_SURE;
     if (!cr_host_start_core(host, host->start_round, memory)) return false;
     cr_host_on_executed(host);
+    cr_drafts_sign_if_durable(host);
     return true;
 }

@@ -50,6 +50,7 @@ struct cr_host_vertex {
     uint32_t body;
     uint64_t sequence;            /* greater than that of the vertex before */
     bool own;                     /* write the guard, too, when it is durable */
+    bool is_draft;                /* own and not signed: it is logged as wire/draft.h says */
     bool lost;                    /* mark the guard as lost before the vertex is written */
     struct cr_guard_record guard; /* for an own vertex; log_sequence is not set */
 };
@@ -117,8 +118,15 @@ struct cr_host_io {
     /* Verifies payload and signature of the last decoded vertex. cr_host_on_verified gets `lane`
      * and `request` back. False: there is no room now. -> cr_host_on_verified */
     bool (*verify)(void *context, uint32_t peer, uint32_t lane, uint32_t request);
-    /* Makes our next vertex: adds a payload to this header and signs it. -> cr_host_on_signed */
+    /* Makes our next vertex: adds a payload to this header and signs it. -> cr_host_on_signed
+     * With a signer process it only adds the payload. -> cr_host_on_drafted */
     void (*propose)(void *context, const struct cr_header *header);
+    /* Has a durable draft signed, however long that takes. -> cr_host_on_draft_signed */
+    void (*sign_draft)(void *context, const struct cr_event_vertex *vertex);
+    void (*withdraw_draft)(void *context); /* no answer follows */
+    /* Makes a handle for a copy of an opened draft. CR_HOST_NO_BODY: out of memory. */
+    uint32_t (*restore_draft)(void *context, const struct cr_vertex *vertex, const uint8_t *bytes,
+                              uint32_t count);
     /* This own vertex will not be committed: its transactions go back to the mempool. */
     void (*requeue)(void *context, uint32_t body);
     void (*release)(void *context, uint32_t body, enum cr_verdict verdict);
@@ -351,6 +359,8 @@ void cr_host_on_logged(struct cr_host *host, uint32_t round,
                        const struct cr_log_position *position);
 /* Everything up to this sequence is durable. */
 void cr_host_on_stored(struct cr_host *host, uint64_t sequence);
+void cr_host_on_drafted(struct cr_host *host, const struct cr_event_vertex *vertex);
+void cr_host_on_draft_signed(struct cr_host *host);
 void cr_host_on_bars_synced(struct cr_host *host);
 void cr_host_on_executed(struct cr_host *host); /* io.head has changed */
 void cr_host_on_evidence(struct cr_host *host); /* evidence was executed, of any sender */

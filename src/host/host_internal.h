@@ -52,6 +52,13 @@ struct cr_range_requests {
 
 struct cr_recovery;
 
+struct cr_host_draft {
+    enum { CR_DRAFT_NONE = 0, CR_DRAFT_STORING, CR_DRAFT_SIGNING } state;
+    uint64_t sequence; /* of its STORE; 0: it comes from the log */
+    struct cr_event_vertex vertex;
+    struct cr_header header;
+};
+
 struct cr_host {
     struct cr_host_view view;
     struct cr_host_config config;
@@ -59,7 +66,9 @@ struct cr_host {
     struct cr_effects effects;
     struct cr_wall_clock wall_clock;
     bool stepping;
-    bool signing;          /* a vertex of ours is with the signer */
+    bool signing;     /* a vertex of ours is with the signer */
+    bool is_observer; /* in this epoch */
+    struct cr_host_draft draft;
     uint32_t stores_open;  /* vertices given to the disk, not yet in the log */
     uint64_t stored;       /* sequence of the newest vertex given to the disk */
     uint64_t durable_told; /* greatest sequence the core has been told of */
@@ -208,5 +217,12 @@ struct cr_certify *cr_host_init_votes(struct cr_arena *arena, struct cr_host *ho
  * cannot be read. */
 bool cr_host_began_here(const struct cr_genesis *genesis, const struct cr_log_reader *log,
                         const struct cr_epoch *epoch);
+
+/* drafts.c */
+void cr_drafts_restore(struct cr_host *host, const struct cr_event_vertex *vertex);
+/* Before START. Whether a restored draft is to be signed; else it is dropped. */
+bool cr_drafts_resume(struct cr_host *host, uint32_t signed_round);
+void cr_drafts_sign_if_durable(struct cr_host *host);
+void cr_drafts_withdraw(struct cr_host *host); /* the epoch is over, and the signer may be away */
 
 #endif

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "host/host_internal.h"
+#include "wire/draft.h"
 
 /* Hash table from digest to position in the log, for the vertices that a later commit can contain.
  * Open addressing, at most half full. When it is full it is rebuilt without the vertices that the
@@ -41,7 +42,8 @@ struct cr_recovery {
     struct cr_vertex vertex;
     struct cr_core_head head; /* of the last commit in the log */
     struct cr_log_position scan;
-    struct cr_guard_record own; /* our newest vertex above the horizon; round 0: none */
+    struct cr_guard_record own;   /* our newest vertex above the horizon; round 0: none */
+    struct cr_log_position draft; /* the last one of the running epoch; sequence 0: none */
     uint64_t replayed;
     bool ended; /* io.go_on has ended the recovery early */
 };
@@ -285,6 +287,7 @@ static enum cr_err list_window(struct cr_host *host, struct cr_log_position *pos
         if (err != CR_OK || kind != CR_LOG_VERTEX) continue;
         err = cr_vertex_decode(host->log_record, count, &r->vertex);
         if (err != CR_OK) continue;
+        if (cr_draft_epoch(&r->vertex) == host->view.epoch.number) r->draft = here;
         if (header->epoch != host->view.epoch.number || header->round <= r->head.gc_round) continue;
         if (find_place(&r->places, &r->vertex.digest)->position.sequence > 0) continue;
         if (!add_place(&r->places, &r->vertex, &here)) return CR_ERR_FULL;
@@ -311,6 +314,33 @@ static enum cr_err restore_round(struct cr_host *host, uint32_t *round,
     return CR_OK;
 }
 
+/* Our last draft, unless the log has its vertex, too. */
+static enum cr_err restore_draft(struct cr_host *host)
+{
+    struct cr_recovery *r = host->recovery;
+    const struct cr_vertex *vertex = &r->vertex;
+    struct cr_log_position next = r->draft;
+    enum cr_log_kind kind;
+    size_t count;
+    enum cr_err err = read_next(host, &next, &kind, &count);
+    if (err == CR_OK) err = cr_vertex_decode(host->log_record, count, &r->vertex);
+    if (err != CR_OK) return err;
+    const uint32_t round = vertex->header.round;
+    if (vertex->header.author != host->view.self) return CR_OK;
+    if (round <= r->own.round || round <= r->head.gc_round) return CR_OK;
+    cr_draft_open(host->log_record, vertex->header_bytes);
+    err = cr_vertex_decode(host->log_record, count, &r->vertex);
+    if (err != CR_OK) return err;
+    const uint32_t body =
+        host->io.restore_draft(host->io.context, vertex, host->log_record, (uint32_t)count);
+    if (body == CR_HOST_NO_BODY) return CR_ERR_FULL;
+    r->own = (struct cr_guard_record){
+        .epoch = vertex->header.epoch, .round = round, .digest = vertex->digest};
+    cr_host_note_position(host, round, &r->draft);
+    cr_drafts_restore(host, &(struct cr_event_vertex){&vertex->header, vertex->digest, body});
+    return CR_OK;
+}
+
 /* By ascending rounds. In the order of the log a committed vertex can come before its ancestors,
  * and liars can have used up the room for missing vertices with references that were never
  * logged. */
@@ -323,6 +353,7 @@ static enum cr_err restore_window(struct cr_host *host, struct cr_host_failure *
     err = list_window(host, &position);
     for (uint32_t round = 1; err == CR_OK && round > 0;)
         err = restore_round(host, &round, &position);
+    if (err == CR_OK && host->recovery->draft.sequence > 0) err = restore_draft(host);
     const enum cr_err of_state = log->end(log->context);
     if (err != CR_OK) return damaged(failure, err, "cannot be restored", &position);
     /* In a damaged state, committed vertices may have passed for uncommitted ones. */

@@ -25,6 +25,12 @@ void cr_host_note_position(struct cr_host *h, uint32_t round,
     fail();
 }
 
+void cr_drafts_restore(struct cr_host *h, const struct cr_event_vertex *vertex)
+{
+    (void)h, (void)vertex;
+    fail();
+}
+
 enum cr_err cr_host_begin_epoch(struct cr_host *h, struct cr_host_failure *failure)
 {
     (void)h, (void)failure;

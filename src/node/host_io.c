@@ -80,10 +80,11 @@ static void store(void *context, const struct cr_host_vertex *vertex)
                                       .bytes_count = cr_block_vertex_bytes(body->block),
                                       .sequence = vertex->sequence,
                                       .own = vertex->own,
+                                      .is_draft = vertex->is_draft,
                                       .last = vertex->own && may_linger(node, body->ref.round),
                                       .lost = vertex->lost,
                                       .guard = vertex->guard};
-    cr_monitor_on_vertex(&node->monitor, &body->ref, false);
+    if (!vertex->is_draft) cr_monitor_on_vertex(&node->monitor, &body->ref, false);
     cr_body_take(&node->bodies, vertex->body);
     CR_ASSERT(cr_disk_put(node->disk, &item)); /* cr_node_has_room reserves room for a step */
 }
@@ -477,6 +478,7 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .before_step = before_step,
                             .after_step = cr_monitor_after_step};
     cr_node_add_bars_io(&io);
+    cr_node_add_drafts_io(&io);
     cr_byz_wrap(node, &io);
     return io;
 }

@@ -136,6 +136,7 @@ void cr_node_on_news(void *context, const struct cr_host_news *news)
                   name, news->number);
         return;
     case CR_HOST_EPOCH_NOT_SIGNED:
+        if (node->consensus_key->is_away) return; /* it is tried again */
         cr_report(CR_LOG_LEVEL_WARN, "consensus", "epoch-not-signed",
                   "number=%" PRIu64
                   " text=\"another end of it was signed, or that cannot be kept\"",

@@ -39,7 +39,7 @@ static void on_disk(struct cr_node *node)
             cr_executor_logged(node->executor, item.tag, &item.position);
             continue;
         }
-        cr_body_logged(&node->bodies, item.tag, &item.position);
+        if (!item.is_draft) cr_body_logged(&node->bodies, item.tag, &item.position);
         cr_host_on_logged(node->host, cr_body_get(&node->bodies, item.tag)->ref.round,
                           &item.position);
         cr_body_give(&node->bodies, item.tag);
@@ -62,18 +62,18 @@ static void take_signed_vertex(struct cr_node *node)
         node->stopping = true;
         return;
     }
-    struct cr_body *body = cr_body_get(&node->bodies, job->body);
     const struct cr_vertex described = {.header = job->header, .digest = job->digest};
-    cr_body_describe(body, &described);
-    body->verdicts = job->header.payload_count > 0 ? malloc(job->header.payload_count) : NULL;
-    /* The mempool only has transactions whose signatures were verified or made on this node. */
-    if (body->verdicts) memset(body->verdicts, CR_SIG_VALID, job->header.payload_count);
+    const bool is_draft = job->is_draft;
+    cr_body_describe_own(cr_body_get(&node->bodies, job->body), &described);
     /* The step may propose again at once, so the signer must be free before it. */
     node->signed_header = job->header;
     const struct cr_event_vertex vertex = {
         .header = &node->signed_header, .digest = job->digest, .body = job->body};
     cr_signer_release(node->signer);
-    cr_host_on_signed(node->host, &vertex);
+    if (is_draft)
+        cr_host_on_drafted(node->host, &vertex);
+    else
+        cr_host_on_signed(node->host, &vertex);
 }
 
 /* Sends peers the answers that were read from the log. */
@@ -175,6 +175,7 @@ static void turn(struct cr_node *node)
     node->counters.wakeups++;
     cr_net_run(node->net, node->now_us);
     on_disk(node);
+    if (!node->stopping) cr_node_run_drafts(node);
     cr_node_on_bars_synced(node);
     cr_node_take_verified(node);
     take_signed_vertex(node);
@@ -213,16 +214,17 @@ static uint64_t find_deadline(struct cr_node *node)
         cr_signer_has_small(node->signer))
         return 0;
     return cr_min(cr_min(cr_host_deadline_us(node->host), cr_net_deadline_us(node->net)),
-                  node->chores_us);
+                  cr_min(node->chores_us, cr_node_drafts_deadline_us(node)));
 }
 
-/* ppoll: three descriptors need no epoll, and its timeout can be shorter than a millisecond on
+/* ppoll: four descriptors need no epoll, and its timeout can be shorter than a millisecond on
  * every kernel. */
 static void sleep_until_work(struct cr_node *node)
 {
     struct pollfd fds[] = {{.fd = node->signal_fd, .events = POLLIN},
                            {.fd = node->wake_fd, .events = POLLIN},
-                           {.fd = cr_net_fd(node->net), .events = POLLIN}};
+                           {.fd = cr_net_fd(node->net), .events = POLLIN},
+                           {.fd = cr_consensus_key_poll_fd(node->consensus_key), .events = POLLIN}};
     if (cr_net_wants_write(node->net)) fds[2].events |= POLLOUT;
     const uint64_t deadline = find_deadline(node), now_us = cr_now_us();
     const uint64_t wait_us = deadline > now_us ? deadline - now_us : 0;
@@ -258,8 +260,8 @@ static int loop(struct cr_node *node)
     if (node->view->skips_round) {
         cr_report(
             CR_LOG_LEVEL_WARN, "node", "round-skipped",
-            "round=%u text=\"the signer has signed a vertex that the log does not have; if the "
-            "chain stands, see docs/guides/signer.md\"",
+            "round=%u text=\"the signer has signed a vertex that the log does not have: the data "
+            "is old, or somebody else has used the signer; see docs/guides/signer.md\"",
             node->signed_by_signer.round);
     }
     if (node->signed_by_signer.epoch > node->view->epoch.number) {
@@ -272,10 +274,6 @@ static int loop(struct cr_node *node)
     do_periodic_chores(node);
     atomic_store_explicit(&node->accepting, true, memory_order_release);
     turn_until_stop(node, turn);
-    /* A signer process would not sign this round again. */
-    while (!node->consensus_key->secret && node->exit_code == CR_EXIT_OK &&
-           cr_signer_await(node->signer))
-        take_signed_vertex(node);
     atomic_store_explicit(&node->accepting, false, memory_order_release);
     if (node->exit_code == CR_EXIT_OK && node->view->halted) return CR_EXIT_HALT;
     if (node->exit_code == CR_EXIT_OK && node->view->twin) return CR_EXIT_TWIN;

@@ -133,6 +133,14 @@ struct cr_node_bars {
     int sync_error; /* errno; the thread's while it syncs */
 };
 
+/* The draft that waits for its signature. */
+struct cr_node_drafts {
+    uint32_t body;
+    size_t header_bytes; /* 0: there is none */
+    uint64_t since_us, retry_us;
+    bool has_said_away;
+};
+
 struct cr_node {
     const struct cr_config *config;
     enum cr_phase phase, next_phase; /* the next one begins when `stopping` is set */
@@ -163,6 +171,7 @@ struct cr_node {
     struct cr_log_source log_source;
     struct cr_epochs *epochs; /* certificates */
     struct cr_node_bars bars;
+    struct cr_node_drafts drafts;
 
     struct cr_bodies bodies;
     struct cr_mempool *mempool;
@@ -369,5 +378,13 @@ void cr_node_metrics(void *context, const struct cr_api_figures *api, struct cr_
 void cr_node_add_bars_io(struct cr_host_io *io);
 void cr_node_on_bars_synced(struct cr_node *node); /* does nothing unless a sync has ended */
 void cr_node_close_bars(struct cr_node *node);
+
+/* ---- drafts_io.c ---- */
+void cr_node_add_drafts_io(struct cr_host_io *io);
+/* Waits until the signer of this key has named its last vertex, or the node is to stop. */
+CR_MUST_CHECK enum cr_err cr_node_await_signer(struct cr_node *node, struct cr_consensus_key *key);
+void cr_node_run_drafts(struct cr_node *node);
+uint64_t cr_node_drafts_deadline_us(const struct cr_node *node);
+const char *cr_node_explain_signer(const struct cr_node *node); /* NULL: it is not away */
 
 #endif

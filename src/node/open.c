@@ -358,6 +358,14 @@ static int open_loop(struct cr_node *node)
     return CR_EXIT_OK;
 }
 
+/* A state sync signs nothing, so only the core waits for the signer. */
+static int open_core(struct cr_node *node)
+{
+    const enum cr_err err = cr_node_await_signer(node, node->consensus_key);
+    if (node->stopping) return CR_EXIT_OK;
+    return err == CR_OK ? recover(node) : cr_node_refuse(CR_EXIT_FAILED, "key", node->failure.text);
+}
+
 int cr_node_open(struct cr_node *node)
 {
     node->data_lock = -1;
@@ -372,7 +380,7 @@ int cr_node_open(struct cr_node *node)
     if (code == CR_EXIT_OK) code = open_threads(node);
     if (code == CR_EXIT_OK) code = cr_node_open_api(node);
     if (code == CR_EXIT_OK)
-        code = node->phase == CR_PHASE_STATE_SYNC ? cr_node_open_state_sync(node) : recover(node);
+        code = node->phase == CR_PHASE_STATE_SYNC ? cr_node_open_state_sync(node) : open_core(node);
     if (node->stopping) return code;
     if (code == CR_EXIT_OK) code = cr_node_open_net(node);
     if (code == CR_EXIT_OK) code = cr_node_open_quic(node);

@@ -41,7 +41,7 @@ check 'commands know its public key' equal "$("$creto" key show node0/keys/conse
 works "$creto" key encrypt node0/keys/transport.key --passphrase-file phrase
 check 'an encrypted key needs its passphrase' fails_with 2 passphrase-file "$creto" start --home node0
 
-# As after a crash before the write to the log: the signer has signed round 1 of epoch 1. Idle clients do not matter.
+# An intruder has got a signature for round 1 of epoch 1. Idle clients do not matter.
 python3 -c 'import socket, struct, sys
 crowd = [socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) for _ in range(20)]
 for signer in crowd: signer.connect("signer/socket")
@@ -49,10 +49,10 @@ signer.send(struct.pack("<B32x32s4sIQIHH177x", 1, bytes.fromhex(sys.argv[1]), b"
 signer.recv(1)' "$first_key"
 launch_node
 check 'the node skips a round that its signer has signed' wait_until 30 logged 'round-skipped round=1 '
-check 'it names the way on' wait_until 60 eval 'get 0 /v1/node/status | grep -q guides/signer.md'
+check 'it names the way on' wait_until 60 eval 'get 0 /v1/node/status | grep -q guides/recovery.md'
 check 'and does not ask for it' eval 'fails_with 5 "" put 0 a 0 --timeout 1s && stop $node'
-stop $signer && mv signer/*.headers old.headers && start_signer
-must 'the operator can release that round' start_node
+stop $signer && rm signer/*.headers && start_signer
+must 'the node runs with a signer that has not signed yet' start_node
 check 'its receipts verify' eval 'works put 0 a 1 --receipt r && works "$creto" trust new --home . &&
     works "$creto-verify" r --trust trust.json'
 check 'it cannot pay with its key' fails_with 6 'signer has' "$creto" put a 2 --key node0/keys/consensus.key --home .
@@ -119,7 +119,9 @@ check 'a node says when its signer is ahead' wait_until 30 logged signer-ahead
 check 'a node that was rolled back by an epoch signs nothing' fails_with 5 '' put 0 a 5 --timeout 1s
 check 'and keeps running' stop $node
 stop $signer
-check 'it does not start without the signer' fails_with 1 'no signer answers' "$creto" start --home node0
+: >node0/node.log && launch_node
+check 'it waits for the signer at its start' wait_until 30 logged 'signer-away.*no signer answers'
+check 'and can be stopped meanwhile' stop $node
 
 start_signer
 recover() { CRETO_PASSPHRASE_FILE=phrase "$creto" recover "$1" recovery.json --home node0; }

@@ -101,6 +101,7 @@ static void print_event(const struct replay *replay, const struct cr_event *even
     switch (event->kind) {
     case CR_EVENT_RESTORE_VERTEX:
     case CR_EVENT_VERTEX:
+    case CR_EVENT_DRAFTED:
     case CR_EVENT_SEALED: {
         const struct cr_ref ref = {.round = event->vertex.header->round,
                                    .author = event->vertex.header->author,

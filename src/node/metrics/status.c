@@ -93,6 +93,8 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
         worst++;
     if (worst <= CR_CAUSE_DISK_FULL)
         because = causes[worst].text;
+    else if (cr_node_explain_signer(node))
+        because = cr_node_explain_signer(node);
     else if (has_missed_recovery(node, s))
         because = "other validators have applied a recovery manifest: see docs/guides/recovery.md";
     else if (is_left_behind(node))
@@ -156,8 +158,8 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
                        "docs/guides/recovery.md");
     } else if (s->degraded.causes[CR_CAUSE_NO_COMMITS].active && node->view->skips_round) {
         (void)snprintf(s->advice, sizeof s->advice,
-                       "it has skipped a round: if the chain stands since then, see "
-                       "docs/guides/signer.md; if many have lost data, docs/guides/recovery.md");
+                       "its signer has signed a round that its log does not have: if the chain "
+                       "stands since then, see docs/guides/recovery.md");
     } else if (s->degraded.causes[CR_CAUSE_NO_COMMITS].active && s->stake_up == s->stake_total) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "after a fork, or if more than a third of the stake has lost its log,"

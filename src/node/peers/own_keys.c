@@ -78,18 +78,6 @@ static int load_consensus_key(const struct cr_node *node, const char *name,
     return check_loaded(path, cr_consensus_key_load(path_of(node, name, path), out));
 }
 
-static enum cr_err ask_for_last_vertex(struct cr_node *node, struct cr_consensus_key *key)
-{
-    union cr_key_answer answer = {0};
-    const enum cr_err err = key->secret ? CR_OK
-                                        : cr_consensus_key_use(key, CR_KEY_LAST, &node->genesis->id,
-                                                               "", 0, &answer, &node->failure);
-    if (err != CR_OK) return node->failure.err = CR_ERR_UNAVAILABLE; /* a later start may work */
-    node->signed_by_signer.epoch = cr_load_le(answer.last.epoch, 8);
-    node->signed_by_signer.round = (uint32_t)cr_load_le(answer.last.round, 4);
-    return CR_OK;
-}
-
 bool cr_node_keys_may_change(const struct cr_node *node)
 {
     return cr_protocol_has(node->genesis->protocol, CR_FEATURE_KEY_ROTATION) ||
@@ -122,8 +110,6 @@ int cr_node_open_keys(struct cr_node *node)
     if (code != CR_EXIT_OK) return code;
     node->own_key = node->consensus_key->public;
     const struct cr_hash account = cr_public_key_account(&node->own_key);
-    if (ask_for_last_vertex(node, node->consensus_key) != CR_OK)
-        return cr_node_refuse(CR_EXIT_FAILED, "key", node->failure.text);
     if (cr_key_folder_recover(&folder, &account, &node->failure) != CR_OK)
         return cr_node_refuse_store(&node->failure);
     code = load_key(node, "transport.key", &node->transport_key);
@@ -228,7 +214,7 @@ enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_r
 {
     struct cr_node *node = context;
     struct next_keys next = {0};
-    enum cr_err err = load_next(node, seats, &next) ? ask_for_last_vertex(node, next.consensus)
+    enum cr_err err = load_next(node, seats, &next) ? cr_node_await_signer(node, next.consensus)
                                                     : CR_ERR_NOT_FOUND;
     if (err == CR_OK) err = move_files(node, &next, guard->lost);
     if (err == CR_OK) {
@@ -301,6 +287,8 @@ bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *ori
     const bool is_replaced = !cr_public_key_equal(&voter, &node->own_key);
     struct cr_consensus_key *old = is_replaced ? load_old(node, &voter) : NULL;
     struct cr_consensus_key *key = is_replaced ? old : node->consensus_key;
+    if (old) old->is_hurried = true;
+    if (old) old->is_away = node->consensus_key->is_away;
     const struct cr_ballot *ballot = cr_certify_ballot(node->view->certify, epoch);
     CR_ASSERT(ballot && cr_hash_equal(&ballot->origin, origin));
     const bool done =

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "ledger/ledger.h"
 #include "wire/message.h"
 
 enum { LARGE_PAYLOAD_BYTES = 32 * 1024 };
@@ -162,6 +163,14 @@ void cr_body_take(struct cr_bodies *bodies, uint32_t body)
 void cr_body_give(struct cr_bodies *bodies, uint32_t body)
 {
     if (--cr_body_get(bodies, body)->references == 0) empty(bodies, body);
+}
+
+void cr_body_describe_own(struct cr_body *body, const struct cr_vertex *vertex)
+{
+    const uint32_t count = vertex->header.payload_count;
+    cr_body_describe(body, vertex);
+    body->verdicts = count > 0 ? malloc(count) : NULL;
+    if (body->verdicts) memset(body->verdicts, CR_SIG_VALID, count);
 }
 
 void cr_body_logged(struct cr_bodies *bodies, uint32_t body, const struct cr_log_position *position)

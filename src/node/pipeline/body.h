@@ -67,6 +67,9 @@ void cr_body_take(struct cr_bodies *bodies, uint32_t body);
 void cr_body_give(struct cr_bodies *bodies, uint32_t body);
 /* Copies the fields of a decoded vertex. Its bytes are those in the block. */
 void cr_body_describe(struct cr_body *body, const struct cr_vertex *vertex);
+/* The same for our vertex. The mempool only has transactions whose signatures were verified or made
+ * on this node. */
+void cr_body_describe_own(struct cr_body *body, const struct cr_vertex *vertex);
 void cr_body_logged(struct cr_bodies *bodies, uint32_t body,
                     const struct cr_log_position *position);
 void cr_body_verified(struct cr_bodies *bodies, uint32_t body); /* ends `verifying` */

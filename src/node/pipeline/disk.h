@@ -28,6 +28,7 @@ struct cr_disk_item {
     size_t bytes_count;
     uint64_t sequence; /* of the STORE effect; 0 for commit records */
     bool own;          /* an own vertex: write it to the guard */
+    bool is_draft;     /* for the owner */
     bool last;         /* of an own vertex: probably no other one follows at once */
     bool lost;         /* first mark the guard as lost */
     bool awaited;      /* the main loop is woken as soon as it is written */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/pipeline/vertex_signer.h"
 
-#include <sched.h>
 #include <stdlib.h>
 
 #include "crypto/hash.h"
 #include "os/thread.h"
 #include "os/wake.h"
+#include "wire/draft.h"
 
 /* The signer goes from GIVEN to DONE. The main loop takes all other steps: from FREE to GIVEN or
  * SMALL, from SMALL to DONE, from DONE to FREE. */
@@ -29,19 +29,22 @@ size_t cr_signer_vertex_bytes(const struct cr_header *header, enum cr_alg alg)
 static void sign_vertex(const struct cr_signer *s, struct cr_signer_job *job)
 {
     uint8_t header[CR_HEADER_BYTES_MAX];
-    union cr_key_answer answer;
+    union cr_key_answer answer = {0};
     const size_t payload_offset = job->vertex_bytes - job->header.payload_bytes;
 
     job->header.payload_root = cr_hash_of(job->vertex + payload_offset, job->header.payload_bytes);
     const size_t header_bytes = cr_header_encode(&job->header, header, sizeof header);
     job->digest = cr_header_digest(header, header_bytes);
-    job->failed = cr_consensus_key_use(s->key, CR_KEY_VERTEX, &s->genesis_id, header, header_bytes,
-                                       &answer, &job->failure) != CR_OK;
+    job->is_draft = !s->key->secret;
+    job->failed =
+        !job->is_draft && cr_consensus_key_use(s->key, CR_KEY_VERTEX, &s->genesis_id, header,
+                                               header_bytes, &answer, &job->failure) != CR_OK;
     if (job->failed) return;
     const size_t head_bytes =
         cr_vertex_encode_head(&job->header, CR_ALG_MLDSA65, answer.signature, CR_MLDSA65_SIG_BYTES,
                               job->vertex, payload_offset);
     CR_ASSERT(head_bytes == payload_offset);
+    if (job->is_draft) cr_draft_make(job->vertex, header_bytes);
 }
 
 static void *run_signer(void *context)
@@ -131,13 +134,6 @@ struct cr_signer_job *cr_signer_done(struct cr_signer *s)
         set_phase(s, DONE);
     }
     return is_in_phase(s, DONE) ? &s->job : NULL;
-}
-
-bool cr_signer_await(struct cr_signer *s)
-{
-    while (is_in_phase(s, GIVEN))
-        (void)sched_yield();
-    return is_in_phase(s, DONE);
 }
 
 void cr_signer_release(struct cr_signer *s)

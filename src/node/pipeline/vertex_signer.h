@@ -19,6 +19,7 @@ struct cr_signer_job {
     uint8_t *vertex;       /* memory for the encoded vertex; the payload is already at its end */
     size_t vertex_bytes;   /* exactly cr_signer_vertex_bytes(header, alg) */
     struct cr_hash digest; /* out */
+    bool is_draft;         /* out: a signer process has the key (wire/draft.h) */
     bool failed;           /* out: signing has failed */
     struct cr_store_failure failure;
 };
@@ -42,8 +43,6 @@ void cr_signer_submit(struct cr_signer *signer);
 bool cr_signer_has_small(struct cr_signer *signer);
 /* Main loop: returns the job if it is done, else NULL. Call cr_signer_release afterwards. */
 struct cr_signer_job *cr_signer_done(struct cr_signer *signer);
-/* Main loop: waits for the thread. False: no job is done. */
-bool cr_signer_await(struct cr_signer *signer);
 void cr_signer_release(struct cr_signer *signer);
 
 #endif

@@ -37,6 +37,7 @@ struct cr_cosigning {
     /* ---- of the main loop ---- */
     uint64_t epoch;
     bool signs;
+    bool has_missed_signer; /* it was away when the cosigner key was needed */
     struct cr_authors up;
 
     /* ---- under the lock. The thread releases it for the disk and for signatures ---- */
@@ -313,6 +314,7 @@ static void pass_cosigners(struct cr_cosigning *c)
                                .quorum = committee->quorum,
                                .count = committee->validators_count,
                                .self = c->signs ? node->view->self : CR_VALIDATORS_MAX};
+    c->has_missed_signer = false;
     if (!cr_protocol_has(committee->protocol, CR_FEATURE_RECEIPTS)) return;
     for (uint32_t i = 0; i < now.count; i++) {
         const struct cr_genesis_validator *validator = &node->validators[i];
@@ -327,6 +329,7 @@ static void pass_cosigners(struct cr_cosigning *c)
         c->signs ? cr_cosigner_new(node->genesis, cr_node_name(node), now.era, node->consensus_key)
                  : NULL;
     if (!c->next_cosigner) now.self = CR_VALIDATORS_MAX;
+    c->has_missed_signer = !c->next_cosigner && node->consensus_key->is_away;
     c->cosigners = now;
     c->have_cosigners_changed = true;
     wake_thread(c);
@@ -351,7 +354,8 @@ void cr_cosigning_turn(struct cr_cosigning *c)
     const struct cr_ledger_head *head = cr_executor_head(c->node->executor);
     const struct cr_authors arrived = cr_authors_without(view->up, &c->up);
     const bool signs = c->node->member && !view->halted && !view->twin;
-    const bool has_changed = c->epoch != view->committee.epoch || c->signs != signs;
+    const bool may_retry = signs && c->has_missed_signer && !c->node->consensus_key->is_away;
+    const bool has_changed = c->epoch != view->committee.epoch || c->signs != signs || may_retry;
     const bool has_arrival = !cr_authors_is_empty(&arrived);
     c->epoch = view->committee.epoch;
     c->signs = signs;

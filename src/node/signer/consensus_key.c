@@ -11,7 +11,7 @@
 #include "os/clock.h"
 #include "os/report.h"
 
-enum { WAIT_MS = 5000, RETRY_MS = 20, REFERENCE_BYTES_MAX = 16 * 1024 };
+enum { WAIT_MS = 5000, HURRIED_MS = 1000, RETRY_MS = 20, REFERENCE_BYTES_MAX = 16 * 1024 };
 
 /* ---- files ---- */
 
@@ -23,7 +23,7 @@ struct cr_consensus_key *cr_consensus_key_at(const char *socket, const struct cr
     key->public = *public;
     key->signer.sun_family = AF_UNIX;
     memcpy(key->signer.sun_path, socket, strlen(socket) + 1);
-    key->connection = -1;
+    key->connection = key->polled = -1;
     pthread_mutex_init(&key->lock, NULL);
     return key;
 }
@@ -74,16 +74,17 @@ enum cr_err cr_consensus_key_load(const char *path, struct cr_consensus_key **ou
     return err == CR_OK ? CR_ERR_FULL : err;
 }
 
-static void disconnect(struct cr_consensus_key *key)
+static void disconnect(int *connection)
 {
-    if (key->connection >= 0) (void)close(key->connection);
-    key->connection = -1;
+    if (*connection >= 0) (void)close(*connection);
+    *connection = -1;
 }
 
 void cr_consensus_key_free(struct cr_consensus_key *key)
 {
     if (!key) return;
-    disconnect(key);
+    disconnect(&key->connection);
+    disconnect(&key->polled);
     cr_secret_key_free(key->secret);
     pthread_mutex_destroy(&key->lock);
     free(key);
@@ -91,34 +92,35 @@ void cr_consensus_key_free(struct cr_consensus_key *key)
 
 /* ---- requests ---- */
 
-static bool send_request(struct cr_consensus_key *key, const struct cr_key_request *request)
+static bool send_request(const struct cr_consensus_key *key, int *connection,
+                         const struct cr_key_request *request)
 {
     uint8_t bytes[CR_KEY_REQUEST_BYTES_MAX];
     struct cr_writer out = cr_writer_of(bytes, sizeof bytes);
-    if (key->connection < 0) {
-        key->connection = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        if (key->connection < 0 || connect(key->connection, (const struct sockaddr *)&key->signer,
-                                           sizeof key->signer) != 0)
+    if (*connection < 0) {
+        *connection = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+        if (*connection < 0 ||
+            connect(*connection, (const struct sockaddr *)&key->signer, sizeof key->signer) != 0)
             return false;
     }
     cr_write_le(&out, request->use, 1);
     cr_write_bytes(&out, &request->genesis_id, CR_HASH_BYTES);
     cr_write_bytes(&out, &request->account, CR_HASH_BYTES);
     cr_write_bytes(&out, request->body, request->count);
-    return send(key->connection, bytes, out.position, MSG_NOSIGNAL) > 0;
+    return send(*connection, bytes, out.position, MSG_NOSIGNAL) > 0;
 }
 
-/* CR_ERR_UNAVAILABLE has errno, and no failure. */
-static enum cr_err receive_answer(const struct cr_consensus_key *key, enum cr_key_use use,
+/* CR_ERR_BUSY and CR_ERR_UNAVAILABLE have errno, and no failure. */
+static enum cr_err receive_answer(int connection, enum cr_key_use use, int wait_ms,
                                   union cr_key_answer *out, struct cr_store_failure *failure)
 {
     uint8_t is_refused = 0;
     struct iovec parts[] = {{&is_refused, 1}, {out, sizeof *out}};
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
     errno = ETIMEDOUT;
-    if (poll(&(struct pollfd){.fd = key->connection, .events = POLLIN}, 1, WAIT_MS) != 1)
-        return CR_ERR_UNAVAILABLE;
-    const ssize_t count = recvmsg(key->connection, &message, 0) - 1;
+    if (poll(&(struct pollfd){.fd = connection, .events = POLLIN}, 1, wait_ms) != 1)
+        return CR_ERR_BUSY;
+    const ssize_t count = recvmsg(connection, &message, 0) - 1;
     if (count >= 0 && is_refused) {
         return cr_store_fail(failure, CR_ERR_PERMISSION, "the signer refuses: %.*s", (int)count,
                              (const char *)out);
@@ -127,32 +129,52 @@ static enum cr_err receive_answer(const struct cr_consensus_key *key, enum cr_ke
     return count == (ssize_t)cr_key_answer_bytes(use) ? CR_OK : CR_ERR_UNAVAILABLE;
 }
 
+static enum cr_err no_answer(const struct cr_consensus_key *key, enum cr_err err,
+                             struct cr_store_failure *failure)
+{
+    return cr_store_fail(failure, err, "no signer answers at '%s': %s; see docs/guides/signer.md",
+                         key->signer.sun_path, strerror(errno));
+}
+
 /* Each request can be repeated, so a restart of the signer only delays it. */
 static enum cr_err ask_signer(struct cr_consensus_key *key, const struct cr_key_request *request,
                               union cr_key_answer *out, struct cr_store_failure *failure)
 {
-    for (const uint64_t end_us = cr_now_us() + WAIT_MS * UINT64_C(1000);;) {
-        const enum cr_err err = send_request(key, request)
-                                    ? receive_answer(key, request->use, out, failure)
-                                    : CR_ERR_UNAVAILABLE;
-        if (err != CR_ERR_UNAVAILABLE) return err;
-        cr_store_fail(failure, err, "no signer answers at '%s': %s; see docs/guides/signer.md",
-                      key->signer.sun_path, strerror(errno));
-        disconnect(key);
-        if (cr_now_us() >= end_us) return err;
+    const int wait_ms = key->is_hurried ? HURRIED_MS : WAIT_MS;
+    const uint64_t end_us = cr_now_us() + (uint64_t)wait_ms * 1000;
+    errno = ETIMEDOUT;
+    while (!key->is_away) {
+        const enum cr_err err =
+            send_request(key, &key->connection, request)
+                ? receive_answer(key->connection, request->use, wait_ms, out, failure)
+                : CR_ERR_UNAVAILABLE;
+        if (err != CR_ERR_UNAVAILABLE && err != CR_ERR_BUSY) return err;
+        const int error = errno;
+        disconnect(&key->connection);
+        errno = error;
+        if (cr_now_us() >= end_us) break;
         (void)poll(NULL, 0, RETRY_MS);
     }
+    key->is_away = key->is_hurried;
+    return no_answer(key, CR_ERR_UNAVAILABLE, failure);
+}
+
+static struct cr_key_request request_of(const struct cr_consensus_key *key, enum cr_key_use use,
+                                        const struct cr_hash *genesis_id, const void *body,
+                                        size_t count)
+{
+    return (struct cr_key_request){.use = use,
+                                   .genesis_id = *genesis_id,
+                                   .account = cr_public_key_account(&key->public),
+                                   .body = body,
+                                   .count = count};
 }
 
 enum cr_err cr_consensus_key_use(struct cr_consensus_key *key, enum cr_key_use use,
                                  const struct cr_hash *genesis_id, const void *body, size_t count,
                                  union cr_key_answer *out, struct cr_store_failure *failure)
 {
-    struct cr_key_request request = {.use = use,
-                                     .genesis_id = *genesis_id,
-                                     .account = cr_public_key_account(&key->public),
-                                     .body = body,
-                                     .count = count};
+    struct cr_key_request request = request_of(key, use, genesis_id, body, count);
     struct cr_store_failure logged, *why = failure ? failure : &logged;
     char quoted[900];
     enum cr_err err = CR_OK;
@@ -163,10 +185,39 @@ enum cr_err cr_consensus_key_use(struct cr_consensus_key *key, enum cr_key_use u
              cr_key_request_sign(&request, key->secret, out) != CR_OK)
         err = cr_store_fail(why, CR_ERR_CRYPTO, "cannot sign with consensus.key");
     pthread_mutex_unlock(&key->lock);
-    if (err != CR_OK && !failure) {
+    if (err != CR_OK && !failure && !key->is_away) {
         cr_report(CR_LOG_LEVEL_ERROR, "node", "not-signed", "text=%s",
                   cr_report_quote(why->text, quoted, sizeof quoted));
     }
+    return err;
+}
+
+void cr_consensus_key_hang_up(struct cr_consensus_key *key)
+{
+    disconnect(&key->polled);
+    key->asked = 0;
+}
+
+int cr_consensus_key_poll_fd(const struct cr_consensus_key *key)
+{
+    return key->asked != 0 ? key->polled : -1;
+}
+
+enum cr_err cr_consensus_key_poll(struct cr_consensus_key *key, enum cr_key_use use,
+                                  const struct cr_hash *genesis_id, const void *body, size_t count,
+                                  union cr_key_answer *out, struct cr_store_failure *failure)
+{
+    if (key->secret) return cr_consensus_key_use(key, use, genesis_id, body, count, out, failure);
+    if (key->asked != 0 && key->asked != use) cr_consensus_key_hang_up(key);
+    if (key->asked == 0) {
+        const struct cr_key_request request = request_of(key, use, genesis_id, body, count);
+        if (send_request(key, &key->polled, &request)) key->asked = use;
+    }
+    const enum cr_err err =
+        key->asked == use ? receive_answer(key->polled, use, 0, out, failure) : CR_ERR_UNAVAILABLE;
+    if (err == CR_ERR_BUSY || err == CR_ERR_UNAVAILABLE) (void)no_answer(key, err, failure);
+    if (err == CR_ERR_UNAVAILABLE) cr_consensus_key_hang_up(key);
+    if (err != CR_ERR_BUSY) key->asked = 0;
     return err;
 }
 

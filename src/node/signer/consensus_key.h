@@ -16,7 +16,11 @@ struct cr_consensus_key {
     struct cr_secret_key *secret; /* NULL: the signer has it */
     struct sockaddr_un signer;
     pthread_mutex_t lock;
-    int connection; /* -1: none */
+    int connection;        /* -1: none */
+    int polled;            /* the connection of cr_consensus_key_poll; -1: none */
+    enum cr_key_use asked; /* on that one; 0: no answer is outstanding */
+    bool is_hurried;       /* a use waits 1 s at most; if it fails so, it sets the next */
+    bool is_away;          /* a use fails at once */
 };
 
 /* Both: NULL if out of memory, or the path is too long. The first takes `secret`. */
@@ -36,6 +40,14 @@ CR_MUST_CHECK enum cr_err cr_consensus_key_use(struct cr_consensus_key *key, enu
                                                const struct cr_hash *genesis_id, const void *body,
                                                size_t count, union cr_key_answer *out,
                                                struct cr_store_failure *failure);
+/* The same without a wait, for one thread. CR_ERR_BUSY: repeat the call when the descriptor can be
+ * read. A call with another `use`, or a hang-up, forgets the request. */
+CR_MUST_CHECK enum cr_err cr_consensus_key_poll(struct cr_consensus_key *key, enum cr_key_use use,
+                                                const struct cr_hash *genesis_id, const void *body,
+                                                size_t count, union cr_key_answer *out,
+                                                struct cr_store_failure *failure);
+int cr_consensus_key_poll_fd(const struct cr_consensus_key *key); /* -1: no request is open */
+void cr_consensus_key_hang_up(struct cr_consensus_key *key);
 /* These two log a failure. A signature has CR_MLDSA65_SIG_BYTES. */
 bool cr_consensus_key_sign_tx(struct cr_consensus_key *key, const uint8_t *signed_part,
                               size_t count, uint8_t *signature);

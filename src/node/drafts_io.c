@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* drafts_io.c: the callbacks of the host for drafts, and the wait for a signer process that is
+ * away. The main loop never blocks for the signature of a vertex: it goes on following and serving.
+ */
+#include <poll.h>
+#include <string.h>
+
+#include "node/node_internal.h"
+#include "os/clock.h"
+#include "os/supervisor.h"
+#include "wire/draft.h"
+
+enum {
+    RETRY_US = 20 * 1000,
+    AWAY_US = 1000 * 1000, /* without an answer */
+};
+
+#define AWAY_TEXT "waits for its signer, which does not answer: see docs/guides/signer.md"
+
+static uint8_t *bytes_of(struct cr_node *node, uint32_t body)
+{
+    return cr_body_get(&node->bodies, body)->block->bytes + 1;
+}
+
+static void say_away(struct cr_node *node, const char *why)
+{
+    char quoted[900];
+    if (node->drafts.has_said_away) return;
+    node->drafts.has_said_away = true;
+    cr_report(CR_LOG_LEVEL_WARN, "node", "signer-away", "text=%s",
+              cr_report_quote(why, quoted, sizeof quoted));
+}
+
+static void say_back(struct cr_node *node)
+{
+    if (!node->drafts.has_said_away) return;
+    node->drafts.has_said_away = false;
+    cr_report(CR_LOG_LEVEL_INFO, "node", "signer-back", "text=\"the signer answers again\"");
+}
+
+const char *cr_node_explain_signer(const struct cr_node *node)
+{
+    return node->consensus_key->is_away ? AWAY_TEXT : NULL;
+}
+
+/* ---- at the start, and with a new key ---- */
+
+static void show_reason(struct cr_node *node, const char *text)
+{
+    struct cr_node_status *status = &node->figures.status;
+    pthread_mutex_lock(&node->status_lock);
+    snprintf(status->not_ready_because, sizeof status->not_ready_because, "%s", text);
+    status->ready = false;
+    pthread_mutex_unlock(&node->status_lock);
+}
+
+enum cr_err cr_node_await_signer(struct cr_node *node, struct cr_consensus_key *key)
+{
+    union cr_key_answer answer = {0};
+    enum cr_err err = CR_OK;
+    key->is_hurried = true;
+    while (!key->secret && !node->stopping) {
+        key->is_away = false;
+        err = cr_consensus_key_use(key, CR_KEY_LAST, &node->genesis->id, "", 0, &answer,
+                                   &node->failure);
+        if (err != CR_ERR_UNAVAILABLE) break;
+        if (!node->drafts.has_said_away) show_reason(node, AWAY_TEXT);
+        say_away(node, node->failure.text);
+        cr_supervisor_turn(cr_now_us());
+        (void)poll(&(struct pollfd){.fd = node->signal_fd, .events = POLLIN}, 1, RETRY_US / 1000);
+        cr_node_read_signals(node);
+    }
+    if (err != CR_OK) return node->failure.err = CR_ERR_UNAVAILABLE; /* a later start may work */
+    if (node->drafts.has_said_away) {
+        show_reason(node, "recovering the log");
+        cr_supervisor_pause();
+    }
+    say_back(node);
+    node->signed_by_signer.epoch = cr_load_le(answer.last.epoch, 8);
+    node->signed_by_signer.round = (uint32_t)cr_load_le(answer.last.round, 4);
+    return CR_OK;
+}
+
+/* ---- the callbacks ---- */
+
+static uint32_t restore_draft(void *context, const struct cr_vertex *vertex, const uint8_t *bytes,
+                              uint32_t count)
+{
+    struct cr_node *node = context;
+    const uint32_t body = cr_body_new(&node->bodies, 1 + count);
+    if (body == CR_BODY_NONE) return CR_HOST_NO_BODY;
+    cr_body_get(&node->bodies, body)->block->bytes[0] = CR_MESSAGE_VERTEX;
+    cr_draft_make(memcpy(bytes_of(node, body), bytes, count), vertex->header_bytes);
+    cr_body_describe_own(cr_body_get(&node->bodies, body), vertex);
+    return body;
+}
+
+static void sign_draft(void *context, const struct cr_event_vertex *vertex)
+{
+    struct cr_node *node = context;
+    node->drafts.body = vertex->body;
+    node->drafts.header_bytes = cr_header_bytes(vertex->header);
+    node->drafts.since_us = node->now_us;
+    cr_draft_open(bytes_of(node, vertex->body), node->drafts.header_bytes);
+}
+
+static void withdraw_draft(void *context)
+{
+    struct cr_node *node = context;
+    node->drafts.header_bytes = 0;
+    cr_consensus_key_hang_up(node->consensus_key);
+}
+
+void cr_node_add_drafts_io(struct cr_host_io *io)
+{
+    io->restore_draft = restore_draft;
+    io->sign_draft = sign_draft;
+    io->withdraw_draft = withdraw_draft;
+}
+
+/* ---- asking ---- */
+
+static bool has_draft(const struct cr_node *node)
+{
+    return node->drafts.header_bytes > 0;
+}
+
+static void finish(struct cr_node *node, const union cr_key_answer *answer)
+{
+    uint8_t *signature = bytes_of(node, node->drafts.body) + node->drafts.header_bytes + 3;
+    memcpy(signature, answer->signature, CR_MLDSA65_SIG_BYTES);
+    node->drafts.header_bytes = 0;
+    cr_host_on_draft_signed(node->host);
+}
+
+/* Without a draft, any question shows when the signer is back. */
+static enum cr_err ask(struct cr_node *node, union cr_key_answer *out, struct cr_store_failure *why)
+{
+    const struct cr_node_drafts *drafts = &node->drafts;
+    if (!has_draft(node)) {
+        return cr_consensus_key_poll(node->consensus_key, CR_KEY_LAST, &node->genesis->id, "", 0,
+                                     out, why);
+    }
+    return cr_consensus_key_poll(node->consensus_key, CR_KEY_VERTEX, &node->genesis->id,
+                                 bytes_of(node, drafts->body), drafts->header_bytes, out, why);
+}
+
+void cr_node_run_drafts(struct cr_node *node)
+{
+    struct cr_consensus_key *key = node->consensus_key;
+    struct cr_store_failure why = {0};
+    union cr_key_answer answer;
+    if ((!has_draft(node) && !key->is_away) || node->now_us < node->drafts.retry_us) return;
+    const enum cr_err err = ask(node, &answer, &why);
+    if (err == CR_ERR_BUSY || err == CR_ERR_UNAVAILABLE) {
+        if (err == CR_ERR_UNAVAILABLE) node->drafts.retry_us = node->now_us + RETRY_US;
+        key->is_away |= node->now_us - node->drafts.since_us >= AWAY_US;
+        if (key->is_away) say_away(node, why.text);
+    } else if (err == CR_OK) {
+        key->is_away = false;
+        say_back(node);
+        if (has_draft(node)) finish(node, &answer);
+    } else {
+        node->exit_code = cr_node_refuse(CR_EXIT_FAILED, "key", why.text);
+        node->stopping = true;
+    }
+}
+
+uint64_t cr_node_drafts_deadline_us(const struct cr_node *node)
+{
+    const struct cr_consensus_key *key = node->consensus_key;
+    if (!has_draft(node) && !key->is_away) return UINT64_MAX;
+    if (cr_consensus_key_poll_fd(key) < 0) return node->drafts.retry_us;
+    return node->drafts.has_said_away ? UINT64_MAX : node->drafts.since_us + AWAY_US;
+}

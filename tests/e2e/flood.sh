@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: two validators of seven cannot stop the ordering by a flood of copies, also over restarts.
+# Method: node 6 is creto-byz (tests/byz/copies.h), and has the key of node 5, too. It sends nothing but the flood.
+. "$(dirname "$0")/lib.sh"
+honest=(0 1 2 3 4)
+idle_ms=150
+all_go_on() {
+    local goal=$(($(commit_of 0) + 20))
+    wait_until 30 eval '[ "$(least_commit "${honest[@]}")" -ge $goal ]'
+}
+all_bar_both() { for n in "${honest[@]}"; do [ "$(metric "$n" creto_barred_validators)" = 2 ] || return; done; }
+
+must 'seven nodes come up' up 7 --epoch-rounds 100000
+localnet kill 5
+localnet kill 6
+BYZ_STRATEGY=copies BYZ_ALLY=$home/node5/keys/consensus.key \
+    "$CRETO_BIN_DIR/creto-byz" start --home "$home/node6" 2>>"$home/node6/node.log" &
+started+=($!)
+must 'the liars have been silent for a horizon' wait_until 60 reached 6 $(($(commit_of 0) + 64))
+touch "$home"/node6/data/flood
+must 'they flood' wait_until 30 grep -q flooded "$home/node6/node.log"
+check 'the others go on' all_go_on
+check 'they bar both' wait_until 10 all_bar_both
+for n in "${honest[@]}"; do localnet kill "$n"; done
+for n in "${honest[@]}"; do localnet restart "$n" & done
+wait_until 30 eval '[ "$(least_commit "${honest[@]}")" -gt 0 ]'
+check 'after a restart they go on' all_go_on
+check 'and still bar both' all_bar_both
+check 'a transaction is final' works put 0 after flood --wait final
+check 'they agree' agree "${honest[@]}"

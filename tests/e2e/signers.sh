@@ -1,0 +1,82 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: with signers, no crash needs a person or leaves an offence, and a node waits for a signer that is away.
+# Method: four nodes with signers and short epochs. E2E_KILLS is how often all are killed at a random moment (5).
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+export CRETO_STORAGE_SNAPSHOT_SECONDS=1
+all=(0 1 2 3) nodes=() signers=()
+start_signer() {
+    "$creto" signer start "signer$1" 2>>"signer$1.log" &
+    started+=($!) signers[$1]=$!
+}
+start_node() {
+    "$creto" start --home "node$1" 2>>"node$1/node.log" &
+    started+=($!) nodes[$1]=$!
+}
+end() { kill -KILL "$@" && wait "$@"; } 2>/dev/null
+logged() { grep -c "event=$2 " "node$1/node.log"; }
+all_ready() { for n in "${all[@]}"; do is_ready "$n" || return; done; }
+goes_on() { wait_until 30 all_ready && wait_until 30 works put "$1" "key/$RANDOM" x --wait final; }
+has_no_offence() { equal "$(get 0 /v1/offences | jq -c .offences)" '[]'; }
+says_away() { curl --silent --max-time 5 "$(url "$1")/readyz" | grep -q 'waits for its signer'; }
+passes_epochs() {
+    local goal=$(($(field "$1" .epoch) + 2))
+    wait_until 30 eval "[ \$(field $1 .epoch) -ge $goal ]"
+}
+
+idle_ms=10
+make_network 4 --epoch-rounds 60
+for n in "${all[@]}"; do
+    start_signer "$n"
+    wait_until 20 test -S "signer$n/socket" && works "$creto" signer add "signer$n" --home "node$n" && start_node "$n"
+done
+must 'the chain runs' goes_on 0
+
+kill -STOP "${signers[@]}"
+check 'nodes say that their signers hang' wait_until 10 eval 'says_away 0 && says_away 1'
+kill -STOP "${nodes[@]}"
+kill -CONT "${signers[@]}"
+sleep 0.5
+end "${nodes[@]}"
+for n in "${all[@]}"; do start_node "$n"; done
+must 'it goes on after all were killed before they got their signatures' goes_on 0
+
+kill_all_and_go_on() {
+    put $((RANDOM % 4)) "key/$RANDOM" x --timeout 1s &>/dev/null &
+    sleep "0.$((RANDOM % 3))$((RANDOM % 10))$((RANDOM % 10))"
+    end "${nodes[@]}" "${signers[@]}"
+    for n in "${all[@]}"; do start_node "$n" && start_signer "$n"; done
+    goes_on $((RANDOM % 4))
+}
+for i in $(seq "${E2E_KILLS:-5}"); do must "it goes on after kill $i of all nodes and signers" kill_all_and_go_on; done
+check 'no round was skipped' eval '! grep -q round-skipped node?/node.log'
+
+end "${signers[3]}"
+check 'a node says that its signer is gone' wait_until 10 says_away 3
+check 'it follows over the ends of epochs' passes_epochs 3
+backs=$(logged 3 signer-back)
+start_signer 3
+check 'it signs when the signer is back' goes_on 3
+check 'and says so' test "$(logged 3 signer-back)" -gt "$backs"
+check 'its receipts verify' eval 'works put 3 a 1 --receipt r && works "$creto" trust new --home . &&
+    works "$creto-verify" r --trust trust.json'
+
+end "${nodes[3]}" "${signers[3]}"
+rm -r node3/data node3/keys/guard
+syncs=$(logged 3 state-synced)
+start_node 3
+check 'a node waits for its signer at the start' wait_until 30 says_away 3
+start_signer 3
+check 'it comes back with a new disk' goes_on 3
+check 'by a state sync' test "$(logged 3 state-synced)" -gt "$syncs"
+
+# Seat 0 dials all others, so its twin reaches them from another port.
+mkdir twin && cp -r node0/{keys,creto.conf} genesis.json twin/ && rm twin/keys/guard
+timeout 5 "$creto" start --home twin --set "api.listen=127.0.0.1:$((api_port + 9))" \
+    --set "p2p.listen=127.0.0.1:$((p2p_port + 9))" 2>twin.log
+check 'a twin with the same signer reaches the others' grep -q peer-up twin.log
+kill -0 "${nodes[0]}" 2>/dev/null || start_node 0
+check 'the chain goes on after it' goes_on 0
+check 'nobody has an offence' has_no_offence
+check 'they agree' agree "${all[@]}"

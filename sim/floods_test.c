@@ -8,7 +8,8 @@
 #include "wire/bar_message.h"
 #include "wire/evidence.h"
 
-enum { MS = 1000, SECOND = 1000 * MS };
+#define MS     UINT64_C(1000)
+#define SECOND (1000 * MS)
 
 static struct cr_sim *sim;
 static struct cr_prng prng;
@@ -45,7 +46,7 @@ static void begin(uint32_t nodes, uint32_t epoch_rounds)
     static const struct cr_sim_hooks hooks = {.late_us = late_us, .on_commit = on_commit};
     struct cr_testing_network network = cr_testing_wan;
     network.wide = false;
-    network.delay_us = MS;
+    network.delay_us = 1000;
     network.epoch_rounds = epoch_rounds;
     correct = nodes - (nodes - 1) / 3;
     hides = true;
@@ -236,7 +237,7 @@ static void one_archive_brings_a_new_node_through_a_flood(void **state)
     run_to_round(100);
     for (uint32_t i = 0; i < correct; i++)
         show_chains(i, 60);
-    run_for(2 * EPOCH_ROUNDS * cr_testing_wan.round_delay_us);
+    run_for(UINT64_C(2) * EPOCH_ROUNDS * cr_testing_wan.round_delay_us);
     assert_true(sim->copies.most >= correct - 1);
     const uint64_t epoch = sim->nodes[ARCHIVE].view->epoch.number;
     assert_true(epoch >= CR_GENESIS_EPOCH + 2);

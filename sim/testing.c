@@ -67,7 +67,7 @@ struct cr_sim *cr_testing_begin(uint32_t nodes, uint64_t seed,
 {
     static const struct cr_sim_options options = {.check_every = CR_SIM_CHECK_EVERY};
     static struct cr_plan plan;
-    const uint64_t minute_us = 60 * 1000 * 1000; /* the state needs room for each epoch */
+    const uint64_t minute_us = UINT64_C(60) * 1000 * 1000; /* the state needs room for each epoch */
     plan =
         (struct cr_plan){.seed = seed,
                          .nodes_count = nodes,

@@ -230,7 +230,7 @@ void cr_fetch_run(struct cr_core *core)
 
     core->fetch_us = CR_NEVER;
     if (dag->missing > CR_FETCH_REFS_MAX)
-        request_missing(core, cr_max32(1, CR_FETCH_REFS_MAX / 2 / core->validators_count));
+        request_missing(core, cr_max32(1, CR_FETCH_REFS_MAX / 2 / dag->validators_count));
     request_bytes(core);
     request_missing(core, 0);
     for (uint32_t p = 0; p < core->validators_count; p++) {

@@ -15,7 +15,8 @@ void cr_dag_init(struct cr_dag *dag, struct cr_arena *arena, const struct cr_dag
     const uint32_t n = size->validators_count, window = size->window, slots = n * window;
     CR_ASSERT(n > 0 && n <= CR_VALIDATORS_MAX);
     CR_ASSERT(window >= 8 && window <= CR_ROUND_WINDOW && (window & (window - 1)) == 0);
-    const uint32_t held = (uint32_t)cr_min(slots * (1 + size->equivocators), CR_HELD_VERTICES_MAX);
+    const uint32_t held =
+        (uint32_t)cr_min(slots * (UINT64_C(1) + size->equivocators), CR_HELD_VERTICES_MAX);
     const uint32_t reserve = cr_max32(64, 2 * n);
     const uint32_t pool = 1 + 2 * held + n * reserve;
     CR_ASSERT(pool <= UINT32_C(1) << CR_DAG_INDEX_BITS);

@@ -73,11 +73,12 @@ void cr_bar_list_set_last_rounds(struct cr_host *host, struct cr_host_bar *place
 {
     struct logged last;
     const uint64_t epoch = place->name.epoch;
-    if (find_commit(host, epoch, UINT32_MAX, &last) && last.commit.head.epoch == epoch)
+    if (find_commit(host, epoch, UINT32_MAX, &last) && last.commit.head.epoch == epoch) {
         cr_bar_list_set_rounds(host, place, last.commit.head.leader_round,
                                last.commit.head.gc_round);
-    else
+    } else {
         cr_bar_list_set_rounds(host, place, 0, 0);
+    }
     place->horizon += window_of(host); /* no core has any of it */
 }
 

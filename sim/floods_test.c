@@ -19,7 +19,8 @@ static bool holds_certificates;
 static struct {
     uint64_t epoch;
     uint32_t count;
-} list;                         /* the last one of node 0 */
+} list; /* the last one of node 0 */
+static uint32_t bars_from_1_to_0;
 static uint32_t largest_commit; /* its vertices */
 
 static uint64_t late_us(struct cr_sim *cluster, uint32_t from, uint32_t to, struct cr_frame *frame)
@@ -31,6 +32,7 @@ static uint64_t late_us(struct cr_sim *cluster, uint32_t from, uint32_t to, stru
         list.epoch = bar.epoch;
         list.count = cr_bar_list_count(bar.body);
     }
+    bars_from_1_to_0 += from == 1 && to == 0 && frame->bytes[0] == CR_BAR_MESSAGE;
     if (holds_certificates && frame->bytes[0] == CR_MESSAGE_EPOCH_VOTE) return UINT32_MAX;
     return hides && from >= correct && to < correct ? UINT32_MAX : 0;
 }
@@ -130,6 +132,13 @@ static void show_chains(uint32_t victim, uint32_t length)
     }
 }
 
+static void say(uint32_t from, uint32_t to, const struct cr_bar_message *message)
+{
+    static uint8_t bytes[CR_BAR_BYTES_MAX];
+    cr_network_send(sim, from, to, CR_STREAM_CONSENSUS,
+                    cr_frame_of_bytes(bytes, cr_bar_message_encode(message, bytes)));
+}
+
 static void stop_liars(void)
 {
     run_for(100 * MS);
@@ -204,7 +213,7 @@ static void a_list_reaches_below_the_horizon(void **state)
 static void an_epoch_has_lists_until_it_is_certified(void **state)
 {
     (void)state;
-    static uint8_t proof[CR_EVIDENCE_BYTES_MAX], bytes[CR_BAR_BYTES_MAX];
+    static uint8_t proof[CR_EVIDENCE_BYTES_MAX];
     struct cr_bar_message message = {CR_BAR_PROOF, CR_GENESIS_EPOCH, 3, .body = proof};
     begin(4, 40);
     hides = false;
@@ -219,11 +228,51 @@ static void an_epoch_has_lists_until_it_is_certified(void **state)
                                             b->bytes_count - 1, proof);
     run_for(SECOND);
     assert_int_equal(sim->nodes[0].view->epoch.number, CR_GENESIS_EPOCH + 1);
-    cr_network_send(sim, 3, 1, CR_STREAM_CONSENSUS,
-                    cr_frame_of_bytes(bytes, cr_bar_message_encode(&message, bytes)));
+    say(3, 1, &message);
     run_for(100 * MS);
     assert_int_equal(list.epoch, CR_GENESIS_EPOCH);
     assert_in_range(list.count, 40, 43);
+    run_for(SECOND);
+    assert_true(sim->accusations.executed_total > 0);
+}
+
+static void a_liar_causes_no_repeats_among_the_others(void **state)
+{
+    (void)state;
+    begin(4, 0);
+    cr_testing_start_all(sim);
+    run_to_round(20);
+    show_chains(0, 1);
+    show_chains(0, 1);
+    run_for(SECOND);
+    sim->nodes[3].alive = hides = false; /* it stays connected */
+    bars_from_1_to_0 = 0;
+    for (uint32_t i = 0; i < 8; i++) {
+        say(3, 1,
+            &(struct cr_bar_message){CR_BAR_PROOF_STUCK, CR_GENESIS_EPOCH, 3, 0,
+                                     (const uint8_t *)"", 1});
+        run_for(SECOND / 4);
+    }
+    assert_true(cr_authors_has(&sim->nodes[1].stats.barred, 3));
+    assert_int_equal(bars_from_1_to_0, 0);
+}
+
+/* As many as ten barred authors cause in a fast network. */
+static void votes_without_news_keep_no_correct_peer_out(void **state)
+{
+    (void)state;
+    uint8_t vote[CR_BAR_VOTE_BYTES];
+    cr_bar_vote_store(vote, 0, &(struct cr_bar_vote){CR_BAR_ECHO, 3, 1000, {{1}}});
+    begin(4, 0);
+    cr_testing_start_all(sim);
+    run_to_round(5);
+    for (uint32_t i = 0; i < 5000; i++) {
+        say(1, 0,
+            &(struct cr_bar_message){CR_BAR_VOTES, CR_GENESIS_EPOCH, 3, 0, vote, sizeof vote});
+        run_for(200);
+    }
+    assert_int_equal(sim->nodes[0].view->peers.items[1].score.counts[CR_BLAME_REQUESTS], 0);
+    expect_commits();
 }
 
 /* Each node builds on other copies, so one commit has more vertices than a record in a range. The
@@ -260,6 +309,8 @@ int main(void)
         cmocka_unit_test_teardown(a_barred_validator_completes_a_quorum, end),
         cmocka_unit_test_teardown(a_list_reaches_below_the_horizon, end),
         cmocka_unit_test_teardown(an_epoch_has_lists_until_it_is_certified, end),
+        cmocka_unit_test_teardown(a_liar_causes_no_repeats_among_the_others, end),
+        cmocka_unit_test_teardown(votes_without_news_keep_no_correct_peer_out, end),
         cmocka_unit_test_teardown(one_archive_brings_a_new_node_through_a_flood, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -195,6 +195,18 @@ static void peers_that_start_make_rounds_quick(void **state)
     }
 }
 
+static void a_seat_without_stake_cannot_end_the_pauses(void **state)
+{
+    (void)state;
+    const struct cr_core_config config = idle_config();
+    assert_true(idle_until(&config, LONG) > 29 * SECOND);
+    committee.stake[3] = 0;
+    step(&(struct cr_event){.kind = CR_EVENT_PROBE, .peer = 3, .probe = {.nonce = 1}});
+    committee.stake[3] = 1;
+    assert_in_range(pause_after(LONG), IDLE_US, IDLE_US + 1000);
+    free_core();
+}
+
 /* An epoch ends in time: by agreed time, and by the number of its rounds if these, at the idle
  * delay, come first. */
 static void epochs_do_not_last_longer(void **state)
@@ -288,6 +300,7 @@ int main(void)
         cmocka_unit_test(an_announced_round_ends_the_pause),
         cmocka_unit_test(the_first_vertex_ends_the_pause),
         cmocka_unit_test(peers_that_start_make_rounds_quick),
+        cmocka_unit_test(a_seat_without_stake_cannot_end_the_pauses),
         cmocka_unit_test(epochs_do_not_last_longer),
         cmocka_unit_test(one_wrong_clock_ends_no_pause),
         cmocka_unit_test(dead_leaders_are_not_waited_for),

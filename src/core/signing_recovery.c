@@ -249,7 +249,7 @@ void cr_signing_recovery_on_probe(struct cr_core *core, const struct cr_event *e
     CR_ASSERT(peer < core->validators_count && peer != core->self);
     /* The peer needs a commit before it signs, also while there is nothing to order. */
     core->pacemaker.idle_rounds = 0;
-    core->pacemaker.hurried_rounds = HURRIED_ROUNDS;
+    if (core->committee->stake[peer] > 0) core->pacemaker.hurried_rounds = HURRIED_ROUNDS;
     cr_authors_add(&core->recovery.starting, peer);
     const bool lost = core->recovery.memory == CR_MEMORY_LOST;
     const bool same = event->probe.epoch == core->committee->epoch;

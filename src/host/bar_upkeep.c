@@ -41,10 +41,18 @@ void cr_bars_tell_core(struct cr_host *host)
     cr_host_step(host, &event);
 }
 
+static void follow_core(const struct cr_host *host, struct cr_host_bar *place)
+{
+    struct cr_core_stats core;
+    cr_core_stats(host->view.core, &core);
+    cr_bar_list_set_rounds(host, place, core.leader_round, core.gc_round);
+}
+
 static void make_list(struct cr_host *host, struct cr_host_bar *place)
 {
     const bool may_begin = host->bars->told.bars.in_force || !is_running(host, place);
     if (place->state == CR_BAR_PROVEN && may_begin) {
+        if (is_running(host, place)) follow_core(host, place); /* other bars have made commits */
         cr_bar_list_begin(host, place);
         place->state = CR_BAR_LISTING;
     }

@@ -4,6 +4,8 @@
 #include "host/host_internal.h"
 #include "ledger/epochs/validators.h"
 
+enum { TO_ALL_US = 2 * 1000 * 1000 };
+
 /* The place of a bar; CR_HOST_BARS_MAX: there is none. */
 static uint32_t find(const struct cr_host_bars *bars, uint64_t epoch, uint32_t author)
 {
@@ -50,15 +52,21 @@ void cr_bars_drop_ended(struct cr_host *host)
 
 /* ---- making a bar ---- */
 
+/* Repeats count for the bytes that a peer may cost. */
 static void send_frame(void *context, const struct cr_authors *to, const uint8_t *frame,
                        size_t count)
 {
-    const struct cr_host *host = context;
+    struct cr_host *host = context;
+    const uint64_t now_us = cr_host_now_us(host);
     struct cr_authors peers = cr_authors_without(host->view.up, &host->view.older);
     if (to != NULL) peers = cr_authors_and(peers, to);
     for (uint32_t peer = cr_authors_next(&peers, 0); peer < CR_VALIDATORS_MAX;
-         peer = cr_authors_next(&peers, peer + 1))
+         peer = cr_authors_next(&peers, peer + 1)) {
+        struct cr_budget *budget = &host->view.peers.items[peer].budget;
+        if (to != NULL && cr_budget_open_us(budget, CR_COST_BYTES_SENT, now_us) > now_us) continue;
+        if (to != NULL) cr_budget_charge(budget, CR_COST_BYTES_SENT, count, now_us);
         host->io.send_bar(host->io.context, peer, frame, count);
+    }
 }
 
 /* Only thresholds and stakes are right for an epoch that has ended. False: they cannot be read. */
@@ -212,7 +220,7 @@ static bool check_proof(struct cr_host *host, const struct cr_bar_message *messa
            cr_evidence_verify(evidence, host->io.verify_head, host->io.context);
 }
 
-/* In the running epoch it is reported like two copies that have arrived. */
+/* It is reported like two copies that have arrived. */
 static void report_proof(struct cr_host *host, const struct cr_bar_message *message)
 {
     const uint32_t round = host->bars->evidence.vertices[0].header.round;
@@ -222,7 +230,7 @@ static void report_proof(struct cr_host *host, const struct cr_bar_message *mess
         conflict.bytes[i] = cr_read_le(&in, 4);
         conflict.vertices[i] = cr_read_bytes(&in, conflict.bytes[i]);
     }
-    cr_host_report_conflict(host, &conflict);
+    cr_host_report_conflict(host, message->epoch, &conflict);
 }
 
 static void on_new_proof(struct cr_host *host, uint32_t peer, const struct cr_bar_message *message)
@@ -236,8 +244,19 @@ static void on_new_proof(struct cr_host *host, uint32_t peer, const struct cr_ba
         cr_host_blame(host, peer, CR_BLAME_SIGNATURE, 1);
         return;
     }
-    if (message->epoch == host->view.epoch.number) report_proof(host, message);
+    report_proof(host, message);
     open_bar(host, &committee, message->author, message->body, message->body_bytes);
+}
+
+/* Nodes that have left the epoch are not stuck themselves, so they do not ask for what they have
+ * missed of each other. */
+static void on_stuck_peer(struct cr_host *host, struct cr_host_bar *place, uint32_t peer)
+{
+    const uint64_t now_us = cr_host_now_us(host);
+    cr_authors_add(&place->due, peer);
+    if (place->name.epoch == host->view.epoch.number || now_us < place->to_all_us) return;
+    place->due = host->view.up;
+    place->to_all_us = now_us + TO_ALL_US;
 }
 
 bool cr_bars_on_message(struct cr_host *host, uint32_t peer, const struct cr_bar_message *message)
@@ -254,7 +273,7 @@ bool cr_bars_on_message(struct cr_host *host, uint32_t peer, const struct cr_bar
     if (!cr_authors_has(&place->knowing, peer) && cr_bar_is_durable(place->bar))
         cr_authors_add(&place->due, peer);
     cr_authors_add(&place->knowing, peer);
-    if (message->kind == CR_BAR_PROOF_STUCK) place->due = host->view.up;
+    if (message->kind == CR_BAR_PROOF_STUCK) on_stuck_peer(host, place, peer);
     return false;
 }
 

@@ -27,6 +27,7 @@ struct cr_host_bar {
     struct cr_authors due;      /* peers to which all is to be repeated, ... */
     enum cr_bar_kind due_proof; /* ... beginning with this */
     uint64_t repeat_us;         /* not before */
+    uint64_t to_all_us;         /* before this, a stuck peer causes no repeat to the others */
 };
 
 struct cr_host_bars {

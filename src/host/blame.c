@@ -31,9 +31,10 @@ void cr_host_on_bad_transactions(struct cr_host *host, uint32_t author, uint32_t
     if (author != host->view.self) cr_host_blame(host, author, CR_BLAME_CLIENT, count);
 }
 
-void cr_host_report_conflict(struct cr_host *host, const struct cr_host_conflict *conflict)
+void cr_host_report_conflict(struct cr_host *host, uint64_t epoch,
+                             const struct cr_host_conflict *conflict)
 {
-    cr_evidence_add(host->evidence, conflict);
+    cr_evidence_add(host->evidence, epoch, conflict);
     cr_host_tell(host,
                  &(struct cr_host_news){.kind = CR_HOST_CONFLICT,
                                         .seat = conflict->author,

@@ -87,11 +87,12 @@ static struct proof *begin_proof(struct cr_evidence_reporter *r, uint32_t seat,
     return proof;
 }
 
-void cr_evidence_add(struct cr_evidence_reporter *r, const struct cr_host_conflict *c)
+void cr_evidence_add(struct cr_evidence_reporter *r, uint64_t epoch,
+                     const struct cr_host_conflict *c)
 {
     const enum cr_conflict kind =
         c->rounds[0] == c->rounds[1] ? CR_CONFLICT_EQUIVOCATION : CR_CONFLICT_STATEMENT;
-    struct proof *proof = begin_proof(r, c->author, kind, r->epoch);
+    struct proof *proof = begin_proof(r, c->author, kind, epoch);
     if (!proof) return;
     proof->count =
         cr_evidence_encode(c->vertices[0], c->bytes[0], c->vertices[1], c->bytes[1], proof->bytes);

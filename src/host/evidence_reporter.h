@@ -13,11 +13,11 @@ struct cr_evidence_reporter;
 /* Returns NULL if `arena` only measures. `sender` must outlive the reporter. */
 struct cr_evidence_reporter *cr_evidence_init(struct cr_arena *arena, struct cr_own_sender *sender);
 
-/* An epoch with so many seats begins. Evidence that is added from then on belongs to it. */
+/* An epoch with so many seats begins. */
 void cr_evidence_begin_epoch(struct cr_evidence_reporter *reporter, uint64_t epoch, uint32_t seats);
 /* Adds two vertices that prove an offence. Ignored while such a proof against their author is
  * being reported. */
-void cr_evidence_add(struct cr_evidence_reporter *reporter,
+void cr_evidence_add(struct cr_evidence_reporter *reporter, uint64_t epoch,
                      const struct cr_host_conflict *conflict);
 /* Adds a verified vote on the end of an epoch. In protocol 2, a second and different one of its
  * signer proves an offence. */

@@ -127,6 +127,19 @@ static void on_message(struct cr_host *host, uint32_t peer, const struct cr_mess
     CR_UNREACHABLE();
 }
 
+/* News are bounded by the bars. The rest has a budget of its own, so that it never keeps the other
+ * messages of a correct peer out. */
+static void on_bar_message(struct cr_host *host, uint32_t peer, const struct cr_bar_message *bar)
+{
+    struct cr_budget *budget = &host->view.peers.items[peer].budget;
+    const uint32_t cost = CR_VALIDATORS_MAX / host->view.committee.validators_count;
+    const uint64_t now_us = cr_host_now_us(host);
+    if (cr_budget_open_us(budget, CR_COST_BARS, now_us) > now_us)
+        cr_host_blame(host, peer, CR_BLAME_REQUESTS, 1);
+    else if (!cr_bars_on_message(host, peer, bar))
+        cr_budget_charge(budget, CR_COST_BARS, cost, now_us);
+}
+
 static bool pause_peer(struct cr_host *host, uint32_t peer)
 {
     cr_authors_add(&host->paused, peer);
@@ -162,9 +175,7 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
         return true;
     }
     if (cr_bar_message_decode(bytes, count, &bar)) {
-        /* News are bounded by the bars, and liars decide how many a correct peer has. */
-        if (!cr_bars_on_message(host, peer, &bar))
-            cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
+        on_bar_message(host, peer, &bar);
         return true;
     }
     if (cr_message_decode(bytes, count, &message) != CR_OK) {

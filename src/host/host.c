@@ -28,7 +28,7 @@ void cr_host_on_evidence(struct cr_host *host)
 
 void cr_host_on_conflict(struct cr_host *host, const struct cr_host_conflict *conflict)
 {
-    cr_host_report_conflict(host, conflict);
+    cr_host_report_conflict(host, host->view.epoch.number, conflict);
     cr_bars_on_conflict(host, conflict);
 }
 

@@ -149,7 +149,8 @@ void cr_host_watch_peers(struct cr_host *host, uint64_t now_us);
 void cr_host_blame(struct cr_host *host, uint32_t peer, uint32_t reason, uint32_t count);
 
 /* Tells the operator and the chain that an author of the running epoch has signed both. */
-void cr_host_report_conflict(struct cr_host *host, const struct cr_host_conflict *conflict);
+void cr_host_report_conflict(struct cr_host *host, uint64_t epoch,
+                             const struct cr_host_conflict *conflict);
 
 /* peer_tx.c: the frame has passed cr_tx_message_check. */
 void cr_host_take_peer_tx(struct cr_host *host, uint32_t peer, const uint8_t *frame, size_t count);

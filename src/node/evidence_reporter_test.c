@@ -98,6 +98,14 @@ static void on_news(void *context, const struct cr_host_news *news)
     assert_int_equal(news->seat, news->offence->author);
 }
 
+static uint64_t running_epoch;
+
+static void begin_epoch(uint64_t epoch)
+{
+    running_epoch = epoch;
+    cr_evidence_begin_epoch(reporter, epoch, VALIDATORS);
+}
+
 static void start(uint64_t epoch)
 {
     static const struct cr_host_config config = {
@@ -121,7 +129,7 @@ static void start(uint64_t epoch)
     assert_non_null(reporter_memory);
     cr_arena_init(&arena, reporter_memory, arena.bytes_used);
     reporter = cr_evidence_init(&arena, &sender);
-    cr_evidence_begin_epoch(reporter, epoch, VALIDATORS);
+    begin_epoch(epoch);
 }
 
 static void open_world(void)
@@ -198,9 +206,9 @@ static size_t sign_vertex(uint32_t author, uint32_t round, uint64_t timestamp, u
 
 static void add(uint32_t author, const uint8_t *a, size_t a_bytes, const uint8_t *b, size_t b_bytes)
 {
-    cr_evidence_add(reporter, &(struct cr_host_conflict){.author = author,
-                                                         .vertices = {a, b},
-                                                         .bytes = {a_bytes, b_bytes}});
+    cr_evidence_add(reporter, running_epoch,
+                    &(struct cr_host_conflict){
+                        .author = author, .vertices = {a, b}, .bytes = {a_bytes, b_bytes}});
 }
 
 /* Orders and executes what waits in the mempool; returns how many transactions that was. */
@@ -301,7 +309,7 @@ static void each_epoch_has_its_offence(void **state)
     add(ACCUSED, a, a_bytes, b, b_bytes);
     assert_int_equal(reports(), 0);
 
-    cr_evidence_begin_epoch(reporter, CR_GENESIS_EPOCH + 1, VALIDATORS);
+    begin_epoch(CR_GENESIS_EPOCH + 1);
     assert_int_equal(reports(), 0);
     add(ACCUSED, a, a_bytes, b, b_bytes);
     assert_int_equal(reports(), 1);
@@ -344,7 +352,7 @@ static void late_reports_are_found(void **state)
     assert_int_equal(reports(), 1);
     start(CR_GENESIS_EPOCH);
     assert_int_equal(reports(), 1);
-    cr_evidence_begin_epoch(reporter, CR_GENESIS_EPOCH + 9, VALIDATORS);
+    begin_epoch(CR_GENESIS_EPOCH + 9);
     assert_int_equal(commit(), 1);
     assert_int_equal(reports(), 0);
     cr_evidence_search(reporter);

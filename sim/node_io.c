@@ -794,7 +794,7 @@ static void report(void *context, const struct cr_host_news *news)
     struct cr_sim_node *node = context;
     if (is_dying(node)) return;
     if (news->kind == CR_HOST_CONFLICT && !cr_sim_byz_is_liar(node->sim, node->self))
-        cr_sim_accuse_on_evidence(node, news->seat);
+        cr_sim_accuse_on_evidence(node, news->seat, news->epoch);
     if (news->kind == CR_HOST_OFFENCE) cr_sim_accuse_on_news(node, news->offence);
     if (news->kind == CR_HOST_FORGED_RANGE) cr_check_forged(node, news->seat, news->number);
     if (news->kind == CR_HOST_EPOCH_TWO_VOTES) cr_certs_two_votes(node, news->seat);

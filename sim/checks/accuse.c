@@ -174,12 +174,12 @@ static void check_state(const struct cr_sim_node *node, const struct cr_offence 
 
 /* ---- what a correct node knows ---- */
 
-void cr_sim_accuse_on_evidence(struct cr_sim_node *node, uint32_t author)
+void cr_sim_accuse_on_evidence(struct cr_sim_node *node, uint32_t author, uint64_t epoch)
 {
     struct cr_sim_accused *accused = &node->offenders[author];
     node->accused |= 1u << author;
     if (accused->epoch > accused->recorded) return;
-    accused->epoch = node->view->epoch.number;
+    accused->epoch = epoch;
     accused->since_us = node->sim->now_us;
 }
 

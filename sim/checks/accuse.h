@@ -48,7 +48,7 @@ void cr_sim_accuse_send(struct cr_sim_node *node, const uint8_t *evidence, size_
 void cr_sim_accuse_on_result(struct cr_sim *sim, uint32_t node,
                              const struct cr_ledger_tx_result *result);
 /* The host of a correct node gets evidence, announces a recorded offence, or sends evidence. */
-void cr_sim_accuse_on_evidence(struct cr_sim_node *node, uint32_t author);
+void cr_sim_accuse_on_evidence(struct cr_sim_node *node, uint32_t author, uint64_t epoch);
 void cr_sim_accuse_on_news(struct cr_sim_node *node, const struct cr_entry_offence *offence);
 void cr_sim_accuse_on_report(const struct cr_sim_node *node, const struct cr_tx *tx);
 /* Whether the chain has every offence that a running process of a correct node has reported, and

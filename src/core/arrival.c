@@ -165,6 +165,8 @@ static struct cr_dag_vertex *insert(struct cr_core *core, const struct cr_dag_ar
 {
     if (core->sync.active && in->wait_above > core->dag.gc_round) CR_COVER(relaxed_wait);
     const uint32_t missing = core->dag.missing;
+    struct cr_peer *author = &core->peers[in->header->author];
+    author->gc_round = cr_max32(author->gc_round, in->header->gc_round);
     struct cr_dag_vertex *v = cr_dag_insert(&core->dag, in);
     if (core->dag.missing > missing) CR_COVER(ancestor_missing);
     if (core->dag.missing > 0 || core->dag.refetch != 0) cr_fetch_expect(core, in->ask_at_us);

@@ -16,6 +16,7 @@ enum {
 struct tally {
     struct cr_ballot ballot;
     bool done;           /* the host has stored the certificate */
+    bool owes_vote;      /* signing it has failed, and no later one is signed */
     uint8_t *signatures; /* [seats_max], for our origin */
 };
 
@@ -25,7 +26,6 @@ struct cr_certify {
     uint32_t seats_max;
     uint64_t epoch; /* the running one */
     uint32_t self;
-    bool owes_vote;                        /* on the running epoch: signing it has failed */
     struct tally tallies[CR_CERTIFY_OPEN]; /* by epoch */
     struct cr_authors others; /* members of the running epoch that say they are on another branch */
     uint64_t show_us, remind_us, ask_us, second_us;
@@ -182,11 +182,23 @@ static void vote(struct cr_certify *c, struct tally *tally)
     uint8_t signature[CR_MLDSA65_SIG_BYTES];
     const struct cr_ballot *ballot = &tally->ballot;
     if (!cr_ballot_wants(ballot, c->self, &ballot->origin)) return; /* no member, or it has voted */
-    c->owes_vote = !c->host.sign(c->host.context, ballot->epoch.number, &ballot->origin, signature);
-    if (!c->owes_vote)
-        add_vote(c, tally, &ballot->epoch, c->self, signature);
-    else
+    if (!c->host.sign(c->host.context, ballot->epoch.number, &ballot->origin, signature)) {
+        tally->owes_vote = true;
         report(c, CR_CERTIFY_NOT_SIGNED, c->self, ballot->epoch.number);
+        return;
+    }
+    for (uint32_t i = 0; i < CR_CERTIFY_OPEN; i++)
+        c->tallies[i].owes_vote &= c->tallies[i].ballot.epoch.number > ballot->epoch.number;
+    add_vote(c, tally, &ballot->epoch, c->self, signature);
+}
+
+/* Oldest first: after a vote, the key signs none for an earlier epoch. */
+static void retry_votes(struct cr_certify *c)
+{
+    for (uint32_t i = 1; i <= CR_CERTIFY_OPEN; i++) {
+        struct tally *tally = &c->tallies[(c->epoch + i) % CR_CERTIFY_OPEN];
+        if (tally->owes_vote && !tally->done) vote(c, tally);
+    }
 }
 
 /* Loads a certificate from before a restart. It was verified then, but our state may be another one
@@ -203,9 +215,11 @@ enum cr_err cr_certify_begin(struct cr_certify *c, const struct cr_epoch *epoch,
 {
     struct tally *tally = &c->tallies[epoch->number % CR_CERTIFY_OPEN];
     uint64_t before[CR_VALIDATORS_MAX];
+    for (uint32_t i = 0; i < CR_CERTIFY_OPEN; i++)
+        c->tallies[i].owes_vote &= may_sign && self == c->self;
+    retry_votes(c);
     c->epoch = epoch->number;
     c->self = self;
-    c->owes_vote = false;
     c->show_us = c->ask_us = 0;
     c->others = (struct cr_authors){0};
     if (c->stats.certified < cr_era_start(c->epoch))
@@ -213,7 +227,7 @@ enum cr_err cr_certify_begin(struct cr_certify *c, const struct cr_epoch *epoch,
     if (epoch->number == FIRST_EPOCH) return CR_OK;
     const uint32_t seats = c->host.stakes(c->host.context, epoch->number - 1, before);
     CR_ASSERT(seats <= c->seats_max);
-    tally->done = false;
+    tally->done = tally->owes_vote = false;
     if (cr_ballot_begin(&tally->ballot, &c->genesis_id, epoch, before, seats) != CR_OK)
         return CR_ERR_CORRUPT;
     load_certificate(c, tally);
@@ -530,8 +544,7 @@ void cr_certify_run(struct cr_certify *c, const struct cr_authors *up, uint64_t 
         const bool remind = now_us >= c->remind_us;
         c->show_us = now_us + SHOW_US;
         if (remind) c->remind_us = now_us + REMIND_US;
-        struct tally *running = &c->tallies[c->epoch % CR_CERTIFY_OPEN];
-        if (remind && c->owes_vote && !running->done) vote(c, running);
+        if (remind) retry_votes(c);
         store_again(c);
         show_votes(c, up, remind);
     }

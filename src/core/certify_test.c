@@ -764,9 +764,23 @@ static void a_vote_that_failed_is_signed_later(void **state)
     assert_int_equal(cr_certify_stats(nodes[0].certify).certified, 2);
 }
 
+static void a_vote_that_failed_comes_before_the_next(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < NODES; i++)
+        nodes[i].signer_down = true;
+    enter_all(2);
+    for (uint32_t i = 0; i < NODES; i++)
+        nodes[i].signer_down = false;
+    enter_all(3);
+    run(&everybody, 2);
+    assert_int_equal(cr_certify_stats(nodes[0].certify).certified, 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_vote_that_failed_comes_before_the_next, begin, end),
         cmocka_unit_test_setup_teardown(an_abandoned_branch_halts_nobody, begin, end),
         cmocka_unit_test_setup_teardown(every_node_gets_all_certificates, begin, end),
         cmocka_unit_test_setup_teardown(f_faulty_votes_halt_no_node, begin, end),

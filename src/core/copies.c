@@ -14,6 +14,28 @@ static bool is_backed(const struct cr_dag *dag, const struct cr_dag_vertex *v)
     return false;
 }
 
+/* Whether a correct author builds on this vertex, and so has accepted it. The barred authors are
+ * part of F. Below its horizon an author has checked nothing. */
+static bool is_vouched_for(const struct cr_core *core, const struct cr_dag_vertex *v)
+{
+    struct cr_authors authors = core->bars.authors;
+    if (v == NULL || !cr_authors_has(&authors, v->author)) return false;
+    bool has_builder = false;
+    for (uint32_t a = 0; a < core->validators_count; a++) {
+        if (cr_authors_has(&authors, a) || !cr_authors_has(&v->backers, a)) continue;
+        if (core->peers[a].gc_round >= v->round) continue;
+        cr_authors_add(&authors, a);
+        has_builder = true;
+    }
+    return has_builder &&
+           cr_committee_stake_of(core->committee, &authors) > core->committee->faulty;
+}
+
+bool cr_core_is_vouched_for(const struct cr_core *core, const struct cr_ref *ref)
+{
+    return is_vouched_for(core, cr_dag_find(&core->dag, ref->round, ref->author, &ref->digest));
+}
+
 /* The vote that has closed the epoch at a peer need not be referenced by anything. */
 static bool may_close(const struct cr_core *core, uint32_t round, uint32_t source)
 {
@@ -73,10 +95,10 @@ void cr_copies_on_bars(struct cr_core *core, const struct cr_event *event)
         dag->equivocal[a] = cr_max32(dag->equivocal[a], dag->highest + 1);
     }
     core->bars = (struct cr_core_bars){barred, .in_force = event->bars.in_force, .are_run = true};
-    if (core->bars.in_force) return;
     for (uint32_t i = 1; i < dag->pool_end; i++) {
-        if (cr_dag_at(dag, i)->state == CR_DAG_SUSPENDED)
-            cr_copies_release(core, cr_dag_at(dag, i));
+        struct cr_dag_vertex *v = cr_dag_at(dag, i);
+        if (v->state != CR_DAG_SUSPENDED || !v->unlisted) continue;
+        if (!core->bars.in_force || is_vouched_for(core, v)) cr_copies_release(core, v);
     }
     cr_fetch_expect(core, core->now_us);
 }

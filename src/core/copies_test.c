@@ -69,6 +69,23 @@ static void a_barred_author_needs_a_list(void **state)
     assert_true(is_accepted(&later, true));
 }
 
+/* The barred author is all of F, so whoever else builds on a copy is correct. */
+static void a_correct_builder_vouches_for_a_copy(void **state)
+{
+    (void)state;
+    const struct cr_header copy = copy_of(2, 0);
+    const struct cr_ref ref = {2, LIAR, digest_of(&copy)};
+    tell_bars(1 << LIAR);
+    deliver_round(2, CORRECT, ALL);
+    digests[2][LIAR] = ref.digest;
+    deliver(write_header(3, LIAR, ALL));
+    assert_false(cr_core_is_vouched_for(core, &ref));
+    deliver(write_header(3, 1, ALL));
+    assert_true(cr_core_is_vouched_for(core, &ref));
+    core->peers[1].gc_round = 2; /* it may have built on it unseen */
+    assert_false(cr_core_is_vouched_for(core, &ref));
+}
+
 static void a_first_copy_that_waits_is_still_evidence(void **state)
 {
     (void)state;
@@ -103,6 +120,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_barred_author_needs_a_list, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_first_copy_that_waits_is_still_evidence, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_correct_builder_vouches_for_a_copy, set_up, tear_down),
         cmocka_unit_test_setup_teardown(one_member_confirms_no_commit, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

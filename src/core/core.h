@@ -331,6 +331,10 @@ enum cr_verdict cr_core_admit_requested(const struct cr_core *core, const struct
 bool cr_core_first_copy(const struct cr_core *core, uint32_t round, uint32_t author,
                         struct cr_hash *out);
 
+/* Whether a vertex of a barred author needs no list, because a correct author builds on it. The
+ * next BARS also frees those that wait for a list. */
+bool cr_core_is_vouched_for(const struct cr_core *core, const struct cr_ref *ref);
+
 /* For recordings: the state of a core as the bytes of its memory, and loading it into a fresh core
  * with the same configuration. The image grows with the memory in use. False: the sizes differ.
  * Bytes of another build, or of something else, are not recognised. */

@@ -80,6 +80,7 @@ struct cr_peer {
     int32_t ahead_ms;       /* ... whose time was so far ahead of our clock */
     struct cr_peer_health health;
     uint32_t suspected_round; /* of its newest vertex when the suspicion began */
+    uint32_t gc_round;        /* the highest in its headers */
     uint32_t closing_copies;  /* taken from it because it is in a later epoch */
 };
 

@@ -207,16 +207,16 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
     HASH(hasher, core->bars.in_force, core->bars.are_run);
     hash_authors(hasher, &core->bars.authors);
     for (uint32_t p = 0; p < core->validators_count; p++) {
-        WHOLE(struct cr_peer, 72);
+        WHOLE(struct cr_peer, 80);
         WHOLE(struct cr_sync_peer, 40);
         const struct cr_peer *peer = &core->peers[p];
         const struct cr_sync_peer *sync_peer = &core->sync_peers.peers[p];
         HASH(hasher, peer->up, peer->fresh, peer->epoch, peer->claimed_index, peer->oldest,
-             peer->closing_copies, peer->answered_us, peer->down_us, peer->shows_time,
-             (uint64_t)peer->ahead_ms, sync_peer->answer_us, sync_peer->commits_max,
-             sync_peer->not_before_us, sync_peer->pause_us, sync_peer->exclusion_us,
-             peer->health.suspected, peer->health.fails_fetches, peer->health.fails_ranges,
-             peer->health.range_timeout_us, peer->suspected_round);
+             peer->closing_copies, peer->gc_round, peer->answered_us, peer->down_us,
+             peer->shows_time, (uint64_t)peer->ahead_ms, sync_peer->answer_us,
+             sync_peer->commits_max, sync_peer->not_before_us, sync_peer->pause_us,
+             sync_peer->exclusion_us, peer->health.suspected, peer->health.fails_fetches,
+             peer->health.fails_ranges, peer->health.range_timeout_us, peer->suspected_round);
         WHOLE(struct cr_relay, 24);
         HASH(hasher, core->relays[p].end_round);
         hash_authors(hasher, &core->relays[p].authors);
@@ -228,7 +228,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 192992);
+    WHOLE(struct cr_core, 194016);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

@@ -48,9 +48,20 @@ static void follow_core(const struct cr_host *host, struct cr_host_bar *place)
     cr_bar_list_set_rounds(host, place, core.leader_round, core.gc_round);
 }
 
+/* There is only one list, so it waits until it can count. Just after a start, members with older
+ * programs have not connected yet. */
+static bool may_count(const struct cr_host *host)
+{
+    const struct cr_committee *committee = &host->view.committee;
+    struct cr_authors able = cr_authors_without(host->view.up, &host->view.older);
+    if (host->view.self < committee->validators_count) cr_authors_add(&able, host->view.self);
+    return host->bars->told.bars.in_force &&
+           cr_committee_stake_of(committee, &able) >= committee->quorum;
+}
+
 static void make_list(struct cr_host *host, struct cr_host_bar *place)
 {
-    const bool may_begin = host->bars->told.bars.in_force || !is_running(host, place);
+    const bool may_begin = !is_running(host, place) || may_count(host);
     if (place->state == CR_BAR_PROVEN && may_begin) {
         if (is_running(host, place)) follow_core(host, place); /* other bars have made commits */
         cr_bar_list_begin(host, place);
@@ -140,9 +151,10 @@ bool cr_bars_run(struct cr_host *host, uint64_t now_us)
         bars->wake_us = now_us + TURN_US;
         cr_bars_drop_ended(host);
     }
-    cr_bars_tell_core(host);
     cr_core_stats(host->view.core, &core);
     const bool asks = is_stuck(bars, &core, now_us);
+    if (asks) bars->told.kind = 0; /* the core looks again at the copies that wait */
+    cr_bars_tell_core(host);
     for (struct cr_host_bar *place = bars->places; place < bars->places + bars->end; place++) {
         if (place->bar == NULL) continue;
         if (is_running(host, place)) {

@@ -312,7 +312,8 @@ bool cr_bars_allow(const struct cr_host *host, const struct cr_ref *ref, bool is
 {
     const struct cr_host_bar *place = find_loaded(host, host->view.epoch.number, ref->author);
     if (place == NULL || place->state == CR_BAR_PROVEN) return is_confirmed;
-    if (is_confirmed) return cr_bar_is_durable(place->bar);
+    if (is_confirmed || cr_core_is_vouched_for(host->view.core, ref))
+        return cr_bar_is_durable(place->bar);
     return cr_bar_is_listed(place->bar, ref->round, &ref->digest);
 }
 

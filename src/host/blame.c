@@ -39,5 +39,6 @@ void cr_host_report_conflict(struct cr_host *host, uint64_t epoch,
                  &(struct cr_host_news){.kind = CR_HOST_CONFLICT,
                                         .seat = conflict->author,
                                         .number = conflict->rounds[0],
+                                        .epoch = epoch,
                                         .reason = conflict->rounds[0] == conflict->rounds[1]});
 }

@@ -20,6 +20,11 @@ void cr_host_on_drafted(struct cr_host *host, const struct cr_event_vertex *vert
     host->draft.sequence = host->stored;
 }
 
+bool cr_host_has_draft(const struct cr_host *host)
+{
+    return host->draft.state != CR_DRAFT_NONE;
+}
+
 void cr_drafts_restore(struct cr_host *host, const struct cr_event_vertex *vertex)
 {
     keep(&host->draft, vertex);

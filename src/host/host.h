@@ -80,6 +80,7 @@ struct cr_host_news {
     enum cr_host_news_kind kind;
     uint32_t seat, reason;
     uint64_t number;
+    uint64_t epoch; /* CONFLICT */
     const struct cr_entry_offence *offence;
 };
 
@@ -361,6 +362,7 @@ void cr_host_on_logged(struct cr_host *host, uint32_t round,
 void cr_host_on_stored(struct cr_host *host, uint64_t sequence);
 void cr_host_on_drafted(struct cr_host *host, const struct cr_event_vertex *vertex);
 void cr_host_on_draft_signed(struct cr_host *host);
+bool cr_host_has_draft(const struct cr_host *host); /* that is not signed yet */
 void cr_host_on_bars_synced(struct cr_host *host);
 void cr_host_on_executed(struct cr_host *host); /* io.head has changed */
 void cr_host_on_evidence(struct cr_host *host); /* evidence was executed, of any sender */

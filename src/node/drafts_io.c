@@ -2,7 +2,6 @@
 /* drafts_io.c: the callbacks of the host for drafts, and the wait for a signer process that is
  * away. The main loop never blocks for the signature of a vertex: it goes on following and serving.
  */
-#include <poll.h>
 #include <string.h>
 
 #include "node/node_internal.h"
@@ -12,7 +11,8 @@
 
 enum {
     RETRY_US = 20 * 1000,
-    AWAY_US = 1000 * 1000, /* without an answer */
+    AWAY_US = 1000 * 1000,      /* without an answer */
+    QUIET_US = 5 * 1000 * 1000, /* between two questions while there is nothing to sign */
 };
 
 #define AWAY_TEXT "waits for its signer, which does not answer: see docs/guides/signer.md"
@@ -54,31 +54,36 @@ static void show_reason(struct cr_node *node, const char *text)
     pthread_mutex_unlock(&node->status_lock);
 }
 
-enum cr_err cr_node_await_signer(struct cr_node *node, struct cr_consensus_key *key)
+enum cr_err cr_node_ask_signer(struct cr_node *node, struct cr_consensus_key *key)
 {
     union cr_key_answer answer = {0};
-    enum cr_err err = CR_OK;
     key->is_hurried = true;
-    while (!key->secret && !node->stopping) {
-        key->is_away = false;
-        err = cr_consensus_key_use(key, CR_KEY_LAST, &node->genesis->id, "", 0, &answer,
-                                   &node->failure);
-        if (err != CR_ERR_UNAVAILABLE) break;
-        if (!node->drafts.has_said_away) show_reason(node, AWAY_TEXT);
-        say_away(node, node->failure.text);
-        cr_supervisor_turn(cr_now_us());
-        (void)poll(&(struct pollfd){.fd = node->signal_fd, .events = POLLIN}, 1, RETRY_US / 1000);
-        cr_node_read_signals(node);
-    }
-    if (err != CR_OK) return node->failure.err = CR_ERR_UNAVAILABLE; /* a later start may work */
-    if (node->drafts.has_said_away) {
-        show_reason(node, "recovering the log");
-        cr_supervisor_pause();
-    }
-    say_back(node);
+    key->is_away = false;
+    const enum cr_err err = key->secret ? CR_OK
+                                        : cr_consensus_key_use(key, CR_KEY_LAST, &node->genesis->id,
+                                                               "", 0, &answer, &node->failure);
     node->signed_by_signer.epoch = cr_load_le(answer.last.epoch, 8);
     node->signed_by_signer.round = (uint32_t)cr_load_le(answer.last.round, 4);
-    return CR_OK;
+    if (err == CR_OK || key->is_away) return CR_OK;
+    return node->failure.err = CR_ERR_UNAVAILABLE; /* a later start may work */
+}
+
+enum cr_err cr_node_await_signer(struct cr_node *node)
+{
+    enum cr_err err = cr_node_ask_signer(node, node->consensus_key);
+    if (!node->consensus_key->is_away) return err;
+    show_reason(node, AWAY_TEXT);
+    say_away(node, node->failure.text);
+    while (node->consensus_key->is_away) {
+        cr_supervisor_turn(cr_now_us());
+        cr_node_read_signals(node);
+        if (node->stopping) return CR_OK;
+        err = cr_node_ask_signer(node, node->consensus_key);
+    }
+    cr_supervisor_pause();
+    show_reason(node, "recovering the log");
+    say_back(node);
+    return err;
 }
 
 /* ---- the callbacks ---- */
@@ -125,6 +130,12 @@ static bool has_draft(const struct cr_node *node)
     return node->drafts.header_bytes > 0;
 }
 
+static bool is_asking(const struct cr_node *node)
+{
+    const struct cr_consensus_key *key = node->consensus_key;
+    return has_draft(node) || key->is_away || (node->drafts.is_probing && !key->secret);
+}
+
 static void finish(struct cr_node *node, const union cr_key_answer *answer)
 {
     uint8_t *signature = bytes_of(node, node->drafts.body) + node->drafts.header_bytes + 3;
@@ -133,7 +144,7 @@ static void finish(struct cr_node *node, const union cr_key_answer *answer)
     cr_host_on_draft_signed(node->host);
 }
 
-/* Without a draft, any question shows when the signer is back. */
+/* Without a draft, any question shows whether the signer is there. */
 static enum cr_err ask(struct cr_node *node, union cr_key_answer *out, struct cr_store_failure *why)
 {
     const struct cr_node_drafts *drafts = &node->drafts;
@@ -150,14 +161,18 @@ void cr_node_run_drafts(struct cr_node *node)
     struct cr_consensus_key *key = node->consensus_key;
     struct cr_store_failure why = {0};
     union cr_key_answer answer;
-    if ((!has_draft(node) && !key->is_away) || node->now_us < node->drafts.retry_us) return;
+    if (!is_asking(node) && !key->secret && node->now_us >= node->drafts.since_us + QUIET_US) {
+        node->drafts.is_probing = true;
+        node->drafts.since_us = node->now_us;
+    }
+    if (!is_asking(node) || node->now_us < node->drafts.retry_us) return;
     const enum cr_err err = ask(node, &answer, &why);
     if (err == CR_ERR_BUSY || err == CR_ERR_UNAVAILABLE) {
         if (err == CR_ERR_UNAVAILABLE) node->drafts.retry_us = node->now_us + RETRY_US;
         key->is_away |= node->now_us - node->drafts.since_us >= AWAY_US;
         if (key->is_away) say_away(node, why.text);
     } else if (err == CR_OK) {
-        key->is_away = false;
+        key->is_away = node->drafts.is_probing = false;
         say_back(node);
         if (has_draft(node)) finish(node, &answer);
     } else {
@@ -169,7 +184,7 @@ void cr_node_run_drafts(struct cr_node *node)
 uint64_t cr_node_drafts_deadline_us(const struct cr_node *node)
 {
     const struct cr_consensus_key *key = node->consensus_key;
-    if (!has_draft(node) && !key->is_away) return UINT64_MAX;
+    if (!is_asking(node)) return UINT64_MAX;
     if (cr_consensus_key_poll_fd(key) < 0) return node->drafts.retry_us;
     return node->drafts.has_said_away ? UINT64_MAX : node->drafts.since_us + AWAY_US;
 }

@@ -139,7 +139,7 @@ void cr_node_on_news(void *context, const struct cr_host_news *news)
         if (node->consensus_key->is_away) return; /* it is tried again */
         cr_report(CR_LOG_LEVEL_WARN, "consensus", "epoch-not-signed",
                   "number=%" PRIu64
-                  " text=\"another end of it was signed, or that cannot be kept\"",
+                  " text=\"another or a later end was signed, or the key cannot sign it now\"",
                   news->number);
         return;
     case CR_HOST_COMMIT_DIFFERS:

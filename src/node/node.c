@@ -27,6 +27,7 @@
 enum {
     STATUS_PERIOD_US = 100 * 1000,
     IDLE_STATUS_PERIOD_US = 500 * 1000,
+    LAST_DRAFT_US = 5 * 1000 * 1000,
     CHORES_US = 20 * 1000, /* longer than a transaction takes among near validators */
 };
 
@@ -252,6 +253,21 @@ static void turn_until_stop(struct cr_node *node, void (*each)(struct cr_node *n
     cr_supervisor_pause();
 }
 
+/* An older program would skip the round of a draft, so a clean stop leaves none. */
+static void finish_draft(struct cr_node *node)
+{
+    const uint64_t end_us = cr_now_us() + LAST_DRAFT_US;
+    node->now_us = cr_now_us();
+    while (cr_host_has_draft(node->host) && node->exit_code == CR_EXIT_OK &&
+           !node->consensus_key->is_away && node->now_us < end_us) {
+        cr_disk_kick(node->disk);
+        (void)poll(NULL, 0, 1);
+        node->now_us = cr_now_us();
+        on_disk(node);
+        cr_node_run_drafts(node);
+    }
+}
+
 static int loop(struct cr_node *node)
 {
     node->now_us = node->commit_us = cr_now_us();
@@ -274,6 +290,7 @@ static int loop(struct cr_node *node)
     do_periodic_chores(node);
     atomic_store_explicit(&node->accepting, true, memory_order_release);
     turn_until_stop(node, turn);
+    finish_draft(node);
     atomic_store_explicit(&node->accepting, false, memory_order_release);
     if (node->exit_code == CR_EXIT_OK && node->view->halted) return CR_EXIT_HALT;
     if (node->exit_code == CR_EXIT_OK && node->view->twin) return CR_EXIT_TWIN;

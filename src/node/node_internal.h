@@ -138,7 +138,7 @@ struct cr_node_drafts {
     uint32_t body;
     size_t header_bytes; /* 0: there is none */
     uint64_t since_us, retry_us;
-    bool has_said_away;
+    bool is_probing, has_said_away;
 };
 
 struct cr_node {
@@ -381,8 +381,10 @@ void cr_node_close_bars(struct cr_node *node);
 
 /* ---- drafts_io.c ---- */
 void cr_node_add_drafts_io(struct cr_host_io *io);
-/* Waits until the signer of this key has named its last vertex, or the node is to stop. */
-CR_MUST_CHECK enum cr_err cr_node_await_signer(struct cr_node *node, struct cr_consensus_key *key);
+/* Asks the signer of this key for its last vertex. If it is away, that counts as none. */
+CR_MUST_CHECK enum cr_err cr_node_ask_signer(struct cr_node *node, struct cr_consensus_key *key);
+/* The same for our key, until its signer answers or the node is to stop. */
+CR_MUST_CHECK enum cr_err cr_node_await_signer(struct cr_node *node);
 void cr_node_run_drafts(struct cr_node *node);
 uint64_t cr_node_drafts_deadline_us(const struct cr_node *node);
 const char *cr_node_explain_signer(const struct cr_node *node); /* NULL: it is not away */

@@ -361,7 +361,7 @@ static int open_loop(struct cr_node *node)
 /* A state sync signs nothing, so only the core waits for the signer. */
 static int open_core(struct cr_node *node)
 {
-    const enum cr_err err = cr_node_await_signer(node, node->consensus_key);
+    const enum cr_err err = cr_node_await_signer(node);
     if (node->stopping) return CR_EXIT_OK;
     return err == CR_OK ? recover(node) : cr_node_refuse(CR_EXIT_FAILED, "key", node->failure.text);
 }

@@ -144,7 +144,7 @@ static enum cr_exit check_access(const char *path, int mode, struct cr_config_fa
 /* Finds files that another user, mostly root, has restored or made. */
 static enum cr_exit check_owners(const char *data, struct cr_config_failure *failure)
 {
-    static const char *const parts[] = {"epochs", "log", "state", "state/history", "index"};
+    static const char *const parts[] = {"bars", "epochs", "log", "state", "state/history", "index"};
     char path[PATH_BYTES + 256];
     enum cr_exit code = CR_EXIT_OK;
     for (uint32_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(parts); i++) {

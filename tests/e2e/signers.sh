@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: with signers, no crash needs a person or leaves an offence, and a node waits for a signer that is away.
-# Method: four nodes with signers and short epochs. E2E_KILLS is how often all are killed at a random moment (5).
+# Method: four members and a standby, with signers and short epochs.
+# E2E_KILLS is how often all are killed at a random moment (5).
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1
@@ -26,12 +27,16 @@ passes_epochs() {
 }
 
 idle_ms=10
-make_network 4 --epoch-rounds 60
-for n in "${all[@]}"; do
+make_network 4 --epoch-rounds 60 --standbys 1
+for n in "${all[@]}" 4; do
     start_signer "$n"
     wait_until 20 test -S "signer$n/socket" && works "$creto" signer add "signer$n" --home "node$n" && start_node "$n"
 done
 must 'the chain runs' goes_on 0
+end "${signers[4]}"
+check 'a standby notices that its signer is gone' wait_until 20 says_away 4
+end "${nodes[4]}"
+unset 'nodes[4]' 'signers[4]'
 
 kill -STOP "${signers[@]}"
 check 'nodes say that their signers hang' wait_until 10 eval 'says_away 0 && says_away 1'
@@ -52,9 +57,19 @@ kill_all_and_go_on() {
 for i in $(seq "${E2E_KILLS:-5}"); do must "it goes on after kill $i of all nodes and signers" kill_all_and_go_on; done
 check 'no round was skipped' eval '! grep -q round-skipped node?/node.log'
 
+stops_without_a_draft() { # an older program would skip its round
+    kill "${nodes[1]}" && wait "${nodes[1]}"
+    local signed=$(od -An -tu8 -j16 -N8 signer1/*.headers)
+    equal "$("$creto" guard show --home node1 --json | jq .round)" $((signed))
+    set -- $? && start_node 1 && wait_until 30 is_ready 1 && return "$1"
+}
+for i in 1 2 3 4; do check "clean stop $i leaves no draft" stops_without_a_draft; done
+
+works "$creto" validator profile node3 --owner client.key --key client.key --api "$(url 0)" && passes_epochs 0
+works "$creto" validator rotate --home node3 --key client.key && works "$creto" signer add signer3 --home node3
 end "${signers[3]}"
 check 'a node says that its signer is gone' wait_until 10 says_away 3
-check 'it follows over the ends of epochs' passes_epochs 3
+check 'it follows over the ends of epochs, and changes its keys' eval 'passes_epochs 3 && grep -q keys-rotated node3/node.log'
 backs=$(logged 3 signer-back)
 start_signer 3
 check 'it signs when the signer is back' goes_on 3

@@ -263,7 +263,8 @@ static void fill(struct cr_node *node, const struct cr_core_stats *core, struct 
     s->degraded = node->degraded.shown;
     s->following = !cr_host_is_member(node->view) && s->stake_up >= s->stake_quorum &&
                    !s->syncing && s->degraded.level < CR_DEGRADED_READ_ONLY &&
-                   !is_left_behind(node) && !has_missed_recovery(node, s);
+                   !is_left_behind(node) && !has_missed_recovery(node, s) &&
+                   !cr_node_explain_signer(node);
     explain(node, core, s);
     advise(node, s);
 }

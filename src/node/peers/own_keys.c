@@ -214,8 +214,8 @@ enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_r
 {
     struct cr_node *node = context;
     struct next_keys next = {0};
-    enum cr_err err = load_next(node, seats, &next) ? cr_node_await_signer(node, next.consensus)
-                                                    : CR_ERR_NOT_FOUND;
+    enum cr_err err =
+        load_next(node, seats, &next) ? cr_node_ask_signer(node, next.consensus) : CR_ERR_NOT_FOUND;
     if (err == CR_OK) err = move_files(node, &next, guard->lost);
     if (err == CR_OK) {
         *guard = next.record;
@@ -285,10 +285,11 @@ bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *ori
     const struct cr_node *node = context;
     const struct cr_public_key voter = cr_node_find_key(node, epoch - 1, node->view->self);
     const bool is_replaced = !cr_public_key_equal(&voter, &node->own_key);
+    /* Without a signature, keys/epoch must not move on: earlier votes may still be owed. */
+    if (node->consensus_key->is_away) return false;
     struct cr_consensus_key *old = is_replaced ? load_old(node, &voter) : NULL;
     struct cr_consensus_key *key = is_replaced ? old : node->consensus_key;
     if (old) old->is_hurried = true;
-    if (old) old->is_away = node->consensus_key->is_away;
     const struct cr_ballot *ballot = cr_certify_ballot(node->view->certify, epoch);
     CR_ASSERT(ballot && cr_hash_equal(&ballot->origin, origin));
     const bool done =

@@ -127,7 +127,8 @@ check 'it finds data that is gone' finds 2 'is its disk mounted' --set storage.p
 check 'it finds a disk that is not mounted' finds 74 'is its disk mounted' --set storage.path="$top/data"
 check 'and again after a start has made the folder' finds 74 'is its disk mounted' --set storage.path="$top/data"
 check 'it finds a file in the place of the data' finds 74 'is no folder' --set storage.path="$top/other/validator.json"
-for part in epochs log log/00000000.seg state state/history index; do
+touch "$home/node3/data/bars"
+for part in bars epochs log log/00000000.seg state state/history index; do
     chmod u-rw "$home/node3/data/$part"
     check "it finds that $part cannot be opened" finds 2 "data/$part: Permission denied"
     chmod u+rw "$home/node3/data/$part"

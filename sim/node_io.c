@@ -309,8 +309,11 @@ static bool is_verifying(void *context, const struct cr_hash *digest)
     const struct cr_sim_node *node = context;
     const struct cr_sim_jobs *jobs = &node->jobs;
     for (uint32_t i = 0; i < jobs->count; i++) {
-        if (cr_hash_equal(&body_of(node, jobs->items[jobs->first + i].body)->digest, digest))
-            return true;
+        if (!cr_hash_equal(&body_of(node, jobs->items[jobs->first + i].body)->digest, digest))
+            continue;
+        if (node->frame == NULL || node->frame->bytes[0] != CR_MESSAGE_VERTEX)
+            cr_run_fail("a range of node %u depends on a vertex that came unasked", node->self);
+        return true;
     }
     return false;
 }

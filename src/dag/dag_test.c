@@ -266,6 +266,21 @@ static void a_gap_without_an_entry_closes_at_the_horizon(void **state)
     cr_dag_check(&dag, 1);
 }
 
+static void backers_reach_below_a_gap(void **state)
+{
+    (void)state;
+    struct cr_dag_arrival arrival = vertex(2, 0, 0);
+    arrival.wait_above = 1;
+    cr_dag_insert(&dag, &arrival);
+    cr_dag_accept(&dag, cr_dag_next_ready(&dag));
+    arrival = vertex(3, 1, 0);
+    cr_dag_insert(&dag, &arrival);
+    const struct cr_hash digest = name(1, 3, 0);
+    const struct cr_dag_vertex *missing = cr_dag_find(&dag, 1, 3, &digest);
+    assert_non_null(missing);
+    assert_int_equal(missing->backers.words[0], 0x3);
+}
+
 /* Whoever builds on a vertex, directly or not, is asked for its missing ancestors. */
 static void backers_reach_the_lowest_missing_vertex(void **state)
 {
@@ -371,6 +386,7 @@ int main(void)
         cmocka_unit_test_setup(a_vertex_without_a_reserve_is_completed_step_by_step, setup),
         cmocka_unit_test_setup(a_gap_without_an_entry_closes_when_the_vertex_comes_again, setup),
         cmocka_unit_test_setup(a_gap_without_an_entry_closes_at_the_horizon, setup),
+        cmocka_unit_test_setup(backers_reach_below_a_gap, setup),
         cmocka_unit_test_setup(backers_reach_the_lowest_missing_vertex, setup),
         cmocka_unit_test_setup(a_second_teller_is_asked, setup),
         cmocka_unit_test_setup(votes_are_counted_by_author, setup),

@@ -10,7 +10,8 @@
 #include "os/clock.h"
 
 enum { MODELS = 64, CHAINS = 24, LENGTH = 20, PEERS_MAX = 16 };
-enum { FORGED_MAX = PEERS_MAX * (CHAINS + 1) * (LENGTH + 1), ARRIVAL_US = 700 * 1000 };
+enum { FORGED_MAX = PEERS_MAX * (CHAINS + 1) * (LENGTH + 1) };
+enum { FORGING_US = 40 * 1000, ARRIVAL_US = 700 * 1000 };
 
 struct liar {
     uint32_t seat;
@@ -19,7 +20,10 @@ struct liar {
 
 static struct cr_header models[MODELS]; /* by round */
 static uint32_t newest_round;
-static enum { WAITING, ALL_BUT_ROOTS, SHOWN } phase;
+static enum { WAITING, FORGING, ALL_BUT_ROOTS, SHOWN } phase;
+static struct liar ally;
+static struct cr_authors left; /* the peers whose chain is not complete */
+static struct cr_ref own_tip;  /* of the first of them; round 0: not begun */
 static uint64_t roots_us;
 static struct {
     struct cr_net_block *block;
@@ -30,7 +34,7 @@ static uint32_t forged_count;
 
 void cr_flood_watch(const struct cr_header *header)
 {
-    if (models[header->round % MODELS].round >= header->round) return;
+    if (phase != WAITING || models[header->round % MODELS].round >= header->round) return;
     cr_header_copy(&models[header->round % MODELS], header);
     newest_round = cr_max32(newest_round, header->round);
 }
@@ -43,7 +47,7 @@ static struct cr_ref forge(struct cr_node *node, struct liar liar, uint32_t roun
     static uint8_t bytes[CR_HEADER_BYTES_MAX];
     static uint64_t salt;
     union cr_key_answer answer;
-    if (models[round % MODELS].round != round) return (struct cr_ref){0};
+    CR_ASSERT(models[round % MODELS].round == round);
     cr_header_copy(&header, &models[round % MODELS]);
     header.author = liar.seat;
     header.timestamp_ms -= ++salt;
@@ -76,43 +80,36 @@ static struct cr_ref forge_chain(struct cr_node *node, struct liar liar, uint32_
     return tip;
 }
 
-static struct liar load_ally(const struct cr_node *node, const char *path)
+static void load_ally(const struct cr_node *node)
 {
-    struct liar ally = {0};
-    CR_ASSERT(cr_consensus_key_load(path, &ally.key) == CR_OK);
+    CR_ASSERT(cr_consensus_key_load(getenv("BYZ_ALLY"), &ally.key) == CR_OK);
     while (!cr_public_key_equal(&node->validators[ally.seat].consensus_key, &ally.key->public))
         ally.seat++;
-    return ally;
 }
 
-/* Each chain of the ally is put newest first, so that its vertices are referenced when they arrive.
- */
-static void forge_for(struct cr_node *node, uint32_t peer, struct liar ally)
+/* Adds a vertex to the chain for a peer, on a new chain of the ally. That is put newest first, so
+ * that its vertices are referenced when they arrive. */
+static void forge_next(struct cr_node *node)
 {
     const struct liar self = {node->view->self, node->consensus_key};
-    forged[forged_count].peer = peer;
-    forged[forged_count].is_root = true;
-    struct cr_ref tip = forge_chain(node, self, newest_round - CHAINS, 1);
-    for (uint32_t round = newest_round + 1 - CHAINS; round <= newest_round; round++) {
-        const uint32_t first = forged_count;
-        const struct cr_ref other = forge_chain(node, ally, round - 1, LENGTH);
-        tip = forge(node, self, round, (struct cr_ref[2]){tip, other});
-        for (uint32_t low = first, high = forged_count; low < high--; low++) {
-            struct cr_net_block *block = forged[low].block;
-            forged[low].block = forged[high].block;
-            forged[high].block = block;
-            forged[low].peer = forged[high].peer = peer;
-        }
+    const uint32_t peer = cr_authors_next(&left, 0);
+    if (own_tip.round == 0) {
+        forged[forged_count].peer = peer;
+        forged[forged_count].is_root = true;
+        own_tip = forge_chain(node, self, newest_round - CHAINS, 1);
     }
-}
-
-static void forge_all(struct cr_node *node)
-{
-    const struct liar ally = load_ally(node, getenv("BYZ_ALLY"));
-    for (uint32_t peer = 0; peer < node->view->committee.validators_count; peer++) {
-        if (cr_authors_has(&node->view->up, peer)) forge_for(node, peer, ally);
+    const uint32_t first = forged_count;
+    const struct cr_ref other = forge_chain(node, ally, own_tip.round, LENGTH);
+    own_tip = forge(node, self, own_tip.round + 1, (struct cr_ref[2]){own_tip, other});
+    for (uint32_t low = first, high = forged_count; low < high--; low++) {
+        struct cr_net_block *block = forged[low].block;
+        forged[low].block = forged[high].block;
+        forged[high].block = block;
+        forged[low].peer = forged[high].peer = peer;
     }
-    cr_consensus_key_free(ally.key);
+    if (own_tip.round < newest_round) return;
+    cr_authors_remove(&left, peer);
+    own_tip = (struct cr_ref){0};
 }
 
 static void show(struct cr_node *node, bool roots)
@@ -124,13 +121,22 @@ static void show(struct cr_node *node, bool roots)
     }
 }
 
-/* The roots come last, so that all peers accept their copies in one round, and build on them. */
+/* Forges only a part in each turn, or the peers would drop their connections. The roots come last,
+ * so that all peers accept their copies in one round, and build on them. */
 void cr_flood_turn(struct cr_node *node)
 {
     char path[CR_PATH_BYTES_MAX + 8];
     snprintf(path, sizeof path, "%s/flood", node->config->data);
     if (phase == WAITING && newest_round > MODELS && access(path, F_OK) == 0) {
-        forge_all(node);
+        load_ally(node);
+        left = node->view->up;
+        phase = FORGING;
+    }
+    if (phase == FORGING) {
+        while (!cr_authors_is_empty(&left) && cr_now_us() < node->now_us + FORGING_US)
+            forge_next(node);
+        if (!cr_authors_is_empty(&left)) return;
+        cr_consensus_key_free(ally.key);
         show(node, false);
         roots_us = cr_now_us() + ARRIVAL_US;
         phase = ALL_BUT_ROOTS;

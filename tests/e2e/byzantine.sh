@@ -40,9 +40,15 @@ act() {
 everywhere() { named 0 "$1" && named 1 "$1" && named 2 "$1"; }
 somewhere() { named 0 "$1" || named 1 "$1" || named 2 "$1"; } # a node that has cut it off hears no more
 
+# First, because nobody fetches the parents of an equivocator's vertex that no list names.
+has_open_breaker() { grep -q 'event=breaker-open validator=node3 class=fetch' "$home"/node[012]/node.log; }
+act parents 2 '' has_open_breaker
+check 'parents: requests for what does not exist open its breaker' has_open_breaker
+forgotten=$(($(commit_of 0) + 64))
 is_named_mute() { grep -q 'cause=no-vertices text=.*node3' "$home/node0/node.log"; }
 act silent 0 '' is_named_mute
 check 'silent: heartbeats without work are named' is_named_mute
+must 'its false vertices are below the horizon' wait_until 60 reached 0 $forgotten
 act withhold 0
 recorded() { # which validators are on record at which commit
     get "$1" /v1/offences | jq -c '[.offences[] | [.validator, .commit_index]]'
@@ -66,9 +72,6 @@ act headers 0 '' all_counted
 for reason in $reasons; do
     check "headers: $reason is counted" wait_until 5 everywhere $reason
 done
-has_open_breaker() { grep -q 'event=breaker-open validator=node3 class=fetch' "$home"/node[012]/node.log; }
-act parents 2 '' has_open_breaker
-check 'parents: requests for what does not exist open its breaker' has_open_breaker
 act flood 4
 check 'flood: memory stays in bounds (1 GiB)' eval \
     '[ "$(resident 0)" -lt 1048576 ] && [ "$(resident 1)" -lt 1048576 ] && [ "$(resident 2)" -lt 1048576 ]'

@@ -9,7 +9,8 @@ all_go_on() {
     local goal=$(($(commit_of 0) + 20))
     wait_until 30 eval '[ "$(least_commit "${honest[@]}")" -ge $goal ]'
 }
-all_bar_both() { for n in "${honest[@]}"; do [ "$(metric "$n" creto_barred_validators)" = 2 ] || return; done; }
+# Each is shown many copies of node 5. Those of node 6 meet only if they are accepted in time.
+all_bar() { for n in "${honest[@]}"; do [[ $(metric "$n" creto_barred_validators) = [12] ]] || return; done; }
 
 must 'seven nodes come up' up 7 --epoch-rounds 100000
 localnet kill 5
@@ -21,11 +22,11 @@ must 'the liars have been silent for a horizon' wait_until 60 reached 6 $(($(com
 touch "$home"/node6/data/flood
 must 'they flood' wait_until 30 grep -q flooded "$home/node6/node.log"
 check 'the others go on' all_go_on
-check 'they bar both' wait_until 10 all_bar_both
+check 'they bar a liar' wait_until 10 all_bar
 for n in "${honest[@]}"; do localnet kill "$n"; done
 for n in "${honest[@]}"; do localnet restart "$n" & done
 wait_until 30 eval '[ "$(least_commit "${honest[@]}")" -gt 0 ]'
 check 'after a restart they go on' all_go_on
-check 'and still bar both' all_bar_both
+check 'and still bar it' all_bar
 check 'a transaction is final' works put 0 after flood --wait final
 check 'they agree' agree "${honest[@]}"

@@ -43,19 +43,19 @@ check 'many cookies' equal "$(status_of --header "Cookie: a=$(printf %014000d 0)
 
 # ---- transactions: a signed one is in the file that the command keeps ----
 halves() { for n in 2 3; do localnet "$1" $n; done; }
-halves pause # nothing is final now
-submit_one() {
-    echo '{"op":"put","key":"k","value":"v"}' | "$creto" tx submit - --key "$home/client.key" --api "$base" \
-        --id "$(printf %032x 1)" --wait none --pending "$home/pending" >/dev/null
-}
-check 'a transaction is received' submit_one
-hex=$(jq -r .transaction "$home"/pending/*)
 bytes() { printf %b "$(sed 's/../\\x&/g' <<<"$1")"; }
 framed() { # framed HEX: with its length before it
     local count=$((${#1} / 2))
     bytes "$(printf '%02x%02x0000' $((count & 255)) $((count >> 8)))$1"
 }
-framed "$hex" >"$home/batch"
+stall() { # stall ID: nothing is final now, not even the transaction in "batch". After 3 s node 0 takes no more.
+    halves pause
+    echo '{"op":"put","key":"k","value":"v"}' | "$creto" tx submit - --key "$home/client.key" --api "$base" \
+        --id "$(printf %032x "$1")" --wait none --pending "$home/pending$1" >/dev/null &&
+        framed "$(jq -r .transaction "$home/pending$1"/*)" >"$home/batch"
+}
+go_on() { halves resume && works put 0 k v --wait final; }
+check 'a transaction is received' stall 1
 seconds() { # seconds HEADER...: how long the node waits for the result
     local headers=() one
     for one; do headers+=(--header "$one"); done
@@ -67,6 +67,8 @@ check 'without a preference there is no wait' eval '! waits "X-Nothing: wait=1"'
 check 'Prefer: wait' waits 'Prefer: wait=1'
 check 'Prefer in several headers, quoted, in capital letters' \
     waits 'Prefer: respond-async; x="wait=0, wait=0"' 'PREFER: Wait="1"'
+check 'the network goes on' go_on
+check 'and stalls again' stall 2
 refused() { metric 0 'creto_api_requests_total{code="4xx"}'; }
 before=$(refused)
 for ((i = 0; i < 60; i++)); do # clients that want to wait for a minute and leave at once
@@ -78,7 +80,7 @@ for ((i = 0; i < 60; i++)); do # clients that want to wait for a minute and leav
 done
 check 'more requests wait than may' wait_until 10 eval '[ "$(refused)" -gt "$before" ]'
 check 'clients that have left keep no other out' wait_until 10 eval 'get 0 /v1/node/status >/dev/null'
-halves resume
+check 'the network goes on again' go_on
 account=$("$creto" account --key "$home/client.key" --api "$base" --json | jq -r .id)
 jq --arg hex "$(printf '%04840d' 0)" --arg account "$account" \
     '{chain: .genesis_id[:16], account: $account, client_id: "00112233445566778899aabbccddeeff",

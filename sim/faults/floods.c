@@ -94,7 +94,7 @@ void cr_attack_tree(struct cr_attack *attack)
     const uint32_t first = forged_count(attack), branches = attack->liars_count;
     const uint32_t lowest =
         first_round(attack, attack->round, 1 + draw_size(attack, TREE_ROUNDS_MAX));
-    uint32_t level[TREE_VERTICES_MAX], width = 1, round = attack->round;
+    uint32_t level[TREE_VERTICES_MAX] = {0}, width = 1, round = attack->round;
     for (; round > lowest && width * branches <= TREE_VERTICES_MAX; round--)
         width *= branches;
     for (bool is_leaf = true; round <= attack->round; round++, width /= branches, is_leaf = false) {

@@ -18,7 +18,7 @@
     X(CR_VERDICT_KNOWN, 2, "known")       /* we have it */                                      \
     X(CR_VERDICT_OLD, 3, "old")           /* round at or below the horizon */                   \
     X(CR_VERDICT_FAR, 4, "far")           /* too far ahead to be held */                        \
-    X(CR_VERDICT_CROWDED, 5, "crowded")   /* the quota of the author is used up */              \
+    X(CR_VERDICT_CROWDED, 5, "crowded")   /* a further copy that no list names */               \
     X(CR_VERDICT_EPOCH, 6, "wrong-epoch")                                                       \
     X(CR_VERDICT_AUTHOR, 7, "unknown-author")                                                   \
     X(CR_VERDICT_WIDTH, 8, "wrong-committee-size")                                              \

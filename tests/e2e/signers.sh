@@ -69,7 +69,8 @@ works "$creto" validator profile node3 --owner client.key --key client.key --api
 works "$creto" validator rotate --home node3 --key client.key && works "$creto" signer add signer3 --home node3
 end "${signers[3]}"
 check 'a node says that its signer is gone' wait_until 10 says_away 3
-check 'it follows over the ends of epochs, and changes its keys' eval 'passes_epochs 3 && grep -q keys-rotated node3/node.log'
+check 'it follows over the ends of epochs, and changes its keys' \
+    eval 'passes_epochs 3 && grep -q keys-rotated node3/node.log'
 backs=$(logged 3 signer-back)
 start_signer 3
 check 'it signs when the signer is back' goes_on 3

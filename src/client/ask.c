@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "os/clock.h"
+#include "wire/commit.h"
 
 #define SLOW_US UINT64_C(1000000) /* after this long, the next node is asked too */
 
@@ -139,6 +140,7 @@ bool cr_client_chain_read(const json_t *status, struct cr_client_chain *out)
         return false;
     memcpy(out->chain, out->genesis_id.bytes, sizeof out->chain);
     out->commit_index = cr_client_number(status, "commit_index");
+    out->era = cr_era_start(cr_client_number(status, "epoch"));
     out->tx_ttl_max = cr_client_number(status, "tx_ttl_max");
     out->first_commit = cr_client_number(status, "first_commit");
     return !cr_hash_is_zero(&out->genesis_id);

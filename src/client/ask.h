@@ -29,6 +29,7 @@ struct cr_client_chain {
     uint64_t first_commit; /* that the node keeps; 0: it does not say */
     uint64_t tx_ttl_max;   /* of the running epoch; the same */
     struct cr_hash genesis_id;
+    uint64_t era; /* the epoch of the last recovery; 0: there was none */
 };
 extern const struct cr_question cr_status_question;
 bool cr_client_chain_read(const json_t *status, struct cr_client_chain *out);

@@ -235,12 +235,13 @@ enum cr_err cr_pending_create(const char *folder, const char *name, const struct
 }
 
 /* Adds the outcome to the file and keeps it. */
-static enum cr_err keep_outcome(struct cr_pending *p, json_t *outcome)
+static enum cr_err keep_outcome(struct cr_pending *p, json_t *outcome, uint64_t era)
 {
     char path[CR_PATH_BYTES_MAX], aside[CR_PATH_BYTES_MAX];
     int fd = -1;
     if (!path_of(p, path)) return CR_ERR_TOO_BIG;
     json_object_set(p->json, "outcome", outcome);
+    json_object_set_new(p->json, "era", cr_json_number(era));
     const enum cr_err err = write_temporary(p, aside, &fd);
     if (err != CR_OK) return err;
     if (rename(aside, path) != 0) {
@@ -265,13 +266,19 @@ enum cr_err cr_pending_remove(struct cr_pending *p)
     return unlink(path) == 0 || errno == ENOENT ? CR_OK : cr_path_error(errno);
 }
 
-enum cr_err cr_pending_finish(struct cr_pending *p, const struct cr_delivery_end *end)
+bool cr_pending_reopen(struct cr_pending *p, uint64_t era)
+{
+    return (uint64_t)json_integer_value(json_object_get(p->json, "era")) != era &&
+           json_object_del(p->json, "outcome") == 0;
+}
+
+enum cr_err cr_pending_finish(struct cr_pending *p, const struct cr_delivery_end *end, uint64_t era)
 {
     const bool executed =
         end->delivery == CR_DELIVERY_FINAL || end->delivery == CR_DELIVERY_REJECTED;
     if (p->fd < 0 || json_object_get(p->json, "outcome") != NULL) return CR_OK;
     if (p->once && end->delivery == CR_DELIVERY_RECEIVED) return CR_OK;
-    return p->once && executed ? keep_outcome(p, end->item) : cr_pending_remove(p);
+    return p->once && executed ? keep_outcome(p, end->item, era) : cr_pending_remove(p);
 }
 
 void cr_pending_close(struct cr_pending *p)

@@ -50,10 +50,12 @@ CR_MUST_CHECK enum cr_err cr_pending_create(const char *folder, const char *name
                                             const struct cr_tx *tx, const uint8_t *bytes,
                                             const json_t *operations, bool once,
                                             struct cr_pending *out);
+/* A recovery may have undone any outcome, so one of another era is open again. True: it was. */
+bool cr_pending_reopen(struct cr_pending *pending, uint64_t era);
 /* Call it last, after the outcome was reported. From then on the same command signs a new
- * transaction, or with --id reports the same outcome again. */
+ * transaction, or with --id reports the same outcome again. `era`: before it was sent. */
 CR_MUST_CHECK enum cr_err cr_pending_finish(struct cr_pending *pending,
-                                            const struct cr_delivery_end *end);
+                                            const struct cr_delivery_end *end, uint64_t era);
 CR_MUST_CHECK enum cr_err cr_pending_remove(struct cr_pending *pending);
 void cr_pending_close(struct cr_pending *pending);
 

@@ -84,13 +84,14 @@ static void later_process_continues_the_same_transaction(void **state)
     assert_int_equal(cr_pending_open(folder, pending.name, &other), CR_OK);
     assert_true(cr_hash_equal(&other.tx.id, &tx.id));
     assert_memory_equal(other.bytes, bytes, tx.bytes_count);
-    assert_int_equal(cr_pending_finish(&other, &final), CR_OK);
+    assert_int_equal(cr_pending_finish(&other, &final, 0), CR_OK);
     cr_pending_close(&other);
     assert_int_equal(cr_pending_open(folder, pending.name, &other), CR_ERR_NOT_FOUND);
     cr_pending_close(&other);
 }
 
-/* Must hold: the file of a transaction with --id stays, first without and then with its outcome. */
+/* Must hold: the file of a transaction with --id stays, first without and then with its outcome.
+ * That counts only in its era. */
 static void outcomes_of_transactions_with_an_id_are_kept(void **state)
 {
     json_t *item = json_loads("{\"state\":\"final\",\"commit_index\":3}", 0, NULL);
@@ -98,11 +99,14 @@ static void outcomes_of_transactions_with_an_id_are_kept(void **state)
     const struct cr_delivery_end final = {.delivery = CR_DELIVERY_FINAL, .item = item};
     (void)state;
     create(true);
-    assert_int_equal(cr_pending_finish(&pending, &received), CR_OK);
-    assert_int_equal(cr_pending_finish(&pending, &final), CR_OK);
+    assert_int_equal(cr_pending_finish(&pending, &received, 0), CR_OK);
+    assert_int_equal(cr_pending_finish(&pending, &final, 1000000000), CR_OK);
     cr_pending_close(&pending);
     assert_int_equal(cr_pending_open(folder, pending.name, &other), CR_OK);
+    assert_false(cr_pending_reopen(&other, 1000000000));
     assert_true(json_equal(json_object_get(other.json, "outcome"), item));
+    assert_true(cr_pending_reopen(&other, 2000000000));
+    assert_null(json_object_get(other.json, "outcome"));
     assert_int_equal(cr_pending_remove(&other), CR_OK);
     cr_pending_close(&other);
     json_decref(item);

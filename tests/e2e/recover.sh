@@ -42,6 +42,8 @@ if [ "${E2E_PROTOCOL:-}" != 1 ]; then # which has no receipts
     audit tlog check --trust trust.json --state head
 fi >/dev/null
 audit watch --after 0 --limit 1 --position place >/dev/null
+write_once() { audit put once written --id "$(printf %032x 1)" --key client.key --pending pending; }
+must 'a write with --id is final' works write_once
 must 'and so does the history' wait_until 60 has_piece_of "$(commit_of 0)"
 stop 0 1 2 3
 cp -a node0/data/history lost-history
@@ -115,6 +117,9 @@ check 'the genesis proves no recovery' fails_with 4 --trusted verify
 check 'nor does another origin' \
     fails_with 4 'another history' verify --trusted "${trusted%:*}:$(jq -r .genesis_id first.json)"
 check 'its own origin does' works verify --trusted "$trusted"
+check 'the lost write is not reported from its file' fails_with 0 'asking again' write_once
+check 'but made again' has 0 once written
+check 'which its file then knows' eval '! write_once 2>&1 | grep -q "asking again"'
 check 'a follower stops' fails_with 7 recovery audit watch --limit 1 --position place
 if [ -e trust.json ]; then
     check 'a trust file needs that origin, too' fails_with 4 --trusted audit trust update --genesis genesis.json

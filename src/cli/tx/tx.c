@@ -344,7 +344,7 @@ static void name_file(const struct submit *s, const char *client_id, const json_
 
 static void finish(struct submit *s, const struct cr_delivery_end *end)
 {
-    const enum cr_err err = cr_pending_finish(&s->pending, end);
+    const enum cr_err err = cr_pending_finish(&s->pending, end, s->chain.era);
     if (err == CR_OK) return;
     (void)cr_cli_fail(0, "%s/%s: %s; %s", s->pending.folder, s->pending.name, cr_err_text(err),
                       s->client_id != NULL
@@ -430,6 +430,8 @@ static int resume(struct submit *s, const json_t *root)
     static struct cr_tx tx; /* a copy, because start_anew closes the file */
     char ask[CR_TX_ASK_BYTES];
     struct cr_delivery_end end;
+    if (cr_pending_reopen(&s->pending, s->chain.era))
+        fputs("creto: a recovery may have undone the earlier outcome; asking again\n", stderr);
     json_t *outcome = json_object_get(s->pending.json, "outcome");
     tx = s->pending.tx;
     const bool passed = s->chain.commit_index > tx.valid_until_commit;

@@ -145,12 +145,11 @@ static int run_tx_forget(const struct cr_command *command, int words, char **wor
 }
 
 /* Without --api the command asks the local network, which may be another chain. */
-static int check_chain(const struct cr_tx *tx, struct cr_urls *urls)
+static int check_chain(const struct cr_tx *tx, struct cr_urls *urls, struct cr_client_chain *chain)
 {
-    struct cr_client_chain chain;
-    const int code = cr_cli_chain(urls, &chain);
+    const int code = cr_cli_chain(urls, chain);
     if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
-    if (memcmp(chain.chain, tx->chain, sizeof chain.chain) == 0) return CR_EXIT_OK;
+    if (memcmp(chain->chain, tx->chain, sizeof chain->chain) == 0) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE,
                        "%s serves another chain than that of the transaction; "
                        "--api names its nodes",
@@ -165,7 +164,8 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     if (kept->pending.bytes_count == 0 || tx->bytes_count == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "%s/%s: %s", kept->path, kept->pending.name,
                            cr_err_text(CR_ERR_CORRUPT));
-    const int chain_code = check_chain(tx, urls);
+    struct cr_client_chain chain;
+    const int chain_code = check_chain(tx, urls, &chain);
     if (chain_code != CR_EXIT_OK) return chain_code;
     const struct cr_parcel parcel = {kept->pending.bytes, tx->bytes_count, tx->id};
     const struct cr_delivery_order order = {.parcels = &parcel,
@@ -180,8 +180,9 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
                                                          .json = kept->json,
                                                          .kept = true,
                                                          .nodes = &kept->nodes});
-    const enum cr_err err =
-        code == CR_EXIT_UNKNOWN || end.is_denied ? CR_OK : cr_pending_finish(&kept->pending, &end);
+    const enum cr_err err = code == CR_EXIT_UNKNOWN || end.is_denied
+                                ? CR_OK
+                                : cr_pending_finish(&kept->pending, &end, chain.era);
     if (err != CR_OK)
         (void)cr_cli_fail(0, "%s/%s: %s", kept->path, kept->pending.name, cr_err_text(err));
     json_decref(end.item);

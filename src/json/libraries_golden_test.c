@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Generates the tables of operations and results for the libraries in clients/. The test
- * e2e.operations sends every row through a node, and so checks the tables against the decoder. */
+/* Generates the tables of operations, results and settings for the libraries in clients/. The
+ * test e2e.operations sends every row through a node, and so checks the tables against the decoder. */
 #include "base/testing/golden.h"
 
+#include "ledger/governance/settings.h"
 #include "ledger/ledger.h"
 #include "json/op.h"
 
@@ -35,9 +36,9 @@ static const char *kind_name(const struct cr_field *field)
     case CR_FIELD_VALUE: return "text";
     case CR_FIELD_PUBLIC_KEY: return "key";
     case CR_FIELD_MEMBERS: return "members";
+    case CR_FIELD_PROFILE: return "profile";
+    case CR_FIELD_SETTINGS: return "settings";
     case CR_FIELD_SALT:
-    case CR_FIELD_PROFILE:
-    case CR_FIELD_SETTINGS:
     case CR_FIELD_PROPOSAL:
     case CR_FIELD_PROOF: return "hex";
     }
@@ -69,6 +70,13 @@ static void print_results(FILE *out, const char *indent)
     }
 }
 
+static void print_settings(FILE *out, const char *indent)
+{
+    const struct cr_setting *setting;
+    for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++)
+        fprintf(out, "%s%u: \"%s\",\n", indent, setting->id, setting->name);
+}
+
 static void print_typescript(FILE *out)
 {
     fputs("// SPDX-License-Identifier: Apache-2.0\n// " NOTICE "\n\n// " LEGEND "\n"
@@ -77,6 +85,8 @@ static void print_typescript(FILE *out)
     print_operations(out, "  ");
     fputs("};\n\nexport const RESULTS: Record<number, string> = {\n", out);
     print_results(out, "  ");
+    fputs("};\n\nexport const SETTINGS: Record<number, string> = {\n", out);
+    print_settings(out, "  ");
     fputs("};\n", out);
 }
 
@@ -88,6 +98,8 @@ static void print_python(FILE *out)
     print_operations(out, "    ");
     fputs("}\n\nRESULTS: dict[int, str] = {\n", out);
     print_results(out, "    ");
+    fputs("}\n\nSETTINGS: dict[int, str] = {\n", out);
+    print_settings(out, "    ");
     fputs("}\n", out);
 }
 

@@ -13,7 +13,7 @@ static const char *label_of(uint8_t result)
     return label ? label : "unknown";
 }
 
-static const char *state_of(const struct cr_receipt *r)
+const char *cr_receipt_state(const struct cr_receipt *r)
 {
     if (r->kind == CR_TREE_OF_STATE) return r->has_record ? "present" : "absent";
     return r->leaf.result == CR_RESULT_OK ? "final" : "rejected";
@@ -21,7 +21,7 @@ static const char *state_of(const struct cr_receipt *r)
 
 static json_t *tx_json(const struct cr_receipt *r)
 {
-    return json_pack("{s:s, s:o, s:s, s:o, s:I, s:o, s:o, s:o}", "state", state_of(r), "id",
+    return json_pack("{s:s, s:o, s:s, s:o, s:I, s:o, s:o, s:o}", "state", cr_receipt_state(r), "id",
                      cr_json_id(&r->leaf.id), "result", label_of(r->leaf.result), "commit_index",
                      cr_json_number(r->leaf.commit_index), "position", (json_int_t)r->leaf.position,
                      "timestamp_ms", cr_json_number(r->leaf.timestamp_ms), "account",
@@ -31,7 +31,7 @@ static json_t *tx_json(const struct cr_receipt *r)
 
 static json_t *record_json(const struct cr_receipt *r)
 {
-    json_t *json = json_pack("{s:s, s:o, s:o, s:o}", "state", state_of(r), "key",
+    json_t *json = json_pack("{s:s, s:o, s:o, s:o}", "state", cr_receipt_state(r), "key",
                              cr_json_bytes(r->key.bytes, r->key.count), "commit_index",
                              cr_json_number(r->summary.index), "timestamp_ms",
                              cr_json_number(r->summary.timestamp_ms));
@@ -61,6 +61,7 @@ static void print_members(json_t *object)
         if (strcmp(name, "op") == 0) continue;
         printf(" %s=", name);
         (void)cr_print_quoted(value);
+        if (strcmp(name, "amount") == 0) fputs(" units", stdout); /* it knows no decimals */
     }
     putchar('\n');
 }
@@ -70,7 +71,7 @@ static void print_tx(const struct cr_receipt *r)
     char id[2 * CR_HASH_BYTES + 1], when[CR_UTC_TIME_BYTES];
     json_t *operations = cr_json_operations(&r->tx);
     cr_hex_encode(r->leaf.id.bytes, CR_HASH_BYTES, id);
-    printf("%s  tx=%s  commit=%" PRIu64 " pos=%" PRIu32 "  %s\n", state_of(r), id,
+    printf("%s  tx=%s  commit=%" PRIu64 " pos=%" PRIu32 "  %s\n", cr_receipt_state(r), id,
            r->leaf.commit_index, r->leaf.position, cr_utc_time(r->leaf.timestamp_ms, when));
     for (size_t i = 0; i < json_array_size(operations); i++) {
         json_t *op = json_array_get(operations, i);
@@ -90,7 +91,7 @@ static void print_record(const struct cr_receipt *r)
 {
     char when[CR_UTC_TIME_BYTES];
     json_t *record = record_json(r);
-    printf("%s  commit=%" PRIu64 "  %s\n ", state_of(r), r->summary.index,
+    printf("%s  commit=%" PRIu64 "  %s\n ", cr_receipt_state(r), r->summary.index,
            cr_utc_time(r->summary.timestamp_ms, when));
     json_object_del(record, "state");
     json_object_del(record, "commit_index");

@@ -32,6 +32,37 @@ static size_t decode_group(const uint8_t text[4], uint8_t out[3])
     return memcmp(again, text, sizeof again) == 0 ? count : 0;
 }
 
+static bool is_blank(char c)
+{
+    return c == ' ' || c == '\t';
+}
+
+size_t cr_lines_tidy(char *text, size_t count)
+{
+    size_t kept = 0;
+    text[count] = '\n';
+    for (size_t i = 0; i <= count; i++) {
+        if (text[i] == '\n') {
+            while (kept > 0 && is_blank(text[kept - 1]))
+                kept--;
+            if (kept == 0) continue;
+        }
+        const bool begins_line = kept == 0 || text[kept - 1] == '\n';
+        if (!begins_line || !is_blank(text[i])) text[kept++] = text[i];
+    }
+    while (kept > 1 && text[kept - 2] == '\n')
+        kept--;
+    return kept;
+}
+
+size_t cr_lines_fault(const struct cr_reader *in)
+{
+    size_t line = 1;
+    for (size_t i = 0; i + 1 < in->position; i++)
+        line += in->bytes[i] == '\n';
+    return line;
+}
+
 struct cr_reader cr_line_read(struct cr_reader *in)
 {
     size_t count = 0;
@@ -83,6 +114,13 @@ bool cr_line_skip(struct cr_reader *in, const char *text)
     if (!next || memcmp(next, text, strlen(text)) != 0) return false;
     *in = after;
     return true;
+}
+
+void cr_line_expect(struct cr_reader *in, const char *text)
+{
+    if (cr_line_skip(in, text)) return;
+    (void)cr_line_read(in);
+    in->bad = true;
 }
 
 void cr_line_write_text(struct cr_writer *out, const char *text)

@@ -14,6 +14,13 @@ static inline void cr_store_be(uint8_t *bytes, uint64_t value, size_t count)
         bytes[i] = (uint8_t)(value >> 8 * (count - 1 - i));
 }
 
+/* Undoes what mail and editors do to a plain text (base/text.h): drops blanks at both ends of its
+ * lines and empty lines at its own ends, and ends the last line. Returns the new length, which is
+ * at most `count` + 1. */
+size_t cr_lines_tidy(char *text, size_t count);
+/* The line that has made `in` bad, from 1. */
+size_t cr_lines_fault(const struct cr_reader *in);
+
 /* Each reader takes a line with its line feed, or makes `in` bad. */
 struct cr_reader cr_line_read(struct cr_reader *in);
 /* Decimal, below 2^63. */
@@ -23,6 +30,8 @@ size_t cr_line_read_base64(struct cr_reader *in, uint8_t *out, size_t out_max);
 struct cr_hash cr_line_read_hash(struct cr_reader *in);
 /* Takes this text, if it comes next. */
 bool cr_line_skip(struct cr_reader *in, const char *text);
+/* The same, but any other text makes `in` bad. */
+void cr_line_expect(struct cr_reader *in, const char *text);
 
 void cr_line_write_text(struct cr_writer *out, const char *text);
 /* These two end the line. */

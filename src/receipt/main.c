@@ -6,8 +6,9 @@
 
 #include "base/text.h"
 #include "crypto/mldsa/verify.h"
+#include "os/clock.h"
 #include "os/exit.h"
-#include "receipt/receipt.h"
+#include "receipt/expect.h"
 #include "json/parse.h"
 #include "json/print.h"
 
@@ -15,16 +16,21 @@ enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64 };
 
 static const char usage[] =
     "Check the receipt of a transaction or record, offline.\n\n"
-    "usage: creto-verify RECEIPT --trust FILE [--transaction FILE] [--json]\n\n"
-    "  --trust FILE        made by 'creto trust new'\n"
-    "  --transaction FILE  of a transaction above 45,000 bytes, which is not in its receipt\n"
-    "  --json              print what is proven as JSON\n\n"
-    "Exit code 0: what it prints is proven; that can be a rejection. 4: the receipt is false.\n"
+    "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--transaction FILE] "
+    "[--json]\n\n"
+    "  --trust FILE         made by 'creto trust new'\n"
+    "  --expect NAME=VALUE  what it must prove: id, sender, key, value, receiver, amount (in\n"
+    "                       units), age (at most, in seconds), state (default: final or present)\n"
+    "  --transaction FILE   of a transaction above 45,000 bytes, which is not in its receipt\n"
+    "  --json               print what is proven as JSON\n\n"
+    "Exit code 0: what it prints is proven; without --expect that can be a rejection.\n"
+    "1: it proves something else than is expected. 4: the receipt is false.\n"
     "5: the trust file does not show that its signers are a quorum. 2: wrong usage.\n";
 
 static struct {
     const char *receipt, *trust, *transaction;
-    bool json;
+    bool json, expects;
+    struct cr_expectation expected;
 } given;
 
 static void print_json(json_t *json)
@@ -85,28 +91,46 @@ static struct file read_file(const char *path, size_t mib_max)
     return file;
 }
 
+/* With room for one more byte. */
+static struct file read_text(const char *path, size_t mib_max)
+{
+    const struct file file = read_file(path, mib_max);
+    struct file text = {.bytes = calloc(CR_TEXT_PLAIN_BYTES(file.count) + 1, 1)};
+    CR_ASSERT(text.bytes != NULL);
+    text.count = cr_text_plain(file.bytes, file.count, (char *)text.bytes);
+    free(file.bytes);
+    return text;
+}
+
 static json_t *read_trust(struct cr_trust *out)
 {
-    const struct file file = read_file(given.trust, TRUST_MIB_MAX);
-    char why[CR_JSON_WHY_BYTES], *text = calloc(CR_TEXT_PLAIN_BYTES(file.count) + 1, 1);
-    CR_ASSERT(text != NULL);
-    json_t *json = cr_json_parse(text, cr_text_plain(file.bytes, file.count, text), 0, why);
-    free(file.bytes);
-    free(text);
-    if (!cr_trust_read(json, out, why)) fail(CR_EXIT_USAGE, given.trust, why);
+    const struct file text = read_text(given.trust, TRUST_MIB_MAX);
+    char why[CR_JSON_WHY_BYTES];
+    json_t *json = cr_json_parse((const char *)text.bytes, text.count, 0, why);
+    free(text.bytes);
+    if (!json || !cr_trust_read(json, out, why)) fail(CR_EXIT_USAGE, given.trust, why);
     return json;
 }
 
 static void read_options(int count, char **word)
 {
-    static const struct option options[] = {
-        {"trust", required_argument, NULL, 't'}, {"transaction", required_argument, NULL, 'x'},
-        {"json", no_argument, NULL, 'j'},        {"version", no_argument, NULL, 'v'},
-        {"help", no_argument, NULL, 'h'},        {0}};
+    static const struct option options[] = {{"trust", required_argument, NULL, 't'},
+                                            {"transaction", required_argument, NULL, 'x'},
+                                            {"json", no_argument, NULL, 'j'},
+                                            {"version", no_argument, NULL, 'v'},
+                                            {"help", no_argument, NULL, 'h'},
+                                            {"expect", required_argument, NULL, 'e'},
+                                            {0}};
+    char why[CR_JSON_WHY_BYTES];
     for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
         switch (option) {
         case 't': given.trust = optarg; break;
         case 'x': given.transaction = optarg; break;
+        case 'e':
+            given.expects = true;
+            if (!cr_expectation_add(&given.expected, optarg, why))
+                fail(CR_EXIT_USAGE, "--expect", why);
+            break;
         case 'j': given.json = true; break;
         case 'v':
         case 'h':
@@ -118,6 +142,7 @@ static void read_options(int count, char **word)
     }
     if (optind + 1 != count || !given.trust)
         fail(CR_EXIT_USAGE, "usage", "creto-verify RECEIPT --trust FILE; see --help");
+    if (!cr_expectation_end(&given.expected, why)) fail(CR_EXIT_USAGE, "--expect", why);
     given.receipt = word[optind];
 }
 
@@ -129,7 +154,8 @@ int main(int count, char **word)
     struct file tx = {0};
     read_options(count, word);
     cr_verifier_use(&verifier);
-    const struct file text = read_file(given.receipt, RECEIPT_MIB_MAX);
+    struct file text = read_text(given.receipt, RECEIPT_MIB_MAX);
+    text.count = cr_lines_tidy((char *)text.bytes, text.count);
     json_t *trust_json = read_trust(&trust);
     if (given.transaction) tx = read_file(given.transaction, RECEIPT_MIB_MAX);
     if (!cr_receipt_read(&receipt, text.bytes, text.count) ||
@@ -142,6 +168,8 @@ int main(int count, char **word)
     if (receipt.kind == CR_TREE_OF_LOG && receipt.tx.ops_count == 0)
         fail(CR_EXIT_USAGE, given.receipt,
              "its transaction is a file of its own: add --transaction FILE");
+    if (given.expects && !cr_receipt_meets(&receipt, &given.expected, cr_wall_ms()))
+        fail(CR_EXIT_FAILED, given.receipt, receipt.why);
     if (given.json)
         print_json(cr_receipt_json(&receipt));
     else

@@ -86,7 +86,7 @@ struct cr_tree_head cr_tree_head_read(struct cr_reader *in)
     read_name(in, '\n', head.origin);
     head.size = cr_line_read_number(in);
     head.root = cr_line_read_hash(in);
-    if (!cr_line_skip(in, "\n")) in->bad = true;
+    cr_line_expect(in, "\n");
     return head;
 }
 
@@ -151,10 +151,34 @@ void cr_cosignature_write(struct cr_writer *out, const struct cr_cosignature *li
 
 void cr_cosignature_read(struct cr_reader *in, struct cr_cosignature *out)
 {
-    if (!cr_line_skip(in, DASH)) in->bad = true;
+    cr_line_expect(in, DASH);
     read_name(in, ' ', out->name);
     if (cr_line_read_base64(in, (uint8_t *)&out->value, sizeof out->value) != sizeof out->value)
         in->bad = true;
+}
+
+/* Takes the next line if it is a name and a signature, and the name is none of Creto. */
+static bool skip_foreign(struct cr_reader *in)
+{
+    struct cr_reader after = *in, line = cr_line_read(&after);
+    size_t spaces = 0;
+    if (!cr_line_skip(&line, DASH) || cr_line_skip(&line, "creto/")) return false;
+    for (size_t i = line.position; i < line.count; i++) {
+        const bool is_inside = i > line.position && i + 1 < line.count;
+        if (line.bytes[i] < ' ' || (line.bytes[i] == ' ' && !is_inside)) return false;
+        spaces += line.bytes[i] == ' ';
+    }
+    if (spaces == 1) *in = after;
+    return spaces == 1;
+}
+
+bool cr_cosignature_next(struct cr_reader *in, struct cr_cosignature *out)
+{
+    while (in->position < in->count && skip_foreign(in))
+        ;
+    if (in->position == in->count) return false;
+    cr_cosignature_read(in, out);
+    return !in->bad;
 }
 
 /* ---- endorsements ---- */

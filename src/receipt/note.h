@@ -51,6 +51,9 @@ bool cr_cosignature_is_valid(const struct cr_cosignature *line, const struct cr_
                              const struct cr_public_key *key);
 void cr_cosignature_write(struct cr_writer *out, const struct cr_cosignature *line);
 void cr_cosignature_read(struct cr_reader *in, struct cr_cosignature *out);
+/* Reads the next line, but passes over those of other software, such as witnesses. False: there is
+ * none, or `in` is bad. */
+bool cr_cosignature_next(struct cr_reader *in, struct cr_cosignature *out);
 
 /* A validator's key for cosignatures in one era, signed with its consensus key. All members are
  * bytes, so it is sent and stored as it is. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "receipt/receipt.h"
 
-#define BEGINNING "c2sp.org/tlog-proof@v1\nextra "
+#define FIRST_LINE "c2sp.org/tlog-proof@v1\n"
 
 _Static_assert(CR_ENTRY_BYTES_MAX + CR_STATE_PROOF_BYTES_MAX + 1024 <= CR_RECEIPT_EXTRA_BYTES_MAX,
                "a record fits with its key and summary");
@@ -44,7 +44,7 @@ void cr_receipt_claim_record(struct cr_receipt_claim *out, const struct cr_summa
 
 void cr_receipt_claim_write(struct cr_writer *out, const struct cr_receipt_claim *claim)
 {
-    cr_line_write_text(out, BEGINNING);
+    cr_line_write_text(out, FIRST_LINE "extra ");
     cr_line_write_base64(out, claim->extra, claim->extra_count);
     cr_line_write_text(out, "index ");
     cr_line_write_number(out, claim->path.index);
@@ -55,20 +55,21 @@ void cr_receipt_claim_write(struct cr_writer *out, const struct cr_receipt_claim
 
 /* ---- reading ---- */
 
-static bool read_lines(struct cr_reader in, struct cr_receipt *out)
+static void read_lines(struct cr_reader *in, struct cr_receipt *out)
 {
     struct cr_receipt_claim *claim = &out->claim;
-    if (!cr_line_skip(&in, BEGINNING)) return false;
-    claim->extra_count = cr_line_read_base64(&in, claim->extra, sizeof claim->extra);
-    if (!cr_line_skip(&in, "index ")) return false;
-    claim->path.index = cr_line_read_number(&in);
-    while (!cr_line_skip(&in, "\n")) {
-        if (claim->path.count == CR_TLOG_ROOTS_MAX) return false;
-        claim->path.siblings[claim->path.count++] = cr_line_read_hash(&in);
+    cr_line_expect(in, FIRST_LINE);
+    cr_line_expect(in, "extra ");
+    claim->extra_count = cr_line_read_base64(in, claim->extra, sizeof claim->extra);
+    cr_line_expect(in, "index ");
+    claim->path.index = cr_line_read_number(in);
+    while (!in->bad && !cr_line_skip(in, "\n")) {
+        const struct cr_hash sibling = cr_line_read_hash(in);
+        in->bad |= claim->path.count == CR_TLOG_ROOTS_MAX;
+        if (!in->bad) claim->path.siblings[claim->path.count++] = sibling;
     }
-    out->head = cr_tree_head_read(&in);
-    out->signatures = in;
-    return !in.bad;
+    out->head = cr_tree_head_read(in);
+    out->signatures = *in;
 }
 
 static struct cr_state_value read_view(struct cr_reader *in, size_t count)
@@ -118,12 +119,12 @@ static bool read_record(struct cr_reader *extra, struct cr_receipt *out)
 bool cr_receipt_read(struct cr_receipt *out, const void *text, size_t count)
 {
     const struct cr_receipt_claim *claim = &out->claim;
+    struct cr_reader in = cr_reader_of(text, count);
     memset(out, 0, sizeof *out);
-    if (!read_lines(cr_reader_of(text, count), out)) {
-        return cr_json_refuse(
-            out->why, "format: it is not a receipt, or it was changed%s",
-            count > 0 && memchr(text, '\r', count) ? "; convert its line ends back to LF" : "");
-    }
+    read_lines(&in, out);
+    if (in.bad)
+        return cr_json_refuse(out->why, "format: line %zu is not that of a receipt",
+                              cr_lines_fault(&in));
     const bool is_of_tx = cr_tlog_decode(claim->extra, &out->leaf);
     const size_t leaf_bytes = is_of_tx ? CR_TLOG_LEAF_BYTES : CR_STATE_LEAF_BYTES;
     struct cr_reader extra = cr_reader_of(claim->extra, claim->extra_count);

@@ -50,7 +50,8 @@ struct cr_receipt {
     char why[CR_JSON_WHY_BYTES]; /* begins with the step that has failed */
 };
 
-/* Checks that the contents lead to the tree head. That alone proves nothing. */
+/* Checks that the contents lead to the tree head. That alone proves nothing. A text that has been in
+ * people's hands needs cr_lines_tidy first. */
 CR_MUST_CHECK bool cr_receipt_read(struct cr_receipt *out, const void *text, size_t count);
 /* Adds the signed part of its transaction. */
 CR_MUST_CHECK bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes,
@@ -60,6 +61,8 @@ CR_MUST_CHECK enum cr_err cr_receipt_check(struct cr_receipt *receipt,
                                            const struct cr_trust *trust);
 
 /* ---- describe.c: what a checked receipt proves ---- */
+/* "final" or "rejected"; of a record "present" or "absent". */
+const char *cr_receipt_state(const struct cr_receipt *receipt);
 json_t *cr_receipt_json(const struct cr_receipt *receipt);
 void cr_receipt_print(const struct cr_receipt *receipt);
 void cr_quorum_print(const struct cr_quorum *quorum);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: the shared receipts prove what they say, and no other bytes prove anything. */
-#include "receipt/receipt.h"
+/* Goal: the shared receipts prove what they say, also after mail, and nothing else. */
+#include "receipt/expect.h"
 
+#include "base/text.h"
 #include "crypto/keys.h"
 #include "tests/vectors/vectors.h"
 
@@ -24,11 +25,15 @@ static bool verifies(size_t count)
     return cr_receipt_read(&receipt, text, count) && cr_receipt_check(&receipt, &trust) == CR_OK;
 }
 
-/* Tries all values where a line begins or ends, for there base64 has spare bits. */
+/* Tries all values where a line begins or ends, for there base64 has spare bits. Another key id in
+ * the line of the log only makes that line unknown. */
 static void change_each_byte(size_t until)
 {
     const size_t count = strlen(text);
+    const size_t log_at = receipt.signatures.position + strlen("— ");
+    const size_t key_id_at = log_at + strlen(receipt.head.origin) + 1;
     for (size_t at = 0; at < until; at++) {
+        if (at >= key_id_at && at < key_id_at + 6) continue;
         const char right = text[at];
         const bool is_edge = at == 0 || memchr(text + at - 1, '\n', 5);
         for (uint32_t i = 0; i < (is_edge ? 255 : 1); i++) {
@@ -57,21 +62,111 @@ static void only_the_right_bytes_verify(void **state)
     json_decref(all);
 }
 
+/* The receipt `quorum` with the first `old`, or with each, replaced. */
+static void replace(const json_t *all, const json_t *vector, bool each)
+{
+    const char *rest = vector_text(choose(all, "quorum"), "receipt"), *old, *new;
+    struct cr_writer out = cr_writer_of((uint8_t *)text, sizeof text);
+    assert_int_equal(json_unpack(json_object_get(vector, "replace"), "[ss]", &old, &new), 0);
+    if (each) cr_line_write_text(&out, vector_text(vector, "before"));
+    assert_non_null(strstr(rest, old));
+    for (const char *next; old[0] != 0 && (next = strstr(rest, old)) != NULL;) {
+        cr_write_bytes(&out, rest, (size_t)(next - rest));
+        cr_line_write_text(&out, new);
+        rest = next + strlen(old);
+        if (!each) break;
+    }
+    cr_line_write_text(&out, rest);
+    if (each) cr_line_write_text(&out, vector_text(vector, "after"));
+    cr_write_le(&out, 0, 1);
+}
+
 static void bad_receipts_fail_at_their_step(void **state)
 {
     (void)state;
     json_t *all = vectors_load("receipts"), *bad = json_object_get(all, "bad");
     for (size_t i = 0; i < json_array_size(bad); i++) {
         json_t *vector = json_array_get(bad, i), *file = json_object_get(vector, "trust");
-        const char *right = vector_text(choose(all, "quorum"), "receipt"), *old, *new, *step;
-        assert_int_equal(json_unpack(vector, "{s:[ss], s:s}", "replace", &old, &new, "step", &step),
-                         0);
-        const size_t at = (size_t)(strstr(right, old) - right);
-        (void)snprintf(text + at, sizeof text - at, "%s%s", new, right + at + strlen(old));
+        const char *step = vector_text(vector, "step");
+        replace(all, vector, false);
         json_object_update_missing(file, json_object_get(json_object_get(all, "trusts"), "four"));
         assert_true(cr_trust_read(file, &trust, receipt.why));
         assert_false(verifies(strlen(text)));
         assert_memory_equal(receipt.why, step, strlen(step));
+        assert_non_null(strstr(receipt.why, vector_text(vector, "says")));
+    }
+    json_decref(all);
+}
+
+static void expect_quorum_proven(const json_t *all, const void *bytes, size_t count)
+{
+    static char plain[CR_TEXT_PLAIN_BYTES(2 * sizeof text) + 1];
+    count = cr_lines_tidy(plain, cr_text_plain(bytes, count, plain));
+    assert_true(cr_receipt_read(&receipt, plain, count));
+    assert_int_equal(cr_receipt_check(&receipt, &trust), CR_OK);
+    json_t *proven = cr_receipt_json(&receipt);
+    assert_true(json_equal(proven, json_object_get(choose(all, "quorum"), "proves")));
+    json_decref(proven);
+}
+
+static void harmless_changes_change_nothing(void **state)
+{
+    (void)state;
+    json_t *all = vectors_load("receipts"), *harmless = json_object_get(all, "harmless");
+    assert_true(json_array_size(harmless) > 0);
+    for (size_t i = 0; i < json_array_size(harmless); i++) {
+        replace(all, json_array_get(harmless, i), true);
+        expect_quorum_proven(all, text, strlen(text));
+    }
+    expect_quorum_proven(all, text, strlen(text) - 1); /* without its last line feed */
+    json_decref(all);
+}
+
+static void a_damaged_trust_file_names_its_member(void **state)
+{
+    static const char *const members[] = {"chain", "genesis_id", "committees", "keys"};
+    (void)state;
+    json_t *all = vectors_load("receipts");
+    for (size_t i = 0; i < CR_COUNT_OF(members); i++) {
+        json_t *file = json_deep_copy(json_object_get(json_object_get(all, "trusts"), "four"));
+        json_object_del(file, members[i]);
+        assert_false(cr_trust_read(file, &trust, receipt.why));
+        assert_non_null(strstr(receipt.why, members[i]));
+        json_decref(file);
+    }
+    json_decref(all);
+}
+
+static const char *judge(json_t *members)
+{
+    char words[CR_EXPECTED_KINDS][96], (*word)[96] = words;
+    struct cr_expectation expected = {0};
+    const char *name;
+    json_t *value;
+    json_object_foreach(members, name, value)
+    {
+        if (json_is_string(value))
+            (void)snprintf(*word, sizeof *word, "%s=%s", name, json_string_value(value));
+        else
+            (void)snprintf(*word, sizeof *word, "%s=%lld", name, json_integer_value(value));
+        if (!cr_expectation_add(&expected, *word++, receipt.why)) return "usage";
+    }
+    if (!cr_expectation_end(&expected, receipt.why)) return "usage";
+    return cr_receipt_meets(&receipt, &expected, UINT64_C(1800000000000)) ? "meets" : "differs";
+}
+
+static void receipts_meet_only_what_they_prove(void **state)
+{
+    (void)state;
+    json_t *all = vectors_load("receipts"), *list = json_object_get(all, "expectations");
+    assert_true(json_array_size(list) > 0);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *vector = json_array_get(list, i);
+        (void)choose(all, vector_text(vector, "receipt"));
+        assert_true(verifies(strlen(text)));
+        const char *verdict = judge(json_object_get(vector, "expect"));
+        if (strcmp(verdict, vector_text(vector, "verdict")) != 0)
+            fail_msg("%s: %s", vector_text(vector, "name"), verdict);
     }
     json_decref(all);
 }
@@ -81,6 +176,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_right_bytes_verify),
         cmocka_unit_test(bad_receipts_fail_at_their_step),
+        cmocka_unit_test(harmless_changes_change_nothing),
+        cmocka_unit_test(a_damaged_trust_file_names_its_member),
+        cmocka_unit_test(receipts_meet_only_what_they_prove),
     };
     cr_verifier_use(&cr_verifier_openssl);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -30,21 +30,31 @@ static bool is_committee(const json_t *committee)
            cr_json_is_count(json_object_get(committee, "epoch"));
 }
 
-bool cr_trust_read(const json_t *json, struct cr_trust *out, char why[CR_JSON_WHY_BYTES])
+/* The name of a damaged member; NULL: there is none. */
+static const char *read_members(const json_t *json, struct cr_trust *out)
 {
-    const char *format = cr_json_word(json_object_get(json, "format"));
     out->chain = cr_json_word(json_object_get(json, "chain"));
     out->committees = json_object_get(json, "committees");
     out->keys = json_object_get(json, "keys");
-    bool is_whole =
-        out->chain && cr_name_ok(out->chain) && json_is_object(out->keys) &&
-        json_array_size(out->committees) > 0 &&
-        cr_json_read_hex(json_object_get(json, "genesis_id"), out->genesis_id.bytes, CR_HASH_BYTES);
+    if (!out->chain || !cr_name_ok(out->chain)) return "chain";
+    if (!cr_json_read_hex(json_object_get(json, "genesis_id"), out->genesis_id.bytes,
+                          CR_HASH_BYTES))
+        return "genesis_id";
+    if (json_array_size(out->committees) == 0) return "committees";
     for (size_t i = 0; i < json_array_size(out->committees); i++)
-        is_whole = is_whole && is_committee(json_array_get(out->committees, i));
+        if (!is_committee(json_array_get(out->committees, i))) return "committees";
+    return json_is_object(out->keys) ? NULL : "keys";
+}
+
+bool cr_trust_read(const json_t *json, struct cr_trust *out, char why[CR_JSON_WHY_BYTES])
+{
+    const char *format = cr_json_word(json_object_get(json, "format"));
+    const char *damaged = read_members(json, out);
     if (!format || strcmp(format, CR_TRUST_FORMAT) != 0)
         return cr_json_refuse(why, "it is not a trust file; 'creto trust new' makes one");
-    return is_whole || cr_json_refuse(why, "it is damaged; 'creto trust new' makes another one");
+    return !damaged ||
+           cr_json_refuse(why, "its \"%s\" is damaged; 'creto trust new' makes another file",
+                          damaged);
 }
 
 /* `signers` NULL: of all. */
@@ -118,35 +128,27 @@ static bool add_name(struct cr_quorum *quorum, const struct cr_cosignature *line
     return true;
 }
 
-static enum cr_err check_lines(const struct cr_trust *trust, const struct cr_tree_head *head,
-                               struct cr_reader *in, json_t *signers, struct cr_quorum *out,
-                               char *why)
+/* Lines of unknown keys do not count. `unknown` gets the name of one that is not of the log. */
+static bool check_lines(const struct cr_trust *trust, const struct cr_tree_head *head,
+                        struct cr_reader *in, json_t *signers, struct cr_quorum *out,
+                        char unknown[CR_NOTE_NAME_BYTES], char *why)
 {
-    for (bool is_first = true; in->position < in->count; is_first = false) {
-        struct cr_cosignature line;
-        cr_cosignature_read(in, &line);
-        if (in->bad || is_first != (strcmp(line.name, head->origin) == 0)) {
-            (void)cr_json_refuse(
-                why, "signatures: a line is malformed; the last one ends with one line feed");
-            return CR_ERR_SIGNATURE;
-        }
+    struct cr_cosignature line;
+    for (uint32_t i = 0; cr_cosignature_next(in, &line); i++) {
+        const bool is_first = i == 0;
+        in->bad = i > CR_VALIDATORS_MAX || is_first != (strcmp(line.name, head->origin) == 0);
+        if (in->bad) break;
         const enum cr_err err = check_line(trust, head, &line, signers);
-        if (err == CR_ERR_UNAVAILABLE) {
-            (void)cr_json_refuse(why,
-                                 "quorum: the trust file does not have this key of %s; " ADVICE,
-                                 is_first ? "the log" : line.name);
-            return err;
-        }
-        if (err == CR_OK && (is_first || add_name(out, &line))) continue;
-        (void)cr_json_refuse(why, "signatures: that of %s is %s", is_first ? "the log" : line.name,
-                             err == CR_OK ? "repeated" : "false");
-        return CR_ERR_SIGNATURE;
+        if (err == CR_ERR_UNAVAILABLE && !is_first) memcpy(unknown, line.name, sizeof line.name);
+        if (err == CR_ERR_UNAVAILABLE || (err == CR_OK && (is_first || add_name(out, &line))))
+            continue;
+        return cr_json_refuse(why, "signatures: that of %s is %s", is_first ? "the log" : line.name,
+                              err == CR_OK ? "repeated" : "false");
     }
-    return CR_OK;
+    return !in->bad || cr_json_refuse(why, "signatures: line %zu is malformed", cr_lines_fault(in));
 }
 
-static bool find_quorum(const struct cr_trust *trust, const json_t *signers, struct cr_quorum *out,
-                        char *why)
+static bool find_quorum(const struct cr_trust *trust, const json_t *signers, struct cr_quorum *out)
 {
     for (size_t i = json_array_size(trust->committees); i-- > 0;) {
         const json_t *committee = json_array_get(trust->committees, i);
@@ -155,8 +157,18 @@ static bool find_quorum(const struct cr_trust *trust, const json_t *signers, str
         out->stake = stake_of(committee, signers);
         if (out->stake >= out->needed) return true;
     }
-    return cr_json_refuse(why, "quorum: the signers have too little stake in every epoch of the "
-                               "trust file; " ADVICE);
+    return false;
+}
+
+static enum cr_err refuse_quorum(const char *unknown, char *why)
+{
+    if (unknown[0] != 0)
+        (void)cr_json_refuse(why, "quorum: the trust file does not have this key of %s; " ADVICE,
+                             unknown);
+    else
+        (void)cr_json_refuse(why, "quorum: the signers have too little stake in every epoch of the "
+                                  "trust file; " ADVICE);
+    return CR_ERR_UNAVAILABLE;
 }
 
 enum cr_err cr_trust_check(const struct cr_trust *trust, const struct cr_tree_head *head,
@@ -165,8 +177,10 @@ enum cr_err cr_trust_check(const struct cr_trust *trust, const struct cr_tree_he
     json_t *signers = json_object();
     CR_ASSERT(signers != NULL); /* like the verifier, it gives no verdict without memory */
     out->count = 0;
-    enum cr_err err = check_lines(trust, head, in, signers, out, why);
-    if (err == CR_OK && !find_quorum(trust, signers, out, why)) err = CR_ERR_UNAVAILABLE;
+    char unknown[CR_NOTE_NAME_BYTES] = "";
+    enum cr_err err =
+        check_lines(trust, head, in, signers, out, unknown, why) ? CR_OK : CR_ERR_SIGNATURE;
+    if (err == CR_OK && !find_quorum(trust, signers, out)) err = refuse_quorum(unknown, why);
     json_decref(signers);
     return err;
 }

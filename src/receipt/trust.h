@@ -30,7 +30,7 @@ struct cr_quorum {
 };
 
 /* Checks the rest of `in`: the signatures of a tree head. CR_ERR_SIGNATURE: one is false.
- * CR_ERR_UNAVAILABLE: a key is not known, or the signers are no quorum. */
+ * CR_ERR_UNAVAILABLE: the signers whose keys it knows are no quorum. */
 CR_MUST_CHECK enum cr_err cr_trust_check(const struct cr_trust *trust,
                                          const struct cr_tree_head *head, struct cr_reader *in,
                                          struct cr_quorum *out, char why[CR_JSON_WHY_BYTES]);

@@ -26,6 +26,15 @@ check 'an existing file stops the command' fails_with 7 exists at put never sent
 check 'before it sends' contains "$(at proof get never --receipt never.r --trust trust.json)" absent
 check 'too few signers' fails_with 5 quorum verify <(head -n -1 put.r)
 check 'a cut receipt' fails_with 4 signatures verify <(head -c -9 put.r)
+check 'a receipt from Windows' works verify <(sed 's/$/\r/' put.r | iconv -f utf-8 -t utf-16)
+check 'one of a witness' works verify <(cat put.r && echo '— witness.example AAAA')
+check 'it proves what is expected' works verify put.r --expect "id=$id" --expect "key=$nasty" --expect age=600
+check 'and nothing else' fails_with 1 'this record' verify put.r --expect "key=$nasty" --expect value=other
+check 'a rejection is not expected' fails_with 1 rejected verify rejected.r --expect age=600
+check 'an unset variable expects nothing' fails_with 2 'id must be' verify put.r --expect id=
+check 'two values for one name' fails_with 2 twice verify put.r --expect age=1 --expect age=600
+at transfer client.key 1050 --receipt paid.r >/dev/null
+check 'an amount has its unit' contains "$(verify paid.r)" 'amount=1050 units'
 check 'a huge file' fails_with 2 large verify <(head -c 5000000 /dev/zero)
 jq -n '[range(20) | {op: "put", key: "large/\(.)", value: ("x" * 4000)}]' >large.json
 check 'a large transaction' works at tx submit large.json --receipt large.r
@@ -43,7 +52,7 @@ events() { # a page may end early
     done | wc -l
 }
 check 'filters' equal "$(events type=put) $(events type=delete) $(events 'type=delete&result=all')" '2 0 1'
-check 'by account' equal "$(events "account=$(verify put.r --json | jq -r .account)") $(events "account=$id")" '2 0'
+check 'by account' equal "$(events "account=$(verify put.r --json | jq -r .account)") $(events "account=$id")" '3 0'
 for query in after=x after=1.2.3 type=nothing account=00 limit=0 other=1 type=put,put,put,put,put,put,put,put,put; do
     check "$query is refused" equal "$(status_of "/v1/events?$query")" 400
 done
@@ -61,6 +70,8 @@ check_file() { "$creto" file check contract --trust trust.json "$@"; }
 check 'OpenSSL gets the same value' equal \
     "$(check_file --json | jq -r '.operations[0].value | fromjson["hmac-sha256"]') *contract" \
     "$(openssl dgst -sha256 -mac HMAC -macopt "hexkey:$(jq -r .hmac_key contract.creto)" -r contract)"
+printf %s "$(sed 's/$/\r/' contract.tlog-proof)" >mailed.r
+check 'its receipt survives mail' works check_file --receipt mailed.r
 check 'another receipt does not prove it' fails_with 4 'does not show' check_file --receipt put.r
 echo more >>contract
 check 'a changed file' fails_with 4 changed check_file

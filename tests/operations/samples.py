@@ -5,13 +5,11 @@ import itertools
 import json
 import re
 import runpy
-import struct
 from pathlib import Path
 
 from node import ROOT, URL, request
 
 OPERATIONS = runpy.run_path(ROOT / "clients/python/creto/_tables.py")["OPERATIONS"]
-FEE_KIB = 45  # the id of a setting
 numbers = itertools.count(1001)  # so that no member can pass for another one
 
 
@@ -64,18 +62,3 @@ def make_samples(shop):
 def for_file(op):
     """In a file, `register` stands for the key that signs."""
     return {"op": "register"} if op["op"] == "register" else op
-
-
-def for_library(op):
-    """In JavaScript and Python, profiles and settings are hexadecimal bytes."""
-    def encode_profile(profile):
-        texts = (f"{len(profile[name]):02x}{profile[name].encode().hex()}" for name in ("name", "address"))
-        return "".join(texts) + profile["consensus_key"] + profile["transport_key"]
-
-    if op["op"] == "validator-add":
-        return {"op": op["op"], "stake": op["stake"], "profile": encode_profile(op)}
-    if "profile" in op:
-        return {**op, "profile": encode_profile(op["profile"])}
-    if "settings" in op:
-        return {**op, "settings": struct.pack("<HQ", FEE_KIB, op["settings"]["fee_kib"]).hex()}
-    return op

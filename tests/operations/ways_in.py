@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 from node import URL, creto, expect, expect_shown, javascript, request, run, way
-from samples import for_file, for_library
+from samples import for_file
 
 WAYS = []
 FINAL_OR_REJECTED = (0, 1)
@@ -66,8 +66,8 @@ def library_for_c(op):
 
 @way(WAYS, "clients/js")
 def library_for_javascript(op):
-    id, decoded = javascript("submit", for_library(op))
-    expect(decoded, [for_library(op)])
+    id, decoded = javascript("submit", op)
+    expect(decoded, [op])
     return id
 
 
@@ -75,7 +75,7 @@ def library_for_javascript(op):
 def library_for_python(op):
     from creto import Client, Key
     client = Client([URL])
-    tx = client.sign(Key.from_pem(Path("client.key").read_bytes()), [for_library(op)])
-    expect(tx.operations, [for_library(op)])
+    tx = client.sign(Key.from_pem(Path("client.key").read_bytes()), [op])
+    expect(tx.operations, [op])
     client.submit(tx)
     return tx.id

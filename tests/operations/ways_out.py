@@ -5,7 +5,6 @@ import json
 from pathlib import Path
 
 from node import URL, creto, expect, expect_shown, javascript, request, run, way
-from samples import for_library
 
 WAYS = []
 
@@ -61,11 +60,12 @@ def receipt(tx):
 
 @way(WAYS, "clients/js")
 def library_for_javascript(tx):
-    expect(javascript("verify", fetch_receipt(tx).read_text()), [for_library(op) for op in tx.effects])
+    expect(javascript("verify", fetch_receipt(tx).read_text()), tx.effects)
 
 
 @way(WAYS, "clients/python")
 def library_for_python(tx):
-    from creto import verify_receipt
-    proven = verify_receipt(fetch_receipt(tx).read_bytes(), Path("trust.json").read_bytes())
-    expect(proven["operations"], [for_library(op) for op in tx.effects])
+    from creto import Client, verify_receipt
+    signed_part = Client(URL).signed_part(tx.id)
+    proven = verify_receipt(fetch_receipt(tx).read_bytes(), Path("trust.json").read_bytes(), signed_part)
+    expect(proven["operations"], tx.effects)

@@ -2,8 +2,10 @@
 // Checks a receipt, and shows each step.
 import { blake3 } from "@noble/hashes/blake3.js";
 import { concat, fromHex, toBytes, toHex } from "../src/bytes.js";
+import { lacksTransaction, subjectOf } from "../src/contents.js";
 import {
   type Proven,
+  parseReceipt,
   ReceiptError,
   readTrust,
   type Step,
@@ -24,12 +26,12 @@ import {
   time,
 } from "./view.js";
 
-const STEPS: Record<Step, string> = {
+const STEPS: Record<Exclude<Step, "expected">, string> = {
   format: "It is a tlog-proof of C2SP",
   contents: "Its contents fit their leaf",
   inclusion: "The leaf is in the Merkle tree",
   chain: "The tree is that of this chain",
-  signatures: "All ML-DSA signatures are valid",
+  signatures: "No signature of a known key is false",
   quorum: "The signers have over ⅔ of the stake",
 };
 const NO_TRUST = { format: "creto-trust-1", chain: "", genesis_id: "", committees: [], keys: {} };
@@ -83,8 +85,9 @@ function describe(proven: Proven): Record<string, Content> {
   if (proven.state === "present")
     return { Key: quote(proven.key), Value: quote(proven.value), Owner: idLink(proven.owner) };
   const effects = proven.operations.map((op) => make("p", ...operation(op)));
+  const why = proven.state === "final" ? "each operation has failed" : proven.result;
   return {
-    Effect: effects.length > 0 ? make("div", ...effects) : `none (${proven.result})`,
+    Effect: effects.length > 0 ? make("div", ...effects) : `none (${why})`,
     Id: idLink(proven.id, 24),
     Sender: idLink(proven.account, 24),
   };
@@ -98,7 +101,7 @@ function showProven(proven: Proven): void {
   show(
     6,
     false,
-    proven.state === "rejected" ? "warn" : "good",
+    "operations" in proven && proven.operations.length === 0 ? "warn" : "good",
     make("b", `${given.trust ? "Proven" : "Valid"}: ${subject} ${proven.state}`),
     facts({
       ...describe(proven),
@@ -113,15 +116,7 @@ function showRefusal({ step, reason }: ReceiptError, hasTrust: boolean): void {
   const passed = Object.keys(STEPS).indexOf(step);
   if (step === "chain" && !hasTrust)
     show(passed, false, "warn", "The other steps need the file of: creto trust new");
-  // A signature with an unknown key has not been verified.
-  else
-    show(
-      reason.includes("this key") ? passed - 1 : passed,
-      true,
-      "bad",
-      make("b", "Not proven: "),
-      reason,
-    );
+  else show(passed, true, "bad", make("b", "Not proven: "), reason);
 }
 
 /** `load` returns what is to be given from now on. */
@@ -145,9 +140,24 @@ async function check(load: () => Promise<typeof given>): Promise<void> {
   }
 }
 
-export function checkFromNode(fetchReceipt: () => Promise<string>): void {
+function download(name: string, contents: string | Uint8Array): void {
+  const href = URL.createObjectURL(new Blob([contents as BlobPart]));
+  Object.assign(make("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
+/** With `fileName` it is also saved. A large transaction is a second file. */
+export function checkFromNode(fetchReceipt: () => Promise<string>, fileName?: string): void {
   byId("receipt").focus();
-  check(async () => ({ receipt: await fetchReceipt() }));
+  check(async () => {
+    const receipt = await fetchReceipt();
+    const { extra } = parseReceipt(receipt);
+    const { id = "" } = subjectOf(extra);
+    const transaction = lacksTransaction(extra) ? await node.signedPart(id) : undefined;
+    if (fileName) download(fileName, receipt);
+    if (fileName && transaction) download(`${fileName}.tx`, transaction);
+    return { receipt, transaction };
+  });
 }
 
 /** A file that is sent as a receipt must not be able to replace the trust file. */

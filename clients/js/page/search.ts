@@ -71,17 +71,10 @@ const listed = (tx: Executed) => [
 ];
 
 function receiptButtons(name: string, fetchReceipt: () => Promise<string>): HTMLElement {
-  const save = async () => {
-    const receipt = await fetchReceipt();
-    const href = URL.createObjectURL(new Blob([receipt]));
-    Object.assign(make("a"), { href, download: `${name}.tlog-proof` }).click();
-    URL.revokeObjectURL(href);
-    return receipt;
-  };
   return make(
     "p.actions",
     button("Check receipt", () => checkFromNode(fetchReceipt)),
-    button("Download receipt", () => checkFromNode(save)),
+    button("Download receipt", () => checkFromNode(fetchReceipt, `${name}.tlog-proof`)),
   );
 }
 

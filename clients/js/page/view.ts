@@ -75,6 +75,7 @@ export function operation({ op, ...members }: Operation): Content[] {
     ...Object.entries(members).flatMap(([name, value]) => [
       isPlain ? " " : ` ${name} `,
       quote(value),
+      name === "amount" ? " units" : "",
     ]),
   ];
 }

@@ -25,6 +25,22 @@ export function toText(bytes: Uint8Array): Text {
   }
 }
 
+/** Without a byte order mark, the zero byte of the first character reveals the byte order. */
+function encodingOf([first, second]: Uint8Array): string {
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second > 0)) return "utf-16be";
+  if ((first === 0xff && second === 0xfe) || (first > 0 && second === 0)) return "utf-16le";
+  return "utf-8";
+}
+
+/** A file as it was before mail, editors or Windows changed its encoding, line ends and spaces. */
+export function toPlain(file: string | Uint8Array): string {
+  const text = typeof file === "string" ? file : new TextDecoder(encodingOf(file)).decode(file);
+  return text
+    .replace(/^\ufeff/, "")
+    .replace(/\r\n?/g, "\n")
+    .replace(/[\u00a0\u202f\u200b\u3000]/g, " ");
+}
+
 export function equal(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }

@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-import { parseJson, type Text, toBytes, toHex } from "./bytes.js";
-import { demand, subjectOf } from "./contents.js";
+import { fromHex, parseJson, type Text, toBytes, toHex } from "./bytes.js";
+import { demand, lacksTransaction, subjectOf } from "./contents.js";
 import { deliver, type Outcome } from "./delivery.js";
 import type { Key } from "./key.js";
 import { type Node, NodeError, Nodes, pause } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
 import { parseReceipt, readTrust, type Trust, verifyReceipt } from "./receipt.js";
-import { decodeTransaction, signTransaction, type Terms, type Transaction } from "./transaction.js";
+import {
+  decodeSignedPart,
+  decodeTransaction,
+  encodeSignedPart,
+  signTransaction,
+  type Terms,
+  type Transaction,
+  type TransactionJson,
+} from "./transaction.js";
 
 export interface ClientOptions {
   /** Nodes of another chain are passed over. Default: that of `trust`, or of the first node. */
@@ -199,7 +207,21 @@ export class Client {
     }
   }
 
-  /** For verifyReceipt. With `trust`, a transaction above 45,000 bytes must be given whole. */
+  /** The signed part of an executed transaction. Above 45,000 bytes, verifyReceipt needs it. */
+  signedPart(id: string): Promise<Uint8Array> {
+    const read = (text: string) => {
+      const { binary, transaction } = parseJson<{ binary?: string; transaction: TransactionJson }>(
+        text,
+      );
+      const bytes = binary ? fromHex(binary) : encodeSignedPart(transaction);
+      const [decoded, signature] = decodeSignedPart(bytes);
+      demand(decoded.id === id.toLowerCase(), "it sends another transaction");
+      return bytes.subarray(0, bytes.length - signature.rest.length);
+    };
+    return this.#askPatiently(`${pathOf("transactions", id)}/contents`, read);
+  }
+
+  /** For verifyReceipt. */
   receipt(transaction: string | Transaction): Promise<string> {
     const { id, bytes } =
       typeof transaction === "string" ? { id: transaction, bytes: undefined } : transaction;
@@ -222,8 +244,10 @@ export class Client {
   ): Promise<string> {
     const read = (text: string) => {
       try {
-        const { id, key } = subjectOf(parseReceipt(text).extra);
+        const { extra } = parseReceipt(text);
+        const { id, key } = subjectOf(extra);
         demand(id === wanted.id && key === wanted.key, "it is about something else");
+        if (this.#trust && !transaction && lacksTransaction(extra)) return undefined;
         if (this.#trust) verifyReceipt(text, this.#trust, transaction);
         return text;
       } catch (error) {
@@ -234,6 +258,11 @@ export class Client {
         );
       }
     };
+    const receipt = await this.#askPatiently(path, read);
+    return receipt ?? this.#fetchReceipt(path, wanted, await this.signedPart(wanted.id ?? ""));
+  }
+
+  async #askPatiently<T>(path: string, read: (text: string) => T): Promise<T> {
     for (const deadline = performance.now() + this.#timeoutMs; ; await pause(250)) {
       try {
         return await this.#nodes.askAny({ path, wait: 2 }, read, true);

@@ -28,6 +28,16 @@ export function leafOf(extra: Uint8Array): Uint8Array {
   return extra.subarray(0, extra[0] === 1 ? 86 : 41);
 }
 
+/** Of a transaction: one for each operation. */
+export function resultsOf(extra: Uint8Array): Uint8Array {
+  return new Reader(extra.subarray(86)).sized(2);
+}
+
+/** Whether it is about a transaction that is too large for it. */
+export function lacksTransaction(extra: Uint8Array): boolean {
+  return extra[0] === 1 && extra.length === 86 + 2 + resultsOf(extra).length;
+}
+
 function readTransaction(extra: Reader, apart?: Uint8Array): Contents {
   const place = {
     commit_index: extra.number(8),

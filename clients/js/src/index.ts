@@ -9,8 +9,16 @@ export {
   type LedgerRecord,
 } from "./client.js";
 export { type Outcome, OutcomeOpen } from "./delivery.js";
+export type { Expected } from "./expected.js";
 export { Key } from "./key.js";
 export { type Node, NodeError } from "./nodes.js";
 export type { Algorithm, Operation } from "./operations.js";
-export { type Proven, ReceiptError, type Step, type Trust, verifyReceipt } from "./receipt.js";
+export {
+  type Proven,
+  ReceiptError,
+  type Step,
+  type Trust,
+  type VerifyOptions,
+  verifyReceipt,
+} from "./receipt.js";
 export { decodeTransaction, signTransaction, type Terms, type Transaction } from "./transaction.js";

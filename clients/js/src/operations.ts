@@ -12,6 +12,7 @@ import {
   toHex,
   toText,
 } from "./bytes.js";
+import { readProfile, readSettings, writeProfile, writeSettings } from "./governance.js";
 import { OPERATIONS } from "./tables.js";
 
 export const ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"] as const;
@@ -23,7 +24,7 @@ type Governance = Exclude<
   "register" | "transfer" | "put" | "delete" | "check"
 >;
 
-/** As in docs/reference/json-operations.md, but `profile` and `settings` are hexadecimal bytes. */
+/** As in docs/reference/json-operations.md. */
 export type Operation =
   | { op: "register"; algorithm?: Algorithm; key?: string }
   | { op: "transfer"; to: string; amount: bigint | number }
@@ -73,13 +74,6 @@ function readKey(reader: Reader) {
   return { algorithm: ALGORITHMS[key[0] - 1], hex: toHex(key.subarray(1)) };
 }
 
-/** This profile has no length before it. Its long form begins with 0 and names algorithms. */
-function readNewcomer(reader: Reader): string {
-  const long = reader.rest[0] === 0 ? 1 : 0;
-  const address = long + 1 + reader.rest[long];
-  return toHex(reader.take(address + 1 + reader.rest[address] + 2 * (long + 1952)));
-}
-
 function writeFlag(flag: boolean): Uint8Array {
   if (typeof flag !== "boolean") throw new TypeError("it must be true or false");
   return Uint8Array.of(Number(flag));
@@ -106,7 +100,16 @@ const KINDS: Record<string, [(value: never) => Uint8Array, (reader: Reader) => u
       "0000",
     ],
     members: [writeMembers, readMembers],
-    newcomer: [fromHex, readNewcomer],
+    newcomer: [writeProfile, readProfile],
+    profile: [
+      (profile: never) => sized(writeProfile(profile), 2),
+      (r) => readProfile(new Reader(r.sized(2))),
+      "0000",
+    ],
+    settings: [
+      (settings: never) => sized(writeSettings(settings), 2),
+      (r) => readSettings(r.sized(2)),
+    ],
   };
 
 /** Without a condition, the binary form of a check would mean an empty value. */
@@ -115,8 +118,15 @@ function hasOneCondition({ absent, version, value }: Record<string, unknown>): b
   return given.length === 1 && (value !== undefined || Boolean(given[0]));
 }
 
+/** In JSON, the profile of "validator-add" stands beside its stake. */
+function nestProfile(operation: Operation): Operation {
+  if (operation.op !== "validator-add" || "profile" in operation) return operation;
+  const { op, stake, ...profile } = operation;
+  return { op, stake, profile };
+}
+
 export function encodeOperation(operation: Operation): Uint8Array {
-  const { op, ...given }: Record<string, unknown> = operation;
+  const { op, ...given }: Record<string, unknown> = nestProfile(operation);
   const form = FORMS.find((form) => form.op === op);
   if (!form) throw new TypeError(`unknown operation ${op}`);
   const unknown = Object.keys(given).find((name) => !form.members.some((m) => m.name === name));
@@ -144,6 +154,9 @@ function checkLength(name: string, length: number): void {
     throw new RangeError(`it must have ${least} to ${most} bytes`);
 }
 
+const exactly = (name: string, value: unknown) =>
+  typeof value === "bigint" ? exact(name, value) : value;
+
 export function decodeOperation(reader: Reader): Operation {
   const form = FORMS.find(({ tag }) => tag.every((byte, i) => byte === reader.rest[i]));
   if (!form) throw new RangeError("unknown operation; a newer version of this library may know it");
@@ -152,8 +165,9 @@ export function decodeOperation(reader: Reader): Operation {
   for (const { name, kind, isOptional } of form.members) {
     const [, read, absent = ""] = KINDS[kind];
     const isAbsent = isOptional && toHex(reader.rest.subarray(0, absent.length / 2)) === absent;
-    const value = read(reader);
-    if (!isAbsent) operation[name] = typeof value === "bigint" ? exact(name, value) : value;
+    if (isAbsent) reader.take(absent.length / 2);
+    else if (kind === "newcomer") Object.assign(operation, read(reader));
+    else operation[name] = exactly(name, read(reader));
   }
   if (form.op === "check" && !hasOneCondition(operation)) operation.value = "";
   return operation as Operation;

@@ -11,9 +11,10 @@ import {
   parseJson,
   sized,
   toBytes,
-  toText,
+  toPlain,
 } from "./bytes.js";
 import { type Contents, demand, leafOf, readContents } from "./contents.js";
+import { compare, type Expected, readExpected } from "./expected.js";
 
 /** The file of `creto trust new`. */
 export interface Trust {
@@ -26,7 +27,8 @@ export interface Trust {
 
 export type Proven = Contents & { signers: string[]; epoch: number };
 /** In the order of the checks. After "quorum", a newer trust file may help. */
-export type Step = "format" | "contents" | "inclusion" | "chain" | "signatures" | "quorum";
+export type Step =
+  "format" | "contents" | "inclusion" | "chain" | "signatures" | "quorum" | "expected";
 
 export class ReceiptError extends Error {
   override name = "ReceiptError";
@@ -38,39 +40,70 @@ export class ReceiptError extends Error {
   }
 }
 
-const FORM =
-  /^c2sp\.org\/tlog-proof@v1\nextra (\S{1,61484})\nindex (0|[1-9]\d{0,18})\n((?:[^\s=]{43}=\n){0,64})\n([!-~]{1,159})\n([1-9]\d{0,18})\n([^\s=]{43}=)\n\n(.*)$/s;
 const ADVICE = "run 'creto trust update', or fetch the receipt again";
+const HASH = /^([^\s=]{43}=)$/;
+const SIGNATURE = /^— ([!-~]{1,159}) ([^\s=]{3243}=)$/;
+/** A line of other software, such as a witness. */
+const FOREIGN = /^— (?!creto\/)[!-\uffff]+ [!-\uffff]+$/;
+
+/** Without the blanks around each line, and the empty lines around all. */
+function linesOf(file: string | Uint8Array): string[] {
+  return `\n${toPlain(file)}\n`
+    .replace(/(?<![ \t])[ \t]*\n[ \t]*|\n[ \t]*/g, "\n")
+    .replace(/^\n+|(?<!\n)\n+$/g, "")
+    .split("\n");
+}
 
 export function parseReceipt(receipt: string | Uint8Array) {
-  const parts = FORM.exec(String(toText(toBytes(receipt))));
-  demand(parts, "it is not a receipt, or it was changed; its line ends must be LF");
-  const [, extra, index, path, origin, size, root, signatures] = parts;
-  return {
-    extra: fromBase64(extra),
-    index: BigInt(index),
-    path: path.split("\n").slice(0, -1).map(fromBase64),
-    origin,
-    size: BigInt(size),
-    root: fromBase64(root),
-    signatures,
+  const lines = linesOf(receipt);
+  let count = 0;
+  const next = (form: RegExp) => {
+    const match = form.exec(lines[count++] ?? "");
+    demand(match && count <= lines.length, "it has another form");
+    return match[1];
   };
+  try {
+    next(/^c2sp\.org\/tlog-proof@v1$/);
+    const extra = fromBase64(next(/^extra (\S{1,61484})$/));
+    const index = BigInt(next(/^index (0|[1-9]\d{0,18})$/));
+    const path = [];
+    while (lines[count] && path.length < 64) path.push(fromBase64(next(HASH)));
+    next(/^$/);
+    const origin = next(/^([!-~]{1,159})$/);
+    const size = BigInt(next(/^([1-9]\d{0,18})$/));
+    const root = fromBase64(next(HASH));
+    next(/^$/);
+    const signatures = lines
+      .map((text, i) => ({ text, number: i + 1 }))
+      .filter(({ text, number }) => number > count && !FOREIGN.test(text));
+    return { extra, index, path, origin, size, root, signatures };
+  } catch (cause) {
+    throw new Error(`line ${count} is not that of a receipt`, { cause });
+  }
 }
 type Receipt = ReturnType<typeof parseReceipt>;
 
+const isStake = (stake: number | bigint) => littleEndian(stake, 8).some(Boolean);
+const TRUST_MEMBERS: Record<string, (trust: Trust) => boolean> = {
+  chain: ({ chain }) => typeof chain === "string",
+  genesis_id: ({ genesis_id }) => typeof genesis_id === "string",
+  committees: ({ committees }) => committees.every((c) => Object.values(c.stakes).every(isStake)),
+  keys: ({ keys }) => Object.values(keys).every(Array.isArray),
+};
+
 export function readTrust(file: Trust | string | Uint8Array): Trust {
   const isText = typeof file === "string" || file instanceof Uint8Array;
+  let fault = "not the contents of a trust file";
   try {
-    const trust = isText ? parseJson<Trust>(new TextDecoder().decode(toBytes(file))) : file;
-    const isStake = (stake: number | bigint) => littleEndian(stake, 8).some(Boolean);
-    demand(trust.format === "creto-trust-1" && trust.keys, "another format");
-    demand(
-      trust.committees.every((c) => Object.values(c.stakes).every(isStake)),
-      "no stake",
-    );
+    const trust = isText ? parseJson<Trust>(toPlain(file)) : file;
+    demand(trust.format === "creto-trust-1", "another format");
+    for (const [member, isWhole] of Object.entries(TRUST_MEMBERS)) {
+      fault = `"${member}" of the trust file is damaged`;
+      demand(isWhole(trust), fault);
+    }
     return trust;
   } catch (cause) {
-    throw new TypeError("not the contents of a trust file; 'creto trust new' makes one", { cause });
+    throw new TypeError(`${fault}; 'creto trust new' makes one`, { cause });
   }
 }
 
@@ -104,34 +137,38 @@ function findSigners(receipt: Receipt, name: string, value: Uint8Array, trust: T
     .filter(({ key }) =>
       equal(sha256(concat(toBytes(`${name}\n\x06`), key)).subarray(0, 4), value.subarray(0, 4)),
     );
-  if (known.length === 0)
-    throw new ReceiptError("quorum", `the trust file does not have this key of ${name}; ${ADVICE}`);
   const valid = known.filter(({ key }) => ml_dsa44.verify(value.subarray(12), message, key));
-  demand(valid.length > 0, `that of ${name} is false`);
+  demand(valid.length > 0 || known.length === 0, `that of ${name} is false`);
   return valid.map(({ signer }) => signer);
 }
 
-function checkSignatures(receipt: Receipt, trust: Trust): Map<string, string[]> {
+/** Lines of unknown keys do not count. `unknown` is the name of one that is not of the log. */
+function checkSignatures(receipt: Receipt, trust: Trust) {
   const signers = new Map<string, string[]>();
-  const lines = receipt.signatures.split("\n", 132);
-  demand(lines.pop() === "" && lines.length <= 129, "a line is malformed");
-  for (const line of lines) {
-    const [, name, value] = /^— ([!-~]{1,159}) ([^\s=]{3243}=)$/.exec(line) ?? [];
-    demand(name && (signers.size === 0) === (name === receipt.origin), "a line is malformed");
-    demand(!signers.has(name), `that of ${name} is repeated`);
-    signers.set(name, findSigners(receipt, name, fromBase64(value), trust));
+  let unknown = "";
+  for (const [i, { text, number }] of receipt.signatures.entries()) {
+    const [, name, value] = SIGNATURE.exec(text) ?? [];
+    demand(
+      name && i <= 128 && (i === 0) === (name === receipt.origin),
+      `line ${number} is malformed`,
+    );
+    const found = findSigners(receipt, name, fromBase64(value), trust);
+    if (i === 0) continue;
+    demand(found.length === 0 || !signers.has(name), `that of ${name} is repeated`);
+    if (found.length > 0) signers.set(name, found);
+    else unknown = name;
   }
-  signers.delete(receipt.origin);
-  return signers;
+  return { signers, unknown };
 }
 
-function findEpoch(signers: string[], trust: Trust): number {
+function findEpoch(signers: string[], unknown: string, trust: Trust): number {
   for (const { epoch, stakes } of [...trust.committees].reverse()) {
     const sum = (some: string[]) => some.reduce((sum, signer) => sum + BigInt(stakes[signer]), 0n);
     const members = Object.keys(stakes);
     if (3n * sum(members.filter((member) => signers.includes(member))) > 2n * sum(members))
       return epoch;
   }
+  demand(!unknown, `the trust file does not have this key of ${unknown}; ${ADVICE}`);
   throw new Error(`the signers have too little stake in every epoch of the trust file; ${ADVICE}`);
 }
 
@@ -143,15 +180,23 @@ function during<T>(step: Step, check: () => T): T {
   }
 }
 
-/**
- * Returns what the receipt proves, or throws a ReceiptError. Compare that with what you expect: it
- * can be a rejection, or about something else. `transaction` is needed above 45,000 bytes.
- */
+export interface VerifyOptions {
+  /** What it must prove. Without this it can prove a rejection, or something else. */
+  expect?: Expected;
+  /** Needed above 45,000 bytes. */
+  transaction?: Uint8Array;
+}
+
+/** Returns what the receipt proves, or throws a ReceiptError. */
 export function verifyReceipt(
   receipt: string | Uint8Array,
   trustFile: Trust | string | Uint8Array,
-  transaction?: Uint8Array,
+  options?: VerifyOptions | Uint8Array,
 ): Proven {
+  const given = options instanceof Uint8Array ? { transaction: options } : (options ?? {});
+  const { transaction, expect, ...others }: VerifyOptions = given;
+  if (Object.keys(others).length > 0) throw new TypeError("the options are expect and transaction");
+  const expected = "expect" in given ? readExpected(expect) : undefined;
   const trust = readTrust(trustFile);
   const parts = during("format", () => parseReceipt(receipt));
   const contents = during("contents", () => readContents(parts.extra, transaction));
@@ -161,7 +206,8 @@ export function verifyReceipt(
   if (parts.origin !== `creto/${trust.chain}/${trust.genesis_id}${state}`) {
     throw new ReceiptError("chain", `the trust file is not for ${parts.origin}`);
   }
-  const signers = during("signatures", () => checkSignatures(parts, trust));
-  const epoch = during("quorum", () => findEpoch([...signers.values()].flat(), trust));
+  const { signers, unknown } = during("signatures", () => checkSignatures(parts, trust));
+  const epoch = during("quorum", () => findEpoch([...signers.values()].flat(), unknown, trust));
+  if (expected) during("expected", () => compare(expected, contents, parts.extra));
   return { ...contents, signers: [...signers.keys()].map((name) => name.split("/")[2]), epoch };
 }

@@ -34,21 +34,42 @@ export interface Terms {
   independent?: boolean;
 }
 
+/** A transaction as the routes of a node show it (docs/reference/json-operations.md). */
+export interface TransactionJson {
+  chain: string;
+  account: string;
+  client_id: string;
+  valid_until_commit: number | bigint;
+  mode: string;
+  operations: Operation[];
+}
+
+export function encodeSignedPart(json: TransactionJson): Uint8Array {
+  return concat(
+    TAG,
+    littleEndian(json.mode === "independent" ? 1 : 0, 2),
+    encodeId(json.chain, 8),
+    encodeId(json.account),
+    encodeId(json.client_id, 16),
+    littleEndian(json.valid_until_commit, 8),
+    littleEndian(json.operations.length, 2),
+    ...json.operations.map(encodeOperation),
+  );
+}
+
 /** Needs no network. */
 export function signTransaction(key: Key, operations: Operation[], terms: Terms): Transaction {
   if (!(operations.length >= 1 && operations.length <= 1024))
     throw new RangeError("a transaction has a list of 1 to 1,024 operations");
   const own = { algorithm: key.algorithm, key: toHex(key.publicKey) };
-  const signed = concat(
-    TAG,
-    littleEndian(terms.independent ? 1 : 0, 2),
-    encodeId(terms.genesisId).subarray(0, 8),
-    encodeId(terms.account ?? key.account),
-    terms.clientId === undefined ? randomBytes(16) : encodeId(terms.clientId, 16),
-    littleEndian(terms.validUntil, 8),
-    littleEndian(operations.length, 2),
-    ...operations.map((op) => encodeOperation(op.op === "register" ? { ...own, ...op } : op)),
-  );
+  const signed = encodeSignedPart({
+    chain: toHex(encodeId(terms.genesisId).subarray(0, 8)),
+    account: terms.account ?? key.account,
+    client_id: terms.clientId === undefined ? toHex(randomBytes(16)) : terms.clientId,
+    valid_until_commit: terms.validUntil,
+    mode: terms.independent ? "independent" : "atomic",
+    operations: operations.map((op) => (op.op === "register" ? { ...own, ...op } : op)),
+  });
   const bytes = concat(
     signed,
     encodeAlgorithm(key.algorithm),

@@ -18,7 +18,7 @@ import { fromHex, parseJson } from "../dist/bytes.js";
 
 const read = (path) => readFileSync(new URL(`../../../tests/${path}`, import.meta.url));
 const load = (name) => parseJson(read(`vectors/${name}.json`).toString());
-const { trusts, good, bad } = load("receipts");
+const { trusts, good, bad, harmless, expectations } = load("receipts");
 const [anyKey, anyTerms] = [new Key(), { genesisId: "00".repeat(32), validUntil: 1 }];
 
 for (const { algorithm, seed, genesis_id, transaction, id, binary } of load("transactions")) {
@@ -61,22 +61,81 @@ for (const [name, { trust, receipt, proves }] of Object.entries(good)) {
   test(`the receipt ${name} verifies, but with no changed byte`, () => {
     const bytes = Buffer.from(receipt);
     assert.deepEqual(verifyReceipt(bytes, trusts[trust]), proves);
-    for (const at of bytes.subarray(0, name === "put" ? undefined : bytes.indexOf("—")).keys())
+    const keyIdOfLog = bytes.indexOf(" ", bytes.indexOf("—") + 4) + 1; // another one is unknown
+    for (const at of bytes.subarray(0, name === "put" ? undefined : bytes.indexOf("—")).keys()) {
+      if (at >= keyIdOfLog && at < keyIdOfLog + 6) continue;
       assert.throws(
         () => verifyReceipt(bytes.with(at, bytes[at] ^ (1 << (at % 8))), trusts[trust]),
         ReceiptError,
       );
+    }
   });
 }
 
-for (const { name, step, replace, trust } of bad) {
+for (const { name, step, says, replace, trust } of bad) {
   test(name, () =>
     assert.throws(
       () => verifyReceipt(good.quorum.receipt.replace(...replace), { ...trusts.four, ...trust }),
-      { step },
+      { step, message: new RegExp(says) },
     ),
   );
 }
+
+for (const { name, before, replace, after } of harmless) {
+  test(`harmless: ${name}`, () => {
+    const text = before + good.quorum.receipt.replaceAll(...replace) + after;
+    assert.deepEqual(verifyReceipt(Buffer.from(text), trusts.four), good.quorum.proves);
+  });
+}
+
+test("files of Windows verify, also without their last line feed", () => {
+  const little = (text) => Buffer.from(`\ufeff${text.trimEnd()}`, "utf16le");
+  for (const encode of [little, (text) => little(text).swap16()]) {
+    const proven = verifyReceipt(encode(good.quorum.receipt), encode(JSON.stringify(trusts.four)));
+    assert.deepEqual(proven, good.quorum.proves);
+  }
+});
+
+test("a damaged trust file names its member", () => {
+  for (const member of ["chain", "genesis_id", "committees", "keys"])
+    assert.throws(
+      () => verifyReceipt(good.quorum.receipt, { ...trusts.four, [member]: undefined }),
+      new RegExp(`"${member}"`),
+    );
+});
+
+for (const { name, receipt, expect, verdict } of expectations) {
+  test(`expected: ${name}`, () => {
+    const verify = () =>
+      verifyReceipt(good[receipt].receipt, trusts[good[receipt].trust], { expect });
+    if (verdict === "meets") assert.deepEqual(verify(), good[receipt].proves);
+    else assert.throws(verify, verdict === "usage" ? TypeError : { step: "expected" });
+  });
+}
+
+test("an expectation that is undefined or misplaced is refused", () => {
+  for (const options of [{ expect: undefined }, { expect: { id: undefined } }, { key: "k" }])
+    assert.throws(() => verifyReceipt(good.quorum.receipt, trusts.four, options), TypeError);
+});
+
+test("settings and profiles are also taken as hexadecimal bytes", () => {
+  const key = (digit) => digit.repeat(2 * 1952);
+  const profile = { name: "a", address: "b:1", consensus_key: key("1"), transport_key: key("2") };
+  const { operations } = signTransaction(
+    anyKey,
+    [
+      { op: "settings", settings: "2d000700000000000000" },
+      { op: "settings", settings: "ff000700000000000000" },
+      { op: "validator-add", stake: 1, profile: `016103623a31${key("1")}${key("2")}` },
+    ],
+    anyTerms,
+  );
+  assert.deepEqual(operations, [
+    { op: "settings", settings: { fee_kib: 7 } },
+    { op: "settings", settings: { hex: "ff000700000000000000" } },
+    { op: "validator-add", stake: 1, ...profile },
+  ]);
+});
 
 for (const { name, answers, outcome } of load("answers")) {
   test(`answers: ${name}`, async (context) => {

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Bytes, text and numbers as the formats of Creto have them."""
+import re
+
 from blake3 import blake3
 
 Text = str | dict[str, str]  # a key or value; {"hex": ...} if its bytes are not UTF-8
@@ -28,6 +30,18 @@ def to_text(data: bytes) -> Text:
         return data.decode()
     except UnicodeDecodeError:
         return {"hex": data.hex()}
+
+
+def to_plain(file: str | bytes) -> bytes:
+    """A file as it was before mail, editors or Windows changed its encoding, line ends and spaces.
+    Without a byte order mark, the zero byte of the first character reveals the byte order."""
+    if not isinstance(file, str):
+        is_big = re.match(rb"\xfe\xff|\0[^\0]", file)
+        is_little = re.match(rb"\xff\xfe|[^\0]\0", file)
+        encoding = "utf-16-be" if is_big else "utf-16-le" if is_little else "utf-8"
+        file = file.decode(encoding, "replace")
+    text = re.sub(r"\r\n?", "\n", file.removeprefix("\ufeff"))
+    return re.sub("[\u00a0\u202f\u200b\u3000]", " ", text).encode()
 
 
 def little_endian(value: int, count: int = 8) -> bytes:

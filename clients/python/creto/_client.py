@@ -3,18 +3,18 @@ import copy
 import json
 import ssl
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Literal, NotRequired, TypedDict, cast
 from urllib.parse import quote, urlencode
 
 from ._bytes import Text, demand, encode_id, to_bytes
-from ._contents import subject_of
+from ._contents import lacks_transaction, subject_of
 from ._delivery import Outcome, deliver
 from ._key import Key
 from ._nodes import Node, NodeError, Nodes, Request
 from ._operations import Operation
 from ._receipt import Receipt, ReceiptError, Trust, verify_receipt
-from ._transaction import Transaction
+from ._transaction import Transaction, decode_signed_part, encode_signed_part
 
 
 class Record(TypedDict):
@@ -151,8 +151,20 @@ class Client:
             yield from page["records"]
             query = "cursor=" + percent(page["next"]) if "next" in page else ""
 
+    def signed_part(self, tx_id: str) -> bytes:
+        """Of an executed transaction. Above 45,000 bytes, verify_receipt needs it."""
+        def read(body: bytes) -> bytes:
+            answer = json.loads(body)
+            data = (bytes.fromhex(answer["binary"]) if "binary" in answer
+                    else encode_signed_part(answer["transaction"]))
+            decoded, signature = decode_signed_part(data)
+            demand(decoded.id == tx_id.lower(), "it sends another transaction")
+            return data[:len(data) - len(signature.rest)]
+
+        return self._ask_patiently(f"/v1/transactions/{percent(tx_id)}/contents", read)
+
     def receipt(self, transaction: Transaction | str) -> bytes:
-        """For verify_receipt. With `trust`, one above 45,000 bytes must be given whole."""
+        """For verify_receipt."""
         tx_id, data = ((transaction.lower(), b"") if isinstance(transaction, str)
                        else (transaction.id, transaction.bytes))
         return self._fetch_receipt(f"/v1/transactions/{percent(tx_id)}/receipt", tx_id, data)
@@ -164,13 +176,20 @@ class Client:
     def _fetch_receipt(self, path: str, subject: str | bytes, transaction: bytes) -> bytes:
         def read(body: bytes) -> bytes:
             try:
-                demand(subject_of(Receipt(body).extra) == subject, "it is about something else")
+                extra = Receipt(body).extra
+                demand(subject_of(extra) == subject, "it is about something else")
+                if self._trust and not transaction and lacks_transaction(extra):
+                    return b""
                 if self._trust:
                     verify_receipt(body, self._trust, transaction)
                 return body
             except (ValueError, ReceiptError) as error:
                 raise NodeError(f"a node's receipt fails: {error}", 200, "bad-receipt") from None
 
+        return (self._ask_patiently(path, read)
+                or self._fetch_receipt(path, subject, self.signed_part(str(subject))))
+
+    def _ask_patiently(self, path: str, read: Callable[[bytes], bytes]) -> bytes:
         deadline = time.monotonic() + self._timeout
         while True:
             try:

@@ -38,6 +38,16 @@ def subject_of(extra: bytes) -> str | bytes:
     return extra[21:53].hex() if extra[0] == 1 else Reader(extra[41 + 196 + 32:]).sized(2)
 
 
+def results_of(extra: bytes) -> bytes:
+    """Of a transaction: one for each operation."""
+    return Reader(extra[86:]).sized(2)
+
+
+def lacks_transaction(extra: bytes) -> bool:
+    """Whether it is about a transaction that is too large for it."""
+    return extra[0] == 1 and len(extra) == 86 + 2 + len(results_of(extra))
+
+
 def read_transaction(extra: Reader, apart: bytes) -> Proven:
     proven = Proven(commit_index=extra.number(), position=extra.number(4),
                     timestamp_ms=extra.number(), id=extra.id(),

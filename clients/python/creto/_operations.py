@@ -5,9 +5,10 @@ from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 from ._bytes import Reader, demand, encode_id, little_endian, sized, to_bytes, to_text
+from ._governance import read_profile, read_settings, write_profile, write_settings
 from ._tables import OPERATIONS
 
-# As in docs/reference/json-operations.md, but "profile" and "settings" are hexadecimal bytes.
+# As in docs/reference/json-operations.md.
 Operation = Mapping[str, Any]
 
 ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"]
@@ -56,13 +57,6 @@ def read_members(reader: Reader) -> list[dict[str, Any]]:
     return [{"account": each.id(), "weight": each.number(4)} for _ in range(len(each.rest) // 36)]
 
 
-def read_newcomer(reader: Reader) -> str:
-    """This profile has no length before it. Its long form begins with 0 and names algorithms."""
-    is_long = reader.rest.startswith(b"\0")
-    texts = reader.take(is_long) + sized(reader.sized(1), 1) + sized(reader.sized(1), 1)
-    return (texts + reader.take(2 * (is_long + 1952))).hex()
-
-
 class Kind(NamedTuple):
     write: Callable[[Any], bytes]
     read: Callable[[Reader], object]
@@ -81,7 +75,11 @@ KINDS = {
     "evidence": Kind(lambda text: sized(bytes.fromhex(text), 4), lambda r: r.sized(4).hex()),
     "key": Kind(write_key, read_key),
     "members": Kind(write_members, read_members),
-    "newcomer": Kind(bytes.fromhex, read_newcomer),
+    "newcomer": Kind(write_profile, read_profile),
+    "profile": Kind(lambda profile: sized(write_profile(profile), 2),
+                    lambda r: read_profile(Reader(r.sized(2)))),
+    "settings": Kind(lambda settings: sized(write_settings(settings), 2),
+                     lambda r: read_settings(r.sized(2))),
 }
 
 
@@ -101,6 +99,8 @@ def encode_member(name: str, kind: str, value: Any) -> bytes:
 def encode_operation(operation: Operation) -> bytes:
     op = operation.get("op", "")
     demand(op in FORMS, f"unknown operation {op!r}")
+    if op == "validator-add" and "profile" not in operation:  # it stands beside the stake
+        operation = {"stake": operation.get("stake"), "profile": operation}
     data, members = FORMS[op]
     unknown = operation.keys() - {"op"} - {name for name, _, _ in members}
     demand(not unknown, f"{op} has no member {', '.join(unknown)}")
@@ -125,6 +125,8 @@ def decode_operation(reader: Reader) -> Operation:
     for name, mark, kind in members:
         if mark == "?" and reader.rest.startswith(KINDS[kind].absent):
             reader.take(len(KINDS[kind].absent))
+        elif kind == "newcomer":
+            operation |= read_profile(reader)
         else:
             operation[name] = KINDS[kind].read(reader)
     if op == "check" and not has_one_condition(operation):

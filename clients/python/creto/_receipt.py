@@ -11,15 +11,15 @@ from typing import Literal
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PublicKey
 
-from ._bytes import demand, sized, to_bytes
+from ._bytes import demand, sized, to_plain
 from ._contents import Proven, leaf_of, read_contents
+from ._expected import Expected, compare, read_expected
 
-Step = Literal["format", "contents", "inclusion", "chain", "signatures", "quorum"]
+Step = Literal["format", "contents", "inclusion", "chain", "signatures", "quorum", "expected"]
 
-FORM = re.compile(rb"c2sp\.org/tlog-proof@v1\nextra (\S{1,61484})\nindex (0|[1-9]\d{0,18})\n"
-                  rb"((?:[^\s=]{43}=\n){0,64})\n"
-                  rb"([!-~]{1,159})\n([1-9]\d{0,18})\n([^\s=]{43}=)\n\n(.*)", re.DOTALL)
-LINE = re.compile(rb"\xe2\x80\x94 ([!-~]{1,159}) ([^\s=]{3243}=)")
+HASH = rb"([^\s=]{43}=)"
+SIGNATURE = re.compile(rb"\xe2\x80\x94 ([!-~]{1,159}) ([^\s=]{3243}=)")
+FOREIGN = re.compile(rb"\xe2\x80\x94 (?!creto/)[!-\xff]+ [!-\xff]+")  # such as a witness
 ADVICE = "run 'creto trust update', or fetch the receipt again"
 
 
@@ -35,19 +35,25 @@ class Trust:
     """The contents of the file of `creto trust new`."""
 
     def __init__(self, text: str | bytes) -> None:
+        member = ""
         try:
-            file = json.loads(to_bytes(text))
+            file = json.loads(to_plain(text))
             demand(file["format"] == "creto-trust-1", "another format")
-            self.chain: str = file["chain"]
-            self.genesis_id: str = file["genesis_id"]
+            member = "chain"
+            self.chain: str = file[member]
+            member = "genesis_id"
+            self.genesis_id: str = file[member]
+            member = "committees"
             self.committees: list[tuple[int, dict[str, int]]] = [
-                (committee["epoch"], committee["stakes"]) for committee in file["committees"]]
-            self.keys = [(signer, bytes.fromhex(key))
-                         for signer, keys in file["keys"].items() for key in keys]
+                (committee["epoch"], committee["stakes"]) for committee in file[member]]
             demand(all(min(stakes.values()) > 0 for _, stakes in self.committees), "no stake")
+            member = "keys"
+            self.keys = [(signer, bytes.fromhex(key))
+                         for signer, keys in file[member].items() for key in keys]
         except (ValueError, LookupError, TypeError, AttributeError) as error:
-            raise ValueError(
-                "not the contents of a trust file; 'creto trust new' makes one") from error
+            fault = (f'"{member}" of the trust file is damaged' if member
+                     else "not the contents of a trust file")
+            raise ValueError(f"{fault}; 'creto trust new' makes one") from error
 
 
 def from_base64(text: bytes) -> bytes:
@@ -56,15 +62,44 @@ def from_base64(text: bytes) -> bytes:
     return data
 
 
+class Lines:
+    """Without the blanks around each line, and the empty lines around all."""
+
+    def __init__(self, file: str | bytes) -> None:
+        self.all = [line.strip(b" \t") for line in to_plain(file).strip(b" \t\n").split(b"\n")]
+        self.count = 0
+
+    def has_text(self) -> bool:
+        return self.count < len(self.all) and self.all[self.count] != b""
+
+    def next(self, form: bytes) -> bytes:
+        """Returns the last group of the pattern."""
+        self.count += 1
+        match = self.count <= len(self.all) and re.fullmatch(form, self.all[self.count - 1])
+        if not match:
+            raise ValueError("it has another form")
+        return match[match.lastindex or 0]
+
+
 class Receipt:
-    def __init__(self, text: bytes) -> None:
-        parts = FORM.fullmatch(text)
-        if not parts:
-            raise ValueError("it is not a receipt, or it was changed; its line ends must be LF")
-        extra, index, path, self.origin, size, root, self.signatures = parts.groups()
-        self.extra, self.root = from_base64(extra), from_base64(root)
-        self.index, self.size = int(index), int(size)
-        self.path = [from_base64(line) for line in path.split()]
+    def __init__(self, text: str | bytes) -> None:
+        lines = Lines(text)
+        try:
+            lines.next(rb"c2sp\.org/tlog-proof@v1")
+            self.extra = from_base64(lines.next(rb"extra (\S{1,61484})"))
+            self.index = int(lines.next(rb"index (0|[1-9]\d{0,18})"))
+            self.path: list[bytes] = []
+            while lines.has_text() and len(self.path) < 64:
+                self.path.append(from_base64(lines.next(HASH)))
+            lines.next(b"")
+            self.origin = lines.next(rb"[!-~]{1,159}")
+            self.size = int(lines.next(rb"[1-9]\d{0,18}"))
+            self.root = from_base64(lines.next(HASH))
+            lines.next(b"")
+        except ValueError as error:
+            raise ValueError(f"line {lines.count} is not that of a receipt") from error
+        self.signatures = [(number, line) for number, line in enumerate(lines.all, 1)
+                           if number > lines.count and not FOREIGN.fullmatch(line)]
 
     def is_included(self) -> bool:
         heights = [h for h in range(64) if (self.index >> h ^ 1) << h < self.size]
@@ -81,36 +116,38 @@ class Receipt:
         known = [(signer, key) for signer, key in trust.keys
                  if name in (self.origin, f"creto/{trust.chain}/{signer.split('/')[0]}".encode())
                  and sha256(name + b"\n\6" + key).digest()[:4] == value[:4]]
-        if not known:
-            raise ReceiptError(
-                "quorum", f"the trust file does not have this key of {name.decode()}; {ADVICE}")
         signers = set()
         for signer, key in known:
             with suppress(InvalidSignature):
                 MLDSA44PublicKey.from_public_bytes(key).verify(value[12:], message)
                 signers.add(signer)
-        demand(signers, f"that of {name.decode()} is false")
+        demand(signers or not known, f"that of {name.decode()} is false")
         return signers
 
-    def check_signatures(self, trust: Trust) -> dict[bytes, set[str]]:
+    def check_signatures(self, trust: Trust) -> tuple[dict[bytes, set[str]], bytes]:
+        """Lines of unknown keys do not count. Also returns the name of one that is not of the log."""
         signers: dict[bytes, set[str]] = {}
-        *lines, rest = self.signatures.split(b"\n", 129)
-        demand(not rest, "a line is malformed")
-        for line in map(LINE.fullmatch, lines):
-            if not line or bool(signers) == (line[1] == self.origin):
-                raise ValueError("a line is malformed")
-            demand(line[1] not in signers, f"that of {line[1].decode()} is repeated")
-            signers[line[1]] = self.find_signers(line[1], from_base64(line[2]), trust)
-        signers.pop(self.origin, None)
-        return signers
+        unknown = b""
+        for i, (number, text) in enumerate(self.signatures):
+            line = SIGNATURE.fullmatch(text)
+            if not line or i > 128 or (i == 0) != (line[1] == self.origin):
+                raise ValueError(f"line {number} is malformed")
+            found = self.find_signers(line[1], from_base64(line[2]), trust)
+            if i > 0 and found:
+                demand(line[1] not in signers, f"that of {line[1].decode()} is repeated")
+                signers[line[1]] = found
+            elif i > 0:
+                unknown = line[1]
+        return signers, unknown
 
 
-def find_epoch(signers: set[str], trust: Trust) -> int:
+def find_epoch(signers: set[str], unknown: bytes, trust: Trust) -> int:
     for epoch, stakes in reversed(trust.committees):
         if 3 * sum(stakes.get(signer, 0) for signer in signers) > 2 * sum(stakes.values()):
             return epoch
-    raise ReceiptError(
-        "quorum", f"the signers have too little stake in every epoch of the trust file; {ADVICE}")
+    fault = (f"the trust file does not have this key of {unknown.decode()}" if unknown
+             else "the signers have too little stake in every epoch of the trust file")
+    raise ReceiptError("quorum", f"{fault}; {ADVICE}")
 
 
 @contextmanager
@@ -122,12 +159,13 @@ def during(step: Step) -> Iterator[None]:
 
 
 def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
-                   transaction: bytes = b"") -> Proven:
-    """Returns what the receipt proves, or raises ReceiptError. Compare that with what you expect:
-    it can be a rejection, or about something else. `transaction` is needed above 45,000 bytes."""
+                   transaction: bytes = b"", *, expect: Expected | None = None) -> Proven:
+    """Returns what the receipt proves, or raises ReceiptError. Without `expect` that can be a
+    rejection, or something else. `transaction` is needed above 45,000 bytes."""
+    wanted = None if expect is None else read_expected(expect)
     trust = trust if isinstance(trust, Trust) else Trust(trust)
     with during("format"):
-        parts = Receipt(to_bytes(receipt))
+        parts = Receipt(receipt)
     with during("contents"):
         proven = read_contents(parts.extra, transaction)
     if not parts.is_included():
@@ -136,7 +174,10 @@ def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
     if parts.origin.decode() != f"creto/{trust.chain}/{trust.genesis_id}{state}":
         raise ReceiptError("chain", f"the trust file is not for {parts.origin.decode()}")
     with during("signatures"):
-        signers = parts.check_signatures(trust)
-    proven["epoch"] = find_epoch(set().union(*signers.values()), trust)
+        signers, unknown = parts.check_signatures(trust)
+    proven["epoch"] = find_epoch(set().union(*signers.values()), unknown, trust)
     proven["signers"] = [name.decode().split("/")[2] for name in signers]
+    if wanted is not None:
+        with during("expected"):
+            compare(wanted, proven, parts.extra)
     return proven

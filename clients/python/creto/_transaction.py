@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 import builtins
 import os
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import Any
 
 from ._bytes import Reader, demand, digest, encode_id, little_endian, sized
 from ._key import Key
@@ -30,13 +31,13 @@ class Transaction:
         demand(isinstance(operations, Sequence) and 1 <= len(operations) <= 1024,
                "a transaction has a list of 1 to 1,024 operations")
         own = {"algorithm": key.algorithm, "key": key.public_key.hex()}
-        data = b"".join([
-            TAG, little_endian(int(independent), 2), encode_id(genesis_id)[:8],
-            encode_id(key.account if account is None else account),
-            os.urandom(16) if client_id is None else encode_id(client_id, 16),
-            little_endian(valid_until), little_endian(len(operations), 2),
-            *(encode_operation({**own, **op} if op.get("op") == "register" else op)
-              for op in operations)])
+        data = encode_signed_part({
+            "chain": encode_id(genesis_id)[:8].hex(),
+            "account": key.account if account is None else account,
+            "client_id": os.urandom(16).hex() if client_id is None else client_id,
+            "valid_until_commit": valid_until,
+            "mode": "independent" if independent else "atomic",
+            "operations": [{**own, **op} if op.get("op") == "register" else op for op in operations]})
         data += encode_algorithm(key.algorithm) + sized(key.sign(digest(data), "creto/tx/1"), 2)
         demand(len(data) <= 256 * 1024, "a transaction has at most 256 KiB")
         return Transaction.decode(data)
@@ -49,6 +50,15 @@ class Transaction:
         demand(len(signature.sized(2)) == length and not signature.rest,
                "the signature is malformed")
         return transaction
+
+
+def encode_signed_part(form: Mapping[str, Any]) -> bytes:
+    """`form` is a transaction as the routes of a node show it (docs/reference/json-operations.md)."""
+    return b"".join([
+        TAG, little_endian(int(form["mode"] == "independent"), 2), encode_id(form["chain"], 8),
+        encode_id(form["account"]), encode_id(form["client_id"], 16),
+        little_endian(form["valid_until_commit"]), little_endian(len(form["operations"]), 2),
+        *map(encode_operation, form["operations"])])
 
 
 def decode_signed_part(data: bytes) -> tuple[Transaction, Reader]:

@@ -42,6 +42,13 @@ class Live(unittest.TestCase):
             self.assertEqual([record["key"] for record in client.list(key)], [key])
             self.assertEqual(verify_receipt(client.record_receipt(key), TRUST)["value"], key)
 
+    def test_who_knows_only_the_id_checks_a_large_transaction(self):
+        client = Client(URLS, trust=TRUST)
+        operations = [{"op": "put", "key": "python/large/" + name, "value": "x" * 8000} for name in "abcdef"]
+        tx_id = client.submit(client.sign(KEY, operations))["id"]
+        proven = verify_receipt(client.receipt(tx_id), TRUST, client.signed_part(tx_id), expect={"id": tx_id})
+        self.assertEqual(proven["operations"], operations)
+
     def test_key_files_of_others_are_read(self):
         for name in "creto.locked", "openssl.locked", "openssl.plain", "js.locked", "js.plain":
             self.assertEqual(Key.from_pem(Path(name).read_bytes(), os.environ["PHRASE"]).account, KEY.account)

@@ -58,16 +58,63 @@ class Vectors(unittest.TestCase):
         for name, vector in vectors["good"].items():
             trust, data = Trust(json.dumps(vectors["trusts"][vector["trust"]])), vector["receipt"].encode()
             self.assertEqual(verify_receipt(data, trust), vector["proves"])
+            key_id_of_log = data.index(b" ", data.index("—".encode()) + 4) + 1  # another one is unknown
             for at in range(len(data) if name == "put" else data.index("—".encode())):
+                if key_id_of_log <= at < key_id_of_log + 6:
+                    continue
                 changed = data[:at] + bytes([data[at] ^ 1 << at % 8]) + data[at + 1:]
                 self.assertRaises(ReceiptError, verify_receipt, changed, trust)
 
     def test_bad_receipts(self):
         vectors = load("receipts")
         for vector in vectors["bad"]:
-            with self.subTest(vector["name"]), self.assertRaisesRegex(ReceiptError, "^" + vector["step"]):
+            message = f"^{vector['step']}.*{vector['says']}"
+            with self.subTest(vector["name"]), self.assertRaisesRegex(ReceiptError, message):
                 verify_receipt(vectors["good"]["quorum"]["receipt"].replace(*vector["replace"], 1),
                                json.dumps(vectors["trusts"]["four"] | vector["trust"]))
+
+    def test_harmless_changes(self):
+        vectors = load("receipts")
+        good, trust = vectors["good"]["quorum"], json.dumps(vectors["trusts"]["four"])
+        for vector in vectors["harmless"]:
+            text = vector["before"] + good["receipt"].replace(*vector["replace"]) + vector["after"]
+            with self.subTest(vector["name"]):
+                self.assertEqual(verify_receipt(text.encode(), trust), good["proves"])
+        for encoding in "utf-16", "utf-16-le", "utf-16-be":
+            files = good["receipt"].rstrip().encode(encoding), trust.encode(encoding)
+            self.assertEqual(verify_receipt(*files), good["proves"])
+
+    def test_a_damaged_trust_file_names_its_member(self):
+        for member in "chain", "genesis_id", "committees", "keys":
+            file = load("receipts")["trusts"]["four"]
+            del file[member]
+            self.assertRaisesRegex(ValueError, f'"{member}"', Trust, json.dumps(file))
+
+    def test_expectations(self):
+        vectors = load("receipts")
+        for vector in vectors["expectations"]:
+            good = vectors["good"][vector["receipt"]]
+            files = good["receipt"], json.dumps(vectors["trusts"][good["trust"]])
+            with self.subTest(vector["name"]):
+                if vector["verdict"] == "meets":
+                    self.assertEqual(verify_receipt(*files, expect=vector["expect"]), good["proves"])
+                elif vector["verdict"] == "usage":
+                    self.assertRaises(ValueError, verify_receipt, *files, expect=vector["expect"])
+                else:
+                    self.assertRaisesRegex(ReceiptError, "^expected", verify_receipt, *files, expect=vector["expect"])
+        for name in "state", "id", "key", "age":
+            self.assertRaises(ValueError, verify_receipt, *files, expect={name: None})
+
+    def test_settings_and_profiles_are_also_taken_as_hexadecimal_bytes(self):
+        first, second = "11" * 1952, "22" * 1952
+        tx = sign({"op": "settings", "settings": "2d000700000000000000"},
+                  {"op": "settings", "settings": "ff000700000000000000"},
+                  {"op": "validator-add", "stake": 1, "profile": "016103623a31" + first + second})
+        self.assertEqual(tx.operations, [
+            {"op": "settings", "settings": {"fee_kib": 7}},
+            {"op": "settings", "settings": {"hex": "ff000700000000000000"}},
+            {"op": "validator-add", "stake": 1, "name": "a", "address": "b:1", "consensus_key": first,
+             "transport_key": second}])
 
     def test_answers(self):
         tx = sign({"op": "register"})

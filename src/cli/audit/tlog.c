@@ -156,7 +156,7 @@ static struct times times_of(const struct seen *seen)
     struct times times = {UINT64_MAX, 0};
     struct cr_cosignature line;
     (void)cr_tree_head_read(&in);
-    for (cr_cosignature_read(&in, &line); !in.bad; cr_cosignature_read(&in, &line)) {
+    while (cr_cosignature_next(&in, &line)) {
         const uint64_t time_s = __builtin_bswap64(cr_load_le(line.value.time_s, 8));
         times = (struct times){cr_min(times.first_s, time_s), cr_max(times.last_s, time_s)};
     }

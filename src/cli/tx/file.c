@@ -166,7 +166,7 @@ static int check_receipt(const char *path, const struct cr_trust *trust, struct 
                            "%s: %s; 'creto proof get KEY --receipt FILE' fetches a receipt", path,
                            strerror(errno));
     }
-    const enum cr_err err = cr_receipt_read(out, file.text, file.count)
+    const enum cr_err err = cr_receipt_read(out, file.text, cr_lines_tidy(file.text, file.count))
                                 ? cr_receipt_check(out, trust)
                                 : CR_ERR_SIGNATURE;
     cr_text_file_free(&file);

@@ -32,6 +32,16 @@ test("any key can be read and proven", async () => {
   }
 });
 
+test("who knows only the id checks a large transaction", async () => {
+  const value = "x".repeat(8000);
+  const operations = [..."abcdef"].map((name) => ({ op: "put", key: `js/large/${name}`, value }));
+  const { id } = await client.submit(await client.sign(key, operations));
+  const [receipt, transaction] = [await client.receipt(id), await client.signedPart(id)];
+  assert.throws(() => verifyReceipt(receipt, trust), /too large/);
+  const expect = { id, key: "js/large/f", value };
+  assert.deepEqual(verifyReceipt(receipt, trust, { expect, transaction }).operations, operations);
+});
+
 test("key files of others are read", async () => {
   for (const file of ["creto.locked", "openssl.locked", "openssl.plain"])
     assert.equal((await Key.fromPem(readFileSync(file), process.env.PHRASE)).account, key.account);

@@ -41,6 +41,19 @@ test("the live page", async (context) => {
     assert.equal(await page.locator("main img").count(), 0);
   });
 
+  await context.test("checks a large payment, and names its unit", async () => {
+    const value = "x".repeat(8000);
+    const filler = [..."abcdef"].map((name) => ({ op: "put", key: `page/large/${name}`, value }));
+    const payment = { op: "transfer", to: key.account, amount: 1050 };
+    const large = await client.submit(await client.sign(key, [payment, ...filler]));
+    await page.fill("#query", large.id);
+    await page.keyboard.press("Enter");
+    await sees("#found", "page/large/a");
+    await page.getByRole("button", { name: "Check receipt" }).click();
+    await sees("#verdict", /^Valid.*1050 units/);
+    await page.mouse.move(0, 0);
+  });
+
   await context.test("shows a killed validator, and its return", async () => {
     await creto("localnet", "kill", "1");
     await sees("#validators tr", /node1(down|suspected)/);

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// Compares what a receipt proves with what its reader expects (docs/spec/receipts.md).
+import { littleEndian, type Text, toBytes, toHex } from "./bytes.js";
+import { type Contents, demand, resultsOf } from "./contents.js";
+import { encodeId } from "./operations.js";
+
+export interface Expected {
+  /** Default: "final" or "present". */
+  state?: Contents["state"];
+  id?: string;
+  sender?: string;
+  key?: Text | Uint8Array;
+  value?: Text | Uint8Array;
+  receiver?: string;
+  /** In units: the sum of all transfers to the receiver. */
+  amount?: bigint | number;
+  /** At most, in seconds. */
+  age?: number;
+}
+
+/** Ids and texts are hexadecimal, and numbers decimal. */
+type Wanted = Partial<Record<keyof Expected, string>>;
+
+const hexOf = (text: Text | Uint8Array) => toHex(toBytes(text));
+const readId = (id: string) => toHex(encodeId(id));
+
+function readState(state: string): string {
+  demand(["final", "rejected", "present", "absent"].includes(state), "there is no such state");
+  return state;
+}
+
+function readKey(key: Text | Uint8Array): string {
+  demand(hexOf(key), "it is empty");
+  return hexOf(key);
+}
+
+function readNumber(value: bigint | number): string {
+  demand(littleEndian(value, 8).some(Boolean), "it must be 1 or more");
+  return `${value}`;
+}
+
+const READERS = new Map<string, (value: never) => string>([
+  ["state", readState],
+  ["id", readId],
+  ["sender", readId],
+  ["key", readKey],
+  ["value", hexOf],
+  ["receiver", readId],
+  ["amount", readNumber],
+  ["age", readNumber],
+]);
+
+/** An unknown or undefined member is refused: it would let any receipt pass. */
+export function readExpected(expected?: Expected): Wanted {
+  if (expected?.constructor !== Object) throw new TypeError("expect must be a plain object");
+  const wanted: Wanted = {};
+  for (const [name, value] of Object.entries(expected)) {
+    try {
+      const read = READERS.get(name);
+      demand(read, `the members are ${[...READERS.keys()].join(", ")}`);
+      wanted[name as keyof Expected] = read(value as never);
+    } catch (cause) {
+      throw new TypeError(`${name} of expect: ${(cause as Error).message}`, { cause });
+    }
+  }
+  if ("value" in wanted && !wanted.key) throw new TypeError("expect: value needs key");
+  if (!wanted.receiver !== !wanted.amount)
+    throw new TypeError("expect: receiver and amount need each other");
+  return wanted;
+}
+
+/** Of a transaction, the last operation on the key counts. */
+function hasRecord(contents: Contents, { key, value }: Wanted): boolean {
+  const isValue = (text: Text | Uint8Array) => value === undefined || hexOf(text) === value;
+  if (contents.state === "absent") return hexOf(contents.key) === key && value === undefined;
+  if (contents.state === "present") return hexOf(contents.key) === key && isValue(contents.value);
+  let has = false;
+  for (const op of contents.operations) {
+    if ((op.op === "put" || op.op === "delete") && hexOf(op.key) === key)
+      has = op.op === "put" && isValue(op.value);
+  }
+  return has;
+}
+
+export function compare(wanted: Wanted, contents: Contents, extra: Uint8Array): void {
+  const tx = "id" in contents ? contents : undefined;
+  const usual = tx ? "final" : "present";
+  const age = Math.floor((Date.now() - contents.timestamp_ms) / 1000);
+  let paid = 0n;
+  for (const op of tx?.operations ?? [])
+    if (op.op === "transfer" && op.to === wanted.receiver) paid += BigInt(op.amount);
+  demand(contents.state === (wanted.state ?? usual), `its state is ${contents.state}`);
+  demand(!wanted.id || wanted.id === tx?.id, "it is not about this id");
+  demand(!wanted.sender || wanted.sender === tx?.account, "it does not show this sender");
+  demand(!wanted.key || hasRecord(contents, wanted), "it does not show this record");
+  demand(!wanted.amount || wanted.amount === `${paid}`, `it pays this receiver ${paid} units`);
+  demand(
+    wanted.key || wanted.receiver || contents.state !== "final" || !resultsOf(extra).some(Boolean),
+    "some of its operations had no effect",
+  );
+  demand(!wanted.age || age <= Number(wanted.age), `it is ${age} s old`);
+}

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "receipt/expect.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "wire/applied.h"
+
+/* ---- what is expected ---- */
+
+static const struct {
+    const char *name, *form;
+} kinds[CR_EXPECTED_KINDS] = {
+    [CR_EXPECTED_STATE] = {"state", "final, rejected, present or absent"},
+    [CR_EXPECTED_ID] = {"id", "64 hexadecimal digits"},
+    [CR_EXPECTED_SENDER] = {"sender", "64 hexadecimal digits"},
+    [CR_EXPECTED_KEY] = {"key", "a text that is not empty"},
+    [CR_EXPECTED_VALUE] = {"value", "a text"},
+    [CR_EXPECTED_RECEIVER] = {"receiver", "64 hexadecimal digits"},
+    [CR_EXPECTED_AMOUNT] = {"amount", "a whole number of units, from 1"},
+    [CR_EXPECTED_AGE] = {"age", "a whole number of seconds, from 1"},
+};
+
+static bool read_id(const char *text, struct cr_hash *out)
+{
+    return cr_hex_decode(text, strlen(text), out->bytes, sizeof out->bytes) == CR_OK;
+}
+
+static bool read_number(const char *text, uint64_t *out)
+{
+    if (text[strspn(text, "0123456789")] != 0) return false;
+    *out = strtoull(text, NULL, 10);
+    return *out >= 1 && *out <= INT64_MAX;
+}
+
+static bool is_state(const char *text)
+{
+    static const char *const states[] = {"final", "rejected", "present", "absent"};
+    for (size_t i = 0; i < CR_COUNT_OF(states); i++)
+        if (strcmp(text, states[i]) == 0) return true;
+    return false;
+}
+
+static bool read_value(enum cr_expected kind, const char *text, struct cr_expectation *out)
+{
+    switch (kind) {
+    case CR_EXPECTED_STATE: return is_state(text);
+    case CR_EXPECTED_ID: return read_id(text, &out->id);
+    case CR_EXPECTED_SENDER: return read_id(text, &out->sender);
+    case CR_EXPECTED_KEY: return text[0] != 0;
+    case CR_EXPECTED_VALUE: return true;
+    case CR_EXPECTED_RECEIVER: return read_id(text, &out->receiver);
+    case CR_EXPECTED_AMOUNT: return read_number(text, &out->amount);
+    case CR_EXPECTED_AGE: return read_number(text, &out->age_s);
+    case CR_EXPECTED_KINDS: break;
+    }
+    CR_UNREACHABLE();
+}
+
+bool cr_expectation_add(struct cr_expectation *expected, const char *word,
+                        char why[CR_JSON_WHY_BYTES])
+{
+    for (enum cr_expected kind = 0; kind < CR_EXPECTED_KINDS; kind++) {
+        const char *name = kinds[kind].name;
+        const size_t count = strlen(name);
+        if (strncmp(word, name, count) != 0 || word[count] != '=') continue;
+        if (expected->texts[kind]) return cr_json_refuse(why, "%s is given twice", name);
+        expected->texts[kind] = word + count + 1;
+        return read_value(kind, expected->texts[kind], expected) ||
+               cr_json_refuse(why, "%s must be %s", name, kinds[kind].form);
+    }
+    return cr_json_refuse(why, "it takes NAME=VALUE, for state, id, sender, key, value, receiver, "
+                               "amount or age");
+}
+
+bool cr_expectation_end(const struct cr_expectation *expected, char why[CR_JSON_WHY_BYTES])
+{
+    const char *const *texts = expected->texts;
+    if (texts[CR_EXPECTED_VALUE] && !texts[CR_EXPECTED_KEY])
+        return cr_json_refuse(why, "value needs key");
+    return !texts[CR_EXPECTED_RECEIVER] == !texts[CR_EXPECTED_AMOUNT] ||
+           cr_json_refuse(why, "receiver and amount need each other");
+}
+
+/* ---- what is proven ---- */
+
+/* `text` NULL: any. */
+static bool is_text(const char *text, const uint8_t *bytes, size_t count)
+{
+    return !text || (strlen(text) == count && (count == 0 || memcmp(text, bytes, count) == 0));
+}
+
+/* Of a transaction, the last operation on the key counts. */
+static bool has_record(const struct cr_receipt *r, const char *key, const char *value)
+{
+    struct cr_applied applied;
+    bool has = false;
+    if (r->kind == CR_TREE_OF_STATE) {
+        return is_text(key, r->key.bytes, r->key.count) &&
+               (r->has_record ? is_text(value, r->record.value, r->record.value_bytes) : !value);
+    }
+    for (cr_applied_begin(&applied, &r->tx, r->results.bytes); cr_applied_next(&applied);) {
+        const struct cr_op *op = &applied.op;
+        if ((op->type == CR_OP_PUT || op->type == CR_OP_DELETE) &&
+            is_text(key, op->key, op->key_bytes))
+            has = op->type == CR_OP_PUT && is_text(value, op->value, op->value_bytes);
+    }
+    return has;
+}
+
+static uint64_t paid_to(const struct cr_receipt *r, const struct cr_hash *receiver)
+{
+    struct cr_applied applied;
+    uint64_t sum = 0;
+    if (r->kind == CR_TREE_OF_STATE) return 0;
+    for (cr_applied_begin(&applied, &r->tx, r->results.bytes); cr_applied_next(&applied);) {
+        const struct cr_op *op = &applied.op;
+        if (op->type == CR_OP_TRANSFER && cr_hash_equal(&op->to, receiver) &&
+            __builtin_add_overflow(sum, op->amount, &sum))
+            return UINT64_MAX;
+    }
+    return sum;
+}
+
+static bool has_failed_in_part(const struct cr_receipt *r)
+{
+    for (uint32_t i = 0; i < r->results.count; i++)
+        if (r->results.bytes[i] != CR_RESULT_OK) return r->leaf.result == CR_RESULT_OK;
+    return false;
+}
+
+bool cr_receipt_meets(struct cr_receipt *r, const struct cr_expectation *expected, uint64_t now_ms)
+{
+    const char *const *texts = expected->texts;
+    const bool is_tx = r->kind == CR_TREE_OF_LOG;
+    const char *usual = is_tx ? "final" : "present", *state = cr_receipt_state(r);
+    const char *key = texts[CR_EXPECTED_KEY];
+    const uint64_t then_ms = is_tx ? r->leaf.timestamp_ms : r->summary.timestamp_ms;
+    const uint64_t age_s = now_ms > then_ms ? (now_ms - then_ms) / 1000 : 0;
+    const uint64_t paid = paid_to(r, &expected->receiver);
+    if (strcmp(state, texts[CR_EXPECTED_STATE] ? texts[CR_EXPECTED_STATE] : usual) != 0)
+        return cr_json_refuse(r->why, "expected: its state is %s", state);
+    if (texts[CR_EXPECTED_ID] && !(is_tx && cr_hash_equal(&r->leaf.id, &expected->id)))
+        return cr_json_refuse(r->why, "expected: it is not about this id");
+    if (texts[CR_EXPECTED_SENDER] && !(is_tx && cr_hash_equal(&r->tx.account, &expected->sender)))
+        return cr_json_refuse(r->why, "expected: it does not show this sender");
+    if (key && !has_record(r, key, texts[CR_EXPECTED_VALUE]))
+        return cr_json_refuse(r->why, "expected: it does not show this record");
+    if (texts[CR_EXPECTED_RECEIVER] && paid != expected->amount)
+        return cr_json_refuse(r->why, "expected: it pays this receiver %" PRIu64 " units", paid);
+    if (!key && !texts[CR_EXPECTED_RECEIVER] && has_failed_in_part(r))
+        return cr_json_refuse(r->why, "expected: some of its operations had no effect");
+    if (texts[CR_EXPECTED_AGE] && age_s > expected->age_s)
+        return cr_json_refuse(r->why, "expected: it is %" PRIu64 " s old", age_s);
+    return true;
+}

@@ -49,6 +49,7 @@ json_t *cr_receipt_json(const struct cr_receipt *r)
         json_array_append_new(names, json_string(r->quorum.names[i]));
     json_object_set_new(json, "signers", names);
     json_object_set_new(json, "epoch", cr_json_number(r->quorum.epoch));
+    if (r->quorum.is_retired) json_object_set_new(json, "retired", json_true());
     return json;
 }
 
@@ -107,6 +108,7 @@ void cr_quorum_print(const struct cr_quorum *quorum)
         printf(" %s", quorum->names[i]);
     printf(": stake %" PRIu64 " of %" PRIu64 ", %" PRIu64 " needed, as in epoch %" PRIu64 "\n",
            quorum->stake, quorum->total, quorum->needed, quorum->epoch);
+    if (quorum->is_retired) puts("  warning: " CR_RETIRED_TEXT);
 }
 
 void cr_receipt_print(const struct cr_receipt *r)

@@ -16,11 +16,12 @@ enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64 };
 
 static const char usage[] =
     "Check the receipt of a transaction or record, offline.\n\n"
-    "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--transaction FILE] "
-    "[--json]\n\n"
+    "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--strict]\n"
+    "                    [--transaction FILE] [--json]\n\n"
     "  --trust FILE         made by 'creto trust new'\n"
     "  --expect NAME=VALUE  what it must prove: id, sender, key, value, receiver, amount (in\n"
     "                       units), age (at most, in seconds), state (default: final or present)\n"
+    "  --strict             refuse it if its signers are retired; --expect age does so, too\n"
     "  --transaction FILE   of a transaction above 45,000 bytes, which is not in its receipt\n"
     "  --json               print what is proven as JSON\n\n"
     "Exit code 0: what it prints is proven; without --expect that can be a rejection.\n"
@@ -29,7 +30,7 @@ static const char usage[] =
 
 static struct {
     const char *receipt, *trust, *transaction;
-    bool json, expects;
+    bool json, expects, is_strict;
     struct cr_expectation expected;
 } given;
 
@@ -114,13 +115,11 @@ static json_t *read_trust(struct cr_trust *out)
 
 static void read_options(int count, char **word)
 {
-    static const struct option options[] = {{"trust", required_argument, NULL, 't'},
-                                            {"transaction", required_argument, NULL, 'x'},
-                                            {"json", no_argument, NULL, 'j'},
-                                            {"version", no_argument, NULL, 'v'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {"expect", required_argument, NULL, 'e'},
-                                            {0}};
+    static const struct option options[] = {
+        {"trust", required_argument, NULL, 't'}, {"transaction", required_argument, NULL, 'x'},
+        {"json", no_argument, NULL, 'j'},        {"version", no_argument, NULL, 'v'},
+        {"help", no_argument, NULL, 'h'},        {"expect", required_argument, NULL, 'e'},
+        {"strict", no_argument, NULL, 's'},      {0}};
     char why[CR_JSON_WHY_BYTES];
     for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
         switch (option) {
@@ -131,6 +130,7 @@ static void read_options(int count, char **word)
             if (!cr_expectation_add(&given.expected, optarg, why))
                 fail(CR_EXIT_USAGE, "--expect", why);
             break;
+        case 's': given.is_strict = true; break;
         case 'j': given.json = true; break;
         case 'v':
         case 'h':
@@ -143,6 +143,7 @@ static void read_options(int count, char **word)
     if (optind + 1 != count || !given.trust)
         fail(CR_EXIT_USAGE, "usage", "creto-verify RECEIPT --trust FILE; see --help");
     if (!cr_expectation_end(&given.expected, why)) fail(CR_EXIT_USAGE, "--expect", why);
+    given.is_strict |= given.expected.texts[CR_EXPECTED_AGE] != NULL; /* a thief writes any time */
     given.receipt = word[optind];
 }
 
@@ -165,6 +166,8 @@ int main(int count, char **word)
     if (err != CR_OK)
         fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_VERIFICATION, given.receipt,
              receipt.why);
+    if (given.is_strict && receipt.quorum.is_retired)
+        fail(CR_EXIT_UNKNOWN, given.receipt, "quorum: " CR_RETIRED_TEXT);
     if (receipt.kind == CR_TREE_OF_LOG && receipt.tx.ops_count == 0)
         fail(CR_EXIT_USAGE, given.receipt,
              "its transaction is a file of its own: add --transaction FILE");

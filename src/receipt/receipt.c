@@ -141,9 +141,11 @@ enum cr_err cr_receipt_check(struct cr_receipt *receipt, const struct cr_trust *
 {
     const struct cr_tree_head expected =
         cr_tree_head_of(trust->chain, &trust->genesis_id, receipt->kind, &receipt->summary);
+    const uint64_t commit =
+        receipt->kind == CR_TREE_OF_LOG ? receipt->leaf.commit_index : receipt->summary.index;
     struct cr_reader in = receipt->signatures;
     if (strcmp(expected.origin, receipt->head.origin) == 0)
-        return cr_trust_check(trust, &receipt->head, &in, &receipt->quorum, receipt->why);
+        return cr_trust_check(trust, &receipt->head, commit, &in, &receipt->quorum, receipt->why);
     (void)cr_json_refuse(receipt->why, "chain: the trust file is not for %s", receipt->head.origin);
     return CR_ERR_SIGNATURE;
 }

@@ -50,8 +50,8 @@ struct cr_receipt {
     char why[CR_JSON_WHY_BYTES]; /* begins with the step that has failed */
 };
 
-/* Checks that the contents lead to the tree head. That alone proves nothing. A text that has been in
- * people's hands needs cr_lines_tidy first. */
+/* Checks that the contents lead to the tree head. That alone proves nothing. A text that has been
+ * in people's hands needs cr_lines_tidy first. */
 CR_MUST_CHECK bool cr_receipt_read(struct cr_receipt *out, const void *text, size_t count);
 /* Adds the signed part of its transaction. */
 CR_MUST_CHECK bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes,

@@ -137,6 +137,23 @@ static void a_damaged_trust_file_names_its_member(void **state)
     json_decref(all);
 }
 
+static void keys_prove_nothing_after_their_committee(void **state)
+{
+    (void)state;
+    json_t *all = vectors_load("receipts"), *ends = json_object_get(all, "ends");
+    assert_true(json_array_size(ends) > 0);
+    for (size_t i = 0; i < json_array_size(ends); i++) {
+        const json_t *vector = json_array_get(ends, i);
+        (void)choose(all, "quorum");
+        trust.committees = json_object_get(vector, "committees");
+        const bool is_refused = !verifies(strlen(text));
+        const char *verdict = receipt.quorum.is_retired ? "retired" : "current";
+        assert_string_equal(is_refused ? "refused" : verdict, vector_text(vector, "verdict"));
+        if (is_refused) assert_non_null(strstr(receipt.why, "quorum: its signers were replaced"));
+    }
+    json_decref(all);
+}
+
 static const char *judge(json_t *members)
 {
     char words[CR_EXPECTED_KINDS][96], (*word)[96] = words;
@@ -178,6 +195,7 @@ int main(void)
         cmocka_unit_test(bad_receipts_fail_at_their_step),
         cmocka_unit_test(harmless_changes_change_nothing),
         cmocka_unit_test(a_damaged_trust_file_names_its_member),
+        cmocka_unit_test(keys_prove_nothing_after_their_committee),
         cmocka_unit_test(receipts_meet_only_what_they_prove),
     };
     cr_verifier_use(&cr_verifier_openssl);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "receipt/trust.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/name.h"
@@ -17,8 +18,10 @@ void cr_trust_name_of(const char *signer, char out[CR_NAME_BYTES_MAX + 1])
 static bool is_committee(const json_t *committee)
 {
     json_t *stakes = json_object_get(committee, "stakes"), *stake;
+    const json_t *last_commit = json_object_get(committee, "last_commit");
     const char *signer;
     uint64_t total = 0;
+    if (last_commit && !cr_json_is_count(last_commit)) return false;
     json_object_foreach(stakes, signer, stake)
     {
         char name[CR_NAME_BYTES_MAX + 1];
@@ -160,6 +163,30 @@ static bool find_quorum(const struct cr_trust *trust, const json_t *signers, str
     return false;
 }
 
+/* Whether one of the signers is correct, as long as this committee is in charge. */
+static bool have_a_third(const json_t *committee, const json_t *signers)
+{
+    return stake_of(committee, signers) > (stake_of(committee, NULL) - 1) / 3;
+}
+
+/* Old keys may be stolen, so they prove nothing after their time. A node that lags can collect a
+ * quorum of a committee that has just ended; a third of a later one is enough beside that. */
+static enum cr_err check_end(const struct cr_trust *trust, const json_t *signers, uint64_t commit,
+                             struct cr_quorum *out, char *why)
+{
+    const size_t count = json_array_size(trust->committees);
+    for (size_t i = count; i-- > 0;) {
+        const json_t *committee = json_array_get(trust->committees, i);
+        const json_t *last = json_object_get(committee, "last_commit");
+        out->is_retired = i + 1 < count;
+        if (last && (uint64_t)json_integer_value(last) < commit) continue;
+        if (have_a_third(committee, signers)) return CR_OK;
+    }
+    (void)cr_json_refuse(
+        why, "quorum: its signers were replaced before commit %" PRIu64 "; " ADVICE, commit);
+    return CR_ERR_UNAVAILABLE;
+}
+
 static enum cr_err refuse_quorum(const char *unknown, char *why)
 {
     if (unknown[0] != 0)
@@ -172,7 +199,8 @@ static enum cr_err refuse_quorum(const char *unknown, char *why)
 }
 
 enum cr_err cr_trust_check(const struct cr_trust *trust, const struct cr_tree_head *head,
-                           struct cr_reader *in, struct cr_quorum *out, char why[CR_JSON_WHY_BYTES])
+                           uint64_t commit, struct cr_reader *in, struct cr_quorum *out,
+                           char why[CR_JSON_WHY_BYTES])
 {
     json_t *signers = json_object();
     CR_ASSERT(signers != NULL); /* like the verifier, it gives no verdict without memory */
@@ -181,6 +209,7 @@ enum cr_err cr_trust_check(const struct cr_trust *trust, const struct cr_tree_he
     enum cr_err err =
         check_lines(trust, head, in, signers, out, unknown, why) ? CR_OK : CR_ERR_SIGNATURE;
     if (err == CR_OK && !find_quorum(trust, signers, out)) err = refuse_quorum(unknown, why);
+    if (err == CR_OK) err = check_end(trust, signers, commit, out, why);
     json_decref(signers);
     return err;
 }

@@ -7,12 +7,14 @@
 #include "json/value.h"
 
 #define CR_TRUST_FORMAT "creto-trust-1"
+#define CR_RETIRED_TEXT \
+    "its signers are retired, so a thief of their keys could have made it; fetch the receipt again"
 
 /* Views into the JSON of the file. A signer is called NAME/ID-OF-CONSENSUS-KEY/ERA. */
 struct cr_trust {
     const char *chain;
     struct cr_hash genesis_id;
-    json_t *committees; /* [{"epoch": N, "stakes": {SIGNER: N}}], the oldest first */
+    json_t *committees; /* [{"epoch": N, "stakes": {SIGNER: N}, "last_commit": N}], oldest first */
     json_t *keys;       /* {SIGNER: [HEX]} */
 };
 
@@ -25,14 +27,17 @@ uint64_t cr_trust_quorum_of(const json_t *committee, uint64_t *total);
 struct cr_quorum {
     uint64_t epoch; /* from which on the validators had these stakes */
     uint64_t stake, needed, total;
+    bool is_retired; /* the signers have at most F stake of the newest committee */
     uint32_t count;
     char names[CR_VALIDATORS_MAX][CR_NAME_BYTES_MAX + 1];
 };
 
-/* Checks the rest of `in`: the signatures of a tree head. CR_ERR_SIGNATURE: one is false.
- * CR_ERR_UNAVAILABLE: the signers whose keys it knows are no quorum. */
+/* Checks the rest of `in`: the signatures of a tree head, for something of this commit.
+ * CR_ERR_SIGNATURE: one is false. CR_ERR_UNAVAILABLE: the signers whose keys it knows are no
+ * quorum, or had lost their stake before that commit. */
 CR_MUST_CHECK enum cr_err cr_trust_check(const struct cr_trust *trust,
-                                         const struct cr_tree_head *head, struct cr_reader *in,
-                                         struct cr_quorum *out, char why[CR_JSON_WHY_BYTES]);
+                                         const struct cr_tree_head *head, uint64_t commit,
+                                         struct cr_reader *in, struct cr_quorum *out,
+                                         char why[CR_JSON_WHY_BYTES]);
 
 #endif

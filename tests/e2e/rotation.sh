@@ -29,7 +29,7 @@ bench=$!
 started+=($bench)
 
 trust() { "$creto" trust "$@" "$home/trust.json" --home "$home"; }
-proves() { "$creto-verify" "$home/$1" --trust "$home/trust.json"; }
+proves() { "$creto-verify" "$home/$1" --trust "$home/trust.json" "${@:2}"; }
 check 'an auditor has a receipt' eval 'works put 0 keys old --receipt "$home/old" && works trust new --out'
 id=$(about node0 .validator)
 backup() { "$creto" backup "$1" "$home/backup" --home "$home/node0" >/dev/null; }
@@ -58,6 +58,14 @@ check 'no vote was left out or forged' eval '! grep -E "epoch-not-signed|peer-cu
 put 0 keys new --receipt "$home/new" >/dev/null
 check 'new keys are not trusted' fails_with 5 'trust update' proves new
 check 'until the file is updated' eval 'works trust update && works proves new && works proves old'
+check 'which has dropped nobody' eval '! ls "$home"/trust.json.before-* 2>/dev/null'
+check 'and knows the last commit of the first keys' equal \
+    "$(jq .committees[0].last_commit "$home/trust.json")" "$(get 0 "/v1/epochs/${epoch[0]}" | jq .commit_index)"
+check 'their receipt has a warning' contains "$(proves old)" 'signers are retired'
+check 'is not enough for the strict' fails_with 5 retired proves old --strict
+check 'and proves no age' fails_with 5 retired proves old --expect age=3600
+works "$creto" tx receipt "$(proves old --json | jq -r .id)" --out "$home/again" --api "$(url 0)"
+check 'until it is fetched again' works proves again --strict
 check 'former keys can be dropped' contains "$(trust update --since "${epoch[3]}" 2>&1)" 'the former file'
 check 'then they prove nothing' eval 'works proves new && fails_with 5 quorum proves old'
 

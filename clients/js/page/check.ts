@@ -6,6 +6,7 @@ import { lacksTransaction, subjectOf } from "../src/contents.js";
 import {
   type Proven,
   parseReceipt,
+  RETIRED,
   ReceiptError,
   readTrust,
   type Step,
@@ -95,18 +96,20 @@ function describe(proven: Proven): Record<string, Content> {
 
 function showProven(proven: Proven): void {
   const subject = "key" in proven ? "the record was" : "the transaction is";
+  const hasNoEffect = "operations" in proven && proven.operations.length === 0;
   const caveat = given.trust
     ? "Never take the trust file from whoever gave you the receipt."
     : "The keys are this node's word. Add your trust file to rely on no node.";
   show(
     6,
     false,
-    "operations" in proven && proven.operations.length === 0 ? "warn" : "good",
+    proven.retired || hasNoEffect ? "warn" : "good",
     make("b", `${given.trust ? "Proven" : "Valid"}: ${subject} ${proven.state}`),
     facts({
       ...describe(proven),
       Commit: `${count(proven.commit_index)} at ${time(proven.timestamp_ms)}`,
       Signers: proven.signers.sort().join(", "),
+      Warning: proven.retired && RETIRED,
     }),
     make("small", caveat),
   );

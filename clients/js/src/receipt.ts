@@ -16,16 +16,23 @@ import {
 import { type Contents, demand, leafOf, readContents } from "./contents.js";
 import { compare, type Expected, readExpected } from "./expected.js";
 
+interface Committee {
+  epoch: number;
+  stakes: Record<string, number | bigint>;
+  last_commit?: number;
+}
+
 /** The file of `creto trust new`. */
 export interface Trust {
   format: string;
   chain: string;
   genesis_id: string;
-  committees: { epoch: number; stakes: Record<string, number | bigint> }[];
+  committees: Committee[];
   keys: Record<string, string[]>;
 }
 
-export type Proven = Contents & { signers: string[]; epoch: number };
+/** `retired`: the signers were replaced, so a thief of their keys could have made it. */
+export type Proven = Contents & { signers: string[]; epoch: number; retired?: true };
 /** In the order of the checks. After "quorum", a newer trust file may help. */
 export type Step =
   "format" | "contents" | "inclusion" | "chain" | "signatures" | "quorum" | "expected";
@@ -41,6 +48,8 @@ export class ReceiptError extends Error {
 }
 
 const ADVICE = "run 'creto trust update', or fetch the receipt again";
+export const RETIRED =
+  "its signers are retired, so a thief of their keys could have made it; fetch the receipt again";
 const HASH = /^([^\s=]{43}=)$/;
 const SIGNATURE = /^— ([!-~]{1,159}) ([^\s=]{3243}=)$/;
 /** A line of other software, such as a witness. */
@@ -87,7 +96,11 @@ const isStake = (stake: number | bigint) => littleEndian(stake, 8).some(Boolean)
 const TRUST_MEMBERS: Record<string, (trust: Trust) => boolean> = {
   chain: ({ chain }) => typeof chain === "string",
   genesis_id: ({ genesis_id }) => typeof genesis_id === "string",
-  committees: ({ committees }) => committees.every((c) => Object.values(c.stakes).every(isStake)),
+  committees: ({ committees }) =>
+    committees.every(
+      ({ stakes, last_commit = 0 }) =>
+        Object.values(stakes).every(isStake) && littleEndian(last_commit, 8),
+    ),
   keys: ({ keys }) => Object.values(keys).every(Array.isArray),
 };
 
@@ -161,15 +174,29 @@ function checkSignatures(receipt: Receipt, trust: Trust) {
   return { signers, unknown };
 }
 
+/** The stake of the signers, and that of all. */
+function weigh(signers: string[], { stakes }: Committee): [bigint, bigint] {
+  const sum = (some: string[]) => some.reduce((sum, signer) => sum + BigInt(stakes[signer]), 0n);
+  const members = Object.keys(stakes);
+  return [sum(members.filter((member) => signers.includes(member))), sum(members)];
+}
+
 function findEpoch(signers: string[], unknown: string, trust: Trust): number {
-  for (const { epoch, stakes } of [...trust.committees].reverse()) {
-    const sum = (some: string[]) => some.reduce((sum, signer) => sum + BigInt(stakes[signer]), 0n);
-    const members = Object.keys(stakes);
-    if (3n * sum(members.filter((member) => signers.includes(member))) > 2n * sum(members))
-      return epoch;
+  for (const committee of [...trust.committees].reverse()) {
+    const [stake, total] = weigh(signers, committee);
+    if (3n * stake > 2n * total) return committee.epoch;
   }
   demand(!unknown, `the trust file does not have this key of ${unknown}; ${ADVICE}`);
   throw new Error(`the signers have too little stake in every epoch of the trust file; ${ADVICE}`);
+}
+
+/** Old keys prove nothing after their time. Throws if it has ended before this commit. */
+function areRetired(signers: string[], commit: number, trust: Trust): boolean {
+  for (const [age, committee] of [...trust.committees].reverse().entries()) {
+    const [stake, total] = weigh(signers, committee);
+    if (commit <= (committee.last_commit ?? commit) && 3n * stake >= total) return age > 0;
+  }
+  throw new Error(`its signers were replaced before commit ${commit}; ${ADVICE}`);
 }
 
 function during<T>(step: Step, check: () => T): T {
@@ -183,6 +210,8 @@ function during<T>(step: Step, check: () => T): T {
 export interface VerifyOptions {
   /** What it must prove. Without this it can prove a rejection, or something else. */
   expect?: Expected;
+  /** Refuses a receipt whose signers are retired. So does an expected age. */
+  strict?: boolean;
   /** Needed above 45,000 bytes. */
   transaction?: Uint8Array;
 }
@@ -194,8 +223,9 @@ export function verifyReceipt(
   options?: VerifyOptions | Uint8Array,
 ): Proven {
   const given = options instanceof Uint8Array ? { transaction: options } : (options ?? {});
-  const { transaction, expect, ...others }: VerifyOptions = given;
-  if (Object.keys(others).length > 0) throw new TypeError("the options are expect and transaction");
+  const { transaction, expect, strict, ...others }: VerifyOptions = given;
+  if (Object.keys(others).length > 0)
+    throw new TypeError("the options are expect, strict and transaction");
   const expected = "expect" in given ? readExpected(expect) : undefined;
   const trust = readTrust(trustFile);
   const parts = during("format", () => parseReceipt(receipt));
@@ -207,7 +237,11 @@ export function verifyReceipt(
     throw new ReceiptError("chain", `the trust file is not for ${parts.origin}`);
   }
   const { signers, unknown } = during("signatures", () => checkSignatures(parts, trust));
-  const epoch = during("quorum", () => findEpoch([...signers.values()].flat(), unknown, trust));
+  const all = [...signers.values()].flat();
+  const epoch = during("quorum", () => findEpoch(all, unknown, trust));
+  const retired = during("quorum", () => areRetired(all, contents.commit_index, trust));
+  if (retired && (strict || expected?.age)) throw new ReceiptError("quorum", RETIRED);
   if (expected) during("expected", () => compare(expected, contents, parts.extra));
-  return { ...contents, signers: [...signers.keys()].map((name) => name.split("/")[2]), epoch };
+  const names = [...signers.keys()].map((name) => name.split("/")[2]);
+  return { ...contents, signers: names, epoch, ...(retired && { retired }) };
 }

@@ -18,7 +18,7 @@ import { fromHex, parseJson } from "../dist/bytes.js";
 
 const read = (path) => readFileSync(new URL(`../../../tests/${path}`, import.meta.url));
 const load = (name) => parseJson(read(`vectors/${name}.json`).toString());
-const { trusts, good, bad, harmless, expectations } = load("receipts");
+const { trusts, good, bad, harmless, ends, expectations } = load("receipts");
 const [anyKey, anyTerms] = [new Key(), { genesisId: "00".repeat(32), validUntil: 1 }];
 
 for (const { algorithm, seed, genesis_id, transaction, id, binary } of load("transactions")) {
@@ -103,6 +103,19 @@ test("a damaged trust file names its member", () => {
       new RegExp(`"${member}"`),
     );
 });
+
+for (const { name, committees, verdict } of ends) {
+  test(`ends: ${name}`, () => {
+    const verify = (options) =>
+      verifyReceipt(good.quorum.receipt, { ...trusts.four, committees }, options);
+    if (verdict === "refused") assert.throws(verify, /quorum: its signers were replaced/);
+    else assert.equal(verify().retired ? "retired" : "current", verdict);
+    for (const options of [{ strict: true }, { expect: { age: 4e9 } }]) {
+      if (verdict === "current") verify(options);
+      else assert.throws(() => verify(options), { step: "quorum" });
+    }
+  });
+}
 
 for (const { name, receipt, expect, verdict } of expectations) {
   test(`expected: ${name}`, () => {

@@ -16,6 +16,7 @@ class Proven(TypedDict, total=False):
     timestamp_ms: int
     signers: list[str]
     epoch: int
+    retired: Literal[True]  # the signers were replaced, so a thief of their keys could have made it
     # of a transaction
     id: str
     position: int

@@ -11,7 +11,7 @@ from typing import Literal
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PublicKey
 
-from ._bytes import demand, sized, to_plain
+from ._bytes import demand, little_endian, sized, to_plain
 from ._contents import Proven, leaf_of, read_contents
 from ._expected import Expected, compare, read_expected
 
@@ -20,6 +20,8 @@ Step = Literal["format", "contents", "inclusion", "chain", "signatures", "quorum
 HASH = rb"([^\s=]{43}=)"
 SIGNATURE = re.compile(rb"\xe2\x80\x94 ([!-~]{1,159}) ([^\s=]{3243}=)")
 FOREIGN = re.compile(rb"\xe2\x80\x94 (?!creto/)[!-\xff]+ [!-\xff]+")  # such as a witness
+RETIRED = ("its signers are retired, so a thief of their keys could have made it; "
+           "fetch the receipt again")
 ADVICE = "run 'creto trust update', or fetch the receipt again"
 
 
@@ -47,6 +49,8 @@ class Trust:
             self.committees: list[tuple[int, dict[str, int]]] = [
                 (committee["epoch"], committee["stakes"]) for committee in file[member]]
             demand(all(min(stakes.values()) > 0 for _, stakes in self.committees), "no stake")
+            self.last_commits: list[int] = [each.get("last_commit", 2 ** 63 - 1) for each in file[member]]
+            demand(all(map(little_endian, self.last_commits)), "no commit")
             member = "keys"
             self.keys = [(signer, bytes.fromhex(key))
                          for signer, keys in file[member].items() for key in keys]
@@ -150,6 +154,16 @@ def find_epoch(signers: set[str], unknown: bytes, trust: Trust) -> int:
     raise ReceiptError("quorum", f"{fault}; {ADVICE}")
 
 
+def are_retired(signers: set[str], commit: int, trust: Trust) -> bool:
+    """Old keys prove nothing after their time. Raises if it has ended before this commit."""
+    newest_first = zip(reversed(trust.committees), reversed(trust.last_commits))
+    for age, ((_, stakes), last_commit) in enumerate(newest_first):
+        stake = sum(stakes.get(signer, 0) for signer in signers)
+        if commit <= last_commit and 3 * stake >= sum(stakes.values()):
+            return age > 0
+    raise ReceiptError("quorum", f"its signers were replaced before commit {commit}; {ADVICE}")
+
+
 @contextmanager
 def during(step: Step) -> Iterator[None]:
     try:
@@ -159,9 +173,11 @@ def during(step: Step) -> Iterator[None]:
 
 
 def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
-                   transaction: bytes = b"", *, expect: Expected | None = None) -> Proven:
+                   transaction: bytes = b"", *, expect: Expected | None = None,
+                   strict: bool = False) -> Proven:
     """Returns what the receipt proves, or raises ReceiptError. Without `expect` that can be a
-    rejection, or something else. `transaction` is needed above 45,000 bytes."""
+    rejection, or something else. `transaction` is needed above 45,000 bytes. `strict`, or an
+    expected age, refuses a receipt whose signers are retired."""
     wanted = None if expect is None else read_expected(expect)
     trust = trust if isinstance(trust, Trust) else Trust(trust)
     with during("format"):
@@ -175,7 +191,12 @@ def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
         raise ReceiptError("chain", f"the trust file is not for {parts.origin.decode()}")
     with during("signatures"):
         signers, unknown = parts.check_signatures(trust)
-    proven["epoch"] = find_epoch(set().union(*signers.values()), unknown, trust)
+    everyone = set[str]().union(*signers.values())
+    proven["epoch"] = find_epoch(everyone, unknown, trust)
+    if are_retired(everyone, proven["commit_index"], trust):
+        if strict or "age" in (wanted or {}):
+            raise ReceiptError("quorum", RETIRED)
+        proven["retired"] = True
     proven["signers"] = [name.decode().split("/")[2] for name in signers]
     if wanted is not None:
         with during("expected"):

@@ -90,6 +90,22 @@ class Vectors(unittest.TestCase):
             del file[member]
             self.assertRaisesRegex(ValueError, f'"{member}"', Trust, json.dumps(file))
 
+    def test_ends_of_committees(self):
+        vectors = load("receipts")
+        for vector in vectors["ends"]:
+            trust = json.dumps(vectors["trusts"]["four"] | {"committees": vector["committees"]})
+            files = vectors["good"]["quorum"]["receipt"], trust
+            with self.subTest(vector["name"]):
+                if vector["verdict"] == "refused":
+                    self.assertRaisesRegex(ReceiptError, "^quorum: its signers were replaced", verify_receipt, *files)
+                else:
+                    self.assertEqual("retired" if "retired" in verify_receipt(*files) else "current", vector["verdict"])
+                for options in {"strict": True}, {"expect": {"age": 4 * 10 ** 9}}:
+                    if vector["verdict"] == "current":
+                        verify_receipt(*files, **options)
+                    else:
+                        self.assertRaisesRegex(ReceiptError, "^quorum", verify_receipt, *files, **options)
+
     def test_expectations(self):
         vectors = load("receipts")
         for vector in vectors["expectations"]:

@@ -74,9 +74,15 @@ static bool has_changed(const struct cr_epoch_chain *chain)
     return !is_same;
 }
 
+/* All earlier ones have ended by then. A file of version 0.3.0 does not say when. */
 static void add_committee(void)
 {
     if (!has_changed(&the.chain)) return;
+    for (size_t i = 0; i < json_array_size(the.trust.committees); i++) {
+        json_t *earlier = json_array_get(the.trust.committees, i);
+        if (json_object_get(earlier, "last_commit") == NULL)
+            json_object_set_new(earlier, "last_commit", cr_json_number(the.chain.began.index));
+    }
     json_array_append_new(the.trust.committees,
                           json_pack("{s:o, s:o}", "epoch", cr_json_number(the.chain.epoch),
                                     "stakes", stakes_of(&the.chain)));
@@ -326,8 +332,8 @@ static int keep_former_file(void)
 {
     const json_t *first = json_array_get(the.trust.committees, 0);
     char path[CR_PATH_BYTES_MAX + 32];
-    if (the.before == NULL ||
-        json_equal(first, json_array_get(json_object_get(the.before, "committees"), 0)))
+    const json_t *former = json_array_get(json_object_get(the.before, "committees"), 0);
+    if (former == NULL || cr_client_number(first, "epoch") == cr_client_number(former, "epoch"))
         return CR_EXIT_OK;
     (void)snprintf(path, sizeof path, "%s.before-%" PRIu64, the.path,
                    cr_client_number(first, "epoch"));

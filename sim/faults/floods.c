@@ -92,6 +92,7 @@ void cr_attack_chains(struct cr_attack *attack)
 void cr_attack_tree(struct cr_attack *attack)
 {
     const uint32_t first = forged_count(attack), branches = attack->liars_count;
+    CR_ASSERT(branches > 0);
     const uint32_t lowest =
         first_round(attack, attack->round, 1 + draw_size(attack, TREE_ROUNDS_MAX));
     uint32_t level[TREE_VERTICES_MAX] = {0}, width = 1, round = attack->round;

@@ -79,8 +79,9 @@ static struct cr_state_value read_view(struct cr_reader *in, size_t count)
 
 bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes, size_t count)
 {
-    return (cr_tx_decode_unsigned(bytes, count, &receipt->tx) == CR_OK &&
-            cr_hash_equal(&receipt->tx.id, &receipt->leaf.id) &&
+    const bool is_read = cr_tx_decode_unsigned(bytes, count, &receipt->tx) == CR_OK ||
+                         cr_tx_decode(bytes, count, &receipt->tx) == CR_OK;
+    return (is_read && cr_hash_equal(&receipt->tx.id, &receipt->leaf.id) &&
             receipt->tx.ops_count == receipt->results.count) ||
            cr_json_refuse(receipt->why, "contents: the transaction is not that of the leaf");
 }
@@ -92,7 +93,7 @@ static bool read_tx(struct cr_reader *extra, struct cr_receipt *out)
     if (extra->bad) return false;
     const struct cr_hash results = cr_hash_of(out->results.bytes, out->results.count);
     return cr_hash_equal(&results, &out->leaf.results) &&
-           (tx.count == 0 || cr_receipt_attach(out, tx.bytes, tx.count));
+           (tx.count == 0 || cr_receipt_attach(out, tx.bytes, tx.count)) && !out->tx.signature;
 }
 
 static bool read_record(struct cr_reader *extra, struct cr_receipt *out)

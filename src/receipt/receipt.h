@@ -53,7 +53,7 @@ struct cr_receipt {
 /* Checks that the contents lead to the tree head. That alone proves nothing. A text that has been
  * in people's hands needs cr_lines_tidy first. */
 CR_MUST_CHECK bool cr_receipt_read(struct cr_receipt *out, const void *text, size_t count);
-/* Adds the signed part of its transaction. */
+/* Adds its transaction, with or without the signature. */
 CR_MUST_CHECK bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes,
                                      size_t count);
 /* After cr_receipt_read: checks the tree head. Errors are those of cr_trust_check. */

@@ -189,12 +189,13 @@ static enum cr_err check_end(const struct cr_trust *trust, const json_t *signers
 
 static enum cr_err refuse_quorum(const char *unknown, char *why)
 {
-    if (unknown[0] != 0)
+    if (unknown[0] != 0) {
         (void)cr_json_refuse(why, "quorum: the trust file does not have this key of %s; " ADVICE,
                              unknown);
-    else
+    } else {
         (void)cr_json_refuse(why, "quorum: the signers have too little stake in every epoch of the "
                                   "trust file; " ADVICE);
+    }
     return CR_ERR_UNAVAILABLE;
 }
 

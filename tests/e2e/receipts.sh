@@ -40,6 +40,7 @@ jq -n '[range(20) | {op: "put", key: "large/\(.)", value: ("x" * 4000)}]' >large
 check 'a large transaction' works at tx submit large.json --receipt large.r
 check 'needs its file' fails_with 2 --transaction verify large.r
 check 'and verifies with it' works verify large.r --transaction large.r.tx
+check 'also with a signature' works verify large.r --transaction <(cat large.r.tx && printf '\1\x74\x09%2420s' '')
 check 'which fits no other receipt' fails_with 4 contents verify put.r --transaction large.r.tx
 check 'its event is whole' cmp large.json \
     <(curl -sN --max-time 3 "$(url 0)/v1/events?after=0&prefix=large" | sed -n 's/^data: //p' | jq .operations)

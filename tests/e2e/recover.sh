@@ -117,7 +117,9 @@ check 'the genesis proves no recovery' fails_with 4 --trusted verify
 check 'nor does another origin' \
     fails_with 4 'another history' verify --trusted "${trusted%:*}:$(jq -r .genesis_id first.json)"
 check 'its own origin does' works verify --trusted "$trusted"
-check 'the lost write is not reported from its file' fails_with 0 'asking again' write_once
+said=$(write_once 2>&1)
+check 'the lost write is not reported from its file' contains "$said" 'asking again'
+check 'or as an earlier outcome' test "${said/nothing new/}" = "$said"
 check 'but made again' has 0 once written
 check 'which its file then knows' eval '! write_once 2>&1 | grep -q "asking again"'
 check 'a follower stops' fails_with 7 recovery audit watch --limit 1 --position place

@@ -61,6 +61,9 @@ check 'until the file is updated' eval 'works trust update && works proves new &
 check 'which has dropped nobody' eval '! ls "$home"/trust.json.before-* 2>/dev/null'
 check 'and knows the last commit of the first keys' equal \
     "$(jq .committees[0].last_commit "$home/trust.json")" "$(get 0 "/v1/epochs/${epoch[0]}" | jq .commit_index)"
+jq 'del(.committees[].last_commit)' "$home/trust.json" >"$home/older.json"
+check 'an older file is told to be renewed' \
+    fails_with 0 'trust new' "$creto" trust update "$home/older.json" --home "$home"
 check 'their receipt has a warning' contains "$(proves old)" 'signers are retired'
 check 'is not enough for the strict' fails_with 5 retired proves old --strict
 check 'and proves no age' fails_with 5 retired proves old --expect age=3600

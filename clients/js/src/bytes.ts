@@ -32,10 +32,16 @@ function encodingOf([first, second]: Uint8Array): string {
   return "utf-8";
 }
 
+/** A shell may have added half a character to UTF-16. */
+function decode(file: Uint8Array): string {
+  const encoding = encodingOf(file);
+  const whole = encoding === "utf-8" ? file : file.subarray(0, file.length & ~1);
+  return new TextDecoder(encoding, { ignoreBOM: true }).decode(whole);
+}
+
 /** A file as it was before mail, editors or Windows changed its encoding, line ends and spaces. */
 export function toPlain(file: string | Uint8Array): string {
-  const text = typeof file === "string" ? file : new TextDecoder(encodingOf(file)).decode(file);
-  return text
+  return (typeof file === "string" ? file : decode(file))
     .replace(/^\ufeff/, "")
     .replace(/\r\n?/g, "\n")
     .replace(/[\u00a0\u202f\u200b\u3000]/g, " ");

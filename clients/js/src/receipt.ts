@@ -50,6 +50,7 @@ export class ReceiptError extends Error {
 const ADVICE = "run 'creto trust update', or fetch the receipt again";
 export const RETIRED =
   "its signers are retired, so a thief of their keys could have made it; fetch the receipt again";
+const SIGNATURES_MAX = 129; // of the log and the validators
 const HASH = /^([^\s=]{43}=)$/;
 const SIGNATURE = /^— ([!-~]{1,159}) ([^\s=]{3243}=)$/;
 /** A line of other software, such as a witness. */
@@ -64,6 +65,7 @@ function linesOf(file: string | Uint8Array): string[] {
 }
 
 export function parseReceipt(receipt: string | Uint8Array) {
+  demand(receipt.length <= 4 << 20, "it is too large to be a receipt");
   const lines = linesOf(receipt);
   let count = 0;
   const next = (form: RegExp) => {
@@ -82,9 +84,9 @@ export function parseReceipt(receipt: string | Uint8Array) {
     const size = BigInt(next(/^([1-9]\d{0,18})$/));
     const root = fromBase64(next(HASH));
     next(/^$/);
-    const signatures = lines
-      .map((text, i) => ({ text, number: i + 1 }))
-      .filter(({ text, number }) => number > count && !FOREIGN.test(text));
+    const signatures = [];
+    for (let i = count; i < lines.length && signatures.length <= SIGNATURES_MAX; i++)
+      if (!FOREIGN.test(lines[i])) signatures.push({ text: lines[i], number: i + 1 });
     return { extra, index, path, origin, size, root, signatures };
   } catch (cause) {
     throw new Error(`line ${count} is not that of a receipt`, { cause });
@@ -93,14 +95,14 @@ export function parseReceipt(receipt: string | Uint8Array) {
 type Receipt = ReturnType<typeof parseReceipt>;
 
 const isStake = (stake: number | bigint) => littleEndian(stake, 8).some(Boolean);
+const isCommittee = ({ stakes, last_commit = 0 }: Committee) =>
+  Object.keys(stakes).length > 0 &&
+  Object.values(stakes).every(isStake) &&
+  littleEndian(last_commit, 8);
 const TRUST_MEMBERS: Record<string, (trust: Trust) => boolean> = {
   chain: ({ chain }) => typeof chain === "string",
   genesis_id: ({ genesis_id }) => typeof genesis_id === "string",
-  committees: ({ committees }) =>
-    committees.every(
-      ({ stakes, last_commit = 0 }) =>
-        Object.values(stakes).every(isStake) && littleEndian(last_commit, 8),
-    ),
+  committees: ({ committees }) => committees.every(isCommittee),
   keys: ({ keys }) => Object.values(keys).every(Array.isArray),
 };
 
@@ -162,7 +164,7 @@ function checkSignatures(receipt: Receipt, trust: Trust) {
   for (const [i, { text, number }] of receipt.signatures.entries()) {
     const [, name, value] = SIGNATURE.exec(text) ?? [];
     demand(
-      name && i <= 128 && (i === 0) === (name === receipt.origin),
+      name && i < SIGNATURES_MAX && (i === 0) === (name === receipt.origin),
       `line ${number} is malformed`,
     );
     const found = findSigners(receipt, name, fromBase64(value), trust);
@@ -224,7 +226,7 @@ export function verifyReceipt(
 ): Proven {
   const given = options instanceof Uint8Array ? { transaction: options } : (options ?? {});
   const { transaction, expect, strict, ...others }: VerifyOptions = given;
-  if (Object.keys(others).length > 0)
+  if (given.constructor !== Object || Object.keys(others).length > 0)
     throw new TypeError("the options are expect, strict and transaction");
   const expected = "expect" in given ? readExpected(expect) : undefined;
   const trust = readTrust(trustFile);

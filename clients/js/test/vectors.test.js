@@ -90,7 +90,11 @@ for (const { name, before, replace, after } of harmless) {
 
 test("files of Windows verify, also without their last line feed", () => {
   const little = (text) => Buffer.from(`\ufeff${text.trimEnd()}`, "utf16le");
-  for (const encode of [little, (text) => little(text).swap16()]) {
+  for (const encode of [
+    little,
+    (text) => little(text).swap16(),
+    (text) => Buffer.concat([little(text), Buffer.from("\n")]),
+  ]) {
     const proven = verifyReceipt(encode(good.quorum.receipt), encode(JSON.stringify(trusts.four)));
     assert.deepEqual(proven, good.quorum.proves);
   }
@@ -102,6 +106,18 @@ test("a damaged trust file names its member", () => {
       () => verifyReceipt(good.quorum.receipt, { ...trusts.four, [member]: undefined }),
       new RegExp(`"${member}"`),
     );
+  const committees = [...trusts.four.committees, { epoch: 9, stakes: {} }];
+  assert.throws(
+    () => verifyReceipt(good.quorum.receipt, { ...trusts.four, committees }),
+    /"committees"/,
+  );
+});
+
+test("a huge file is no receipt", () => {
+  assert.throws(
+    () => verifyReceipt(good.quorum.receipt + "\n".repeat(4 << 20), trusts.four),
+    /too large/,
+  );
 });
 
 for (const { name, committees, verdict } of ends) {
@@ -127,7 +143,12 @@ for (const { name, receipt, expect, verdict } of expectations) {
 }
 
 test("an expectation that is undefined or misplaced is refused", () => {
-  for (const options of [{ expect: undefined }, { expect: { id: undefined } }, { key: "k" }])
+  for (const options of [
+    { expect: undefined },
+    { expect: { id: undefined } },
+    { key: "k" },
+    Promise.resolve({ expect: {} }),
+  ])
     assert.throws(() => verifyReceipt(good.quorum.receipt, trusts.four, options), TypeError);
 });
 

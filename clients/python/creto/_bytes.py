@@ -39,7 +39,8 @@ def to_plain(file: str | bytes) -> bytes:
         is_big = re.match(rb"\xfe\xff|\0[^\0]", file)
         is_little = re.match(rb"\xff\xfe|[^\0]\0", file)
         encoding = "utf-16-be" if is_big else "utf-16-le" if is_little else "utf-8"
-        file = file.decode(encoding, "replace")
+        half = len(file) % 2 if is_big or is_little else 0  # which a shell may have added
+        file = file[:len(file) - half].decode(encoding, "replace")
     text = re.sub(r"\r\n?", "\n", file.removeprefix("\ufeff"))
     return re.sub("[\u00a0\u202f\u200b\u3000]", " ", text).encode()
 

@@ -45,6 +45,7 @@ READERS: dict[str, Callable[[Any], object]] = {
 
 def read_expected(expected: Expected) -> dict[str, Any]:
     """An unknown member or None is refused: it would let any receipt pass."""
+    demand(isinstance(expected, dict), "expect must be a dict")
     wanted = {}
     for name, value in expected.items():
         try:

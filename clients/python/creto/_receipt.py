@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from hashlib import sha256
+from itertools import islice
 from typing import Literal
 
 from cryptography.exceptions import InvalidSignature
@@ -17,6 +18,8 @@ from ._expected import Expected, compare, read_expected
 
 Step = Literal["format", "contents", "inclusion", "chain", "signatures", "quorum", "expected"]
 
+SIGNATURES_MAX = 129  # of the log and the validators
+ANYTHING = Expected()  # unlike None, no caller passes it by mistake
 HASH = rb"([^\s=]{43}=)"
 SIGNATURE = re.compile(rb"\xe2\x80\x94 ([!-~]{1,159}) ([^\s=]{3243}=)")
 FOREIGN = re.compile(rb"\xe2\x80\x94 (?!creto/)[!-\xff]+ [!-\xff]+")  # such as a witness
@@ -87,6 +90,7 @@ class Lines:
 
 class Receipt:
     def __init__(self, text: str | bytes) -> None:
+        demand(len(text) <= 4 << 20, "it is too large to be a receipt")
         lines = Lines(text)
         try:
             lines.next(rb"c2sp\.org/tlog-proof@v1")
@@ -102,8 +106,9 @@ class Receipt:
             lines.next(b"")
         except ValueError as error:
             raise ValueError(f"line {lines.count} is not that of a receipt") from error
-        self.signatures = [(number, line) for number, line in enumerate(lines.all, 1)
-                           if number > lines.count and not FOREIGN.fullmatch(line)]
+        ours = ((number, line) for number, line in enumerate(lines.all, 1)
+                if number > lines.count and not FOREIGN.fullmatch(line))
+        self.signatures = list(islice(ours, SIGNATURES_MAX + 1))
 
     def is_included(self) -> bool:
         heights = [h for h in range(64) if (self.index >> h ^ 1) << h < self.size]
@@ -134,7 +139,7 @@ class Receipt:
         unknown = b""
         for i, (number, text) in enumerate(self.signatures):
             line = SIGNATURE.fullmatch(text)
-            if not line or i > 128 or (i == 0) != (line[1] == self.origin):
+            if not line or i >= SIGNATURES_MAX or (i == 0) != (line[1] == self.origin):
                 raise ValueError(f"line {number} is malformed")
             found = self.find_signers(line[1], from_base64(line[2]), trust)
             if i > 0 and found:
@@ -173,12 +178,12 @@ def during(step: Step) -> Iterator[None]:
 
 
 def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
-                   transaction: bytes = b"", *, expect: Expected | None = None,
+                   transaction: bytes = b"", *, expect: Expected = ANYTHING,
                    strict: bool = False) -> Proven:
     """Returns what the receipt proves, or raises ReceiptError. Without `expect` that can be a
     rejection, or something else. `transaction` is needed above 45,000 bytes. `strict`, or an
     expected age, refuses a receipt whose signers are retired."""
-    wanted = None if expect is None else read_expected(expect)
+    wanted = None if expect is ANYTHING else read_expected(expect)
     trust = trust if isinstance(trust, Trust) else Trust(trust)
     with during("format"):
         parts = Receipt(receipt)

@@ -83,6 +83,8 @@ class Vectors(unittest.TestCase):
         for encoding in "utf-16", "utf-16-le", "utf-16-be":
             files = good["receipt"].rstrip().encode(encoding), trust.encode(encoding)
             self.assertEqual(verify_receipt(*files), good["proves"])
+            self.assertEqual(verify_receipt(files[0] + b"\n", files[1]), good["proves"])
+        self.assertRaisesRegex(ReceiptError, "too large", verify_receipt, good["receipt"] + "\n" * (4 << 20), trust)
 
     def test_a_damaged_trust_file_names_its_member(self):
         for member in "chain", "genesis_id", "committees", "keys":
@@ -120,6 +122,7 @@ class Vectors(unittest.TestCase):
                     self.assertRaisesRegex(ReceiptError, "^expected", verify_receipt, *files, expect=vector["expect"])
         for name in "state", "id", "key", "age":
             self.assertRaises(ValueError, verify_receipt, *files, expect={name: None})
+        self.assertRaises(ValueError, verify_receipt, *files, expect=None)
 
     def test_settings_and_profiles_are_also_taken_as_hexadecimal_bytes(self):
         first, second = "11" * 1952, "22" * 1952

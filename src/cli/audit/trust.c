@@ -294,6 +294,12 @@ static void report(const json_t *file)
                               ? "update the file when that validator runs"
                               : "old receipts that it has signed must be fetched again");
     }
+    if (json_array_size(the.trust.committees) > 1 &&
+        json_object_get(json_array_get(the.trust.committees, 0), "last_commit") == NULL) {
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "this file does not say when former validators ended, so their "
+                          "keys prove any commit; 'creto trust new' makes one that does");
+    }
     if (the.json) {
         cr_cli_print_json(
             json_pack("{s:O, s:O, s:O}", "genesis_id", json_object_get(file, "genesis_id"), "epoch",

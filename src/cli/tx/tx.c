@@ -423,6 +423,11 @@ static int start_anew(struct submit *s, const json_t *root)
     return sign_and_send(s, root);
 }
 
+#define ASKING_AGAIN \
+    "creto: a recovery may have undone the earlier outcome; asking again with the same bytes\n"
+#define NOTHING_NEW \
+    "creto: this is the outcome of an earlier run of the same command; nothing new was sent\n"
+
 /* Continues with the transaction that an earlier run has signed: its outcome was not reported, or
  * --id says that it is the same one. */
 static int resume(struct submit *s, const json_t *root)
@@ -430,8 +435,8 @@ static int resume(struct submit *s, const json_t *root)
     static struct cr_tx tx; /* a copy, because start_anew closes the file */
     char ask[CR_TX_ASK_BYTES];
     struct cr_delivery_end end;
-    if (cr_pending_reopen(&s->pending, s->chain.era))
-        fputs("creto: a recovery may have undone the earlier outcome; asking again\n", stderr);
+    const bool is_reopened = cr_pending_reopen(&s->pending, s->chain.era);
+    if (is_reopened) fputs(ASKING_AGAIN, stderr);
     json_t *outcome = json_object_get(s->pending.json, "outcome");
     tx = s->pending.tx;
     const bool passed = s->chain.commit_index > tx.valid_until_commit;
@@ -460,9 +465,7 @@ static int resume(struct submit *s, const json_t *root)
                                proposes ? "proposal" : "payment", proposes ? "propose" : "pay");
         } else if (code != CR_EXIT_UNKNOWN && !end.is_denied) {
             if (outcome == NULL) finish(s, &end);
-            fputs("creto: this is the outcome of an earlier run of the same command; nothing new "
-                  "was sent\n",
-                  stderr);
+            if (!is_reopened) fputs(NOTHING_NEW, stderr);
         }
     }
     json_decref(end.item);

@@ -176,8 +176,7 @@ enum cr_err __wrap_cr_log_read(struct cr_log *log, const struct cr_log_position 
 
 /* ---- the client ---- */
 
-/* Returns the body of the answer. */
-static const char *call(const char *path, const void *body, size_t count)
+static void call_once(const char *path, const void *body, size_t count)
 {
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
     if (!is_silent) wait_for_index();
@@ -192,6 +191,14 @@ static const char *call(const char *path, const void *body, size_t count)
     close(fd);
     for (char *at = answer; *at != 0; at++)
         if (*at == '"') *at = '\'';
+}
+
+/* Returns the body of the answer. All lists here fit one page, unless its time was up. */
+static const char *call(const char *path, const void *body, size_t count)
+{
+    call_once(path, body, count);
+    for (uint32_t i = 0; i < 100 && strstr(answer, "'next':'"); i++)
+        call_once(path, body, count);
     return strstr(answer, "\r\n\r\n") + 4;
 }
 

@@ -32,7 +32,7 @@ static void request_vertices(const struct cr_node *node, struct cr_message *out)
 {
     const uint32_t round = node->signed_header.round;
     out->type = CR_MESSAGE_FETCH;
-    for (uint32_t i = 0; i < node->bodies.count_max && out->refs_count < CR_FETCH_REFS_MAX; i++) {
+    for (uint32_t i = 0; i < node->bodies.fresh_first && out->refs_count < CR_FETCH_REFS_MAX; i++) {
         const struct cr_body *body = &node->bodies.items[i];
         if (body->references > 0 && body->ref.round > 0 && body->ref.round + 20 > round)
             out->refs[out->refs_count++] = body->ref;
@@ -43,7 +43,7 @@ static void request_vertices(const struct cr_node *node, struct cr_message *out)
 static bool repeat_vertex(const struct cr_node *node, struct cr_message *out)
 {
     out->type = CR_MESSAGE_VERTEX;
-    for (uint32_t i = 0; i < node->bodies.count_max && !out->vertex; i++) {
+    for (uint32_t i = 0; i < node->bodies.fresh_first && !out->vertex; i++) {
         const struct cr_body *body = &node->bodies.items[i];
         if (body->references == 0 || !body->block || body->position.sequence == 0) continue;
         out->vertex = body->block->bytes + 1;

@@ -16,13 +16,18 @@ def is_part_of($whole; $first):
         all($whole[length:][]; type == "object" and (.version // .commit_index // infinite) < $first)
     else . == $whole end;
 
+# A page ends when its time is up.
+def is_cut_unlike($right):
+    if .commits then (.commits | length) != ($right.commits | length) else .next != $right.next end;
+
 def verdict($right):
     if . == null or .status == 503 or $right == null or $right.status == 503 then "unavailable"
     elif $right.status and $right.type != "urn:creto:problem:no-such-key" then "wrong"
     elif agreed == $right then empty
     elif .status == 410 or .type == "urn:creto:problem:unknown-transaction" then "pruned"
     elif agreed | is_part_of($right; .first_commit // 0) then "pruned"
+    elif is_cut_unlike($right) then "unavailable"
     else "wrong" end;
 
 $paths | rtrimstr("\n") | split("\n") | to_entries[] | .value as $path | ($archive[.key] | agreed) as $right
-| $answers[.key] | "\(verdict($right)) \($path): \(tojson[:500]), but the archive says \($right | tojson[:500])"
+| $answers[.key] | "\(verdict($right)) \($path): \(tojson[:2000]), but the archive says \($right | tojson[:2000])"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: with signers, no crash needs a person or leaves an offence, and a node waits for a signer that is away.
-# Method: four members and a standby, with signers and short epochs.
+# Method: four members and a standby, with signers and short epochs. Nobody is jailed or replaced: the standby is dead.
 # E2E_KILLS is how often all are killed at a random moment (5).
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
@@ -27,7 +27,7 @@ passes_epochs() {
 }
 
 idle_ms=10
-make_network 4 --epoch-rounds 60 --standbys 1
+make_network 4 --epoch-rounds 60 --standbys 1 --set absent_epochs=0,replace_ms=0
 for n in "${all[@]}" 4; do
     start_signer "$n"
     wait_until 20 test -S "signer$n/socket" && works "$creto" signer add "signer$n" --home "node$n" && start_node "$n"
@@ -87,12 +87,13 @@ start_signer 3
 check 'it comes back with a new disk' goes_on 3
 check 'by a state sync' test "$(logged 3 state-synced)" -gt "$syncs"
 
-# Seat 0 dials all others, so its twin reaches them from another port.
-mkdir twin && cp -r node0/{keys,creto.conf} genesis.json twin/ && rm twin/keys/guard
+# A seat dials the higher ones, so the twin of the lowest reaches them from another port.
+lowest=$(for n in 0 1 2; do echo "$(field $n .validator_index) $n"; done | sort -n | head -n 1 | cut -d' ' -f2)
+mkdir twin && cp -r "node$lowest"/{keys,creto.conf} genesis.json twin/ && rm twin/keys/guard
 timeout 5 "$creto" start --home twin --set "api.listen=127.0.0.1:$((api_port + 9))" \
     --set "p2p.listen=127.0.0.1:$((p2p_port + 9))" 2>twin.log
 check 'a twin with the same signer reaches the others' grep -q peer-up twin.log
-kill -0 "${nodes[0]}" 2>/dev/null || start_node 0
+kill -0 "${nodes[lowest]}" 2>/dev/null || start_node "$lowest"
 check 'the chain goes on after it' goes_on 0
 check 'nobody has an offence' has_no_offence
 check 'they agree' agree "${all[@]}"

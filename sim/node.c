@@ -209,7 +209,7 @@ void cr_sim_node_submit(struct cr_sim_node *node, uint32_t tx)
 {
     node->mempool = cr_run_grow(node->mempool, &node->mempool_max, node->mempool_count + 1,
                                 sizeof node->mempool[0]);
-    node->mempool[node->mempool_count++] = tx;
+    node->mempool[node->mempool_count++] = (struct cr_sim_waiting){tx, cr_sim_node_local_us(node)};
 }
 
 /* ---- what is due ---- */

@@ -133,7 +133,10 @@ struct cr_sim_node {
     uint64_t proposals_total;
     uint64_t level_us; /* virtual time at which its degraded level was renewed */
 
-    uint32_t *mempool; /* transactions by number, oldest first */
+    struct cr_sim_waiting {
+        uint32_t number;
+        uint64_t arrived_us; /* by the clock of the node */
+    } * mempool;             /* oldest first */
     uint32_t mempool_count, mempool_max;
 
     struct cr_sim_blame restored; /* equivocations in the log at the start */

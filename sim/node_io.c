@@ -365,14 +365,15 @@ static bool verify(void *context, uint32_t peer, uint32_t lane, uint32_t request
 }
 
 /* Moves transactions from the mempool into `bytes`, oldest first, as many as fit. */
-static uint32_t fill_payload(struct cr_sim_node *node, uint8_t *bytes, uint32_t bytes_max,
-                             uint32_t *bytes_count)
+static uint32_t fill_payload(struct cr_sim_node *node, uint64_t arrived_us, uint8_t *bytes,
+                             uint32_t bytes_max, uint32_t *bytes_count)
 {
     const struct cr_sim_clients *clients = &node->sim->clients;
     uint32_t taken = 0;
     uint32_t at = 0;
     while (taken < node->mempool_count && taken < CR_PAYLOAD_TXS_MAX) {
-        const struct cr_client_tx *tx = &clients->txs[node->mempool[taken]];
+        const struct cr_client_tx *tx = &clients->txs[node->mempool[taken].number];
+        if (node->mempool[taken].arrived_us > arrived_us) break;
         if (at + 4 + tx->bytes_count > bytes_max) break;
         cr_store_le(bytes + at, tx->bytes_count, 4);
         memcpy(bytes + at + 4, tx->bytes, tx->bytes_count);
@@ -398,7 +399,7 @@ static void seal_later(struct cr_sim_node *node, struct cr_sim_body *body)
                                                          .item = body});
 }
 
-static void propose(void *context, const struct cr_header *unsigned_header)
+static void propose(void *context, const struct cr_header *unsigned_header, uint64_t arrived_us)
 {
     static struct cr_header header;
     static uint8_t bytes[CR_VERTEX_BYTES_MAX];
@@ -409,8 +410,8 @@ static void propose(void *context, const struct cr_header *unsigned_header)
     if (is_dying(node)) return;
     cr_header_copy(&header, unsigned_header);
     if (cr_sim_byz_is_liar(node->sim, node->self)) cr_sim_byz_propose(node, &header);
-    header.payload_count =
-        fill_payload(node, payload, unsigned_header->payload_bytes, &header.payload_bytes);
+    header.payload_count = fill_payload(node, arrived_us, payload, unsigned_header->payload_bytes,
+                                        &header.payload_bytes);
     header.payload_root = cr_hash_of(payload, header.payload_bytes);
     const size_t header_bytes = cr_header_encode(&header, bytes, sizeof bytes);
     const struct cr_hash digest = cr_header_digest(bytes, header_bytes);

@@ -134,6 +134,7 @@ void cr_check_order(struct cr_sim_node *node, const struct cr_effect *effect)
     }
     if (!first) return;
     check_time(node, commit);
+    cr_check_dates(node, effect);
     cr_sim_economy_on_commit(node->sim, commit);
     cr_gain_on_commit(node, commit);
     const struct cr_check_commit *before = commit_at(node->sim, commit->index - 1);

@@ -6,6 +6,7 @@
  *   disk first   a vertex is durable at its author, with all it references, before sending; its
  *                guard is at most one round behind
  *   order        each vertex is valid, above the horizon and committed once; nodes agree on leaders
+ *   dates        a write is dated at most a second early; five commits later the time is after it
  *   peers        nothing is sent to a node that is not connected
  *   forward      the commit index of a process never falls and never skips
  *   correctness  nobody sends what another one must refuse, or is blamed for what it sends
@@ -25,6 +26,7 @@ struct cr_check_commit {
     const struct cr_schedule_state *schedule; /* of leaders, after this commit */
     bool closing;
     uint32_t leader_round, gc_round;
+    uint64_t youngest_ms; /* when the last of its transactions was sent */
     struct cr_hash effects_digest;
     uint64_t checkpoint_index;
     struct cr_hash state_root;
@@ -81,6 +83,7 @@ void cr_check_order(struct cr_sim_node *node, const struct cr_effect *effect);
  * commit before. */
 void cr_check_vertices(const struct cr_sim_node *node, const struct cr_effect *effect,
                        uint32_t horizon);
+void cr_check_dates(const struct cr_sim_node *node, const struct cr_effect *effect);
 /* Fails the run if the node sends a message to a peer that is not connected, as far as it knows. */
 void cr_check_peer(const struct cr_sim_node *node, uint32_t peer);
 void cr_check_executed(const struct cr_sim_executor *executor);

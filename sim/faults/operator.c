@@ -133,7 +133,7 @@ void cr_operator_send_away(struct cr_sim_node *node)
     const uint32_t count = node->mempool_count;
     node->mempool_count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        const uint32_t number = node->mempool[i];
+        const uint32_t number = node->mempool[i].number;
         const struct cr_client_tx *tx = &node->sim->clients.txs[number];
         if (tx->of_liar) continue; /* no client waits for it */
         if (tx->of_process && node->view->committee.protocol >= CR_PROTOCOL_2)

@@ -51,6 +51,9 @@
  *  14. Optional, for a signer that signs each round only once: DRAFTED comes before SEALED. Its
  *      STORE makes the vertex durable without a signature, and only after STORED is it signed. If
  *      a restart finds that draft and not the vertex, START says so, and SEALED follows.
+ *  15. Optional: the time of a commit can be as early as `parents_ms` of a PROPOSE that it
+ *      contains. A host whose users rely on that time holds back transactions that are much
+ *      younger (docs/spec/proposing.md 4.7).
  */
 #ifndef CR_CORE_CORE_H
 #define CR_CORE_CORE_H
@@ -253,7 +256,10 @@ struct cr_effect {
     uint32_t peer;
     uint32_t body;
     union {
-        const struct cr_header *header; /* PROPOSE; valid until the next step */
+        struct {
+            const struct cr_header *header; /* PROPOSE; valid until the next step */
+            uint64_t parents_ms;            /* the timestamps of a quorum of them reach it */
+        };
         struct {
             uint64_t sequence;
             bool own, lost;

@@ -280,7 +280,8 @@ struct cr_authors cr_waits_given_up(const struct cr_core *core, uint64_t *left_u
 
 /* parents.c: chooses what our vertex of this round references (docs/spec/proposing.md 4.4). False:
  * there is no quorum of parents without gaps yet. */
-bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header);
+bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header,
+                       uint64_t *parents_ms);
 bool cr_parents_have_quorum(const struct cr_core *core, uint32_t round); /* the same, only asked */
 
 /* fetch.c: requests for missing ancestors, answers to such requests, status. */

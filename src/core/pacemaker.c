@@ -275,7 +275,8 @@ static void propose(struct cr_core *core, uint32_t round)
     header->payload_bytes = payload_max(core, round);
     header->gc_round = core->dag.gc_round;
     cr_attest_state(core, header);
-    if (!cr_parents_choose(core, round, header)) {
+    uint64_t parents_ms;
+    if (!cr_parents_choose(core, round, header, &parents_ms)) {
         CR_COVER(parents_with_gaps);
         pacemaker->wake_us = core->now_us + GAPS_US;
         return;
@@ -290,7 +291,9 @@ static void propose(struct cr_core *core, uint32_t round)
     }
     if (round > 1) cr_waits_forgive(core, round);
     pacemaker->idle_rounds = cr_core_is_idle(core) ? pacemaker->idle_rounds + 1 : 0;
-    const bool ends_pause = pacemaker->pausing && !cr_core_is_idle(core);
+    /* The pause of the others goes on if our last vertex had to stay empty (duty 15). */
+    const bool ends_pause =
+        pacemaker->pausing || (pacemaker->prompt_rounds > 0 && core->payload_pending == 0);
     count_prompt_rounds(core);
     if (pacemaker->hurried_rounds > 0) pacemaker->hurried_rounds--;
     core->own.proposal = CR_PROPOSAL_SEALING;
@@ -298,7 +301,9 @@ static void propose(struct cr_core *core, uint32_t round)
     core->own.proposed_us = core->now_us;
     if (core->own.unserved == 0) core->own.unserved = round;
     core->proposed_total++;
-    cr_core_emit(core, CR_EFFECT_PROPOSE)->header = header;
+    struct cr_effect *effect = cr_core_emit(core, CR_EFFECT_PROPOSE);
+    effect->header = header;
+    effect->parents_ms = parents_ms;
     /* The others then sign and sync their vertices while we do, and not after ours has come. */
     if (ends_pause && core->waiting > 0) cr_status_send_all(core);
 }

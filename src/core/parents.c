@@ -156,9 +156,26 @@ bool cr_parents_have_quorum(const struct cr_core *core, uint32_t round)
     return choose_parents(core, round, &parents);
 }
 
-bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header)
+/* The highest timestamp that parents of a quorum have reached. */
+static uint64_t time_of_quorum(const struct cr_core *core, const struct parents *parents)
+{
+    uint64_t highest_ms = 0;
+    for (uint32_t a = 0; a < core->validators_count; a++) {
+        if (parents->of[a] == NULL || parents->of[a]->timestamp_ms <= highest_ms) continue;
+        const uint64_t ms = parents->of[a]->timestamp_ms;
+        struct cr_authors reached = {0};
+        for (uint32_t b = 0; b < core->validators_count; b++)
+            if (parents->of[b] && parents->of[b]->timestamp_ms >= ms) cr_authors_add(&reached, b);
+        if (cr_core_quorum(core, &reached)) highest_ms = ms;
+    }
+    return highest_ms;
+}
+
+bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header,
+                       uint64_t *parents_ms)
 {
     if (round == 1) {
+        *parents_ms = core->chain.timestamp_ms;
         for (uint32_t a = 0; a < core->validators_count; a++) {
             cr_authors_add(&header->parents, a);
             header->parent_digests[a] = cr_committee_genesis_digest(core->committee, a);
@@ -168,6 +185,7 @@ bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_hea
     struct parents parents = {0};
     if (!choose_parents(core, round, &parents)) return false;
     header->parents = parents.authors;
+    *parents_ms = time_of_quorum(core, &parents);
     for (uint32_t a = 0; a < core->validators_count; a++)
         if (parents.of[a] != NULL) header->parent_digests[a] = parents.of[a]->digest;
     bool own = cr_authors_has(&header->parents, core->self);

@@ -95,6 +95,7 @@ static void commit(struct cr_host *host, const struct cr_effect *effect)
     struct cr_commit_record record = {.schedule = schedule,
                                       .scan = scan_from(host, effect->commit.record.gc_round)};
     record.schedule_bytes = count_without_last_zeros(schedule, CR_SCHEDULE_STATE_BYTES);
+    cr_freshness_on_commit(&host->freshness, &effect->commit.record, host->view.self);
     host->io.commit(host->io.context, effect, &record);
 }
 
@@ -119,7 +120,8 @@ static void perform(struct cr_host *host, const struct cr_effect *effect)
     switch (effect->kind) {
     case CR_EFFECT_PROPOSE:
         host->signing = host->view.spoken = true;
-        io->propose(io->context, effect->header);
+        io->propose(io->context, effect->header,
+                    cr_freshness_on_propose(&host->freshness, effect, cr_host_now_us(host)));
         return;
     case CR_EFFECT_STORE: store(host, effect); return;
     case CR_EFFECT_BROADCAST:

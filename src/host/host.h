@@ -119,9 +119,10 @@ struct cr_host_io {
     /* Verifies payload and signature of the last decoded vertex. cr_host_on_verified gets `lane`
      * and `request` back. False: there is no room now. -> cr_host_on_verified */
     bool (*verify)(void *context, uint32_t peer, uint32_t lane, uint32_t request);
-    /* Makes our next vertex: adds a payload to this header and signs it. -> cr_host_on_signed
+    /* Makes our next vertex: adds transactions that had arrived by `arrived_us` to this header,
+     * and signs it. -> cr_host_on_signed
      * With a signer process it only adds the payload. -> cr_host_on_drafted */
-    void (*propose)(void *context, const struct cr_header *header);
+    void (*propose)(void *context, const struct cr_header *header, uint64_t arrived_us);
     /* Has a durable draft signed, however long that takes. -> cr_host_on_draft_signed */
     void (*sign_draft)(void *context, const struct cr_event_vertex *vertex);
     void (*withdraw_draft)(void *context); /* no answer follows */

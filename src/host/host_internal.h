@@ -5,6 +5,7 @@
 
 #include "host/bars.h"
 #include "host/evidence_reporter.h"
+#include "host/freshness.h"
 #include "host/host.h"
 #include "host/jail_watch.h"
 #include "host/wall_clock.h"
@@ -65,6 +66,7 @@ struct cr_host {
     struct cr_host_io io;
     struct cr_effects effects;
     struct cr_wall_clock wall_clock;
+    struct cr_freshness freshness;
     bool stepping;
     bool signing;     /* a vertex of ours is with the signer */
     bool is_observer; /* in this epoch */

@@ -176,7 +176,7 @@ static bool verify(void *context, uint32_t peer, uint32_t lane, uint32_t request
     return true;
 }
 
-static void propose(void *context, const struct cr_header *header)
+static void propose(void *context, const struct cr_header *header, uint64_t arrived_us)
 {
     struct cr_node *node = context;
     struct cr_signer_job *job = cr_signer_new(node->signer);
@@ -184,8 +184,9 @@ static void propose(void *context, const struct cr_header *header)
     cr_header_copy(&job->header, header);
     /* The core limits the payload: to 0 bytes while the node catches up. */
     CR_ASSERT(header->payload_bytes <= CR_PAYLOAD_BYTES_MAX);
-    const size_t payload_bytes = cr_mempool_take(
-        node->mempool, job->header.round, node->payload_scratch, header->payload_bytes, &txs_count);
+    const struct cr_mempool_carrier carrier = {header->round, header->payload_bytes, arrived_us};
+    const size_t payload_bytes =
+        cr_mempool_take(node->mempool, carrier, node->payload_scratch, &txs_count);
     job->header.payload_bytes = (uint32_t)payload_bytes;
     job->header.payload_count = txs_count;
     job->vertex_bytes = cr_signer_vertex_bytes(&job->header, CR_ALG_MLDSA65);

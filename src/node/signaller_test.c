@@ -117,7 +117,8 @@ static void commit(void)
     static uint8_t bytes[CR_PAYLOAD_BYTES_MAX];
     struct cr_store_failure failure;
     uint32_t txs = 0;
-    const size_t count = cr_mempool_take(mempool, 1, bytes, sizeof bytes, &txs);
+    const struct cr_mempool_carrier carrier = {1, sizeof bytes, UINT64_MAX};
+    const size_t count = cr_mempool_take(mempool, carrier, bytes, &txs);
     const struct cr_ledger_payload payload = {
         .bytes = bytes, .bytes_count = (uint32_t)count, .txs_count = txs};
     const struct cr_ledger_commit made = {.index = cr_ledger_head(ledger)->index + 1,

@@ -240,20 +240,21 @@ bool cr_mempool_has_copy(struct cr_mempool *m, const struct cr_tx *tx)
     return has;
 }
 
-size_t cr_mempool_take(struct cr_mempool *m, uint32_t carrier, uint8_t *payload, size_t bytes_max,
+size_t cr_mempool_take(struct cr_mempool *m, struct cr_mempool_carrier carrier, uint8_t *payload,
                        uint32_t *txs_count)
 {
     size_t filled = 0;
     *txs_count = 0;
-    CR_ASSERT(carrier != NONE);
+    CR_ASSERT(carrier.round != NONE);
     pthread_mutex_lock(&m->lock);
     const uint64_t now_us = cr_now_us();
     while (m->first != NONE && *txs_count < CR_PAYLOAD_TXS_MAX) {
         const uint32_t i = m->first;
         struct entry *e = &m->entries[i];
-        if (framed_bytes(e->bytes_count) > bytes_max - filled) break;
+        if (framed_bytes(e->bytes_count) > carrier.bytes_max - filled) break;
+        if (e->arrived_us > carrier.arrived_us_max) break;
         unlink_waiting(m, i);
-        e->carrier = carrier;
+        e->carrier = carrier.round;
         cr_histogram_add(&m->delays.proposed_us, now_us - e->arrived_us);
         cr_store_le(payload + filled, e->bytes_count, 4);
         memcpy(payload + filled + 4, e->bytes, e->bytes_count);

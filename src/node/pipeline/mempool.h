@@ -40,11 +40,16 @@ bool cr_mempool_has_account(struct cr_mempool *mempool, const struct cr_hash *ac
 /* Whether the mempool has this transaction with the same signature. */
 bool cr_mempool_has_copy(struct cr_mempool *mempool, const struct cr_tx *tx);
 
-/* Fills a payload (wire/payload.h) with waiting transactions in the order of arrival, at most
- * bytes_max bytes and CR_PAYLOAD_TXS_MAX transactions. Marks them as carried by `carrier`. Returns
- * the length of the payload. */
-size_t cr_mempool_take(struct cr_mempool *mempool, uint32_t carrier, uint8_t *payload,
-                       size_t bytes_max, uint32_t *txs_count);
+struct cr_mempool_carrier {
+    uint32_t round;
+    size_t bytes_max;
+    uint64_t arrived_us_max;
+};
+/* Fills a payload (wire/payload.h) with waiting transactions in the order of arrival, within the
+ * limits of the carrier and CR_PAYLOAD_TXS_MAX. Marks them as carried. Returns the length of the
+ * payload. */
+size_t cr_mempool_take(struct cr_mempool *mempool, struct cr_mempool_carrier carrier,
+                       uint8_t *payload, uint32_t *txs_count);
 /* Makes the first waiting transaction the last, and copies it to `out`, which has room for any.
  * Returns its length; 0: none waits, or it is of the account `except`. */
 size_t cr_mempool_rotate(struct cr_mempool *mempool, const struct cr_hash *except, uint8_t *out);

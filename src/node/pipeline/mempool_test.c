@@ -29,6 +29,11 @@ static enum cr_err add(struct cr_mempool *m, uint8_t id, uint8_t account, uint64
     return cr_mempool_add(m, &tx, bytes);
 }
 
+static struct cr_mempool_carrier carrier(uint32_t round, size_t bytes_max)
+{
+    return (struct cr_mempool_carrier){round, bytes_max, UINT64_MAX};
+}
+
 static uint32_t waiting(struct cr_mempool *m)
 {
     struct cr_mempool_stats stats;
@@ -65,7 +70,7 @@ static void what_fits_no_payload_is_refused(void **state)
     struct cr_mempool_limits tight = limits;
     struct cr_mempool *m = cr_mempool_new(&tight);
     assert_int_equal(add(m, 1, 1, 10), CR_OK);
-    assert_int_equal(cr_mempool_take(m, 1, payload, tight.payload_bytes_max, &count),
+    assert_int_equal(cr_mempool_take(m, carrier(1, tight.payload_bytes_max), payload, &count),
                      sizeof payload);
     cr_mempool_free(m);
     tight.payload_bytes_max--;
@@ -86,13 +91,13 @@ static void dropped_vertices_return_their_transactions_first(void **state)
     struct cr_mempool *m = cr_mempool_new(&limits);
     for (uint8_t i = 0; i < 6; i++)
         assert_int_equal(add(m, i, i, 10), CR_OK);
-    assert_int_equal(cr_mempool_take(m, 7, payload, 2 * (TX_BYTES + 4) + 1, &count),
+    assert_int_equal(cr_mempool_take(m, carrier(7, 2 * (TX_BYTES + 4) + 1), payload, &count),
                      2 * (TX_BYTES + 4));
     assert_int_equal(count, 2);
     assert_int_equal(payload[0], TX_BYTES);
     assert_int_equal(payload[4], 0);
     assert_int_equal(payload[TX_BYTES + 8], 1);
-    cr_mempool_take(m, 8, payload, TX_BYTES + 4, &count);
+    cr_mempool_take(m, carrier(8, TX_BYTES + 4), payload, &count);
     assert_int_equal(count, 1);
     assert_int_equal(waiting(m), 3);
 
@@ -103,7 +108,7 @@ static void dropped_vertices_return_their_transactions_first(void **state)
     assert_int_equal(waiting(m), 5);
     assert_true(cr_mempool_find(m, &one.id, &carried));
     assert_false(carried);
-    cr_mempool_take(m, 9, payload, sizeof payload, &count);
+    cr_mempool_take(m, carrier(9, sizeof payload), payload, &count);
     assert_int_equal(count, 4);
     assert_true(payload[4] <= 1); /* the returned transactions come first */
     cr_mempool_free(m);
@@ -121,7 +126,7 @@ static void transactions_expire_once_they_cannot_execute(void **state)
     add(m, 1, 1, 5);
     add(m, 2, 1, 6);
     add(m, 3, 1, 7);
-    cr_mempool_take(m, 1, payload, sizeof payload, &count);
+    cr_mempool_take(m, carrier(1, sizeof payload), payload, &count);
     assert_int_equal(cr_mempool_expire(m, 4, ids, 8), 0);
     assert_int_equal(cr_mempool_expire(m, 6, ids, 8), 2);
     assert_int_equal(cr_mempool_expire(m, 6, ids, 8), 0);
@@ -156,7 +161,7 @@ static void counts_agree_after_random_calls(void **state)
             cr_mempool_remove(m, &tx.id);
             inside[id] = false;
             break;
-        case 2: cr_mempool_take(m, id, payload, sizeof payload, &count); break;
+        case 2: cr_mempool_take(m, carrier(id, sizeof payload), payload, &count); break;
         default: cr_mempool_requeue(m, id); break;
         }
         for (int k = 0; k < 256; k++)
@@ -198,13 +203,14 @@ static void a_lower_payload_limit_drops_what_does_not_fit(void **state)
     struct cr_tx small = tx_of(3, 1, 10);
     small.bytes_count--;
     assert_int_equal(add(m, 1, 1, 10), CR_OK);
-    assert_int_equal(cr_mempool_take(m, 7, bytes, sizeof bytes, &count), sizeof bytes);
+    assert_int_equal(cr_mempool_take(m, carrier(7, sizeof bytes), bytes, &count), sizeof bytes);
     assert_int_equal(add(m, 2, 1, 10), CR_OK);
     assert_int_equal(cr_mempool_add(m, &small, bytes), CR_OK);
     cr_mempool_begin_epoch(m, CR_PROTOCOL_2, sizeof bytes - 1);
     cr_mempool_requeue(m, 7);
     assert_int_equal(waiting(m), 1);
-    assert_int_equal(cr_mempool_take(m, 1, bytes, sizeof bytes - 1, &count), sizeof bytes - 1);
+    assert_int_equal(cr_mempool_take(m, carrier(1, sizeof bytes - 1), bytes, &count),
+                     sizeof bytes - 1);
     assert_int_equal(add(m, 1, 1, 10), CR_ERR_TOO_BIG);
     cr_mempool_begin_epoch(m, CR_PROTOCOL_2, sizeof bytes);
     assert_int_equal(add(m, 1, 1, 10), CR_OK);

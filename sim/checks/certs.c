@@ -131,14 +131,15 @@ void cr_certs_sent(struct cr_sim_node *node, uint32_t peer, const struct cr_epoc
 {
     struct cr_sim_votes *votes = &node->votes;
     if (cert->votes_count == 0) {
-        votes->requested++;
+        votes->requested += cert->epoch.index;
         return;
     }
     /* The first second and the one under way may be parts of one. */
     const uint64_t seconds = (node->sim->now_us - votes->started_us) / 1000000 + 2;
-    if (++votes->served[peer] <= seconds * CR_CERTIFY_SERVED_MAX) return;
-    cr_run_fail("STORM: node %" PRIu32 " gives node %" PRIu32 " %" PRIu64
-                " certificates in %" PRIu64 " seconds",
+    votes->served[peer] += cert->votes_count;
+    if (votes->served[peer] <= seconds * (CR_CERTIFY_SERVED_MAX + cert->votes_count)) return;
+    cr_run_fail("STORM: node %" PRIu32 " gives node %" PRIu32 " %" PRIu64 " votes in %" PRIu64
+                " seconds",
                 node->self, peer, votes->served[peer], seconds);
 }
 

@@ -80,7 +80,8 @@ struct cr_node_status {
     struct cr_node_sync sync; /* while syncing */
     bool probing;             /* in signing recovery (docs/spec/signing.md 4.8) */
     bool halted;
-    uint32_t leaders_absent, leaders_bad; /* validators that may not lead now, and why */
+    bool lacks_certificates, lacks_cosigner_keys; /* that its peers may have */
+    uint32_t leaders_absent, leaders_bad;         /* validators that may not lead now, and why */
     struct {
         uint64_t fast, certified, anchored, skipped;
     } slots;                  /* decided in this epoch, since the start */
@@ -150,7 +151,7 @@ struct cr_api_offence {
 /* Every result is a type of problem, and the interface has fewer than 32 of its own. */
 enum { CR_API_PROBLEMS_MAX = CR_RESULTS_END + 32 };
 
-enum { CR_API_ROUTES_MAX = 48 };
+enum { CR_API_ROUTES_MAX = 56 };
 struct cr_route_times {
     const char *path; /* static; NULL: it has had no request */
     struct cr_histogram us;
@@ -186,15 +187,15 @@ struct cr_api_backend {
     /* Has one signed; CR_NEWS_SIGNED follows. `summary` is NULL for the log. False: the state after
      * another commit comes first. */
     bool (*want_signed)(void *context, enum cr_tree_kind kind, const struct cr_summary *summary);
-    const struct cr_cosigned *cosigned; /* NULL: there are no receipts */
-    struct cr_ledger_host trials;       /* checks signatures for /v1/trials; it has no state */
-    const struct cr_genesis *genesis;   /* borrowed, outlives the API */
-    struct cr_state_db *state;          /* NULL until started */
-    struct cr_history *history;         /* NULL: the log is never pruned */
-    struct cr_index *index;             /* NULL: storage.index = none */
-    struct cr_log *log;                 /* commit records for /v1/commits */
-    struct cr_epochs *epochs;           /* certificates for /v1/epochs */
-    uint32_t newest_protocol;           /* the newest that this node supports */
+    bool has_receipts;
+    struct cr_ledger_host trials;     /* checks signatures for /v1/trials; it has no state */
+    const struct cr_genesis *genesis; /* borrowed, outlives the API */
+    struct cr_state_db *state;        /* NULL until started */
+    struct cr_history *history;       /* NULL: the log is never pruned */
+    struct cr_index *index;           /* NULL: storage.index = none */
+    struct cr_log *log;               /* commit records for /v1/commits */
+    struct cr_epochs *epochs;         /* for /v1/epochs and /v1/cosigners */
+    uint32_t newest_protocol;         /* the newest that this node supports */
 };
 
 struct cr_api_config {

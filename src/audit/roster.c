@@ -29,6 +29,9 @@ static void append_epoch(struct cr_roster *roster)
         roster->holders[roster->holders_count++] =
             (struct cr_roster_holder){chain->epoch, seat, *now};
     }
+    if (roster->stakes_count > 1 &&
+        memcmp(stakes[-1].stake, stakes->stake, sizeof stakes->stake) == 0)
+        roster->stakes_count--;
 }
 
 bool cr_roster_init(struct cr_roster *roster, const struct cr_genesis *genesis)

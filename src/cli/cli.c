@@ -209,9 +209,13 @@ int cr_cli_save_json(const char *path, const json_t *json,
 int cr_cli_save_proof(const char *path, const json_t *json, const char *checker, const char *option)
 {
     const int code = cr_cli_save_json(path, json, cr_cli_write_new);
-    if (code != CR_EXIT_OK) return code;
+    if (code == CR_EXIT_OK) cr_cli_name_checker(path, checker, option);
+    return code;
+}
+
+void cr_cli_name_checker(const char *path, const char *checker, const char *option)
+{
     char word[CR_SHELL_WORD_BYTES];
     fprintf(stderr, "creto: wrote %s; anyone can check it: %s %s %s %s\n", path, cr_shell_program(),
             checker, cr_shell_word(path, word), option);
-    return CR_EXIT_OK;
 }

@@ -83,6 +83,8 @@ json_t *cr_cli_json_or_key(const char *path, bool *is_key, int *code);
  * failure and returns the exit code. */
 int cr_cli_save_proof(const char *path, const json_t *json, const char *checker,
                       const char *option);
+void cr_cli_name_checker(const char *path, const char *checker,
+                         const char *option); /* only prints */
 
 /* ---- shared by init and localnet (init.c) ---- */
 struct cr_validator_plan {

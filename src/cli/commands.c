@@ -14,8 +14,8 @@ extern const struct cr_command cr_record_commands[], cr_query_commands[], cr_his
     cr_validator_profile_commands[], cr_proof_commands[], cr_epoch_commands[],
     cr_forensics_commands[], cr_replay_commands[], cr_debug_commands[], cr_watch_commands[],
     cr_offline_commands[], cr_file_commands[], cr_trust_commands[], cr_policy_commands[],
-    cr_tlog_commands[], cr_gateway_commands[], cr_token_commands[], cr_bench_commands[],
-    cr_version_commands[];
+    cr_tlog_commands[], cr_receipt_commands[], cr_reconcile_commands[], cr_gateway_commands[],
+    cr_token_commands[], cr_bench_commands[], cr_version_commands[];
 
 /* In the order of the help. Each ends with a row of zeros. */
 static const struct cr_command *const tables[] = {cr_record_commands,
@@ -53,6 +53,8 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_validator_profile_commands,
                                                   cr_trust_commands,
                                                   cr_policy_commands,
+                                                  cr_receipt_commands,
+                                                  cr_reconcile_commands,
                                                   cr_tlog_commands,
                                                   cr_proof_commands,
                                                   cr_epoch_commands,
@@ -64,7 +66,6 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_version_commands};
 
 const struct cr_subject cr_subjects[] = {
-    {"Try it", "localnet", "A network of validators on this machine"},
     {"Write and read", "put", NULL},
     {NULL, "get", NULL},
     {NULL, "delete", NULL},
@@ -80,7 +81,8 @@ const struct cr_subject cr_subjects[] = {
     {NULL, "group", "Accounts that several members control together"},
     {NULL, "organisation", "Quotas of organisations"},
     {NULL, "prefix", "Keys of records that are reserved for an account"},
-    {"Found a network and run a node", "init", NULL},
+    {"Found a network and run a node", "localnet", "A network of validators on this machine"},
+    {NULL, "init", NULL},
     {NULL, "genesis", "The file with which a network begins"},
     {NULL, "start", NULL},
     {NULL, "status", NULL},
@@ -97,6 +99,8 @@ const struct cr_subject cr_subjects[] = {
     {NULL, "decider", "The account that decides on validators and settings"},
     {NULL, "protocol", "The version of the rules"},
     {"Audit", "trust", "The file with which creto-verify checks receipts"},
+    {NULL, "receipt", "Receipts of validators that have since been replaced"},
+    {NULL, "reconcile", NULL},
     {NULL, "tlog", "The transparency log of all transactions"},
     {NULL, "export", NULL},
     {NULL, "proof", "Proofs of records"},

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(core
-    SOURCES core.c emit.c arrival.c event.c image.c recording.c attest.c ballot.c certify.c copies.c pacemaker.c parents.c fetch.c
+    SOURCES core.c emit.c arrival.c event.c image.c recording.c attest.c ballot.c cert_search.c certify.c copies.c pacemaker.c parents.c fetch.c
         hash.c range.c signing_recovery.c stats.c vertex_memory.c waits.c
         bar/bar.c bar/record.c sync/sync.c sync/sync_requests.c sync/sync_peers.c sync/sync_claims.c sync/sync_confirm.c
     TESTS arrival_test.c fast_test.c golden_test.c hostile_test.c idle_test.c parents_test.c attest_test.c ballot_test.c

@@ -3,11 +3,17 @@
 
 #include <string.h>
 
+#include "core/cert_search.h"
+
 enum {
     SECOND_US = 1000 * 1000,
     SHOW_US =
         SECOND_US, /* own votes are sent again at this interval until there is a certificate */
     REMIND_US = 10 * SHOW_US, /* the newest one also afterwards, for nodes on another branch */
+    /* Votes in the certificates that are requested: in one batch, and in a second. Two of our
+     * seconds can overlap one of the peer. */
+    BATCH_VOTES = 256,
+    FETCHED_MAX = CR_CERTIFY_SERVED_MAX / 2 - 2 * BATCH_VOTES,
     NOBODY = CR_VALIDATORS_MAX,
     FIRST_EPOCH = 1, /* begins with the genesis, which needs no votes */
 };
@@ -30,11 +36,11 @@ struct cr_certify {
     struct cr_authors others; /* members of the running epoch that say they are on another branch */
     uint64_t show_us, remind_us, ask_us, second_us;
     bool refuted;
-    uint64_t cursor;                     /* of the search for missing certificates ... */
-    uint64_t cursor_end;                 /* ... the last epoch that it looks at, and ... */
-    uint32_t searches;                   /* ... how often it has begun again */
-    uint64_t asked;                      /* epoch whose certificate was requested, 0: none ... */
-    uint32_t asked_peer;                 /* ... from this peer */
+    struct cr_cert_search search;
+    uint32_t turn;             /* the peer from which missing certificates are requested now */
+    uint32_t fetched;          /* votes in those, in this second */
+    uint32_t seats;            /* of the running epoch */
+    struct cr_authors members; /* the others of them that have stake */
     uint64_t doubted[CR_VALIDATORS_MAX]; /* epoch whose certificate is requested from a peer because
                                             its vote differs from ours; 0: none */
     uint32_t served[CR_VALIDATORS_MAX], old_votes[CR_VALIDATORS_MAX]; /* in this second */
@@ -57,6 +63,9 @@ struct cr_certify *cr_certify_init(struct cr_arena *arena, const struct cr_hash 
     c->self = NOBODY;
     c->stats.certified = FIRST_EPOCH;
     c->votes = votes;
+    c->search.context = host->context;
+    c->search.has = host->has;
+    c->search.next = host->next_epoch;
     for (size_t i = 0; i < CR_CERTIFY_OPEN; i++)
         c->tallies[i].signatures = signatures + i * seats_max * CR_MLDSA65_SIG_BYTES;
     return c;
@@ -210,6 +219,15 @@ static void load_certificate(struct cr_certify *c, struct tally *tally)
     if (tally->done) add_certificate(c, &cert);
 }
 
+static void note_members(struct cr_certify *c)
+{
+    uint64_t stake[CR_VALIDATORS_MAX];
+    c->seats = c->host.stakes(c->host.context, c->epoch, stake);
+    c->members = (struct cr_authors){0};
+    for (uint32_t seat = 0; seat < c->seats; seat++)
+        if (stake[seat] > 0 && seat != c->self) cr_authors_add(&c->members, seat);
+}
+
 enum cr_err cr_certify_begin(struct cr_certify *c, const struct cr_epoch *epoch, uint32_t self,
                              bool may_sign)
 {
@@ -222,6 +240,7 @@ enum cr_err cr_certify_begin(struct cr_certify *c, const struct cr_epoch *epoch,
     c->self = self;
     c->show_us = c->ask_us = 0;
     c->others = (struct cr_authors){0};
+    note_members(c);
     if (c->stats.certified < cr_era_start(c->epoch))
         c->stats.certified = cr_era_start(c->epoch) - 1;
     if (epoch->number == FIRST_EPOCH) return CR_OK;
@@ -369,23 +388,54 @@ static enum cr_certify_verdict on_vote(struct cr_certify *c, uint32_t peer,
     return CR_CERTIFY_FINE;
 }
 
-static enum cr_certify_verdict send_certificate(struct cr_certify *c, uint32_t peer, uint64_t epoch)
+/* The index of a request is the number of epochs that it asks for. */
+static enum cr_certify_verdict send_certificates(struct cr_certify *c, uint32_t peer,
+                                                 const struct cr_epoch *request)
 {
     struct cr_message message = {.type = CR_MESSAGE_EPOCH_CERT};
-    if (c->served[peer]++ >= CR_CERTIFY_SERVED_MAX)
-        return refuse(c, CR_CERTIFY_TOO_MANY); /* the peer requests it again */
-    if (c->host.get(c->host.context, epoch, &message.epoch_cert))
+    for (uint64_t i = 0; i < cr_min(request->index, CR_CERTIFY_BATCH_MAX); i++) {
+        if (c->served[peer] >= CR_CERTIFY_SERVED_MAX)
+            return refuse(c, CR_CERTIFY_TOO_MANY); /* the peer requests it again */
+        if (!c->host.get(c->host.context, request->number + i, &message.epoch_cert)) continue;
+        c->served[peer] += message.epoch_cert.votes_count;
         c->host.send(c->host.context, peer, &message);
+    }
     return CR_CERTIFY_FINE;
 }
 
-/* Whether this certificate was requested from this peer. */
-static bool was_asked(struct cr_certify *c, uint32_t peer, uint64_t epoch)
+static void request_batch(struct cr_certify *c, uint32_t peer, struct cr_cert_batch batch)
 {
-    const bool missing = c->asked == epoch && c->asked_peer == peer;
+    const struct cr_message message = {
+        .type = CR_MESSAGE_EPOCH_CERT,
+        .epoch_cert.epoch = {.number = batch.first, .index = batch.count}};
+    if (batch.count > 0) c->host.send(c->host.context, peer, &message);
+}
+
+static void request_missing(struct cr_certify *c)
+{
+    uint32_t count_max =
+        (uint32_t)cr_min(BATCH_VOTES / cr_max32(c->seats, 1), CR_CERTIFY_BATCH_MAX);
+    if (c->fetched >= FETCHED_MAX) return;
+    if (!c->host.serves_batches(c->host.context, c->turn)) count_max = 1;
+    request_batch(c, c->turn, cr_cert_search_next(&c->search, c->turn, c->epoch, count_max));
+}
+
+bool cr_certify_is_owed(const struct cr_certify *c, uint32_t peer)
+{
+    return c->search.passes[peer].owed > 0;
+}
+
+/* Whether this certificate was requested from this peer. */
+static bool was_asked(struct cr_certify *c, uint32_t peer, const struct cr_epoch_cert *cert)
+{
+    const uint64_t epoch = cert->epoch.number;
+    const bool missing = cr_cert_search_take(&c->search, peer, epoch);
     const bool doubted = c->doubted[peer] == epoch;
     const bool before = c->doubted[peer] == epoch + 1;
-    if (missing) c->asked = c->ask_us = 0; /* request the next one at once */
+    if (missing && peer == c->turn) {
+        c->fetched += cert->votes_count;
+        if (cr_cert_search_goes_on(&c->search, peer, epoch)) request_missing(c);
+    }
     if (doubted) c->doubted[peer] = 0;
     return missing || doubted || before;
 }
@@ -396,9 +446,11 @@ static enum cr_certify_verdict on_cert(struct cr_certify *c, uint32_t peer,
     const uint64_t number = cert->epoch.number;
     uint64_t before[CR_VALIDATORS_MAX];
     struct cr_committee signers;
-    if (cert->votes_count == 0) return send_certificate(c, peer, number); /* a request */
-    if (!was_asked(c, peer, number)) return refuse(c, CR_CERTIFY_UNASKED);
+    if (cert->votes_count == 0) return send_certificates(c, peer, &cert->epoch); /* a request */
+    if (!was_asked(c, peer, cert)) return refuse(c, CR_CERTIFY_UNASKED);
     if (has(c, number) && says_ours(c, &cert->epoch)) return CR_CERTIFY_FINE;
+    /* In an earlier era it may be of the abandoned branch, which had other members. */
+    if (number < cr_era_start(c->epoch) && !says_ours(c, &cert->epoch)) return CR_CERTIFY_FINE;
     const struct cr_hash origin = cr_epoch_origin(&c->genesis_id, &cert->epoch);
     const uint32_t seats = c->host.stakes(c->host.context, number - 1, before);
     if (cr_committee_init(&signers, &origin, number - 1, before, seats) != CR_OK)
@@ -413,12 +465,10 @@ static enum cr_certify_verdict on_cert(struct cr_certify *c, uint32_t peer,
 enum cr_certify_verdict cr_certify_receive(struct cr_certify *c, uint32_t peer,
                                            const struct cr_message *message)
 {
-    /* The abandoned branch has valid votes on epochs before a recovery. */
     const struct cr_epoch_cert *cert = &message->epoch_cert;
-    if (cert->votes_count > 0 && cert->epoch.number < cr_era_start(c->epoch))
-        return CR_CERTIFY_FINE;
-    return message->type == CR_MESSAGE_EPOCH_VOTE ? on_vote(c, peer, &message->epoch_cert)
-                                                  : on_cert(c, peer, &message->epoch_cert);
+    if (message->type == CR_MESSAGE_EPOCH_CERT) return on_cert(c, peer, cert);
+    /* The abandoned branch has valid votes on epochs before a recovery. */
+    return cert->epoch.number < cr_era_start(c->epoch) ? CR_CERTIFY_FINE : on_vote(c, peer, cert);
 }
 
 /* ---- what is repeated ---- */
@@ -445,45 +495,6 @@ static void store_again(struct cr_certify *c)
     }
 }
 
-/* The next epoch whose certificate is missing here, in turn; 0: none. A search ends at the epoch
- * that was the newest when it began. A new epoch has no certificate at first, so with short epochs
- * the search would otherwise only find the newest one (seed 0x8ae75c of swarm). */
-static uint64_t find_missing(struct cr_certify *c)
-{
-    while (c->stats.certified < c->epoch && has(c, c->stats.certified + 1))
-        c->stats.certified++;
-    const uint64_t from = c->stats.certified + 1;
-    for (uint64_t left = c->epoch - c->stats.certified; left > 0; left--) {
-        if (c->cursor < from || c->cursor > c->cursor_end) {
-            c->cursor = from;
-            c->cursor_end = c->epoch;
-            c->searches++;
-        }
-        const uint64_t epoch = c->cursor++;
-        if (!has(c, epoch)) return epoch;
-    }
-    return 0;
-}
-
-static void request_certificate(struct cr_certify *c, uint32_t peer, uint64_t epoch)
-{
-    const struct cr_message message = {.type = CR_MESSAGE_EPOCH_CERT,
-                                       .epoch_cert.epoch = {.number = epoch, .index = 1}};
-    c->host.send(c->host.context, peer, &message);
-}
-
-/* Each time that the search begins again, a certificate is requested from the next peer. Two
- * independent counters could pair an epoch with the same silent peer for ever (seed 0x26 of
- * byz). */
-static uint32_t choose_peer(const struct cr_certify *c, const struct cr_authors *up)
-{
-    uint64_t place = (c->asked + c->searches) % cr_authors_count(up);
-    uint32_t peer = cr_authors_next(up, 0);
-    for (; place > 0; place--)
-        peer = cr_authors_next(up, peer + 1);
-    return peer;
-}
-
 /* The vote of this peer differs from ours: requests the certificate of that epoch. There may never
  * be one, if too few validators are on its branch, so the one before is requested, too. The peer
  * also gets our vote on that epoch: if it is far behind, our newest vote tells it nothing. */
@@ -492,8 +503,8 @@ static void request_proof(struct cr_certify *c, uint32_t peer)
     const uint64_t epoch = c->doubted[peer];
     const struct tally *tally = find_tally(c, epoch);
     if (epoch == 0) return;
-    request_certificate(c, peer, epoch);
-    if (epoch > FIRST_EPOCH + 1) request_certificate(c, peer, epoch - 1);
+    request_batch(c, peer, (struct cr_cert_batch){epoch, 1});
+    if (epoch > FIRST_EPOCH + 1) request_batch(c, peer, (struct cr_cert_batch){epoch - 1, 1});
     if (!tally)
         show_old_vote(c, epoch, peer);
     else if (has_signed(c, tally))
@@ -502,10 +513,13 @@ static void request_proof(struct cr_certify *c, uint32_t peer)
 
 static void request_certificates(struct cr_certify *c, const struct cr_authors *up)
 {
-    c->asked = find_missing(c);
+    while (c->stats.certified < c->epoch && has(c, c->stats.certified + 1))
+        c->stats.certified++;
+    c->stats.is_behind = cr_cert_search_is_behind(&c->search, &c->members, c->epoch);
     if (cr_authors_is_empty(up)) return;
-    c->asked_peer = choose_peer(c, up);
-    if (c->asked > 0) request_certificate(c, c->asked_peer, c->asked);
+    c->turn = cr_authors_next(up, c->turn + 1);
+    if (c->turn == CR_VALIDATORS_MAX) c->turn = cr_authors_next(up, 0);
+    request_missing(c);
     for (uint32_t peer = cr_authors_next(up, 0); peer < CR_VALIDATORS_MAX;
          peer = cr_authors_next(up, peer + 1))
         request_proof(c, peer);
@@ -537,6 +551,7 @@ void cr_certify_run(struct cr_certify *c, const struct cr_authors *up, uint64_t 
     if (c->epoch == 0) return;
     if (now_us >= c->second_us) {
         c->second_us = now_us + SECOND_US;
+        c->fetched = 0;
         memset(c->served, 0, sizeof c->served);
         memset(c->old_votes, 0, sizeof c->old_votes);
     }

@@ -18,10 +18,11 @@
 #include "wire/message.h"
 
 enum {
-    CR_CERTIFY_OPEN = 16, /* newest epochs, for which votes are collected */
-    /* Per peer and second: certificates that are sent to it, and votes of it on older epochs. Both
-     * cost reads. */
-    CR_CERTIFY_SERVED_MAX = 16,
+    CR_CERTIFY_OPEN = 16,      /* newest epochs, for which votes are collected */
+    CR_CERTIFY_BATCH_MAX = 32, /* certificates for one request */
+    /* Per peer and second: votes in the certificates that are sent to it, and votes of it on older
+     * epochs. Both cost reads. */
+    CR_CERTIFY_SERVED_MAX = 10000,
     CR_CERTIFY_OLD_VOTES_MAX = 1,
 };
 
@@ -40,6 +41,8 @@ struct cr_certify_host {
     /* Fills in the stakes of an epoch by seat, [CR_VALIDATORS_MAX]. Returns how many; 0: not
      * known. */
     uint32_t (*stakes)(void *context, uint64_t epoch, uint64_t *stake);
+    uint64_t (*next_epoch)(void *context, uint64_t epoch); /* of an earlier one, in any era */
+    bool (*serves_batches)(void *context, uint32_t peer);
     /* Whether an earlier epoch began like this here. */
     bool (*is_ours)(void *context, const struct cr_epoch *epoch);
     /* Whether we have made another commit of this index. */
@@ -75,6 +78,7 @@ enum cr_certify_refusal {
 
 struct cr_certify_stats {
     uint64_t certified;         /* certificates of all epochs up to here are stored */
+    bool is_behind;             /* it lacks older ones that a member may have, of any era */
     uint64_t conflicts;         /* validators that have signed two ends of one epoch */
     struct cr_authors differed; /* validators that have signed another end or made another commit */
     uint64_t verified;          /* signatures of votes that were verified, alone or in a
@@ -102,6 +106,8 @@ enum cr_certify_verdict {
     CR_CERTIFY_FORM,     /* malformed: no correct node sends it */
     CR_CERTIFY_BAD,      /* a wrong signature */
 };
+/* Whether a certificate of this peer may be the answer to a batch. */
+bool cr_certify_is_owed(const struct cr_certify *certify, uint32_t peer);
 /* An EPOCH_VOTE or EPOCH_CERT of a peer. */
 enum cr_certify_verdict cr_certify_receive(struct cr_certify *certify, uint32_t peer,
                                            const struct cr_message *message);

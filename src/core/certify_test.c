@@ -31,6 +31,7 @@ struct node {
     uint32_t evidence;         /* votes kept */
     uint64_t decided;          /* commits, all of branch 0 */
     bool disk_full, deaf, signer_down;
+    uint64_t kept_epoch; /* the last one before a recovery; 0: there was none */
     uint64_t voted_epoch;
     struct cr_hash voted_origin;
     struct cr_epoch said[EPOCHS]; /* how each epoch began here */
@@ -58,6 +59,19 @@ static uint32_t stakes(void *context, uint64_t epoch, uint64_t *stake)
     for (uint32_t i = 0; i < NODES; i++)
         stake[i] = 1;
     return NODES;
+}
+
+/* The first era has had `kept_epoch` epochs. */
+static uint64_t next_epoch(void *context, uint64_t epoch)
+{
+    const struct node *node = context;
+    return epoch == node->kept_epoch ? CR_ERA_EPOCHS : epoch + 1;
+}
+
+static bool serves_batches(void *context, uint32_t peer)
+{
+    (void)context, (void)peer;
+    return true;
 }
 
 static bool is_ours(void *context, const struct cr_epoch *epoch)
@@ -178,6 +192,8 @@ static void start(struct node *node)
 {
     const struct cr_certify_host host = {.context = node,
                                          .stakes = stakes,
+                                         .next_epoch = next_epoch,
+                                         .serves_batches = serves_batches,
                                          .is_ours = is_ours,
                                          .is_other = is_other,
                                          .sign = sign,
@@ -722,25 +738,76 @@ static void requests_are_limited(void **state)
                                    .epoch_cert.epoch = {.number = 2, .index = 1}};
     enter_all(2);
     run(&everybody, 2);
-    uint32_t given[3];
-    for (uint32_t second = 0; second < 3; second++) {
-        for (uint32_t i = 0; i < 1000; i++)
+    const uint32_t served = CR_CERTIFY_SERVED_MAX / 5; /* a certificate has five votes */
+    for (uint32_t second = 0; second < 2; second++) {
+        const uint32_t before = mail_count;
+        for (uint32_t i = 0; i < served + 1000; i++)
             assert_int_equal(cr_certify_receive(nodes[0].certify, 5, &ask), CR_CERTIFY_FINE);
-        given[second] = mail_count;
+        assert_int_equal(mail_count - before, served);
         now_us += SECOND_US;
         cr_certify_run(nodes[0].certify, &alone, now_us);
     }
-    assert_true(given[0] > 0 && given[0] <= 16);
-    assert_int_equal(given[2] - given[1], given[1] - given[0]);
-    assert_int_equal(given[1] - given[0], 16);
-    const struct cr_certify_stats stats = cr_certify_stats(nodes[0].certify);
-    assert_int_equal(stats.refused[CR_CERTIFY_TOO_MANY], 3 * (1000 - 16));
+    assert_int_equal(cr_certify_stats(nodes[0].certify).refused[CR_CERTIFY_TOO_MANY], 2 * 1000);
+}
+
+static void lose_certificates(uint32_t i)
+{
+    stop(&nodes[i]);
+    memset(nodes[i].certs, 0, sizeof nodes[i].certs);
+    start(&nodes[i]);
+}
+
+/* A node with a new disk says that it is behind, and gets all certificates by one request. One that
+ * no member has keeps it behind only until it has asked each of them twice. */
+static void a_new_disk_is_behind_until_it_has_what_the_others_have(void **state)
+{
+    (void)state;
+    const struct cr_authors nobody = {0};
+    for (uint64_t number = 2; number < EPOCHS; number++) {
+        enter_all(number);
+        run(&everybody, 1);
+    }
+    for (uint32_t is_lost = 0; is_lost < 2; is_lost++) {
+        for (uint32_t i = 0; is_lost && i < NODES; i++)
+            nodes[i].certs[5].bytes_count = 0;
+        lose_certificates(0);
+        enter(0, EPOCHS - 1, 0);
+        cr_certify_run(nodes[0].certify, &nobody, now_us);
+        assert_true(cr_certify_stats(nodes[0].certify).is_behind);
+        run(&everybody, 3);
+        assert_true(has(&nodes[0], 2) && has(&nodes[0], EPOCHS - 1));
+        assert_int_equal(cr_certify_stats(nodes[0].certify).is_behind, is_lost);
+    }
+    const struct cr_authors most = without(3);
+    run(&most, 30);
+    assert_true(cr_certify_stats(nodes[0].certify).is_behind);
+    run(&everybody, 30);
+    assert_false(cr_certify_stats(nodes[0].certify).is_behind);
+}
+
+/* Epochs 2 and 3 are kept, but the peers have ended epoch 2 on another branch. */
+static void certificates_of_an_earlier_era_are_fetched_if_they_are_kept(void **state)
+{
+    (void)state;
+    for (uint64_t number = 2; number < 5; number++) {
+        for (uint32_t i = 1; i < NODES; i++)
+            enter(i, number, number > 2);
+        nodes[0].said[number] = epoch_of(number, 0);
+        const struct cr_authors peers = without(0);
+        run(&peers, 1);
+    }
+    nodes[0].kept_epoch = 3;
+    enter(0, CR_ERA_EPOCHS, 0);
+    run(&everybody, 12);
+    assert_true(has(&nodes[0], 2) && !has(&nodes[0], 3) && !has(&nodes[0], 4));
+    expect_halts(no_halts);
 }
 
 /* Six nodes certify an epoch that node 0 has left out by a recovery. */
 static void an_abandoned_branch_halts_nobody(void **state)
 {
     (void)state;
+    nodes[0].kept_epoch = 1;
     enter(0, CR_ERA_EPOCHS, 0);
     for (uint32_t i = 1; i < NODES; i++)
         enter(i, 2, 1);
@@ -781,6 +848,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_vote_that_failed_comes_before_the_next, begin, end),
+        cmocka_unit_test_setup_teardown(a_new_disk_is_behind_until_it_has_what_the_others_have,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(certificates_of_an_earlier_era_are_fetched_if_they_are_kept,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(an_abandoned_branch_halts_nobody, begin, end),
         cmocka_unit_test_setup_teardown(every_node_gets_all_certificates, begin, end),
         cmocka_unit_test_setup_teardown(f_faulty_votes_halt_no_node, begin, end),

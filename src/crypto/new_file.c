@@ -10,13 +10,31 @@
 #include <unistd.h>
 
 struct file {
-    const char *path, *folder, *bytes;
-    size_t count;
+    const char *path, *folder;
+    cr_new_file_writer *write;
+    void *context;
     enum cr_readers readers;
     bool has_name;
 };
 
+struct contents {
+    const char *bytes;
+    size_t count;
+};
+
 /* The static functions return 0 or an error number. */
+
+static int write_contents(void *context, int fd)
+{
+    const struct contents *contents = context;
+    for (size_t done = 0; done < contents->count;) {
+        const ssize_t wrote = write(fd, contents->bytes + done, contents->count - done);
+        if (wrote < 0 && errno == EINTR) continue;
+        if (wrote <= 0) return wrote == 0 ? EIO : errno;
+        done += (size_t)wrote;
+    }
+    return 0;
+}
 
 static int fill(const struct file *file, int fd)
 {
@@ -25,12 +43,8 @@ static int fill(const struct file *file, int fd)
     if (file->readers == CR_READERS_OWNER && (made.st_mode & 0777) != CR_READERS_OWNER &&
         fchmod(fd, CR_READERS_OWNER) != 0)
         return errno;
-    for (size_t done = 0; done < file->count;) {
-        const ssize_t wrote = write(fd, file->bytes + done, file->count - done);
-        if (wrote < 0 && errno == EINTR) continue;
-        if (wrote <= 0) return wrote == 0 ? EIO : errno;
-        done += (size_t)wrote;
-    }
+    const int error = file->write(file->context, fd);
+    if (error != 0) return error;
     return fsync(fd) == 0 ? 0 : errno;
 }
 
@@ -70,9 +84,15 @@ static int sync_folder(const struct file *file)
 
 bool cr_new_file(const char *path, const void *bytes, size_t count, enum cr_readers readers)
 {
+    return cr_new_file_with(path, write_contents, &(struct contents){bytes, count}, readers);
+}
+
+bool cr_new_file_with(const char *path, cr_new_file_writer *write, void *context,
+                      enum cr_readers readers)
+{
     char copy[PATH_MAX];
     int error = snprintf(copy, sizeof copy, "%s", path) < PATH_MAX ? 0 : ENAMETOOLONG;
-    struct file file = {path, dirname(copy), bytes, count, readers, false};
+    struct file file = {path, dirname(copy), write, context, readers, false};
     if (lstat(path, &(struct stat){0}) == 0) error = EEXIST; /* also on a full disk */
     if (error == 0) error = write_then_name(&file);
     if (error == 0 && !file.has_name) error = name_then_write(&file);

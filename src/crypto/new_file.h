@@ -14,5 +14,10 @@ enum cr_readers {
  * whole file or none, except without /proc or O_TMPFILE, as on NFS and FAT. */
 CR_MUST_CHECK bool cr_new_file(const char *path, const void *bytes, size_t count,
                                enum cr_readers readers);
+/* The same for contents that need not fit into memory. The writer returns 0 or an error number. It
+ * may be called a second time, with another file. */
+typedef int cr_new_file_writer(void *context, int fd);
+CR_MUST_CHECK bool cr_new_file_with(const char *path, cr_new_file_writer *write, void *context,
+                                    enum cr_readers readers);
 
 #endif

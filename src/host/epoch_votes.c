@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "host/host_internal.h"
+#include "ledger/epochs/eras.h"
 #include "ledger/epochs/validators.h"
 
 /* ---- the executed state ---- */
@@ -50,6 +51,18 @@ static uint32_t stakes_of(void *context, uint64_t epoch, uint64_t *stake)
     for (uint32_t seat = 0; known && seat < stakes.count; seat++)
         stake[seat] = stakes.stake[seat];
     return known ? stakes.count : 0;
+}
+
+/* If the state cannot be read, the rest of an earlier era is left out. */
+static uint64_t next_epoch(void *context, uint64_t epoch)
+{
+    const struct cr_host *host = context;
+    const struct cr_log_reader *log = &host->io.log;
+    const uint64_t running = host->view.epoch.number;
+    if (epoch >= cr_era_start(running)) return epoch + 1;
+    if (log->begin(log->context) != CR_OK) return cr_era_start(running);
+    const uint64_t next = cr_eras_next_epoch(log->state(log->context), epoch, running);
+    return log->end(log->context) == CR_OK ? next : cr_era_start(running);
 }
 
 static bool is_other(void *context, uint64_t index, const struct cr_hash *digest)
@@ -122,6 +135,12 @@ static void send_to(void *context, uint32_t peer, const struct cr_message *messa
     (void)!host->io.send(host->io.context, peer, CR_STREAM_SYNC, message);
 }
 
+static bool serves_batches(void *context, uint32_t peer)
+{
+    const struct cr_host *host = context;
+    return !cr_authors_has(&host->view.older, peer);
+}
+
 static void on_refuted(void *context)
 {
     cr_host_step(context, &(struct cr_event){.kind = CR_EVENT_REFUTED});
@@ -159,6 +178,8 @@ struct cr_certify *cr_host_init_votes(struct cr_arena *arena, struct cr_host *ho
 {
     const struct cr_certify_host table = {.context = host,
                                           .stakes = stakes_of,
+                                          .next_epoch = next_epoch,
+                                          .serves_batches = serves_batches,
                                           .is_ours = is_ours,
                                           .is_other = is_other,
                                           .sign = sign,

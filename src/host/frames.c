@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* frames.c: checks the frames of peers and passes their messages to the core. */
 #include "host/host_internal.h"
-#include "wire/cosign_message.h"
+#include "wire/keys_message.h"
 
 /* After this node was paused, a correct peer sends everything in its queues, and this node may have
  * all of it already. That must not exceed the budget for useless frames. */
@@ -36,11 +36,14 @@ static bool is_within_budget(struct cr_host *host, uint32_t peer, uint64_t now_u
 }
 
 /* Ranges and requests for them are not charged: the queue for answers from the log limits the
- * requests, and we accept only ranges that we have requested. */
-static bool is_charged(const struct cr_host *host, uint32_t peer, enum cr_message_type type)
+ * requests, and we accept only ranges that we have requested. Nor are certificates that we
+ * have requested. */
+static bool is_charged(const struct cr_host *host, uint32_t peer, const struct cr_message *message)
 {
-    if (type == CR_MESSAGE_RANGE) return host->ranges.owed[peer] == 0;
-    return type != CR_MESSAGE_SYNC;
+    if (message->type == CR_MESSAGE_RANGE) return host->ranges.owed[peer] == 0;
+    if (message->type == CR_MESSAGE_EPOCH_CERT && message->epoch_cert.votes_count > 0)
+        return !cr_certify_is_owed(host->view.certify, peer);
+    return message->type != CR_MESSAGE_SYNC;
 }
 
 /* NULL: the peer has sent none on this connection. */
@@ -168,7 +171,8 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
         cr_host_take_peer_tx(host, peer, bytes, count);
         return true;
     }
-    if (cr_cosign_message_decode(bytes, count, &(struct cr_cosign_message){0})) {
+    if (cr_cosign_message_decode(bytes, count, &(struct cr_cosign_message){0}) ||
+        cr_keys_message_decode(bytes, count, &(struct cr_keys_message){0})) {
         cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
         if (host->io.take_cosignature)
             host->io.take_cosignature(host->io.context, peer, bytes, count);
@@ -185,7 +189,7 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
     message.with_slices = !cr_authors_has(&host->view.older, peer);
     if (message.type != CR_MESSAGE_VERTEX) {
         if (!host->io.has_room(host->io.context)) return pause_peer(host, peer);
-        if (is_charged(host, peer, message.type))
+        if (is_charged(host, peer, &message))
             cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
         on_message(host, peer, &message);
         return true;

@@ -162,7 +162,7 @@ struct cr_host_io {
      * `take_tx` verifies the signature of a peer's transaction, and then submits it. */
     void (*send_tx)(void *context, uint32_t peer, const uint8_t *frame, size_t count);
     void (*take_tx)(void *context, const struct cr_tx *tx, const uint8_t *bytes);
-    /* A well-formed COSIGNATURE (wire/cosign_message.h). May be NULL. */
+    /* A well-formed COSIGNATURE or KEYS (wire/cosign_message.h, keys_message.h). May be NULL. */
     void (*take_cosignature)(void *context, uint32_t peer, const uint8_t *frame, size_t count);
 
     /* ---- commits ---- */

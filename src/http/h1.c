@@ -21,6 +21,7 @@ static const char *reason_of(unsigned status)
                  {403, "Forbidden"},
                  {404, "Not Found"},
                  {405, "Method Not Allowed"},
+                 {409, "Conflict"},
                  {410, "Gone"},
                  {413, "Content Too Large"},
                  {415, "Unsupported Media Type"},

@@ -3,13 +3,13 @@ cr_layer(ledger
     SOURCES accounts.c bulk.c check.c effects.c entry.c journal.c ledger.c named_entry.c ops.c prepare.c read.c
         result.c root.c rules.c state_memory.c state_proof.c summary.c tlog.c trial.c view.c
         draft/account_rules.c draft/decisions.c draft/elections.c draft/members.c
-        epochs/clock.c epochs/protocol.c epochs/recovery.c epochs/signal.c epochs/validators.c
+        epochs/clock.c epochs/eras.c epochs/lost.c epochs/protocol.c epochs/recovery.c epochs/signal.c epochs/validators.c
         governance/account_keys.c governance/admission.c governance/allowance.c governance/approvals.c
         governance/decider.c governance/groups.c governance/key_rules.c governance/organisations.c
         governance/prefixes.c governance/profile_rule.c governance/proposals.c governance/seats.c
         governance/settings.c governance/used_keys.c
         staking/amounts.c staking/economy.c staking/epoch_end.c staking/evidence_rule.c staking/fees.c
-        staking/goals.c staking/invariants.c staking/member_rules.c staking/money_rules.c staking/offences.c
+        staking/goals.c staking/invariants.c staking/member_rules.c staking/money_rules.c staking/movements.c staking/offences.c
         staking/replacement.c staking/reputation.c staking/rewards.c staking/service.c staking/slashing.c
         staking/stake.c staking/target.c staking/vacancy.c staking/votes.c
         tree/subtree.c tree/tree.c tree/tree_hash.c tree/tree_memory.c tree/tree_proof.c tree/tree_readers.c

@@ -47,7 +47,8 @@ static void check_recent(const struct walk *walk, const struct cr_state_value *v
     const uint64_t ttl_max =
         recent.commit_index > 0 ? CR_TX_TTL_MAX : walk->genesis->params.tx_ttl_max;
     CR_ASSERT(recent.valid_until_commit >= walk->head->index);
-    CR_ASSERT(recent.valid_until_commit <= walk->head->index + ttl_max);
+    CR_ASSERT(recent.valid_until_commit <= walk->head->index + ttl_max ||
+              recent.result == CR_RESULT_VOIDED);
 }
 
 static void check_offence(const struct walk *walk, const struct cr_state_value *value)

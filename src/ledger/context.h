@@ -19,9 +19,10 @@ struct cr_context {
     const struct cr_settings *settings; /* of the running epoch */
     const struct cr_epoch *epoch;       /* the running one */
     uint64_t commit_index;
-    uint64_t now_ms;             /* ledger time (clock.h); 0 in the draft */
-    const struct cr_tx *tx;      /* being executed; NULL outside of a transaction */
-    struct cr_rule_cache *cache; /* governance/rule_cache.h */
+    uint64_t now_ms;                     /* ledger time (clock.h); 0 in the draft */
+    const struct cr_tx *tx;              /* being executed; NULL outside of a transaction */
+    struct cr_rule_cache *cache;         /* governance/rule_cache.h */
+    struct cr_movement_notes *movements; /* staking/movements.h; may be NULL */
 };
 
 /* If it does not return CR_RESULT_OK, the caller undoes its writes. */

@@ -8,6 +8,7 @@
 #include "ledger/effects.h"
 #include "ledger/entry.h"
 #include "ledger/epochs/clock.h"
+#include "ledger/epochs/lost.h"
 #include "ledger/epochs/protocol.h"
 #include "ledger/epochs/recovery.h"
 #include "ledger/epochs/validators.h"
@@ -18,6 +19,7 @@
 #include "ledger/prepare.h"
 #include "ledger/root.h"
 #include "ledger/rules.h"
+#include "ledger/staking/movements.h"
 #include "ledger/summary.h"
 #include "wire/features.h"
 #include "wire/payload.h"
@@ -49,6 +51,7 @@ struct cr_ledger {
     struct cr_public_key signer;           /* of the transaction in execution, once needed */
     struct known known[KNOWN_MAX];         /* by the first byte of the account */
     struct cr_rule_cache cache;
+    struct cr_movement_notes movements; /* that the host has not got yet */
     struct cr_hash expired[EXPIRIES_AT_ONCE];
     struct cr_ledger_effects effects;
     struct cr_ops ops;
@@ -79,7 +82,8 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
                                           .state = &host->state,
                                           .settings = &ledger->settings,
                                           .epoch = &ledger->head.epoch,
-                                          .cache = &ledger->cache};
+                                          .cache = &ledger->cache,
+                                          .movements = &ledger->movements};
     return ledger;
 }
 
@@ -421,6 +425,17 @@ static enum cr_result check_signature(struct cr_ledger *ledger, const struct cr_
     return valid ? CR_RESULT_OK : CR_RESULT_BAD_SIGNATURE;
 }
 
+static bool is_too_long(const struct cr_ledger *ledger, const struct cr_tx *tx)
+{
+    return tx->valid_until_commit - ledger->commit->index > ledger->settings.tx_ttl_max;
+}
+
+static bool may_be_lost(const struct cr_ledger *ledger, const struct cr_tx *tx)
+{
+    return cr_protocol_has(ledger->protocol, CR_FEATURE_VOIDING) &&
+           tx->valid_until_commit <= cr_lost_until(&ledger->host->state);
+}
+
 /* CR_RESULT_OK: the operations may run. Cheap checks come first. */
 static enum cr_result admit(struct cr_ledger *ledger, const struct cr_tx *tx,
                             const struct cr_hash *recent_key, enum cr_sig_verdict verdict)
@@ -433,9 +448,7 @@ static enum cr_result admit(struct cr_ledger *ledger, const struct cr_tx *tx,
         return CR_RESULT_WRONG_CHAIN;
     }
     if (tx->valid_until_commit < index) return CR_RESULT_EXPIRED;
-    if (tx->valid_until_commit - index > ledger->settings.tx_ttl_max) {
-        return CR_RESULT_TTL_TOO_LONG;
-    }
+    if (is_too_long(ledger, tx) && !may_be_lost(ledger, tx)) return CR_RESULT_TTL_TOO_LONG;
     if (state->get(state->context, recent_key, &value)) return CR_RESULT_DUPLICATE;
     const enum cr_result result = check_signature(ledger, tx, verdict);
     if (result != CR_RESULT_OK || !cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
@@ -478,6 +491,19 @@ static void report_result(const struct cr_ledger *ledger, const struct cr_tx *tx
     if (ledger->host->on_result) ledger->host->on_result(ledger->host->context, &told);
 }
 
+/* Hands the first `count` movements to the host. */
+static void report_movements(struct cr_ledger *ledger, uint32_t position, uint32_t count)
+{
+    struct cr_movement_notes *notes = &ledger->movements;
+    const struct cr_movements list = {notes->bytes, count};
+    if (count == 0) return;
+    if (ledger->host->on_movements)
+        ledger->host->on_movements(ledger->host->context, ledger->commit, position, list);
+    notes->count -= count;
+    memmove(notes->bytes, notes->bytes + cr_movements_bytes(list),
+            (size_t)notes->count * CR_MOVEMENT_BYTES);
+}
+
 static void count(struct cr_ledger *ledger, const struct cr_hash *id, enum cr_result result,
                   const uint8_t *ops, uint32_t ops_count)
 {
@@ -511,7 +537,8 @@ static void conclude(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_r
 }
 
 /* Executes the proposals that `tx` has brought to their thresholds, and those that these approve.
- * Each one that succeeds takes the next position. */
+ * Each one that succeeds takes the next position. The fee of one that fails counts among the
+ * movements of the position before. */
 static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
 {
     const uint64_t remembered_until = ledger->commit->index + ledger->settings.tx_ttl_max;
@@ -523,6 +550,7 @@ static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
     cr_approved_add(&approved, tx, ledger->ops.results);
     for (uint32_t i = 0; i < CR_EXECUTIONS_MAX; i++) {
         if (!cr_approved_take_due(&approved, &ledger->context, bytes, &proposal)) return;
+        const uint32_t earlier_movements = ledger->movements.count;
         enum cr_result result = cr_rules_admit_proposal(&context);
         if (result == CR_RESULT_OK)
             result = cr_ops_run(&ledger->ops, &ledger->effects, &proposal, NULL, ledger->commit);
@@ -531,7 +559,7 @@ static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
                 cr_entry_key(CR_ENTRY_RECENT, proposal.id.bytes, sizeof proposal.id.bytes);
             /* Its APPROVALS entry prevents a second execution, so RECENT need not last longer. */
             proposal.valid_until_commit = cr_min(proposal.valid_until_commit, remembered_until);
-            ledger->position++;
+            report_movements(ledger, ledger->position++, earlier_movements);
             conclude(ledger, &proposal, result, &recent_key);
             cr_approved_add(&approved, &proposal, ledger->ops.results);
         }
@@ -549,10 +577,13 @@ static void execute_tx(struct cr_ledger *ledger, const struct cr_tx *tx,
         return;
     }
 
-    conclude(ledger, tx,
-             cr_ops_run(&ledger->ops, &ledger->effects, tx, keys->records, ledger->commit),
-             &keys->recent);
+    const enum cr_result result =
+        is_too_long(ledger, tx)
+            ? cr_ops_refuse(&ledger->ops, tx, CR_RESULT_VOIDED)
+            : cr_ops_run(&ledger->ops, &ledger->effects, tx, keys->records, ledger->commit);
+    conclude(ledger, tx, result, &keys->recent);
     if (tx->needs_protocol_2) execute_proposals(ledger, tx);
+    report_movements(ledger, ledger->position, ledger->movements.count);
 }
 
 static void execute_part(struct cr_ledger *ledger, const struct cr_prepared *part,
@@ -632,6 +663,8 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     expire(ledger, commit->index - 1);
     if (cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
         cr_rules_begin_commit(&ledger->context);
+    if (cr_protocol_has(ledger->protocol, CR_FEATURE_VOIDING))
+        cr_lost_begin_commit(&ledger->context, commit->timestamp_ms);
     for (uint32_t i = 0; i < commit->payloads_count; i++) {
         struct cr_ledger_payload payload = {0};
         if (commit->payloads)
@@ -645,6 +678,7 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
         cr_rules_end_commit(&ledger->context);
     struct protocols protocols = {0};
     if (commit->closing) protocols = close_epoch(ledger, commit);
+    report_movements(ledger, UINT32_MAX, ledger->movements.count);
     head->index = commit->index;
     head->commit_digest = commit->digest;
     head->timestamp_ms = commit->timestamp_ms;

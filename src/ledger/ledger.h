@@ -29,6 +29,7 @@
 #include "wire/commit.h"
 #include "wire/epoch_counts.h"
 #include "wire/evidence.h"
+#include "wire/movement.h"
 #include "wire/tx.h"
 
 /* Result of a transaction or of an operation. Stable numbers: they are hashed and stored. `text` is
@@ -114,6 +115,8 @@
       "its guardian has a change pending, or the account is enrolled and so has no recovery"      \
       " account")                                                                                 \
     X(CR_RESULT_NO_SUCH_PREFIX, 50, "no-such-prefix", "this prefix is not reserved")              \
+    X(CR_RESULT_VOIDED, 51, "voided",                                                             \
+      "a recovery has lost it, and now it can never execute; sign a new one")                     \
     X(CR_RESULT_NO_ECONOMY, 64, "no-economy",                                                     \
       "this chain has no money at stake; the setting economy starts it")                          \
     X(CR_RESULT_ECONOMY_ON, 65, "economy-on",                                                     \
@@ -233,6 +236,10 @@ struct cr_ledger_host {
     /* Protocol 2: the account may have another key from the next epoch on, or a later one. May be
      * NULL. */
     void (*on_key_change)(void *context, const struct cr_hash *account);
+    /* Protocol 2: the transaction at this position has moved money besides its transfers; or, with
+     * the position UINT32_MAX, the end of an epoch has. It follows on_result. May be NULL. */
+    void (*on_movements)(void *context, const struct cr_ledger_commit *commit, uint32_t position,
+                         struct cr_movements movements);
 };
 
 struct cr_ledger; /* opaque, in the arena */

@@ -35,6 +35,7 @@ enum cr_named_kind {
     CR_ENTRY_INVITATION = 36,
     CR_ENTRY_CUSTODY = 37,
     CR_ENTRY_REPLACEMENT = 38,
+    CR_ENTRY_LOST = 39, /* from protocol 3 on */
     CR_NAMED_KINDS_END = 40,
 };
 

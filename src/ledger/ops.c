@@ -9,6 +9,7 @@
 #include "ledger/governance/prefixes.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/rules.h"
+#include "ledger/staking/movements.h"
 
 static void load(struct cr_ops *ops, struct cr_ops_slot *slot)
 {
@@ -506,6 +507,17 @@ static void write_slots(struct cr_ops *ops, struct cr_ledger_effects *effects)
 
 /* ---- a whole transaction ---- */
 
+static uint32_t count_movements(const struct cr_ops *ops)
+{
+    return ops->context && ops->context->movements ? ops->context->movements->count : 0;
+}
+
+static void undo(struct cr_ops *ops, size_t mark, uint32_t movements)
+{
+    cr_journal_undo(&ops->journal, mark);
+    if (count_movements(ops) > movements) ops->context->movements->count = movements;
+}
+
 /* Afterwards the state has all that the operation has changed. */
 static enum cr_result run_journaled(struct cr_ops *ops, const struct cr_op *op,
                                     struct cr_ledger_effects *effects)
@@ -513,6 +525,7 @@ static enum cr_result run_journaled(struct cr_ops *ops, const struct cr_op *op,
     struct cr_context context = *ops->context;
     const struct cr_state *const below = effects->state;
     const size_t mark = ops->journal.count;
+    const uint32_t movements = count_movements(ops);
     cr_rule *const rule = cr_rules_find(&context, op->type);
     context.tx = ops->tx;
     context.state = effects->state = ops->state = &ops->journal.state;
@@ -521,7 +534,7 @@ static enum cr_result run_journaled(struct cr_ops *ops, const struct cr_op *op,
     begin_slots(ops);
     effects->state = below;
     CR_ASSERT(ops->journal.count - mark <= CR_RULE_UNDO_BYTES);
-    if (result != CR_RESULT_OK) cr_journal_undo(&ops->journal, mark);
+    if (result != CR_RESULT_OK) undo(ops, mark, movements);
     cr_rule_cache_expire(context.cache);
     return result;
 }
@@ -530,7 +543,7 @@ static enum cr_result abort_at(struct cr_ops *ops, uint32_t failed, enum cr_resu
 {
     memset(ops->results, CR_RESULT_ABORTED, ops->tx->ops_count);
     ops->results[failed] = (uint8_t)result;
-    cr_journal_undo(&ops->journal, 0);
+    undo(ops, 0, ops->movements_before);
     forget(ops); /* nothing is left to write */
     return result;
 }
@@ -541,6 +554,7 @@ enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
 {
     begin(ops, effects->state, tx, commit);
     cr_journal_begin(&ops->journal, effects->state);
+    ops->movements_before = count_movements(ops);
     const bool has_rule = list_records(ops, records);
     if (has_rule && tx->ops_count > CR_RULE_OPS_MAX)
         return abort_at(ops, CR_RULE_OPS_MAX, CR_RESULT_TOO_MANY);
@@ -562,6 +576,14 @@ enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
         cr_rules_end_tx(&context, ops->results);
     }
     return CR_RESULT_OK;
+}
+
+enum cr_result cr_ops_refuse(struct cr_ops *ops, const struct cr_tx *tx, enum cr_result result)
+{
+    CR_ASSERT(ops->slots_count == 0);
+    memset(ops->results, CR_RESULT_ABORTED, tx->ops_count);
+    ops->results[0] = (uint8_t)result;
+    return result;
 }
 
 void cr_ops_write(struct cr_ops *ops, struct cr_ledger_effects *effects)

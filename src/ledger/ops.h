@@ -66,6 +66,7 @@ struct cr_ops {
     struct cr_genesis_validator accused;
     struct cr_entry_committee next;   /* of the next epoch, once touched */
     const struct cr_context *context; /* borrowed; NULL in protocol 1. Set before each commit */
+    uint32_t movements_before;        /* the operations: the fee stays if they fail */
     struct cr_journal journal;
 };
 
@@ -74,6 +75,8 @@ struct cr_ops {
 enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
                           const struct cr_tx *tx, const struct cr_hash *records,
                           const struct cr_ledger_commit *commit);
+/* Instead of that: the first operation fails with this result, which is returned. */
+enum cr_result cr_ops_refuse(struct cr_ops *ops, const struct cr_tx *tx, enum cr_result result);
 /* Writes what the last run has changed: nothing when it failed. */
 void cr_ops_write(struct cr_ops *ops, struct cr_ledger_effects *effects);
 

@@ -3,6 +3,7 @@
  * state of the node. */
 #include <string.h>
 
+#include "ledger/epochs/lost.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/rules.h"
 #include "ledger/view.h"
@@ -50,6 +51,8 @@ static bool read_rules(const struct cr_node *node, struct progress *out)
         known->tx_ttl_max = cr_settings_params(node->genesis, state, running.protocol).tx_ttl_max;
     }
     out->valid_until_max = head.index + known->tx_ttl_max;
+    if (cr_era_start(head.epoch.number) > 0)
+        out->valid_until_max = cr_max(out->valid_until_max, cr_lost_until(state));
     out->protocol = known->protocol;
     return true;
 }
@@ -337,8 +340,7 @@ void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
                                    .activity = activity,
                                    .find_signed = find_signed,
                                    .want_signed = want_signed,
-                                   .cosigned =
-                                       node->cosigning ? cr_cosigning_file(node->cosigning) : NULL,
+                                   .has_receipts = node->cosigning != NULL,
                                    .trials = {.context = node,
                                               .verify_vertex = verify_vertex,
                                               .verify_digest = cr_verify_digest},

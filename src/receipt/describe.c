@@ -15,6 +15,7 @@ static const char *label_of(uint8_t result)
 
 const char *cr_receipt_state(const struct cr_receipt *r)
 {
+    if (r->has_balance) return "balance";
     if (r->kind == CR_TREE_OF_STATE) return r->has_record ? "present" : "absent";
     return r->leaf.result == CR_RESULT_OK ? "final" : "rejected";
 }
@@ -29,8 +30,17 @@ static json_t *tx_json(const struct cr_receipt *r)
                      cr_json_effects(&r->tx, r->results.bytes));
 }
 
+static json_t *balance_json(const struct cr_receipt *r)
+{
+    return json_pack("{s:s, s:o, s:o, s:o, s:o}", "state", cr_receipt_state(r), "account",
+                     cr_json_id(&r->account), "balance", cr_json_number(r->balance), "commit_index",
+                     cr_json_number(r->summary.index), "timestamp_ms",
+                     cr_json_number(r->summary.timestamp_ms));
+}
+
 static json_t *record_json(const struct cr_receipt *r)
 {
+    if (r->has_balance) return balance_json(r);
     json_t *json = json_pack("{s:s, s:o, s:o, s:o}", "state", cr_receipt_state(r), "key",
                              cr_json_bytes(r->key.bytes, r->key.count), "commit_index",
                              cr_json_number(r->summary.index), "timestamp_ms",
@@ -49,6 +59,13 @@ json_t *cr_receipt_json(const struct cr_receipt *r)
         json_array_append_new(names, json_string(r->quorum.names[i]));
     json_object_set_new(json, "signers", names);
     json_object_set_new(json, "epoch", cr_json_number(r->quorum.epoch));
+    if (r->put_commit > 0) {
+        json_object_set_new(json, "put_by", cr_json_id(&r->put_by));
+        json_object_set_new(json, "put_commit", cr_json_number(r->put_commit));
+    }
+    if (cr_receipt_has_writer(r)) json_object_set_new(json, "writer", cr_json_id(&r->put_by));
+    if (r->existed_by_ms > 0)
+        json_object_set_new(json, "existed_by_ms", cr_json_number(r->existed_by_ms));
     if (r->quorum.is_retired) json_object_set_new(json, "retired", json_true());
     return json;
 }
@@ -62,7 +79,8 @@ static void print_members(json_t *object)
         if (strcmp(name, "op") == 0) continue;
         printf(" %s=", name);
         (void)cr_print_quoted(value);
-        if (strcmp(name, "amount") == 0) fputs(" units", stdout); /* it knows no decimals */
+        if (strcmp(name, "amount") == 0 || strcmp(name, "balance") == 0)
+            fputs(" units", stdout); /* it knows no decimals */
     }
     putchar('\n');
 }
@@ -88,6 +106,21 @@ static void print_tx(const struct cr_receipt *r)
     printf("  sent by account %s\n", id);
 }
 
+/* Anybody can give a record to anybody. */
+static void print_writer(const struct cr_receipt *r)
+{
+    char id[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(r->put_by.bytes, CR_HASH_BYTES, id);
+    if (cr_receipt_has_writer(r))
+        printf("  written by account %s\n", id);
+    else if (r->put_commit > 0)
+        printf("  writer not proven: account %s put this value in commit %" PRIu64
+               ", before the last change\n",
+               id, r->put_commit);
+    else
+        puts("  writer not proven: the owner may have been given this record");
+}
+
 static void print_record(const struct cr_receipt *r)
 {
     char when[CR_UTC_TIME_BYTES];
@@ -99,6 +132,7 @@ static void print_record(const struct cr_receipt *r)
     json_object_del(record, "timestamp_ms");
     print_members(record);
     json_decref(record);
+    if (r->has_record) print_writer(r);
 }
 
 void cr_quorum_print(const struct cr_quorum *quorum)
@@ -114,5 +148,8 @@ void cr_quorum_print(const struct cr_quorum *quorum)
 void cr_receipt_print(const struct cr_receipt *r)
 {
     (r->kind == CR_TREE_OF_LOG ? print_tx : print_record)(r);
+    if (r->existed_by_ms > 0)
+        printf("  existed by %s\n",
+               cr_utc_time(r->existed_by_ms + 999, (char[CR_UTC_TIME_BYTES]){0}));
     if (r->quorum.count > 0) cr_quorum_print(&r->quorum);
 }

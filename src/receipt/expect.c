@@ -11,13 +11,14 @@
 static const struct {
     const char *name, *form;
 } kinds[CR_EXPECTED_KINDS] = {
-    [CR_EXPECTED_STATE] = {"state", "final, rejected, present or absent"},
+    [CR_EXPECTED_STATE] = {"state", "final, rejected, present, absent or balance"},
     [CR_EXPECTED_ID] = {"id", "64 hexadecimal digits"},
     [CR_EXPECTED_SENDER] = {"sender", "64 hexadecimal digits"},
     [CR_EXPECTED_KEY] = {"key", "a text that is not empty"},
     [CR_EXPECTED_VALUE] = {"value", "a text"},
     [CR_EXPECTED_RECEIVER] = {"receiver", "64 hexadecimal digits"},
     [CR_EXPECTED_AMOUNT] = {"amount", "a whole number of units, from 1"},
+    [CR_EXPECTED_ACCOUNT] = {"account", "64 hexadecimal digits"},
     [CR_EXPECTED_AGE] = {"age", "a whole number of seconds, from 1"},
 };
 
@@ -35,7 +36,7 @@ static bool read_number(const char *text, uint64_t *out)
 
 static bool is_state(const char *text)
 {
-    static const char *const states[] = {"final", "rejected", "present", "absent"};
+    static const char *const states[] = {"final", "rejected", "present", "absent", "balance"};
     for (size_t i = 0; i < CR_COUNT_OF(states); i++)
         if (strcmp(text, states[i]) == 0) return true;
     return false;
@@ -51,6 +52,7 @@ static bool read_value(enum cr_expected kind, const char *text, struct cr_expect
     case CR_EXPECTED_VALUE: return true;
     case CR_EXPECTED_RECEIVER: return read_id(text, &out->receiver);
     case CR_EXPECTED_AMOUNT: return read_number(text, &out->amount);
+    case CR_EXPECTED_ACCOUNT: return read_id(text, &out->account);
     case CR_EXPECTED_AGE: return read_number(text, &out->age_s);
     case CR_EXPECTED_KINDS: break;
     }
@@ -70,7 +72,7 @@ bool cr_expectation_add(struct cr_expectation *expected, const char *word,
                cr_json_refuse(why, "%s must be %s", name, kinds[kind].form);
     }
     return cr_json_refuse(why, "it takes NAME=VALUE, for state, id, sender, key, value, receiver, "
-                               "amount or age");
+                               "amount, account or age");
 }
 
 bool cr_expectation_end(const struct cr_expectation *expected, char why[CR_JSON_WHY_BYTES])
@@ -96,7 +98,7 @@ static bool has_record(const struct cr_receipt *r, const char *key, const char *
     struct cr_applied applied;
     bool has = false;
     if (r->kind == CR_TREE_OF_STATE) {
-        return is_text(key, r->key.bytes, r->key.count) &&
+        return !r->has_balance && is_text(key, r->key.bytes, r->key.count) &&
                (r->has_record ? is_text(value, r->record.value, r->record.value_bytes) : !value);
     }
     for (cr_applied_begin(&applied, &r->tx, r->results.bytes); cr_applied_next(&applied);) {
@@ -129,21 +131,32 @@ static bool has_failed_in_part(const struct cr_receipt *r)
     return false;
 }
 
+static bool is_sent_by(const struct cr_receipt *r, const struct cr_hash *sender)
+{
+    if (r->kind == CR_TREE_OF_LOG) return cr_hash_equal(&r->tx.account, sender);
+    return cr_receipt_has_writer(r) && cr_hash_equal(&r->put_by, sender);
+}
+
 bool cr_receipt_meets(struct cr_receipt *r, const struct cr_expectation *expected, uint64_t now_ms)
 {
     const char *const *texts = expected->texts;
     const bool is_tx = r->kind == CR_TREE_OF_LOG;
-    const char *usual = is_tx ? "final" : "present", *state = cr_receipt_state(r);
+    const char *usual = is_tx ? "final" : "present";
+    if (texts[CR_EXPECTED_ACCOUNT]) usual = "balance";
+    const char *state = cr_receipt_state(r);
     const char *key = texts[CR_EXPECTED_KEY];
-    const uint64_t then_ms = is_tx ? r->leaf.timestamp_ms : r->summary.timestamp_ms;
+    const uint64_t then_ms = cr_receipt_moment(r).timestamp_ms;
     const uint64_t age_s = now_ms > then_ms ? (now_ms - then_ms) / 1000 : 0;
     const uint64_t paid = paid_to(r, &expected->receiver);
     if (strcmp(state, texts[CR_EXPECTED_STATE] ? texts[CR_EXPECTED_STATE] : usual) != 0)
         return cr_json_refuse(r->why, "expected: its state is %s", state);
     if (texts[CR_EXPECTED_ID] && !(is_tx && cr_hash_equal(&r->leaf.id, &expected->id)))
         return cr_json_refuse(r->why, "expected: it is not about this id");
-    if (texts[CR_EXPECTED_SENDER] && !(is_tx && cr_hash_equal(&r->tx.account, &expected->sender)))
+    if (texts[CR_EXPECTED_SENDER] && !is_sent_by(r, &expected->sender))
         return cr_json_refuse(r->why, "expected: it does not show this sender");
+    if (texts[CR_EXPECTED_ACCOUNT] &&
+        !(r->has_balance && cr_hash_equal(&r->account, &expected->account)))
+        return cr_json_refuse(r->why, "expected: it is not about this account");
     if (key && !has_record(r, key, texts[CR_EXPECTED_VALUE]))
         return cr_json_refuse(r->why, "expected: it does not show this record");
     if (texts[CR_EXPECTED_RECEIVER] && paid != expected->amount)

@@ -13,6 +13,7 @@ enum cr_expected {
     CR_EXPECTED_VALUE,
     CR_EXPECTED_RECEIVER,
     CR_EXPECTED_AMOUNT,
+    CR_EXPECTED_ACCOUNT,
     CR_EXPECTED_AGE,
     CR_EXPECTED_KINDS
 };
@@ -20,7 +21,7 @@ enum cr_expected {
 /* It begins as all zero. */
 struct cr_expectation {
     const char *texts[CR_EXPECTED_KINDS]; /* borrowed; NULL: nothing is expected */
-    struct cr_hash id, sender, receiver;
+    struct cr_hash id, sender, receiver, account;
     uint64_t amount, age_s;
 };
 

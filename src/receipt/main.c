@@ -12,16 +12,18 @@
 #include "json/parse.h"
 #include "json/print.h"
 
-enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64 };
+enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64, ALSO_MAX = 8 };
 
 static const char usage[] =
-    "Check the receipt of a transaction or record, offline.\n\n"
+    "Check the receipt of a transaction, record or balance, offline.\n\n"
     "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--strict]\n"
-    "                    [--transaction FILE] [--json]\n\n"
+    "                    [--also RECEIPT]... [--transaction FILE] [--json]\n\n"
     "  --trust FILE         made by 'creto trust new'\n"
     "  --expect NAME=VALUE  what it must prove: id, sender, key, value, receiver, amount (in\n"
-    "                       units), age (at most, in seconds), state (default: final or present)\n"
+    "                       units), account (of a balance), age (at most, in seconds), state\n"
+    "                       (default: final or present)\n"
     "  --strict             refuse it if its signers are retired; --expect age does so, too\n"
+    "  --also RECEIPT       FILE.date proves by when it existed, FILE.put who wrote a record\n"
     "  --transaction FILE   of a transaction above 45,000 bytes, which is not in its receipt\n"
     "  --json               print what is proven as JSON\n\n"
     "Exit code 0: what it prints is proven; without --expect that can be a rejection.\n"
@@ -29,7 +31,8 @@ static const char usage[] =
     "5: the trust file does not show that its signers are a quorum. 2: wrong usage.\n";
 
 static struct {
-    const char *receipt, *trust, *transaction;
+    const char *receipt, *trust, *transaction, *also[ALSO_MAX];
+    uint32_t also_count;
     bool json, expects, is_strict;
     struct cr_expectation expected;
 } given;
@@ -115,11 +118,15 @@ static json_t *read_trust(struct cr_trust *out)
 
 static void read_options(int count, char **word)
 {
-    static const struct option options[] = {
-        {"trust", required_argument, NULL, 't'}, {"transaction", required_argument, NULL, 'x'},
-        {"json", no_argument, NULL, 'j'},        {"version", no_argument, NULL, 'v'},
-        {"help", no_argument, NULL, 'h'},        {"expect", required_argument, NULL, 'e'},
-        {"strict", no_argument, NULL, 's'},      {0}};
+    static const struct option options[] = {{"trust", required_argument, NULL, 't'},
+                                            {"transaction", required_argument, NULL, 'x'},
+                                            {"json", no_argument, NULL, 'j'},
+                                            {"version", no_argument, NULL, 'v'},
+                                            {"help", no_argument, NULL, 'h'},
+                                            {"expect", required_argument, NULL, 'e'},
+                                            {"strict", no_argument, NULL, 's'},
+                                            {"also", required_argument, NULL, 'a'},
+                                            {0}};
     char why[CR_JSON_WHY_BYTES];
     for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
         switch (option) {
@@ -129,6 +136,11 @@ static void read_options(int count, char **word)
             given.expects = true;
             if (!cr_expectation_add(&given.expected, optarg, why))
                 fail(CR_EXIT_USAGE, "--expect", why);
+            break;
+        case 'a':
+            if (given.also_count == ALSO_MAX)
+                fail(CR_EXIT_USAGE, "--also", "it is given too often");
+            given.also[given.also_count++] = optarg;
             break;
         case 's': given.is_strict = true; break;
         case 'j': given.json = true; break;
@@ -147,25 +159,37 @@ static void read_options(int count, char **word)
     given.receipt = word[optind];
 }
 
+/* `tx` may be empty. */
+static void check_receipt(const char *path, struct file tx, const struct cr_trust *trust,
+                          struct cr_receipt *out)
+{
+    struct file text = read_text(path, RECEIPT_MIB_MAX);
+    text.count = cr_lines_tidy((char *)text.bytes, text.count);
+    if (!cr_receipt_read(out, text.bytes, text.count) ||
+        (tx.bytes && !cr_receipt_attach(out, tx.bytes, tx.count)))
+        fail(CR_EXIT_VERIFICATION, path, out->why);
+    const enum cr_err err = cr_receipt_check(out, trust);
+    if (err != CR_OK)
+        fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_VERIFICATION, path, out->why);
+    free(text.bytes);
+}
+
 int main(int count, char **word)
 {
     static const struct cr_verifier verifier = {"scalar", 1, prepare, forget, verify};
-    static struct cr_receipt receipt;
+    static struct cr_receipt receipt, other;
     struct cr_trust trust;
     struct file tx = {0};
     read_options(count, word);
     cr_verifier_use(&verifier);
-    struct file text = read_text(given.receipt, RECEIPT_MIB_MAX);
-    text.count = cr_lines_tidy((char *)text.bytes, text.count);
     json_t *trust_json = read_trust(&trust);
     if (given.transaction) tx = read_file(given.transaction, RECEIPT_MIB_MAX);
-    if (!cr_receipt_read(&receipt, text.bytes, text.count) ||
-        (tx.bytes && !cr_receipt_attach(&receipt, tx.bytes, tx.count)))
-        fail(CR_EXIT_VERIFICATION, given.receipt, receipt.why);
-    const enum cr_err err = cr_receipt_check(&receipt, &trust);
-    if (err != CR_OK)
-        fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_VERIFICATION, given.receipt,
-             receipt.why);
+    check_receipt(given.receipt, tx, &trust, &receipt);
+    for (uint32_t i = 0; i < given.also_count; i++) {
+        check_receipt(given.also[i], (struct file){0}, &trust, &other);
+        if (!cr_receipt_add(&receipt, &other))
+            fail(CR_EXIT_VERIFICATION, given.also[i], receipt.why);
+    }
     if (given.is_strict && receipt.quorum.is_retired)
         fail(CR_EXIT_UNKNOWN, given.receipt, "quorum: " CR_RETIRED_TEXT);
     if (receipt.kind == CR_TREE_OF_LOG && receipt.tx.ops_count == 0)
@@ -179,7 +203,6 @@ int main(int count, char **word)
         cr_receipt_print(&receipt);
     if (fflush(stdout) != 0) fail(CR_EXIT_USAGE, "standard output", strerror(errno));
     json_decref(trust_json);
-    free(text.bytes);
     free(tx.bytes);
     return CR_EXIT_OK;
 }

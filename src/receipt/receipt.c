@@ -26,19 +26,19 @@ void cr_receipt_claim_tx(struct cr_receipt_claim *out, const uint8_t leaf[CR_TLO
 }
 
 /* One proof shows the absence of many keys. The entry key tells when the key was changed. */
-void cr_receipt_claim_record(struct cr_receipt_claim *out, const struct cr_summary *summary,
-                             struct cr_state_value key, struct cr_state_value proof,
-                             const struct cr_state_value *entry)
+void cr_receipt_claim_entry(struct cr_receipt_claim *out, const struct cr_summary *summary,
+                            const struct cr_receipt_entry *entry)
 {
     struct cr_writer extra = {out->extra, sizeof out->extra,
                               CR_STATE_LEAF_BYTES + CR_SUMMARY_BYTES};
-    const struct cr_hash entry_key = cr_entry_key(CR_ENTRY_RECORD, key.bytes, key.count);
+    const struct cr_hash entry_key =
+        cr_entry_key(entry->kind, entry->name.bytes, entry->name.count);
     cr_state_leaf_encode(summary, out->extra);
     cr_summary_encode(summary, out->extra + CR_STATE_LEAF_BYTES);
     cr_write_hash(&extra, &entry_key);
-    write_field(&extra, key);
-    write_field(&extra, proof);
-    if (entry) cr_write_bytes(&extra, entry->bytes, entry->count);
+    write_field(&extra, entry->name);
+    write_field(&extra, entry->proof);
+    if (entry->bytes.count > 0) cr_write_bytes(&extra, entry->bytes.bytes, entry->bytes.count);
     out->extra_count = extra.position;
 }
 
@@ -96,7 +96,29 @@ static bool read_tx(struct cr_reader *extra, struct cr_receipt *out)
            (tx.count == 0 || cr_receipt_attach(out, tx.bytes, tx.count)) && !out->tx.signature;
 }
 
-static bool read_record(struct cr_reader *extra, struct cr_receipt *out)
+/* The entry key tells a record from an account. */
+static bool read_entry(const struct cr_hash *key, struct cr_state_value entry,
+                       struct cr_receipt *out)
+{
+    const struct cr_hash of_record = cr_entry_key(CR_ENTRY_RECORD, out->key.bytes, out->key.count);
+    const struct cr_hash of_account =
+        cr_entry_key(CR_ENTRY_ACCOUNT, out->key.bytes, out->key.count);
+    struct cr_entry_account account;
+    if (cr_hash_equal(key, &of_record)) {
+        out->has_record = entry.count > 0;
+        return !out->has_record ||
+               cr_entry_decode_record(entry.bytes, entry.count, &out->record) == CR_OK;
+    }
+    if (!cr_hash_equal(key, &of_account) || out->key.count != CR_HASH_BYTES ||
+        cr_entry_decode_account(entry.bytes, entry.count, &account) != CR_OK)
+        return false;
+    memcpy(out->account.bytes, out->key.bytes, CR_HASH_BYTES);
+    out->balance = account.balance;
+    out->has_balance = true;
+    return true;
+}
+
+static bool read_state(struct cr_reader *extra, struct cr_receipt *out)
 {
     uint8_t leaf[CR_STATE_LEAF_BYTES];
     const uint8_t *summary = cr_read_bytes(extra, CR_SUMMARY_BYTES);
@@ -107,13 +129,9 @@ static bool read_record(struct cr_reader *extra, struct cr_receipt *out)
     if (extra->bad || out->key.count > CR_STATE_KEY_BYTES_MAX ||
         cr_summary_decode(summary, CR_SUMMARY_BYTES, &out->summary) != CR_OK)
         return false;
-    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, out->key.bytes, out->key.count);
     cr_state_leaf_encode(&out->summary, leaf);
-    out->has_record = entry.count > 0;
-    if (memcmp(leaf, extra->bytes, sizeof leaf) != 0 || !cr_hash_equal(&key, &named)) return false;
-    if (out->has_record && cr_entry_decode_record(entry.bytes, entry.count, &out->record) != CR_OK)
-        return false;
-    return cr_state_proof_check(&out->summary.top, &key, out->has_record ? &entry : NULL,
+    return memcmp(leaf, extra->bytes, sizeof leaf) == 0 && read_entry(&named, entry, out) &&
+           cr_state_proof_check(&out->summary.top, &named, entry.count > 0 ? &entry : NULL,
                                 proof.bytes, proof.count) == CR_OK;
 }
 
@@ -131,22 +149,28 @@ bool cr_receipt_read(struct cr_receipt *out, const void *text, size_t count)
     struct cr_reader extra = cr_reader_of(claim->extra, claim->extra_count);
     out->kind = is_of_tx ? CR_TREE_OF_LOG : CR_TREE_OF_STATE;
     (void)cr_read_bytes(&extra, leaf_bytes);
-    if (!(is_of_tx ? read_tx : read_record)(&extra, out))
+    if (!(is_of_tx ? read_tx : read_state)(&extra, out))
         return cr_json_refuse(out->why, "contents: they do not fit the leaf");
     return cr_tlog_includes(&out->head.root, out->head.size,
                             cr_tlog_hash_leaf(claim->extra, leaf_bytes), &claim->path) ||
            cr_json_refuse(out->why, "inclusion: the path does not lead to the tree head");
 }
 
+struct cr_moment cr_receipt_moment(const struct cr_receipt *r)
+{
+    return r->kind == CR_TREE_OF_LOG
+               ? (struct cr_moment){r->leaf.commit_index, r->leaf.timestamp_ms}
+               : (struct cr_moment){r->summary.index, r->summary.timestamp_ms};
+}
+
 enum cr_err cr_receipt_check(struct cr_receipt *receipt, const struct cr_trust *trust)
 {
     const struct cr_tree_head expected =
         cr_tree_head_of(trust->chain, &trust->genesis_id, receipt->kind, &receipt->summary);
-    const uint64_t commit =
-        receipt->kind == CR_TREE_OF_LOG ? receipt->leaf.commit_index : receipt->summary.index;
     struct cr_reader in = receipt->signatures;
     if (strcmp(expected.origin, receipt->head.origin) == 0)
-        return cr_trust_check(trust, &receipt->head, commit, &in, &receipt->quorum, receipt->why);
+        return cr_trust_check(trust, &receipt->head, cr_receipt_moment(receipt), &in,
+                              &receipt->quorum, receipt->why);
     (void)cr_json_refuse(receipt->why, "chain: the trust file is not for %s", receipt->head.origin);
     return CR_ERR_SIGNATURE;
 }

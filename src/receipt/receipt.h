@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* receipt.h: a file in the format tlog-proof v1 of C2SP that proves the outcome of a transaction,
- * or a record (docs/spec/receipts.md). */
+ * a record or a balance (docs/spec/receipts.md). */
 #ifndef CR_RECEIPT_RECEIPT_H
 #define CR_RECEIPT_RECEIPT_H
 
@@ -11,6 +11,9 @@
 enum {
     CR_RECEIPT_TX_BYTES_MAX = 45000, /* a larger one is not in it: other tools limit their lines */
     CR_RECEIPT_EXTRA_BYTES_MAX = CR_TLOG_LEAF_BYTES + 2 + CR_OPS_MAX + CR_RECEIPT_TX_BYTES_MAX,
+    /* So many commits after a write, the time is safe (docs/spec/proposing.md 4.7). A recovery
+     * commit may be among them. */
+    CR_DATING_COMMITS = 6,
     CR_RECEIPT_BYTES_MAX = 72 * 1024 + CR_NOTE_BYTES_MAX,
 };
 
@@ -21,12 +24,18 @@ struct cr_receipt_claim {
     uint8_t extra[CR_RECEIPT_EXTRA_BYTES_MAX]; /* begins with the leaf */
 };
 
-/* Both set `extra`. `entry` NULL: there is no such record. */
+/* A record or an account, as the state has it. */
+struct cr_receipt_entry {
+    enum cr_entry_kind kind;
+    struct cr_state_value name, proof;
+    struct cr_state_value bytes; /* none: there is no such record */
+};
+
+/* Both set `extra`. */
 void cr_receipt_claim_tx(struct cr_receipt_claim *out, const uint8_t leaf[CR_TLOG_LEAF_BYTES],
                          const struct cr_tx *tx, const uint8_t *results);
-void cr_receipt_claim_record(struct cr_receipt_claim *out, const struct cr_summary *summary,
-                             struct cr_state_value key, struct cr_state_value proof,
-                             const struct cr_state_value *entry);
+void cr_receipt_claim_entry(struct cr_receipt_claim *out, const struct cr_summary *summary,
+                            const struct cr_receipt_entry *entry);
 /* The signed tree head follows it. */
 void cr_receipt_claim_write(struct cr_writer *out, const struct cr_receipt_claim *claim);
 
@@ -41,11 +50,16 @@ struct cr_receipt {
     struct cr_tlog_leaf leaf;
     struct cr_state_value results;
     struct cr_tx tx; /* ops_count 0: it is not in the receipt */
-    /* of a record */
+    /* of a record or a balance */
     struct cr_summary summary;
     struct cr_state_value key;
-    bool has_record;
+    bool has_record, has_balance;
     struct cr_entry_record record;
+    struct cr_hash account;
+    uint64_t balance;
+    /* by other receipts; 0: not proven */
+    uint64_t existed_by_ms, put_commit;
+    struct cr_hash put_by;
 
     char why[CR_JSON_WHY_BYTES]; /* begins with the step that has failed */
 };
@@ -56,12 +70,23 @@ CR_MUST_CHECK bool cr_receipt_read(struct cr_receipt *out, const void *text, siz
 /* Adds its transaction, with or without the signature. */
 CR_MUST_CHECK bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes,
                                      size_t count);
+struct cr_moment cr_receipt_moment(const struct cr_receipt *receipt);
 /* After cr_receipt_read: checks the tree head. Errors are those of cr_trust_check. */
 CR_MUST_CHECK enum cr_err cr_receipt_check(struct cr_receipt *receipt,
                                            const struct cr_trust *trust);
 
+/* ---- also.c: a second receipt ---- */
+/* The first commit that dates this one. */
+uint64_t cr_receipt_dating_commit(const struct cr_receipt *receipt);
+/* Whether the transaction has put this value, no later than the record's version. */
+bool cr_receipt_puts(const struct cr_receipt *tx, const struct cr_receipt *record);
+/* Both have been checked. False: the other one adds nothing. */
+CR_MUST_CHECK bool cr_receipt_add(struct cr_receipt *receipt, const struct cr_receipt *other);
+/* Whether `put_by` has written this very version. */
+bool cr_receipt_has_writer(const struct cr_receipt *receipt);
+
 /* ---- describe.c: what a checked receipt proves ---- */
-/* "final" or "rejected"; of a record "present" or "absent". */
+/* "final" or "rejected"; of a record "present" or "absent"; or "balance". */
 const char *cr_receipt_state(const struct cr_receipt *receipt);
 json_t *cr_receipt_json(const struct cr_receipt *receipt);
 void cr_receipt_print(const struct cr_receipt *receipt);

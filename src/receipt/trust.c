@@ -6,7 +6,7 @@
 
 #include "base/name.h"
 
-#define ADVICE "run 'creto trust update', or fetch the receipt again"
+#define ADVICE "run 'creto trust update', or else 'creto receipt renew'"
 
 void cr_trust_name_of(const char *signer, char out[CR_NAME_BYTES_MAX + 1])
 {
@@ -15,13 +15,35 @@ void cr_trust_name_of(const char *signer, char out[CR_NAME_BYTES_MAX + 1])
 
 /* ---- the file ---- */
 
+size_t cr_trust_count(const struct cr_trust *trust)
+{
+    return json_array_size(trust->earlier) + json_array_size(trust->committees);
+}
+
+json_t *cr_trust_committee(const struct cr_trust *trust, size_t i)
+{
+    const size_t earlier = json_array_size(trust->earlier);
+    return i < earlier ? json_array_get(trust->earlier, i)
+                       : json_array_get(trust->committees, i - earlier);
+}
+
+/* UINT64_MAX: the committee has no such limit. */
+static uint64_t limit_of(const json_t *committee, const char *name)
+{
+    const json_t *limit = json_object_get(committee, name);
+    return limit ? (uint64_t)json_integer_value(limit) : UINT64_MAX;
+}
+
 static bool is_committee(const json_t *committee)
 {
     json_t *stakes = json_object_get(committee, "stakes"), *stake;
-    const json_t *last_commit = json_object_get(committee, "last_commit");
+    static const char *const limits[] = {"last_commit", "last_ms", "kept_commit"};
     const char *signer;
     uint64_t total = 0;
-    if (last_commit && !cr_json_is_count(last_commit)) return false;
+    for (size_t i = 0; i < CR_COUNT_OF(limits); i++) {
+        const json_t *limit = json_object_get(committee, limits[i]);
+        if (limit && !cr_json_is_count(limit)) return false;
+    }
     json_object_foreach(stakes, signer, stake)
     {
         char name[CR_NAME_BYTES_MAX + 1];
@@ -33,11 +55,26 @@ static bool is_committee(const json_t *committee)
            cr_json_is_count(json_object_get(committee, "epoch"));
 }
 
+static bool are_keys(json_t *all)
+{
+    uint8_t key[CR_MLDSA44_KEY_BYTES];
+    const char *signer;
+    json_t *keys;
+    json_object_foreach(all, signer, keys)
+    {
+        if (!json_is_array(keys)) return false;
+        for (size_t i = 0; i < json_array_size(keys); i++)
+            if (!cr_json_read_hex(json_array_get(keys, i), key, sizeof key)) return false;
+    }
+    return json_is_object(all);
+}
+
 /* The name of a damaged member; NULL: there is none. */
 static const char *read_members(const json_t *json, struct cr_trust *out)
 {
     out->chain = cr_json_word(json_object_get(json, "chain"));
     out->committees = json_object_get(json, "committees");
+    out->earlier = json_object_get(json, "earlier");
     out->keys = json_object_get(json, "keys");
     if (!out->chain || !cr_name_ok(out->chain)) return "chain";
     if (!cr_json_read_hex(json_object_get(json, "genesis_id"), out->genesis_id.bytes,
@@ -46,7 +83,13 @@ static const char *read_members(const json_t *json, struct cr_trust *out)
     if (json_array_size(out->committees) == 0) return "committees";
     for (size_t i = 0; i < json_array_size(out->committees); i++)
         if (!is_committee(json_array_get(out->committees, i))) return "committees";
-    return json_is_object(out->keys) ? NULL : "keys";
+    if (out->earlier && !json_is_array(out->earlier)) return "earlier";
+    for (size_t i = 0; i < json_array_size(out->earlier); i++) {
+        const json_t *committee = json_array_get(out->earlier, i);
+        if (!is_committee(committee) || !json_object_get(committee, "kept_commit"))
+            return "earlier";
+    }
+    return are_keys(out->keys) ? NULL : "keys";
 }
 
 bool cr_trust_read(const json_t *json, struct cr_trust *out, char why[CR_JSON_WHY_BYTES])
@@ -153,8 +196,9 @@ static bool check_lines(const struct cr_trust *trust, const struct cr_tree_head 
 
 static bool find_quorum(const struct cr_trust *trust, const json_t *signers, struct cr_quorum *out)
 {
-    for (size_t i = json_array_size(trust->committees); i-- > 0;) {
-        const json_t *committee = json_array_get(trust->committees, i);
+    for (size_t i = cr_trust_count(trust); i-- > 0;) {
+        const json_t *committee = cr_trust_committee(trust, i);
+        out->kept_commit = limit_of(committee, "kept_commit");
         out->epoch = (uint64_t)json_integer_value(json_object_get(committee, "epoch"));
         out->needed = cr_trust_quorum_of(committee, &out->total);
         out->stake = stake_of(committee, signers);
@@ -171,19 +215,26 @@ static bool have_a_third(const json_t *committee, const json_t *signers)
 
 /* Old keys may be stolen, so they prove nothing after their time. A node that lags can collect a
  * quorum of a committee that has just ended; a third of a later one is enough beside that. */
-static enum cr_err check_end(const struct cr_trust *trust, const json_t *signers, uint64_t commit,
-                             struct cr_quorum *out, char *why)
+static enum cr_err check_end(const struct cr_trust *trust, const json_t *signers,
+                             struct cr_moment moment, struct cr_quorum *out, char *why)
 {
-    const size_t count = json_array_size(trust->committees);
+    const size_t count = cr_trust_count(trust);
+    if (moment.commit > out->kept_commit) {
+        (void)cr_json_refuse(why, "abandoned: a recovery has undone all commits after %" PRIu64,
+                             out->kept_commit);
+        return CR_ERR_SIGNATURE;
+    }
     for (size_t i = count; i-- > 0;) {
-        const json_t *committee = json_array_get(trust->committees, i);
-        const json_t *last = json_object_get(committee, "last_commit");
+        const json_t *committee = cr_trust_committee(trust, i);
         out->is_retired = i + 1 < count;
-        if (last && (uint64_t)json_integer_value(last) < commit) continue;
-        if (have_a_third(committee, signers)) return CR_OK;
+        if (moment.commit <= limit_of(committee, "last_commit") &&
+            moment.timestamp_ms <= limit_of(committee, "last_ms") &&
+            have_a_third(committee, signers))
+            return CR_OK;
     }
     (void)cr_json_refuse(
-        why, "quorum: its signers were replaced before commit %" PRIu64 "; " ADVICE, commit);
+        why, "quorum: its signers were replaced before commit %" PRIu64 " or its time; " ADVICE,
+        moment.commit);
     return CR_ERR_UNAVAILABLE;
 }
 
@@ -200,7 +251,7 @@ static enum cr_err refuse_quorum(const char *unknown, char *why)
 }
 
 enum cr_err cr_trust_check(const struct cr_trust *trust, const struct cr_tree_head *head,
-                           uint64_t commit, struct cr_reader *in, struct cr_quorum *out,
+                           struct cr_moment moment, struct cr_reader *in, struct cr_quorum *out,
                            char why[CR_JSON_WHY_BYTES])
 {
     json_t *signers = json_object();
@@ -210,7 +261,7 @@ enum cr_err cr_trust_check(const struct cr_trust *trust, const struct cr_tree_he
     enum cr_err err =
         check_lines(trust, head, in, signers, out, unknown, why) ? CR_OK : CR_ERR_SIGNATURE;
     if (err == CR_OK && !find_quorum(trust, signers, out)) err = refuse_quorum(unknown, why);
-    if (err == CR_OK) err = check_end(trust, signers, commit, out, why);
+    if (err == CR_OK) err = check_end(trust, signers, moment, out, why);
     json_decref(signers);
     return err;
 }

@@ -123,12 +123,6 @@ struct cr_signed_head *cr_cosigned_get_head(const struct cr_cosigned *file)
     return NULL;
 }
 
-void cr_cosigned_put_key(const struct cr_cosigned *file, uint32_t seat,
-                         const struct cr_endorsement *key)
-{
-    append(keys_of(file, seat), key, sizeof *key);
-}
-
 bool cr_cosigned_get_key(const struct cr_cosigned *file, uint32_t seat, uint32_t slot,
                          struct cr_endorsement *out)
 {

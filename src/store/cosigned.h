@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cosigned.h: the file that keeps signed tree heads and the keys of cosigners over a restart
- * (docs/spec/receipts.md). It has slots of a fixed size and is never synced: what is lost or
- * damaged is requested again. One thread writes, and any thread reads. */
+/* cosigned.h: the file that keeps signed tree heads over a restart (docs/spec/receipts.md). It has
+ * slots of a fixed size and is never synced: what is lost or damaged is requested again. */
 #ifndef CR_STORE_COSIGNED_H
 #define CR_STORE_COSIGNED_H
 
@@ -24,15 +23,13 @@ struct cr_signed_head {
     uint8_t note[];
 };
 
-/* Replaces the older of two. */
+/* Stores the head. The file keeps two; this overwrites the older one. */
 void cr_cosigned_put_head(const struct cr_cosigned *file, const struct cr_signed_head *head);
 /* The newest one; NULL: none. */
 struct cr_signed_head *cr_cosigned_get_head(const struct cr_cosigned *file);
 
-/* Replaces the oldest key of the seat. */
-void cr_cosigned_put_key(const struct cr_cosigned *file, uint32_t seat,
-                         const struct cr_endorsement *key);
-/* `slot` is below CR_KEYS_OF_SEAT. False: it is empty. */
+/* Version 0.3.0 kept the keys of cosigners here, too. `slot` is below CR_KEYS_OF_SEAT. False: it is
+ * empty. */
 bool cr_cosigned_get_key(const struct cr_cosigned *file, uint32_t seat, uint32_t slot,
                          struct cr_endorsement *out);
 

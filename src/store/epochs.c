@@ -20,6 +20,7 @@ enum {
 
 static const char cert_magic[4] = {'C', 'E', 'C', '1'};
 static const char kept_magic[4] = {'C', 'E', 'X', '1'}; /* a vote for a conflicting epoch end */
+static const char key_magic[4] = {'C', 'E', 'K', '1'};
 static const char vote_magic[8] = {'C', 'R', 'E', 'T', 'O', 'E', 'P', 'V'};
 
 struct place {
@@ -27,20 +28,26 @@ struct place {
     uint32_t bytes;
 };
 
+/* Where records are, by the number in their heads. */
+struct index {
+    size_t count, count_max;
+    struct indexed {
+        uint64_t number;
+        struct place place;
+    } * items;
+};
+
 struct cr_epochs {
     const struct cr_files *io;
     char vote_path[PATH_BYTES_MAX];
     int fd;
-    uint64_t end;
     bool dirty;           /* certificates were written since the last sync */
     uint64_t voted_epoch; /* 0: never */
     struct cr_hash voted_origin;
-    pthread_mutex_t lock; /* protects `places` */
-    size_t places_count, places_max;
-    struct indexed {
-        uint64_t epoch;
-        struct place place;
-    } * places; /* ascending by epoch: the numbers have gaps */
+    pthread_mutex_t lock; /* protects the rest */
+    uint64_t end;
+    struct index certs; /* ascending by epoch: the numbers have gaps */
+    struct index keys;  /* in the order of the file */
 };
 
 static uint64_t check_of(const uint8_t *a, size_t a_bytes, const uint8_t *b, size_t b_bytes)
@@ -59,9 +66,9 @@ static uint64_t check_of(const uint8_t *a, size_t a_bytes, const uint8_t *b, siz
 static size_t count_up_to(const struct cr_epochs *e, uint64_t epoch)
 {
     size_t low = 0;
-    for (size_t high = e->places_count; low < high;) {
+    for (size_t high = e->certs.count; low < high;) {
         const size_t middle = low + (high - low) / 2;
-        if (e->places[middle].epoch <= epoch)
+        if (e->certs.items[middle].number <= epoch)
             low = middle + 1;
         else
             high = middle;
@@ -72,34 +79,37 @@ static size_t count_up_to(const struct cr_epochs *e, uint64_t epoch)
 static struct place *find_place(const struct cr_epochs *e, uint64_t epoch)
 {
     const size_t count = count_up_to(e, epoch);
-    return count > 0 && e->places[count - 1].epoch == epoch ? &e->places[count - 1].place : NULL;
+    return count > 0 && e->certs.items[count - 1].number == epoch ? &e->certs.items[count - 1].place
+                                                                  : NULL;
 }
 
-/* False: out of memory. */
+/* False, in both: out of memory. */
+static bool insert(struct index *index, size_t at, uint64_t number, const struct place *place)
+{
+    if (index->count == index->count_max) {
+        const size_t count = index->count_max + index->count_max / 2 + 64;
+        struct indexed *grown = realloc(index->items, count * sizeof *grown);
+        if (!grown) return false;
+        index->items = grown;
+        index->count_max = count;
+    }
+    memmove(index->items + at + 1, index->items + at, (index->count++ - at) * sizeof *index->items);
+    index->items[at] = (struct indexed){number, *place};
+    return true;
+}
+
 static bool note(struct cr_epochs *e, uint64_t epoch, const struct place *place)
 {
     struct place *known = find_place(e, epoch);
-    if (known) {
-        *known = *place;
-        return true;
-    }
-    if (e->places_count == e->places_max) {
-        const size_t count = e->places_max + e->places_max / 2 + 64;
-        struct indexed *grown = realloc(e->places, count * sizeof *grown);
-        if (!grown) return false;
-        e->places = grown;
-        e->places_max = count;
-    }
-    const size_t at = count_up_to(e, epoch);
-    memmove(e->places + at + 1, e->places + at, (e->places_count++ - at) * sizeof *e->places);
-    e->places[at] = (struct indexed){epoch, *place};
-    return true;
+    if (known) *known = *place;
+    return known || insert(&e->certs, count_up_to(e, epoch), epoch, place);
 }
 
 /* ---- the records of a file ---- */
 
 struct record {
     bool kept; /* a vote for a conflicting epoch end */
+    bool is_key;
     uint64_t epoch;
     struct place place;
 };
@@ -108,11 +118,14 @@ struct record {
 static bool decode_head(const uint8_t head[HEAD_BYTES], struct record *out)
 {
     out->kept = memcmp(head, kept_magic, sizeof kept_magic) == 0;
-    if (!out->kept && memcmp(head, cert_magic, sizeof cert_magic) != 0) return false;
+    out->is_key = memcmp(head, key_magic, sizeof key_magic) == 0;
+    if (!out->kept && !out->is_key && memcmp(head, cert_magic, sizeof cert_magic) != 0)
+        return false;
     if (check_of(head, HEAD_BYTES - 8, NULL, 0) != cr_load_le(head + HEAD_BYTES - 8, 8))
         return false;
     out->epoch = cr_load_le(head + 8, 8);
     out->place.bytes = (uint32_t)cr_load_le(head + 4, 4);
+    if (out->is_key) return out->place.bytes == sizeof(struct cr_endorsement);
     return out->place.bytes > 0 && out->place.bytes <= CR_EPOCH_CERT_BYTES_MAX;
 }
 
@@ -189,7 +202,10 @@ static enum cr_err scan(struct cr_epochs *e, const char *path, struct cr_store_f
         const enum cr_err err = is_tail ? read_body(e->io, e->fd, &record.place, body) : CR_OK;
         walk.failed = err == CR_ERR_UNAVAILABLE;
         if (err != CR_OK) continue;
-        enough = record.kept || note(e, record.epoch, &record.place);
+        if (record.is_key)
+            enough = insert(&e->keys, e->keys.count, record.epoch, &record.place);
+        else if (!record.kept)
+            enough = note(e, record.epoch, &record.place);
         e->end = walk.at;
     }
     free(body);
@@ -219,9 +235,9 @@ uint64_t cr_epochs_latest(struct cr_epochs *e, uint64_t epoch_max)
 {
     pthread_mutex_lock(&e->lock);
     size_t count = count_up_to(e, epoch_max);
-    while (count > 0 && e->places[count - 1].place.bytes == 0)
+    while (count > 0 && e->certs.items[count - 1].place.bytes == 0)
         count--;
-    const uint64_t epoch = count > 0 ? e->places[count - 1].epoch : 0;
+    const uint64_t epoch = count > 0 ? e->certs.items[count - 1].number : 0;
     pthread_mutex_unlock(&e->lock);
     return epoch;
 }
@@ -245,28 +261,33 @@ size_t cr_epochs_get(struct cr_epochs *e, uint64_t epoch, uint8_t *out)
     return 0;
 }
 
-static bool append(struct cr_epochs *e, const char magic[4], uint64_t epoch, const uint8_t *bytes,
-                   size_t count)
+/* Returns the place; one without bytes: the write has failed. */
+static struct place append(struct cr_epochs *e, const char magic[4], uint64_t number,
+                           const uint8_t *bytes, size_t count)
 {
     uint8_t head[HEAD_BYTES];
     CR_ASSERT(count > 0 && count <= CR_EPOCH_CERT_BYTES_MAX);
     memcpy(head, magic, 4);
     cr_store_le(head + 4, count, 4);
-    cr_store_le(head + 8, epoch, 8);
+    cr_store_le(head + 8, number, 8);
     cr_store_le(head + 16, check_of(head, 16, bytes, count), 8);
     cr_store_le(head + 24, check_of(head, 24, NULL, 0), 8);
-    if (!cr_files_write(e->io, e->fd, head, sizeof head, e->end) ||
-        !cr_files_write(e->io, e->fd, bytes, count, e->end + HEAD_BYTES))
-        return false;
-    e->end += HEAD_BYTES + count;
-    e->dirty = true;
-    return true;
+    pthread_mutex_lock(&e->lock);
+    struct place place = {.offset = e->end};
+    if (cr_files_write(e->io, e->fd, head, sizeof head, e->end) &&
+        cr_files_write(e->io, e->fd, bytes, count, e->end + HEAD_BYTES)) {
+        place.bytes = (uint32_t)count;
+        e->end += HEAD_BYTES + count;
+    }
+    pthread_mutex_unlock(&e->lock);
+    return place;
 }
 
 bool cr_epochs_put(struct cr_epochs *e, uint64_t epoch, const uint8_t *bytes, size_t count)
 {
-    const struct place place = {.offset = e->end, .bytes = (uint32_t)count};
-    if (!append(e, cert_magic, epoch, bytes, count)) return false;
+    const struct place place = append(e, cert_magic, epoch, bytes, count);
+    if (place.bytes == 0) return false;
+    e->dirty = true;
     pthread_mutex_lock(&e->lock);
     const bool noted = note(e, epoch, &place);
     pthread_mutex_unlock(&e->lock);
@@ -275,7 +296,52 @@ bool cr_epochs_put(struct cr_epochs *e, uint64_t epoch, const uint8_t *bytes, si
 
 bool cr_epochs_keep(struct cr_epochs *e, uint64_t epoch, const uint8_t *bytes, size_t count)
 {
-    return append(e, kept_magic, epoch, bytes, count);
+    e->dirty = true;
+    return append(e, kept_magic, epoch, bytes, count).bytes > 0;
+}
+
+/* ---- cosigner keys ---- */
+
+uint32_t cr_epochs_keys_count(struct cr_epochs *e)
+{
+    pthread_mutex_lock(&e->lock);
+    const size_t count = e->keys.count;
+    pthread_mutex_unlock(&e->lock);
+    return (uint32_t)count;
+}
+
+static struct indexed find_key(struct cr_epochs *e, uint32_t number)
+{
+    pthread_mutex_lock(&e->lock);
+    CR_ASSERT(number < e->keys.count);
+    const struct indexed key = e->keys.items[number];
+    pthread_mutex_unlock(&e->lock);
+    return key;
+}
+
+uint32_t cr_epochs_key_seat(struct cr_epochs *e, uint32_t number)
+{
+    return (uint16_t)find_key(e, number).number;
+}
+
+bool cr_epochs_get_key(struct cr_epochs *e, uint32_t number, struct cr_kept_key *out)
+{
+    const struct indexed key = find_key(e, number);
+    out->seat = (uint16_t)key.number;
+    out->source = (uint16_t)(key.number >> 16);
+    return read_body(e->io, e->fd, &key.place, (uint8_t *)&out->endorsement) == CR_OK;
+}
+
+bool cr_epochs_put_key(struct cr_epochs *e, const struct cr_kept_key *key)
+{
+    const uint64_t number = key->seat | key->source << 16;
+    const struct place place =
+        append(e, key_magic, number, (const uint8_t *)&key->endorsement, sizeof key->endorsement);
+    if (place.bytes == 0 || !cr_files_sync(e->io, e->fd)) return false;
+    pthread_mutex_lock(&e->lock);
+    const bool noted = insert(&e->keys, e->keys.count, number, &place);
+    pthread_mutex_unlock(&e->lock);
+    return noted;
 }
 
 /* ---- our votes ---- */
@@ -373,9 +439,9 @@ static bool visit_record(const struct walk *walk, const struct record *record, u
 {
     struct cr_epoch_cert cert;
     struct cr_reader reader = cr_reader_of(body, record->place.bytes);
-    if (read_body(walk->io, walk->fd, &record->place, body) != CR_OK ||
-        cr_epoch_cert_read(&reader, &cert) != CR_OK)
-        return false;
+    if (read_body(walk->io, walk->fd, &record->place, body) != CR_OK) return false;
+    if (record->is_key) return true;
+    if (cr_epoch_cert_read(&reader, &cert) != CR_OK) return false;
     *go_on = visit(context, &cert);
     return true;
 }
@@ -469,6 +535,7 @@ void cr_epochs_close(struct cr_epochs *e)
     if (!e) return;
     if (e->fd >= 0) cr_files_close(e->io, e->fd);
     pthread_mutex_destroy(&e->lock);
-    free(e->places);
+    free(e->certs.items);
+    free(e->keys.items);
     free(e);
 }

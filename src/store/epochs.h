@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* epochs.h: the certificates of epochs, and what our key has signed about an epoch's end.
+/* epochs.h: the certificates of epochs, the cosigner keys of their validators, and what our key has
+ * signed about an epoch's end.
  *
  * `epochs` in the data folder, appended to, synced before the next vote: until then what is lost
  * can be signed again or requested from peers.
@@ -7,6 +8,8 @@
  *          | certificate (wire/epoch_cert.h)
  *   "CEX1" | the same: a certificate with one vote, for another end of the epoch than ours or by
  *            a validator that has voted for both; evidence, for cr_epochs_survey
+ *   "CEK1" | the same, with seat u16 | source u16 | 0 u32 in place of the epoch, and an endorsement
+ *            (receipt/note.h)
  * `epoch` beside the key, synced before a vote is sent, replaced as a whole:
  *   "CRETOEPV" | epoch u64 | origin[32] | check u64
  * check: the first 8 bytes of the BLAKE3 of the record's other bytes, except the check of the
@@ -14,6 +17,7 @@
 #ifndef CR_STORE_EPOCHS_H
 #define CR_STORE_EPOCHS_H
 
+#include "receipt/note.h"
 #include "store/log/log.h"
 #include "wire/epoch_cert.h"
 
@@ -46,11 +50,23 @@ bool cr_epochs_sync(struct cr_epochs *epochs);
 /* Keeps a vote as evidence. Main loop only; false as above. */
 bool cr_epochs_keep(struct cr_epochs *epochs, uint64_t epoch, const uint8_t *bytes, size_t count);
 
+struct cr_kept_key {
+    uint32_t seat;
+    uint32_t source; /* the peer that has sent it */
+    struct cr_endorsement endorsement;
+};
+/* Any thread. Keys are numbered from 0, as they were stored. False: the record is damaged. */
+uint32_t cr_epochs_keys_count(struct cr_epochs *epochs);
+uint32_t cr_epochs_key_seat(struct cr_epochs *epochs, uint32_t number);
+bool cr_epochs_get_key(struct cr_epochs *epochs, uint32_t number, struct cr_kept_key *out);
+/* One thread, which may be another one than the main loop. It waits until the key is durable. */
+bool cr_epochs_put_key(struct cr_epochs *epochs, const struct cr_kept_key *key);
+
 /* Reads a file of certificates that may be damaged, of a node that may be running, and changes
  * nothing. The contents are not trusted: the caller must verify signatures. A missing file
  * counts as empty. CR_ERR_IO, CR_ERR_FULL. */
 struct cr_epochs_survey {
-    uint64_t records; /* whole ones: certificates, and votes that were kept */
+    uint64_t records; /* whole ones: certificates, keys, and votes that were kept */
     uint64_t damaged_bytes;
 };
 /* False ends the survey. The certificate is valid during the call. */

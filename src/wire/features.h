@@ -16,18 +16,19 @@ enum {
     CR_PROTOCOL_UNFROZEN = CR_PROTOCOL_3,
 };
 
-#define CR_FEATURES(X)                                                                     \
-    X(GOVERNANCE)     /* settings, groups, organisations, stake: ledger/rules.h */         \
-    X(SUMMARIES)      /* each commit has a state root: proofs, snapshots, pruning */       \
-    X(KEY_ROTATION)   /* a seat can get other keys; certificates name all, and can skip */ \
-    X(REPUTATION)     /* service is counted; jail; offences by kind */                     \
-    X(AGREED_LIMITS)  /* bounds for epochs and payloads; round 1 cannot set the time */    \
-    X(FORWARDING)     /* a node without votes passes transactions to members */            \
-    X(REVISED_RULES)  /* the rules that replace ledger/draft/: ledger time, guardians */   \
-    X(RECEIPTS)       /* validators cosign tree heads */                                   \
-    X(REPLACEMENT)    /* a standby replaces a silent member */                             \
-    X(GENESIS_OWNERS) /* a genesis can name the owners of validators */                    \
-    X(LONG_PROFILES)  /* keys of validators name their algorithm; an address can be omitted */
+#define CR_FEATURES(X)                                                                         \
+    X(GOVERNANCE)     /* settings, groups, organisations, stake: ledger/rules.h */             \
+    X(SUMMARIES)      /* each commit has a state root: proofs, snapshots, pruning */           \
+    X(KEY_ROTATION)   /* a seat can get other keys; certificates name all, and can skip */     \
+    X(REPUTATION)     /* service is counted; jail; offences by kind */                         \
+    X(AGREED_LIMITS)  /* bounds for epochs and payloads; round 1 cannot set the time */        \
+    X(FORWARDING)     /* a node without votes passes transactions to members */                \
+    X(REVISED_RULES)  /* the rules that replace ledger/draft/: ledger time, guardians */       \
+    X(RECEIPTS)       /* validators cosign tree heads */                                       \
+    X(REPLACEMENT)    /* a standby replaces a silent member */                                 \
+    X(GENESIS_OWNERS) /* a genesis can name the owners of validators */                        \
+    X(LONG_PROFILES)  /* keys of validators name their algorithm; an address can be omitted */ \
+    X(VOIDING) /* a transaction that a recovery has lost, and that cannot execute, is voided */
 
 #define CR_FEATURE_ENUM(name) CR_FEATURE_##name,
 enum cr_feature { CR_FEATURES(CR_FEATURE_ENUM) CR_FEATURES_COUNT };

@@ -165,9 +165,8 @@ check 'its own chunks do not either' works back_up
 ln -sf /dev/zero "$home/backup/manifest.json"
 truncate -s 10G "$home/sparse"
 for file in /dev/zero "$home/sparse"; do
-    for command in 'epoch verify' forensics; do
-        check "$command $file" fails_with 2 'too large' "$creto" $command "$file" --genesis "$home/genesis.json"
-    done
+    check "epoch verify $file" fails_with 2 'not JSON' "$creto" epoch verify "$file" --genesis "$home/genesis.json"
+    check "forensics $file" fails_with 2 'too large' "$creto" forensics "$file" --genesis "$home/genesis.json"
     check "debug mldsa-verify $file" fails_with 2 'too large' "$creto" debug mldsa-verify <"$file"
 done
 check 'an endless manifest' fails_with 4 'too large' "$creto" backup verify "$home/backup"

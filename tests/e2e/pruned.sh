@@ -7,6 +7,10 @@ idle_ms=20
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1
 must 'four nodes come up' eval 'CRETO_STORAGE_ARCHIVE=true up 4 --epoch-rounds 60'
 must 'an epoch ends' wait_until 30 reached 0 70 # a new node may execute the first commits before it syncs
+load() { "$creto" bench --api "$(urls 0 1)" --clients 2 --rate 600 --seconds 1 &>/dev/null; }
+log_size() { get "$1" /tlog/checkpoint | sed -n 2p; }
+grow_to() { load && [ "$(log_size 0)" -ge "$1" ]; }
+must 'the log has whole tiles' wait_until 60 grow_to 512
 last=$(($(commit_of 0) + 150))
 pay() { # pay FOLDER NODE...: always the same transaction
     "$creto" tx submit - --key "$home/client.key" --id "$(printf %032d 1)" --valid-until $last \
@@ -28,6 +32,11 @@ must 'a node with a new disk comes back' eval 'localnet restart 2; wait_until 40
 first=$(field 2 .first_commit)
 must 'its history begins later' test "$first" -gt $((last + 1))
 check 'the metric says so' equal "$(metric 2 creto_first_commit)" "$first"
+
+has_tile() { cmp -s <(get 2 "$1") <(get 0 "$1") && get 2 "$1" >/dev/null; }
+must 'the log grows by a tile' wait_until 60 grow_to $(($(log_size 0) + 256))
+tile=/tlog/tile/1/000.p/$(($(log_size 2) / 256))
+check 'it has the tile above its leaves' wait_until 30 has_tile "$tile"
 
 text=$(pay second 2)
 check 'there the outcome is unknown' contains "$text" 'code 5'
@@ -63,3 +72,4 @@ check 'and checked' eval '"$creto" config check --home "$home/node2" >/dev/null'
 must 'it comes back' eval 'localnet restart 2; wait_until 40 is_ready 2'
 check 'with the same history' equal "$(field 2 .first_commit)" "$first"
 check 'and the same list' wait_until 20 lists_it
+check 'and the same tile' wait_until 30 has_tile "$tile"

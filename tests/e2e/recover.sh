@@ -126,7 +126,7 @@ check 'a follower stops' fails_with 7 recovery audit watch --limit 1 --position 
 if [ -e trust.json ]; then
     check 'a trust file needs that origin, too' fails_with 4 --trusted audit trust update --genesis genesis.json
     works audit trust update --genesis genesis.json --trusted "$trusted"
-    check 'then an abandoned receipt fails' fails_with 5 quorum "$creto-verify" lost.r --trust trust.json
+    check 'then an abandoned receipt fails' fails_with 4 abandoned "$creto-verify" lost.r --trust trust.json
     check 'and the log shows the loss' fails_with 4 evidence audit tlog check --trust trust.json --state head
 fi
 

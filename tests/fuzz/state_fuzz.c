@@ -19,8 +19,8 @@ static void check_rows(const struct cr_state_value *value)
         CR_ASSERT(memcmp(value->bytes, again, value->count) == 0);
     }
     if (cr_row_decode_commit(value, &commit)) {
-        cr_row_encode_commit(&commit, again);
-        CR_ASSERT(memcmp(value->bytes, again, CR_COMMIT_ROW_BYTES) == 0);
+        CR_ASSERT(cr_row_encode_commit(&commit, again) == value->count);
+        CR_ASSERT(memcmp(value->bytes, again, value->count) == 0);
     }
     if (cr_row_decode_vertex(value, &index, &position)) {
         cr_row_encode_vertex(index, &position, again);

@@ -12,8 +12,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     struct cr_quorum quorum;
     struct cr_trust trust;
     if (cr_trust_read(json, &trust, why))
-        CR_ASSERT(cr_trust_check(&trust, &(struct cr_tree_head){.size = 1}, 1, &none, &quorum,
-                                 why) != CR_OK);
+        CR_ASSERT(cr_trust_check(&trust, &(struct cr_tree_head){.size = 1},
+                                 (struct cr_moment){1, 1}, &none, &quorum, why) != CR_OK);
     json_decref(json);
     return 0;
 }

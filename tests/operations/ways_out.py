@@ -43,6 +43,19 @@ def export(tx):
 
 
 @functools.cache
+def reconcile_all():
+    creto("account", "receipt", "shop.key", "--out", "shop.tlog-proof")
+    Path("export.jsonl").write_text(creto("export", "--epoch-ends"))
+    return json.loads(creto("reconcile", "export.jsonl", "shop.tlog-proof", "--trust", "trust.json",
+                            "--genesis", "genesis.json", "--json"))
+
+
+@way(WAYS, "src/audit/books.c")
+def reconcile(tx):
+    assert tx.commit <= reconcile_all()["commit_index"]
+
+
+@functools.cache
 def fetch_receipt(tx):
     path = Path(tx.id + ".tlog-proof")
     path.write_text(creto("tx", "receipt", tx.id, "--trust", "trust.json"))

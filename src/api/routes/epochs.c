@@ -23,13 +23,13 @@ static bool is_as_in_genesis(const struct cr_genesis *genesis, uint32_t seat,
            cr_public_key_equal(&v->transport_key, &first->transport_key);
 }
 
-/* Address and keys are shown unless the genesis has them. */
+/* Address and keys are shown unless `genesis` has them; it may be NULL. */
 static json_t *seat_json(const struct cr_genesis *genesis, uint32_t seat,
                          const struct cr_genesis_validator *v)
 {
     json_t *json = json_pack("{s:i, s:s, s:I}", "seat", (int)seat, "name", v->name, "stake",
                              (json_int_t)v->stake);
-    if (!json || is_as_in_genesis(genesis, seat, v)) return json;
+    if (!json || (genesis && is_as_in_genesis(genesis, seat, v))) return json;
     json_object_set_new(json, "address", json_string(v->address));
     json_object_set_new(json, "consensus_algorithm",
                         json_string(cr_alg_name(v->consensus_key.alg)));
@@ -40,6 +40,12 @@ static json_t *seat_json(const struct cr_genesis *genesis, uint32_t seat,
     json_object_set_new(json, "transport_key",
                         cr_json_hex(v->transport_key.bytes, CR_MLDSA65_KEY_BYTES));
     return json;
+}
+
+/* For a client without the genesis. */
+static bool is_full(struct cr_request *request)
+{
+    return cr_request_find(request, CR_PARAMETERS, "full").value != NULL;
 }
 
 /* Adds what the table's hash covers: the rules of the epoch, and its validators. */
@@ -54,7 +60,8 @@ static bool add_table(struct cr_request *request, uint64_t epoch, json_t *json)
     for (uint32_t seat = 0; table && seat < committee.count; seat++) {
         struct cr_genesis_validator validator;
         if (cr_validators_find(genesis, state, epoch, seat, &validator))
-            json_array_append_new(table, seat_json(genesis, seat, &validator));
+            json_array_append_new(table,
+                                  seat_json(is_full(request) ? NULL : genesis, seat, &validator));
     }
     if (!cr_read_end(request) || !table) {
         json_decref(table);
@@ -79,6 +86,30 @@ static json_t *votes_json(const struct cr_epoch_cert *cert)
     return votes;
 }
 
+/* Adds the keys of the signers, and the summary of the closing commit if this node has it. */
+static bool add_rest(struct cr_request *request, const struct cr_epoch *epoch, json_t *json)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    const json_t *votes = json_object_get(json, "votes");
+    uint8_t bytes[CR_SUMMARY_BYTES];
+    struct cr_summary summary;
+    struct cr_profile signer;
+    if (!cr_read_begin(request)) return false;
+    for (size_t i = 0; i < json_array_size(votes); i++) {
+        json_t *vote = json_array_get(votes, i);
+        const uint32_t seat = (uint32_t)json_integer_value(json_object_get(vote, "seat"));
+        if (cr_validators_profile(backend->genesis, cr_state_reader_state(request->reader),
+                                  epoch->number - 1, seat, &signer))
+            json_object_set_new(vote, "consensus_key",
+                                cr_json_hex(signer.consensus_key, CR_MLDSA65_KEY_BYTES));
+    }
+    if (cr_history_summary(backend->history, request->reader, epoch->index, &summary)) {
+        cr_summary_encode(&summary, bytes);
+        json_object_set_new(json, "summary", cr_json_hex(bytes, sizeof bytes));
+    }
+    return cr_read_end(request);
+}
+
 static enum cr_served answer(struct cr_request *request, const struct cr_epoch_cert *cert)
 {
     const struct cr_epoch *epoch = &cert->epoch;
@@ -94,7 +125,10 @@ static enum cr_served answer(struct cr_request *request, const struct cr_epoch_c
         return CR_NOT_SERVED;
     }
     json_object_set_new(json, "votes", votes_json(cert));
-    return cr_answer_json(request, CR_HTTP_OK, json);
+    if (!is_full(request) || add_rest(request, epoch, json))
+        return cr_answer_json(request, CR_HTTP_OK, json);
+    json_decref(json);
+    return CR_NOT_SERVED;
 }
 
 /* The newest epoch for which this node has a certificate; 0: none. */
@@ -116,8 +150,8 @@ static enum cr_served answer_absence(struct cr_request *request, uint64_t number
                                        .title = "Not found",
                                        .outcome = "unknown"};
     return cr_answer_problem(request, &problem,
-                             "this node has no certificate of that epoch before a "
-                             "recovery; ask the node that made the manifest");
+                             "this node has no certificate of that epoch before a recovery: it "
+                             "was abandoned, or is still being fetched");
 }
 
 /* "latest", or digits. False: neither. */

@@ -9,22 +9,38 @@ _Static_assert((int)CR_POSITION_MAX < (int)CR_POSITION_OF_COMMIT, "ids ascend");
 
 /* ---- reading ---- */
 
-bool cr_event_id_read(const char *text, size_t count, struct cr_place *out)
+bool cr_event_id_read(const char *text, size_t count, struct cr_event_id *out)
 {
-    const char *commit;
-    size_t commit_count;
+    const char *part;
+    size_t part_count;
     uint64_t position = CR_POSITION_LAST;
-    if (cr_param_part(&text, &count, &commit, &commit_count) &&
-        !cr_param_number(text, count, CR_POSITION_LAST, &position))
-        return false;
-    out->position = (uint32_t)position;
-    return cr_param_number(commit, commit_count, INT64_MAX, &out->commit);
+    *out = (struct cr_event_id){0};
+    const bool has_position = cr_param_part(&text, &count, &part, &part_count);
+    if (!cr_param_number(part, part_count, INT64_MAX, &out->place.commit)) return false;
+    if (has_position) {
+        out->has_era = cr_param_part(&text, &count, &part, &part_count);
+        if (!cr_param_number(part, part_count, CR_POSITION_LAST, &position)) return false;
+    }
+    out->place.position = (uint32_t)position;
+    return !out->has_era || (cr_param_number(text, count, INT64_MAX, &out->era) &&
+                             out->era == cr_era_start(out->era));
 }
 
 static bool add_after(struct cr_event_filter *f, const char *text, size_t count)
 {
-    f->has_after = true;
-    return cr_event_id_read(text, count, &f->after);
+    struct cr_event_id id;
+    f->has_after = cr_event_id_read(text, count, &id);
+    f->after = id.place;
+    f->has_era = id.has_era;
+    f->era = id.era;
+    f->shows_era |= id.has_era;
+    return f->has_after;
+}
+
+static bool add_ids(struct cr_event_filter *f, const char *text, size_t count)
+{
+    f->shows_era = true;
+    return count == 3 && memcmp(text, "era", 3) == 0;
 }
 
 static bool add_limit(struct cr_event_filter *f, const char *text, size_t count)
@@ -58,7 +74,8 @@ static bool add_type(struct cr_event_filter *f, const char *text, size_t count)
     if (f->types_count == CR_FILTER_VALUES_MAX || count >= sizeof f->types[0]) return false;
     const char *type = memcpy(f->types[f->types_count++], text, count);
     return strlen(type) == count && (cr_op_json_is_name(type) || strcmp(type, "transaction") == 0 ||
-                                     strcmp(type, "commit") == 0 || strcmp(type, "epoch") == 0);
+                                     strcmp(type, "commit") == 0 || strcmp(type, "epoch") == 0 ||
+                                     strcmp(type, "movement") == 0);
 }
 
 static const struct parameter {
@@ -67,13 +84,15 @@ static const struct parameter {
     bool has_commas;
     const char *form;
 } parameters[] = {
-    {"after", add_after, false, "the id of an event is COMMIT.POSITION, such as 0.0"},
+    {"after", add_after, false,
+     "the id of an event is COMMIT.POSITION, such as 0.0, and perhaps .ERA"},
+    {"ids", add_ids, false, "'ids' is era"},
     {"limit", add_limit, false, "'limit' is a number from 1 to 1000"},
     {"result", add_result, false, "'result' is ok or all"},
     {"prefix", add_prefix, false, "'prefix' has at most 256 bytes, and may come 8 times"},
     {"account", add_account, true, "'account' has up to 8 ids of 64 hexadecimal digits"},
     {"type", add_type, true,
-     "'type' has up to 8 of: transaction, commit, epoch, and names of operations, such as put"},
+     "'type' has up to 8 of: transaction, commit, epoch, movement, and names of operations, such as put"},
 };
 
 static bool add_values(struct cr_event_filter *filter, const struct parameter *p, const char *at,
@@ -93,7 +112,7 @@ const char *cr_event_filter_add(struct cr_event_filter *filter, const struct cr_
                    ? NULL
                    : p->form;
     }
-    return "the parameters are 'after', 'prefix', 'account', 'type', 'result' and 'limit'";
+    return "the parameters are 'after', 'ids', 'prefix', 'account', 'type', 'result' and 'limit'";
 }
 
 /* ---- matching ---- */
@@ -132,12 +151,32 @@ static bool has_account(const struct cr_event_filter *f, const struct cr_applied
     return f->accounts_count == 0;
 }
 
+static bool has_movement(const struct cr_event_filter *f, struct cr_movements movements)
+{
+    for (uint32_t i = 0; i < movements.count; i++) {
+        const struct cr_hash account = cr_movement_at(movements, i).account;
+        for (const struct cr_hash *id = f->accounts; id < f->accounts + f->accounts_count; id++)
+            if (cr_hash_equal(id, &account)) return true;
+    }
+    return movements.count > 0 && f->accounts_count == 0;
+}
+
+bool cr_event_filter_takes_commit(const struct cr_event_filter *f,
+                                  const struct cr_history_item *end)
+{
+    return cr_event_filter_names(f, "commit") ||
+           (cr_event_filter_names(f, "movement") && has_movement(f, end->movements));
+}
+
 bool cr_event_filter_takes(const struct cr_event_filter *f, const struct cr_history_item *tx)
 {
     struct cr_applied applied;
+    const bool moves = has_movement(f, tx->movements);
+    if (moves && cr_event_filter_names(f, "movement")) return true; /* a rejected one pays a fee */
     cr_applied_begin(&applied, &tx->tx, f->with_rejected ? NULL : tx->ops);
     while (cr_applied_next(&applied))
-        if (has_type(f, &applied.op) && has_prefix(f, &applied.op) && has_account(f, &applied))
+        if (has_type(f, &applied.op) && has_prefix(f, &applied.op) &&
+            (moves || has_account(f, &applied)))
             return true;
     return false;
 }

@@ -15,8 +15,10 @@ enum {
 
 /* All zero: every transaction that took effect, from the next commit on, as a stream. */
 struct cr_event_filter {
-    bool has_after, with_rejected;
+    bool has_after, with_rejected, shows_era;
     struct cr_place after;
+    bool has_era; /* of `after` */
+    uint64_t era;
     uint64_t limit; /* of a page */
     uint32_t prefixes_count, accounts_count, types_count;
     struct {
@@ -31,8 +33,15 @@ struct cr_event_filter {
 const char *cr_event_filter_add(struct cr_event_filter *filter, const struct cr_pair *pair);
 bool cr_event_filter_names(const struct cr_event_filter *filter, const char *type);
 bool cr_event_filter_takes(const struct cr_event_filter *filter, const struct cr_history_item *tx);
+bool cr_event_filter_takes_commit(const struct cr_event_filter *filter,
+                                  const struct cr_history_item *end);
 
-/* "COMMIT.POSITION"; a commit alone stands for its end. */
-bool cr_event_id_read(const char *text, size_t count, struct cr_place *out);
+/* "COMMIT.POSITION.ERA". The era may be missing, and a commit alone stands for its end. */
+struct cr_event_id {
+    struct cr_place place;
+    bool has_era;
+    uint64_t era;
+};
+bool cr_event_id_read(const char *text, size_t count, struct cr_event_id *out);
 
 #endif

@@ -6,9 +6,11 @@
 
 #include "api/request.h"
 #include "api/routes/event_filter.h"
+#include "ledger/epochs/eras.h"
 #include "os/clock.h"
+#include "json/movements.h"
 
-enum { PART_BYTES = 32 * 1024, HEARTBEAT_US = 10 * 1000 * 1000, TURN_US = 5 * 1000, ID_BYTES = 32 };
+enum { PART_BYTES = 32 * 1024, HEARTBEAT_US = 10 * 1000 * 1000, TURN_US = 5 * 1000, ID_BYTES = 56 };
 
 struct follower {
     struct cr_event_filter filter; /* `after` moves on */
@@ -23,14 +25,17 @@ struct turn {
     struct cr_replay *replay;
     bool has_failed, is_behind;
     uint64_t era;
+    uint64_t next_era; /* after that of the client; 0: it is not of an earlier one */
     size_t bytes;
     char *part;   /* of a stream */
     json_t *list; /* of a page */
 };
 
-static const char *id_of(struct cr_place place, char out[ID_BYTES])
+static const char *id_of(const struct turn *t, struct cr_place place, char out[ID_BYTES])
 {
-    (void)snprintf(out, ID_BYTES, "%" PRIu64 ".%" PRIu32, place.commit, place.position);
+    const int count = snprintf(out, ID_BYTES, "%" PRIu64 ".%" PRIu32, place.commit, place.position);
+    if (t->follower->filter.shows_era)
+        (void)snprintf(out + count, ID_BYTES - (size_t)count, ".%" PRIu64, t->era);
     return out;
 }
 
@@ -115,8 +120,8 @@ static bool add_to_page(struct turn *t, const char *id, const char *type, json_t
 static bool pass(struct turn *t, struct cr_place place, const char *type, json_t *data)
 {
     char id[ID_BYTES];
-    const bool fits = !data || (t->list ? add_to_page(t, id_of(place, id), type, data)
-                                        : add_to_part(t, id_of(place, id), type, data));
+    const bool fits = !data || (t->list ? add_to_page(t, id_of(t, place, id), type, data)
+                                        : add_to_part(t, id_of(t, place, id), type, data));
     json_decref(data);
     if (fits) t->follower->filter.after = place;
     return fits;
@@ -127,11 +132,12 @@ static bool pass_commit(struct turn *t, const struct cr_history_item *end)
     const struct cr_event_filter *filter = &t->follower->filter;
     const bool has_it =
         filter->after.commit == end->commit && filter->after.position == CR_POSITION_OF_COMMIT;
-    if (has_it || !cr_event_filter_names(filter, "commit")) return true;
+    if (has_it || !cr_event_filter_takes_commit(filter, end)) return true;
     return pass(t, (struct cr_place){end->commit, CR_POSITION_OF_COMMIT}, "commit",
-                json_pack("{s:I, s:o, s:I, s:i}", "commit_index", (json_int_t)end->commit, "digest",
-                          cr_json_id(&end->digest), "timestamp_ms", (json_int_t)end->timestamp_ms,
-                          "transactions", (int)end->txs_count));
+                json_pack("{s:I, s:o, s:I, s:i, s:o*}", "commit_index", (json_int_t)end->commit,
+                          "digest", cr_json_id(&end->digest), "timestamp_ms",
+                          (json_int_t)end->timestamp_ms, "transactions", (int)end->txs_count,
+                          "movements", cr_json_movements(end->movements)));
 }
 
 static bool pass_epoch(struct turn *t, const struct cr_history_item *end)
@@ -168,6 +174,13 @@ static bool read_events(struct turn *t)
     t->era = cr_era_start(head.epoch.number);
     if (!filter->has_after) filter->after = (struct cr_place){head.index, CR_POSITION_LAST};
     filter->has_after = true;
+    if (filter->has_era && filter->era != t->era) {
+        t->next_era =
+            filter->era < t->era
+                ? cr_eras_after(cr_state_reader_state(t->request->reader), filter->era, t->era)
+                : 0;
+        head.index = 0; /* no event counts */
+    }
     while (t->replay && err == CR_OK && place_after(filter->after).commit <= head.index) {
         err = cr_replay_commit(t->replay, place_after(filter->after), pass_item, t);
         if (cr_now_us() >= until_us) break;
@@ -193,6 +206,35 @@ static enum cr_served refuse_follower(struct cr_request *request)
     return cr_refuse_crowd(request, "as many clients follow events as api.streams_max allows");
 }
 
+/* The certificate of an era names the recovery commit, which follows the last kept one. */
+static enum cr_served refuse_era(const struct turn *t)
+{
+    struct cr_epoch_cert cert;
+    if (t->next_era == 0)
+        return cr_refuse_for_now(t->request,
+                                 "This node has not applied the recovery of that event");
+    uint8_t *bytes = malloc(CR_EPOCH_CERT_BYTES_MAX);
+    if (!bytes) return CR_NOT_SERVED;
+    struct cr_reader in = cr_reader_of(
+        bytes, cr_epochs_get(t->request->api->config.backend.epochs, t->next_era, bytes));
+    const bool is_known = cr_epoch_cert_read(&in, &cert) == CR_OK;
+    free(bytes);
+    if (!is_known)
+        return cr_refuse_for_now(t->request,
+                                 "This node still fetches the certificate of a recovery");
+    const struct cr_problem problem = {.status = CR_HTTP_CONFLICT,
+                                       .label = "recovered",
+                                       .title = "Recovered",
+                                       .outcome = "definite",
+                                       .extra_name = "kept_commit",
+                                       .extra_number = cert.epoch.index - 1};
+    return cr_answer_problem(
+        t->request, &problem,
+        "a recovery has abandoned the events after commit %" PRIu64
+        "; undo those, and go on after %" PRIu64 ".%d.%" PRIu64 " or your last earlier event",
+        problem.extra_number, problem.extra_number, CR_POSITION_LAST, t->next_era);
+}
+
 static enum cr_served answer_page(struct turn *t, bool may_wait)
 {
     char id[ID_BYTES];
@@ -202,7 +244,7 @@ static enum cr_served answer_page(struct turn *t, bool may_wait)
     }
     return cr_answer_json(t->request, CR_HTTP_OK,
                           json_pack("{s:O, s:s, s:b, s:I}", "events", t->list, "next",
-                                    id_of(t->follower->filter.after, id), "more", t->is_behind,
+                                    id_of(t, t->follower->filter.after, id), "more", t->is_behind,
                                     "era", (json_int_t)t->era));
 }
 
@@ -215,8 +257,9 @@ static enum cr_served answer_stream(struct turn *t)
         if (cr_request_sleep(t->request, f->heartbeat_us)) return CR_SERVED;
         if (cr_now_us() < f->heartbeat_us) return CR_NOT_SERVED;
     }
-    if (t->bytes == 0 && f->filter.has_after)
-        t->bytes = (size_t)snprintf(t->part, PART_BYTES, "id: %s\n\n", id_of(f->filter.after, id));
+    if (t->bytes == 0 && f->filter.has_after && t->replay)
+        t->bytes =
+            (size_t)snprintf(t->part, PART_BYTES, "id: %s\n\n", id_of(t, f->filter.after, id));
     if (t->bytes == 0) t->bytes = (size_t)snprintf(t->part, PART_BYTES, ": the node starts\n\n");
     f->heartbeat_us = cr_now_us() + HEARTBEAT_US;
     const struct cr_answer answer = {.status = CR_HTTP_OK,
@@ -239,6 +282,7 @@ static enum cr_served take_turn(struct turn *t)
         return t->list ? cr_refuse_early(t->request) : answer_stream(t);
     const bool is_read = read_events(t);
     if (t->has_failed || cr_answer_is_spoiled()) return CR_NOT_SERVED;
+    if (filter->has_era && filter->era != t->era) return refuse_era(t);
     if (!is_read) return cr_answer_lost(t->request, place_after(filter->after).commit);
     return t->list ? answer_page(t, had_place) : answer_stream(t);
 }

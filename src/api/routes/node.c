@@ -96,6 +96,8 @@ static json_t *status_json(const struct cr_node_status *s, const char *version)
     if (s->wrong_clocks[0] != 0)
         json_object_set_new(json, "wrong_clocks", json_string(s->wrong_clocks));
     if (s->following) json_object_set_new(json, "following", json_true());
+    if (s->lacks_certificates) json_object_set_new(json, "lacks_certificates", json_true());
+    if (s->lacks_cosigner_keys) json_object_set_new(json, "lacks_cosigner_keys", json_true());
     json_object_set_new(json, "ready", json_boolean(s->ready));
     if (!s->ready)
         json_object_set_new(json, "not_ready_because", json_string(s->not_ready_because));

@@ -7,6 +7,7 @@
 
 #include "api/request.h"
 #include "wire/commit_record.h"
+#include "json/movements.h"
 
 static bool take_number(struct cr_request *request, const char *name, uint64_t preset,
                         uint64_t *out)
@@ -110,18 +111,31 @@ static json_t *find_commit(struct cr_request *request, struct cr_history_cursor 
 struct page {
     struct cr_place next;
     uint64_t limit, with_transactions;
-    json_t *commits, *transactions; /* the latter of the last commit */
-    size_t bytes;                   /* of all transactions */
+    json_t *commits;
+    json_t *transactions, *movements; /* of the last commit */
+    size_t bytes;                     /* of all transactions */
 };
+
+static bool has_failure(const struct cr_history_item *item)
+{
+    for (uint32_t i = 0; i < item->tx.ops_count; i++)
+        if (item->ops[i] != CR_RESULT_OK) return true;
+    return false;
+}
 
 static bool add_transaction(void *context, const struct cr_history_item *item)
 {
     struct page *page = context;
-    if (!item->is_tx) return true;
+    if (!item->is_tx) {
+        page->movements = cr_json_movements(item->movements);
+        return true;
+    }
     page->next.position = item->position;
     if (page->bytes >= CR_BODY_BYTES_MAX) return false;
     json_t *json = cr_executed_json(item);
     json_object_set_new(json, "binary", cr_json_hex(cr_tx_bytes(&item->tx), item->tx.bytes_count));
+    if (has_failure(item))
+        json_object_set_new(json, "results", cr_json_hex(item->ops, item->tx.ops_count));
     json_array_append_new(page->transactions, json);
     page->bytes += (size_t)3 * item->tx.bytes_count + (size_t)64 * item->tx.ops_count;
     return true;
@@ -135,8 +149,10 @@ static bool add_commit(struct cr_request *request, struct page *page, json_t *co
     if (commit && page->with_transactions) {
         struct cr_replay *replay = cr_read_replay(request);
         page->transactions = json_array();
+        page->movements = NULL;
         err = replay ? cr_replay_commit(replay, from, add_transaction, page) : CR_ERR_FULL;
         json_object_set_new(commit, "transaction_list", page->transactions);
+        if (page->movements) json_object_set_new(commit, "movements", page->movements);
     }
     if (err == CR_OK || err == CR_ERR_EXISTS) json_array_append(page->commits, commit);
     if (err != CR_ERR_EXISTS)

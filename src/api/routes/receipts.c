@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* receipts.c: receipts of transactions and records, and the keys that sign them. */
+/* receipts.c: receipts of transactions, records and balances, and the keys that sign them. */
 #include <stdlib.h>
 
 #include "api/routes/tlog.h"
 #include "receipt/receipt.h"
 
-enum { KEYS_PER_PAGE = 32 };
+enum {
+    KEYS_PER_PAGE = 32,  /* a page ends with the seat that reaches this ... */
+    KEYS_MAX = 256,      /* ... or within it */
+    CURSOR_SEATS = 1000, /* `next` is a seat, plus this for each of its keys that was sent */
+};
 
 static enum cr_served await_quorum(struct cr_request *request)
 {
@@ -93,53 +97,109 @@ enum cr_served cr_serve_tx_receipt(struct cr_request *request)
     return served;
 }
 
-/* ---- GET /v1/receipts/{key} ---- */
+/* ---- GET /v1/receipts/{key}, GET /v1/accounts/{id}/receipt ---- */
 
 /* The state keeps no old roots. So the proof comes first, and then its commit is signed. */
-struct of_record {
-    bool is_proven;
+struct of_entry {
+    bool is_proven, exists;
     struct cr_summary summary;
     struct cr_receipt_claim claim;
 };
 
-static bool prove_record(struct cr_request *request, struct cr_state_value name,
-                         struct of_record *r)
+static bool prove_entry(struct cr_request *request, struct cr_receipt_entry entry,
+                        struct of_entry *r)
 {
-    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, name.bytes, name.count);
+    const struct cr_hash key = cr_entry_key(entry.kind, entry.name.bytes, entry.name.count);
     const struct cr_state *state = cr_state_reader_state(request->reader);
-    uint8_t bytes[CR_STATE_PROOF_BYTES_MAX];
+    uint8_t proof[CR_STATE_PROOF_BYTES_MAX];
     struct cr_ledger_head head;
-    struct cr_state_value entry;
     if (!cr_read_begin(request)) return false;
-    const bool has_entry = state->get(state->context, &key, &entry);
-    const struct cr_state_value proof = {
-        bytes, (uint32_t)cr_state_reader_prove(request->reader, &key, bytes)};
-    r->is_proven = proof.count > 0 && cr_state_reader_head(request->reader, &head) &&
+    r->exists = state->get(state->context, &key, &entry.bytes);
+    if (!r->exists) entry.bytes.count = 0;
+    entry.proof = (struct cr_state_value){
+        proof, (uint32_t)cr_state_reader_prove(request->reader, &key, proof)};
+    r->is_proven = entry.proof.count > 0 && cr_state_reader_head(request->reader, &head) &&
                    cr_summary_of(&head, &r->summary);
-    if (r->is_proven)
-        cr_receipt_claim_record(&r->claim, &r->summary, name, proof, has_entry ? &entry : NULL);
+    if (r->is_proven) cr_receipt_claim_entry(&r->claim, &r->summary, &entry);
     return cr_read_end(request) && r->is_proven;
 }
 
-enum cr_served cr_serve_record_receipt(struct cr_request *request)
+static enum cr_served serve_entry(struct cr_request *request, struct cr_receipt_entry entry)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
-    const size_t at = strlen("/v1/receipts/");
-    const struct cr_state_value name = {(const uint8_t *)request->path + at,
-                                        (uint32_t)(request->path_count - at)};
     enum cr_served served;
-    if (name.count == 0 || name.count > CR_STATE_KEY_BYTES_MAX)
-        return cr_answer_malformed(request, "a key has 1 to 256 bytes, percent-encoded");
     if (!cr_tlog_newest(request, &(struct cr_summary){0}, &served)) return served;
-    if (!request->progress) request->progress = calloc(1, sizeof(struct of_record));
-    struct of_record *r = request->progress;
-    if (!r || (!r->is_proven && !prove_record(request, name, r))) return CR_NOT_SERVED;
+    if (!request->progress) request->progress = calloc(1, sizeof(struct of_entry));
+    struct of_entry *r = request->progress;
+    if (!r || (!r->is_proven && !prove_entry(request, entry, r))) return CR_NOT_SERVED;
+    if (entry.kind == CR_ENTRY_ACCOUNT && !r->exists)
+        return cr_answer_missing(request, "unknown-account", "there is no such account");
     cr_request_listen(request, CR_NEWS_SIGNED);
     struct cr_signed_head *head =
         backend->find_signed(backend->context, CR_TREE_OF_STATE, r->summary.index);
     /* Those that have to wait for another commit prove again, together, and share the next one. */
     if (!head) r->is_proven = backend->want_signed(backend->context, CR_TREE_OF_STATE, &r->summary);
     served = head ? answer_receipt(request, &r->claim, head) : await_quorum(request);
+    free(head);
+    return served;
+}
+
+enum cr_served cr_serve_record_receipt(struct cr_request *request)
+{
+    const size_t at = strlen("/v1/receipts/");
+    const struct cr_state_value name = {(const uint8_t *)request->path + at,
+                                        (uint32_t)(request->path_count - at)};
+    if (name.count == 0 || name.count > CR_STATE_KEY_BYTES_MAX)
+        return cr_answer_malformed(request, "a key has 1 to 256 bytes, percent-encoded");
+    return serve_entry(request, (struct cr_receipt_entry){.kind = CR_ENTRY_RECORD, .name = name});
+}
+
+enum cr_served cr_serve_balance_receipt(struct cr_request *request)
+{
+    struct cr_hash id;
+    if (!cr_param_id_between(request, "/v1/accounts/", "/receipt", &id))
+        return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
+    return serve_entry(request, (struct cr_receipt_entry){.kind = CR_ENTRY_ACCOUNT,
+                                                          .name = {id.bytes, sizeof id}});
+}
+
+/* ---- GET /v1/tlog/state ---- */
+
+/* Renews the receipt of a record, whose proof the client has kept. */
+enum cr_served cr_serve_state_head(struct cr_request *request)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    struct cr_param given = {.name = "summary"};
+    uint8_t bytes[CR_SUMMARY_BYTES];
+    struct cr_summary summary, newest;
+    enum cr_served served;
+    if (!cr_request_params(request, &given, 1) || !given.text ||
+        cr_hex_decode(given.text, given.count, bytes, sizeof bytes) != CR_OK ||
+        cr_summary_decode(bytes, sizeof bytes, &summary) != CR_OK)
+        return cr_answer_malformed(request, "the only parameter is 'summary', in hexadecimal");
+    if (!cr_tlog_newest(request, &newest, &served)) return served;
+    if (summary.index > newest.index)
+        return cr_answer_missing(request, "no-proof", "this node has not executed that commit");
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
+    const struct cr_hash ours =
+        cr_history_effects(backend->history, request->reader, summary.index);
+    const struct cr_hash theirs = cr_summary_digest(&summary);
+    if (!cr_read_end(request)) return CR_NOT_SERVED;
+    if (cr_hash_is_zero(&ours)) return cr_answer_lost(request, summary.index);
+    if (!cr_hash_equal(&ours, &theirs)) {
+        const struct cr_problem problem = {.status = CR_HTTP_CONFLICT,
+                                           .label = "other-history",
+                                           .title = "Another history",
+                                           .outcome = "definite"};
+        return cr_answer_problem(request, &problem, "that commit has another summary here");
+    }
+    cr_request_listen(request, CR_NEWS_SIGNED);
+    struct cr_signed_head *head =
+        backend->find_signed(backend->context, CR_TREE_OF_STATE, summary.index);
+    if (!head) (void)backend->want_signed(backend->context, CR_TREE_OF_STATE, &summary);
+    served = head ? cr_answer_text(request, CR_HTTP_OK, CR_TEXT_TYPE, (const char *)head->note,
+                                   head->count)
+                  : await_quorum(request);
     free(head);
     return served;
 }
@@ -155,26 +215,36 @@ static json_t *key_json(uint64_t seat, const struct cr_endorsement *e)
                      cr_json_hex(e->signature, sizeof e->signature));
 }
 
+/* Adds the keys of a seat, without its first `skip` ones. Returns where to go on. */
+static uint64_t add_keys(struct cr_epochs *epochs, uint64_t seat, uint64_t skip, json_t *list)
+{
+    struct cr_kept_key key;
+    uint64_t seen = 0;
+    for (uint32_t number = 0; number < cr_epochs_keys_count(epochs); number++) {
+        if (cr_epochs_key_seat(epochs, number) != seat || seen++ < skip) continue;
+        if (json_array_size(list) == KEYS_MAX) return seat + (seen - 1) * CURSOR_SEATS;
+        if (cr_epochs_get_key(epochs, number, &key))
+            json_array_append_new(list, key_json(seat, &key.endorsement));
+    }
+    return seat + 1;
+}
+
 enum cr_served cr_serve_cosigners(struct cr_request *request)
 {
     struct cr_param from = {.name = "from"};
-    struct cr_endorsement key;
-    uint64_t seat = 0;
+    uint64_t next = 0;
     enum cr_served served;
     if (!cr_request_params(request, &from, 1) ||
-        (from.text && !cr_param_number(from.text, from.count, CR_VALIDATORS_MAX, &seat)))
+        (from.text && !cr_param_number(from.text, from.count, INT64_MAX, &next)))
         return cr_answer_malformed(request,
                                    "the only parameter is 'from', the 'next' of an answer");
     if (!cr_tlog_newest(request, &(struct cr_summary){0}, &served)) return served;
     json_t *list = json_array();
-    for (; seat < CR_VALIDATORS_MAX && json_array_size(list) < KEYS_PER_PAGE; seat++) {
-        for (uint32_t slot = 0; slot < CR_KEYS_OF_SEAT; slot++) {
-            if (cr_cosigned_get_key(request->api->config.backend.cosigned, (uint32_t)seat, slot,
-                                    &key))
-                json_array_append_new(list, key_json(seat, &key));
-        }
-    }
-    return cr_answer_json(request, CR_HTTP_OK,
-                          json_pack("{s:o, s:o*}", "cosigners", list, "next",
-                                    seat < CR_VALIDATORS_MAX ? cr_json_number(seat) : NULL));
+    while (next % CURSOR_SEATS < CR_VALIDATORS_MAX && json_array_size(list) < KEYS_PER_PAGE)
+        next = add_keys(request->api->config.backend.epochs, next % CURSOR_SEATS,
+                        next / CURSOR_SEATS, list);
+    return cr_answer_json(
+        request, CR_HTTP_OK,
+        json_pack("{s:o, s:o*}", "cosigners", list, "next",
+                  next % CURSOR_SEATS < CR_VALIDATORS_MAX ? cr_json_number(next) : NULL));
 }

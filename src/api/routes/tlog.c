@@ -8,7 +8,7 @@
 #include "os/clock.h"
 #include "wire/features.h"
 
-enum { TILE_HEIGHT = 8, TILE_WIDTH = 1 << TILE_HEIGHT, GIVE_UP_US = 30 * 1000 * 1000 };
+enum { GIVE_UP_US = 30 * 1000 * 1000 };
 
 static enum cr_served refuse_protocol(struct cr_request *request)
 {
@@ -29,7 +29,7 @@ bool cr_tlog_newest(struct cr_request *request, struct cr_summary *out, enum cr_
         cr_validators_stakes(backend->genesis, cr_state_reader_state(request->reader),
                              head.epoch.number, &running);
     if (!cr_read_end(request) || !is_read) return false;
-    if (backend->cosigned && cr_protocol_has(running.protocol, CR_FEATURE_RECEIPTS) &&
+    if (backend->has_receipts && cr_protocol_has(running.protocol, CR_FEATURE_RECEIPTS) &&
         cr_summary_of(&head, out))
         return true;
     *served = refuse_protocol(request);
@@ -114,17 +114,17 @@ bool cr_tile_parse(const char *text, size_t count, struct cr_tile *out)
 {
     struct cr_reader in = cr_reader_of((const uint8_t *)text, count);
     uint64_t index = 0;
-    *out = (struct cr_tile){.has_leaves = cr_line_skip(&in, "entries"), .count = TILE_WIDTH};
-    if (!out->has_leaves) out->height = TILE_HEIGHT * (uint32_t)read_digits(&in, 1, 7);
+    *out = (struct cr_tile){.has_leaves = cr_line_skip(&in, "entries"), .count = CR_TILE_WIDTH};
+    if (!out->has_leaves) out->height = CR_TILE_HEIGHT * (uint32_t)read_digits(&in, 1, 7);
     for (uint32_t parts = 0; cr_line_skip(&in, "/x"); parts++) {
         index = 1000 * index + read_digits(&in, 3, 999);
         if (index == 0 || parts == 4) return false;
     }
     if (!cr_line_skip(&in, "/")) return false;
-    out->first = TILE_WIDTH * (1000 * index + read_digits(&in, 3, 999));
+    out->first = CR_TILE_WIDTH * (1000 * index + read_digits(&in, 3, 999));
     if (cr_line_skip(&in, ".p/0")) return false;
     if (cr_line_skip(&in, ".p/"))
-        out->count = (uint32_t)read_digits(&in, in.count - in.position, TILE_WIDTH - 1);
+        out->count = (uint32_t)read_digits(&in, in.count - in.position, CR_TILE_WIDTH - 1);
     return cr_reader_end(&in) == CR_OK;
 }
 
@@ -132,8 +132,8 @@ bool cr_tile_parse(const char *text, size_t count, struct cr_tile *out)
 struct tiling {
     struct cr_tile tile;
     uint32_t done;
-    struct cr_hash hashes[TILE_WIDTH];
-    uint8_t leaves[TILE_WIDTH * CR_TLOG_LEAF_BYTES];
+    struct cr_hash hashes[CR_TILE_WIDTH];
+    uint8_t leaves[CR_TILE_WIDTH * CR_TLOG_LEAF_BYTES];
 };
 
 static enum cr_err read_tile(struct cr_leaves *leaves, void *context)

@@ -6,6 +6,7 @@
 
 #include "api/request.h"
 #include "store/history/commit_walk.h"
+#include "json/movements.h"
 #include "json/tx.h"
 
 enum {
@@ -132,10 +133,11 @@ bool cr_read_outcome(struct cr_request *request, const struct cr_hash *id, struc
 json_t *cr_executed_json(const struct cr_history_item *item)
 {
     return json_pack(
-        "{s:I, s:i, s:o, s:o, s:I, s:s, s:o}", "commit_index", (json_int_t)item->commit, "position",
-        (int)item->position, "id", cr_json_id(&item->tx.id), "account",
+        "{s:I, s:i, s:o, s:o, s:I, s:s, s:o, s:o*}", "commit_index", (json_int_t)item->commit,
+        "position", (int)item->position, "id", cr_json_id(&item->tx.id), "account",
         cr_json_id(&item->tx.account), "timestamp_ms", (json_int_t)item->timestamp_ms, "result",
-        cr_result_label(item->result), "operations", cr_json_effects(&item->tx, item->ops));
+        cr_result_label(item->result), "operations", cr_json_effects(&item->tx, item->ops),
+        "movements", cr_json_movements(item->movements));
 }
 
 enum cr_served cr_serve_query(struct cr_request *request)
@@ -237,11 +239,26 @@ static enum cr_err find_tx(struct cr_request *request, struct contents *c)
     return cr_hash_equal(&c->tx.id, &c->id) ? CR_ERR_EXISTS : CR_ERR_CORRUPT;
 }
 
+static struct cr_movements find_movements(struct cr_request *request, struct contents *c)
+{
+    const struct cr_tx_row *tx = &c->known.row;
+    struct cr_commit_row commit;
+    if (c->cursor.has_item) return c->cursor.item.movements;
+    if (cr_state_reader_commit(request->reader, tx->commit_index, &commit))
+        return cr_state_reader_movements(request->reader, &commit.digest, tx->position,
+                                         c->walk.movements);
+    return cr_history_seek(&c->cursor, tx->commit_index, tx->position) == CR_OK
+               ? c->cursor.item.movements
+               : (struct cr_movements){0};
+}
+
 static json_t *contents_json(struct cr_request *request, struct contents *c)
 {
     json_t *json = row_json(request, &c->id, &c->known.row);
     json_object_set_new(json, "account", cr_json_id(&c->tx.account));
     if (c->tx.signature == NULL) json_object_set_new(json, "proposal", json_true());
+    json_t *movements = cr_json_movements(find_movements(request, c));
+    if (movements) json_object_set_new(json, "movements", movements);
     json_t *transaction = cr_tx_json(&c->tx);
     const size_t count = cr_tx_json_find_loss(transaction, &c->tx, c->binary);
     json_object_set_new(json, "transaction", transaction);

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto epoch show, creto epoch verify: certificates of epochs, fetched and checked
  * (docs/spec/certificates.md 6.8). */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "audit/epoch_json.h"
 #include "cli/audit/epoch.h"
+#include "cli/json_stream.h"
 #include "cli/requests.h"
 #include "cli/shell.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
+#include "crypto/new_file.h"
 #include "wire/features.h"
 
 /* ---- show ---- */
@@ -22,6 +26,8 @@ struct show {
     const char *out;
     uint64_t via;
     bool json, chain, proof;
+    const json_t *last; /* the certificate that was asked for */
+    int code;           /* of the chain */
 };
 
 static int fetch(struct show *show, const char *which, json_t **out)
@@ -38,21 +44,45 @@ static int fetch_number(struct show *show, uint64_t epoch, json_t **out)
     return fetch(show, which, out);
 }
 
-/* Fetches all certificates from the last recovery up to `last` as a list. */
-static int fetch_chain(struct show *show, const json_t *last, json_t **out)
+/* Writes a list of all certificates from the last recovery on. Those of years are gigabytes, so it
+ * holds one at a time. */
+static int write_chain(struct show *show, FILE *file)
 {
-    const uint64_t end = cr_client_number(last, "epoch");
-    json_t *list = json_array();
+    const uint64_t end = cr_client_number(show->last, "epoch");
     int code = CR_EXIT_OK;
-    for (uint64_t epoch = cr_max(2, cr_era_start(end)); epoch < end && code == CR_EXIT_OK;
-         epoch++) {
+    (void)fputc('[', file);
+    for (uint64_t epoch = cr_max(2, cr_era_start(end));
+         epoch < end && code == CR_EXIT_OK && !ferror(file); epoch++) {
         json_t *one = NULL;
         code = fetch_number(show, epoch, &one);
-        if (code == CR_EXIT_OK) json_array_append_new(list, one);
+        if (code == CR_EXIT_OK && json_dumpf(one, file, JSON_COMPACT | JSON_ENSURE_ASCII) == 0)
+            (void)fputs(file == stdout ? "," : ",\n", file);
+        json_decref(one);
     }
-    json_array_append_new(list, json_deep_copy(last));
-    *out = list;
+    if (code == CR_EXIT_OK && json_dumpf(show->last, file, JSON_COMPACT | JSON_ENSURE_ASCII) == 0)
+        (void)fputs("]\n", file);
     return code;
+}
+
+static int write_chain_file(void *context, int fd)
+{
+    struct show *show = context;
+    FILE *file = fdopen(dup(fd), "w");
+    if (file == NULL) return errno;
+    show->code = write_chain(show, file);
+    const bool has_failed = ferror(file) != 0;
+    if (fclose(file) != 0) return errno;
+    return has_failed || show->code != CR_EXIT_OK ? EIO : 0;
+}
+
+static int save_chain(struct show *show)
+{
+    if (cr_new_file_with(show->out, write_chain_file, show, CR_READERS_ALL)) {
+        cr_cli_name_checker(show->out, "epoch verify", "--genesis FILE");
+        return CR_EXIT_OK;
+    }
+    return show->code != CR_EXIT_OK ? show->code
+                                    : cr_cli_check_written(show->out, cr_path_error(errno));
 }
 
 static const json_t *seat_of(const json_t *certificate, uint64_t seat)
@@ -105,8 +135,6 @@ static int fetch_proof(struct show *show, const json_t *last, json_t **out)
 {
     const uint64_t end = cr_client_number(last, "epoch");
     int code = CR_EXIT_OK;
-    if (!cr_protocol_has((uint32_t)cr_client_number(last, "protocol"), CR_FEATURE_KEY_ROTATION))
-        return fetch_chain(show, last, out);
     *out = json_array();
     const uint64_t first = cr_max(2, cr_era_start(end));
     for (uint64_t from = first - 1; from < end && code == CR_EXIT_OK;) {
@@ -161,8 +189,17 @@ static int run_epoch_show(const struct cr_command *command, int words, char **wo
     code = cr_cli_urls(&show.nodes, &show.urls);
     if (code == CR_EXIT_OK)
         code = fetch(&show, show.words.count > 0 ? show.words.list[0] : "latest", &certificate);
-    if (code == CR_EXIT_OK && show.chain) code = fetch_chain(&show, certificate, &chain);
-    if (code == CR_EXIT_OK && show.proof && !chain) code = fetch_proof(&show, certificate, &chain);
+    const uint32_t protocol = (uint32_t)cr_client_number(certificate, "protocol");
+    show.chain |= show.proof && !cr_protocol_has(protocol, CR_FEATURE_KEY_ROTATION);
+    show.last = certificate;
+    if (code == CR_EXIT_OK && show.chain && (show.out || show.json)) {
+        if (show.out) code = save_chain(&show);
+        if (code == CR_EXIT_OK && show.json) code = write_chain(&show, stdout);
+        json_decref(certificate);
+        return code;
+    }
+    if (code == CR_EXIT_OK && show.proof && !show.chain)
+        code = fetch_proof(&show, certificate, &chain);
     if (code == CR_EXIT_OK && show.out)
         code = cr_cli_save_proof(show.out, chain ? chain : certificate, "epoch verify",
                                  "--genesis FILE");
@@ -205,11 +242,14 @@ static int read_all(struct cr_roster *roster, struct cr_epoch_proof *proof, cons
 
 static int read_file(struct cr_roster *roster, struct cr_epoch_proof *proof, const char *path)
 {
-    int code;
-    json_t *json = cr_cli_load_long_json(path, &code);
-    if (!json) return code;
-    code = read_all(roster, proof, path, json);
-    json_decref(json);
+    struct cr_json_stream stream;
+    json_t *json;
+    int code = cr_json_stream_open(&stream, path);
+    while (code == CR_EXIT_OK && (json = cr_json_stream_next(&stream, &code)) != NULL) {
+        code = read_one(roster, proof, path, json);
+        json_decref(json);
+    }
+    cr_json_stream_close(&stream);
     return code;
 }
 

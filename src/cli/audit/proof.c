@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/account_word.h"
 #include "cli/audit/receipts.h"
 #include "cli/query/query.h"
 #include "ledger/entry.h"
@@ -127,6 +128,7 @@ static int get_receipt(struct cr_query *query, struct cr_receipt_order *order)
     if (code != CR_EXIT_OK) return code;
     const enum cr_err err = cr_network_prefer_ready(&query->urls, why);
     code = err == CR_OK ? cr_cli_receipt_fetch(&query->urls, order) : cr_network_fail(err, why);
+    if (code == CR_EXIT_OK) cr_cli_receipt_add_put(&query->urls, order);
     if (code == CR_EXIT_OK && query->json)
         cr_cli_print_json(cr_receipt_json(&order->receipt));
     else if (code == CR_EXIT_OK)
@@ -144,7 +146,7 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
         CR_OPT_TEXT("out", "FILE", &out, "write it into a new file"),
         CR_OPT_TEXT("receipt", "FILE", &order.path,
                     "write a receipt instead, which a quorum has signed"),
-        CR_OPT_TRUST(&order.trust_flag), CR_OPT_HEX(&query.hex)};
+        CR_OPT_DATED(&order.is_dated), CR_OPT_TRUST(&order.trust_flag), CR_OPT_HEX(&query.hex)};
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/proofs/";
     json_t *json = NULL;
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
@@ -152,7 +154,7 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
     if (!cr_record_key_read(query.words.list[0], query.hex, &claim.key)) return CR_EXIT_USAGE;
     if (order.path && out) return cr_cli_fail(CR_EXIT_USAGE, "give either --receipt or --out");
     order.key = &claim.key;
-    if (order.path) return get_receipt(&query, &order);
+    if (order.path || order.is_dated) return get_receipt(&query, &order);
     cr_record_key_add(&claim.key, path, sizeof path);
     code = cr_cli_get_json(&query.urls, path, &json);
     if (code != CR_EXIT_OK) return code;
@@ -167,6 +169,21 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
         print_claim(&claim);
     json_decref(json);
     return code;
+}
+
+static int run_account_receipt(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_query query;
+    static struct cr_receipt_order order;
+    static struct cr_hash account;
+    const struct cr_option more[] = {CR_OPT_TEXT("out", "FILE", &order.path, "a new file"),
+                                     CR_OPT_TRUST(&order.trust_flag)};
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    if (order.path == NULL) return cr_cli_fail(CR_EXIT_USAGE, "--out FILE is missing");
+    order.account = &account;
+    code = cr_cli_account_of(query.words.list[0], &account);
+    return code == CR_EXIT_OK ? get_receipt(&query, &order) : code;
 }
 
 /* ---- verify ---- */
@@ -215,8 +232,12 @@ const struct cr_command cr_proof_commands[] = {
      "Get a record with a proof that the state has it, or that it has none",
      "  $ creto proof get invoice/42 --receipt invoice-42.tlog-proof\n"
      "  $ creto proof get invoice/42 --out invoice-42.json\n"
-     "\nThe newest commit must have the rules of protocol 2.\n",
+     "\nWith --receipt it also writes FILE.put, which proves who has written the record.\n"
+     "The newest commit must have the rules of protocol 2.\n",
      NULL},
+    {"account receipt", "ACCOUNT", run_account_receipt,
+     "Fetch the receipt of a balance, for creto-verify",
+     "  $ creto account receipt shop.json --out shop.tlog-proof\n", NULL},
     {"proof verify", "FILE", run_proof_verify, "Check the proof of a record, offline",
      "  $ creto proof verify invoice-42.json --effects 098dcf09...\n"
      "\nTake the effects digest of the commit from nodes that you trust: 'creto commit list "

@@ -2,11 +2,13 @@
 #include "cli/audit/receipts.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "config/text_file.h"
 #include "json/tx.h"
 
 enum { PASSES = 3 }; /* over all nodes, while one waits for its quorum */
@@ -25,27 +27,52 @@ json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out
     return NULL;
 }
 
+int cr_cli_receipt_load(const char *path, const struct cr_trust *trust, struct cr_receipt *out)
+{
+    struct cr_text_file file;
+    if (!cr_text_file_open(path, 4 * CR_RECEIPT_BYTES_MAX, &file))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", path, strerror(errno));
+    enum cr_err err = CR_ERR_SIGNATURE;
+    if (cr_receipt_read(out, file.text, cr_lines_tidy(file.text, file.count)))
+        err = trust != NULL ? cr_receipt_check(out, trust) : CR_OK;
+    cr_text_file_free(&file);
+    return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s: %s", path, out->why);
+}
+
+static int check_free(const char *path, const char *ending)
+{
+    char whole[CR_PATH_BYTES_MAX + 8], folder[CR_PATH_BYTES_MAX];
+    enum cr_err err = cr_path_copy(folder, path) ? CR_OK : CR_ERR_TOO_BIG;
+    (void)snprintf(whole, sizeof whole, "%s%s", path, ending);
+    if (err == CR_OK && access(dirname(folder), W_OK | X_OK) != 0) err = cr_path_error(errno);
+    if (lstat(whole, &(struct stat){0}) == 0) err = CR_ERR_EXISTS;
+    return cr_cli_check_written(whole, err);
+}
+
 int cr_cli_receipt_prepare(struct cr_receipt_order *order)
 {
-    char folder[CR_PATH_BYTES_MAX];
     int code;
+    if (order->is_dated && order->path == NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "--dated needs a file for the receipt");
     (void)cr_cli_trust_load(order->trust_flag, false, &order->trust, &code);
     if (code != CR_EXIT_OK || order->path == NULL) return code;
-    enum cr_err err = cr_path_copy(folder, order->path) ? CR_OK : CR_ERR_TOO_BIG;
-    if (err == CR_OK && access(dirname(folder), W_OK | X_OK) != 0) err = cr_path_error(errno);
-    if (lstat(order->path, &(struct stat){0}) == 0) err = CR_ERR_EXISTS;
-    return cr_cli_check_written(order->path, err);
+    code = check_free(order->path, "");
+    return code == CR_EXIT_OK && order->is_dated ? check_free(order->path, CR_DATE_ENDING) : code;
 }
 
 static bool is_ordered(const struct cr_receipt_order *order)
 {
     const struct cr_receipt *r = &order->receipt;
-    if (order->state == (r->leaf.result == CR_RESULT_OK ? CR_DELIVERY_REJECTED : CR_DELIVERY_FINAL))
+    if (order->state ==
+            (r->leaf.result == CR_RESULT_OK ? CR_DELIVERY_REJECTED : CR_DELIVERY_FINAL) ||
+        (order->puts != NULL && !cr_receipt_puts(r, order->puts)))
         return false;
     if (order->id != NULL)
         return r->kind == CR_TREE_OF_LOG && cr_hash_equal(&r->leaf.id, order->id);
-    return r->kind == CR_TREE_OF_STATE && r->key.count == order->key->count &&
-           memcmp(r->key.bytes, order->key->bytes, r->key.count) == 0;
+    if (order->account != NULL) return r->has_balance && cr_hash_equal(&r->account, order->account);
+    return order->renews != NULL ||
+           (r->kind == CR_TREE_OF_STATE && !r->has_balance && r->key.count == order->key->count &&
+            memcmp(r->key.bytes, order->key->bytes, r->key.count) == 0);
 }
 
 /* It may go to a terminal, so even without a trust file its last lines must be signatures. */
@@ -58,13 +85,38 @@ static bool has_signatures(struct cr_reader in)
     return !in.bad;
 }
 
-static int judge(struct cr_receipt_order *order, const struct cr_pool_reply *reply)
+/* The node sends only the signed tree head of an old state. The text lasts until the next call. */
+static struct cr_reader text_of(const struct cr_receipt_order *order,
+                                const struct cr_pool_reply *reply)
+{
+    static uint8_t text[CR_RECEIPT_BYTES_MAX];
+    struct cr_writer out = cr_writer_of(text, sizeof text);
+    if (order->renews == NULL || order->id != NULL || reply->body_bytes > CR_NOTE_BYTES_MAX)
+        return cr_reader_of((const uint8_t *)reply->body, reply->body_bytes);
+    cr_receipt_claim_write(&out, &order->renews->claim);
+    cr_write_bytes(&out, reply->body, reply->body_bytes);
+    return cr_reader_of(text, out.position);
+}
+
+static int judge(struct cr_receipt_order *order, struct cr_reader text)
 {
     struct cr_receipt *receipt = &order->receipt;
-    if (!cr_receipt_read(receipt, reply->body, reply->body_bytes)) return CR_EXIT_VERIFICATION;
+    if (!cr_receipt_read(receipt, text.bytes, text.count)) return CR_EXIT_VERIFICATION;
     (void)cr_json_refuse(receipt->why,
                          "it is about something else, shows another outcome, or has no signatures");
     if (!is_ordered(order) || !has_signatures(receipt->signatures)) return CR_EXIT_VERIFICATION;
+    if (cr_receipt_moment(receipt).commit < order->commit_least) {
+        (void)cr_json_refuse(receipt->why, "the chain has not reached commit %" PRIu64,
+                             order->commit_least);
+        return CR_EXIT_UNKNOWN;
+    }
+    if (order->renews != NULL && order->id != NULL &&
+        memcmp(receipt->claim.extra, order->renews->claim.extra, CR_TLOG_LEAF_BYTES) != 0) {
+        (void)cr_json_refuse(receipt->why,
+                             "the history has this transaction with another commit, time or "
+                             "outcome; 'creto tx receipt' fetches that");
+        return CR_EXIT_VERIFICATION;
+    }
     return order->trust.chain ? cr_cli_exit_of(cr_receipt_check(receipt, &order->trust))
                               : CR_EXIT_OK;
 }
@@ -72,10 +124,16 @@ static int judge(struct cr_receipt_order *order, const struct cr_pool_reply *rep
 static void write_path(const struct cr_receipt_order *order, const char *part, char *out,
                        size_t bytes)
 {
-    char id[2 * CR_HASH_BYTES + 1];
-    if (order->id != NULL) {
-        cr_hex_encode(order->id->bytes, CR_HASH_BYTES, id);
-        (void)snprintf(out, bytes, "/v1/transactions/%s/%s", id, part);
+    uint8_t summary[CR_SUMMARY_BYTES];
+    char hex[2 * CR_SUMMARY_BYTES + 1];
+    if (order->id != NULL || order->account != NULL) {
+        cr_hex_encode((order->id != NULL ? order->id : order->account)->bytes, CR_HASH_BYTES, hex);
+        (void)snprintf(out, bytes, "/v1/%s/%.64s/%s",
+                       order->id != NULL ? "transactions" : "accounts", hex, part);
+    } else if (order->renews != NULL) {
+        cr_summary_encode(&order->renews->summary, summary);
+        cr_hex_encode(summary, sizeof summary, hex);
+        (void)snprintf(out, bytes, "/v1/tlog/state?summary=%s", hex);
     } else {
         (void)snprintf(out, bytes, "/v1/receipts/");
         cr_record_key_add(order->key, out, bytes);
@@ -86,7 +144,7 @@ static void write_path(const struct cr_receipt_order *order, const char *part, c
 static int save_transaction(struct cr_urls *urls, struct cr_receipt_order *order)
 {
     static uint8_t bytes[CR_TX_BYTES_MAX];
-    char path[CR_PATH_BYTES_MAX + 8], why[CR_JSON_WHY_BYTES];
+    char path[CR_PATH_BYTES_MAX + 2 * CR_SUMMARY_BYTES], why[CR_JSON_WHY_BYTES];
     struct cr_tx tx;
     json_t *answer;
     if (order->path == NULL)
@@ -112,21 +170,23 @@ static int save_transaction(struct cr_urls *urls, struct cr_receipt_order *order
                              path);
 }
 
-static int save(struct cr_urls *urls, struct cr_receipt_order *order,
-                const struct cr_pool_reply *reply)
+static int save(struct cr_urls *urls, struct cr_receipt_order *order, struct cr_reader text)
 {
     const bool is_large = order->id != NULL && order->receipt.tx.ops_count == 0;
     const int code = is_large ? save_transaction(urls, order) : CR_EXIT_OK;
     if (code != CR_EXIT_OK) return code;
-    if (order->path != NULL) return cr_cli_save(order->path, reply->body, reply->body_bytes);
-    fputs(reply->body, stdout);
+    if (order->path != NULL) return cr_cli_save(order->path, text.bytes, text.count);
+    (void)fwrite(text.bytes, 1, text.count, stdout);
     return CR_EXIT_OK;
 }
 
 /* Which failure the user gets to see. */
 static int weight_of(int status)
 {
-    return status == 200 || status == 202 ? 3 : status == 404 ? 1 : status > 0 ? 2 : 0;
+    return status == 200 || status == 202 || status == 409 ? 3
+           : status == 404                                 ? 1
+           : status > 0                                    ? 2
+                                                           : 0;
 }
 
 int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
@@ -141,18 +201,21 @@ int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
         int code = cr_cli_get_from(urls, node, path, &call, why);
         const int status = call != NULL ? call->reply.status : 0;
         if (status == 200) {
-            code = judge(order, &call->reply);
+            code = judge(order, text_of(order, &call->reply));
             (void)cr_client_fail(why, CR_OK, "the receipt of %s fails: %s", urls->list[node],
                                  order->receipt.why);
         }
-        const bool is_right = status == 200 && code == CR_EXIT_OK;
-        if (is_right) code = save(urls, order, &call->reply);
+        if (status == 409) code = CR_EXIT_VERIFICATION; /* another history */
+        order->is_found = status == 200 && code == CR_EXIT_OK;
+        if (order->is_found) code = save(urls, order, text_of(order, &call->reply));
         cr_call_free(call);
-        if (is_right) return code;
+        if (order->is_found)
+            return code == CR_EXIT_OK && order->is_dated ? cr_cli_receipt_add_date(urls, order)
+                                                         : code;
         if (weight_of(status) < weight_of(told_status)) continue;
         memcpy(told, why, sizeof told);
         told_status = status;
         failure = code;
     }
-    return cr_cli_fail(failure, "%s", told);
+    return order->is_optional ? failure : cr_cli_fail(failure, "%s", told);
 }

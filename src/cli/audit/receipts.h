@@ -19,16 +19,36 @@ json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out
 struct cr_receipt_order {
     const char *path; /* of a new file; NULL: standard output */
     const char *trust_flag;
-    struct cr_trust trust;           /* `chain` NULL: signatures are not checked */
-    const struct cr_hash *id;        /* of a transaction, */
-    const struct cr_record_key *key; /* or else of a record */
-    enum cr_delivery state;          /* that it must show; CR_DELIVERY_OPEN: any */
-    struct cr_receipt receipt;       /* the result */
+    struct cr_trust trust; /* `chain` NULL: signatures are not checked */
+    bool is_dated;         /* FILE.date is saved, too */
+    /* What it is about: one of these. */
+    const struct cr_hash *id, *account;
+    const struct cr_record_key *key;
+    const struct cr_receipt *renews; /* of a transaction also `id` */
+    /* What it must show. */
+    enum cr_delivery state;        /* CR_DELIVERY_OPEN: any */
+    const struct cr_receipt *puts; /* the PUT of this record; may be NULL */
+    uint64_t commit_least;
+    bool is_optional; /* it is not printed if no node has it */
+
+    bool is_found; /* though perhaps it could not be saved */
+    struct cr_receipt receipt;
 };
+
+#define CR_OPT_DATED(on) \
+    CR_OPT_SWITCH("dated", on, "also write FILE.date, which proves by when it existed")
+#define CR_DATE_ENDING ".date"
+#define CR_PUT_ENDING  ".put"
 
 /* Loads the trust file, and checks that the receipt could be written. */
 int cr_cli_receipt_prepare(struct cr_receipt_order *order);
 /* Asks the nodes in turn until one has the right receipt, and writes it. */
 int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order);
+/* Reads the file of a receipt. Without `trust` its signatures are not checked. */
+int cr_cli_receipt_load(const char *path, const struct cr_trust *trust, struct cr_receipt *out);
+
+/* companions.c: after the fetch. The history may no longer have the PUT of a record. */
+void cr_cli_receipt_add_put(struct cr_urls *urls, struct cr_receipt_order *order);
+int cr_cli_receipt_add_date(struct cr_urls *urls, struct cr_receipt_order *order);
 
 #endif

@@ -58,9 +58,9 @@ static int add_node(uint32_t node)
     if (code == CR_EXIT_OK) {
         struct cr_reader in =
             cr_reader_of((const uint8_t *)call->reply.body, call->reply.body_bytes);
-        const bool is_signed =
-            read_head(&in, &seen->head) &&
-            cr_trust_check(&the.trust, &seen->head, 0, &in, &quorum, fault) == CR_OK;
+        const bool is_signed = read_head(&in, &seen->head) &&
+                               cr_trust_check(&the.trust, &seen->head, (struct cr_moment){0}, &in,
+                                              &quorum, fault) == CR_OK;
         seen->note = is_signed ? strdup(call->reply.body) : NULL;
         if (seen->note == NULL) code = CR_EXIT_UNKNOWN;
         (void)cr_client_fail(why, CR_OK, "%s: %s", seen->source, fault);

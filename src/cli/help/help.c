@@ -14,8 +14,7 @@ void cr_help_overview(FILE *out)
           "A post-quantum, Byzantine fault tolerant, replicated ledger.\n",
           out);
     for (const struct cr_subject *subject = cr_subjects; subject->word != NULL; subject++) {
-        if (subject->job != NULL)
-            fprintf(out, "%s%s\n", subject == cr_subjects ? "\n" : "", subject->job);
+        if (subject->job != NULL) fprintf(out, "%s\n", subject->job);
         fprintf(out, "  %-13s %s\n", subject->word, cr_subject_meaning(subject));
     }
     fprintf(out,

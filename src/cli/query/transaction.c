@@ -36,6 +36,13 @@ static void print_contents(const json_t *answer)
            cr_network_account(cr_client_text(answer, "account")).text,
            is_proposal ? ", by a proposal" : "");
     cr_cli_print_operations(tx, json_object_get(answer, "operations"));
+    const json_t *movements = json_object_get(answer, "movements");
+    for (size_t i = 0; i < json_array_size(movements); i++) {
+        const json_t *movement = json_array_get(movements, i);
+        printf("%-11s %+" JSON_INTEGER_FORMAT " units  %s\n", cr_client_text(movement, "kind"),
+               json_integer_value(json_object_get(movement, "amount")),
+               cr_network_account(cr_client_text(movement, "account")).text);
+    }
 }
 
 /* As `tx submit` would have ended. */
@@ -94,7 +101,7 @@ static int run_tx_receipt(const struct cr_command *command, int words, char **wo
     static struct cr_receipt_order order;
     const struct cr_option list[] = {
         CR_OPT_TEXT("out", "FILE", &order.path, "a new file; default: standard output"),
-        CR_OPT_TRUST(&order.trust_flag), CR_OPT_NODES(&query.nodes)};
+        CR_OPT_DATED(&order.is_dated), CR_OPT_TRUST(&order.trust_flag), CR_OPT_NODES(&query.nodes)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &query.words);
     if (code >= 0) return code;
     const char *hex = id_of(query.words.list[0]);

@@ -19,7 +19,7 @@ static struct {
     struct cr_query query;
     struct cr_words prefixes, accounts, types;
     const char *after, *position;
-    bool with_rejected, has_place, has_era, is_cut_off;
+    bool with_rejected, with_epoch_ends, has_place, has_era, is_cut_off;
     struct cr_place place;                       /* of the last event */
     struct cr_place searched[CR_VALIDATORS_MAX]; /* by each node, as it says */
     uint32_t node;
@@ -29,6 +29,17 @@ static struct {
 } the;
 
 /* ---- the position ---- */
+
+/* An id with an era sets the era. */
+static bool read_id(const char *text, size_t count, struct cr_place *out)
+{
+    struct cr_event_id id;
+    if (!cr_event_id_read(text, count, &id)) return false;
+    if (id.has_era) the.era = id.era;
+    the.has_era |= id.has_era;
+    *out = id.place;
+    return true;
+}
 
 static volatile sig_atomic_t is_printing, postponed;
 
@@ -53,10 +64,11 @@ static int open_position(void)
     while (count > 0 && (text[count - 1] == ' ' || text[count - 1] == '\n'))
         count--;
     const char *era = memmem(text, count, " era ", 5);
-    the.has_era = era != NULL &&
-                  cr_param_number(era + 5, (size_t)(text + count - era) - 5, INT64_MAX, &the.era);
-    if (the.has_era) count = (size_t)(era - text);
-    if (got == sizeof bytes || (got > 0 && !cr_event_id_read(text, count, &the.place)))
+    if (got > 0)
+        the.has_era = era != NULL && cr_param_number(era + 5, (size_t)(text + count - era) - 5,
+                                                     INT64_MAX, &the.era);
+    if (era != NULL && the.has_era) count = (size_t)(era - text);
+    if (got == sizeof bytes || (got > 0 && !read_id(text, count, &the.place)))
         return cr_cli_fail(CR_EXIT_USAGE, "%s does not hold the id of an event; name another file",
                            the.position);
     the.has_place |= got > 0;
@@ -82,9 +94,11 @@ static int move_to(struct cr_place place)
 /* False: this member is no id, or not after the last one. */
 static bool read_later(const json_t *json, const char *name, struct cr_place *out)
 {
-    const char *id = cr_client_text(json, name);
-    return cr_event_id_read(id, strlen(id), out) &&
-           (!the.has_place || cr_place_is_before(the.place, *out));
+    const char *text = cr_client_text(json, name);
+    struct cr_event_id id;
+    const bool is_id = cr_event_id_read(text, strlen(text), &id);
+    *out = id.place;
+    return is_id && (!the.has_place || cr_place_is_before(the.place, *out));
 }
 
 /* ---- watch ---- */
@@ -124,8 +138,9 @@ static int print_page(const json_t *page)
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
         if (!read_later(event, "id", &place)) continue;
-        json_t *line = json_pack("{s:s, s:s}", "event", cr_client_text(event, "event"), "event_id",
-                                 cr_client_text(event, "id"));
+        json_t *line = json_pack("{s:s, s:o}", "event", cr_client_text(event, "event"), "event_id",
+                                 json_sprintf("%" PRIu64 ".%" PRIu32 ".%" PRIu64, place.commit,
+                                              place.position, the.era));
         json_object_update_missing(line, json_object_get(event, "data"));
         is_printing = true;
         cr_cli_print_json(line);
@@ -143,6 +158,26 @@ static int wait_for_nodes(const char *why)
     the.is_cut_off = true;
     (void)sleep(1);
     return CR_EXIT_OK;
+}
+
+/* A node of version 0.3.0 does not name the last kept commit. */
+static enum cr_err explain_recovery(char why[CR_WHY_BYTES])
+{
+    char path[64], kept[48] = "the last commit that was kept";
+    struct cr_call *call;
+    (void)snprintf(path, sizeof path, "/v1/events?limit=1&after=0.0.%" PRIu64, the.era);
+    (void)cr_cli_get_from(&the.query.urls, the.node, path, &call, why);
+    json_t *problem =
+        call != NULL && call->reply.status == 409 ? cr_call_parse(&call->reply) : NULL;
+    if (problem != NULL)
+        (void)snprintf(kept, sizeof kept, "the last kept commit, %" PRIu64 ",",
+                       cr_client_number(problem, "kept_commit"));
+    json_decref(problem);
+    cr_call_free(call);
+    return cr_client_fail(why, CR_ERR_EXISTS,
+                          "%s: a recovery may have abandoned events; begin again with a new "
+                          "--position, and %s as --after",
+                          the.query.urls.list[the.node], kept);
 }
 
 /* CR_ERR_UNAVAILABLE: it may answer later. */
@@ -175,10 +210,9 @@ static enum cr_err fetch_page(json_t **page, char why[CR_WHY_BYTES])
     if (!the.has_era) the.era = cr_client_number(*page, "era");
     the.has_era = true;
     if (the.era == cr_client_number(*page, "era")) return CR_OK;
-    return cr_client_fail(why, CR_ERR_EXISTS,
-                          "%s: a recovery may have abandoned events; begin again with a new "
-                          "--position, and the last commit that was kept as --after",
-                          url);
+    if (the.era > cr_client_number(*page, "era"))
+        return cr_client_fail(why, CR_ERR_UNAVAILABLE, "%s has not applied the last recovery", url);
+    return explain_recovery(why);
 }
 
 /* It fails if no node answers, and most of them refuse. */
@@ -215,7 +249,7 @@ static int run_watch(const struct cr_command *command, int words, char **word)
         CR_OPT_LIST("account", "ACCOUNT", &the.accounts,
                     "only if this one sends it, or is named in it"),
         CR_OPT_LIST("type", "NAME", &the.types,
-                    "an operation such as put; or transaction, commit, epoch"),
+                    "an operation such as put; or transaction, commit, epoch, movement"),
         CR_OPT_SWITCH("rejected", &the.with_rejected, "also transactions that had no effect"),
         CR_OPT_TEXT("after", "ID", &the.after,
                     "begin after this event; 0.0: with the first. Default: now"),
@@ -227,7 +261,7 @@ static int run_watch(const struct cr_command *command, int words, char **word)
     int code = cr_cli_open_query(command, words, word, &the.query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     the.has_place = the.after != NULL;
-    if (the.has_place && !cr_event_id_read(the.after, strlen(the.after), &the.place))
+    if (the.has_place && !read_id(the.after, strlen(the.after), &the.place))
         return cr_cli_fail(CR_EXIT_USAGE, "--after: '%s' is not COMMIT.POSITION, such as 0.0",
                            the.after);
     (void)snprintf(the.path, sizeof the.path, "/v1/events?limit=1000&result=%s",
@@ -244,6 +278,15 @@ static int run_watch(const struct cr_command *command, int words, char **word)
 
 /* ---- export ---- */
 
+static void print_epoch_end(const json_t *commit)
+{
+    json_t *movements = json_object_get(commit, "movements");
+    if (movements == NULL) return;
+    cr_cli_print_json(json_pack("{s:O?, s:O?, s:O}", "commit_index",
+                                json_object_get(commit, "index"), "timestamp_ms",
+                                json_object_get(commit, "timestamp_ms"), "movements", movements));
+}
+
 /* Returns the place after the page. */
 static struct cr_place print_commits(const json_t *page, struct cr_place next)
 {
@@ -253,6 +296,7 @@ static struct cr_place print_commits(const json_t *page, struct cr_place next)
         if (list == NULL) return next;
         for (size_t k = 0; k < json_array_size(list); k++)
             cr_cli_print_json(json_incref(json_array_get(list, k)));
+        if (the.with_epoch_ends) print_epoch_end(json_array_get(commits, i));
     }
     const uint32_t position = (uint32_t)cr_client_number(page, "next_position");
     if (json_array_size(commits) == 0) return next;
@@ -284,7 +328,9 @@ static int run_export(const struct cr_command *command, int words, char **word)
     uint64_t last = 0;
     const struct cr_option more[] = {
         CR_OPT_NUMBER("from", "N", &next.commit, 1, INT64_MAX, "the first commit; default: 1"),
-        CR_OPT_NUMBER("to", "N", &last, 1, INT64_MAX, "the last commit; default: the newest")};
+        CR_OPT_NUMBER("to", "N", &last, 1, INT64_MAX, "the last commit; default: the newest"),
+        CR_OPT_SWITCH("epoch-ends", &the.with_epoch_ends,
+                      "also a line for the money that the end of an epoch moves")};
     int code = cr_cli_open_query(command, words, word, &the.query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     if (last > 0 && last < next.commit) return cr_cli_fail(CR_EXIT_USAGE, "--to is before --from");

@@ -10,7 +10,6 @@
 
 #include "cli/audit/receipts.h"
 #include "cli/tx/tx.h"
-#include "config/text_file.h"
 #include "crypto/openssl.h"
 #include "store/files.h"
 #include "wire/applied.h"
@@ -158,22 +157,32 @@ static bool has_value(const struct cr_receipt *r)
     return false;
 }
 
+/* Adds the receipt beside this one, if there is any. */
+static int add_companion(const char *path, const char *ending, const struct cr_trust *trust,
+                         struct cr_receipt *receipt)
+{
+    static struct cr_receipt other;
+    char beside[CR_PATH_BYTES_MAX + 32];
+    (void)snprintf(beside, sizeof beside, "%s%s", path, ending);
+    if (access(beside, F_OK) != 0) return CR_EXIT_OK;
+    const int code = cr_cli_receipt_load(beside, trust, &other);
+    if (code != CR_EXIT_OK || cr_receipt_add(receipt, &other)) return code;
+    return cr_cli_fail(CR_EXIT_VERIFICATION, "%s: %s", beside, receipt->why);
+}
+
 static int check_receipt(const char *path, const struct cr_trust *trust, struct cr_receipt *out)
 {
-    struct cr_text_file file;
-    if (!cr_text_file_open(path, CR_RECEIPT_BYTES_MAX, &file)) {
+    if (access(path, F_OK) != 0) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "%s: %s; 'creto proof get KEY --receipt FILE' fetches a receipt", path,
                            strerror(errno));
     }
-    const enum cr_err err = cr_receipt_read(out, file.text, cr_lines_tidy(file.text, file.count))
-                                ? cr_receipt_check(out, trust)
-                                : CR_ERR_SIGNATURE;
-    cr_text_file_free(&file);
-    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s: %s", path, out->why);
-    return has_value(out) ? CR_EXIT_OK
-                          : cr_cli_fail(CR_EXIT_VERIFICATION,
-                                        "%s does not show that this file was recorded", path);
+    int code = cr_cli_receipt_load(path, trust, out);
+    if (code == CR_EXIT_OK && !has_value(out))
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s does not show that this file was recorded",
+                           path);
+    if (code == CR_EXIT_OK) code = add_companion(path, CR_PUT_ENDING, trust, out);
+    return code == CR_EXIT_OK ? add_companion(path, CR_DATE_ENDING, trust, out) : code;
 }
 
 static int run_file_check(const struct cr_command *command, int words, char **word)

@@ -96,6 +96,7 @@ static int read_options(const struct cr_command *command, int words, char **word
         CR_OPT_SWITCH("new", &s->again,
                       "sign a new one, although an earlier run of this command was executed"),
         CR_OPT_TEXT("receipt", "FILE", &s->receipt.path, "write its receipt into this new file"),
+        CR_OPT_DATED(&s->receipt.is_dated),
         CR_OPT_TRUST(&s->receipt.trust_flag),
         CR_OPT_TEXT("pending", "DIR", &s->folder,
                     "where transactions are kept until their outcome is known"),
@@ -234,6 +235,10 @@ static int add_receipt(struct submit *s, const struct cr_tx *tx, const struct cr
     s->receipt.id = &tx->id;
     s->receipt.state = end->delivery;
     if (cr_cli_receipt_fetch(&s->urls, &s->receipt) == CR_EXIT_OK) return code;
+    if (s->receipt.is_found && s->receipt.is_dated)
+        return cr_cli_fail(
+            CR_EXIT_UNKNOWN,
+            "its receipt has no date yet; do not repeat the command, but use 'creto tx receipt --dated'");
     return cr_cli_fail(CR_EXIT_UNKNOWN, "there is no receipt for this outcome yet; %s",
                        s->pending.fd >= 0
                            ? "run the same command again, which sends nothing new"
@@ -602,7 +607,8 @@ static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
     code = cr_cli_chain(&s->urls, &s->chain);
     if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
     if (s->key_is_local) code = cr_cli_check_local_signer(&s->nodes, &s->chain.genesis_id);
-    if (code == CR_EXIT_OK && s->receipt.path != NULL) code = prepare_receipt(s);
+    if (code == CR_EXIT_OK && (s->receipt.path != NULL || s->receipt.is_dated))
+        code = prepare_receipt(s);
     if (code != CR_EXIT_OK) return code;
     const uint64_t by_time = s->ttl_ms > 0 ? cr_network_commits_in(s->ttl_ms) : 0;
     if (s->ttl == 0)

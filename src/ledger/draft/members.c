@@ -89,7 +89,8 @@ enum cr_result cr_draft_join(const struct cr_context *context, const struct cr_o
     if (!context->settings->economy) return CR_RESULT_NO_ECONOMY;
     if (op->amount < context->settings->min_stake) return CR_RESULT_BELOW_MINIMUM;
     struct cr_economy economy = cr_economy_get(context->genesis, context->state);
-    enum cr_result result = cr_economy_debit(&economy, context->state, owner, op->amount);
+    enum cr_result result = cr_economy_debit(
+        &economy, context, (struct cr_movement){CR_MOVEMENT_BOND, *owner, op->amount});
     if (result == CR_RESULT_OK) result = take_seat(context, op, owner, &target);
     if (result != CR_RESULT_OK) return result;
     if (!is_proven(context, op, owner)) return CR_RESULT_BAD_PROOF;

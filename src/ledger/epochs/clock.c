@@ -9,6 +9,12 @@ static struct cr_entry_name name_of(uint64_t epoch, uint8_t bytes[8])
     return (struct cr_entry_name){CR_ENTRY_CLOCK, bytes, 8};
 }
 
+bool cr_clock_has_ended(const struct cr_state *state, uint64_t epoch)
+{
+    uint8_t name[8];
+    return cr_named_find(state, name_of(epoch, name), &(struct cr_reader){0});
+}
+
 uint64_t cr_clock_at_end(const struct cr_state *state, uint64_t epoch)
 {
     uint8_t name[8];

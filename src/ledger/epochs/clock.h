@@ -13,6 +13,7 @@
 
 enum { CR_CLOCK_START_MS = 1 }; /* when protocol 2 begins; 0 stands for "no time" in entries */
 
+bool cr_clock_has_ended(const struct cr_state *state, uint64_t epoch); /* in protocol 2 */
 /* When an epoch has ended. Those before protocol 2 count as having ended at its start. */
 uint64_t cr_clock_at_end(const struct cr_state *state, uint64_t epoch);
 /* How far a commit of the running epoch with this agreed time is into that epoch. */

@@ -5,6 +5,7 @@
 #include "ledger/epochs/clock.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/seats.h"
+#include "ledger/staking/movements.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/slashing.h"
 #include "ledger/staking/votes.h"
@@ -47,16 +48,18 @@ static struct cr_violation offence_of(const struct cr_context *context,
 static void punish_excluded(const struct cr_context *context,
                             const struct cr_entry_committee *votes, const struct cr_commit *commit)
 {
+    uint64_t slashed[CR_VALIDATORS_MAX] = {0};
     for (uint32_t pass = 0; pass < 2; pass++) {
         struct cr_slashing slashing = cr_slashing_begin(context, votes->count);
         for (uint32_t seat = 0; seat < votes->count; seat++) {
             struct cr_stake stake =
                 cr_stake_get(context->genesis, context->state, votes->epoch, seat);
             if (pass == 1) {
-                (void)cr_slashing_charge_again(&slashing, &stake);
+                slashed[seat] += cr_slashing_charge_again(&slashing, &stake);
+                cr_movements_note_slash(context, seat, slashed[seat]);
             } else if (cr_authors_has(&commit->excluded, seat)) {
                 const struct cr_violation offence = offence_of(context, &slashing, votes, seat);
-                (void)cr_slashing_punish(&slashing, &stake, &offence);
+                slashed[seat] = cr_slashing_punish(&slashing, &stake, &offence);
             }
             cr_stake_put(context->state, seat, &stake);
         }

@@ -5,6 +5,7 @@
 #include "ledger/draft/periods.h"
 #include "ledger/epochs/clock.h"
 #include "ledger/named_entry.h"
+#include "ledger/staking/movements.h"
 
 /* The body is the u64 members of the struct in their order; in version 2 without `failures`. */
 enum {
@@ -119,18 +120,24 @@ void cr_economy_close_epochs(struct cr_economy *economy, const struct cr_context
     economy->closed_below = low;
 }
 
-enum cr_result cr_economy_debit(struct cr_economy *economy, const struct cr_state *state,
-                                const struct cr_hash *account, uint64_t amount)
+enum cr_result cr_economy_debit(struct cr_economy *economy, const struct cr_context *context,
+                                struct cr_movement movement)
 {
-    const enum cr_result result = cr_accounts_debit(state, account, amount);
-    if (result == CR_RESULT_OK) economy->liquid -= amount;
-    return result;
+    const enum cr_result result =
+        cr_accounts_debit(context->state, &movement.account, movement.amount);
+    if (result != CR_RESULT_OK) return result;
+    economy->liquid -= movement.amount;
+    cr_movements_note(context, movement);
+    return CR_RESULT_OK;
 }
 
-enum cr_result cr_economy_credit(struct cr_economy *economy, const struct cr_state *state,
-                                 const struct cr_hash *account, uint64_t amount)
+enum cr_result cr_economy_credit(struct cr_economy *economy, const struct cr_context *context,
+                                 struct cr_movement movement)
 {
-    const enum cr_result result = cr_accounts_credit(state, account, amount);
-    if (result == CR_RESULT_OK) economy->liquid += amount;
-    return result;
+    const enum cr_result result =
+        cr_accounts_credit(context->state, &movement.account, movement.amount);
+    if (result != CR_RESULT_OK) return result;
+    economy->liquid += movement.amount;
+    cr_movements_note(context, movement);
+    return CR_RESULT_OK;
 }

@@ -56,10 +56,11 @@ uint64_t cr_economy_first_punishable(const struct cr_economy *economy,
 /* At the closing commit: moves that epoch on for the next one. */
 void cr_economy_close_epochs(struct cr_economy *economy, const struct cr_context *context);
 
-/* Move money out of a balance or into it, and keep `liquid` exact. Results: ledger/accounts.h. */
-enum cr_result cr_economy_debit(struct cr_economy *economy, const struct cr_state *state,
-                                const struct cr_hash *account, uint64_t amount);
-enum cr_result cr_economy_credit(struct cr_economy *economy, const struct cr_state *state,
-                                 const struct cr_hash *account, uint64_t amount);
+/* Move money out of a balance or into it, keep `liquid` exact, and note the movement. Results:
+ * ledger/accounts.h. */
+enum cr_result cr_economy_debit(struct cr_economy *economy, const struct cr_context *context,
+                                struct cr_movement movement);
+enum cr_result cr_economy_credit(struct cr_economy *economy, const struct cr_context *context,
+                                 struct cr_movement movement);
 
 #endif

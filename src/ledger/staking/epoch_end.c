@@ -8,6 +8,7 @@
 #include "ledger/governance/seats.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/goals.h"
+#include "ledger/staking/movements.h"
 #include "ledger/staking/offences.h"
 #include "ledger/staking/rewards.h"
 
@@ -61,6 +62,7 @@ static void charge_again(const struct cr_context *context, struct cr_slashing *s
     const uint64_t amount = cr_slashing_charge_again(slashing, stake);
     struct cr_seat holder;
     struct cr_entry_offence entry;
+    cr_movements_note_slash(context, seat, amount);
     if (amount == 0 ||
         !cr_seats_find(context->genesis, context->state, gravest->epoch, seat, &holder) ||
         !cr_offences_find(context->state, &holder.id, gravest->epoch,
@@ -174,9 +176,9 @@ void cr_closing_pay_rewards(struct cr_closing *closing, uint64_t emission)
             cr_total_add(&economy->rewards[part], own->reward[part]);
     }
     /* Without a deciding account that exists, the rest stays in the pool. */
-    if (cr_economy_credit(economy, context->state, &context->settings->decider, economy->pool) !=
-        CR_RESULT_OK)
-        return;
+    const struct cr_movement rest = {CR_MOVEMENT_TREASURY, context->settings->decider,
+                                     economy->pool};
+    if (cr_economy_credit(economy, context, rest) != CR_RESULT_OK) return;
     service->treasury = economy->pool;
     cr_total_add(&economy->treasury, economy->pool);
     economy->pool = 0;

@@ -3,6 +3,7 @@
  * epoch. */
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/seats.h"
+#include "ledger/staking/movements.h"
 #include "ledger/staking/offences.h"
 #include "ledger/staking/slashing.h"
 #include "ledger/staking/staking.h"
@@ -121,6 +122,7 @@ static void punish(const struct cr_context *context, struct cr_entry_offence *en
         .seat = entry->author,
         .stake = cr_stake_get(context->genesis, context->state, epoch, entry->author)};
     entry->charged = cr_slashing_punish(&slashing, &target.stake, offence);
+    cr_movements_note_slash(context, target.seat, entry->charged);
     entry->is_by_kind = true;
     entry->commit_index = context->commit_index;
     entry->reporter = context->tx->account;

@@ -36,7 +36,8 @@ enum cr_result cr_fees_take(const struct cr_context *context, const struct cr_ha
 {
     if (fee == 0) return CR_RESULT_OK;
     struct cr_economy economy = cr_economy_get(context->genesis, context->state);
-    if (cr_economy_debit(&economy, context->state, payer, fee) != CR_RESULT_OK)
+    if (cr_economy_debit(&economy, context, (struct cr_movement){CR_MOVEMENT_FEE, *payer, fee}) !=
+        CR_RESULT_OK)
         return CR_RESULT_FEE_UNPAID;
     const uint64_t burned = burned_part(&economy, fee, context->settings->burn_bps);
     economy.burned_fees += burned;

@@ -100,7 +100,8 @@ enum cr_result cr_rule_join(const struct cr_context *context, const struct cr_op
     if (!newcomer.has_consent && !context->settings->open_joining) return CR_RESULT_NOT_INVITED;
     if (op->amount < context->settings->min_stake) return CR_RESULT_BELOW_MINIMUM;
     struct cr_economy economy = cr_economy_get(context->genesis, context->state);
-    enum cr_result result = cr_economy_debit(&economy, context->state, owner, op->amount);
+    enum cr_result result = cr_economy_debit(
+        &economy, context, (struct cr_movement){CR_MOVEMENT_BOND, *owner, op->amount});
     if (result != CR_RESULT_OK) return result;
     cr_economy_put(context->state, &economy);
     result = take_seat(context, &newcomer, owner, op->amount, &target);

@@ -13,12 +13,11 @@ static enum cr_result find_own(const struct cr_context *context, const struct cr
     return cr_target_is_owned_by_sender(context, out) ? CR_RESULT_OK : CR_RESULT_NOT_OWNER;
 }
 
-static enum cr_result pay(const struct cr_context *context, const struct cr_hash *account,
-                          uint64_t amount)
+static enum cr_result pay(const struct cr_context *context, struct cr_movement movement)
 {
-    if (amount == 0) return CR_RESULT_OK;
+    if (movement.amount == 0) return CR_RESULT_OK;
     struct cr_economy economy = cr_economy_get(context->genesis, context->state);
-    const enum cr_result result = cr_economy_credit(&economy, context->state, account, amount);
+    const enum cr_result result = cr_economy_credit(&economy, context, movement);
     if (result == CR_RESULT_OK) cr_economy_put(context->state, &economy);
     return result;
 }
@@ -35,7 +34,9 @@ enum cr_result cr_rule_bond(const struct cr_context *context, const struct cr_op
     if (target.stake.is_expelled) return CR_RESULT_EXPELLED;
     if (op->amount == 0) return CR_RESULT_ZERO_AMOUNT;
     struct cr_economy economy = cr_economy_get(context->genesis, context->state);
-    result = cr_economy_debit(&economy, context->state, &context->tx->account, op->amount);
+    result =
+        cr_economy_debit(&economy, context,
+                         (struct cr_movement){CR_MOVEMENT_BOND, context->tx->account, op->amount});
     if (result != CR_RESULT_OK) return result;
 
     target.stake.bonded += op->amount;
@@ -82,23 +83,26 @@ enum cr_result cr_rule_withdraw(const struct cr_context *context, const struct c
     if (amount == 0) return CR_RESULT_TOO_EARLY;
     stake->unbondings_count = kept;
     cr_stake_put(context->state, target.seat, stake);
-    return pay(context, &context->tx->account, amount);
+    return pay(context, (struct cr_movement){CR_MOVEMENT_WITHDRAWAL, context->tx->account, amount});
 }
 
 /* ---- rewards ---- */
 
-static enum cr_result pay_out(const struct cr_context *context, struct cr_stake *stake,
-                              uint64_t *pending, const struct cr_hash *account)
+static enum cr_result pay_rewards(const struct cr_context *context, struct cr_stake *stake)
 {
-    const uint64_t amount = *pending;
-    *pending = 0;
-    cr_total_add(&stake->totals.claimed, amount);
-    return pay(context, account, amount);
+    const struct cr_movement reward = {CR_MOVEMENT_REWARD, context->tx->account, stake->pending};
+    stake->pending = 0;
+    cr_total_add(&stake->totals.claimed, reward.amount);
+    return pay(context, reward);
 }
 
 static enum cr_result pay_commission(const struct cr_context *context, struct cr_stake *stake)
 {
-    return pay_out(context, stake, &stake->pending_commission, &stake->commission_account);
+    const struct cr_movement commission = {CR_MOVEMENT_COMMISSION, stake->commission_account,
+                                           stake->pending_commission};
+    stake->pending_commission = 0;
+    cr_total_add(&stake->totals.claimed, commission.amount);
+    return pay(context, commission);
 }
 
 /* The commission account can claim its own part, so the owner cannot hold it back. */
@@ -115,8 +119,7 @@ enum cr_result cr_rule_claim(const struct cr_context *context, const struct cr_o
         return CR_RESULT_NOTHING_TO_CLAIM;
 
     enum cr_result result = pay_commission(context, stake);
-    if (result == CR_RESULT_OK && is_owner)
-        result = pay_out(context, stake, &stake->pending, sender);
+    if (result == CR_RESULT_OK && is_owner) result = pay_rewards(context, stake);
     cr_stake_put(context->state, target.seat, stake);
     return result;
 }

@@ -54,8 +54,12 @@ static void pay_out(const struct cr_context *context, uint32_t seat)
         cr_stake_get(context->genesis, state, context->epoch->number, seat);
     const struct cr_hash owner = owner_of(context, seat);
     struct cr_economy economy = cr_economy_get(context->genesis, state);
-    (void)cr_economy_credit(&economy, state, &owner, money_of_owner(&stake));
-    (void)cr_economy_credit(&economy, state, &stake.commission_account, stake.pending_commission);
+    (void)cr_economy_credit(
+        &economy, context,
+        (struct cr_movement){CR_MOVEMENT_WITHDRAWAL, owner, money_of_owner(&stake)});
+    (void)cr_economy_credit(&economy, context,
+                            (struct cr_movement){CR_MOVEMENT_COMMISSION, stake.commission_account,
+                                                 stake.pending_commission});
     cr_economy_put(state, &economy);
 }
 

@@ -175,6 +175,10 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
         (void)snprintf(
             s->advice, sizeof s->advice,
             "the disk has damaged a file: see the errors in the log, and docs/guides/damage.md");
+    } else if (s->lacks_certificates || s->lacks_cosigner_keys) {
+        (void)snprintf(s->advice, sizeof s->advice,
+                       "it still fetches %s from its peers: replace no other node's disk yet",
+                       s->lacks_certificates ? "certificates of epochs" : "the keys of receipts");
     }
 }
 
@@ -250,6 +254,8 @@ static void fill(struct cr_node *node, const struct cr_core_stats *core, struct 
     fill_sync(node, core, &s->sync);
     s->probing = core->probe.open || core->probe.listening;
     s->halted = node->view->halted;
+    s->lacks_certificates = cr_certify_stats(node->view->certify).is_behind;
+    s->lacks_cosigner_keys = node->cosigning && cr_cosigning_lacks_keys(node->cosigning);
     s->leaders_absent = cr_authors_count(&core->absent_leaders);
     s->leaders_bad = cr_authors_count(&core->bad_leaders);
     s->slots.fast = core->slots_fast;

@@ -248,7 +248,7 @@ void cr_backfiller_tick(struct cr_backfiller *b)
 
 void cr_backfiller_send(struct cr_backfiller *b)
 {
-    uint8_t frame[CR_STATE_HEAD_BYTES + 4];
+    uint8_t frame[CR_STATE_HEAD_BYTES + 4 + 1];
     struct cr_writer out = cr_writer_of(frame, sizeof frame);
     if (!b->has_request) return;
     cr_thread_lock(&b->thread);
@@ -259,6 +259,7 @@ void cr_backfiller_send(struct cr_backfiller *b)
                                                             .id = b->request.id,
                                                             .number = b->request.commit});
     cr_write_le(&out, b->request.block, 4);
+    cr_write_le(&out, CR_BACKFILL_KNOWS_MOVEMENTS, 1);
     cr_thread_unlock(&b->thread);
     struct cr_net_block *block = cr_net_block_copy(frame, sizeof frame);
     if (!block) return;

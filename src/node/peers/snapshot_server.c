@@ -38,8 +38,7 @@ static bool write_body(const struct cr_snapshot_server *server, struct cr_state_
     case CR_STATE_SUBTREES:
         return cr_snapshot_read(server->db, request->number, &request->body, out);
     case CR_STATE_HISTORY:
-        return cr_backfill_serve(server->history, request->number,
-                                 (uint32_t)cr_read_le(&request->body, 4), out);
+        return cr_backfill_serve(server->history, request->number, request->body, out);
     }
     CR_UNREACHABLE();
 }

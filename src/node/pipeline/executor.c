@@ -79,6 +79,7 @@ struct cr_executor {
     uint32_t results_count, results_max;
     struct cr_api_result *results;
     uint32_t txs_in_commit;
+    bool has_movements; /* in that commit */
     struct cr_executor_stats stats;
     /* What the main loop sees of a run in the background, and what it gets afterwards. */
     struct cr_ledger_head head_before;
@@ -156,6 +157,14 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
                                                             .commit_index = result->commit_index,
                                                             .position = result->position,
                                                             .result = result->result};
+}
+
+static void on_movements(void *context, const struct cr_ledger_commit *commit, uint32_t position,
+                         struct cr_movements movements)
+{
+    struct cr_executor *e = context;
+    e->has_movements = true;
+    cr_state_db_put_movements(e->config.db, commit, position, movements);
 }
 
 static bool read_body(struct cr_executor *e, const struct cr_body *body,
@@ -273,6 +282,7 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
                                       .verify = verify,
                                       .verify_vertex = verify_vertex,
                                       .on_result = on_result,
+                                      .on_movements = on_movements,
                                       .newest_protocol = config->newest_protocol,
                                       .read_payload = read_payload,
                                       .verify_digest = verify_digest,
@@ -424,7 +434,8 @@ static void put_rows(struct cr_executor *e, const struct cr_ledger_commit *commi
                                 .gc_round = gc_round,
                                 .timestamp_ms = commit->timestamp_ms,
                                 .txs_count = e->txs_in_commit,
-                                .position = *position};
+                                .position = *position,
+                                .has_movements = e->has_movements};
     if (head->checkpoint_index == commit->index) row.state_root = head->state_root;
     cr_state_db_put_commit(e->config.db, &row);
 }
@@ -447,6 +458,7 @@ static bool execute(struct cr_executor *e, const struct cr_ledger_commit *commit
     e->running.vertices = vertices;
     e->running.failed = false;
     e->txs_in_commit = 0;
+    e->has_movements = false;
     const uint64_t start_us = cr_now_us();
     const struct cr_ledger_head *head = cr_ledger_head(e->ledger);
     const uint64_t refused = head->txs_count - head->log.size;

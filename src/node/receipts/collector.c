@@ -7,30 +7,37 @@
 
 /* The first key of a validator stays. If it could show a new one each time, no trust file would
  * know the signers of our receipts. */
-static bool learn_key(struct cr_collector *c, uint32_t seat, const struct cr_endorsement *key)
+static void load_key(struct cr_collector *c, uint32_t seat)
+{
+    struct cr_kept_key key;
+    if (cr_authors_has(&c->keyed, seat) ||
+        !cr_endorsements_first(c->endorsements, &c->cosigners.seats[seat].consensus_key,
+                               c->cosigners.era, &key))
+        return;
+    c->keys[seat] = cr_public_key_of(CR_ALG_MLDSA44, key.endorsement.key);
+    cr_authors_add(&c->keyed, seat);
+}
+
+/* No receipt uses a key before it is durable. */
+static void learn_key(struct cr_collector *c, uint32_t seat, const struct cr_endorsement *key)
 {
     const struct cr_hash endorser = cr_hash_of(key->consensus_key, sizeof key->consensus_key);
-    if (cr_authors_has(&c->keyed, seat)) return false;
-    if (!cr_hash_equal(&endorser, &c->cosigners.seats[seat].consensus_key) ||
-        cr_load_le(key->era, sizeof key->era) != c->cosigners.era ||
-        !cr_endorsement_is_valid(key, &c->genesis->id))
-        return false;
-    c->keys[seat] = cr_public_key_of(CR_ALG_MLDSA44, key->key);
-    cr_authors_add(&c->keyed, seat);
-    return true;
+    if (cr_authors_has(&c->keyed, seat)) return;
+    if (cr_hash_equal(&endorser, &c->cosigners.seats[seat].consensus_key) &&
+        cr_load_le(key->era, sizeof key->era) == c->cosigners.era &&
+        cr_endorsement_is_valid(key, &c->genesis->id))
+        (void)cr_endorsements_add(c->endorsements, &(struct cr_kept_key){seat, seat, *key});
+    load_key(c, seat);
 }
 
 void cr_collector_use(struct cr_collector *c, const struct cr_cosigners *cosigners)
 {
-    struct cr_endorsement key;
     c->cosigners = *cosigners;
     c->keyed = (struct cr_authors){0};
     for (uint32_t kind = 0; kind < CR_TREE_KINDS; kind++)
         c->collections[kind].is_open = false;
-    for (uint32_t seat = 0; seat < cosigners->count; seat++) {
-        for (uint32_t slot = 0; slot < CR_KEYS_OF_SEAT; slot++)
-            if (cr_cosigned_get_key(c->file, seat, slot, &key) && learn_key(c, seat, &key)) break;
-    }
+    for (uint32_t seat = 0; seat < cosigners->count; seat++)
+        load_key(c, seat);
 }
 
 /* ---- requests ---- */
@@ -137,7 +144,7 @@ struct cr_signed_head *cr_collector_take(struct cr_collector *c, uint32_t seat,
     const struct cr_endorsement *key = (const struct cr_endorsement *)answer->key;
     struct cr_collection *collection = &c->collections[kind];
     char name[CR_NOTE_NAME_BYTES];
-    if (key && learn_key(c, seat, key)) cr_cosigned_put_key(c->file, seat, key);
+    if (key) learn_key(c, seat, key);
     if (!is_awaited(c, collection, seat) || !cr_authors_has(&c->keyed, seat)) return NULL;
 
     const struct signing s = {

@@ -6,7 +6,7 @@
 
 #include "base/authors.h"
 #include "store/cosigned.h"
-#include "wire/cosign_message.h"
+#include "store/endorsements.h"
 
 /* The validators of the running epoch. It has no padding, so memcmp compares it. */
 struct cr_cosigners {
@@ -30,7 +30,7 @@ struct cr_collection {
 /* The owner sets the first two members, and zeroes the rest. */
 struct cr_collector {
     const struct cr_genesis *genesis;
-    const struct cr_cosigned *file;
+    struct cr_endorsements *endorsements;
     struct cr_cosigners cosigners;
     struct cr_authors keyed;
     struct cr_public_key keys[CR_VALIDATORS_MAX];

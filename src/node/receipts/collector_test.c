@@ -6,6 +6,7 @@
 
 #include "base/testing/unit.h"
 #include "node/receipts/cosigner.h"
+#include "store/epochs_internal.h"
 #include "store/testing/memory_disk.h"
 
 enum { SEATS = 4 };
@@ -17,13 +18,21 @@ static struct cr_cosigners all;
 static struct cr_consensus_key *keys[SEATS];
 static struct cr_memory_disk *disk;
 static struct cr_cosigned file;
+static struct cr_epochs *epochs;
+static struct cr_endorsements endorsements;
 static uint8_t frame[CR_COSIGN_BYTES_MAX];
 
 static void restart(void)
 {
     memset(&collector, 0, sizeof collector);
     collector.genesis = &genesis;
-    collector.file = &file;
+    collector.endorsements = &endorsements;
+    cr_endorsements_close(&endorsements);
+    cr_epochs_close(epochs);
+    assert_int_equal(
+        cr_epochs_open_with(file.io, "epochs", "epoch", &epochs, &(struct cr_store_failure){0}),
+        CR_OK);
+    assert_true(cr_endorsements_open(&endorsements, epochs));
     cr_collector_use(&collector, &all);
     cr_collector_begin(&collector, CR_TREE_OF_LOG, &summary);
 }
@@ -53,6 +62,9 @@ static void close_all(void)
     for (uint32_t seat = 0; seat < SEATS; seat++)
         cr_consensus_key_free(keys[seat]);
     cr_files_close(file.io, file.fd);
+    cr_endorsements_close(&endorsements);
+    cr_epochs_close(epochs);
+    epochs = NULL;
     cr_memory_disk_free(disk);
 }
 

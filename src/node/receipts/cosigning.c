@@ -8,6 +8,7 @@
 #include "node/node_internal.h"
 #include "node/receipts/collector.h"
 #include "node/receipts/cosigner.h"
+#include "node/receipts/key_exchange.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include "os/wake.h"
@@ -20,8 +21,12 @@ enum {
     RESEND_US = 1000 * 1000,
     GIVE_UP_US = 10 * 1000 * 1000, /* peers may no longer have that commit */
     STATES_KEPT = 8,
-    SLOTS =
-        4, /* for each peer: by the flags OF_STATE and ANSWER. A newer frame replaces an older */
+    KEYS_AGAIN_US = 10 * 60 * 1000 * 1000, /* between two comparisons of keys with all peers */
+    KEYS_SOON_US = 5 * 1000 * 1000,        /* the same, until those of a quorum were compared */
+    /* For each peer: four by the flags OF_STATE and ANSWER, then a request for keys and an answer.
+     * A newer frame replaces an older. */
+    KEYS_SLOT = 4,
+    SLOTS = 6,
 };
 
 struct frame {
@@ -32,18 +37,20 @@ struct frame {
 struct cr_cosigning {
     struct cr_node *node;
     struct cr_cosigned file;
+    _Atomic bool lacks_keys;
     _Atomic bool has_output; /* spares the main loop the lock */
 
     /* ---- of the main loop ---- */
     uint64_t epoch;
     bool signs;
     bool has_missed_signer; /* it was away when the cosigner key was needed */
-    struct cr_authors up;
 
     /* ---- under the lock. The thread releases it for the disk and for signatures ---- */
     struct cr_thread thread;
     bool has_news, have_cosigners_changed;
-    uint64_t executed, log_size; /* only the main loop writes these two */
+    uint32_t seat;                        /* ours, even if we do not sign */
+    uint64_t executed, log_size;          /* only the main loop writes these two */
+    struct cr_authors up, older, arrived; /* only the main loop writes the first two */
     struct cr_cosigners cosigners;
     struct cr_cosigner *next_cosigner;
     uint64_t awaited; /* the first commit for whose execution a request waits */
@@ -59,6 +66,11 @@ struct cr_cosigning {
     struct cr_cosigner *cosigner;
     uint64_t wake_us, due_us[CR_VALIDATORS_MAX][SLOTS];
     struct cr_collector collector;
+    struct cr_endorsements endorsements;
+    struct cr_key_exchange exchange;
+    uint32_t keys_peer; /* that was asked last */
+    uint64_t keys_request_us, keys_compared_us;
+    uint8_t keys_frame[CR_KEYS_BYTES_MAX];
 };
 
 static void wake_thread(struct cr_cosigning *c)
@@ -75,7 +87,8 @@ static void wake_main_loop(struct cr_cosigning *c)
 /* Without memory the frame is lost, and requested again. */
 static void put_frame(struct frame *slots[SLOTS], const uint8_t *bytes, size_t count)
 {
-    struct frame **slot = &slots[bytes[1] % SLOTS];
+    struct frame **slot =
+        &slots[bytes[1] % KEYS_SLOT + (bytes[0] == CR_KEYS_MESSAGE ? KEYS_SLOT : 0)];
     free(*slot);
     *slot = malloc(sizeof **slot + count);
     if (!*slot) return;
@@ -105,16 +118,13 @@ static void send_frame(struct cr_cosigning *c, uint32_t seat, const uint8_t *byt
     (is_own ? wake_thread : wake_main_loop)(c);
 }
 
-/* Zero if the state does not tell. The first commit of a state has no row. */
-static struct cr_hash read_effects(struct cr_state_reader *reader, uint64_t commit)
+/* Zero: not known. */
+static struct cr_hash read_effects(struct cr_cosigning *c, uint64_t commit)
 {
-    struct cr_commit_row row = {0};
-    struct cr_ledger_head head;
-    if (cr_state_reader_begin(reader) != CR_OK) return row.effects_digest;
-    if (!cr_state_reader_commit(reader, commit, &row) &&
-        cr_state_reader_old_head(reader, commit, &head))
-        row.effects_digest = head.effects_digest;
-    return cr_state_reader_end(reader) == CR_OK ? row.effects_digest : (struct cr_hash){{0}};
+    static const struct cr_hash none;
+    if (cr_state_reader_begin(c->reader) != CR_OK) return none;
+    const struct cr_hash effects = cr_history_effects(c->node->history, c->reader, commit);
+    return cr_state_reader_end(c->reader) == CR_OK ? effects : none;
 }
 
 static void answer_request(struct cr_cosigning *c, uint32_t seat,
@@ -123,7 +133,7 @@ static void answer_request(struct cr_cosigning *c, uint32_t seat,
     uint8_t answer[CR_COSIGN_BYTES_MAX];
     if (!c->cosigner || c->cosigners.self == CR_VALIDATORS_MAX) return;
     cr_thread_unlock(&c->thread);
-    const struct cr_hash effects = read_effects(c->reader, commit);
+    const struct cr_hash effects = read_effects(c, commit);
     const size_t count = cr_cosigner_answer(c->cosigner, request, &effects, answer);
     cr_thread_lock(&c->thread);
     send_frame(c, seat, answer, count);
@@ -153,22 +163,75 @@ static void take_answer(struct cr_cosigning *c, uint32_t seat,
     end_collection(c, kind);
 }
 
+static void take_keys_frame(struct cr_cosigning *c, uint32_t seat, const struct frame *frame)
+{
+    struct cr_keys_message message;
+    size_t count = 0;
+    CR_ASSERT(cr_keys_message_decode(frame->bytes, frame->count, &message));
+    cr_thread_unlock(&c->thread);
+    if (!message.is_answer) {
+        count = cr_key_exchange_answer(&c->exchange, &message, c->keys_frame);
+    } else if (cr_state_reader_begin(c->reader) == CR_OK) {
+        cr_key_exchange_take(&c->exchange, seat, &message, cr_state_reader_state(c->reader));
+        (void)!cr_state_reader_end(c->reader); /* what it could not read looked absent */
+        if (seat == c->keys_peer) c->keys_request_us = 0;
+    }
+    cr_thread_lock(&c->thread);
+    send_frame(c, seat, c->keys_frame, count);
+}
+
+/* Peers with an older program have no keys to give. */
+static bool has_compared_keys(const struct cr_cosigning *c)
+{
+    const struct cr_authors compared = cr_authors_or(c->exchange.compared, &c->older);
+    uint64_t stake = 0;
+    for (uint32_t seat = 0; seat < c->cosigners.count; seat++)
+        if (seat == c->seat || cr_authors_has(&compared, seat))
+            stake += c->cosigners.seats[seat].stake;
+    return stake >= c->cosigners.quorum;
+}
+
+/* Asks one peer at a time, because all have about the same keys. */
+static void request_keys(struct cr_cosigning *c)
+{
+    c->lacks_keys = !has_compared_keys(c);
+    if (is_due(c, c->keys_compared_us + (c->lacks_keys ? KEYS_SOON_US : KEYS_AGAIN_US))) {
+        c->arrived = c->up;
+        c->keys_compared_us = cr_now_us();
+        c->has_news = true;
+    }
+    cr_key_exchange_begin(&c->exchange, &c->arrived);
+    c->arrived = (struct cr_authors){0};
+    const struct cr_authors peers =
+        cr_authors_without(cr_authors_and(c->exchange.pending, &c->up), &c->older);
+    if (cr_authors_is_empty(&peers) || !is_due(c, c->keys_request_us)) return;
+    c->keys_peer = cr_authors_next(&peers, c->keys_peer + 1);
+    if (c->keys_peer == CR_VALIDATORS_MAX) c->keys_peer = cr_authors_next(&peers, 0);
+    c->keys_request_us = cr_now_us() + RESEND_US;
+    c->wake_us = cr_min(c->wake_us, c->keys_request_us);
+    send_frame(c, c->keys_peer, c->keys_frame,
+               cr_key_exchange_request(&c->exchange, c->keys_peer, c->keys_frame));
+}
+
 /* A peer gets twice the pace of a correct one, and no more. */
 static void take_frame(struct cr_cosigning *c, uint32_t seat, uint32_t slot)
 {
     struct frame *frame = c->inbox[seat][slot];
-    struct cr_cosign_message message;
+    struct cr_cosign_message message = {0};
     struct cr_summary summary = {0};
     if (!frame || !is_due(c, c->due_us[seat][slot])) return;
-    CR_ASSERT(cr_cosign_message_decode(frame->bytes, frame->count, &message));
-    if (cr_summary_decode(message.summary, CR_SUMMARY_BYTES, &summary) == CR_OK &&
+    CR_ASSERT(slot >= KEYS_SLOT || cr_cosign_message_decode(frame->bytes, frame->count, &message));
+    if (message.summary &&
+        cr_summary_decode(message.summary, CR_SUMMARY_BYTES, &summary) == CR_OK &&
         summary.index > c->executed) {
         c->awaited = cr_min(c->awaited, summary.index);
         return;
     }
     c->inbox[seat][slot] = NULL;
     c->due_us[seat][slot] = cr_now_us() + pace_us(c) / 2;
-    if (message.signature)
+    if (slot >= KEYS_SLOT)
+        take_keys_frame(c, seat, frame);
+    else if (message.signature)
         take_answer(c, seat, &message);
     else
         answer_request(c, seat, &message, summary.index);
@@ -235,6 +298,7 @@ static void follow_cosigners(struct cr_cosigning *c)
     c->next_cosigner = NULL;
     c->have_cosigners_changed = false;
     c->is_log_stale = c->is_wanted[CR_TREE_OF_LOG] = true;
+    c->arrived = c->up; /* the state may know more of their keys now */
     forget_states(c);
     cr_thread_unlock(&c->thread);
     cr_collector_use(&c->collector, &cosigners);
@@ -253,6 +317,7 @@ static void *work(void *context)
             take_frame(c, i / SLOTS, i % SLOTS);
         for (uint32_t kind = 0; kind < CR_TREE_KINDS && c->cosigners.count > 0; kind++)
             collect(c, kind);
+        if (c->cosigners.count > 0) request_keys(c);
         if (!c->has_news && !c->thread.stopping) (void)cr_thread_wait_until(&c->thread, c->wake_us);
     }
     cr_thread_unlock(&c->thread);
@@ -260,6 +325,18 @@ static void *work(void *context)
 }
 
 /* ---- the main loop ---- */
+
+static bool open_endorsements(struct cr_cosigning *c)
+{
+    struct cr_kept_key key;
+    if (!cr_endorsements_open(&c->endorsements, c->node->epochs)) return false;
+    for (uint32_t i = 0; i < CR_VALIDATORS_MAX * CR_KEYS_OF_SEAT; i++) {
+        key.seat = key.source = i / CR_KEYS_OF_SEAT;
+        if (cr_cosigned_get_key(&c->file, key.seat, i % CR_KEYS_OF_SEAT, &key.endorsement))
+            (void)cr_endorsements_add(&c->endorsements, &key); /* or else at the next start */
+    }
+    return true;
+}
 
 struct cr_cosigning *cr_cosigning_start(struct cr_node *node)
 {
@@ -277,10 +354,10 @@ struct cr_cosigning *cr_cosigning_start(struct cr_node *node)
                   strerror(errno));
     }
     c->log = cr_cosigned_get_head(&c->file);
-    c->collector.genesis = node->genesis;
-    c->collector.file = &c->file;
+    c->collector.genesis = c->exchange.genesis = node->genesis;
+    c->collector.endorsements = c->exchange.keys = &c->endorsements;
     cr_thread_init(&c->thread);
-    if (cr_state_reader_open(node->db, &c->reader) == CR_OK &&
+    if (open_endorsements(c) && cr_state_reader_open(node->db, &c->reader) == CR_OK &&
         cr_thread_start(&c->thread, "cr-cosign", work, c))
         return c;
     cr_cosigning_stop(c);
@@ -298,6 +375,7 @@ void cr_cosigning_stop(struct cr_cosigning *c)
     }
     if (c->file.fd >= 0) cr_files_close(c->file.io, c->file.fd);
     cr_state_reader_close(c->reader);
+    cr_endorsements_close(&c->endorsements);
     cr_cosigner_free(c->cosigner);
     cr_cosigner_free(c->next_cosigner);
     forget_states(c);
@@ -323,6 +401,8 @@ static void pass_cosigners(struct cr_cosigning *c)
             cr_hash_of(validator->consensus_key.bytes, CR_MLDSA65_KEY_BYTES);
         memcpy(now.seats[i].name, validator->name, strlen(validator->name));
     }
+    c->seat = node->view->self;
+    if (c->cosigners.count == 0) c->lacks_keys = true; /* until the thread knows better */
     if (memcmp(&now, &c->cosigners, sizeof now) == 0) return;
     cr_cosigner_free(c->next_cosigner);
     c->next_cosigner =
@@ -339,7 +419,8 @@ static void pass_output(struct cr_cosigning *c)
 {
     for (uint32_t i = 0; i < c->cosigners.count * SLOTS; i++) {
         struct frame **frame = &c->outbox[i / SLOTS][i % SLOTS];
-        if (*frame && cr_authors_has(&c->up, i / SLOTS))
+        const bool is_understood = i % SLOTS < KEYS_SLOT || !cr_authors_has(&c->older, i / SLOTS);
+        if (*frame && is_understood && cr_authors_has(&c->up, i / SLOTS))
             cr_node_send_frame(c->node, i / SLOTS, (*frame)->bytes, (*frame)->count);
         free(*frame);
         *frame = NULL;
@@ -359,10 +440,13 @@ void cr_cosigning_turn(struct cr_cosigning *c)
     const bool has_arrival = !cr_authors_is_empty(&arrived);
     c->epoch = view->committee.epoch;
     c->signs = signs;
-    c->up = view->up;
-    if (!has_changed && !has_arrival && !c->has_output && head->index == c->executed) return;
+    const bool has_same_peers = memcmp(&c->up, &view->up, sizeof c->up) == 0;
+    if (!has_changed && has_same_peers && !c->has_output && head->index == c->executed) return;
 
     cr_thread_lock(&c->thread);
+    c->up = view->up;
+    c->older = view->older;
+    c->arrived = cr_authors_or(c->arrived, &arrived);
     if (has_changed) pass_cosigners(c);
     if (c->has_output) pass_output(c);
     const bool has_grown = head->log.size != c->log_size;
@@ -417,9 +501,9 @@ bool cr_cosigning_want(struct cr_cosigning *c, enum cr_tree_kind kind,
     return is_next;
 }
 
-const struct cr_cosigned *cr_cosigning_file(const struct cr_cosigning *c)
+bool cr_cosigning_lacks_keys(const struct cr_cosigning *c)
 {
-    return &c->file;
+    return c->lacks_keys;
 }
 
 void cr_cosigning_sizes(struct cr_cosigning *c, uint64_t *size, uint64_t *signed_size)

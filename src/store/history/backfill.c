@@ -5,7 +5,9 @@
 
 #include <stdlib.h>
 
+#include "ledger/staking/economy.h"
 #include "store/history/history_internal.h"
+#include "store/history/tiles.h"
 #include "wire/features.h"
 
 /* What a provider may use for one piece. Both double after a run in which one needed more. */
@@ -13,13 +15,14 @@ enum {
     PIECE_US = 10 * 1000 * 1000,
     PIECE_BYTES = 64 * 1024 * 1024,
     DOUBLINGS_MAX = 8,
+    RIM_US = 2 * 1000 * 1000,
 };
 
 enum outcome {
     GOES_ON,
     PROVEN,
-    PROVEN_BUT_SIGNATURES,
-    UNPROVEN, /* it counts if more than F stake sends the same */
+    PROVEN_IN_PART, /* no digest covers signatures and movements */
+    UNPROVEN,       /* it counts if more than F stake sends the same */
     REFUSED,
     TOO_SLOW,
     FORGED,
@@ -46,8 +49,11 @@ struct cr_backfill {
     struct cr_backfill_io io;
     struct cr_authors forgers;     /* they are not asked again */
     struct cr_authors slow;        /* they are asked last */
-    struct cr_authors unconfirmed; /* they have proven this gap but for its signatures */
+    struct cr_authors unconfirmed; /* they have proven this gap in part */
+    bool has_economy;
     uint32_t turn, doublings;
+    uint64_t rim_floor;    /* from this commit on, the upper tiles are whole */
+    uint64_t rim_failures; /* runs since then */
     uint64_t latest_first; /* of the unproven pieces that were sent for this gap */
     struct transfer transfer;
     struct cr_hash digests[CR_VALIDATORS_MAX]; /* of what each has sent for this gap */
@@ -55,16 +61,21 @@ struct cr_backfill {
 
 /* ---- the provider ---- */
 
-bool cr_backfill_serve(struct cr_history *history, uint64_t commit, uint32_t block,
+bool cr_backfill_serve(struct cr_history *history, uint64_t commit, struct cr_reader request,
                        struct cr_writer *out)
 {
+    uint32_t block = (uint32_t)cr_read_le(&request, 4);
+    const bool knows_movements = cr_read_le(&request, 1) == CR_BACKFILL_KNOWS_MOVEMENTS;
     struct cr_history_cursor cursor = {.history = history};
+    if (block == CR_BACKFILL_RIM) return cr_tiles_write_rim(history, commit, out);
     if (cr_history_cursor_open(&cursor, commit) != CR_OK) return false;
     struct cr_piece *piece = cursor.piece;
     const size_t head = out->position;
     enum cr_err err = block < piece->blocks ? CR_OK : CR_ERR_NOT_FOUND;
+    if (piece->has_movements && !knows_movements) err = CR_ERR_NOT_FOUND; /* it would look forged */
     cr_write_le(out, 0, 4);
-    while (block < piece->blocks && out->count_max - out->position >= 4 + CR_BLOCK_BYTES_MAX &&
+    while (err == CR_OK && block < piece->blocks &&
+           out->count_max - out->position >= 4 + CR_BLOCK_BYTES_MAX &&
            (err = cr_piece_load(piece, block++)) == CR_OK) {
         cr_write_le(out, piece->block.in.count, 4);
         cr_write_bytes(out, piece->buffer, piece->block.in.count);
@@ -103,13 +114,14 @@ static void verify_signatures(struct cr_backfill *b, struct transfer *t)
     t->txs_count = 0;
 }
 
-static enum outcome judge(const struct transfer *t)
+static enum outcome judge(const struct cr_backfill *b, const struct transfer *t)
 {
     const struct cr_summaries *chain = &t->writer->chain;
     if (cr_hash_is_zero(&t->anchor)) return UNPROVEN;
     if (!cr_hash_equal(&t->anchor, &chain->effects)) return FORGED;
     if (chain->is_broken || !t->is_start_proven) return UNPROVEN;
-    return t->signatures == CR_SIGNATURES_VALID ? PROVEN : PROVEN_BUT_SIGNATURES;
+    const bool may_have_movements = b->has_economy || t->writer->has_movements;
+    return t->signatures == CR_SIGNATURES_VALID && !may_have_movements ? PROVEN : PROVEN_IN_PART;
 }
 
 /* False: out of memory. */
@@ -178,7 +190,7 @@ static enum outcome take_answer(struct cr_backfill *b, struct transfer *t, struc
     if (outcome != GOES_ON) return outcome;
     verify_signatures(b, t);
     if (t->signatures == CR_SIGNATURES_FORGED) return FORGED;
-    if (is_complete(t)) return judge(t);
+    if (is_complete(t)) return judge(b, t);
     if (next != 0) return GOES_ON;
     if (chain_of(t)->last.index < t->commit) return FORGED; /* the piece ends too early */
     t->commit = chain_of(t)->last.index + 1;
@@ -252,7 +264,7 @@ static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct 
         if (outcome == PROVEN || (outcome <= UNPROVEN && is_confirmed(b, peer))) return true;
         if (outcome <= UNPROVEN)
             b->latest_first = cr_max(b->latest_first, b->transfer.writer->first);
-        if (outcome == PROVEN_BUT_SIGNATURES) cr_authors_add(&b->unconfirmed, peer);
+        if (outcome == PROVEN_IN_PART) cr_authors_add(&b->unconfirmed, peer);
         if (outcome == TOO_SLOW) cr_authors_add(&b->slow, peer);
         needs_more = needs_more || (outcome == TOO_SLOW && b->transfer.has_chain);
         if (outcome != FORGED) continue;
@@ -264,7 +276,7 @@ static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct 
 }
 
 /* Pieces that begin at different commits cannot confirm each other, but their common part can.
- * Signatures that cannot be verified are taken from a single provider only after that. */
+ * What cannot be verified is taken from a single provider only after that. */
 static bool fetch_end(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
 {
     b->latest_first = 0;
@@ -298,6 +310,15 @@ static void set_settled(struct cr_history *h, bool is_settled)
     pthread_mutex_unlock(&h->lock);
 }
 
+/* True if the state cannot be read. */
+static bool has_economy(const struct cr_backfill *b)
+{
+    if (cr_state_reader_begin(b->reader) != CR_OK) return true;
+    const uint64_t since =
+        cr_economy_get(b->history->genesis, cr_state_reader_state(b->reader)).since;
+    return cr_state_reader_end(b->reader) != CR_OK || since > 0;
+}
+
 /* Shrinks the gap to what was fetched. CR_ERR_NOT_FOUND: no peer has it. */
 static enum cr_err fill(struct cr_backfill *b, struct cr_gap *gap, struct cr_backfill_result *out,
                         struct cr_store_failure *failure)
@@ -322,12 +343,68 @@ static enum cr_err fill(struct cr_backfill *b, struct cr_gap *gap, struct cr_bac
     return CR_OK;
 }
 
+/* ---- the hashes before the first commit ---- */
+
+static bool find_edge(struct cr_backfill *b, uint64_t floor, struct cr_tlog *out)
+{
+    struct cr_history_cursor cursor = {.history = b->history};
+    struct cr_ledger_head head;
+    const bool is_in_piece = cr_history_cursor_open(&cursor, floor + 1) == CR_OK &&
+                             cr_piece_load(cursor.piece, 0) == CR_OK &&
+                             cr_summaries_are_whole(&cursor.piece->start);
+    if (is_in_piece) *out = cursor.piece->start.log;
+    cr_history_cursor_close(&cursor);
+    if (is_in_piece || cr_state_reader_begin(b->reader) != CR_OK) return is_in_piece;
+    const bool has_head = cr_state_reader_old_head(b->reader, floor, &head);
+    if (has_head) *out = head.log;
+    return cr_state_reader_end(b->reader) == CR_OK && has_head;
+}
+
+static bool has_rim(struct cr_backfill *b, const struct cr_tlog *edge)
+{
+    uint8_t bytes[CR_RIM_BYTES_MAX];
+    struct cr_writer rim = cr_writer_of(bytes, sizeof bytes);
+    return cr_tiles_write_rim(b->history, edge->size, &rim) &&
+           cr_rim_fits(edge, cr_reader_of(bytes, rim.position));
+}
+
+/* A provider's own copy may be damaged, so a wrong one is not held against it. */
+static bool fetch_rim(struct cr_backfill *b, const struct cr_tlog *edge)
+{
+    const struct cr_files *files = b->history->options.io;
+    const struct cr_authors peers = b->io.peers(b->io.context);
+    for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++) {
+        const uint64_t until_us = files->now_us(files->context) + RIM_US;
+        struct cr_reader rim;
+        if (!cr_authors_has(&peers, peer)) continue;
+        b->io.request(b->io.context, peer, edge->size, CR_BACKFILL_RIM);
+        if (!b->io.await(b->io.context, until_us, &rim) || !cr_rim_fits(edge, rim)) continue;
+        cr_tiles_keep_rim(b->history, edge->size, rim);
+        return true;
+    }
+    return false;
+}
+
+/* Perhaps nobody has them any more, so it tries less and less often. */
+static void complete_tiles(struct cr_backfill *b)
+{
+    const uint64_t floor = cr_history_floor(b->history);
+    struct cr_tlog edge;
+    if (floor == 0 || floor >= b->rim_floor) return;
+    const uint64_t failures = b->rim_failures++;
+    if ((failures & (failures - 1)) != 0 || !find_edge(b, floor, &edge)) return;
+    if (!has_rim(b, &edge) && !fetch_rim(b, &edge)) return;
+    b->rim_floor = floor;
+    b->rim_failures = 0;
+}
+
 enum cr_err cr_backfill_run(struct cr_backfill *b, struct cr_backfill_result *out,
                             struct cr_store_failure *failure)
 {
     struct cr_gap gap = {.range.first = UINT64_MAX};
     enum cr_err err = CR_OK;
     *out = (struct cr_backfill_result){0};
+    b->has_economy = has_economy(b);
     while (err == CR_OK && cr_history_gap_for_peers(b->history, gap.range.first, &gap)) {
         if (is_wanted(b->history, &gap)) err = fill(b, &gap, out, failure);
         end_transfer(b);
@@ -337,6 +414,7 @@ enum cr_err cr_backfill_run(struct cr_backfill *b, struct cr_backfill_result *ou
     }
     if (out->missing.last == 0) b->doublings = 0;
     set_settled(b->history, true);
+    complete_tiles(b);
     return err;
 }
 
@@ -344,7 +422,9 @@ struct cr_backfill *cr_backfill_new(struct cr_history *history, struct cr_state_
                                     const struct cr_backfill_io *io)
 {
     struct cr_backfill *b = malloc(sizeof *b);
-    if (b) *b = (struct cr_backfill){.history = history, .reader = reader, .io = *io};
+    if (!b) return NULL;
+    *b = (struct cr_backfill){
+        .history = history, .reader = reader, .io = *io, .rim_floor = UINT64_MAX};
     return b;
 }
 

@@ -42,8 +42,12 @@ CR_MUST_CHECK enum cr_err cr_backfill_run(struct cr_backfill *backfill,
                                           struct cr_backfill_result *out,
                                           struct cr_store_failure *failure);
 
+/* A request is `block u32 | 1 u8`. Version 0.3.0 sends only the block. */
+enum { CR_BACKFILL_KNOWS_MOVEMENTS = 1 };
+/* With this block, `commit` is the size of a tree, and the answer is its rim (tiles.h). */
+#define CR_BACKFILL_RIM UINT32_MAX
 /* The provider's side. `out` has room for a frame. False: the blocks are not available. */
-bool cr_backfill_serve(struct cr_history *history, uint64_t commit, uint32_t block,
+bool cr_backfill_serve(struct cr_history *history, uint64_t commit, struct cr_reader request,
                        struct cr_writer *out);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/history/block.h"
 
+#include <stdlib.h>
+
 /* The first byte of an item. */
 enum {
     IS_TX = 1,
@@ -10,8 +12,9 @@ enum {
     HAS_ROOT = 16,
     HAS_RESULTS = 32,
     HAS_EFFECTS = 64,
-    TX_FLAGS = IS_TX | HAS_DELAY | HAS_TIME | IS_PROPOSAL,
-    END_FLAGS = HAS_DELAY | HAS_TIME | HAS_ROOT | HAS_RESULTS | HAS_EFFECTS,
+    HAS_MOVEMENTS = 128,
+    TX_FLAGS = IS_TX | HAS_DELAY | HAS_TIME | IS_PROPOSAL | HAS_MOVEMENTS,
+    END_FLAGS = HAS_DELAY | HAS_TIME | HAS_ROOT | HAS_RESULTS | HAS_EFFECTS | HAS_MOVEMENTS,
 };
 
 /* ---- the chain ---- */
@@ -88,6 +91,25 @@ static bool end_commit(struct cr_summaries *chain, const struct cr_history_item 
     return false;
 }
 
+void cr_subtrees_add(struct cr_subtrees *subtrees, const struct cr_summaries *chain,
+                     const struct cr_history_item *item)
+{
+    if (!item->is_tx || (chain->log.size + 1) % CR_TILE_WIDTH != 0) return;
+    uint8_t leaf[CR_TLOG_LEAF_BYTES];
+    struct cr_hash completed[CR_TLOG_ROOTS_MAX];
+    struct cr_tlog edge = chain->log;
+    cr_history_item_leaf(item, leaf);
+    const uint32_t heights = cr_tlog_push(&edge, cr_tlog_hash_leaf(leaf, sizeof leaf), completed);
+    for (uint32_t height = CR_TILE_HEIGHT; height < heights; height += CR_TILE_HEIGHT) {
+        struct cr_subtree_root *list =
+            reallocarray(subtrees->list, subtrees->count + 1, sizeof *list);
+        if (!list) return;
+        list[subtrees->count++] =
+            (struct cr_subtree_root){height, chain->log.size >> height, completed[height]};
+        subtrees->list = list;
+    }
+}
+
 void cr_summaries_add(struct cr_summaries *chain, const struct cr_history_item *item)
 {
     if (item->is_tx)
@@ -128,18 +150,23 @@ void cr_block_begin(struct cr_block_writer *block, uint8_t *bytes, const struct 
         cr_write_hash(&block->out, &chain->log.roots[i]);
 }
 
-static void write_flags(struct cr_block_writer *block, uint32_t flags, uint64_t timestamp_ms)
+static void write_flags(struct cr_block_writer *block, uint32_t flags,
+                        const struct cr_history_item *item)
 {
-    const uint64_t delay_ms = timestamp_ms - block->context.timestamp_ms;
+    const uint64_t delay_ms = item->timestamp_ms - block->context.timestamp_ms;
     if (delay_ms > 0) flags |= delay_ms <= UINT16_MAX ? HAS_DELAY : HAS_TIME;
+    if (item->movements.count > 0) flags |= HAS_MOVEMENTS;
     cr_write_le(&block->out, flags, 1);
     if (flags & HAS_DELAY) cr_write_le(&block->out, delay_ms, 2);
-    if (flags & HAS_TIME) cr_write_le(&block->out, timestamp_ms, 8);
+    if (flags & HAS_TIME) cr_write_le(&block->out, item->timestamp_ms, 8);
+    if (!(flags & HAS_MOVEMENTS)) return;
+    cr_write_le(&block->out, item->movements.count, 2);
+    cr_write_bytes(&block->out, item->movements.bytes, cr_movements_bytes(item->movements));
 }
 
 static void write_tx(struct cr_block_writer *block, const struct cr_history_item *item)
 {
-    write_flags(block, item->tx.signature ? IS_TX : IS_TX | IS_PROPOSAL, item->timestamp_ms);
+    write_flags(block, item->tx.signature ? IS_TX : IS_TX | IS_PROPOSAL, item);
     cr_write_le(&block->out, item->position, 4);
     cr_write_le(&block->out, item->result, 1);
     cr_write_le(&block->out, item->tx.bytes_count, 4);
@@ -154,7 +181,7 @@ static void write_end(struct cr_block_writer *block, struct cr_summaries *chain,
     uint32_t flags = end_commit(chain, item) ? 0 : HAS_EFFECTS;
     if (!cr_hash_equal(&item->state_root, &block->context.state_root)) flags |= HAS_ROOT;
     if (item->txs_count != block->context.txs_count) flags |= HAS_RESULTS;
-    write_flags(block, flags, item->timestamp_ms);
+    write_flags(block, flags, item);
     cr_write_hash(&block->out, &item->digest);
     if (flags & HAS_ROOT) cr_write_hash(&block->out, &item->state_root);
     if (flags & HAS_RESULTS) {
@@ -231,6 +258,7 @@ enum cr_err cr_block_next(struct cr_block_reader *block, struct cr_history_item 
                                     .is_tx = flags & IS_TX};
     if (flags & HAS_DELAY) out->timestamp_ms += cr_read_le(in, 2);
     if (flags & HAS_TIME) out->timestamp_ms = cr_read_le(in, 8);
+    if (flags & HAS_MOVEMENTS) out->movements = cr_movements_read(in, cr_read_le(in, 2));
     if (!(out->is_tx ? read_tx(in, flags, out) : read_end(block, flags, out)) || in->bad)
         return CR_ERR_MALFORMED;
     advance(&block->context, out);

@@ -9,7 +9,8 @@
 
 enum {
     CR_BLOCK_BYTES = 64 * 1024, /* a block ends with the item that reaches this */
-    CR_BLOCK_BYTES_MAX = CR_BLOCK_BYTES + CR_TX_BYTES_MAX + CR_OPS_MAX + 64,
+    CR_BLOCK_BYTES_MAX =
+        CR_BLOCK_BYTES + CR_TX_BYTES_MAX + CR_OPS_MAX + CR_MOVEMENTS_BYTES_MAX + 64,
     CR_POSITION_MAX = (1 << 28) - 1, /* of a transaction in its commit */
 };
 
@@ -17,6 +18,7 @@ enum {
 struct cr_history_item {
     uint64_t commit, timestamp_ms;
     bool is_tx;
+    struct cr_movements movements; /* of the transaction, or of the end of an epoch */
 
     struct cr_tx tx; /* a proposal has no signature */
     uint32_t position;
@@ -47,6 +49,21 @@ void cr_summaries_begin(struct cr_summaries *chain, const struct cr_ledger_head 
 /* Whether `effects` is the digest of the rest. For a chain at the end of a commit. */
 bool cr_summaries_are_whole(const struct cr_summaries *chain);
 void cr_summaries_add(struct cr_summaries *chain, const struct cr_history_item *item);
+
+enum { CR_TILE_HEIGHT = 8, CR_TILE_WIDTH = 1 << CR_TILE_HEIGHT };
+
+/* Subtrees of the transparency log whose height is a multiple of CR_TILE_HEIGHT. */
+struct cr_subtrees {
+    struct cr_subtree_root {
+        uint32_t height;
+        uint64_t index;
+        struct cr_hash hash;
+    } * list; /* freed with free() */
+    size_t count;
+};
+/* Adds those that the next item of the chain completes, as far as there is memory. */
+void cr_subtrees_add(struct cr_subtrees *subtrees, const struct cr_summaries *chain,
+                     const struct cr_history_item *item);
 
 /* What the next item leaves out if it has the same. */
 struct cr_block_context {

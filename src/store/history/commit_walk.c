@@ -33,7 +33,17 @@ enum cr_err cr_commit_walk_item(struct cr_commit_walk *walk, const struct cr_tx 
                                     .position = walk->position,
                                     .result = walk->row.result,
                                     .ops = walk->row.ops};
+    if (walk->has_movements)
+        out->movements =
+            cr_state_reader_movements(walk->reader, &walk->digest, walk->position, walk->movements);
     return CR_OK;
+}
+
+struct cr_movements cr_commit_walk_closing_movements(struct cr_commit_walk *walk,
+                                                     const struct cr_commit_row *row)
+{
+    if (!row->has_movements) return (struct cr_movements){0};
+    return cr_state_reader_movements(walk->reader, &row->digest, UINT32_MAX, walk->movements);
 }
 
 static enum cr_err visit(struct cr_commit_walk *walk, const struct cr_tx *tx,
@@ -113,6 +123,8 @@ enum cr_err cr_commit_walk(struct cr_commit_walk *walk, uint64_t commit)
     walk->position = 0;
     if (!cr_state_reader_commit(walk->reader, commit, &row)) return CR_ERR_CORRUPT;
     if (row.txs_count == 0) return CR_OK;
+    walk->digest = row.digest;
+    walk->has_movements = row.has_movements;
     enum cr_err err = cr_commit_walk_record(walk, &row, &view);
     for (uint32_t i = 0; err == CR_OK && i < view.head.vertices_count; i++) {
         const struct cr_ref vertex = cr_commit_view_vertex(&view, i);

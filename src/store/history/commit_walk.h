@@ -27,7 +27,10 @@ struct cr_commit_walk {
     void *context;
 
     uint64_t commit;
-    uint32_t position; /* of the transaction that is visited */
+    uint32_t position;     /* of the transaction that is visited */
+    struct cr_hash digest; /* of the commit */
+    bool has_movements;    /* the same */
+    uint8_t movements[CR_MOVEMENTS_BYTES_MAX];
     struct cr_tx_row row;
     struct cr_vertex vertex;
     struct cr_approved approved;
@@ -37,6 +40,10 @@ struct cr_commit_walk {
 
 /* CR_ERR_CORRUPT: a row is missing. Other errors are those of cr_log_read. Pruning causes both. */
 CR_MUST_CHECK enum cr_err cr_commit_walk(struct cr_commit_walk *walk, uint64_t commit);
+
+/* Of the end of this commit. They are valid until the walk goes on. */
+struct cr_movements cr_commit_walk_closing_movements(struct cr_commit_walk *walk,
+                                                     const struct cr_commit_row *row);
 
 /* Reads only the record of a commit. Its lists are valid until the next walk. */
 CR_MUST_CHECK enum cr_err cr_commit_walk_record(struct cr_commit_walk *walk,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* history.c: the list of pieces, and its gaps. */
 #include "store/history/history_internal.h"
+#include "store/history/tiles.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -161,6 +162,7 @@ enum cr_err cr_history_add(struct cr_history *h, struct cr_piece_writer *writer,
     const enum cr_err err = cr_piece_finish(writer, failure);
     if (err != CR_OK) return err;
     if (!describe_file(h, &entry)) return cr_store_fail_errno(failure, "open a piece in", h->path);
+    if (!writer->chain.is_broken) cr_tiles_keep(h, &writer->subtrees);
     pthread_mutex_lock(&h->lock);
     const bool has_room = make_room(h);
     if (has_room && entry.range.last > h->forgotten) insert(h, entry);

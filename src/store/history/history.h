@@ -56,6 +56,14 @@ void cr_history_cursor_close(struct cr_history_cursor *cursor);
 CR_MUST_CHECK enum cr_err cr_history_seek(struct cr_history_cursor *cursor, uint64_t commit,
                                           uint32_t position);
 
+/* The summary of a commit that a piece has, or that has ended an epoch. `reader` has a snapshot.
+ * `history` may be NULL. */
+bool cr_history_summary(struct cr_history *history, struct cr_state_reader *reader, uint64_t commit,
+                        struct cr_summary *out);
+/* The effects digest of any commit; zero: not known. The same arguments. */
+struct cr_hash cr_history_effects(struct cr_history *history, struct cr_state_reader *reader,
+                                  uint64_t commit);
+
 struct cr_tx_lookup {
     bool found;
     struct cr_tx_row row;

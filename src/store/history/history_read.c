@@ -57,6 +57,31 @@ enum cr_err cr_history_seek(struct cr_history_cursor *cursor, uint64_t commit, u
     return cr_history_cursor_fail(cursor, err);
 }
 
+bool cr_history_summary(struct cr_history *h, struct cr_state_reader *reader, uint64_t commit,
+                        struct cr_summary *out)
+{
+    struct cr_ledger_head head;
+    struct cr_summaries chain;
+    struct cr_history_cursor cursor = {.history = h, .chain = &chain};
+    if (cr_state_reader_old_head(reader, commit, &head)) return cr_summary_of(&head, out);
+    const bool is_found =
+        cr_history_seek(&cursor, commit, CR_COMMIT_END) == CR_OK && cr_summaries_are_whole(&chain);
+    cr_history_cursor_close(&cursor);
+    if (is_found) *out = chain.last;
+    return is_found;
+}
+
+/* The first commit of a state has no row. */
+struct cr_hash cr_history_effects(struct cr_history *h, struct cr_state_reader *reader,
+                                  uint64_t commit)
+{
+    struct cr_commit_row row;
+    struct cr_summary summary;
+    if (cr_state_reader_commit(reader, commit, &row)) return row.effects_digest;
+    return cr_history_summary(h, reader, commit, &summary) ? cr_summary_digest(&summary)
+                                                           : (struct cr_hash){{0}};
+}
+
 /* The piece of the next commit begins with it, or has the commit, too. */
 static enum cr_err read_anchor(struct cr_history *h, uint64_t commit, struct cr_hash *out)
 {

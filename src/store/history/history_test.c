@@ -278,7 +278,10 @@ static bool await(void *context, uint64_t until_us, struct cr_reader *answer)
     const enum manner manner = net.manners[net.peer];
     struct cr_writer out = cr_writer_of(bytes, sizeof bytes);
     (void)context, (void)until_us;
-    if (manner == EMPTY || !cr_backfill_serve(provider.history, net.commit, net.block, &out))
+    uint8_t request[] = {0, 0, 0, 0, CR_BACKFILL_KNOWS_MOVEMENTS};
+    cr_store_le(request, net.block, 4);
+    if (manner == EMPTY || !cr_backfill_serve(provider.history, net.commit,
+                                              cr_reader_of(request, sizeof request), &out))
         out.position = 0;
     else if (manner == FLIPS)
         bytes[net.at % out.position] ^= (uint8_t)(1 << net.at % 8);

@@ -2,11 +2,26 @@
 /* history_upkeep.c: checks pieces before the log gives way to them, verifies them again from time
  * to time, and deletes those that the operator does not keep. */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "os/report.h"
 #include "store/history/history_internal.h"
+#include "store/history/tiles.h"
 
 /* ---- checking ---- */
+
+/* Also mends the tiles, which a backup or an older program may have left out. */
+static enum cr_err verify(struct cr_history *h, struct cr_commit_range range,
+                          struct cr_piece_check *check)
+{
+    struct cr_subtrees subtrees = {0};
+    check->subtrees = &subtrees;
+    const enum cr_err err = cr_piece_verify(&h->folder, range, check);
+    check->subtrees = NULL;
+    if (err == CR_OK && check->is_proven) cr_tiles_keep(h, &subtrees);
+    free(subtrees.list);
+    return err;
+}
 
 /* Pieces in the log come first, from the oldest on, because pruning waits for them. The others
  * follow from the newest down, because each is compared with its successor. */
@@ -48,7 +63,7 @@ static enum cr_err check_piece(struct cr_history *h, struct cr_state_reader *rea
     struct cr_hash anchor;
     enum cr_err err = cr_history_anchor(h, reader, copy->range.last, &anchor);
     if (err != CR_OK) return err;
-    err = cr_piece_verify(&h->folder, copy->range, &check);
+    err = verify(h, copy->range, &check);
     if (err == CR_OK && !cr_hash_is_zero(&anchor) && !cr_hash_equal(&anchor, &check.after))
         err = CR_ERR_MISMATCH;
     if (ids.out_of_memory || (err == CR_OK && !cr_history_put_piece(h, copy))) return CR_ERR_FULL;
@@ -127,7 +142,7 @@ bool cr_history_scrub(struct cr_history *h, uint64_t now_ms, uint64_t period_ms)
     if (turn > due) return false;
     h->next_turn++;
     if (entry.file != 0) {
-        (void)cr_history_blame(h, &entry, cr_piece_verify(&h->folder, entry.range, &check));
+        (void)cr_history_blame(h, &entry, verify(h, entry.range, &check));
     } else if (h->ids && cr_rows_verify(h->ids) == CR_ERR_CORRUPT) {
         pthread_mutex_lock(&h->ids_lock);
         h->ids_are_damaged = true;

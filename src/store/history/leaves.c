@@ -6,6 +6,7 @@
 #include "ledger/epochs/validators.h"
 #include "os/clock.h"
 #include "store/history/history_internal.h"
+#include "store/history/tiles.h"
 #include "wire/features.h"
 
 enum {
@@ -303,7 +304,9 @@ enum cr_err cr_leaves_subtree(struct cr_leaves *leaves, uint32_t height, uint64_
         .leaves = leaves, .goal = {((index + 1) << height) - 1, {UINT64_MAX, 0}}, .count = 1};
     const enum cr_err err = run(&walk);
     *out = walk.completed[height];
-    return err;
+    const bool is_kept = err == CR_ERR_NOT_FOUND && height > 0 && height % CR_TILE_HEIGHT == 0 &&
+                         cr_tiles_get(leaves->replay->cursor.history, height, index, out);
+    return is_kept ? CR_OK : err;
 }
 
 /* ---- paths ---- */

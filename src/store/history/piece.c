@@ -8,6 +8,7 @@
 
 enum {
     VERSION = 1,
+    VERSION_WITH_MOVEMENTS = 2,
     CHECK_BYTES = 16,
     HEADER_FIELDS = 8 + 4 + CR_HASH_BYTES + 8 + 8 + 8 + 4,
     HEADER_BYTES = HEADER_FIELDS + CHECK_BYTES,
@@ -131,7 +132,9 @@ static void end_block(struct cr_piece_writer *w)
 void cr_piece_add(struct cr_piece_writer *w, const struct cr_history_item *item)
 {
     if (w->block.out.position == 0) begin_block(w);
+    cr_subtrees_add(&w->subtrees, &w->chain, item);
     cr_block_add(&w->block, &w->chain, item);
+    w->has_movements |= item->movements.count > 0;
     w->position = item->is_tx ? item->position + 1 : 0;
     if (w->block.out.position >= CR_BLOCK_BYTES) end_block(w);
 }
@@ -152,7 +155,7 @@ enum cr_err cr_piece_finish(struct cr_piece_writer *w, struct cr_store_failure *
     end_block(w);
     struct cr_writer out = cr_writer_of(header, sizeof header);
     cr_write_bytes(&out, magic, sizeof magic);
-    cr_write_le(&out, VERSION, 4);
+    cr_write_le(&out, w->has_movements ? VERSION_WITH_MOVEMENTS : VERSION, 4);
     cr_write_hash(&out, &w->folder->genesis_id);
     cr_write_le(&out, range.first, 8);
     cr_write_le(&out, range.last, 8);
@@ -179,6 +182,7 @@ void cr_piece_writer_free(struct cr_piece_writer *w)
     if (!w) return;
     if (w->fd >= 0) cr_files_close(w->folder->io, w->fd);
     if (w->name) (void)cr_files_remove(w->folder->io, w->folder->fd, w->name);
+    free(w->subtrees.list);
     free(w->directory);
     free(w->chunk);
     free(w);
@@ -218,7 +222,9 @@ static enum cr_err read_directory(struct cr_piece *p)
     if (err == CR_ERR_CORRUPT) err = read_header(p, true, header);
     if (err != CR_OK) return err;
     struct cr_reader in = cr_reader_of(header + sizeof magic, HEADER_FIELDS - sizeof magic);
-    if (cr_read_le(&in, 4) != VERSION) return CR_ERR_VERSION;
+    const uint64_t version = cr_read_le(&in, 4);
+    p->has_movements = version == VERSION_WITH_MOVEMENTS;
+    if (version != VERSION && !p->has_movements) return CR_ERR_VERSION;
     const struct cr_hash genesis_id = cr_read_hash(&in);
     if (!cr_hash_equal(&genesis_id, &p->folder->genesis_id)) return CR_ERR_MISMATCH;
     if (cr_read_le(&in, 8) != p->range.first || cr_read_le(&in, 8) != p->range.last)
@@ -325,6 +331,7 @@ static enum cr_err verify_block(struct cr_piece *p, uint32_t block, struct cr_su
         block == 0 ? chain->last.index + 1 == p->range.first : is_same_point(chain, &p->start);
     if (!continues) *chain = p->start;
     while ((err = cr_block_next(&p->block, &item)) == CR_OK) {
+        if (check->subtrees) cr_subtrees_add(check->subtrees, chain, &item);
         cr_summaries_add(chain, &item);
         if (item.is_tx && check->each) check->each(check->context, &item);
     }

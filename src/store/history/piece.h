@@ -36,6 +36,8 @@ struct cr_piece_writer {
     uint32_t position; /* no transaction before this one follows in the commit */
     uint8_t *directory;
     uint32_t blocks;
+    bool has_movements;
+    struct cr_subtrees subtrees;
     struct cr_block_writer block; /* position 0: none is begun */
     uint8_t buffer[CR_BLOCK_BYTES_MAX];
 };
@@ -61,6 +63,7 @@ struct cr_piece {
     const struct cr_piece_folder *folder;
     struct cr_commit_range range;
     int fd;
+    bool has_movements;
     uint8_t *directory, *buffer;
     uint32_t blocks, next; /* the block that is loaded next */
     struct cr_block_reader block;
@@ -81,6 +84,7 @@ struct cr_piece_check {
     /* Gets each transaction of the blocks that are intact. NULL is allowed. */
     void (*each)(void *context, const struct cr_history_item *item);
     void *context;
+    struct cr_subtrees *subtrees; /* gets those that the piece completes. NULL is allowed */
     struct cr_hash before, after; /* results: effects digests; `before` is zero if not known */
     bool is_proven;               /* by `after` */
 };

@@ -50,7 +50,8 @@ static enum cr_err replay_log(struct cr_commit_walk *walk, struct visit *visit)
     const struct cr_history_item end = {.commit = row.index,
                                         .timestamp_ms = row.timestamp_ms,
                                         .digest = row.digest,
-                                        .txs_count = row.txs_count};
+                                        .txs_count = row.txs_count,
+                                        .movements = cr_commit_walk_closing_movements(walk, &row)};
     return visit->each(visit->context, &end) ? CR_OK : CR_ERR_EXISTS;
 }
 

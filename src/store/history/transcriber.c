@@ -63,7 +63,8 @@ static enum cr_err add_commit(struct cr_transcriber *t, uint64_t index, bool *is
                                   .timestamp_ms = row.timestamp_ms,
                                   .digest = row.digest,
                                   .txs_count = row.txs_count,
-                                  .effects = row.effects_digest};
+                                  .effects = row.effects_digest,
+                                  .movements = cr_commit_walk_closing_movements(&t->walk, &row)};
     if (has_summaries(t, commit.head.epoch)) end.state_root = row.state_root;
     const bool has_refused = row.txs_count != chain->log.size - chain->last.log_size;
     if (has_refused && cr_state_reader_old_head(t->reader, index, &head))

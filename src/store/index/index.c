@@ -197,6 +197,17 @@ bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *r
     return done;
 }
 
+bool cr_index_put_movements(struct cr_index *index, const struct cr_ledger_tx_result *result,
+                            struct cr_movements movements)
+{
+    for (uint32_t i = 0; i < movements.count; i++) {
+        const struct cr_hash account = cr_movement_at(movements, i).account;
+        if (!cr_hash_equal(&account, &result->tx->account) && !put_account(index, result, &account))
+            return false;
+    }
+    return true;
+}
+
 static struct row_key floor_key(void)
 {
     return (struct row_key){{ROWS_EXTENT, 1}, 2};

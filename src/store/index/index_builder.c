@@ -46,20 +46,25 @@ struct cr_index_builder {
 
 /* ---- one commit ---- */
 
+static bool put_item(struct cr_index *index, const struct cr_history_item *item,
+                     const struct cr_tx_place *place)
+{
+    const struct cr_ledger_tx_result result = {.tx = &item->tx,
+                                               .commit_index = item->commit,
+                                               .position = item->position,
+                                               .result = item->result,
+                                               .ops = item->ops};
+    return cr_index_put_tx(index, &result, place) &&
+           cr_index_put_movements(index, &result, item->movements);
+}
+
 static enum cr_err add_tx(struct cr_commit_walk *walk, const struct cr_tx *tx,
                           const struct cr_tx_place *place)
 {
-    const struct cr_tx_row *row = &walk->row;
-    const enum cr_err err = cr_commit_walk_results(walk, tx);
+    struct cr_history_item item;
+    const enum cr_err err = cr_commit_walk_item(walk, tx, 0, &item);
     if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
-    const struct cr_ledger_tx_result result = {.tx = tx,
-                                               .commit_index = row->commit_index,
-                                               .position = row->position,
-                                               .result = row->result,
-                                               .authentic = true,
-                                               .ops_count = row->ops_count,
-                                               .ops = row->ops};
-    return cr_index_put_tx(walk->context, &result, place) ? CR_OK : CR_ERR_FULL;
+    return put_item(walk->context, &item, place) ? CR_OK : CR_ERR_FULL;
 }
 
 /* Such a row has no place in the log, and the position as its number. */
@@ -69,12 +74,7 @@ static enum cr_err add_from_history(struct cr_index_builder *b, uint64_t commit)
     for (uint32_t position = 0;; position = item->position + 1) {
         const enum cr_err err = cr_history_seek(&b->cursor, commit, position);
         if (err != CR_OK || !item->is_tx) return err;
-        const struct cr_ledger_tx_result result = {.tx = &item->tx,
-                                                   .commit_index = commit,
-                                                   .position = item->position,
-                                                   .result = item->result,
-                                                   .ops = item->ops};
-        if (!cr_index_put_tx(b->index, &result, &(struct cr_tx_place){.number = item->position}))
+        if (!put_item(b->index, item, &(struct cr_tx_place){.number = item->position}))
             return CR_ERR_FULL;
     }
 }

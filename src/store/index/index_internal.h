@@ -31,6 +31,9 @@ struct cr_index {
 /* Adds a transaction whose operations were executed. One thread only. False: out of memory. */
 CR_MUST_CHECK bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *result,
                                    const struct cr_tx_place *place);
+/* Lists the transaction for the accounts whose money it has moved. */
+bool cr_index_put_movements(struct cr_index *index, const struct cr_ledger_tx_result *result,
+                            struct cr_movements movements);
 /* A record of the state whose version is not in the log. */
 CR_MUST_CHECK bool cr_index_put_record(struct cr_index *index,
                                        const struct cr_entry_record *record);

@@ -130,11 +130,11 @@ static bool finish_file(const struct cr_files *io, int folder, int fd, bool whol
 static bool write_mark(const struct cr_state_db *db, const struct cr_commit_row *head)
 {
     const struct cr_files *io = db->options.io;
-    uint8_t bytes[CR_COMMIT_ROW_BYTES];
+    uint8_t bytes[CR_COMMIT_ROW_BYTES_MAX];
     const int fd = cr_files_open(io, db->folder, PARTIAL, O_WRONLY | O_CREAT | O_TRUNC);
     if (fd < 0) return false;
-    if (head != NULL) cr_row_encode_commit(head, bytes);
-    const bool whole = head == NULL || cr_files_write(io, fd, bytes, sizeof bytes, 0);
+    if (head != NULL) (void)cr_row_encode_commit(head, bytes);
+    const bool whole = head == NULL || cr_files_write(io, fd, bytes, CR_COMMIT_ROW_BYTES, 0);
     return finish_file(io, db->folder, fd, whole, COMPLETE);
 }
 

@@ -31,6 +31,7 @@ struct cr_commit_row {
     uint64_t timestamp_ms;
     uint32_t txs_count;
     struct cr_log_position position; /* of the COMMIT record in the log */
+    bool has_movements;              /* there are rows of them */
 };
 
 /* What the node remembers of a transaction. */
@@ -120,6 +121,9 @@ void cr_state_db_put_root(struct cr_state_db *db, uint64_t index, const struct c
  * later result: anybody can send a transaction first with a bad signature. Duplicates are not
  * stored. */
 void cr_state_db_put_tx(struct cr_state_db *db, const struct cr_ledger_tx_result *result);
+/* The arguments of cr_ledger_host.on_movements. */
+void cr_state_db_put_movements(struct cr_state_db *db, const struct cr_ledger_commit *commit,
+                               uint32_t position, struct cr_movements movements);
 /* Where a vertex of this commit lies in the log, for serving old ranges. */
 void cr_state_db_put_vertex(struct cr_state_db *db, uint64_t commit, const struct cr_hash *digest,
                             const struct cr_log_position *position);
@@ -173,6 +177,11 @@ bool cr_state_reader_commit(struct cr_state_reader *reader, uint64_t index,
                             struct cr_commit_row *out);
 bool cr_state_reader_tx(struct cr_state_reader *reader, const struct cr_hash *id,
                         struct cr_tx_row *out);
+/* Copies them to `out`. The list is empty if there are none. */
+struct cr_movements cr_state_reader_movements(struct cr_state_reader *reader,
+                                              const struct cr_hash *commit_digest,
+                                              uint32_t position,
+                                              uint8_t out[CR_MOVEMENTS_BYTES_MAX]);
 bool cr_state_reader_vertex(struct cr_state_reader *reader, const struct cr_hash *digest,
                             struct cr_log_position *out);
 

@@ -22,6 +22,7 @@ enum cr_row_table {
     CR_ROWS_TXS,         /* by id */
     CR_ROWS_VERTICES,    /* by digest */
     CR_ROWS_HEADS,       /* by index, big-endian */
+    CR_ROWS_MOVEMENTS,   /* by the digest of the commit, and a position */
 };
 
 enum {
@@ -30,6 +31,7 @@ enum {
     CR_POSITION_ROW_BYTES = 8 + 4 + 4,
     CR_VERTEX_ROW_BYTES = 8 + CR_POSITION_ROW_BYTES,
     CR_COMMIT_ROW_BYTES = 8 + 3 * 32 + 4 + 4 + 8 + 4 + CR_POSITION_ROW_BYTES,
+    CR_COMMIT_ROW_BYTES_MAX = CR_COMMIT_ROW_BYTES + 1, /* with movements */
     CR_TX_ROW_HEAD_BYTES = 8 + 4 + 1 + 2 + 2,
     CR_TX_ROW_BYTES_MAX = CR_TX_ROW_HEAD_BYTES + CR_OPS_MAX,
 };
@@ -40,13 +42,15 @@ struct cr_row_key {
 };
 struct cr_row_key cr_row_key_number(enum cr_row_table table, uint64_t number);
 struct cr_row_key cr_row_key_hash(enum cr_row_table table, const struct cr_hash *hash);
+struct cr_row_key cr_row_key_movements(const struct cr_hash *commit_digest, uint32_t position);
 enum cr_row_weight cr_row_weigh(const struct cr_batch_record *row);
 cr_age_of_row cr_row_age;
 
 /* Returns the length: CR_HEAD_ROW_BYTES, or more after a commit of protocol 2. */
 uint32_t cr_row_encode_head(const struct cr_ledger_head *head,
                             uint8_t bytes[CR_HEAD_ROW_BYTES_MAX]);
-void cr_row_encode_commit(const struct cr_commit_row *row, uint8_t bytes[CR_COMMIT_ROW_BYTES]);
+size_t cr_row_encode_commit(const struct cr_commit_row *row,
+                            uint8_t bytes[CR_COMMIT_ROW_BYTES_MAX]);
 size_t cr_row_encode_tx(const struct cr_ledger_tx_result *result,
                         uint8_t bytes[CR_TX_ROW_BYTES_MAX]);
 void cr_row_encode_vertex(uint64_t commit, const struct cr_log_position *position,

@@ -237,6 +237,21 @@ bool cr_state_reader_tx(struct cr_state_reader *reader, const struct cr_hash *id
            out->commit_index <= reader->head.index;
 }
 
+struct cr_movements cr_state_reader_movements(struct cr_state_reader *reader,
+                                              const struct cr_hash *commit_digest,
+                                              uint32_t position,
+                                              uint8_t out[CR_MOVEMENTS_BYTES_MAX])
+{
+    struct cr_state_value value;
+    const struct cr_row_key key = cr_row_key_movements(commit_digest, position);
+    if (!find_row(reader, &key, &value)) return (struct cr_movements){0};
+    struct cr_reader in = cr_reader_of(value.bytes, value.count);
+    (void)cr_read_le(&in, 8);
+    const struct cr_movements list = cr_movements_read(&in, value.count / CR_MOVEMENT_BYTES);
+    if (!decoded(reader, cr_reader_end(&in) == CR_OK)) return (struct cr_movements){0};
+    return (struct cr_movements){memcpy(out, list.bytes, cr_movements_bytes(list)), list.count};
+}
+
 bool cr_state_reader_vertex(struct cr_state_reader *reader, const struct cr_hash *digest,
                             struct cr_log_position *out)
 {

@@ -19,6 +19,14 @@ struct cr_row_key cr_row_key_hash(enum cr_row_table table, const struct cr_hash 
     return key;
 }
 
+/* A recovery gives commit numbers again, but not digests. */
+struct cr_row_key cr_row_key_movements(const struct cr_hash *commit_digest, uint32_t position)
+{
+    struct cr_row_key key = cr_row_key_hash(CR_ROWS_MOVEMENTS, commit_digest);
+    cr_store_le(key.bytes + key.count - 4, position, 4);
+    return key;
+}
+
 bool cr_tx_row_is_placeholder(const struct cr_tx_row *row)
 {
     return row->ops_results_count > 0 && row->result == CR_RESULT_DUPLICATE;
@@ -157,9 +165,9 @@ bool cr_row_decode_position(const struct cr_state_value *value, struct cr_log_po
     return true;
 }
 
-void cr_row_encode_commit(const struct cr_commit_row *row, uint8_t bytes[CR_COMMIT_ROW_BYTES])
+size_t cr_row_encode_commit(const struct cr_commit_row *row, uint8_t bytes[CR_COMMIT_ROW_BYTES_MAX])
 {
-    struct cr_writer writer = cr_writer_of(bytes, CR_COMMIT_ROW_BYTES);
+    struct cr_writer writer = cr_writer_of(bytes, CR_COMMIT_ROW_BYTES_MAX);
     cr_write_le(&writer, row->index, 8);
     cr_write_hash(&writer, &row->digest);
     cr_write_hash(&writer, &row->effects_digest);
@@ -170,6 +178,8 @@ void cr_row_encode_commit(const struct cr_commit_row *row, uint8_t bytes[CR_COMM
     cr_write_le(&writer, row->txs_count, 4);
     write_position(&writer, &row->position);
     CR_ASSERT(writer.position == CR_COMMIT_ROW_BYTES);
+    if (row->has_movements) cr_write_le(&writer, 1, 1);
+    return writer.position;
 }
 
 bool cr_row_decode_commit(const struct cr_state_value *value, struct cr_commit_row *out)
@@ -184,6 +194,8 @@ bool cr_row_decode_commit(const struct cr_state_value *value, struct cr_commit_r
     row.timestamp_ms = cr_read_le(&reader, 8);
     row.txs_count = (uint32_t)cr_read_le(&reader, 4);
     row.position = read_position(&reader);
+    row.has_movements = value->count > CR_COMMIT_ROW_BYTES;
+    if (row.has_movements && cr_read_le(&reader, 1) != 1) return false;
     if (cr_reader_end(&reader) != CR_OK) return false;
     *out = row;
     return true;

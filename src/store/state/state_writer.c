@@ -293,10 +293,9 @@ void cr_state_put_row(struct cr_state_db *db, const struct cr_row_key *key, cons
 
 void cr_state_db_put_commit(struct cr_state_db *db, const struct cr_commit_row *row)
 {
-    uint8_t bytes[CR_COMMIT_ROW_BYTES];
+    uint8_t bytes[CR_COMMIT_ROW_BYTES_MAX];
     const struct cr_row_key key = cr_row_key_number(CR_ROWS_COMMITS, row->index);
-    cr_row_encode_commit(row, bytes);
-    cr_state_put_row(db, &key, bytes, sizeof bytes);
+    cr_state_put_row(db, &key, bytes, cr_row_encode_commit(row, bytes));
 }
 
 void cr_state_db_put_head(struct cr_state_db *db, const struct cr_ledger_head *head)
@@ -335,6 +334,16 @@ void cr_state_db_put_tx(struct cr_state_db *db, const struct cr_ledger_tx_result
     if (result->result == CR_RESULT_DUPLICATE) return; /* its execution already has a row */
     const struct cr_row_key key = cr_row_key_hash(CR_ROWS_TXS, &result->tx->id);
     cr_state_put_row(db, &key, bytes, cr_row_encode_tx(result, bytes));
+}
+
+void cr_state_db_put_movements(struct cr_state_db *db, const struct cr_ledger_commit *commit,
+                               uint32_t position, struct cr_movements movements)
+{
+    uint8_t bytes[8 + CR_MOVEMENTS_BYTES_MAX] __attribute__((uninitialized));
+    const struct cr_row_key key = cr_row_key_movements(&commit->digest, position);
+    cr_store_le(bytes, commit->index, 8);
+    memcpy(bytes + 8, movements.bytes, cr_movements_bytes(movements));
+    cr_state_put_row(db, &key, bytes, 8 + cr_movements_bytes(movements));
 }
 
 void cr_state_db_put_vertex(struct cr_state_db *db, uint64_t commit, const struct cr_hash *digest,

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* companions.c: the receipts that are saved beside another one (docs/spec/receipts.md). */
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "cli/audit/receipts.h"
+#include "os/clock.h"
+
+enum { DATING_WAIT_US = 60 * 1000 * 1000, POLL_US = 200 * 1000 };
+
+static struct {
+    struct cr_receipt_order order;
+    char path[CR_PATH_BYTES_MAX + 8];
+} the;
+
+static void begin_order(const struct cr_receipt_order *first, const char *ending)
+{
+    (void)snprintf(the.path, sizeof the.path, "%s%s", first->path, ending);
+    memset(&the.order, 0, sizeof the.order);
+    the.order.path = the.path;
+    the.order.trust = first->trust;
+}
+
+/* The newest version that is not a GIVE. */
+static bool find_put(struct cr_urls *urls, const struct cr_receipt_order *order, struct cr_hash *id)
+{
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/", why[CR_WHY_BYTES];
+    bool is_found = false;
+    cr_record_key_add(order->key, path, sizeof path);
+    for (uint32_t node = 0; node < urls->count && !is_found; node++) {
+        struct cr_call *call;
+        json_t *answer = cr_cli_get_from(urls, node, path, &call, why) == CR_EXIT_OK
+                             ? cr_call_parse(&call->reply)
+                             : NULL;
+        const json_t *versions = json_object_get(answer, "versions");
+        for (size_t i = 0; i < json_array_size(versions) && !is_found; i++) {
+            const json_t *version = json_array_get(versions, i);
+            is_found =
+                cr_client_number(version, "version") <= order->receipt.record.version &&
+                !json_object_get(version, "given") &&
+                cr_json_read_hex(json_object_get(version, "transaction"), id->bytes, sizeof *id);
+        }
+        json_decref(answer);
+        cr_call_free(call);
+    }
+    return is_found;
+}
+
+void cr_cli_receipt_add_put(struct cr_urls *urls, struct cr_receipt_order *order)
+{
+    struct cr_hash id;
+    if (!order->receipt.has_record || order->path == NULL || !find_put(urls, order, &id)) return;
+    begin_order(order, CR_PUT_ENDING);
+    the.order.id = &id;
+    the.order.puts = &order->receipt;
+    the.order.is_optional = true;
+    if (cr_cli_receipt_fetch(urls, &the.order) == CR_EXIT_OK)
+        CR_ASSERT(cr_receipt_add(&order->receipt, &the.order.receipt));
+}
+
+/* Any receipt of a later state will do, so it asks for a record that need not exist. */
+int cr_cli_receipt_add_date(struct cr_urls *urls, struct cr_receipt_order *order)
+{
+    static const struct cr_record_key key = {.bytes = "creto/date", .count = 10};
+    const uint64_t until_us = cr_now_us() + DATING_WAIT_US;
+    begin_order(order, CR_DATE_ENDING);
+    the.order.key = &key;
+    the.order.commit_least = cr_receipt_dating_commit(&order->receipt);
+    for (;; (void)usleep(POLL_US)) {
+        the.order.is_optional = cr_now_us() < until_us;
+        const int code = cr_cli_receipt_fetch(urls, &the.order);
+        if (code == CR_EXIT_OK) break;
+        if (!the.order.is_optional || the.order.is_found) return code;
+    }
+    CR_ASSERT(cr_receipt_add(&order->receipt, &the.order.receipt));
+    return CR_EXIT_OK;
+}

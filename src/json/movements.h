@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* movements.h: movements of money in JSON: [{"kind": NAME, "account": ID, "amount": N}]. The amount
+ * is negative if the money leaves the account, or the stake of a validator. */
+#ifndef CR_JSON_MOVEMENTS_H
+#define CR_JSON_MOVEMENTS_H
+
+#include "wire/movement.h"
+#include "json/value.h"
+
+/* NULL: the list is empty. */
+json_t *cr_json_movements(struct cr_movements list);
+/* False: `json` is no movement. */
+bool cr_json_read_movement(const json_t *json, struct cr_movement *out);
+/* What it adds to the balance of its account. */
+int64_t cr_movement_change(const struct cr_movement *movement);
+
+#endif

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks a receipt, and shows each step.
-import { blake3 } from "@noble/hashes/blake3.js";
-import { concat, fromHex, toBytes, toHex } from "../src/bytes.js";
 import { lacksTransaction, subjectOf } from "../src/contents.js";
 import {
   type Proven,
+  type ProvenBalance,
   parseReceipt,
   RETIRED,
   ReceiptError,
-  readTrust,
   type Step,
-  type Trust,
   verifyReceipt,
 } from "../src/receipt.js";
+import { readTrust, type Trust } from "../src/trust.js";
+import { accountOf, eraOf } from "../src/trust_update.js";
 import { node, type Status, type Validators } from "./node.js";
 import {
   byId,
@@ -27,7 +26,7 @@ import {
   time,
 } from "./view.js";
 
-const STEPS: Record<Exclude<Step, "expected">, string> = {
+const STEPS: Record<Exclude<Step, "abandoned" | "expected">, string> = {
   format: "It is a tlog-proof of C2SP",
   contents: "Its contents fit their leaf",
   inclusion: "The leaf is in the Merkle tree",
@@ -35,9 +34,20 @@ const STEPS: Record<Exclude<Step, "expected">, string> = {
   signatures: "No signature of a known key is false",
   quorum: "The signers have over ⅔ of the stake",
 };
-const NO_TRUST = { format: "creto-trust-1", chain: "", genesis_id: "", committees: [], keys: {} };
+const NO_TRUST = {
+  format: "creto-trust-1",
+  chain: "none",
+  genesis_id: "0".repeat(64),
+  committees: [{ epoch: 1, stakes: { nobody: 1 } }],
+  keys: {},
+};
 
-const given: { receipt?: string | Uint8Array; trust?: Trust; transaction?: Uint8Array } = {};
+const given: {
+  receipt?: string | Uint8Array;
+  trust?: Trust;
+  transaction?: Uint8Array;
+  also?: Uint8Array[];
+} = {};
 let checks = 0; // only the last one is shown
 
 interface Cosigners {
@@ -54,9 +64,8 @@ async function askForTrust(): Promise<Trust> {
   for (let from: number | undefined = 0; from !== undefined; ) {
     const page: Cosigners = await node.read(`/v1/cosigners?from=${from}`);
     for (const { era, key, consensus_key } of page.cosigners) {
-      const id = toHex(blake3(concat(toBytes("CRACCT1\0\x02"), fromHex(consensus_key))));
-      const member = members.find(({ signer }) => signer === id);
-      if (member && era === epoch - (epoch % 1e9)) keys[member.name] = [key];
+      const member = members.find(({ signer }) => signer === accountOf(consensus_key));
+      if (member && era === eraOf(epoch)) keys[member.name] = [...(keys[member.name] ?? []), key];
     }
     from = page.next;
   }
@@ -81,10 +90,17 @@ function show(passed: number, hasFailed: boolean, tone = "", ...verdict: Content
   byId("verdict").replaceChildren(...verdict);
 }
 
-function describe(proven: Proven): Record<string, Content> {
+function describe(proven: Proven | ProvenBalance): Record<string, Content> {
+  if (proven.state === "balance")
+    return { Account: idLink(proven.account, 24), Balance: `${count(proven.balance)} units` };
   if (proven.state === "absent") return { Key: quote(proven.key) };
   if (proven.state === "present")
-    return { Key: quote(proven.key), Value: quote(proven.value), Owner: idLink(proven.owner) };
+    return {
+      Key: quote(proven.key),
+      Value: quote(proven.value),
+      Owner: idLink(proven.owner),
+      Writer: proven.writer ? idLink(proven.writer) : "not proven",
+    };
   const effects = proven.operations.map((op) => make("p", ...operation(op)));
   const why = proven.state === "final" ? "each operation has failed" : proven.result;
   return {
@@ -94,8 +110,8 @@ function describe(proven: Proven): Record<string, Content> {
   };
 }
 
-function showProven(proven: Proven): void {
-  const subject = "key" in proven ? "the record was" : "the transaction is";
+function showProven(proven: Proven | ProvenBalance): void {
+  const subject = "id" in proven ? "the transaction is" : "key" in proven ? "the record was" : "a";
   const hasNoEffect = "operations" in proven && proven.operations.length === 0;
   const caveat = given.trust
     ? "Never take the trust file from whoever gave you the receipt."
@@ -108,6 +124,7 @@ function showProven(proven: Proven): void {
     facts({
       ...describe(proven),
       Commit: `${count(proven.commit_index)} at ${time(proven.timestamp_ms)}`,
+      "Existed by": proven.existed_by_ms ? time(proven.existed_by_ms + 999) : undefined,
       Signers: proven.signers.sort().join(", "),
       Warning: proven.retired && RETIRED,
     }),
@@ -117,9 +134,44 @@ function showProven(proven: Proven): void {
 
 function showRefusal({ step, reason }: ReceiptError, hasTrust: boolean): void {
   const passed = Object.keys(STEPS).indexOf(step);
-  if (step === "chain" && !hasTrust)
+  if (passed < 0)
+    show(
+      6,
+      false,
+      "bad",
+      make("b", step === "expected" ? "Not as expected: " : "Abandoned: "),
+      reason,
+    );
+  else if (step === "chain" && !hasTrust)
     show(passed, false, "warn", "The other steps need the file of: creto trust new");
   else show(passed, true, "bad", make("b", "Not proven: "), reason);
+}
+
+/** The words NAME=VALUE, as for creto-verify. */
+function readExpectations(): Record<string, string | bigint> {
+  const words = byId<HTMLInputElement>("expect").value.split(/\s+/).filter(Boolean);
+  const pairs = words.map((word) => {
+    const [, name = word, value] = /^(\w+)=(.*)$/.exec(word) ?? [];
+    return [name, ["amount", "age"].includes(name) && /^\d+$/.test(value) ? BigInt(value) : value];
+  });
+  const expected = Object.fromEntries(pairs);
+  if (Object.keys(expected).length < pairs.length)
+    throw new Error("An expectation is given twice.");
+  return expected;
+}
+
+function verify(receipt: string | Uint8Array, trust: Trust): Proven | ProvenBalance {
+  const { transaction, also } = given;
+  const expect = readExpectations();
+  if (Object.keys(expect).length > 0)
+    return verifyReceipt(receipt, trust, { transaction, also, expect });
+  try {
+    return verifyReceipt(receipt, trust, { transaction, also });
+  } catch (error) {
+    if ((error as ReceiptError).step !== "expected") throw error;
+    const { account = "" } = subjectOf(parseReceipt(receipt).extra); // only a balance gets here
+    return verifyReceipt(receipt, trust, { also, expect: { account } });
+  }
 }
 
 /** `load` returns what is to be given from now on. */
@@ -129,13 +181,13 @@ async function check(load: () => Promise<typeof given>): Promise<void> {
   show(0, false);
   try {
     const loaded = await load();
-    if (mine === checks) Object.assign(given, loaded.receipt && { transaction: undefined }, loaded);
+    if (mine === checks)
+      Object.assign(given, loaded.receipt && { transaction: undefined, also: [] }, loaded);
     byId("chosen").textContent = given.trust
       ? `trusting ${given.trust.chain}, genesis ${given.trust.genesis_id.slice(0, 32)}…`
       : "";
     trust = given.trust ?? (await askForTrust().catch(() => NO_TRUST));
-    if (mine === checks && given.receipt)
-      showProven(verifyReceipt(given.receipt, trust, given.transaction));
+    if (mine === checks && given.receipt) showProven(verify(given.receipt, trust));
   } catch (error) {
     if (mine !== checks) return;
     if (error instanceof ReceiptError) showRefusal(error, trust !== NO_TRUST);
@@ -174,6 +226,7 @@ async function readFiles(files: File[]): Promise<typeof given> {
       throw new Error("Reload the page to use another trust file.");
     const bytes = new Uint8Array(await file.arrayBuffer());
     if (isTrust) loaded.trust = readTrust(bytes);
+    else if (/\.(date|put)$/.test(file.name)) loaded.also = [...(loaded.also ?? []), bytes];
     else loaded[file.name.endsWith(".tx") ? "transaction" : "receipt"] = bytes;
   }
   return loaded;
@@ -186,6 +239,7 @@ export function takeFiles(): void {
     take(input.files);
     input.value = "";
   };
+  byId("expect").onchange = () => take();
   document.ondragover = (event) => event.preventDefault();
   document.ondrop = (event) => {
     event.preventDefault();

@@ -5,7 +5,7 @@ import { deliver, type Outcome } from "./delivery.js";
 import type { Key } from "./key.js";
 import { type Node, NodeError, Nodes, pause } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
-import { parseReceipt, readTrust, type Trust, verifyReceipt } from "./receipt.js";
+import { parseReceipt, prove, ReceiptError } from "./receipt.js";
 import {
   decodeSignedPart,
   decodeTransaction,
@@ -15,12 +15,21 @@ import {
   type Transaction,
   type TransactionJson,
 } from "./transaction.js";
+import { readTrust, type Trust, writeTrust } from "./trust.js";
+import { updateTrust } from "./trust_update.js";
+
+const HOUR_MS = 3_600_000;
+const UPDATES_MAX = 3; // for one receipt
+
+type Subject = ReturnType<typeof subjectOf>;
 
 export interface ClientOptions {
   /** Nodes of another chain are passed over. Default: that of `trust`, or of the first node. */
   genesisId?: string;
   /** A trust file. With it, a node that sends a false receipt is passed over. */
   trust?: Trust | string | Uint8Array;
+  /** Gets the text of the trust file when the client has updated it. Store it for verifyReceipt. */
+  onTrust?: (file: string) => unknown;
   /** How many nodes must report the same outcome: one more than may lie. Default: 1. */
   agree?: number;
   /** For an outcome or a receipt. Default: 30,000. */
@@ -43,7 +52,7 @@ export interface Account {
 export interface EventFilter {
   prefix?: string | string[];
   account?: string | string[];
-  /** Names of operations, "transaction", "commit" or "epoch". Default: all transactions. */
+  /** Names of operations, "transaction", "commit", "epoch" or "movement". Default: all transactions. */
   type?: string | string[];
   result?: "ok" | "all";
   /** An `event_id`; "0.0" replays all. Default: from the next commit on. */
@@ -51,7 +60,19 @@ export interface EventFilter {
   signal?: AbortSignal;
 }
 
-export type LedgerEvent = { event_id: string; commit_index: number; timestamp_ms: number } & (
+/** Money that no operation states, such as a fee. The amount is negative if it leaves. */
+export interface Movement {
+  kind: string;
+  account: string;
+  amount: bigint;
+}
+
+export type LedgerEvent = {
+  event_id: string;
+  commit_index: number;
+  timestamp_ms: number;
+  movements?: Movement[];
+} & (
   | {
       event: "transaction";
       id: string;
@@ -90,6 +111,7 @@ function rankOf(id = "0.0"): bigint {
 
 function readEvents(text: string, after?: string, era?: number): EventPage {
   const page = parseJson<EventPage>(text);
+  demand(page.era >= (era ?? 0), "it has not applied the last recovery");
   if (page.era !== (era ?? page.era))
     throw new NodeError("a recovery may have abandoned events", 409, "recovered");
   const ranks = [after, ...page.events.map(({ id }) => id), page.next].map((id) => rankOf(id));
@@ -103,13 +125,16 @@ function readEvents(text: string, after?: string, era?: number): EventPage {
 
 export class Client {
   readonly #nodes: Nodes;
-  readonly #trust?: Trust;
+  #trust?: Trust;
+  #update?: Promise<void>;
+  #updatedAt = performance.now();
+  readonly #onTrust: ClientOptions["onTrust"];
   readonly #agree: number;
   readonly #timeoutMs: number;
 
   constructor(
     nodes: Node | Node[],
-    { genesisId, trust, agree = 1, timeoutMs = 30_000 }: ClientOptions = {},
+    { genesisId, trust, onTrust, agree = 1, timeoutMs = 30_000 }: ClientOptions = {},
   ) {
     this.#trust = trust === undefined ? undefined : readTrust(trust);
     genesisId ??= this.#trust?.genesis_id;
@@ -117,8 +142,34 @@ export class Client {
     if (!(agree >= 1 && 2 * agree - 1 <= [nodes].flat().length && (agree === 1 || genesisId))) {
       throw new RangeError("agree: N needs 2 N - 1 nodes, and genesisId or trust");
     }
+    this.#onTrust = onTrust;
     this.#agree = agree;
     this.#timeoutMs = timeoutMs;
+  }
+
+  /** The trust file, with all that the client has added. */
+  get trust(): Trust | undefined {
+    return this.#trust;
+  }
+
+  /**
+   * Adds the validators and keys that the nodes can prove to `trust`, and calls `onTrust` if there
+   * are any. A call for a receipt does so once an hour, and before it refuses a quorum.
+   */
+  updateTrust(): Promise<void> {
+    this.#update ??= this.#runUpdate().finally(() => {
+      this.#update = undefined;
+      this.#updatedAt = performance.now();
+    });
+    return this.#update;
+  }
+
+  async #runUpdate(): Promise<void> {
+    const known = this.#trust;
+    if (!known) throw new TypeError("this client has no trust file");
+    const trust = await updateTrust(this.#nodes.copy(), known, this.#timeoutMs);
+    if (writeTrust(trust) !== writeTrust(known)) await this.#onTrust?.(writeTrust(trust));
+    this.#trust = trust;
   }
 
   /** The JSON of any GET route, as one node says it. */
@@ -237,29 +288,60 @@ export class Client {
     return this.#fetchReceipt(pathOf("receipts", key), { key: toHex(toBytes(key)) });
   }
 
-  async #fetchReceipt(
-    path: string,
-    wanted: { id?: string; key?: string },
-    transaction?: Uint8Array,
-  ): Promise<string> {
-    const read = (text: string) => {
+  /** Proves the balance. verifyReceipt takes it if the account is expected. */
+  balanceReceipt(account: string): Promise<string> {
+    return this.#fetchReceipt(`${pathOf("accounts", account)}/receipt`, {
+      account: account.toLowerCase(),
+    });
+  }
+
+  /** New validators may have signed it. Their certificate can come some seconds later. */
+  async #fetchReceipt(path: string, wanted: Subject, transaction?: Uint8Array): Promise<string> {
+    if (this.#trust && performance.now() > this.#updatedAt + HOUR_MS) await this.updateTrust();
+    for (let updates = 0; ; updates++) {
+      const failures: unknown[] = [];
+      const read = (text: string) => this.#checkReceipt(text, wanted, transaction, failures);
       try {
-        const { extra } = parseReceipt(text);
-        const { id, key } = subjectOf(extra);
-        demand(id === wanted.id && key === wanted.key, "it is about something else");
-        if (this.#trust && !transaction && lacksTransaction(extra)) return undefined;
-        if (this.#trust) verifyReceipt(text, this.#trust, transaction);
-        return text;
-      } catch (error) {
-        throw new NodeError(
-          `a node's receipt fails: ${(error as Error).message}`,
-          200,
-          "bad-receipt",
+        const receipt = await this.#askPatiently(path, read);
+        return (
+          receipt ??
+          (await this.#fetchReceipt(path, wanted, await this.signedPart(wanted.id ?? "")))
         );
+      } catch (error) {
+        const lacksQuorum = failures.some(
+          (each) => each instanceof ReceiptError && each.step === "quorum",
+        );
+        if (!lacksQuorum || updates === UPDATES_MAX) throw error;
       }
-    };
-    const receipt = await this.#askPatiently(path, read);
-    return receipt ?? this.#fetchReceipt(path, wanted, await this.signedPart(wanted.id ?? ""));
+      await pause(updates * 500);
+      await this.updateTrust();
+    }
+  }
+
+  /** Undefined: it needs the transaction. */
+  #checkReceipt(
+    text: string,
+    wanted: Subject,
+    transaction: Uint8Array | undefined,
+    failures: unknown[],
+  ): string | undefined {
+    try {
+      const parts = parseReceipt(text);
+      demand(
+        JSON.stringify(subjectOf(parts.extra)) === JSON.stringify(wanted),
+        "it is about something else",
+      );
+      if (this.#trust && !transaction && lacksTransaction(parts.extra)) return undefined;
+      if (this.#trust) prove(parts, this.#trust, transaction);
+      return text;
+    } catch (error) {
+      failures.push(error);
+      throw new NodeError(
+        `a node's receipt fails: ${(error as Error).message}`,
+        200,
+        "bad-receipt",
+      );
+    }
   }
 
   async #askPatiently<T>(path: string, read: (text: string) => T): Promise<T> {
@@ -272,8 +354,21 @@ export class Client {
     }
   }
 
-  /** Each event once and in order, from whichever node runs. It waits while none does. */
-  async *events({ after, signal, ...filter }: EventFilter = {}): AsyncGenerator<LedgerEvent> {
+  /** A node of version 0.3.0 does not name the last kept commit. */
+  async #explainRecovery(error: NodeError, era?: number): Promise<unknown> {
+    const answer = await this.read(`/v1/events?limit=1&after=0.0.${era}`).catch((other) => other);
+    return answer?.result === "recovered" ? answer : error;
+  }
+
+  /**
+   * Each event once and in order, from whichever node runs. It waits while none does. It throws a
+   * NodeError "recovered" if a recovery has come since the last event.
+   */
+  async *events({
+    after: stored,
+    signal,
+    ...filter
+  }: EventFilter = {}): AsyncGenerator<LedgerEvent> {
     const query = Object.entries(filter)
       .flatMap(([name, values = []]) =>
         [values].flat().map((value) => `&${name}=${percent(value)}`),
@@ -281,7 +376,9 @@ export class Client {
       .join("");
     const nodes = this.#nodes.copy();
     const searched: string[] = []; // a node's word that there were no events counts only there
-    let era: number | undefined;
+    const [, place, storedEra] = /^(\d+\.\d+)\.(\d+)$/.exec(stored ?? "") ?? [];
+    let after = place ?? stored;
+    let era = storedEra === undefined ? undefined : Number(storedEra);
     const request = (node: number) => {
       const from = rankOf(searched[node]) > rankOf(after) ? searched[node] : after;
       return {
@@ -296,13 +393,15 @@ export class Client {
         page = await nodes.askAny(request, (text) => readEvents(text, after, era), true);
       } catch (error) {
         if (signal?.aborted) return;
+        if ((error as NodeError).result === "recovered")
+          throw await this.#explainRecovery(error as NodeError, era);
         if (!(error as NodeError).isTransient) throw error;
         await pause(500);
         continue;
       }
       for (const { id, event, data } of page.events) {
         if (signal?.aborted) return;
-        yield { ...data, event, event_id: id } as LedgerEvent;
+        yield { ...data, event, event_id: `${id}.${page.era}` } as LedgerEvent;
       }
       searched[nodes.first] = page.next;
       if (page.events.length === 0) nodes.first++; // this one may be cut off from the others

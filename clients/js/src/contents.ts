@@ -20,6 +20,14 @@ export type Contents = { commit_index: number; timestamp_ms: number } & (
   | { state: "absent"; key: Text }
 );
 
+export interface Balance {
+  state: "balance";
+  account: string;
+  balance: bigint;
+  commit_index: number;
+  timestamp_ms: number;
+}
+
 export function demand(holds: unknown, why: string): asserts holds {
   if (!holds) throw new Error(why);
 }
@@ -94,38 +102,56 @@ function stateRoot(key: Uint8Array, entry: Uint8Array, proof: Reader): Uint8Arra
   return digest;
 }
 
-function readRecord(extra: Reader): Contents {
-  const [commit, effects, summary, named] = [8, 32, 196, 32].map((count) => extra.take(count));
+const entryKey = (kind: number, name: Uint8Array) =>
+  blake3(concat(toBytes("CEK1"), Uint8Array.of(kind), name));
+
+/** The entry key tells a record from an account. */
+function readState(extra: Reader): Contents | Balance {
+  const [commit, effects, summary, key] = [8, 32, 196, 32].map((count) => extra.take(count));
   const [name, proof] = [extra.sized(2), new Reader(extra.sized(2))];
-  const key = blake3(concat(toBytes("CEK1\x02"), name));
+  const isAccount = equal(key, entryKey(1, name)) && name.length === 32 && extra.rest.length > 0;
   const at = (offset: number) => new Reader(summary.subarray(offset));
-  const known = {
-    key: toText(name),
-    commit_index: at(36).number(8),
-    timestamp_ms: at(76).number(8),
-  };
+  const moment = { commit_index: at(36).number(8), timestamp_ms: at(76).number(8) };
   demand(
-    equal(blake3(summary), effects) && equal(commit, littleEndian(known.commit_index, 8)),
+    equal(blake3(summary), effects) && equal(commit, littleEndian(moment.commit_index, 8)),
     "they do not fit the leaf",
   );
   demand(
-    equal(key, named) && equal(stateRoot(key, extra.rest, proof), at(164).rest),
+    (isAccount || equal(key, entryKey(2, name))) &&
+      equal(stateRoot(key, extra.rest, proof), at(164).rest),
     "the record is not that of the state",
   );
-  if (extra.rest.length === 0) return { state: "absent", ...known };
-  demand(toHex(extra.take(2)) === "0201", "the record has an unknown format");
+  if (extra.rest.length === 0) return { state: "absent", key: toText(name), ...moment };
+  demand(
+    (isAccount ? ["0101", "0102"] : ["0201"]).includes(toHex(extra.take(2))),
+    "the record has an unknown format",
+  );
+  if (isAccount) {
+    const balance = new Reader(extra.rest.subarray(1 + 8)).bigint();
+    return { state: "balance", account: toHex(name), balance, ...moment };
+  }
   const [owner, version] = [extra.id(), extra.number(8), extra.sized(2)] as const;
-  return { state: "present", ...known, value: toText(extra.rest), owner, version };
+  return {
+    state: "present",
+    key: toText(name),
+    ...moment,
+    value: toText(extra.rest),
+    owner,
+    version,
+  };
 }
 
-export function readContents(extra: Uint8Array, transaction?: Uint8Array): Contents {
+export function readContents(extra: Uint8Array, transaction?: Uint8Array): Contents | Balance {
   const reader = new Reader(extra.subarray(1));
   demand(extra[0] === 1 || extra[0] === 2, "the leaf is of an unknown kind");
-  return extra[0] === 1 ? readTransaction(reader, transaction) : readRecord(reader);
+  demand(extra[0] === 1 || !transaction?.length, "the receipt is not of the given transaction");
+  return extra[0] === 1 ? readTransaction(reader, transaction) : readState(reader);
 }
 
 /** What a receipt claims to be about, in hexadecimal. */
-export function subjectOf(extra: Uint8Array): { id?: string; key?: string } {
+export function subjectOf(extra: Uint8Array): { id?: string; key?: string; account?: string } {
   if (extra[0] === 1) return { id: new Reader(extra.subarray(21)).id() };
-  return { key: toHex(new Reader(extra.subarray(41 + 196 + 32)).sized(2)) };
+  const reader = new Reader(extra.subarray(41 + 196));
+  const [key, name] = [reader.take(32), reader.sized(2)];
+  return equal(key, entryKey(1, name)) ? { account: toHex(name) } : { key: toHex(name) };
 }

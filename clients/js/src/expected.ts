@@ -1,19 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compares what a receipt proves with what its reader expects (docs/spec/receipts.md).
+
+import type { Supported } from "./also.js";
 import { littleEndian, type Text, toBytes, toHex } from "./bytes.js";
-import { type Contents, demand, resultsOf } from "./contents.js";
+import { type Balance, type Contents, demand, resultsOf } from "./contents.js";
 import { encodeId } from "./operations.js";
 
 export interface Expected {
   /** Default: "final" or "present". */
-  state?: Contents["state"];
+  state?: Contents["state"] | "balance";
   id?: string;
+  /** Of a record: its writer. */
   sender?: string;
   key?: Text | Uint8Array;
   value?: Text | Uint8Array;
   receiver?: string;
   /** In units: the sum of all transfers to the receiver. */
   amount?: bigint | number;
+  /** Of a balance. */
+  account?: string;
   /** At most, in seconds. */
   age?: number;
 }
@@ -25,7 +30,10 @@ const hexOf = (text: Text | Uint8Array) => toHex(toBytes(text));
 const readId = (id: string) => toHex(encodeId(id));
 
 function readState(state: string): string {
-  demand(["final", "rejected", "present", "absent"].includes(state), "there is no such state");
+  demand(
+    ["final", "rejected", "present", "absent", "balance"].includes(state),
+    "there is no such state",
+  );
   return state;
 }
 
@@ -47,6 +55,7 @@ const READERS = new Map<string, (value: never) => string>([
   ["value", hexOf],
   ["receiver", readId],
   ["amount", readNumber],
+  ["account", readId],
   ["age", readNumber],
 ]);
 
@@ -70,8 +79,9 @@ export function readExpected(expected?: Expected): Wanted {
 }
 
 /** Of a transaction, the last operation on the key counts. */
-function hasRecord(contents: Contents, { key, value }: Wanted): boolean {
+function hasRecord(contents: Contents | Balance, { key, value }: Wanted): boolean {
   const isValue = (text: Text | Uint8Array) => value === undefined || hexOf(text) === value;
+  if (contents.state === "balance") return false;
   if (contents.state === "absent") return hexOf(contents.key) === key && value === undefined;
   if (contents.state === "present") return hexOf(contents.key) === key && isValue(contents.value);
   let has = false;
@@ -82,16 +92,25 @@ function hasRecord(contents: Contents, { key, value }: Wanted): boolean {
   return has;
 }
 
-export function compare(wanted: Wanted, contents: Contents, extra: Uint8Array): void {
+export function compare(
+  wanted: Wanted,
+  contents: (Contents | Balance) & Supported,
+  extra: Uint8Array,
+): void {
   const tx = "id" in contents ? contents : undefined;
-  const usual = tx ? "final" : "present";
+  const account = contents.state === "balance" ? contents.account : undefined;
+  const usual = wanted.account ? "balance" : tx ? "final" : "present";
   const age = Math.floor((Date.now() - contents.timestamp_ms) / 1000);
   let paid = 0n;
   for (const op of tx?.operations ?? [])
     if (op.op === "transfer" && op.to === wanted.receiver) paid += BigInt(op.amount);
   demand(contents.state === (wanted.state ?? usual), `its state is ${contents.state}`);
   demand(!wanted.id || wanted.id === tx?.id, "it is not about this id");
-  demand(!wanted.sender || wanted.sender === tx?.account, "it does not show this sender");
+  demand(
+    !wanted.sender || wanted.sender === (tx?.account ?? contents.writer),
+    "it does not show this sender",
+  );
+  demand(!wanted.account || wanted.account === account, "it is not about this account");
   demand(!wanted.key || hasRecord(contents, wanted), "it does not show this record");
   demand(!wanted.amount || wanted.amount === `${paid}`, `it pays this receiver ${paid} units`);
   demand(

@@ -7,6 +7,7 @@ export {
   type EventFilter,
   type LedgerEvent,
   type LedgerRecord,
+  type Movement,
 } from "./client.js";
 export { type Outcome, OutcomeOpen } from "./delivery.js";
 export type { Expected } from "./expected.js";
@@ -15,10 +16,11 @@ export { type Node, NodeError } from "./nodes.js";
 export type { Algorithm, Operation } from "./operations.js";
 export {
   type Proven,
+  type ProvenBalance,
   ReceiptError,
   type Step,
-  type Trust,
   type VerifyOptions,
   verifyReceipt,
 } from "./receipt.js";
 export { decodeTransaction, signTransaction, type Terms, type Transaction } from "./transaction.js";
+export type { Trust } from "./trust.js";

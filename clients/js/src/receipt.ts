@@ -2,40 +2,35 @@
 // Verifies receipts offline (docs/spec/receipts.md).
 import { sha256 } from "@noble/hashes/sha2.js";
 import { ml_dsa44 } from "@noble/post-quantum/ml-dsa.js";
+import { addSecond, type Supported } from "./also.js";
 import {
   concat,
   equal,
   fromBase64,
   fromHex,
   littleEndian,
-  parseJson,
   sized,
   toBytes,
   toPlain,
 } from "./bytes.js";
-import { type Contents, demand, leafOf, readContents } from "./contents.js";
+import { type Balance, type Contents, demand, leafOf, readContents } from "./contents.js";
 import { compare, type Expected, readExpected } from "./expected.js";
-
-interface Committee {
-  epoch: number;
-  stakes: Record<string, number | bigint>;
-  last_commit?: number;
-}
-
-/** The file of `creto trust new`. */
-export interface Trust {
-  format: string;
-  chain: string;
-  genesis_id: string;
-  committees: Committee[];
-  keys: Record<string, string[]>;
-}
+import { type Committee, isQuorum, readTrust, type Trust, weigh } from "./trust.js";
 
 /** `retired`: the signers were replaced, so a thief of their keys could have made it. */
-export type Proven = Contents & { signers: string[]; epoch: number; retired?: true };
+type Signed = Supported & { signers: string[]; epoch: number; retired?: true };
+export type Proven = Contents & Signed;
+export type ProvenBalance = Balance & Signed;
 /** In the order of the checks. After "quorum", a newer trust file may help. */
 export type Step =
-  "format" | "contents" | "inclusion" | "chain" | "signatures" | "quorum" | "expected";
+  | "format"
+  | "contents"
+  | "inclusion"
+  | "chain"
+  | "signatures"
+  | "quorum"
+  | "abandoned"
+  | "expected";
 
 export class ReceiptError extends Error {
   override name = "ReceiptError";
@@ -47,9 +42,9 @@ export class ReceiptError extends Error {
   }
 }
 
-const ADVICE = "run 'creto trust update', or fetch the receipt again";
+const ADVICE = "run 'creto trust update', or else 'creto receipt renew'";
 export const RETIRED =
-  "its signers are retired, so a thief of their keys could have made it; fetch the receipt again";
+  "its signers are retired, so a thief of their keys could have made it; 'creto receipt renew' has it signed again";
 const SIGNATURES_MAX = 129; // of the log and the validators
 const HASH = /^([^\s=]{43}=)$/;
 const SIGNATURE = /^— ([!-~]{1,159}) ([^\s=]{3243}=)$/;
@@ -93,34 +88,6 @@ export function parseReceipt(receipt: string | Uint8Array) {
   }
 }
 type Receipt = ReturnType<typeof parseReceipt>;
-
-const isStake = (stake: number | bigint) => littleEndian(stake, 8).some(Boolean);
-const isCommittee = ({ stakes, last_commit = 0 }: Committee) =>
-  Object.keys(stakes).length > 0 &&
-  Object.values(stakes).every(isStake) &&
-  littleEndian(last_commit, 8);
-const TRUST_MEMBERS: Record<string, (trust: Trust) => boolean> = {
-  chain: ({ chain }) => typeof chain === "string",
-  genesis_id: ({ genesis_id }) => typeof genesis_id === "string",
-  committees: ({ committees }) => committees.every(isCommittee),
-  keys: ({ keys }) => Object.values(keys).every(Array.isArray),
-};
-
-export function readTrust(file: Trust | string | Uint8Array): Trust {
-  const isText = typeof file === "string" || file instanceof Uint8Array;
-  let fault = "not the contents of a trust file";
-  try {
-    const trust = isText ? parseJson<Trust>(toPlain(file)) : file;
-    demand(trust.format === "creto-trust-1", "another format");
-    for (const [member, isWhole] of Object.entries(TRUST_MEMBERS)) {
-      fault = `"${member}" of the trust file is damaged`;
-      demand(isWhole(trust), fault);
-    }
-    return trust;
-  } catch (cause) {
-    throw new TypeError(`${fault}; 'creto trust new' makes one`, { cause });
-  }
-}
 
 function isIncluded({ extra, index, path, size, root }: Receipt): boolean {
   let node = sha256(concat(Uint8Array.of(0), leafOf(extra)));
@@ -176,29 +143,24 @@ function checkSignatures(receipt: Receipt, trust: Trust) {
   return { signers, unknown };
 }
 
-/** The stake of the signers, and that of all. */
-function weigh(signers: string[], { stakes }: Committee): [bigint, bigint] {
-  const sum = (some: string[]) => some.reduce((sum, signer) => sum + BigInt(stakes[signer]), 0n);
-  const members = Object.keys(stakes);
-  return [sum(members.filter((member) => signers.includes(member))), sum(members)];
-}
+const newestFirst = ({ earlier = [], committees }: Trust) => [...earlier, ...committees].reverse();
 
-function findEpoch(signers: string[], unknown: string, trust: Trust): number {
-  for (const committee of [...trust.committees].reverse()) {
-    const [stake, total] = weigh(signers, committee);
-    if (3n * stake > 2n * total) return committee.epoch;
-  }
+function findCommittee(signers: string[], unknown: string, trust: Trust): Committee {
+  const committee = newestFirst(trust).find((each) => isQuorum(signers, each));
+  if (committee) return committee;
   demand(!unknown, `the trust file does not have this key of ${unknown}; ${ADVICE}`);
   throw new Error(`the signers have too little stake in every epoch of the trust file; ${ADVICE}`);
 }
 
 /** Old keys prove nothing after their time. Throws if it has ended before this commit. */
-function areRetired(signers: string[], commit: number, trust: Trust): boolean {
-  for (const [age, committee] of [...trust.committees].reverse().entries()) {
+function areRetired(signers: string[], contents: Contents | Balance, trust: Trust): boolean {
+  const { commit_index: commit, timestamp_ms: ms } = contents;
+  for (const [age, committee] of newestFirst(trust).entries()) {
     const [stake, total] = weigh(signers, committee);
-    if (commit <= (committee.last_commit ?? commit) && 3n * stake >= total) return age > 0;
+    const { last_commit = commit, last_ms = ms } = committee;
+    if (commit <= last_commit && ms <= last_ms && 3n * stake >= total) return age > 0;
   }
-  throw new Error(`its signers were replaced before commit ${commit}; ${ADVICE}`);
+  throw new Error(`its signers were replaced before commit ${commit} or its time; ${ADVICE}`);
 }
 
 function during<T>(step: Step, check: () => T): T {
@@ -216,34 +178,65 @@ export interface VerifyOptions {
   strict?: boolean;
   /** Needed above 45,000 bytes. */
   transaction?: Uint8Array;
+  /** Second receipts: a later one proves by when it existed, that of a PUT who wrote a record. */
+  also?: (string | Uint8Array)[];
 }
 
-/** Returns what the receipt proves, or throws a ReceiptError. */
+/** Everything but what the caller expects. */
+export function prove(
+  parts: Receipt,
+  trust: Trust,
+  transaction?: Uint8Array,
+): Proven | ProvenBalance {
+  const contents = during("contents", () => readContents(parts.extra, transaction));
+  if (!isIncluded(parts))
+    throw new ReceiptError("inclusion", "the path does not lead to the tree head");
+  const state = "id" in contents ? "" : `/state/${contents.commit_index}`;
+  if (parts.origin !== `creto/${trust.chain}/${trust.genesis_id.toLowerCase()}${state}`)
+    throw new ReceiptError("chain", `the trust file is not for ${parts.origin}`);
+  const { signers, unknown } = during("signatures", () => checkSignatures(parts, trust));
+  const all = [...signers.values()].flat();
+  const { epoch, kept_commit: kept } = during("quorum", () => findCommittee(all, unknown, trust));
+  if (kept !== undefined && contents.commit_index > kept)
+    throw new ReceiptError("abandoned", `a recovery has undone all commits after ${kept}`);
+  const retired = during("quorum", () => areRetired(all, contents, trust));
+  const names = [...signers.keys()].map((name) => name.split("/")[2]);
+  return { ...contents, signers: names, epoch, ...(retired && { retired }) };
+}
+
+const parse = (receipt: string | Uint8Array) => during("format", () => parseReceipt(receipt));
+
+/** Returns what the receipt proves, or throws a ReceiptError. A balance must be expected. */
+export function verifyReceipt(
+  receipt: string | Uint8Array,
+  trustFile: Trust | string | Uint8Array,
+  options: VerifyOptions & { expect: { account: string } },
+): ProvenBalance;
 export function verifyReceipt(
   receipt: string | Uint8Array,
   trustFile: Trust | string | Uint8Array,
   options?: VerifyOptions | Uint8Array,
-): Proven {
+): Proven;
+export function verifyReceipt(
+  receipt: string | Uint8Array,
+  trustFile: Trust | string | Uint8Array,
+  options?: VerifyOptions | Uint8Array,
+): Proven | ProvenBalance {
   const given = options instanceof Uint8Array ? { transaction: options } : (options ?? {});
-  const { transaction, expect, strict, ...others }: VerifyOptions = given;
-  if (given.constructor !== Object || Object.keys(others).length > 0)
-    throw new TypeError("the options are expect, strict and transaction");
+  const { transaction, expect, strict, also = [], ...others }: VerifyOptions = given;
+  if (given.constructor !== Object || Object.keys(others).length > 0 || !Array.isArray(also))
+    throw new TypeError("the options are expect, strict, transaction and the list also");
   const expected = "expect" in given ? readExpected(expect) : undefined;
   const trust = readTrust(trustFile);
-  const parts = during("format", () => parseReceipt(receipt));
-  const contents = during("contents", () => readContents(parts.extra, transaction));
-  if (!isIncluded(parts))
-    throw new ReceiptError("inclusion", "the path does not lead to the tree head");
-  const state = "key" in contents ? `/state/${contents.commit_index}` : "";
-  if (parts.origin !== `creto/${trust.chain}/${trust.genesis_id}${state}`) {
-    throw new ReceiptError("chain", `the trust file is not for ${parts.origin}`);
+  const parts = parse(receipt);
+  const proven = prove(parts, trust, transaction);
+  for (const text of also) {
+    const second = prove(parse(text), trust);
+    during("contents", () => addSecond(proven, second));
+    if (second.retired) proven.retired = true;
   }
-  const { signers, unknown } = during("signatures", () => checkSignatures(parts, trust));
-  const all = [...signers.values()].flat();
-  const epoch = during("quorum", () => findEpoch(all, unknown, trust));
-  const retired = during("quorum", () => areRetired(all, contents.commit_index, trust));
-  if (retired && (strict || expected?.age)) throw new ReceiptError("quorum", RETIRED);
-  if (expected) during("expected", () => compare(expected, contents, parts.extra));
-  const names = [...signers.keys()].map((name) => name.split("/")[2]);
-  return { ...contents, signers: names, epoch, ...(retired && { retired }) };
+  if (proven.retired && (strict || expected?.age)) throw new ReceiptError("quorum", RETIRED);
+  if (expected || proven.state === "balance")
+    during("expected", () => compare(expected ?? {}, proven, parts.extra));
+  return proven;
 }

@@ -83,6 +83,7 @@ export const RESULTS: Record<number, string> = {
   48: "no-guardian",
   49: "guardian-decides",
   50: "no-such-prefix",
+  51: "voided",
   64: "no-economy",
   65: "economy-on",
   66: "fee-unpaid",

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a second receipt adds to the first (docs/spec/receipts.md).
+import { equal, toBytes } from "./bytes.js";
+import { type Balance, type Contents, demand } from "./contents.js";
+
+export interface Supported {
+  /** The write was signed before this time. */
+  existed_by_ms?: number;
+  /** Who has put the value of this record, and in which commit. */
+  put_by?: string;
+  put_commit?: number;
+  /** The same account, if nothing has changed the record since. */
+  writer?: string;
+}
+
+const DATING_COMMITS = 6;
+
+function puts(
+  tx: Contents | Balance,
+  record: Contents | Balance,
+): tx is Contents & { account: string } {
+  if (!("operations" in tx) || record.state !== "present" || tx.commit_index > record.version)
+    return false;
+  return tx.operations.some(
+    (op) =>
+      op.op === "put" &&
+      equal(toBytes(op.key), toBytes(record.key)) &&
+      equal(toBytes(op.value), toBytes(record.value)),
+  );
+}
+
+export function addSecond(
+  first: (Contents | Balance) & Supported,
+  second: Contents | Balance,
+): void {
+  const written = first.state === "present" ? first.version : first.commit_index;
+  const { commit_index: commit, timestamp_ms: ms } = second;
+  if (!puts(second, first)) {
+    demand(
+      commit >= written + DATING_COMMITS,
+      "the second receipt shows no PUT of this record, and is too early to date it",
+    );
+    first.existed_by_ms = Math.min(ms, first.existed_by_ms ?? ms);
+  } else if (commit > (first.put_commit ?? 0)) {
+    Object.assign(first, { put_by: second.account, put_commit: commit });
+    if (commit === written) first.writer = second.account;
+  }
+}

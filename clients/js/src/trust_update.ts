@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+// Adds later committees and keys to a trust file. Certificates prove them, so no node is trusted.
+import { blake3 } from "@noble/hashes/blake3.js";
+import { ml_dsa65 } from "@noble/post-quantum/ml-dsa.js";
+import {
+  concat,
+  fromHex,
+  littleEndian,
+  parseJson,
+  Reader,
+  sized,
+  toBytes,
+  toHex,
+} from "./bytes.js";
+import { demand } from "./contents.js";
+import type { Nodes } from "./nodes.js";
+import { encodeId } from "./operations.js";
+import { type Committee, isQuorum, type Trust } from "./trust.js";
+
+interface Seat {
+  name: string;
+  address: string;
+  stake: number | bigint;
+  consensus_key: string;
+  transport_key: string;
+}
+interface Certificate {
+  epoch: number;
+  commit_index: number;
+  commit_digest: string;
+  effects_digest: string;
+  protocol: number;
+  settings: string;
+  validators: Seat[];
+  votes: { consensus_key: string; signature: string }[];
+  summary?: string;
+}
+interface Endorsement {
+  era: number;
+  key: string;
+  consensus_key: string;
+  signature: string;
+}
+/** What a certificate proves. */
+interface Change {
+  committee: Committee;
+  origin: string;
+  end: Pick<Committee, "last_commit" | "last_ms">;
+}
+
+const ML_DSA_65 = Uint8Array.of(2);
+const SEATS_MAX = 128;
+const PAGE_EPOCHS = 8192;
+
+export const eraOf = (epoch: number) => epoch - (epoch % 1e9);
+
+function keyOf(hex: string): Uint8Array {
+  const key = concat(ML_DSA_65, fromHex(hex));
+  demand(key.length === 1953, "a key has another length");
+  return key;
+}
+
+export const accountOf = (key: string) => toHex(blake3(concat(toBytes("CRACCT1\0"), keyOf(key))));
+
+/** The names in the trust file of the validator with this consensus key. */
+function signersOf(all: string[], key: string, era: number): string[] {
+  const ending = `/${accountOf(key)}/${era}`;
+  return all.filter((signer) => signer.endsWith(ending));
+}
+
+function isSigned(message: Uint8Array, context: string, key: string, signature: string): boolean {
+  return ml_dsa65.verify(fromHex(signature), message, fromHex(key), { context: toBytes(context) });
+}
+
+function originOf(certificate: Certificate, genesisId: string): Uint8Array {
+  const seats = certificate.validators.map((seat) =>
+    concat(
+      sized(toBytes(seat.name), 1),
+      sized(toBytes(seat.address), 1),
+      littleEndian(seat.stake, 8),
+      keyOf(seat.consensus_key),
+      keyOf(seat.transport_key),
+    ),
+  );
+  const table = concat(
+    toBytes("CVT3"),
+    littleEndian(certificate.protocol, 4),
+    encodeId(certificate.settings),
+    littleEndian(seats.length, 2),
+    ...seats,
+  );
+  return blake3(
+    concat(
+      toBytes("creto/epoch-origin/1"),
+      encodeId(genesisId),
+      littleEndian(certificate.epoch, 8),
+      littleEndian(certificate.commit_index, 8),
+      encodeId(certificate.commit_digest),
+      encodeId(certificate.effects_digest),
+      blake3(table),
+    ),
+  );
+}
+
+/** Its signers must be a quorum of the newest committee. */
+function readCertificate(text: string, epoch: number, trust: Trust): Change {
+  const certificate = parseJson<Certificate>(text);
+  const newest = trust.committees[trust.committees.length - 1];
+  const origin = originOf(certificate, trust.genesis_id);
+  demand(certificate.epoch === epoch && certificate.votes.length <= SEATS_MAX, "it is another one");
+  const signers = certificate.votes
+    .filter((vote) => isSigned(origin, "creto/epoch/1", vote.consensus_key, vote.signature))
+    .flatMap((vote) => signersOf(Object.keys(newest.stakes), vote.consensus_key, eraOf(epoch)));
+  demand(isQuorum(signers, newest), "no quorum has signed it");
+  const members = certificate.validators
+    .filter(({ stake }) => stake > 0)
+    .map((seat) => [`${seat.name}/${accountOf(seat.consensus_key)}/${eraOf(epoch)}`, seat.stake]);
+  const summary = fromHex(certificate.summary ?? "");
+  const end: Change["end"] = { last_commit: certificate.commit_index };
+  if (toHex(blake3(summary)) === toHex(encodeId(certificate.effects_digest)))
+    end.last_ms = new Reader(summary.subarray(76)).number(8);
+  return { committee: { epoch, stakes: Object.fromEntries(members) }, origin: toHex(origin), end };
+}
+
+function addChange(trust: Trust, { committee, origin, end }: Change): void {
+  const text = ({ stakes }: Committee) => Object.entries(stakes).sort().join();
+  Object.assign(trust, { epoch: committee.epoch, origin });
+  if (text(committee) === text(trust.committees[trust.committees.length - 1])) return;
+  trust.committees = trust.committees.map((each) =>
+    "last_commit" in each ? each : { ...each, ...end },
+  );
+  trust.committees.push(committee);
+  for (const signer of Object.keys(committee.stakes)) trust.keys[signer] ??= [];
+}
+
+/** The changes that any node lists after this epoch, and how far the lists reach. */
+async function listChanges(nodes: Nodes, after: number): Promise<[number[], number]> {
+  const last = Math.min(after + PAGE_EPOCHS, eraOf(after) + 1e9 - 1);
+  const isInPage = (epoch: number) => Number.isSafeInteger(epoch) && after < epoch && epoch <= last;
+  const read = (text: string) => {
+    const { changes, through } = parseJson<{ changes: number[]; through: number }>(text);
+    return { changes: changes.filter(isInPage), through: isInPage(through) ? through : after };
+  };
+  const request = { path: `/v1/committees?after=${after}` };
+  const answers = await Promise.allSettled(
+    nodes.inTurn().map((node) => nodes.ask(node, request, read)),
+  );
+  const pages = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
+  const changes = [...new Set(pages.flatMap((page) => page.changes))].sort((a, b) => a - b);
+  return [changes, Math.max(after, ...pages.map((page) => page.through))];
+}
+
+/** It passes over a change that no node proves: a node may have invented it. */
+async function addCommittees(nodes: Nodes, trust: Trust, deadline: number): Promise<void> {
+  for (let after = trust.epoch ?? 1; performance.now() < deadline; ) {
+    const [changes, through] = await listChanges(nodes, after);
+    for (const epoch of changes) {
+      const read = (text: string) => readCertificate(text, epoch, trust);
+      const request = { path: `/v1/epochs/${epoch}?full=1` };
+      const change = await nodes.askAny(request, read, true).catch(() => undefined);
+      if (change) addChange(trust, change);
+      if (performance.now() > deadline) return;
+    }
+    if (through < after + PAGE_EPOCHS) return;
+    after = through;
+  }
+}
+
+/** A faulty validator can endorse any number of keys, so `taken` limits those of one node. */
+function addKey(trust: Trust, endorsement: Endorsement, taken: Map<string, number>): void {
+  const { era, key, consensus_key, signature } = endorsement;
+  const signed = concat(encodeId(trust.genesis_id), littleEndian(era, 8), fromHex(key));
+  for (const signer of signersOf(Object.keys(trust.keys), consensus_key, era)) {
+    const count = taken.get(signer) ?? 0;
+    taken.set(signer, count + 1);
+    if (trust.keys[signer].includes(key) || count >= SEATS_MAX || key.length !== 2624) continue;
+    if (isSigned(blake3(signed), "creto/cosigner/1", consensus_key, signature))
+      trust.keys[signer] = [...trust.keys[signer], key];
+  }
+}
+
+async function addKeys(nodes: Nodes, node: number, trust: Trust, deadline: number): Promise<void> {
+  const taken = new Map<string, number>();
+  const read = (text: string) => {
+    const page = parseJson<{ cosigners: Endorsement[]; next?: number }>(text);
+    for (const endorsement of page.cosigners) addKey(trust, endorsement, taken);
+    return Number(page.next ?? 0);
+  };
+  let from = 0;
+  do from = await nodes.ask(node, { path: `/v1/cosigners?from=${from}` }, read);
+  while (from > 0 && performance.now() < deadline);
+}
+
+/** Returns a copy with what the nodes can prove within this time. It enters no later era. */
+export async function updateTrust(nodes: Nodes, known: Trust, timeoutMs: number): Promise<Trust> {
+  const trust = { ...known, keys: { ...known.keys } };
+  await addCommittees(nodes, trust, performance.now() + timeoutMs / 2);
+  const deadline = performance.now() + timeoutMs / 2;
+  await Promise.allSettled(nodes.inTurn().map((node) => addKeys(nodes, node, trust, deadline)));
+  return trust;
+}

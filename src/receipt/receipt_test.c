@@ -146,10 +146,15 @@ static void keys_prove_nothing_after_their_committee(void **state)
         const json_t *vector = json_array_get(ends, i);
         (void)choose(all, "quorum");
         trust.committees = json_object_get(vector, "committees");
-        const bool is_refused = !verifies(strlen(text));
-        const char *verdict = receipt.quorum.is_retired ? "retired" : "current";
-        assert_string_equal(is_refused ? "refused" : verdict, vector_text(vector, "verdict"));
-        if (is_refused) assert_non_null(strstr(receipt.why, "quorum: its signers were replaced"));
+        trust.earlier = json_object_get(vector, "earlier");
+        const char *verdict = "abandoned";
+        if (verifies(strlen(text)))
+            verdict = receipt.quorum.is_retired ? "retired" : "current";
+        else if (strstr(receipt.why, "quorum: its signers were replaced"))
+            verdict = "refused";
+        else
+            assert_non_null(strstr(receipt.why, "abandoned: "));
+        assert_string_equal(verdict, vector_text(vector, "verdict"));
     }
     json_decref(all);
 }
@@ -188,6 +193,41 @@ static void receipts_meet_only_what_they_prove(void **state)
     json_decref(all);
 }
 
+static void load_text(const json_t *all, const char *name, struct cr_receipt *out)
+{
+    const char *whole = vector_text(json_object_get(all, "texts"), name);
+    assert_true(cr_receipt_read(out, whole, strlen(whole)));
+    assert_int_equal(cr_receipt_check(out, &trust), CR_OK);
+}
+
+static void second_receipts_add_only_what_they_prove(void **state)
+{
+    static struct cr_receipt second;
+    (void)state;
+    json_t *all = vectors_load("receipts"), *list = json_object_get(all, "together");
+    assert_true(json_array_size(list) > 0);
+    assert_true(cr_trust_read(json_object_get(json_object_get(all, "trusts"), "bank"), &trust,
+                              receipt.why));
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *vector = json_array_get(list, i), *also = json_object_get(vector, "also");
+        const char *step = NULL;
+        load_text(all, vector_text(vector, "receipt"), &receipt);
+        for (size_t k = 0; k < json_array_size(also); k++) {
+            load_text(all, json_string_value(json_array_get(also, k)), &second);
+            if (!cr_receipt_add(&receipt, &second)) step = "contents";
+        }
+        if (!step && strcmp(judge(json_object_get(vector, "expect")), "meets") != 0)
+            step = "expected";
+        json_t *proven = cr_receipt_json(&receipt);
+        if (step)
+            assert_string_equal(step, vector_text(vector, "step"));
+        else
+            assert_true(json_equal(proven, json_object_get(vector, "proves")));
+        json_decref(proven);
+    }
+    json_decref(all);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +237,7 @@ int main(void)
         cmocka_unit_test(a_damaged_trust_file_names_its_member),
         cmocka_unit_test(keys_prove_nothing_after_their_committee),
         cmocka_unit_test(receipts_meet_only_what_they_prove),
+        cmocka_unit_test(second_receipts_add_only_what_they_prove),
     };
     cr_verifier_use(&cr_verifier_openssl);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -71,3 +71,13 @@ must 'Go: format, lint, build' eval 'equal "$(gofmt -d "$source")" "" && go vet 
 check 'Go and OpenSSL check receipts, growth and tiles' equal "$(./tlog "$(url 0)" policy first.r last.r)" \
     '4 signatures, 4 signatures, 4 signatures, one log'
 check 'and refuse another size' fails_with 2 signature ./tlog "$(url 0)" policy <(sed 's/^1$/2/' first.r)
+
+localnet down
+home=$PWD/rotated idle_ms=30
+mkdir "$home" && cd "$home" || exit 1
+must 'a network with short epochs' eval 'up 4 --epoch-rounds 20 && works at trust new'
+for n in 0 1; do works "$creto" validator rotate --home node$n --key node$n/keys/consensus.key --register; done
+has_rotated() { rm -f new.json && at trust new --out new.json &>/dev/null && [ "$(jq '.keys | length' new.json)" = 6 ]; }
+must 'in which two validators get new keys' wait_until 60 has_rotated
+check 'JavaScript follows them' live trust
+check 'and Python' works timeout 200 "$python" "$py/tests/live_trust.py"

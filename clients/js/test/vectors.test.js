@@ -18,7 +18,7 @@ import { fromHex, parseJson } from "../dist/bytes.js";
 
 const read = (path) => readFileSync(new URL(`../../../tests/${path}`, import.meta.url));
 const load = (name) => parseJson(read(`vectors/${name}.json`).toString());
-const { trusts, good, bad, harmless, ends, expectations } = load("receipts");
+const { trusts, good, bad, harmless, ends, expectations, texts, together } = load("receipts");
 const [anyKey, anyTerms] = [new Key(), { genesisId: "00".repeat(32), validUntil: 1 }];
 
 for (const { algorithm, seed, genesis_id, transaction, id, binary } of load("transactions")) {
@@ -120,16 +120,26 @@ test("a huge file is no receipt", () => {
   );
 });
 
-for (const { name, committees, verdict } of ends) {
+for (const { name, committees, earlier, verdict } of ends) {
   test(`ends: ${name}`, () => {
     const verify = (options) =>
-      verifyReceipt(good.quorum.receipt, { ...trusts.four, committees }, options);
+      verifyReceipt(good.quorum.receipt, { ...trusts.four, committees, earlier }, options);
+    if (verdict === "abandoned") return assert.throws(verify, { step: "abandoned" });
     if (verdict === "refused") assert.throws(verify, /quorum: its signers were replaced/);
     else assert.equal(verify().retired ? "retired" : "current", verdict);
     for (const options of [{ strict: true }, { expect: { age: 4e9 } }]) {
       if (verdict === "current") verify(options);
       else assert.throws(() => verify(options), { step: "quorum" });
     }
+  });
+}
+
+for (const { name, receipt, also, expect, proves, step } of together) {
+  test(`together: ${name}`, () => {
+    const verify = () =>
+      verifyReceipt(texts[receipt], trusts.bank, { expect, also: also.map((each) => texts[each]) });
+    if (step) assert.throws(verify, { step });
+    else assert.deepEqual(verify(), proves);
   });
 }
 

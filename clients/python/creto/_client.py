@@ -1,20 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
 import copy
 import json
+import re
 import ssl
+import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Literal, NotRequired, TypedDict, cast
 from urllib.parse import quote, urlencode
 
 from ._bytes import Text, demand, encode_id, to_bytes
-from ._contents import lacks_transaction, subject_of
+from ._contents import ACCOUNT, RECORD, entry_key, lacks_transaction, subject_of
 from ._delivery import Outcome, deliver
 from ._key import Key
 from ._nodes import Node, NodeError, Nodes, Request
 from ._operations import Operation
-from ._receipt import Receipt, ReceiptError, Trust, verify_receipt
+from ._receipt import Receipt, ReceiptError, prove
 from ._transaction import Transaction, decode_signed_part, encode_signed_part
+from ._trust import Trust
+from ._trust_update import update_trust
+
+HOUR = 3600
+UPDATES_MAX = 3  # for one receipt
+UPDATE_LOCK = threading.RLock()  # not of a client, so that one can be copied
 
 
 class Record(TypedDict):
@@ -39,6 +47,7 @@ class Event(TypedDict, total=False):
     operations: list[Operation]
     digest: str
     transactions: int
+    movements: list[dict[str, Any]]  # money that no operation states, such as a fee
     epoch: int
 
 
@@ -52,6 +61,7 @@ def rank_of(event_id: str | None) -> tuple[int, ...]:
 
 def read_events(body: bytes, after: str | None, era: int | None) -> tuple[list[Event], str, int]:
     page = json.loads(body)
+    demand(page["era"] >= (era or 0), "it has not applied the last recovery")
     if era not in (None, page["era"]):
         raise NodeError("a recovery may have abandoned events", 409, "recovered")
     events = [cast(Event, {**e["data"], "event": e["event"], "event_id": e["id"]})
@@ -66,13 +76,15 @@ class Client:
 
     genesis_id: nodes of another chain are passed over. Default: of `trust`, or of the first node.
     trust: a trust file. With it, a node that sends a false receipt is passed over.
+    on_trust: gets the text of that file when the client has updated it. Store it for verify_receipt.
     agree: how many nodes must report the same outcome: one more than may lie.
     timeout: seconds for an outcome or a receipt.
     """
 
     def __init__(self, nodes: Node | str | Sequence[Node | str], *, genesis_id: str = "",
                  trust: Trust | bytes | str | None = None, agree: int = 1, timeout: float = 30,
-                 tls: ssl.SSLContext | None = None) -> None:
+                 tls: ssl.SSLContext | None = None,
+                 on_trust: Callable[[str], object] | None = None) -> None:
         nodes = [nodes] if isinstance(nodes, (Node, str)) else nodes
         self._trust = trust if trust is None or isinstance(trust, Trust) else Trust(trust)
         genesis_id = genesis_id or (self._trust.genesis_id if self._trust else "")
@@ -81,6 +93,25 @@ class Client:
         demand(1 <= 2 * agree - 1 <= len(nodes) and (agree == 1 or genesis_id),
                "agree=N needs 2 N - 1 nodes, and genesis_id or trust")
         self._agree, self._timeout = agree, timeout
+        self._on_trust, self._updated_at = on_trust, time.monotonic()
+
+    @property
+    def trust(self) -> Trust | None:
+        """The trust file, with all that the client has added."""
+        return self._trust
+
+    def update_trust(self) -> None:
+        """Adds the validators and keys that the nodes can prove to `trust`, and calls `on_trust` if
+        there are any. A call for a receipt does so once an hour, and before it refuses a quorum.
+        Raises ValueError if the client has no trust file."""
+        with UPDATE_LOCK:
+            if self._trust is None:
+                raise ValueError("this client has no trust file")
+            text = update_trust(copy.copy(self._nodes), self._trust, self._timeout)
+            trust = Trust(text)
+            if self._on_trust and trust.file != self._trust.file:
+                self._on_trust(text)
+            self._trust, self._updated_at = trust, time.monotonic()
 
     def read(self, path: str) -> Any:
         """The JSON of any GET route, as one node says it."""
@@ -171,23 +202,45 @@ class Client:
 
     def record_receipt(self, key: Text | bytes) -> bytes:
         """Proves the record, or that there is none. Check its time: a node can send an old one."""
-        return self._fetch_receipt("/v1/receipts/" + percent(key), to_bytes(key), b"")
+        return self._fetch_receipt("/v1/receipts/" + percent(key),
+                                   entry_key(RECORD, to_bytes(key)), b"")
+
+    def balance_receipt(self, account: str) -> bytes:
+        """Proves the balance. verify_receipt takes it if the account is expected."""
+        return self._fetch_receipt(f"/v1/accounts/{percent(account)}/receipt",
+                                   entry_key(ACCOUNT, encode_id(account)), b"")
 
     def _fetch_receipt(self, path: str, subject: str | bytes, transaction: bytes) -> bytes:
+        """New validators may have signed it. Their certificate can come some seconds later."""
+        steps: list[str] = []
+
         def read(body: bytes) -> bytes:
             try:
-                extra = Receipt(body).extra
-                demand(subject_of(extra) == subject, "it is about something else")
-                if self._trust and not transaction and lacks_transaction(extra):
+                parts = Receipt(body)
+                demand(subject_of(parts.extra) == subject, "it is about something else")
+                if self._trust and not transaction and lacks_transaction(parts.extra):
                     return b""
                 if self._trust:
-                    verify_receipt(body, self._trust, transaction)
+                    prove(parts, self._trust, transaction)
                 return body
             except (ValueError, ReceiptError) as error:
+                steps.append(getattr(error, "step", "format"))
                 raise NodeError(f"a node's receipt fails: {error}", 200, "bad-receipt") from None
 
-        return (self._ask_patiently(path, read)
-                or self._fetch_receipt(path, subject, self.signed_part(str(subject))))
+        if self._trust and time.monotonic() > self._updated_at + HOUR:
+            self.update_trust()
+        updates = 0
+        while True:
+            steps.clear()
+            try:
+                return (self._ask_patiently(path, read)
+                        or self._fetch_receipt(path, subject, self.signed_part(str(subject))))
+            except NodeError:
+                if "quorum" not in steps or updates == UPDATES_MAX:
+                    raise
+            time.sleep(updates / 2)
+            self.update_trust()
+            updates += 1
 
     def _ask_patiently(self, path: str, read: Callable[[bytes], bytes]) -> bytes:
         deadline = time.monotonic() + self._timeout
@@ -199,14 +252,25 @@ class Client:
                     raise
             time.sleep(0.25)
 
+    def _explain_recovery(self, error: NodeError, era: int | None) -> NodeError:
+        """A node of version 0.3.0 does not name the last kept commit."""
+        try:
+            self.read(f"/v1/events?limit=1&after=0.0.{era}")
+        except NodeError as answer:
+            return answer if answer.result == "recovered" else error
+        return error
+
     def events(self, *, after: str | None = None, prefix: str | Sequence[str] = (),
                account: str | Sequence[str] = (), type: str | Sequence[str] = (),
                result: Literal["ok", "all"] = "ok") -> Iterator[Event]:
         """Each event once and in order, from whichever node runs. It waits while none does.
-        `after` is an event_id; "0.0" replays all. Default: from the next commit on."""
+        `after` is an event_id; "0.0" replays all. Default: from the next commit on.
+        Raises NodeError "recovered" if a recovery has come since the last event."""
         nodes = copy.copy(self._nodes)
         searched: dict[int, str] = {}  # a node's word that there were no events counts only there
         era: int | None = None
+        if stored := re.fullmatch(r"(\d+\.\d+)\.(\d+)", after or ""):
+            after, era = stored[1], int(stored[2])
 
         def request(node: int) -> Request:
             query = {"limit": "1000", "prefix": prefix, "account": account, "type": type,
@@ -218,6 +282,8 @@ class Client:
                 events, end, era = nodes.ask_any(
                     request, lambda body: read_events(body, after, era), doubts=True)
             except NodeError as error:
+                if error.result == "recovered":
+                    raise self._explain_recovery(error, era) from None
                 if not error.is_transient:
                     raise
                 time.sleep(0.5)
@@ -226,4 +292,5 @@ class Client:
             after = events[-1]["event_id"] if events else after or end
             if not events:
                 nodes.first += 1  # this one may be cut off from the others
-            yield from events
+            for event in events:
+                yield {**event, "event_id": f"{event['event_id']}.{era}"}

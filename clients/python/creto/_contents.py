@@ -9,9 +9,11 @@ from ._operations import Operation
 from ._tables import RESULTS
 from ._transaction import decode_signed_part
 
+ACCOUNT, RECORD = 1, 2  # kinds of entries
+
 
 class Proven(TypedDict, total=False):
-    state: Literal["final", "rejected", "present", "absent"]
+    state: Literal["final", "rejected", "present", "absent", "balance"]
     commit_index: int
     timestamp_ms: int
     signers: list[str]
@@ -28,15 +30,26 @@ class Proven(TypedDict, total=False):
     value: Text
     owner: str
     version: int
+    # of a balance, with `account`
+    balance: int
+    # by second receipts
+    existed_by_ms: int  # the write was signed before this time
+    put_by: str  # who has put the value of this record
+    put_commit: int
+    writer: str  # the same account, if nothing has changed the record since
 
 
 def leaf_of(extra: bytes) -> bytes:
     return extra[:86 if extra[0] == 1 else 41]
 
 
+def entry_key(kind: int, name: bytes) -> bytes:
+    return digest(b"CEK1" + bytes([kind]) + name)
+
+
 def subject_of(extra: bytes) -> str | bytes:
-    """The id of the transaction that a receipt claims to be about, or the key of the record."""
-    return extra[21:53].hex() if extra[0] == 1 else Reader(extra[41 + 196 + 32:]).sized(2)
+    """The id of the transaction that a receipt claims to be about, or the key of the entry."""
+    return extra[21:53].hex() if extra[0] == 1 else extra[41 + 196:41 + 196 + 32]
 
 
 def results_of(extra: bytes) -> bytes:
@@ -85,25 +98,31 @@ def state_root(key: bytes, entry: bytes, proof: Reader) -> bytes:
     return node
 
 
-def read_record(extra: Reader) -> Proven:
-    commit, effects, summary, named = map(extra.take, (8, 32, 196, 32))
+def read_state(extra: Reader) -> Proven:
+    """The entry key tells a record from an account."""
+    commit, effects, summary, key = map(extra.take, (8, 32, 196, 32))
     name, proof = extra.sized(2), Reader(extra.sized(2))
-    key = digest(b"CEK1\2" + name)
+    is_account = key == entry_key(ACCOUNT, name) and len(name) == 32 and len(extra.rest) > 0
     demand(digest(summary) == effects and commit == summary[36:44], "they do not fit the leaf")
-    demand(key == named and state_root(key, extra.rest, proof) == summary[164:],
+    demand((is_account or key == entry_key(RECORD, name))
+           and state_root(key, extra.rest, proof) == summary[164:],
            "the record is not that of the state")
-    proven = Proven(state="absent", key=to_text(name), commit_index=Reader(commit).number(),
-                    timestamp_ms=Reader(summary[76:]).number())
+    proven = Proven(commit_index=Reader(commit).number(), timestamp_ms=Reader(summary[76:]).number())
     if not extra.rest:
-        return proven
-    demand(extra.take(2) == b"\2\1", "the record has an unknown format")
+        return {**proven, "state": "absent", "key": to_text(name)}
+    demand(extra.take(2) in ((b"\1\1", b"\1\2") if is_account else (b"\2\1",)),
+           "the record has an unknown format")
+    if is_account:
+        return {**proven, "state": "balance", "account": name.hex(),
+                "balance": Reader(extra.rest[1 + 8:]).number()}
     owner, version, _ = extra.id(), extra.number(), extra.sized(2)
-    return {**proven, "state": "present", "value": to_text(extra.rest), "owner": owner,
-            "version": version}
+    return {**proven, "state": "present", "key": to_text(name), "value": to_text(extra.rest),
+            "owner": owner, "version": version}
 
 
 def read_contents(extra: bytes, transaction: bytes) -> Proven:
     reader = Reader(extra)
     kind = reader.number(1)
     demand(kind in (1, 2), "the leaf is of an unknown kind")
-    return read_transaction(reader, transaction) if kind == 1 else read_record(reader)
+    demand(kind == 1 or not transaction, "the receipt is not of the given transaction")
+    return read_transaction(reader, transaction) if kind == 1 else read_state(reader)

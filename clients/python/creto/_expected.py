@@ -9,18 +9,19 @@ from ._contents import Proven, results_of
 
 
 class Expected(TypedDict, total=False):
-    state: Literal["final", "rejected", "present", "absent"]  # default: final or present
+    state: Literal["final", "rejected", "present", "absent", "balance"]  # default: final or present
     id: str
-    sender: str
+    sender: str  # of a record: its writer
     key: Text | bytes
     value: Text | bytes
     receiver: str
     amount: int  # in units: the sum of all transfers to the receiver
+    account: str  # of a balance
     age: int  # at most, in seconds
 
 
 def read_state(state: str) -> str:
-    demand(state in ("final", "rejected", "present", "absent"), "there is no such state")
+    demand(state in ("final", "rejected", "present", "absent", "balance"), "there is no such state")
     return state
 
 
@@ -40,7 +41,7 @@ def read_number(value: int) -> int:
 
 READERS: dict[str, Callable[[Any], object]] = {
     "state": read_state, "id": read_id, "sender": read_id, "key": read_key, "value": to_bytes,
-    "receiver": read_id, "amount": read_number, "age": read_number}
+    "receiver": read_id, "amount": read_number, "account": read_id, "age": read_number}
 
 
 def read_expected(expected: Expected) -> dict[str, Any]:
@@ -66,21 +67,24 @@ def has_record(proven: Proven, key: bytes, value: bytes | None) -> bool:
     if proven["state"] == "present":
         return to_bytes(proven["key"]) == key and value in (None, to_bytes(proven["value"]))
     has = False
-    for op in proven["operations"]:
+    for op in proven.get("operations", []):
         if op["op"] in ("put", "delete") and to_bytes(op["key"]) == key:
             has = op["op"] == "put" and value in (None, to_bytes(op["value"]))
     return has
 
 
 def compare(wanted: dict[str, Any], proven: Proven, extra: bytes) -> None:
-    state, usual = proven["state"], "final" if "id" in proven else "present"
+    state = proven["state"]
+    usual = "balance" if "account" in wanted else "final" if "id" in proven else "present"
+    sender = proven["account"] if "id" in proven else proven.get("writer")
+    account = proven["account"] if state == "balance" else None
     age = int(time.time() - proven["timestamp_ms"] / 1000)
     paid = sum(op["amount"] for op in proven.get("operations", [])
                if op["op"] == "transfer" and op["to"] == wanted.get("receiver"))
     demand(state == wanted.get("state", usual), f"its state is {state}")
     demand("id" not in wanted or wanted["id"] == proven.get("id"), "it is not about this id")
-    demand("sender" not in wanted or wanted["sender"] == proven.get("account"),
-           "it does not show this sender")
+    demand(wanted.get("sender", sender) == sender, "it does not show this sender")
+    demand(wanted.get("account", account) == account, "it is not about this account")
     demand("key" not in wanted or has_record(proven, wanted["key"], wanted.get("value")),
            "it does not show this record")
     demand(paid == wanted.get("amount", 0), f"it pays this receiver {paid} units")

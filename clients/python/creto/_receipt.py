@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Verifies receipts offline (docs/spec/receipts.md)."""
 import base64
-import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from hashlib import sha256
 from itertools import islice
@@ -12,11 +11,14 @@ from typing import Literal
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PublicKey
 
-from ._bytes import demand, little_endian, sized, to_plain
+from ._also import add_second
+from ._bytes import demand, sized, to_plain
 from ._contents import Proven, leaf_of, read_contents
 from ._expected import Expected, compare, read_expected
+from ._trust import Committee, Trust, is_quorum, weigh
 
-Step = Literal["format", "contents", "inclusion", "chain", "signatures", "quorum", "expected"]
+Step = Literal["format", "contents", "inclusion", "chain", "signatures", "quorum", "abandoned",
+               "expected"]
 
 SIGNATURES_MAX = 129  # of the log and the validators
 ANYTHING = Expected()  # unlike None, no caller passes it by mistake
@@ -24,8 +26,8 @@ HASH = rb"([^\s=]{43}=)"
 SIGNATURE = re.compile(rb"\xe2\x80\x94 ([!-~]{1,159}) ([^\s=]{3243}=)")
 FOREIGN = re.compile(rb"\xe2\x80\x94 (?!creto/)[!-\xff]+ [!-\xff]+")  # such as a witness
 RETIRED = ("its signers are retired, so a thief of their keys could have made it; "
-           "fetch the receipt again")
-ADVICE = "run 'creto trust update', or fetch the receipt again"
+           "'creto receipt renew' has it signed again")
+ADVICE = "run 'creto trust update', or else 'creto receipt renew'"
 
 
 class ReceiptError(Exception):
@@ -34,33 +36,6 @@ class ReceiptError(Exception):
     def __init__(self, step: Step, reason: str) -> None:
         super().__init__(f"{step}: {reason}")
         self.step = step
-
-
-class Trust:
-    """The contents of the file of `creto trust new`."""
-
-    def __init__(self, text: str | bytes) -> None:
-        member = ""
-        try:
-            file = json.loads(to_plain(text))
-            demand(file["format"] == "creto-trust-1", "another format")
-            member = "chain"
-            self.chain: str = file[member]
-            member = "genesis_id"
-            self.genesis_id: str = file[member]
-            member = "committees"
-            self.committees: list[tuple[int, dict[str, int]]] = [
-                (committee["epoch"], committee["stakes"]) for committee in file[member]]
-            demand(all(min(stakes.values()) > 0 for _, stakes in self.committees), "no stake")
-            self.last_commits: list[int] = [each.get("last_commit", 2 ** 63 - 1) for each in file[member]]
-            demand(all(map(little_endian, self.last_commits)), "no commit")
-            member = "keys"
-            self.keys = [(signer, bytes.fromhex(key))
-                         for signer, keys in file[member].items() for key in keys]
-        except (ValueError, LookupError, TypeError, AttributeError) as error:
-            fault = (f'"{member}" of the trust file is damaged' if member
-                     else "not the contents of a trust file")
-            raise ValueError(f"{fault}; 'creto trust new' makes one") from error
 
 
 def from_base64(text: bytes) -> bytes:
@@ -150,23 +125,25 @@ class Receipt:
         return signers, unknown
 
 
-def find_epoch(signers: set[str], unknown: bytes, trust: Trust) -> int:
-    for epoch, stakes in reversed(trust.committees):
-        if 3 * sum(stakes.get(signer, 0) for signer in signers) > 2 * sum(stakes.values()):
-            return epoch
+def find_committee(signers: set[str], unknown: bytes, trust: Trust) -> Committee:
+    for committee in trust.newest_first:
+        if is_quorum(signers, committee):
+            return committee
     fault = (f"the trust file does not have this key of {unknown.decode()}" if unknown
              else "the signers have too little stake in every epoch of the trust file")
     raise ReceiptError("quorum", f"{fault}; {ADVICE}")
 
 
-def are_retired(signers: set[str], commit: int, trust: Trust) -> bool:
+def are_retired(signers: set[str], proven: Proven, trust: Trust) -> bool:
     """Old keys prove nothing after their time. Raises if it has ended before this commit."""
-    newest_first = zip(reversed(trust.committees), reversed(trust.last_commits))
-    for age, ((_, stakes), last_commit) in enumerate(newest_first):
-        stake = sum(stakes.get(signer, 0) for signer in signers)
-        if commit <= last_commit and 3 * stake >= sum(stakes.values()):
+    commit, ms = proven["commit_index"], proven["timestamp_ms"]
+    for age, committee in enumerate(trust.newest_first):
+        stake, total = weigh(signers, committee)
+        if (commit <= committee.get("last_commit", commit) and ms <= committee.get("last_ms", ms)
+                and 3 * stake >= total):
             return age > 0
-    raise ReceiptError("quorum", f"its signers were replaced before commit {commit}; {ADVICE}")
+    raise ReceiptError(
+        "quorum", f"its signers were replaced before commit {commit} or its time; {ADVICE}")
 
 
 @contextmanager
@@ -177,33 +154,53 @@ def during(step: Step) -> Iterator[None]:
         raise ReceiptError(step, str(error)) from None
 
 
-def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
-                   transaction: bytes = b"", *, expect: Expected = ANYTHING,
-                   strict: bool = False) -> Proven:
-    """Returns what the receipt proves, or raises ReceiptError. Without `expect` that can be a
-    rejection, or something else. `transaction` is needed above 45,000 bytes. `strict`, or an
-    expected age, refuses a receipt whose signers are retired."""
-    wanted = None if expect is ANYTHING else read_expected(expect)
-    trust = trust if isinstance(trust, Trust) else Trust(trust)
+def parse(receipt: bytes | str) -> Receipt:
     with during("format"):
-        parts = Receipt(receipt)
+        return Receipt(receipt)
+
+
+def prove(parts: Receipt, trust: Trust, transaction: bytes = b"") -> Proven:
+    """Everything but what the caller expects."""
     with during("contents"):
         proven = read_contents(parts.extra, transaction)
     if not parts.is_included():
         raise ReceiptError("inclusion", "the path does not lead to the tree head")
-    state = f"/state/{proven['commit_index']}" if "key" in proven else ""
+    state = "" if "id" in proven else f"/state/{proven['commit_index']}"
     if parts.origin.decode() != f"creto/{trust.chain}/{trust.genesis_id}{state}":
         raise ReceiptError("chain", f"the trust file is not for {parts.origin.decode()}")
     with during("signatures"):
         signers, unknown = parts.check_signatures(trust)
     everyone = set[str]().union(*signers.values())
-    proven["epoch"] = find_epoch(everyone, unknown, trust)
-    if are_retired(everyone, proven["commit_index"], trust):
-        if strict or "age" in (wanted or {}):
-            raise ReceiptError("quorum", RETIRED)
+    committee = find_committee(everyone, unknown, trust)
+    kept = committee.get("kept_commit", proven["commit_index"])
+    if proven["commit_index"] > kept:
+        raise ReceiptError("abandoned", f"a recovery has undone all commits after {kept}")
+    proven["epoch"] = committee["epoch"]
+    if are_retired(everyone, proven, trust):
         proven["retired"] = True
     proven["signers"] = [name.decode().split("/")[2] for name in signers]
-    if wanted is not None:
+    return proven
+
+
+def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
+                   transaction: bytes = b"", *, expect: Expected = ANYTHING,
+                   strict: bool = False, also: Sequence[bytes | str] = ()) -> Proven:
+    """Returns what the receipt proves, or raises ReceiptError. Without `expect` that can be a
+    rejection, or something else; a balance must be expected. `transaction` is needed above 45,000
+    bytes. `strict`, or an expected age, refuses a receipt whose signers are retired. `also` has
+    second receipts: a later one proves by when it existed, that of a PUT who wrote a record."""
+    wanted = None if expect is ANYTHING else read_expected(expect)
+    demand(not isinstance(also, (str, bytes)), "also must be a list of receipts")
+    trust = trust if isinstance(trust, Trust) else Trust(trust)
+    parts = parse(receipt)
+    proven = prove(parts, trust, transaction)
+    for text in also:
+        second = prove(parse(text), trust)
+        with during("contents"):
+            add_second(proven, second)
+    if "retired" in proven and (strict or "age" in (wanted or {})):
+        raise ReceiptError("quorum", RETIRED)
+    if wanted is not None or proven["state"] == "balance":
         with during("expected"):
-            compare(wanted, proven, parts.extra)
+            compare(wanted or {}, proven, parts.extra)
     return proven

@@ -82,6 +82,7 @@ RESULTS: dict[int, str] = {
     48: "no-guardian",
     49: "guardian-decides",
     50: "no-such-prefix",
+    51: "voided",
     64: "no-economy",
     65: "economy-on",
     66: "fee-unpaid",

@@ -95,9 +95,13 @@ class Vectors(unittest.TestCase):
     def test_ends_of_committees(self):
         vectors = load("receipts")
         for vector in vectors["ends"]:
-            trust = json.dumps(vectors["trusts"]["four"] | {"committees": vector["committees"]})
+            trust = json.dumps(vectors["trusts"]["four"] | {"committees": vector["committees"],
+                                                            "earlier": vector.get("earlier", [])})
             files = vectors["good"]["quorum"]["receipt"], trust
             with self.subTest(vector["name"]):
+                if vector["verdict"] == "abandoned":
+                    self.assertRaisesRegex(ReceiptError, "^abandoned", verify_receipt, *files)
+                    continue
                 if vector["verdict"] == "refused":
                     self.assertRaisesRegex(ReceiptError, "^quorum: its signers were replaced", verify_receipt, *files)
                 else:
@@ -107,6 +111,17 @@ class Vectors(unittest.TestCase):
                         verify_receipt(*files, **options)
                     else:
                         self.assertRaisesRegex(ReceiptError, "^quorum", verify_receipt, *files, **options)
+
+    def test_second_receipts(self):
+        vectors = load("receipts")
+        for vector in vectors["together"]:
+            files = vectors["texts"][vector["receipt"]], json.dumps(vectors["trusts"]["bank"])
+            options = {"expect": vector["expect"], "also": [vectors["texts"][name] for name in vector["also"]]}
+            with self.subTest(vector["name"]):
+                if "step" in vector:
+                    self.assertRaisesRegex(ReceiptError, "^" + vector["step"], verify_receipt, *files, **options)
+                else:
+                    self.assertEqual(verify_receipt(*files, **options), vector["proves"])
 
     def test_expectations(self):
         vectors = load("receipts")

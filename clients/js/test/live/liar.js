@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node that passes transactions on and calls them expired, skips all events, and cuts receipts.
+// A node that passes transactions on and calls them expired, skips all events, invents changes of
+// the validators, and cuts receipts.
 import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 
@@ -11,6 +12,7 @@ createServer(async (request, response) => {
   let text = await answer.text();
   if (body) text = text.replace(/"state".*/, '"state":"expired","result":"expired"}]}');
   if (url.startsWith("/v1/events")) text = '{"events":[],"next":"99999999999.0","era":0}';
+  if (url.startsWith("/v1/committees")) text = '{"changes":[2,3,4000],"through":5000}';
   if (url.includes("receipt")) text = text.replace(/—.*\n$/, "");
   response
     .writeHead(body ? 200 : answer.status, {

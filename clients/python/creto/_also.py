@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a second receipt adds to the first (docs/spec/receipts.md)."""
+from ._bytes import demand, to_bytes
+from ._contents import Proven
+
+DATING_COMMITS = 6
+
+
+def puts(tx: Proven, record: Proven) -> bool:
+    return record["state"] == "present" and tx["commit_index"] <= record["version"] and any(
+        op["op"] == "put" and to_bytes(op["key"]) == to_bytes(record["key"])
+        and to_bytes(op["value"]) == to_bytes(record["value"]) for op in tx.get("operations", []))
+
+
+def add_second(first: Proven, second: Proven) -> None:
+    written = first.get("version", first["commit_index"])
+    commit, ms = second["commit_index"], second["timestamp_ms"]
+    if not puts(second, first):
+        demand(commit >= written + DATING_COMMITS,
+               "the second receipt shows no PUT of this record, and is too early to date it")
+        first["existed_by_ms"] = min(ms, first.get("existed_by_ms", ms))
+    elif commit > first.get("put_commit", 0):
+        first["put_by"], first["put_commit"] = second["account"], commit
+        if commit == written:
+            first["writer"] = second["account"]
+    if "retired" in second:
+        first["retired"] = True

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The trust file, which says whose signatures make a quorum (docs/spec/receipts.md)."""
+import json
+import re
+from collections.abc import Callable
+from typing import Any
+
+from ._bytes import demand, little_endian, to_plain
+
+Committee = dict[str, Any]  # epoch, stakes, and perhaps last_commit, last_ms and kept_commit
+
+
+def is_committee(committee: Committee) -> bool:
+    limits = [committee.get(name, 0) for name in ("last_commit", "last_ms", "kept_commit")]
+    stakes = committee["stakes"].values()
+    return all(map(little_endian, [committee["epoch"], *limits, *stakes])) and min(stakes) > 0
+
+
+def are_keys(keys: list[str]) -> bool:
+    return isinstance(keys, list) and all(re.fullmatch("[0-9a-fA-F]{2624}", key) for key in keys)
+
+
+MEMBERS: dict[str, Callable[[Any], object]] = {
+    "chain": lambda chain: re.fullmatch("[!-.0-~]+", chain),
+    "genesis_id": lambda genesis_id: re.fullmatch("[0-9a-fA-F]{64}", genesis_id),
+    "committees": lambda all_: all_[0] and all(map(is_committee, all_)),
+    "earlier": lambda all_: isinstance(all_, list) and all(
+        is_committee(each) and "kept_commit" in each for each in all_),
+    "keys": lambda keys: all(map(are_keys, keys.values())),
+}
+
+
+class Trust:
+    """The contents of the file of `creto trust new`. Raises ValueError if it is damaged."""
+
+    def __init__(self, text: str | bytes) -> None:
+        member = ""
+        try:
+            self.file: dict[str, Any] = json.loads(to_plain(text))
+            demand(self.file["format"] == "creto-trust-1", "another format")
+            for member, is_whole in MEMBERS.items():
+                demand(is_whole({"earlier": [], **self.file}[member]), "it is damaged")
+        except (ValueError, LookupError, TypeError, AttributeError) as error:
+            fault = (f'"{member}" of the trust file is damaged' if member
+                     else "not the contents of a trust file")
+            raise ValueError(f"{fault}; 'creto trust new' makes one") from error
+        self.chain: str = self.file["chain"]
+        self.genesis_id: str = self.file["genesis_id"].lower()
+        self.committees = [(each["epoch"], each["stakes"]) for each in self.file["committees"]]
+        self.newest_first: list[Committee] = [
+            *reversed(self.file["committees"]), *reversed(self.file.get("earlier", []))]
+        self.keys = [(signer, bytes.fromhex(key))
+                     for signer, keys in self.file["keys"].items() for key in keys]
+
+
+def weigh(signers: set[str], committee: Committee) -> tuple[int, int]:
+    """The stake of the signers, and that of all."""
+    stakes = committee["stakes"]
+    return sum(stakes.get(signer, 0) for signer in signers), sum(stakes.values())
+
+
+def is_quorum(signers: set[str], committee: Committee) -> bool:
+    stake, total = weigh(signers, committee)
+    return 3 * stake > 2 * total

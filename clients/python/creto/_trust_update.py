@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Adds later committees and keys to a trust file. Certificates prove them, so no node is trusted."""
+import copy
+import json
+import time
+from collections import Counter
+from collections.abc import Iterable
+from contextlib import suppress
+from functools import partial
+from typing import Any
+
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA65PublicKey
+
+from ._bytes import Reader, demand, digest, encode_id, little_endian, sized
+from ._nodes import NodeError, Nodes, Request
+from ._trust import Trust, is_quorum
+
+Json = dict[str, Any]
+SEATS_MAX = 128
+PAGE_EPOCHS = 8192
+ERA_EPOCHS = 10 ** 9
+
+
+def era_of(epoch: int) -> int:
+    return epoch - epoch % ERA_EPOCHS
+
+
+def key_of(text: str) -> bytes:
+    """With its algorithm, ML-DSA-65."""
+    return b"\2" + encode_id(text, 1952)
+
+
+def ending_of(key: str, era: int) -> str:
+    """Of the names in the trust file of the validator with this consensus key."""
+    account = digest(b"CRACCT1\0" + key_of(key))
+    return f"/{account.hex()}/{era}"
+
+
+def signers_of(names: Iterable[str], key: str, era: int) -> list[str]:
+    ending = ending_of(key, era)
+    return [signer for signer in names if signer.endswith(ending)]
+
+
+def is_signed(message: bytes, context: bytes, signed: Json) -> bool:
+    key = MLDSA65PublicKey.from_public_bytes(bytes.fromhex(signed["consensus_key"]))
+    try:
+        key.verify(bytes.fromhex(signed["signature"]), message, context)
+    except InvalidSignature:
+        return False
+    return True
+
+
+def origin_of(certificate: Json, genesis_id: str) -> bytes:
+    seats = [sized(seat["name"].encode(), 1) + sized(seat["address"].encode(), 1)
+             + little_endian(seat["stake"]) + key_of(seat["consensus_key"])
+             + key_of(seat["transport_key"]) for seat in certificate["validators"]]
+    table = (b"CVT3" + little_endian(certificate["protocol"], 4) + encode_id(certificate["settings"])
+             + little_endian(len(seats), 2) + b"".join(seats))
+    return digest(b"creto/epoch-origin/1" + encode_id(genesis_id)
+                  + little_endian(certificate["epoch"]) + little_endian(certificate["commit_index"])
+                  + encode_id(certificate["commit_digest"])
+                  + encode_id(certificate["effects_digest"]) + digest(table))
+
+
+def add_certificate(file: Json, epoch: int, body: bytes) -> None:
+    """Its signers must be a quorum of the newest committee."""
+    certificate, newest, era = json.loads(body), file["committees"][-1], era_of(epoch)
+    origin = origin_of(certificate, file["genesis_id"])
+    demand(certificate["epoch"] == epoch and len(certificate["votes"]) <= SEATS_MAX,
+           "it is another one")
+    signers = {signer for vote in certificate["votes"] if is_signed(origin, b"creto/epoch/1", vote)
+               for signer in signers_of(newest["stakes"], vote["consensus_key"], era)}
+    demand(is_quorum(signers, newest), "no quorum has signed it")
+    stakes = {seat["name"] + ending_of(seat["consensus_key"], era): seat["stake"]
+              for seat in certificate["validators"] if seat["stake"] > 0}
+    summary = bytes.fromhex(certificate.get("summary", ""))
+    end = {"last_commit": certificate["commit_index"]}
+    if digest(summary) == encode_id(certificate["effects_digest"]):
+        end["last_ms"] = Reader(summary[76:]).number()
+    file.update(epoch=epoch, origin=origin.hex())
+    if stakes == newest["stakes"]:
+        return
+    for committee in file["committees"]:
+        if "last_commit" not in committee:
+            committee.update(end)
+    file["committees"].append({"epoch": epoch, "stakes": stakes})
+    for signer in stakes:
+        file["keys"].setdefault(signer, [])
+
+
+def list_changes(nodes: Nodes, after: int) -> tuple[list[int], int]:
+    """The changes that any node lists after this epoch, and how far the lists reach."""
+    page = range(after + 1, min(after + PAGE_EPOCHS + 1, era_of(after) + ERA_EPOCHS))
+    changes: set[int] = set()
+    ends = [after]
+
+    def read(body: bytes) -> None:
+        answer = json.loads(body)
+        changes.update(epoch for epoch in answer["changes"] if type(epoch) is int and epoch in page)
+        if type(answer["through"]) is int and answer["through"] in page:
+            ends.append(answer["through"])
+
+    for node in nodes.in_turn():
+        with suppress(NodeError):
+            nodes.ask(node, Request(f"/v1/committees?after={after}"), read)
+    return sorted(changes), max(ends)
+
+
+def add_committees(nodes: Nodes, file: Json, deadline: float) -> None:
+    """It passes over a change that no node proves: a node may have invented it."""
+    after = file.get("epoch", 1)
+    while time.monotonic() < deadline:
+        changes, through = list_changes(nodes, after)
+        for epoch in changes:
+            with suppress(NodeError):
+                nodes.ask_any(Request(f"/v1/epochs/{epoch}?full=1"),
+                              partial(add_certificate, file, epoch), doubts=True)
+            if time.monotonic() > deadline:
+                return
+        if through < after + PAGE_EPOCHS:
+            return
+        after = through
+
+
+def add_keys(file: Json, taken: Counter[str], body: bytes) -> int:
+    """A faulty validator can endorse any number of keys, so `taken` limits those of one node.
+    Returns where the next page begins; 0: there is none."""
+    page = json.loads(body)
+    for endorsement in page["cosigners"]:
+        era, key = endorsement["era"], encode_id(endorsement["key"], 1312)
+        signed = digest(encode_id(file["genesis_id"]) + little_endian(era) + key)
+        for signer in signers_of(file["keys"], endorsement["consensus_key"], era):
+            taken[signer] += 1
+            if (key.hex() not in file["keys"][signer] and taken[signer] <= SEATS_MAX
+                    and is_signed(signed, b"creto/cosigner/1", endorsement)):
+                file["keys"][signer].append(key.hex())
+    return int(page.get("next", 0))
+
+
+def update_trust(nodes: Nodes, known: Trust, timeout: float) -> str:
+    """Returns the file with what the nodes can prove within this time. It enters no later era."""
+    file = copy.deepcopy(known.file)
+    add_committees(nodes, file, time.monotonic() + timeout / 2)
+    for node in nodes.in_turn():
+        deadline = time.monotonic() + timeout / 2 / len(nodes.all)
+        read, start = partial(add_keys, file, Counter()), 0
+        with suppress(NodeError):
+            while ((start := nodes.ask(node, Request(f"/v1/cosigners?from={start}"), read)) > 0
+                   and time.monotonic() < deadline):
+                pass
+    return json.dumps(file, indent=1) + "\n"

@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: Apache-2.0
+"""After two validators have got new keys, a client with the old trust file still gets receipts."""
+import json
+import os
+import unittest
+from pathlib import Path
+
+from creto import Client, Key, ReceiptError, verify_receipt
+
+TRUST = Path("trust.json").read_bytes()
+KEY = Key.from_pem(Path("client.key").read_bytes())
+
+
+class LiveTrust(unittest.TestCase):
+    def test_a_client_follows_the_validators_also_past_a_liar(self):
+        stored = []
+        client = Client([os.environ["LIAR"], *os.environ["NODES"].split(",")], trust=TRUST, on_trust=stored.append)
+        outcome = client.submit(client.sign(KEY, [{"op": "put", "key": "python/rotated", "value": "yes"}]))
+        receipt = client.receipt(outcome["id"])
+        self.assertRaisesRegex(ReceiptError, "^quorum", verify_receipt, receipt, TRUST)
+        self.assertEqual(verify_receipt(receipt, stored[-1], strict=True)["state"], "final")
+        self.assertEqual(json.loads(stored[-1])["committees"], json.loads(Path("new.json").read_text())["committees"])
+
+        proven = verify_receipt(client.balance_receipt(KEY.account), stored[-1], expect={"account": KEY.account})
+        self.assertEqual(proven["balance"], client.account(KEY.account)["balance"])
+
+
+unittest.main()

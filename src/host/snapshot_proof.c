@@ -119,6 +119,8 @@ bool cr_snapshot_proof_write(const struct cr_snapshot_prover *prover,
 {
     struct cr_writer step = *out;
     const uint64_t last = snapshot->epoch.number;
+    /* Only the trusted epoch leads over a recovery, so an older snapshot would seem forged. */
+    if (proven < cr_era_start(last) && last < trusted) return false;
     const uint64_t epoch =
         write_cert(prover, proven, trusted > proven ? cr_min(trusted, last) : last, trusted, &step);
     if (epoch == 0 || !write_table(prover, epoch, &step)) return false;

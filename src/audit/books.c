@@ -16,7 +16,7 @@ int64_t cr_books_balance(const struct cr_books *books, const struct cr_hash *acc
 
 /* A forged line may overflow the sum. It then wraps, and differs from the proven balance or not,
  * like any other wrong sum. */
-static void change_balance(struct cr_books *books, const struct cr_hash *account, uint64_t change)
+void cr_books_change(struct cr_books *books, const struct cr_hash *account, uint64_t change)
 {
     char id[2 * CR_HASH_BYTES + 1];
     const uint64_t balance = (uint64_t)cr_books_balance(books, account) + change;
@@ -32,7 +32,7 @@ void cr_books_begin(struct cr_books *books, const struct cr_genesis *genesis, ui
     books->balances = json_object();
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_hash account = cr_public_key_account(&genesis->accounts[i].key);
-        change_balance(books, &account, genesis->accounts[i].balance);
+        cr_books_change(books, &account, genesis->accounts[i].balance);
     }
 }
 
@@ -50,7 +50,7 @@ static bool add_movements(struct cr_books *books, const json_t *list)
         if (!cr_json_read_movement(json_array_get(list, i), &movement))
             return cr_json_refuse(books->why, "one of its \"movements\" is malformed");
         if (cr_movement_change(&movement) != 0)
-            change_balance(books, &movement.account, (uint64_t)cr_movement_change(&movement));
+            cr_books_change(books, &movement.account, (uint64_t)cr_movement_change(&movement));
     }
     return true;
 }
@@ -108,8 +108,8 @@ static void add_transfers(struct cr_books *books, const struct cr_tx *tx, const 
     struct cr_applied applied;
     for (cr_applied_begin(&applied, tx, results); cr_applied_next(&applied);) {
         if (applied.op.type != CR_OP_TRANSFER) continue;
-        change_balance(books, applied.account, -applied.op.amount);
-        change_balance(books, &applied.op.to, applied.op.amount);
+        cr_books_change(books, applied.account, -applied.op.amount);
+        cr_books_change(books, &applied.op.to, applied.op.amount);
     }
 }
 

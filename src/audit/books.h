@@ -21,6 +21,7 @@ void cr_books_begin(struct cr_books *books, const struct cr_genesis *genesis, ui
 void cr_books_end(struct cr_books *books);
 /* False: the line contradicts its own bytes, or is out of order; `why` says which. */
 bool cr_books_add(struct cr_books *books, const json_t *line);
+void cr_books_change(struct cr_books *books, const struct cr_hash *account, uint64_t change);
 int64_t cr_books_balance(const struct cr_books *books, const struct cr_hash *account);
 
 #endif

@@ -14,7 +14,7 @@
 struct mark {
     const char *path;
     struct cr_summary summary;
-    bool has_balance;
+    bool has_balance, is_opening;
     struct cr_hash account;
     uint64_t balance;
 };
@@ -29,12 +29,20 @@ static struct {
     struct mark marks[CR_WORDS_MAX];
     uint64_t unlogged, later; /* transactions of protocol 1; lines after the last mark */
     bool is_retired;
+    bool opens; /* the first receipt of an account gives its balance */
 } the;
 
 static int by_commit(const void *a, const void *b)
 {
     const struct mark *x = a, *y = b;
     return (x->summary.index > y->summary.index) - (x->summary.index < y->summary.index);
+}
+
+static bool is_first_of_account(const struct mark *mark)
+{
+    for (const struct mark *earlier = the.marks; earlier < mark; earlier++)
+        if (earlier->has_balance && cr_hash_equal(&earlier->account, &mark->account)) return false;
+    return mark->has_balance;
 }
 
 static int read_marks(void)
@@ -49,10 +57,15 @@ static int read_marks(void)
                                "%s is of a transaction; take one of 'creto account receipt'", path);
         }
         the.is_retired |= receipt.quorum.is_retired;
-        the.marks[the.marks_count++] = (struct mark){path, receipt.summary, receipt.has_balance,
-                                                     receipt.account, receipt.balance};
+        the.marks[the.marks_count++] = (struct mark){.path = path,
+                                                     .summary = receipt.summary,
+                                                     .has_balance = receipt.has_balance,
+                                                     .account = receipt.account,
+                                                     .balance = receipt.balance};
     }
     qsort(the.marks, the.marks_count, sizeof the.marks[0], by_commit);
+    for (struct mark *mark = the.marks; mark < the.marks + the.marks_count; mark++)
+        mark->is_opening = the.opens && is_first_of_account(mark);
     return CR_EXIT_OK;
 }
 
@@ -90,11 +103,13 @@ static int check_mark(const struct mark *mark)
                            "the transactions up to commit %" PRIu64 " are not those that %s proves",
                            mark->summary.index, mark->path);
     }
-    if (!mark->has_balance || sum == (int64_t)mark->balance) return CR_EXIT_OK;
+    if (mark->is_opening)
+        cr_books_change(&the.books, &mark->account, mark->balance - (uint64_t)sum);
+    if (!mark->has_balance || mark->is_opening || sum == (int64_t)mark->balance) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_VERIFICATION,
                        "%s proves %" PRIu64 " units, but the export leads to %" PRId64
                        ": its movements are wrong or missing; export with --epoch-ends, or at "
-                       "another node",
+                       "another node; commits of version 0.3.0 have none, and need --opening",
                        mark->path, mark->balance, sum);
 }
 
@@ -136,7 +151,7 @@ static void print_json(const struct cr_summary *last)
 {
     json_t *proven = json_array();
     for (const struct mark *mark = the.marks; mark < the.marks + the.marks_count; mark++) {
-        if (!mark->has_balance) continue;
+        if (!mark->has_balance || mark->is_opening) continue;
         json_array_append_new(proven,
                               json_pack("{s:o, s:o, s:o}", "account", cr_json_id(&mark->account),
                                         "balance", cr_json_number(mark->balance), "commit_index",
@@ -157,8 +172,9 @@ static void print_text(const struct cr_summary *last)
     for (const struct mark *mark = the.marks; mark < the.marks + the.marks_count; mark++) {
         cr_hex_encode(mark->account.bytes, CR_HASH_BYTES, id);
         if (mark->has_balance)
-            printf("  explains %" PRIu64 " units of %s after commit %" PRIu64 "\n", mark->balance,
-                   id, mark->summary.index);
+            printf("  %s %" PRIu64 " units of %s after commit %" PRIu64 "\n",
+                   mark->is_opening ? "opens with" : "explains", mark->balance, id,
+                   mark->summary.index);
     }
     if (the.unlogged > 0)
         printf("  not proven: the first %" PRIu64 " transactions, of protocol 1\n", the.unlogged);
@@ -171,8 +187,11 @@ static int run_reconcile(const struct cr_command *command, int words, char **wor
     const char *trust_path = NULL, *genesis_path = NULL;
     struct cr_nodes nodes = {0};
     bool json = false;
-    const struct cr_option list[] = {CR_OPT_TRUST(&trust_path), CR_OPT_GENESIS(&genesis_path),
-                                     CR_OPT_JSON(&json)};
+    const struct cr_option list[] = {
+        CR_OPT_TRUST(&trust_path), CR_OPT_GENESIS(&genesis_path),
+        CR_OPT_SWITCH("opening", &the.opens,
+                      "begin each account with its earliest receipt, not with the genesis"),
+        CR_OPT_JSON(&json)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);
     if (code >= 0) return code;
     if (!cr_cli_trust_load(trust_path, true, &the.trust, &code)) return code;

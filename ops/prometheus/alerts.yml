@@ -58,11 +58,13 @@ groups:
           runbook: docs/guides/runbooks.md#cretodisknearlyfull
 
       - alert: CretoHistoryAtRisk
-        expr: creto_pruning_stalled + creto_history_damaged_pieces + creto_history_missing_commits > 0
+        expr: >
+          creto_pruning_stalled + creto_history_damaged_pieces + creto_history_missing_commits > 0
+          or creto_lacks_certificates + creto_lacks_cosigner_keys > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} cannot complete its history, or prune its log'
+          summary: '{{ $labels.instance }} cannot complete its history or its proofs, or prune its log'
           runbook: docs/guides/runbooks.md#cretohistoryatrisk
 
       - alert: CretoSavesFail

@@ -127,12 +127,14 @@ tests:
               summary: 'the disk of a is 95% full'
               runbook: docs/guides/runbooks.md#cretodisknearlyfull
 
-  - name: no peer repairs a piece of the history
+  - name: no peer repairs a piece of the history, or sends certificates
     interval: 1m
     input_series:
       - {series: 'creto_pruning_stalled{instance="a"}', values: '0x20'}
       - {series: 'creto_history_damaged_pieces{instance="a"}', values: '1x20'}
       - {series: 'creto_history_missing_commits{instance="a"}', values: '0x20'}
+      - {series: 'creto_lacks_certificates{instance="b"}', values: '1x20'}
+      - {series: 'creto_lacks_cosigner_keys{instance="b"}', values: '0x20'}
     alert_rule_test:
       - {eval_time: 10m, alertname: CretoHistoryAtRisk, exp_alerts: []}
       - eval_time: 16m
@@ -140,7 +142,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: 'a cannot complete its history, or prune its log'
+              summary: 'a cannot complete its history or its proofs, or prune its log'
+              runbook: docs/guides/runbooks.md#cretohistoryatrisk
+          - exp_labels: {severity: warning, instance: b}
+            exp_annotations:
+              summary: 'b cannot complete its history or its proofs, or prune its log'
               runbook: docs/guides/runbooks.md#cretohistoryatrisk
 
   - name: a disk damages a file and refuses a save

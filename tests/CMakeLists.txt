@@ -31,7 +31,7 @@ if(NOT CR_SANITIZE) # these link or preload code without sanitizers
     cr_e2e(SCRIPTS client_failover embed environment hung_disk)
 endif()
 
-cr_e2e(SCRIPTS access accounts advice alone amnesia backup backup_history bad_input catch_up commit_under_load
+cr_e2e(SCRIPTS access accounts advice alone amnesia backup backup_history bad_input books catch_up commit_under_load
     conditions consortium crash damage debug_mldsa disk_full economy epoch_counts epochs everyday gateway greedy
     groups halt help history http key_twice kill_all kill_one localnet lying_api maintenance metrics mistakes names
     operations owners partition pay_once preview proofs protocol_1 protocol_3 pruned receipts recover replace
@@ -40,7 +40,7 @@ cr_e2e(SCRIPTS access accounts advice alone amnesia backup backup_history bad_in
 
 # Each of these takes about 30 s or more.
 cr_e2e(LONG SCRIPTS byzantine draft flood kept_history last_copy lying_server manual operator protocol rotation_away
-    signer signers)
+    signer signers years)
 
 # The same scripts on networks that begin with another protocol.
 cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up commit_under_load kill_one validators)

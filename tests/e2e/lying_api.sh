@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a node that lies cannot make a command sign, or a member approve, something else than was meant.
+# Nor does it get a false committee into a trust file, or keep a true one out.
 # Method: one validator, and before it a proxy that passes each answer through the jq program in the file `lie`.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
-must 'a node comes up' up 1
+idle_ms=20
+must 'a node comes up' up 1 --epoch-rounds 20
 python3 -c 'import http.server, subprocess, sys
 class Proxy(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
@@ -38,3 +40,24 @@ rotate=(validator rotate --home node0 --key other.key --pending pending)
 check 'new keys go to no other validator' fails_with 7 'another name' lied "$validator.name = \"bank\"" "${rotate[@]}"
 check 'an owner does not give its validator to them' fails_with 7 'owns this validator' \
     lied "$validator |= (.next_owner = .next_signer)" "${rotate[@]}"
+
+# ---- committees ----
+trust() { rm -f trust.json && lied "$1" trust new --genesis genesis.json; }
+stakes() { jq -c '[.committees[].stakes[]]' trust.json; }
+has_stake() { # and an epoch more, so that a later certificate could hide the change
+    local epoch
+    works send validator stake node0 "$1" &&
+        wait_until 30 eval "get 0 /v1/validators | jq -e '.validators[0].stake == $1' >/dev/null" || return
+    epoch=$(($(field 0 .epoch) + 1))
+    wait_until 30 eval 'get 0 /v1/epochs/$epoch >/dev/null'
+}
+must 'the stake changes' has_stake 2
+check 'an honest node gets no warning' eval '! trust . 2>&1 | grep warning'
+check 'a hidden change is named' fails_with 0 'leaves out' trust '(.changes // empty) = []'
+check 'and found' equal "$(stakes)" '[1,2]'
+check 'an invented one is named' fails_with 0 invents trust '(.changes // empty) += [.through]'
+check 'another stake is refused' fails_with 4 'proves nothing' trust "($validator.stake // empty) += 1"
+must 'the stake changes back' has_stake 1
+rm -f trust.json && echo '(.changes // empty) = []' >lie
+works "$creto" trust new --genesis genesis.json --api "$(urls 1 0)"
+check 'one honest node shows a change that was undone' equal "$(stakes)" '[1,2,1]'

@@ -31,7 +31,7 @@ make_network 4 --epoch-rounds 20
 start 0 1 2 3
 must 'a record is written' writes 2 day 1
 must 'nodes 2 and 3 have an old backup' on 2 backup new old
-writes 0 day 2
+if [ "${E2E_PROTOCOL:-}" = 1 ]; then writes 0 day 2; else writes 0 day 2 --receipt kept.r; fi
 wait_until 60 says 0 /v1/epochs/2 votes
 must 'nodes 0 and 1 have a newer one' on 0 backup new first.json.backup
 for n in 0 1 2 3; do ready $n; done
@@ -94,7 +94,6 @@ must 'after that and some kills it works, also twice' on '0 0' recover apply fir
 [ "${E2E_PROTOCOL:-}" = 1 ] || check 'abandoned pieces are kept' works ls node0/data/history/*.other-*
 check 'but not as history' test "$(($(newest_piece)))" -lt "$(jq .commit_index first.json)"
 must 'the other signers follow' eval 'follow 1 first.json && follow 2 first.json'
-cp node0/data/epochs node1/data/epochs
 start 0 1 2 3
 must 'the chain goes on' writes 2 after restore
 check 'with the newest record' has 2 day 2
@@ -109,7 +108,7 @@ follow 3 first.json && start 3
 must 'it joins later' ready 3
 
 pass_epochs 1 1
-check 'copied certificates are served' says 1 /v1/epochs/2 votes
+[ "${E2E_PROTOCOL:-}" = 1 ] || check 'earlier certificates are fetched' wait_until 30 says 1 /v1/epochs/2 votes
 check 'others may exist elsewhere' says 2 /v1/epochs/999 '"outcome":"unknown"'
 "$creto" epoch show --proof --out epochs.json --api "$(url 0)" &>/dev/null
 verify() { "$creto" epoch verify epochs.json --genesis genesis.json "$@"; }
@@ -123,10 +122,13 @@ check 'or as an earlier outcome' test "${said/nothing new/}" = "$said"
 check 'but made again' has 0 once written
 check 'which its file then knows' eval '! write_once 2>&1 | grep -q "asking again"'
 check 'a follower stops' fails_with 7 recovery audit watch --limit 1 --position place
+check 'an event id of the earlier era is refused' says 0 '/v1/events?limit=1&after=1.0.0' '"kept_commit":'
 if [ -e trust.json ]; then
     check 'a trust file needs that origin, too' fails_with 4 --trusted audit trust update --genesis genesis.json
     works audit trust update --genesis genesis.json --trusted "$trusted"
     check 'then an abandoned receipt fails' fails_with 4 abandoned "$creto-verify" lost.r --trust trust.json
+    check 'and is not renewed' fails_with 3 '' audit receipt renew lost.r --trust trust.json
+    check 'a kept one verifies' works "$creto-verify" kept.r --trust trust.json
     check 'and the log shows the loss' fails_with 4 evidence audit tlog check --trust trust.json --state head
 fi
 

@@ -2,10 +2,11 @@
 #include "file.h"
 
 #include "store/cosigned.h"
-#include "wire/cosign_message.h"
+#include "store/history/tiles.h"
+#include "wire/keys_message.h"
 
-/* The input is a message, and also the file of tree heads. Whatever that has, it takes a new
- * one. */
+/* The input is a message, a rim, and also the file of tree heads. Whatever that has, it takes a
+ * new one. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     static const struct cr_signed_head fields = {.era = 77, .count = 1};
@@ -13,6 +14,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     struct cr_cosign_message message;
     if (cr_cosign_message_decode(bytes, bytes_count, &message))
         CR_ASSERT(bytes_count <= CR_COSIGN_BYTES_MAX && message.summary == bytes + 2);
+    struct cr_keys_message keys;
+    if (cr_keys_message_decode(bytes, bytes_count, &keys))
+        CR_ASSERT(bytes_count <= CR_KEYS_BYTES_MAX && keys.items == bytes + CR_KEYS_HEAD_BYTES);
+    const struct cr_tlog edge = {.size = (uint64_t)(3 * CR_TILE_WIDTH + 2) * CR_TILE_WIDTH};
+    CR_ASSERT(!cr_rim_fits(&edge, cr_reader_of(bytes, bytes_count)));
 
     (void)fuzz_file_set(&input, bytes, bytes_count);
     const struct cr_cosigned file = {.io = &cr_files_system, .fd = input.fd};

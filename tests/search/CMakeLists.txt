@@ -3,4 +3,4 @@
 # The search for faults in the rules (docs/internals/search.md).
 cr_unit_test(ledger search_test.c)
 target_sources(search_test PRIVATE cast.c choices.c describe.c genesis.c history.c network.c operations.c
-    seat_trials.c send.c settings.c steps.c theft.c trials.c watch_epoch.c watch_tx.c)
+    seat_trials.c send.c settings.c steps.c theft.c trials.c watch_books.c watch_epoch.c watch_tx.c)

@@ -65,7 +65,9 @@ void commit_now(struct history *h)
     struct world *world = h->world;
     /* The fixture adds this to a time of its own; the difference may wrap. */
     world->waited_ms = h->net.agreed_ms - (1000 + 10 * (world_head(world)->index + 1));
+    open_books(h);
     world_commit(world);
+    close_books(h);
     CR_ASSERT(world_head(world)->timestamp_ms == h->net.agreed_ms);
     refresh_view(h);
 }

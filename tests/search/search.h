@@ -24,6 +24,7 @@
     X(EMISSION, "emission")   /* it follows the time */                                   \
     X(QUOTA, "quota")         /* it holds, and is renewed in time */                      \
     X(FEE, "fee")             /* ordinary operations are paid for */                      \
+    X(BOOKS, "books")         /* transfers and movements explain all balances */          \
     X(FREE, "free")           /* the free bytes of an account are bounded */              \
     X(ONCE, "once")           /* a proposal has one attempt */                            \
     X(RECORD, "record")       /* a record is taken only by its keeper */                  \
@@ -252,6 +253,12 @@ struct name {
 struct name name_of(const struct history *h, const struct cr_hash *account);
 void note_result(const struct history *h, const struct cr_ledger_tx_result *result);
 void note_epoch(const struct history *h, enum pace pace);
+
+/* ---- watch_books.c: around each commit ---- */
+
+void open_books(struct history *h);
+void book_transfer(const struct cr_hash *sender, const struct cr_op *op);
+void close_books(struct history *h);
 
 /* ---- watch_tx.c, watch_epoch.c: the oracles that only look ---- */
 

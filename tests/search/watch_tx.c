@@ -199,6 +199,7 @@ static void watch_op(struct history *h, const struct cr_hash *sender, const stru
     if (is_judged(h)) h->tally->successes[type]++;
     if (type == CR_OP_PUT || type == CR_OP_DELETE || type == CR_OP_GIVE)
         watch_record(h, sender, op);
+    if (type == CR_OP_TRANSFER) book_transfer(sender, op);
     if (type == CR_OP_PROPOSE || type == CR_OP_APPROVE) watch_approval(h, op);
     if (type == CR_OP_PROFILE || type == CR_OP_READY || type == CR_OP_UNJAIL ||
         type == CR_OP_PARDON || (type == CR_OP_VALIDATOR && !is_protocol(h, CR_PROTOCOL_2)))

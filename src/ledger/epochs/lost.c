@@ -22,8 +22,8 @@ void cr_lost_begin_commit(const struct cr_context *context, uint64_t timestamp_m
     if (!cr_epoch_is_recovery(epoch->number)) return;
     const uint64_t elapsed_ms = cr_min(timestamp_ms - cr_min(timestamp_ms, epoch->timestamp_ms),
                                        UINT64_C(1000) * 3600 * 24 * 365 * OUTAGE_YEARS_MAX);
-    const uint64_t until =
-        epoch->index + elapsed_ms * 1000 / context->settings->round_delay_us + CR_TX_TTL_MAX;
+    const uint64_t rounds = elapsed_ms * 1000 / cr_max(context->settings->round_delay_us, 1);
+    const uint64_t until = epoch->index + rounds + CR_TX_TTL_MAX;
     if (until <= cr_lost_until(context->state)) return;
     cr_store_le(body, until, sizeof body);
     cr_named_put_body(context->state, name, body, sizeof body);

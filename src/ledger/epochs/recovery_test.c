@@ -104,6 +104,40 @@ static void pending_changes_come_one_epoch_later(void **state)
     world_close(world);
 }
 
+static enum cr_result put_with_ttl(struct world *world, uint64_t ttl)
+{
+    struct cr_tx fields = tx_fields(world, BANK, ttl);
+    tx_begin_with(world, test_key(BANK).alg, &fields);
+    tx_put(world, "day", "lost");
+    return tx_run(world);
+}
+
+/* Goal: in protocol 3, a transaction of the abandoned branch that is not valid yet gets an outcome
+ * for good, so that its sender can sign another one. */
+static void a_lost_transaction_is_voided(void **state)
+{
+    (void)state;
+    for (uint32_t protocol = CR_PROTOCOL_2; protocol <= CR_PROTOCOL_3; protocol++) {
+        struct world *world = world_new();
+        struct cr_record record;
+        world_set_validators(world, 4, 10);
+        world_set_protocol(world, protocol);
+        assert_int_equal(put_with_ttl(chain_start(world), 2 * WORLD_TTL), CR_RESULT_TTL_TOO_LONG);
+        begin_era(world, 0);
+        const uint64_t lost_id = world->client_id;
+        assert_int_equal(put_with_ttl(world, 2 * WORLD_TTL),
+                         protocol == CR_PROTOCOL_3 ? CR_RESULT_VOIDED : CR_RESULT_TTL_TOO_LONG);
+        assert_false(cr_ledger_find_record(&world->host.state, (const uint8_t *)"day", 3, &record));
+        for (uint32_t i = 1; i < WORLD_TTL; i++)
+            world_commit(world);
+        world->client_id = lost_id;
+        assert_int_equal(put_with_ttl(world, WORLD_TTL),
+                         protocol == CR_PROTOCOL_3 ? CR_RESULT_DUPLICATE : CR_RESULT_OK);
+        assert_int_equal(put_with_ttl(world, UINT64_C(1) << 40), CR_RESULT_TTL_TOO_LONG);
+        world_close(world);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -111,6 +145,7 @@ int main(void)
         cmocka_unit_test(culprits_pay_and_others_do_not),
         cmocka_unit_test(a_culprit_that_has_left_pays),
         cmocka_unit_test(only_epochs_of_the_new_era_are_punishable),
+        cmocka_unit_test(a_lost_transaction_is_voided),
         cmocka_unit_test(pending_changes_come_one_epoch_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

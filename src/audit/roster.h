@@ -21,7 +21,7 @@ struct cr_roster_holder {
 
 struct cr_roster {
     struct cr_epoch_chain chain;
-    /* Both are owned, and ascend by epoch. Each gets an item when stakes or a consensus key change. */
+    /* Both are owned, and ascend by epoch. Each has an item for every change of stakes or keys. */
     struct cr_roster_stakes *stakes;
     struct cr_roster_holder *holders;
     size_t stakes_count, holders_count;

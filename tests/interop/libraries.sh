@@ -77,7 +77,9 @@ home=$PWD/rotated idle_ms=30
 mkdir "$home" && cd "$home" || exit 1
 must 'a network with short epochs' eval 'up 4 --epoch-rounds 20 && works at trust new'
 for n in 0 1; do works "$creto" validator rotate --home node$n --key node$n/keys/consensus.key --register; done
-has_rotated() { rm -f new.json && at trust new --out new.json &>/dev/null && [ "$(jq '.keys | length' new.json)" = 6 ]; }
+has_rotated() {
+    rm -f new.json && at trust new --out new.json &>/dev/null && [ "$(jq '.keys | length' new.json)" = 6 ]
+}
 must 'in which two validators get new keys' wait_until 60 has_rotated
 check 'JavaScript follows them' live trust
 check 'and Python' works timeout 200 "$python" "$py/tests/live_trust.py"

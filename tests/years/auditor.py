@@ -49,7 +49,8 @@ class Auditor:
         signed_ms = time.time() * 1000
         self.pay(self.payments, "--receipt", paid)
         self.network.ask("put", "invoice", self.payments, "--key", "decider.key")
-        wait_until("a record has a receipt", lambda: self.ask("proof", "get", "invoice", "--receipt", record).returncode == 0)
+        wait_until("a record has a receipt",
+                   lambda: self.ask("proof", "get", "invoice", "--receipt", record).returncode == 0)
         self.receipts += [(paid, signed_ms), (record, 0)]
 
     # ---- recoveries ----

@@ -92,7 +92,8 @@ static const struct parameter {
     {"prefix", add_prefix, false, "'prefix' has at most 256 bytes, and may come 8 times"},
     {"account", add_account, true, "'account' has up to 8 ids of 64 hexadecimal digits"},
     {"type", add_type, true,
-     "'type' has up to 8 of: transaction, commit, epoch, movement, and names of operations, such as put"},
+     "'type' has up to 8 of: transaction, commit, epoch, movement, and names of operations, "
+     "such as put"},
 };
 
 static bool add_values(struct cr_event_filter *filter, const struct parameter *p, const char *at,

@@ -293,8 +293,8 @@ static int jump_to(uint32_t node, const struct cr_trusted_epoch *trusted)
     return code;
 }
 
-/* The era before is followed as far as certificates lead. They lead nowhere if the file ends with an
- * epoch that was abandoned. */
+/* The era before is followed as far as certificates lead. They lead nowhere if the file ends with
+ * an epoch that was abandoned. */
 static int enter_era(uint32_t node, const struct cr_trusted_epoch *before,
                      const struct cr_trusted_epoch *trusted)
 {

@@ -17,7 +17,8 @@ static inline bool cr_place_is_before(struct cr_place a, struct cr_place b)
     return a.commit != b.commit ? a.commit < b.commit : a.position < b.position;
 }
 
-/* False ends the replay. Of the end of a commit only time, digest, `txs_count` and movements are set. */
+/* False ends the replay. Of the end of a commit only time, digest, `txs_count` and movements
+ * are set. */
 typedef bool cr_replay_each(void *context, const struct cr_history_item *item);
 
 /* Set `cursor.history`, `walk.log` and `walk.reader`. Close the cursor after a series of calls. */

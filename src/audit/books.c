@@ -28,7 +28,7 @@ void cr_books_begin(struct cr_books *books, const struct cr_genesis *genesis, ui
 {
     books->log = (struct cr_tlog){0};
     books->unlogged = unlogged;
-    books->commit = books->position = 0;
+    books->commit = books->position = books->movements = 0;
     books->balances = json_object();
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_hash account = cr_public_key_account(&genesis->accounts[i].key);
@@ -47,7 +47,9 @@ static bool add_movements(struct cr_books *books, const json_t *list)
     struct cr_movement movement;
     if (list && !json_is_array(list)) return cr_json_refuse(books->why, "\"movements\" is no list");
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (!cr_json_read_movement(json_array_get(list, i), &movement))
+        const json_t *json = json_array_get(list, i);
+        books->movements++;
+        if (json_object_size(json) != 3 || !cr_json_read_movement(json, &movement))
             return cr_json_refuse(books->why, "one of its \"movements\" is malformed");
         if (cr_movement_change(&movement) != 0)
             cr_books_change(books, &movement.account, (uint64_t)cr_movement_change(&movement));
@@ -119,7 +121,6 @@ static bool add_tx(struct cr_books *books, const json_t *line, struct cr_tlog_le
     uint64_t position;
     struct cr_tx tx = {0};
     if (!read_number(books, line, "position", &position) ||
-        !read_number(books, line, "timestamp_ms", &leaf->timestamp_ms) ||
         !read_result(books, line, &leaf->result) || !read_tx(books, line, &tx, results) ||
         !shows(books, line, "position", cr_json_number((uint32_t)position)) ||
         !shows(books, line, "id", cr_json_id(&tx.id)) ||
@@ -143,16 +144,30 @@ static bool add_tx(struct cr_books *books, const json_t *line, struct cr_tlog_le
 /* Anything but these three members would be unproven text that looks like a transaction. */
 static bool add_epoch_end(struct cr_books *books, const json_t *line, uint64_t commit)
 {
-    if (json_object_size(line) != 3 || !json_object_get(line, "movements") ||
-        !json_object_get(line, "timestamp_ms"))
+    if (json_object_size(line) != 3 || !json_object_get(line, "movements"))
         return cr_json_refuse(books->why, "it has no \"binary\", and is not the end of an epoch");
     return move_to(books, commit, UINT64_MAX);
+}
+
+static bool has_known_members(struct cr_books *books, const json_t *line)
+{
+    static const char *const names[] = {"commit_index", "position", "timestamp_ms", "id",
+                                        "account",      "result",   "results",      "operations",
+                                        "movements",    "binary"};
+    size_t known = 0;
+    for (size_t i = 0; i < CR_COUNT_OF(names); i++)
+        known += json_object_get(line, names[i]) != NULL;
+    return known == json_object_size(line) ||
+           cr_json_refuse(books->why, "it has a member that no export has");
 }
 
 bool cr_books_add(struct cr_books *books, const json_t *line)
 {
     struct cr_tlog_leaf leaf;
-    if (!read_number(books, line, "commit_index", &leaf.commit_index)) return false;
+    if (!has_known_members(books, line) ||
+        !read_number(books, line, "commit_index", &leaf.commit_index) ||
+        !read_number(books, line, "timestamp_ms", &leaf.timestamp_ms))
+        return false;
     const bool is_added = json_object_get(line, "binary")
                               ? add_tx(books, line, &leaf)
                               : add_epoch_end(books, line, leaf.commit_index);

@@ -12,7 +12,8 @@ struct cr_books {
     struct cr_tlog log;
     uint64_t unlogged; /* transactions of protocol 1 that are still to come; they have no leaves */
     uint64_t commit, position; /* of the last line */
-    json_t *balances;          /* {ID: N} */
+    uint64_t movements;
+    json_t *balances; /* {ID: N} */
     char why[CR_JSON_WHY_BYTES];
     uint8_t tx[CR_TX_BYTES_MAX];
 };

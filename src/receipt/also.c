@@ -34,7 +34,8 @@ bool cr_receipt_add(struct cr_receipt *r, const struct cr_receipt *other)
 {
     const struct cr_moment moment = cr_receipt_moment(other);
     if (cr_receipt_puts(other, r)) {
-        if (moment.commit > r->put_commit) r->put_by = other->tx.account;
+        const bool is_owner = cr_hash_equal(&other->tx.account, &r->record.owner);
+        if (moment.commit + is_owner > r->put_commit) r->put_by = other->tx.account;
         r->put_commit = cr_max(r->put_commit, moment.commit);
     } else if (moment.commit >= cr_receipt_dating_commit(r)) {
         if (r->existed_by_ms == 0 || moment.timestamp_ms < r->existed_by_ms)
@@ -47,7 +48,9 @@ bool cr_receipt_add(struct cr_receipt *r, const struct cr_receipt *other)
     return true;
 }
 
+/* Somebody else may have put and deleted the same value earlier in that commit. */
 bool cr_receipt_has_writer(const struct cr_receipt *r)
 {
-    return r->has_record && r->put_commit == r->record.version;
+    return r->has_record && r->put_commit == r->record.version &&
+           cr_hash_equal(&r->put_by, &r->record.owner);
 }

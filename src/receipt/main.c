@@ -159,18 +159,26 @@ static void read_options(int count, char **word)
     given.receipt = word[optind];
 }
 
-/* `tx` may be empty. */
+static bool lacks_transaction(const struct cr_receipt *receipt)
+{
+    return receipt->kind == CR_TREE_OF_LOG && receipt->tx.ops_count == 0;
+}
+
+/* `tx` may be empty. If there are several receipts, it is of the one that lacks it. */
 static void check_receipt(const char *path, struct file tx, const struct cr_trust *trust,
                           struct cr_receipt *out)
 {
     struct file text = read_text(path, RECEIPT_MIB_MAX);
     text.count = cr_lines_tidy((char *)text.bytes, text.count);
-    if (!cr_receipt_read(out, text.bytes, text.count) ||
-        (tx.bytes && !cr_receipt_attach(out, tx.bytes, tx.count)))
+    if (!cr_receipt_read(out, text.bytes, text.count)) fail(CR_EXIT_VERIFICATION, path, out->why);
+    const bool takes_it = tx.bytes && (given.also_count == 0 || lacks_transaction(out));
+    if (takes_it && !cr_receipt_attach(out, tx.bytes, tx.count))
         fail(CR_EXIT_VERIFICATION, path, out->why);
     const enum cr_err err = cr_receipt_check(out, trust);
     if (err != CR_OK)
         fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_VERIFICATION, path, out->why);
+    if (lacks_transaction(out))
+        fail(CR_EXIT_USAGE, path, "its transaction is a file of its own: add --transaction FILE");
     free(text.bytes);
 }
 
@@ -186,15 +194,12 @@ int main(int count, char **word)
     if (given.transaction) tx = read_file(given.transaction, RECEIPT_MIB_MAX);
     check_receipt(given.receipt, tx, &trust, &receipt);
     for (uint32_t i = 0; i < given.also_count; i++) {
-        check_receipt(given.also[i], (struct file){0}, &trust, &other);
+        check_receipt(given.also[i], tx, &trust, &other);
         if (!cr_receipt_add(&receipt, &other))
             fail(CR_EXIT_VERIFICATION, given.also[i], receipt.why);
     }
     if (given.is_strict && receipt.quorum.is_retired)
         fail(CR_EXIT_UNKNOWN, given.receipt, "quorum: " CR_RETIRED_TEXT);
-    if (receipt.kind == CR_TREE_OF_LOG && receipt.tx.ops_count == 0)
-        fail(CR_EXIT_USAGE, given.receipt,
-             "its transaction is a file of its own: add --transaction FILE");
     if (given.expects && !cr_receipt_meets(&receipt, &given.expected, cr_wall_ms()))
         fail(CR_EXIT_FAILED, given.receipt, receipt.why);
     if (given.json)

@@ -149,9 +149,19 @@ void cr_cosignature_write(struct cr_writer *out, const struct cr_cosignature *li
     cr_line_write_base64(out, &line->value, sizeof line->value);
 }
 
+/* Also what becomes of it in ASCII, in Windows-1252, and if it is read as that or code page 437. */
+static bool skip_dash(struct cr_reader *in)
+{
+    static const char *const spellings[] = {
+        DASH, "- ", "-- ", "? ", "??? ", "\x97 ", "\u00e2\u20ac\u201d ", "\u0393\u00c7\u00f6 "};
+    for (size_t i = 0; i < CR_COUNT_OF(spellings); i++)
+        if (cr_line_skip(in, spellings[i])) return true;
+    return false;
+}
+
 void cr_cosignature_read(struct cr_reader *in, struct cr_cosignature *out)
 {
-    cr_line_expect(in, DASH);
+    if (!skip_dash(in)) cr_line_expect(in, DASH);
     read_name(in, ' ', out->name);
     if (cr_line_read_base64(in, (uint8_t *)&out->value, sizeof out->value) != sizeof out->value)
         in->bad = true;
@@ -162,7 +172,7 @@ static bool skip_foreign(struct cr_reader *in)
 {
     struct cr_reader after = *in, line = cr_line_read(&after);
     size_t spaces = 0;
-    if (!cr_line_skip(&line, DASH) || cr_line_skip(&line, "creto/")) return false;
+    if (!skip_dash(&line) || cr_line_skip(&line, "creto/")) return false;
     for (size_t i = line.position; i < line.count; i++) {
         const bool is_inside = i > line.position && i + 1 < line.count;
         if (line.bytes[i] < ' ' || (line.bytes[i] == ' ' && !is_inside)) return false;

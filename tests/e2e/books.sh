@@ -36,6 +36,22 @@ works at proof get invoice/1 --receipt given.r --trust trust.json
 check 'which does not become its writer' equal \
     "$(verify given.r --also given.r.put --json | jq -r '[.owner, .put_by, .writer] | join(" ")')" "$bank $client "
 
+jq -n --arg bank "$bank" '[{op: "put", key: "gift", value: "x"}, {op: "give", key: "gift", account: $bank}]' >gift.json
+works at tx submit gift.json --receipt giving.r && works at proof get gift --receipt gift.r
+check 'nor is anybody else, even in the same commit' fails_with 1 sender \
+    verify gift.r --also giving.r --expect key=gift --expect "sender=$client"
+rm given.r
+check 'an old put does not stay beside a new receipt' fails_with 7 'move it away' \
+    at proof get invoice/1 --receipt given.r
+jq -n '[range(20) | {op: "put", key: "large/\(.)", value: ("x" * 4000)}]' >large.json
+works at tx submit large.json && works at proof get large/0 --receipt large.r
+check 'the put of a large transaction' fails_with 2 --transaction verify large.r --also large.r.put
+check 'proves the writer with its file' works \
+    verify large.r --also large.r.put --transaction large.r.put.tx --expect key=large/0 --expect "sender=$client"
+echo 'a contract' >contract && works at file add contract contracts/1 && cp put.r contract.tlog-proof.date
+check 'a false date does not void a file' fails_with 0 'left out' "$creto" file check contract --trust trust.json
+check 'a receipt in Windows-1252' works verify <(iconv -f utf-8 -t windows-1252 put.r)
+
 # ---- movements ----
 must 'the bank gets a commission' works as_owner commission node0 "$bank" --share-bps 5000
 must 'which earns' wait_until 30 has_earned
@@ -62,6 +78,8 @@ check 'a repeated one' refuses repeated 'if .result == "no-such-key" then ., . e
 check 'another amount' refuses operations '(.operations[]?.amount // empty) += 1'
 check 'another result' refuses 'not those' '(.result | select(. == "no-such-key")) = "overdraft"'
 check 'another time' refuses 'not those' '.timestamp_ms += 1'
+check 'a further member' refuses member '.memo = "approved"'
+check 'movements count only as sums' contains "$(reconcile export bank.r)" 'not proven one by one'
 check 'a missing fee' refuses movements 'del(.movements[]? | select(.kind == "fee"))'
 at transfer bank.key 5 >/dev/null && works at account receipt bank.key --out later.r
 at export --epoch-ends | jq -c --argjson last "$(verify bank.r --json | jq .commit_index)" \

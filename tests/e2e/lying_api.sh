@@ -3,6 +3,7 @@
 # Goal: a node that lies cannot make a command sign, or a member approve, something else than was meant.
 # Nor does it get a false committee into a trust file, or keep a true one out.
 # Method: one validator, and before it a proxy that passes each answer through the jq program in the file `lie`.
+# Its only receipt is `old.r`.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 idle_ms=20
@@ -12,7 +13,10 @@ class Proxy(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     def do_GET(self):
         true = subprocess.check_output(["curl", "--silent", sys.argv[1] + self.path])
-        body = subprocess.check_output(["jq", "--from-file", "lie"], input=true)
+        if "receipt" in self.path:
+            body = open("old.r", "rb").read()
+        else:
+            body = subprocess.check_output(["jq", "--from-file", "lie"], input=true)
         self.send_response(200)
         self.send_header("Content-Length", len(body))
         self.end_headers()
@@ -61,3 +65,24 @@ must 'the stake changes back' has_stake 1
 rm -f trust.json && echo '(.changes // empty) = []' >lie
 works "$creto" trust new --genesis genesis.json --api "$(urls 1 0)"
 check 'one honest node shows a change that was undone' equal "$(stakes)" '[1,2,1]'
+
+# ---- retired keys ----
+works send put old receipt --receipt old.r
+works "$creto" validator rotate --home node0 --key node0/keys/consensus.key --register --pending pending
+is_retired() { "$creto" trust update --genesis genesis.json --api "$(url 0)" &>/dev/null &&
+    "$creto-verify" old.r --trust trust.json --json | jq -e .retired >/dev/null; }
+must 'the keys change' wait_until 30 is_retired
+check 'an old receipt is no renewal' fails_with 5 'retired, too' lied . receipt renew old.r --trust trust.json
+
+# ---- a recovery ----
+localnet down
+for step in new sign apply; do works "$creto" recover $step manifest.json --home node0; done
+must 'the node recovers' start_network 1
+trusted=$(get 0 /v1/epochs/1000000000 | jq -r '"\(.epoch):\(.origin)"')
+echo 'if .votes and .epoch < 1e9 then {} else . end' >lie
+earlier() {
+    rm -f trust.json
+    "$creto" trust new --genesis genesis.json --trusted "$trusted" --api "$1" 2>&1
+}
+check 'a hidden era is named' contains "$(earlier "$(url 1)")" 'no node proves the last validators'
+check 'one honest node shows it' equal "$(earlier "$(urls 1 0)" | grep proves)$(jq '.earlier | length' trust.json)" 4

@@ -129,7 +129,8 @@ if [ -e trust.json ]; then
     check 'then an abandoned receipt fails' fails_with 4 abandoned "$creto-verify" lost.r --trust trust.json
     check 'and is not renewed' fails_with 3 '' audit receipt renew lost.r --trust trust.json
     check 'a kept one verifies' works "$creto-verify" kept.r --trust trust.json
-    check 'and the log shows the loss' fails_with 4 evidence audit tlog check --trust trust.json --state head
+    check 'and the log shows the loss' fails_with 4 'a recovery has abandoned' \
+        audit tlog check --trust trust.json --state head
 fi
 
 ready 0 1 2 3

@@ -9,7 +9,7 @@ export interface Supported {
   /** Who has put the value of this record, and in which commit. */
   put_by?: string;
   put_commit?: number;
-  /** The same account, if nothing has changed the record since. */
+  /** The same account, if it owns the record and nothing has changed that since. */
   writer?: string;
 }
 
@@ -41,8 +41,11 @@ export function addSecond(
       "the second receipt shows no PUT of this record, and is too early to date it",
     );
     first.existed_by_ms = Math.min(ms, first.existed_by_ms ?? ms);
-  } else if (commit > (first.put_commit ?? 0)) {
-    Object.assign(first, { put_by: second.account, put_commit: commit });
-    if (commit === written) first.writer = second.account;
+    return;
   }
+  const isOwner = first.state === "present" && first.owner === second.account;
+  if (commit + Number(isOwner) <= (first.put_commit ?? 0)) return;
+  Object.assign(first, { put_by: second.account, put_commit: commit });
+  // Somebody else may have put and deleted the same value earlier in that commit.
+  if (isOwner && commit === written) first.writer = second.account;
 }

@@ -13,7 +13,14 @@ import {
   toBytes,
   toPlain,
 } from "./bytes.js";
-import { type Balance, type Contents, demand, leafOf, readContents } from "./contents.js";
+import {
+  type Balance,
+  type Contents,
+  demand,
+  lacksTransaction,
+  leafOf,
+  readContents,
+} from "./contents.js";
 import { compare, type Expected, readExpected } from "./expected.js";
 import { type Committee, isQuorum, readTrust, type Trust, weigh } from "./trust.js";
 
@@ -51,11 +58,15 @@ const SIGNATURE = /^— ([!-~]{1,159}) ([^\s=]{3243}=)$/;
 /** A line of other software, such as a witness. */
 const FOREIGN = /^— (?!creto\/)[!-\uffff]+ [!-\uffff]+$/;
 
+/** What becomes of it in ASCII, in Windows-1252, and if it is read as that or code page 437. */
+const MANGLED_DASH = /\n(--?|\?|\?\?\?|\ufffd|â€”|ΓÇö) /g;
+
 /** Without the blanks around each line, and the empty lines around all. */
 function linesOf(file: string | Uint8Array): string[] {
   return `\n${toPlain(file)}\n`
     .replace(/(?<![ \t])[ \t]*\n[ \t]*|\n[ \t]*/g, "\n")
     .replace(/^\n+|(?<!\n)\n+$/g, "")
+    .replace(MANGLED_DASH, "\n— ")
     .split("\n");
 }
 
@@ -229,9 +240,14 @@ export function verifyReceipt(
   const expected = "expect" in given ? readExpected(expect) : undefined;
   const trust = readTrust(trustFile);
   const parts = parse(receipt);
-  const proven = prove(parts, trust, transaction);
+  // Of several receipts, the transaction is of the one that lacks it.
+  const check = (each: Receipt) => {
+    const takesIt = also.length === 0 || during("contents", () => lacksTransaction(each.extra));
+    return prove(each, trust, takesIt ? transaction : undefined);
+  };
+  const proven = check(parts);
   for (const text of also) {
-    const second = prove(parse(text), trust);
+    const second = check(parse(text));
     during("contents", () => addSecond(proven, second));
     if (second.retired) proven.retired = true;
   }

@@ -150,14 +150,23 @@ async function listChanges(nodes: Nodes, after: number): Promise<[number[], numb
   return [changes, Math.max(after, ...pages.map((page) => page.through))];
 }
 
+/** A node may have pruned the summary, or hide it. Then the others are asked, too. */
+async function fetchChange(nodes: Nodes, epoch: number, trust: Trust): Promise<Change | undefined> {
+  let change: Change | undefined;
+  const read = (text: string) => {
+    change = readCertificate(text, epoch, trust);
+    demand("last_ms" in change.end, "it has no summary");
+    return change;
+  };
+  return nodes.askAny({ path: `/v1/epochs/${epoch}?full=1` }, read, true).catch(() => change);
+}
+
 /** It passes over a change that no node proves: a node may have invented it. */
 async function addCommittees(nodes: Nodes, trust: Trust, deadline: number): Promise<void> {
   for (let after = trust.epoch ?? 1; performance.now() < deadline; ) {
     const [changes, through] = await listChanges(nodes, after);
     for (const epoch of changes) {
-      const read = (text: string) => readCertificate(text, epoch, trust);
-      const request = { path: `/v1/epochs/${epoch}?full=1` };
-      const change = await nodes.askAny(request, read, true).catch(() => undefined);
+      const change = await fetchChange(nodes, epoch, trust);
       if (change) addChange(trust, change);
       if (performance.now() > deadline) return;
     }

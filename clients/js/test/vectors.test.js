@@ -64,6 +64,7 @@ for (const [name, { trust, receipt, proves }] of Object.entries(good)) {
     const keyIdOfLog = bytes.indexOf(" ", bytes.indexOf("—") + 4) + 1; // another one is unknown
     for (const at of bytes.subarray(0, name === "put" ? undefined : bytes.indexOf("—")).keys()) {
       if (at >= keyIdOfLog && at < keyIdOfLog + 6) continue;
+      if (bytes[at] === 0xe2) continue; // mail may break a dash
       assert.throws(
         () => verifyReceipt(bytes.with(at, bytes[at] ^ (1 << (at % 8))), trusts[trust]),
         ReceiptError,

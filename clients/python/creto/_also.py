@@ -15,13 +15,15 @@ def puts(tx: Proven, record: Proven) -> bool:
 def add_second(first: Proven, second: Proven) -> None:
     written = first.get("version", first["commit_index"])
     commit, ms = second["commit_index"], second["timestamp_ms"]
+    is_owner = first.get("owner") == second.get("account")
     if not puts(second, first):
         demand(commit >= written + DATING_COMMITS,
                "the second receipt shows no PUT of this record, and is too early to date it")
         first["existed_by_ms"] = min(ms, first.get("existed_by_ms", ms))
-    elif commit > first.get("put_commit", 0):
+    elif commit + is_owner > first.get("put_commit", 0):
         first["put_by"], first["put_commit"] = second["account"], commit
-        if commit == written:
+        # Somebody else may have put and deleted the same value earlier in that commit.
+        if is_owner and commit == written:
             first["writer"] = second["account"]
     if "retired" in second:
         first["retired"] = True

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PublicKey
 
 from ._also import add_second
 from ._bytes import demand, sized, to_plain
-from ._contents import Proven, leaf_of, read_contents
+from ._contents import Proven, lacks_transaction, leaf_of, read_contents
 from ._expected import Expected, compare, read_expected
 from ._trust import Committee, Trust, is_quorum, weigh
 
@@ -28,6 +28,9 @@ FOREIGN = re.compile(rb"\xe2\x80\x94 (?!creto/)[!-\xff]+ [!-\xff]+")  # such as 
 RETIRED = ("its signers are retired, so a thief of their keys could have made it; "
            "'creto receipt renew' has it signed again")
 ADVICE = "run 'creto trust update', or else 'creto receipt renew'"
+
+# What becomes of it in ASCII, in Windows-1252, and if it is read as that or code page 437.
+MANGLED_DASH = re.compile("^(--?|[?]|[?]{3}|\ufffd|â€”|ΓÇö) ".encode())
 
 
 class ReceiptError(Exception):
@@ -48,7 +51,8 @@ class Lines:
     """Without the blanks around each line, and the empty lines around all."""
 
     def __init__(self, file: str | bytes) -> None:
-        self.all = [line.strip(b" \t") for line in to_plain(file).strip(b" \t\n").split(b"\n")]
+        lines = to_plain(file).strip(b" \t\n").split(b"\n")
+        self.all = [MANGLED_DASH.sub("— ".encode(), line.strip(b" \t")) for line in lines]
         self.count = 0
 
     def has_text(self) -> bool:
@@ -182,6 +186,12 @@ def prove(parts: Receipt, trust: Trust, transaction: bytes = b"") -> Proven:
     return proven
 
 
+def transaction_of(parts: Receipt, transaction: bytes) -> bytes:
+    """Of several receipts, it is of the one that lacks it."""
+    with during("contents"):
+        return transaction if lacks_transaction(parts.extra) else b""
+
+
 def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
                    transaction: bytes = b"", *, expect: Expected = ANYTHING,
                    strict: bool = False, also: Sequence[bytes | str] = ()) -> Proven:
@@ -193,9 +203,9 @@ def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
     demand(not isinstance(also, (str, bytes)), "also must be a list of receipts")
     trust = trust if isinstance(trust, Trust) else Trust(trust)
     parts = parse(receipt)
-    proven = prove(parts, trust, transaction)
-    for text in also:
-        second = prove(parse(text), trust)
+    proven = prove(parts, trust, transaction_of(parts, transaction) if also else transaction)
+    for other in map(parse, also):
+        second = prove(other, trust, transaction_of(other, transaction))
         with during("contents"):
             add_second(proven, second)
     if "retired" in proven and (strict or "age" in (wanted or {})):

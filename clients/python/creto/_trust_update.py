@@ -63,7 +63,7 @@ def origin_of(certificate: Json, genesis_id: str) -> bytes:
                   + encode_id(certificate["effects_digest"]) + digest(table))
 
 
-def add_certificate(file: Json, epoch: int, body: bytes) -> None:
+def add_certificate(file: Json, epoch: int, needs_summary: bool, body: bytes) -> None:
     """Its signers must be a quorum of the newest committee."""
     certificate, newest, era = json.loads(body), file["committees"][-1], era_of(epoch)
     origin = origin_of(certificate, file["genesis_id"])
@@ -78,6 +78,7 @@ def add_certificate(file: Json, epoch: int, body: bytes) -> None:
     end = {"last_commit": certificate["commit_index"]}
     if digest(summary) == encode_id(certificate["effects_digest"]):
         end["last_ms"] = Reader(summary[76:]).number()
+    demand("last_ms" in end or not needs_summary, "it has no summary")
     file.update(epoch=epoch, origin=origin.hex())
     if stakes == newest["stakes"]:
         return
@@ -113,9 +114,11 @@ def add_committees(nodes: Nodes, file: Json, deadline: float) -> None:
     while time.monotonic() < deadline:
         changes, through = list_changes(nodes, after)
         for epoch in changes:
-            with suppress(NodeError):
-                nodes.ask_any(Request(f"/v1/epochs/{epoch}?full=1"),
-                              partial(add_certificate, file, epoch), doubts=True)
+            for needs_summary in True, False:  # a node may have pruned it, or hide it
+                with suppress(NodeError):
+                    nodes.ask_any(Request(f"/v1/epochs/{epoch}?full=1"),
+                                  partial(add_certificate, file, epoch, needs_summary), doubts=True)
+                    break
             if time.monotonic() > deadline:
                 return
         if through < after + PAGE_EPOCHS:

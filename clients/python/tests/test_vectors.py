@@ -60,7 +60,7 @@ class Vectors(unittest.TestCase):
             self.assertEqual(verify_receipt(data, trust), vector["proves"])
             key_id_of_log = data.index(b" ", data.index("—".encode()) + 4) + 1  # another one is unknown
             for at in range(len(data) if name == "put" else data.index("—".encode())):
-                if key_id_of_log <= at < key_id_of_log + 6:
+                if key_id_of_log <= at < key_id_of_log + 6 or data[at] == 0xe2:  # mail may break a dash
                     continue
                 changed = data[:at] + bytes([data[at] ^ 1 << at % 8]) + data[at + 1:]
                 self.assertRaises(ReceiptError, verify_receipt, changed, trust)

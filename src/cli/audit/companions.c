@@ -54,7 +54,8 @@ void cr_cli_receipt_add_put(struct cr_urls *urls, struct cr_receipt_order *order
     the.order.id = &id;
     the.order.puts = &order->receipt;
     the.order.is_optional = true;
-    if (cr_cli_receipt_fetch(urls, &the.order) == CR_EXIT_OK)
+    if (cr_cli_receipt_fetch(urls, &the.order) == CR_EXIT_OK &&
+        cr_receipt_puts(&the.order.receipt, &order->receipt))
         CR_ASSERT(cr_receipt_add(&order->receipt, &the.order.receipt));
 }
 

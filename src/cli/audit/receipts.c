@@ -45,8 +45,9 @@ static int check_free(const char *path, const char *ending)
     enum cr_err err = cr_path_copy(folder, path) ? CR_OK : CR_ERR_TOO_BIG;
     (void)snprintf(whole, sizeof whole, "%s%s", path, ending);
     if (err == CR_OK && access(dirname(folder), W_OK | X_OK) != 0) err = cr_path_error(errno);
-    if (lstat(whole, &(struct stat){0}) == 0) err = CR_ERR_EXISTS;
-    return cr_cli_check_written(whole, err);
+    if (lstat(whole, &(struct stat){0}) != 0) return cr_cli_check_written(whole, err);
+    return cr_cli_fail(CR_EXIT_CONFLICT, "%s exists already; move it away, or name another file",
+                       whole);
 }
 
 int cr_cli_receipt_prepare(struct cr_receipt_order *order)
@@ -57,6 +58,7 @@ int cr_cli_receipt_prepare(struct cr_receipt_order *order)
     (void)cr_cli_trust_load(order->trust_flag, false, &order->trust, &code);
     if (code != CR_EXIT_OK || order->path == NULL) return code;
     code = check_free(order->path, "");
+    if (code == CR_EXIT_OK && order->key != NULL) code = check_free(order->path, CR_PUT_ENDING);
     return code == CR_EXIT_OK && order->is_dated ? check_free(order->path, CR_DATE_ENDING) : code;
 }
 
@@ -65,7 +67,7 @@ static bool is_ordered(const struct cr_receipt_order *order)
     const struct cr_receipt *r = &order->receipt;
     if (order->state ==
             (r->leaf.result == CR_RESULT_OK ? CR_DELIVERY_REJECTED : CR_DELIVERY_FINAL) ||
-        (order->puts != NULL && !cr_receipt_puts(r, order->puts)))
+        (order->puts != NULL && r->tx.ops_count > 0 && !cr_receipt_puts(r, order->puts)))
         return false;
     if (order->id != NULL)
         return r->kind == CR_TREE_OF_LOG && cr_hash_equal(&r->leaf.id, order->id);
@@ -117,8 +119,11 @@ static int judge(struct cr_receipt_order *order, struct cr_reader text)
                              "outcome; 'creto tx receipt' fetches that");
         return CR_EXIT_VERIFICATION;
     }
-    return order->trust.chain ? cr_cli_exit_of(cr_receipt_check(receipt, &order->trust))
-                              : CR_EXIT_OK;
+    if (order->trust.chain == NULL) return CR_EXIT_OK;
+    const int code = cr_cli_exit_of(cr_receipt_check(receipt, &order->trust));
+    if (code != CR_EXIT_OK || order->renews == NULL || !receipt->quorum.is_retired) return code;
+    (void)cr_json_refuse(receipt->why, "its signers are retired, too; try again, or another node");
+    return CR_EXIT_UNKNOWN;
 }
 
 static void write_path(const struct cr_receipt_order *order, const char *part, char *out,

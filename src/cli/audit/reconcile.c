@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "audit/books.h"
 #include "cli/audit/receipts.h"
@@ -73,9 +74,14 @@ static int read_marks(void)
 static int count_unlogged(const char *path)
 {
     const struct cr_summary *first = &the.marks[0].summary;
+    struct stat kind;
     uint64_t count = 0;
     json_t *line;
     if (cr_protocol_has(the.genesis.protocol, CR_FEATURE_SUMMARIES)) return CR_EXIT_OK;
+    if (strcmp(path, "-") == 0 || (stat(path, &kind) == 0 && !S_ISREG(kind.st_mode))) {
+        return cr_cli_fail(CR_EXIT_USAGE, "this chain began with protocol 1, so its export is read "
+                                          "twice; save it in a file");
+    }
     int code = cr_json_stream_open(&the.export, path);
     while (code == CR_EXIT_OK && (line = cr_json_stream_next(&the.export, &code)) != NULL) {
         count += json_object_get(line, "binary") &&
@@ -158,10 +164,11 @@ static void print_json(const struct cr_summary *last)
                                         cr_json_number(mark->summary.index)));
     }
     cr_cli_print_json(json_pack(
-        "{s:o, s:o, s:o, s:o, s:o, s:O, s:o*}", "commit_index", cr_json_number(last->index),
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o*}", "commit_index", cr_json_number(last->index),
         "transactions", cr_json_number(last->log_size), "unproven_before",
         cr_json_number(the.unlogged), "unproven_after", cr_json_number(the.later), "proven", proven,
-        "balances", the.books.balances, "retired", the.is_retired ? json_true() : NULL));
+        "unproven_movements", cr_json_number(the.books.movements), "retired",
+        the.is_retired ? json_true() : NULL));
 }
 
 static void print_text(const struct cr_summary *last)
@@ -176,6 +183,9 @@ static void print_text(const struct cr_summary *last)
                    mark->is_opening ? "opens with" : "explains", mark->balance, id,
                    mark->summary.index);
     }
+    if (the.books.movements > 0)
+        printf("  not proven one by one, only in these sums: %" PRIu64 " movements\n",
+               the.books.movements);
     if (the.unlogged > 0)
         printf("  not proven: the first %" PRIu64 " transactions, of protocol 1\n", the.unlogged);
     if (the.later > 0) printf("  not proven: %" PRIu64 " lines of later commits\n", the.later);

@@ -16,6 +16,7 @@ static int run_receipt_renew(const struct cr_command *command, int words, char *
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &query.words);
     if (code >= 0) return code;
     code = cr_cli_receipt_load(query.words.list[0], NULL, &old);
+    if (code == CR_EXIT_OK) (void)cr_cli_trust_load(order.trust_flag, true, &order.trust, &code);
     if (code == CR_EXIT_OK) code = cr_cli_urls(&query.nodes, &query.urls);
     if (code == CR_EXIT_OK) code = cr_cli_receipt_prepare(&order);
     order.renews = &old;

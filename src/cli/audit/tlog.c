@@ -15,6 +15,7 @@ struct seen {
     const char *source;
     char *note;
     struct cr_tree_head head;
+    bool is_of_earlier_era;
 };
 
 static struct {
@@ -37,14 +38,21 @@ static bool read_head(struct cr_reader *in, struct cr_tree_head *out)
 static int add_last_run(void)
 {
     struct cr_text_file file;
+    struct cr_quorum quorum;
+    char why[CR_JSON_WHY_BYTES];
     if (!cr_text_file_open(the.state, CR_NOTE_BYTES_MAX, &file))
         return errno == ENOENT ? CR_EXIT_OK
                                : cr_cli_fail(CR_EXIT_USAGE, "%s: %s", the.state, strerror(errno));
     struct cr_reader in = cr_reader_of((const uint8_t *)file.text, file.count);
     the.seen[the.count++] = (struct seen){.source = the.state, .note = file.text};
-    if (read_head(&in, &the.seen[0].head)) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE, "%s has no tree head of this chain; name another file",
-                       the.state);
+    if (!read_head(&in, &the.seen[0].head))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s has no tree head of this chain; name another file",
+                           the.state);
+    the.seen[0].is_of_earlier_era =
+        cr_trust_check(&the.trust, &the.seen[0].head, (struct cr_moment){0}, &in, &quorum, why) ==
+            CR_OK &&
+        quorum.kept_commit != UINT64_MAX;
+    return CR_EXIT_OK;
 }
 
 static int add_node(uint32_t node)
@@ -61,6 +69,7 @@ static int add_node(uint32_t node)
         const bool is_signed = read_head(&in, &seen->head) &&
                                cr_trust_check(&the.trust, &seen->head, (struct cr_moment){0}, &in,
                                               &quorum, fault) == CR_OK;
+        seen->is_of_earlier_era = is_signed && quorum.kept_commit != UINT64_MAX;
         seen->note = is_signed ? strdup(call->reply.body) : NULL;
         if (seen->note == NULL) code = CR_EXIT_UNKNOWN;
         (void)cr_client_fail(why, CR_OK, "%s: %s", seen->source, fault);
@@ -119,11 +128,11 @@ static int keep_evidence(const struct seen *earlier, const struct seen *later, j
     (void)snprintf(path, sizeof path, "%s.evidence-%" PRIu64, the.state, cr_wall_ms());
     const bool is_kept = cr_cli_save_json(path, json, cr_cli_write_new) == CR_EXIT_OK;
     json_decref(json);
-    return cr_cli_fail(
-        CR_EXIT_VERIFICATION,
-        "quorums have signed two histories: the log of %s does not continue that of %s%s%s",
-        later->source, earlier->source, is_kept ? "; the evidence is in " : "",
-        is_kept ? path : "");
+    return cr_cli_fail(CR_EXIT_VERIFICATION, "%s: the log of %s does not continue that of %s%s%s",
+                       earlier->is_of_earlier_era ? "a recovery has abandoned transactions"
+                                                  : "quorums have signed two histories",
+                       later->source, earlier->source, is_kept ? "; the evidence is in " : "",
+                       is_kept ? path : "");
 }
 
 static int compare(const struct seen *small, const struct seen *large)
@@ -172,8 +181,9 @@ static int compare_all(uint32_t first_node)
         if (the.seen[i].head.size >= largest->head.size) largest = &the.seen[i];
     for (uint32_t i = 0; i < the.count && code != CR_EXIT_VERIFICATION; i++) {
         const struct seen *seen = &the.seen[i];
-        const bool has_shrunk = seen->head.size < largest->head.size &&
-                                times_of(seen).first_s > times_of(largest).last_s;
+        const bool is_later = times_of(seen).first_s > times_of(largest).last_s ||
+                              (largest->is_of_earlier_era && !seen->is_of_earlier_era);
+        const bool has_shrunk = seen->head.size < largest->head.size && is_later;
         const int one = has_shrunk ? keep_evidence(largest, seen, NULL) : compare(seen, largest);
         if (one != CR_EXIT_OK) code = one;
     }

@@ -293,23 +293,41 @@ static int jump_to(uint32_t node, const struct cr_trusted_epoch *trusted)
     return code;
 }
 
-/* The era before is followed as far as certificates lead. They lead nowhere if the file ends with
- * an epoch that was abandoned. */
+/* A recovery that excludes nobody keeps the stakes and keys of the last kept epoch. */
+static bool continues_newest(uint64_t era_before)
+{
+    struct cr_epoch_chain *same = &the.trial;
+    *same = the.job->chain;
+    same->epoch = cr_max(era_before, CR_GENESIS_EPOCH);
+    json_t *stakes = stakes_of(same);
+    const bool is_same = json_equal(stakes, json_object_get(cr_trust_newest(the.job), "stakes"));
+    json_decref(stakes);
+    return is_same;
+}
+
+/* Nothing later can add to the era before, so every node leads as far in it as its certificates
+ * go. They lead nowhere if the file ends with an epoch that was abandoned. */
 static int enter_era(uint32_t node, const struct cr_trusted_epoch *before,
                      const struct cr_trusted_epoch *trusted)
 {
-    if (jump_to(node, before) == CR_EXIT_OK) {
+    for (uint32_t each = 0; each < the.job->urls.count; each++) {
+        if (jump_to(each, before) != CR_EXIT_OK) continue;
         add_committee();
-        while (have_lists() && walk(node, the.through) == CR_EXIT_OK)
+        while (have_lists() && walk(each, the.through) == CR_EXIT_OK)
             continue;
     }
     const int code = jump_to(node, trusted);
     if (code != CR_EXIT_OK) return code;
-    if (keeps_earlier_eras(cr_era_start(before->number)))
-        end_earlier_eras();
-    else
+    if (!keeps_earlier_eras(cr_era_start(before->number))) {
         json_array_clear(the.job->committees);
-    return CR_EXIT_OK;
+        return CR_EXIT_OK;
+    }
+    end_earlier_eras();
+    if (json_array_size(the.job->committees) == 0 || continues_newest(cr_era_start(before->number)))
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_OK,
+                       "warning: no node proves the last validators before the recovery; make "
+                       "the file anew with more nodes, or renew the receipts of that time");
 }
 
 /* Passes the epochs of --trusted, or else goes to that of the file. */

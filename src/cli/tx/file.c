@@ -157,17 +157,17 @@ static bool has_value(const struct cr_receipt *r)
     return false;
 }
 
-/* Adds the receipt beside this one, if there is any. */
-static int add_companion(const char *path, const char *ending, const struct cr_trust *trust,
-                         struct cr_receipt *receipt)
+/* Adds the receipt beside this one, if there is any. The file is proven without it. */
+static void add_companion(const char *path, const char *ending, const struct cr_trust *trust,
+                          struct cr_receipt *receipt)
 {
     static struct cr_receipt other;
     char beside[CR_PATH_BYTES_MAX + 32];
     (void)snprintf(beside, sizeof beside, "%s%s", path, ending);
-    if (access(beside, F_OK) != 0) return CR_EXIT_OK;
-    const int code = cr_cli_receipt_load(beside, trust, &other);
-    if (code != CR_EXIT_OK || cr_receipt_add(receipt, &other)) return code;
-    return cr_cli_fail(CR_EXIT_VERIFICATION, "%s: %s", beside, receipt->why);
+    if (access(beside, F_OK) != 0) return;
+    if (cr_cli_receipt_load(beside, trust, &other) != CR_EXIT_OK ||
+        !cr_receipt_add(receipt, &other))
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: %s proves nothing, and is left out", beside);
 }
 
 static int check_receipt(const char *path, const struct cr_trust *trust, struct cr_receipt *out)
@@ -181,8 +181,10 @@ static int check_receipt(const char *path, const struct cr_trust *trust, struct 
     if (code == CR_EXIT_OK && !has_value(out))
         return cr_cli_fail(CR_EXIT_VERIFICATION, "%s does not show that this file was recorded",
                            path);
-    if (code == CR_EXIT_OK) code = add_companion(path, CR_PUT_ENDING, trust, out);
-    return code == CR_EXIT_OK ? add_companion(path, CR_DATE_ENDING, trust, out) : code;
+    if (code != CR_EXIT_OK) return code;
+    add_companion(path, CR_PUT_ENDING, trust, out);
+    add_companion(path, CR_DATE_ENDING, trust, out);
+    return CR_EXIT_OK;
 }
 
 static int run_file_check(const struct cr_command *command, int words, char **word)

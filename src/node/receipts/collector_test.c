@@ -110,6 +110,7 @@ static void only_right_answers_count(void **state)
     assert_null(ask(2));
     assert_null(take(3, answer(3, keys[1], 0, &summary)));
     assert_null(take(3, answer(3, keys[3], 1000000000, &summary)));
+    assert_int_equal(endorsements.count, 2);
     const size_t count = answer(3, keys[3], 0, &summary), in_key = count - 100, in_signature = 300;
     frame[in_key] ^= 1;
     assert_null(take(3, count));

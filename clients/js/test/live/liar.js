@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A node that passes transactions on and calls them expired, skips all events, invents changes of
-// the validators, and cuts receipts.
+// the validators, hides their times, and cuts receipts.
 import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 
@@ -13,6 +13,7 @@ createServer(async (request, response) => {
   if (body) text = text.replace(/"state".*/, '"state":"expired","result":"expired"}]}');
   if (url.startsWith("/v1/events")) text = '{"events":[],"next":"99999999999.0","era":0}';
   if (url.startsWith("/v1/committees")) text = '{"changes":[2,3,4000],"through":5000}';
+  if (url.startsWith("/v1/epochs")) text = text.replace('"summary"', '"hidden"');
   if (url.includes("receipt")) text = text.replace(/—.*\n$/, "");
   response
     .writeHead(body ? 200 : answer.status, {

@@ -152,7 +152,7 @@ class Network:
     def is_whole(self, node, epoch):
         """The guide for incidents waits for this before the next disk may go."""
         status = node.status()
-        if status.get("epoch", 0) < epoch or not (status["ready"] or status.get("following")):
+        if status.get("epoch", 0) < epoch or not (status.get("ready") or status.get("following")):
             return False
         has_history = node.prunes or status["first_commit"] == 1
         return has_history and not status.get("lacks_certificates") and not status.get("lacks_cosigner_keys")

@@ -111,14 +111,14 @@ static void print_writer(const struct cr_receipt *r)
 {
     char id[2 * CR_HASH_BYTES + 1];
     cr_hex_encode(r->put_by.bytes, CR_HASH_BYTES, id);
-    if (cr_receipt_has_writer(r))
+    if (cr_receipt_has_writer(r)) {
         printf("  written by account %s\n", id);
-    else if (r->put_commit > 0)
-        printf("  writer not proven: account %s put this value in commit %" PRIu64
-               ", before the last change\n",
-               id, r->put_commit);
-    else
+    } else if (r->put_commit > 0) {
+        printf("  writer not proven: account %s put this value in commit %" PRIu64 "\n", id,
+               r->put_commit);
+    } else {
         puts("  writer not proven: the owner may have been given this record");
+    }
 }
 
 static void print_record(const struct cr_receipt *r)

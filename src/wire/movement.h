@@ -64,7 +64,7 @@ static inline struct cr_movements cr_movements_read(struct cr_reader *in, size_t
     in->bad |= count == 0 || count > CR_MOVEMENTS_MAX;
     const struct cr_movements list = {cr_read_bytes(in, count * CR_MOVEMENT_BYTES),
                                       (uint32_t)count};
-    for (uint32_t i = 0; !in->bad && i < list.count; i++) {
+    for (uint32_t i = 0; list.bytes && !in->bad && i < list.count; i++) {
         const struct cr_movement movement = cr_movement_at(list, i);
         in->bad = movement.kind < CR_MOVEMENT_FEE || movement.kind >= CR_MOVEMENT_KINDS_END ||
                   movement.amount == 0 || movement.amount > INT64_MAX;

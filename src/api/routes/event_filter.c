@@ -175,9 +175,10 @@ bool cr_event_filter_takes(const struct cr_event_filter *f, const struct cr_hist
     const bool moves = has_movement(f, tx->movements);
     if (moves && cr_event_filter_names(f, "movement")) return true; /* a rejected one pays a fee */
     cr_applied_begin(&applied, &tx->tx, f->with_rejected ? NULL : tx->ops);
-    while (cr_applied_next(&applied))
+    while (cr_applied_next(&applied)) {
         if (has_type(f, &applied.op) && has_prefix(f, &applied.op) &&
             (moves || has_account(f, &applied)))
             return true;
+    }
     return false;
 }

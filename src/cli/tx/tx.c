@@ -235,10 +235,11 @@ static int add_receipt(struct submit *s, const struct cr_tx *tx, const struct cr
     s->receipt.id = &tx->id;
     s->receipt.state = end->delivery;
     if (cr_cli_receipt_fetch(&s->urls, &s->receipt) == CR_EXIT_OK) return code;
-    if (s->receipt.is_found && s->receipt.is_dated)
+    if (s->receipt.is_found && s->receipt.is_dated) {
         return cr_cli_fail(CR_EXIT_UNKNOWN,
                            "its receipt has no date yet; do not repeat the command, but use "
                            "'creto tx receipt --dated'");
+    }
     return cr_cli_fail(CR_EXIT_UNKNOWN, "there is no receipt for this outcome yet; %s",
                        s->pending.fd >= 0
                            ? "run the same command again, which sends nothing new"

@@ -122,10 +122,11 @@ static void a_lost_transaction_is_voided(void **state)
         struct cr_record record;
         world_set_validators(world, 4, 10);
         world_set_protocol(world, protocol);
-        assert_int_equal(put_with_ttl(chain_start(world), 2 * WORLD_TTL), CR_RESULT_TTL_TOO_LONG);
+        assert_int_equal(put_with_ttl(chain_start(world), UINT64_C(2) * WORLD_TTL),
+                         CR_RESULT_TTL_TOO_LONG);
         begin_era(world, 0);
         const uint64_t lost_id = world->client_id;
-        assert_int_equal(put_with_ttl(world, 2 * WORLD_TTL),
+        assert_int_equal(put_with_ttl(world, UINT64_C(2) * WORLD_TTL),
                          protocol == CR_PROTOCOL_3 ? CR_RESULT_VOIDED : CR_RESULT_TTL_TOO_LONG);
         assert_false(cr_ledger_find_record(&world->host.state, (const uint8_t *)"day", 3, &record));
         for (uint32_t i = 1; i < WORLD_TTL; i++)

@@ -248,7 +248,8 @@ struct cr_movements cr_state_reader_movements(struct cr_state_reader *reader,
     struct cr_reader in = cr_reader_of(value.bytes, value.count);
     (void)cr_read_le(&in, 8);
     const struct cr_movements list = cr_movements_read(&in, value.count / CR_MOVEMENT_BYTES);
-    if (!decoded(reader, cr_reader_end(&in) == CR_OK)) return (struct cr_movements){0};
+    if (!decoded(reader, cr_reader_end(&in) == CR_OK) || !list.bytes)
+        return (struct cr_movements){0};
     return (struct cr_movements){memcpy(out, list.bytes, cr_movements_bytes(list)), list.count};
 }
 

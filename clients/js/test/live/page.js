@@ -98,5 +98,17 @@ test("the live page", async (context) => {
     await creto("localnet", "restart", "3");
     await sees("#health", "live");
   });
+
+  await context.test("takes a second receipt, and what is expected", async () => {
+    await drop("record", await client.recordReceipt(nasty));
+    await sees("#verdict", "not proven");
+    await drop("record.put", receipt);
+    await page.fill("#expect", `sender=${key.account}`);
+    await page.keyboard.press("Enter");
+    await sees("#verdict", /^Proven: the record was present/);
+    await page.fill("#expect", `sender=${"0".repeat(64)}`);
+    await page.keyboard.press("Enter");
+    await sees("#verdict", "expected");
+  });
   assert.deepEqual(faults, []);
 });

@@ -146,7 +146,8 @@ class Network:
         keeper = self.keeper()
         newest = wait_until("there is a certificate", lambda: keeper.get("/v1/epochs/latest"))
         node.configure(f"{newest['epoch']}:{newest['origin']}")
-        creto("epoch", "show", "--proof", "--out", "epochs.json", "--api", keeper.url)
+        wait_until("the certificates are complete", lambda: attempt(
+            "epoch", "show", "--proof", "--out", "epochs.json", "--api", keeper.url).returncode == 0)
         node.run("init", "--epochs", "epochs.json")
 
     def is_whole(self, node, epoch):

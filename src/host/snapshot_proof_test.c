@@ -113,6 +113,8 @@ static void a_recovery_counts_only_if_it_is_trusted(void **state)
         CR_ERA_EPOCHS, cr_epoch_origin(&world->genesis.id, &world_head(world)->epoch)};
     assert_int_equal(cr_snapshot_proof_check(&checker, &from, &again, &to, &head),
                      CR_PROOF_COMPLETE);
+    /* For whoever trusts a later epoch, this snapshot is of no use. */
+    assert_false(cr_snapshot_proof_write(&prover, world_head(world), 1, CR_ERA_EPOCHS + 1, &out));
     world_close(world);
 }
 

@@ -59,7 +59,7 @@ must 'the stake changes' has_stake 2
 check 'an honest node gets no warning' eval '! trust . 2>&1 | grep warning'
 check 'a hidden change is named' fails_with 0 'leaves out' trust '(.changes // empty) = []'
 check 'and found' equal "$(stakes)" '[1,2]'
-check 'an invented one is named' fails_with 0 invents trust '(.changes // empty) += [.through]'
+check 'an invented one is named' fails_with 0 invents trust '(.changes // empty) |= . + [.[0] + 1]'
 check 'another stake is refused' fails_with 4 'proves nothing' trust "($validator.stake // empty) += 1"
 must 'the stake changes back' has_stake 1
 rm -f trust.json && echo '(.changes // empty) = []' >lie

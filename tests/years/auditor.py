@@ -62,7 +62,7 @@ class Auditor:
         commit = self.network.keeper().status()["commit_index"]
         self.network.ask("put", "followed", "lost", "--key", "decider.key")
         event = self.network.ask("watch", "--after", f"{commit}.0", "--limit", 1)
-        return self.payments, json.loads(event)["event_id"]
+        return self.payments, json.loads(event)["resume"]
 
     def check_loss(self, lost):
         number, event_id = lost

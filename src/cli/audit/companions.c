@@ -60,7 +60,7 @@ void cr_cli_receipt_add_put(struct cr_urls *urls, struct cr_receipt_order *order
 }
 
 /* Any receipt of a later state will do, so it asks for a record that need not exist. */
-int cr_cli_receipt_add_date(struct cr_urls *urls, struct cr_receipt_order *order)
+static int add_date(struct cr_urls *urls, struct cr_receipt_order *order)
 {
     static const struct cr_record_key key = {.bytes = "creto/date", .count = 10};
     const uint64_t until_us = cr_now_us() + DATING_WAIT_US;
@@ -75,4 +75,10 @@ int cr_cli_receipt_add_date(struct cr_urls *urls, struct cr_receipt_order *order
     }
     CR_ASSERT(cr_receipt_add(&order->receipt, &the.order.receipt));
     return CR_EXIT_OK;
+}
+
+int cr_cli_receipt_fetch_dated(struct cr_urls *urls, struct cr_receipt_order *order)
+{
+    const int code = cr_cli_receipt_fetch(urls, order);
+    return code == CR_EXIT_OK && order->is_dated ? add_date(urls, order) : code;
 }

@@ -214,9 +214,7 @@ int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
         order->is_found = status == 200 && code == CR_EXIT_OK;
         if (order->is_found) code = save(urls, order, text_of(order, &call->reply));
         cr_call_free(call);
-        if (order->is_found)
-            return code == CR_EXIT_OK && order->is_dated ? cr_cli_receipt_add_date(urls, order)
-                                                         : code;
+        if (order->is_found) return code;
         if (weight_of(status) < weight_of(told_status)) continue;
         memcpy(told, why, sizeof told);
         told_status = status;

@@ -47,8 +47,11 @@ int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order);
 /* Reads the file of a receipt. Without `trust` its signatures are not checked. */
 int cr_cli_receipt_load(const char *path, const struct cr_trust *trust, struct cr_receipt *out);
 
-/* companions.c: after the fetch. The history may no longer have the PUT of a record. */
+/* ---- companions.c ---- */
+
+/* The fetch, and then that of FILE.date if the order `is_dated`. */
+int cr_cli_receipt_fetch_dated(struct cr_urls *urls, struct cr_receipt_order *order);
+/* After the fetch. The history may no longer have the PUT of a record. */
 void cr_cli_receipt_add_put(struct cr_urls *urls, struct cr_receipt_order *order);
-int cr_cli_receipt_add_date(struct cr_urls *urls, struct cr_receipt_order *order);
 
 #endif

@@ -18,15 +18,6 @@ static struct {
     json_t *before; /* the file that is updated */
 } given;
 
-int cr_trust_get(struct cr_trust_job *job, uint32_t node, const char *path, json_t **out)
-{
-    struct cr_call *call;
-    const int code = cr_cli_get_from(&job->urls, node, path, &call, job->why);
-    *out = code == CR_EXIT_OK ? cr_call_parse(&call->reply) : NULL;
-    cr_call_free(call);
-    return code;
-}
-
 static int check_chain(struct cr_trust_job *job, uint32_t node)
 {
     struct cr_client_chain chain;

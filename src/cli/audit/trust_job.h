@@ -36,7 +36,16 @@ void cr_trust_name_signer(const char *name, const struct cr_public_key *key, uin
                           char out[CR_SIGNER_BYTES]);
 
 /* These ask one node, and return an exit code. They leave a failure in job->why. */
-int cr_trust_get(struct cr_trust_job *job, uint32_t node, const char *path, json_t **out);
+static inline int cr_trust_get(struct cr_trust_job *job, uint32_t node, const char *path,
+                               json_t **out)
+{
+    struct cr_call *call;
+    const int code = cr_cli_get_from(&job->urls, node, path, &call, job->why);
+    *out = code == CR_EXIT_OK ? cr_call_parse(&call->reply) : NULL;
+    cr_call_free(call);
+    return code;
+}
+
 int cr_trust_add_epochs(struct cr_trust_job *job, uint32_t node); /* trust_epochs.c */
 int cr_trust_add_keys(struct cr_trust_job *job, uint32_t node);   /* trust_keys.c */
 

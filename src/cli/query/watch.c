@@ -138,7 +138,8 @@ static int print_page(const json_t *page)
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
         if (!read_later(event, "id", &place)) continue;
-        json_t *line = json_pack("{s:s, s:o}", "event", cr_client_text(event, "event"), "event_id",
+        json_t *line = json_pack("{s:s, s:s, s:o}", "event", cr_client_text(event, "event"),
+                                 "event_id", cr_client_text(event, "id"), "resume",
                                  json_sprintf("%" PRIu64 ".%" PRIu32 ".%" PRIu64, place.commit,
                                               place.position, the.era));
         json_object_update_missing(line, json_object_get(event, "data"));

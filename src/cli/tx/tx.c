@@ -234,7 +234,7 @@ static int add_receipt(struct submit *s, const struct cr_tx *tx, const struct cr
         return code; /* its place is kept for one that shows the effect */
     s->receipt.id = &tx->id;
     s->receipt.state = end->delivery;
-    if (cr_cli_receipt_fetch(&s->urls, &s->receipt) == CR_EXIT_OK) return code;
+    if (cr_cli_receipt_fetch_dated(&s->urls, &s->receipt) == CR_EXIT_OK) return code;
     if (s->receipt.is_found && s->receipt.is_dated) {
         return cr_cli_fail(CR_EXIT_UNKNOWN,
                            "its receipt has no date yet; do not repeat the command, but use "

@@ -32,8 +32,10 @@ static uint64_t youngest_ms(const struct cr_sim *sim, const struct cr_sim_body *
     uint64_t ms = 0;
     while (cr_payload_next(&payload, &tx, &tx_bytes)) {
         const uint32_t number = cr_sim_clients_find(sim, tx, tx_bytes);
-        if (number == CR_MAP_NONE || sim->clients.txs[number].of_process) continue;
-        ms = cr_max(ms, CR_SIM_EPOCH_MS + sim->clients.txs[number].submit_us / 1000);
+        if (number == CR_MAP_NONE) continue;
+        const struct cr_client_tx *known = &sim->clients.txs[number];
+        if (!known->of_process && !known->is_leaked)
+            ms = cr_max(ms, CR_SIM_EPOCH_MS + known->submit_us / 1000);
     }
     return ms;
 }

@@ -267,8 +267,9 @@ static void send_orphans(struct cr_sim_node *node, uint32_t peer, const struct c
     const struct cr_sim_clients *clients = &node->sim->clients;
     if (entry == NULL || clients->txs_count == 0) return;
     struct cr_prng prng = chance(node, peer, CR_FAULT_ORPHAN);
-    const struct cr_client_tx *tx = &clients->txs[cr_prng_below(&prng, clients->txs_count)];
+    struct cr_client_tx *tx = &clients->txs[cr_prng_below(&prng, clients->txs_count)];
     if (tx->of_process) return; /* it may be none */
+    tx->is_leaked |= tx->submit_us > node->sim->now_us;
     cr_act(CR_FAULT_ORPHAN, 0);
     for (uint32_t i = 0; i < entry->value; i++)
         send_unasked(node, peer,

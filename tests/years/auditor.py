@@ -76,7 +76,9 @@ class Auditor:
     def trust(self, *words, recoveries):
         trusted = ["--trusted", ",".join(recoveries)] if recoveries else []
         done = self.ask("trust", *words, "--genesis", "genesis.json", *trusted)
-        self.expect("honest nodes give a warning", "warning" not in done.stderr, done.stderr)
+        # A backup can end with the first commit of an epoch, whose certificate a recovery then loses.
+        warnings = [line for line in done.stderr.splitlines() if "warning" in line and "last validators" not in line]
+        self.expect("honest nodes give a warning", not warnings, done.stderr)
         return self.expect_code("no trust file is made", done)
 
     def check_receipt(self, receipt, signed_ms):

@@ -78,7 +78,7 @@ enum cr_certify_refusal {
 
 struct cr_certify_stats {
     uint64_t certified;         /* certificates of all epochs up to here are stored */
-    bool is_behind;             /* it lacks older ones that a member may have, of any era */
+    bool is_behind;             /* older ones are missing that a member may have */
     uint64_t conflicts;         /* validators that have signed two ends of one epoch */
     struct cr_authors differed; /* validators that have signed another end or made another commit */
     uint64_t verified;          /* signatures of votes that were verified, alone or in a

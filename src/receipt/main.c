@@ -164,7 +164,7 @@ static bool lacks_transaction(const struct cr_receipt *receipt)
     return receipt->kind == CR_TREE_OF_LOG && receipt->tx.ops_count == 0;
 }
 
-/* `tx` may be empty. If there are several receipts, it is of the one that lacks it. */
+/* `tx` may be empty. If there are several receipts, it belongs to the one without its own. */
 static void check_receipt(const char *path, struct file tx, const struct cr_trust *trust,
                           struct cr_receipt *out)
 {

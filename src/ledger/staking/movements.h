@@ -5,7 +5,7 @@
 
 #include "ledger/context.h"
 
-/* Whoever undoes writes sets `count` back, too. */
+/* Code that undoes writes must also reset `count`. */
 struct cr_movement_notes {
     uint32_t count;
     uint8_t bytes[CR_MOVEMENTS_BYTES_MAX];

@@ -196,7 +196,7 @@ const struct cr_metric cr_metrics[] = {
     {.help = "Epochs and protocol"},
     {"creto_epoch_certified", "This node has the certificates of all epochs up to this one.",
      ONE(node.certify.certified)},
-    {"creto_lacks_certificates", "1 while this node lacks old certificates that a member may have.",
+    {"creto_lacks_certificates", "1 while old certificates are missing that a member may have.",
      ONE(node.status.lacks_certificates)},
     {"creto_lacks_cosigner_keys", "1 until this node has fetched the cosigner keys of a quorum.",
      ONE(node.status.lacks_cosigner_keys)},

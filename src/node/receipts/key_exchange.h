@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* key_exchange.h: fetches the cosigner keys that peers have and this node lacks, so that old
+/* key_exchange.h: fetches the cosigner keys that only other nodes have yet, so that old
  * receipts outlive every single disk (docs/spec/receipts.md). One thread; no clock and no
  * network. */
 #ifndef CR_NODE_RECEIPTS_KEY_EXCHANGE_H
@@ -16,7 +16,7 @@ struct cr_key_exchange {
     struct cr_endorsements *keys;
     struct cr_authors pending;  /* peers whose lists are being read */
     struct cr_authors spoiled;  /* of these: one of their keys could not be kept */
-    struct cr_authors compared; /* a whole list of theirs had nothing that this node lacks now */
+    struct cr_authors compared; /* this node has every key of their lists */
     uint32_t positions[CR_VALIDATORS_MAX];
 };
 

@@ -10,7 +10,7 @@
 
 /* ---- checking ---- */
 
-/* Also mends the tiles, which a backup or an older program may have left out. */
+/* Also restores the tiles, which a backup or an older program may have left out. */
 static enum cr_err verify(struct cr_history *h, struct cr_commit_range range,
                           struct cr_piece_check *check)
 {

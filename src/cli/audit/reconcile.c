@@ -178,10 +178,11 @@ static void print_text(const struct cr_summary *last)
            last->log_size);
     for (const struct mark *mark = the.marks; mark < the.marks + the.marks_count; mark++) {
         cr_hex_encode(mark->account.bytes, CR_HASH_BYTES, id);
-        if (mark->has_balance)
+        if (mark->has_balance) {
             printf("  %s %" PRIu64 " units of %s after commit %" PRIu64 "\n",
                    mark->is_opening ? "opens with" : "explains", mark->balance, id,
                    mark->summary.index);
+        }
     }
     if (the.books.movements > 0)
         printf("  not proven one by one, only in these sums: %" PRIu64 " movements\n",

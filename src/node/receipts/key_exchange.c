@@ -9,9 +9,9 @@
 _Static_assert(CR_KEYS_HEAD_BYTES + CR_KEYS_ITEMS_MAX * CR_KEYS_ITEM_BYTES <= CR_KEYS_BYTES_MAX,
                "an answer is no larger than a request");
 
-void cr_key_exchange_begin(struct cr_key_exchange *x, const struct cr_authors *peers)
+void cr_key_exchange_begin(struct cr_key_exchange *exchange, const struct cr_authors *peers)
 {
-    x->pending = cr_authors_or(x->pending, peers);
+    exchange->pending = cr_authors_or(exchange->pending, peers);
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -28,33 +28,33 @@ static struct cr_writer begin_frame(uint8_t *out, bool is_answer, uint32_t posit
     return frame;
 }
 
-size_t cr_key_exchange_request(const struct cr_key_exchange *x, uint32_t peer, uint8_t *out)
+size_t cr_key_exchange_request(const struct cr_key_exchange *exchange, uint32_t peer, uint8_t *out)
 {
-    struct cr_writer frame = begin_frame(out, false, x->positions[peer]);
-    const size_t count = cr_min(x->keys->count, CR_KEYS_IDS_MAX);
+    struct cr_writer frame = begin_frame(out, false, exchange->positions[peer]);
+    const size_t count = cr_min(exchange->keys->count, CR_KEYS_IDS_MAX);
     for (size_t i = 0; i < count; i++)
-        cr_write_bytes(&frame, &x->keys->items[i].id, CR_KEYS_ID_BYTES);
+        cr_write_bytes(&frame, &exchange->keys->items[i].id, CR_KEYS_ID_BYTES);
     qsort(out + CR_KEYS_HEAD_BYTES, count, CR_KEYS_ID_BYTES, compare_ids);
     return frame.position;
 }
 
 /* A peer whose ids are not sorted gets keys that it has. */
-size_t cr_key_exchange_answer(const struct cr_key_exchange *x,
+size_t cr_key_exchange_answer(const struct cr_key_exchange *exchange,
                               const struct cr_keys_message *request, uint8_t *out)
 {
     struct cr_writer frame = begin_frame(out, true, 0);
     struct cr_kept_key key;
     uint32_t at = request->position;
-    for (uint32_t sent = 0; at < x->keys->count && sent < CR_KEYS_ITEMS_MAX; at++) {
-        const struct cr_endorsed *item = &x->keys->items[at];
+    for (uint32_t sent = 0; at < exchange->keys->count && sent < CR_KEYS_ITEMS_MAX; at++) {
+        const struct cr_endorsed *item = &exchange->keys->items[at];
         if (bsearch(&item->id, request->items, request->count, CR_KEYS_ID_BYTES, compare_ids) ||
-            !cr_epochs_get_key(x->keys->file, item->number, &key))
+            !cr_epochs_get_key(exchange->keys->file, item->number, &key))
             continue;
         cr_write_le(&frame, key.seat, 2);
         cr_write_bytes(&frame, &key.endorsement, sizeof key.endorsement);
         sent++;
     }
-    if (at < x->keys->count) cr_store_le(out + 2, at, 4);
+    if (at < exchange->keys->count) cr_store_le(out + 2, at, 4);
     return frame.position;
 }
 
@@ -73,28 +73,29 @@ static bool has_held_seat(const struct cr_genesis *genesis, const struct cr_stat
 }
 
 /* False: it is forged, or of an epoch that this node has not reached, or the disk is full. */
-static bool keep(struct cr_key_exchange *x, const struct cr_kept_key *key,
+static bool keep(struct cr_key_exchange *exchange, const struct cr_kept_key *key,
                  const struct cr_state *state)
 {
     const struct cr_endorsement *e = &key->endorsement;
     return key->seat < CR_VALIDATORS_MAX && cr_eras_has(state, cr_load_le(e->era, sizeof e->era)) &&
-           has_held_seat(x->genesis, state, key) && cr_endorsement_is_valid(e, &x->genesis->id) &&
-           cr_endorsements_add(x->keys, key) != CR_ERR_FULL;
+           has_held_seat(exchange->genesis, state, key) &&
+           cr_endorsement_is_valid(e, &exchange->genesis->id) &&
+           cr_endorsements_add(exchange->keys, key) != CR_ERR_FULL;
 }
 
-void cr_key_exchange_take(struct cr_key_exchange *x, uint32_t peer,
+void cr_key_exchange_take(struct cr_key_exchange *exchange, uint32_t peer,
                           const struct cr_keys_message *answer, const struct cr_state *state)
 {
-    if (!cr_authors_has(&x->pending, peer)) return;
+    if (!cr_authors_has(&exchange->pending, peer)) return;
     for (size_t i = 0; i < answer->count; i++) {
         const uint8_t *item = answer->items + i * CR_KEYS_ITEM_BYTES;
         struct cr_kept_key key = {.seat = (uint32_t)cr_load_le(item, 2), .source = peer};
         memcpy(&key.endorsement, item + 2, sizeof key.endorsement);
-        if (!keep(x, &key, state)) cr_authors_add(&x->spoiled, peer);
+        if (!keep(exchange, &key, state)) cr_authors_add(&exchange->spoiled, peer);
     }
-    x->positions[peer] = answer->position;
+    exchange->positions[peer] = answer->position;
     if (answer->position > 0) return;
-    if (!cr_authors_has(&x->spoiled, peer)) cr_authors_add(&x->compared, peer);
-    cr_authors_remove(&x->spoiled, peer);
-    cr_authors_remove(&x->pending, peer);
+    if (!cr_authors_has(&exchange->spoiled, peer)) cr_authors_add(&exchange->compared, peer);
+    cr_authors_remove(&exchange->spoiled, peer);
+    cr_authors_remove(&exchange->pending, peer);
 }

@@ -1,23 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/access.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "config/address.h"
 #include "config/path.h"
-#include "config/text_file.h"
 #include "crypto/new_file.h"
 #include "http/tls.h"
 #include "os/clock.h"
 #include "os/thread.h"
 
-#define EXPIRED "api.certificate has expired: renew it, and send SIGHUP"
+#define EXPIRED "api.certificate, or an issuer in that file, has expired: renew it"
+
+enum { LOOK_US = 1000 * 1000 }; /* between two looks at the files */
 
 /* What the files say. NULL: not configured. */
 struct loaded {
@@ -28,6 +26,7 @@ struct loaded {
 struct cr_access {
     const struct cr_config *config;
     struct cr_hash own_token;
+    struct cr_renewal renewal;
     struct cr_thread thread; /* its lock protects the rest */
     struct loaded loaded;
     bool wants_reload, has_failed;
@@ -47,27 +46,6 @@ static void report(enum cr_log_level level, const char *event, const char *text)
 
 /* ---- files ---- */
 
-static bool load_tokens(const char *path, struct loaded *out, struct cr_config_failure *failure)
-{
-    struct cr_text_file file;
-    struct stat status;
-    const bool is_special =
-        stat(path, &status) == 0 && (!S_ISREG(status.st_mode) || (status.st_mode & S_IWOTH));
-    if (is_special || !cr_text_file_open(path, CR_TOKENS_FILE_BYTES_MAX, &file)) {
-        (void)snprintf(failure->text, sizeof failure->text, "api.tokens: %s: %s%s", path,
-                       is_special ? "it must be a file that other users cannot write"
-                                  : strerror(errno),
-                       !is_special && errno == ENOENT ? "; 'creto token new' makes it" : "");
-        return false;
-    }
-    out->tokens = malloc(sizeof *out->tokens);
-    const bool is_valid = out->tokens
-                              ? cr_tokens_parse(file.text, file.count, path, out->tokens, failure)
-                              : fail(failure, "out of memory");
-    cr_text_file_free(&file);
-    return is_valid;
-}
-
 /* Unload *out also after a failure. */
 static bool load(const struct cr_config *config, struct loaded *out,
                  struct cr_config_failure *failure)
@@ -79,7 +57,10 @@ static bool load(const struct cr_config *config, struct loaded *out,
         return fail(failure, "api.client_ca guards only the port of api.tls: set that, too");
     if (config->api_tls[0] && (!files.certificate[0] || !files.key[0]))
         return fail(failure, "api.tls needs api.certificate and api.key; see docs/guides/tls.md");
-    if (config->api_tokens[0] && !load_tokens(config->api_tokens, out, failure)) return false;
+    if (config->api_tokens[0]) {
+        out->tokens = cr_tokens_load("api.tokens", config->api_tokens, failure);
+        if (!out->tokens) return false;
+    }
     if (!config->api_tls[0]) return true;
     out->tls = cr_http_tls_new(&files, true, failure->text, sizeof failure->text);
     return out->tls != NULL;
@@ -143,18 +124,26 @@ static void reload(struct cr_access *access)
     unload(is_valid ? &old : &next);
 }
 
+static uint64_t stamp_of(const struct cr_config *config)
+{
+    const char *const paths[] = {config->api_certificate, config->api_key, config->api_client_ca,
+                                 config->api_tokens};
+    return cr_path_stamp(paths, CR_COUNT_OF(paths));
+}
+
 static void *run(void *context)
 {
     struct cr_access *access = context;
     cr_thread_lock(&access->thread);
     while (!access->thread.stopping) {
-        if (!access->wants_reload) {
-            cr_thread_wait(&access->thread);
+        if (!access->wants_reload && cr_thread_wait_until(&access->thread, cr_now_us() + LOOK_US))
             continue;
-        }
+        const bool is_wanted = access->wants_reload;
         access->wants_reload = false;
         cr_thread_unlock(&access->thread);
-        reload(access);
+        const uint64_t stamp = stamp_of(access->config);
+        if (is_wanted) access->renewal.loaded = stamp;
+        if (cr_renewal_is_due(&access->renewal, stamp) || is_wanted) reload(access);
         cr_thread_lock(&access->thread);
     }
     cr_thread_unlock(&access->thread);
@@ -203,14 +192,24 @@ static void warn_of_plain_port(const struct cr_config *config)
            "need no certificate. Set it to 127.0.0.1, and let clients use api.tls");
 }
 
+static void warn_of_any_host(const struct cr_config *config)
+{
+    if (config->api_tokens[0] || config->api_hosts[0]) return;
+    report(CR_LOG_LEVEL_WARN, "any-host",
+           "a web page in a browser on this machine could read the ledger: set api.hosts to "
+           "localhost and the names that your proxy sends, or to * to allow that");
+}
+
 bool cr_access_open(const struct cr_config *config, struct cr_access **out,
                     struct cr_config_failure *failure)
 {
     *out = NULL;
+    warn_of_any_host(config);
     if (!config->api_tls[0] && !config->api_tokens[0]) return cr_access_check(config, failure);
     struct cr_access *access = calloc(1, sizeof *access);
     if (!access) return fail(failure, "out of memory");
     access->config = config;
+    access->renewal.loaded = access->renewal.seen = stamp_of(config);
     cr_thread_init(&access->thread);
     if (!load(config, &access->loaded, failure) ||
         !(cr_thread_start(&access->thread, "cr-api-access", run, access) ||
@@ -244,9 +243,7 @@ enum cr_may cr_access_right(struct cr_access *access, const char *authorization,
 {
     struct cr_hash hash;
     if (!access || !access->config->api_tokens[0]) return CR_MAY_WRITE;
-    if (!authorization || strncasecmp(authorization, "Bearer ", 7) != 0) return CR_MAY_NOTHING;
-    const char *token = authorization + 7 + strspn(authorization + 7, " ");
-    if (token[0] == 0 || !cr_token_hash(token, &hash)) return CR_MAY_NOTHING;
+    if (!cr_token_of_header(authorization, &hash)) return CR_MAY_NOTHING;
     *client ^= (uint32_t)cr_load_le(hash.bytes, 4);
     if (cr_hash_equal(&hash, &access->own_token)) return CR_MAY_READ;
     cr_thread_lock(&access->thread);

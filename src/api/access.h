@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* access.h: the certificate, the authorities of clients and the tokens of a node
- * (docs/guides/tls.md). Any thread may use them while a thread of their own replaces them. */
+ * (docs/guides/tls.md). Any thread may use them while a thread of their own replaces them, which
+ * it does when their files change. */
 #ifndef CR_API_ACCESS_H
 #define CR_API_ACCESS_H
 
@@ -31,7 +32,7 @@ struct cr_access_figures cr_access_figures(struct cr_access *access);
 
 /* With api.tls. `context` is the access. NULL: out of memory. */
 struct ssl_st *cr_access_new_session(void *context);
-/* False: a reload has removed the authority of this client. */
+/* False: the certificate of this client has expired, or a reload has removed its authority. */
 bool cr_access_accepts(struct cr_access *access, const struct ssl_st *session);
 
 #endif

@@ -56,21 +56,29 @@ const char *cr_request_origin(struct cr_request *request)
     return NULL;
 }
 
+const char *cr_request_stale(const struct cr_request *request)
+{
+    static const char *const words[CR_STALE_NOT + 1] = {"starting", "cut-off", "behind", "halted"};
+    return words[atomic_load_explicit(&request->api->stale, memory_order_relaxed)];
+}
+
 static void add_usual_headers(struct cr_request *request, const char *type)
 {
     static const char *const levels[] = {"0", "1", "2", "3", "4"};
     struct cr_answer *answer = &request->answer;
-    const char *origin = cr_request_origin(request);
+    const char *origin = cr_request_origin(request), *stale = cr_request_stale(request);
     add_header(answer, "Content-Type", type);
     add_header(answer, "X-Content-Type-Options", "nosniff");
     add_header(answer, "Cache-Control", answer->may_be_cached ? "max-age=86400" : "no-store");
     add_header(answer, "Creto-Chain", request->api->chain);
     add_header(answer, "Creto-Level",
                levels[atomic_load_explicit(&request->api->level, memory_order_relaxed)]);
+    if (stale && !answer->may_be_cached) add_header(answer, "Creto-Stale", stale);
     if (answer->may_be_cached) add_header(answer, "Vary", "Origin");
     if (!origin) return;
     add_header(answer, "Access-Control-Allow-Origin", origin);
-    add_header(answer, "Access-Control-Expose-Headers", "Creto-Chain, Creto-Level, Retry-After");
+    add_header(answer, "Access-Control-Expose-Headers",
+               "Creto-Chain, Creto-Level, Creto-Stale, Retry-After");
 }
 
 static void count_time(struct cr_request *request)
@@ -151,6 +159,7 @@ static json_t *detail_json(char *text)
 /* Adds the headers that RFC 9110 calls for with some status codes. */
 static void add_headers(struct cr_answer *answer, const struct cr_problem *problem)
 {
+    add_header(answer, "Creto-Problem", problem->label); /* some clients drop the body of a 401 */
     if (problem->allow) add_header(answer, "Allow", problem->allow);
     if (problem->status == CR_HTTP_UNAUTHORIZED) {
         add_header(answer, "WWW-Authenticate",
@@ -242,7 +251,10 @@ static struct cr_problem pruned(uint64_t first_commit, const struct cr_hash *id)
 
 enum cr_served cr_answer_pruned(struct cr_request *request, uint64_t first_commit)
 {
+    const struct cr_api_backend *backend = &request->api->config.backend;
     const struct cr_problem problem = pruned(first_commit, NULL);
+    if (backend->fetches_history && backend->fetches_history(backend->context))
+        return cr_refuse_for_now(request, "This node still fetches that history");
     return cr_answer_problem(request, &problem,
                              "the history of this node begins with commit %" PRIu64
                              "; ask a node that has more of it",

@@ -89,6 +89,11 @@ void cr_api_set_level(struct cr_api *api, enum cr_degraded level)
     atomic_store_explicit(&api->level, level, memory_order_relaxed);
 }
 
+void cr_api_set_stale(struct cr_api *api, enum cr_stale stale)
+{
+    atomic_store_explicit(&api->stale, stale, memory_order_relaxed);
+}
+
 void cr_api_final(struct cr_api *api, const struct cr_api_result *results, uint32_t count)
 {
     cr_waiters_final(api->waiters, results, count);

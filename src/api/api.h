@@ -51,6 +51,15 @@ struct cr_node_peer_status {
     bool member, leads;
 };
 
+/* Why the other validators may have commits that this node does not show. */
+enum cr_stale {
+    CR_STALE_STARTING = 0,
+    CR_STALE_CUT_OFF,
+    CR_STALE_BEHIND,
+    CR_STALE_HALTED,
+    CR_STALE_NOT
+};
+
 /* What a node says about itself; a copy, taken under the node's lock. */
 struct cr_node_status {
     char chain[CR_NAME_BYTES_MAX + 1];
@@ -187,6 +196,8 @@ struct cr_api_backend {
     /* Has one signed; CR_NEWS_SIGNED follows. `summary` is NULL for the log. False: the state after
      * another commit comes first. */
     bool (*want_signed)(void *context, enum cr_tree_kind kind, const struct cr_summary *summary);
+    /* Whether the history before its floor is still being fetched. May be NULL. */
+    bool (*fetches_history)(void *context);
     bool has_receipts;
     struct cr_ledger_host trials;     /* checks signatures for /v1/trials; it has no state */
     const struct cr_genesis *genesis; /* borrowed, outlives the API */
@@ -203,6 +214,7 @@ struct cr_api_config {
     const char *tls;          /* the same; NULL: off */
     struct cr_access *access; /* borrowed; NULL: no TLS and no tokens */
     const char *origins;      /* api.origins; may be NULL */
+    const char *hosts;        /* api.hosts; NULL: any */
     bool has_page;
     uint32_t connections_max, streams_max;
     const char *version;
@@ -229,6 +241,9 @@ void cr_api_use_key(struct cr_api *api, const struct cr_secret_key *key);
 
 /* For the header Creto-Level of all answers. Any thread. */
 void cr_api_set_level(struct cr_api *api, enum cr_degraded level);
+
+/* The same for Creto-Stale. */
+void cr_api_set_stale(struct cr_api *api, enum cr_stale stale);
 
 /* Wakes the requests that wait for this. Any thread. */
 enum cr_news { CR_NEWS_EXECUTED = 1, CR_NEWS_SIGNED };

@@ -82,6 +82,15 @@ bool cr_param_part(const char **text, size_t *count, const char **part, size_t *
     return dot != NULL;
 }
 
+bool cr_param_key(struct cr_request *request, const char *prefix, struct cr_state_value *out)
+{
+    const struct cr_pair given = cr_request_find(request, CR_PARAMETERS, "key");
+    const char *key = given.value ? given.value : request->path + strlen(prefix);
+    const size_t count = given.value ? given.value_count : request->path_count - strlen(prefix);
+    *out = (struct cr_state_value){(const uint8_t *)key, (uint32_t)count};
+    return count > 0 && count <= CR_STATE_KEY_BYTES_MAX;
+}
+
 bool cr_param_id_between(const struct cr_request *request, const char *prefix, const char *suffix,
                          struct cr_hash *out)
 {

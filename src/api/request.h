@@ -8,6 +8,7 @@
 
 #include "api/api.h"
 #include "api/refusals.h"
+#include "api/shares.h"
 #include "api/transport.h"
 #include "api/wait.h"
 #include "api/work.h"
@@ -18,7 +19,6 @@
 
 enum {
     CR_BODY_BYTES_MAX = 1024 * 1024,
-    CR_BODIES_BYTES_MAX = 128 * 1024 * 1024, /* sum of all request bodies above 64 KiB */
     CR_TURN_US = 20 * 1000, /* after which a request leaves its thread to the next */
     CR_WAIT_SECONDS_MAX = 60,
     CR_COMMITS_PER_PAGE_MAX = 1000,
@@ -32,7 +32,8 @@ enum {
 struct cr_submitted {
     struct cr_wait_entry *wait; /* in the request's waiter */
     enum cr_submit answer;
-    bool malformed; /* its bytes do not decode: no id */
+    bool malformed;        /* its bytes do not decode: no id */
+    bool names_operations; /* the client wants their results */
     bool has_time;
     uint64_t timestamp_ms; /* of its commit */
 };
@@ -46,7 +47,10 @@ struct cr_request {
     const char *method;        /* NULL until its headers are there */
     uint8_t *body;             /* upload.c; owned */
     size_t body_count, body_max;
-    bool too_big, no_room; /* the rest of the body is read and thrown away */
+    size_t body_seen;      /* also what is not kept */
+    bool too_big, no_room; /* it is refused at once */
+    const char *fault;     /* why its head is malformed; NULL: it is not */
+    bool is_misdirected;   /* its host is not one of api.hosts */
     bool submits;
     uint32_t searches; /* for ids, in the history */
     bool counted;      /* counted as a waiting request */
@@ -67,7 +71,7 @@ struct cr_request {
     cr_serve *serve;
     enum cr_work_queue queue;
     uint32_t client;                /* a hash of its host and token */
-    bool is_lone;                   /* its client has no other read in this queue */
+    bool is_lone;                   /* a read whose client has no other in this queue */
     struct cr_state_reader *reader; /* of its queue; see cr_read_begin */
     bool at_work;                   /* its connection is suspended until it has an answer */
     bool failed;                    /* out of memory: the connection closes */
@@ -81,7 +85,7 @@ struct cr_api {
     struct cr_api_config config;
     char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* for the header Creto-Chain */
     struct cr_server *server;
-    _Atomic size_t bodies_bytes;
+    struct cr_shares bodies;
     struct cr_api_lane {
         struct cr_work *work;
         pthread_mutex_t lock; /* protects `reader`: while the node stops, listeners read too */
@@ -97,6 +101,7 @@ struct cr_api {
     _Atomic uint64_t requests[6]; /* by class of status: [2] counts 2xx */
     struct cr_refusals refusals;
     _Atomic uint32_t level; /* enum cr_degraded */
+    _Atomic uint32_t stale; /* enum cr_stale */
     _Atomic bool stopping;  /* only requests that were parked are still served */
 };
 
@@ -128,6 +133,8 @@ enum cr_served cr_request_yield(struct cr_request *request);
 
 /* ---- what the node says of itself (answer.c) ---- */
 void cr_request_node_status(struct cr_request *request, struct cr_node_status *out);
+/* Why its answers may be old, as in the header Creto-Stale. NULL: they are current. */
+const char *cr_request_stale(const struct cr_request *request);
 /* The outcome for something absent from our state: "unknown" if this node may be behind. */
 const char *cr_outcome_of_absence(struct cr_request *request);
 
@@ -135,6 +142,10 @@ const char *cr_outcome_of_absence(struct cr_request *request);
 
 /* The first one with this name, in upper or lower case. Its value is NULL if there is none. */
 struct cr_pair cr_request_find(struct cr_request *request, enum cr_pairs which, const char *name);
+/* The key of a record: the parameter `key`, which no proxy rewrites, or else what follows `prefix` in
+ * the path. False: it does not have 1 to 256 bytes. */
+bool cr_param_key(struct cr_request *request, const char *prefix, struct cr_state_value *out);
+#define CR_KEY_FORM "a key has 1 to 256 bytes, percent-encoded"
 /* The id that follows `prefix` in the path. False: it is not 64 hexadecimal digits. */
 bool cr_param_id(const struct cr_request *request, const char *prefix, struct cr_hash *out);
 /* The same for a path that ends with `suffix`. */
@@ -202,7 +213,7 @@ enum cr_served cr_refuse_for_now(struct cr_request *request, const char *title);
 enum cr_served cr_answer_missing(struct cr_request *request, const char *label, const char *what);
 /* The last commit that this node has pruned or skipped; 0: none. It may rise at any time. */
 uint64_t cr_request_floor(const struct cr_request *request);
-/* 410: the answer needs commits before `first_commit`. */
+/* 410: the answer needs commits before `first_commit`. 503 while the node still fetches them. */
 enum cr_served cr_answer_pruned(struct cr_request *request, uint64_t first_commit);
 /* 410: the outcome of this transaction is not known here. */
 enum cr_served cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id);

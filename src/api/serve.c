@@ -83,11 +83,13 @@ static bool is_path(const struct route *route, const struct cr_request *request)
            memcmp(request->path + request->path_count - end_count, end, end_count) == 0;
 }
 
-/* HEAD is answered like GET; the server leaves the body out. */
+/* HEAD is answered like GET; the server leaves the body out. HAProxy checks health by OPTIONS. */
 static bool is_method(const struct route *route, const char *method)
 {
     return strcmp(route->method, method) == 0 ||
-           (strcmp(route->method, "GET") == 0 && strcmp(method, "HEAD") == 0);
+           (strcmp(route->method, "GET") == 0 && strcmp(method, "HEAD") == 0) ||
+           (route->work == HEALTH && route->serve != cr_serve_page &&
+            strcmp(method, "OPTIONS") == 0);
 }
 
 static const struct route *find_route(const struct cr_request *request)
@@ -259,10 +261,22 @@ static bool has_access(struct cr_request *request, uint32_t *client, enum cr_ser
     return false;
 }
 
-/* Both refusals come before a byte of the body is read. */
+static enum cr_served refuse_host(struct cr_request *request)
+{
+    static const struct cr_problem problem = {.status = CR_HTTP_MISDIRECTED_REQUEST,
+                                              .label = "unknown-host",
+                                              .title = "Misdirected request",
+                                              .outcome = "unknown"};
+    return cr_answer_problem(request, &problem,
+                             "name this node by its address, or add the host name to api.hosts");
+}
+
+/* These refusals come before a byte of the body is read. */
 enum cr_served cr_request_begin(struct cr_request *request)
 {
     enum cr_served served;
+    if (request->fault) return cr_answer_malformed(request, request->fault);
+    if (request->is_misdirected) return refuse_host(request);
     if (!has_access(request, &request->client, &served)) return served;
     request->submits = right_needed(request) == CR_MAY_WRITE;
     const char *length = cr_request_find(request, CR_HEADERS, "Content-Length").value;

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/tokens.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
 
 #include <openssl/evp.h>
 
@@ -64,6 +68,29 @@ bool cr_tokens_parse(const char *text, size_t count, const char *path, struct cr
     return true;
 }
 
+struct cr_tokens *cr_tokens_load(const char *setting, const char *path,
+                                 struct cr_config_failure *failure)
+{
+    struct cr_text_file file;
+    struct stat status;
+    const bool is_special =
+        stat(path, &status) == 0 && (!S_ISREG(status.st_mode) || (status.st_mode & S_IWOTH));
+    if (is_special || !cr_text_file_open(path, CR_TOKENS_FILE_BYTES_MAX, &file)) {
+        (void)snprintf(failure->text, sizeof failure->text, "%s: %s: %s%s", setting, path,
+                       is_special ? "it must be a file that other users cannot write"
+                                  : strerror(errno),
+                       !is_special && errno == ENOENT ? "; 'creto token new' makes it" : "");
+        return NULL;
+    }
+    struct cr_tokens *tokens = malloc(sizeof *tokens);
+    if (!tokens) (void)snprintf(failure->text, sizeof failure->text, "out of memory");
+    const bool is_valid = tokens && cr_tokens_parse(file.text, file.count, path, tokens, failure);
+    cr_text_file_free(&file);
+    if (is_valid) return tokens;
+    free(tokens);
+    return NULL;
+}
+
 void cr_token_new(char out[CR_TOKEN_TEXT_BYTES])
 {
     uint8_t bytes[CR_TOKEN_TEXT_BYTES / 2];
@@ -74,6 +101,13 @@ void cr_token_new(char out[CR_TOKEN_TEXT_BYTES])
 bool cr_token_hash(const char *token, struct cr_hash *out)
 {
     return EVP_Q_digest(NULL, "SHA256", NULL, token, strlen(token), out->bytes, NULL) == 1;
+}
+
+bool cr_token_of_header(const char *authorization, struct cr_hash *out)
+{
+    if (!authorization || strncasecmp(authorization, "Bearer ", 7) != 0) return false;
+    const char *token = authorization + 7 + strspn(authorization + 7, " ");
+    return token[0] != 0 && cr_token_hash(token, out);
 }
 
 bool cr_token_line(const char *name, const char *right, const char *token,

@@ -26,6 +26,9 @@ struct cr_tokens {
  * written a token there. */
 bool cr_tokens_parse(const char *text, size_t count, const char *path, struct cr_tokens *out,
                      struct cr_config_failure *failure);
+/* Reads the file that `setting` names. The caller frees the result. NULL: see *failure. */
+struct cr_tokens *cr_tokens_load(const char *setting, const char *path,
+                                 struct cr_config_failure *failure);
 const struct cr_token *cr_tokens_named(const struct cr_tokens *tokens, const char *name);
 enum cr_may cr_tokens_right(const struct cr_tokens *tokens, const struct cr_hash *hash);
 enum cr_may cr_token_right_named(const char *name);
@@ -34,6 +37,8 @@ enum cr_may cr_token_right_named(const char *name);
 void cr_token_new(char out[CR_TOKEN_TEXT_BYTES]);
 /* Of its text. False: out of memory. */
 CR_MUST_CHECK bool cr_token_hash(const char *token, struct cr_hash *out);
+/* The same for the token in a value of Authorization, which may be NULL. False: it has none. */
+CR_MUST_CHECK bool cr_token_of_header(const char *authorization, struct cr_hash *out);
 /* Its line in the file. False: out of memory. */
 enum { CR_TOKEN_LINE_BYTES = CR_NAME_BYTES_MAX + 80 };
 CR_MUST_CHECK bool cr_token_line(const char *name, const char *right, const char *token,

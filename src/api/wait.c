@@ -80,7 +80,9 @@ void cr_waiters_free(struct cr_waiters *w)
 bool cr_waiters_join(struct cr_waiters *w, struct cr_waiter *waiter)
 {
     cr_thread_lock(&w->thread);
-    const bool room = waiter->entries_count <= CR_WAIT_IDS_MAX - w->ids_count;
+    /* Large batches cannot keep a payment or a follower out. The connections bound those. */
+    const bool room =
+        waiter->entries_count == 1 || w->ids_count + waiter->entries_count <= CR_WAIT_IDS_MAX;
     if (room) {
         for (uint32_t i = 0; i < waiter->entries_count; i++) {
             struct cr_wait_entry *entry = &waiter->entries[i];

@@ -3,7 +3,8 @@
  *
  * A request that waits registers its ids before it submits them, so that no result can slip by.
  * When the last of its ids has a result, or its time is up, `wake` is called once, under the lock,
- * on the thread that found out. Bounded by CR_WAIT_IDS_MAX ids in all. Thread-safe.
+ * on the thread that found out. Beyond CR_WAIT_IDS_MAX ids in all, it takes only requests with one.
+ * Thread-safe.
  */
 #ifndef CR_API_WAIT_H
 #define CR_API_WAIT_H

@@ -149,14 +149,17 @@ static void ids_are_bounded(void **state)
 {
     (void)state;
     struct cr_wait_entry *many = calloc(CR_WAIT_IDS_MAX, sizeof *many);
-    struct cr_wait_entry one = {.id = result_of(1).id};
+    struct cr_wait_entry few[] = {{.id = result_of(1).id}, {.id = result_of(2).id}};
     struct cr_waiter full = {.entries = many, .entries_count = CR_WAIT_IDS_MAX};
-    struct cr_waiter more = {.entries = &one, .entries_count = 1};
+    struct cr_waiter more = {.entries = few, .entries_count = 2};
+    struct cr_waiter single = {.entries = few, .entries_count = 1};
     struct cr_waiters *w = cr_waiters_new(wake, has_left);
     for (uint32_t i = 0; i < CR_WAIT_IDS_MAX; i++)
         cr_store_le(many[i].id.bytes + 4, i, 4);
     assert_true(cr_waiters_join(w, &full));
     assert_false(cr_waiters_join(w, &more));
+    assert_true(cr_waiters_join(w, &single));
+    cr_waiters_leave(w, &single);
     cr_waiters_leave(w, &full);
     assert_true(cr_waiters_join(w, &more));
     cr_waiters_leave(w, &more);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* json_file.c: reads JSON files that people have written. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -68,6 +69,23 @@ json_t *cr_cli_load_long_json(const char *path, int *code)
     return load(path, LONG_MIB_MAX, code);
 }
 
+static void warn_of_overwritten(const char *name, const json_t *root)
+{
+    struct cr_tx_file file;
+    struct cr_tx_file_failure failure;
+    size_t first, second;
+    if (cr_tx_file_read(root, &file, &failure) != CR_OK ||
+        !cr_tx_file_find_overwritten(&file, &first, &second))
+        return;
+    char *key =
+        json_dumps(json_object_get(json_array_get(file.operations, first), "key"), JSON_ENCODE_ANY);
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "warning: %s: operations %zu and %zu (counted from 0) both put %s; only the "
+                      "later value is kept",
+                      name, first, second, key != NULL ? key : "one key");
+    free(key);
+}
+
 json_t *cr_cli_load_operations(const char *path, cr_account_finder *find, int *code)
 {
     struct cr_text_file file;
@@ -75,6 +93,7 @@ json_t *cr_cli_load_operations(const char *path, cr_account_finder *find, int *c
     if (!read_text(path, MIB_MAX, &file, code)) return NULL;
     json_t *json = cr_tx_file_parse(file.text, file.count, find, &failure);
     cr_text_file_free(&file);
+    if (json != NULL) warn_of_overwritten(name_of(path), json);
     *code = json != NULL ? CR_EXIT_OK
                          : cr_cli_fail(CR_EXIT_USAGE, "%s: %s", name_of(path), failure.text);
     return json;

@@ -30,9 +30,18 @@ enum cr_err cr_network_prefer_ready(struct cr_urls *urls, char why[CR_WHY_BYTES]
     return err;
 }
 
+void cr_network_warn(const char *warning)
+{
+    static char last[CR_WHY_BYTES];
+    if (warning[0] == 0 || strcmp(warning, last) == 0) return;
+    (void)snprintf(last, sizeof last, "%s", warning);
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: %s", warning);
+}
+
 int cr_network_fail(enum cr_err err, const char *why)
 {
-    if (err == CR_ERR_PERMISSION && strstr(why, "the genesis"))
+    if (err == CR_ERR_PERMISSION && (strstr(why, "another chain") || strstr(why, "the genesis") ||
+                                     strstr(why, CR_HTTP_NO_TLS_13)))
         return cr_cli_fail(CR_EXIT_AUTH, "%s", why);
     if (err == CR_ERR_PERMISSION) return cr_cli_fail(CR_EXIT_AUTH, "%s; " CR_ACCESS_HINT, why);
     return cr_cli_fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED, "%s", why);
@@ -112,8 +121,7 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
     }
     if (written == 0 && or_units) return CR_EXIT_OK;
     cr_progress("looking for a node that is ready");
-    enum cr_err err = cr_network_prefer_ready(nodes, why);
-    if (err == CR_OK) err = call("/v1/settings", &settings, why);
+    const enum cr_err err = call("/v1/settings", &settings, why);
     if (err != CR_OK)
         return cr_network_fail(err == CR_ERR_PERMISSION ? err : CR_ERR_UNAVAILABLE, why);
     if (written == decimals()) return CR_EXIT_OK;

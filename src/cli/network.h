@@ -10,13 +10,16 @@
 /* The nodes of a command. Their client lasts until the program ends. */
 struct cr_urls {
     struct cr_client *client;
-    bool chosen; /* the nodes were asked which of them is ready */
+    bool chosen;              /* the nodes were asked which of them is ready */
+    struct cr_authors silent; /* cr_cli_get_from has waited for them in vain */
     uint32_t count;
     char list[CR_VALIDATORS_MAX][CR_URL_BYTES_MAX]; /* as the user wrote them */
 };
-/* Lets the following requests begin with a node that is ready, if there is one: a node that is cut
+/* For commands that ask node by node: sets the favourite to one that is ready, if there is one: a node that is cut
  * off or catches up has an old state. Only the first call asks. Errors as for cr_ask_json. */
 CR_MUST_CHECK enum cr_err cr_network_prefer_ready(struct cr_urls *urls, char why[CR_WHY_BYTES]);
+/* Prints that of a call, unless it is empty or was the last one. */
+void cr_network_warn(const char *warning);
 /* Prints such an error, and returns the exit code. */
 int cr_network_fail(enum cr_err err, const char *why);
 #define CR_ACCESS_HINT "see --token-file, --ca-file and --cert-file in 'creto help options'"

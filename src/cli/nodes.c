@@ -138,6 +138,8 @@ static int open_client(const struct cr_nodes *nodes, const struct local_access *
         err = cr_pool_add(&urls->client->pool, &url, why);
     }
     if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    if (!cr_pool_suffices(&urls->client->pool, false))
+        return cr_cli_fail(CR_EXIT_USAGE, CR_TOO_FEW_NODES);
     warn_of_unused_tokens(options.token_file, &urls->client->pool);
     char *token = urls->client->pool.nodes[0]->token;
     if (token[0] == 0) memcpy(token, local->token, sizeof local->token);

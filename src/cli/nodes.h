@@ -22,7 +22,10 @@ struct cr_nodes {
         CR_OPT_OF_NODES("ca-file", "FILE", &(nodes)->client.ca_file,                              \
                         "authorities for https; default: $CRETO_CA_FILE, or the system's"),       \
         CR_OPT_OF_NODES("cert-file", "FILE", &(nodes)->client.cert_file,                          \
-                        "a client certificate with its key; default: $CRETO_CERT_FILE")
+                        "a client certificate with its key; default: $CRETO_CERT_FILE"),          \
+        CR_OPT_SWITCH("agree", &(nodes)->client.agree,                                            \
+                      "believe only what more than a third of the validators say",                \
+                      .group = CR_OPTIONS_NODES)
 /* For commands that run for long. */
 #define CR_OPT_HTTP3(nodes)                                                           \
     CR_OPT_TEXT("genesis", "FILE", &(nodes)->client.genesis,                          \

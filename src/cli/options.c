@@ -10,7 +10,7 @@
 #include "cli/shell.h"
 #include "config/quantity.h"
 
-enum { OPTIONS_MAX = 32, COLUMNS = 100 };
+enum { OPTIONS_MAX = 40, COLUMNS = 100 };
 
 struct reading {
     const struct cr_command *command;

@@ -55,6 +55,9 @@ static const char *ask(const char *path, bool twice)
     const char *file = named_file();
     cr_passphrase_forget();
     const char *fault = file != NULL ? read_line(file) : read_terminal(path, twice);
+    /* A key that has the mark in its passphrase still opens with the same file. */
+    if (fault == NULL && twice && strncmp(passphrase, "\xef\xbb\xbf", 3) == 0)
+        fault = "it begins with a byte order mark; save it as UTF-8 without one";
     if (fault == NULL && passphrase[0] != 0) return passphrase;
     cr_passphrase_forget();
     (void)cr_cli_fail(CR_EXIT_AUTH, "no passphrase %s %s: %s", file != NULL ? "in" : "for",

@@ -8,6 +8,7 @@ int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int
     cr_progress("asking for %s", request->path);
     const enum cr_err err =
         cr_ask_json(urls->client, &(struct cr_question){.request = *request}, status, out, why);
+    if (err == CR_OK) cr_network_warn(why);
     return err == CR_OK ? CR_EXIT_OK : cr_network_fail(err, why);
 }
 
@@ -37,9 +38,15 @@ int cr_cli_get_from(struct cr_urls *urls, uint32_t node, const char *path, struc
         .request = {.method = "GET", .path = path, .reply_bytes_max = 4 << 20},
         .is_pinned = true,
         .node = node};
+    *out = NULL;
+    if (urls->count > 1 && cr_authors_has(&urls->silent, node)) {
+        (void)cr_client_fail(why, CR_OK, "no answer from %s", urls->list[node]);
+        return CR_EXIT_UNKNOWN;
+    }
     cr_progress("asking for %s", path);
     *out = cr_ask(urls->client, &question);
     const enum cr_err err = *out ? cr_call_wait(*out) : CR_ERR_FULL;
+    if (urls->client->pool.nodes[node]->is_suspected) cr_authors_add(&urls->silent, node);
     if (err != CR_OK) {
         (void)snprintf(why, CR_WHY_BYTES, "%s", *out ? cr_call_error(*out) : "out of memory");
         return err == CR_ERR_PERMISSION ? CR_EXIT_AUTH : CR_EXIT_UNKNOWN;
@@ -89,12 +96,8 @@ int cr_cli_running_protocol(struct cr_urls *urls, uint32_t *out)
 
 int cr_cli_get_json(struct cr_urls *urls, const char *path, json_t **out)
 {
-    char why[CR_WHY_BYTES];
     int status = 0;
     *out = NULL;
-    if (!urls->chosen) cr_progress("looking for a node that is ready");
-    const enum cr_err err = cr_network_prefer_ready(urls, why);
-    if (err != CR_OK) return cr_network_fail(err, why);
     const struct cr_http_request request = {.method = "GET", .path = path};
     int code = cr_cli_call(urls, &request, &status, out);
     if (code == CR_EXIT_OK && status != 200) code = cr_cli_problem(status, *out);

@@ -7,14 +7,16 @@
 struct cr_claim {
     struct cr_claim *next;
     enum cr_delivery delivery;
-    uint64_t stake;
+    struct cr_authors seats;
     json_t *item;
 };
 
 /* Only some nodes have seen an expired transaction in a commit. */
 static bool is_same(const struct cr_claim *claim, enum cr_delivery delivery, const json_t *item)
 {
-    if (claim->delivery != delivery ||
+    const json_t *ours = json_object_get(claim->item, "operations"),
+                 *theirs = json_object_get(item, "operations");
+    if (claim->delivery != delivery || (ours != theirs && !json_equal(ours, theirs)) ||
         strcmp(cr_client_result(claim->item), cr_client_result(item)) != 0)
         return false;
     return delivery == CR_DELIVERY_EXPIRED ||
@@ -34,19 +36,22 @@ static void keep_common_members(json_t *common, const json_t *item)
     }
 }
 
-static json_t *if_agreed(const struct cr_claim *claim, const struct cr_credentials *known)
+static json_t *if_agreed(const struct cr_claim *claim, const struct cr_pool *pool)
 {
-    return claim && claim->stake > known->stake_total / 3 ? claim->item : NULL;
+    if (!claim) return NULL;
+    const bool is_agreed = pool->options.agree ? cr_pool_thirds(pool, &claim->seats) >= 1
+                                               : cr_authors_count(&claim->seats) >= 2;
+    return is_agreed ? claim->item : NULL;
 }
 
-json_t *cr_claims_add(struct cr_claims *claims, const struct cr_credentials *known, uint32_t seat,
+json_t *cr_claims_add(struct cr_claims *claims, const struct cr_pool *pool, uint32_t seat,
                       enum cr_delivery delivery, const json_t *item)
 {
     struct cr_claim *claim = claims->first;
     if (seat == CR_NO_SEAT) return NULL;
     while (claim && !is_same(claim, delivery, item))
         claim = claim->next;
-    if (cr_authors_has(&claims->seats, seat)) return if_agreed(claim, known);
+    if (cr_authors_has(&claims->seats, seat)) return if_agreed(claim, pool);
     if (!claim) {
         claim = malloc(sizeof *claim);
         if (!claim) return NULL;
@@ -59,8 +64,8 @@ json_t *cr_claims_add(struct cr_claims *claims, const struct cr_credentials *kno
     if (cr_client_result(claim->item)[0] != cr_client_result(item)[0])
         json_object_set_new(claim->item, "result", json_string(cr_client_result(item)));
     cr_authors_add(&claims->seats, seat);
-    claim->stake += known->seats[seat].stake;
-    return if_agreed(claim, known);
+    cr_authors_add(&claim->seats, seat);
+    return if_agreed(claim, pool);
 }
 
 void cr_claims_free(struct cr_claims *claims)

@@ -5,7 +5,7 @@
 
 #include "base/authors.h"
 #include "client/answers.h"
-#include "client/credentials.h"
+#include "client/pool.h"
 
 /* All zero is empty. */
 struct cr_claims {
@@ -14,8 +14,9 @@ struct cr_claims {
 };
 
 /* NULL: not yet. Else more than a third of the stake reports this outcome, so an honest validator
- * does: it returns the members that all of them have in common, borrowed. */
-json_t *cr_claims_add(struct cr_claims *claims, const struct cr_credentials *known, uint32_t seat,
+ * does: it returns the members that all of them have in common, borrowed. Without `agree`, `seat`
+ * is the index of a node, and two are enough. */
+json_t *cr_claims_add(struct cr_claims *claims, const struct cr_pool *pool, uint32_t seat,
                       enum cr_delivery delivery, const json_t *item);
 void cr_claims_free(struct cr_claims *claims);
 

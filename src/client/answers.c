@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "wire/commit.h"
 
 const char *cr_client_word(const json_t *string)
 {
@@ -32,6 +33,15 @@ const char *cr_client_result(const json_t *item)
     const char *result = cr_client_text(item, "result"), *type = cr_client_text(item, "type");
     if (result[0] != 0 || strncmp(type, problem, sizeof problem - 1) != 0) return result;
     return type + sizeof problem - 1;
+}
+
+uint32_t cr_client_count_failed(const json_t *item)
+{
+    const json_t *results = json_object_get(item, "operations");
+    uint32_t count = 0;
+    for (size_t i = 0; i < json_array_size(results); i++)
+        count += strcmp(cr_client_word(json_array_get(results, i)), "ok") != 0;
+    return count;
 }
 
 /* Results that are not stored for the id. `over-quota` is one too, but it passes by waiting. */
@@ -63,4 +73,28 @@ bool cr_client_is_denial(const json_t *problem)
 {
     const char *result = cr_client_result(problem);
     return strcmp(result, "unauthorized") == 0 || strcmp(result, "forbidden") == 0;
+}
+
+bool cr_client_chain_read(const json_t *status, struct cr_client_chain *out)
+{
+    const char *hex = cr_client_text(status, "genesis_id");
+    if (cr_hex_decode(hex, strlen(hex), out->genesis_id.bytes, CR_HASH_BYTES) != CR_OK)
+        return false;
+    memcpy(out->chain, out->genesis_id.bytes, sizeof out->chain);
+    out->commit_index = cr_client_number(status, "commit_index");
+    out->era = cr_era_start(cr_client_number(status, "epoch"));
+    out->tx_ttl_max = cr_client_number(status, "tx_ttl_max");
+    out->first_commit = cr_client_number(status, "first_commit");
+    return !cr_hash_is_zero(&out->genesis_id);
+}
+
+uint64_t cr_client_fit_ttl(const struct cr_client_chain *chain, uint64_t ttl)
+{
+    const uint64_t most = chain->tx_ttl_max;
+    return most == 0 ? ttl : cr_min(ttl, most - most / 16);
+}
+
+uint64_t cr_client_valid_until(const struct cr_client_chain *chain)
+{
+    return chain->commit_index + cr_client_fit_ttl(chain, CR_TTL_PRESET);
 }

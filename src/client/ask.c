@@ -4,17 +4,31 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/subject.h"
 #include "os/clock.h"
-#include "wire/commit.h"
 
-#define SLOW_US UINT64_C(1000000) /* after this long, the next node is asked too */
+enum {
+    SLOW_US = 1000 * 1000, /* after this long, the next node is asked too */
+    ROUNDS_MAX = 20,       /* nodes may differ because a record changes between their answers */
+    ROUND_US = 50 * 1000,
+};
 
-enum worth { NOTHING = 0, NO_ANSWER, DENIED, FOREIGN, MAY_BE_BETTER, USEFUL };
+/* An answer that counts once other nodes have confirmed its chain, or with `agree` all of it. */
+struct witness {
+    STAILQ_ENTRY(witness) entry;
+    struct cr_pool_reply reply;
+    json_t *json;
+    bool is_stale;
+};
 
 struct asking {
     struct cr_call call;
     struct cr_question question;
-    enum worth worth; /* of call.reply */
+    struct cr_subject subject;
+    enum cr_worth worth; /* of call.reply, while that is a failure */
+    STAILQ_HEAD(, witness) witnesses;
+    uint32_t round;
+    char *path;
     char copies[];
 };
 
@@ -26,46 +40,220 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
     return attempt;
 }
 
-/* Another node may have a better answer if this one is overloaded, behind or starting, or does not
- * know the transaction. */
-static enum worth worth_of(const struct asking *a, const struct cr_pool_reply *reply, json_t **json)
+static void forget_witnesses(struct asking *a)
 {
-    const int status = reply->status;
-    const char *type = cr_http_head_find(&reply->head, "Content-Type");
-    const bool is_ours = cr_http_head_find(&reply->head, "Creto-Level") ||
-                         (type && strcmp(type, "application/octet-stream") == 0);
-    if (status == 0) return reply->err == CR_ERR_PERMISSION ? DENIED : NO_ANSWER;
-    if (is_ours && status < 300 && !a->question.needs_ready) return USEFUL;
-    if (reply->body_bytes > CR_STATUS_BYTES_MAX) return status == 200 ? USEFUL : FOREIGN;
-    *json = cr_call_parse(reply);
-    if (!is_ours && (!*json || (status >= 300 && !json_object_get(*json, "type")))) return FOREIGN;
-    if (cr_client_is_denial(*json)) return DENIED;
-    if (a->question.needs_ready && !json_is_true(json_object_get(*json, "ready")))
-        return MAY_BE_BETTER;
-    const bool is_unknown =
-        status >= 400 && strcmp(cr_client_text(*json, "outcome"), "unknown") == 0;
-    return status == 429 || status >= 500 || is_unknown ? MAY_BE_BETTER : USEFUL;
+    for (struct witness *w; (w = STAILQ_FIRST(&a->witnesses)) != NULL; free(w)) {
+        STAILQ_REMOVE_HEAD(&a->witnesses, entry);
+        cr_pool_reply_free(&w->reply);
+        json_decref(w->json);
+    }
+}
+
+/* ---- which answer counts ---- */
+
+/* NULL: it has been removed, or has turned out to be of another chain. */
+static const struct cr_pool_node *node_of(const struct asking *a, const struct witness *w)
+{
+    const struct cr_pool_node *node = a->call.client->pool.nodes[w->reply.node];
+    return node && !cr_pool_is_of_another_chain(node) ? node : NULL;
+}
+
+static bool needs_agreement(const struct asking *a)
+{
+    return a->call.client->pool.options.agree && !a->question.is_pinned &&
+           (a->question.needs_ready || cr_subject_is_comparable(&a->subject));
+}
+
+static void adopt(struct asking *a, struct witness *w)
+{
+    struct cr_client *client = a->call.client;
+    cr_pool_reply_free(&a->call.reply);
+    a->call.reply = w->reply;
+    w->reply = (struct cr_pool_reply){0};
+    a->call.err = CR_OK;
+    a->worth = CR_WORTH_USEFUL;
+    if (a->call.reply.status >= 300) cr_call_explain(&a->call, &a->call.reply, w->json);
+    if (w->is_stale && !a->subject.is_of_node)
+        cr_call_warn_stale(&a->call, a->call.reply.node, cr_pool_reply_staleness(&a->call.reply));
+    if (!client->pool.options.keeps_warm) client->favourite = a->call.reply.node;
+}
+
+/* Of the witnesses with the same answer, the one with the newest commit: a liar could choose an old
+ * one for the further pages of a list. NULL: they are too few. */
+static struct witness *find_agreed(const struct asking *a, const struct witness *of)
+{
+    struct cr_authors seats = {0};
+    struct witness *newest = NULL;
+    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry)) {
+        if (w->is_stale || w->reply.seat == CR_NO_SEAT || !node_of(a, w) ||
+            w->reply.status != of->reply.status || !cr_subject_same(&a->subject, w->json, of->json))
+            continue;
+        cr_authors_add(&seats, w->reply.seat);
+        if (!newest || cr_client_number(w->json, "commit_index") >
+                           cr_client_number(newest->json, "commit_index"))
+            newest = w;
+    }
+    return cr_pool_thirds(&a->call.client->pool, &seats) >= 1 ? newest : NULL;
+}
+
+static bool is_not_before(const json_t *status, const struct cr_client_chain *least)
+{
+    struct cr_client_chain chain;
+    if (!cr_client_chain_read(status, &chain)) return false;
+    if (chain.era != least->era) return chain.era > least->era;
+    return cr_client_valid_until(&chain) >= cr_client_valid_until(least);
+}
+
+/* The newest status that more than a third of the stake has reached. No liar can raise it, nor lower
+ * it if two thirds have answered. */
+static struct witness *find_agreed_status(const struct asking *a, uint32_t thirds_answered)
+{
+    const struct cr_pool *pool = &a->call.client->pool;
+    struct cr_client_chain chain;
+    struct cr_authors answered = {0};
+    struct witness *best = NULL;
+    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry)) {
+        struct cr_authors seats = {0};
+        if (w->reply.seat == CR_NO_SEAT || !node_of(a, w) || !cr_client_chain_read(w->json, &chain))
+            continue;
+        cr_authors_add(&answered, w->reply.seat);
+        for (struct witness *v = STAILQ_FIRST(&a->witnesses); v; v = STAILQ_NEXT(v, entry))
+            if (v->reply.seat != CR_NO_SEAT && node_of(a, v) && is_not_before(v->json, &chain))
+                cr_authors_add(&seats, v->reply.seat);
+        if (cr_pool_thirds(pool, &seats) >= 1 && !(best && is_not_before(best->json, &chain)))
+            best = w;
+    }
+    return cr_pool_thirds(pool, &answered) >= thirds_answered ? best : NULL;
+}
+
+static void begin_round(struct asking *a)
+{
+    const uint64_t at_us = a->call.client->pool.loop.now_us + ROUND_US;
+    a->call.preferred = STAILQ_FIRST(&a->witnesses)->reply.node;
+    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry))
+        a->call.retry_at_us[w->reply.node] = at_us;
+    forget_witnesses(a);
+    a->round++;
+}
+
+static struct witness *first_current(const struct asking *a)
+{
+    struct witness *w = STAILQ_FIRST(&a->witnesses);
+    while (w && (w->is_stale || !node_of(a, w)))
+        w = STAILQ_NEXT(w, entry);
+    return w;
+}
+
+/* The first node may have the caller's own write before the others do. So it is overruled only in
+ * a second round. */
+static struct witness *choose(struct asking *a)
+{
+    struct witness *first = first_current(a), *agreed = NULL;
+    bool differ = false;
+    if (needs_agreement(a) && a->question.needs_ready) return find_agreed_status(a, 2);
+    if (!first) return NULL;
+    if (!needs_agreement(a))
+        return a->question.is_pinned || cr_pool_has_confirmed_chain(node_of(a, first)) ? first
+                                                                                       : NULL;
+    for (struct witness *w = first; w && !agreed; w = STAILQ_NEXT(w, entry)) {
+        agreed = find_agreed(a, w);
+        differ |=
+            !w->is_stale && node_of(a, w) && !cr_subject_same(&a->subject, w->json, first->json);
+    }
+    if (agreed && (a->round > 0 || find_agreed(a, first))) return agreed;
+    if (agreed || (differ && a->round < ROUNDS_MAX && !cr_call_has_hope(&a->call))) begin_round(a);
+    return NULL;
+}
+
+static void fail(struct asking *a, const char *text)
+{
+    cr_pool_reply_free(&a->call.reply);
+    a->call.reply = (struct cr_pool_reply){0};
+    a->call.err = CR_ERR_UNAVAILABLE;
+    (void)snprintf(a->call.reply.text, sizeof a->call.reply.text, "%s", text);
+}
+
+/* No further node will answer. */
+static void conclude(struct cr_call *call)
+{
+    struct asking *a = (struct asking *)call;
+    struct witness *best = first_current(a);
+    if (a->worth == CR_WORTH_USEFUL || (STAILQ_EMPTY(&a->witnesses) && a->round == 0)) return;
+    /* A current node that does not know it says more than a stale one that does not. */
+    if (!best && a->call.reply.status == 404 && a->round == 0 &&
+        STAILQ_FIRST(&a->witnesses)->reply.status == 404)
+        return;
+    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w && !best; w = STAILQ_NEXT(w, entry))
+        if (node_of(a, w)) best = w;
+    if (needs_agreement(a) && a->question.needs_ready) {
+        best = find_agreed_status(a, 1);
+        if (!best) fail(a, "too few validators say their height");
+    } else if (needs_agreement(a) && a->round > 0) {
+        best = NULL;
+        fail(a, "the nodes give different answers; try again, or name further nodes");
+    } else if (best && needs_agreement(a)) {
+        cr_call_warn(call, best->reply.node, "is not confirmed by enough other validators");
+    }
+    if (best) adopt(a, best);
+}
+
+/* ---- answers ---- */
+
+static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *reply, json_t **json)
+{
+    char why[CR_JSON_WHY_BYTES];
+    const struct cr_pool *pool = &a->call.client->pool;
+    const bool is_checked = a->subject.route && !a->question.is_pinned; /* else its caller does */
+    const enum cr_worth worth =
+        cr_call_weigh(&a->call, reply, is_checked || a->question.needs_ready, json);
+    if (worth != CR_WORTH_USEFUL) return worth;
+    if (reply->status == 200 && is_checked &&
+        !cr_subject_check(&a->subject, &pool->credentials, reply, *json, why)) {
+        cr_call_discard(&a->call, reply, CR_ERR_MISMATCH, why);
+        return CR_WORTH_FALSE;
+    }
+    if (a->question.needs_ready && reply->status != 200) return CR_WORTH_MAY_BE_BETTER;
+    /* Its own transaction or receipt is not there yet. */
+    const bool is_open = strcmp(cr_client_text(*json, "outcome"), "unknown") == 0;
+    return is_checked && (reply->status == 202 || is_open) ? CR_WORTH_MAY_BE_BETTER : worth;
+}
+
+static bool add_witness(struct asking *a, struct cr_pool_reply *reply, json_t *json)
+{
+    struct witness *w = malloc(sizeof *w);
+    if (!w) return false;
+    *w = (struct witness){.reply = *reply, .json = json};
+    if (a->question.needs_ready) {
+        w->is_stale = !json_is_true(json_object_get(json, "ready"));
+    } else if (cr_subject_ages(&a->subject) || (reply->status == 404 && !a->subject.is_of_node)) {
+        w->is_stale = cr_pool_reply_staleness(reply) != NULL;
+    }
+    STAILQ_INSERT_TAIL(&a->witnesses, w, entry);
+    *reply = (struct cr_pool_reply){0};
+    return true;
 }
 
 static void take(struct cr_call *call, struct cr_call_attempt *attempt)
 {
     struct asking *a = (struct asking *)call;
-    struct cr_client *client = call->client;
-    const struct cr_pool_reply reply = attempt->attempt.reply;
+    struct cr_pool_reply *reply = &attempt->attempt.reply;
     json_t *json = NULL;
-    const enum worth worth = worth_of(a, &reply, &json);
-    if (worth == FOREIGN || worth == DENIED) cr_call_shun(call, reply.node);
-    if (worth > a->worth) {
-        attempt->attempt.reply = call->reply;
-        call->reply = reply;
-        call->err = worth == DENIED ? CR_ERR_PERMISSION : reply.err;
-        a->worth = worth;
-        if (reply.status >= 300) cr_call_explain(call, &reply, json);
-        if (worth > FOREIGN && !client->pool.options.keeps_warm) client->favourite = reply.node;
-    }
-    json_decref(json);
-    if (worth == USEFUL) cr_call_end(call);
+    const enum cr_worth worth = worth_of(a, reply, &json);
+    if (worth != CR_WORTH_USEFUL) cr_call_keep_failure(call, reply, json, worth, &a->worth);
+    if (worth != CR_WORTH_USEFUL || !add_witness(a, reply, json)) json_decref(json);
+    struct witness *chosen = choose(a);
+    if (!chosen) return;
+    adopt(a, chosen);
+    cr_call_end(call);
 }
+
+static void release(struct cr_call *call)
+{
+    forget_witnesses((struct asking *)call);
+    free(((struct asking *)call)->path);
+}
+
+/* ---- questions ---- */
 
 static const char *copy_text(char **at, const char *text)
 {
@@ -82,20 +270,25 @@ bool cr_ask_path_ok(const char *path)
 
 struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *question)
 {
-    static const struct cr_call_kind kind = {.prepare = prepare, .take = take};
+    static const struct cr_call_kind kind = {prepare, take, conclude, release};
     const struct cr_http_request *r = &question->request;
-    const size_t texts =
-        strlen(r->method) + strlen(r->path) + (r->content_type ? strlen(r->content_type) : 0) + 3;
+    const size_t texts = strlen(r->method) + (r->content_type ? strlen(r->content_type) : 0) + 2;
     const uint64_t now_us = cr_now_us();
     const bool has_favourite =
         !client->pool.options.keeps_warm || now_us < client->favourite_until_us;
     struct asking *a = malloc(sizeof *a + texts + r->body_bytes);
     if (!a) return NULL;
     *a = (struct asking){.call.kind = &kind, .question = *question};
+    STAILQ_INIT(&a->witnesses);
+    if (cr_subject_of(r->path, &a->subject)) a->path = cr_subject_path(&a->subject, r->path);
+    if (!a->path) {
+        free(a);
+        return NULL;
+    }
     if (question->needs_ready) a->question.request.reply_bytes_max = CR_STATUS_BYTES_MAX;
     char *at = a->copies;
+    a->question.request.path = a->path;
     a->question.request.method = copy_text(&at, r->method);
-    a->question.request.path = copy_text(&at, r->path);
     a->question.request.content_type = copy_text(&at, r->content_type);
     if (r->body_bytes > 0) a->question.request.body = memcpy(at, r->body, r->body_bytes);
     a->call.deadline_us =
@@ -118,55 +311,18 @@ enum cr_err cr_ask_json(struct cr_client *client, const struct cr_question *ques
     enum cr_err err = cr_call_wait(call);
     const struct cr_pool_reply *reply = &call->reply;
     *status = reply->status;
+    (void)snprintf(why, CR_WHY_BYTES, "%s", cr_call_warning(call));
     if (err == CR_OK) *answer = cr_call_parse(reply);
     if (err != CR_OK) {
+        const bool is_unreachable =
+            reply->err == CR_ERR_UNAVAILABLE && !strstr(reply->text, "proxy");
         err = cr_client_fail(why, err == CR_ERR_IO ? CR_ERR_UNAVAILABLE : err, "%s%s",
-                             cr_call_error(call),
-                             reply->err == CR_ERR_UNAVAILABLE ? "; is the node running?" : "");
+                             cr_call_error(call), is_unreachable ? "; is the node running?" : "");
     } else if (!*answer && reply->status <= 400) {
-        err = cr_client_fail(why, CR_ERR_MALFORMED,
-                             "%s answers %d without JSON; is it a creto node%s?",
-                             client->pool.nodes[reply->node]->url.origin, reply->status,
-                             reply->status == 400 ? ", or does it need https://" : "");
+        err =
+            cr_client_fail(why, CR_ERR_MALFORMED, "%s answers %d without JSON; is it a creto node?",
+                           client->pool.nodes[reply->node]->url.origin, reply->status);
     }
     cr_call_free(call);
     return err;
-}
-
-bool cr_client_chain_read(const json_t *status, struct cr_client_chain *out)
-{
-    const char *hex = cr_client_text(status, "genesis_id");
-    if (cr_hex_decode(hex, strlen(hex), out->genesis_id.bytes, CR_HASH_BYTES) != CR_OK)
-        return false;
-    memcpy(out->chain, out->genesis_id.bytes, sizeof out->chain);
-    out->commit_index = cr_client_number(status, "commit_index");
-    out->era = cr_era_start(cr_client_number(status, "epoch"));
-    out->tx_ttl_max = cr_client_number(status, "tx_ttl_max");
-    out->first_commit = cr_client_number(status, "first_commit");
-    return !cr_hash_is_zero(&out->genesis_id);
-}
-
-/* A node that is starting does not know its chain yet, and one that catches up is behind. */
-const struct cr_question cr_status_question = {
-    .request = {.method = "GET", .path = "/v1/node/status"}, .needs_ready = true};
-
-enum cr_err cr_ask_chain(struct cr_client *client, struct cr_client_chain *out,
-                         char why[CR_WHY_BYTES])
-{
-    json_t *answer;
-    int status;
-    enum cr_err err = cr_ask_json(client, &cr_status_question, &status, &answer, why);
-    const char *detail = cr_client_text(answer, "detail");
-    if (err == CR_OK && (status != 200 || !cr_client_chain_read(answer, out))) {
-        err = cr_client_fail(why, CR_ERR_UNAVAILABLE, "no node says which chain it serves; %s",
-                             detail[0] != 0 ? detail : "try again when one has started");
-    }
-    json_decref(answer);
-    return err;
-}
-
-uint64_t cr_client_fit_ttl(const struct cr_client_chain *chain, uint64_t ttl)
-{
-    const uint64_t most = chain->tx_ttl_max;
-    return most == 0 ? ttl : cr_min(ttl, most - most / 16);
 }

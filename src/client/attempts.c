@@ -10,6 +10,8 @@ enum {
     STREAMS_MIN = 4,
     STREAMS_MAX = 99,       /* the hundredth is for the probe */
     GROWTH_US = 100 * 1000, /* for one more stream */
+    PAUSE_US = 1000 * 1000,
+    ARRIVAL_US = 20 * 1000 * 1000, /* a liar could send for hours */
     REPLY_BYTES_MAX = 64 << 20,
     REPLIES_BYTES_MAX = 128 << 20, /* of one node; beyond it, each may have the next */
     SMALL_REPLY_BYTES = 64 << 10,
@@ -32,6 +34,17 @@ void cr_pool_reply_free(struct cr_pool_reply *reply)
     free(reply->body);
     reply->body = NULL;
     reply->body_bytes = reply->body_max = 0;
+}
+
+const char *cr_pool_reply_staleness(const struct cr_pool_reply *reply)
+{
+    static const char *const words[] = {"starting", "cut-off", "halted"};
+    const char *word = cr_http_head_find(&reply->head, "Creto-Stale");
+    const char *level = cr_http_head_find(&reply->head, "Creto-Level");
+    for (size_t i = 0; word && i < CR_COUNT_OF(words); i++)
+        if (strcmp(word, words[i]) == 0) return words[i];
+    /* Version 0.3.0 has only the level. */
+    return word || (level && strtoul(level, NULL, 10) >= CR_LEVEL_READ_ONLY) ? "behind" : NULL;
 }
 
 static void enqueue(struct cr_attempt *attempt, bool goes_first)
@@ -98,18 +111,11 @@ void cr_attempt_fail(struct cr_attempt *attempt, enum cr_err err, const char *wh
     reply->err = err;
     reply->status = 0;
     (void)snprintf(reply->text, sizeof reply->text,
-                   err == CR_ERR_MALFORMED ? "%s does not answer like a creto node: %.60s"
-                   : err == CR_ERR_IO      ? "no answer from %s: %.80s"
-                                           : "cannot connect to %s: %.80s",
+                   err == CR_ERR_MALFORMED ? "%s does not answer like a creto node: %.120s"
+                   : err == CR_ERR_IO      ? "no answer from %s: %.120s"
+                                           : "cannot connect to %s: %.120s",
                    node->url.origin, why);
     attempt->ended(attempt);
-}
-
-static bool is_of_another_chain(const struct cr_attempt *attempt)
-{
-    const struct cr_credentials *known = &attempt->node->pool->credentials;
-    const char *named = cr_http_head_find(&attempt->reply.head, "Creto-Chain");
-    return known->seats && named && strcmp(named, known->chain) != 0;
 }
 
 void cr_attempt_complete(struct cr_attempt *attempt)
@@ -118,12 +124,19 @@ void cr_attempt_complete(struct cr_attempt *attempt)
     const char *level = cr_http_head_find(&attempt->reply.head, "Creto-Level");
     const int status = attempt->reply.status;
     const char *scheme = cr_http_head_find(&attempt->reply.head, "WWW-Authenticate");
-    if (is_of_another_chain(attempt)) {
+    const char *chain = cr_http_head_find(&attempt->reply.head, "Creto-Chain");
+    if (chain) (void)snprintf(node->chain, sizeof node->chain, "%s", chain);
+    if (chain && cr_pool_is_of_another_chain(node)) {
+        const struct cr_credentials *known = &node->pool->credentials;
         node->is_down = true;
         cr_attempt_fail(attempt, CR_ERR_PERMISSION,
-                        "it serves another chain than that of the genesis");
+                        known->seats      ? "it serves another chain than that of the genesis"
+                        : known->chain[0] ? "it serves another chain than that of the trust file"
+                                          : "it serves another chain than most nodes");
         return;
     }
+    if (node->is_impostor) attempt->reply.seat = CR_NO_SEAT;
+    node->is_stale = cr_pool_reply_staleness(&attempt->reply) != NULL;
     if (attempt != &node->probe)
         node->is_denying = status == 403 || (scheme && strncmp(scheme, "Bearer", 6) == 0);
     node->level = level ? (uint32_t)strtoul(level, NULL, 10) : 0;
@@ -140,15 +153,17 @@ static void on_timeout(void *context)
     struct cr_pool_node *node = attempt->node;
     node->streams = cr_max32(cr_attempts_per_link(node) * 4 / 5, STREAMS_MIN);
     node->streams_us = node->pool->loop.now_us;
+    if (node->heard_us < attempt->begun_us || attempt->progress_us > 0) cr_pool_suspect(node);
     cr_attempt_fail(attempt, attempt->stream ? CR_ERR_IO : CR_ERR_UNAVAILABLE, strerror(ETIMEDOUT));
 }
 
 static void start_timeout(struct cr_attempt *attempt)
 {
     struct cr_loop *loop = &attempt->node->pool->loop;
-    cr_timer_set(loop, &attempt->timeout,
-                 loop->now_us + attempt->request.wait_seconds * UINT64_C(1000000) +
-                     CR_CLIENT_TIMEOUT_MS * UINT64_C(1000));
+    attempt->due_us = loop->now_us + attempt->request.wait_seconds * UINT64_C(1000000) +
+                      CR_CLIENT_TIMEOUT_MS * UINT64_C(1000) +
+                      attempt->request.body_bytes * CR_CLIENT_BYTE_US;
+    cr_timer_set(loop, &attempt->timeout, attempt->due_us);
 }
 
 void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt)
@@ -166,6 +181,7 @@ void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt)
 void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late)
 {
     if (is_late) count_result(attempt->node, attempt, true);
+    if (is_late && attempt->node->heard_us < attempt->begun_us) cr_pool_suspect(attempt->node);
     detach(attempt);
     cr_pool_reply_free(&attempt->reply);
 }
@@ -181,8 +197,9 @@ bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn)
     struct cr_pool_node *node = attempt->node;
     const struct cr_http_request *request = &attempt->request;
     struct cr_http_field fields[4] = {{"User-Agent", "creto/" CR_VERSION}};
-    char wait[32], bearer[8 + CR_TOKEN_BYTES_MAX];
+    char wait[32], bearer[8 + CR_TOKEN_BYTES_MAX], path[CR_HTTP_HEAD_BYTES_MAX];
     uint32_t count = 1;
+    if (node->url.path[0]) (void)snprintf(path, sizeof path, "%s%s", node->url.path, request->path);
     (void)snprintf(wait, sizeof wait, "wait=%u", request->wait_seconds);
     (void)snprintf(bearer, sizeof bearer, "Bearer %s", node->token);
     if (request->content_type)
@@ -191,7 +208,7 @@ bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn)
     if (node->token[0]) fields[count++] = (struct cr_http_field){"Authorization", bearer};
     const struct cr_http_message message = {.method = request->method,
                                             .authority = node->url.authority,
-                                            .path = request->path,
+                                            .path = node->url.path[0] ? path : request->path,
                                             .fields = fields,
                                             .fields_count = count,
                                             .body = request->body,
@@ -231,6 +248,15 @@ static bool make_room(struct cr_pool_node *node, struct cr_pool_reply *reply, si
     return true;
 }
 
+bool cr_attempt_is_arriving(const struct cr_attempt *attempt)
+{
+    const uint64_t now_us = attempt->node->pool->loop.now_us;
+    const uint64_t allowed_us = attempt->request.wait_seconds * UINT64_C(1000000) +
+                                attempt->reply.body_bytes * CR_CLIENT_BYTE_US;
+    return attempt->progress_us > 0 && now_us < attempt->progress_us + PAUSE_US &&
+           now_us < attempt->begun_us + cr_min(allowed_us, ARRIVAL_US);
+}
+
 void cr_attempt_on_data(struct cr_http_stream *stream, const uint8_t *bytes, size_t count)
 {
     struct cr_attempt *attempt = stream->user;
@@ -243,6 +269,13 @@ void cr_attempt_on_data(struct cr_http_stream *stream, const uint8_t *bytes, siz
     memcpy(reply->body + reply->body_bytes, bytes, count);
     reply->body_bytes += count;
     reply->body[reply->body_bytes] = 0;
+    /* The bound follows progress, and a pause ends it. */
+    struct cr_loop *loop = &attempt->node->pool->loop;
+    attempt->progress_us = loop->now_us;
+    attempt->due_us += count * CR_CLIENT_BYTE_US;
+    cr_timer_set(loop, &attempt->timeout,
+                 cr_min(attempt->due_us, loop->now_us + CR_CLIENT_TIMEOUT_MS * UINT64_C(1000)));
+    if (cr_attempt_is_arriving(attempt)) attempt->node->heard_us = loop->now_us;
 }
 
 void cr_attempt_on_end(struct cr_http_stream *stream)

@@ -2,8 +2,12 @@
 #include "client/call.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-enum { VALUES_MAX = 1 << 20 }; /* far more than any answer of a node has */
+enum {
+    VALUES_MAX = 1 << 20, /* far more than any answer of a node has */
+    ARRIVAL_LOOK_US = 250 * 1000,
+};
 
 static void move_to(struct cr_call *call, struct cr_calls *list)
 {
@@ -16,6 +20,7 @@ void cr_call_end(struct cr_call *call)
 {
     if (call->is_done) return;
     struct cr_loop *loop = &call->client->pool.loop;
+    if (call->kind->conclude) call->kind->conclude(call);
     for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts), *next; a; a = next) {
         next = LIST_NEXT(a, entry);
         /* A node has failed if another one, which was asked much later, has answered first. */
@@ -68,6 +73,7 @@ static uint64_t try_next(struct cr_call *call, uint64_t now_us)
     for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry)) {
         const uint64_t late_us = a->attempt.begun_us + call->slow_us;
         if (now_us < late_us && !a->attempt.node->is_suspected) return late_us;
+        if (cr_attempt_is_arriving(&a->attempt)) return now_us + ARRIVAL_LOOK_US;
     }
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         if (!pool->nodes[i] || call->retry_at_us[i] <= now_us) continue;
@@ -103,6 +109,20 @@ void cr_call_start(struct cr_client *client, struct cr_call *call)
     cr_call_wake(call);
 }
 
+bool cr_call_has_hope(const struct cr_call *call)
+{
+    const struct cr_pool *pool = &call->client->pool;
+    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry))
+        if (!a->attempt.node->is_suspected &&
+            pool->loop.now_us < a->attempt.begun_us + call->slow_us)
+            return true;
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        const struct cr_pool_node *node = pool->nodes[i];
+        if (node && call->retry_at_us[i] != UINT64_MAX && !node->is_suspected) return true;
+    }
+    return false;
+}
+
 void cr_call_shun(struct cr_call *call, uint32_t node)
 {
     struct cr_pool *pool = &call->client->pool;
@@ -135,6 +155,84 @@ void cr_call_explain(struct cr_call *call, const struct cr_pool_reply *reply, co
     (void)snprintf(call->reply.text, sizeof call->reply.text, "%s answers %d%s%s",
                    call->client->pool.nodes[reply->node]->url.origin, reply->status,
                    detail[0] != 0 ? ": " : "", detail);
+}
+
+void cr_call_warn(struct cr_call *call, uint32_t node, const char *text)
+{
+    const struct cr_pool_node *named = call->client->pool.nodes[node];
+    (void)snprintf(call->warning, sizeof call->warning, "%s %s",
+                   named ? named->url.origin : "a node", text);
+}
+
+void cr_call_warn_stale(struct cr_call *call, uint32_t node, const char *word)
+{
+    char text[120];
+    (void)snprintf(text, sizeof text,
+                   "is stale (%s), and no other node answers: the ledger may be ahead", word);
+    cr_call_warn(call, node, text);
+}
+
+/* ---- replies to reads ---- */
+
+void cr_call_discard(const struct cr_call *call, struct cr_pool_reply *reply, enum cr_err err,
+                     const char *why)
+{
+    cr_pool_reply_free(reply);
+    reply->err = err;
+    reply->status = 0;
+    (void)snprintf(reply->text, sizeof reply->text, "%s: %.140s",
+                   call->client->pool.nodes[reply->node]->url.origin, why);
+}
+
+static enum cr_worth discard_foreign(const struct cr_call *call, struct cr_pool_reply *reply)
+{
+    const int status = reply->status;
+    const bool is_denial = status == 401 || status == 403 || status == 407;
+    char why[120];
+    (void)snprintf(why, sizeof why, "it answers %d, but not as a creto node does; %s", status,
+                   status == 400 ? "does it need https://?"
+                                 : "is it a proxy without a route to one?");
+    cr_call_discard(call, reply,
+                    is_denial       ? CR_ERR_PERMISSION
+                    : status <= 400 ? CR_ERR_MALFORMED
+                                    : CR_ERR_UNAVAILABLE,
+                    why);
+    return is_denial ? CR_WORTH_DENIED : CR_WORTH_FALSE;
+}
+
+/* Version 0.1.0 sends no header of its own. */
+enum cr_worth cr_call_weigh(const struct cr_call *call, struct cr_pool_reply *reply, bool parses,
+                            json_t **json)
+{
+    const int status = reply->status;
+    const char *type = cr_http_head_find(&reply->head, "Content-Type");
+    const bool is_ours = cr_http_head_find(&reply->head, "Creto-Level") ||
+                         (status == 200 && type && strcmp(type, "application/octet-stream") == 0);
+    if (status == 0) return reply->err == CR_ERR_PERMISSION ? CR_WORTH_DENIED : CR_WORTH_NO_ANSWER;
+    if (is_ours && status < 300 && !parses) return CR_WORTH_USEFUL;
+    if (status < 300 || reply->body_bytes <= CR_STATUS_BYTES_MAX) *json = cr_call_parse(reply);
+    const bool is_problem = cr_client_result(*json)[0] != 0 || json_object_get(*json, "because");
+    if (status < 300 ? !is_ours && !*json : status < 400 || !is_problem)
+        return discard_foreign(call, reply);
+    if (cr_client_is_denial(*json)) return CR_WORTH_DENIED;
+    const bool is_unknown =
+        status >= 400 && strcmp(cr_client_text(*json, "outcome"), "unknown") == 0;
+    if (status == 404 && cr_pool_reply_staleness(reply))
+        return CR_WORTH_USEFUL; /* as an old value is */
+    return status == 429 || status >= 500 || is_unknown ? CR_WORTH_MAY_BE_BETTER : CR_WORTH_USEFUL;
+}
+
+void cr_call_keep_failure(struct cr_call *call, struct cr_pool_reply *reply, const json_t *json,
+                          enum cr_worth worth, enum cr_worth *kept)
+{
+    const struct cr_pool_reply before = call->reply;
+    if (worth == CR_WORTH_FALSE || worth == CR_WORTH_DENIED) cr_call_shun(call, reply->node);
+    if (worth <= *kept) return;
+    *kept = worth;
+    call->reply = *reply;
+    call->err = worth == CR_WORTH_DENIED ? CR_ERR_PERMISSION : reply->err;
+    if (reply->status >= 300) cr_call_explain(call, reply, json);
+    *reply = before;
 }
 
 /* ---- client.h ---- */
@@ -179,6 +277,11 @@ const char *cr_call_error(const struct cr_call *call)
 {
     return call->reply.text[0] || call->err == CR_OK ? call->reply.text
                                                      : "no node has answered in time";
+}
+
+const char *cr_call_warning(const struct cr_call *call)
+{
+    return call->warning;
 }
 
 void cr_call_free(struct cr_call *call)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* call.h: a call tries one node after the other. The next one gets it at once after a failure or a
  * suspicion, and in addition if there is no answer in time. So it must be safe to send it twice.
- * There are two kinds: reads (ask.h) and transactions (deliver.h). */
+ * The kinds are reads (ask.h), transactions (deliver.h) and events (follow.h). */
 #ifndef CR_CLIENT_CALL_H
 #define CR_CLIENT_CALL_H
 
@@ -30,6 +30,8 @@ struct cr_call_kind {
     struct cr_call_attempt *(*prepare)(struct cr_call *call, uint32_t node);
     /* Takes the reply. It sets `retry_at_us` of the node, or ends the call. */
     void (*take)(struct cr_call *call, struct cr_call_attempt *attempt);
+    /* Is called as the call ends, however that comes. It may set the result. May be NULL. */
+    void (*conclude)(struct cr_call *call);
     void (*release)(struct cr_call *call);
 };
 
@@ -42,6 +44,7 @@ struct cr_call {
     enum cr_err err;
     struct cr_pool_reply reply;              /* of a read; `text` is the error of any call */
     uint64_t retry_at_us[CR_VALIDATORS_MAX]; /* UINT64_MAX: never. It ends if all have that */
+    char warning[400];
 
     struct cr_client *client;
     struct cr_calls *list; /* NULL: it is done, and the client has forgotten it */
@@ -57,6 +60,8 @@ void cr_call_start(struct cr_client *client, struct cr_call *call);
 void cr_call_end(struct cr_call *call);
 /* Lets it see a change of the nodes. */
 void cr_call_wake(struct cr_call *call);
+/* Whether a node that seems healthy has yet to answer. */
+bool cr_call_has_hope(const struct cr_call *call);
 /* Opens the breaker of a node whose answer is none of ours, or refuses our token. */
 void cr_call_shun(struct cr_call *call, uint32_t node);
 /* The body of a reply, if it is JSON of a reasonable size. */
@@ -64,5 +69,32 @@ json_t *cr_call_parse(const struct cr_pool_reply *reply);
 /* Says in call->reply.text what a node has answered with an error status. */
 void cr_call_explain(struct cr_call *call, const struct cr_pool_reply *reply,
                      const json_t *problem);
+/* The node is the subject of `text`. The last warning of a call counts. */
+void cr_call_warn(struct cr_call *call, uint32_t node, const char *text);
+/* `word` is one of cr_pool_reply_staleness. */
+void cr_call_warn_stale(struct cr_call *call, uint32_t node, const char *word);
+
+/* ---- replies to reads ---- */
+
+/* If no node has a useful answer, a call keeps the failure that says most. */
+enum cr_worth {
+    CR_WORTH_NOTHING = 0,
+    CR_WORTH_NO_ANSWER,
+    CR_WORTH_FALSE, /* a proxy's own answer, or one that no honest node gives */
+    CR_WORTH_DENIED,
+    CR_WORTH_MAY_BE_BETTER, /* the node is overloaded, behind or starting */
+    CR_WORTH_REFUSAL,
+    CR_WORTH_RECOVERED,
+    CR_WORTH_USEFUL,
+};
+/* The caller owns *json. That of a node's success is parsed only if `parses` is set. */
+enum cr_worth cr_call_weigh(const struct cr_call *call, struct cr_pool_reply *reply, bool parses,
+                            json_t **json);
+/* Turns an answer into this error. */
+void cr_call_discard(const struct cr_call *call, struct cr_pool_reply *reply, enum cr_err err,
+                     const char *why);
+/* Moves the reply into the call if it is worth more than *kept. */
+void cr_call_keep_failure(struct cr_call *call, struct cr_pool_reply *reply, const json_t *json,
+                          enum cr_worth worth, enum cr_worth *kept);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "client/ask.h"
 #include "client/deliver.h"
+#include "client/follow.h"
 #include "os/clock.h"
 
 void cr_client_defaults(struct cr_client_options *options)
@@ -151,6 +152,29 @@ enum cr_err cr_client_get(struct cr_client *client, const char *path, uint32_t t
             "ASCII as %%XX");
     }
     *out = cr_ask(client, &question);
+    return *out ? CR_OK : cr_client_fail(client->why, CR_ERR_FULL, "out of memory");
+}
+
+_Static_assert((int)CR_EVENT_ID_TEXT_BYTES == (int)CR_EVENT_ID_BYTES, "the header stands alone");
+
+enum cr_err cr_client_follow(struct cr_client *client, const char *filter, const char *after,
+                             struct cr_call **out)
+{
+    char query[CR_HTTP_HEAD_BYTES_MAX / 2];
+    struct cr_follow_order order = {.query = query, .has_after = after != NULL, .wait_seconds = 5};
+    const enum cr_err err = check_nodes(client, out);
+    if (err != CR_OK) return err;
+    if (after && !cr_event_id_read(after, strlen(after), &order.after))
+        return cr_client_fail(client->why, CR_ERR_MALFORMED,
+                              "'%.60s' is not the id of an event, such as 0.0", after);
+    const int count = snprintf(query, sizeof query, "limit=1000%s%s", filter[0] ? "&" : "", filter);
+    if ((size_t)count >= sizeof query || !cr_client_is_word(query) || strstr(query, "&after=") ||
+        strchr(query, '#'))
+        return cr_client_fail(
+            client->why, CR_ERR_MALFORMED,
+            "a filter has at most 16 KiB and no 'after'; write spaces, '#' and bytes "
+            "beyond ASCII as %%XX");
+    *out = cr_follow_start(client, &order);
     return *out ? CR_OK : cr_client_fail(client->why, CR_ERR_FULL, "out of memory");
 }
 

@@ -32,10 +32,11 @@ enum cr_client_transport {
     CR_TRANSPORT_HTTP3,
 };
 
-/* A text that is NULL is not given. None is needed after cr_client_open. */
+/* A text that is NULL is not given. None is needed after cr_client_open. The files of tokens,
+ * certificates and trust are read again when they change. HTTPS_PROXY and NO_PROXY count. */
 struct cr_client_options {
     const char *nodes;   /* URLs as for cr_client_add_node, with commas between them */
-    const char *genesis; /* for HTTP/3 and `agree`: it has the keys and stakes of the validators */
+    const char *genesis; /* the keys of the validators for HTTP/3, and their stakes for `agree` */
     const char *epochs;  /* from `creto epoch show --proof`, if these have changed since */
     const char
         *trusted_epoch;     /* "NUMBER:ORIGIN" that `epochs` must have; needed after a recovery */
@@ -43,12 +44,16 @@ struct cr_client_options {
     const char *ca_file;    /* authorities for https://; default: the system's */
     const char *cert_file;  /* our certificate with its key, if nodes ask for one */
     enum cr_client_transport transport;
-    bool agree; /* an outcome counts when more than a third of the stake reports it */
+    /* Outcomes, records and events count when more than a third of the stake reports them; without
+     * a genesis, more than a third of the nodes. */
+    bool agree;
     bool
         /* Connects to all nodes, checks their health, and spreads the load; default. Else it asks
          * them in order. */
         keeps_warm;
     uint32_t http3_per_node, tcp_per_node, connections_max; /* 4, 64 and 256 */
+    const char
+        *trust_file; /* of `creto trust new`: a node that sends a false receipt is passed over */
 };
 
 void cr_client_defaults(struct cr_client_options *options);
@@ -58,7 +63,7 @@ enum cr_err cr_client_open(const struct cr_client_options *options, struct cr_cl
 /* Calls under way end as CR_OUTCOME_OPEN. All calls must still be freed. NULL is allowed. */
 void cr_client_close(struct cr_client *client);
 
-/* "https://HOST:PORT" or "http://HOST:PORT". With "#NAME" at its end you say which validator it
+/* "https://HOST:PORT" or "http://HOST:PORT", perhaps with a path. With "#NAME" at its end you say which validator it
  * is. CR_ERR_EXISTS: the client has it already. */
 enum cr_err cr_client_add_node(struct cr_client *client, const char *url);
 /* Its calls go on at the other nodes. */
@@ -91,9 +96,21 @@ enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_term
  * execute at most once, in any order. It copies them. `timeout_ms` 0: no limit. */
 enum cr_err cr_client_submit(struct cr_client *client, const struct cr_bytes *transactions,
                              uint32_t count, uint32_t timeout_ms, struct cr_call **out);
-/* `path` is escaped, as in "/v1/state/a%20b". Each node is asked at most once, for 5 s. */
+/* `path` is escaped, as in "/v1/state/a%20b" or "/v1/transactions/ID/receipt". A node is passed over
+ * if it is stale, or its answer is about something else. Look at cr_call_warning afterwards. */
 enum cr_err cr_client_get(struct cr_client *client, const char *path, uint32_t timeout_ms,
                           struct cr_call **out);
+
+/* Follows the events that pass `filter`, such as "prefix=invoice/&type=put", which is escaped and may be
+ * empty. `after` is the id of an event, "0.0" for all, or NULL: then the call first finds the
+ * present, and is done without events. It is done within some seconds, with or without events; read
+ * them by cr_call_event, and go on by cr_call_follow_on. CR_ERR_MALFORMED: a wrong argument.
+ *
+ * cr_call_wait then returns CR_ERR_UNAVAILABLE while no node serves events: go on all the same. Other
+ * errors last. CR_ERR_MISMATCH: a recovery has come since `after`. CR_ERR_NOT_FOUND: the nodes have
+ * pruned the next event. CR_ERR_MALFORMED: they refuse the filter. */
+enum cr_err cr_client_follow(struct cr_client *client, const char *filter, const char *after,
+                             struct cr_call **out);
 
 /* Blocks until this call is done; the others go on meanwhile. CR_OK: a read has an answer, or all
  * transactions have an outcome. CR_ERR_PERMISSION: a token or a certificate is refused. */
@@ -119,17 +136,58 @@ struct cr_call_result {
     char result[32]; /* "ok", "overdraft"; while it is open, why a node has not taken it, or "" */
     uint64_t commit_index; /* 0: it has no place in the order */
     uint32_t position;
+    /* Independent operations can fail in a transaction that is final, with the result "ok". */
+    uint32_t operations_failed;
 };
 /* Of the transaction with this index. `out` may be NULL. */
 enum cr_outcome cr_call_outcome(const struct cr_call *call, uint32_t index,
                                 struct cr_call_result *out);
 
+/* The result of one of its operations, such as "ok" or "overdraft". It lasts as long as the call.
+ * Empty: the transaction is atomic and no check has failed, or its node has version 0.3.0. */
+const char *cr_call_operation(const struct cr_call *call, uint32_t index, uint32_t operation);
+
+enum { CR_EVENT_ID_TEXT_BYTES = 56 };
+struct cr_event {
+    char id[CR_EVENT_ID_TEXT_BYTES]; /* store it with your results, and begin after it */
+    const char *type;                /* "transaction", "commit" or "epoch" */
+    const char *json;                /* valid until the next event is taken */
+};
+/* Of a call of cr_client_follow that is done. False: it has no event with this index. */
+bool cr_call_event(struct cr_call *call, uint32_t index, struct cr_event *out);
+/* An id up to which no event is missing. False: the present is not known yet. */
+bool cr_call_position(const struct cr_call *call, char id[CR_EVENT_ID_TEXT_BYTES]);
+/* Starts that call again, for the next events. After a failure it pauses for a second. */
+void cr_call_follow_on(struct cr_call *call);
+
 /* Of a read. Status 0: no node has answered. A zero byte follows the body; `count` may be NULL. */
 int cr_call_status(const struct cr_call *call);
 const uint8_t *cr_call_body(const struct cr_call *call, size_t *count);
 const char *cr_call_error(const struct cr_call *call);
+/* Empty, or why a read or its events may be old or wrong: only a stale node has answered, or too few
+ * have confirmed it. */
+const char *cr_call_warning(const struct cr_call *call);
 /* Cancels it if it is not done. Its transactions may still execute. NULL is allowed. */
 void cr_call_free(struct cr_call *call);
+
+/* ---- receipts ---- */
+
+struct cr_receipt_query {
+    struct cr_bytes receipt;
+    struct cr_bytes transaction; /* needed only above 45,000 bytes */
+    /* Words as for `creto-verify --expect`, such as "amount=1050", and then NULL. Without this list a
+     * receipt of a rejection passes, too. */
+    const char *const *expected;
+    bool is_strict; /* refuses retired signers */
+};
+/* Checks a receipt against `trust_file`, without the network. If `proven` is not NULL, it gets the JSON
+ * of `creto-verify --json`, which the caller frees. CR_ERR_SIGNATURE: the receipt is false.
+ * CR_ERR_MISMATCH: it proves something else. CR_ERR_UNAVAILABLE: the trust file does not show a quorum.
+ * CR_ERR_CONFIG: an argument is missing or wrong. */
+enum cr_err cr_client_verify(struct cr_client *client, const struct cr_receipt_query *query,
+                             char **proven, char why[CR_WHY_BYTES]);
+
+/* ---- figures ---- */
 
 struct cr_client_stats {
     uint32_t nodes, nodes_ready; /* ready: it answers and takes transactions */

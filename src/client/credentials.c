@@ -15,6 +15,7 @@
 #include "crypto/verifier.h"
 #include "http/tls.h"
 #include "json/list_file.h"
+#include "json/parse.h"
 
 enum cr_err cr_client_fail(char why[CR_WHY_BYTES], enum cr_err err, const char *format, ...)
 {
@@ -62,7 +63,7 @@ unsigned cr_token_file_find(const char *text, size_t count, const struct cr_url 
 }
 
 /* No message has the path of a file that is missing: it may be a token, given by mistake. */
-static enum cr_err load_tokens(const char *path, struct cr_text_file *out, char why[CR_WHY_BYTES])
+static enum cr_err read_tokens(const char *path, struct cr_text_file *out, char why[CR_WHY_BYTES])
 {
     char token[CR_TOKEN_BYTES_MAX];
     struct stat status;
@@ -77,6 +78,52 @@ static enum cr_err load_tokens(const char *path, struct cr_text_file *out, char 
     return cr_client_fail(why, CR_ERR_CONFIG,
                           "%s:%u: expected a URL and its token, as in https://a.example:7443 TOKEN",
                           path, line);
+}
+
+static enum cr_err load_tokens(struct cr_credentials *c, char why[CR_WHY_BYTES])
+{
+    struct cr_text_file next = {0};
+    const enum cr_err err = read_tokens(c->paths[CR_FILE_TOKENS], &next, why);
+    struct cr_text_file unused = err == CR_OK ? c->tokens : next;
+    if (err == CR_OK) c->tokens = next;
+    if (unused.text) cr_text_file_free(&unused);
+    return err;
+}
+
+/* ---- certificates, and the trust file ---- */
+
+static enum cr_err load_tls(struct cr_credentials *c, char why[CR_WHY_BYTES])
+{
+    const struct cr_http_tls_files files = {.certificate = c->paths[CR_FILE_CERTIFICATE],
+                                            .authorities = c->paths[CR_FILE_AUTHORITIES]};
+    SSL_CTX *next = cr_http_tls_new(&files, false, why, CR_WHY_BYTES);
+    if (!next) return CR_ERR_CONFIG;
+    SSL_CTX_free(c->tls);
+    c->tls = next;
+    return CR_OK;
+}
+
+static enum cr_err load_trust(struct cr_credentials *c, char why[CR_WHY_BYTES])
+{
+    const char *path = c->paths[CR_FILE_TRUST];
+    char fault[CR_JSON_WHY_BYTES], chain[sizeof c->chain];
+    struct cr_text_file file;
+    struct cr_trust next;
+    cr_credentials_start_crypto();
+    if (!cr_text_file_open(path, 64 << 20, &file))
+        return cr_client_fail(why, cr_path_error(errno), "%s: %s", path, strerror(errno));
+    json_t *json = cr_json_parse(file.text, file.count, 0, fault);
+    cr_text_file_free(&file);
+    bool is_valid = json && cr_trust_read(json, &next, fault);
+    if (is_valid) cr_hex_encode(next.genesis_id.bytes, CR_TX_CHAIN_BYTES, chain);
+    if (is_valid && c->chain[0] && strcmp(chain, c->chain) != 0)
+        is_valid = cr_json_refuse(fault, "it is of another chain");
+    json_decref(is_valid ? c->trust_json : json);
+    if (!is_valid) return cr_client_fail(why, CR_ERR_CONFIG, "%s: %s", path, fault);
+    c->trust_json = json;
+    c->trust = next;
+    memcpy(c->chain, chain, sizeof chain);
+    return CR_OK;
 }
 
 /* ---- validators ---- */
@@ -143,18 +190,40 @@ static enum cr_err load_validators(const struct cr_client_options *options,
     return err;
 }
 
+/* ---- all files ---- */
+
+static enum cr_err (*const loaders[CR_FILES])(struct cr_credentials *, char *) = {
+    load_tokens, load_tls, load_tls, load_trust};
+
+static uint64_t stamp_of(const char *path)
+{
+    return cr_path_stamp(&path, 1);
+}
+
 enum cr_err cr_credentials_load(const struct cr_client_options *options, struct cr_credentials *out,
                                 char why[CR_WHY_BYTES])
 {
-    const struct cr_http_tls_files files = {.certificate = options->cert_file,
-                                            .authorities = options->ca_file};
-    if (files.certificate || files.authorities) {
-        out->tls = cr_http_tls_new(&files, false, why, CR_WHY_BYTES);
-        if (!out->tls) return CR_ERR_CONFIG;
+    const char *const paths[CR_FILES] = {options->token_file, options->ca_file, options->cert_file,
+                                         options->trust_file};
+    for (uint32_t i = 0; i < CR_FILES; i++) {
+        if (paths[i] && !(out->paths[i] = strdup(paths[i])))
+            return cr_client_fail(why, CR_ERR_FULL, "out of memory");
+        out->renewals[i].loaded = out->renewals[i].seen = stamp_of(paths[i]);
     }
-    const enum cr_err err =
-        options->token_file ? load_tokens(options->token_file, &out->tokens, why) : CR_OK;
-    return err == CR_OK && options->genesis ? load_validators(options, out, why) : err;
+    enum cr_err err = options->genesis ? load_validators(options, out, why) : CR_OK;
+    for (uint32_t i = 0; i < CR_FILES && err == CR_OK; i++)
+        if (paths[i] && !(loaders[i] == load_tls && out->tls)) err = loaders[i](out, why);
+    return err;
+}
+
+enum cr_err cr_credentials_renew(struct cr_credentials *credentials, char why[CR_WHY_BYTES])
+{
+    for (uint32_t i = 0; i < CR_FILES; i++) {
+        const char *path = credentials->paths[i];
+        if (path && cr_renewal_is_due(&credentials->renewals[i], stamp_of(path)))
+            return loaders[i](credentials, why);
+    }
+    return CR_ERR_NOT_FOUND;
 }
 
 SSL_CTX *cr_credentials_tls(struct cr_credentials *credentials)
@@ -170,4 +239,7 @@ void cr_credentials_free(struct cr_credentials *credentials)
     SSL_CTX_free(credentials->tls);
     cr_tls_close(&credentials->quic);
     free(credentials->seats);
+    json_decref(credentials->trust_json);
+    for (uint32_t i = 0; i < CR_FILES; i++)
+        free(credentials->paths[i]);
 }

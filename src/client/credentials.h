@@ -5,18 +5,28 @@
 
 #include "client/client.h"
 #include "client/url.h"
+#include "config/path.h"
 #include "config/text_file.h"
 #include "net/tls.h"
+#include "receipt/trust.h"
 #include "wire/tx.h"
 
 enum { CR_NO_SEAT = CR_VALIDATORS_MAX, CR_TOKEN_BYTES_MAX = 512 };
 
+enum { CR_FILE_TOKENS, CR_FILE_AUTHORITIES, CR_FILE_CERTIFICATE, CR_FILE_TRUST, CR_FILES };
+
 struct cr_credentials {
+    /* from files that are read again when they change */
+    char *paths[CR_FILES]; /* NULL: not given */
+    struct cr_renewal renewals[CR_FILES];
     struct cr_text_file tokens;
-    SSL_CTX *tls;       /* see cr_credentials_tls */
+    SSL_CTX *tls; /* see cr_credentials_tls */
+    json_t *trust_json;
+    struct cr_trust trust; /* `chain` is NULL without one */
+
     struct cr_tls quic; /* with a genesis, like the rest */
     struct cr_hash genesis_id;
-    char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* its beginning, as in the header Creto-Chain */
+    char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* as in the header Creto-Chain; also of a trust file */
     uint64_t stake_total;
     uint32_t seats_count;
     struct cr_known_seat {
@@ -29,6 +39,10 @@ struct cr_credentials {
 /* *out is all zero before. Free it also after an error. */
 CR_MUST_CHECK enum cr_err cr_credentials_load(const struct cr_client_options *options,
                                               struct cr_credentials *out, char why[CR_WHY_BYTES]);
+/* Call it about once a second. CR_ERR_NOT_FOUND: no file has changed. After another error, what that
+ * file said before stays. */
+CR_MUST_CHECK enum cr_err cr_credentials_renew(struct cr_credentials *credentials,
+                                               char why[CR_WHY_BYTES]);
 void cr_credentials_free(struct cr_credentials *credentials);
 /* Reads the system's authorities when they are first needed, which takes some time. NULL:
  * failed. */

@@ -21,7 +21,6 @@ struct tx {
     enum cr_delivery delivery; /* OPEN until it is settled */
     json_t *item;
     bool may_be_somewhere, has_refusal; /* one that we believe */
-    bool has_failure;                   /* that one node has reported */
     /* nodes */
     struct cr_authors refusing;
     struct cr_authors spent;     /* have reported an outcome, or have pruned it */
@@ -76,13 +75,13 @@ static void write_request(const struct sending *s, struct batch *batch, uint32_t
     }
     for (uint32_t i = 0; i < batch->count; i++) {
         const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
-        reply_bytes += ITEM_BYTES + (uint32_t)cr_min(2 * parcel->count, RESULTS_BYTES);
+        reply_bytes += ITEM_BYTES + (uint32_t)cr_min(6 * parcel->count, RESULTS_BYTES);
         cr_store_le(at, parcel->count, 4);
         at = mempcpy(at + (s->order.is_json ? 0 : 4), parcel->bytes, parcel->count);
     }
     *request = (struct cr_http_request){
         .method = "POST",
-        .path = "/v1/transactions",
+        .path = "/v1/transactions?operations=1",
         .content_type = s->order.is_json ? "application/json" : "application/octet-stream",
         .body = body,
         .body_bytes = (size_t)(at - body),
@@ -120,14 +119,26 @@ static void settle(struct sending *s, struct tx *tx, enum cr_delivery delivery)
     s->open--;
 }
 
+static bool has_all_nodes(const struct sending *s, struct cr_authors nodes)
+{
+    const struct cr_pool *pool = &s->call.client->pool;
+    for (uint32_t i = 0; i < pool->nodes_end; i++)
+        if (pool->nodes[i] && !cr_authors_has(&nodes, i)) return false;
+    return true;
+}
+
 /* Keeps the item, if it is to be believed. */
 static bool believe(const struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
                     enum cr_delivery delivery, json_t *item)
 {
     const struct cr_pool *pool = &s->call.client->pool;
     struct cr_claims *claims = &tx->claims[cr_min(delivery, CR_DELIVERY_FINAL)];
+    /* After a failure the caller pays again, so that needs the word of a second node. */
+    const bool has_failed = delivery > CR_DELIVERY_FINAL || cr_client_count_failed(item) > 0;
     if (pool->options.agree)
-        item = cr_claims_add(claims, &pool->credentials, reply->seat, delivery, item);
+        item = cr_claims_add(claims, pool, reply->seat, delivery, item);
+    else if (has_failed && cr_pool_count(pool) >= 3 && !has_all_nodes(s, tx->strangers))
+        item = cr_claims_add(claims, pool, reply->node, delivery, item);
     if (!item) return false;
     json_incref(item);
     json_decref(tx->item);
@@ -143,10 +154,7 @@ static void take_outcome(struct sending *s, struct tx *tx, const struct cr_pool_
                    commit = cr_client_number(item, "commit_index");
     cr_authors_add(&tx->spent, reply->node);
     tx->may_be_somewhere = true;
-    const bool is_doubted =
-        s->order.doubts_failure && delivery != CR_DELIVERY_FINAL && !tx->has_failure;
-    tx->has_failure |= is_doubted;
-    if (is_doubted || !believe(s, tx, reply, delivery, item)) {
+    if (!believe(s, tx, reply, delivery, item)) {
         (void)snprintf(s->call.reply.text, sizeof s->call.reply.text,
                        "it may have executed, but too few validators report the same outcome");
         return;
@@ -201,14 +209,6 @@ static void take_open(struct sending *s, struct tx *tx, const struct cr_pool_rep
     if (!believe(s, tx, reply, delivery, item)) return;
     tx->has_refusal = delivery == CR_DELIVERY_REFUSED;
     if (delivery == CR_DELIVERY_RECEIVED && is_enough) settle(s, tx, delivery);
-}
-
-static bool has_all_nodes(const struct sending *s, struct cr_authors nodes)
-{
-    const struct cr_pool *pool = &s->call.client->pool;
-    for (uint32_t i = 0; i < pool->nodes_end; i++)
-        if (pool->nodes[i] && !cr_authors_has(&nodes, i)) return false;
-    return true;
 }
 
 /* It may be the node that is of another chain. So it is an outcome only if all say so. */
@@ -272,8 +272,12 @@ static void explain(struct sending *s, const struct cr_pool_reply *reply, const 
 /* Settles the transactions that every reachable node refuses, and that no node can have. */
 static void settle_refused(struct sending *s)
 {
-    const struct cr_authors absent = cr_authors_or(s->away, &s->denying);
+    const struct cr_pool *pool = &s->call.client->pool;
+    struct cr_authors absent = cr_authors_or(s->away, &s->denying);
     if (!LIST_EMPTY(&s->call.attempts)) return;
+    for (uint32_t i = 0; i < pool->nodes_end; i++) /* a node that hangs need not get them at all */
+        if (pool->nodes[i] && pool->nodes[i]->is_suspected && s->call.retry_at_us[i] == 0)
+            cr_authors_add(&absent, i);
     for (struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
         if (tx->delivery == CR_DELIVERY_OPEN && !tx->may_be_somewhere && tx->has_refusal &&
             !cr_authors_is_empty(&tx->refusing) &&
@@ -357,7 +361,7 @@ static void release(struct cr_call *call)
     }
 }
 
-static const struct cr_call_kind kind = {prepare, take, release};
+static const struct cr_call_kind kind = {prepare, take, NULL, release};
 
 struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_delivery_order *order)
 {
@@ -429,6 +433,14 @@ enum cr_outcome cr_call_outcome(const struct cr_call *call, uint32_t index,
         (void)snprintf(out->result, sizeof out->result, "%s", cr_client_result(tx->item));
         out->commit_index = cr_client_number(known, "commit_index");
         out->position = (uint32_t)cr_client_number(known, "position");
+        out->operations_failed = cr_client_count_failed(known);
     }
     return outcomes[tx->delivery];
+}
+
+const char *cr_call_operation(const struct cr_call *call, uint32_t index, uint32_t operation)
+{
+    const struct tx *tx = tx_of(call, index);
+    const json_t *known = tx->delivery >= CR_DELIVERY_FINAL ? tx->item : NULL;
+    return cr_client_word(json_array_get(json_object_get(known, "operations"), operation));
 }

@@ -22,7 +22,6 @@ struct cr_delivery_order {
     uint64_t received_ok_us; /* from then on RECEIVED is enough; 0: never */
     bool is_json;            /* there is one, in JSON */
     bool sent_before;        /* an earlier process has sent them, so a node may have them */
-    bool doubts_failure;     /* an outcome other than FINAL needs the word of a second node */
 };
 /* NULL: out of memory. */
 struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_delivery_order *order);
@@ -31,7 +30,7 @@ struct cr_delivery_end {
     enum cr_delivery delivery; /* REFUSED: all nodes refuse it and none has it. OPEN: not known */
     json_t *item;              /* owned by the caller: the last answer; NULL: none */
     bool is_denied; /* of OPEN: all nodes refuse our token or certificate, or we theirs */
-    char text[256]; /* of OPEN: why the last attempt has failed; may be empty */
+    char text[400]; /* of OPEN: why the last attempt has failed; may be empty */
 };
 void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_delivery_end *out);
 /* Blocks, for one transaction. */

@@ -12,9 +12,9 @@
 
 #define MS            UINT64_C(1000)
 #define SECOND        UINT64_C(1000000)
-#define HEAD_START_US (100 * MS) /* of HTTP/3 before TCP */
-#define ONLY_TCP_US   (600 * SECOND)
-#define DIAL_US       (4 * SECOND) /* for all addresses of a node */
+#define HEAD_START_US (100 * MS)     /* of HTTP/3 before TCP */
+#define ONLY_TCP_US   (600 * SECOND) /* at most: a node that starts opens UDP a moment later */
+#define DIAL_US       (4 * SECOND)   /* for all addresses of a node */
 #define CROWDED_US    (200 * MS)
 #define IDLE_US       (12 * SECOND) /* nodes close a connection after 15 s */
 #define RESOLVED_US   (30 * SECOND)
@@ -33,6 +33,7 @@ struct cr_pool_link {
     uint64_t since_us; /* it dials, or is idle */
     uint64_t pass;     /* of the pool, when it was dialled */
     bool is_up, has_served;
+    char refusal[48]; /* of a proxy that opens no tunnel */
 };
 
 static void unlist(struct cr_pool_link *link)
@@ -104,6 +105,16 @@ void cr_links_resume(struct cr_pool_node *node)
     close_unused(&node->tcp);
 }
 
+void cr_links_renew(struct cr_pool_node *node)
+{
+    SSL_SESSION_free(node->tcp.ticket.session);
+    node->tcp.ticket.session = NULL;
+    for (struct cr_pool_link *link = TAILQ_FIRST(&node->tcp.list), *next; link; link = next) {
+        next = TAILQ_NEXT(link, entry);
+        if (link->streams == 0) close_link(link);
+    }
+}
+
 static bool send_attempt(struct cr_pool_link *link, struct cr_attempt *attempt)
 {
     if (!cr_attempt_send(attempt, link->conn)) return false;
@@ -124,11 +135,18 @@ static bool may_use_tcp(const struct cr_pool_node *node)
            (!options->agree || node->named_seat != CR_NO_SEAT);
 }
 
+/* HTTP/3 cannot pass it. */
+static bool uses_proxy(const struct cr_pool_node *node)
+{
+    return node->proxy.is_used && may_use_tcp(node);
+}
+
 static bool may_use_quic(const struct cr_pool_node *node)
 {
     if (!may_use_tcp(node)) return true;
     if (!node->pool->credentials.seats || node->pool->options.transport == CR_TRANSPORT_TCP)
         return false;
+    if (node->proxy.is_used || node->url.path[0]) return false;
     if (node->url.is_https) return !cr_links_need_name(node);
     return !cr_address_is_loopback(&node->addresses.items[0].storage);
 }
@@ -142,14 +160,17 @@ static bool judge_key(struct cr_http_conn *conn, const uint8_t *key)
 {
     struct cr_pool_link *link = conn->user;
     const struct cr_credentials *known = &link->node->pool->credentials;
+    struct cr_pool_node *node = link->node;
+    node->is_impostor = false;
     for (uint32_t seat = 0; seat < known->seats_count; seat++) {
-        if (link->seat != CR_NO_SEAT && link->seat != seat) continue;
         if (memcmp(known->seats[seat].key, key, CR_MLDSA65_KEY_BYTES) != 0) continue;
+        node->is_impostor = link->seat != CR_NO_SEAT && link->seat != seat;
+        if (node->is_impostor) continue;
         link->seat = seat;
-        link->node->has_wrong_key = false;
+        node->has_wrong_key = false;
         return true;
     }
-    link->node->has_wrong_key = true;
+    node->has_wrong_key = true;
     return false;
 }
 
@@ -171,16 +192,22 @@ static void fail_dial(struct cr_pool_node *node, struct cr_pool_links *links, en
     if (is_quic && err == CR_ERR_PERMISSION && !node->url.is_https) {
         close_links(&node->tcp); /* no certificate could clear an impostor there */
     } else if (is_quic && may_use_tcp(node)) {
-        node->quic.dial_at_us = now_us + ONLY_TCP_US;
+        node->quic.rest_us = cr_min(cr_max(4 * node->quic.rest_us, 2 * SECOND), ONLY_TCP_US);
+        node->quic.dial_at_us = now_us + node->quic.rest_us;
         node->tcp.dial_at_us = 0;
         return;
     } else if (node->quic.count > 0) {
         node->tcp.dial_at_us = now_us + DIAL_US;
         return;
     }
-    char text[sizeof "HTTP/3 over UDP: " + 120];
-    (void)snprintf(text, sizeof text, "%s%s",
-                   is_quic && err == CR_ERR_UNAVAILABLE ? "HTTP/3 over UDP: " : "", why);
+    char text[320];
+    if (uses_proxy(node)) {
+        (void)snprintf(text, sizeof text, "through the proxy %s: %s", node->proxy.url.authority,
+                       why);
+    } else {
+        (void)snprintf(text, sizeof text, "%s%s",
+                       is_quic && err == CR_ERR_UNAVAILABLE ? "HTTP/3 over UDP: " : "", why);
+    }
     fail_waiting(node, err, text);
 }
 
@@ -206,6 +233,7 @@ static void on_up(struct cr_http_conn *conn)
     enlist(link);
     link->links->up++;
     link->links->failures = 0;
+    link->links->rest_us = 0;
     node->pool->stats.handshakes += conn->tls != NULL;
     node->pool->stats.handshakes_resumed += conn->resumed;
     cr_pool_wake(node->pool);
@@ -220,7 +248,8 @@ static void on_down(struct cr_http_conn *conn)
     /* The other connections of a server that is gone would not notice before they send. */
     if (links == &node->quic && conn->end == CR_HTTP_END_BROKEN) close_links(links);
     if (links && (!link->is_up || (!link->has_served && node->waiting_count > 0)))
-        fail_dial(node, links, error_of(conn), conn->why);
+        fail_dial(node, links, link->is_up || conn->tls ? error_of(conn) : CR_ERR_UNAVAILABLE,
+                  link->refusal[0] ? link->refusal : conn->why);
     cr_pool_wake(node->pool);
     free(link);
 }
@@ -255,6 +284,46 @@ static const struct cr_http_events events = {.up = on_up,
                                              .end = cr_attempt_on_end,
                                              .closed = on_closed};
 
+/* ---- a tunnel through a proxy. The link is not up before its TLS is ---- */
+
+static void ask_for_tunnel(struct cr_http_conn *conn)
+{
+    const struct cr_pool_node *node = ((struct cr_pool_link *)conn->user)->node;
+    const struct cr_http_field field = {"Proxy-Authorization", node->proxy.authorization};
+    const struct cr_http_message message = {.method = "CONNECT",
+                                            .authority = node->url.authority,
+                                            .path = node->url.authority,
+                                            .fields = &field,
+                                            .fields_count = field.value[0] != 0};
+    if (!conn->ops->request(conn, &message)) conn->ops->close(conn);
+}
+
+static void enter_tunnel(struct cr_http_stream *stream)
+{
+    struct cr_http_conn *conn = stream->conn;
+    struct cr_pool_link *link = conn->user;
+    struct cr_pool_node *node = link->node;
+    const char *status = conn->end ? NULL : cr_http_head_find(&stream->head, ":status");
+    if (!status) return;
+    SSL *tls =
+        status[0] == '2' ? cr_http_tls_dial(node->pool->credentials.tls, node->url.host) : NULL;
+    if (!tls) {
+        (void)snprintf(link->refusal, sizeof link->refusal, "it answers %s to CONNECT", status);
+        conn->ops->close(conn);
+        return;
+    }
+    conn->events = &events;
+    cr_http_tcp_start_tls(conn, tls, &node->tcp.ticket);
+}
+
+static void ignore(struct cr_http_stream *stream)
+{
+    (void)stream;
+}
+
+static const struct cr_http_events tunnel_events = {
+    .up = ask_for_tunnel, .down = on_down, .head = ignore, .end = ignore, .closed = enter_tunnel};
+
 /* ---- dialling ---- */
 
 /* False: not yet, or the attempts have failed. Old addresses serve while the name server does
@@ -264,9 +333,9 @@ static bool resolve(struct cr_pool_node *node)
     const uint64_t now_us = node->pool->loop.now_us;
     struct cr_addresses found;
     if (node->resolved_us > 0 && now_us < node->resolved_us + RESOLVED_US) return true;
-    cr_address_parse(node->url.authority, AF_UNSPEC, &found);
-    if (found.count == 0 && !node->lookup)
-        node->lookup = cr_lookup_start(node->url.authority, AF_UNSPEC);
+    const char *name = uses_proxy(node) ? node->proxy.url.authority : node->url.authority;
+    cr_address_parse(name, AF_UNSPEC, &found);
+    if (found.count == 0 && !node->lookup) node->lookup = cr_lookup_start(name, AF_UNSPEC);
     if (node->lookup) {
         if (!cr_lookup_answer(node->lookup)) return node->addresses.count > 0;
         found = *cr_lookup_answer(node->lookup);
@@ -275,9 +344,12 @@ static bool resolve(struct cr_pool_node *node)
     }
     node->resolved_us = now_us;
     if (found.count > 0) node->addresses = found;
-    if (node->addresses.count == 0)
-        fail_waiting(node, CR_ERR_UNAVAILABLE, gai_strerror(found.error));
-    return node->addresses.count > 0;
+    if (node->addresses.count > 0) return true;
+    char text[160];
+    (void)snprintf(text, sizeof text, "%s%s", uses_proxy(node) ? "the proxy of HTTPS_PROXY: " : "",
+                   gai_strerror(found.error));
+    fail_waiting(node, CR_ERR_UNAVAILABLE, text);
+    return false;
 }
 
 static struct cr_http_conn *new_connection(struct cr_pool_node *node, struct cr_pool_links *links)
@@ -289,6 +361,7 @@ static struct cr_http_conn *new_connection(struct cr_pool_node *node, struct cr_
     if (links == &node->quic)
         return cr_http_quic_dial(&pool->loop, to, &pool->credentials.quic, &links->ticket,
                                  judge_key);
+    if (uses_proxy(node)) return cr_http_tcp_dial(&pool->loop, to, NULL, NULL);
     SSL *tls = node->url.is_https ? cr_http_tls_dial(pool->credentials.tls, node->url.host) : NULL;
     return node->url.is_https && !tls ? NULL
                                       : cr_http_tcp_dial(&pool->loop, to, tls, &links->ticket);
@@ -311,7 +384,7 @@ static bool dial(struct cr_pool_node *node, struct cr_pool_links *links)
     }
     *link = (struct cr_pool_link){
         .conn = conn, .node = node, .links = links, .pass = pool->pass, .seat = node->named_seat};
-    conn->events = &events;
+    conn->events = uses_proxy(node) ? &tunnel_events : &events;
     conn->user = link;
     links->count++;
     pool->links_count++;

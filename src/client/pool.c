@@ -18,6 +18,7 @@ enum {
     IDLE_TICK_US = 500 * 1000,
     ABSENT_US = 3 * 1000 * 1000, /* without a run of the loop */
     OUTAGE_PROBE_US = 1000 * 1000,
+    RENEWAL_US = 1000 * 1000, /* between two looks at the files */
 };
 
 /* ---- health ---- */
@@ -65,6 +66,12 @@ static void raise_alarms(struct cr_pool *pool, const struct cr_attempts *attempt
         if (a->alarm) cr_timer_set(&pool->loop, a->alarm, CR_TIMER_SOON);
 }
 
+void cr_pool_suspect(struct cr_pool_node *node)
+{
+    node->is_suspected = true;
+    node->suspected_us = node->pool->loop.now_us;
+}
+
 static void check_health(struct cr_pool_node *node, uint64_t now_us)
 {
     struct cr_attempt *probe = &node->probe;
@@ -77,7 +84,7 @@ static void check_health(struct cr_pool_node *node, uint64_t now_us)
     }
     const uint64_t silent_us = now_us - cr_max(probe->begun_us, node->heard_us);
     if (!probe->node || node->is_suspected || silent_us < SUSPICION_US + 2 * node->probe_us) return;
-    node->is_suspected = true;
+    cr_pool_suspect(node);
     raise_alarms(node->pool, &node->waiting);
     raise_alarms(node->pool, &node->sent);
 }
@@ -88,11 +95,40 @@ bool cr_pool_is_ready(const struct cr_pool_node *node)
            node->level < CR_LEVEL_READ_ONLY;
 }
 
+uint32_t cr_pool_count(const struct cr_pool *pool)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < pool->nodes_end; i++)
+        count += pool->nodes[i] != NULL;
+    return count;
+}
+
+static uint64_t stake_of(const struct cr_pool *pool, const struct cr_authors *seats)
+{
+    const struct cr_credentials *known = &pool->credentials;
+    uint64_t stake = known->seats ? 0 : cr_authors_count(seats);
+    for (uint32_t seat = 0; seat < known->seats_count; seat++)
+        if (cr_authors_has(seats, seat)) stake += known->seats[seat].stake;
+    return stake;
+}
+
+static uint64_t total_stake_of(const struct cr_pool *pool)
+{
+    /* Agreement takes two nodes at least. */
+    return pool->credentials.seats ? pool->credentials.stake_total : cr_max(cr_pool_count(pool), 3);
+}
+
+uint32_t cr_pool_thirds(const struct cr_pool *pool, const struct cr_authors *seats)
+{
+    const uint64_t stake = stake_of(pool, seats), third = total_stake_of(pool) / 3;
+    return stake > 2 * third ? 2 : stake > third;
+}
+
 bool cr_pool_suffices(const struct cr_pool *pool, bool for_now)
 {
     const struct cr_credentials *known = &pool->credentials;
     struct cr_authors seats = {0};
-    uint64_t stake = 0, largest = 0;
+    uint64_t unnamed = 0, largest = 0;
     for (uint32_t seat = 0; seat < known->seats_count; seat++)
         largest = cr_max(largest, known->seats[seat].stake);
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
@@ -100,15 +136,46 @@ bool cr_pool_suffices(const struct cr_pool *pool, bool for_now)
         if (!node || (for_now && !cr_pool_is_ready(node))) continue;
         if (!pool->options.agree) return true;
         const uint32_t seat = for_now ? node->probed_seat : node->named_seat;
-        if (seat == CR_NO_SEAT) {
-            stake += largest;
-        } else if (!cr_authors_has(&seats, seat)) {
-            stake += known->seats[seat].stake;
+        if (seat != CR_NO_SEAT)
             cr_authors_add(&seats, seat);
-        }
-        if (stake > known->stake_total / 3) return true;
+        else if (!for_now)
+            unnamed += largest;
+        if (unnamed + stake_of(pool, &seats) > total_stake_of(pool) / 3) return true;
     }
     return false;
+}
+
+static uint32_t count_chain(const struct cr_pool *pool, const char *chain)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < pool->nodes_end; i++)
+        count += pool->nodes[i] && chain[0] && strcmp(pool->nodes[i]->chain, chain) == 0;
+    return count;
+}
+
+bool cr_pool_is_of_another_chain(const struct cr_pool_node *node)
+{
+    const struct cr_pool *pool = node->pool;
+    if (!node->chain[0]) return false;
+    if (pool->credentials.chain[0]) return strcmp(node->chain, pool->credentials.chain) != 0;
+    const uint32_t own = count_chain(pool, node->chain);
+    for (uint32_t i = 0; i < pool->nodes_end && 2 * own < pool->nodes_end; i++)
+        if (pool->nodes[i] && count_chain(pool, pool->nodes[i]->chain) > own) return true;
+    return false;
+}
+
+bool cr_pool_has_confirmed_chain(const struct cr_pool_node *node)
+{
+    const struct cr_pool *pool = node->pool;
+    if (pool->credentials.chain[0] || !node->chain[0] || cr_pool_count(pool) < 3 ||
+        count_chain(pool, node->chain) > 1)
+        return true;
+    /* If all others have failed, it must not cost each request their timeouts. */
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        const struct cr_pool_node *other = pool->nodes[i];
+        if (other && other != node && !other->is_down && !other->is_suspected) return false;
+    }
+    return true;
 }
 
 /* Lower is better. A half-open breaker lets one request pass at a time. */
@@ -117,7 +184,7 @@ static uint32_t rank_of(const struct cr_pool_node *node)
     const enum cr_breaker_state state = node->breaker.state;
     if (node->is_down || node->is_suspected) return 3;
     if (state == CR_BREAKER_OPEN || (state == CR_BREAKER_HALF_OPEN && node->open > 0)) return 2;
-    return node->pool->options.keeps_warm && !cr_pool_is_ready(node);
+    return node->is_stale || (node->pool->options.keeps_warm && !cr_pool_is_ready(node));
 }
 
 static uint64_t load_of(const struct cr_pool_node *node)
@@ -145,10 +212,33 @@ uint32_t cr_pool_choose(struct cr_pool *pool, const struct cr_authors *excluded,
     return load_of(pool->nodes[a]) <= load_of(pool->nodes[b]) ? a : b;
 }
 
+static void find_token(struct cr_pool_node *node)
+{
+    const struct cr_text_file *tokens = &node->pool->credentials.tokens;
+    if (!tokens->text) return;
+    explicit_bzero(node->token, sizeof node->token);
+    (void)cr_token_file_find(tokens->text, tokens->count, &node->url, node->token);
+}
+
+static void renew_credentials(struct cr_pool *pool)
+{
+    char why[CR_WHY_BYTES];
+    const SSL_CTX *old = pool->credentials.tls;
+    pool->renewed_us = pool->loop.now_us;
+    const enum cr_err err = cr_credentials_renew(&pool->credentials, why);
+    if (err != CR_ERR_NOT_FOUND && pool->on_renewal) pool->on_renewal(err == CR_OK ? NULL : why);
+    for (uint32_t i = 0; i < pool->nodes_end && err == CR_OK; i++) {
+        if (!pool->nodes[i]) continue;
+        find_token(pool->nodes[i]);
+        if (pool->credentials.tls != old) cr_links_renew(pool->nodes[i]);
+    }
+}
+
 static void work(void *context)
 {
     struct cr_pool *pool = context;
     uint64_t tick_us = IDLE_TICK_US;
+    if (pool->loop.now_us >= pool->renewed_us + RENEWAL_US) renew_credentials(pool);
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         struct cr_pool_node *node = pool->nodes[i];
         if (!node) continue;
@@ -166,13 +256,25 @@ static void work(void *context)
 
 /* ---- nodes ---- */
 
+static const char *variable(const char *name, const char *other)
+{
+    return getenv(name) ? getenv(name) : getenv(other);
+}
+
 static enum cr_err check_node(struct cr_pool_node *node, char why[CR_WHY_BYTES])
 {
     struct cr_credentials *known = &node->pool->credentials;
     const struct cr_client_options *options = &node->pool->options;
     const struct cr_url *url = &node->url;
     uint32_t matches = 0;
-    (void)cr_token_file_find(known->tokens.text, known->tokens.count, url, node->token);
+    find_token(node);
+    if (!cr_proxy_choose(url, variable("https_proxy", "HTTPS_PROXY"),
+                         variable("no_proxy", "NO_PROXY"), &node->proxy))
+        return cr_client_fail(
+            why, CR_ERR_CONFIG,
+            "HTTPS_PROXY: write it like http://proxy.example:3128, or add %s to NO_PROXY",
+            url->host);
+    if (options->agree && !known->seats) node->named_seat = node->index;
     for (uint32_t seat = 0; seat < known->seats_count && url->name[0]; seat++) {
         if (strcmp(known->seats[seat].name, url->name) != 0) continue;
         node->named_seat = seat;
@@ -184,9 +286,10 @@ static enum cr_err check_node(struct cr_pool_node *node, char why[CR_WHY_BYTES])
             "%s: %s validator is named '%s'; are the genesis and the epochs current?", url->origin,
             matches == 0 ? "no" : "more than one", url->name);
     }
-    const bool needs_key =
-        options->transport == CR_TRANSPORT_HTTP3 || (options->agree && matches == 0);
-    if (needs_key && (options->transport == CR_TRANSPORT_TCP || cr_links_need_name(node)))
+    const bool needs_key = options->transport == CR_TRANSPORT_HTTP3 ||
+                           (options->agree && node->named_seat == CR_NO_SEAT);
+    if (needs_key &&
+        (options->transport == CR_TRANSPORT_TCP || url->path[0] || cr_links_need_name(node)))
         return cr_client_fail(why, CR_ERR_CONFIG, "say which validator this node is, as in %s#NAME",
                               url->origin);
     if (url->is_https && !cr_credentials_tls(known))
@@ -200,6 +303,7 @@ static void free_node(struct cr_pool_node *node)
     SSL_SESSION_free(node->quic.ticket.session);
     SSL_SESSION_free(node->tcp.ticket.session);
     explicit_bzero(node->token, sizeof node->token);
+    explicit_bzero(&node->proxy, sizeof node->proxy);
     free(node);
 }
 
@@ -250,10 +354,9 @@ enum cr_err cr_pool_open(struct cr_pool *pool, const struct cr_client_options *o
     if (options->http3_per_node == 0 || options->tcp_per_node == 0 || options->connections_max == 0)
         return cr_client_fail(why, CR_ERR_CONFIG,
                               "a limit of connections is 0; begin with cr_client_defaults");
-    if (!options->genesis && (options->agree || options->epochs || options->trusted_epoch ||
-                              options->transport == CR_TRANSPORT_HTTP3))
-        return cr_client_fail(why, CR_ERR_CONFIG,
-                              "HTTP/3, agreement and epochs need the genesis file");
+    if (!options->genesis &&
+        (options->epochs || options->trusted_epoch || options->transport == CR_TRANSPORT_HTTP3))
+        return cr_client_fail(why, CR_ERR_CONFIG, "HTTP/3 and epochs need the genesis file");
     return cr_credentials_load(options, &pool->credentials, why);
 }
 

@@ -12,12 +12,14 @@
 
 #include "base/authors.h"
 #include "client/credentials.h"
+#include "client/proxy.h"
 #include "config/address.h"
 #include "http/conn.h"
 #include "peer/breaker.h"
 
 enum {
     CR_CLIENT_TIMEOUT_MS = 5000,      /* of an attempt, beyond the time that the node may wait */
+    CR_CLIENT_BYTE_US = 125,          /* and beyond that, bodies move with 8,000 bytes a second */
     CR_STATUS_BYTES_MAX = 128 * 1024, /* of an answer with the status, or with a problem */
     CR_NO_NODE = CR_VALIDATORS_MAX,
     CR_LEVEL_READ_ONLY = 3, /* of the header Creto-Level */
@@ -47,8 +49,10 @@ struct cr_pool_reply {
     struct cr_http_head head;
     char *body; /* a zero byte follows it; NULL: empty */
     size_t body_bytes, body_max;
-    char text[256]; /* of an error */
+    char text[400]; /* of an error */
 };
+/* Why its node may be behind the others: a word of the header Creto-Stale, static. Else NULL. */
+const char *cr_pool_reply_staleness(const struct cr_pool_reply *reply);
 void cr_pool_reply_free(struct cr_pool_reply *reply);
 
 /* Its owner sets the first members, and zeroes the rest. */
@@ -63,6 +67,8 @@ struct cr_attempt {
     struct cr_http_stream *stream; /* NULL: it waits for one */
     struct cr_timer timeout;
     uint64_t begun_us, pass;
+    uint64_t due_us;      /* its timeout if the answer keeps coming */
+    uint64_t progress_us; /* when a part of that came last; 0: none */
     bool is_complete;
 };
 TAILQ_HEAD(cr_attempts, cr_attempt);
@@ -73,6 +79,7 @@ struct cr_pool_links {
     uint32_t count, up;
     uint32_t failures; /* of dials in a row, each to the next address */
     uint64_t dial_at_us;
+    uint64_t rest_us; /* of HTTP/3: how long it was last left to TCP */
     struct cr_address address;
     struct cr_http_ticket ticket;
 };
@@ -85,8 +92,12 @@ struct cr_pool_node {
     bool is_down, is_suspected;
     bool is_denying;    /* it has refused the token of the last request */
     bool has_wrong_key; /* at its last handshake of HTTP/3 */
+    bool is_impostor;   /* that key is another validator's */
     bool is_ready;      /* by its last probe */
+    bool is_stale;      /* by its last answer, like the next two */
     uint32_t level;
+    char chain[2 * CR_TX_CHAIN_BYTES + 1];          /* may be empty */
+    uint64_t suspected_us;                          /* when it was last found to hang */
     uint64_t mean_us;                               /* of its answers */
     uint64_t heard_us;                              /* its last answer; 0: never */
     uint64_t busy_us;                               /* since when attempts are open */
@@ -104,6 +115,7 @@ struct cr_pool_node {
     struct cr_addresses addresses;
     struct cr_attempt probe;
     struct cr_url url;
+    struct cr_proxy proxy;
     char token[CR_TOKEN_BYTES_MAX]; /* may be empty */
 };
 
@@ -113,7 +125,9 @@ struct cr_pool {
     struct cr_credentials credentials;
     struct cr_prng prng;
     struct cr_timer work;
-    uint64_t worked_us;
+    uint64_t worked_us, renewed_us;
+    /* Is told when files of the options were read again. `failure` may be NULL. */
+    void (*on_renewal)(const char *failure);
     uint64_t pass;                   /* counts the runs of `work` */
     TAILQ_HEAD(, cr_pool_link) idle; /* the least recently used first */
     uint32_t links_count;
@@ -136,6 +150,16 @@ void cr_pool_remove(struct cr_pool *pool, uint32_t index);
 uint32_t cr_pool_choose(struct cr_pool *pool, const struct cr_authors *excluded,
                         uint32_t preferred);
 bool cr_pool_is_ready(const struct cr_pool_node *node);
+uint32_t cr_pool_count(const struct cr_pool *pool); /* of its nodes */
+/* It hangs or is slow, so others come first until it answers. */
+void cr_pool_suspect(struct cr_pool_node *node);
+/* 1 if these seats have more than a third of the stake, 2 with more than two thirds; else 0. Without a
+ * genesis each node is a seat, and all have the same stake. */
+uint32_t cr_pool_thirds(const struct cr_pool *pool, const struct cr_authors *seats);
+/* The right chain is that of the genesis or the trust file, or else the one that most nodes name. */
+bool cr_pool_is_of_another_chain(const struct cr_pool_node *node);
+/* False: of three or more nodes, only this one has named its chain so far. */
+bool cr_pool_has_confirmed_chain(const struct cr_pool_node *node);
 /* Whether the nodes can give an outcome: with `agree`, whether they have enough stake. `for_now`
  * counts those that are ready; otherwise a node without a name counts as the largest validator. */
 bool cr_pool_suffices(const struct cr_pool *pool, bool for_now);
@@ -145,6 +169,8 @@ bool cr_pool_suffices(const struct cr_pool *pool, bool for_now);
 void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt);
 /* `ended` is not called. `is_late` counts against the node. */
 void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late);
+/* Whether a long answer is on its way. A copy from another node would only share the link with it. */
+bool cr_attempt_is_arriving(const struct cr_attempt *attempt);
 /* The rest is for links.c. False: the connection takes none. */
 bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn);
 void cr_attempt_on_head(struct cr_http_stream *stream);
@@ -170,6 +196,8 @@ void cr_links_work(struct cr_pool_node *node);
 /* After a time in which the program has not run the loop. Probes and handshakes that it has left
  * unfinished must not count against the node. */
 void cr_links_resume(struct cr_pool_node *node);
+/* New connections use the certificates that the pool has now. Idle ones are closed. */
+void cr_links_renew(struct cr_pool_node *node);
 /* Closes all connections, and ends all attempts. */
 void cr_links_drop(struct cr_pool_node *node, const char *why);
 

@@ -1,157 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Method: mock nodes serve TCP and HTTP/3 on the client's own loop. Each has a seat of stake 1. */
-#include "http/testing.h"
+#include "client/testing/mock_nodes.h"
 
 #include <unistd.h>
 
 #include "client/ask.h"
 #include "client/deliver.h"
-#include "http/quic_listener.h"
-#include "http/tcp_listener.h"
-#include "os/clock.h"
 
 #define FINAL(more) "{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9" more "}"
 #define EXPIRED     "{\"state\":\"expired\",\"result\":\"expired\"}"
-#define DENIED      "{\"type\":\"urn:creto:problem:unauthorized\"}"
-#define UNTIL(condition) \
-    for (const uint64_t until_us = cr_now_us() + 30000000; !(condition); turn(until_us))
-
-enum { NODES = 4 };
-
-static struct mock {
-    const char *answer; /* NULL: requests wait */
-    bool is_frozen;     /* so do probes */
-    bool is_unready;
-    uint32_t requests, cuts; /* so many requests lose their connection */
-    char url[64], chain[4], token[64];
-    struct cr_http_figures figures;
-    struct cr_http_server *server;
-    struct cr_http_tcp_listener *tcp;
-    struct cr_http_quic_listener *quic;
-} mocks[NODES];
-static uint32_t mocks_count;
-static struct cr_client *client;
-static struct cr_pool *pool;
-static char why[CR_WHY_BYTES];
-
-static void turn(uint64_t until_us)
-{
-    assert_true(cr_now_us() < until_us);
-    cr_loop_turn(&pool->loop, until_us);
-}
-
-struct request {
-    struct mock *mock;
-    struct cr_http_stream *stream;
-};
-
-static void *on_head(void *mock, struct cr_http_stream *stream)
-{
-    return memcpy(malloc(sizeof(struct request)), &(struct request){mock, stream},
-                  sizeof(struct request));
-}
-
-static void on_data(void *request, const uint8_t *bytes, size_t count)
-{
-    (void)request, (void)bytes, (void)count;
-}
-
-static void on_end(void *context)
-{
-    struct mock *mock = ((struct request *)context)->mock;
-    struct cr_http_stream *stream = ((struct request *)context)->stream;
-    const struct cr_http_field fields[] = {{"Creto-Level", "0"}, {"Creto-Chain", mock->chain}};
-    const bool is_probe = strcmp(cr_http_head_find(&stream->head, ":path"), "/readyz") == 0;
-    const char *body = is_probe ? "{}" : mock->answer,
-               *token = cr_http_head_find(&stream->head, "Authorization");
-    if (token) (void)snprintf(mock->token, sizeof mock->token, "%s", token);
-    mock->requests += !is_probe;
-    if (mock->cuts > 0) {
-        mock->cuts--;
-        stream->conn->ops->close(stream->conn);
-    } else if (!body || mock->is_frozen) {
-        assert_true(cr_http_suspend(stream));
-    } else {
-        const unsigned status = is_probe && mock->is_unready ? 503
-                                : strcmp(body, DENIED) == 0  ? 401
-                                                             : 200;
-        cr_http_answer(stream, &(struct cr_http_message){.status = status,
-                                                         .fields = fields,
-                                                         .fields_count = body[0] == '{' ? 2 : 0,
-                                                         .body = body,
-                                                         .body_count = strlen(body)});
-    }
-}
-
-static void start(bool keeps_warm, enum cr_client_transport transport)
-{
-    struct cr_client_options options;
-    struct cr_net_failure failure;
-    struct cr_public_key key;
-    cr_client_defaults(&options);
-    options.keeps_warm = keeps_warm;
-    assert_int_equal(cr_client_open(&options, &client, why), CR_OK);
-    pool = &client->pool;
-    pool->options.transport = transport;
-    struct cr_credentials *known = &pool->credentials;
-    assert_int_equal(cr_tls_open_h3(&known->quic, NULL, &failure), CR_OK);
-    known->seats = calloc(NODES, sizeof *known->seats);
-    known->stake_total = known->seats_count = NODES;
-    for (uint32_t i = 0; i < NODES; i++) {
-        cr_secret_key_free(test_transport_key((uint8_t)i, &key));
-        known->seats[i] = (struct cr_known_seat){.name = {(char)('a' + i)}, .stake = 1};
-        memcpy(known->seats[i].key, key.bytes, CR_MLDSA65_KEY_BYTES);
-    }
-    memset(mocks, 0, sizeof mocks);
-    mocks_count = 0;
-}
-
-/* With the key of this seat. Its port stands between the two parts of its URL. */
-static struct mock *add_at(const char *before, const char *after, uint8_t seat, const char *answer)
-{
-    struct mock *mock = &mocks[mocks_count++];
-    const struct cr_http_handler handler = {
-        .context = mock, .head = on_head, .data = on_data, .end = on_end, .closed = free};
-    struct cr_secret_key *key = test_transport_key(seat, &test_expected);
-    struct cr_net_failure failure;
-    mock->answer = answer;
-    mock->server = cr_http_server_new(&pool->loop, &handler, 1024, &mock->figures);
-    const struct cr_http_tcp_config tcp = {
-        .loop = &pool->loop, .server = mock->server, .address = "127.0.0.1:0"};
-    struct cr_http_quic_config quic = {
-        .loop = &pool->loop, .server = mock->server, .figures = &mock->figures};
-    do { /* another program may have that port for UDP */
-        cr_http_tcp_listener_close(mock->tcp);
-        assert_int_equal(cr_http_tcp_listen(&tcp, &mock->tcp, why), CR_OK);
-        quic.address = cr_http_tcp_address(mock->tcp);
-    } while (cr_http_quic_listen(&quic, key, &mock->quic, &failure) != CR_OK);
-    cr_secret_key_free(key);
-    struct sockaddr_in address;
-    memcpy(&address, &quic.address, sizeof address);
-    (void)snprintf(mock->url, sizeof mock->url, "%s:%u%s", before, ntohs(address.sin_port), after);
-    assert_int_equal(cr_client_add_node(client, mock->url), CR_OK);
-    return mock;
-}
-
-static struct mock *add(uint8_t seat, const char *answer)
-{
-    return add_at("http://127.0.0.1", "", seat, answer);
-}
-
-static void stop(void)
-{
-    while (!TAILQ_EMPTY(&client->open))
-        cr_call_free(TAILQ_FIRST(&client->open));
-    while (!TAILQ_EMPTY(&client->done))
-        cr_call_free(TAILQ_FIRST(&client->done));
-    for (struct mock *mock = mocks; mock < mocks + mocks_count; mock++) {
-        cr_http_server_stop(mock->server);
-        cr_http_tcp_listener_close(mock->tcp);
-        cr_http_quic_listener_close(mock->quic);
-        cr_http_server_free(mock->server);
-    }
-    cr_client_close(client);
-}
 
 static struct cr_call *submit(void)
 {
@@ -264,7 +120,10 @@ static void tcp_serves_when_udp_does_not(void **state)
     }
     assert_int_equal(bind(fd, (const struct sockaddr *)&silent, sizeof silent), 0);
     assert_int_equal(read_at(0)->reply.status + read_at(1)->reply.status, 400);
-    UNTIL(pool->nodes[0]->quic.dial_at_us > cr_now_us() + 500000000) continue;
+    UNTIL(pool->nodes[0]->quic.rest_us > 0) continue;
+    const uint64_t first_rest_us = pool->nodes[0]->quic.rest_us;
+    UNTIL(pool->nodes[0]->quic.rest_us > first_rest_us) /* it is tried again, and left for longer */
+    assert_int_equal(read_at(0)->reply.status, 200);
     close(fd);
     stop();
 }
@@ -442,7 +301,25 @@ static void bloated_answers_are_dropped(void **state)
     add(0, padded);
     add(1, FINAL(",\"x\":[{}]"));
     add(2, EXPIRED);
+    add(3, EXPIRED);
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_EXPIRED);
+    stop();
+}
+
+static void a_failure_needs_a_second_node(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, EXPIRED);
+    add(1, FINAL(",\"operations\":[\"overdraft\",\"overdraft\"]"));
+    add(2, FINAL(",\"operations\":[\"ok\",\"overdraft\"]"));
+    add(3, mocks[2].answer);
+    struct cr_call *call = submit();
+    struct cr_call_result result;
+    assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
+    (void)cr_call_outcome(call, 0, &result);
+    assert_int_equal(result.operations_failed, 1);
+    assert_string_equal(cr_call_operation(call, 0, 1), "overdraft");
     stop();
 }
 
@@ -474,6 +351,7 @@ int main(void)
         cmocka_unit_test(a_node_of_another_chain_gives_no_outcome),
         cmocka_unit_test(one_validator_neither_refuses_nor_receives),
         cmocka_unit_test(bloated_answers_are_dropped),
+        cmocka_unit_test(a_failure_needs_a_second_node),
         cmocka_unit_test(no_liar_sets_the_last_valid_commit),
         cmocka_unit_test(a_pause_of_the_program_is_no_failure),
         cmocka_unit_test(connections_are_kept_and_the_oldest_is_evicted),

@@ -7,8 +7,6 @@
 #include "crypto/keys.h"
 #include "wire/tx.h"
 
-enum { CR_TTL_PRESET = 20000 }; /* commits */
-
 /* Ends the transaction of a builder, and sets *count to its length. CR_ERR_CRYPTO: signing has
  * failed. Others: the transaction is wrong. */
 CR_MUST_CHECK enum cr_err cr_sign_built(const struct cr_secret_key *key, enum cr_alg alg,

@@ -20,7 +20,6 @@ static bool parse_authority(const char *text, size_t count, struct cr_url *url)
 {
     static const char known[] =
         "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-_:";
-    if (count > 0 && text[count - 1] == '/') count--;
     const char *host = text, *end = text + count, *port = NULL;
     if (count > 0 && text[0] == '[') {
         const char *bracket = memchr(text, ']', count);
@@ -47,6 +46,14 @@ static bool parse_authority(const char *text, size_t count, struct cr_url *url)
     return true;
 }
 
+static bool parse_path(const char *text, size_t count, struct cr_url *url)
+{
+    static const char known[] =
+        "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-_~%/";
+    if (count > 0 && text[count - 1] == '/') count--;
+    return copy(url->path, sizeof url->path, text, count) && strspn(url->path, known) == count;
+}
+
 bool cr_url_parse(const char *text, size_t count, struct cr_url *out)
 {
     const bool is_https = count >= 8 && memcmp(text, "https://", 8) == 0;
@@ -60,15 +67,19 @@ bool cr_url_parse(const char *text, size_t count, struct cr_url *out)
         !(copy(url.name, sizeof url.name, mark + 1, count - end - 1) && cr_name_ok(url.name)))
         return false;
     (void)snprintf(url.port, sizeof url.port, is_https ? "443" : "80");
-    if (!parse_authority(text + begin, end - begin, &url)) return false;
-    (void)snprintf(url.origin, sizeof url.origin, "%s%s", scheme, url.authority);
+    const char *slash = memchr(text + begin, '/', end - begin);
+    const size_t path = slash ? (size_t)(slash - text) : end;
+    if (!parse_authority(text + begin, path - begin, &url) ||
+        !parse_path(text + path, end - path, &url))
+        return false;
+    (void)snprintf(url.origin, sizeof url.origin, "%s%s%s", scheme, url.authority, url.path);
     *out = url;
     return true;
 }
 
 bool cr_url_equal(const struct cr_url *a, const struct cr_url *b)
 {
-    return strcasecmp(a->origin, b->origin) == 0;
+    return strcasecmp(a->origin, b->origin) == 0 && strcmp(a->path, b->path) == 0;
 }
 
 bool cr_http_escape(const char *text, size_t count, char *out, size_t out_bytes)

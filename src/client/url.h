@@ -12,11 +12,12 @@ struct cr_url {
     char host[128]; /* without brackets */
     char port[6];
     char authority[144];              /* host:port, [v6]:port */
-    char origin[152];                 /* the same with the scheme */
+    char path[104];                   /* of a proxy, such as "/ledger"; may be empty */
+    char origin[CR_URL_BYTES_MAX];    /* scheme, authority and path */
     char name[CR_NAME_BYTES_MAX + 1]; /* of its validator; may be empty */
 };
 
-/* "http[s]://HOST[:PORT][/][#NAME]"; false when it is something else. */
+/* "http[s]://HOST[:PORT][/PATH][#NAME]"; false when it is something else. */
 bool cr_url_parse(const char *text, size_t count, struct cr_url *out);
 /* Whether they have the same origin. */
 bool cr_url_equal(const struct cr_url *a, const struct cr_url *b);

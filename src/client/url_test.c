@@ -25,6 +25,8 @@ static void only_http_urls_are_accepted(void **state)
     assert_true(parse_url("https://a/#bank-a", &url) && url.is_https);
     assert_string_equal(url.origin, "https://a:443");
     assert_string_equal(url.name, "bank-a");
+    assert_true(parse_url("https://a/ledger/one/#bank-a", &url));
+    assert_string_equal(url.origin, "https://a:443/ledger/one");
     static const char *const bad[] = {"",
                                       "http://",
                                       "ftp://a:1",
@@ -40,7 +42,7 @@ static void only_http_urls_are_accepted(void **state)
                                       "http://[::1]x",
                                       "http://a:123456",
                                       "http://a:65536",
-                                      "http://a/x",
+                                      "http://a/x?y",
                                       "http://a\r\nb:1"};
     for (uint32_t i = 0; i < CR_COUNT_OF(bad); i++)
         assert_false(parse_url(bad[i], &url));

@@ -77,6 +77,9 @@ static const struct cr_config_key keys[] = {
     {"api.origins", CR_CONFIG_ORIGINS, "",
      "web sites whose pages may call this node, such as https://app.example; *: all", 0, 0,
      FIELD(api_origins)},
+    {"api.hosts", CR_CONFIG_HOSTS, "",
+     "without tokens, the host names that clients on the loopback may use; * or empty: any", 0, 0,
+     FIELD(api_hosts)},
     {"api.page", CR_CONFIG_SWITCH, "true", "serve the live page at /", 0, 1, FIELD(api_page)},
     {"storage.path", CR_CONFIG_PATH, "HOME/data", "folder of log and state", 0, 0, FIELD(data)},
     {"storage.map_bytes", CR_CONFIG_SIZE, "8GiB", "without effect: the state has no maximum size",
@@ -132,9 +135,9 @@ const struct cr_config_key *cr_config_keys(uint32_t *count)
 
 const char *cr_config_kind_name(enum cr_config_kind kind)
 {
-    static const char *const names[] = {NULL,    "path",   "address", "integer", "integer or auto",
-                                        "size",  "switch", "level",   "epoch",   "protocol",
-                                        "index", "origins"};
+    static const char *const names[] = {NULL,    "path",    "address", "integer", "integer or auto",
+                                        "size",  "switch",  "level",   "epoch",   "protocol",
+                                        "index", "origins", "hosts"};
     CR_ASSERT(kind > 0 && kind < CR_COUNT_OF(names));
     return names[kind];
 }
@@ -380,6 +383,19 @@ static enum cr_err set_origins(struct cr_config *config, const char *value,
         from->where);
 }
 
+static enum cr_err set_hosts(struct cr_config *config, const char *value, const struct origin *from,
+                             struct cr_config_failure *failure)
+{
+    const bool is_list = value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789.-_, ")] == 0;
+    if ((is_list || strcmp(value, "*") == 0) &&
+        copy_text(config->api_hosts, sizeof config->api_hosts, value))
+        return CR_OK;
+    return fail(failure,
+                "%sapi.hosts: write * or a list like localhost, ledger.example; in lower case, "
+                "without ports",
+                from->where);
+}
+
 static enum cr_err set_key(struct cr_config *config, const struct cr_config_key *key,
                            const char *value, const struct origin *from,
                            struct cr_config_failure *failure)
@@ -394,6 +410,7 @@ static enum cr_err set_key(struct cr_config *config, const struct cr_config_key 
     case CR_CONFIG_LEVEL: return set_level(config, value, from, failure);
     case CR_CONFIG_EPOCH: return set_epoch(config, key, value, from, failure);
     case CR_CONFIG_PROTOCOL: return set_protocol(config, key, value, from, failure);
+    case CR_CONFIG_HOSTS: return set_hosts(config, value, from, failure);
     case CR_CONFIG_ORIGINS: return set_origins(config, value, from, failure);
     case CR_CONFIG_INDEX: return set_index(config, value, from, failure);
     }
@@ -697,6 +714,7 @@ static void print_key(const struct cr_config *config, const struct cr_config_key
     case CR_CONFIG_SWITCH: (void)snprintf(out, out_bytes, *field ? "true" : "false"); return;
     case CR_CONFIG_LEVEL: (void)snprintf(out, out_bytes, "%s", levels[config->log_level]); return;
     case CR_CONFIG_EPOCH: print_epoch(&config->trusted_epoch, out, out_bytes); return;
+    case CR_CONFIG_HOSTS: (void)snprintf(out, out_bytes, "%s", config->api_hosts); return;
     case CR_CONFIG_ORIGINS: (void)snprintf(out, out_bytes, "%s", config->api_origins); return;
     case CR_CONFIG_INDEX: (void)snprintf(out, out_bytes, *field ? INDEX_ON : "none"); return;
     }

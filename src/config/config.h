@@ -36,6 +36,7 @@ struct cr_config {
     char api_tls[CR_ADDRESS_BYTES_MAX];    /* [api] tls      = "": off */
     char api_quic[CR_ADDRESS_BYTES_MAX];   /* [api] quic     = auto; "": off */
     char api_origins[CR_PATH_BYTES_MAX];
+    char api_hosts[CR_PATH_BYTES_MAX];
     uint32_t api_streams_max;
     bool api_page;
     char api_certificate[CR_PATH_BYTES_MAX], api_key[CR_PATH_BYTES_MAX];
@@ -86,6 +87,7 @@ enum cr_config_kind {
     CR_CONFIG_PROTOCOL, /* a protocol number that this program knows */
     CR_CONFIG_INDEX,    /* "records,accounts", which is true, or "none" */
     CR_CONFIG_ORIGINS,
+    CR_CONFIG_HOSTS,
 };
 
 struct cr_config_key {

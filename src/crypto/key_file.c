@@ -2,6 +2,7 @@
 /* Secret keys in files: PKCS#8 PEM. OpenSSL must never prompt for a passphrase itself. */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <openssl/bio.h>
 #include <openssl/crypto.h>
 #include <openssl/err.h>
@@ -12,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -118,14 +120,25 @@ static enum cr_err parse_pem(const struct source *source, char *text, size_t tex
     return err;
 }
 
-/* Checks the file's type and owner, and that no other user may read or write it. */
+/* As a shell makes it for <(COMMAND). A named one could block for ever. */
+static bool is_unnamed_pipe(int fd)
+{
+    struct statfs system;
+    return fstatfs(fd, &system) == 0 && system.f_type == PIPEFS_MAGIC;
+}
+
+/* Checks the file's type and owner, and that no other user may read or write it. Root may also give
+ * it to a group, as Kubernetes does with a secret. */
 static enum cr_err check_file(int fd)
 {
     struct stat status;
     if (fstat(fd, &status) != 0) return err_of_errno();
+    if (S_ISFIFO(status.st_mode) && is_unnamed_pipe(fd))
+        return fcntl(fd, F_SETFL, 0) == 0 ? CR_OK : err_of_errno();
+    const bool is_given = status.st_uid == 0 && geteuid() != 0;
     if (!S_ISREG(status.st_mode)) return CR_ERR_PERMISSION;
-    if ((status.st_mode & 07777 & ~(mode_t)0600) != 0) return CR_ERR_PERMISSION;
-    if (status.st_uid != geteuid()) return CR_ERR_PERMISSION;
+    if ((status.st_mode & 07777 & ~(mode_t)(is_given ? 0640 : 0600)) != 0) return CR_ERR_PERMISSION;
+    if (status.st_uid != geteuid() && !is_given) return CR_ERR_PERMISSION;
     if (status.st_size > FILE_BYTES_MAX) return CR_ERR_MALFORMED;
     return CR_OK;
 }

@@ -28,7 +28,8 @@ CR_MUST_CHECK enum cr_err cr_secret_key_derive(const struct cr_secret_key *from,
 /* Its own seed. False: its file had only the expanded key. */
 bool cr_secret_key_seed(const struct cr_secret_key *key, struct cr_hash *out);
 /* CR_ERR_NOT_FOUND, CR_ERR_PERMISSION (mode wider than 0600, not a regular file, another user's),
- * CR_ERR_MALFORMED (not an ML-DSA PKCS#8 PEM), CR_ERR_IO. */
+ * CR_ERR_MALFORMED (not an ML-DSA PKCS#8 PEM), CR_ERR_IO. It also reads an unnamed pipe, and a file
+ * that root has given to a group of this user with mode 0640 or less. */
 CR_MUST_CHECK enum cr_err cr_secret_key_load(const char *path, struct cr_secret_key **out);
 /* After CR_ERR_PERMISSION: the file's owner, as an argument for `sudo -u`, if it is not the user of
  * this process; else NULL. Not thread-safe. */

@@ -33,6 +33,8 @@ struct cr_http_message {
     bool is_endless; /* an answer whose body goes on with `more`, until it is cancelled */
 };
 
+#define CR_HTTP_NO_TLS_13 "the other side has TLS 1.3 off; see docs/guides/proxies.md"
+
 /* Why a connection has ended. */
 enum cr_http_end {
     CR_HTTP_END_NONE = 0,
@@ -86,7 +88,8 @@ struct cr_http_conn {
     bool is_up, resumed;   /* `up` has come; the handshake used a ticket */
     uint32_t streams_free; /* of a client: how many more requests it takes now */
     uint64_t heard_us;     /* when the peer has last sent something, or taken some of our bytes */
-    /* A server may set it as it answers: TCP reads the next request only then. */
+    /* A server may set it as it answers: TCP sends that answer only then. So the wait is that of
+     * this request, also if a proxy gives the connection to another client afterwards. */
     uint64_t pause_until_us;
     enum cr_http_end end; /* set before its streams are closed */
     char why[120];        /* the same for people: "Connection refused" */

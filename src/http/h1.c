@@ -25,6 +25,7 @@ static const char *reason_of(unsigned status)
                  {410, "Gone"},
                  {413, "Content Too Large"},
                  {415, "Unsupported Media Type"},
+                 {421, "Misdirected Request"},
                  {422, "Unprocessable Content"},
                  {429, "Too Many Requests"},
                  {431, "Request Header Fields Too Large"},
@@ -69,7 +70,8 @@ static void begin_request(struct cr_h1 *h1, const struct cr_http_message *messag
 {
     h1->conn.streams_free = 0;
     h1->now.is_open = true;
-    h1->now.is_head = strcmp(message->method, "HEAD") == 0;
+    h1->now.is_tunnel = strcmp(message->method, "CONNECT") == 0;
+    h1->now.is_head = h1->now.is_tunnel || strcmp(message->method, "HEAD") == 0;
     add_text(lines, message->method);
     add_line(lines, " ", message->path, " HTTP/1.1");
     add_line(lines, "Host", ": ", message->authority);
@@ -160,6 +162,7 @@ static int take_request_head(struct cr_h1 *h1)
     h1->now.is_last = !llhttp_should_keep_alive(parser);
     add_to_head(h1, ":method");
     add_to_head(h1, llhttp_method_name(parser->method));
+    h1->stream->head.needs_host = parser->http_minor > 0;
     if (h1->stream->head.fault) return -1;
     const char *expect = cr_http_head_find(&h1->stream->head, "Expect");
     const bool waits = expect && parser->http_minor > 0 && strcasecmp(expect, "100-continue") == 0;
@@ -207,7 +210,7 @@ static int on_message_complete(llhttp_t *parser)
     struct cr_h1 *h1 = parser->data;
     if (!h1->now.has_head) return 0; /* an interim answer */
     h1->now.received = true;
-    if (!h1->is_server) h1->now.is_last = !llhttp_should_keep_alive(parser);
+    if (!h1->is_server) h1->now.is_last = !h1->now.is_tunnel && !llhttp_should_keep_alive(parser);
     if (!(h1->is_server && h1->now.queued)) h1->conn.events->end(h1->stream);
     return HPE_PAUSED;
 }

@@ -20,7 +20,8 @@ struct cr_h1 {
         bool received;                /* no more of the peer's message is read */
         bool queued;                  /* our message */
         bool is_endless, is_draining; /* that message; `drained` is due */
-        bool is_head;                 /* the method is HEAD */
+        bool is_head;                 /* the answer has no body */
+        bool is_tunnel;               /* our method is CONNECT */
         bool is_last;                 /* the connection ends after this stream */
     } now;
 };

@@ -63,3 +63,16 @@ const char *cr_http_head_find(const struct cr_http_head *head, const char *name)
         if (strcasecmp(field.name, name) == 0) return field.value;
     return NULL;
 }
+
+bool cr_http_head_is_for(const struct cr_http_head *head, const char *names)
+{
+    const char *host = cr_http_head_find(head, "Host");
+    if (!host || host[0] == '[' || strcmp(names, "*") == 0) return true;
+    const size_t count = strcspn(host, ":");
+    for (const char *name = names; *name; name += strspn(name, ", ")) {
+        const size_t name_count = strcspn(name, ", ");
+        if (name_count == count && strncasecmp(name, host, count) == 0) return true;
+        name += name_count;
+    }
+    return strspn(host, "0123456789.") == count;
+}

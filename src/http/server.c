@@ -6,15 +6,19 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/queue.h>
 
 #include "os/clock.h"
+#include "os/report.h"
 
 enum {
     HANDSHAKE_US = 5 * 1000 * 1000,
     SILENCE_US = 15 * 1000 * 1000,
+    BODY_BYTE_US = 250, /* beyond that silence, a body comes with 4,000 bytes a second */
     DRAIN_US = 300 * 1000 * 1000,
     SWEEP_US = 500 * 1000,
+    QUIET_US = 60 * 1000 * 1000, /* between two lines of the log */
     STOP_US = 100 * 1000,
     SMALL_ANSWER_BYTES = 32 * 1024,
     LARGE_ANSWERS_BYTES = 64 * 1024 * 1024,
@@ -50,6 +54,7 @@ struct place {
     /* of a request */
     struct cr_http_stream *stream;
     void *request;
+    uint64_t body_due_us;
     size_t answer_bytes;
 };
 
@@ -63,6 +68,7 @@ struct cr_http_server {
     TAILQ_HEAD(, place) lists[LISTS];
     uint32_t counts[LISTS];
     size_t large_bytes;
+    uint64_t quiet_until_us;
     uint32_t places_of_host[CR_HTTP_HOSTS];
     time_t date_s;
     char date[32];
@@ -152,7 +158,8 @@ static uint64_t deadline_of(const struct place *place)
     if (place->list == SUSPENDED)
         return place->is_answered ? place->since_us + DRAIN_US : UINT64_MAX;
     if (!place->conn->is_up) return place->since_us + HANDSHAKE_US;
-    if (place->stream && !place->is_answered) return place->since_us + SILENCE_US;
+    if (place->stream && !place->is_answered)
+        return cr_min(place->since_us, place->body_due_us) + SILENCE_US;
     return cr_max(place->since_us, place->conn->heard_us) + SILENCE_US;
 }
 
@@ -235,12 +242,23 @@ static void on_up(struct cr_http_conn *conn)
     atomic_fetch_add(conn->resumed ? &figures->handshakes_resumed : &figures->handshakes_full, 1);
 }
 
+static void report_refusal(struct cr_http_server *server, const char *why)
+{
+    char quoted[256];
+    if (server->loop->now_us < server->quiet_until_us) return;
+    server->quiet_until_us = server->loop->now_us + QUIET_US;
+    cr_report(CR_LOG_LEVEL_INFO, "api", "handshake-refused", "text=%s",
+              cr_report_quote(why, quoted, sizeof quoted));
+}
+
 static void on_down(struct cr_http_conn *conn)
 {
     struct place *place = conn->user;
     if (!place) return;
     if (!conn->is_up && conn->protocol != CR_HTTP_PLAIN)
         place->server->figures->handshakes_refused++;
+    if (conn->protocol == CR_HTTP_TLS && conn->end == CR_HTTP_END_UNTRUSTED)
+        report_refusal(place->server, conn->why);
     move_to(place, NO_LIST);
     place->server->figures->connections = connections_of(place->server);
     free(place);
@@ -256,8 +274,11 @@ static void on_opened(struct cr_http_stream *stream)
         return;
     }
     if (requests_of(server) >= server->max) evict(server, longer_of(server, MOVING, LARGE));
-    *place = (struct place){
-        .server = server, .conn = stream->conn, .host = conn->host, .stream = stream};
+    *place = (struct place){.server = server,
+                            .conn = stream->conn,
+                            .host = conn->host,
+                            .stream = stream,
+                            .body_due_us = server->loop->now_us};
     move_request(place, MOVING);
 }
 
@@ -276,11 +297,21 @@ static void refuse_head(struct cr_http_stream *stream)
     cr_http_answer(stream, &answer);
 }
 
+/* A proxy could take another one than this server does (RFC 9112, 3.2). */
+static bool has_two_hosts(const struct cr_http_head *head)
+{
+    uint32_t count = 0;
+    for (struct cr_http_field field = {0}; cr_http_head_next(head, &field);)
+        count += strcasecmp(field.name, "Host") == 0;
+    return count > 1;
+}
+
 static void on_head(struct cr_http_stream *stream)
 {
     struct place *place = stream->user;
     const struct cr_http_handler *handler = &place->server->handler;
-    if (!cr_http_head_find(&stream->head, ":method") || !cr_http_head_find(&stream->head, ":path"))
+    if (!cr_http_head_find(&stream->head, ":method") ||
+        !cr_http_head_find(&stream->head, ":path") || has_two_hosts(&stream->head))
         cr_http_head_fail(&stream->head, 400);
     if (stream->head.fault) {
         refuse_head(stream);
@@ -293,6 +324,7 @@ static void on_head(struct cr_http_stream *stream)
 static void on_data(struct cr_http_stream *stream, const uint8_t *bytes, size_t count)
 {
     struct place *place = stream->user;
+    place->body_due_us += count * BODY_BYTE_US;
     move_request(place, place->list);
     place->server->handler.data(place->request, bytes, count);
 }

@@ -28,7 +28,7 @@ static struct cr_loop loop;
 static struct cr_http_handshakes handshakes;
 static struct cr_http_server *server;
 static struct cr_http_figures figures;
-static struct cr_http_stream *suspended;
+static struct cr_http_stream *suspended, *opened;
 static uint32_t open_requests, served, left, clients_count;
 static int clients[CLIENTS];
 
@@ -45,6 +45,7 @@ static void *on_head(void *context, struct cr_http_stream *stream)
     *request =
         (struct request){.stream = stream, .path = cr_http_head_find(&stream->head, ":path")};
     open_requests++;
+    opened = stream;
     if (strcmp(request->path, "/secret") == 0) answer(stream, 401, "", 0);
     return request;
 }
@@ -184,6 +185,7 @@ static void requests_are_framed_as_the_standard_says(void **state)
         {"POST /a HTTP/1.1\r\nContent-Length: -1\r\n\r\n", "400 ."},
         {"POST /a HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\n", "400 ."},
         {"GET /a HTTP/1.1\r\n:method: POST\r\n\r\n", "400 ."},
+        {"GET /a HTTP/1.1\r\nHost: a\r\nhost: b\r\n\r\n", "400 "},
         {"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "400 ."},
         {"\x16\x03\x01", "400 ."},
     };
@@ -288,6 +290,19 @@ static void silent_clients_time_out(void **state)
     SSL_CTX_free(context);
 }
 
+static void a_body_that_trickles_times_out(void **state)
+{
+    (void)state;
+    start(MAX);
+    const int fd = ask(CHUNKED "\r\n");
+    loop.now_us += 10 * 1000000; /* the next part seems that much later */
+    struct cr_http_stream *stream = opened;
+    stream->conn->events->data(stream, (const uint8_t *)"x", 1);
+    skip_seconds(6);
+    assert_true(is_closed(fd));
+    stop();
+}
+
 static void a_client_that_ignores_refusals_is_slowed_down(void **state)
 {
     (void)state;
@@ -296,6 +311,7 @@ static void a_client_that_ignores_refusals_is_slowed_down(void **state)
     const int fd = ask(GET("/secret") GET("/secret") GET("/secret") GET("/"));
     while (served == 0)
         cr_loop_turn(&loop, UINT64_MAX);
+    run();
     assert_true(loop.now_us >= begin_us + 250000);
     expect(fd, "401 401 401 200 </|>");
     stop();
@@ -330,6 +346,7 @@ int main(void)
         cmocka_unit_test(a_flood_evicts_its_own_connections),
         cmocka_unit_test(unread_answers_are_bounded),
         cmocka_unit_test(silent_clients_time_out),
+        cmocka_unit_test(a_body_that_trickles_times_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -57,6 +57,9 @@ static void fail_in_tls(struct cr_socket *socket)
     if (ERR_GET_REASON(error) == SSL_R_HTTP_REQUEST)
         append(socket, use_https, sizeof use_https - 1);
     if (ERR_GET_REASON(error) == SSL_R_WRONG_VERSION_NUMBER) reason = "this port does not speak it";
+    if (ERR_GET_REASON(error) == SSL_R_TLSV1_ALERT_PROTOCOL_VERSION ||
+        ERR_GET_REASON(error) == SSL_R_UNSUPPORTED_PROTOCOL)
+        reason = CR_HTTP_NO_TLS_13;
     (void)snprintf(why, sizeof why, "TLS: %s", reason ? reason : "failed");
     cr_socket_fail(socket, CR_HTTP_END_UNTRUSTED, why);
 }

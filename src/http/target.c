@@ -6,8 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* In place. Returns the new length. */
-static size_t unescape(char *text, bool plus_is_space)
+size_t cr_http_unescape(char *text, bool plus_is_space)
 {
     size_t count = 0;
     for (const char *at = text; *at; at++) {
@@ -39,12 +38,13 @@ struct cr_http_target *cr_http_target_decode(const char *text)
     struct cr_http_target *target = malloc(sizeof *target + bytes);
     if (!target) return NULL;
     char *rest = memcpy(target->path, text, bytes);
-    target->path_count = unescape(strsep(&rest, "?"), false);
+    target->path_count = cr_http_unescape(strsep(&rest, "?"), false);
     target->parameters_count = 0;
     while (rest && *rest && target->parameters_count < CR_HTTP_PARAMETERS_MAX) {
         char *value = strsep(&rest, "&"), *name = strsep(&value, "=");
-        target->parameters[target->parameters_count++] =
-            (struct cr_pair){name, value, unescape(name, true), value ? unescape(value, true) : 0};
+        target->parameters[target->parameters_count++] = (struct cr_pair){
+            name, value, cr_http_unescape(name, true), value ? cr_http_unescape(value, true) : 0};
     }
+    target->has_too_many = rest && *rest;
     return target;
 }

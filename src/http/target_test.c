@@ -18,10 +18,23 @@ static void path_and_query_are_decoded(void **state)
     free(target);
 }
 
+static void a_parameter_beyond_the_limit_is_noticed(void **state)
+{
+    (void)state;
+    char text[8 + 2 * CR_HTTP_PARAMETERS_MAX] = "/?";
+    for (size_t count = 1; count <= CR_HTTP_PARAMETERS_MAX + 1; count++) {
+        memcpy(text + 2 * count, "a&", 2);
+        struct cr_http_target *target = cr_http_target_decode(text);
+        assert_int_equal(target->has_too_many, count > CR_HTTP_PARAMETERS_MAX);
+        free(target);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(path_and_query_are_decoded),
+        cmocka_unit_test(a_parameter_beyond_the_limit_is_noticed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

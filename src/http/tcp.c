@@ -38,8 +38,14 @@ struct cr_tcp {
     uint32_t host;
 };
 
+static bool is_paused(const struct cr_tcp *tcp)
+{
+    return tcp->loop->now_us < tcp->h1.conn.pause_until_us;
+}
+
 static void flush(struct cr_tcp *tcp)
 {
+    if (is_paused(tcp)) return;
     const bool was_blocked = tcp->phase == OPEN && (tcp->watch.events & EPOLLOUT);
     if (cr_socket_flush(&tcp->h1.socket) && was_blocked) tcp->h1.conn.heard_us = tcp->loop->now_us;
 }
@@ -117,7 +123,6 @@ static void parse_rest(struct cr_tcp *tcp)
 static bool may_read(const struct cr_tcp *tcp)
 {
     const struct cr_h1 *h1 = &tcp->h1;
-    if (!h1->now.is_open && tcp->loop->now_us < h1->conn.pause_until_us) return false;
     return !h1->conn.end && !h1->now.received && !(h1->is_server && h1->socket.out);
 }
 
@@ -199,7 +204,8 @@ static uint32_t wanted_events(struct cr_tcp *tcp)
     if (tcp->phase == IN_LINE) return EPOLLRDHUP;
     if (may_read(tcp)) tcp->muted = 0;
     /* A pipelined request is served in the next turn in which its answer can be sent. */
-    const bool writes = tcp->h1.socket.out || (tcp->phase == OPEN && tcp->rest && may_read(tcp));
+    const bool writes = (tcp->h1.socket.out && !is_paused(tcp)) ||
+                        (tcp->phase == OPEN && tcp->rest && may_read(tcp));
     return (EPOLLERR | EPOLLIN | EPOLLRDHUP | (writes ? EPOLLOUT : 0U)) & ~tcp->muted;
 }
 
@@ -215,7 +221,7 @@ static void settle(void *context)
         cr_socket_fail(&tcp->h1.socket, CR_HTTP_END_BROKEN, "out of memory");
     if (tcp->h1.conn.end)
         free_connection(tcp);
-    else if (tcp->loop->now_us < tcp->h1.conn.pause_until_us)
+    else if (is_paused(tcp))
         cr_timer_set(tcp->loop, &tcp->timer, tcp->h1.conn.pause_until_us);
 }
 
@@ -355,6 +361,20 @@ struct cr_http_conn *cr_http_tcp_dial(struct cr_loop *loop, const struct sockadd
     if (connect(fd, (const struct sockaddr *)to, sizeof *to) != 0 && errno != EINPROGRESS)
         cr_socket_fail(&tcp->h1.socket, CR_HTTP_END_UNREACHABLE, strerror(errno));
     return &tcp->h1.conn;
+}
+
+void cr_http_tcp_start_tls(struct cr_http_conn *conn, SSL *tls, struct cr_http_ticket *ticket)
+{
+    struct cr_tcp *tcp = (struct cr_tcp *)conn;
+    CR_ASSERT(conn->protocol == CR_HTTP_PLAIN && !tcp->h1.is_server);
+    conn->protocol = CR_HTTP_TLS;
+    conn->tls = tls;
+    conn->is_up = false;
+    conn->streams_free = 0;
+    tcp->phase = CONNECTING;
+    tcp->ticket = ticket;
+    cr_http_ticket_offer(ticket, tls);
+    cr_socket_open(&wake(conn)->socket, false);
 }
 
 struct cr_http_conn *cr_http_tcp_accept(struct cr_http_handshakes *handshakes, int fd, SSL *tls)

@@ -12,6 +12,11 @@
 struct cr_http_conn *cr_http_tcp_dial(struct cr_loop *loop, const struct sockaddr_storage *to,
                                       struct ssl_st *tls, struct cr_http_ticket *ticket);
 
+/* For a plain connection whose request CONNECT has just succeeded, from the event `closed`: it goes
+ * on as if it had been dialled with these arguments. */
+void cr_http_tcp_start_tls(struct cr_http_conn *conn, struct ssl_st *tls,
+                           struct cr_http_ticket *ticket);
+
 /* The TLS handshakes of one listener take turns by host, and get a quarter of the time of its
  * thread. So a flood of them delays an open connection by one step at most. */
 struct cr_http_handshakes {

@@ -66,7 +66,8 @@ static const char *use_authorities(SSL_CTX *context, const char *path, bool is_s
 
 static SSL_CTX *new_context(bool is_server, bool has_authorities)
 {
-    static const uint8_t name[] = "creto"; /* tickets need one if clients have certificates */
+    /* A resumed session has no chain, and could outlive the certificate of its client. */
+    const size_t tickets = has_authorities ? 0 : 1;
     SSL_CTX *context = SSL_CTX_new(is_server ? TLS_server_method() : TLS_client_method());
     if (!context) return NULL;
     SSL_CTX_set_options(context, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION |
@@ -82,8 +83,7 @@ static SSL_CTX *new_context(bool is_server, bool has_authorities)
     }
     if (SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
         SSL_CTX_set1_groups_list(context, groups) == 1 &&
-        SSL_CTX_set_num_tickets(context, 1) == 1 &&
-        SSL_CTX_set_session_id_context(context, name, sizeof name) == 1)
+        SSL_CTX_set_num_tickets(context, tickets) == 1)
         return context;
     SSL_CTX_free(context);
     return NULL;
@@ -122,10 +122,27 @@ SSL *cr_http_tls_dial(SSL_CTX *context, const char *host)
     return NULL;
 }
 
+static int64_t expiry_of(const X509 *certificate)
+{
+    struct tm end;
+    return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1 ? timegm(&end) : 0;
+}
+
+static int64_t first_expiry_of(const STACK_OF(X509) * chain)
+{
+    int64_t first = INT64_MAX;
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        const int64_t expiry = expiry_of(sk_X509_value(chain, i));
+        if (expiry < first) first = expiry;
+    }
+    return first;
+}
+
 bool cr_http_tls_accepts(SSL_CTX *context, const SSL *session)
 {
-    if (SSL_get_SSL_CTX(session) == context || SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE)
-        return true;
+    if (SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) return true;
+    if (SSL_get_SSL_CTX(session) == context)
+        return time(NULL) <= first_expiry_of(SSL_get0_verified_chain(session));
     X509_STORE_CTX *check = X509_STORE_CTX_new();
     const bool accepts = check &&
                          X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context),
@@ -139,9 +156,11 @@ bool cr_http_tls_accepts(SSL_CTX *context, const SSL *session)
 
 int64_t cr_http_tls_expiry_s(SSL_CTX *context)
 {
-    struct tm end;
-    const X509 *certificate = SSL_CTX_get0_certificate(context);
-    return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1 ? timegm(&end) : 0;
+    STACK_OF(X509) *issuers = NULL;
+    (void)SSL_CTX_get0_chain_certs(context, &issuers);
+    const int64_t own = expiry_of(SSL_CTX_get0_certificate(context)),
+                  first = first_expiry_of(issuers);
+    return own < first ? own : first;
 }
 
 /* Both work on copies, because OpenSSL uses a session only once. After a failure the next handshake

@@ -21,9 +21,9 @@ SSL_CTX *cr_http_tls_new(const struct cr_http_tls_files *files, bool is_server, 
                          size_t why_bytes);
 /* The session of a client, which accepts only a certificate for this name or address. */
 SSL *cr_http_tls_dial(SSL_CTX *context, const char *host);
-/* Whether the authorities of `context` accept the client of an older session. */
+/* Whether the authorities of `context` accept the client of a session now. */
 bool cr_http_tls_accepts(SSL_CTX *context, const SSL *session);
-/* The Unix time at which our certificate expires. */
+/* The Unix time at which the first certificate of our chain expires. */
 int64_t cr_http_tls_expiry_s(SSL_CTX *context);
 
 void cr_http_ticket_offer(const struct cr_http_ticket *ticket, SSL *session);

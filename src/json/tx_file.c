@@ -80,6 +80,33 @@ enum cr_err cr_tx_file_add(const struct cr_tx_file *file, const struct cr_public
     return CR_OK;
 }
 
+static bool is_put(const json_t *op)
+{
+    const char *name = cr_json_word(json_object_get(op, "op"));
+    return name != NULL && strcmp(name, "put") == 0;
+}
+
+static bool have_same(const json_t *a, const json_t *b, const char *member)
+{
+    return json_equal(json_object_get(a, member), json_object_get(b, member));
+}
+
+bool cr_tx_file_find_overwritten(const struct cr_tx_file *file, size_t *first, size_t *second)
+{
+    const json_t *list = file->operations;
+    for (*first = 0; *first < json_array_size(list); ++*first) {
+        const json_t *earlier = json_array_get(list, *first);
+        if (!is_put(earlier)) continue;
+        for (*second = *first + 1; *second < json_array_size(list); ++*second) {
+            const json_t *later = json_array_get(list, *second);
+            if (!have_same(earlier, later, "key")) continue;
+            if (is_put(later) && !have_same(earlier, later, "value")) return true;
+            break; /* an operation between two puts has used the first */
+        }
+    }
+    return false;
+}
+
 /* ---- values that are JSON ----
  * They become text before jansson reads them. It would turn 10.50 into 10.5, and 0.1 into
  * 0.10000000000000001. The functions of this part take valid JSON. */

@@ -31,5 +31,8 @@ CR_MUST_CHECK enum cr_err cr_tx_file_add(const struct cr_tx_file *file,
                                          const struct cr_public_key *signer,
                                          struct cr_tx_builder *builder,
                                          struct cr_tx_file_failure *failure);
+/* Finds two puts of one key with different values, of which only the later one would count. False:
+ * there are none. */
+bool cr_tx_file_find_overwritten(const struct cr_tx_file *file, size_t *first, size_t *second);
 
 #endif

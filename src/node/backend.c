@@ -10,6 +10,7 @@
 #include "node/node_internal.h"
 #include "os/clock.h"
 #include "os/wake.h"
+#include "store/history/backfill.h"
 
 /* Refuse clients while the workers need longer than this for the waiting signatures. */
 enum { BACKLOG_US_MAX = 1000 * 1000 };
@@ -329,6 +330,13 @@ static bool want_signed(void *context, enum cr_tree_kind kind, const struct cr_s
     return cr_cosigning_want(node->cosigning, kind, summary);
 }
 
+/* The backfiller names missing commits when it has tried for a while in vain. */
+static bool fetches_history(void *context)
+{
+    const struct cr_node *node = context;
+    return cr_backfill_wants_older(node->history) && cr_backfiller_missing(node->backfiller) == 0;
+}
+
 void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
 {
     *out = (struct cr_api_backend){.context = node,
@@ -340,6 +348,7 @@ void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
                                    .activity = activity,
                                    .find_signed = find_signed,
                                    .want_signed = want_signed,
+                                   .fetches_history = fetches_history,
                                    .has_receipts = node->cosigning != NULL,
                                    .trials = {.context = node,
                                               .verify_vertex = verify_vertex,

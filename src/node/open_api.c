@@ -21,6 +21,7 @@ int cr_node_open_api(struct cr_node *node)
                                 .connections_max = connections,
                                 .streams_max = config->api_streams_max,
                                 .origins = config->api_origins,
+                                .hosts = config->api_tokens[0] ? NULL : config->api_hosts,
                                 .has_page = config->api_page,
                                 .version = CR_VERSION};
     cr_node_backend(node, &api.backend);

@@ -115,6 +115,7 @@ static bool add_calls(scmp_filter_ctx filter)
         {SCMP_SYS(tgkill), {0, SCMP_CMP_EQ, (scmp_datum_t)getpid(), 0}},
         {SCMP_SYS(ioctl), {1, SCMP_CMP_EQ, FIONREAD, 0}},
         {SCMP_SYS(ioctl), {1, SCMP_CMP_EQ, TCGETS, 0}},
+        {SCMP_SYS(ioctl), {1, SCMP_CMP_EQ, SIOCGIFINDEX, 0}}, /* a name server like fe80::1%eth0 */
         {SCMP_SYS(socket), {0, SCMP_CMP_EQ, AF_INET, 0}},
         {SCMP_SYS(socket), {0, SCMP_CMP_EQ, AF_INET6, 0}},
         {SCMP_SYS(socket), {0, SCMP_CMP_EQ, AF_NETLINK, 0}},

@@ -58,8 +58,7 @@ ask() { # ask HEADER-FILE: prints the status, or nothing if the connection ends
 }
 connect
 check 'an open connection' equal "$(ask reader)" 200
-"$creto" token remove reader --home node0 2>/dev/null
-certify next rsa:2048 && cp next.key tls.key && reload
+certify next rsa:2048 && cp next.key tls.key && "$creto" token remove reader --home node0 2>/dev/null && reload
 check 'a key that does not fit is reported' grep -q 'reload-failed.*does not fit' node0/node.log
 check 'and all old files stay' equal "$(code_of -H @reader "$base/v1/status") $(figure creto_api_reload_failed)" '200 1'
 check 'config check finds it' fails_with 2 'does not fit' "$creto" config check --home node0
@@ -73,8 +72,11 @@ check 'with its expiry' equal $((($(figure creto_api_certificate_expiry_seconds)
 check 'the connection stays, but not the removed token' equal "$(ask reader) $(ask node0/client.header)" '401 200'
 check 'a certificate of another host' fails_with 6 mismatch \
     "$creto" get k --ca-file tls.crt --api "${base/127.0.0.1/localhost}"
-openssl x509 -in next.crt -signkey next.key -days -1 -out tls.crt 2>/dev/null && reload && cp next.crt tls.crt
-check 'an expired one is not taken' equal "$(code_of "$base/livez") $(figure creto_api_reload_failed)" '200 1'
+openssl x509 -in next.crt -signkey next.key -days -1 -out tls.crt 2>/dev/null && reload
+check 'an expired one is not taken' equal \
+    "$(code_of --cacert next.crt "$base/livez") $(figure creto_api_reload_failed --cacert next.crt)" '200 1'
+cp next.crt tls.crt
+check 'a change is noticed without a signal' wait_until 20 eval '[ "$(figure creto_api_reload_failed)" = 0 ]'
 check 'no log or metric has a token' eval \
     '! curl --silent -H @node0/client.header "$(url 0)/metrics" | cat - node0/node.log | grep -q "$token"'
 

@@ -138,18 +138,17 @@ enum cr_served cr_serve_organisation(struct cr_request *request)
 
 enum cr_served cr_serve_prefix(struct cr_request *request)
 {
-    const size_t at = strlen("/v1/prefixes/"), key_bytes = request->path_count - at;
-    const uint8_t *key = (const uint8_t *)request->path + at;
+    struct cr_state_value key;
     struct cr_hash owner;
-    if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX)
+    if (!cr_param_key(request, "/v1/prefixes/", &key))
         return cr_answer_malformed(request, "a prefix has 1 to 256 bytes, percent-encoded");
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
     const struct cr_context context = {.state = cr_state_reader_state(request->reader)};
-    const uint32_t count = cr_prefixes_find(&context, key, (uint32_t)key_bytes, &owner);
+    const uint32_t count = cr_prefixes_find(&context, key.bytes, key.count, &owner);
     if (!cr_read_end(request)) return CR_NOT_SERVED;
     if (count == 0)
         return cr_answer_missing(request, "no-such-prefix", "it begins with no reserved prefix");
-    return cr_answer_json(
-        request, CR_HTTP_OK,
-        json_pack("{s:o, s:o}", "prefix", cr_json_bytes(key, count), "owner", cr_json_id(&owner)));
+    return cr_answer_json(request, CR_HTTP_OK,
+                          json_pack("{s:o, s:o}", "prefix", cr_json_bytes(key.bytes, count),
+                                    "owner", cr_json_id(&owner)));
 }

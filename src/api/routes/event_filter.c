@@ -5,26 +5,7 @@
 #include "wire/applied.h"
 #include "json/op.h"
 
-_Static_assert((int)CR_POSITION_MAX < (int)CR_POSITION_OF_COMMIT, "ids ascend");
-
 /* ---- reading ---- */
-
-bool cr_event_id_read(const char *text, size_t count, struct cr_event_id *out)
-{
-    const char *part;
-    size_t part_count;
-    uint64_t position = CR_POSITION_LAST;
-    *out = (struct cr_event_id){0};
-    const bool has_position = cr_param_part(&text, &count, &part, &part_count);
-    if (!cr_param_number(part, part_count, INT64_MAX, &out->place.commit)) return false;
-    if (has_position) {
-        out->has_era = cr_param_part(&text, &count, &part, &part_count);
-        if (!cr_param_number(part, part_count, CR_POSITION_LAST, &position)) return false;
-    }
-    out->place.position = (uint32_t)position;
-    return !out->has_era || (cr_param_number(text, count, INT64_MAX, &out->era) &&
-                             out->era == cr_era_start(out->era));
-}
 
 static bool add_after(struct cr_event_filter *f, const char *text, size_t count)
 {

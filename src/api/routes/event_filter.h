@@ -4,14 +4,9 @@
 #define CR_API_ROUTES_EVENT_FILTER_H
 
 #include "http/target.h"
-#include "store/history/replay.h"
+#include "store/history/event_id.h"
 
-enum {
-    CR_FILTER_VALUES_MAX = 8,
-    /* Positions in the ids of events, above those of all transactions. */
-    CR_POSITION_OF_COMMIT = 999999998,
-    CR_POSITION_LAST = 999999999,
-};
+enum { CR_FILTER_VALUES_MAX = 8 };
 
 /* All zero: every transaction that took effect, from the next commit on, as a stream. */
 struct cr_event_filter {
@@ -35,13 +30,5 @@ bool cr_event_filter_names(const struct cr_event_filter *filter, const char *typ
 bool cr_event_filter_takes(const struct cr_event_filter *filter, const struct cr_history_item *tx);
 bool cr_event_filter_takes_commit(const struct cr_event_filter *filter,
                                   const struct cr_history_item *end);
-
-/* "COMMIT.POSITION.ERA". The era may be missing, and a commit alone stands for its end. */
-struct cr_event_id {
-    struct cr_place place;
-    bool has_era;
-    uint64_t era;
-};
-bool cr_event_id_read(const char *text, size_t count, struct cr_event_id *out);
 
 #endif

@@ -10,13 +10,14 @@
 #include "os/clock.h"
 #include "json/movements.h"
 
-enum { PART_BYTES = 32 * 1024, HEARTBEAT_US = 10 * 1000 * 1000, TURN_US = 5 * 1000, ID_BYTES = 56 };
+enum { PART_BYTES = 32 * 1024, HEARTBEAT_US = 10 * 1000 * 1000, TURN_US = 5 * 1000 };
 
 struct follower {
     struct cr_event_filter filter; /* `after` moves on */
     const char *fault;             /* of its parameters */
     size_t sent;                   /* bytes of the event after that */
     uint64_t heartbeat_us;
+    bool has_ended; /* its stream has said why */
 };
 
 struct turn {
@@ -31,12 +32,10 @@ struct turn {
     json_t *list; /* of a page */
 };
 
-static const char *id_of(const struct turn *t, struct cr_place place, char out[ID_BYTES])
+static const char *id_of(const struct turn *t, struct cr_place place, char out[CR_EVENT_ID_BYTES])
 {
-    const int count = snprintf(out, ID_BYTES, "%" PRIu64 ".%" PRIu32, place.commit, place.position);
-    if (t->follower->filter.shows_era)
-        (void)snprintf(out + count, ID_BYTES - (size_t)count, ".%" PRIu64, t->era);
-    return out;
+    return cr_event_id_write((struct cr_event_id){place, t->follower->filter.shows_era, t->era},
+                             out);
 }
 
 static struct cr_place place_after(struct cr_place place)
@@ -119,7 +118,7 @@ static bool add_to_page(struct turn *t, const char *id, const char *type, json_t
 /* Takes `data`. NULL: the client does not want this event. */
 static bool pass(struct turn *t, struct cr_place place, const char *type, json_t *data)
 {
-    char id[ID_BYTES];
+    char id[CR_EVENT_ID_BYTES];
     const bool fits = !data || (t->list ? add_to_page(t, id_of(t, place, id), type, data)
                                         : add_to_part(t, id_of(t, place, id), type, data));
     json_decref(data);
@@ -192,11 +191,12 @@ static bool read_events(struct turn *t)
 
 /* ---- answers ---- */
 
-/* Only a client that waits takes a place. */
+/* Only a client that waits takes a place. One that has none gets one of a further eighth. */
 static bool take_place(struct cr_request *request)
 {
     if (request->is_follower) return true;
-    request->is_follower = request->api->followers < request->api->config.streams_max;
+    const uint32_t max = request->api->config.streams_max;
+    request->is_follower = request->api->followers < max + (request->is_lone ? max / 8 : 0);
     request->api->followers += request->is_follower;
     return request->is_follower;
 }
@@ -237,7 +237,7 @@ static enum cr_served refuse_era(const struct turn *t)
 
 static enum cr_served answer_page(struct turn *t, bool may_wait)
 {
-    char id[ID_BYTES];
+    char id[CR_EVENT_ID_BYTES];
     if (t->bytes == 0 && !t->is_behind && may_wait) {
         if (!take_place(t->request)) return refuse_follower(t->request);
         if (cr_request_await(t->request, 0)) return CR_SERVED;
@@ -248,19 +248,29 @@ static enum cr_served answer_page(struct turn *t, bool may_wait)
                                     "era", (json_int_t)t->era));
 }
 
+/* A stale node ends the stream, so that its client can go to another one. That waits for the second
+ * heartbeat: a client without another node must not reconnect without a pause. */
+static size_t write_heartbeat(struct turn *t)
+{
+    struct follower *f = t->follower;
+    const char *stale = cr_request_stale(t->request);
+    char id[CR_EVENT_ID_BYTES];
+    if (!f->filter.has_after || !t->replay)
+        return (size_t)snprintf(t->part, PART_BYTES, ": the node starts\n\n");
+    f->has_ended = stale && t->request->is_streaming && !t->is_behind;
+    return (size_t)snprintf(t->part, PART_BYTES, "id: %s\n%s%s%s\n", id_of(t, f->filter.after, id),
+                            stale ? ": stale: " : "", stale ? stale : "", stale ? "\n" : "");
+}
+
 static enum cr_served answer_stream(struct turn *t)
 {
     struct follower *f = t->follower;
-    char id[ID_BYTES];
     if (t->bytes == 0 && cr_now_us() < f->heartbeat_us) {
         if (t->is_behind) return cr_request_yield(t->request);
         if (cr_request_sleep(t->request, f->heartbeat_us)) return CR_SERVED;
         if (cr_now_us() < f->heartbeat_us) return CR_NOT_SERVED;
     }
-    if (t->bytes == 0 && f->filter.has_after && t->replay)
-        t->bytes =
-            (size_t)snprintf(t->part, PART_BYTES, "id: %s\n\n", id_of(t, f->filter.after, id));
-    if (t->bytes == 0) t->bytes = (size_t)snprintf(t->part, PART_BYTES, ": the node starts\n\n");
+    if (t->bytes == 0) t->bytes = write_heartbeat(t);
     f->heartbeat_us = cr_now_us() + HEARTBEAT_US;
     const struct cr_answer answer = {.status = CR_HTTP_OK,
                                      .headers = {{"X-Accel-Buffering", "no"}}, /* for proxies */
@@ -310,7 +320,7 @@ enum cr_served cr_serve_events(struct cr_request *request)
 {
     if (!request->progress) request->progress = new_follower(request);
     struct turn t = {.request = request, .follower = request->progress};
-    if (!t.follower) return CR_NOT_SERVED;
+    if (!t.follower || t.follower->has_ended) return CR_NOT_SERVED;
     if (t.follower->fault) return cr_answer_malformed(request, t.follower->fault);
     if (t.follower->filter.limit == 0 && !take_place(request)) return refuse_follower(request);
     if (t.follower->filter.limit > 0)

@@ -101,13 +101,12 @@ static enum cr_served answer_versions(struct cr_search *search, const uint8_t *k
 
 enum cr_served cr_serve_history(struct cr_request *request)
 {
-    const size_t at = strlen("/v1/history/");
-    const size_t key_bytes = request->path_count - at;
-    struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}};
+    struct cr_state_value key;
+    struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}, {.name = "key"}};
     uint64_t limit, cursor = INT64_MAX;
     enum cr_served result;
-    if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX)
-        return cr_answer_malformed(request, "a key has 1 to 256 bytes, percent-encoded");
+    if (!cr_param_key(request, "/v1/history/", &key))
+        return cr_answer_malformed(request, CR_KEY_FORM);
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !cr_param_limit(&params[0], &limit))
         return cr_answer_malformed(request,
@@ -121,8 +120,7 @@ enum cr_served cr_serve_history(struct cr_request *request)
     if (params[1].text != NULL && cursor > search->newest)
         result = cr_search_too_early(search, cursor); /* this node may miss earlier versions */
     else
-        result = answer_versions(search, (const uint8_t *)request->path + at, (uint32_t)key_bytes,
-                                 newest, limit);
+        result = answer_versions(search, key.bytes, key.count, newest, limit);
     cr_search_close(search);
     return result;
 }

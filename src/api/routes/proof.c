@@ -52,20 +52,18 @@ static json_t *proven_json(const struct cr_request *request, const struct proven
 
 enum cr_served cr_serve_proof(struct cr_request *request)
 {
-    const size_t at = strlen("/v1/proofs/");
-    const size_t key_bytes = request->path_count - at;
-    if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX)
-        return refuse(request, CR_HTTP_BAD_REQUEST, "malformed",
-                      "a key has 1 to 256 bytes, percent-encoded");
-    const uint8_t *name = (const uint8_t *)request->path + at;
-    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, name, key_bytes);
+    struct cr_state_value name;
+    if (!cr_param_key(request, "/v1/proofs/", &name))
+        return refuse(request, CR_HTTP_BAD_REQUEST, "malformed", CR_KEY_FORM);
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, name.bytes, name.count);
     struct proven *proven = calloc(1, sizeof *proven);
     if (!proven || !cr_read_begin(request)) {
         free(proven);
         return CR_NOT_SERVED;
     }
     const bool is_provable = prove(request->reader, &key, proven);
-    json_t *json = proven->proof_bytes > 0 ? proven_json(request, proven, name, key_bytes) : NULL;
+    json_t *json =
+        proven->proof_bytes > 0 ? proven_json(request, proven, name.bytes, name.count) : NULL;
     const bool good = cr_read_end(request);
     free(proven);
     if (!good) {

@@ -23,27 +23,23 @@ static bool take_number(struct cr_request *request, const char *name, uint64_t p
 
 enum cr_served cr_serve_state(struct cr_request *request)
 {
-    const size_t at = strlen("/v1/state/");
-    const char *key = request->path + at;
-    const size_t key_bytes = request->path_count - at;
+    struct cr_state_value key;
     struct cr_record record;
     uint64_t commit;
-    if (key_bytes == 0 || key_bytes > CR_STATE_KEY_BYTES_MAX)
-        return cr_answer_malformed(request, "a key has 1 to 256 bytes, percent-encoded");
+    if (!cr_param_key(request, "/v1/state/", &key))
+        return cr_answer_malformed(request, CR_KEY_FORM);
     if (!take_number(request, "at", UINT64_MAX, &commit))
         return cr_answer_malformed(request, "'at' is not the index of a commit");
-    if (commit != UINT64_MAX)
-        return cr_serve_record_at(request, (const uint8_t *)key, (uint32_t)key_bytes, commit);
+    if (commit != UINT64_MAX) return cr_serve_record_at(request, key.bytes, key.count, commit);
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
-    const bool found = cr_ledger_find_record(cr_state_reader_state(request->reader),
-                                             (const uint8_t *)key, (uint32_t)key_bytes, &record);
-    json_t *json = found
-                       ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key",
-                                   cr_json_bytes((const uint8_t *)key, key_bytes), "value",
-                                   cr_json_bytes(record.value, record.value_bytes), "owner",
-                                   cr_json_id(&record.owner), "version", (json_int_t)record.version,
-                                   "timestamp_ms", cr_commit_time_json(request, record.version))
-                       : NULL;
+    const bool found = cr_ledger_find_record(cr_state_reader_state(request->reader), key.bytes,
+                                             key.count, &record);
+    json_t *json =
+        found ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key", cr_json_bytes(key.bytes, key.count),
+                          "value", cr_json_bytes(record.value, record.value_bytes), "owner",
+                          cr_json_id(&record.owner), "version", (json_int_t)record.version,
+                          "timestamp_ms", cr_commit_time_json(request, record.version))
+              : NULL;
     if (!cr_read_end(request)) {
         json_decref(json);
         return CR_NOT_SERVED;

@@ -146,11 +146,9 @@ static enum cr_served serve_entry(struct cr_request *request, struct cr_receipt_
 
 enum cr_served cr_serve_record_receipt(struct cr_request *request)
 {
-    const size_t at = strlen("/v1/receipts/");
-    const struct cr_state_value name = {(const uint8_t *)request->path + at,
-                                        (uint32_t)(request->path_count - at)};
-    if (name.count == 0 || name.count > CR_STATE_KEY_BYTES_MAX)
-        return cr_answer_malformed(request, "a key has 1 to 256 bytes, percent-encoded");
+    struct cr_state_value name;
+    if (!cr_param_key(request, "/v1/receipts/", &name))
+        return cr_answer_malformed(request, CR_KEY_FORM);
     return serve_entry(request, (struct cr_receipt_entry){.kind = CR_ENTRY_RECORD, .name = name});
 }
 

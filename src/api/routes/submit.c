@@ -42,9 +42,13 @@ static void hand_over(struct cr_request *request, const struct cr_tx *txs,
     const struct cr_api_backend *backend = &request->api->config.backend;
     const struct cr_api_result malformed = {.result = CR_RESULT_MALFORMED};
     const uint32_t count = request->waiter.entries_count;
+    const char *wish = cr_request_find(request, CR_PARAMETERS, "operations").value;
     uint32_t good = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (request->submitted[i].malformed) continue;
+        /* Released clients leave no room for them in the answer to a batch. */
+        request->submitted[i].names_operations =
+            (txs[i].flags & CR_TX_INDEPENDENT) && (count == 1 || (wish && strcmp(wish, "1") == 0));
         list[good++] = (struct cr_submission){
             .tx = &txs[i], .bytes = views[i].bytes, .result = CR_RESULT_MALFORMED};
     }
@@ -138,7 +142,8 @@ static json_t *describe(struct cr_request *request, const struct cr_submitted *s
                                 json_integer((json_int_t)submitted->timestamp_ms));
         json_object_set_new(json, "position", json_integer((json_int_t)wait->position));
     }
-    if (wait->done && wait->result == CR_RESULT_CHECK_FAILED)
+    const bool may_have_failed = submitted->names_operations && wait->commit_index > 0;
+    if (wait->done && (may_have_failed || wait->result == CR_RESULT_CHECK_FAILED))
         json_object_set_new(json, "operations", cr_read_op_results(request, &wait->id));
     return json;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
+#include "config/address.h"
 #include "http/target.h"
 #include "os/thread.h"
 #include "os/wake.h"
@@ -90,7 +91,7 @@ static bool has_room(const struct cr_api_listener *listener, enum cr_work_queue 
     const uint32_t spare = is_lone ? max / 8 : 0;
     if (queue >= CR_WORK_LONG && waiting[queue] >= max / 4 + spare) return false;
     if (queue != CR_WORK_TRANSACTIONS && reads >= max / 2 + spare) return false;
-    return reads + waiting[CR_WORK_TRANSACTIONS] < max - max / 4;
+    return reads + waiting[CR_WORK_TRANSACTIONS] < max - max / 4 - (is_lone ? 0 : max / 32);
 }
 
 static bool suspend(struct cr_request *request)
@@ -98,9 +99,9 @@ static bool suspend(struct cr_request *request)
     struct cr_api_listener *listener = request->server;
     struct exchange *exchange = request->connection;
     if (!exchange->is_counted) {
-        request->is_lone = request->queue != CR_WORK_TRANSACTIONS && *waiting_of(request) == 0;
-        if (!has_room(listener, request->queue, request->is_lone) ||
-            !cr_http_suspend(exchange->stream))
+        const bool is_lone = *waiting_of(request) == 0;
+        request->is_lone = is_lone && request->queue != CR_WORK_TRANSACTIONS;
+        if (!has_room(listener, request->queue, is_lone) || !cr_http_suspend(exchange->stream))
             return false;
         listener->waiting[request->queue]++;
         ++*waiting_of(request);
@@ -129,6 +130,25 @@ static const struct cr_transport transport = {visit_pairs, send_answer, suspend,
 
 /* ---- what the server calls ---- */
 
+/* Released versions took a request without a host, so only api.hosts refuses that. */
+static const char *find_fault(const struct cr_api *api, const struct exchange *exchange)
+{
+    const char *names = api->config.hosts;
+    if (names && names[0] && exchange->head.needs_host &&
+        !cr_http_head_find(&exchange->head, "Host"))
+        return "a request needs the header Host";
+    return exchange->target->has_too_many ? "a request has at most 32 parameters" : NULL;
+}
+
+/* A certificate proves the name, and other machines know this one by names of their own. */
+static bool is_misdirected(const struct cr_api *api, const struct cr_http_conn *conn,
+                           const struct cr_http_head *head)
+{
+    const char *names = api->config.hosts;
+    return names && names[0] && conn->protocol == CR_HTTP_PLAIN &&
+           cr_address_is_loopback(&conn->peer) && !cr_http_head_is_for(head, names);
+}
+
 static void *on_head(void *context, struct cr_http_stream *stream)
 {
     struct cr_api_listener *listener = context;
@@ -146,17 +166,14 @@ static void *on_head(void *context, struct cr_http_stream *stream)
     *exchange = (struct exchange){.stream = stream, .head = stream->head, .target = target};
     stream->head = (struct cr_http_head){0};
     request->client = cr_http_host_of(&stream->conn->peer);
+    request->fault = find_fault(listener->api, exchange);
+    request->is_misdirected = is_misdirected(listener->api, stream->conn, &exchange->head);
     request->server = listener;
     request->connection = exchange;
     request->method = cr_http_head_find(&exchange->head, ":method");
     if (cr_request_begin(request) == CR_SERVED) return request;
     free_request(request);
     return NULL;
-}
-
-static void on_data(void *request, const uint8_t *bytes, size_t count)
-{
-    cr_upload_take(request, (const char *)bytes, count);
 }
 
 static bool is_accepted(const struct cr_api *api, const struct cr_http_conn *conn)
@@ -172,6 +189,13 @@ static void serve(void *context)
         free_request(request);
     else if (!is_accepted(request->api, stream->conn) || cr_request_serve(request) != CR_SERVED)
         stream->conn->ops->cancel(stream);
+}
+
+static void on_data(void *context, const uint8_t *bytes, size_t count)
+{
+    struct cr_request *request = context;
+    cr_upload_take(request, (const char *)bytes, count);
+    if (request->too_big || request->no_room) serve(request);
 }
 
 static void on_left(void *context)

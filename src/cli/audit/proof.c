@@ -123,12 +123,8 @@ static void print_claim(const struct claim *claim)
 
 static int get_receipt(struct cr_query *query, struct cr_receipt_order *order)
 {
-    char why[CR_WHY_BYTES];
     int code = cr_cli_receipt_prepare(order);
-    if (code != CR_EXIT_OK) return code;
-    const enum cr_err err = cr_network_prefer_ready(&query->urls, why);
-    code =
-        err == CR_OK ? cr_cli_receipt_fetch_dated(&query->urls, order) : cr_network_fail(err, why);
+    if (code == CR_EXIT_OK) code = cr_cli_receipt_fetch_dated(&query->urls, order);
     if (code == CR_EXIT_OK) cr_cli_receipt_add_put(&query->urls, order);
     if (code == CR_EXIT_OK && query->json)
         cr_cli_print_json(cr_receipt_json(&order->receipt));

@@ -197,6 +197,7 @@ static int weight_of(int status)
 int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
 {
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32], why[CR_WHY_BYTES], told[CR_WHY_BYTES] = "";
+    (void)!cr_network_prefer_ready(urls, why); /* if none answers, the requests below say why */
     const uint32_t first = urls->client->favourite;
     int failure = CR_EXIT_UNKNOWN, told_status = 0;
     write_path(order, "receipt", path, sizeof path);
@@ -212,6 +213,7 @@ int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
         }
         if (status == 409) code = CR_EXIT_VERIFICATION; /* another history */
         order->is_found = status == 200 && code == CR_EXIT_OK;
+        if (order->is_found && order->renews == NULL) cr_network_warn(cr_call_warning(call));
         if (order->is_found) code = save(urls, order, text_of(order, &call->reply));
         cr_call_free(call);
         if (order->is_found) return code;

@@ -16,66 +16,121 @@ static uint32_t level_of(const struct cr_pool *pool)
     return level;
 }
 
-static void send_answer(struct cr_forward *forward, unsigned status, const char *type,
-                        const char *body, size_t count)
+/* That of the genesis, or of a node that is ready. Empty: not known. */
+static const char *chain_of(const struct cr_pool *pool)
 {
-    const char level[] = {(char)('0' + level_of(&forward->gateway->client->pool)), 0};
-    const char *allow =
-        forward->call ? cr_http_head_find(&forward->call->reply.head, "Allow") : "GET, HEAD, POST";
-    struct cr_http_field fields[6] = {{"Content-Type", type},
-                                      {"X-Content-Type-Options", "nosniff"},
-                                      {"Cache-Control", "no-store"},
-                                      {"Creto-Level", level}};
-    struct cr_http_message answer = {
-        .status = status, .fields = fields, .fields_count = 4, .body = body, .body_count = count};
-    if (status == 405 && allow)
-        fields[answer.fields_count++] = (struct cr_http_field){"Allow", allow};
-    if (status == 401)
-        fields[answer.fields_count++] =
-            (struct cr_http_field){"WWW-Authenticate", "Creto realm=\"transactions\""};
-    if (status == 429 || status == 503)
-        fields[answer.fields_count++] = (struct cr_http_field){"Retry-After", "1"};
-    cr_http_answer(forward->stream, &answer);
+    for (uint32_t i = 0; i < pool->nodes_end && !pool->credentials.chain[0]; i++) {
+        const struct cr_pool_node *node = pool->nodes[i];
+        if (node->chain[0] && !cr_pool_is_of_another_chain(node) &&
+            cr_pool_has_confirmed_chain(node))
+            return node->chain;
+    }
+    return pool->credentials.chain;
 }
 
-static void send_json(struct cr_forward *forward, unsigned status, json_t *json)
+struct fields {
+    uint32_t count;
+    struct cr_http_field list[12];
+};
+
+/* Some values come from nodes, and must stay one line. */
+static void add_field(struct fields *fields, const char *name, const char *value)
 {
+    for (const char *at = value; at && *at; at++)
+        if (*at < ' ' || *at > '~') return;
+    CR_ASSERT(fields->count < CR_COUNT_OF(fields->list));
+    if (value && value[0]) fields->list[fields->count++] = (struct cr_http_field){name, value};
+}
+
+/* `label` is that of a problem, or NULL. */
+static void send_answer(struct cr_forward *forward, unsigned status, const char *label,
+                        const char *type, const char *body, size_t count)
+{
+    const struct cr_pool *pool = &forward->gateway->client->pool;
+    const char level[] = {(char)('0' + level_of(pool)), 0};
+    const char *allow =
+        forward->call ? cr_http_head_find(&forward->call->reply.head, "Allow") : "GET, HEAD, POST";
+    const bool needs_token = label && strcmp(label, "unauthorized") == 0;
+    struct fields fields = {0};
+    add_field(&fields, "Content-Type", type);
+    add_field(&fields, "X-Content-Type-Options", "nosniff");
+    add_field(&fields, "Cache-Control", "no-store");
+    add_field(&fields, "Creto-Chain", chain_of(pool));
+    add_field(&fields, "Creto-Level", level);
+    add_field(&fields, "Creto-Stale", forward->stale);
+    add_field(&fields, "Creto-Warning", forward->warning);
+    add_field(&fields, "Creto-Problem", label && strlen(label) < 64 ? label : NULL);
+    if (status == 405) add_field(&fields, "Allow", allow);
+    if (status == 401)
+        add_field(&fields, "WWW-Authenticate",
+                  needs_token ? "Bearer realm=\"creto\"" : "Creto realm=\"transactions\"");
+    if (status == 429 || status == 503) add_field(&fields, "Retry-After", "1");
+    cr_http_answer(forward->stream, &(struct cr_http_message){.status = status,
+                                                              .fields = fields.list,
+                                                              .fields_count = fields.count,
+                                                              .body = body,
+                                                              .body_count = count});
+}
+
+void cr_gateway_send(struct cr_forward *forward, unsigned status, json_t *json)
+{
+    static const char start[] = "urn:creto:problem:";
+    const char *type = cr_client_text(json, "type");
+    const bool is_problem = status >= 400 && strncmp(type, start, sizeof start - 1) == 0;
     char *text = json ? json_dumps(json, JSON_COMPACT) : NULL;
-    json_decref(json);
-    if (!text) {
+    if (text) {
+        const size_t count = strlen(text);
+        text[count] = '\n';
+        send_answer(forward, status, is_problem ? type + sizeof start - 1 : NULL,
+                    status >= 400 ? "application/problem+json" : "application/json", text,
+                    count + 1);
+    } else {
         forward->stream->conn->ops->cancel(forward->stream);
-        return;
     }
-    const size_t count = strlen(text);
-    text[count] = '\n';
-    send_answer(forward, status, status >= 400 ? "application/problem+json" : "application/json",
-                text, count + 1);
     free(text);
+    json_decref(json);
+}
+
+json_t *cr_gateway_problem(unsigned status, const char *label, const char *detail)
+{
+    return json_pack("{s:s+,s:s,s:i,s:o*,s:s}", "type", "urn:creto:problem:", label, "title",
+                     "The gateway cannot serve the request", "status", (int)status, "detail",
+                     json_string(detail), "outcome",
+                     status == 401 || status == 403 || status >= 429 ? "unknown" : "definite");
 }
 
 void cr_gateway_refuse(struct cr_forward *forward, unsigned status, const char *label,
                        const char *detail)
 {
-    json_t *problem = json_pack("{s:s+,s:s,s:i,s:o*,s:s}", "type", "urn:creto:problem:", label,
-                                "title", "The gateway cannot serve the request", "status",
-                                (int)status, "detail", json_string(detail), "outcome",
-                                status == 403 || status >= 429 ? "unknown" : "definite");
+    json_t *problem = cr_gateway_problem(status, label, detail);
     if (forward->call && forward->txs_count > 0)
         json_object_set_new(problem, "published", json_true());
-    send_json(forward, status, problem);
+    cr_gateway_send(forward, status, problem);
 }
 
-static void refuse_call(struct cr_forward *forward)
+void cr_gateway_refuse_call(struct cr_forward *forward)
 {
     const bool is_denied = forward->call->err == CR_ERR_PERMISSION;
     cr_gateway_refuse(forward, is_denied ? 403 : 503, is_denied ? "forbidden" : "unavailable",
                       cr_call_error(forward->call));
 }
 
+void cr_gateway_await(struct cr_forward *forward, struct cr_call *call,
+                      void (*on_done)(struct cr_forward *forward))
+{
+    cr_call_free(forward->call);
+    forward->call = call;
+    forward->on_done = on_done;
+    if (call)
+        cr_call_set_user(call, forward);
+    else
+        cr_gateway_refuse(forward, 503, "unavailable", "out of memory");
+}
+
 /* ---- reads ---- */
 
 /* A node must not serve a page in the gateway's name, or leave a body where HTTP has none. */
-static void answer_read(struct cr_forward *forward)
+void cr_gateway_answer_read(struct cr_forward *forward)
 {
     static const char *const types[] = {"application/json", "application/problem+json",
                                         "application/octet-stream"};
@@ -83,10 +138,17 @@ static void answer_read(struct cr_forward *forward)
     const char *named = cr_http_head_find(&reply->head, "Content-Type"), *type = "text/plain";
     for (size_t i = 0; named && i < CR_COUNT_OF(types); i++)
         if (strcmp(named, types[i]) == 0) type = types[i];
-    if (forward->call->err != CR_OK || (reply->status > 202 && reply->status < 400))
-        refuse_call(forward);
-    else
-        send_answer(forward, (unsigned)reply->status, type, reply->body, reply->body_bytes);
+    forward->warning = cr_call_warning(forward->call);
+    if (forward->warning[0]) forward->stale = cr_pool_reply_staleness(reply);
+    if (forward->call->err != CR_OK || (reply->status > 202 && reply->status < 400)) {
+        cr_gateway_refuse_call(forward);
+    } else {
+        send_answer(forward, (unsigned)reply->status,
+                    cr_http_head_find(&reply->head, "Creto-Problem"), type, reply->body,
+                    reply->body_bytes);
+    }
+    cr_call_free(forward->call); /* a slow client must not hold the answer twice */
+    forward->call = NULL;
 }
 
 /* ---- transactions ---- */
@@ -128,7 +190,6 @@ static json_t *item_of(const struct cr_forward *forward, uint32_t index)
     const enum cr_outcome outcome = cr_call_outcome(forward->call, index, &result);
     cr_delivery_end_of(forward->call, index, &end);
     if (outcome == CR_OUTCOME_OPEN) return open_item(forward, &end, result.id);
-    if (!forward->gateway->client->pool.options.agree) return end.item;
     /* A validator that spells these otherwise has removed them from what all have in common. */
     if (strcmp(result.result, "malformed") != 0)
         json_object_set_new(end.item, "id", json_string(result.id));
@@ -157,19 +218,17 @@ static void answer_batch(struct cr_forward *forward)
         json_array_append_new(results, item);
     }
     const bool is_whole = json_array_size(results) == forward->txs_count;
-    send_json(forward, status, is_whole ? json_pack("{s:O}", "results", results) : NULL);
+    cr_gateway_send(forward, status, is_whole ? json_pack("{s:O}", "results", results) : NULL);
     json_decref(results);
 }
 
-void cr_gateway_answer(struct cr_forward *forward)
+void cr_gateway_answer_submission(struct cr_forward *forward)
 {
     json_t *item = forward->is_json ? item_of(forward, 0) : NULL;
-    if (forward->txs_count == 0)
-        answer_read(forward);
-    else if (item)
-        send_json(forward, status_of(item), item);
+    if (item)
+        cr_gateway_send(forward, status_of(item), item);
     else if (forward->is_json || forward->call->err == CR_ERR_PERMISSION)
-        refuse_call(forward);
+        cr_gateway_refuse_call(forward);
     else
         answer_batch(forward);
     cr_call_free(forward->call);
@@ -202,7 +261,8 @@ static void answer_metrics(struct cr_forward *forward, const struct cr_client_st
     cr_text_print(&text,
                   METRIC("resent_total", "counter", "Requests after the first one of a call."));
     cr_text_print(&text, "creto_client_resent_total %" PRIu64 "\n", stats->resent);
-    send_answer(forward, 200, "text/plain; version=0.0.4; charset=utf-8", text.bytes, text.count);
+    send_answer(forward, 200, NULL, "text/plain; version=0.0.4; charset=utf-8", text.bytes,
+                text.count);
     free(text.bytes);
 }
 
@@ -217,7 +277,10 @@ bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path)
         cr_gateway_refuse(forward, 503, "unavailable",
                           "too few nodes take transactions; see the log");
     } else if (asks_ready || strcmp(path, "/livez") == 0 || strcmp(path, "/startupz") == 0) {
-        send_json(forward, 200, json_pack("{s:s}", "status", "ok"));
+        cr_gateway_send(forward, 200, json_pack("{s:s}", "status", "ok"));
+    } else if (strcmp(path, "/") == 0 || strncmp(path, "/page/", 6) == 0) {
+        cr_gateway_refuse(forward, 404, "no-such-resource",
+                          "a gateway has no live page: open that of a node");
     } else {
         return false;
     }

@@ -12,23 +12,26 @@
 #define SECOND_US UINT64_C(1000000)
 /* To find a node, beyond the time that the client wants to wait. */
 #define GRACE_US (4 * SECOND_US)
-enum { SMALL_BODY_BYTES = 64 * 1024 };
+enum {
+    SIGNING_WAIT_S = 30,
+    CALLER_REQUESTS = 8, /* the last places are for callers that have fewer */
+};
 
 static const char *field_of(const struct cr_forward *forward, const char *name)
 {
     return cr_http_head_find(&forward->stream->head, name);
 }
 
-/* ---- transactions ---- */
-
-static uint64_t wait_us(const struct cr_forward *forward)
+/* `seconds` is the default. */
+static uint64_t wait_us(const struct cr_forward *forward, uint32_t seconds)
 {
-    uint32_t seconds = 0;
     for (struct cr_http_field field = {0}; cr_http_head_next(&forward->stream->head, &field);)
         if (strcasecmp(field.name, "Prefer") == 0 && cr_prefer_find_wait(field.value, &seconds))
             break;
     return cr_min(seconds, CR_WAIT_SECONDS_MAX) * SECOND_US;
 }
+
+/* ---- transactions ---- */
 
 /* These return the number of transactions. 0: `why` says what is malformed. */
 static uint32_t read_json(const struct cr_forward *forward, struct cr_parcel *out,
@@ -61,8 +64,7 @@ static uint32_t read_batch(const struct cr_forward *forward, struct cr_parcel *o
     return cr_json_refuse(why, CR_BATCH_FORM);
 }
 
-/* False: it is refused. */
-static bool submit(struct cr_forward *forward)
+static void submit(struct cr_forward *forward)
 {
     static struct cr_parcel parcels[CR_SUBMISSIONS_MAX];
     struct cr_client *client = forward->gateway->client;
@@ -72,27 +74,26 @@ static bool submit(struct cr_forward *forward)
     if (!forward->is_json && (!type || strncasecmp(type, "application/octet-stream", 24) != 0)) {
         cr_gateway_refuse(forward, 415, "media-type",
                           "Content-Type must be application/json or application/octet-stream");
-        return false;
+        return;
     }
     forward->txs_count = (forward->is_json ? read_json : read_batch)(forward, parcels, why);
     if (forward->txs_count == 0) {
         cr_gateway_refuse(forward, 400, "malformed", why);
-        return false;
+        return;
     }
-    const uint64_t until_us = client->pool.loop.now_us + wait_us(forward);
+    const uint64_t until_us = client->pool.loop.now_us + wait_us(forward, 0);
     const struct cr_delivery_order order = {.parcels = parcels,
                                             .count = forward->txs_count,
                                             .deadline_us = until_us + GRACE_US,
                                             .received_ok_us = until_us,
                                             .is_json = forward->is_json};
-    forward->call = cr_delivery_start(client, &order);
-    return true;
+    cr_gateway_await(forward, cr_delivery_start(client, &order), cr_gateway_answer_submission);
 }
 
 /* ---- other requests ---- */
 
 /* Nothing that could make a node close its connection is passed on. */
-static bool ask(struct cr_forward *forward, bool is_post)
+static void ask(struct cr_forward *forward, bool is_post)
 {
     const char *type = is_post ? field_of(forward, "Content-Type") : NULL;
     const struct cr_question question = {
@@ -101,71 +102,130 @@ static bool ask(struct cr_forward *forward, bool is_post)
                     .content_type = type && strlen(type) < 256 ? type : NULL,
                     .body = forward->body,
                     .body_bytes = is_post ? forward->body_count : 0,
-                    .wait_seconds = (uint32_t)(wait_us(forward) / SECOND_US)}};
+                    .wait_seconds = (uint32_t)(wait_us(forward, 0) / SECOND_US)}};
     if (!cr_ask_path_ok(question.request.path)) {
         cr_gateway_refuse(forward, 400, "malformed",
                           "a path begins with '/' and has at most 16 KiB");
-        return false;
+        return;
     }
-    forward->call = cr_ask(forward->gateway->client, &question);
-    return true;
+    cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), cr_gateway_answer_read);
 }
+
+/* ---- who may ---- */
 
 /* A web page can reach the loopback through a name of its own, or send a form there. */
 static bool is_from_a_page(const struct cr_forward *forward)
 {
-    const char *host = field_of(forward, "Host");
-    if (field_of(forward, "Origin")) return true;
-    if (!host || host[0] == '[' || forward->gateway->is_public) return false;
-    const size_t count = strcspn(host, ":");
-    return strspn(host, "0123456789.") != count &&
-           (count != 9 || strncasecmp(host, "localhost", 9) != 0);
+    const char *site = field_of(forward, "Sec-Fetch-Site");
+    return field_of(forward, "Origin") || (site && strcmp(site, "none") != 0) ||
+           !cr_http_head_is_for(&forward->stream->head,
+                                forward->gateway->is_public ? "*" : "localhost");
 }
 
-static bool is_stream(const struct cr_http_target *target)
+static bool is_health(const char *path)
 {
-    for (uint32_t i = 0; i < target->parameters_count; i++)
-        if (strcmp(target->parameters[i].name, "limit") == 0) return false;
-    return strcmp(target->path, "/v1/events") == 0;
+    return strcmp(path, "/livez") == 0 || strcmp(path, "/readyz") == 0 ||
+           strcmp(path, "/startupz") == 0;
 }
+
+static bool writes(const char *path)
+{
+    return strcmp(path, "/v1/transactions") == 0 || strcmp(path, "/v1/operations") == 0;
+}
+
+/* False: it is refused. */
+static bool has_access(struct cr_forward *forward, const char *path)
+{
+    const struct cr_tokens *callers = forward->gateway->callers;
+    struct cr_hash hash = {{0}};
+    if (!callers || is_health(path)) return true;
+    const bool has_token = cr_token_of_header(field_of(forward, "Authorization"), &hash);
+    const enum cr_may right = has_token ? cr_tokens_right(callers, &hash) : CR_MAY_NOTHING;
+    if (right >= (writes(path) ? CR_MAY_WRITE : CR_MAY_READ)) {
+        forward->caller = (uint32_t)cr_load_le(hash.bytes, 4) % CR_CALLERS;
+        return true;
+    }
+    if (right == CR_MAY_READ)
+        cr_gateway_refuse(forward, 403, "forbidden", "this token may only read");
+    else
+        cr_gateway_refuse(forward, 401, "unauthorized", "the gateway needs one of its tokens");
+    return false;
+}
+
+/* Reads leave room for writes, and one caller for the others. */
+static bool take_place(struct cr_forward *forward, bool is_write)
+{
+    struct cr_gateway *gateway = forward->gateway;
+    const uint32_t eighth = gateway->waiting_max / 8;
+    const uint32_t max = gateway->waiting_max - (is_write ? 0 : eighth) -
+                         (gateway->waiting_of[forward->caller] < CALLER_REQUESTS ? 0 : eighth);
+    forward->is_waiting = gateway->waiting < max && cr_http_suspend(forward->stream);
+    gateway->waiting += forward->is_waiting;
+    gateway->waiting_of[forward->caller] += forward->is_waiting;
+    return forward->is_waiting;
+}
+
+/* ---- routes ---- */
 
 static void route(struct cr_forward *forward, const struct cr_http_target *target)
 {
-    const char *path = target->path;
-    const char *method = field_of(forward, ":method");
+    const char *path = target->path, *method = field_of(forward, ":method");
     const bool is_post = strcmp(method, "POST") == 0;
-    if (!is_post && strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
+    const bool signs = is_post && strcmp(path, "/v1/operations") == 0;
+    if (!is_post && strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0 &&
+        !(strcmp(method, "OPTIONS") == 0 && is_health(path))) {
         cr_gateway_refuse(forward, 405, "method",
                           "the methods of this interface are GET, HEAD and POST");
+    } else if (target->has_too_many) {
+        cr_gateway_refuse(forward, 400, "malformed", "it has more than 32 parameters");
+    } else if (signs && !forward->gateway->signer) {
+        cr_gateway_refuse(forward, 404, "no-such-resource",
+                          "this gateway signs nothing: start it with --key");
+    } else if (cr_gateway_answer_itself(forward, path)) {
         return;
-    }
-    if (is_stream(target)) {
-        cr_gateway_refuse(forward, 400, "malformed",
-                          "a gateway passes events in pages: add limit=100 and 'Prefer: wait=30'");
-        return;
-    }
-    if (cr_gateway_answer_itself(forward, path)) return;
-    const bool submits = is_post && strcmp(path, "/v1/transactions") == 0;
-    if (cr_http_suspend(forward->stream) && !(submits ? submit(forward) : ask(forward, is_post)))
-        return;
-    if (forward->call)
-        cr_call_set_user(forward->call, forward);
-    else
+    } else if (!take_place(forward, is_post && writes(path))) {
         cr_gateway_refuse(forward, 429, "overloaded", "too many requests wait; try again later");
+    } else if (signs) {
+        cr_gateway_sign(forward, wait_us(forward, SIGNING_WAIT_S));
+    } else if (is_post && strcmp(path, "/v1/transactions") == 0) {
+        submit(forward);
+    } else if (!is_post && strcmp(path, "/v1/events") == 0) {
+        cr_followers_add(forward, target, wait_us(forward, 0));
+    } else {
+        ask(forward, is_post);
+    }
 }
 
 /* ---- what the server calls ---- */
 
+static void refuse_size(struct cr_forward *forward)
+{
+    cr_gateway_refuse(forward, 413, "too-large", "a body has at most 1 MiB; send smaller batches");
+}
+
+/* The path is decoded as a node would, so that no spelling submits past the rules of a delivery. */
 static void *on_head(void *context, struct cr_http_stream *stream)
 {
-    struct cr_forward *forward = malloc(sizeof *forward);
-    if (!forward) return NULL;
-    *forward = (struct cr_forward){.gateway = context, .stream = stream};
+    const char *length = cr_http_head_find(&stream->head, "Content-Length");
+    struct cr_http_target *target =
+        cr_http_target_decode(cr_http_head_find(&stream->head, ":path"));
+    struct cr_forward *forward = target ? malloc(sizeof *forward) : NULL;
+    if (!forward) {
+        free(target);
+        return NULL;
+    }
+    *forward = (struct cr_forward){.gateway = context,
+                                   .stream = stream,
+                                   .target = target,
+                                   .caller = cr_http_host_of(&stream->conn->peer) % CR_CALLERS};
     if (is_from_a_page(forward)) {
         cr_gateway_refuse(
             forward, 403, "forbidden",
             "web pages may not use a gateway: send no Origin, and name it by its address or "
             "as localhost");
+    } else if (has_access(forward, target->path) && length &&
+               strtoull(length, NULL, 10) > CR_BODY_BYTES_MAX) {
+        refuse_size(forward);
     }
     return forward;
 }
@@ -173,36 +233,30 @@ static void *on_head(void *context, struct cr_http_stream *stream)
 static void on_data(void *context, const uint8_t *bytes, size_t count)
 {
     struct cr_forward *forward = context;
-    const size_t total = forward->body_count + count;
-    if (total > CR_BODY_BYTES_MAX) {
-        cr_gateway_refuse(forward, 413, "too-large",
-                          "a body has at most 1 MiB; send smaller batches");
+    struct cr_shares *bodies = &forward->gateway->bodies;
+    const size_t old = forward->body_count;
+    if (count > CR_BODY_BYTES_MAX - old) {
+        refuse_size(forward);
         return;
     }
     const bool has_room =
-        total <= SMALL_BODY_BYTES || forward->gateway->bodies_bytes < CR_BODIES_BYTES_MAX / 2;
-    uint8_t *grown = has_room ? realloc(forward->body, total) : NULL;
+        cr_shares_grow(bodies, forward->caller, writes(forward->target->path), old, old + count);
+    if (has_room) forward->body_count += count;
+    uint8_t *grown = has_room ? realloc(forward->body, old + count + 1) : NULL;
     if (!grown) {
         cr_gateway_refuse(forward, 429, "overloaded",
                           "the memory for large requests is in use; try again later");
         return;
     }
-    memcpy(grown + forward->body_count, bytes, count);
+    *(uint8_t *)mempcpy(grown + old, bytes, count) = 0;
     forward->body = grown;
-    forward->body_count = total;
-    forward->gateway->bodies_bytes += count;
 }
 
-/* The path is decoded as a node would, so that no spelling submits past the rules of a delivery. */
 static void on_end(void *context)
 {
     struct cr_forward *forward = context;
-    struct cr_http_target *target = cr_http_target_decode(field_of(forward, ":path"));
-    if (target)
-        route(forward, target);
-    else
-        cr_gateway_refuse(forward, 503, "unavailable", "out of memory");
-    free(target);
+    /* A slow body may have outlasted its token. */
+    if (has_access(forward, forward->target->path)) route(forward, forward->target);
     free(forward->body);
     forward->body = NULL;
 }
@@ -210,8 +264,14 @@ static void on_end(void *context)
 static void on_closed(void *context)
 {
     struct cr_forward *forward = context;
-    forward->gateway->bodies_bytes -= forward->body_count;
+    struct cr_gateway *gateway = forward->gateway;
+    cr_shares_release(&gateway->bodies, forward->caller, forward->body_count);
+    gateway->waiting -= forward->is_waiting;
+    gateway->waiting_of[forward->caller] -= forward->is_waiting;
     cr_call_free(forward->call);
+    cr_followers_remove(forward);
+    cr_gateway_signing_free(forward->signing);
+    free(forward->target);
     free(forward->body);
     free(forward);
 }

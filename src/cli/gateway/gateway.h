@@ -1,41 +1,90 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* gateway.h: serves the routes of a node through a client's pool (docs/guides/gateway.md). It has
- * one thread, and stores nothing.
+ * one thread.
  *
- *   gateway.c  the command and its loop
- *   forward.c  requests become calls
- *   answers.c  calls become answers, and the gateway's own answers */
+ *   gateway.c    the command and its loop
+ *   forward.c    requests become calls
+ *   answers.c    calls become answers, and the gateway's own answers
+ *   followers.c  requests for events, which wait here and not at the nodes
+ *   signing.c    operations that the gateway signs
+ *   journal.c    what it has signed, on disk */
 #ifndef CR_CLI_GATEWAY_GATEWAY_H
 #define CR_CLI_GATEWAY_GATEWAY_H
 
+#include "api/shares.h"
+#include "api/tokens.h"
 #include "client/ask.h"
 #include "client/deliver.h"
 #include "http/server.h"
+#include "http/target.h"
+
+enum { CR_CALLERS = 1024 }; /* hashes of host and token that are told apart */
 
 struct cr_gateway {
     struct cr_client *client;
     bool is_public;
-    size_t bodies_bytes; /* of open requests */
+    struct cr_tokens *callers; /* NULL: no token is needed */
+    struct cr_shares bodies;
+    uint32_t waiting_max, waiting, waiting_of[CR_CALLERS]; /* requests */
+    struct cr_followers *followers;
+    struct cr_gateway_signer *signer; /* NULL: it signs nothing */
 };
 
 struct cr_forward {
     struct cr_gateway *gateway;
     struct cr_http_stream *stream;
+    struct cr_http_target *target;
+    uint32_t caller; /* below CR_CALLERS */
+    bool is_waiting;
     uint8_t *body; /* until its call has a copy */
     size_t body_count;
     struct cr_call *call;
-    uint32_t txs_count; /* 0: its call is a read */
+    void (*on_done)(struct cr_forward *forward); /* of that call */
+    const char *stale, *warning;                 /* for the headers of its answer; may be NULL */
+    uint32_t txs_count;                          /* 0: it has sent no transaction */
     bool is_json;
+    struct cr_follower *follower;
+    struct cr_signing *signing;
 };
 
+/* ---- forward.c ---- */
 struct cr_http_handler cr_gateway_handler(struct cr_gateway *gateway);
 
-/* Its call is done. */
-void cr_gateway_answer(struct cr_forward *forward);
-/* Answers with a problem. */
+/* ---- answers.c ---- */
+/* Takes `call`, which is NULL if memory is out; then it answers. Frees the call before it. */
+void cr_gateway_await(struct cr_forward *forward, struct cr_call *call,
+                      void (*on_done)(struct cr_forward *forward));
+void cr_gateway_answer_read(struct cr_forward *forward);
+void cr_gateway_answer_submission(struct cr_forward *forward);
+/* Takes `json`. */
+void cr_gateway_send(struct cr_forward *forward, unsigned status, json_t *json);
+json_t *cr_gateway_problem(unsigned status, const char *label, const char *detail);
 void cr_gateway_refuse(struct cr_forward *forward, unsigned status, const char *label,
                        const char *detail);
-/* False: the path is not one of health or metrics. */
+/* With the error of its call. */
+void cr_gateway_refuse_call(struct cr_forward *forward);
+/* False: the path is not one of health, metrics or the live page. */
 bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path);
+
+/* ---- followers.c ---- */
+/* NULL: out of memory. */
+struct cr_followers *cr_followers_new(struct cr_client *client);
+void cr_followers_free(struct cr_followers *followers);
+void cr_followers_add(struct cr_forward *forward, const struct cr_http_target *target,
+                      uint64_t wait_us);
+/* Its stream has closed. */
+void cr_followers_remove(struct cr_forward *forward);
+/* For a call that is done and has no user. */
+void cr_followers_take_news(struct cr_followers *followers);
+/* Answers all of them, and starts no further call. */
+void cr_followers_stop(struct cr_followers *followers);
+
+/* ---- signing.c ---- */
+/* Prints a failure and returns the exit code. `account` may be NULL. Close *out in any case. */
+int cr_gateway_signer_open(const char *key, const char *account, const char *journal,
+                           struct cr_gateway_signer **out);
+void cr_gateway_signer_close(struct cr_gateway_signer *signer);
+void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us);
+void cr_gateway_signing_free(struct cr_signing *signing);
 
 #endif

@@ -131,10 +131,11 @@ static int run_proposal_show(const struct cr_command *command, int words, char *
 /* ---- approving ---- */
 
 static bool withdraws;
+static const char *approved;
 
 static json_t *make_approve(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
-    const char *id = words->list[0];
+    const char *id = approved = words->list[0];
     (void)urls;
     if (cr_cli_is_id(id))
         return json_pack("{s:s, s:s, s:b}", "op", "approve", "proposal", id, "withdraw", withdraws);
@@ -142,12 +143,29 @@ static json_t *make_approve(const struct cr_words *words, struct cr_urls *urls, 
     return NULL;
 }
 
+/* The last member of a vote often comes after its threshold. */
+static int explain_late_approval(const struct cr_tx_outcome *outcome, int code)
+{
+    char path[32 + 2 * CR_HASH_BYTES];
+    if (outcome->result != CR_RESULT_NO_SUCH_PROPOSAL) return code;
+    (void)snprintf(path, sizeof path, "/v1/proposals/%.64s", approved);
+    json_t *proposal = cr_network_ask(path);
+    if (strcmp(cr_client_text(proposal, "state"), "executed") == 0) {
+        (void)cr_cli_fail(code, "this one was executed in %s, so there is nothing left to do",
+                          cr_network_commit(proposal, "commit_index").text);
+    }
+    json_decref(proposal);
+    return code;
+}
+
 static int run_approve(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option option = CR_OPT_SWITCH(
         "withdraw", &withdraws, "take the approval back; the proposer ends the proposal by that");
-    const struct cr_tx_command approve = {
-        .options = &option, .options_count = 1, .make = make_approve};
+    const struct cr_tx_command approve = {.options = &option,
+                                          .options_count = 1,
+                                          .make = make_approve,
+                                          .conclude = explain_late_approval};
     return cr_tx_submit_with(command, words, word, &approve);
 }
 

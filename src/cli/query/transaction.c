@@ -51,7 +51,8 @@ static int exit_of(const json_t *tx)
     const char *state = cr_client_text(tx, "state"), *result = cr_client_text(tx, "result");
     if (strcmp(state, "unknown") == 0) return CR_EXIT_NOT_FOUND;
     if (strcmp(state, "rejected") == 0 || strcmp(state, "expired") == 0) return CR_EXIT_FAILED;
-    return strcmp(state, "final") == 0 && strcmp(result, "ok") != 0 ? CR_EXIT_FAILED : CR_EXIT_OK;
+    if (strcmp(state, "final") != 0) return CR_EXIT_OK;
+    return strcmp(result, "ok") != 0 ? CR_EXIT_FAILED : cr_tx_judge_operations(tx, false);
 }
 
 static const char *id_of(const char *word)

@@ -25,6 +25,7 @@ static const char *planned_value(const struct cr_validator_plan *plan, const cha
     for (size_t i = 0; plan->local_tls != NULL && i < CR_COUNT_OF(of_tls); i++)
         if (strcmp(key, of_tls[i][0]) == 0) return of_tls[i][1];
     if (strcmp(key, "api.listen") == 0) return plan->api_listen;
+    if (strcmp(key, "api.hosts") == 0) return "localhost"; /* the default is as released */
     if (strcmp(key, "p2p.listen") == 0) return plan->p2p_listen;
     return strcmp(key, "node.genesis") == 0 ? plan->genesis_path : NULL;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto token new|list|remove */
 #include <errno.h>
+#include <libgen.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +12,7 @@
 #include "config/text_file.h"
 
 static struct {
-    const char *home, *right;
+    const char *home, *right, *other; /* other: the file of a gateway */
     bool json;
     struct cr_words words;
     struct cr_config config;
@@ -19,20 +21,38 @@ static struct {
     struct cr_tokens tokens;
 } run;
 
-/* The folder stays locked until the command ends. */
-static int read_tokens(void)
+/* Sets the path of the file. Its folder stays locked until the command ends. */
+static int find_tokens(void)
 {
-    struct cr_config_failure failure;
     char target[PATH_MAX];
-    int code = cr_cli_config_load(run.home, &run.config);
-    if (code == CR_EXIT_OK) code = cr_cli_find_home(run.config.home, CR_EXIT_NOT_FOUND);
+    if (run.other != NULL && run.home != NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "give either --file or --home");
+    int code = run.other != NULL ? CR_EXIT_OK : cr_cli_config_load(run.home, &run.config);
+    if (code == CR_EXIT_OK && run.other == NULL)
+        code = cr_cli_find_home(run.config.home, CR_EXIT_NOT_FOUND);
     if (code != CR_EXIT_OK) return code;
-    if (!cr_path_copy(run.path, run.config.api_tokens))
+    if (run.other != NULL && !cr_path_copy(run.path, run.other))
+        return cr_cli_fail(CR_EXIT_USAGE, "--file: the path is empty or too long");
+    if (run.other == NULL && !cr_path_copy(run.path, run.config.api_tokens))
         CR_ASSERT(cr_path_join(run.path, run.config.home, "tokens")); /* the home fits */
     if (realpath(run.path, target) != NULL &&
         !cr_path_copy(run.path, target)) /* a link stays one */
-        return cr_cli_fail(CR_EXIT_USAGE, "api.tokens: the path is too long");
-    (void)cr_cli_lock(run.config.home);
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", run.path);
+    (void)snprintf(target, sizeof target, "%s", run.path);
+    (void)cr_cli_lock(run.other != NULL ? dirname(target) : run.config.home);
+    return CR_EXIT_OK;
+}
+
+static bool is_in_use(void)
+{
+    return run.other != NULL || run.config.api_tokens[0] != 0;
+}
+
+static int read_tokens(void)
+{
+    struct cr_config_failure failure;
+    const int code = find_tokens();
+    if (code != CR_EXIT_OK) return code;
     if (!cr_text_file_open(run.path, CR_TOKENS_FILE_BYTES_MAX, &run.file)) {
         if (errno == ENOENT) return CR_EXIT_OK;
         return cr_cli_fail(CR_EXIT_USAGE, "cannot read %s: %s", run.path, strerror(errno));
@@ -48,6 +68,8 @@ static int begin(const struct cr_command *command, int words, char **word, bool 
     const struct cr_option list[] = {
         CR_OPT_TEXT("right", "read|write", &run.right, "write includes read"),
         CR_OPT_HOME(&run.home),
+        CR_OPT_TEXT("file", "FILE", &run.other,
+                    "the tokens of 'creto gateway --callers', not of a node"),
         CR_OPT_JSON(&run.json),
     };
     int code = cr_options_read(command, words, word, list + !has_right,
@@ -67,15 +89,16 @@ static int write_tokens(size_t count, const char *rest)
         return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     const enum cr_err err = cr_cli_replace_file(run.path, text);
     free(text);
-    if (err != CR_OK)
-        return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", run.path,
-                           cr_cli_reason(err));
-    return cr_cli_fail(
-        CR_EXIT_OK, "wrote %s; %s", run.path,
-        run.config.api_tokens[0] != 0
-            ? "a running node reads it at SIGHUP"
-            : "the node asks for no token until it starts with 'tokens = tokens' under [api] "
-              "in creto.conf");
+    if (err == CR_OK) return CR_EXIT_OK;
+    return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", run.path, cr_cli_reason(err));
+}
+
+static int say_written(void)
+{
+    return cr_cli_fail(CR_EXIT_OK, "wrote %s; %s", run.path,
+                       is_in_use() ? "it is in force within three seconds"
+                                   : "the node asks for no token until it starts with 'tokens = "
+                                     "tokens' under [api] in creto.conf");
 }
 
 static int run_token_new(const struct cr_command *command, int words, char **word)
@@ -104,13 +127,18 @@ static int run_token_new(const struct cr_command *command, int words, char **wor
         return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     code = write_tokens(run.file.count, line);
     if (code != CR_EXIT_OK) return code;
+    (void)signal(SIGPIPE, SIG_IGN);
     if (run.json) {
         cr_cli_print_json(
             json_pack("{s:s,s:s,s:s}", "name", name, "right", run.right, "token", token));
     } else {
         puts(token);
     }
-    return CR_EXIT_OK;
+    if (cr_cli_printed()) return say_written();
+    code = write_tokens(run.file.count, "");
+    return code != CR_EXIT_OK
+               ? code
+               : cr_cli_fail(CR_EXIT_IO, "the token was not printed, so it is not kept");
 }
 
 static int run_token_list(const struct cr_command *command, int words, char **word)
@@ -126,7 +154,7 @@ static int run_token_list(const struct cr_command *command, int words, char **wo
     }
     if (run.json) cr_cli_print_json(json_pack("{s:O}", "tokens", list));
     json_decref(list);
-    if (run.config.api_tokens[0] != 0) return CR_EXIT_OK;
+    if (is_in_use()) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_OK, "api.tokens is not set, so the node asks for no token");
 }
 
@@ -139,20 +167,20 @@ static int run_token_remove(const struct cr_command *command, int words, char **
         return cr_cli_fail(CR_EXIT_NOT_FOUND,
                            "no token has this name; 'creto token list' has the names");
     code = write_tokens(token->line_at, run.file.text + token->line_at + token->line_bytes);
-    if (code == CR_EXIT_OK && run.json)
-        cr_cli_print_json(json_pack("{s:s}", "removed", token->name));
-    return code;
+    if (code != CR_EXIT_OK) return code;
+    if (run.json) cr_cli_print_json(json_pack("{s:s}", "removed", token->name));
+    return say_written();
 }
 
 const struct cr_command cr_token_commands[] = {
     {"token new", "NAME", run_token_new,
      "Make a token for a client of this node, and print it once",
-     "  $ creto token new billing --right write\n\nThe node keeps only its hash, and reads "
-     "the file again at SIGHUP.\n",
+     "  $ creto token new billing --right write\n\nThe node keeps only its hash, and notices the change by itself.\n",
      NULL},
     {"token list", "", run_token_list, "List the names and rights of the tokens",
      "  $ creto token list\n", NULL},
-    {"token remove", "NAME", run_token_remove, "Remove a token; it works until the next SIGHUP",
-     "  $ creto token remove billing\n", NULL},
+    {"token remove", "NAME", run_token_remove,
+     "Remove a token; it stops working within three seconds", "  $ creto token remove billing\n",
+     NULL},
     {0},
 };

@@ -72,16 +72,47 @@ static bool is_long_prefix(const json_t *op)
     return prefix != NULL && strchr(prefix, '/') != strrchr(prefix, '/');
 }
 
+/* NULL: every account may send it. */
+static const struct right *right_of(const json_t *op)
+{
+    for (size_t k = 0; k < CR_COUNT_OF(rights) && !is_long_prefix(op); k++)
+        if (strcmp(rights[k].op, cr_client_text(op, "op")) == 0) return &rights[k];
+    return NULL;
+}
+
 /* Of the first operation that not every account may send, which is *op. NULL: there is none. */
 static const struct right *find_right(const struct cr_tx_file *file, const json_t **op)
 {
     const bool many = json_is_array(file->operations);
     for (size_t i = 0; i < (many ? json_array_size(file->operations) : 1); i++) {
         *op = many ? json_array_get(file->operations, i) : file->operations;
-        for (size_t k = 0; k < CR_COUNT_OF(rights) && !is_long_prefix(*op); k++)
-            if (strcmp(rights[k].op, cr_client_text(*op, "op")) == 0) return &rights[k];
+        if (right_of(*op) != NULL) return right_of(*op);
     }
     return NULL;
+}
+
+/* Whether a node that names the wrong group could have that one pay or write. It cannot if only one
+ * account has the right, and all operations fail with the one that needs it. */
+static bool could_be_misled(const struct cr_tx_file *file, const struct right *right)
+{
+    if (!file->independent && right->roles[1] == NOBODY && right->roles[0] != APPROVER)
+        return false;
+    for (size_t i = 0; i < json_array_size(file->operations); i++) {
+        const json_t *op = json_array_get(file->operations, i);
+        if (right_of(op) == NULL && strcmp(cr_client_text(op, "op"), "check") != 0) return true;
+    }
+    return false;
+}
+
+static int refuse_to_guess(const struct cr_hash *group)
+{
+    char hex[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(group->bytes, CR_HASH_BYTES, hex);
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "a node says that some of these operations must come from a group, which would "
+        "then send all of them; nothing was signed. If that is meant, add --as %s",
+        hex);
 }
 
 static struct cr_hash owner_in(const json_t *answer, const json_t *op)
@@ -212,6 +243,9 @@ static int find_upper_path(struct cr_urls *urls, const struct cr_path_query *que
         code = search_groups(urls, &holders[i], actor, out);
     if (out->count > 0 && right != NULL && right->roles[0] == APPROVER)
         memmove(out->groups, out->groups + 1, --out->count * sizeof out->groups[0]);
+    if (code == CR_EXIT_OK && out->count > 0 && right != NULL &&
+        could_be_misled(&query->file, right))
+        return refuse_to_guess(&out->groups[0]);
     return code;
 }
 

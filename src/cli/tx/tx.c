@@ -39,7 +39,7 @@ struct submit {
     const char *key_path, *wait, *client_id, *folder, *as, *account, *lifetime;
     const char *subject;                          /* of messages: the first word, or the command */
     uint64_t ttl, ttl_ms, valid_until, timeout_s; /* 0: not given */
-    bool registers, again, json;
+    bool registers, again, json, is_strict;
     bool keeps; /* saved in a file until the outcome is known */
     bool folder_given, key_is_local;
     char name[CR_PENDING_NAME_BYTES];
@@ -83,6 +83,7 @@ static int read_options(const struct cr_command *command, int words, char **word
         CR_OPT_TEXT("as", "GROUP", &s->as,
                     "propose it for this group; default: the group that must send it, if any"),
         CR_OPT_SWITCH("register", &s->registers, "register the account first when it is new"),
+        CR_OPT_SWITCH("strict", &s->is_strict, "end with 1 if any independent operation fails"),
         CR_OPT_TEXT("wait", "UNTIL", &s->wait, "final (default), accepted or none"),
         CR_OPT_SECONDS("timeout", &s->timeout_s, 1, 86400, "how long to try; default 30s"),
         CR_OPT_TEXT("id", "HEX", &s->client_id,
@@ -217,8 +218,7 @@ static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *byt
         .count = 1,
         .deadline_us = cr_max(until_us, least_us),
         .received_ok_us = strcmp(s->wait, "final") != 0 ? s->begin_us : 0,
-        .sent_before = sent_before,
-        .doubts_failure = s->receipt.path != NULL && s->urls.count >= 3};
+        .sent_before = sent_before};
     cr_progress("waiting for the outcome of the transaction");
     cr_deliver(s->urls.client, &order, end);
 }
@@ -258,6 +258,7 @@ static int report(struct submit *s, const struct cr_tx *tx, const struct cr_deli
                                                    .latency_us = cr_now_us() - s->begin_us,
                                                    .json = s->json,
                                                    .received_ok = strcmp(s->wait, "final") != 0,
+                                                   .is_strict = s->is_strict,
                                                    .kept = s->pending.fd >= 0,
                                                    .nodes = &s->nodes});
     outcome.is_executed &= is_new;
@@ -593,6 +594,17 @@ static int prepare_receipt(struct submit *s)
     return code;
 }
 
+static int take_own_key(struct submit *s)
+{
+    cr_secret_key_free(s->key);
+    s->key = NULL;
+    s->key_path = s->own->key;
+    s->registers = true;
+    s->as = s->account = NULL;
+    s->sender.as = (struct cr_hash){{0}};
+    return load_key(s);
+}
+
 static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
 {
     struct cr_tx_file_failure failure;
@@ -603,6 +615,7 @@ static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
     if (code == CR_EXIT_OK) code = set_client_id(s);
     if (code == CR_EXIT_OK && own->complete != NULL)
         code = own->complete(root, &s->urls, s->as != NULL ? &s->sender.as : &s->fields.account);
+    if (code == CR_TX_NEEDS_OWN_KEY) code = take_own_key(s);
     if (code != CR_EXIT_OK) return code;
     /* Unknown, not failed: the transaction of an earlier run may have been executed. */
     code = cr_cli_chain(&s->urls, &s->chain);

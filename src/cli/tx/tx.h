@@ -12,6 +12,8 @@ typedef json_t *cr_tx_make(const struct cr_words *words, struct cr_urls *urls, i
 /* Takes the options of `tx submit`; returns the exit code. */
 int cr_tx_submit(const struct cr_command *command, int words, char **word, cr_tx_make *make);
 
+enum { CR_TX_NEEDS_OWN_KEY = -1 }; /* the `key` of the command signs, whatever the options say */
+
 /* A command with options of its own. */
 struct cr_tx_command {
     const struct cr_option *options; /* besides those of `tx submit`; at most 8 */
@@ -21,7 +23,7 @@ struct cr_tx_command {
      * zero. If that is a group of the signer, the command makes a proposal (cli/tx/proposing.h). */
     const struct cr_hash *from;
     /* May be NULL. Adds to the operations what depends on their sender: the signer's account, or
-     * the group of --as. Prints a failure and returns the exit code. */
+     * the group of --as. Prints a failure and returns the exit code, or CR_TX_NEEDS_OWN_KEY. */
     int (*complete)(json_t *root, struct cr_urls *urls, const struct cr_hash *sender);
     /* May be NULL. The value of an own option --home, whose node is asked as with the shared
      * one. */

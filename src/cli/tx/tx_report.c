@@ -2,6 +2,7 @@
 #include "cli/tx/tx_report.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/cli.h"
@@ -9,12 +10,45 @@
 #include "cli/tx/proposing.h"
 #include "ledger/ledger.h"
 
+enum { FEW = 8 }; /* operations, which a reader can tell apart without help */
+
 void cr_tx_print_operations(const json_t *item)
 {
     const json_t *labels = json_object_get(item, "operations");
     for (size_t i = 0; i < json_array_size(labels); i++) {
         const char *label = cr_client_word(json_array_get(labels, i));
-        if (label[0] != 0 && strcmp(label, "ok") != 0) printf("operation %zu: %s\n", i, label);
+        const bool is_noise = json_array_size(labels) > FEW && strcmp(label, "aborted") == 0;
+        if (label[0] != 0 && strcmp(label, "ok") != 0 && !is_noise)
+            printf("operation %zu: %s\n", i, label);
+    }
+}
+
+int cr_tx_judge_operations(const json_t *item, bool is_strict)
+{
+    const size_t count = json_array_size(json_object_get(item, "operations"));
+    const uint32_t failed = cr_client_count_failed(item);
+    if (failed == 0) return CR_EXIT_OK;
+    if (failed == count)
+        return cr_cli_fail(CR_EXIT_FAILED, "none of its operations has taken effect");
+    return cr_cli_fail(is_strict ? CR_EXIT_FAILED : CR_EXIT_OK,
+                       "%s%" PRIu32
+                       " of %zu operations have failed, and the others have taken effect",
+                       is_strict ? "" : "warning: ", failed, count);
+}
+
+/* A long file is hard to search by a number that counts from 0. */
+static void name_first_failure(const json_t *item, const json_t *operations)
+{
+    const json_t *labels = json_object_get(item, "operations");
+    for (size_t i = 0; json_array_size(operations) > FEW && i < json_array_size(labels); i++) {
+        const char *label = cr_client_word(json_array_get(labels, i));
+        if (strcmp(label, "ok") == 0 || strcmp(label, "aborted") == 0) continue;
+        const json_t *op = json_array_get(operations, i), *key = json_object_get(op, "key");
+        char *subject = json_dumps(key != NULL ? key : json_object_get(op, "to"), JSON_ENCODE_ANY);
+        (void)cr_cli_fail(CR_EXIT_OK, "the first that fails is row %zu: %s %.300s", i + 1,
+                          cr_client_text(op, "op"), subject != NULL ? subject : "");
+        free(subject);
+        return;
     }
 }
 
@@ -169,12 +203,12 @@ static void print_effect(const json_t *effect)
 }
 
 /* Says what a proposal needs. Returns the exit code: its execution may have failed. */
-static int advise_on_proposal(const json_t *proposal)
+static int advise_on_proposal(const json_t *proposal, bool is_strict)
 {
     const char *id = cr_client_text(proposal, "id");
     const char *failure = cr_client_text(proposal, "last_result");
     const char *state = cr_client_text(proposal, "state");
-    if (proposal != NULL && state[0] == 0) {
+    if (state[0] == 0) {
         return cr_cli_fail(
             CR_EXIT_UNKNOWN,
             "no node says what became of the proposal; run the same command again, or ask: %s "
@@ -190,7 +224,12 @@ static int advise_on_proposal(const json_t *proposal)
             "the execution has failed (%s), which ends the proposal; to try again, make a new one",
             failure);
     }
-    if (strcmp(state, "open") != 0) return CR_EXIT_OK;
+    if (strcmp(state, "open") != 0) {
+        json_t *status = cr_proposing_results(proposal);
+        const int code = cr_tx_judge_operations(status, is_strict);
+        json_decref(status);
+        return code;
+    }
     if (missing_weight(proposal) > 0 || failure[0] == 0) {
         fprintf(stderr, "creto: not executed yet; members approve it by: %s proposal approve %s\n",
                 cr_shell_program(), id);
@@ -223,12 +262,16 @@ static void print_json(const struct cr_tx_report *r, const char *id, const char 
     cr_cli_print_json(json);
 }
 
-/* An independent transaction is `ok` whatever its operations do, and a node does not name their
- * results unless it is asked. */
+/* An independent transaction is `ok` whatever its operations do, and version 0.3.0 does not name their
+ * results unless it is asked. Nor does any node say at once which one has failed an atomic one. */
 static void add_operations(const struct cr_tx_report *r, const char *id)
 {
     char path[32 + 2 * CR_HASH_BYTES];
-    if (r->end->delivery != CR_DELIVERY_FINAL || (r->tx->flags & CR_TX_INDEPENDENT) == 0) return;
+    const bool may_have_failed =
+        r->end->delivery == CR_DELIVERY_FINAL && (r->tx->flags & CR_TX_INDEPENDENT) != 0;
+    const bool has_failed = r->end->delivery == CR_DELIVERY_REJECTED && r->tx->ops_count > 1;
+    if ((!may_have_failed && !has_failed) || json_object_get(r->end->item, "operations") != NULL)
+        return;
     (void)snprintf(path, sizeof path, "/v1/transactions/%s", id);
     json_t *answer = cr_network_ask(path);
     json_object_set(r->end->item, "operations", json_object_get(answer, "operations"));
@@ -282,6 +325,16 @@ static void say_from_when(const json_t *operations)
             cr_network_future_epoch(epoch).text);
 }
 
+static int judge_final(const struct cr_tx_report *r)
+{
+    if ((r->tx->flags & CR_TX_INDEPENDENT) == 0 ||
+        json_object_get(r->end->item, "operations") != NULL)
+        return cr_tx_judge_operations(r->end->item, r->is_strict);
+    return cr_cli_fail(
+        CR_EXIT_UNKNOWN,
+        "no node says which of its operations have failed; run the same command again");
+}
+
 int cr_tx_report(const struct cr_tx_report *r)
 {
     const json_t *item = r->end->item;
@@ -325,8 +378,9 @@ int cr_tx_report(const struct cr_tx_report *r)
         print_next_step(r, id, client_id, printed);
     else if (result[0] == 0 && code != CR_EXIT_OK)
         fprintf(stderr, "creto: %s\n", r->end->text);
+    name_first_failure(item, r->operations);
     if (code == CR_EXIT_OK && r->end->delivery == CR_DELIVERY_FINAL)
-        code = advise_on_proposal(proposal);
+        code = proposal != NULL ? advise_on_proposal(proposal, r->is_strict) : judge_final(r);
     if (code == CR_EXIT_OK && is_executed && !r->json)
         say_from_when(proposal != NULL ? json_object_get(proposal, "operations") : r->operations);
     json_decref(effect);

@@ -263,12 +263,17 @@ static bool is_operator(const struct cr_hash *account)
 }
 
 /* The node can read the new key, so its word alone must not make that key the owner. The operator
- * account can take a validator back. */
+ * account may name any owner, so the old key signs in its place: then the ledger checks the claim. */
 static int complete_rotation(json_t *op, struct cr_urls *urls, const struct cr_hash *sender)
 {
     (void)urls;
     if (!json_object_get(op, "owner") || cr_hash_equal(sender, &wishes.held)) return CR_EXIT_OK;
-    if (!cr_hash_is_zero(&wishes.held) && is_operator(sender)) return CR_EXIT_OK;
+    if (!cr_hash_is_zero(&wishes.held) && wishes.signer[0] != 0 && is_operator(sender)) {
+        (void)cr_cli_fail(
+            CR_EXIT_OK,
+            "the node says that its consensus key owns this validator, so that key signs");
+        return CR_TX_NEEDS_OWN_KEY;
+    }
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "the node says that its consensus key owns this validator. If that is "
                        "wrong, look for an intruder; else remove keys/next, and run with a backup "

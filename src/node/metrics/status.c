@@ -121,6 +121,19 @@ static void explain(const struct cr_node *node, const struct cr_core_stats *core
     s->ready = s->not_ready_because[0] == 0;
 }
 
+/* A node may be current although it is not ready: it has no votes, or does not sign yet. */
+static enum cr_stale staleness_of(const struct cr_node *node, const struct cr_node_figures *f)
+{
+    const struct cr_node_status *s = &f->status;
+    if (s->halted) return CR_STALE_HALTED;
+    if (has_missed_recovery(node, s) || is_left_behind(node)) return CR_STALE_BEHIND;
+    if (s->stake_up < s->stake_quorum || s->degraded.causes[CR_CAUSE_NO_QUORUM].active)
+        return CR_STALE_CUT_OFF;
+    const bool is_behind = s->syncing || s->degraded.causes[CR_CAUSE_NO_COMMITS].active ||
+                           s->executed_index + LAG_COMMITS_READY_MAX < f->core.commit_index_quorum;
+    return is_behind ? CR_STALE_BEHIND : CR_STALE_NOT;
+}
+
 static bool has_damage(const struct cr_node *node)
 {
     struct cr_history_stats history;
@@ -357,6 +370,7 @@ void cr_node_update_status(struct cr_node *node)
     gather_figures(node, next);
     report_recovery(node, &next->core.probe);
     report_wrong_signatures(node);
+    cr_api_set_stale(node->api, staleness_of(node, next));
     pthread_mutex_lock(&node->status_lock);
     node->figures = *next;
     pthread_mutex_unlock(&node->status_lock);

@@ -303,6 +303,13 @@ static bool is_wanted(struct cr_history *h, const struct cr_gap *gap)
     return has_room && !cr_history_is_older(h, gap->range.last, limits.since_ms);
 }
 
+bool cr_backfill_wants_older(struct cr_history *history)
+{
+    const uint64_t floor = cr_history_floor(history);
+    struct cr_gap gap;
+    return cr_history_gap_for_peers(history, floor + 1, &gap) && is_wanted(history, &gap);
+}
+
 static void set_settled(struct cr_history *h, bool is_settled)
 {
     pthread_mutex_lock(&h->lock);

@@ -42,6 +42,9 @@ CR_MUST_CHECK enum cr_err cr_backfill_run(struct cr_backfill *backfill,
                                           struct cr_backfill_result *out,
                                           struct cr_store_failure *failure);
 
+/* Whether a run would try to lower the floor of the history. Any thread. */
+bool cr_backfill_wants_older(struct cr_history *history);
+
 /* A request is `block u32 | 1 u8`. Version 0.3.0 sends only the block. */
 enum { CR_BACKFILL_KNOWS_MOVEMENTS = 1 };
 /* With this block, `commit` is the size of a tree, and the answer is its rim (tiles.h). */

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* journal.c: a value is `check[32] | JSON`. LMDB itself would not notice a changed byte. */
+#include "cli/gateway/journal.h"
+
+#include <errno.h>
+#include <lmdb.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "store/files.h"
+
+enum { FORMAT = 1, SPARE_BYTES = 64 << 20 };
+
+#define DAMAGED "it is damaged; restore a copy of it, or name a new file and use new keys"
+
+struct cr_journal {
+    MDB_env *env;
+    MDB_dbi table;
+};
+
+static size_t used_bytes(MDB_env *env)
+{
+    MDB_envinfo info;
+    MDB_stat figures;
+    CR_ASSERT(mdb_env_info(env, &info) == 0 && mdb_env_stat(env, &figures) == 0);
+    return (info.me_last_pgno + 1) * figures.ms_psize;
+}
+
+/* The map grows with the file, which another process may have written. */
+static int begin(struct cr_journal *journal, unsigned flags, MDB_txn **out)
+{
+    MDB_envinfo info;
+    const size_t used = used_bytes(journal->env);
+    int error = mdb_env_info(journal->env, &info);
+    if (error == 0 && info.me_mapsize < used + SPARE_BYTES / 2)
+        error = mdb_env_set_mapsize(journal->env, used + SPARE_BYTES);
+    return error != 0 ? error : mdb_txn_begin(journal->env, NULL, flags, out);
+}
+
+static int open_table(struct cr_journal *journal, const char *path)
+{
+    struct stat status;
+    MDB_txn *txn;
+    int error = mdb_env_open(journal->env, path, MDB_NOSUBDIR, 0600);
+    if (error != 0) return error;
+    /* A read beyond the end of a file that was cut would end the process. */
+    if (stat(path, &status) != 0 || (size_t)status.st_size < used_bytes(journal->env))
+        return MDB_CORRUPTED;
+    if (!cr_files_sync_parent(&cr_files_system, path)) return errno;
+    (void)mdb_reader_check(journal->env, NULL); /* frees the places of killed processes */
+    error = begin(journal, 0, &txn);
+    if (error != 0) return error;
+    error = mdb_dbi_open(txn, NULL, 0, &journal->table);
+    if (error == 0) return mdb_txn_commit(txn);
+    mdb_txn_abort(txn);
+    return error;
+}
+
+static const char *text_of(int error)
+{
+    if (error == MDB_CORRUPTED || error == MDB_PAGE_NOTFOUND) return DAMAGED;
+    if (error == MDB_INVALID) return "it is not a journal of a gateway; name another file";
+    if (error == MDB_KEYEXIST) return "another gateway has the same request; send it again";
+    return error != 0 ? mdb_strerror(error) : NULL;
+}
+
+const char *cr_journal_open(const char *path, struct cr_journal **out)
+{
+    struct cr_journal *journal = *out = calloc(1, sizeof *journal);
+    const int error = journal ? mdb_env_create(&journal->env) : ENOMEM;
+    return text_of(error != 0 ? error : open_table(journal, path));
+}
+
+void cr_journal_close(struct cr_journal *journal)
+{
+    if (journal && journal->env) mdb_env_close(journal->env);
+    free(journal);
+}
+
+static struct cr_hash check_of(const struct cr_hash *key, const void *text, size_t count)
+{
+    struct cr_hasher hasher;
+    cr_hasher_init(&hasher);
+    cr_hasher_add_le(&hasher, FORMAT, 1);
+    cr_hasher_add(&hasher, key->bytes, CR_HASH_BYTES);
+    cr_hasher_add(&hasher, text, count);
+    return cr_hasher_end(&hasher);
+}
+
+static int read_entry(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
+                      json_t **out)
+{
+    MDB_val value;
+    const int error = mdb_get(txn, journal->table, &(MDB_val){CR_HASH_BYTES, key.bytes}, &value);
+    *out = NULL;
+    if (error != 0) return error == MDB_NOTFOUND ? 0 : error;
+    if (value.mv_size < CR_HASH_BYTES || value.mv_size > used_bytes(journal->env))
+        return MDB_CORRUPTED;
+    const char *text = (const char *)value.mv_data + CR_HASH_BYTES;
+    const size_t count = value.mv_size - CR_HASH_BYTES;
+    const struct cr_hash check = check_of(&key, text, count);
+    if (memcmp(check.bytes, value.mv_data, CR_HASH_BYTES) != 0) return MDB_CORRUPTED;
+    *out = json_loadb(text, count, 0, NULL);
+    return *out ? 0 : ENOMEM;
+}
+
+const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *key, json_t **entry)
+{
+    MDB_txn *txn;
+    *entry = NULL;
+    int error = begin(journal, MDB_RDONLY, &txn);
+    if (error != 0) return text_of(error);
+    error = read_entry(journal, txn, *key, entry);
+    mdb_txn_abort(txn);
+    return text_of(error);
+}
+
+static int write_entry(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
+                       const json_t *entry)
+{
+    const size_t count = json_dumpb(entry, NULL, 0, JSON_COMPACT);
+    MDB_val value = {.mv_size = CR_HASH_BYTES + count};
+    const int error =
+        mdb_put(txn, journal->table, &(MDB_val){CR_HASH_BYTES, key.bytes}, &value, MDB_RESERVE);
+    if (error != 0) return error;
+    char *text = (char *)value.mv_data + CR_HASH_BYTES;
+    if (count == 0 || json_dumpb(entry, text, count, JSON_COMPACT) != count) return ENOMEM;
+    const struct cr_hash check = check_of(&key, text, count);
+    memcpy(value.mv_data, check.bytes, CR_HASH_BYTES);
+    return 0;
+}
+
+const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash *key,
+                               const json_t *old, const json_t *next)
+{
+    MDB_txn *txn;
+    json_t *found;
+    int error = begin(journal, 0, &txn);
+    if (error != 0) return text_of(error);
+    error = read_entry(journal, txn, *key, &found);
+    if (error == 0 && found != old && !json_equal(found, old)) error = MDB_KEYEXIST;
+    json_decref(found);
+    if (error == 0) error = write_entry(journal, txn, *key, next);
+    if (error == 0) return text_of(mdb_txn_commit(txn));
+    mdb_txn_abort(txn);
+    return text_of(error);
+}

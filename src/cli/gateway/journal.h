@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* journal.h: what a gateway has signed for each idempotency key, in one file of LMDB
+ * (docs/spec/files.md). Several processes may share it. */
+#ifndef CR_CLI_GATEWAY_JOURNAL_H
+#define CR_CLI_GATEWAY_JOURNAL_H
+
+#include <jansson.h>
+
+#include "crypto/hash.h"
+
+struct cr_journal;
+
+/* These return NULL, or why they have failed. */
+const char *cr_journal_open(const char *path, struct cr_journal **out);
+void cr_journal_close(struct cr_journal *journal); /* NULL is allowed */
+/* *entry is NULL if there is none. The caller owns it. */
+const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *key, json_t **entry);
+/* Stores `next` durably if the key still has the entry `old`, which is NULL for none. Else it fails,
+ * and changes nothing. */
+const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash *key,
+                               const json_t *old, const json_t *next);
+
+#endif

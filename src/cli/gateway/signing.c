@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* signing.c: POST /v1/operations. An Idempotency-Key leads to one transaction, which is in the journal
+ * before any node sees it. A repeated request sends the same bytes, or gets the stored outcome. Only
+ * a transaction that has expired is replaced. */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "cli/account_word.h"
+#include "cli/cli.h"
+#include "cli/gateway/gateway.h"
+#include "cli/gateway/journal.h"
+#include "cli/tx/tx_report.h"
+#include "client/sign.h"
+#include "json/tx_file.h"
+
+enum { KEY_BYTES_MAX = 255, GRACE_US = 4 * 1000 * 1000 };
+
+struct cr_gateway_signer {
+    struct cr_secret_key *key;
+    struct cr_public_key public;
+    struct cr_hash account;
+    struct cr_journal *journal;
+    const char *path;
+    uint8_t bytes[CR_TX_BYTES_MAX];
+};
+
+struct cr_signing {
+    struct cr_hash name;    /* of its entry in the journal */
+    struct cr_hash request; /* of the account and the operations, in their binary form */
+    json_t *root;
+    struct cr_tx_file file;
+    struct cr_client_chain chain;
+    json_t *entry; /* as the journal has it; NULL: none */
+    uint64_t deadline_us;
+    bool has_signed;
+};
+
+int cr_gateway_signer_open(const char *key, const char *account, const char *journal,
+                           struct cr_gateway_signer **out)
+{
+    struct cr_gateway_signer *signer = *out = calloc(1, sizeof *signer);
+    if (!signer) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    int code = cr_cli_secret_key_load(key, &signer->key);
+    if (code != CR_EXIT_OK) return code;
+    cr_secret_key_public(signer->key, &signer->public);
+    signer->account = cr_public_key_account(&signer->public);
+    if (account) code = cr_cli_account_of(account, &signer->account);
+    if (code != CR_EXIT_OK) return code;
+    signer->path = journal;
+    const char *fault = cr_journal_open(journal, &signer->journal);
+    return fault ? cr_cli_fail(CR_EXIT_USAGE, "--journal: %s: %s", journal, fault) : CR_EXIT_OK;
+}
+
+void cr_gateway_signer_close(struct cr_gateway_signer *signer)
+{
+    if (!signer) return;
+    cr_journal_close(signer->journal);
+    cr_secret_key_free(signer->key);
+    free(signer);
+}
+
+void cr_gateway_signing_free(struct cr_signing *signing)
+{
+    if (!signing) return;
+    json_decref(signing->root);
+    json_decref(signing->entry);
+    free(signing);
+}
+
+/* ---- answers ---- */
+
+/* Takes `problem`, and adds the members of an outcome to it. */
+static void send_problem(struct cr_forward *forward, json_t *problem, json_t *outcome)
+{
+    json_object_update_missing(problem, outcome);
+    json_object_set(problem, "id", json_object_get(forward->signing->entry, "id"));
+    cr_gateway_send(forward, (unsigned)cr_client_number(problem, "status"), problem);
+}
+
+/* Only what has taken effect is a success, since many callers look at nothing but the status. */
+static void answer_outcome(struct cr_forward *forward, json_t *outcome)
+{
+    const json_t *results = json_object_get(outcome, "operations");
+    const uint32_t failed = cr_client_count_failed(outcome);
+    const bool is_final = strcmp(cr_client_text(outcome, "state"), "final") == 0;
+    if (is_final && failed == 0) {
+        cr_gateway_send(forward, 200, json_incref(outcome));
+    } else if (is_final) {
+        const bool has_effect = failed < json_array_size(results);
+        send_problem(forward,
+                     cr_gateway_problem(422, has_effect ? "partly-failed" : "all-failed",
+                                        "'operations' has the result of each; those with 'ok' have "
+                                        "taken effect"),
+                     outcome);
+    } else {
+        const char *label = cr_client_result(outcome);
+        const enum cr_result result = cr_tx_result_named(label);
+        send_problem(
+            forward,
+            cr_gateway_problem(422, label, result != CR_RESULT_OK ? cr_result_text(result) : label),
+            outcome);
+    }
+}
+
+static void answer_open(struct cr_forward *forward, const char *label, const char *why)
+{
+    char detail[CR_WHY_BYTES + 64];
+    (void)snprintf(detail, sizeof detail, "%s; send the same request with the same key again", why);
+    send_problem(forward, cr_gateway_problem(503, label, detail), NULL);
+}
+
+static void report_journal(const struct cr_gateway_signer *signer, const char *fault)
+{
+    char path[600], text[200];
+    cr_report(CR_LOG_LEVEL_ERROR, "gateway", "journal-failed", "path=%s text=%s",
+              cr_report_quote(signer->path, path, sizeof path),
+              cr_report_quote(fault, text, sizeof text));
+}
+
+static void refuse_for_journal(struct cr_forward *forward, const char *fault)
+{
+    char why[200];
+    report_journal(forward->gateway->signer, fault);
+    (void)snprintf(why, sizeof why, "the journal of the gateway: %s", fault);
+    answer_open(forward, "unavailable", why);
+}
+
+/* ---- the transaction ---- */
+
+/* The id follows from the request and `valid_until`. So the same transaction can be signed again,
+ * also by a new key of the account. */
+static struct cr_hash build(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                            uint64_t valid_until, struct cr_tx_builder *builder)
+{
+    struct cr_tx fields = {.account = signer->account,
+                           .valid_until_commit = valid_until,
+                           .flags = s->file.independent ? CR_TX_INDEPENDENT : 0};
+    struct cr_tx_file_failure failure;
+    struct cr_hash id = {{0}};
+    memcpy(fields.chain, s->chain.chain, sizeof fields.chain);
+    memcpy(fields.client_id, s->name.bytes, sizeof fields.client_id);
+    cr_tx_begin(builder, signer->bytes, sizeof signer->bytes, &fields);
+    if (cr_tx_file_add(&s->file, &signer->public, builder, &failure) == CR_OK) {
+        struct cr_tx_builder ended = *builder;
+        (void)!cr_tx_end(&ended, &id); /* signing reports a failure */
+    }
+    return id;
+}
+
+static json_t *new_entry(struct cr_gateway_signer *signer, const struct cr_signing *s)
+{
+    struct cr_tx_builder builder;
+    const uint64_t valid_until = cr_min(cr_client_valid_until(&s->chain), INT64_MAX);
+    const struct cr_hash id = build(signer, s, valid_until, &builder);
+    return json_pack("{s:o, s:o, s:I}", "request", cr_json_id(&s->request), "id", cr_json_id(&id),
+                     "valid_until", (json_int_t)valid_until);
+}
+
+static bool has_hash(const json_t *entry, const char *name, const struct cr_hash *hash)
+{
+    struct cr_hash found;
+    return cr_json_read_hex(json_object_get(entry, name), found.bytes, CR_HASH_BYTES) &&
+           cr_hash_equal(&found, hash);
+}
+
+static enum cr_err sign_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                              struct cr_parcel *out, char why[CR_WHY_BYTES])
+{
+    struct cr_tx_builder builder;
+    out->bytes = signer->bytes;
+    out->id = build(signer, s, cr_client_number(s->entry, "valid_until"), &builder);
+    if (!has_hash(s->entry, "id", &out->id))
+        return cr_client_fail(why, CR_ERR_MISMATCH, "this key was first used on another chain");
+    return cr_sign_built(signer->key, signer->public.alg, &builder, &out->count, why);
+}
+
+/* Takes `next`. Returns the failure, or NULL. */
+static const char *store(struct cr_gateway_signer *signer, struct cr_signing *s, json_t *next)
+{
+    const char *fault =
+        next ? cr_journal_replace(signer->journal, &s->name, s->entry, next) : "out of memory";
+    json_decref(fault ? next : s->entry);
+    if (!fault) s->entry = next;
+    return fault;
+}
+
+static void take_outcome(struct cr_forward *forward);
+
+static void send_entry(struct cr_forward *forward, bool sent_before)
+{
+    struct cr_signing *s = forward->signing;
+    struct cr_parcel parcel;
+    char why[CR_WHY_BYTES];
+    if (sign_entry(forward->gateway->signer, s, &parcel, why) != CR_OK) {
+        answer_open(forward, "unavailable", why);
+        return;
+    }
+    const struct cr_delivery_order order = {
+        .parcels = &parcel, .count = 1, .deadline_us = s->deadline_us, .sent_before = sent_before};
+    cr_gateway_await(forward, cr_delivery_start(forward->gateway->client, &order), take_outcome);
+}
+
+static void sign_anew(struct cr_forward *forward)
+{
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    const char *fault = store(signer, forward->signing, new_entry(signer, forward->signing));
+    forward->signing->has_signed = true;
+    if (fault)
+        refuse_for_journal(forward, fault);
+    else
+        send_entry(forward, false);
+}
+
+static void keep_outcome(struct cr_forward *forward, const struct cr_delivery_end *end)
+{
+    struct cr_signing *s = forward->signing;
+    json_t *next = json_copy(s->entry), *outcome = end->item;
+    json_object_set(outcome, "id", json_object_get(s->entry, "id"));
+    json_object_set_new(outcome, "state",
+                        json_string(end->delivery == CR_DELIVERY_FINAL ? "final" : "rejected"));
+    json_object_set_new(outcome, "outcome", json_string("definite"));
+    const bool is_whole = json_object_set(next, "outcome", outcome) == 0 &&
+                          json_object_set_new(next, "era", cr_json_number(s->chain.era)) == 0;
+    /* Without it, the next request asks the nodes again. */
+    const char *fault = is_whole ? store(forward->gateway->signer, s, json_incref(next)) : NULL;
+    if (fault) report_journal(forward->gateway->signer, fault);
+    json_decref(next);
+    answer_outcome(forward, outcome);
+}
+
+static void take_outcome(struct cr_forward *forward)
+{
+    struct cr_delivery_end end;
+    cr_delivery_end_of(forward->call, 0, &end);
+    const char *label = cr_client_result(end.item);
+    const enum cr_result refusal = cr_tx_result_named(label);
+    if (end.delivery == CR_DELIVERY_FINAL || end.delivery == CR_DELIVERY_REJECTED)
+        keep_outcome(forward, &end);
+    else if (end.delivery == CR_DELIVERY_EXPIRED && !forward->signing->has_signed)
+        sign_anew(forward);
+    else if (refusal != CR_RESULT_OK) /* such as unknown-account: it may still execute */
+        answer_open(forward, label, cr_result_text(refusal));
+    else
+        answer_open(forward, "unavailable", cr_call_error(forward->call));
+    json_decref(end.item);
+}
+
+/* False: the request is answered. */
+static bool read_entry(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    json_decref(s->entry);
+    const char *fault = cr_journal_find(forward->gateway->signer->journal, &s->name, &s->entry);
+    if (fault) {
+        refuse_for_journal(forward, fault);
+        return false;
+    }
+    if (!s->entry || has_hash(s->entry, "request", &s->request)) return true;
+    cr_gateway_refuse(
+        forward, 422, "key-reused",
+        "this Idempotency-Key was used for other operations, or another account; nothing was done now");
+    return false;
+}
+
+/* A recovery may have undone an outcome of another era. */
+static void take_status(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    json_t *status = forward->call->err == CR_OK ? cr_call_parse(&forward->call->reply) : NULL;
+    const bool has_chain = cr_client_chain_read(status, &s->chain);
+    json_decref(status);
+    if (!has_chain) {
+        answer_open(forward, "unavailable", cr_call_error(forward->call));
+        return;
+    }
+    if (!read_entry(forward)) return;
+    json_t *outcome = json_object_get(s->entry, "outcome");
+    if (!s->entry)
+        sign_anew(forward);
+    else if (outcome && cr_client_number(s->entry, "era") == s->chain.era)
+        answer_outcome(forward, outcome);
+    else
+        send_entry(forward, true);
+}
+
+/* ---- the request ---- */
+
+static bool find_no_account(const char *word, struct cr_hash *out)
+{
+    (void)word;
+    (void)out;
+    return false;
+}
+
+/* A caller must not get a power that outlasts its token, such as a new key for the account. */
+static bool is_everyday(const struct cr_op *op)
+{
+    return op->type == CR_OP_REGISTER || op->type == CR_OP_TRANSFER || op->type == CR_OP_PUT ||
+           op->type == CR_OP_DELETE || op->type == CR_OP_CHECK || op->type == CR_OP_GIVE;
+}
+
+/* False: the request is answered. */
+static bool read_operations(struct cr_forward *forward)
+{
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    struct cr_signing *s = forward->signing;
+    struct cr_tx_file_failure failure;
+    struct cr_tx_builder builder;
+    struct cr_tx tx;
+    struct cr_op op;
+    s->root = cr_tx_file_parse(forward->body ? (const char *)forward->body : "",
+                               forward->body_count, find_no_account, &failure);
+    bool is_valid = s->root && cr_tx_file_read(s->root, &s->file, &failure) == CR_OK;
+    cr_tx_begin(&builder, signer->bytes, sizeof signer->bytes - CR_SIG_BYTES_MAX - 3,
+                &(struct cr_tx){.account = signer->account,
+                                .flags = s->file.independent ? CR_TX_INDEPENDENT : 0});
+    is_valid = is_valid && cr_tx_file_add(&s->file, &signer->public, &builder, &failure) == CR_OK;
+    if (is_valid && (cr_tx_end(&builder, &s->request) != CR_OK ||
+                     cr_tx_decode_unsigned(builder.bytes, builder.bytes_count, &tx) != CR_OK))
+        is_valid = cr_json_refuse(failure.text, "these operations do not make a transaction");
+    if (!is_valid) {
+        cr_gateway_refuse(forward, 400, "malformed", failure.text);
+        return false;
+    }
+    if (cr_tx_file_find_overwritten(&s->file, &(size_t){0}, &(size_t){0}))
+        forward->warning = "two operations put the same key; only the later value is kept";
+    for (size_t position = 0; is_valid && cr_tx_op_next(&tx, &position, &op);)
+        is_valid = is_everyday(&op);
+    if (!is_valid) {
+        cr_gateway_refuse(forward, 403, "forbidden",
+                          "a gateway signs only register, transfer, put, delete, check and give");
+    }
+    return is_valid;
+}
+
+/* The draft of the IETF puts it in quotes, and most programs do not. False: it is not valid. */
+static bool read_name(const struct cr_http_head *head, struct cr_hash *out)
+{
+    const char *key = NULL;
+    for (struct cr_http_field field = {0}; cr_http_head_next(head, &field);) {
+        if (strcasecmp(field.name, "Idempotency-Key") != 0) continue;
+        if (key) return false;
+        key = field.value;
+    }
+    size_t count = key ? strlen(key) : 0;
+    if (count >= 2 && key[0] == '"' && key[count - 1] == '"') {
+        key++;
+        count -= 2;
+    }
+    if (count == 0 || count > KEY_BYTES_MAX) return false;
+    *out = cr_hash_of(key, count);
+    return true;
+}
+
+void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us)
+{
+    struct cr_client *client = forward->gateway->client;
+    const char *type = cr_http_head_find(&forward->stream->head, "Content-Type");
+    struct cr_signing *s = forward->signing = calloc(1, sizeof *s);
+    if (!s) {
+        cr_gateway_refuse(forward, 503, "unavailable", "out of memory");
+    } else if (!type || strncasecmp(type, "application/json", 16) != 0) {
+        cr_gateway_refuse(forward, 415, "media-type", "Content-Type must be application/json");
+    } else if (!read_name(&forward->stream->head, &s->name)) {
+        cr_gateway_refuse(forward, 400, "malformed",
+                          "send one header Idempotency-Key with 1 to 255 bytes, such as a UUID");
+    } else if (read_operations(forward) && read_entry(forward)) {
+        s->deadline_us = client->pool.loop.now_us + wait_us + GRACE_US;
+        cr_gateway_await(forward, cr_ask(client, &cr_status_question), take_status);
+    }
+}

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/testing/mock_nodes.h"
+
+#define RECORD(key, value) "{\"key\":\"" key "\",\"value\":\"" value "\"}"
+#define PAGE(commit, next) \
+    "{\"commit_index\":" commit ",\"records\":[],\"next\":\"" commit next "\"}"
+
+static struct cr_call *get(const char *path)
+{
+    struct cr_call *call;
+    assert_int_equal(cr_client_get(client, path, 0, &call), CR_OK);
+    UNTIL(call->is_done) continue;
+    return call;
+}
+
+static void expect_body(const struct cr_call *call, const char *body, bool is_warned)
+{
+    assert_int_equal(call->err, CR_OK);
+    assert_string_equal((const char *)cr_call_body(call, NULL), body);
+    assert_int_equal(cr_call_warning(call)[0] != 0, is_warned);
+}
+
+static void a_stale_node_comes_last_and_with_a_warning(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, RECORD("k", "old"))->stale = "cut-off";
+    expect_body(get("/v1/state/k"), RECORD("k", "old"), true);
+    expect_body(get("/v1/state/k?at=3"), RECORD("k", "old"), false);
+    add(1, RECORD("k", "new"));
+    expect_body(get("/v1/state/k"), RECORD("k", "new"), false);
+    stop();
+}
+
+static void an_answer_about_something_else_is_none(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, RECORD("other", "v"));
+    assert_int_equal(get("/v1/state/k")->err, CR_ERR_MISMATCH);
+    add(1, "<html>")->status = 404;
+    add(2, "{\"type\":\"about:blank\"}")->status = 404;
+    assert_int_equal(cr_call_status(get("/v1/state/k")), 0);
+    add(3, RECORD("k", "v"));
+    expect_body(get("/v1/state/k"), RECORD("k", "v"), false);
+    stop();
+}
+
+static void a_key_that_a_proxy_would_change_goes_into_the_query(void **state)
+{
+    static const char *const rows[][2] = {
+        {"/v1/state/a/.b/c..", "/v1/state/a/.b/c.."},
+        {"/v1/state/a%2F%2Fb?at=1", "/v1/state/a//b?key=a//b&at=1"},
+        {"/v1/history/a/../b%26", "/v1/history/?key=a/../b%26"},
+        {"/v1/receipts/%00", "/v1/receipts/?key=%00"}};
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, "{}");
+    for (size_t i = 0; i < CR_COUNT_OF(rows); i++) {
+        (void)get(rows[i][0]);
+        assert_string_equal(mocks[0].path, rows[i][1]);
+    }
+    stop();
+}
+
+static void without_a_genesis_two_nodes_name_the_chain(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    strcpy(add(0, RECORD("k", "foreign"))->chain, "b");
+    strcpy(add(1, RECORD("k", "ours"))->chain, "a");
+    strcpy(add(2, RECORD("k", "ours"))->chain, "a");
+    expect_body(get("/v1/state/k"), RECORD("k", "ours"), false);
+    const uint64_t requests = pool->stats.requests;
+    (void)get("/v1/state/k");
+    assert_int_equal(pool->stats.requests, requests + 1);
+    stop();
+}
+
+static void with_agree_a_liar_is_overruled(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    pool->options.agree = true;
+    add(0, RECORD("k", "false"));
+    add(1, RECORD("k", "true"));
+    assert_int_equal(get("/v1/state/k")->err, CR_ERR_UNAVAILABLE);
+    add(2, RECORD("k", "true"));
+    expect_body(get("/v1/state/k"), RECORD("k", "true"), false);
+    mocks[0].stale = mocks[1].stale = "behind";
+    expect_body(get("/v1/state/k"), RECORD("k", "true"), true);
+    stop();
+}
+
+static void a_liar_neither_skips_records_nor_chooses_an_old_commit(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    pool->options.agree = true;
+    add(0, PAGE("1", ".61"));
+    add(1, PAGE("9", ".61"));
+    add(2, PAGE("9", ".61"));
+    expect_body(get("/v1/state"), PAGE("9", ".61"), false);
+    mocks[0].answer = PAGE("10", ".7a");
+    client->favourite = 0;
+    expect_body(get("/v1/state"), PAGE("9", ".61"), false);
+    stop();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_stale_node_comes_last_and_with_a_warning),
+        cmocka_unit_test(an_answer_about_something_else_is_none),
+        cmocka_unit_test(a_key_that_a_proxy_would_change_goes_into_the_query),
+        cmocka_unit_test(without_a_genesis_two_nodes_name_the_chain),
+        cmocka_unit_test(with_agree_a_liar_is_overruled),
+        cmocka_unit_test(a_liar_neither_skips_records_nor_chooses_an_old_commit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/testing/mock_nodes.h"
+
+#define EVENT(id)                "{\"id\":\"" id "\",\"event\":\"transaction\",\"data\":{}}"
+#define PAGE_OF(era, next, list) "{\"events\":[" list "],\"next\":\"" next "\",\"era\":" era "}"
+#define PAGE(next, list)         PAGE_OF("0", next, list)
+#define BOTH                     PAGE("9", EVENT("5.0") "," EVENT("7.0"))
+
+static struct cr_call *call;
+
+static void start_with(const char *first, const char *second, const char *third)
+{
+    start(false, CR_TRANSPORT_TCP);
+    add(0, first);
+    add(1, second);
+    if (third) add(2, third);
+}
+
+static enum cr_err follow(const char *after)
+{
+    assert_int_equal(cr_client_follow(client, "prefix=a", after, &call), CR_OK);
+    UNTIL(call->is_done) continue;
+    return call->err;
+}
+
+static void follow_on(void)
+{
+    cr_call_follow_on(call);
+    UNTIL(call->is_done) continue;
+}
+
+/* `ids` has a space after each. */
+static void expect(const char *ids, const char *position, bool is_warned)
+{
+    char seen[200] = "", *at = seen, id[CR_EVENT_ID_TEXT_BYTES];
+    struct cr_event event;
+    for (uint32_t i = 0; cr_call_event(call, i, &event); i++)
+        at = stpcpy(stpcpy(at, event.id), " ");
+    assert_int_equal(call->err, CR_OK);
+    assert_string_equal(seen, ids);
+    assert_true(cr_call_position(call, id));
+    assert_string_equal(id, position);
+    assert_int_equal(cr_call_warning(call)[0] != 0, is_warned);
+}
+
+static void one_node_neither_hides_nor_invents_an_event(void **state)
+{
+    static const char *const lies[] = {PAGE("999", ""),
+                                       PAGE("9", EVENT("7.0")),
+                                       PAGE("999", EVENT("998.0")),
+                                       PAGE("9", EVENT("2.0")),
+                                       PAGE("9", EVENT("7.0") "," EVENT("5.0")),
+                                       PAGE_OF("1000000000", "9", EVENT("5.0"))};
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(lies); i++) {
+        start_with(lies[i], BOTH, BOTH);
+        (void)follow("1");
+        expect("5.0.0 7.0.0 ", "9.999999999.0", false);
+        stop();
+    }
+}
+
+static void an_event_that_no_other_node_has_reached_waits(void **state)
+{
+    (void)state;
+    start_with(PAGE("999", EVENT("998.0")), PAGE("9", ""), NULL);
+    (void)follow("1");
+    expect("", "1.999999999.0", true);
+    stop();
+}
+
+static void the_last_node_moves_no_position_but_gives_its_events(void **state)
+{
+    (void)state;
+    start_with(PAGE("4", ""), "<html>", "<html>");
+    (void)follow("1");
+    expect("", "1.999999999.0", false);
+    mocks[0].answer = BOTH;
+    follow_on();
+    assert_non_null(strstr(mocks[0].path, "after=4.999999999"));
+    expect("5.0.0 7.0.0 ", "7.0.0", true);
+    stop();
+}
+
+static void stale_nodes_are_no_quiet_ledger(void **state)
+{
+    (void)state;
+    start_with(PAGE("3", ""), PAGE("3", ""), BOTH);
+    mocks[0].stale = mocks[1].stale = "cut-off";
+    (void)follow("1");
+    expect("5.0.0 7.0.0 ", "7.0.0", true);
+    mocks[2].answer = "<html>";
+    mocks[0].answer = mocks[1].answer = PAGE("7.0", "");
+    follow_on();
+    expect("", "7.0.0", true);
+    stop();
+}
+
+static void one_node_does_not_choose_the_present(void **state)
+{
+    static const char *const lies[][2] = {{PAGE("999", ""), "9.999999999.0"},
+                                          {PAGE("0", ""), "8.999999999.0"}};
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(lies); i++) {
+        start_with(lies[i][0], PAGE("8", ""), PAGE("9", ""));
+        (void)follow(NULL);
+        expect("", lies[i][1], false);
+        stop();
+    }
+}
+
+/* The first node has missed the recovery. */
+static void a_recovery_ends_it_if_two_nodes_say_so(void **state)
+{
+    (void)state;
+    start_with(PAGE("9", ""), PAGE_OF("1000000000", "9", ""), PAGE("9", ""));
+    assert_int_equal(follow("1.0.0"), CR_OK);
+    mocks[2].answer = mocks[1].answer;
+    assert_int_equal(follow("1.0.0"), CR_ERR_MISMATCH);
+    stop();
+}
+
+static void it_ends_only_if_most_nodes_refuse(void **state)
+{
+    (void)state;
+    start_with("{\"type\":\"urn:creto:problem:pruned\",\"outcome\":\"unknown\"}", "<html>",
+               "<html>");
+    mocks[0].status = 410;
+    assert_int_equal(follow("1"), CR_ERR_UNAVAILABLE);
+    mocks[1].answer = mocks[0].answer;
+    mocks[1].status = 410;
+    assert_int_equal(follow("1"), CR_ERR_NOT_FOUND);
+    stop();
+}
+
+static void a_hung_node_is_waited_for_once(void **state)
+{
+    (void)state;
+    start_with(PAGE("4", ""), NULL, PAGE("4", ""));
+    (void)follow("1");
+    for (uint32_t i = 0; i < 10; i++)
+        follow_on();
+    assert_int_equal(mocks[1].requests, 1);
+    stop();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(one_node_neither_hides_nor_invents_an_event),
+        cmocka_unit_test(an_event_that_no_other_node_has_reached_waits),
+        cmocka_unit_test(the_last_node_moves_no_position_but_gives_its_events),
+        cmocka_unit_test(stale_nodes_are_no_quiet_ledger),
+        cmocka_unit_test(one_node_does_not_choose_the_present),
+        cmocka_unit_test(a_recovery_ends_it_if_two_nodes_say_so),
+        cmocka_unit_test(it_ends_only_if_most_nodes_refuse),
+        cmocka_unit_test(a_hung_node_is_waited_for_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

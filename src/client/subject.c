@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/subject.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/answers.h"
+#include "http/target.h"
+#include "receipt/receipt.h"
+
+/* The first row that fits a path counts. */
+static const struct cr_read_route {
+    const char *start, *end; /* of the path; the name stands between them */
+    enum { NO_NAME, KEY, ID } name;
+    enum { OTHER, RECEIPT, COMPARABLE } answer;
+    const char *names, *has; /* members of a success: with the name, and any other; or NULL */
+    bool is_final;           /* a success never changes */
+} routes[] = {
+    {"/v1/state", "", NO_NAME, COMPARABLE, NULL, "records", false},
+    {"/v1/state/", "", KEY, COMPARABLE, "key", "value", false},
+    {"/v1/history/", "", KEY, COMPARABLE, "key", "versions", false},
+    {"/v1/prefixes/", "", KEY, COMPARABLE, NULL, "owner", false},
+    {"/v1/proofs/", "", KEY, OTHER, NULL, "proof", false},
+    {"/v1/receipts/", "", KEY, RECEIPT, NULL, NULL, false},
+    {"/v1/accounts/", "", ID, COMPARABLE, "id", "balance", false},
+    {"/v1/accounts/", "/transactions", ID, COMPARABLE, NULL, "transactions", false},
+    {"/v1/accounts/", "/receipt", ID, RECEIPT, NULL, NULL, false},
+    {"/v1/transactions/", "", ID, COMPARABLE, "id", "state", true},
+    {"/v1/transactions/", "/contents", ID, COMPARABLE, "id", "state", true},
+    {"/v1/transactions/", "/receipt", ID, RECEIPT, NULL, NULL, true},
+    {"/v1/proposals", "", NO_NAME, COMPARABLE, NULL, "proposals", false},
+    {"/v1/proposals/", "", ID, COMPARABLE, "id", "state", false},
+    {"/v1/validators", "", NO_NAME, OTHER, NULL, "validators", false},
+    {"/v1/offences", "", NO_NAME, OTHER, NULL, "offences", false},
+    {"/v1/commits", "", NO_NAME, OTHER, NULL, "commits", false},
+};
+
+/* ---- the request ---- */
+
+static const struct cr_pair *find_parameter(const struct cr_http_target *target, const char *name)
+{
+    for (uint32_t i = 0; i < target->parameters_count; i++) {
+        const struct cr_pair *pair = &target->parameters[i];
+        if (pair->value && strcmp(pair->name, name) == 0) return pair;
+    }
+    return NULL;
+}
+
+/* Proxies decode a path, and then resolve the steps "." and "..", or refuse a byte. */
+static bool breaks_path(const uint8_t *key, size_t count)
+{
+    for (size_t at = 0, begin = 0; at <= count; at++) {
+        if (at < count && (key[at] < ' ' || key[at] == '\\')) return true;
+        if (at < count && key[at] != '/') continue;
+        if (at > begin && at - begin <= 2 && memcmp(key + begin, "..", at - begin) == 0)
+            return true;
+        begin = at + 1;
+    }
+    return false;
+}
+
+static bool take_name(const struct cr_read_route *route, const struct cr_http_target *target,
+                      struct cr_subject *out)
+{
+    const size_t start = strlen(route->start), end = strlen(route->end);
+    if (target->path_count < start + end || memcmp(target->path, route->start, start) != 0 ||
+        memcmp(target->path + target->path_count - end, route->end, end) != 0)
+        return false;
+    const struct cr_pair *given = route->name == KEY ? find_parameter(target, "key") : NULL;
+    const char *name = given ? given->value : target->path + start;
+    const size_t count = given ? given->value_count : target->path_count - start - end;
+    if (route->name == NO_NAME) return count == 0;
+    out->count = route->name == ID ? CR_HASH_BYTES : count;
+    if (route->name == ID) return cr_hex_decode(name, count, out->name, CR_HASH_BYTES) == CR_OK;
+    if (count == 0 || count > sizeof out->name) return false;
+    memcpy(out->name, name, count);
+    out->needs_parameter = !given && (name[0] == '/' || memmem(name, count, "//", 2) ||
+                                      memchr(name, ';', count) || breaks_path(out->name, count));
+    return true;
+}
+
+bool cr_subject_of(const char *path, struct cr_subject *out)
+{
+    struct cr_http_target *target = cr_http_target_decode(path);
+    if (!target) return false;
+    *out = (struct cr_subject){.is_fixed = find_parameter(target, "at") ||
+                                           find_parameter(target, "cursor")};
+    out->is_of_node = strncmp(target->path, "/v1/", 4) != 0 ||
+                      strncmp(target->path, "/v1/node/", 9) == 0 ||
+                      strcmp(target->path, "/v1/status") == 0;
+    for (size_t i = 0; i < CR_COUNT_OF(routes) && !out->route; i++)
+        if (take_name(&routes[i], target, out)) out->route = &routes[i];
+    free(target);
+    return true;
+}
+
+/* The key also stays in the path where that is harmless: version 0.3.0 knows no parameter. */
+char *cr_subject_path(const struct cr_subject *subject, const char *path)
+{
+    char key[3 * sizeof subject->name + 4], *safe;
+    if (!subject->needs_parameter) return strdup(path);
+    const char *query = strchr(path, '?');
+    CR_ASSERT(cr_http_escape((const char *)subject->name, subject->count, key, sizeof key));
+    const int count = asprintf(&safe, "%s%s?key=%s%s%s", subject->route->start,
+                               breaks_path(subject->name, subject->count) ? "" : key, key,
+                               query ? "&" : "", query ? query + 1 : "");
+    return count < 0 ? NULL : safe;
+}
+
+/* ---- the answer ---- */
+
+bool cr_subject_ages(const struct cr_subject *subject)
+{
+    return !subject->is_of_node && !subject->is_fixed &&
+           !(subject->route && subject->route->is_final);
+}
+
+bool cr_subject_is_comparable(const struct cr_subject *subject)
+{
+    return subject->route && subject->route->answer == COMPARABLE;
+}
+
+static bool is_name(const struct cr_subject *subject, const void *bytes, size_t count)
+{
+    return count == subject->count && memcmp(bytes, subject->name, count) == 0;
+}
+
+static bool is_named(const struct cr_subject *subject, const json_t *name)
+{
+    const json_t *hex = subject->route->name == ID ? name : json_object_get(name, "hex");
+    uint8_t bytes[sizeof subject->name];
+    if (!hex) return is_name(subject, json_string_value(name), json_string_length(name));
+    return cr_json_read_hex(hex, bytes, subject->count) && is_name(subject, bytes, subject->count);
+}
+
+static bool is_proven(const struct cr_subject *subject, const struct cr_receipt *r)
+{
+    if (subject->route->is_final)
+        return r->kind == CR_TREE_OF_LOG && is_name(subject, r->leaf.id.bytes, CR_HASH_BYTES);
+    if (subject->route->name == ID)
+        return r->has_balance && is_name(subject, r->account.bytes, CR_HASH_BYTES);
+    return r->kind == CR_TREE_OF_STATE && !r->has_balance &&
+           is_name(subject, r->key.bytes, r->key.count);
+}
+
+static bool check_receipt(const struct cr_subject *subject, const struct cr_trust *trust,
+                          const struct cr_pool_reply *reply, char why[CR_JSON_WHY_BYTES])
+{
+    struct cr_receipt *receipt = malloc(sizeof *receipt);
+    if (!receipt) return cr_json_refuse(why, "out of memory");
+    const bool is_valid = cr_receipt_read(receipt, reply->body, reply->body_bytes) &&
+                          (!trust->chain || cr_receipt_check(receipt, trust) == CR_OK);
+    const bool is_right = is_valid && is_proven(subject, receipt);
+    (void)cr_json_refuse(why, "its receipt fails: %s",
+                         is_valid ? "it is about something else" : receipt->why);
+    free(receipt);
+    return is_right;
+}
+
+bool cr_subject_check(const struct cr_subject *subject, const struct cr_credentials *known,
+                      const struct cr_pool_reply *reply, const json_t *json,
+                      char why[CR_JSON_WHY_BYTES])
+{
+    const struct cr_read_route *route = subject->route;
+    if (!route) return true;
+    if (route->answer == RECEIPT) return check_receipt(subject, &known->trust, reply, why);
+    return (json_object_get(json, route->has) &&
+            (!route->names || is_named(subject, json_object_get(json, route->names)))) ||
+           cr_json_refuse(why, "its answer is about something else");
+}
+
+/* A page of records names its commit, also at the beginning of `next`. */
+static json_t *without_progress(const struct cr_subject *subject, json_t *answer)
+{
+    const char *next = strchr(cr_client_text(answer, "next"), '.');
+    if (json_object_get(answer, "type")) return json_incref(json_object_get(answer, "type"));
+    if (!json_object_get(answer, "records") || subject->route->name != NO_NAME)
+        return json_incref(answer);
+    return json_pack("[O,s]", json_object_get(answer, "records"), next ? next : "");
+}
+
+bool cr_subject_same(const struct cr_subject *subject, json_t *a, json_t *b)
+{
+    json_t *left = without_progress(subject, a), *right = without_progress(subject, b);
+    const bool is_same = json_equal(left, right);
+    json_decref(left);
+    json_decref(right);
+    return is_same;
+}

@@ -1,4 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
+from typing import Protocol
+
 from cryptography.hazmat.primitives.asymmetric import mldsa
 
 from ._bytes import digest, to_bytes
@@ -6,6 +8,25 @@ from ._operations import ALGORITHMS, encode_algorithm
 from ._pkcs8 import read_pem, write_pem
 
 SCHEMES = (mldsa.MLDSA44PrivateKey, mldsa.MLDSA65PrivateKey, mldsa.MLDSA87PrivateKey)
+
+
+class Signer(Protocol):
+    """What signs: a Key, or your own class for a key that is kept elsewhere, such as in an HSM."""
+
+    @property
+    def algorithm(self) -> str:
+        """One of "ML-DSA-44", "ML-DSA-65" and "ML-DSA-87"."""
+
+    @property
+    def public_key(self) -> bytes:
+        """In the encoding of FIPS 204."""
+
+    @property
+    def account(self) -> str:
+        """The id of the account that it signs for."""
+
+    def sign(self, message: bytes, context: str) -> bytes:
+        """Returns the ML-DSA signature of `message`, with this context string."""
 
 
 class Key:
@@ -25,7 +46,9 @@ class Key:
         return cls(*read_pem(to_bytes(pem), passphrase))
 
     def to_pem(self, passphrase: str | None = None) -> str:
-        """The command reads the file only if it has mode 0600."""
+        """Returns the text of a key file, encrypted if there is a passphrase. The command reads the file
+        only if it has mode 0600. Raises ValueError if the passphrase is empty or begins with a byte
+        order mark."""
         return write_pem(self.algorithm, self._secret.private_bytes_raw(), passphrase)
 
     def sign(self, message: bytes, context: str) -> bytes:

@@ -24,6 +24,8 @@ ENCRYPTED = ("30819b 3057 06092a864886f70d01050d 304a"
 
 def encrypt(info: bytes, passphrase: bytes) -> bytes:
     demand(passphrase, "the passphrase is empty")
+    demand(not passphrase.startswith("\ufeff".encode()),
+           "the passphrase begins with a byte order mark; read its file with encoding='utf-8-sig'")
     salt, iv = os.urandom(16), os.urandom(16)
     key = hashlib.scrypt(passphrase, salt=salt, n=2**14, r=8, p=5, dklen=32)
     padder = padding.PKCS7(128).padder()

@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PublicKey
 from ._also import add_second
 from ._bytes import demand, sized, to_plain
 from ._contents import Proven, lacks_transaction, leaf_of, read_contents
+from ._errors import Error
 from ._expected import Expected, compare, read_expected
 from ._trust import Committee, Trust, is_quorum, weigh
 
@@ -33,7 +34,7 @@ ADVICE = "run 'creto trust update', or else 'creto receipt renew'"
 MANGLED_DASH = re.compile("^(--?|[?]|[?]{3}|\ufffd|â€”|ΓÇö) ".encode())
 
 
-class ReceiptError(Exception):
+class ReceiptError(Error):
     """After the step "quorum", a newer trust file may help."""
 
     def __init__(self, step: Step, reason: str) -> None:

@@ -5,11 +5,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ._bytes import Reader, demand, digest, encode_id, little_endian, sized
-from ._key import Key
+from ._bytes import Reader, Text, demand, digest, encode_id, little_endian, sized, to_bytes, to_text
+from ._errors import warn
+from ._key import Signer
 from ._operations import Operation, decode_operation, encode_algorithm, encode_operation
 
 TAG = b"CTX1\1\0"
+COUNT_OF_OPERATIONS = "a transaction has a list of 1 to 1,024 operations, of which `once` takes two"
 
 
 @dataclass(frozen=True)
@@ -22,22 +24,38 @@ class Transaction:
     operations: list[Operation]
     bytes: builtins.bytes = field(repr=False)
 
+    @property
+    def independent(self) -> bool:
+        """Whether each operation has its own result."""
+        return bool(self.bytes[len(TAG)] & 1)
+
+    @property
+    def proposal_id(self) -> str | None:
+        """The id of the first proposal that it makes, if any."""
+        return next((digest(bytes.fromhex(op["transaction"])).hex()
+                     for op in self.operations if op["op"] == "propose"), None)
+
     @staticmethod
-    def sign(key: Key, operations: Sequence[Operation], *, genesis_id: str, valid_until: int,
-             account: str | None = None, client_id: str | None = None,
-             independent: bool = False) -> "Transaction":
-        """Needs no network. `valid_until` is the last commit that may execute it. `account` is
-        needed if that has changed its key. `client_id` tells equal transactions apart."""
-        demand(isinstance(operations, Sequence) and 1 <= len(operations) <= 1024,
-               "a transaction has a list of 1 to 1,024 operations")
+    def sign(key: Signer, operations: Sequence[Operation], *, genesis_id: str, valid_until: int,
+             account: str | None = None, client_id: str | None = None, independent: bool = False,
+             once: Text | builtins.bytes | None = None) -> "Transaction":
+        """Returns a transaction that `key` has signed for the chain `genesis_id`. It needs no network.
+
+        operations: as in JSON; keys and values may be bytes.
+        valid_until: the last commit that may execute it.
+        account: the sender; needed if that has changed its key.
+        client_id: 32 hexadecimal digits that tell equal transactions apart. Default: random ones.
+        independent: each operation has its own result. Default: all take effect, or none.
+        once: the key of a record. The transaction writes it, and is rejected with "check-failed" if it
+            exists. So of all transactions with this key, only one takes effect.
+
+        Raises ValueError for a wrong operation. Warns of two puts of one key with different values.
+        """
+        demand(isinstance(operations, Sequence), COUNT_OF_OPERATIONS)
         own = {"algorithm": key.algorithm, "key": key.public_key.hex()}
-        data = encode_signed_part({
-            "chain": encode_id(genesis_id)[:8].hex(),
-            "account": key.account if account is None else account,
-            "client_id": os.urandom(16).hex() if client_id is None else client_id,
-            "valid_until_commit": valid_until,
-            "mode": "independent" if independent else "atomic",
-            "operations": [{**own, **op} if op.get("op") == "register" else op for op in operations]})
+        data = build_signed_part([{**own, **op} if op.get("op") == "register" else op for op in operations],
+                                 genesis_id, valid_until, key.account if account is None else account,
+                                 client_id, independent, once)
         data += encode_algorithm(key.algorithm) + sized(key.sign(digest(data), "creto/tx/1"), 2)
         demand(len(data) <= 256 * 1024, "a transaction has at most 256 KiB")
         return Transaction.decode(data)
@@ -50,6 +68,39 @@ class Transaction:
         demand(len(signature.sized(2)) == length and not signature.rest,
                "the signature is malformed")
         return transaction
+
+
+def add_once(operations: Sequence[Operation], once: Text | bytes) -> list[Operation]:
+    """The same operations as those of the command's --once. A registration must stay the first."""
+    start = int(operations[0].get("op") == "register")
+    name = operations[min(start, len(operations) - 1)].get("op", "")
+    return [*operations[:start], {"op": "check", "key": once, "absent": True},
+            {"op": "put", "key": once, "value": name}, *operations[start:]]
+
+
+def warn_of_lost_puts(operations: Sequence[Operation]) -> None:
+    values: dict[bytes, bytes] = {}
+    for key, value in ((to_bytes(op["key"]), to_bytes(op["value"])) for op in operations if op["op"] == "put"):
+        if values.setdefault(key, value) != value:
+            warn(f"the transaction puts different values under the key {to_text(key)!r}; only the last is kept")
+            return
+
+
+def build_signed_part(operations: Sequence[Operation], genesis_id: str, valid_until: int, account: str,
+                      client_id: str | None, independent: bool, once: Text | bytes | None) -> bytes:
+    demand(1 <= len(operations) <= (1024 if once is None else 1022), COUNT_OF_OPERATIONS)
+    if once is not None:
+        demand(not independent, "once cannot guard independent operations")
+        operations = add_once(operations, once)
+    data = encode_signed_part({
+        "chain": encode_id(genesis_id)[:8].hex(),
+        "account": account,
+        "client_id": os.urandom(16).hex() if client_id is None else client_id,
+        "valid_until_commit": valid_until,
+        "mode": "independent" if independent else "atomic",
+        "operations": operations})
+    warn_of_lost_puts(operations)
+    return data
 
 
 def encode_signed_part(form: Mapping[str, Any]) -> bytes:

@@ -13,7 +13,9 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA65PublicKey
 
 from ._bytes import Reader, demand, digest, encode_id, little_endian, sized
-from ._nodes import NodeError, Nodes, Request
+from ._errors import NodeError
+from ._http import Request
+from ._nodes import Nodes, Peer
 from ._trust import Trust, is_quorum
 
 Json = dict[str, Any]
@@ -90,7 +92,11 @@ def add_certificate(file: Json, epoch: int, needs_summary: bool, body: bytes) ->
         file["keys"].setdefault(signer, [])
 
 
-def list_changes(nodes: Nodes, after: int) -> tuple[list[int], int]:
+def list_prompt_nodes(nodes: Nodes) -> list[Peer]:
+    return [peer for peer in nodes.in_turn() if not nodes.is_avoided(peer)]
+
+
+async def list_changes(nodes: Nodes, after: int) -> tuple[list[int], int]:
     """The changes that any node lists after this epoch, and how far the lists reach."""
     page = range(after + 1, min(after + PAGE_EPOCHS + 1, era_of(after) + ERA_EPOCHS))
     changes: set[int] = set()
@@ -102,22 +108,22 @@ def list_changes(nodes: Nodes, after: int) -> tuple[list[int], int]:
         if type(answer["through"]) is int and answer["through"] in page:
             ends.append(answer["through"])
 
-    for node in nodes.in_turn():
+    for peer in list_prompt_nodes(nodes):
         with suppress(NodeError):
-            nodes.ask(node, Request(f"/v1/committees?after={after}"), read)
+            await nodes.ask(peer, Request(f"/v1/committees?after={after}"), read)
     return sorted(changes), max(ends)
 
 
-def add_committees(nodes: Nodes, file: Json, deadline: float) -> None:
+async def add_committees(nodes: Nodes, file: Json, deadline: float) -> None:
     """It passes over a change that no node proves: a node may have invented it."""
     after = file.get("epoch", 1)
     while time.monotonic() < deadline:
-        changes, through = list_changes(nodes, after)
+        changes, through = await list_changes(nodes, after)
         for epoch in changes:
             for needs_summary in True, False:  # a node may have pruned it, or hide it
                 with suppress(NodeError):
-                    nodes.ask_any(Request(f"/v1/epochs/{epoch}?full=1"),
-                                  partial(add_certificate, file, epoch, needs_summary), doubts=True)
+                    await nodes.ask_any(Request(f"/v1/epochs/{epoch}?full=1"),
+                                        partial(add_certificate, file, epoch, needs_summary))
                     break
             if time.monotonic() > deadline:
                 return
@@ -141,15 +147,16 @@ def add_keys(file: Json, taken: Counter[str], body: bytes) -> int:
     return int(page.get("next", 0))
 
 
-def update_trust(nodes: Nodes, known: Trust, timeout: float) -> str:
+async def update_trust(nodes: Nodes, known: Trust, timeout: float) -> str:
     """Returns the file with what the nodes can prove within this time. It enters no later era."""
     file = copy.deepcopy(known.file)
-    add_committees(nodes, file, time.monotonic() + timeout / 2)
-    for node in nodes.in_turn():
+    await add_committees(nodes, file, time.monotonic() + timeout / 2)
+    for peer in list_prompt_nodes(nodes):
         deadline = time.monotonic() + timeout / 2 / len(nodes.all)
         read, start = partial(add_keys, file, Counter()), 0
         with suppress(NodeError):
-            while ((start := nodes.ask(node, Request(f"/v1/cosigners?from={start}"), read)) > 0
-                   and time.monotonic() < deadline):
-                pass
+            while True:
+                start = (await nodes.ask(peer, Request(f"/v1/cosigners?from={start}"), read)).value()
+                if start <= 0 or time.monotonic() > deadline:
+                    break
     return json.dumps(file, indent=1) + "\n"

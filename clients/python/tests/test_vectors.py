@@ -154,7 +154,8 @@ class Vectors(unittest.TestCase):
         tx = sign({"op": "register"})
         for vector in load("answers"):
             client, bodies = self.serve([
-                f"HTTP/1.0 {answer['status']} -\r\n\r\n" + json.dumps({"results": [{"id": tx.id} | answer["item"]]})
+                f"HTTP/1.0 {answer['status']} -\r\nCreto-Level: 0\r\n\r\n"
+                + json.dumps({"results": [{"id": tx.id} | answer["item"]]})
                 for answer in vector["answers"]])
             if vector["outcome"] == "open":
                 self.assertRaises(OutcomeOpen, client.submit, tx)
@@ -168,5 +169,5 @@ class Vectors(unittest.TestCase):
 
     def test_events_end_at_a_recovery(self):
         client, _ = self.serve(["HTTP/1.0 200 OK\r\n\r\n" + json.dumps({"events": [], "next": "9.0", "era": era})
-                                for era in (0, 10 ** 9)])
+                                for era in (0, 10 ** 9, 10 ** 9)])
         self.assertRaisesRegex(NodeError, "recovery", next, client.events())

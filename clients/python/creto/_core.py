@@ -1,0 +1,173 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The calls of a client, written once for Client and AsyncClient."""
+import inspect
+import os
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, cast
+
+from ._bytes import Text, demand, digest, encode_id, to_bytes
+from ._delivery import add_operations, deliver, outcome_of
+from ._errors import NodeError, most_telling, warn
+from ._events import Follower, query_of
+from ._http import Stop, Transport
+from ._key import Signer
+from ._nodes import Node, Nodes
+from ._operations import Operation
+from ._reading import Pages, Reading
+from ._receipt_fetch import Receipts
+from ._results import Account, Outcome, Proposal, Record
+from ._subject import path_of_key, percent, with_query
+from ._tokens import TokenFile
+from ._transaction import Transaction, build_signed_part, decode_signed_part
+from ._trust import Trust
+
+TTL_USUAL, TTL_MAX = 20_000, 65_536  # commits
+PROPOSAL_TTL_UNLIMITED = 1 << 40
+
+
+def take_proven_contents(proposal: dict[str, Any]) -> None:
+    """A member approves the id, so the contents are taken from the bytes that have this hash."""
+    if "transaction" in proposal:
+        data = bytes.fromhex(proposal["transaction"])
+        demand(digest(data).hex() == proposal["id"], "it has forged this proposal")
+        contents, _ = decode_signed_part(data)
+        proposal.update(group=contents.account, operations=contents.operations,
+                        valid_until_commit=contents.valid_until_commit,
+                        mode="independent" if contents.independent else "atomic")
+
+
+def usual_end_of(url: str, status: dict[str, Any]) -> int:
+    """The last commit for a transaction that is signed now."""
+    commit, most = status.get("commit_index"), status.get("tx_ttl_max", TTL_MAX)
+    if type(commit) is not int or type(most) is not int or not 0 <= commit < 1 << 62 or most <= 0:
+        raise NodeError(f"{url}: its status is malformed")
+    if not status.get("ready"):
+        raise NodeError(f"{url}: the node is not ready")
+    return commit + min(TTL_USUAL, most - most // 16)
+
+
+class Core:
+    def __init__(self, transport: Transport, nodes: Node | str | Sequence[Node | str], genesis_id: str,
+                 trust: Trust | bytes | str | None, agree: int, timeout: float,
+                 on_trust: Callable[[str], object] | None, token_file: str | os.PathLike[str] | None) -> None:
+        demand(not inspect.iscoroutinefunction(on_trust), "on_trust must be a plain function")
+        nodes = [nodes] if isinstance(nodes, (Node, str)) else nodes
+        trust = trust if trust is None or isinstance(trust, Trust) else Trust(trust)
+        genesis_id = genesis_id or (trust.genesis_id if trust else "")
+        self._nodes = Nodes([Node(node) if isinstance(node, str) else node for node in nodes],
+                            genesis_id and encode_id(genesis_id).hex(), agree, transport,
+                            None if token_file is None else TokenFile(token_file))
+        self._timeout = timeout
+        self.receipts = Receipts(self._nodes, trust, on_trust, timeout)
+
+    # ---- signing ----
+
+    async def _find_terms(self) -> tuple[str, int]:
+        """The genesis id, and the latest valid_until that `agree` nodes allow: no liar can raise it."""
+        nodes = self._nodes
+        await nodes.confirm_chain()
+        terms: list[tuple[int, str]] = []
+        failures = []
+        for peer in nodes.in_turn():
+            if len(terms) == 2 * nodes.agree - 1 or (len(terms) >= nodes.agree and nodes.is_avoided(peer)):
+                break
+            try:
+                status = (await nodes.ask_status(peer)).value()
+                terms.append((usual_end_of(peer.url, status), status["genesis_id"]))
+            except NodeError as error:
+                failures.append(error)
+        if len(terms) < nodes.agree:
+            raise most_telling(failures)
+        end, genesis_id = sorted(terms)[-nodes.agree]
+        if nodes.chain or len(nodes.all) < 3:  # else a second node has yet to confirm it
+            nodes.chain = genesis_id
+        return genesis_id, end
+
+    async def genesis_id(self) -> str:
+        return self._nodes.chain if len(self._nodes.chain) == 64 else (await self._find_terms())[0]
+
+    async def sign(self, key: Signer, operations: Sequence[Operation], valid_until: int | None = None,
+                   account: str | None = None, client_id: str | None = None, independent: bool = False,
+                   once: Text | bytes | None = None) -> Transaction:
+        if valid_until is not None:
+            genesis_id = await self.genesis_id()
+        else:
+            if client_id is not None and once is None:
+                warn("client_id without valid_until does not prevent a second payment, because "
+                     "each call signs another transaction; use once")
+            genesis_id, valid_until = await self._find_terms()
+        return Transaction.sign(key, operations, genesis_id=genesis_id, valid_until=valid_until,
+                                account=account, client_id=client_id, independent=independent, once=once)
+
+    async def propose(self, key: Signer, group: str, operations: Sequence[Operation], account: str | None,
+                      independent: bool, once: Text | bytes | None) -> Transaction:
+        found = await self.account(encode_id(group).hex())
+        if not found or "members" not in found:
+            raise ValueError(f"{group} is not a group")
+        genesis_id, valid_until = await self._find_terms()
+        # Where a time ends a proposal, no number of commits shall end it earlier.
+        ttl = PROPOSAL_TTL_UNLIMITED if "proposal_ttl_ms" in found else found.get("proposal_ttl_max", 0)
+        proposal = build_signed_part(operations, genesis_id, valid_until + max(0, ttl - TTL_MAX), group,
+                                     None, independent, once)
+        return Transaction.sign(key, [{"op": "propose", "transaction": proposal.hex()}],
+                                genesis_id=genesis_id, valid_until=valid_until, account=account)
+
+    async def approve(self, key: Signer, proposal_id: str, account: str | None, withdraw: bool) -> Transaction:
+        return await self.sign(key, [{"op": "approve", "proposal": proposal_id, "withdraw": withdraw}],
+                               account=account)
+
+    # ---- writing ----
+
+    async def submit_all(self, transactions: Iterable[Transaction | bytes]) -> list[Outcome]:
+        decoded = [each if isinstance(each, Transaction) else Transaction.decode(each) for each in transactions]
+        return await deliver(self._nodes, decoded, self._timeout)
+
+    async def outcome(self, tx_id: str) -> Outcome | None:
+        tx_id = encode_id(tx_id).hex()
+        try:
+            answer = await Reading(self._nodes, "/v1/transactions/" + tx_id).run()
+        except NodeError as error:
+            if error.result == "unknown-transaction":
+                return None
+            raise
+        if outcome := outcome_of(tx_id, answer):
+            add_operations(outcome, answer)
+        return outcome
+
+    # ---- reading ----
+
+    async def read(self, path: str) -> Any:
+        return await Reading(self._nodes, path).run()
+
+    async def get(self, key: Text | bytes, at: int | None) -> Record | None:
+        path = with_query(path_of_key("/v1/state/", key), "" if at is None else f"at={at}")
+        return cast(Record | None, await Reading(self._nodes, path, 0 if at is None else 2).find("no-such-key"))
+
+    async def account(self, account: str) -> Account | None:
+        reading = Reading(self._nodes, "/v1/accounts/" + percent(account))
+        return cast(Account | None, await reading.find("unknown-account"))
+
+    async def proposal(self, proposal_id: str) -> Proposal | None:
+        found = await Reading(self._nodes, "/v1/proposals/" + encode_id(proposal_id).hex(),
+                              check=take_proven_contents,
+                              is_weak=lambda answer: "transaction" not in answer).find("no-such-proposal")
+        if found and "transaction" not in found:
+            warn("no node proves the contents of this proposal; ask a newer one before you approve")
+        return cast(Proposal | None, found)
+
+    def records(self, prefix: Text | bytes) -> Pages:
+        start = to_bytes(prefix)
+        return Pages(self._nodes, "/v1/state", "prefix=" + percent(prefix), "records",
+                     fits=lambda record: to_bytes(record["key"]).startswith(start))
+
+    def history(self, key: Text | bytes) -> Pages:
+        return Pages(self._nodes, path_of_key("/v1/history/", key), "", "versions", absence="no-such-key")
+
+    def proposals(self) -> Pages:
+        return Pages(self._nodes, "/v1/proposals?state=open", "", "proposals")
+
+    async def follow(self, after: str | None, filters: Mapping[str, str | Sequence[str] | None],
+                     stop: Stop | None) -> Follower:
+        follower = Follower(self._nodes, query_of(filters), after, stop)
+        await follower.begin()
+        return follower

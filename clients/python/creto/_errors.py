@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The errors and warnings that several parts of the library share."""
+import sys
+import warnings
+from typing import Any
+
+DENIALS = ("unauthorized", "forbidden")
+
+
+def restore_error(kind: type[Exception], args: tuple[object, ...]) -> Exception:
+    return kind.__new__(kind, *args)
+
+
+class Error(Exception):
+    """The base of this library's exceptions. They can be pickled, with all their attributes."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return restore_error, (type(self), self.args), self.__dict__
+
+
+class NodeError(Error):
+    """No node has given a usable answer.
+
+    status: the HTTP status; 0 if no node has answered.
+    result: a label such as "pruned" or "unauthorized".
+    is_definite: other nodes would say the same.
+    is_transient: a later attempt may succeed.
+    kept_commit: with the result "recovered", the last commit that still counts, if a node names it.
+    """
+
+    def __init__(self, message: str, status: int = 0, result: str = "unavailable",
+                 is_definite: bool = False, kept_commit: int | None = None) -> None:
+        super().__init__(message)
+        self.status, self.result, self.is_definite = status, result, is_definite
+        self.is_transient = (status in (0, 202, 429) and result != "certificate") or status >= 500
+        self.kept_commit = kept_commit
+
+
+def most_telling(failures: list[NodeError]) -> NodeError:
+    """A node's answer says more than silence, and a failure that may pass more than a refusal."""
+    return max(failures, key=lambda error: (
+        error.status > 0, error.is_transient, error.result not in (*DENIALS, "wrong-chain"),
+        error.result == "pruned"))
+
+
+class NodeWarning(UserWarning):
+    """A result may be old or is not confirmed, or a call is probably a mistake."""
+
+
+def warn(text: str) -> None:
+    """Names the caller's line. warnings.warn would hide the second stale read of that line, because
+    it keeps a registry of what it has shown."""
+    frame = sys._getframe()
+    while frame.f_back and frame.f_globals.get("__package__") == __package__:
+        frame = frame.f_back
+    warnings.warn_explicit(NodeWarning(text), NodeWarning, frame.f_code.co_filename, frame.f_lineno,
+                           frame.f_globals.get("__name__", "<string>"))

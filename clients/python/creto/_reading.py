@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Reads from as many nodes as must agree, and from a stale one only if no other has an answer."""
+import json
+from collections.abc import Callable
+from typing import Any
+
+from ._bytes import demand
+from ._errors import NodeError, most_telling, warn
+from ._http import Request
+from ._nodes import Nodes, Reply
+from ._subject import Subject, percent, with_query
+
+ROUNDS_MAX = 20  # nodes may differ because a record changes between their answers
+Check = Callable[[Any], object]
+
+
+def commit_of(reply: Reply[Any]) -> int:
+    commit = reply.content.get("commit_index") if isinstance(reply.content, dict) else 0
+    return commit if type(commit) is int else 0
+
+
+class Reading:
+    """One question. `check` raises if an answer is false. An answer that `is_weak` comes last."""
+
+    def __init__(self, nodes: Nodes, path: str, wait: int = 0, check: Check | None = None,
+                 is_weak: Check | None = None) -> None:
+        self._nodes, self._subject = nodes, Subject(path)
+        self._request, self._check, self._is_weak = Request(self._subject.path, wait), check, is_weak
+        # Of the current round:
+        self._current: list[Reply[Any]] = []
+        self._reserve: list[Reply[Any]] = []  # stale or weak
+        self._failures: list[NodeError] = []
+
+    def _parse(self, body: bytes) -> Any:
+        answer = json.loads(body)
+        self._subject.check(answer)
+        if self._check:
+            self._check(answer)
+        return answer
+
+    def _ages(self, reply: Reply[Any]) -> bool:
+        is_absence = isinstance(reply.content, NodeError) and reply.content.status == 404
+        return self._subject.ages or ((is_absence or self._is_open(reply)) and not self._subject.is_of_node)
+
+    def _is_open(self, reply: Reply[Any]) -> bool:
+        return (self._subject.is_final and isinstance(reply.content, dict)
+                and reply.content["state"] not in ("final", "rejected", "expired"))
+
+    def _count_needed(self, reply: Reply[Any]) -> int:
+        answer = reply.content
+        if self._subject.is_final and isinstance(answer, dict):
+            results = answer.get("operations")
+            if answer["state"] != "final" or isinstance(results, list) and results.count("ok") < len(results):
+                return self._nodes.agree_on_failure
+        return self._nodes.agree if self._subject.route else 1
+
+    def _essence_of(self, reply: Reply[Any]) -> str:
+        answer = reply.content
+        return answer.result if isinstance(answer, NodeError) else self._subject.essence_of(answer)
+
+    def _take(self, reply: Reply[Any]) -> Reply[Any] | None:
+        """Returns the answer if enough nodes have given it now."""
+        answer = reply.content
+        if isinstance(answer, NodeError) and not (answer.is_definite or reply.stale and answer.status == 404):
+            self._failures.append(answer)
+        elif (reply.stale and self._ages(reply) or self._is_open(reply)
+              or self._is_weak and isinstance(answer, dict) and self._is_weak(answer)):
+            self._reserve.append(reply)
+        else:
+            self._current.append(reply)
+            same = [other for other in self._current if self._essence_of(other) == self._essence_of(reply)]
+            if len(same) >= self._count_needed(reply):
+                return max(same, key=commit_of)  # a liar could choose an old commit for further pages
+        return None
+
+    async def _ask_round(self) -> Reply[Any] | None:
+        self._current, self._reserve, self._failures = [], [], []
+        for peer in self._nodes.in_turn():
+            if self._nodes.is_avoided(peer) and (self._current or self._count_doubters()):
+                continue
+            try:
+                reply = await self._nodes.ask(peer, self._request, self._parse)
+            except NodeError as error:
+                self._failures.append(error)
+                continue
+            if agreed := self._take(reply):
+                return agreed
+        return None
+
+    def _count_doubters(self) -> int:
+        """How many nodes have said that they know no outcome of the transaction."""
+        return (sum(self._is_open(reply) and not reply.stale for reply in self._reserve)
+                + sum(error.result == "unknown-transaction" for error in self._failures))
+
+    def _settle_for_less(self) -> Any:
+        reply = min(self._current or self._reserve, key=lambda each: bool(each.stale), default=None)
+        # A current node that does not know it says more than a failure, or than a stale node that does not.
+        unknown = [error for error in self._failures if error.status == 404]
+        if not reply or (not self._current and isinstance(reply.content, NodeError) and unknown):
+            raise most_telling(unknown if unknown and (reply or self._subject.is_final) else self._failures)
+        if self._current:
+            warn(f"the answer of {reply.peer.url} is not confirmed by enough other nodes")
+        return reply.accept(self._ages(reply))
+
+    async def run(self) -> Any:
+        await self._nodes.confirm_chain()
+        for number in range(ROUNDS_MAX + 1):
+            agreed = await self._ask_round()
+            # The first node may have the caller's own write before the others do.
+            if agreed and (number > 0 or self._essence_of(agreed) == self._essence_of(self._current[0])):
+                return agreed.accept(self._ages(agreed))
+            if number > 0 and self._count_doubters() >= self._nodes.agree_on_failure:
+                self._current = []
+                return self._settle_for_less()
+            differ = len(set(map(self._essence_of, self._current))) > 1 or (self._current and self._count_doubters())
+            if not differ and number == 0:
+                return self._settle_for_less()
+            await self._nodes.transport.sleep(0.05)
+        raise NodeError("the nodes give different answers; try again, or name further nodes")
+
+    async def find(self, absence: str) -> Any:
+        """None if the problem is `absence`."""
+        try:
+            return await self.run()
+        except NodeError as error:
+            if error.result == absence and error not in self._failures:
+                return None
+            raise
+
+
+class Pages:
+    """The pages of a list. `route` and `query` ask for the first one, `route` and a cursor for the others."""
+
+    def __init__(self, nodes: Nodes, route: str, query: str, member: str, *, absence: str = "",
+                 fits: Check = bool) -> None:
+        self._nodes, self._route, self._query = nodes, route, query
+        self._member, self._absence, self._fits = member, absence, fits
+        self.has_ended = False
+
+    def _check(self, page: Any) -> None:
+        items = page[self._member]
+        demand(isinstance(items, list) and all(map(self._fits, items)), "its answer is about something else")
+        demand("next" not in page or "cursor=" + percent(page["next"]) != self._query, "it repeats a page")
+
+    async def fetch(self) -> list[Any]:
+        reading = Reading(self._nodes, with_query(self._route, self._query), check=self._check)
+        page = await (reading.find(self._absence) if self._absence else reading.run())
+        self.has_ended = page is None or "next" not in page
+        self._query, self._absence = "" if self.has_ended else "cursor=" + percent(page["next"]), ""
+        return list(page[self._member]) if page else []

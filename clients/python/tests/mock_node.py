@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Nodes that a test scripts."""
+import json
+import threading
+import unittest
+import warnings
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qs, urlsplit
+
+from creto import Client, Key, NodeWarning, Transaction
+
+GENESIS = "ab" * 32
+KEY = Key()
+PUT = {"op": "put", "key": "a", "value": "b"}
+STALE = {"Creto-Stale": "cut-off"}
+
+
+def sign(operations=(PUT,), **options):
+    return Transaction.sign(KEY, operations, genesis_id=GENESIS, valid_until=9, **options)
+
+
+def record(value, headers=None, key="a"):
+    return lambda request: (200, {"key": key, "value": value, "owner": "", "version": 1}, headers or {})
+
+
+def problem(status, label, outcome="definite", headers=None, **members):
+    return lambda request: (status, {"type": "urn:creto:problem:" + label, "outcome": outcome, **members},
+                            headers or {})
+
+
+class Handler(BaseHTTPRequestHandler):
+    """`server.answer(request)` returns status, body and headers; or None if it has used the socket itself."""
+
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def do_GET(self):
+        self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.query = {name: values[0] for name, values in parse_qs(urlsplit(self.path).query).items()}
+        self.server.seen.append((self.path, self.headers, self.client_address))
+        answer = self.server.answer(self)
+        if answer is None:
+            self.close_connection = True
+            return
+        status, body, headers = answer
+        if not isinstance(body, bytes):
+            body = json.dumps(body).encode()
+            headers = {"Creto-Level": "0", "Creto-Chain": GENESIS[:16], **headers}
+        self.send_response(status)
+        for name, value in {**headers, "Content-Length": len(body)}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_POST = do_CONNECT = do_GET
+
+    def log_message(self, *arguments):
+        pass
+
+
+class NodeTest(unittest.TestCase):
+    """A test fails if it leaves a NodeWarning that it has not looked at."""
+
+    def setUp(self):
+        self.caught = self.enterContext(warnings.catch_warnings(record=True))
+        warnings.simplefilter("default", NodeWarning)
+        self.ended = threading.Event()
+
+    def tearDown(self):
+        self.ended.set()
+        self.assertEqual(self.warnings(), [])
+
+    def warnings(self):
+        texts = [str(each.message) for each in self.caught if each.category is NodeWarning]
+        self.caught.clear()
+        return texts
+
+    def assert_warned(self, *patterns):
+        texts = self.warnings()
+        self.assertEqual(len(texts), len(patterns), texts)
+        for text, pattern in zip(texts, patterns):
+            self.assertRegex(text, pattern)
+
+    def hang(self, request):
+        self.ended.wait(30)
+
+    def serve(self, answer, tls=None):
+        server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+        server.answer, server.seen, server.url = answer, [], f"http://127.0.0.1:{server.server_port}"
+        server.handle_error = lambda *arguments: None  # clients hang up on purpose
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server
+
+    def client(self, *answers, **options):
+        self.nodes = [self.serve(answer) for answer in answers]
+        return self.enterContext(Client([node.url for node in self.nodes], **{"genesis_id": GENESIS, **options}))

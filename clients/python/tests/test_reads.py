@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Which answers count for a read."""
+from unittest.mock import patch
+
+from creto import NodeError, NodeWarning
+from mock_node import GENESIS, KEY, PUT, STALE, NodeTest, problem, record, sign
+
+
+def status(commit, genesis=GENESIS, other=None):
+    def answer(request):
+        headers = {"Creto-Chain": genesis[:16]}
+        if request.path != "/v1/node/status":
+            return *other(request)[:2], headers
+        return 200, {"genesis_id": genesis, "ready": True, "commit_index": commit, "tx_ttl_max": 65536}, headers
+    return answer
+
+
+def down(request):
+    return None
+
+
+class Reads(NodeTest):
+    def test_the_404_of_a_proxy_is_no_absence(self):
+        for page in b"<html>404</html>", b'{"result": "no-such-key", "outcome": "definite"}':
+            self.assertRaisesRegex(NodeError, "proxy", self.client(lambda request: (404, page, {})).get, "a")
+            self.assertEqual(self.client(lambda request: (404, page, {}), record("new")).get("a")["value"], "new")
+        self.assertIsNone(self.client(problem(404, "no-such-key"), record("new")).get("a"))
+
+    def test_an_answer_about_another_key_is_passed_over(self):
+        self.assertEqual(self.client(record("other", key="b"), record("own")).get("a")["value"], "own")
+
+    def test_a_key_travels_where_no_proxy_changes_it(self):
+        client = self.client(problem(404, "no-such-key"))
+        for key in "a/b", "a//b", "a/../b", "a\\":
+            client.get(key, at=3)
+        self.assertEqual([path.removeprefix("/v1/state/") for path, _, _ in self.nodes[0].seen],
+                         ["a%2Fb?at=3", "a%2F%2Fb?key=a%2F%2Fb&at=3", "?key=a%2F..%2Fb&at=3", "?key=a%5C&at=3"])
+
+    def test_a_stale_node_comes_last(self):
+        for stale in (record("old", STALE), record("old", {"Creto-Level": "3"}),
+                      problem(404, "no-such-key", "unknown", STALE)):
+            client = self.client(stale, record("new"))
+            self.assertEqual([client.get("a")["value"] for _ in range(2)], ["new", "new"])
+            self.assertEqual(len(self.nodes[0].seen), 1)
+
+    def test_each_stale_read_warns_at_the_callers_line(self):
+        client = self.client(record("old", STALE), down)
+        self.assertEqual([client.get("a")["value"] for _ in range(2)], ["old", "old"])
+        self.assertEqual({each.filename for each in self.caught if each.category is NodeWarning}, {__file__})
+        self.assert_warned("cut-off", "cut-off")
+        self.assertIsNone(self.client(problem(404, "no-such-key", "unknown", STALE)).get("a"))
+        self.assert_warned("cut-off")
+
+    def test_the_warning_of_a_gateway_is_passed_on(self):
+        self.client(record("x", {"Creto-Warning": "not confirmed"})).get("a")
+        self.assert_warned("not confirmed")
+
+    def test_two_nodes_name_the_chain(self):
+        client = self.client(status(1, "cd" * 32, record("foreign")), *[status(1, other=record("own"))] * 2,
+                             genesis_id="")
+        self.assertEqual(client.get("a")["value"], "own")
+        self.assertEqual(client.genesis_id(), GENESIS)
+
+    def test_agree_overrules_a_liar(self):
+        self.assertEqual(self.client(record("lie"), record("x"), record("x"), agree=2).get("a")["value"], "x")
+        self.assertRaisesRegex(NodeError, "different", self.client(record("lie"), record("x"), down, agree=2).get, "a")
+        self.assertEqual(self.client(record("x"), down, down, agree=2).get("a")["value"], "x")
+        self.assert_warned("not confirmed")
+
+    def test_two_of_three_nodes_suffice_for_signing_and_a_liar_cannot_raise_the_height(self):
+        client = self.client(status(10 ** 9), down, status(5), agree=2)
+        self.assertEqual(client.sign(KEY, [PUT]).valid_until_commit, 20_005)
+
+    def test_a_client_id_without_valid_until_warns(self):
+        client = self.client(status(5))
+        client.sign(KEY, [PUT], client_id="00" * 16, valid_until=7)
+        self.assert_warned()
+        client.sign(KEY, [PUT], client_id="00" * 16)
+        self.assert_warned("second payment")
+
+    @patch("creto._http.PATIENCE", 1.2)
+    def test_a_hung_node_costs_one_timeout(self):
+        client = self.client(self.hang, record("x"), down, agree=2)
+        for _ in range(3):
+            client.get("a")
+        self.assertEqual(len(self.nodes[0].seen), 1)
+        self.assert_warned(*["not confirmed"] * 3)
+
+    def test_one_node_cannot_report_a_failure_as_the_outcome(self):
+        def says(state, result):
+            return lambda request: (200, {"id": GENESIS, "state": state, "result": result, "commit_index": 4,
+                                          "position": 0}, {})
+        client = self.client(says("rejected", "overdraft"), says("final", "ok"), says("final", "ok"))
+        self.assertEqual(client.outcome(GENESIS)["state"], "final")
+        unknown = problem(404, "unknown-transaction", "unknown")
+        for bad in says("rejected", "overdraft"), problem(503, "unavailable", "unknown"):
+            self.assertIsNone(self.client(bad, unknown, unknown).outcome(GENESIS))
+
+    def test_a_forged_proposal_is_passed_over(self):
+        def shows(tx):
+            proof = {"transaction": tx.bytes[:-2423].hex()} if tx else {}
+            return lambda request: (200, {"id": true.id, "state": "open", "operations": [], **proof}, {})
+        true = sign()
+        self.assertEqual(self.client(shows(sign()), shows(None), shows(true)).proposal(true.id)["operations"], [PUT])
+        self.assertRaisesRegex(NodeError, "forged", self.client(shows(sign())).proposal, true.id)
+        self.client(shows(None)).proposal(true.id)
+        self.assert_warned("proves")

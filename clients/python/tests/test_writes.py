@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Signing, and which answers count for a write."""
+import pickle
+from types import SimpleNamespace
+
+from creto import NodeError, OutcomeOpen, ReceiptError, Refused, Transaction
+from mock_node import GENESIS, KEY, PUT, NodeTest, problem, record, sign
+
+
+def item(tx, **members):
+    return {"id": tx.id, "state": "final", "result": "ok", "commit_index": 4, "position": 0, **members}
+
+
+def results(*items, get=None):
+    return lambda request: (200, {"results": items}, {}) if request.body else get(request)
+
+
+def refusal(tx):
+    return {"id": tx.id, "state": "rejected", "result": "unknown-account"}
+
+
+class Writes(NodeTest):
+    def test_a_failed_operation_needs_two_nodes(self):
+        tx = sign(independent=True)
+        lie, truth = results(item(tx, operations=["overdraft"])), results(item(tx, operations=["ok"]))
+        self.assertEqual(self.client(lie, truth, truth).submit(tx)["failed"], 0)
+        self.assertEqual(self.client(lie, lie, truth).submit(tx)["failed"], 1)
+
+    def test_an_older_node_is_asked_for_the_operations(self):
+        tx = sign(independent=True)
+        client = self.client(results(item(tx), get=lambda request: (200, item(tx, operations=["not-owner"]), {})))
+        self.assertEqual(client.submit(tx), item(tx, operations=["not-owner"], failed=1))
+
+    def test_reads_begin_at_the_node_of_the_last_outcome(self):
+        tx = sign()
+        client = self.client(results(refusal(tx), get=record("old")), results(item(tx), get=record("new")))
+        client.submit(tx)
+        self.assertEqual(client.get("a")["value"], "new")
+
+    def test_a_refusal_keeps_the_other_outcomes(self):
+        first, second = sign(), sign()
+        with self.assertRaisesRegex(Refused, "register") as caught:
+            self.client(results(item(first), refusal(second))).submit_all([first, second.bytes])
+        self.assertEqual((caught.exception.transaction, caught.exception.outcomes), (second, [item(first), None]))
+
+    def test_one_refusal_of_three_nodes_leaves_the_outcome_open(self):
+        tx, busy = sign(), problem(503, "unavailable", "unknown")
+        with self.assertRaises(OutcomeOpen) as caught:
+            self.client(results(refusal(tx)), busy, busy, timeout=0.3).submit(tx)
+        self.assertNotIsInstance(caught.exception, Refused)
+
+    def test_errors_survive_pickling(self):
+        for error in (OutcomeOpen(sign(), "why"), Refused(sign(), "fee-unpaid"), ReceiptError("quorum", "why"),
+                      NodeError("why", 409, "recovered", True, 7)):
+            copy = pickle.loads(pickle.dumps(error))
+            self.assertEqual((type(copy), str(copy), vars(copy)), (type(error), str(error), vars(error)))
+
+    def test_once_adds_a_check_and_a_record(self):
+        self.assertEqual(sign(once="k").operations, [{"op": "check", "key": "k", "absent": True},
+                                                     {"op": "put", "key": "k", "value": "put"}, PUT])
+        self.assertRaises(ValueError, sign, once="k", independent=True)
+        self.assertRaises(ValueError, sign, once="")
+
+    def test_two_values_for_one_key_warn(self):
+        sign([PUT, PUT])
+        self.assert_warned()
+        sign([PUT, {"op": "put", "key": b"a", "value": "c"}])
+        self.assert_warned("only the last")
+
+    def test_any_signer_can_sign(self):
+        signer = SimpleNamespace(algorithm=KEY.algorithm, public_key=KEY.public_key, account=KEY.account,
+                                 sign=lambda message, context: b"s" * 2420)
+        self.assertEqual(Transaction.sign(signer, [PUT], genesis_id=GENESIS, valid_until=1).bytes[-2420:], b"s" * 2420)
+
+    def test_a_passphrase_with_a_byte_order_mark_is_refused(self):
+        self.assertRaisesRegex(ValueError, "byte order mark", KEY.to_pem, "\ufeffsecret")

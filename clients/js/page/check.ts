@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks a receipt, and shows each step.
-import { lacksTransaction, subjectOf } from "../src/contents.js";
+import type { Client } from "../src/client.js";
+import { lacksTransaction, resultsOf, subjectOf } from "../src/contents.js";
 import {
   type Proven,
   type ProvenBalance,
@@ -12,7 +13,7 @@ import {
 } from "../src/receipt.js";
 import { readTrust, type Trust } from "../src/trust.js";
 import { accountOf, eraOf } from "../src/trust_update.js";
-import { node, type Status, type Validators } from "./node.js";
+import { connect, type Status, type Validators } from "./node.js";
 import {
   byId,
   type Content,
@@ -24,6 +25,7 @@ import {
   operation,
   quote,
   time,
+  warningLines,
 } from "./view.js";
 
 const STEPS: Record<Exclude<Step, "abandoned" | "expected">, string> = {
@@ -47,6 +49,8 @@ const given: {
   trust?: Trust;
   transaction?: Uint8Array;
   also?: Uint8Array[];
+  /** What the node has said about itself when it sent the receipt. */
+  warnings?: string[];
 } = {};
 let checks = 0; // only the last one is shown
 
@@ -56,7 +60,7 @@ interface Cosigners {
 }
 
 /** Without a trust file there is only this node's word for who the validators are. */
-async function askForTrust(): Promise<Trust> {
+async function askForTrust(node: Client): Promise<Trust> {
   const { chain, genesis_id } = await node.read<Status>("/v1/node/status");
   const { epoch, validators } = await node.read<Validators>("/v1/validators");
   const members = validators.filter(({ stake }) => stake > 0);
@@ -110,7 +114,15 @@ function describe(proven: Proven | ProvenBalance): Record<string, Content> {
   };
 }
 
-function showProven(proven: Proven | ProvenBalance): void {
+/** A transaction with independent operations is final even if all of them have failed. */
+function describeFailures(proven: Proven | ProvenBalance, receipt: string | Uint8Array): string {
+  if (proven.state !== "final") return "";
+  const all = resultsOf(parseReceipt(receipt).extra).length;
+  const failed = all - proven.operations.length;
+  return failed > 0 ? `, but ${failed} of ${all} operations have failed` : "";
+}
+
+function showProven(proven: Proven | ProvenBalance, failures: string, warnings: string[]): void {
   const subject = "id" in proven ? "the transaction is" : "key" in proven ? "the record was" : "a";
   const hasNoEffect = "operations" in proven && proven.operations.length === 0;
   const caveat = given.trust
@@ -119,8 +131,9 @@ function showProven(proven: Proven | ProvenBalance): void {
   show(
     6,
     false,
-    proven.retired || hasNoEffect ? "warn" : "good",
-    make("b", `${given.trust ? "Proven" : "Valid"}: ${subject} ${proven.state}`),
+    proven.retired || hasNoEffect || failures || warnings.length > 0 ? "warn" : "good",
+    make("b", `${given.trust ? "Proven" : "Valid"}: ${subject} ${proven.state}${failures}`),
+    ...warningLines(warnings),
     facts({
       ...describe(proven),
       Commit: `${count(proven.commit_index)} at ${time(proven.timestamp_ms)}`,
@@ -182,12 +195,19 @@ async function check(load: () => Promise<typeof given>): Promise<void> {
   try {
     const loaded = await load();
     if (mine === checks)
-      Object.assign(given, loaded.receipt && { transaction: undefined, also: [] }, loaded);
+      Object.assign(
+        given,
+        loaded.receipt && { transaction: undefined, also: [], warnings: [] },
+        loaded,
+      );
     byId("chosen").textContent = given.trust
       ? `trusting ${given.trust.chain}, genesis ${given.trust.genesis_id.slice(0, 32)}…`
       : "";
-    trust = given.trust ?? (await askForTrust().catch(() => NO_TRUST));
-    if (mine === checks && given.receipt) showProven(verify(given.receipt, trust));
+    const warnings = [...(given.warnings ?? [])];
+    trust = given.trust ?? (await askForTrust(connect(warnings)).catch(() => NO_TRUST));
+    if (mine !== checks || !given.receipt) return;
+    const proven = verify(given.receipt, trust);
+    showProven(proven, describeFailures(proven, given.receipt), warnings);
   } catch (error) {
     if (mine !== checks) return;
     if (error instanceof ReceiptError) showRefusal(error, trust !== NO_TRUST);
@@ -202,16 +222,21 @@ function download(name: string, contents: string | Uint8Array): void {
 }
 
 /** With `fileName` it is also saved. A large transaction is a second file. */
-export function checkFromNode(fetchReceipt: () => Promise<string>, fileName?: string): void {
+export function checkFromNode(
+  fetchReceipt: (node: Client) => Promise<string>,
+  fileName?: string,
+): void {
   byId("receipt").focus();
   check(async () => {
-    const receipt = await fetchReceipt();
+    const warnings: string[] = [];
+    const node = connect(warnings);
+    const receipt = await fetchReceipt(node);
     const { extra } = parseReceipt(receipt);
     const { id = "" } = subjectOf(extra);
     const transaction = lacksTransaction(extra) ? await node.signedPart(id) : undefined;
     if (fileName) download(fileName, receipt);
     if (fileName && transaction) download(`${fileName}.tx`, transaction);
-    return { receipt, transaction };
+    return { receipt, transaction, warnings };
   });
 }
 

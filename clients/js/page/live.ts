@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The figures, the DAG, the validators and the latest transactions.
-import type { LedgerEvent } from "../src/client.js";
-import { NodeError, pause } from "../src/nodes.js";
+
+import { NodeError } from "../src/errors.js";
+import { pause } from "../src/nodes.js";
+import type { LedgerEvent } from "../src/types.js";
 import { checkFromNode } from "./check.js";
 import { node, type Status, type Validators } from "./node.js";
 import { button, byId, count, fill, idLink, make, operation, say, time } from "./view.js";
@@ -191,7 +193,7 @@ async function showFeed({ commit_index, first_commit }: Status): Promise<void> {
         idLink(id, 8),
         make("span", ...operation(operations[0]), more),
         make("small", time(timestamp_ms).slice(11)),
-        button("Receipt", () => checkFromNode(() => node.receipt(id))),
+        button("Receipt", () => checkFromNode((client) => client.receipt(id))),
       ),
     );
     feed.children[FEED_ROWS]?.remove();

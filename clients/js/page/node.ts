@@ -3,10 +3,19 @@
 import { Client } from "../src/client.js";
 
 const url = new URL(".", location.origin + location.pathname).href;
+let token: string | undefined;
+
+/** A client of its own for one search or check, so that its warnings belong to that result. */
+export function connect(warnings: string[]): Client {
+  return new Client({ url, token }, { timeoutMs: 5000, onWarning: (text) => warnings.push(text) });
+}
+
+/** For the panels that show the health of the node themselves. */
 export let node: Client;
 
-export function useToken(token?: string): void {
-  node = new Client({ url, token }, { timeoutMs: 5000 });
+export function useToken(given?: string): void {
+  token = given;
+  node = new Client({ url, token }, { timeoutMs: 5000, onWarning: () => {} });
 }
 useToken();
 

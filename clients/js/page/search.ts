@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows all that the text after # can mean. A key may look like an id or a number.
 import type { Text } from "../src/bytes.js";
-import { type Account, type LedgerRecord, pathOf } from "../src/client.js";
-import { NodeError } from "../src/nodes.js";
+import type { Client } from "../src/client.js";
+import { NodeError } from "../src/errors.js";
 import type { Operation } from "../src/operations.js";
+import { pathOf } from "../src/subject.js";
+import type { Account, LedgerRecord, RecordVersion } from "../src/types.js";
 import { checkFromNode } from "./check.js";
-import { node } from "./node.js";
+import { connect } from "./node.js";
 import {
   button,
   byId,
@@ -18,6 +20,7 @@ import {
   operation,
   quote,
   time,
+  warningLines,
 } from "./view.js";
 
 interface Executed {
@@ -32,13 +35,6 @@ interface Contents extends Executed {
   operations?: string[];
   transaction: { operations: Operation[] };
 }
-interface Version {
-  version: number;
-  value?: Text;
-  deleted?: true;
-  transaction?: string;
-  timestamp_ms?: number;
-}
 interface Commit {
   digest: string;
   timestamp_ms: number;
@@ -48,7 +44,8 @@ interface Commit {
 
 const ROWS = 20;
 
-async function find<T>(path: string): Promise<T | undefined> {
+/** Only a node's own problem has these statuses; the 404 of a proxy has the status 0. */
+async function find<T>(node: Client, path: string): Promise<T | undefined> {
   try {
     return await node.read<T>(path);
   } catch (error) {
@@ -70,7 +67,10 @@ const listed = (tx: Executed) => [
   when(tx.commit_index, tx.timestamp_ms),
 ];
 
-function receiptButtons(name: string, fetchReceipt: () => Promise<string>): HTMLElement {
+function receiptButtons(
+  name: string,
+  fetchReceipt: (node: Client) => Promise<string>,
+): HTMLElement {
   return make(
     "p.actions",
     button("Check receipt", () => checkFromNode(fetchReceipt)),
@@ -78,8 +78,8 @@ function receiptButtons(name: string, fetchReceipt: () => Promise<string>): HTML
   );
 }
 
-async function findTransaction(id: string) {
-  const tx = await find<Contents>(`/v1/transactions/${id}/contents`);
+async function findTransaction(node: Client, id: string) {
+  const tx = await find<Contents>(node, `/v1/transactions/${id}/contents`);
   if (!tx) return [];
   const operations = tx.transaction.operations.map((op, i) => {
     const result = tx.operations?.[i] ?? tx.result;
@@ -89,9 +89,12 @@ async function findTransaction(id: string) {
       ...operation(op),
     );
   });
+  const results = tx.state === "final" ? (tx.operations ?? []) : [];
+  const failed = results.filter((result) => result !== "ok").length;
   const known = {
     Id: make("code", tx.id),
-    State: tx.state,
+    State:
+      failed > 0 ? `final, but ${failed} of ${operations.length} operations have failed` : tx.state,
     In: when(tx.commit_index, tx.timestamp_ms),
     Sender: idLink(tx.account),
   };
@@ -99,14 +102,15 @@ async function findTransaction(id: string) {
     make("h2", "Transaction"),
     facts(known),
     make("ol.rows", ...operations),
-    receiptButtons(id.slice(0, 16), () => node.receipt(id)),
+    receiptButtons(id.slice(0, 16), (client) => client.receipt(id)),
   ];
 }
 
-async function findAccount(id: string) {
-  const account = await find<Account>(`/v1/accounts/${id}`);
+async function findAccount(node: Client, id: string) {
+  const account = await find<Account>(node, `/v1/accounts/${id}`);
   if (!account) return [];
   const page = await find<{ transactions: Executed[] }>(
+    node,
     `/v1/accounts/${id}/transactions?limit=${ROWS + 1}`,
   );
   const known = {
@@ -117,9 +121,9 @@ async function findAccount(id: string) {
   return [make("h2", "Account"), facts(known), rows(page?.transactions ?? [], listed)];
 }
 
-async function findCommit(index: string) {
+async function findCommit(node: Client, index: string) {
   const commit = (
-    await find<{ commits: Commit[] }>(`/v1/commits?from=${index}&limit=1&transactions=1`)
+    await find<{ commits: Commit[] }>(node, `/v1/commits?from=${index}&limit=1&transactions=1`)
   )?.commits[0];
   if (!commit) return [];
   const known = {
@@ -130,8 +134,8 @@ async function findCommit(index: string) {
   return [make("h2", `Commit ${index}`), facts(known), rows(commit.transaction_list, listed)];
 }
 
-async function findRecord(key: string) {
-  const record = await find<LedgerRecord>(pathOf("state", key));
+async function findRecord(node: Client, key: string) {
+  const record = await find<LedgerRecord>(node, pathOf("state", key));
   if (!record) return [];
   const known = {
     Key: quote(key),
@@ -142,13 +146,16 @@ async function findRecord(key: string) {
   return [
     make("h2", "Record"),
     facts(known),
-    receiptButtons("record", () => node.recordReceipt(key)),
+    receiptButtons("record", (client) => client.recordReceipt(key)),
   ];
 }
 
-async function findHistory(key: string) {
-  const page = await find<{ versions: Version[] }>(`${pathOf("history", key)}?limit=${ROWS + 1}`);
-  const show = (v: Version) => [
+async function findHistory(node: Client, key: string) {
+  const page = await find<{ versions: RecordVersion[] }>(
+    node,
+    `${pathOf("history", key)}?limit=${ROWS + 1}`,
+  );
+  const show = (v: RecordVersion) => [
     when(v.version, v.timestamp_ms),
     " ",
     v.transaction ? idLink(v.transaction, 8) : "",
@@ -158,8 +165,9 @@ async function findHistory(key: string) {
   return page ? [make("h2", "History"), rows(page.versions, show)] : [];
 }
 
-async function findKeys(prefix: string) {
+async function findKeys(node: Client, prefix: string) {
   const page = await find<{ records: LedgerRecord[] }>(
+    node,
     `/v1/state?values=0&limit=${ROWS + 2}&prefix=${encodeURIComponent(prefix)}`,
   );
   const keys = page?.records.map(({ key }) => key).filter((key) => key !== prefix) ?? [];
@@ -175,10 +183,12 @@ export async function search(): Promise<void> {
   found.hidden = !query;
   if (!query) return;
   found.replaceChildren("Searching");
+  const warnings: string[] = [];
+  const node = connect(warnings);
   const searches = [
-    ...(/^[0-9a-f]{64}$/i.test(word) ? [findTransaction(word), findAccount(word)] : []),
-    ...(/^[1-9]\d{0,14}$/.test(word) ? [findCommit(word)] : []),
-    ...[findRecord, findHistory, findKeys].map((finder) => finder(query)),
+    ...(/^[0-9a-f]{64}$/i.test(word) ? [findTransaction(node, word), findAccount(node, word)] : []),
+    ...(/^[1-9]\d{0,14}$/.test(word) ? [findCommit(node, word)] : []),
+    ...[findRecord, findHistory, findKeys].map((finder) => finder(node, query)),
   ];
   const all = await Promise.all(
     searches.map((one) => one.catch((error) => [make("p.quiet", error.message)])),
@@ -190,8 +200,8 @@ export async function search(): Promise<void> {
   if (articles.length === 0)
     articles.push(
       make("p", "This node knows nothing under ", quote(query)),
-      receiptButtons("absence", () => node.recordReceipt(query)),
+      receiptButtons("absence", (client) => client.recordReceipt(query)),
     );
-  found.replaceChildren(link("", "Close"), ...articles);
+  found.replaceChildren(link("", "Close"), ...warningLines(warnings), ...articles);
   found.focus();
 }

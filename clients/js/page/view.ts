@@ -59,6 +59,9 @@ export function button(text: string, onclick: () => void): HTMLElement {
   return Object.assign(make("button", text), { onclick });
 }
 
+export const warningLines = (texts: string[]) =>
+  [...new Set(texts)].map((text) => make("p.warning.warn", make("b", "Warning: "), text));
+
 export function facts(pairs: Record<string, Content | undefined>): HTMLElement {
   return make(
     "dl.facts",

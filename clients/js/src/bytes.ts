@@ -118,3 +118,12 @@ export function parseJson<T>(text: string): T {
     return value?.$integer?.length <= 20 ? exact(name, BigInt(value.$integer)) : value;
   });
 }
+
+/** A text that is equal for equal JSON values, whatever the order of their members. */
+export function canonical(json: unknown): string {
+  return JSON.stringify(json, (_, value) => {
+    if (typeof value === "bigint") return { $integer: `${value}` };
+    if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+    return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+  });
+}

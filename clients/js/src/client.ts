@@ -1,412 +1,388 @@
 // SPDX-License-Identifier: Apache-2.0
-import { fromHex, parseJson, type Text, toBytes, toHex } from "./bytes.js";
-import { demand, lacksTransaction, subjectOf } from "./contents.js";
-import { deliver, type Outcome } from "./delivery.js";
-import type { Key } from "./key.js";
-import { type Node, NodeError, Nodes, pause } from "./nodes.js";
+// The calls of an application. They follow docs/reference/client-rules.md.
+import { type Text, toBytes, toHex } from "./bytes.js";
+import { deliver } from "./delivery.js";
+import { NodeError, Warnings } from "./errors.js";
+import { Follower } from "./events.js";
+import type { Signer } from "./key.js";
+import { type Node, Nodes } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
-import { parseReceipt, prove, ReceiptError } from "./receipt.js";
+import { findOutcome, type Outcome } from "./outcomes.js";
+import { enrolment, keyChange } from "./possession.js";
+import { findProposal, wrapProposal } from "./proposals.js";
+import { askNodes, orAbsent } from "./reads.js";
+import { ReceiptSource } from "./receipt_source.js";
+import { findChain } from "./status.js";
+import { pathOf, pathOfId, percent, questionOf } from "./subject.js";
 import {
-  decodeSignedPart,
   decodeTransaction,
-  encodeSignedPart,
+  findOverwrittenKey,
   signTransaction,
   type Terms,
   type Transaction,
-  type TransactionJson,
 } from "./transaction.js";
-import { readTrust, type Trust, writeTrust } from "./trust.js";
-import { updateTrust } from "./trust_update.js";
+import { readTrust, type Trust } from "./trust.js";
+import type {
+  Account,
+  ClientOptions,
+  EventFilter,
+  LedgerEvent,
+  LedgerRecord,
+  Proposal,
+  RecordVersion,
+} from "./types.js";
 
-const HOUR_MS = 3_600_000;
-const UPDATES_MAX = 3; // for one receipt
+type Page<Name extends string, Item> = Record<Name, Item[]> & { next?: string };
 
-type Subject = ReturnType<typeof subjectOf>;
-
-export interface ClientOptions {
-  /** Nodes of another chain are passed over. Default: that of `trust`, or of the first node. */
-  genesisId?: string;
-  /** A trust file. With it, a node that sends a false receipt is passed over. */
-  trust?: Trust | string | Uint8Array;
-  /** Gets the text of the trust file when the client has updated it. Store it for verifyReceipt. */
-  onTrust?: (file: string) => unknown;
-  /** How many nodes must report the same outcome: one more than may lie. Default: 1. */
-  agree?: number;
-  /** For an outcome or a receipt. Default: 30,000. */
-  timeoutMs?: number;
-}
-
-export interface LedgerRecord {
-  key: Text;
-  value: Text;
-  owner: string;
-  version: number;
-  timestamp_ms?: number;
-}
-export interface Account {
-  id: string;
-  balance: bigint;
-  [member: string]: unknown;
-}
-
-export interface EventFilter {
-  prefix?: string | string[];
-  account?: string | string[];
-  /** Names of operations, "transaction", "commit", "epoch" or "movement". Default: all transactions. */
-  type?: string | string[];
-  result?: "ok" | "all";
-  /** An `event_id`; "0.0" replays all. Default: from the next commit on. */
-  after?: string;
-  signal?: AbortSignal;
-}
-
-/** Money that no operation states, such as a fee. The amount is negative if it leaves. */
-export interface Movement {
-  kind: string;
-  account: string;
-  amount: bigint;
-}
-
-export type LedgerEvent = {
-  event_id: string;
-  commit_index: number;
-  timestamp_ms: number;
-  movements?: Movement[];
-} & (
-  | {
-      event: "transaction";
-      id: string;
-      position: number;
-      account: string;
-      result: string;
-      operations: Operation[];
-    }
-  | { event: "commit"; digest: string; transactions: number }
-  | { event: "epoch"; epoch: number }
-);
-
-interface Status {
-  genesis_id: string;
-  commit_index: number;
-  tx_ttl_max: number;
-  ready: boolean;
-}
-interface EventPage {
-  events: { id: string; event: string; data: object }[];
-  next: string;
-  era: number;
-}
-
-const percent = (text: Text | Uint8Array) => toHex(toBytes(text)).replace(/../g, "%$&");
-
-/** `fetch` would take the keys "." and ".." for steps of the path. */
-export function pathOf(route: string, key: Text | Uint8Array): string {
-  return `/v1/${route}${/^(%2e){1,2}$/.test(percent(key)) ? "%2f" : "/"}${percent(key)}`;
-}
-
-function rankOf(id = "0.0"): bigint {
-  const [commit, position = "999999999"] = id.split(".");
-  return (BigInt(commit) << 32n) + BigInt(position);
-}
-
-function readEvents(text: string, after?: string, era?: number): EventPage {
-  const page = parseJson<EventPage>(text);
-  demand(page.era >= (era ?? 0), "it has not applied the last recovery");
-  if (page.era !== (era ?? page.era))
-    throw new NodeError("a recovery may have abandoned events", 409, "recovered");
-  const ranks = [after, ...page.events.map(({ id }) => id), page.next].map((id) => rankOf(id));
-  ranks[ranks.length - 1]++; // `next` may be the last id
-  demand(
-    ranks.every((rank, i) => i === 0 || rank > ranks[i - 1]),
-    "its events are not in order",
-  );
-  return page;
-}
-
+/**
+ * A client of several nodes, any of which may be down, behind or lying. A call gives the right
+ * result, or an error that says why. A result that may be old or is not confirmed comes with a call
+ * of `onWarning`.
+ */
 export class Client {
   readonly #nodes: Nodes;
-  #trust?: Trust;
-  #update?: Promise<void>;
-  #updatedAt = performance.now();
-  readonly #onTrust: ClientOptions["onTrust"];
-  readonly #agree: number;
+  readonly #receipts: ReceiptSource;
   readonly #timeoutMs: number;
+  /** Followers that have yet to take their position. */
+  readonly #beginners = new Set<Follower>();
 
-  constructor(
-    nodes: Node | Node[],
-    { genesisId, trust, onTrust, agree = 1, timeoutMs = 30_000 }: ClientOptions = {},
-  ) {
-    this.#trust = trust === undefined ? undefined : readTrust(trust);
-    genesisId ??= this.#trust?.genesis_id;
-    this.#nodes = new Nodes([nodes].flat(), genesisId && toHex(encodeId(genesisId)));
-    if (!(agree >= 1 && 2 * agree - 1 <= [nodes].flat().length && (agree === 1 || genesisId))) {
+  /**
+   * Sends nothing. Under node.js, https nodes are reached through `HTTPS_PROXY` unless `NO_PROXY`
+   * names them.
+   * @param nodes At least three nodes of different validators, so that one may be bad.
+   * @throws TypeError if a URL, the trust file, the token file, `tls` or `HTTPS_PROXY` is unusable.
+   * @throws RangeError if `agree: N` has fewer than 2 N - 1 nodes, or no `genesisId` or `trust`.
+   */
+  constructor(nodes: Node | Node[], options: ClientOptions = {}) {
+    const { onTrust, agree = 1, timeoutMs = 30_000, tokenFile, tls } = options;
+    const trust = options.trust === undefined ? undefined : readTrust(options.trust);
+    const given = options.genesisId ?? trust?.genesis_id;
+    const genesisId = given ? toHex(encodeId(given)) : undefined;
+    const warnings = new Warnings(options.onWarning ?? ((text) => console.warn(`creto: ${text}`)));
+    this.#nodes = new Nodes([nodes].flat(), { genesisId, agree, tokenFile, tls, warnings });
+    const fits = Number.isInteger(agree) && agree >= 1 && 2 * agree - 1 <= this.#nodes.all.length;
+    if (!fits || (agree > 1 && !genesisId))
       throw new RangeError("agree: N needs 2 N - 1 nodes, and genesisId or trust");
-    }
-    this.#onTrust = onTrust;
-    this.#agree = agree;
+    this.#receipts = new ReceiptSource(this.#nodes, timeoutMs, trust, onTrust);
     this.#timeoutMs = timeoutMs;
   }
 
+  // ---- writes ----
+
+  /**
+   * Signs a transaction, by default for the next 20,000 commits. It submits nothing. It warns of
+   * `clientId` without `validUntil`, and of two puts of one key with different values.
+   * @param key A `Key`, or any other signer.
+   * @param operations 1 to 1,024 operations.
+   * @param terms With `validUntil` and a known genesis id, no node is asked.
+   * @returns The transaction. Store its `bytes` before you submit it.
+   * @throws TypeError or RangeError if an operation or a term is invalid.
+   * @throws NodeError if too few nodes say their height.
+   */
+  async sign(
+    key: Signer,
+    operations: Operation[],
+    terms: Partial<Terms> = {},
+  ): Promise<Transaction> {
+    const transaction = await signTransaction(key, operations, await this.#completeTerms(terms));
+    this.#warnOfMistakes(operations, terms);
+    return transaction;
+  }
+
+  async #completeTerms(terms: Partial<Terms>): Promise<Terms> {
+    const { genesisId = this.#nodes.genesisId, validUntil } = terms;
+    if (genesisId && validUntil) return { ...terms, genesisId, validUntil };
+    const chain = await findChain(this.#nodes);
+    return {
+      ...terms,
+      genesisId: genesisId ?? chain.genesisId,
+      validUntil: validUntil ?? chain.validUntil,
+    };
+  }
+
+  #warnOfMistakes(operations: Operation[], { clientId, validUntil, once }: Partial<Terms>): void {
+    const { warnings } = this.#nodes;
+    const key = findOverwrittenKey(operations);
+    if (key !== undefined)
+      warnings.give(`two puts give ${JSON.stringify(key)} different values; only the last stays`);
+    if (clientId !== undefined && validUntil === undefined && once === undefined)
+      warnings.set(
+        "clientId",
+        "clientId without validUntil makes a new transaction each time, so it pays twice; use once",
+      );
+  }
+
+  /**
+   * Sends a transaction until its outcome is known. It executes at most once, however often it is
+   * submitted.
+   * @param transaction A signed transaction, or its stored bytes.
+   * @returns The outcome. Check `state`, and for independent operations also `failed`.
+   * @throws OutcomeOpen after `timeoutMs`. Submit the same bytes again, and sign nothing new.
+   * @throws Refused, a kind of OutcomeOpen, if the nodes do not accept it. Its `result` says why.
+   */
+  async submit(transaction: Transaction | Uint8Array): Promise<Outcome> {
+    return (await this.submitAll([transaction]))[0];
+  }
+
+  /**
+   * Like `submit`, with up to 4,096 transactions or 1 MiB in each request. Each such request has
+   * `timeoutMs`. The ledger may execute the transactions in another order.
+   * @param transactions Signed transactions, or their stored bytes.
+   * @returns Their outcomes, in the order of `transactions`.
+   * @throws OutcomeOpen or Refused about one transaction without an outcome. Its `outcomes` has
+   * those that are known. Submitting all of them again is safe.
+   */
+  async submitAll(transactions: Iterable<Transaction | Uint8Array>): Promise<Outcome[]> {
+    const decoded = Array.from(transactions, (each) =>
+      decodeTransaction(each instanceof Uint8Array ? each : each.bytes),
+    );
+    await Promise.all([...this.#beginners].map((follower) => this.#begin(follower)));
+    return deliver(this.#nodes, decoded, this.#timeoutMs);
+  }
+
+  /**
+   * Looks up the outcome of a transaction, or of an executed proposal.
+   * @param id The id of the transaction.
+   * @returns Undefined if no node knows an outcome. The transaction may then still execute.
+   * @throws NodeError if no node answers, or with "pruned" if the outcome is too old.
+   */
+  outcome(id: string): Promise<Outcome | undefined> {
+    return findOutcome(this.#nodes, id);
+  }
+
+  // ---- reads ----
+
+  /**
+   * Reads any GET route that answers with JSON.
+   * @param path The path with its query, such as "/v1/settings".
+   * @returns The JSON. `amount` and `balance` are bigints, and so are integers above 2^53.
+   * @throws NodeError with the problem that a node reports, or if no node answers.
+   */
+  read<T = Record<string, unknown>>(path: string): Promise<T> {
+    if (!path.startsWith("/")) throw new TypeError("a path begins with /");
+    return askNodes(this.#nodes, questionOf<T>(path));
+  }
+
+  /**
+   * Reads a record.
+   * @param key Its key, which may have any bytes.
+   * @param at A commit, for the record as it was after that commit. Default: the newest.
+   * @returns Undefined if there is no such record.
+   * @throws NodeError if no node answers, or if the nodes do not agree.
+   */
+  get(key: Text | Uint8Array, at?: number): Promise<LedgerRecord | undefined> {
+    const path = pathOf("state", key) + (at === undefined ? "" : `?at=${at}`);
+    const question = { ...questionOf<LedgerRecord>(path), wait: at && 2 };
+    return orAbsent(askNodes(this.#nodes, question), "no-such-key");
+  }
+
+  /**
+   * Reads an account or a group.
+   * @param id The id of the account.
+   * @returns Undefined if it is not registered.
+   * @throws NodeError as `get` does.
+   */
+  account(id: string): Promise<Account | undefined> {
+    return orAbsent(this.read<Account>(pathOfId("accounts", id)), "unknown-account");
+  }
+
+  /**
+   * Lists records.
+   * @param prefix The beginning of their keys. Default: all records.
+   * @returns The records in the order of their keys, all as of one commit.
+   * @throws NodeError as `get` does.
+   */
+  async *list(prefix: Text = ""): AsyncGenerator<LedgerRecord> {
+    const first = await this.read<Page<"records", LedgerRecord>>(
+      `/v1/state?prefix=${percent(prefix)}`,
+    );
+    yield* this.#readPages("records", first, "/v1/state?");
+  }
+
+  /**
+   * Lists the versions of a record.
+   * @param key Its key.
+   * @returns The versions, the newest first; none if the record was never written.
+   * @throws NodeError as `get` does, or with "pruned" if no node has the older versions.
+   */
+  async *history(key: Text | Uint8Array): AsyncGenerator<RecordVersion> {
+    const path = pathOf("history", key);
+    const first = await orAbsent(this.read<Page<"versions", RecordVersion>>(path), "no-such-key");
+    if (first) yield* this.#readPages("versions", first, `${path}?`);
+  }
+
+  async *#readPages<Name extends string, Item>(name: Name, first: Page<Name, Item>, path: string) {
+    for (let page = first; ; ) {
+      yield* page[name] as Item[];
+      if (!page.next) return;
+      page = await this.read(`${path}cursor=${encodeURIComponent(page.next)}`);
+    }
+  }
+
+  /**
+   * Follows the events of the ledger. Two nodes must report an event, or `agree` if that is more.
+   * While no node serves it, or only stale ones do, it warns and waits.
+   * @param filter Without `after` the events begin at this call; a later `submit` of this client
+   * waits until that position is taken.
+   * @returns Each event once and in order. Store its `event_id` to go on after a restart.
+   * @throws TypeError at the call, if a filter is an empty list or `after` is no event id.
+   * @throws NodeError in the loop, if most nodes refuse the token or the filter, or have pruned the
+   * next event. After a recovery its result is "recovered", and `keptCommit` says what still counts.
+   */
+  events(filter: EventFilter = {}): AsyncGenerator<LedgerEvent> {
+    const follower = new Follower(this.#nodes, filter);
+    this.#beginners.add(follower);
+    this.#begin(follower);
+    return follower.events();
+  }
+
+  async #begin(follower: Follower): Promise<void> {
+    await follower.begin();
+    if (!follower.needsPosition) this.#beginners.delete(follower);
+  }
+
+  // ---- groups and keys ----
+
+  /**
+   * Reads a proposal. Its group and operations are checked against the id, so no node can forge them.
+   * @param id The id of the proposal.
+   * @returns Undefined if there is no such proposal.
+   * @throws NodeError as `get` does, also if all nodes that answer forge it.
+   */
+  proposal(id: string): Promise<Proposal | undefined> {
+    return findProposal(this.#nodes, id);
+  }
+
+  /**
+   * Lists the open proposals of all groups.
+   * @returns Each proposal once. The contents are not checked: call `proposal` before `approve`.
+   * @throws NodeError as `get` does.
+   */
+  async *proposals(): AsyncGenerator<Proposal> {
+    const [path, seen] = ["/v1/proposals?state=open", new Set<string>()];
+    const first = await this.read<Page<"proposals", Proposal>>(path);
+    for await (const proposal of this.#readPages<"proposals", Proposal>(
+      "proposals",
+      first,
+      `${path}&`,
+    )) {
+      if (!seen.has(proposal.id)) yield proposal;
+      seen.add(proposal.id);
+    }
+  }
+
+  /**
+   * Signs a transaction that proposes operations to a group, and approves them. It submits nothing.
+   * @param key The key of a member.
+   * @param group The id of the group.
+   * @param operations What the group shall do.
+   * @param terms As for `sign`. `once` and `independent` apply to the operations of the group.
+   * @returns The transaction. Its member `proposal` is the id that the other members approve.
+   * @throws As `sign` does; NodeError "unknown-account" if there is no such group.
+   */
+  async propose(
+    key: Signer,
+    group: string,
+    operations: Operation[],
+    terms: Partial<Terms> = {},
+  ): Promise<Transaction & { proposal: string }> {
+    const account = await this.account(group);
+    if (!account?.members)
+      throw new NodeError(`there is no group ${group}`, 404, "unknown-account", true);
+    const all = await this.#completeTerms(terms);
+    const { operation, id } = wrapProposal(account, operations, all);
+    this.#warnOfMistakes(operations, terms);
+    const outer = { ...all, once: undefined, independent: false };
+    return { ...(await signTransaction(key, [operation], outer)), proposal: id };
+  }
+
+  /**
+   * Signs the approval of a proposal. It submits nothing.
+   * @param key The key of a member.
+   * @param id The id of the proposal.
+   * @param terms As for `sign`.
+   * @returns The transaction. After its outcome, `proposal(id)` says whether the group has acted.
+   * @throws As `sign` does.
+   */
+  approve(key: Signer, id: string, terms: Partial<Terms> = {}): Promise<Transaction> {
+    return this.sign(key, [{ op: "approve", proposal: id }], terms);
+  }
+
+  /**
+   * Makes the operation that gives an account a new key, with the proof of possession.
+   * @param account The id of the account. It stays, so later calls of `sign` need it as `account`.
+   * @param newKey The new key. It signs the proof.
+   * @returns The operation, for the present key or a guardian of the account to sign.
+   * @throws NodeError if the genesis id is not known and no node answers.
+   */
+  async keyChange(account: string, newKey: Signer): Promise<Operation> {
+    return keyChange(await this.#findGenesisId(), account, newKey);
+  }
+
+  /**
+   * Makes the operation that enrols a new account, with the proof of possession.
+   * @param organisation The id of the organisation.
+   * @param newKey The key of the new account. It signs the proof.
+   * @returns The operation, for the organisation to sign.
+   * @throws NodeError if the genesis id is not known and no node answers.
+   */
+  async enrolment(organisation: string, newKey: Signer): Promise<Operation> {
+    return enrolment(await this.#findGenesisId(), organisation, newKey);
+  }
+
+  async #findGenesisId(): Promise<string> {
+    return this.#nodes.genesisId ?? (await findChain(this.#nodes)).genesisId;
+  }
+
+  // ---- receipts ----
+
   /** The trust file, with all that the client has added. */
   get trust(): Trust | undefined {
-    return this.#trust;
+    return this.#receipts.trust;
   }
 
   /**
    * Adds the validators and keys that the nodes can prove to `trust`, and calls `onTrust` if there
    * are any. A call for a receipt does so once an hour, and before it refuses a quorum.
+   * @throws TypeError if the client has no trust file.
    */
   updateTrust(): Promise<void> {
-    this.#update ??= this.#runUpdate().finally(() => {
-      this.#update = undefined;
-      this.#updatedAt = performance.now();
-    });
-    return this.#update;
-  }
-
-  async #runUpdate(): Promise<void> {
-    const known = this.#trust;
-    if (!known) throw new TypeError("this client has no trust file");
-    const trust = await updateTrust(this.#nodes.copy(), known, this.#timeoutMs);
-    if (writeTrust(trust) !== writeTrust(known)) await this.#onTrust?.(writeTrust(trust));
-    this.#trust = trust;
-  }
-
-  /** The JSON of any GET route, as one node says it. */
-  read<T = Record<string, unknown>>(path: string): Promise<T> {
-    if (!path.startsWith("/")) throw new TypeError("a path begins with /");
-    return this.#nodes.askAny({ path }, parseJson<T>);
-  }
-
-  /** Signs for the next 20,000 commits. It sends nothing. */
-  async sign(key: Key, operations: Operation[], terms: Partial<Terms> = {}): Promise<Transaction> {
-    const known = terms.genesisId ?? this.#nodes.genesisId;
-    const usual = known && terms.validUntil ? 0 : await this.#findValidUntil();
-    const genesisId = known ?? this.#nodes.genesisId ?? "";
-    return signTransaction(key, operations, {
-      ...terms,
-      genesisId,
-      validUntil: terms.validUntil ?? usual,
-    });
-  }
-
-  /** The median of enough nodes that liars cannot choose it. */
-  async #findValidUntil(): Promise<number> {
-    const ends: number[] = [];
-    let failure: unknown;
-    const read = (text: string) => {
-      const { ready, genesis_id, commit_index, tx_ttl_max } = parseJson<Status>(text);
-      const end = commit_index + Math.min(20_000, tx_ttl_max - (tx_ttl_max >> 4));
-      demand(ready && Number.isSafeInteger(end), "the node is not ready");
-      this.#nodes.genesisId ??= toHex(encodeId(genesis_id));
-      return end;
-    };
-    for (const node of this.#nodes.inTurn()) {
-      try {
-        ends.push(await this.#nodes.ask(node, { path: "/v1/node/status" }, read));
-        if (ends.length === 1) this.#nodes.first = node;
-        if (ends.length === 2 * this.#agree - 1) return ends.sort((a, b) => a - b)[this.#agree - 1];
-      } catch (error) {
-        failure = error;
-      }
-    }
-    throw failure;
-  }
-
-  /** It executes at most once, however often it is submitted. Throws OutcomeOpen. */
-  async submit(transaction: Transaction | Uint8Array): Promise<Outcome> {
-    const bytes = transaction instanceof Uint8Array ? transaction : transaction.bytes;
-    return deliver(
-      this.#nodes,
-      decodeTransaction(bytes),
-      this.#agree,
-      AbortSignal.timeout(this.#timeoutMs),
-    );
-  }
-
-  async #find<T>(path: string, absence: string, wait = 0): Promise<T | undefined> {
-    try {
-      return await this.#nodes.askAny({ path, wait }, parseJson<T>);
-    } catch (error) {
-      if (error instanceof NodeError && error.isDefinite && error.result === absence)
-        return undefined;
-      throw error;
-    }
-  }
-
-  /** The newest record, or that after commit `at`. */
-  get(key: Text | Uint8Array, at?: number): Promise<LedgerRecord | undefined> {
-    return this.#find(
-      pathOf("state", key) + (at === undefined ? "" : `?at=${at}`),
-      "no-such-key",
-      at && 2,
-    );
-  }
-
-  account(id: string): Promise<Account | undefined> {
-    return this.#find(pathOf("accounts", id), "unknown-account");
-  }
-
-  /** In the order of their keys, all as of one commit. */
-  async *list(prefix: Text = ""): AsyncGenerator<LedgerRecord> {
-    for (let query = `prefix=${percent(prefix)}`; query; ) {
-      const page = await this.read<{ records: LedgerRecord[]; next?: string }>(
-        `/v1/state?${query}`,
-      );
-      yield* page.records;
-      query = page.next ? `cursor=${encodeURIComponent(page.next)}` : "";
-    }
-  }
-
-  /** The signed part of an executed transaction. Above 45,000 bytes, verifyReceipt needs it. */
-  signedPart(id: string): Promise<Uint8Array> {
-    const read = (text: string) => {
-      const { binary, transaction } = parseJson<{ binary?: string; transaction: TransactionJson }>(
-        text,
-      );
-      const bytes = binary ? fromHex(binary) : encodeSignedPart(transaction);
-      const [decoded, signature] = decodeSignedPart(bytes);
-      demand(decoded.id === id.toLowerCase(), "it sends another transaction");
-      return bytes.subarray(0, bytes.length - signature.rest.length);
-    };
-    return this.#askPatiently(`${pathOf("transactions", id)}/contents`, read);
-  }
-
-  /** For verifyReceipt. */
-  receipt(transaction: string | Transaction): Promise<string> {
-    const { id, bytes } =
-      typeof transaction === "string" ? { id: transaction, bytes: undefined } : transaction;
-    return this.#fetchReceipt(
-      `${pathOf("transactions", id)}/receipt`,
-      { id: id.toLowerCase() },
-      bytes,
-    );
-  }
-
-  /** Proves the record, or that there is none. Check its time: a node can send an old one. */
-  recordReceipt(key: Text | Uint8Array): Promise<string> {
-    return this.#fetchReceipt(pathOf("receipts", key), { key: toHex(toBytes(key)) });
-  }
-
-  /** Proves the balance. verifyReceipt takes it if the account is expected. */
-  balanceReceipt(account: string): Promise<string> {
-    return this.#fetchReceipt(`${pathOf("accounts", account)}/receipt`, {
-      account: account.toLowerCase(),
-    });
-  }
-
-  /** New validators may have signed it. Their certificate can come some seconds later. */
-  async #fetchReceipt(path: string, wanted: Subject, transaction?: Uint8Array): Promise<string> {
-    if (this.#trust && performance.now() > this.#updatedAt + HOUR_MS) await this.updateTrust();
-    for (let updates = 0; ; updates++) {
-      const failures: unknown[] = [];
-      const read = (text: string) => this.#checkReceipt(text, wanted, transaction, failures);
-      try {
-        const receipt = await this.#askPatiently(path, read);
-        return (
-          receipt ??
-          (await this.#fetchReceipt(path, wanted, await this.signedPart(wanted.id ?? "")))
-        );
-      } catch (error) {
-        const lacksQuorum = failures.some(
-          (each) => each instanceof ReceiptError && each.step === "quorum",
-        );
-        if (!lacksQuorum || updates === UPDATES_MAX) throw error;
-      }
-      await pause(updates * 500);
-      await this.updateTrust();
-    }
-  }
-
-  /** Undefined: it needs the transaction. */
-  #checkReceipt(
-    text: string,
-    wanted: Subject,
-    transaction: Uint8Array | undefined,
-    failures: unknown[],
-  ): string | undefined {
-    try {
-      const parts = parseReceipt(text);
-      demand(
-        JSON.stringify(subjectOf(parts.extra)) === JSON.stringify(wanted),
-        "it is about something else",
-      );
-      if (this.#trust && !transaction && lacksTransaction(parts.extra)) return undefined;
-      if (this.#trust) prove(parts, this.#trust, transaction);
-      return text;
-    } catch (error) {
-      failures.push(error);
-      throw new NodeError(
-        `a node's receipt fails: ${(error as Error).message}`,
-        200,
-        "bad-receipt",
-      );
-    }
-  }
-
-  async #askPatiently<T>(path: string, read: (text: string) => T): Promise<T> {
-    for (const deadline = performance.now() + this.#timeoutMs; ; await pause(250)) {
-      try {
-        return await this.#nodes.askAny({ path, wait: 2 }, read, true);
-      } catch (error) {
-        if (!(error as NodeError).isTransient || performance.now() > deadline) throw error;
-      }
-    }
-  }
-
-  /** A node of version 0.3.0 does not name the last kept commit. */
-  async #explainRecovery(error: NodeError, era?: number): Promise<unknown> {
-    const answer = await this.read(`/v1/events?limit=1&after=0.0.${era}`).catch((other) => other);
-    return answer?.result === "recovered" ? answer : error;
+    return this.#receipts.updateTrust();
   }
 
   /**
-   * Each event once and in order, from whichever node runs. It waits while none does. It throws a
-   * NodeError "recovered" if a recovery has come since the last event.
+   * Fetches the receipt of a transaction. With `trust`, a node that sends a false one is passed over.
+   * @param transaction The transaction, or its id.
+   * @returns The text for `verifyReceipt`.
+   * @throws NodeError if no node has a true receipt within `timeoutMs`.
    */
-  async *events({
-    after: stored,
-    signal,
-    ...filter
-  }: EventFilter = {}): AsyncGenerator<LedgerEvent> {
-    const query = Object.entries(filter)
-      .flatMap(([name, values = []]) =>
-        [values].flat().map((value) => `&${name}=${percent(value)}`),
-      )
-      .join("");
-    const nodes = this.#nodes.copy();
-    const searched: string[] = []; // a node's word that there were no events counts only there
-    const [, place, storedEra] = /^(\d+\.\d+)\.(\d+)$/.exec(stored ?? "") ?? [];
-    let after = place ?? stored;
-    let era = storedEra === undefined ? undefined : Number(storedEra);
-    const request = (node: number) => {
-      const from = rankOf(searched[node]) > rankOf(after) ? searched[node] : after;
-      return {
-        path: `/v1/events?limit=1000${query}${from ? `&after=${percent(from)}` : ""}`,
-        wait: 5,
-        signal,
-      };
-    };
-    while (!signal?.aborted) {
-      let page: EventPage;
-      try {
-        page = await nodes.askAny(request, (text) => readEvents(text, after, era), true);
-      } catch (error) {
-        if (signal?.aborted) return;
-        if ((error as NodeError).result === "recovered")
-          throw await this.#explainRecovery(error as NodeError, era);
-        if (!(error as NodeError).isTransient) throw error;
-        await pause(500);
-        continue;
-      }
-      for (const { id, event, data } of page.events) {
-        if (signal?.aborted) return;
-        yield { ...data, event, event_id: `${id}.${page.era}` } as LedgerEvent;
-      }
-      searched[nodes.first] = page.next;
-      if (page.events.length === 0) nodes.first++; // this one may be cut off from the others
-      after = page.events.at(-1)?.id ?? after ?? page.next;
-      era = page.era;
-    }
+  receipt(transaction: string | Transaction): Promise<string> {
+    const { id, bytes } =
+      typeof transaction === "string" ? { id: transaction, bytes: undefined } : transaction;
+    const path = `${pathOfId("transactions", id)}/receipt`;
+    return this.#receipts.fetch(path, { id: id.toLowerCase() }, bytes);
+  }
+
+  /**
+   * Like `receipt`, for the record with this key, or its absence. Check the time that it proves: a
+   * node can send an old one.
+   */
+  recordReceipt(key: Text | Uint8Array): Promise<string> {
+    return this.#receipts.fetch(pathOf("receipts", key), { key: toHex(toBytes(key)) });
+  }
+
+  /** Like `receipt`, for the balance of an account. Verify it with `expect: { account }`. */
+  balanceReceipt(account: string): Promise<string> {
+    const path = `${pathOfId("accounts", account)}/receipt`;
+    return this.#receipts.fetch(path, { account: account.toLowerCase() });
+  }
+
+  /**
+   * Fetches the signed part of an executed transaction, and checks it against the id.
+   * @returns The bytes that `verifyReceipt` needs for a transaction above 45,000 bytes.
+   * @throws NodeError as `receipt` does.
+   */
+  signedPart(id: string): Promise<Uint8Array> {
+    return this.#receipts.signedPart(id);
   }
 }

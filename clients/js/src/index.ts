@@ -1,19 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 export type { Text } from "./bytes.js";
-export {
-  type Account,
-  Client,
-  type ClientOptions,
-  type EventFilter,
-  type LedgerEvent,
-  type LedgerRecord,
-  type Movement,
-} from "./client.js";
-export { type Outcome, OutcomeOpen } from "./delivery.js";
+export { Client } from "./client.js";
+export { NodeError } from "./errors.js";
 export type { Expected } from "./expected.js";
-export { Key } from "./key.js";
-export { type Node, NodeError } from "./nodes.js";
+export { Key, type Signer } from "./key.js";
+export type { Node } from "./nodes.js";
 export type { Algorithm, Operation } from "./operations.js";
+export { type Outcome, OutcomeOpen, Refused } from "./outcomes.js";
 export {
   type Proven,
   type ProvenBalance,
@@ -23,4 +16,16 @@ export {
   verifyReceipt,
 } from "./receipt.js";
 export { decodeTransaction, signTransaction, type Terms, type Transaction } from "./transaction.js";
+export type { TlsOptions } from "./transport.js";
 export type { Trust } from "./trust.js";
+export { trustFromGenesis } from "./trust_update.js";
+export type {
+  Account,
+  ClientOptions,
+  EventFilter,
+  LedgerEvent,
+  LedgerRecord,
+  Movement,
+  Proposal,
+  RecordVersion,
+} from "./types.js";

@@ -8,8 +8,18 @@ import { readPem, writePem } from "./pkcs8.js";
 
 const SCHEMES = { "ML-DSA-44": ml_dsa44, "ML-DSA-65": ml_dsa65, "ML-DSA-87": ml_dsa87 };
 
+/** Anything that signs with ML-DSA, such as a `Key` or the client of a hardware module. */
+export interface Signer {
+  readonly algorithm: Algorithm;
+  readonly publicKey: Uint8Array;
+  /** The id of the account for which it signs, unless the terms name another. */
+  readonly account: string;
+  /** The signature of FIPS 204 (pure ML-DSA) of this message, with this context string. */
+  sign(message: Uint8Array, context: string): Uint8Array | Promise<Uint8Array>;
+}
+
 /** A secret key. Its files are those of `creto key new` and of OpenSSL 3.5. */
-export class Key {
+export class Key implements Signer {
   readonly publicKey: Uint8Array;
   /** The id of the account that this key registers. */
   readonly account: string;
@@ -33,7 +43,12 @@ export class Key {
     return new Key(...(await readPem(new TextDecoder().decode(toBytes(pem)), passphrase)));
   }
 
-  /** The command reads the file only if it has mode 0600. */
+  /**
+   * Writes the key file. The command reads it only if it has mode 0600.
+   * @param passphrase Encrypts the file. Default: it is plain.
+   * @returns The text of the file.
+   * @throws RangeError if the passphrase is empty or begins with a byte order mark.
+   */
   toPem(passphrase?: string): Promise<string> {
     return writePem(this.algorithm, this.#seed, passphrase);
   }

@@ -1,156 +1,230 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests to nodes, any of which may be down, behind or lying.
+// The nodes of a client, any of which may be down, behind or lying: which one is asked next, and
+// which answers count (docs/reference/client-rules.md).
 import { parseJson } from "./bytes.js";
+import { isDenial, NodeError, type Warnings } from "./errors.js";
+import { TokenFile } from "./tokens.js";
+import {
+  baseOf,
+  checkTls,
+  type Exchange,
+  type Request,
+  type TlsOptions,
+  Transport,
+} from "./transport.js";
 
-/** A token goes only to its own node. */
+const AVOID_MS = 30_000;
+const PROBLEM = "urn:creto:problem:";
+/** Another node may have the route, the commit or the history. */
+const OF_ONE_NODE = ["no-such-resource", "no-such-commit", "pruned"];
+
+/** The URL of a node, which may have a path. A token goes only to its own node. */
 export type Node = string | { url: string; token?: string };
-
-export class NodeError extends Error {
-  override name = "NodeError";
-  /** `status` is 0 without an answer. `result` is a label such as "pruned" or "unauthorized". */
-  constructor(
-    message: string,
-    readonly status = 0,
-    readonly result = "unavailable",
-    readonly isDefinite = false,
-  ) {
-    super(message.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, "?")); // it may quote a node
-  }
-  get isTransient(): boolean {
-    return (
-      ([0, 202, 429].includes(this.status) && this.result !== "certificate") || this.status >= 500
-    );
-  }
-}
-
-export interface Request {
-  path: string;
-  body?: Uint8Array;
-  /** Seconds for which the node may hold it. */
-  wait?: number;
-  signal?: AbortSignal;
-}
 
 export type Answer = Record<string, unknown>;
 
+/** What the headers of an answer say. */
+export interface Notes {
+  /** Why the node may be behind. */
+  stale?: string;
+  /** Of a gateway. */
+  warning?: string;
+}
+
 export function resultOf(answer: Answer): string {
-  const label = String(answer.result ?? answer.type).replace("urn:creto:problem:", "");
+  const label = String(answer.result ?? answer.type).replace(PROBLEM, "");
   return label !== "undefined" && /^[a-z-]{1,40}$/.test(label) ? label : "";
 }
 
 export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-async function readText(response: Response): Promise<string> {
-  const [reader, decoder] = [response.body?.getReader(), new TextDecoder()];
-  let text = "";
-  for (let part = await reader?.read(); part?.value; part = await reader?.read()) {
-    text += decoder.decode(part.value, { stream: true });
-    if (text.length > 8 << 20) throw new Error("the answer is too long");
+function notesOf(headers: Headers): Notes {
+  const word = headers.get("Creto-Stale");
+  const isStale = word !== null || Number.parseInt(headers.get("Creto-Level") ?? "", 10) >= 3;
+  const known = ["starting", "cut-off", "halted"].find((each) => each === word);
+  return {
+    stale: isStale ? (known ?? "behind") : undefined,
+    warning: headers.get("Creto-Warning") ?? undefined,
+  };
+}
+
+function readProblem(url: string, { status, headers, text }: Exchange): NodeError {
+  let problem: Answer = {};
+  try {
+    problem = parseJson<Answer | null>(text) ?? {};
+  } catch {
+    // A page of a proxy is not JSON.
   }
-  return text;
+  const isProblem = String(problem.type).startsWith(PROBLEM);
+  const isOfNode = headers.has("Creto-Level") && (problem.state ?? problem.because) !== undefined;
+  if (!isProblem && !isOfNode)
+    return new NodeError(`${url} answers ${status}, but not as a Creto node does; is it a proxy?`);
+  const result = resultOf(problem);
+  const isDefinite =
+    problem.outcome === "definite" &&
+    status < 500 &&
+    status !== 429 &&
+    !isDenial(result) &&
+    !OF_ONE_NODE.includes(result);
+  const detail = String(problem.detail ?? problem.state ?? problem.because);
+  const message = `${url} answers ${status}: ${JSON.stringify(detail)}`;
+  const error = new NodeError(message, status, result, isDefinite);
+  const { stale } = notesOf(headers);
+  if (stale) error.stale = stale;
+  if (Number.isSafeInteger(problem.kept_commit)) error.keptCommit = Number(problem.kept_commit);
+  return error;
+}
+
+/** One node, and what its last answers have shown. */
+export class Peer {
+  /** The chain that it has named last. */
+  chain?: string;
+  /** Of its last answer. */
+  notes: Notes = {};
+  /** Version 0.1.0 sends no headers of its own. */
+  isOld = false;
+  /** It is asked last until it gives a good answer. */
+  hasFailed = false;
+  lateAt = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    readonly transport: Transport,
+    readonly token?: string,
+  ) {}
+
+  get url(): string {
+    return this.transport.url;
+  }
+
+  /** Nobody waits for it only to confirm an answer. */
+  get isLate(): boolean {
+    return performance.now() < this.lateAt + AVOID_MS;
+  }
+
+  get rank(): number {
+    if (this.isLate) return 3;
+    if (this.hasFailed) return 2;
+    return this.notes.stale ? 1 : 0;
+  }
+}
+
+interface NodesOptions {
+  genesisId?: string;
+  agree: number;
+  tokenFile?: string;
+  tls?: TlsOptions;
+  warnings: Warnings;
 }
 
 export class Nodes {
-  readonly #list: { url: string; token?: string }[];
-  /** The node that has answered last, so it has the caller's own writes. */
-  first = 0;
+  readonly all: Peer[];
+  readonly agree: number;
+  readonly warnings: Warnings;
+  readonly #tokens?: TokenFile;
+  genesisId?: string;
+  /** The node that has reported the last outcome, so it has the caller's own writes. */
+  first: Peer;
 
-  constructor(
-    nodes: Node[],
-    public genesisId?: string,
-  ) {
-    this.#list = nodes.map((node) => {
+  constructor(nodes: Node[], { genesisId, agree, tokenFile, tls, warnings }: NodesOptions) {
+    if (tls) checkTls(tls);
+    this.all = nodes.map((node) => {
       const { url, token } = typeof node === "string" ? { url: node, token: undefined } : node;
-      if (!/^https?:\/\/[^@]+$/.test(url))
-        throw new TypeError("a node is a URL like https://node.example:7443");
+      const base = baseOf(url);
+      if (!base) throw new TypeError("a node is a URL like https://node.example:7443");
       if (token && /[^!-~]/.test(token.trim())) throw new TypeError("a token is one word");
-      const { origin, pathname } = new URL(url);
-      return { url: origin + pathname.replace(/\/$/, ""), token: token?.trim() };
+      return new Peer(new Transport(base, tls), token?.trim());
     });
-    if (new Set(this.#list.map(({ url }) => url)).size !== (nodes.length || 1))
+    if (new Set(this.all.map(({ url }) => url)).size !== (nodes.length || 1))
       throw new TypeError("name at least one node, and each once");
+    this.first = this.all[0];
+    this.genesisId = genesisId;
+    this.agree = agree;
+    this.warnings = warnings;
+    if (tokenFile !== undefined) this.#tokens = new TokenFile(tokenFile, warnings);
   }
 
-  copy(): Nodes {
-    return Object.assign(new Nodes(this.#list, this.genesisId), { first: this.first });
+  /** After a failure the caller pays again, so one liar must not be able to report it. */
+  get agreeOnFailure(): number {
+    return Math.max(this.agree, this.all.length >= 3 ? 2 : 1);
   }
 
-  inTurn(): number[] {
-    return this.#list.map((_, i) => (this.first + i) % this.#list.length);
+  /** All nodes from `first` on. Those that are stale, have failed or were late come last. */
+  inTurn(first = this.first): Peer[] {
+    const start = this.all.indexOf(first);
+    return [...this.all.slice(start), ...this.all.slice(0, start)].sort((a, b) => a.rank - b.rank);
+  }
+
+  /** The nodes that were not late, or all if these are fewer than `least`. */
+  punctual(least = 1): Peer[] {
+    const punctual = this.inTurn().filter((node) => !node.isLate);
+    return punctual.length >= least ? punctual : this.inTurn();
+  }
+
+  /** The chain of the genesis id, or else the one that two of three or more nodes name. */
+  get #chain(): string | undefined {
+    if (this.genesisId || this.all.length < 3) return this.genesisId?.slice(0, 16);
+    const named = this.all.flatMap(({ chain }) => chain ?? []);
+    return named.find((chain, i) => named.indexOf(chain) < i);
+  }
+
+  isOfAnotherChain({ chain }: Peer): boolean {
+    return Boolean(chain && this.#chain && chain !== this.#chain);
+  }
+
+  /** Whether further nodes must name their chain before an answer of this node counts. */
+  needsChainConfirmed({ chain }: Peer): boolean {
+    return Boolean(chain && !this.#chain && this.all.length >= 3);
+  }
+
+  /** Passes on what the headers of a used answer say. */
+  warnAbout(node: Peer, { stale, warning }: Notes): void {
+    const text = `${node.url} is stale (${stale}) and no other node is current; its answer may be old`;
+    if (stale) this.warnings.set(`stale ${node.url}`, text);
+    this.warnings.set(`gateway ${node.url}`, warning && `${node.url}: ${warning}`);
   }
 
   /** `read` takes the body of a success, and throws if it is wrong. Failures are NodeErrors. */
   async ask<T>(
-    node: number,
-    { path, body, wait = 0, signal }: Request,
+    node: Peer,
+    request: Request,
     read: (text: string) => T,
-  ): Promise<T> {
-    const { url, token } = this.#list[node];
-    const headers = new Headers(body && { "Content-Type": "application/octet-stream" });
-    if (token) headers.set("Authorization", `Bearer ${token}`);
-    if (wait) headers.set("Prefer", `wait=${wait}`);
-    signal?.throwIfAborted();
-    const attempt = new AbortController();
-    const abort = () => attempt.abort(new Error("no answer in time"));
-    const timer = setTimeout(abort, (wait + 5) * 1000);
-    signal?.addEventListener("abort", abort);
+  ): Promise<Notes & { value: T }> {
+    const token = node.token || this.#tokens?.tokenOf(node.url);
+    let isLate = false;
+    const noteLate = () => {
+      isLate = node.hasFailed = true;
+      node.lateAt = performance.now();
+    };
     try {
-      const response = await fetch(url + path, {
-        method: body ? "POST" : "GET",
-        body: body?.slice(),
-        headers,
-        redirect: "error",
-        signal: attempt.signal,
-      });
-      const [text, chain] = [await readText(response), response.headers.get("Creto-Chain")];
-      if (chain && this.genesisId?.startsWith(chain) === false)
-        throw new NodeError(`${url} serves another chain`, 421, "wrong-chain");
-      if (body ? response.ok : response.status === 200) return read(text);
-      const problem = parseJson<Answer>(text);
-      const message = `${url} answers ${response.status}: ${JSON.stringify(problem.detail ?? problem.state)}`;
-      throw new NodeError(
-        message,
-        response.status,
-        resultOf(problem),
-        problem.outcome === "definite" && resultOf(problem) !== "no-such-resource",
-      );
+      const exchange = await node.transport.exchange(request, token, noteLate);
+      const value = this.#judge(node, request, exchange, read);
+      node.hasFailed = isLate;
+      return { ...node.notes, value };
     } catch (error) {
-      signal?.throwIfAborted();
-      const { message, cause } = error as Error & { cause?: Error };
-      throw error instanceof NodeError
-        ? error
-        : new NodeError(
-            `${url}: ${cause?.message || message}`,
-            0,
-            /certificate/.test(cause?.message ?? "") ? "certificate" : undefined,
-          );
-    } finally {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", abort);
-      abort();
+      if (error instanceof NodeError)
+        node.hasFailed = isLate || !(error.isDefinite || [202, 404, 410].includes(error.status));
+      throw error;
     }
   }
 
-  /** Asks one after the other. It throws the failure that says most. With `doubts`, also a definite
-   * one does not end the search. */
-  async askAny<T>(
-    request: Request | ((node: number) => Request),
-    read: (text: string) => T,
-    doubts = false,
-  ): Promise<T> {
-    const failures: NodeError[] = [];
-    for (const node of this.inTurn()) {
-      try {
-        const answer = await this.ask(node, "path" in request ? request : request(node), read);
-        this.first = node;
-        return answer;
-      } catch (error) {
-        if (!(error instanceof NodeError) || (error.isDefinite && !doubts)) throw error;
-        failures.push(error);
-      }
+  #judge<T>(node: Peer, request: Request, exchange: Exchange, read: (text: string) => T): T {
+    const { status, headers, text } = exchange;
+    node.chain = headers.get("Creto-Chain") ?? node.chain;
+    node.isOld = !headers.has("Creto-Level");
+    node.notes = notesOf(headers);
+    if (!node.notes.stale) this.warnings.set(`stale ${node.url}`);
+    if (this.isOfAnotherChain(node))
+      throw new NodeError(`${node.url} serves another chain`, 421, "wrong-chain");
+    if (status !== 200 && !(request.body && status === 202)) throw readProblem(node.url, exchange);
+    try {
+      return read(text);
+    } catch (error) {
+      if (error instanceof NodeError) throw error;
+      const why =
+        error instanceof SyntaxError
+          ? "it answers without JSON; is it a proxy?"
+          : (error as Error).message;
+      throw new NodeError(`${node.url}: ${why}`);
     }
-    const answers = failures.filter((failure) => failure.status > 0);
-    const best = answers.length > 0 ? answers : failures;
-    throw best.find((failure) => failure.isTransient) ?? best[0];
   }
 }

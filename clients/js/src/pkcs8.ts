@@ -102,6 +102,8 @@ export async function writePem(
     octets(der(0x80, seed)),
   );
   if (passphrase === "") throw new RangeError("the passphrase is empty");
+  if (passphrase?.startsWith("\ufeff"))
+    throw new RangeError("the passphrase begins with a byte order mark; remove it");
   if (passphrase) {
     const costs = sequence(octets(randomBytes(16)), ...["4000", "08", "05"].map(integer));
     const scheme = named(

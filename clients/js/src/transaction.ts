@@ -1,8 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 import { blake3 } from "@noble/hashes/blake3.js";
 import { randomBytes } from "@noble/hashes/utils.js";
-import { concat, equal, littleEndian, Reader, sized, toBytes, toHex } from "./bytes.js";
-import type { Key } from "./key.js";
+import {
+  concat,
+  equal,
+  littleEndian,
+  Reader,
+  sized,
+  type Text,
+  toBytes,
+  toHex,
+  toText,
+} from "./bytes.js";
+import type { Key, Signer } from "./key.js";
 import {
   decodeOperation,
   encodeAlgorithm,
@@ -28,10 +38,18 @@ export interface Terms {
   validUntil: number;
   /** Needed if the account has changed its key. */
   account?: string;
-  /** 32 hexadecimal digits that tell equal transactions apart. Default: random. */
+  /**
+   * 32 hexadecimal digits that tell equal transactions apart. Default: random. Only with the same
+   * `validUntil` does the same `clientId` give the same transaction.
+   */
   clientId?: string;
   /** Each operation has its own result. Default: all take effect, or none. */
   independent?: boolean;
+  /**
+   * The key of a record that is written together with the operations, and only if it is absent.
+   * A second transaction with this key is rejected with "check-failed", whoever signs it.
+   */
+  once?: Text | Uint8Array;
 }
 
 /** A transaction as the routes of a node show it (docs/reference/json-operations.md). */
@@ -57,26 +75,73 @@ export function encodeSignedPart(json: TransactionJson): Uint8Array {
   );
 }
 
-/** Needs no network. */
-export function signTransaction(key: Key, operations: Operation[], terms: Terms): Transaction {
+/** The check and the put of `once` come first, but after the registration of the account. */
+function addOnce(operations: Operation[], { once: key, independent }: Terms): Operation[] {
+  if (key === undefined) return operations;
+  if (independent) throw new TypeError("once needs all operations to take effect, or none");
+  const start = operations[0].op === "register" ? 1 : 0;
+  return [
+    ...operations.slice(0, start),
+    { op: "check", key, absent: true },
+    { op: "put", key, value: operations[operations.length - 1].op },
+    ...operations.slice(start),
+  ];
+}
+
+/** The signed part of a transaction of this account. */
+export function encodeUnsigned(account: string, given: Operation[], terms: Terms): Uint8Array {
+  const operations = given.length >= 1 ? addOnce(given, terms) : [];
   if (!(operations.length >= 1 && operations.length <= 1024))
     throw new RangeError("a transaction has a list of 1 to 1,024 operations");
-  const own = { algorithm: key.algorithm, key: toHex(key.publicKey) };
-  const signed = encodeSignedPart({
+  return encodeSignedPart({
     chain: toHex(encodeId(terms.genesisId).subarray(0, 8)),
-    account: terms.account ?? key.account,
+    account,
     client_id: terms.clientId === undefined ? toHex(randomBytes(16)) : terms.clientId,
     valid_until_commit: terms.validUntil,
     mode: terms.independent ? "independent" : "atomic",
-    operations: operations.map((op) => (op.op === "register" ? { ...own, ...op } : op)),
+    operations,
   });
-  const bytes = concat(
-    signed,
-    encodeAlgorithm(key.algorithm),
-    sized(key.sign(blake3(signed), "creto/tx/1"), 2),
-  );
-  if (bytes.length > 256 * 1024) throw new RangeError("a transaction has at most 256 KiB");
-  return decodeTransaction(bytes);
+}
+
+/**
+ * Signs a transaction without a network.
+ * @param key A `Key`, or any other signer.
+ * @param operations 1 to 1,024 operations.
+ * @param terms The chain and the last commit, at least.
+ * @returns The transaction, or a promise of it if the signer returns a promise.
+ * @throws TypeError or RangeError if an operation, a term or the signature is malformed.
+ */
+export function signTransaction(key: Key, operations: Operation[], terms: Terms): Transaction;
+export function signTransaction(
+  key: Signer,
+  operations: Operation[],
+  terms: Terms,
+): Transaction | Promise<Transaction>;
+export function signTransaction(key: Signer, operations: Operation[], terms: Terms) {
+  const own = { algorithm: key.algorithm, key: toHex(key.publicKey) };
+  const complete = Array.from(operations, (op) => (op.op === "register" ? { ...own, ...op } : op));
+  const signed = encodeUnsigned(terms.account ?? key.account, complete, terms);
+  const addSignature = (signature: Uint8Array) => {
+    const bytes = concat(signed, encodeAlgorithm(key.algorithm), sized(signature, 2));
+    if (bytes.length > 256 * 1024) throw new RangeError("a transaction has at most 256 KiB");
+    return decodeTransaction(bytes);
+  };
+  const signature = key.sign(blake3(signed), "creto/tx/1");
+  return "then" in signature ? signature.then(addSignature) : addSignature(signature);
+}
+
+export const isIndependent = ({ bytes }: Transaction) => (bytes[TAG.length] & 1) === 1;
+
+/** A key to which two puts give different values. That is rarely meant. */
+export function findOverwrittenKey(operations: Operation[]): Text | undefined {
+  const values = new Map<string, Uint8Array>();
+  for (const operation of operations) {
+    if (operation.op !== "put") continue;
+    const [key, value] = [toBytes(operation.key), toBytes(operation.value)];
+    if (!equal(values.get(toHex(key)) ?? value, value)) return toText(key);
+    values.set(toHex(key), value);
+  }
+  return undefined;
 }
 
 /** For stored bytes. It does not verify the signature. */

@@ -13,9 +13,10 @@ import {
   toHex,
 } from "./bytes.js";
 import { demand } from "./contents.js";
-import type { Nodes } from "./nodes.js";
+import type { Nodes, Peer } from "./nodes.js";
 import { encodeId } from "./operations.js";
-import { type Committee, isQuorum, type Trust } from "./trust.js";
+import { askNodes } from "./reads.js";
+import { type Committee, isQuorum, type Trust, writeTrust } from "./trust.js";
 
 interface Seat {
   name: string;
@@ -102,6 +103,13 @@ function originOf(certificate: Certificate, genesisId: string): Uint8Array {
   );
 }
 
+function committeeOf(epoch: number, seats: Seat[]): Committee {
+  const members = seats
+    .filter(({ stake }) => stake > 0)
+    .map((seat) => [`${seat.name}/${accountOf(seat.consensus_key)}/${eraOf(epoch)}`, seat.stake]);
+  return { epoch, stakes: Object.fromEntries(members) };
+}
+
 /** Its signers must be a quorum of the newest committee. */
 function readCertificate(text: string, epoch: number, trust: Trust): Change {
   const certificate = parseJson<Certificate>(text);
@@ -112,14 +120,11 @@ function readCertificate(text: string, epoch: number, trust: Trust): Change {
     .filter((vote) => isSigned(origin, "creto/epoch/1", vote.consensus_key, vote.signature))
     .flatMap((vote) => signersOf(Object.keys(newest.stakes), vote.consensus_key, eraOf(epoch)));
   demand(isQuorum(signers, newest), "no quorum has signed it");
-  const members = certificate.validators
-    .filter(({ stake }) => stake > 0)
-    .map((seat) => [`${seat.name}/${accountOf(seat.consensus_key)}/${eraOf(epoch)}`, seat.stake]);
   const summary = fromHex(certificate.summary ?? "");
   const end: Change["end"] = { last_commit: certificate.commit_index };
   if (toHex(blake3(summary)) === toHex(encodeId(certificate.effects_digest)))
     end.last_ms = new Reader(summary.subarray(76)).number(8);
-  return { committee: { epoch, stakes: Object.fromEntries(members) }, origin: toHex(origin), end };
+  return { committee: committeeOf(epoch, certificate.validators), origin: toHex(origin), end };
 }
 
 function addChange(trust: Trust, { committee, origin, end }: Change): void {
@@ -143,9 +148,11 @@ async function listChanges(nodes: Nodes, after: number): Promise<[number[], numb
   };
   const request = { path: `/v1/committees?after=${after}` };
   const answers = await Promise.allSettled(
-    nodes.inTurn().map((node) => nodes.ask(node, request, read)),
+    nodes.punctual().map((node) => nodes.ask(node, request, read)),
   );
-  const pages = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
+  const pages = answers.flatMap((answer) =>
+    answer.status === "fulfilled" ? [answer.value.value] : [],
+  );
   const changes = [...new Set(pages.flatMap((page) => page.changes))].sort((a, b) => a - b);
   return [changes, Math.max(after, ...pages.map((page) => page.through))];
 }
@@ -158,7 +165,8 @@ async function fetchChange(nodes: Nodes, epoch: number, trust: Trust): Promise<C
     demand("last_ms" in change.end, "it has no summary");
     return change;
   };
-  return nodes.askAny({ path: `/v1/epochs/${epoch}?full=1` }, read, true).catch(() => change);
+  const path = `/v1/epochs/${epoch}?full=1`;
+  return askNodes(nodes, { path, read, isFixed: true, doubts: true }).catch(() => change);
 }
 
 /** It passes over a change that no node proves: a node may have invented it. */
@@ -188,7 +196,7 @@ function addKey(trust: Trust, endorsement: Endorsement, taken: Map<string, numbe
   }
 }
 
-async function addKeys(nodes: Nodes, node: number, trust: Trust, deadline: number): Promise<void> {
+async function addKeys(nodes: Nodes, node: Peer, trust: Trust, deadline: number): Promise<void> {
   const taken = new Map<string, number>();
   const read = (text: string) => {
     const page = parseJson<{ cosigners: Endorsement[]; next?: number }>(text);
@@ -196,7 +204,7 @@ async function addKeys(nodes: Nodes, node: number, trust: Trust, deadline: numbe
     return Number(page.next ?? 0);
   };
   let from = 0;
-  do from = await nodes.ask(node, { path: `/v1/cosigners?from=${from}` }, read);
+  do from = (await nodes.ask(node, { path: `/v1/cosigners?from=${from}` }, read)).value;
   while (from > 0 && performance.now() < deadline);
 }
 
@@ -205,6 +213,27 @@ export async function updateTrust(nodes: Nodes, known: Trust, timeoutMs: number)
   const trust = { ...known, keys: { ...known.keys } };
   await addCommittees(nodes, trust, performance.now() + timeoutMs / 2);
   const deadline = performance.now() + timeoutMs / 2;
-  await Promise.allSettled(nodes.inTurn().map((node) => addKeys(nodes, node, trust, deadline)));
+  await Promise.allSettled(nodes.punctual().map((node) => addKeys(nodes, node, trust, deadline)));
   return trust;
+}
+
+/**
+ * Makes a trust file with the first validators of a chain. A Client adds their keys and all later
+ * validators when it fetches a receipt, or by `updateTrust`. A chain that has begun with protocol 1
+ * or has had a recovery needs `creto trust new` instead.
+ * @param genesis The contents of the genesis file, from any source.
+ * @param genesisId Its id, from a source that you trust.
+ * @returns The text of the trust file, for the option `trust`.
+ * @throws TypeError if the file does not have this id.
+ */
+export function trustFromGenesis(genesis: string | Uint8Array, genesisId: string): string {
+  const genesis_id = toHex(blake3(toBytes(genesis)));
+  if (genesis_id !== toHex(encodeId(genesisId)))
+    throw new TypeError("the genesis file does not have this id");
+  const text = new TextDecoder().decode(toBytes(genesis));
+  const { chain, validators } = parseJson<{ chain: string; validators: Seat[] }>(text);
+  const committee = committeeOf(1, validators);
+  const keys = Object.fromEntries(Object.keys(committee.stakes).map((signer) => [signer, []]));
+  const format = "creto-trust-1";
+  return writeTrust({ format, chain, genesis_id, epoch: 1, committees: [committee], keys });
 }

@@ -188,7 +188,9 @@ for (const { name, answers, outcome } of load("answers")) {
     const server = createServer(async (request, response) => {
       const { status, item } = answers.shift();
       assert.ok((await buffer(request)).subarray(4).equals(tx.bytes));
-      response.writeHead(status).end(JSON.stringify({ results: [{ id: tx.id, ...item }] }));
+      response
+        .writeHead(status, { "Creto-Level": "0" })
+        .end(JSON.stringify({ results: [{ id: tx.id, ...item }] }));
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
     context.after(() => server.close());

@@ -1,8 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, get } from "node:http";
 import { test } from "node:test";
 import axe from "axe-core";
 import { client, creto, key, openPage, put, trust, urls } from "./network.js";
+
+/** Serves a node below /ledger/ and calls it stale. After `hide` it answers 404 in its place. */
+async function startProxy(context, node) {
+  let isHiding = false;
+  const server = createServer(({ url }, response) => {
+    if (isHiding || !url.startsWith("/ledger/")) return response.writeHead(404).end("Not Found");
+    get(node + url.slice("/ledger".length), (answer) => {
+      response.writeHead(answer.statusCode, { ...answer.headers, "creto-stale": "cut-off" });
+      answer.pipe(response);
+    }).on("error", () => response.destroy());
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  context.after(() => server.close().closeAllConnections());
+  const hide = () => {
+    isHiding = true;
+  };
+  return { url: `http://127.0.0.1:${server.address().port}/ledger/`, hide };
+}
 
 test("the live page", async (context) => {
   const page = await openPage(context);
@@ -52,6 +72,34 @@ test("the live page", async (context) => {
     await page.getByRole("button", { name: "Check receipt" }).click();
     await sees("#verdict", /^Valid.*1050 units/);
     await page.mouse.move(0, 0);
+  });
+
+  await context.test("does not show failed operations as a success", async () => {
+    const unpaid = { op: "transfer", to: "ab".repeat(32), amount: 5 };
+    const tx = await client.sign(key, [unpaid, unpaid], { independent: true });
+    await client.submit(tx);
+    await page.fill("#query", tx.id);
+    await page.keyboard.press("Enter");
+    await sees("#found", "2 of 2 operations have failed");
+    await page.getByRole("button", { name: "Check receipt" }).click();
+    await sees("#verdict.warn", "2 of 2 operations have failed");
+    await page.mouse.move(0, 0);
+  });
+
+  await context.test("below a path, shows a stale node and a proxy's 404", async (context) => {
+    const { url, hide } = await startProxy(context, urls[3]);
+    const other = await page.context().browser().newPage();
+    const shows = (selector, hasText) => other.locator(selector, { hasText }).first().waitFor();
+    await other.goto(`${url}#page%2Flatest`);
+    await shows("#found h2", "Record");
+    await shows("#found .warning", "cut-off");
+    await other.getByRole("button", { name: "Check receipt" }).click();
+    await shows("#verdict.warn", /^Valid.*cut-off/);
+    hide();
+    await other.goto(`${url}#page%2Flarge%2Fa`);
+    await shows("#found", "is it a proxy?");
+    assert.doesNotMatch(await other.textContent("#found"), /knows nothing/);
+    await other.close();
   });
 
   await context.test("shows a killed validator, and its return", async () => {

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a caller is told besides results: the failure of a request, and warnings.
+
+/** Messages may quote a node, which must not be able to write control characters to a log. */
+export const printable = (text: string) => text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, "?");
+
+/** No node has given a usable answer. The message says why. */
+export class NodeError extends Error {
+  override name = "NodeError";
+  /** With the result "recovered": the last commit that still counts, if the node names it. */
+  declare keptCommit?: number;
+  /** Why the node that has answered may be behind, such as "cut-off". */
+  declare stale?: string;
+
+  /**
+   * @param status The HTTP status. It is 0 without an answer of a node, also if a proxy answered.
+   * @param result A label such as "pruned" or "unauthorized".
+   * @param isDefinite Whether every healthy node would answer the same.
+   */
+  constructor(
+    message: string,
+    readonly status = 0,
+    readonly result = "unavailable",
+    readonly isDefinite = false,
+    options?: ErrorOptions,
+  ) {
+    super(printable(message), options);
+  }
+
+  /** Whether the same request may succeed later. */
+  get isTransient(): boolean {
+    return (
+      ([0, 202, 429].includes(this.status) && this.result !== "certificate") || this.status >= 500
+    );
+  }
+}
+
+export const isDenial = (result: string) => result === "unauthorized" || result === "forbidden";
+
+/** For `catch`: a NodeError is a result. Any other error, as of `onWarning`, goes to the caller. */
+export function asFailure(error: unknown): NodeError {
+  if (error instanceof NodeError) return error;
+  throw error;
+}
+
+function weightOf({ status, result, stale }: NodeError): number {
+  if (status === 0) return result === "certificate" ? 1 : 0;
+  if (result === "wrong-chain") return 2;
+  if (status === 200 || isDenial(result)) return 3;
+  if (status === 202) return 8;
+  if (stale) return 4;
+  if (status === 429 || status >= 500) return 5;
+  return result === "pruned" ? 7 : 6;
+}
+
+/** The failure that says most. */
+export function mostTelling(failures: NodeError[]): NodeError {
+  return failures.reduce((best, each) => (weightOf(each) > weightOf(best) ? each : best));
+}
+
+/** Gives a lasting warning once, and again if its cause has ended and returned. */
+export class Warnings {
+  readonly #lasting = new Map<string, string>();
+
+  constructor(readonly onWarning: (text: string) => unknown) {}
+
+  give(text: string): void {
+    this.onWarning(printable(text));
+  }
+
+  /** Without `text` the cause has ended. If `onWarning` throws, it is called the next time, too. */
+  set(cause: string, text?: string | false): void {
+    if (!text) this.#lasting.delete(cause);
+    if (!text || this.#lasting.get(cause) === text) return;
+    this.give(text);
+    this.#lasting.set(cause, text);
+  }
+}

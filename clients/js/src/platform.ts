@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// The parts of node.js that the library uses. They are looked up when it runs, so that a bundle for
+// browsers neither includes nor needs them.
+
+export type Environment = Record<string, string | undefined>;
+
+interface Modules {
+  "node:fs": {
+    readFileSync(path: string, encoding: "utf8"): string;
+    statSync(path: string): { ino: number; size: number; ctimeMs: number; mode: number };
+  };
+  "node:net": {
+    isIP(address: string): number;
+    BlockList: new () => {
+      addSubnet(address: string, bits: number, family: string): void;
+      check(address: string, family: string): boolean;
+    };
+  };
+}
+
+interface Process {
+  env: Environment;
+  platform: string;
+  getBuiltinModule?<Name extends keyof Modules>(name: Name): Modules[Name];
+}
+
+const { process } = globalThis as { process?: Process };
+
+export const isNode = process?.getBuiltinModule !== undefined;
+export const isWindows = process?.platform === "win32";
+export const environment = (): Environment => (isNode && process?.env) || {};
+
+export function builtin<Name extends keyof Modules>(name: Name): Modules[Name] {
+  if (!process?.getBuiltinModule) throw new TypeError(`${name} needs node.js`);
+  return process.getBuiltinModule(name);
+}
+
+/** The name is a parameter, so bundlers leave the package out. */
+export function importPackage<T>(name: string): Promise<T> {
+  return import(/* webpackIgnore: true */ /* @vite-ignore */ name);
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Proposals of groups (docs/spec/groups.md).
+import { fromHex, toHex } from "./bytes.js";
+import { demand } from "./contents.js";
+import type { Nodes } from "./nodes.js";
+import type { Operation } from "./operations.js";
+import { askNodes, orAbsent } from "./reads.js";
+import { pathOfId, questionOf } from "./subject.js";
+import { decodeSignedPart, encodeUnsigned, isIndependent, type Terms } from "./transaction.js";
+import type { Account, Proposal } from "./types.js";
+
+const PROPOSAL_BYTES_MAX = 8192;
+const TX_TTL_MAX = 65_536;
+
+/** A member approves the id, so the contents are taken from bytes that have this hash. */
+function checkContents(proposal: Proposal): Proposal {
+  if (proposal.transaction === undefined) return proposal;
+  const [contents, { rest }] = decodeSignedPart(fromHex(proposal.transaction));
+  demand(contents.id === proposal.id && rest.length === 0, "it has forged this proposal");
+  return {
+    ...proposal,
+    group: contents.account,
+    mode: isIndependent(contents) ? "independent" : "atomic",
+    operations: contents.operations,
+    valid_until_commit: contents.valid_until_commit,
+  };
+}
+
+export async function findProposal(nodes: Nodes, id: string): Promise<Proposal | undefined> {
+  const question = questionOf<Proposal>(pathOfId("proposals", id));
+  const read = (text: string) => checkContents(question.read(text));
+  const proposal = await orAbsent(askNodes(nodes, { ...question, read }), "no-such-proposal");
+  if (proposal && proposal.transaction === undefined)
+    nodes.warnings.give(
+      `the node does not prove the contents of ${id}, so it is old or lies; ask another one before you approve`,
+    );
+  return proposal;
+}
+
+/** The operation that proposes `operations` to a group, and the id of the proposal. */
+export function wrapProposal(group: Account, operations: Operation[], terms: Terms) {
+  // Where a time ends a proposal, no number of commits shall end it earlier.
+  const commits = group.proposal_ttl_ms ? 2 ** 40 : Number(group.proposal_ttl_max ?? 0);
+  const bytes = encodeUnsigned(group.id, operations, {
+    ...terms,
+    validUntil: terms.validUntil + Math.max(0, commits - TX_TTL_MAX),
+  });
+  if (bytes.length > PROPOSAL_BYTES_MAX) throw new RangeError("a proposal has at most 8,192 bytes");
+  const operation: Operation = { op: "propose", transaction: toHex(bytes) };
+  return { operation, id: decodeSignedPart(bytes)[0].id };
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// Asks nodes in turn until an answer counts (docs/reference/client-rules.md, Reads and lists).
+import { asFailure, mostTelling, NodeError } from "./errors.js";
+import { type Nodes, type Notes, type Peer, pause } from "./nodes.js";
+
+const ROUNDS_MAX = 20;
+const ROUND_MS = 50;
+
+export interface Question<T> {
+  path: string;
+  wait?: number;
+  /** Takes the body of a success, and throws if it is wrong. */
+  read(text: string): T;
+  /** A success never changes, so that of a stale node is as good as any. */
+  isFixed?: boolean;
+  /** No problem that a node reports ends the search: another node may have the proof. */
+  doubts?: boolean;
+  /** Until this time it asks again while a failure may pass. */
+  patientUntil?: number;
+  /** What must be equal for nodes to agree. Without it one answer is enough. */
+  gist?(value: T): string;
+  /** How many nodes must give this answer. Default: `agree`. */
+  needed?(value: T): number;
+  /** Of answers that agree, the one with the newest commit is taken. */
+  commit?(value: T): number;
+}
+
+/** A success or a definite problem, which counts when enough nodes have the same `gist`. */
+interface Witness<T> extends Notes {
+  node: Peer;
+  value?: T;
+  problem?: NodeError;
+  gist?: string;
+  needed: number;
+}
+
+class Round<T> {
+  readonly failures: NodeError[] = [];
+  readonly #witnesses: Witness<T>[] = [];
+
+  constructor(
+    readonly nodes: Nodes,
+    readonly question: Question<T>,
+  ) {}
+
+  get witnesses(): Witness<T>[] {
+    return this.#witnesses.filter(({ node }) => !this.nodes.isOfAnotherChain(node));
+  }
+
+  get current(): Witness<T>[] {
+    return this.witnesses.filter(({ stale }) => !stale);
+  }
+
+  /** Asks until enough nodes agree, and returns these. */
+  async findAgreed(): Promise<Witness<T>[] | undefined> {
+    for (const node of this.nodes.inTurn()) {
+      if (node.isLate && this.current.length > 0 && !this.hasDissent) continue;
+      await this.#hear(node);
+      for (const witness of this.current) {
+        const same = this.current.filter(({ gist }) => gist === witness.gist);
+        if (same.length >= witness.needed && !this.nodes.needsChainConfirmed(witness.node))
+          return same;
+      }
+    }
+    return undefined;
+  }
+
+  get hasDissent(): boolean {
+    return new Set(this.current.map(({ gist }) => gist)).size > 1;
+  }
+
+  async #hear(node: Peer): Promise<void> {
+    const { question } = this;
+    const agree = question.gist ? this.nodes.agree : 1;
+    try {
+      const { value, stale, warning } = await this.nodes.ask(node, question, question.read);
+      this.#witnesses.push({
+        node,
+        value,
+        warning,
+        stale: question.isFixed ? undefined : stale,
+        gist: question.gist?.(value),
+        needed: question.needed?.(value) ?? agree,
+      });
+    } catch (error) {
+      const problem = asFailure(error);
+      const gist = question.gist && problem.result;
+      if (!problem.isDefinite || question.doubts) this.failures.push(problem);
+      else this.#witnesses.push({ ...node.notes, node, problem, gist, needed: agree });
+    }
+  }
+
+  get mayPass(): boolean {
+    const answers = this.failures.filter(({ status }) => status > 0);
+    return (answers.length > 0 ? answers : this.failures).some(({ isTransient }) => isTransient);
+  }
+}
+
+function adopt<T>(nodes: Nodes, witness: Witness<T>, isConfirmed: boolean): T {
+  const doubt = `too few other nodes confirm the answer of ${witness.node.url}`;
+  nodes.warnAbout(witness.node, witness);
+  if (witness.needed > 1) nodes.warnings.set("unconfirmed", !isConfirmed && doubt);
+  if (witness.problem) throw witness.problem;
+  return witness.value as T;
+}
+
+function newestOf<T>(agreed: Witness<T>[], { commit }: Question<T>): Witness<T> {
+  const commitOf = ({ value }: Witness<T>) => (value && commit ? commit(value) : 0);
+  return agreed.reduce((newest, each) => (commitOf(each) > commitOf(newest) ? each : newest));
+}
+
+/** The answer that counts, perhaps after a warning. Otherwise it throws the failure that says most. */
+export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<T> {
+  for (let disputes = 0; ; ) {
+    const round = new Round(nodes, question);
+    const agreed = await round.findAgreed();
+    // The first node may have the caller's own write before the others do.
+    if (agreed && (disputes > 0 || agreed[0] === round.current[0]))
+      return adopt(nodes, newestOf(agreed, question), true);
+    const best = round.current[0] ?? round.witnesses[0];
+    if (round.hasDissent) {
+      if (disputes++ === ROUNDS_MAX)
+        throw new NodeError("the nodes give different answers; try again, or name further nodes");
+      await pause(ROUND_MS);
+    } else if (new Set(round.witnesses.flatMap(({ node }) => node.chain ?? [])).size > 1) {
+      throw new NodeError("the nodes name different chains; give genesisId", 421, "wrong-chain");
+    } else if (best) {
+      return adopt(nodes, best, false);
+    } else if (round.mayPass && performance.now() < (question.patientUntil ?? 0)) {
+      await pause(250);
+    } else {
+      throw mostTelling(round.failures);
+    }
+  }
+}
+
+/** Undefined if the question fails with this result. */
+export function orAbsent<T>(answer: Promise<T>, absence: string): Promise<T | undefined> {
+  return answer.catch((error) => {
+    if (error instanceof NodeError && error.isDefinite && error.result === absence)
+      return undefined;
+    throw error;
+  });
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a GET request is about: how its key travels, and what its answer must name.
+import { canonical, fromHex, parseJson, type Text, toBytes, toHex } from "./bytes.js";
+import { demand } from "./contents.js";
+import type { Answer } from "./nodes.js";
+import type { Question } from "./reads.js";
+
+interface Route {
+  /** The first group is the key or the id. */
+  form: RegExp;
+  /** A member of each success. */
+  has?: string;
+  /** The member that repeats the key or the id. */
+  names?: "key" | "id";
+  /** Honest nodes may give different answers, so `agree` does not apply. */
+  varies?: true;
+  /** A success never changes. */
+  isFinal?: true;
+}
+
+const KEY_ROUTE = /^(\/v1\/(?:state|history|prefixes|proofs|receipts)\/)([^?]*)\??(.*)$/s;
+
+const ROUTES: Route[] = [
+  { form: /^\/v1\/state$/, has: "records" },
+  { form: /^\/v1\/state\/(.*)$/, has: "value", names: "key" },
+  { form: /^\/v1\/history\/(.*)$/, has: "versions", names: "key" },
+  { form: /^\/v1\/prefixes\//, has: "owner" },
+  { form: /^\/v1\/proofs\//, has: "proof", varies: true },
+  { form: /^\/v1\/accounts\/(\w{64})$/, has: "balance", names: "id" },
+  { form: /^\/v1\/accounts\/\w{64}\/transactions$/, has: "transactions" },
+  { form: /^\/v1\/transactions\/(\w{64})(\/contents)?$/, has: "state", names: "id", isFinal: true },
+  { form: /^\/v1\/proposals$/, has: "proposals" },
+  { form: /^\/v1\/proposals\/(\w{64})$/, has: "state", names: "id" },
+  { form: /^\/v1\/validators$/, has: "validators", varies: true },
+  { form: /^\/v1\/offences$/, has: "offences", varies: true },
+  { form: /^\/v1\/commits$/, has: "commits", varies: true },
+];
+
+export const percent = (text: Text | Uint8Array) => toHex(toBytes(text)).replace(/../g, "%$&");
+
+function fromPercent(text: string): Uint8Array {
+  const parts = text.split(/%([0-9a-f]{2})/i);
+  return fromHex(parts.map((part, i) => (i % 2 ? part : toHex(toBytes(part)))).join(""));
+}
+
+/** The path of a key, before `protectKey`. */
+export const pathOf = (route: string, key: Text | Uint8Array) => `/v1/${route}/${percent(key)}`;
+
+/** The path of an id. One of another form could name another route. */
+export function pathOfId(route: string, id: string): string {
+  return /^[0-9a-f]{64}$/i.test(id) ? `/v1/${route}/${id.toLowerCase()}` : pathOf(route, id);
+}
+
+/**
+ * Moves a key that a proxy could change into the parameter `key`. It also stays in the path where
+ * that is harmless, because version 0.3.0 knows no such parameter.
+ */
+export function protectKey(path: string): string {
+  const [, start, name, query] = KEY_ROUTE.exec(path) ?? [];
+  if (!name || /(^|&)key=/.test(query)) return path;
+  const key = fromPercent(name);
+  const text = new TextDecoder("latin1").decode(key);
+  const breaksPath = key.some((byte) => byte < 32) || /\\|(^|\/)\.\.?(\/|$)/.test(text);
+  if (!breaksPath && !/^\/|\/\/|;/.test(text)) return path;
+  return `${start}${breaksPath ? "" : percent(key)}?key=${percent(key)}${query && `&${query}`}`;
+}
+
+function isNamed(answer: Answer, { names }: Route, name: string, query: string): boolean {
+  if (names === "id") return answer.id === name.toLowerCase();
+  if (names !== "key") return true;
+  const given = /(?:^|&)key=([^&]*)/.exec(query)?.[1].replaceAll("+", " ");
+  return percent(answer.key as Text) === percent(fromPercent(given ?? name));
+}
+
+/** A page of records names its commit, also at the beginning of `next`. */
+function gistOf(answer: Answer): string {
+  if (!answer.records) return canonical(answer);
+  return canonical([answer.records, String(answer.next ?? "").replace(/^\d+/, "")]);
+}
+
+/** How the JSON of any GET route is asked for, checked and compared. */
+export function questionOf<T>(path: string): Question<T> {
+  const [, place, query] = /^([^?]*)\??(.*)$/s.exec(path) ?? [];
+  const route = ROUTES.find(({ form }) => form.test(place));
+  const name = route?.form.exec(place)?.[1] ?? "";
+  const isOfNode = !place.startsWith("/v1/") || /^\/v1\/(node\/|status$)/.test(place);
+  const read = (text: string) => {
+    const answer = parseJson<Answer>(text);
+    if (!route?.has) return answer as T;
+    const isRight = answer?.[route.has] !== undefined && isNamed(answer, route, name, query);
+    demand(isRight, "its answer is about something else");
+    return answer as T;
+  };
+  return {
+    path: protectKey(path),
+    read,
+    isFixed: isOfNode || route?.isFinal || /(^|&)(at|cursor)=/.test(query),
+    gist: route && !route.varies ? (value) => gistOf(value as Answer) : undefined,
+    commit: (value) => Number((value as Answer).commit_index ?? 0),
+  };
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the calls of a Client take and return. Members are named as in the JSON of the nodes.
+import type { Text } from "./bytes.js";
+import type { Algorithm, Operation } from "./operations.js";
+import type { TlsOptions } from "./transport.js";
+import type { Trust } from "./trust.js";
+
+export interface ClientOptions {
+  /**
+   * Nodes of another chain are passed over. Default: that of `trust`; else the chain that two of
+   * three or more nodes name; else that of the first node.
+   */
+  genesisId?: string;
+  /** A trust file. With it, a node that sends a false receipt is passed over. */
+  trust?: Trust | string | Uint8Array;
+  /** Gets the text of the trust file when the client has updated it. Store it for verifyReceipt. */
+  onTrust?: (file: string) => unknown;
+  /** How many nodes must give the same outcome or answer: one more than may lie. Default: 1. */
+  agree?: number;
+  /** For an outcome or a receipt. Default: 30,000. */
+  timeoutMs?: number;
+  /**
+   * Is told that a result may be old or is not confirmed, once while the cause lasts. What it
+   * throws reaches the caller in place of the result. Default: `console.warn`.
+   */
+  onWarning?: (text: string) => unknown;
+  /** The path of a file with lines `URL TOKEN`. It is read again when it changes. Needs node.js. */
+  tokenFile?: string;
+  /** The authorities and the client certificate of this client. Needs node.js. */
+  tls?: TlsOptions;
+}
+
+export interface LedgerRecord {
+  key: Text;
+  value: Text;
+  owner: string;
+  /** The commit that wrote it last. */
+  version: number;
+  timestamp_ms?: number;
+}
+
+/** What one commit has left of a record. */
+export interface RecordVersion {
+  version: number;
+  /** Absent if the record was deleted, or if the node has pruned the value. */
+  value?: Text;
+  owner?: string;
+  deleted?: true;
+  /** The record got a new owner. */
+  given?: true;
+  /** The id of the transaction that wrote it. */
+  transaction?: string;
+  timestamp_ms?: number;
+}
+
+export interface Account {
+  id: string;
+  balance: bigint;
+  /** A commit; 0 for an account of the genesis. */
+  registered_at?: number;
+  /** A group has no algorithm and no key. */
+  algorithm?: Algorithm;
+  key?: string;
+  organisation?: string;
+  recovery?: string;
+  locked?: true;
+  /** A pending change of the key or the recovery account. */
+  change?: {
+    from_epoch?: number;
+    by_guardian?: boolean;
+    algorithm?: Algorithm;
+    key?: string;
+    recovery?: string;
+    recovery_from_ms?: number;
+  };
+  may_leave_from_ms?: number;
+  /** Of a group: the weight of approvals that executes a proposal. */
+  threshold?: number;
+  members?: { account: string; weight: number; is_group: boolean }[];
+  proposal_ttl_ms?: number;
+  /** Later nodes may send further members. */
+  [member: string]: unknown;
+}
+
+/** A transaction of a group, which executes when enough members have approved it. */
+export interface Proposal {
+  id: string;
+  group: string;
+  proposer: string;
+  mode: "atomic" | "independent";
+  operations: Operation[];
+  approvals: { account: string; commit_index: number }[];
+  state: "open" | "executed" | "failed" | "expired";
+  valid_until_commit: number;
+  expires_ms?: number;
+  /** While it is open. */
+  weight?: number;
+  threshold?: number;
+  /** Why its execution has failed. */
+  last_result?: string | null;
+  /** Where it was executed. */
+  commit_index?: number;
+  position?: number;
+  /** Its bytes in hexadecimal. Lists leave them out. */
+  transaction?: string;
+}
+
+export interface EventFilter {
+  prefix?: string | string[];
+  account?: string | string[];
+  /** Names of operations, "transaction", "commit", "epoch" or "movement". Default: all transactions. */
+  type?: string | string[];
+  result?: "ok" | "all";
+  /** An `event_id`; "0.0" replays all. Default, also for null: from the call on. */
+  after?: string | null;
+  /** Ends the events without an error. */
+  signal?: AbortSignal;
+}
+
+/** Money that no operation states, such as a fee. The amount is negative if it leaves. */
+export interface Movement {
+  kind: string;
+  account: string;
+  amount: bigint;
+}
+
+export type LedgerEvent = {
+  event_id: string;
+  commit_index: number;
+  timestamp_ms: number;
+  movements?: Movement[];
+} & (
+  | {
+      event: "transaction";
+      id: string;
+      position: number;
+      account: string;
+      result: string;
+      operations: Operation[];
+    }
+  | { event: "commit"; digest: string; transactions: number }
+  | { event: "epoch"; epoch: number }
+);

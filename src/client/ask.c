@@ -214,7 +214,8 @@ static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *repl
     }
     if (a->question.needs_ready && reply->status != 200) return CR_WORTH_MAY_BE_BETTER;
     /* Its own transaction or receipt is not there yet. */
-    const bool is_open = strcmp(cr_client_text(*json, "outcome"), "unknown") == 0;
+    const bool is_open =
+        reply->status == 200 && strcmp(cr_client_text(*json, "outcome"), "unknown") == 0;
     return is_checked && (reply->status == 202 || is_open) ? CR_WORTH_MAY_BE_BETTER : worth;
 }
 

@@ -173,8 +173,10 @@ void cr_call_free(struct cr_call *call);
 /* ---- receipts ---- */
 
 struct cr_receipt_query {
-    struct cr_bytes receipt;
-    struct cr_bytes transaction; /* needed only above 45,000 bytes */
+    struct {
+        const uint8_t *bytes;
+        size_t count;
+    } receipt, transaction; /* the second is needed only above 45,000 bytes */
     /* Words as for `creto-verify --expect`, such as "amount=1050", and then NULL. Without this list a
      * receipt of a rejection passes, too. */
     const char *const *expected;

@@ -297,10 +297,22 @@ static bool is_denied(const struct sending *s)
     return !cr_authors_is_empty(&s->denying);
 }
 
+static bool is_taken_by_none(const struct sending *s)
+{
+    const uint64_t until_us = s->order.taken_by_us;
+    if (until_us == 0 || s->call.client->pool.loop.now_us < until_us) return false;
+    for (const struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++)
+        if (tx->may_be_somewhere) return false;
+    return LIST_EMPTY(&s->call.attempts);
+}
+
 static void end_if_known(struct sending *s)
 {
     struct cr_call *call = &s->call;
-    if (s->open > 0 && !is_denied(s)) return;
+    if (s->open > 0 && !is_denied(s)) {
+        if (is_taken_by_none(s)) cr_call_end(call);
+        return;
+    }
     call->err = s->open > 0 ? CR_ERR_PERMISSION : CR_OK;
     if (s->open == 0) call->reply.text[0] = 0;
     for (struct tx *tx = s->txs; tx < s->txs + s->order.count && call->err == CR_OK; tx++) {
@@ -404,7 +416,8 @@ void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_de
     out->delivery = tx->delivery;
     out->item = json_incref(tx->item);
     out->is_denied = tx->delivery == CR_DELIVERY_OPEN && call->err == CR_ERR_PERMISSION;
-    memcpy(out->text, call->reply.text, sizeof out->text);
+    const bool has_item = tx->item != NULL && call->reply.text[0] == 0;
+    (void)snprintf(out->text, sizeof out->text, "%s", has_item ? "" : cr_call_error(call));
 }
 
 void cr_deliver(struct cr_client *client, const struct cr_delivery_order *order,

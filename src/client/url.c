@@ -50,7 +50,8 @@ static bool parse_path(const char *text, size_t count, struct cr_url *url)
 {
     static const char known[] =
         "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-_~%/";
-    if (count > 0 && text[count - 1] == '/') count--;
+    while (count > 0 && text[count - 1] == '/')
+        count--;
     return copy(url->path, sizeof url->path, text, count) && strspn(url->path, known) == count;
 }
 

@@ -22,10 +22,10 @@ static enum cr_err read_expectation(const char *const *words, struct cr_expectat
 static enum cr_err check(const struct cr_receipt_query *query, const struct cr_trust *trust,
                          const struct cr_expectation *expected, char *text, struct cr_receipt *r)
 {
-    const struct cr_bytes *tx = &query->transaction;
     const size_t count = cr_text_plain(query->receipt.bytes, query->receipt.count, text);
     if (!cr_receipt_read(r, text, cr_lines_tidy(text, count)) ||
-        (tx->count > 0 && !cr_receipt_attach(r, tx->bytes, tx->count)))
+        (query->transaction.count > 0 &&
+         !cr_receipt_attach(r, query->transaction.bytes, query->transaction.count)))
         return CR_ERR_SIGNATURE;
     const enum cr_err err = cr_receipt_check(r, trust);
     if (err != CR_OK) return err;

@@ -185,7 +185,7 @@ static void requests_are_framed_as_the_standard_says(void **state)
         {"POST /a HTTP/1.1\r\nContent-Length: -1\r\n\r\n", "400 ."},
         {"POST /a HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\n", "400 ."},
         {"GET /a HTTP/1.1\r\n:method: POST\r\n\r\n", "400 ."},
-        {"GET /a HTTP/1.1\r\nHost: a\r\nhost: b\r\n\r\n", "400 "},
+        {"GET /a HTTP/1.1\r\nHost: a\r\nhost: b\r\n\r\n", "400 ."},
         {"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "400 ."},
         {"\x16\x03\x01", "400 ."},
     };

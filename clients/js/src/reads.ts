@@ -129,7 +129,13 @@ export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<
     } else if (round.mayPass && performance.now() < (question.patientUntil ?? 0)) {
       await pause(250);
     } else {
-      throw mostTelling(round.failures);
+      const failure = mostTelling(round.failures);
+      const doubt = `only stale nodes (${failure.stale}) answer, so they may not know it yet`;
+      nodes.warnings.set(
+        "stale absence",
+        failure.status === 404 && Boolean(failure.stale) && doubt,
+      );
+      throw failure;
     }
   }
 }

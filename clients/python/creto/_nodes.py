@@ -208,11 +208,14 @@ class Nodes:
         """For what proves itself: no refusal ends the search. `ages`: a stale node's answer may be old."""
         failures: list[NodeError] = []
         stale = []
+        absences = []  # of stale nodes, which may not know it yet
         for peer in self.in_turn():
             if self.is_avoided(peer) and any(error.status == 202 for error in failures):
                 continue
             try:
                 reply = await self.ask(peer, request, read)
+                if reply.stale and isinstance(reply.content, NodeError) and reply.content.status == 404:
+                    absences.append(reply)
                 reply.value()
             except NodeError as error:
                 failures.append(error)
@@ -223,7 +226,10 @@ class Nodes:
         pending = [error for error in failures if error.status == 202]
         if stale and not pending:
             return stale[0].accept(ages)
-        raise most_telling(pending or failures)
+        failure = most_telling(pending or failures)
+        if absences and len(absences) == sum(error.status == 404 for error in failures) and failure.status == 404:
+            warn(absences[0].stale_warning())
+        raise failure
 
     async def ask_status(self, peer: Peer, stop: Stop | None = None) -> Reply[dict[str, Any]]:
         def read(body: bytes) -> dict[str, Any]:

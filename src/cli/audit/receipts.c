@@ -197,6 +197,10 @@ static int weight_of(int status)
 int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
 {
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32], why[CR_WHY_BYTES], told[CR_WHY_BYTES] = "";
+    char warning[CR_WHY_BYTES] = "";
+    if (order->trust.chain != NULL)
+        cr_hex_encode(order->trust.genesis_id.bytes, CR_TX_CHAIN_BYTES,
+                      urls->client->pool.credentials.chain);
     (void)!cr_network_prefer_ready(urls, why); /* if none answers, the requests below say why */
     const uint32_t first = urls->client->favourite;
     int failure = CR_EXIT_UNKNOWN, told_status = 0;
@@ -215,12 +219,17 @@ int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
         order->is_found = status == 200 && code == CR_EXIT_OK;
         if (order->is_found && order->renews == NULL) cr_network_warn(cr_call_warning(call));
         if (order->is_found) code = save(urls, order, text_of(order, &call->reply));
+        const bool says_more = weight_of(status) >= weight_of(told_status);
+        if (says_more)
+            (void)snprintf(warning, sizeof warning, "%s",
+                           call != NULL ? cr_call_warning(call) : "");
         cr_call_free(call);
         if (order->is_found) return code;
-        if (weight_of(status) < weight_of(told_status)) continue;
+        if (!says_more) continue;
         memcpy(told, why, sizeof told);
         told_status = status;
         failure = code;
     }
+    if (!order->is_optional) cr_network_warn(warning);
     return order->is_optional ? failure : cr_cli_fail(failure, "%s", told);
 }

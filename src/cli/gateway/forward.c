@@ -12,6 +12,8 @@
 #define SECOND_US UINT64_C(1000000)
 /* To find a node, beyond the time that the client wants to wait. */
 #define GRACE_US (4 * SECOND_US)
+/* If no node has taken a transaction by then, its client hears why. */
+#define OUTAGE_US (2 * SECOND_US)
 enum {
     SIGNING_WAIT_S = 30,
     CALLER_REQUESTS = 8, /* the last places are for callers that have fewer */
@@ -86,6 +88,7 @@ static void submit(struct cr_forward *forward)
                                             .count = forward->txs_count,
                                             .deadline_us = until_us + GRACE_US,
                                             .received_ok_us = until_us,
+                                            .taken_by_us = client->pool.loop.now_us + OUTAGE_US,
                                             .is_json = forward->is_json};
     cr_gateway_await(forward, cr_delivery_start(client, &order), cr_gateway_answer_submission);
 }

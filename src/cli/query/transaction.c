@@ -51,8 +51,7 @@ static int exit_of(const json_t *tx)
     const char *state = cr_client_text(tx, "state"), *result = cr_client_text(tx, "result");
     if (strcmp(state, "unknown") == 0) return CR_EXIT_NOT_FOUND;
     if (strcmp(state, "rejected") == 0 || strcmp(state, "expired") == 0) return CR_EXIT_FAILED;
-    if (strcmp(state, "final") != 0) return CR_EXIT_OK;
-    return strcmp(result, "ok") != 0 ? CR_EXIT_FAILED : cr_tx_judge_operations(tx, false);
+    return strcmp(state, "final") == 0 && strcmp(result, "ok") != 0 ? CR_EXIT_FAILED : CR_EXIT_OK;
 }
 
 static const char *id_of(const char *word)
@@ -81,6 +80,7 @@ static int show(const struct cr_command *command, int words, char **word, const 
     else
         print(tx);
     code = exit_of(tx);
+    if (code == CR_EXIT_OK && print == print_status) code = cr_tx_judge_operations(tx, false);
     json_decref(tx);
     return code;
 }

@@ -370,7 +370,7 @@ const struct cr_metric cr_metrics[] = {
      MATRIX(encrypted, handshake, api.handshakes)},
     {"creto_api_certificate_expiry_seconds", "Time until api.certificate expires; 0: none.",
      ONE(api.access.expiry_s)},
-    {"creto_api_reload_failed", "1 if a file was wrong at the last SIGHUP: the old ones apply.",
+    {"creto_api_reload_failed", "1 if a file was wrong at the last reload: the old ones apply.",
      ONE(api.access.has_failed)},
     {"creto_api_requests_total", "Answered HTTP requests.", EACH(code, api.requests)},
     {"creto_api_request_seconds", "Time until a request has its answer, waiting included.",

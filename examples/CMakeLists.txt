@@ -5,7 +5,11 @@
 cr_program(embed SOURCES embed.c USES core)
 cr_test(unit.examples.embed COMMAND embed)
 
-# tests/e2e/client_failover.sh does the same for this program of the client library.
+# tests/e2e/client_failover.sh does the same for these programs of the client library.
 cr_program(pay SOURCES pay.c USES client)
 file(CREATE_LINK ${CMAKE_SOURCE_DIR}/src/client ${CMAKE_CURRENT_BINARY_DIR}/creto SYMBOLIC)
-target_include_directories(pay PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
+cr_program(follow SOURCES follow.c USES client)
+cr_program(rules_client SOURCES ../tests/interop/rules/client.c USES client) # for tests/interop/rules.sh
+foreach(program pay follow rules_client)
+    target_include_directories(${program} PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
+endforeach()

@@ -26,5 +26,5 @@ int main(int argc, char **argv)
     if (cr_call_wait(call)) printf("open, and may still execute: %s\n", cr_call_error(call));
     const enum cr_outcome outcome = cr_call_outcome(call, 0, &result);
     printf("%s %s\n", result.id, result.result);
-    return outcome != CR_OUTCOME_FINAL;
+    return outcome != CR_OUTCOME_FINAL || result.operations_failed > 0;
 }

@@ -14,8 +14,8 @@ echo "Authorization: Bearer $token" >reader
 figure() { curl --silent -H @node0/client.header "$(url 0)/metrics" | awk -v name="$1" '$1 == name {print $2}'; }
 
 # ---- tokens ----
-check 'a new token needs SIGHUP' equal "$(problem -H @reader "$base/v1/status")" '401 unauthorized unknown'
-must 'SIGHUP reads it' reload
+check 'an unknown token' equal "$(problem -H 'Authorization: Bearer 0' "$base/v1/status")" '401 unauthorized unknown'
+must 'SIGHUP reads a new one' reload
 check 'the file has its SHA-256' grep -qx "reader read $(printf %s "$token" | sha256sum | cut -c -64)" node0/tokens
 for port in "$base" "$(url 0)"; do
     check "$port: health needs no token" equal "$(code_of "$port/livez") $(code_of "$port/readyz")" '200 200'
@@ -74,7 +74,7 @@ check 'a certificate of another host' fails_with 6 mismatch \
     "$creto" get k --ca-file tls.crt --api "${base/127.0.0.1/localhost}"
 openssl x509 -in next.crt -signkey next.key -days -1 -out tls.crt 2>/dev/null && reload
 check 'an expired one is not taken' equal \
-    "$(code_of --cacert next.crt "$base/livez") $(figure creto_api_reload_failed --cacert next.crt)" '200 1'
+    "$(code_of --cacert next.crt "$base/livez") $(figure creto_api_reload_failed)" '200 1'
 cp next.crt tls.crt
 check 'a change is noticed without a signal' wait_until 20 eval '[ "$(figure creto_api_reload_failed)" = 0 ]'
 check 'no log or metric has a token' eval \

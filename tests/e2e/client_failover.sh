@@ -5,10 +5,11 @@
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 must 'it installs' works "$CRETO_ROOT/tools/install" "$home/usr" "$(basename "$(dirname "$CRETO_BIN_DIR")")"
-cp "$CRETO_ROOT/examples/pay.c" .
+cp "$CRETO_ROOT"/examples/{pay,follow}.c .
 read -ra flags < <(PKG_CONFIG_PATH=$home/usr/lib/pkgconfig pkg-config --cflags --libs creto-client)
 must 'the example builds' cc -std=c99 -Wall -Wextra -Werror pay.c -o pay "${flags[@]}"
-check 'it has 30 lines' test "$(wc -l <pay.c)" -le 30
+must 'so does the follower' cc -std=c99 -Wall -Wextra -Werror follow.c -o follow "${flags[@]}"
+check 'the first has 30 lines' test "$(wc -l <pay.c)" -le 30
 undocumented() {
     nm usr/lib/libcreto-client.a | awk '$2 ~ /^[TDBRC]$/ {print $3}' |
         grep -vxFf <(grep -o 'cr_[a-z_]*' usr/share/man/man3/creto-client.3)
@@ -45,3 +46,8 @@ check 'by HTTP/3' equal "$(metric $holder 'creto_api_connections{protocol="quic"
 localnet kill $holder && localnet resume 2 && localnet resume 3 && localnet restart $holder
 check 'the example ends well' wait $payer
 check 'and has paid once' has_received $((paid + 1))
+
+works "$creto" trust new --home . && works "$creto" put followed/1 v --home . --pending pending
+./follow "$(urls 0 1 2 3)" trust.json prefix=followed/ 0.0 >followed &
+started+=($!)
+check 'the follower proves an event' wait_until 30 grep -q '^[0-9.]* {.*"final".*followed/1' followed

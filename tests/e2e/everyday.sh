@@ -101,7 +101,7 @@ check 'nested proposals are opened' matches \
     "$(c proposal show "$(propose transfer "$home/shop.key" 7.25 --as "$home/top.json")")" 'transfer.*amount +7\.25'
 echo "{\"mode\":\"independent\",\"operations\":[${theft/:1/:999999}]}" >"$home/much.json"
 much=$(propose tx submit "$home/much.json" --as "$home/pair.json")
-check 'an operation that fails alone is named' fails_with 0 overdraft c proposal approve "$much" --key "$home/shop.key"
+check 'an operation that fails alone is named' fails_with 1 overdraft c proposal approve "$much" --key "$home/shop.key"
 check 'also later' contains "$(c proposal show "$much")" 'transfer, failed: overdraft'
 
 # ---- settings and stake ----

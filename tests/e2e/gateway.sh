@@ -7,8 +7,8 @@ cd "$home" || exit 1
 must 'four nodes come up' up 4 --tls
 gateway=$(url 9)
 check 'it stays on the loopback' fails_with 2 --public "$creto" gateway --home . --listen 192.0.2.1:1
-check 'agreement needs the genesis' fails_with 2 genesis "$creto" gateway --home . --agree
-check 'and enough nodes' fails_with 2 'a third' "$creto" gateway --api "$(url 0)" --genesis genesis.json --agree
+check 'agreement needs two nodes' fails_with 2 'a third' "$creto" gateway --api "$(url 0)" --agree
+check 'or enough stake' fails_with 2 'a third' "$creto" gateway --api "$(url 0)" --genesis genesis.json --agree
 "$creto" gateway --home . --genesis genesis.json --agree --listen "${gateway#*//}" 2>gateway.log &
 started+=($!)
 must 'it finds all nodes' wait_until 20 eval '[ "$(metric 9 creto_client_nodes_ready)" = 4 ]'

@@ -130,7 +130,7 @@ check 'also in an index that is made again' wait_until 60 has_index 1
 
 # ---- failures and withdrawals ----
 check 'the proposer was warned' grep -q 'warning: executed now, this proposal would fail (overdraft)' errors.txt
-check 'of that proposal only' equal "$(grep warning: errors.txt | grep -vc overdraft)" 0
+check 'of that proposal only' equal "$(grep warning: errors.txt | grep -vc 'overdraft\|is stale')" 0
 answer=$(by bob approve "$payment")
 check 'a failed execution fails the command' equal \
     "$? $(jq -r '.proposal | "\(.state) \(.last_result)"' <<<"$answer")" '1 failed overdraft'

@@ -73,7 +73,7 @@ refused() { metric 0 'creto_api_requests_total{code="4xx"}'; }
 before=$(refused)
 for ((i = 0; i < 60; i++)); do # clients that want to wait for a minute and leave at once
     exec {fd}<>"/dev/tcp/127.0.0.1/$api_port"
-    printf 'POST /v1/transactions HTTP/1.1\r\nHost: x\r\nPrefer: wait=60\r\nContent-Length: %d\r\n' \
+    printf 'POST /v1/transactions HTTP/1.1\r\nHost: localhost\r\nPrefer: wait=60\r\nContent-Length: %d\r\n' \
         "$(stat -c %s "$home/batch")" >&"$fd"
     { printf 'Content-Type: application/octet-stream\r\n\r\n' && cat "$home/batch"; } >&"$fd"
     exec {fd}>&-

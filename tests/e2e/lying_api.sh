@@ -17,7 +17,8 @@ class Proxy(http.server.BaseHTTPRequestHandler):
             body = open("old.r", "rb").read()
         else:
             body = subprocess.check_output(["jq", "--from-file", "lie"], input=true)
-        self.send_response(200)
+        self.send_response(404 if b"urn:creto:problem" in body else 200)
+        self.send_header("Creto-Level", "0")
         self.send_header("Content-Length", len(body))
         self.end_headers()
         self.wfile.write(body)
@@ -44,6 +45,14 @@ rotate=(validator rotate --home node0 --key other.key --pending pending)
 check 'new keys go to no other validator' fails_with 7 'another name' lied "$validator.name = \"bank\"" "${rotate[@]}"
 check 'an owner does not give its validator to them' fails_with 7 'owns this validator' \
     lied "$validator |= (.next_owner = .next_signer)" "${rotate[@]}"
+check 'nor does the operator on the word of the node' fails_with 0 'so that key signs' eval \
+    'lied . validator rotate --home node0 --key client.key --pending pending --timeout 1; true'
+rm -rf node0/keys/next pending
+shared=$(send group new --threshold 1 --member client.key | jq -r .group)
+jq -n --arg to "$group" '{mode: "independent", operations: [{op: "settings", settings: {epoch_rounds: 30}},
+    {op: "transfer", $to, amount: 1}]}' >mixed.json
+check 'a node does not choose the group that pays' fails_with 2 "add --as $shared" \
+    lied "(.operator // empty) = \"$shared\"" tx submit mixed.json --key client.key --pending pending
 
 # ---- committees ----
 trust() { rm -f trust.json && lied "$1" trust new --genesis genesis.json; }

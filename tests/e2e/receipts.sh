@@ -97,7 +97,7 @@ started+=($!)
 check 'a restarted node without a quorum has receipts' \
     wait_until 20 eval 'get 0 "/v1/transactions/$id/receipt" | verify - &>/dev/null'
 check 'but none of records' equal "$(status_of /v1/receipts/never)" 202
-check 'its export may be incomplete' contains "$(at export 2>&1 >/dev/null)" 'not ready'
+check 'its export may be incomplete' contains "$(at export 2>&1 >/dev/null)" 'is stale'
 check 'the page can be removed' equal "$(status_of /)" 404
 curl -sN "$(url 0)/v1/events" >stream &
 started+=($!)

@@ -45,7 +45,7 @@ cat >"$home/uploads.py" <<'END'
 import socket, sys
 def begin(count):
     s = socket.create_connection(("127.0.0.1", int(sys.argv[1])), timeout=20)
-    s.sendall(b"POST /v1/transactions HTTP/1.1\r\nHost: x\r\nContent-Type: application/octet-stream\r\n"
+    s.sendall(b"POST /v1/transactions HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/octet-stream\r\n"
               b"Content-Length: %d\r\n\r\n" % count + bytes(count - 1))
     return s
 def end(s): # bytes that are zero are no transaction: 400, if they are looked at

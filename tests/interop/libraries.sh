@@ -11,7 +11,10 @@ export NODES LIAR DEAD PHRASE OPENSSL PYTHONPATH=$home/site XDG_STATE_HOME=$home
 export GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$CRETO_ROOT/build/go
 export REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true
 at() { timeout 60 "$creto" "$@" --home "$home"; }
-example() { sed -n "/^\`\`\`$2\$/,/^\`\`\`/p" "$1/README.md" | sed "1d; \$d; s/:708/:${api_port%0}/g"; }
+example() { # example FOLDER LANGUAGE N: that program of the README
+    awk -v fence="\`\`\`$2" -v n="$3" '/^```/ {inside = $0 == fence && ++seen == n; next} inside' "$1/README.md" |
+        sed "s/\b708\([0-9]\)\b/${api_port%0}\1/g"
+}
 live() { works timeout 200 node "$js/test/live/$1.js"; }
 
 cd "$js" || exit 1
@@ -35,9 +38,12 @@ mkdir net && cd net && outer=$home home=$PWD || exit 1
 also_ended() { home=$outer; }
 must 'four nodes come up' up 4
 must 'with a trust file and a receipt' eval 'works at trust new && works at put first one --receipt first.r'
-example "$js" js >first.mjs
-check 'the README for JavaScript' contains "$(node first.mjs)" 'final signed by'
-check 'the README for Python' contains "$(example "$py" python | "$python")" 'final signed by'
+run_js() { example "$js" js "$1" >example.mjs && timeout 100 node example.mjs; }
+run_python() { example "$py" python "$1" | timeout 100 "$python"; }
+check 'the README for JavaScript' contains "$(run_js 1)" 'final signed by'
+check 'the README for Python' contains "$(run_python 1)" 'final signed by'
+for ((n = 2; n <= $(grep -cx '```js' "$js/README.md"); n++)); do check "JavaScript: program $n" works run_js $n; done
+for ((n = 2; n <= $(grep -cx '```python' "$py/README.md"); n++)); do check "Python: program $n" works run_python $n; done
 
 node "$js/test/live/liar.js" &
 started+=($!)

@@ -39,8 +39,8 @@ def run(program, *words, stdin=None, codes=(0,)):
 creto = functools.partial(run, "creto")
 
 
-def request(url, body=None, kind="application/json"):
-    headers = {"Content-Type": kind, "Prefer": "wait=20"}
+def request(url, body=None, kind="application/json", more=None):
+    headers = {"Content-Type": kind, "Prefer": "wait=20", **(more or {})}
     try:
         return json.load(OPENER.open(urllib.request.Request(url, body, headers), timeout=30))
     except urllib.error.HTTPError as refusal:

@@ -41,6 +41,14 @@ def gateway(op):
     return request(os.environ["GATEWAY"] + "/v1/transactions", sign_offline(op).read_bytes())["id"]
 
 
+@way(WAYS, "src/cli/gateway/signing.c")
+def gateway_with_a_key(op):
+    headers = {"Authorization": "Bearer " + Path("token").read_text().strip(), "Idempotency-Key": os.urandom(8).hex()}
+    answer = request(os.environ["SIGNING_GATEWAY"] + "/v1/operations", json.dumps(for_file(op)).encode(), more=headers)
+    expect(answer.get("status") == 403, op["op"] not in ("register", "transfer", "put", "delete", "check", "give"))
+    return None if answer.get("status") == 403 else answer["id"]
+
+
 @functools.cache
 def make_group(salt):
     answer = creto("group", "new", "--threshold", 1, "--member", "client.key", "--salt", f"{salt:032x}", "--json")

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each way reads an executed transaction, and compares it with what was sent."""
+import atexit
 import functools
 import json
+import os
+import subprocess
 from pathlib import Path
 
 from node import URL, creto, expect, expect_shown, javascript, request, run, way
@@ -69,6 +72,24 @@ def receipt(tx):
     expect_shown(text, tx.op)
     expect("WITHOUT EFFECT" in text, not tx.effects)
     expect(json.loads(verify("--json"))["operations"], tx.effects)
+
+
+@functools.cache
+def follow_in_c():
+    """Returns the process, and what it has proven so far."""
+    program = Path(os.environ["CRETO_BIN_DIR"], "follow")
+    process = subprocess.Popen([program, URL, "trust.json", "result=all", "0.0"], text=True, stdout=subprocess.PIPE)
+    atexit.register(process.kill)
+    return process, {}
+
+
+@way(WAYS, "src/client/verify.c")
+def library_for_c(tx):
+    process, proven = follow_in_c()
+    while tx.id not in proven:
+        receipt = json.loads(process.stdout.readline().partition(" ")[2])
+        proven[receipt["id"]] = receipt
+    expect(proven[tx.id]["operations"], tx.effects)
 
 
 @way(WAYS, "clients/js")

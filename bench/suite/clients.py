@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """What clients get from nodes with TLS and tokens."""
+import json
 import os
 import re
 import resource
 import signal
+import sys
 import time
 from collections.abc import Iterator
 from contextlib import chdir, contextmanager
@@ -11,8 +13,8 @@ from pathlib import Path
 from threading import Timer
 from typing import Any
 
-from .experiment import SECONDS, Rows, experiment, require, run, run_json, wait_for
-from .network import API_PORT, Link, Servers, fetch, memory_of
+from .experiment import ROOT, SECONDS, Rows, experiment, require, run, run_json, wait_for
+from .network import API_PORT, Servers, fetch, memory_of
 
 TLS_PORT, GATEWAY = 7443, "127.0.0.1:7090"
 TLS_URLS = [f"https://127.0.0.1:{TLS_PORT + n}#node{n}" for n in range(4)]
@@ -44,18 +46,31 @@ def load(urls: list[str], transport: str, options: str) -> Any:
                     + options)[0]
 
 
-@experiment("A distant node", "connection", on_request=True, runs=(1, 3))
-def distance() -> Rows:
-    """The C client asks a lone validator for its status over HTTP/3, with a round trip of 24 ms. Times are medians of
-    40, and count from the call."""
-    link = Link()
-    link.set(12)
-    with tls_network(1, CRETO_API_TLS=f"0.0.0.0:{TLS_PORT}"):
-        tokens = Path("client.tokens")
-        tokens.write_text(tokens.read_text().replace("https://127.0.0.1", f"https://{link.HOST}"))
-        result = run_json(f"../bin/pool_bench http3 https://{link.HOST}:{TLS_PORT}#node0")[0]
-    for row, kind in ("new", "new"), ("resumed", "resumed"), ("pooled", "warm"):
-        yield row, {"sent, ms": result[kind]["sent_us"] / 1000, "answered, ms": result[kind]["done_us"] / 1000}
+@experiment("Followers at a gateway", "1,000 followers of", on_request=True, runs=(3, 5))
+def gateway_followers() -> Rows:
+    """A client sends 20 transactions/s through a gateway to four validators for 15 s, first alone and then beside
+    1,000 followers that wait there. These stand for other machines, so they run at the lowest priority. Each of them
+    must get an event."""
+    _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    writes = f"../bin/creto bench --json --api http://{GATEWAY} --rate 20 --seconds 15"
+    for row, query in ("their own prefixes", "prefix=own/{}/"), ("all transactions", "result=ok"):
+        with tls_network(), Servers() as servers:
+            servers.start("gateway", f"../bin/creto gateway --home . {CREDENTIALS} --listen {GATEWAY}")
+            wait_for("the gateway is ready", lambda: fetch(f"http://{GATEWAY}/readyz"))
+            alone = run_json(writes)[0]["latency_ms"]
+            servers.start("followers", f"nice -n 19 {sys.executable} {ROOT}/bench/suite/long_polls.py "
+                          f"{GATEWAY.split(':')[1]} 1000 {query}")
+            wait_for("the followers wait", lambda: "waiting" in servers.log("followers"))
+            beside = run_json(writes)[0]["latency_ms"]
+            Path("puts").write_text(json.dumps([{"op": "put", "key": f"own/{n}/", "value": ""} for n in range(1000)]))
+            run(f"../bin/creto tx submit puts --key client.key --pending pending --api http://{GATEWAY}")
+            time.sleep(10)
+            servers.processes["followers"].terminate()
+            servers.processes["followers"].wait()
+            require("served=1000 failed=0" in servers.log("followers"), servers.log("followers"))
+            yield row, {"p99 alone, ms": alone["p99"], "p99 beside them, ms": beside["p99"],
+                        **{f"{name} against alone, %": 100 * beside[name] / alone[name] for name in ("p50", "p99")}}
 
 
 @experiment("Failover", "the node is", on_request=True)

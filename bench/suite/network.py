@@ -261,7 +261,7 @@ class Link:
         self.passed = self.dropped = 0
         self.set()
 
-    def set(self, delay_ms: int = 0, jitter_ms: int = 0, loss_percent: int = 0, megabits: int = 0,
+    def set(self, delay_ms: float = 0, jitter_ms: int = 0, loss_percent: int = 0, megabits: int = 0,
             side: int = 0) -> float:
         """Returns the percentage of packets that were dropped since the last call."""
         assert self.process.stdin and self.process.stdout

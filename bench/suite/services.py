@@ -3,13 +3,13 @@
 import random
 import signal
 import time
-from contextlib import chdir
 from datetime import datetime
 from pathlib import Path
 from statistics import median
 
-from .experiment import FULL, Failed, Rows, Unavailable, experiment, ms_since, require, run, run_json, wait_for
-from .network import Node, network
+from .clients import TLS_PORT, TLS_URLS, TRANSPORTS, tls_network
+from .experiment import FULL, Failed, Figures, Rows, Unavailable, experiment, ms_since, require, run, run_json, wait_for
+from .network import Link, Node, network
 
 
 @experiment("Detection", runs=(5, 50))
@@ -92,20 +92,29 @@ def sync() -> Rows:
             net.nodes.append(last)
 
 
+def time_pool(transport: str, urls: str) -> Figures:
+    result = run_json(f"../bin/pool_bench {transport} {urls}")[0]
+    new, resumed, warm = result["new"], result["resumed"], result["warm"]
+    return {"new, µs": new["sent_us"], "resumed, µs": resumed["sent_us"], "pooled, µs": warm["sent_us"],
+            "busy, µs": result["busy"]["sent_us"], "sent sooner, times": new["sent_us"] / warm["sent_us"],
+            "answered sooner, times": new["done_us"] / warm["done_us"]}
+
+
 @experiment("Pool", "transport")
 def pool() -> Rows:
-    """The C client asks a node on this machine for its status, with a token. Times are medians of 40, from the call
-    until the request is **sent**. Each request follows a pause of 45 ms; *busy* ones follow each other at once on
-    the pooled connection. The last column compares the times until the answer."""
-    run("bin/creto localnet up --tls --home net")
-    urls = ",".join(f"https://127.0.0.1:{7443 + n}#node{n}" for n in range(4))
-    for name, transport in ("TLS", "tcp"), ("HTTP/3", "http3"):
-        with chdir("net"):
-            result = run_json(f"../bin/pool_bench {transport} {urls}")[0]
-        new, resumed, warm = result["new"], result["resumed"], result["warm"]
-        yield name, {"new, µs": new["sent_us"], "resumed, µs": resumed["sent_us"], "pooled, µs": warm["sent_us"],
-                     "busy, µs": result["busy"]["sent_us"], "sent sooner, times": new["sent_us"] / warm["sent_us"],
-                     "answered sooner, times": new["done_us"] / warm["done_us"]}
+    """The C client asks a node for its status, with a token: on the loopback, and over a link with a round trip of
+    25 ms. Times are medians of 40, from the call until it has a connection and the request is **sent**. Each request
+    follows a pause of 45 ms; *busy* ones follow each other at once on the pooled connection. The last column compares
+    the times until the answer."""
+    with tls_network():
+        for name, transport in TRANSPORTS.items():
+            yield name, time_pool(transport, ",".join(TLS_URLS))
+    link = Link()
+    link.set(12.5)
+    with tls_network(1, CRETO_API_TLS=f"0.0.0.0:{TLS_PORT}"):
+        tokens = Path("client.tokens")
+        tokens.write_text(tokens.read_text().replace("https://127.0.0.1", f"https://{link.HOST}"))
+        yield "HTTP/3, 25 ms", time_pool("http3", f"https://{link.HOST}:{TLS_PORT}#node0")
 
 
 @experiment("Receipts", "validators", runs=(2, 5))

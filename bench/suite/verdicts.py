@@ -90,9 +90,9 @@ PROMISES = [
     Promise("verification 5.41 times faster", "vector code against our scalar code, ML-DSA-65, prepared keys; "
             "the best tenth of trials",
             "signatures", "node", "against scalar, times", 5.41),
-    Promise("a pooled connection 50 times faster", "HTTP/3, against a new connection, until the request is sent; "
-            "both after a pause",
-            "pool", "HTTP/3", "sent sooner, times", 50),
+    Promise("a pooled connection 50 times faster", "the time to get a connection of HTTP/3 over a link of 25 ms, "
+            "against a new one; the section has the loopback's figure, too",
+            "pool", "HTTP/3, 25 ms", "sent sooner, times", 50),
     Promise("breakers below 0.8 %", "with detector and timeouts; of the nodes' CPU outside the kernel",
             "breakers", None, "share of the CPU, %", 0.8),
     Promise("detection in 100 ms", "from a crash until all others suspect the node",

@@ -76,5 +76,6 @@ must 'one of four nodes of another chain is cut off' make_main_chain
 
 has_no_fault() { [ -z "$1" ] || { echo "      $1"; false; }; }
 node --max-semi-space-size=2 "$CRETO_ROOT/tests/interop/rules/main.mjs" "$@" >cells &
+trap 'kill $!; exit 143' INT TERM # it ends its own children, which SIGKILL would not let it do
 check 'all cells have run' wait $!
 while IFS=$'\t' read -r name fault; do check "$name" has_no_fault "$fault"; done < <(sort cells)

@@ -142,8 +142,8 @@ const char *cr_outcome_of_absence(struct cr_request *request);
 
 /* The first one with this name, in upper or lower case. Its value is NULL if there is none. */
 struct cr_pair cr_request_find(struct cr_request *request, enum cr_pairs which, const char *name);
-/* The key of a record: the parameter `key`, which no proxy rewrites, or else what follows `prefix` in
- * the path. False: it does not have 1 to 256 bytes. */
+/* The key of a record: the parameter `key`, which no proxy rewrites, or else what follows `prefix`
+ * in the path. False: it does not have 1 to 256 bytes. */
 bool cr_param_key(struct cr_request *request, const char *prefix, struct cr_state_value *out);
 #define CR_KEY_FORM "a key has 1 to 256 bytes, percent-encoded"
 /* The id that follows `prefix` in the path. False: it is not 64 hexadecimal digits. */

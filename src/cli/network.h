@@ -15,8 +15,9 @@ struct cr_urls {
     uint32_t count;
     char list[CR_VALIDATORS_MAX][CR_URL_BYTES_MAX]; /* as the user wrote them */
 };
-/* For commands that ask node by node: sets the favourite to one that is ready, if there is one: a node that is cut
- * off or catches up has an old state. Only the first call asks. Errors as for cr_ask_json. */
+/* For commands that ask node by node: sets the favourite to one that is ready, if there is one: a
+ * node that is cut off or catches up has an old state. Only the first call asks. Errors as for
+ * cr_ask_json. */
 CR_MUST_CHECK enum cr_err cr_network_prefer_ready(struct cr_urls *urls, char why[CR_WHY_BYTES]);
 /* Prints that of a call, unless it is empty or was the last one. */
 void cr_network_warn(const char *warning);

@@ -104,8 +104,8 @@ static bool is_not_before(const json_t *status, const struct cr_client_chain *le
     return cr_client_valid_until(&chain) >= cr_client_valid_until(least);
 }
 
-/* The newest status that more than a third of the stake has reached. No liar can raise it, nor lower
- * it if two thirds have answered. */
+/* The newest status that more than a third of the stake has reached. No liar can raise it, nor
+ * lower it if two thirds have answered. */
 static struct witness *find_agreed_status(const struct asking *a, uint32_t thirds_answered)
 {
     const struct cr_pool *pool = &a->call.client->pool;

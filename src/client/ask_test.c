@@ -67,9 +67,9 @@ static void without_a_genesis_two_nodes_name_the_chain(void **state)
 {
     (void)state;
     start(false, CR_TRANSPORT_TCP);
-    strcpy(add(0, RECORD("k", "foreign"))->chain, "b");
-    strcpy(add(1, RECORD("k", "ours"))->chain, "a");
-    strcpy(add(2, RECORD("k", "ours"))->chain, "a");
+    add(0, RECORD("k", "foreign"))->chain[0] = 'b';
+    add(1, RECORD("k", "ours"))->chain[0] = 'a';
+    add(2, RECORD("k", "ours"))->chain[0] = 'a';
     expect_body(get("/v1/state/k"), RECORD("k", "ours"), false);
     const uint64_t requests = pool->stats.requests;
     (void)get("/v1/state/k");

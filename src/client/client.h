@@ -63,8 +63,8 @@ enum cr_err cr_client_open(const struct cr_client_options *options, struct cr_cl
 /* Calls under way end as CR_OUTCOME_OPEN. All calls must still be freed. NULL is allowed. */
 void cr_client_close(struct cr_client *client);
 
-/* "https://HOST:PORT" or "http://HOST:PORT", perhaps with a path. With "#NAME" at its end you say which validator it
- * is. CR_ERR_EXISTS: the client has it already. */
+/* "https://HOST:PORT" or "http://HOST:PORT", perhaps with a path. With "#NAME" at its end you say
+ * which validator it is. CR_ERR_EXISTS: the client has it already. */
 enum cr_err cr_client_add_node(struct cr_client *client, const char *url);
 /* Its calls go on at the other nodes. */
 enum cr_err cr_client_remove_node(struct cr_client *client, const char *url);
@@ -96,19 +96,20 @@ enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_term
  * execute at most once, in any order. It copies them. `timeout_ms` 0: no limit. */
 enum cr_err cr_client_submit(struct cr_client *client, const struct cr_bytes *transactions,
                              uint32_t count, uint32_t timeout_ms, struct cr_call **out);
-/* `path` is escaped, as in "/v1/state/a%20b" or "/v1/transactions/ID/receipt". A node is passed over
- * if it is stale, or its answer is about something else. Look at cr_call_warning afterwards. */
+/* `path` is escaped, as in "/v1/state/a%20b" or "/v1/transactions/ID/receipt". A node is passed
+ * over if it is stale, or its answer is about something else. Look at cr_call_warning
+ * afterwards. */
 enum cr_err cr_client_get(struct cr_client *client, const char *path, uint32_t timeout_ms,
                           struct cr_call **out);
 
-/* Follows the events that pass `filter`, such as "prefix=invoice/&type=put", which is escaped and may be
- * empty. `after` is the id of an event, "0.0" for all, or NULL: then the call first finds the
- * present, and is done without events. It is done within some seconds, with or without events; read
- * them by cr_call_event, and go on by cr_call_follow_on. CR_ERR_MALFORMED: a wrong argument.
+/* Follows the events that pass `filter`, such as "prefix=invoice/&type=put", which is escaped and
+ * may be empty. `after` is the id of an event, "0.0" for all, or NULL: then the call first finds
+ * the present, and is done without events. It is done within some seconds, with or without events;
+ * read them by cr_call_event, and go on by cr_call_follow_on. CR_ERR_MALFORMED: a wrong argument.
  *
- * cr_call_wait then returns CR_ERR_UNAVAILABLE while no node serves events: go on all the same. Other
- * errors last. CR_ERR_MISMATCH: a recovery has come since `after`. CR_ERR_NOT_FOUND: the nodes have
- * pruned the next event. CR_ERR_MALFORMED: they refuse the filter. */
+ * cr_call_wait then returns CR_ERR_UNAVAILABLE while no node serves events: go on all the same.
+ * Other errors last. CR_ERR_MISMATCH: a recovery has come since `after`. CR_ERR_NOT_FOUND: the
+ * nodes have pruned the next event. CR_ERR_MALFORMED: they refuse the filter. */
 enum cr_err cr_client_follow(struct cr_client *client, const char *filter, const char *after,
                              struct cr_call **out);
 
@@ -164,8 +165,8 @@ void cr_call_follow_on(struct cr_call *call);
 int cr_call_status(const struct cr_call *call);
 const uint8_t *cr_call_body(const struct cr_call *call, size_t *count);
 const char *cr_call_error(const struct cr_call *call);
-/* Empty, or why a read or its events may be old or wrong: only a stale node has answered, or too few
- * have confirmed it. */
+/* Empty, or why a read or its events may be old or wrong: only a stale node has answered, or too
+ * few have confirmed it. */
 const char *cr_call_warning(const struct cr_call *call);
 /* Cancels it if it is not done. Its transactions may still execute. NULL is allowed. */
 void cr_call_free(struct cr_call *call);
@@ -177,15 +178,15 @@ struct cr_receipt_query {
         const uint8_t *bytes;
         size_t count;
     } receipt, transaction; /* the second is needed only above 45,000 bytes */
-    /* Words as for `creto-verify --expect`, such as "amount=1050", and then NULL. Without this list a
-     * receipt of a rejection passes, too. */
+    /* Words as for `creto-verify --expect`, such as "amount=1050", and then NULL. Without this list
+     * a receipt of a rejection passes, too. */
     const char *const *expected;
     bool is_strict; /* refuses retired signers */
 };
-/* Checks a receipt against `trust_file`, without the network. If `proven` is not NULL, it gets the JSON
- * of `creto-verify --json`, which the caller frees. CR_ERR_SIGNATURE: the receipt is false.
- * CR_ERR_MISMATCH: it proves something else. CR_ERR_UNAVAILABLE: the trust file does not show a quorum.
- * CR_ERR_CONFIG: an argument is missing or wrong. */
+/* Checks a receipt against `trust_file`, without the network. If `proven` is not NULL, it gets the
+ * JSON of `creto-verify --json`, which the caller frees. CR_ERR_SIGNATURE: the receipt is false.
+ * CR_ERR_MISMATCH: it proves something else. CR_ERR_UNAVAILABLE: the trust file does not show a
+ * quorum. CR_ERR_CONFIG: an argument is missing or wrong. */
 enum cr_err cr_client_verify(struct cr_client *client, const struct cr_receipt_query *query,
                              char **proven, char why[CR_WHY_BYTES]);
 

@@ -39,8 +39,8 @@ struct cr_credentials {
 /* *out is all zero before. Free it also after an error. */
 CR_MUST_CHECK enum cr_err cr_credentials_load(const struct cr_client_options *options,
                                               struct cr_credentials *out, char why[CR_WHY_BYTES]);
-/* Call it about once a second. CR_ERR_NOT_FOUND: no file has changed. After another error, what that
- * file said before stays. */
+/* Call it about once a second. CR_ERR_NOT_FOUND: no file has changed. After another error, what
+ * that file said before stays. */
 CR_MUST_CHECK enum cr_err cr_credentials_renew(struct cr_credentials *credentials,
                                                char why[CR_WHY_BYTES]);
 void cr_credentials_free(struct cr_credentials *credentials);

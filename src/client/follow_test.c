@@ -35,7 +35,7 @@ static void expect(const char *ids, const char *position, bool is_warned)
     char seen[200] = "", *at = seen, id[CR_EVENT_ID_TEXT_BYTES];
     struct cr_event event;
     for (uint32_t i = 0; cr_call_event(call, i, &event); i++)
-        at = stpcpy(stpcpy(at, event.id), " ");
+        at += snprintf(at, (size_t)(seen + sizeof seen - at), "%s ", event.id);
     assert_int_equal(call->err, CR_OK);
     assert_string_equal(seen, ids);
     assert_true(cr_call_position(call, id));

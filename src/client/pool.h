@@ -4,7 +4,8 @@
  *
  *   pool.c      nodes: their health, which one to choose, and the timer that drives the rest
  *   links.c     connections: which protocol, and how many
- *   attempts.c  requests and their replies */
+ *   attempts.c  requests and their replies
+ *   standing.c  what the word of a node counts for */
 #ifndef CR_CLIENT_POOL_H
 #define CR_CLIENT_POOL_H
 
@@ -149,14 +150,17 @@ void cr_pool_remove(struct cr_pool *pool, uint32_t index);
  * CR_NO_NODE the less loaded of two random ones. CR_NO_NODE: all are excluded. */
 uint32_t cr_pool_choose(struct cr_pool *pool, const struct cr_authors *excluded,
                         uint32_t preferred);
+
+/* ---- standing.c ---- */
 bool cr_pool_is_ready(const struct cr_pool_node *node);
 uint32_t cr_pool_count(const struct cr_pool *pool); /* of its nodes */
 /* It hangs or is slow, so others come first until it answers. */
 void cr_pool_suspect(struct cr_pool_node *node);
-/* 1 if these seats have more than a third of the stake, 2 with more than two thirds; else 0. Without a
- * genesis each node is a seat, and all have the same stake. */
+/* 1 if these seats have more than a third of the stake, 2 with more than two thirds; else 0.
+ * Without a genesis each node is a seat, and all have the same stake. */
 uint32_t cr_pool_thirds(const struct cr_pool *pool, const struct cr_authors *seats);
-/* The right chain is that of the genesis or the trust file, or else the one that most nodes name. */
+/* The right chain is that of the genesis or the trust file, or else the one that most nodes
+ * name. */
 bool cr_pool_is_of_another_chain(const struct cr_pool_node *node);
 /* False: of three or more nodes, only this one has named its chain so far. */
 bool cr_pool_has_confirmed_chain(const struct cr_pool_node *node);
@@ -169,7 +173,8 @@ bool cr_pool_suffices(const struct cr_pool *pool, bool for_now);
 void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt);
 /* `ended` is not called. `is_late` counts against the node. */
 void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late);
-/* Whether a long answer is on its way. A copy from another node would only share the link with it. */
+/* Whether a long answer is on its way. A copy from another node would only share the link with
+ * it. */
 bool cr_attempt_is_arriving(const struct cr_attempt *attempt);
 /* The rest is for links.c. False: the connection takes none. */
 bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn);

@@ -57,8 +57,8 @@ static bool write_authorization(const char *user, size_t count, struct cr_proxy 
     if (count >= sizeof plain) return false;
     (void)snprintf(plain, sizeof plain, "%.*s", (int)count, user);
     const size_t plain_count = cr_http_unescape(plain, false);
-    (void)EVP_EncodeBlock((uint8_t *)stpcpy(out->authorization, "Basic "), (uint8_t *)plain,
-                          (int)plain_count);
+    const int at = snprintf(out->authorization, sizeof out->authorization, "Basic ");
+    (void)EVP_EncodeBlock((uint8_t *)out->authorization + at, (uint8_t *)plain, (int)plain_count);
     return true;
 }
 

@@ -12,8 +12,8 @@ struct cr_proxy {
     char authorization[360]; /* the value of Proxy-Authorization; may be empty */
 };
 
-/* `address` and `exceptions` are the values of the two variables, or NULL. False: the node needs the
- * proxy, and `address` is not "[http://][USER:PASSWORD@]HOST[:PORT]". */
+/* `address` and `exceptions` are the values of the two variables, or NULL. False: the node needs
+ * the proxy, and `address` is not "[http://][USER:PASSWORD@]HOST[:PORT]". */
 CR_MUST_CHECK bool cr_proxy_choose(const struct cr_url *node, const char *address,
                                    const char *exceptions, struct cr_proxy *out);
 

@@ -31,8 +31,8 @@ void cr_http_head_free(struct cr_http_head *head);
 bool cr_http_head_next(const struct cr_http_head *head, struct cr_http_field *field);
 /* The first value with this name, in upper or lower case, or NULL. */
 const char *cr_http_head_find(const struct cr_http_head *head, const char *name);
-/* Whether the value of Host is an address, or one of these names: "localhost, a.example". A web page
- * that makes its own name mean this machine sends that name. A request without one passes. */
+/* Whether the value of Host is an address, or one of these names: "localhost, a.example". A web
+ * page that makes its own name mean this machine sends that name. A request without one passes. */
 bool cr_http_head_is_for(const struct cr_http_head *head, const char *names);
 
 #endif

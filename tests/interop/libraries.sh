@@ -43,7 +43,9 @@ run_python() { example "$py" python "$1" | timeout 100 "$python"; }
 check 'the README for JavaScript' contains "$(run_js 1)" 'final signed by'
 check 'the README for Python' contains "$(run_python 1)" 'final signed by'
 for ((n = 2; n <= $(grep -cx '```js' "$js/README.md"); n++)); do check "JavaScript: program $n" works run_js $n; done
-for ((n = 2; n <= $(grep -cx '```python' "$py/README.md"); n++)); do check "Python: program $n" works run_python $n; done
+for ((n = 2; n <= $(grep -cx '```python' "$py/README.md"); n++)); do
+    check "Python: program $n" works run_python $n
+done
 
 node "$js/test/live/liar.js" &
 started+=($!)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* followers.c: GET /v1/events. A follower's page comes from the nodes, but the follower never waits
- * there. One call watches all events, and wakes the followers that an event may concern. These ask a
- * few at a time, so that they leave connections and processors to payments. */
+ * there. One call watches all events, and wakes the followers that an event may concern. These ask
+ * a few at a time, so that they leave connections and processors to payments. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -103,8 +103,8 @@ static bool names_account(const struct cr_event_filter *filter, const char *text
     return filter->accounts_count == 0 || !text;
 }
 
-/* It errs towards true. An error the other way would delay an event, and lose none: every page comes
- * from the nodes. `text` is the event as JSON. */
+/* It errs towards true. An error the other way would delay an event, and lose none: every page
+ * comes from the nodes. `text` is the event as JSON. */
 static bool may_concern(const struct cr_event_filter *filter, const json_t *event, const char *text)
 {
     const char *type = cr_client_text(event, "event");

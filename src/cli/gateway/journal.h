@@ -15,8 +15,8 @@ const char *cr_journal_open(const char *path, struct cr_journal **out);
 void cr_journal_close(struct cr_journal *journal); /* NULL is allowed */
 /* *entry is NULL if there is none. The caller owns it. */
 const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *key, json_t **entry);
-/* Stores `next` durably if the key still has the entry `old`, which is NULL for none. Else it fails,
- * and changes nothing. */
+/* Stores `next` durably if the key still has the entry `old`, which is NULL for none. Else it
+ * fails, and changes nothing. */
 const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash *key,
                                const json_t *old, const json_t *next);
 

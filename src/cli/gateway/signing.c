@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* signing.c: POST /v1/operations. An Idempotency-Key leads to one transaction, which is in the journal
- * before any node sees it. A repeated request sends the same bytes, or gets the stored outcome. Only
- * a transaction that has expired is replaced. */
+/* signing.c: POST /v1/operations. An Idempotency-Key leads to one transaction, which is in the
+ * journal before any node sees it. A repeated request sends the same bytes, or gets the stored
+ * outcome. Only a transaction that has expired is replaced. */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -257,9 +257,9 @@ static bool read_entry(struct cr_forward *forward)
         return false;
     }
     if (!s->entry || has_hash(s->entry, "request", &s->request)) return true;
-    cr_gateway_refuse(
-        forward, 422, "key-reused",
-        "this Idempotency-Key was used for other operations, or another account; nothing was done now");
+    cr_gateway_refuse(forward, 422, "key-reused",
+                      "this Idempotency-Key was used for other operations, or another account; "
+                      "nothing was done now");
     return false;
 }
 

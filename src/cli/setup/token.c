@@ -175,7 +175,8 @@ static int run_token_remove(const struct cr_command *command, int words, char **
 const struct cr_command cr_token_commands[] = {
     {"token new", "NAME", run_token_new,
      "Make a token for a client of this node, and print it once",
-     "  $ creto token new billing --right write\n\nThe node keeps only its hash, and notices the change by itself.\n",
+     "  $ creto token new billing --right write\n\n"
+     "The node keeps only its hash, and notices the change by itself.\n",
      NULL},
     {"token list", "", run_token_list, "List the names and rights of the tokens",
      "  $ creto token list\n", NULL},

@@ -41,7 +41,8 @@ int cr_tx_report(const struct cr_tx_report *report);
 void cr_tx_explain(const char *label);
 /* A line for each operation of a result that has failed. */
 void cr_tx_print_operations(const json_t *item);
-/* Of a final transaction: says how many independent operations have failed. Returns the exit code. */
+/* Of a final transaction: says how many independent operations have failed. Returns the exit
+ * code. */
 int cr_tx_judge_operations(const json_t *item, bool is_strict);
 /* CR_RESULT_OK also for a label that this program does not know. */
 enum cr_result cr_tx_result_named(const char *label);

@@ -263,7 +263,8 @@ static bool is_operator(const struct cr_hash *account)
 }
 
 /* The node can read the new key, so its word alone must not make that key the owner. The operator
- * account may name any owner, so the old key signs in its place: then the ledger checks the claim. */
+ * account may name any owner, so the old key signs in its place: then the ledger checks the
+ * claim. */
 static int complete_rotation(json_t *op, struct cr_urls *urls, const struct cr_hash *sender)
 {
     (void)urls;

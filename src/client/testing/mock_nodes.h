@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* mock_nodes.h: nodes that serve TCP and HTTP/3 on the client's own loop. Each has a seat of stake 1. */
+/* mock_nodes.h: nodes that serve TCP and HTTP/3 on the client's own loop. Each has a seat of stake
+ * 1. */
 #ifndef CR_CLIENT_TESTING_MOCK_NODES_H
 #define CR_CLIENT_TESTING_MOCK_NODES_H
 

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* standing.c: what the word of a node counts for, by its health, its stake and its chain. */
+#include <string.h>
+
+#include "client/pool.h"
+
+void cr_pool_suspect(struct cr_pool_node *node)
+{
+    node->is_suspected = true;
+    node->suspected_us = node->pool->loop.now_us;
+}
+
+bool cr_pool_is_ready(const struct cr_pool_node *node)
+{
+    return node->is_ready && !node->is_down && !node->is_suspected &&
+           node->level < CR_LEVEL_READ_ONLY;
+}
+
+uint32_t cr_pool_count(const struct cr_pool *pool)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < pool->nodes_end; i++)
+        count += pool->nodes[i] != NULL;
+    return count;
+}
+
+static uint64_t stake_of(const struct cr_pool *pool, const struct cr_authors *seats)
+{
+    const struct cr_credentials *known = &pool->credentials;
+    uint64_t stake = known->seats ? 0 : cr_authors_count(seats);
+    for (uint32_t seat = 0; seat < known->seats_count; seat++)
+        if (cr_authors_has(seats, seat)) stake += known->seats[seat].stake;
+    return stake;
+}
+
+static uint64_t total_stake_of(const struct cr_pool *pool)
+{
+    /* Agreement takes two nodes at least. */
+    return pool->credentials.seats ? pool->credentials.stake_total : cr_max(cr_pool_count(pool), 3);
+}
+
+uint32_t cr_pool_thirds(const struct cr_pool *pool, const struct cr_authors *seats)
+{
+    const uint64_t stake = stake_of(pool, seats), third = total_stake_of(pool) / 3;
+    return stake > 2 * third ? 2 : stake > third;
+}
+
+bool cr_pool_suffices(const struct cr_pool *pool, bool for_now)
+{
+    const struct cr_credentials *known = &pool->credentials;
+    struct cr_authors seats = {0};
+    uint64_t unnamed = 0, largest = 0;
+    for (uint32_t seat = 0; seat < known->seats_count; seat++)
+        largest = cr_max(largest, known->seats[seat].stake);
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        const struct cr_pool_node *node = pool->nodes[i];
+        if (!node || (for_now && !cr_pool_is_ready(node))) continue;
+        if (!pool->options.agree) return true;
+        const uint32_t seat = for_now ? node->probed_seat : node->named_seat;
+        if (seat != CR_NO_SEAT)
+            cr_authors_add(&seats, seat);
+        else if (!for_now)
+            unnamed += largest;
+        if (unnamed + stake_of(pool, &seats) > total_stake_of(pool) / 3) return true;
+    }
+    return false;
+}
+
+static uint32_t count_chain(const struct cr_pool *pool, const char *chain)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < pool->nodes_end; i++)
+        count += pool->nodes[i] && chain[0] && strcmp(pool->nodes[i]->chain, chain) == 0;
+    return count;
+}
+
+bool cr_pool_is_of_another_chain(const struct cr_pool_node *node)
+{
+    const struct cr_pool *pool = node->pool;
+    if (!node->chain[0]) return false;
+    if (pool->credentials.chain[0]) return strcmp(node->chain, pool->credentials.chain) != 0;
+    const uint32_t own = count_chain(pool, node->chain);
+    for (uint32_t i = 0; i < pool->nodes_end && 2 * own < pool->nodes_end; i++)
+        if (pool->nodes[i] && count_chain(pool, pool->nodes[i]->chain) > own) return true;
+    return false;
+}
+
+bool cr_pool_has_confirmed_chain(const struct cr_pool_node *node)
+{
+    const struct cr_pool *pool = node->pool;
+    if (pool->credentials.chain[0] || !node->chain[0] || cr_pool_count(pool) < 3 ||
+        count_chain(pool, node->chain) > 1)
+        return true;
+    /* If all others have failed, it must not cost each request their timeouts. */
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        const struct cr_pool_node *other = pool->nodes[i];
+        if (other && other != node && !other->is_down && !other->is_suspected) return false;
+    }
+    return true;
+}

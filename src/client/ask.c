@@ -27,6 +27,7 @@ struct asking {
     struct cr_subject subject;
     enum cr_worth worth; /* of call.reply, while that is a failure */
     STAILQ_HEAD(, witness) witnesses;
+    struct cr_authors doubters; /* current nodes that know no outcome of the transaction */
     uint32_t round;
     char *path;
     char copies[];
@@ -73,9 +74,18 @@ static void adopt(struct asking *a, struct witness *w)
     a->call.err = CR_OK;
     a->worth = CR_WORTH_USEFUL;
     if (a->call.reply.status >= 300) cr_call_explain(&a->call, &a->call.reply, w->json);
+    if (client->pool.options.agree && !a->question.is_pinned && cr_subject_varies(&a->subject))
+        cr_call_warn(&a->call, a->call.reply.node, "is not confirmed: nodes differ in this answer");
     if (w->is_stale && !a->subject.is_of_node)
         cr_call_warn_stale(&a->call, a->call.reply.node, cr_pool_reply_staleness(&a->call.reply));
     if (!client->pool.options.keeps_warm) client->favourite = a->call.reply.node;
+}
+
+/* The one at which further pages would be read. */
+static uint64_t commit_of(const struct witness *w)
+{
+    const char *next = cr_client_text(w->json, "next");
+    return next[0] ? strtoull(next, NULL, 10) : cr_client_number(w->json, "commit_index");
 }
 
 /* Of the witnesses with the same answer, the one with the newest commit: a liar could choose an old
@@ -89,42 +99,91 @@ static struct witness *find_agreed(const struct asking *a, const struct witness 
             w->reply.status != of->reply.status || !cr_subject_same(&a->subject, w->json, of->json))
             continue;
         cr_authors_add(&seats, w->reply.seat);
-        if (!newest || cr_client_number(w->json, "commit_index") >
-                           cr_client_number(newest->json, "commit_index"))
-            newest = w;
+        if (!newest || commit_of(w) > commit_of(newest)) newest = w;
     }
     return cr_pool_thirds(&a->call.client->pool, &seats) >= 1 ? newest : NULL;
 }
 
-static bool is_not_before(const json_t *status, const struct cr_client_chain *least)
+/* ---- the status, on which a transaction is built ----
+ * A height that is too low lets it expire. With one that is too high the nodes refuse it, and a
+ * liar can submit it later, when the caller has paid again. */
+
+/* False: it does not count. */
+static bool read_status(const struct asking *a, const struct witness *w,
+                        struct cr_client_chain *out)
 {
-    struct cr_client_chain chain;
-    if (!cr_client_chain_read(status, &chain)) return false;
-    if (chain.era != least->era) return chain.era > least->era;
-    return cr_client_valid_until(&chain) >= cr_client_valid_until(least);
+    const bool agrees = a->call.client->pool.options.agree;
+    return (agrees ? w->reply.seat != CR_NO_SEAT : !w->is_stale) && node_of(a, w) &&
+           cr_client_chain_read(w->json, out);
 }
 
-/* The newest status that more than a third of the stake has reached. No liar can raise it, nor
- * lower it if two thirds have answered. */
-static struct witness *find_agreed_status(const struct asking *a, uint32_t thirds_answered)
+static bool has_reached(const struct cr_client_chain *chain, const struct cr_client_chain *least)
+{
+    return chain->era != least->era ? chain->era > least->era
+                                    : chain->commit_index >= least->commit_index;
+}
+
+/* Whether a transaction that is built on `status` keeps half of its life at the height of
+ * `other`. */
+static bool is_near(const struct cr_client_chain *status, const struct cr_client_chain *other)
+{
+    const uint64_t life = cr_client_fit_ttl(status, CR_TTL_PRESET);
+    return status->era >= other->era && status->commit_index + life / 2 >= other->commit_index;
+}
+
+/* As cr_pool_thirds. Without `agree` two nodes count as a third, and three as two thirds. */
+static uint32_t thirds_of(const struct cr_pool *pool, const struct cr_authors *voters)
+{
+    return pool->options.agree ? cr_pool_thirds(pool, voters)
+                               : cr_max32(cr_authors_count(voters), 1) - 1;
+}
+
+/* The newest status that more than a third have reached, with the same terms: no liar can raise it.
+ * `is_enough`: nor has one lowered it much, because all are near it or two thirds have answered. */
+static struct witness *find_agreed_status(const struct asking *a, bool *is_enough)
 {
     const struct cr_pool *pool = &a->call.client->pool;
-    struct cr_client_chain chain;
-    struct cr_authors answered = {0};
+    struct cr_client_chain own, other, newest = {0};
     struct witness *best = NULL;
     for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry)) {
-        struct cr_authors seats = {0};
-        if (w->reply.seat == CR_NO_SEAT || !node_of(a, w) || !cr_client_chain_read(w->json, &chain))
-            continue;
-        cr_authors_add(&answered, w->reply.seat);
-        for (struct witness *v = STAILQ_FIRST(&a->witnesses); v; v = STAILQ_NEXT(v, entry))
-            if (v->reply.seat != CR_NO_SEAT && node_of(a, v) && is_not_before(v->json, &chain))
-                cr_authors_add(&seats, v->reply.seat);
-        if (cr_pool_thirds(pool, &seats) >= 1 && !(best && is_not_before(best->json, &chain)))
-            best = w;
+        struct cr_authors answered = {0}, reached = {0};
+        bool are_near = !w->is_stale;
+        if (!read_status(a, w, &own) || (best && !has_reached(&own, &newest))) continue;
+        for (struct witness *v = STAILQ_FIRST(&a->witnesses); v; v = STAILQ_NEXT(v, entry)) {
+            if (!read_status(a, v, &other)) continue;
+            const uint32_t voter = pool->options.agree ? v->reply.seat : v->reply.node;
+            cr_authors_add(&answered, voter);
+            are_near &= is_near(&own, &other);
+            if (has_reached(&other, &own) && other.tx_ttl_max == own.tx_ttl_max &&
+                cr_hash_equal(&other.genesis_id, &own.genesis_id))
+                cr_authors_add(&reached, voter);
+        }
+        if (thirds_of(pool, &reached) == 0) continue;
+        best = w;
+        newest = own;
+        *is_enough = are_near || thirds_of(pool, &answered) >= 2;
     }
-    return cr_pool_thirds(pool, &answered) >= thirds_answered ? best : NULL;
+    return best;
 }
+
+static bool needs_second_status(const struct asking *a)
+{
+    return a->question.needs_ready && !a->question.is_pinned &&
+           (needs_agreement(a) || cr_pool_count(&a->call.client->pool) >= 3);
+}
+
+/* False: it names another chain than its node does. Version 0.3.0 names it only here. */
+static bool note_chain(struct cr_pool_node *node, const json_t *status)
+{
+    struct cr_client_chain chain;
+    char hex[sizeof node->chain];
+    if (!cr_client_chain_read(status, &chain)) return true;
+    cr_hex_encode(chain.chain, sizeof chain.chain, hex);
+    if (!node->chain[0]) memcpy(node->chain, hex, sizeof hex);
+    return strcmp(node->chain, hex) == 0 && !cr_pool_is_of_another_chain(node);
+}
+
+/* ---- rounds ---- */
 
 static void begin_round(struct asking *a)
 {
@@ -132,6 +191,9 @@ static void begin_round(struct asking *a)
     a->call.preferred = STAILQ_FIRST(&a->witnesses)->reply.node;
     for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry))
         a->call.retry_at_us[w->reply.node] = at_us;
+    for (uint32_t i = 0; i < a->call.client->pool.nodes_end; i++)
+        if (cr_authors_has(&a->doubters, i)) a->call.retry_at_us[i] = at_us;
+    a->doubters = (struct cr_authors){0};
     forget_witnesses(a);
     a->round++;
 }
@@ -144,13 +206,28 @@ static struct witness *first_current(const struct asking *a)
     return w;
 }
 
+/* Two nodes know no outcome, although they have had a round to catch up. */
+static bool is_doubted(const struct asking *a)
+{
+    return a->round > 0 && cr_authors_count(&a->doubters) >= 2;
+}
+
+static struct witness *choose_status(const struct asking *a)
+{
+    bool is_enough = false;
+    struct witness *best = find_agreed_status(a, &is_enough);
+    if (is_enough) return best;
+    if (cr_call_has_hope(&a->call)) return NULL;
+    return best || needs_agreement(a) ? best : first_current(a);
+}
+
 /* The first node may have the caller's own write before the others do. So it is overruled only in
  * a second round. */
 static struct witness *choose(struct asking *a)
 {
     struct witness *first = first_current(a), *agreed = NULL;
-    bool differ = false;
-    if (needs_agreement(a) && a->question.needs_ready) return find_agreed_status(a, 2);
+    bool differ = !cr_authors_is_empty(&a->doubters);
+    if (needs_second_status(a)) return choose_status(a);
     if (!first) return NULL;
     if (!needs_agreement(a))
         return a->question.is_pinned || cr_pool_has_confirmed_chain(node_of(a, first)) ? first
@@ -161,7 +238,8 @@ static struct witness *choose(struct asking *a)
             !w->is_stale && node_of(a, w) && !cr_subject_same(&a->subject, w->json, first->json);
     }
     if (agreed && (a->round > 0 || find_agreed(a, first))) return agreed;
-    if (agreed || (differ && a->round < ROUNDS_MAX && !cr_call_has_hope(&a->call))) begin_round(a);
+    const bool may_settle = differ && a->round < ROUNDS_MAX && !is_doubted(a);
+    if (agreed || (may_settle && !cr_call_has_hope(&a->call))) begin_round(a);
     return NULL;
 }
 
@@ -173,20 +251,27 @@ static void fail(struct asking *a, const char *text)
     (void)snprintf(a->call.reply.text, sizeof a->call.reply.text, "%s", text);
 }
 
+/* Whether the failure that is kept says more than the answer of a stale node. That node may have
+ * missed the transaction, or a recovery that has undone it. */
+static bool outweighs_stale(const struct asking *a)
+{
+    if (STAILQ_FIRST(&a->witnesses)->reply.status == 404)
+        return a->call.reply.status == 404 || a->call.err == CR_ERR_MISMATCH;
+    return !cr_authors_is_empty(&a->doubters);
+}
+
 /* No further node will answer. */
 static void conclude(struct cr_call *call)
 {
     struct asking *a = (struct asking *)call;
     struct witness *best = first_current(a);
     if (a->worth == CR_WORTH_USEFUL || (STAILQ_EMPTY(&a->witnesses) && a->round == 0)) return;
-    /* A current node that does not know it says more than a stale one that does not. */
-    if (!best && a->call.reply.status == 404 && a->round == 0 &&
-        STAILQ_FIRST(&a->witnesses)->reply.status == 404)
-        return;
+    if (is_doubted(a) || (!best && a->round == 0 && outweighs_stale(a))) return;
     for (struct witness *w = STAILQ_FIRST(&a->witnesses); w && !best; w = STAILQ_NEXT(w, entry))
         if (node_of(a, w)) best = w;
-    if (needs_agreement(a) && a->question.needs_ready) {
-        best = find_agreed_status(a, 1);
+    if (needs_second_status(a)) {
+        struct witness *agreed = find_agreed_status(a, &(bool){false});
+        if (agreed || needs_agreement(a)) best = agreed;
         if (!best) fail(a, "too few validators say their height");
     } else if (needs_agreement(a) && a->round > 0) {
         best = NULL;
@@ -213,6 +298,10 @@ static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *repl
         return CR_WORTH_FALSE;
     }
     if (a->question.needs_ready && reply->status != 200) return CR_WORTH_MAY_BE_BETTER;
+    if (a->question.needs_ready && !note_chain(pool->nodes[reply->node], *json)) {
+        cr_call_discard(&a->call, reply, CR_ERR_MISMATCH, "it serves another chain");
+        return CR_WORTH_FALSE;
+    }
     /* Its own transaction or receipt is not there yet. */
     const bool is_open =
         reply->status == 200 && strcmp(cr_client_text(*json, "outcome"), "unknown") == 0;
@@ -226,7 +315,7 @@ static bool add_witness(struct asking *a, struct cr_pool_reply *reply, json_t *j
     *w = (struct witness){.reply = *reply, .json = json};
     if (a->question.needs_ready) {
         w->is_stale = !json_is_true(json_object_get(json, "ready"));
-    } else if (cr_subject_ages(&a->subject) || (reply->status == 404 && !a->subject.is_of_node)) {
+    } else if (!a->subject.is_of_node) {
         w->is_stale = cr_pool_reply_staleness(reply) != NULL;
     }
     STAILQ_INSERT_TAIL(&a->witnesses, w, entry);
@@ -240,6 +329,9 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     struct cr_pool_reply *reply = &attempt->attempt.reply;
     json_t *json = NULL;
     const enum cr_worth worth = worth_of(a, reply, &json);
+    if (worth == CR_WORTH_MAY_BE_BETTER && cr_subject_is_comparable(&a->subject) &&
+        (reply->status == 404 || reply->status < 300) && !cr_pool_reply_staleness(reply))
+        cr_authors_add(&a->doubters, reply->node);
     if (worth != CR_WORTH_USEFUL) cr_call_keep_failure(call, reply, json, worth, &a->worth);
     if (worth != CR_WORTH_USEFUL || !add_witness(a, reply, json)) json_decref(json);
     struct witness *chosen = choose(a);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/testing/mock_nodes.h"
 
+#include "client/ask.h"
+
 #define RECORD(key, value) "{\"key\":\"" key "\",\"value\":\"" value "\"}"
 #define PAGE(commit, next) \
     "{\"commit_index\":" commit ",\"records\":[],\"next\":\"" commit next "\"}"
@@ -26,7 +28,7 @@ static void a_stale_node_comes_last_and_with_a_warning(void **state)
     start(false, CR_TRANSPORT_TCP);
     add(0, RECORD("k", "old"))->stale = "cut-off";
     expect_body(get("/v1/state/k"), RECORD("k", "old"), true);
-    expect_body(get("/v1/state/k?at=3"), RECORD("k", "old"), false);
+    expect_body(get("/v1/state/k?at=3"), RECORD("k", "old"), true);
     add(1, RECORD("k", "new"));
     expect_body(get("/v1/state/k"), RECORD("k", "new"), false);
     stop();
@@ -104,7 +106,79 @@ static void a_liar_neither_skips_records_nor_chooses_an_old_commit(void **state)
     mocks[0].answer = PAGE("10", ".7a");
     client->favourite = 0;
     expect_body(get("/v1/state"), PAGE("9", ".61"), false);
+    mocks[0].answer = "{\"commit_index\":10,\"records\":[],\"next\":\"1.61\"}";
+    client->favourite = 0;
+    expect_body(get("/v1/state"), PAGE("9", ".61"), false);
     stop();
+}
+
+static void a_member_that_comes_twice_is_no_answer(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, "{\"value\":\"false\",\"key\":\"k\",\"value\":\"v\"}");
+    assert_int_equal(get("/v1/state/k")->err, CR_ERR_MISMATCH);
+    stop();
+}
+
+#define ID      "1111111111111111111111111111111111111111111111111111111111111111"
+#define FINAL   "{\"id\":\"" ID "\",\"state\":\"final\"}"
+#define UNKNOWN "{\"type\":\"urn:creto:problem:unknown-transaction\",\"outcome\":\"unknown\"}"
+
+static void a_stale_node_may_have_missed_a_recovery(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, FINAL)->stale = "behind";
+    expect_body(get("/v1/transactions/" ID), FINAL, true);
+    add(1, UNKNOWN)->status = 404;
+    assert_int_equal(cr_call_status(get("/v1/transactions/" ID)), 404);
+    stop();
+}
+
+static void with_agree_a_liar_invents_no_outcome(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    pool->options.agree = true;
+    add(0, FINAL);
+    add(1, UNKNOWN)->status = 404;
+    assert_int_equal(get("/v1/transactions/" ID)->err, CR_ERR_UNAVAILABLE);
+    add(2, UNKNOWN)->status = 404;
+    assert_int_equal(cr_call_status(get("/v1/transactions/" ID)), 404);
+    mocks[0].answer = "{\"validators\":[]}";
+    client->favourite = 0;
+    expect_body(get("/v1/validators"), mocks[0].answer, true);
+    stop();
+}
+
+#define STATUS(genesis, commit, ttl)                                          \
+    "{\"ready\":true,\"genesis_id\":\"" genesis "\",\"commit_index\":" commit \
+    ",\"tx_ttl_max\":" ttl "}"
+
+static void no_liar_chooses_what_is_signed(void **state)
+{
+    static const char *const lies[] = {
+        STATUS(ID, "1040", "160"),
+        STATUS(ID, "1", "160"),
+        STATUS(ID, "1149", "1"),
+        STATUS(ID, "1000", "9999"),
+        STATUS("2222222222222222222222222222222222222222222222222222222222222222", "1000", "160"),
+        STATUS("1111111111111111222222222222222222222222222222222222222222222222", "1000", "160")};
+    struct cr_client_chain chain;
+    (void)state;
+    for (size_t i = 0; i < 2 * CR_COUNT_OF(lies); i++) {
+        start(false, i % 2 ? CR_TRANSPORT_HTTP3 : CR_TRANSPORT_TCP);
+        pool->options.agree = i % 2;
+        add(0, lies[i / 2]);
+        for (uint8_t seat = 1; seat < NODES; seat++)
+            add(seat, STATUS(ID, "1000", "160"));
+        assert_int_equal(cr_ask_chain(client, &chain, why), CR_OK);
+        assert_int_equal(chain.commit_index, 1000);
+        assert_int_equal(chain.tx_ttl_max, 160);
+        assert_int_equal(chain.genesis_id.bytes[0] & chain.genesis_id.bytes[31], 0x11);
+        stop();
+    }
 }
 
 int main(void)
@@ -116,6 +190,10 @@ int main(void)
         cmocka_unit_test(without_a_genesis_two_nodes_name_the_chain),
         cmocka_unit_test(with_agree_a_liar_is_overruled),
         cmocka_unit_test(a_liar_neither_skips_records_nor_chooses_an_old_commit),
+        cmocka_unit_test(a_member_that_comes_twice_is_no_answer),
+        cmocka_unit_test(a_stale_node_may_have_missed_a_recovery),
+        cmocka_unit_test(with_agree_a_liar_invents_no_outcome),
+        cmocka_unit_test(no_liar_chooses_what_is_signed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

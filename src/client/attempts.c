@@ -118,6 +118,16 @@ void cr_attempt_fail(struct cr_attempt *attempt, enum cr_err err, const char *wh
     attempt->ended(attempt);
 }
 
+static void begin_again(struct cr_attempt *attempt)
+{
+    cr_attempt_repeat(attempt);
+    attempt->node->reply_bytes -= attempt->reply.body_max;
+    cr_pool_reply_free(&attempt->reply);
+    attempt->reply.status = 0;
+    attempt->is_complete = false;
+    attempt->progress_us = 0;
+}
+
 void cr_attempt_complete(struct cr_attempt *attempt)
 {
     struct cr_pool_node *node = attempt->node;
@@ -125,6 +135,10 @@ void cr_attempt_complete(struct cr_attempt *attempt)
     const int status = attempt->reply.status;
     const char *scheme = cr_http_head_find(&attempt->reply.head, "WWW-Authenticate");
     const char *chain = cr_http_head_find(&attempt->reply.head, "Creto-Chain");
+    if (status == 401 && attempt->renewals != node->pool->renewals) { /* it had the old token */
+        begin_again(attempt);
+        return;
+    }
     if (chain) (void)snprintf(node->chain, sizeof node->chain, "%s", chain);
     if (chain && cr_pool_is_of_another_chain(node)) {
         const struct cr_credentials *known = &node->pool->credentials;
@@ -139,6 +153,7 @@ void cr_attempt_complete(struct cr_attempt *attempt)
     node->is_stale = cr_pool_reply_staleness(&attempt->reply) != NULL;
     if (attempt != &node->probe)
         node->is_denying = status == 403 || (scheme && strncmp(scheme, "Bearer", 6) == 0);
+    if (attempt != &node->probe) node->late_until_us = 0;
     node->level = level ? (uint32_t)strtoul(level, NULL, 10) : 0;
     node->heard_us = node->pool->loop.now_us;
     node->is_down = node->is_suspected = false;
@@ -147,13 +162,21 @@ void cr_attempt_complete(struct cr_attempt *attempt)
     attempt->ended(attempt);
 }
 
+/* A node may answer its probes, and nothing else. */
+static void note_late(const struct cr_attempt *attempt)
+{
+    struct cr_pool_node *node = attempt->node;
+    if (node->heard_us < attempt->begun_us || attempt->progress_us > 0) cr_pool_suspect(node);
+    if (attempt != &node->probe) node->late_until_us = node->pool->loop.now_us + CR_AVOID_US;
+}
+
 static void on_timeout(void *context)
 {
     struct cr_attempt *attempt = context;
     struct cr_pool_node *node = attempt->node;
     node->streams = cr_max32(cr_attempts_per_link(node) * 4 / 5, STREAMS_MIN);
     node->streams_us = node->pool->loop.now_us;
-    if (node->heard_us < attempt->begun_us || attempt->progress_us > 0) cr_pool_suspect(node);
+    note_late(attempt);
     cr_attempt_fail(attempt, attempt->stream ? CR_ERR_IO : CR_ERR_UNAVAILABLE, strerror(ETIMEDOUT));
 }
 
@@ -181,7 +204,7 @@ void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt)
 void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late)
 {
     if (is_late) count_result(attempt->node, attempt, true);
-    if (is_late && attempt->node->heard_us < attempt->begun_us) cr_pool_suspect(attempt->node);
+    if (is_late) note_late(attempt);
     detach(attempt);
     cr_pool_reply_free(&attempt->reply);
 }
@@ -217,6 +240,7 @@ bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn)
     if (!stream) return false;
     dequeue(attempt);
     TAILQ_INSERT_TAIL(&node->sent, attempt, entry);
+    attempt->renewals = node->pool->renewals;
     attempt->stream = stream;
     stream->user = attempt;
     start_timeout(attempt);
@@ -251,10 +275,9 @@ static bool make_room(struct cr_pool_node *node, struct cr_pool_reply *reply, si
 bool cr_attempt_is_arriving(const struct cr_attempt *attempt)
 {
     const uint64_t now_us = attempt->node->pool->loop.now_us;
-    const uint64_t allowed_us = attempt->request.wait_seconds * UINT64_C(1000000) +
-                                attempt->reply.body_bytes * CR_CLIENT_BYTE_US;
+    const uint64_t allowed_us = attempt->reply.body_bytes * CR_CLIENT_BYTE_US;
     return attempt->progress_us > 0 && now_us < attempt->progress_us + PAUSE_US &&
-           now_us < attempt->begun_us + cr_min(allowed_us, ARRIVAL_US);
+           now_us < attempt->arrival_us + cr_min(allowed_us, ARRIVAL_US);
 }
 
 void cr_attempt_on_data(struct cr_http_stream *stream, const uint8_t *bytes, size_t count)
@@ -271,6 +294,7 @@ void cr_attempt_on_data(struct cr_http_stream *stream, const uint8_t *bytes, siz
     reply->body[reply->body_bytes] = 0;
     /* The bound follows progress, and a pause ends it. */
     struct cr_loop *loop = &attempt->node->pool->loop;
+    if (attempt->progress_us == 0) attempt->arrival_us = loop->now_us;
     attempt->progress_us = loop->now_us;
     attempt->due_us += count * CR_CLIENT_BYTE_US;
     cr_timer_set(loop, &attempt->timeout,

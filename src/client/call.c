@@ -70,7 +70,8 @@ static uint64_t try_next(struct cr_call *call, uint64_t now_us)
     struct cr_pool *pool = &call->client->pool;
     struct cr_authors excluded = {0};
     uint64_t wake_us = UINT64_MAX;
-    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry)) {
+    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a && !call->asks_all;
+         a = LIST_NEXT(a, entry)) {
         const uint64_t late_us = a->attempt.begun_us + call->slow_us;
         if (now_us < late_us && !a->attempt.node->is_suspected) return late_us;
         if (cr_attempt_is_arriving(&a->attempt)) return now_us + ARRIVAL_LOOK_US;
@@ -118,7 +119,8 @@ bool cr_call_has_hope(const struct cr_call *call)
             return true;
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         const struct cr_pool_node *node = pool->nodes[i];
-        if (node && call->retry_at_us[i] != UINT64_MAX && !node->is_suspected) return true;
+        if (!node || node->is_suspected || cr_pool_is_avoided(node)) continue;
+        if (call->retry_at_us[i] != UINT64_MAX) return true;
     }
     return false;
 }
@@ -146,7 +148,8 @@ json_t *cr_call_parse(const struct cr_pool_reply *reply)
 {
     if (!reply->body || (reply->body_bytes > VALUES_MAX && count_values(reply) > VALUES_MAX))
         return NULL;
-    return json_loadb(reply->body, reply->body_bytes, JSON_ALLOW_NUL, NULL);
+    return json_loadb(reply->body, reply->body_bytes, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES,
+                      NULL);
 }
 
 void cr_call_explain(struct cr_call *call, const struct cr_pool_reply *reply, const json_t *problem)
@@ -180,7 +183,7 @@ void cr_call_discard(const struct cr_call *call, struct cr_pool_reply *reply, en
     cr_pool_reply_free(reply);
     reply->err = err;
     reply->status = 0;
-    (void)snprintf(reply->text, sizeof reply->text, "%s: %.140s",
+    (void)snprintf(reply->text, sizeof reply->text, "%.140s: %.250s",
                    call->client->pool.nodes[reply->node]->url.origin, why);
 }
 

@@ -40,6 +40,7 @@ struct cr_call {
     /* set by its kind */
     const struct cr_call_kind *kind;
     uint64_t deadline_us, slow_us;
+    bool asks_all;      /* at once, not in turn */
     uint32_t preferred; /* as for cr_pool_choose */
     enum cr_err err;
     struct cr_pool_reply reply;              /* of a read; `text` is the error of any call */

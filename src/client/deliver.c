@@ -133,11 +133,12 @@ static bool believe(const struct sending *s, struct tx *tx, const struct cr_pool
 {
     const struct cr_pool *pool = &s->call.client->pool;
     struct cr_claims *claims = &tx->claims[cr_min(delivery, CR_DELIVERY_FINAL)];
-    /* After a failure the caller pays again, so that needs the word of a second node. */
-    const bool has_failed = delivery > CR_DELIVERY_FINAL || cr_client_count_failed(item) > 0;
+    /* After a failure the caller pays again, and a stale node may have missed a recovery. */
+    const bool needs_second = delivery > CR_DELIVERY_FINAL || cr_client_count_failed(item) > 0 ||
+                              (delivery == CR_DELIVERY_FINAL && cr_pool_reply_staleness(reply));
     if (pool->options.agree)
         item = cr_claims_add(claims, pool, reply->seat, delivery, item);
-    else if (has_failed && cr_pool_count(pool) >= 3 && !has_all_nodes(s, tx->strangers))
+    else if (needs_second && cr_pool_count(pool) >= 3 && !has_all_nodes(s, tx->strangers))
         item = cr_claims_add(claims, pool, reply->node, delivery, item);
     if (!item) return false;
     json_incref(item);

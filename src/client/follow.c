@@ -9,8 +9,7 @@
 #include "os/clock.h"
 
 #define SECOND_US UINT64_C(1000000)
-#define AVOID_US  (30 * SECOND_US) /* a node that has failed is not waited for again so soon */
-enum { PAGE_BYTES_MAX = 4 << 20, FOLLOW_WAIT_S = 5 };
+enum { PAGE_BYTES_MAX = 4 << 20, PRESENT_BYTES_MAX = 4096, FOLLOW_WAIT_S = 5 };
 
 /* What one node has said. */
 struct source {
@@ -93,11 +92,8 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
     struct following *f = (struct following *)call;
     const struct cr_pool *pool = &call->client->pool;
     const struct source *source = &f->sources[node];
-    const struct cr_pool_node *asked = pool->nodes[node];
     char id[CR_EVENT_ID_BYTES];
-    if (!cr_authors_is_empty(&f->current) && asked->is_suspected &&
-        pool->loop.now_us < asked->suspected_us + AVOID_US)
-        return NULL;
+    if (!cr_authors_is_empty(&f->current) && cr_pool_is_avoided(pool->nodes[node])) return NULL;
     const size_t bytes = strlen(f->query) + 32 + sizeof id;
     struct asked *a = calloc(1, sizeof *a + bytes);
     if (!a) return NULL;
@@ -109,7 +105,10 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
                    f->has_after ? id : "");
     const uint32_t wait = f->has_after ? seconds_to_wait(f) : 0;
     a->attempt.attempt.request = (struct cr_http_request){
-        .method = "GET", .path = a->path, .wait_seconds = wait, .reply_bytes_max = PAGE_BYTES_MAX};
+        .method = "GET",
+        .path = a->path,
+        .wait_seconds = wait,
+        .reply_bytes_max = f->has_after ? PAGE_BYTES_MAX : PRESENT_BYTES_MAX};
     call->slow_us = (wait + 1) * SECOND_US;
     return &a->attempt;
 }
@@ -440,6 +439,7 @@ static void begin_round(struct cr_client *client, struct following *f, uint32_t 
         .kind = &kind, .deadline_us = UINT64_MAX, .preferred = f->first, .user = f->call.user};
     for (uint32_t i = 0; i < CR_VALIDATORS_MAX; i++)
         f->call.retry_at_us[i] = at_us;
+    f->call.asks_all = !f->has_after; /* events would pass while a slow node is waited for */
     f->wait_seconds = wait_seconds;
     f->answered = f->current = f->refusing = f->recovered = (struct cr_authors){0};
     f->page.events = NULL;

@@ -268,8 +268,24 @@ enum cr_err cr_pending_remove(struct cr_pending *p)
 
 bool cr_pending_reopen(struct cr_pending *p, uint64_t era)
 {
+    p->was_refused =
+        cr_delivery_judge(200, json_object_get(p->json, "outcome")) == CR_DELIVERY_REFUSED;
+    if (p->was_refused) json_object_del(p->json, "outcome");
     return (uint64_t)json_integer_value(json_object_get(p->json, "era")) != era &&
            json_object_del(p->json, "outcome") == 0;
+}
+
+/* A node may keep a payment that it has refused, and submit it when the cause is gone. So the next
+ * attempt must have the same id. Only the user's own --ttl causes "ttl-too-long". */
+static bool may_return(const struct cr_pending *p, const struct cr_delivery_end *end)
+{
+    struct cr_op op;
+    if (end->delivery != CR_DELIVERY_REFUSED ||
+        strcmp(cr_client_result(end->item), "ttl-too-long") == 0)
+        return false;
+    for (size_t position = 0; cr_tx_op_next(&p->tx, &position, &op);)
+        if (op.type == CR_OP_TRANSFER) return true;
+    return false;
 }
 
 enum cr_err cr_pending_finish(struct cr_pending *p, const struct cr_delivery_end *end, uint64_t era)
@@ -278,7 +294,8 @@ enum cr_err cr_pending_finish(struct cr_pending *p, const struct cr_delivery_end
         end->delivery == CR_DELIVERY_FINAL || end->delivery == CR_DELIVERY_REJECTED;
     if (p->fd < 0 || json_object_get(p->json, "outcome") != NULL) return CR_OK;
     if (p->once && end->delivery == CR_DELIVERY_RECEIVED) return CR_OK;
-    return p->once && executed ? keep_outcome(p, end->item, era) : cr_pending_remove(p);
+    if ((p->once && executed) || may_return(p, end)) return keep_outcome(p, end->item, era);
+    return cr_pending_remove(p);
 }
 
 void cr_pending_close(struct cr_pending *p)

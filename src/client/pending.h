@@ -22,6 +22,7 @@ struct cr_pending {
     json_t *json; /* the content of the file */
     bool
         once; /* signed with --id: the file is kept for ever, so the command never executes twice */
+    bool was_refused; /* by all nodes, in the last run; cr_pending_reopen sets it */
     size_t bytes_count;
     uint8_t bytes[CR_TX_BYTES_MAX]; /* the signed transaction ... */
     struct cr_tx tx;                /* ... decoded */
@@ -50,7 +51,8 @@ CR_MUST_CHECK enum cr_err cr_pending_create(const char *folder, const char *name
                                             const struct cr_tx *tx, const uint8_t *bytes,
                                             const json_t *operations, bool once,
                                             struct cr_pending *out);
-/* A recovery may have undone any outcome, so one of another era is open again. True: it was. */
+/* A recovery may have undone any outcome, so one of another era is open again. True: it was.
+ * A refusal is always open again. */
 bool cr_pending_reopen(struct cr_pending *pending, uint64_t era);
 /* Call it last, after the outcome was reported. From then on the same command signs a new
  * transaction, or with --id reports the same outcome again. `era`: before it was sent. */

@@ -87,7 +87,7 @@ static void check_health(struct cr_pool_node *node, uint64_t now_us)
 static uint32_t rank_of(const struct cr_pool_node *node)
 {
     const enum cr_breaker_state state = node->breaker.state;
-    if (node->is_down || node->is_suspected) return 3;
+    if (node->is_down || node->is_suspected || cr_pool_is_avoided(node)) return 3;
     if (state == CR_BREAKER_OPEN || (state == CR_BREAKER_HALF_OPEN && node->open > 0)) return 2;
     return node->is_stale || (node->pool->options.keeps_warm && !cr_pool_is_ready(node));
 }
@@ -132,6 +132,7 @@ static void renew_credentials(struct cr_pool *pool)
     pool->renewed_us = pool->loop.now_us;
     const enum cr_err err = cr_credentials_renew(&pool->credentials, why);
     if (err != CR_ERR_NOT_FOUND && pool->on_renewal) pool->on_renewal(err == CR_OK ? NULL : why);
+    pool->renewals += err == CR_OK;
     for (uint32_t i = 0; i < pool->nodes_end && err == CR_OK; i++) {
         if (!pool->nodes[i]) continue;
         find_token(pool->nodes[i]);

@@ -68,8 +68,9 @@ struct cr_attempt {
     struct cr_http_stream *stream; /* NULL: it waits for one */
     struct cr_timer timeout;
     uint64_t begun_us, pass;
-    uint64_t due_us;      /* its timeout if the answer keeps coming */
-    uint64_t progress_us; /* when a part of that came last; 0: none */
+    uint64_t due_us;                  /* its timeout if the answer keeps coming */
+    uint32_t renewals;                /* of the pool, when it was sent */
+    uint64_t arrival_us, progress_us; /* when the first part of that came, and the last; 0: none */
     bool is_complete;
 };
 TAILQ_HEAD(cr_attempts, cr_attempt);
@@ -97,11 +98,12 @@ struct cr_pool_node {
     bool is_ready;      /* by its last probe */
     bool is_stale;      /* by its last answer, like the next two */
     uint32_t level;
-    char chain[2 * CR_TX_CHAIN_BYTES + 1];          /* may be empty */
-    uint64_t suspected_us;                          /* when it was last found to hang */
-    uint64_t mean_us;                               /* of its answers */
-    uint64_t heard_us;                              /* its last answer; 0: never */
-    uint64_t busy_us;                               /* since when attempts are open */
+    char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* may be empty */
+    uint64_t suspected_us;                 /* when it was last found to hang */
+    uint64_t late_until_us; /* a request was late, and none has been answered since */
+    uint64_t mean_us;       /* of its answers */
+    uint64_t heard_us;      /* its last answer; 0: never */
+    uint64_t busy_us;       /* since when attempts are open */
     uint64_t probe_at_us, probe_pause_us, probe_us; /* the next one; back-off; what the last took */
     /* attempts */
     struct cr_attempts waiting, sent;
@@ -127,6 +129,7 @@ struct cr_pool {
     struct cr_prng prng;
     struct cr_timer work;
     uint64_t worked_us, renewed_us;
+    uint32_t renewals; /* of its files */
     /* Is told when files of the options were read again. `failure` may be NULL. */
     void (*on_renewal)(const char *failure);
     uint64_t pass;                   /* counts the runs of `work` */
@@ -154,6 +157,9 @@ uint32_t cr_pool_choose(struct cr_pool *pool, const struct cr_authors *excluded,
 /* ---- standing.c ---- */
 bool cr_pool_is_ready(const struct cr_pool_node *node);
 uint32_t cr_pool_count(const struct cr_pool *pool); /* of its nodes */
+/* Whether nobody should wait for it only to confirm what another node has said. */
+#define CR_AVOID_US (30 * UINT64_C(1000000))
+bool cr_pool_is_avoided(const struct cr_pool_node *node);
 /* It hangs or is slow, so others come first until it answers. */
 void cr_pool_suspect(struct cr_pool_node *node);
 /* 1 if these seats have more than a third of the stake, 2 with more than two thirds; else 0.

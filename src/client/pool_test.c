@@ -323,6 +323,32 @@ static void a_failure_needs_a_second_node(void **state)
     stop();
 }
 
+static void the_outcome_of_a_stale_node_needs_a_second_one(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, FINAL(""))->stale = "behind";
+    add(1, EXPIRED);
+    add(2, EXPIRED);
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_EXPIRED);
+    stop();
+}
+
+static void a_request_with_a_replaced_token_is_sent_again(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    struct mock *mock = add(0, DENIED);
+    const struct cr_call *call =
+        cr_ask(client, &(struct cr_question){.request = {.method = "GET", .path = "/"}});
+    UNTIL(pool->stats.requests == 1) continue;
+    pool->renewals++;
+    UNTIL(call->is_done) continue;
+    assert_int_equal(call->err, CR_ERR_PERMISSION);
+    assert_int_equal(mock->requests, 2);
+    stop();
+}
+
 static void no_liar_sets_the_last_valid_commit(void **state)
 {
 #define HALF_ID "11111111111111111111111111111111"
@@ -335,13 +361,14 @@ static void no_liar_sets_the_last_valid_commit(void **state)
     memset(&pool->credentials.genesis_id, 0x11, CR_HASH_BYTES);
     add(0, AT("0"));
     assert_int_equal(cr_client_terms(client, &terms, why), CR_ERR_UNAVAILABLE);
-    add(1, AT("100"));
-    add(2, AT("101"));
+    add(1, AT("50000"));
+    add(2, AT("50001"));
     assert_int_equal(cr_client_terms(client, &terms, why), CR_OK);
-    assert_int_equal(terms.valid_until_commit, 20100);
+    assert_int_equal(terms.valid_until_commit, 70000);
     mocks[0].answer = AT("9999999");
+    client->favourite = 0;
     assert_int_equal(cr_client_terms(client, &terms, why), CR_OK);
-    assert_int_equal(terms.valid_until_commit, 20101);
+    assert_int_equal(terms.valid_until_commit, 70001);
     stop();
 }
 
@@ -352,6 +379,8 @@ int main(void)
         cmocka_unit_test(one_validator_neither_refuses_nor_receives),
         cmocka_unit_test(bloated_answers_are_dropped),
         cmocka_unit_test(a_failure_needs_a_second_node),
+        cmocka_unit_test(the_outcome_of_a_stale_node_needs_a_second_one),
+        cmocka_unit_test(a_request_with_a_replaced_token_is_sent_again),
         cmocka_unit_test(no_liar_sets_the_last_valid_commit),
         cmocka_unit_test(a_pause_of_the_program_is_no_failure),
         cmocka_unit_test(connections_are_kept_and_the_oldest_is_evicted),

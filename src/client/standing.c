@@ -10,6 +10,13 @@ void cr_pool_suspect(struct cr_pool_node *node)
     node->suspected_us = node->pool->loop.now_us;
 }
 
+bool cr_pool_is_avoided(const struct cr_pool_node *node)
+{
+    const uint64_t now_us = node->pool->loop.now_us;
+    return (node->is_suspected && now_us < node->suspected_us + CR_AVOID_US) ||
+           now_us < node->late_until_us;
+}
+
 bool cr_pool_is_ready(const struct cr_pool_node *node)
 {
     return node->is_ready && !node->is_down && !node->is_suspected &&

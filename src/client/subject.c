@@ -12,27 +12,28 @@
 static const struct cr_read_route {
     const char *start, *end; /* of the path; the name stands between them */
     enum { NO_NAME, KEY, ID } name;
-    enum { OTHER, RECEIPT, COMPARABLE } answer;
+    enum { PROOF, RECEIPT, COMPARABLE, VARYING } answer;
     const char *names, *has; /* members of a success: with the name, and any other; or NULL */
-    bool is_final;           /* a success never changes */
 } routes[] = {
-    {"/v1/state", "", NO_NAME, COMPARABLE, NULL, "records", false},
-    {"/v1/state/", "", KEY, COMPARABLE, "key", "value", false},
-    {"/v1/history/", "", KEY, COMPARABLE, "key", "versions", false},
-    {"/v1/prefixes/", "", KEY, COMPARABLE, NULL, "owner", false},
-    {"/v1/proofs/", "", KEY, OTHER, NULL, "proof", false},
-    {"/v1/receipts/", "", KEY, RECEIPT, NULL, NULL, false},
-    {"/v1/accounts/", "", ID, COMPARABLE, "id", "balance", false},
-    {"/v1/accounts/", "/transactions", ID, COMPARABLE, NULL, "transactions", false},
-    {"/v1/accounts/", "/receipt", ID, RECEIPT, NULL, NULL, false},
-    {"/v1/transactions/", "", ID, COMPARABLE, "id", "state", true},
-    {"/v1/transactions/", "/contents", ID, COMPARABLE, "id", "state", true},
-    {"/v1/transactions/", "/receipt", ID, RECEIPT, NULL, NULL, true},
-    {"/v1/proposals", "", NO_NAME, COMPARABLE, NULL, "proposals", false},
-    {"/v1/proposals/", "", ID, COMPARABLE, "id", "state", false},
-    {"/v1/validators", "", NO_NAME, OTHER, NULL, "validators", false},
-    {"/v1/offences", "", NO_NAME, OTHER, NULL, "offences", false},
-    {"/v1/commits", "", NO_NAME, OTHER, NULL, "commits", false},
+    {"/v1/state", "", NO_NAME, COMPARABLE, NULL, "records"},
+    {"/v1/state/", "", KEY, COMPARABLE, "key", "value"},
+    {"/v1/history/", "", KEY, COMPARABLE, "key", "versions"},
+    {"/v1/prefixes/", "", KEY, COMPARABLE, NULL, "owner"},
+    {"/v1/proofs/", "", KEY, PROOF, NULL, "proof"},
+    {"/v1/receipts/", "", KEY, RECEIPT, NULL, NULL},
+    {"/v1/accounts/", "", ID, COMPARABLE, "id", "balance"},
+    {"/v1/accounts/", "/transactions", ID, COMPARABLE, NULL, "transactions"},
+    {"/v1/accounts/", "/receipt", ID, RECEIPT, NULL, NULL},
+    {"/v1/transactions/", "", ID, COMPARABLE, "id", "state"},
+    {"/v1/transactions/", "/contents", ID, COMPARABLE, "id", "state"},
+    {"/v1/transactions/", "/receipt", ID, RECEIPT, NULL, NULL},
+    {"/v1/proposals", "", NO_NAME, COMPARABLE, NULL, "proposals"},
+    {"/v1/proposals/", "", ID, COMPARABLE, "id", "state"},
+    {"/v1/validators", "", NO_NAME, VARYING, NULL, "validators"},
+    {"/v1/offences", "", NO_NAME, VARYING, NULL, "offences"},
+    {"/v1/commits", "", NO_NAME, VARYING, NULL, "commits"},
+    {"/v1/settings", "", NO_NAME, VARYING, NULL, "settings"},
+    {"/v1/transactions/query", "", NO_NAME, VARYING, NULL, "results"},
 };
 
 /* ---- the request ---- */
@@ -83,8 +84,7 @@ bool cr_subject_of(const char *path, struct cr_subject *out)
 {
     struct cr_http_target *target = cr_http_target_decode(path);
     if (!target) return false;
-    *out = (struct cr_subject){.is_fixed = find_parameter(target, "at") ||
-                                           find_parameter(target, "cursor")};
+    *out = (struct cr_subject){0};
     out->is_of_node = strncmp(target->path, "/v1/", 4) != 0 ||
                       strncmp(target->path, "/v1/node/", 9) == 0 ||
                       strcmp(target->path, "/v1/status") == 0;
@@ -109,10 +109,9 @@ char *cr_subject_path(const struct cr_subject *subject, const char *path)
 
 /* ---- the answer ---- */
 
-bool cr_subject_ages(const struct cr_subject *subject)
+bool cr_subject_varies(const struct cr_subject *subject)
 {
-    return !subject->is_of_node && !subject->is_fixed &&
-           !(subject->route && subject->route->is_final);
+    return subject->route && subject->route->answer == VARYING;
 }
 
 bool cr_subject_is_comparable(const struct cr_subject *subject)
@@ -135,7 +134,7 @@ static bool is_named(const struct cr_subject *subject, const json_t *name)
 
 static bool is_proven(const struct cr_subject *subject, const struct cr_receipt *r)
 {
-    if (subject->route->is_final)
+    if (strcmp(subject->route->start, "/v1/transactions/") == 0)
         return r->kind == CR_TREE_OF_LOG && is_name(subject, r->leaf.id.bytes, CR_HASH_BYTES);
     if (subject->route->name == ID)
         return r->has_balance && is_name(subject, r->account.bytes, CR_HASH_BYTES);

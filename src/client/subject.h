@@ -10,7 +10,6 @@
 struct cr_subject {
     const struct cr_read_route *route; /* NULL: nothing is known about its answers */
     bool is_of_node;                   /* not of the ledger */
-    bool is_fixed;                     /* it names its commit, so no answer is old */
     bool needs_parameter;              /* a proxy could rewrite the key in its path */
     size_t count;
     uint8_t name[CR_STATE_KEY_BYTES_MAX]; /* a key, a prefix or an id */
@@ -21,8 +20,8 @@ CR_MUST_CHECK bool cr_subject_of(const char *path, struct cr_subject *out);
 /* The path to send, from malloc: with `needs_parameter` it has the key in its query. */
 char *cr_subject_path(const struct cr_subject *subject, const char *path);
 
-/* Whether a success from a node that is behind may differ from that of the others. */
-bool cr_subject_ages(const struct cr_subject *subject);
+/* Whether honest nodes differ in their answers, and nothing proves them. */
+bool cr_subject_varies(const struct cr_subject *subject);
 /* Whether all nodes with the same commits give the same answer, and whether that is JSON. */
 bool cr_subject_is_comparable(const struct cr_subject *subject);
 /* False: `why` says what is wrong with this success. `json` is its body, or NULL. A receipt is

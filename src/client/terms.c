@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* terms.c: the chain and the last valid commit of a new transaction. A node that names a low height
- * lets it expire; one that names a high one keeps it open for that long. */
+/* terms.c: the chain and the last valid commit of a new transaction. */
 #include <string.h>
 
 #include "client/ask.h"

@@ -94,17 +94,24 @@ static bool have_same(const json_t *a, const json_t *b, const char *member)
 bool cr_tx_file_find_overwritten(const struct cr_tx_file *file, size_t *first, size_t *second)
 {
     const json_t *list = file->operations;
-    for (*first = 0; *first < json_array_size(list); ++*first) {
-        const json_t *earlier = json_array_get(list, *first);
-        if (!is_put(earlier)) continue;
-        for (*second = *first + 1; *second < json_array_size(list); ++*second) {
-            const json_t *later = json_array_get(list, *second);
-            if (!have_same(earlier, later, "key")) continue;
-            if (is_put(later) && !have_same(earlier, later, "value")) return true;
-            break; /* an operation between two puts has used the first */
-        }
+    json_t *last = json_object(); /* for each key, the place of the last operation with it */
+    bool is_found = false;
+    for (size_t i = 0; i < json_array_size(list) && !is_found; i++) {
+        const json_t *later = json_array_get(list, i), *key = json_object_get(later, "key");
+        const json_t *text = json_is_string(key) ? key : json_object_get(key, "hex");
+        if (!json_is_string(text)) continue;
+        const char *name = json_string_value(text);
+        const json_t *place = json_object_getn(last, name, json_string_length(text));
+        *first = (size_t)json_integer_value(place);
+        *second = i;
+        const json_t *earlier = place ? json_array_get(list, *first) : NULL;
+        is_found = is_put(earlier) && is_put(later) && have_same(earlier, later, "key") &&
+                   !have_same(earlier, later, "value");
+        json_object_setn_new_nocheck(last, name, json_string_length(text),
+                                     json_integer((json_int_t)i));
     }
-    return false;
+    json_decref(last);
+    return is_found;
 }
 
 /* ---- values that are JSON ----

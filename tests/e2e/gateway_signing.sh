@@ -36,7 +36,7 @@ must 'it starts' start
 send() { # send KEY OPERATIONS [OPTION...]: prints the status and the label
     curl --silent --max-time 40 -H "@${caller:-write}.header" -H 'Content-Type: application/json' \
         -H "Idempotency-Key: $1" -d "$2" -o answer -w '%{http_code} %header{creto-problem}' \
-        "${@:3}" "$gateway/v1/operations" | xargs
+        "${@:3}" "$gateway/v1/${route:-operations}" | xargs
 }
 pay() { printf '{"op":"transfer","to":"%s","amount":%s}' "$shop" "$1"; }
 
@@ -51,6 +51,9 @@ check 'no file of the gateway is a receiver' equal \
     "$(send a '{"op":"transfer","to":"shop.key","amount":1}')" '400 malformed'
 check 'it signs no power over the account' equal \
     "$(send a "{\"op\":\"key\",\"account\":\"$shop\",\"recovery\":\"$shop\"}")" '403 forbidden'
+check 'no parameter is ignored' equal "$(route='operations?dry_run=1' send a "$(pay 1)")" '400 malformed'
+check 'nor the end of a path' equal "$(route='operations%00/x' send a "$(pay 1)" | cut -c1-2)" 40
+check 'a proxy may name it' equal "$(send '' "$(pay 1)" -H 'Host: gateway.example')" '400 malformed'
 check 'none of these has paid' equal "$(balance)" 0
 
 # ---- once ----
@@ -69,6 +72,7 @@ for _ in {1..8}; do
 done
 wait "${callers[@]}"
 check 'eight at once pay once' equal "$(sort -u together) $(balance)" '200 3'
+check 'which is no failure of the journal' equal "$(grep -c journal-failed gateway.log)" 0
 
 # ---- crashes ----
 insist() { until [ "$(send "$1" "$(pay 10)")" = 200 ]; do sleep 0.02; done; }
@@ -98,17 +102,36 @@ if [ "${1:-}" = --java ]; then
     check 'Java has paid once' equal "$(balance)" 1603
 fi
 
+# ---- another chain, at which the key has an account too ----
+crash
+other() { "$creto" localnet "$@" --home other; }
+also_ended() { other down &>/dev/null; }
+must 'another network' works other up -n 1 --api-port $((api_port + 5)) --p2p-port $((p2p_port + 5))
+signing[2]=$(url 5) && start && signing[2]=$(url 0)
+check 'gets no outcome from the journal' \
+    equal "$(send a "$(pay 1)") $(grep -c 'another chain' answer)" '503 unavailable 1'
+works other down
+
 # ---- a transaction that has not executed ----
 crash
 works "$creto" key new late.key
+check 'a journal belongs to its account' fails_with 2 'add --account' "$creto" "${signing[@]}" --key late.key
+mv journal first.journal
 start late.key
 note='{"op":"put","key":"late","value":"v"}'
 check 'a refusal leaves it open' equal "$(send e "$note")" '503 unknown-account'
 refused=$(jq -r .id answer)
-check 'a key belongs to its account' equal "$(send a "$(pay 1)")" '422 key-reused'
 must 'it expires' wait_until 60 reached 0 $(($(commit_of 0) + 160))
 works at account register --key late.key
 check 'then another one takes its place' equal "$(send e "$note") $(jq ".id == \"$refused\"" answer)" '200 false'
+
+# ---- a payment that a node keeps after it has refused it ----
+works "$creto" key new slow.key
+slow=(transfer "$shop" 5 --key slow.key --json)
+refused=$(at "${slow[@]}" 2>/dev/null | jq -r .id)
+works at account register --key slow.key
+works at transfer slow.key 5 --key client.key
+check 'the command pays with the same id' equal "$(at "${slow[@]}" | jq -r '.id + .state')" "${refused}final"
 
 # ---- its files ----
 works "$creto" token remove write --file callers

@@ -121,7 +121,7 @@ class Delivery {
         : result;
       parcel.mayBeSomewhere ||= outcome !== undefined || !REMEDIES.has(result);
       if (typeof word === "string" || word instanceof NodeError) parcel.words.set(node, word);
-      else this.#takeClaim(node, parcel, word);
+      else this.#takeClaim(node, parcel, word, reply.stale);
     }
     if (batch.some(({ outcome }) => outcome))
       this.nodes.warnAbout(node, { warning: reply.warning });
@@ -154,12 +154,14 @@ class Delivery {
     return known;
   }
 
-  #takeClaim(node: Peer, parcel: Parcel, outcome: Outcome): void {
+  #takeClaim(node: Peer, parcel: Parcel, outcome: Outcome, stale?: string): void {
     const claim = canonical(outcome);
     parcel.words.delete(node);
     parcel.claims.set(node, claim);
     const same = [...parcel.claims].filter(([, each]) => each === claim);
-    if (same.length < (hasFailed(outcome) ? this.nodes.agreeOnFailure : this.nodes.agree)) return;
+    const { agree, agreeOnFailure } = this.nodes;
+    // A stale node may have missed a recovery that has undone it.
+    if (same.length < (hasFailed(outcome) || stale ? agreeOnFailure : agree)) return;
     parcel.outcome = outcome;
     this.nodes.first = same[0][0];
     for (const [other, each] of parcel.claims) other.hasFailed ||= each !== claim;

@@ -189,14 +189,18 @@ export class Nodes {
     request: Request,
     read: (text: string) => T,
   ): Promise<Notes & { value: T }> {
-    const token = node.token || this.#tokens?.tokenOf(node.url);
+    const findToken = () => node.token || this.#tokens?.tokenOf(node.url);
+    const token = findToken();
     let isLate = false;
     const noteLate = () => {
       isLate = node.hasFailed = true;
       node.lateAt = performance.now();
     };
     try {
-      const exchange = await node.transport.exchange(request, token, noteLate);
+      let exchange = await node.transport.exchange(request, token, noteLate);
+      // The token may have been replaced while the request was waiting.
+      if (exchange.status === 401 && findToken() !== token)
+        exchange = await node.transport.exchange(request, findToken(), noteLate);
       const value = this.#judge(node, request, exchange, read);
       node.hasFailed = isLate;
       return { ...node.notes, value };

@@ -4,7 +4,7 @@ import { canonical, parseJson } from "./bytes.js";
 import { demand } from "./contents.js";
 import { asFailure, NodeError } from "./errors.js";
 import { type Answer, type Nodes, resultOf } from "./nodes.js";
-import { askNodes } from "./reads.js";
+import { askNodes, NO_OUTCOME } from "./reads.js";
 import { pathOfId } from "./subject.js";
 import type { Transaction } from "./transaction.js";
 
@@ -113,15 +113,12 @@ export async function findOutcome(nodes: Nodes, id: string): Promise<Outcome | u
     return await askNodes<Outcome>(nodes, {
       path: pathOfId("transactions", id),
       read: (text) => readOutcome(id.toLowerCase(), text),
-      isFixed: true,
       gist: canonical,
       needed: (outcome) => (hasFailed(outcome) ? nodes.agreeOnFailure : nodes.agree),
     });
   } catch (error) {
     failure = asFailure(error);
   }
-  if (!["received", "unknown-transaction"].includes(failure.result)) throw failure;
-  const doubt = `only stale nodes (${failure.stale}) answer, so they may lack an outcome`;
-  nodes.warnings.set("stale outcome", failure.stale && doubt);
+  if (!NO_OUTCOME.includes(failure.result)) throw failure;
   return undefined;
 }

@@ -5,13 +5,14 @@ import { type Nodes, type Notes, type Peer, pause } from "./nodes.js";
 
 const ROUNDS_MAX = 20;
 const ROUND_MS = 50;
+export const NO_OUTCOME = ["received", "unknown-transaction"];
 
 export interface Question<T> {
   path: string;
   wait?: number;
   /** Takes the body of a success, and throws if it is wrong. */
   read(text: string): T;
-  /** A success never changes, so that of a stale node is as good as any. */
+  /** The answer proves itself or is about the node, so that of a stale one is as good as any. */
   isFixed?: boolean;
   /** No problem that a node reports ends the search: another node may have the proof. */
   doubts?: boolean;
@@ -90,6 +91,12 @@ class Round<T> {
     }
   }
 
+  /** The failures of current nodes that know no outcome of the transaction. */
+  get doubts(): NodeError[] {
+    if (!this.question.gist) return [];
+    return this.failures.filter(({ result, stale }) => !stale && NO_OUTCOME.includes(result));
+  }
+
   get mayPass(): boolean {
     const answers = this.failures.filter(({ status }) => status > 0);
     return (answers.length > 0 ? answers : this.failures).some(({ isTransient }) => isTransient);
@@ -118,7 +125,10 @@ export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<
     if (agreed && (disputes > 0 || agreed[0] === round.current[0]))
       return adopt(nodes, newestOf(agreed, question), true);
     const best = round.current[0] ?? round.witnesses[0];
-    if (round.hasDissent) {
+    // A stale node may have missed a recovery that has undone the transaction.
+    if (round.doubts.length > 0 && round.current.length === 0) throw mostTelling(round.doubts);
+    if (round.doubts.length > 1 && disputes > 0) throw mostTelling(round.doubts);
+    if (round.hasDissent || round.doubts.length > 0) {
       if (disputes++ === ROUNDS_MAX)
         throw new NodeError("the nodes give different answers; try again, or name further nodes");
       await pause(ROUND_MS);
@@ -133,7 +143,7 @@ export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<
       const doubt = `only stale nodes (${failure.stale}) answer, so they may not know it yet`;
       nodes.warnings.set(
         "stale absence",
-        failure.status === 404 && Boolean(failure.stale) && doubt,
+        NO_OUTCOME.includes(failure.result) && failure.stale && doubt,
       );
       throw failure;
     }

@@ -63,7 +63,7 @@ export class ReceiptSource {
       const failures: unknown[] = [];
       const read = (text: string) => this.#check(text, wanted, transaction, failures);
       try {
-        const receipt = await this.#askPatiently(protectKey(path), read, wanted.id !== undefined);
+        const receipt = await this.#askPatiently(protectKey(path), read, false);
         return receipt ?? (await this.fetch(path, wanted, await this.signedPart(wanted.id ?? "")));
       } catch (error) {
         const lacksQuorum = failures.some(

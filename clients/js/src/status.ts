@@ -20,7 +20,8 @@ interface Status {
   ready: boolean;
 }
 
-type Report = Chain & Notes & { node: Peer };
+/** With a `validUntil` before `least`, a transaction would have lost half of its life. */
+type Report = Chain & Notes & { node: Peer; least: number };
 
 async function askStatus(nodes: Nodes, node: Peer): Promise<Report> {
   const read = (text: string) => {
@@ -30,15 +31,23 @@ async function askStatus(nodes: Nodes, node: Peer): Promise<Report> {
     const genesisId = toHex(encodeId(genesis_id));
     if (genesisId !== (nodes.genesisId ?? genesisId))
       throw new NodeError(`${node.url} serves another chain`, 421, "wrong-chain");
-    return { ready, genesisId, validUntil };
+    return { ready, genesisId, validUntil, least: (commit_index + validUntil) / 2 };
   };
   const { value, stale, warning } = await nodes.ask(node, { path: "/v1/node/status" }, read);
   return { ...value, node, warning, stale: stale ?? (value.ready ? undefined : "not ready") };
 }
 
-/** The greatest height that `agree` nodes have reached. No liar can raise it. */
+function areNear(reports: Report[]): boolean {
+  return reports.every(({ validUntil }) => reports.every(({ least }) => validUntil >= least));
+}
+
+/**
+ * The greatest height that enough nodes have reached, so that no liar can raise it. The nodes would
+ * refuse the transaction, and the liar could submit it later, when the caller has paid again.
+ */
 export async function findChain(nodes: Nodes): Promise<Chain> {
   const failures: NodeError[] = [];
+  const needed = nodes.agreeOnFailure;
   let reports: Report[] = [];
   const current = () => reports.filter(({ stale }) => !stale);
   for (const node of nodes.inTurn()) {
@@ -53,7 +62,7 @@ export async function findChain(nodes: Nodes): Promise<Chain> {
     }
     if (!nodes.genesisId) continue;
     reports = reports.filter(({ genesisId }) => genesisId === nodes.genesisId);
-    if (current().length >= 2 * nodes.agree - 1) break;
+    if (current().length >= (areNear(current()) ? needed : 2 * needed - 1)) break;
   }
   if (reports.length < nodes.agree) {
     if (failures.length > 0) throw mostTelling(failures);
@@ -62,7 +71,8 @@ export async function findChain(nodes: Nodes): Promise<Chain> {
   if (new Set(reports.map(({ genesisId }) => genesisId)).size > 1)
     throw new NodeError("the nodes name different chains; give genesisId", 421, "wrong-chain");
   const usable = current().length >= nodes.agree ? current() : reports;
-  const chosen = usable.sort((a, b) => b.validUntil - a.validUntil)[nodes.agree - 1];
+  usable.sort((a, b) => b.validUntil - a.validUntil);
+  const chosen = usable[Math.min(needed, usable.length) - 1];
   const isDoubtful = !nodes.genesisId && nodes.all.length >= 3;
   nodes.warnAbout(chosen.node, chosen);
   nodes.warnings.set(

@@ -14,8 +14,6 @@ interface Route {
   names?: "key" | "id";
   /** Honest nodes may give different answers, so `agree` does not apply. */
   varies?: true;
-  /** A success never changes. */
-  isFinal?: true;
 }
 
 const KEY_ROUTE = /^(\/v1\/(?:state|history|prefixes|proofs|receipts)\/)([^?]*)\??(.*)$/s;
@@ -28,7 +26,7 @@ const ROUTES: Route[] = [
   { form: /^\/v1\/proofs\//, has: "proof", varies: true },
   { form: /^\/v1\/accounts\/(\w{64})$/, has: "balance", names: "id" },
   { form: /^\/v1\/accounts\/\w{64}\/transactions$/, has: "transactions" },
-  { form: /^\/v1\/transactions\/(\w{64})(\/contents)?$/, has: "state", names: "id", isFinal: true },
+  { form: /^\/v1\/transactions\/(\w{64})(\/contents)?$/, has: "state", names: "id" },
   { form: /^\/v1\/proposals$/, has: "proposals" },
   { form: /^\/v1\/proposals\/(\w{64})$/, has: "state", names: "id" },
   { form: /^\/v1\/validators$/, has: "validators", varies: true },
@@ -78,6 +76,10 @@ function gistOf(answer: Answer): string {
   return canonical([answer.records, String(answer.next ?? "").replace(/^\d+/, "")]);
 }
 
+/** The one at which further pages would be read. */
+const commitOf = ({ next, commit_index }: Answer) =>
+  Number.parseInt(String(next ?? commit_index), 10) || 0;
+
 /** How the JSON of any GET route is asked for, checked and compared. */
 export function questionOf<T>(path: string): Question<T> {
   const [, place, query] = /^([^?]*)\??(.*)$/s.exec(path) ?? [];
@@ -94,8 +96,8 @@ export function questionOf<T>(path: string): Question<T> {
   return {
     path: protectKey(path),
     read,
-    isFixed: isOfNode || route?.isFinal || /(^|&)(at|cursor)=/.test(query),
+    isFixed: isOfNode,
     gist: route && !route.varies ? (value) => gistOf(value as Answer) : undefined,
-    commit: (value) => Number((value as Answer).commit_index ?? 0),
+    commit: (value) => commitOf(value as Answer),
   };
 }

@@ -124,7 +124,7 @@ export class Transport {
         method: body ? "POST" : "GET",
         body: body?.slice(),
         headers,
-        redirect: "error",
+        redirect: "manual", // with "error", Node.js 20 can lose the signal while the body arrives
         signal: attempt.signal,
       });
       const text = await readText(response, noteProgress);

@@ -10,7 +10,7 @@ import { pipeline } from "node:stream";
 import { after, test } from "node:test";
 import { Client } from "creto";
 import { proxyFor } from "../dist/proxy.js";
-import { listen, record, startNode } from "./mock.js";
+import { listen, problem, record, startNode } from "./mock.js";
 
 const folder = mkdtempSync(`${tmpdir()}/creto-js-`);
 after(() => rmSync(folder, { recursive: true }));
@@ -108,4 +108,15 @@ test("a token file is read again when it changes, also for a URL with a path", a
   assert.match(warnings[0], /tokens:1: expected a URL/);
   chmodSync(tokenFile, 0o604);
   assert.throws(() => new Client(url, { tokenFile }), /other users/);
+});
+
+test("a request is sent again if its token was replaced meanwhile", async (t) => {
+  const tokenFile = `${folder}/replaced`;
+  const write = (token) => writeFileSync(tokenFile, `${node.url} ${token}`, { mode: 0o600 });
+  const node = await startNode(t, () => {
+    write("second");
+    return node.requests.length === 1 ? problem(401, "unauthorized") : record("v")();
+  });
+  write("first");
+  assert.equal((await new Client(node.url, { tokenFile }).get("k")).value, "v");
 });

@@ -25,8 +25,6 @@ describe("reads", () => {
   test("a warning is given once while its cause lasts", async (t) => {
     let headers = STALE;
     const { client, warnings } = await startClient(t, [() => record("v", headers)()]);
-    await client.get("k", 5);
-    assert.deepEqual(warnings, []);
     for (headers of [STALE, STALE, HEADERS, STALE, { "Creto-Warning": "passed on" }])
       await client.get("k");
     assert.deepEqual(

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decodeTransaction, Key, OutcomeOpen, Refused, signTransaction } from "creto";
-import { GENESIS, proxy404, record, startClient } from "./mock.js";
+import { GENESIS, problem, proxy404, record, STALE, startClient } from "./mock.js";
 
 const key = new Key();
 const terms = { genesisId: GENESIS, validUntil: 9 };
@@ -84,4 +84,32 @@ test("likely mistakes get a warning or an error", async (t) => {
   assert.match(warnings.join("\n"), /different values.*\n.*pays twice/);
   await assert.rejects(client.sign(key, [put("")], { once: "o", independent: true }), TypeError);
   await assert.rejects(key.toPem("\ufeffwords"), /byte order mark/);
+});
+
+test("one node of three neither raises nor lowers the height", async (t) => {
+  for (const lie of [999_999, 0]) {
+    const { client } = await startClient(t, [status(lie), status(50_000), status(50_000)]);
+    assert.equal((await client.sign(key, [put("")])).valid_until_commit, 70_000);
+  }
+});
+
+const unknown = () => problem(404, "unknown-transaction", { outcome: "unknown" });
+const executed = { ...FINAL, operations: ["ok", "ok"] };
+
+test("a stale node may have missed a recovery", async (t) => {
+  const stale = (request) => ({
+    ...(request.body.length ? says(executed)(request) : { json: { id: tx.id, ...executed } }),
+    headers: STALE,
+  });
+  const current = (request) =>
+    request.body.length ? says({ ...executed, commit_index: 8 })(request) : unknown();
+  const open = () => startClient(t, [stale, current, current]);
+  assert.equal(await (await open()).client.outcome(tx.id), undefined);
+  assert.equal((await (await open()).client.submit(tx)).commit_index, 8);
+});
+
+test("with agree a liar invents no outcome", async (t) => {
+  const liar = () => ({ json: { id: tx.id, ...executed } });
+  const { client } = await startClient(t, [liar, unknown, unknown], { agree: 2 });
+  assert.equal(await client.outcome(tx.id), undefined);
 });

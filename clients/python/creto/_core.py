@@ -63,22 +63,28 @@ class Core:
     # ---- signing ----
 
     async def _find_terms(self) -> tuple[str, int]:
-        """The genesis id, and the latest valid_until that `agree` nodes allow: no liar can raise it."""
+        """The genesis id, and the latest valid_until that enough nodes allow. A liar who raised it could
+        submit the refused transaction later, when the caller has paid again."""
         nodes = self._nodes
         await nodes.confirm_chain()
         terms: list[tuple[int, str]] = []
         failures = []
+        needed, least = nodes.agree_on_failure, 0  # an earlier end loses half of the transaction's life
         for peer in nodes.in_turn():
-            if len(terms) == 2 * nodes.agree - 1 or (len(terms) >= nodes.agree and nodes.is_avoided(peer)):
+            are_near = all(end >= least for end, _ in terms)
+            if len(terms) >= (needed if are_near else 2 * needed - 1):
+                break
+            if len(terms) >= nodes.agree and nodes.is_avoided(peer):
                 break
             try:
                 status = (await nodes.ask_status(peer)).value()
                 terms.append((usual_end_of(peer.url, status), status["genesis_id"]))
+                least = max(least, (status["commit_index"] + terms[-1][0]) // 2)
             except NodeError as error:
                 failures.append(error)
         if len(terms) < nodes.agree:
             raise most_telling(failures)
-        end, genesis_id = sorted(terms)[-nodes.agree]
+        end, genesis_id = sorted(terms)[-min(needed, len(terms))]
         if nodes.chain or len(nodes.all) < 3:  # else a second node has yet to confirm it
             nodes.chain = genesis_id
         return genesis_id, end

@@ -155,7 +155,8 @@ class Delivery:
     def _take_claim(self, parcel: Parcel, reply: Reply[Any], outcome: Outcome) -> None:
         parcel.claims[reply.peer] = outcome
         has_failed = outcome["state"] != "final" or outcome.get("failed")
-        needed = self._nodes.agree_on_failure if has_failed else self._nodes.agree
+        # A stale node may have missed a recovery that has undone it.
+        needed = self._nodes.agree_on_failure if has_failed or reply.stale else self._nodes.agree
         if list(parcel.claims.values()).count(outcome) >= needed:
             parcel.outcome = outcome
             self._nodes.note_outcome(reply.peer, outcome.get("commit_index", 0))

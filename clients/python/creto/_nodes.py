@@ -143,11 +143,14 @@ class Nodes:
         if commit > self._first_commit or time.monotonic() > self._first_at + 2:
             self.first, self._first_commit, self._first_at = peer, commit, time.monotonic()
 
-    async def _fetch(self, peer: Peer, request: Request) -> Response:
+    def _token_of(self, peer: Peer) -> str:
+        return peer.token or (self._tokens and self._tokens.token_of(peer.url)) or ""
+
+    async def _fetch(self, peer: Peer, request: Request, token: str) -> Response:
         headers = {"Prefer": f"wait={request.wait}"}
         if request.body:
             headers["Content-Type"] = "application/octet-stream"
-        if token := peer.token or (self._tokens and self._tokens.token_of(peer.url)):
+        if token:
             headers["Authorization"] = "Bearer " + token
         clock = Clock(request)
         try:
@@ -190,7 +193,10 @@ class Nodes:
         """`read` takes the body of a success, and raises if it is wrong.
         Raises NodeError if the answer does not count."""
         try:
-            response = await self._fetch(peer, request)
+            token = self._token_of(peer)
+            response = await self._fetch(peer, request, token)
+            if response.status == 401 and self._token_of(peer) != token:  # replaced while it was waiting
+                response = await self._fetch(peer, request, self._token_of(peer))
             content = self._read(peer, request, response, read)
         except NodeError:
             peer.demote()

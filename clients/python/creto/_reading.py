@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads from as many nodes as must agree, and from a stale one only if no other has an answer."""
 import json
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -15,8 +16,10 @@ Check = Callable[[Any], object]
 
 
 def commit_of(reply: Reply[Any]) -> int:
-    commit = reply.content.get("commit_index") if isinstance(reply.content, dict) else 0
-    return commit if type(commit) is int else 0
+    """The one at which further pages would be read."""
+    answer = reply.content if isinstance(reply.content, dict) else {}
+    digits = re.match("[0-9]{1,20}", str(answer.get("next") or answer.get("commit_index")))
+    return int(digits[0]) if digits else 0
 
 
 class Reading:
@@ -26,6 +29,7 @@ class Reading:
                  is_weak: Check | None = None) -> None:
         self._nodes, self._subject = nodes, Subject(path)
         self._request, self._check, self._is_weak = Request(self._subject.path, wait), check, is_weak
+        self._ages = not self._subject.is_of_node
         # Of the current round:
         self._current: list[Reply[Any]] = []
         self._reserve: list[Reply[Any]] = []  # stale or weak
@@ -37,10 +41,6 @@ class Reading:
         if self._check:
             self._check(answer)
         return answer
-
-    def _ages(self, reply: Reply[Any]) -> bool:
-        is_absence = isinstance(reply.content, NodeError) and reply.content.status == 404
-        return self._subject.ages or ((is_absence or self._is_open(reply)) and not self._subject.is_of_node)
 
     def _is_open(self, reply: Reply[Any]) -> bool:
         return (self._subject.is_final and isinstance(reply.content, dict)
@@ -63,7 +63,7 @@ class Reading:
         answer = reply.content
         if isinstance(answer, NodeError) and not (answer.is_definite or reply.stale and answer.status == 404):
             self._failures.append(answer)
-        elif (reply.stale and self._ages(reply) or self._is_open(reply)
+        elif (reply.stale and self._ages or self._is_open(reply)
               or self._is_weak and isinstance(answer, dict) and self._is_weak(answer)):
             self._reserve.append(reply)
         else:
@@ -94,13 +94,14 @@ class Reading:
 
     def _settle_for_less(self) -> Any:
         reply = min(self._current or self._reserve, key=lambda each: bool(each.stale), default=None)
-        # A current node that does not know it says more than a failure, or than a stale node that does not.
+        # A current node that does not know it says more than a failure, or than a stale node,
+        # which may have missed the transaction, or a recovery that has undone it.
         unknown = [error for error in self._failures if error.status == 404]
-        if not reply or (not self._current and isinstance(reply.content, NodeError) and unknown):
+        if not reply or (not self._current and (reply.stale or isinstance(reply.content, NodeError)) and unknown):
             raise most_telling(unknown if unknown and (reply or self._subject.is_final) else self._failures)
         if self._current:
             warn(f"the answer of {reply.peer.url} is not confirmed by enough other nodes")
-        return reply.accept(self._ages(reply))
+        return reply.accept(self._ages)
 
     async def run(self) -> Any:
         await self._nodes.confirm_chain()
@@ -108,7 +109,7 @@ class Reading:
             agreed = await self._ask_round()
             # The first node may have the caller's own write before the others do.
             if agreed and (number > 0 or self._essence_of(agreed) == self._essence_of(self._current[0])):
-                return agreed.accept(self._ages(agreed))
+                return agreed.accept(self._ages)
             if number > 0 and self._count_doubters() >= self._nodes.agree_on_failure:
                 self._current = []
                 return self._settle_for_less()

@@ -90,7 +90,7 @@ class Receipts:
         while True:
             steps.clear()
             try:
-                return (await self._ask_patiently(path, read, ages=isinstance(subject, bytes))
+                return (await self._ask_patiently(path, read, ages=True)
                         or await self._fetch(path, subject, await self.signed_part(str(subject))))
             except NodeError:
                 if "quorum" not in steps or updates == UPDATES_MAX:

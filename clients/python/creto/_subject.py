@@ -12,7 +12,7 @@ class Route(NamedTuple):
     pattern: str
     has: str  # a member of every success
     names: str = ""  # the member with the key or id of the request
-    is_final: bool = False  # a success never changes
+    is_final: bool = False  # it has the outcome of a transaction
 
 
 # The routes whose answers nodes must agree on.
@@ -62,7 +62,6 @@ class Subject:
             self._name = bare.split("/")[3].lower().encode()
         self.is_of_node = not bare.startswith("/v1/") or bare.startswith(("/v1/node/", "/v1/status"))
         self.is_final = bool(self.route and self.route.is_final)
-        self.ages = not (self.is_of_node or self.is_final or self._parameters.keys() & {"at", "cursor"})
 
     def check(self, answer: Any) -> None:
         if not self.route:

@@ -36,6 +36,11 @@ class Reads(NodeTest):
         self.assertEqual([path.removeprefix("/v1/state/") for path, _, _ in self.nodes[0].seen],
                          ["a%2Fb?at=3", "a%2F%2Fb?key=a%2F%2Fb&at=3", "?key=a%2F..%2Fb&at=3", "?key=a%5C&at=3"])
 
+    def test_one_node_of_three_neither_raises_nor_lowers_the_height(self):
+        for lie in 999_999, 0:
+            client = self.client(status(lie), status(50_000), status(50_000))
+            self.assertEqual(client.sign(KEY, [PUT]).valid_until_commit, 70_000)
+
     def test_a_stale_node_comes_last(self):
         for stale in (record("old", STALE), record("old", {"Creto-Level": "3"}),
                       problem(404, "no-such-key", "unknown", STALE)):

@@ -21,7 +21,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from creto import AsyncClient, Client, NodeError
 from creto._proxy import choose_proxy
-from mock_node import NodeTest, record
+from mock_node import NodeTest, problem, record
 
 
 def get_blocking(url, count=1, **options):
@@ -173,6 +173,16 @@ class Credentials(NodeTest):
         self.assertTrue(is_used("https://11.1.2.3", "10.0.0.0/8"))
         self.assertFalse(is_used("https://[fd00::1]:1", "fd00::/8"))
         self.assertRaises(ValueError, choose_proxy, "https://a.test", {"https_proxy": "socks5://proxy.test"})
+
+    def test_a_request_is_sent_again_if_its_token_was_replaced_meanwhile(self):
+        def answer(request):
+            path.write_text(f"{node.url} second\n")
+            return (problem(401, "unauthorized") if len(node.seen) == 1 else record("x"))(request)
+
+        node, path = self.serve(answer), self.folder / "tokens"
+        path.touch(0o600)
+        path.write_text(f"{node.url} first\n")
+        self.assertEqual(self.enterContext(Client(node.url, token_file=path)).get("a")["value"], "x")
 
     def test_a_token_file_is_read_again_when_it_changes(self):
         node, path = self.serve(record("x")), self.folder / "tokens"

@@ -4,7 +4,7 @@ import pickle
 from types import SimpleNamespace
 
 from creto import NodeError, OutcomeOpen, ReceiptError, Refused, Transaction
-from mock_node import GENESIS, KEY, PUT, NodeTest, problem, record, sign
+from mock_node import GENESIS, KEY, PUT, STALE, NodeTest, problem, record, sign
 
 
 def item(tx, **members):
@@ -25,6 +25,16 @@ class Writes(NodeTest):
         lie, truth = results(item(tx, operations=["overdraft"])), results(item(tx, operations=["ok"]))
         self.assertEqual(self.client(lie, truth, truth).submit(tx)["failed"], 0)
         self.assertEqual(self.client(lie, lie, truth).submit(tx)["failed"], 1)
+
+    def test_a_stale_node_may_have_missed_a_recovery(self):
+        tx = sign()
+
+        def stale(request):
+            return 200, {"results": [item(tx)]} if request.body else item(tx), STALE
+
+        current = results(item(tx, commit_index=8), get=problem(404, "unknown-transaction", "unknown"))
+        self.assertIsNone(self.client(stale, current, current).outcome(tx.id))
+        self.assertEqual(self.client(stale, current, current).submit(tx)["commit_index"], 8)
 
     def test_an_older_node_is_asked_for_the_operations(self):
         tx = sign(independent=True)

@@ -228,11 +228,11 @@ static enum cr_served refuse_era(const struct turn *t)
                                        .outcome = "definite",
                                        .extra_name = "kept_commit",
                                        .extra_number = cert.epoch.index - 1};
-    return cr_answer_problem(
-        t->request, &problem,
-        "a recovery has abandoned the events after commit %" PRIu64
-        "; undo those, and go on after %" PRIu64 ".%d.%" PRIu64 " or your last earlier event",
-        problem.extra_number, problem.extra_number, CR_POSITION_LAST, t->next_era);
+    return cr_answer_problem(t->request, &problem,
+                             "a recovery has abandoned the events after commit %" PRIu64
+                             "; undo those, and go on after %" PRIu64 ".%d.%" PRIu64,
+                             problem.extra_number, problem.extra_number, CR_POSITION_LAST,
+                             t->next_era);
 }
 
 static enum cr_served answer_page(struct turn *t, bool may_wait)

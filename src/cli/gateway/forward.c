@@ -116,13 +116,20 @@ static void ask(struct cr_forward *forward, bool is_post)
 
 /* ---- who may ---- */
 
-/* A web page can reach the loopback through a name of its own, or send a form there. */
+/* A web page can reach the loopback through a name of its own, or send a form there. It has no
+ * token. */
 static bool is_from_a_page(const struct cr_forward *forward)
 {
     const char *site = field_of(forward, "Sec-Fetch-Site");
+    const bool takes_any_name = forward->gateway->is_public || forward->gateway->callers;
     return field_of(forward, "Origin") || (site && strcmp(site, "none") != 0) ||
-           !cr_http_head_is_for(&forward->stream->head,
-                                forward->gateway->is_public ? "*" : "localhost");
+           !cr_http_head_is_for(&forward->stream->head, takes_any_name ? "*" : "localhost");
+}
+
+/* No route of the gateway's own has a NUL. */
+static const char *path_of(const struct cr_http_target *target)
+{
+    return strlen(target->path) == target->path_count ? target->path : "";
 }
 
 static bool is_health(const char *path)
@@ -172,7 +179,7 @@ static bool take_place(struct cr_forward *forward, bool is_write)
 
 static void route(struct cr_forward *forward, const struct cr_http_target *target)
 {
-    const char *path = target->path, *method = field_of(forward, ":method");
+    const char *path = path_of(target), *method = field_of(forward, ":method");
     const bool is_post = strcmp(method, "POST") == 0;
     const bool signs = is_post && strcmp(path, "/v1/operations") == 0;
     if (!is_post && strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0 &&
@@ -184,6 +191,8 @@ static void route(struct cr_forward *forward, const struct cr_http_target *targe
     } else if (signs && !forward->gateway->signer) {
         cr_gateway_refuse(forward, 404, "no-such-resource",
                           "this gateway signs nothing: start it with --key");
+    } else if (signs && target->parameters_count > 0) {
+        cr_gateway_refuse(forward, 400, "malformed", "this route takes no parameters");
     } else if (cr_gateway_answer_itself(forward, path)) {
         return;
     } else if (!take_place(forward, is_post && writes(path))) {
@@ -225,8 +234,8 @@ static void *on_head(void *context, struct cr_http_stream *stream)
         cr_gateway_refuse(
             forward, 403, "forbidden",
             "web pages may not use a gateway: send no Origin, and name it by its address or "
-            "as localhost");
-    } else if (has_access(forward, target->path) && length &&
+            "as localhost; behind a proxy, start it with --callers");
+    } else if (has_access(forward, path_of(target)) && length &&
                strtoull(length, NULL, 10) > CR_BODY_BYTES_MAX) {
         refuse_size(forward);
     }
@@ -243,7 +252,7 @@ static void on_data(void *context, const uint8_t *bytes, size_t count)
         return;
     }
     const bool has_room =
-        cr_shares_grow(bodies, forward->caller, writes(forward->target->path), old, old + count);
+        cr_shares_grow(bodies, forward->caller, writes(path_of(forward->target)), old, old + count);
     if (has_room) forward->body_count += count;
     uint8_t *grown = has_room ? realloc(forward->body, old + count + 1) : NULL;
     if (!grown) {
@@ -259,7 +268,7 @@ static void on_end(void *context)
 {
     struct cr_forward *forward = context;
     /* A slow body may have outlasted its token. */
-    if (has_access(forward, forward->target->path)) route(forward, forward->target);
+    if (has_access(forward, path_of(forward->target))) route(forward, forward->target);
     free(forward->body);
     forward->body = NULL;
 }

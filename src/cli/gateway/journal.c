@@ -12,7 +12,7 @@
 
 enum { FORMAT = 1, SPARE_BYTES = 64 << 20 };
 
-#define DAMAGED "it is damaged; restore a copy of it, or name a new file and use new keys"
+#define DAMAGED "it is damaged; with a copy or a new file, the keys that it misses would pay again"
 
 struct cr_journal {
     MDB_env *env;
@@ -57,11 +57,13 @@ static int open_table(struct cr_journal *journal, const char *path)
     return error;
 }
 
+const char cr_journal_race[] = "another request with this key was faster";
+
 static const char *text_of(int error)
 {
     if (error == MDB_CORRUPTED || error == MDB_PAGE_NOTFOUND) return DAMAGED;
     if (error == MDB_INVALID) return "it is not a journal of a gateway; name another file";
-    if (error == MDB_KEYEXIST) return "another gateway has the same request; send it again";
+    if (error == MDB_KEYEXIST) return cr_journal_race;
     return error != 0 ? mdb_strerror(error) : NULL;
 }
 

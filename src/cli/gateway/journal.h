@@ -16,7 +16,8 @@ void cr_journal_close(struct cr_journal *journal); /* NULL is allowed */
 /* *entry is NULL if there is none. The caller owns it. */
 const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *key, json_t **entry);
 /* Stores `next` durably if the key still has the entry `old`, which is NULL for none. Else it
- * fails, and changes nothing. */
+ * returns cr_journal_race, and changes nothing. */
+extern const char cr_journal_race[];
 const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash *key,
                                const json_t *old, const json_t *next);
 

@@ -2,6 +2,7 @@
 /* signing.c: POST /v1/operations. An Idempotency-Key leads to one transaction, which is in the
  * journal before any node sees it. A repeated request sends the same bytes, or gets the stored
  * outcome. Only a transaction that has expired is replaced. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -36,6 +37,32 @@ struct cr_signing {
     bool has_signed;
 };
 
+/* The entry that names the account and the chain of all others. */
+static const struct cr_hash OWNER = {{0}};
+
+static bool has_hash(const json_t *entry, const char *name, const struct cr_hash *hash)
+{
+    struct cr_hash found;
+    return cr_json_read_hex(json_object_get(entry, name), found.bytes, CR_HASH_BYTES) &&
+           cr_hash_equal(&found, hash);
+}
+
+static int check_account(const struct cr_gateway_signer *signer)
+{
+    json_t *owner;
+    int code = CR_EXIT_OK;
+    const char *fault = cr_journal_find(signer->journal, &OWNER, &owner);
+    if (fault) return cr_cli_fail(CR_EXIT_USAGE, "--journal: %s: %s", signer->path, fault);
+    if (owner && !has_hash(owner, "account", &signer->account)) {
+        code = cr_cli_fail(CR_EXIT_USAGE,
+                           "--journal: %s is that of another account. If that account has this key "
+                           "now, add --account %s; otherwise name a new file",
+                           signer->path, cr_client_text(owner, "account"));
+    }
+    json_decref(owner);
+    return code;
+}
+
 int cr_gateway_signer_open(const char *key, const char *account, const char *journal,
                            struct cr_gateway_signer **out)
 {
@@ -49,7 +76,8 @@ int cr_gateway_signer_open(const char *key, const char *account, const char *jou
     if (code != CR_EXIT_OK) return code;
     signer->path = journal;
     const char *fault = cr_journal_open(journal, &signer->journal);
-    return fault ? cr_cli_fail(CR_EXIT_USAGE, "--journal: %s: %s", journal, fault) : CR_EXIT_OK;
+    return fault ? cr_cli_fail(CR_EXIT_USAGE, "--journal: %s: %s", journal, fault)
+                 : check_account(signer);
 }
 
 void cr_gateway_signer_close(struct cr_gateway_signer *signer)
@@ -113,6 +141,7 @@ static void answer_open(struct cr_forward *forward, const char *label, const cha
 static void report_journal(const struct cr_gateway_signer *signer, const char *fault)
 {
     char path[600], text[200];
+    if (fault == cr_journal_race) return;
     cr_report(CR_LOG_LEVEL_ERROR, "gateway", "journal-failed", "path=%s text=%s",
               cr_report_quote(signer->path, path, sizeof path),
               cr_report_quote(fault, text, sizeof text));
@@ -157,13 +186,6 @@ static json_t *new_entry(struct cr_gateway_signer *signer, const struct cr_signi
                      "valid_until", (json_int_t)valid_until);
 }
 
-static bool has_hash(const json_t *entry, const char *name, const struct cr_hash *hash)
-{
-    struct cr_hash found;
-    return cr_json_read_hex(json_object_get(entry, name), found.bytes, CR_HASH_BYTES) &&
-           cr_hash_equal(&found, hash);
-}
-
 static enum cr_err sign_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
                               struct cr_parcel *out, char why[CR_WHY_BYTES])
 {
@@ -171,7 +193,7 @@ static enum cr_err sign_entry(struct cr_gateway_signer *signer, const struct cr_
     out->bytes = signer->bytes;
     out->id = build(signer, s, cr_client_number(s->entry, "valid_until"), &builder);
     if (!has_hash(s->entry, "id", &out->id))
-        return cr_client_fail(why, CR_ERR_MISMATCH, "this key was first used on another chain");
+        return cr_client_fail(why, CR_ERR_MISMATCH, "the journal has another transaction for it");
     return cr_sign_built(signer->key, signer->public.alg, &builder, &out->count, why);
 }
 
@@ -229,6 +251,29 @@ static void keep_outcome(struct cr_forward *forward, const struct cr_delivery_en
     answer_outcome(forward, outcome);
 }
 
+static void take_recovery(struct cr_forward *forward)
+{
+    json_t *outcome = json_object_get(forward->signing->entry, "outcome");
+    json_t *problem = cr_call_parse(&forward->call->reply);
+    if (cr_client_number(outcome, "commit_index") <= cr_client_number(problem, "kept_commit"))
+        answer_outcome(forward, outcome);
+    else
+        answer_open(forward, "pruned",
+                    "a recovery may have undone it, and no node has that history");
+    json_decref(problem);
+}
+
+/* The nodes have pruned the outcome. The stored one stands if the recovery has kept its commit,
+ * which they tell a follower of the earlier era. */
+static void ask_for_recovery(struct cr_forward *forward)
+{
+    char path[64];
+    (void)snprintf(path, sizeof path, "/v1/events?after=0.0.%" PRIu64,
+                   cr_client_number(forward->signing->entry, "era"));
+    const struct cr_question question = {.request = {.method = "GET", .path = path}};
+    cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), take_recovery);
+}
+
 static void take_outcome(struct cr_forward *forward)
 {
     struct cr_delivery_end end;
@@ -239,6 +284,8 @@ static void take_outcome(struct cr_forward *forward)
         keep_outcome(forward, &end);
     else if (end.delivery == CR_DELIVERY_EXPIRED && !forward->signing->has_signed)
         sign_anew(forward);
+    else if (strcmp(label, "pruned") == 0 && json_object_get(forward->signing->entry, "outcome"))
+        ask_for_recovery(forward);
     else if (refusal != CR_RESULT_OK) /* such as unknown-account: it may still execute */
         answer_open(forward, label, cr_result_text(refusal));
     else
@@ -258,27 +305,58 @@ static bool read_entry(struct cr_forward *forward)
     }
     if (!s->entry || has_hash(s->entry, "request", &s->request)) return true;
     cr_gateway_refuse(forward, 422, "key-reused",
-                      "this Idempotency-Key was used for other operations, or another account; "
-                      "nothing was done now");
+                      "this Idempotency-Key was used for other operations; nothing was done now");
     return false;
 }
 
-/* A recovery may have undone an outcome of another era. */
+/* The first request makes the journal that of its account and chain. Returns the failure, or
+ * NULL. */
+static const char *claim_journal(struct cr_gateway_signer *signer, const struct cr_hash *genesis_id)
+{
+    json_t *found, *own = json_pack("{s:o, s:o}", "account", cr_json_id(&signer->account),
+                                    "genesis_id", cr_json_id(genesis_id));
+    const char *fault = cr_journal_find(signer->journal, &OWNER, &found);
+    if (!fault && !own) fault = "out of memory";
+    if (!fault && !found) fault = cr_journal_replace(signer->journal, &OWNER, NULL, own);
+    if (!fault && found && !json_equal(found, own))
+        fault = "it is that of another chain or account; "
+                "its operator must correct --api or --journal";
+    json_decref(found);
+    json_decref(own);
+    return fault;
+}
+
+/* After an outcome without effect the caller may have paid by another key, so that one stands. A
+ * recovery may have undone any other. */
+static bool still_holds(const struct cr_signing *s, const json_t *outcome)
+{
+    const uint32_t failed = cr_client_count_failed(outcome);
+    return strcmp(cr_client_text(outcome, "state"), "final") != 0 ||
+           (failed > 0 && failed == json_array_size(json_object_get(outcome, "operations"))) ||
+           cr_client_number(s->entry, "era") == s->chain.era;
+}
+
 static void take_status(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
-    json_t *status = forward->call->err == CR_OK ? cr_call_parse(&forward->call->reply) : NULL;
+    const struct cr_call *call = forward->call;
+    json_t *status = call->err == CR_OK ? cr_call_parse(&call->reply) : NULL;
     const bool has_chain = cr_client_chain_read(status, &s->chain);
+    /* A stale node may have missed a recovery. */
+    const bool is_current =
+        json_is_true(json_object_get(status, "ready")) && !cr_pool_reply_staleness(&call->reply);
     json_decref(status);
-    if (!has_chain) {
-        answer_open(forward, "unavailable", cr_call_error(forward->call));
+    if (!has_chain || !is_current) {
+        answer_open(forward, "unavailable", has_chain ? "no node is current" : cr_call_error(call));
         return;
     }
-    if (!read_entry(forward)) return;
+    const char *fault = claim_journal(forward->gateway->signer, &s->chain.genesis_id);
+    if (fault) refuse_for_journal(forward, fault);
+    if (fault || !read_entry(forward)) return;
     json_t *outcome = json_object_get(s->entry, "outcome");
     if (!s->entry)
         sign_anew(forward);
-    else if (outcome && cr_client_number(s->entry, "era") == s->chain.era)
+    else if (outcome && still_holds(s, outcome))
         answer_outcome(forward, outcome);
     else
         send_entry(forward, true);
@@ -360,7 +438,7 @@ void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us)
     struct cr_signing *s = forward->signing = calloc(1, sizeof *s);
     if (!s) {
         cr_gateway_refuse(forward, 503, "unavailable", "out of memory");
-    } else if (!type || strncasecmp(type, "application/json", 16) != 0) {
+    } else if (!type || strncasecmp(type, "application/json", 16) != 0 || !strchr("; ", type[16])) {
         cr_gateway_refuse(forward, 415, "media-type", "Content-Type must be application/json");
     } else if (!read_name(&forward->stream->head, &s->name)) {
         cr_gateway_refuse(forward, 400, "malformed",

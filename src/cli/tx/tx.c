@@ -453,15 +453,17 @@ static int resume(struct submit *s, const json_t *root)
                                        .item = json_incref(outcome)};
     } else {
         const uint8_t *bytes = s->account != NULL ? sign_again(s, &tx) : s->pending.bytes;
-        deliver(s, &tx, bytes, true, &end);
+        deliver(s, &tx, bytes, !s->pending.was_refused, &end);
     }
     cr_interrupt_end();
     const bool final = end.delivery == CR_DELIVERY_FINAL;
     const bool late = final && passed && s->client_id == NULL; /* a retry, or a second payment? */
     const bool proposes = tx.ops[0] == CR_OP_PROPOSE;
+    const bool is_first = s->pending.was_refused && !passed; /* attempt that can have executed */
     int code;
     if (end.delivery == CR_DELIVERY_EXPIRED || (end.delivery == CR_DELIVERY_REJECTED && passed) ||
-        (final && s->again && s->client_id == NULL) || (late && !moves_money(root) && !proposes)) {
+        (final && s->again && s->client_id == NULL && !is_first) ||
+        (late && !moves_money(root) && !proposes)) {
         code = start_anew(s, root);
     } else {
         code = report(s, &tx, &end);
@@ -472,7 +474,7 @@ static int resume(struct submit *s, const json_t *root)
                                proposes ? "proposal" : "payment", proposes ? "propose" : "pay");
         } else if (code != CR_EXIT_UNKNOWN && !end.is_denied) {
             if (outcome == NULL) finish(s, &end);
-            if (!is_reopened) fputs(NOTHING_NEW, stderr);
+            if (!is_reopened && !is_first) fputs(NOTHING_NEW, stderr);
         }
     }
     json_decref(end.item);

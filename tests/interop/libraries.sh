@@ -13,7 +13,7 @@ export REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true
 at() { timeout 60 "$creto" "$@" --home "$home"; }
 example() { # example FOLDER LANGUAGE N: that program of the README
     awk -v fence="\`\`\`$2" -v n="$3" '/^```/ {inside = $0 == fence && ++seen == n; next} inside' "$1/README.md" |
-        sed "s/\b708\([0-9]\)\b/${api_port%0}\1/g"
+        sed -E "s/\b708([0-9]\b|[$])/${api_port%0}\1/g"
 }
 live() { works timeout 200 node "$js/test/live/$1.js"; }
 

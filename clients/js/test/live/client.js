@@ -25,7 +25,7 @@ test("a payment that all nodes get is made once", async () => {
 });
 
 test("any key can be read and proven", async () => {
-  for (const name of ["..", "a?b#%41 +", { hex: "00ff" }]) {
+  for (const name of ["js/..", "a?b#%41 +", { hex: "00ff" }]) {
     assert.equal(await client.get(name), undefined);
     const { commit_index } = await put(name, name);
     assert.deepEqual((await new Client(urls[3]).get(name, commit_index)).value, name);

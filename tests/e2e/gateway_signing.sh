@@ -61,6 +61,11 @@ check 'a payment' equal "$(send a "$(pay 1)")" 200
 first=$(<answer)
 check 'again, in another spelling' equal "$(send '"a"' "[ $(pay 1) ]") $(<answer)" "200 $first"
 check 'other operations are refused' equal "$(send a "$(pay 2)")" '422 key-reused'
+jq -nc '[range(1024) | {op: "put", key: "large/\(.)", value: ("v" * 100)}]' >large.json
+repeats=()
+for _ in {1..300}; do repeats+=("$gateway/v1/operations"); done
+check 'one token does not take all time with large requests' contains \
+    "$(curl -s -Z -H @write.header -H 'Idempotency-Key: a' --json @large.json "${repeats[@]}" 2>&1)" 'too fast'
 check 'a rejection is no success' equal "$(send b "$(pay $((1 << 61)))")" '422 overdraft'
 independent() { echo "{\"mode\":\"independent\",\"operations\":[$(pay "$1"),$(pay $((1 << 61)))]}"; }
 check 'nor is a part' equal "$(send c "$(independent 1)") $(jq -c .operations answer)" \

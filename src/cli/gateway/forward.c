@@ -6,6 +6,7 @@
 #include "api/prefer.h"
 #include "api/request.h"
 #include "cli/gateway/gateway.h"
+#include "os/clock.h"
 #include "wire/payload.h"
 #include "json/tx.h"
 
@@ -16,6 +17,8 @@
 #define OUTAGE_US (2 * SECOND_US)
 enum {
     SIGNING_WAIT_S = 30,
+    LARGE_BYTES = 16 << 10,
+    BURST_US = 200 * 1000,
     CALLER_REQUESTS = 8, /* the last places are for callers that have fewer */
 };
 
@@ -175,6 +178,22 @@ static bool take_place(struct cr_forward *forward, bool is_write)
     return forward->is_waiting;
 }
 
+/* Reading a large list of operations keeps the only thread for milliseconds. One caller gets a
+ * quarter of its time for that. */
+static void sign(struct cr_forward *forward)
+{
+    uint64_t *due_us = &forward->gateway->due_us[forward->caller];
+    const bool is_large = forward->body_count > LARGE_BYTES;
+    const uint64_t begin_us = cr_now_us();
+    if (is_large && begin_us + BURST_US < *due_us) {
+        cr_gateway_refuse(forward, 429, "overloaded",
+                          "this token sends large requests too fast; try again later");
+        return;
+    }
+    cr_gateway_sign(forward, wait_us(forward, SIGNING_WAIT_S));
+    if (is_large) *due_us = cr_max(*due_us, begin_us) + 4 * (cr_now_us() - begin_us);
+}
+
 /* ---- routes ---- */
 
 static void route(struct cr_forward *forward, const struct cr_http_target *target)
@@ -198,7 +217,7 @@ static void route(struct cr_forward *forward, const struct cr_http_target *targe
     } else if (!take_place(forward, is_post && writes(path))) {
         cr_gateway_refuse(forward, 429, "overloaded", "too many requests wait; try again later");
     } else if (signs) {
-        cr_gateway_sign(forward, wait_us(forward, SIGNING_WAIT_S));
+        sign(forward);
     } else if (is_post && strcmp(path, "/v1/transactions") == 0) {
         submit(forward);
     } else if (!is_post && strcmp(path, "/v1/events") == 0) {

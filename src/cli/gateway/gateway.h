@@ -26,6 +26,7 @@ struct cr_gateway {
     struct cr_tokens *callers; /* NULL: no token is needed */
     struct cr_shares bodies;
     uint32_t waiting_max, waiting, waiting_of[CR_CALLERS]; /* requests */
+    uint64_t due_us[CR_CALLERS]; /* when the time for its large operations is paid off */
     struct cr_followers *followers;
     struct cr_gateway_signer *signer; /* NULL: it signs nothing */
 };

@@ -440,6 +440,8 @@ void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us)
         cr_gateway_refuse(forward, 503, "unavailable", "out of memory");
     } else if (!type || strncasecmp(type, "application/json", 16) != 0 || !strchr("; ", type[16])) {
         cr_gateway_refuse(forward, 415, "media-type", "Content-Type must be application/json");
+    } else if (cr_http_head_find(&forward->stream->head, "Content-Encoding")) {
+        cr_gateway_refuse(forward, 415, "media-type", "send the body without Content-Encoding");
     } else if (!read_name(&forward->stream->head, &s->name)) {
         cr_gateway_refuse(forward, 400, "malformed",
                           "send one header Idempotency-Key with 1 to 255 bytes, such as a UUID");

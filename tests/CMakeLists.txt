@@ -33,10 +33,10 @@ endif()
 
 cr_e2e(SCRIPTS access accounts advice alone amnesia backup backup_history bad_input books catch_up commit_under_load
     conditions connections consortium crash damage debug_mldsa disk_full economy epoch_counts epochs everyday gateway
-    gateway_signing greedy groups halt help history http key_twice kill_all kill_one localnet lying_api maintenance
-    metrics mistakes names operations owners partition pay_once preview proofs protocol_1 protocol_3 pruned receipts
-    recover replace resources retry rotation rows saved_files second_attempt second_validator service settings staking
-    state_sync stored trusted_epoch validators)
+    gateway_recovery gateway_signing greedy groups halt help history http key_twice kill_all kill_one localnet
+    lying_api maintenance metrics mistakes names operations owners partition pay_once preview proofs protocol_1
+    protocol_3 pruned receipts recover replace resources retry rotation rows saved_files second_attempt
+    second_validator service settings staking state_sync stored trusted_epoch validators)
 
 # Each of these takes about 30 s or more.
 cr_e2e(LONG SCRIPTS byzantine draft flood kept_history last_copy lying_server manual operator protocol rotation_away

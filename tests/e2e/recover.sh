@@ -44,18 +44,7 @@ fi >/dev/null
 audit watch --after 0 --limit 1 --position place >/dev/null
 write_once() { audit put once written --id "$(printf %032x 1)" --key client.key --pending pending; }
 must 'a write with --id is final' works write_once
-"$creto" token new shop --right write --file callers 2>/dev/null | sed 's/^/Authorization: Bearer /' >header
-"$creto" gateway --api "$(url 0)" --listen 127.0.0.1:$((api_port + 9)) --key client.key --callers callers \
-    --journal journal 2>gateway.log &
-started[9]=$!
-signed() { # signed KEY OPERATION: prints the status of the gateway
-    ready 9 && curl --silent --retry 5 -H @header -H "Idempotency-Key: $1" --json "$2" -o answer -w '%{http_code}' \
-        "$(url 9)/v1/operations"
-}
-sign_put() { signed put '{"op":"put","key":"signed","value":"v"}'; }
-sign_check() { signed check '{"op":"check","key":"signed","absent":true}'; }
-check 'a gateway has a success and a rejection' equal "$(sign_put) $(sign_check)" '200 422'
-must 'the history has them' wait_until 60 has_piece_of "$(commit_of 0)"
+must 'and so does the history' wait_until 60 has_piece_of "$(commit_of 0)"
 stop 0 1 2 3
 cp -a node0/data/history lost-history
 for n in 0 1 2 3; do move_aside $n; done
@@ -132,9 +121,6 @@ check 'the lost write is not reported from its file' contains "$said" 'asking ag
 check 'or as an earlier outcome' test "${said/nothing new/}" = "$said"
 check 'but made again' has 0 once written
 check 'which its file then knows' eval '! write_once 2>&1 | grep -q "asking again"'
-check 'the gateway keeps its rejection' equal "$(sign_check)" 422
-check 'and makes the lost write again' eval '[ "$(sign_put)" = 200 ] && has 0 signed v'
-stop 9
 check 'a follower stops' fails_with 7 recovery audit watch --limit 1 --position place
 check 'an event id of the earlier era is refused' says 0 '/v1/events?limit=1&after=1.0.0' '"kept_commit":'
 if [ -e trust.json ]; then

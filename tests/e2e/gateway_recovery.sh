@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: after a recovery, a gateway with a key answers truly for each Idempotency-Key (docs/guides/gateway.md).
+# Method: two nodes go back to a backup. The gateway asks the one that begins with a snapshot, and has no history.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+idle_ms=20
+must 'two nodes come up' up 2 --epoch-rounds 60 --set tx_ttl_max=100
+on() { works "$creto" "${@:2}" --home "node$1"; }
+"$creto" token new shop --right write --file callers 2>/dev/null | sed 's/^/Authorization: Bearer /' >header
+"$creto" gateway --api "$(url 1)" --listen 127.0.0.1:$((api_port + 9)) --key client.key --callers callers \
+    --journal journal 2>gateway.log &
+started+=($!)
+send() { # send KEY OPERATION: prints the status
+    wait_until 60 is_ready 9 && curl --silent --retry 5 -H @header -H "Idempotency-Key: $1" --json "$2" -o answer \
+        -w '%{http_code}' "$(url 9)/v1/operations"
+}
+send_put() { send "$1" "{\"op\":\"put\",\"key\":\"$1\",\"value\":\"v\"}"; }
+send_check() { send check '{"op":"check","key":"lost","absent":true}'; }
+
+must 'a write is final' equal "$(send_put kept)" 200
+kept=$(<answer)
+must 'and runs out' wait_until 60 reached 0 $(($(commit_of 1) + 110))
+must 'then comes the backup' on 0 backup new saved
+must 'and a success and a rejection' equal "$(send_put lost) $(send_check)" '200 422'
+localnet down
+rm -r node{0,1}/data
+must 'the nodes recover from the backup' eval 'on 0 backup restore saved && on 0 recover new m.json &&
+    on 0 recover sign m.json && on 1 recover sign m.json && on 0 recover apply m.json && on 1 recover apply m.json'
+export CRETO_STORAGE_KEEP_BYTES=0 # else it would fetch the old commits
+must 'and go on' start_network 2
+
+check 'the rejection stands' equal "$(send_check)" 422
+check 'the lost write is made again' eval '[ "$(send_put lost)" = 200 ] && works get 1 /v1/state/lost'
+check 'the node has pruned the kept one' test "$(field 1 .first_commit)" -gt $(($(jq .commit_index <<<"$kept") + 100))
+check 'but the gateway knows it' equal "$(send_put kept) $(<answer)" "200 $kept"

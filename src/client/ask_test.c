@@ -171,8 +171,8 @@ static void no_liar_chooses_what_is_signed(void **state)
         start(false, i % 2 ? CR_TRANSPORT_HTTP3 : CR_TRANSPORT_TCP);
         pool->options.agree = i % 2;
         add(0, lies[i / 2]);
-        for (uint8_t seat = 1; seat < NODES; seat++)
-            add(seat, STATUS(ID, "1000", "160"));
+        for (uint32_t seat = 1; seat < NODES; seat++)
+            add((uint8_t)seat, STATUS(ID, "1000", "160"));
         assert_int_equal(cr_ask_chain(client, &chain, why), CR_OK);
         assert_int_equal(chain.commit_index, 1000);
         assert_int_equal(chain.tx_ttl_max, 160);

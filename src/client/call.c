@@ -113,10 +113,11 @@ void cr_call_start(struct cr_client *client, struct cr_call *call)
 bool cr_call_has_hope(const struct cr_call *call)
 {
     const struct cr_pool *pool = &call->client->pool;
-    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry))
+    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry)) {
         if (!a->attempt.node->is_suspected &&
             pool->loop.now_us < a->attempt.begun_us + call->slow_us)
             return true;
+    }
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         const struct cr_pool_node *node = pool->nodes[i];
         if (!node || node->is_suspected || cr_pool_is_avoided(node)) continue;

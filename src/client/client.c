@@ -169,11 +169,12 @@ enum cr_err cr_client_follow(struct cr_client *client, const char *filter, const
                               "'%.60s' is not the id of an event, such as 0.0", after);
     const int count = snprintf(query, sizeof query, "limit=1000%s%s", filter[0] ? "&" : "", filter);
     if ((size_t)count >= sizeof query || !cr_client_is_word(query) || strstr(query, "&after=") ||
-        strchr(query, '#'))
+        strchr(query, '#')) {
         return cr_client_fail(
             client->why, CR_ERR_MALFORMED,
             "a filter has at most 16 KiB and no 'after'; write spaces, '#' and bytes "
             "beyond ASCII as %%XX");
+    }
     *out = cr_follow_start(client, &order);
     return *out ? CR_OK : cr_client_fail(client->why, CR_ERR_FULL, "out of memory");
 }

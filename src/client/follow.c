@@ -373,9 +373,7 @@ static enum cr_worth take_page(struct following *f, struct cr_pool_reply *reply,
 static enum cr_worth take_refusal(struct following *f, const struct cr_pool_reply *reply,
                                   const json_t *problem, enum cr_worth worth)
 {
-    if (worth < CR_WORTH_DENIED || worth == CR_WORTH_FALSE || reply->status == 429 ||
-        reply->status >= 500)
-        return worth;
+    if (worth < CR_WORTH_DENIED || reply->status == 429 || reply->status >= 500) return worth;
     if (strcmp(cr_client_result(problem), "recovered") != 0 || !f->page.after.has_era) {
         cr_authors_add(&f->refusing, reply->node);
         return worth == CR_WORTH_DENIED ? worth : CR_WORTH_REFUSAL;

@@ -175,13 +175,14 @@ static enum cr_err check_node(struct cr_pool_node *node, char why[CR_WHY_BYTES])
     uint32_t matches = 0;
     find_token(node);
     if (!cr_proxy_choose(url, variable("https_proxy", "HTTPS_PROXY"),
-                         variable("no_proxy", "NO_PROXY"), &node->proxy))
+                         variable("no_proxy", "NO_PROXY"), &node->proxy)) {
         return cr_client_fail(
             why, CR_ERR_CONFIG,
             "HTTPS_PROXY: write it like http://proxy.example:3128, or add %s to NO_PROXY",
             url->host);
+    }
     if (options->agree && !known->seats) node->named_seat = node->index;
-    for (uint32_t seat = 0; seat < known->seats_count && url->name[0]; seat++) {
+    for (uint32_t seat = 0; known->seats && seat < known->seats_count && url->name[0]; seat++) {
         if (strcmp(known->seats[seat].name, url->name) != 0) continue;
         node->named_seat = seat;
         matches++;

@@ -34,7 +34,8 @@ uint32_t cr_pool_count(const struct cr_pool *pool)
 static uint64_t stake_of(const struct cr_pool *pool, const struct cr_authors *seats)
 {
     const struct cr_credentials *known = &pool->credentials;
-    uint64_t stake = known->seats ? 0 : cr_authors_count(seats);
+    uint64_t stake = 0;
+    if (!known->seats) return cr_authors_count(seats);
     for (uint32_t seat = 0; seat < known->seats_count; seat++)
         if (cr_authors_has(seats, seat)) stake += known->seats[seat].stake;
     return stake;

@@ -295,7 +295,7 @@ static void a_body_that_trickles_times_out(void **state)
     (void)state;
     start(MAX);
     const int fd = ask(CHUNKED "\r\n");
-    loop.now_us += 10 * 1000000; /* the next part seems that much later */
+    loop.now_us += UINT64_C(10000000); /* the next part seems that much later */
     struct cr_http_stream *stream = opened;
     stream->conn->events->data(stream, (const uint8_t *)"x", 1);
     skip_seconds(6);

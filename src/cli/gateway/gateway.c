@@ -180,10 +180,11 @@ static int open_files(struct cr_gateway *gateway)
     const char *failure = given.callers ? load_callers(gateway) : NULL;
     if (failure) return cr_cli_fail(CR_EXIT_USAGE, "%s", failure);
     if (!given.key) return CR_EXIT_OK;
-    if (gateway->callers->count == 0)
+    if (gateway->callers->count == 0) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "--callers: %s has no token; 'creto token new --file' adds one",
                            given.callers);
+    }
     return cr_gateway_signer_open(given.key, given.account, given.journal, &gateway->signer);
 }
 

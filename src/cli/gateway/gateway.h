@@ -70,15 +70,15 @@ bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path);
 /* ---- followers.c ---- */
 /* NULL: out of memory. */
 struct cr_followers *cr_followers_new(struct cr_client *client);
-void cr_followers_free(struct cr_followers *followers);
+void cr_followers_free(struct cr_followers *all);
 void cr_followers_add(struct cr_forward *forward, const struct cr_http_target *target,
                       uint64_t wait_us);
 /* Its stream has closed. */
 void cr_followers_remove(struct cr_forward *forward);
 /* For a call that is done and has no user. */
-void cr_followers_take_news(struct cr_followers *followers);
+void cr_followers_take_news(struct cr_followers *all);
 /* Answers all of them, and starts no further call. */
-void cr_followers_stop(struct cr_followers *followers);
+void cr_followers_stop(struct cr_followers *all);
 
 /* ---- signing.c ---- */
 /* Prints a failure and returns the exit code. `account` may be NULL. Close *out in any case. */

@@ -38,7 +38,7 @@ struct cr_signing {
 };
 
 /* The entry that names the account and the chain of all others. */
-static const struct cr_hash OWNER = {{0}};
+static const struct cr_hash owner_name = {{0}};
 
 static bool has_hash(const json_t *entry, const char *name, const struct cr_hash *hash)
 {
@@ -51,7 +51,7 @@ static int check_account(const struct cr_gateway_signer *signer)
 {
     json_t *owner;
     int code = CR_EXIT_OK;
-    const char *fault = cr_journal_find(signer->journal, &OWNER, &owner);
+    const char *fault = cr_journal_find(signer->journal, &owner_name, &owner);
     if (fault) return cr_cli_fail(CR_EXIT_USAGE, "--journal: %s: %s", signer->path, fault);
     if (owner && !has_hash(owner, "account", &signer->account)) {
         code = cr_cli_fail(CR_EXIT_USAGE,
@@ -315,9 +315,9 @@ static const char *claim_journal(struct cr_gateway_signer *signer, const struct 
 {
     json_t *found, *own = json_pack("{s:o, s:o}", "account", cr_json_id(&signer->account),
                                     "genesis_id", cr_json_id(genesis_id));
-    const char *fault = cr_journal_find(signer->journal, &OWNER, &found);
+    const char *fault = cr_journal_find(signer->journal, &owner_name, &found);
     if (!fault && !own) fault = "out of memory";
-    if (!fault && !found) fault = cr_journal_replace(signer->journal, &OWNER, NULL, own);
+    if (!fault && !found) fault = cr_journal_replace(signer->journal, &owner_name, NULL, own);
     if (!fault && found && !json_equal(found, own))
         fault = "it is that of another chain or account; "
                 "its operator must correct --api or --journal";

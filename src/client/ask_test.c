@@ -149,6 +149,8 @@ static void with_agree_a_liar_invents_no_outcome(void **state)
     mocks[0].answer = "{\"validators\":[]}";
     client->favourite = 0;
     expect_body(get("/v1/validators"), mocks[0].answer, true);
+    mocks[0].answer = "{ no JSON";
+    expect_body(get("/v1/transactions/query"), mocks[0].answer, true);
     stop();
 }
 

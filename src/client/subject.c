@@ -33,7 +33,7 @@ static const struct cr_read_route {
     {"/v1/offences", "", NO_NAME, VARYING, NULL, "offences"},
     {"/v1/commits", "", NO_NAME, VARYING, NULL, "commits"},
     {"/v1/settings", "", NO_NAME, VARYING, NULL, "settings"},
-    {"/v1/transactions/query", "", NO_NAME, VARYING, NULL, "results"},
+    {"/v1/transactions/query", "", NO_NAME, VARYING, NULL, NULL},
 };
 
 /* ---- the request ---- */
@@ -163,6 +163,7 @@ bool cr_subject_check(const struct cr_subject *subject, const struct cr_credenti
     const struct cr_read_route *route = subject->route;
     if (!route) return true;
     if (route->answer == RECEIPT) return check_receipt(subject, &known->trust, reply, why);
+    if (!route->has) return true; /* it is not JSON */
     return (json_object_get(json, route->has) &&
             (!route->names || is_named(subject, json_object_get(json, route->names)))) ||
            cr_json_refuse(why, "its answer is about something else");

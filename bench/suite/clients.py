@@ -63,12 +63,14 @@ def gateway_followers() -> Rows:
                           f"{GATEWAY.split(':')[1]} 1000 {query}")
             wait_for("the followers wait", lambda: "waiting" in servers.log("followers"))
             beside = run_json(writes)[0]["latency_ms"]
-            Path("puts").write_text(json.dumps([{"op": "put", "key": f"own/{n}/", "value": ""} for n in range(1000)]))
-            run(f"../bin/creto tx submit puts --key client.key --pending pending --api http://{GATEWAY}")
-            time.sleep(10)
+            for first in range(0, 1000, 50):
+                puts = [{"op": "put", "key": f"own/{n}/", "value": ""} for n in range(first, first + 50)]
+                Path("puts").write_text(json.dumps(puts))
+                run(f"../bin/creto tx submit puts --key client.key --pending pending --api http://{GATEWAY}")
+            wait_for("each has an event", lambda: "served=1000" in servers.log("followers"))
             servers.processes["followers"].terminate()
             servers.processes["followers"].wait()
-            require("served=1000 failed=0" in servers.log("followers"), servers.log("followers"))
+            require("failed=0" in servers.log("followers"), servers.log("followers"))
             yield row, {"p99 alone, ms": alone["p99"], "p99 beside them, ms": beside["p99"],
                         **{f"{name} against alone, %": 100 * beside[name] / alone[name] for name in ("p50", "p99")}}
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """long_polls.py PORT COUNT FILTER: followers of events. {} in the filter stands for the number of each. It prints a
-line when all of them wait, and at SIGTERM how many have got an event and how many requests have failed."""
+line when all of them wait, one when each has got an event, and at SIGTERM how many requests have failed."""
 import asyncio
 import re
 import signal
@@ -33,8 +33,11 @@ async def main(port: int, count: int, query: str) -> None:
     tasks = [asyncio.create_task(follow(port, query.format(n), waiting, served, failures)) for n in range(count)]
     await waiting.wait()
     print("waiting", flush=True)
+    while len(served) < count and not stop.is_set():
+        await asyncio.sleep(0.1)
+    print(f"served={len(served)}", flush=True)
     await stop.wait()
-    print(f"served={len(served)} failed={len(failures) + sum(task.done() for task in tasks)}", flush=True)
+    print(f"failed={len(failures) + sum(task.done() for task in tasks)}", flush=True)
 
 
 if __name__ == "__main__":

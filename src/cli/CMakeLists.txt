@@ -8,7 +8,8 @@ cr_layer(cli
         audit/debug.c audit/epoch.c audit/forensics.c audit/policy.c audit/proof.c audit/receipts.c
         audit/replay.c audit/tlog.c audit/trust.c audit/trust_epochs.c audit/trust_keys.c audit/renew.c audit/companions.c audit/reconcile.c json_stream.c
         bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_report.c bench/bench_sign.c
-        gateway/answers.c gateway/followers.c gateway/forward.c gateway/journal.c gateway/signing.c gateway/gateway.c
+        gateway/answers.c gateway/feeds.c gateway/followers.c gateway/forward.c gateway/journal.c
+        gateway/signing.c gateway/gateway.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
         help/completion.c help/help.c help/manual.c
@@ -24,7 +25,7 @@ cr_layer(cli
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c
         validator/validator_owner.c validator/validator_profile.c
     TESTS options_test.c shell_test.c
-        help/manual_golden_test.c
+        gateway/feeds_test.c help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c
     USES base crypto crypto_ossl wire consensus ledger core os json store config audit client node

@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* followers.c: GET /v1/events. A follower's page comes from the nodes, but the follower never waits
  * there. One call watches all events, and wakes the followers that an event may concern. These ask
- * a few at a time, so that they leave connections and processors to payments. */
+ * a few at a time, so that they leave connections and processors to payments, and share the
+ * pages that they get (feeds.h). */
 #include <stdlib.h>
 #include <string.h>
 
 #include "api/routes/event_filter.h"
+#include "cli/gateway/feeds.h"
 #include "cli/gateway/gateway.h"
-#include "client/follow.h"
 
 enum {
     ASKING_MAX = 8,
     PACE_US = 1000, /* between two rounds of followers */
-    BURST_US = 8 * PACE_US,
+    BURST_US = 2 * PACE_US,
     NEWS_US = 2000, /* between two pages of news, so that a busy ledger costs little */
     NEWS_WAIT_S = 5,
+    NEWS_MAX = 100, /* as in NEWS_QUERY */
     QUERY_BYTES = 8192,
 };
 
@@ -38,6 +40,7 @@ struct cr_followers {
     uint64_t paced_us;     /* up to which the rounds so far have used their time */
     struct cr_call *news;  /* NULL: nobody waits */
     struct cr_place known; /* the last event that it has seen, or where it has begun */
+    struct cr_feeds feeds; /* they count while `news` would tell of a recovery or stale nodes */
     bool is_stale, is_stopped;
 };
 
@@ -77,17 +80,31 @@ void cr_followers_remove(struct cr_forward *forward)
 
 /* ---- news ---- */
 
+/* `key` is text, or has the member "hex". */
+static bool has_prefix(const json_t *key, const uint8_t *prefix, size_t count)
+{
+    const json_t *hex = json_object_get(key, "hex");
+    if (!hex)
+        return count <= json_string_length(key) &&
+               memcmp(json_string_value(key), prefix, count) == 0;
+    if (json_string_length(hex) < 2 * count) return false;
+    for (size_t i = 0; i < count; i++) {
+        uint8_t byte;
+        if (cr_hex_decode(json_string_value(hex) + 2 * i, 2, &byte, 1) != CR_OK ||
+            byte != prefix[i])
+            return false;
+    }
+    return true;
+}
+
 static bool writes_below(const struct cr_event_filter *filter, const json_t *data)
 {
     const json_t *operations = json_object_get(data, "operations");
     for (size_t i = 0; i < json_array_size(operations); i++) {
         const json_t *key = json_object_get(json_array_get(operations, i), "key");
-        if (json_is_object(key)) return true; /* in hexadecimal */
         for (uint32_t k = 0; key && k < filter->prefixes_count; k++) {
             const size_t count = filter->prefixes[k].count;
-            if (count <= json_string_length(key) &&
-                memcmp(json_string_value(key), filter->prefixes[k].bytes, count) == 0)
-                return true;
+            if (count == 0 || has_prefix(key, filter->prefixes[k].bytes, count)) return true;
         }
     }
     return filter->prefixes_count == 0;
@@ -148,10 +165,12 @@ void cr_followers_take_news(struct cr_followers *all)
     struct cr_loop *loop = &all->client->pool.loop;
     const struct cr_follow_page page = cr_follow_page_of(all->news);
     const bool has_turned_stale = page.stale && !all->is_stale;
+    const bool is_behind = page.more && json_array_size(page.events) == NEWS_MAX;
     all->is_stale = page.stale != NULL;
-    if (all->news->err != CR_OK || page.more || has_turned_stale || TAILQ_EMPTY(&all->all)) {
+    if (all->news->err != CR_OK || is_behind || has_turned_stale || TAILQ_EMPTY(&all->all)) {
         cr_call_free(all->news);
         all->news = NULL;
+        cr_feeds_clear(&all->feeds);
         wake(all, NULL, (struct cr_place){0});
         return;
     }
@@ -179,7 +198,7 @@ static void answer(struct cr_follower *f, const struct cr_follow_page *page)
         json_object_set_new(event, "id", id_json(f, cr_follow_place_of(event), page->after.era));
     }
     forward->stale = page->stale;
-    forward->warning = cr_call_warning(forward->call);
+    forward->warning = forward->call ? cr_call_warning(forward->call) : "";
     cr_gateway_send(forward, 200,
                     json_pack("{s:o, s:o, s:b, s:I}", "events",
                               page->events ? json_incref(page->events) : json_array(), "next",
@@ -202,6 +221,9 @@ static void take_round(struct cr_forward *forward)
     const bool may_wait =
         f->filter.has_after && f->timeout.at_us != 0 && !followers_of(f)->is_stopped;
     end_round(f);
+    if (call->err == CR_OK && f->filter.has_after && !cr_call_warning(call)[0] &&
+        followers_of(f)->news)
+        cr_feeds_add(&followers_of(f)->feeds, f->query, f->filter.after, &page);
     /* Without `agree`, a gateway whose other nodes are down goes on by the word of the last one. */
     f->filter.after =
         forward->gateway->client->pool.options.agree ? page.after.place : page.searched;
@@ -221,6 +243,24 @@ static void take_round(struct cr_forward *forward)
     cr_followers_remove(forward);
 }
 
+/* False: the nodes must be asked. */
+static bool serve_from_feed(struct cr_followers *all, struct cr_follower *f,
+                            struct cr_event_id after)
+{
+    struct cr_follow_page page;
+    if (!all->news || all->is_stale || !f->filter.has_after ||
+        !cr_feeds_read(&all->feeds, f->query, after, f->filter.limit, &page))
+        return false;
+    if (!page.events)
+        return f->timeout.at_us != 0 && !cr_place_is_before(page.after.place, all->known);
+    f->filter.after = page.after.place;
+    struct cr_forward *forward = f->forward;
+    answer(f, &page);
+    json_decref(page.events);
+    cr_followers_remove(forward);
+    return true;
+}
+
 static void begin_round(struct cr_followers *all, struct cr_follower *f)
 {
     const struct cr_follow_order order = {
@@ -228,6 +268,8 @@ static void begin_round(struct cr_followers *all, struct cr_follower *f)
         .has_after = f->filter.has_after,
         .after = {f->filter.after, f->filter.has_era, f->filter.era}};
     TAILQ_REMOVE(&all->queue, f, in_queue);
+    f->state = PARKED;
+    if (serve_from_feed(all, f, order.after)) return;
     f->state = ASKING;
     all->asking++;
     cr_gateway_await(f->forward, cr_follow_start(all->client, &order), take_round);
@@ -343,6 +385,7 @@ void cr_followers_stop(struct cr_followers *all)
     cr_timer_stop(&all->client->pool.loop, &all->news_turn);
     cr_call_free(all->news);
     all->news = NULL;
+    cr_feeds_clear(&all->feeds);
 }
 
 void cr_followers_free(struct cr_followers *all)

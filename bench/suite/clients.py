@@ -62,6 +62,7 @@ def gateway_followers() -> Rows:
             servers.start("followers", f"nice -n 19 {sys.executable} {ROOT}/bench/suite/long_polls.py "
                           f"{GATEWAY.split(':')[1]} 1000 {query}")
             wait_for("the followers wait", lambda: "waiting" in servers.log("followers"))
+            time.sleep(2)  # their first requests are served
             beside = run_json(writes)[0]["latency_ms"]
             for first in range(0, 1000, 50):
                 puts = [{"op": "put", "key": f"own/{n}/", "value": ""} for n in range(first, first + 50)]

@@ -12,7 +12,8 @@
 
 enum {
     ASKING_MAX = 8,
-    PACE_US = 1000, /* between two rounds of followers */
+    PACE_US = 1000,     /* between two rounds of followers */
+    YIELDING_US = 5000, /* the same while a write is open */
     BURST_US = 2 * PACE_US,
     NEWS_US = 2000, /* between two pages of news, so that a busy ledger costs little */
     NEWS_WAIT_S = 5,
@@ -286,8 +287,9 @@ static void on_turn(void *context)
             cr_timer_set(loop, &all->turn, all->paced_us);
             return;
         }
-        all->paced_us += PACE_US;
-        begin_round(all, TAILQ_FIRST(&all->queue));
+        struct cr_follower *next = TAILQ_FIRST(&all->queue);
+        all->paced_us += next->forward->gateway->writing > 0 ? YIELDING_US : PACE_US;
+        begin_round(all, next);
     }
 }
 

@@ -173,6 +173,8 @@ static bool take_place(struct cr_forward *forward, bool is_write)
     const uint32_t max = gateway->waiting_max - (is_write ? 0 : eighth) -
                          (gateway->waiting_of[forward->caller] < CALLER_REQUESTS ? 0 : eighth);
     forward->is_waiting = gateway->waiting < max && cr_http_suspend(forward->stream);
+    forward->is_writing = forward->is_waiting && is_write;
+    gateway->writing += forward->is_writing;
     gateway->waiting += forward->is_waiting;
     gateway->waiting_of[forward->caller] += forward->is_waiting;
     return forward->is_waiting;
@@ -297,6 +299,7 @@ static void on_closed(void *context)
     struct cr_forward *forward = context;
     struct cr_gateway *gateway = forward->gateway;
     cr_shares_release(&gateway->bodies, forward->caller, forward->body_count);
+    gateway->writing -= forward->is_writing;
     gateway->waiting -= forward->is_waiting;
     gateway->waiting_of[forward->caller] -= forward->is_waiting;
     cr_call_free(forward->call);

@@ -25,7 +25,7 @@ struct cr_gateway {
     bool is_public;
     struct cr_tokens *callers; /* NULL: no token is needed */
     struct cr_shares bodies;
-    uint32_t waiting_max, waiting, waiting_of[CR_CALLERS]; /* requests */
+    uint32_t waiting_max, waiting, writing, waiting_of[CR_CALLERS]; /* requests */
     uint64_t due_us[CR_CALLERS]; /* when the time for its large operations is paid off */
     struct cr_followers *followers;
     struct cr_gateway_signer *signer; /* NULL: it signs nothing */
@@ -36,7 +36,7 @@ struct cr_forward {
     struct cr_http_stream *stream;
     struct cr_http_target *target;
     uint32_t caller; /* below CR_CALLERS */
-    bool is_waiting;
+    bool is_waiting, is_writing;
     uint8_t *body; /* until its call has a copy */
     size_t body_count;
     struct cr_call *call;

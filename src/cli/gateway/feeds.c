@@ -42,15 +42,20 @@ static size_t bytes_of(const json_t *event)
     return json_dumpb(event, NULL, 0, JSON_COMPACT);
 }
 
-/* False: out of memory. */
-static bool extend(struct cr_feed *feed, const struct cr_follow_page *page)
+/* The page overlaps the feed, or touches it. False: out of memory. */
+static bool extend(struct cr_feed *feed, struct cr_place after, const struct cr_follow_page *page)
 {
+    size_t earlier = 0;
     for (size_t i = 0; i < json_array_size(page->events); i++) {
         json_t *event = json_array_get(page->events, i);
-        if (!cr_place_is_before(feed->end, cr_follow_place_of(event))) continue;
-        if (json_array_append(feed->events, event) != 0) return false;
+        const struct cr_place place = cr_follow_place_of(event);
+        const bool is_later = cr_place_is_before(feed->end, place);
+        if (!is_later && cr_place_is_before(feed->start, place)) continue;
+        const size_t index = is_later ? json_array_size(feed->events) : earlier++;
+        if (json_array_insert(feed->events, index, event) != 0) return false;
         feed->bytes += bytes_of(event);
     }
+    if (cr_place_is_before(after, feed->start)) feed->start = after;
     if (cr_place_is_before(feed->end, page->after.place)) feed->end = page->after.place;
     while (feed->bytes > FEED_BYTES_MAX && json_array_size(feed->events) > 0) {
         const json_t *oldest = json_array_get(feed->events, 0);
@@ -75,7 +80,8 @@ void cr_feeds_add(struct cr_feeds *feeds, const char *query, struct cr_place aft
                                  .era = page->after.era,
                                  .used = ++feeds->uses};
     }
-    if (!feed->query || !feed->events || !extend(feed, page)) clear(feed);
+    const bool is_too_old = cr_place_is_before(page->after.place, feed->start);
+    if (!feed->query || !feed->events || (!is_too_old && !extend(feed, after, page))) clear(feed);
 }
 
 bool cr_feeds_read(struct cr_feeds *feeds, const char *query, struct cr_event_id after,

@@ -53,7 +53,7 @@ static void pages_that_overlap_give_each_event_once(void **state)
     add("q", 10, 13, 0);
     add("q", 12, 15, 0);
     add("q", 2, 11, 0);
-    expect(10, 100, 15, false);
+    expect(2, 100, 15, false);
     expect(11, 2, 13, true);
     expect(15, 100, 15, false);
     cr_feeds_clear(&feeds);
@@ -66,6 +66,7 @@ static void it_answers_only_where_it_has_all_events(void **state)
     assert_true(misses("q", at(9)) && misses("q", at(14)) && misses("other", at(10)));
     assert_true(misses("q", (struct cr_event_id){at(10).place, true, 1000000000}));
     add("q", 14, 16, 0);
+    add("q", 10, 13, 0);
     assert_true(misses("q", at(13)));
     expect(14, 100, 16, false);
     cr_feeds_clear(&feeds);

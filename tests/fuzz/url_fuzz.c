@@ -35,8 +35,10 @@ static void check_proxy(const char *text)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     struct cr_url url, again;
-    char *text = strndup((const char *)bytes, bytes_count), *path;
-    CR_ASSERT(text && asprintf(&path, "/v1/state/%s", text) > 0);
+    char *text = calloc(1, bytes_count + 1), *path;
+    CR_ASSERT(text != NULL);
+    if (bytes_count > 0) memcpy(text, bytes, bytes_count);
+    CR_ASSERT(asprintf(&path, "/v1/state/%s", text) > 0);
     check_path(text);
     check_path(path);
     check_proxy(text);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 apiVersion: v2
 name: creto
-description: Validators of a Creto network
+description: The node of a member of a Creto network, or a whole network for a trial
 version: 0.3.0

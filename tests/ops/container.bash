@@ -33,6 +33,7 @@ export -f mount_volume
 # configuration of the image, adds to its Env, and has Mounts: a list of the arguments of mount_volume.
 contain() {
     local script
+    [ -n "$2" ] || { echo "contain: no container is given" >&2; return 125; }
     script=$(jq -r --argjson image "$image" '$image + . + {Env: ($image.Env + .Env)} | (.User / ":") as $id |
         "mount --bind $rootfs $rootfs", (.Mounts[]? | @sh "mount_volume \(.)"),
         "mount -t proc proc $rootfs/proc; mount -o remount,bind,ro $rootfs",

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The commands, variables and volumes of the compose file and of the chart each give a network that commits.
 . "$(dirname "$0")/container.bash"
+. tests/ops/pod.bash
 "$creto" key new "$home/client.key" >/dev/null
 writes() { works "$creto" put a b --key "$home/client.key" --register --pending "$home/$1" --api "http://$1:7080"; }
 
@@ -18,25 +19,15 @@ for name in node{0..3}; do must "$name is healthy" wait_until 60 is_healthy $nam
 check 'compose: a write is committed' writes node0
 for name in node{0..3}; do check "$name stops" stop_container $name; done
 
-pod() { # pod NAME FILTER: that container of $chart
-    jq --arg pod "$1" "$2"' | {Cmd: .args, Env: [.env[]? | "\(.name)=\(.value)"],
-        Mounts: [.volumeMounts[] | ["\(.name)-\($pod)", .mountPath, if .readOnly then "ro" else "rw" end]]}' <<<"$chart"
-}
-chart=$(tools/ops --chart --set init=true) members=()
+must 'chart: the keys are rendered' render --set init=true
+members=()
 for name in creto-{0..3}; do
     add_host $name $name.creto.default.svc
-    install -d -g 10001 -m 2775 "$home"/volumes/{keys,data,genesis}-$name # as fsGroup leaves them
-    must "chart: init-$name" works contain $name \
-        "$(pod $name 'select(.metadata.name == "init-\($pod)").spec.template.spec.initContainers[0]')"
+    must "chart: init-$name" works contain $name "$(container Job init-$name init)"
     members+=(--validator "$home/volumes/keys-$name/validator.json")
 done
 must 'a genesis is made' works "$creto" genesis new "$home/genesis.json" --chain test "${members[@]}"
-chart=$(tools/ops --chart --set-file genesis="$home/genesis.json")
-for name in creto-{0..3}; do
-    jq -j '.binaryData[]? | @base64d' <<<"$chart" >"$home/volumes/genesis-$name/genesis.json"
-    start_container $name "$(pod $name '.spec.template.spec.containers[]?')"
-done
-for url in $(jq -r '.. | .httpGet? // empty | "http://creto-\(range(4)):\(.port)\(.path)"' <<<"$chart"); do
-    must "$url passes" wait_until 60 curl --noproxy '*' -sfo /dev/null "$url"
-done
+must 'chart: the validators are rendered' render --set-file genesis="$home/genesis.json"
+for name in creto-{0..3}; do start_container $name "$(container StatefulSet creto creto $name)"; done
+for name in creto-{0..3}; do must "$name passes its probes" wait_until 60 passes_probes StatefulSet creto $name; done
 check 'chart: a write is committed' writes creto-0

@@ -1,14 +1,12 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{- if .Values.init }}
-{{- range until (int .Values.validators) }}
+{{- $member := .Values.member | default dict }}
+{{- range until (include "nodes" . | int) }}
 {{- $name := printf "%s-%d" $.Release.Name . }}
+{{- $address := printf "%s.%s.%s.svc:7000" $name $.Release.Name $.Release.Namespace }}
 ---
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: keys-{{ $name }} # the StatefulSet finds it by this name
-  annotations: {helm.sh/resource-policy: keep}
-spec: {{- include "claim" (list $.Values.storage.keys $.Values.storageClass) | nindent 2 }}
+{{- /* The StatefulSet finds the claim by this name. */}}
+{{ include "keptClaim" (list $ (print "keys-" $name) $.Values.storage.keys) }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -18,13 +16,15 @@ spec:
   template:
     metadata: {labels: {creto: {{ $.Release.Name }}}}
     spec: {{- include "pod" $ | nindent 6 }}
+      {{- include "spread" $ | nindent 6 }}
       restartPolicy: Never
       volumes: [{name: keys, persistentVolumeClaim: {claimName: keys-{{ $name }}}}]
       initContainers:
         - name: init
           image: {{ $.Values.image }}
-          args: [init, --name, {{ $name }}, --stake, '100',
-                 --address, '{{ $name }}.{{ $.Release.Name }}.{{ $.Release.Namespace }}.svc:7000']
+          args: [init, --name, {{ $member.name | default $name | quote }},
+                 --stake, {{ include "text" (dig "stake" 100 $member) | quote }},
+                 --address, {{ $member.address | default $address | quote }}]
           securityContext: {{ include "confined" . }}
           volumeMounts: [{name: keys, mountPath: /var/lib/creto}]
       containers:

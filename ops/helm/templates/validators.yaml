@@ -1,20 +1,29 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{- if not .Values.init }}
 {{- $name := .Release.Name }}
+{{- $isMember := (.Values.member).name }}
+{{- $tls := (.Values.tls).secret }}
+{{- $port := ternary "port: 7443, scheme: HTTPS" "port: 7080" (not (empty $tls)) }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ $name }}}
 binaryData:
   genesis.json: {{ required "give --set-file genesis=FILE, or first --set init=true" .Values.genesis | b64enc }}
+  {{- range $file, $text := .Values.files }}
+  {{ quote $file }}: {{ b64enc $text | quote }}
+  {{- end }}
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: {{ $name }}}
+metadata: {name: {{ $name }}, labels: {creto: {{ $name }}}}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true # no validator is ready before it has found the others
   selector: {creto: {{ $name }}}
-  ports: [{name: p2p, port: 7000, protocol: UDP}, {name: http, port: 7080}]
+  ports:
+    - {name: p2p, port: 7000, protocol: UDP}
+    - {{ if $tls }}{name: https, port: 7443}{{ else }}{name: http, port: 7080}{{ end }}
+{{- if not $isMember }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -22,43 +31,50 @@ metadata: {name: {{ $name }}}
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {creto: {{ $name }}}}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: {{ $name }}}
 spec:
   serviceName: {{ $name }}
-  replicas: {{ .Values.validators }}
+  replicas: {{ if include "isStopped" . }}0{{ else }}{{ include "nodes" . }}{{ end }}
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector: {matchLabels: {creto: {{ $name }}}}
   template:
     metadata: {labels: {creto: {{ $name }}}}
     spec: {{- include "pod" . | nindent 6 }}
+      {{- include "spread" . | nindent 6 }}
       terminationGracePeriodSeconds: 120
-      volumes: [{name: genesis, configMap: {name: {{ $name }}}}]
+      volumes: {{- include "volumes" . | nindent 8 }}
+        {{- if $isMember }}{{ include "claimsOf" (print $name "-0") | nindent 8 }}{{ end }}
+      {{- include "signer" . | nindent 6 }}
       containers:
         - name: creto
           image: {{ .Values.image }}
           args:
             - start
-            {{- range $key, $value := .Values.config }}
+            {{- range $key, $value := include "config" . | fromYaml }}
             - --set
-            - {{ printf "%s=%v" $key $value | quote }}
+            - {{ print $key "=" $value | quote }}
             {{- end }}
-          env:
-            - {name: CRETO_NODE_GENESIS, value: /etc/creto/genesis.json}
-            - {name: CRETO_STORAGE_PATH, value: /data/creto}
-            - {name: CRETO_API_LISTEN, value: '0.0.0.0:7080'}
-            - {name: CRETO_P2P_LISTEN, value: '0.0.0.0:7000'}
-          livenessProbe: {httpGet: {path: /livez, port: 7080}, failureThreshold: 12}
-          readinessProbe: {httpGet: {path: /readyz, port: 7080}}
+          {{- include "env" . | nindent 10 }}
+          # /livez passes as soon as the port is open, so no limit applies to executing a long log.
+          startupProbe:
+            httpGet: {path: /livez, {{ $port }}}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: {{ div (add (.Values.startupSeconds | default 86400) 4) 5 }}
+          livenessProbe: {httpGet: {path: /livez, {{ $port }}}, timeoutSeconds: 5, failureThreshold: 12}
+          readinessProbe:
+            httpGet: {path: {{ if (.Values.member).standby }}/startupz{{ else }}/readyz{{ end }}, {{ $port }}}
+            timeoutSeconds: 5
           resources: {{ toJson .Values.resources }}
           securityContext: {{ include "confined" . }}
-          volumeMounts:
-            - {name: keys, mountPath: /var/lib/creto}
-            - {name: data, mountPath: /data}
-            - {name: genesis, mountPath: /etc/creto, readOnly: true}
+          volumeMounts: {{- include "mounts" . | nindent 12 }}
+  {{- if not $isMember }}
+  # An upgrade cannot change these, so neither can the defaults of `storage`.
   volumeClaimTemplates:
     {{- range $volume, $size := .Values.storage }}
     - apiVersion: v1
@@ -66,4 +82,5 @@ spec:
       metadata: {name: {{ $volume }}}
       spec: {{- include "claim" (list $size $.Values.storageClass) | nindent 8 }}
     {{- end }}
+  {{- end }}
 {{- end }}

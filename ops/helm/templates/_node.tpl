@@ -1,0 +1,93 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* What the node has in common with the jobs that work on its volumes. */}}
+
+{{/* Helm reads every number of a file as a float, and prints a large one with an exponent. JSON does not. */}}
+{{- define "text" -}}
+{{ if kindIs "float64" . }}{{ toJson . }}{{ else }}{{ . }}{{ end }}
+{{- end }}
+
+{{/* The value `config` as a map of texts. `--set config.log.level=debug` gives it nested maps. */}}
+{{- define "config" -}}
+{{- include "flatten" (list "" (.Values.config | default dict)) }}
+{{- end }}
+{{- define "flatten" -}}
+{{- range $key, $value := last . }}
+{{- if kindIs "map" $value }}
+{{- include "flatten" (list (print (first $) $key ".") $value) }}
+{{- else if not (kindIs "invalid" $value) }}
+{{ print (first $) $key | toJson }}: {{ include "text" $value | toJson }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Only `start` takes --set, so the other commands get the configuration from the environment. */}}
+{{- define "env" -}}
+{{- $all := dict "node.genesis" "/etc/creto/genesis.json" "storage.path" "/data/creto"
+                 "api.listen" "0.0.0.0:7080" "p2p.listen" "0.0.0.0:7000" }}
+{{- if (.Values.tls).secret }}
+{{- $all = mergeOverwrite $all (dict "api.listen" "127.0.0.1:7080" "api.tls" "0.0.0.0:7443"
+                 "api.certificate" "/etc/creto-tls/tls.crt" "api.key" "/etc/creto-tls/tls.key") }}
+{{- end }}
+{{- if (.Values.tokens).secret }}{{ $_ := set $all "api.tokens" "/etc/creto-tokens/tokens" }}{{ end -}}
+env:
+  {{- range $key, $value := mergeOverwrite $all (include "config" . | fromYaml) }}
+  {{- if not (hasPrefix "p2p.peer." $key) }}
+  - {name: CRETO_{{ $key | upper | replace "." "_" }}, value: {{ toJson $value }}}
+  {{- end }}
+  {{- end }}
+{{- end }}
+
+{{/* The volumes of a node, except keys and data. 288 is the mode 0440. */}}
+{{- define "volumes" -}}
+- {name: genesis, configMap: {name: {{ .Release.Name }}}}
+{{- with (.Values.tls).secret }}
+- {name: tls, secret: {secretName: {{ . }}, defaultMode: 288}}
+{{- end }}
+{{- with (.Values.tokens).secret }}
+- {name: tokens, secret: {secretName: {{ . }}, defaultMode: 288}}
+{{- end }}
+{{- if (.Values.signer).enabled }}
+- {name: signer, persistentVolumeClaim: {claimName: signer-{{ .Release.Name }}-0}}
+{{- end }}
+{{- end }}
+
+{{/* Keys and data of the pod with this name. */}}
+{{- define "claimsOf" -}}
+- {name: keys, persistentVolumeClaim: {claimName: keys-{{ . }}}}
+- {name: data, persistentVolumeClaim: {claimName: data-{{ . }}}}
+{{- end }}
+
+{{- define "mounts" -}}
+- {name: keys, mountPath: /var/lib/creto}
+- {name: data, mountPath: /data}
+- {name: genesis, mountPath: /etc/creto, readOnly: true}
+{{- if (.Values.tls).secret }}
+- {name: tls, mountPath: /etc/creto-tls, readOnly: true}
+{{- end }}
+{{- if (.Values.tokens).secret }}
+- {name: tokens, mountPath: /etc/creto-tokens, readOnly: true}
+{{- end }}
+{{- if (.Values.signer).enabled }}
+{{- /* The group may write the root of a volume, so the node could otherwise move the signer's folder away. */}}
+- {name: signer, mountPath: /var/lib/creto-signer, readOnly: true}
+{{- end }}
+{{- end }}
+
+{{- define "asSigner" -}}
+{{- $user := dict "runAsUser" (include "id" (list "signer.user" .Values.signer.user) | int64) -}}
+securityContext: {{ include "confined" . | fromYaml | merge $user | toJson }}
+volumeMounts: [{name: signer, mountPath: /var/lib/creto-signer}]
+{{- end }}
+
+{{/* A sidecar starts before the node and stops after it, and does not keep a Job from ending. */}}
+{{- define "signer" -}}
+{{- if (.Values.signer).enabled -}}
+initContainers:
+  - name: signer
+    image: {{ .Values.image }}
+    restartPolicy: Always
+    args: [signer, start, /var/lib/creto-signer/main]
+    resources: {{ toJson .Values.signer.resources }}
+    {{- include "asSigner" . | nindent 4 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,30 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* Refuses values that would expose a node, or that cannot work. */}}
+{{- $member := .Values.member | default dict }}
+{{- $tls := (.Values.tls).secret }}
+{{- $tokens := (.Values.tokens).secret }}
+{{- $config := include "config" . | fromYaml }}
+{{- if and $member.name (not (regexMatch "^.+:[0-9]+$" (toString $member.address))) }}
+{{- fail "member.address must be the HOST:PORT that the other validators dial" }}
+{{- end }}
+{{- if and (not $member.name) (or $member.address (.Values.api).type (.Values.signer).enabled) }}
+{{- fail "member.address, api.type and signer.enabled need member.name" }}
+{{- end }}
+{{- if and (.Values.api).type (not (and $tls $tokens)) }}
+{{- fail "api.type opens the node to other machines, so it needs tls.secret and tokens.secret" }}
+{{- end }}
+{{- if and $tls (get $config "api.client_ca") }}
+{{- fail "api.client_ca would shut out the probes, which have no client certificate; use tokens.secret" }}
+{{- end }}
+{{- if and (.Values.signer).enabled (eq (int64 .Values.signer.user) (dig "user" 10001 .Values.AsMap | int64)) }}
+{{- fail "signer.user must differ from user, or the node can read the key" }}
+{{- end }}
+{{- if and (.Values.monitoring).enabled $tokens (not .Values.monitoring.tokenSecret) }}
+{{- fail "with tokens.secret, Prometheus needs monitoring.tokenSecret" }}
+{{- end }}
+{{- if gt (list .Values.init .Values.task .Values.shell | compact | len) 1 }}
+{{- fail "give only one of init, task and shell" }}
+{{- end }}
+{{- if and (include "isStopped" .) (not (has (int .Values.taskNode) (until (include "nodes" . | int)))) }}
+{{- fail "taskNode must be the number of a node, from 0 on" }}
+{{- end }}

@@ -91,5 +91,45 @@ unit=creto@second folder=/var/lib/creto/second
 must 'a second folder is made' found_chain
 check 'its instance starts' run "systemctl start $unit"
 check 'and commits' commits second
+
+# ---- instances cannot reach each other ----
+# reaches UNIT PATH...: those that a process with the settings of that unit can read. Its reload is that process.
+reaches() {
+    inside "printf '%s\n' ${*:2} >/srv/paths; : >/srv/reached; chmod 644 /srv/paths; chmod 666 /srv/reached
+        systemctl reload $1 || echo 'no reload'; xargs </srv/reached"
+}
+run 'install /dev/stdin /srv/probe <<"END"
+#!/bin/sh
+while read -r path; do if test -r "$path"; then echo "$path"; fi; done </srv/paths >/srv/reached
+END'
+for probed in creto creto@ creto-signer@; do
+    unit=$probed edit probe $'[Service]\nExecReload=\nExecReload=/srv/probe\nReadWritePaths=/srv/reached'
+done
+run "touch /srv/reached; systemctl restart $unit"
+own=$folder/keys/transport.key signers=/var/lib/creto-signer
+check 'an instance moves its key to the signer of its name' run "$(block signer 'signer add' |
+    sed "s|/main|/second|; s|@main|@second|; s|--home /var/lib/creto|&/second|; s|restart creto|&@second|")"
+check 'and commits' commits separate
+run "sudo -u creto creto init --home /var/lib/creto/third --name third --genesis $folder/genesis.json \
+    --address 127.0.0.1:7003 --api-listen 127.0.0.1:7083; systemctl start creto@third"
+others=(/var/lib/creto/{,third/}{keys/transport.key,creto.conf} /var/lib/creto/third/data "$signers/main/socket")
+check 'outside the units, their user reads the files of all nodes' \
+    run "for path in ${others[*]}; do sudo -u creto test -r \$path; done"
+check 'a node reaches only its own keys, data and signer' \
+    equal "$(reaches $unit $own $signers/second/socket "${others[@]}")" "$own $signers/second/socket"
+check 'a node without a signer reaches none' equal "$(reaches creto@third "$signers/*/socket" $own)" ''
+check 'a signer reaches only its own keys' equal \
+    "$(reaches creto-signer@second "$signers/*/*.key" $own)" "$(inside "echo $signers/second/*.key")"
+# These stand for the commands of an operator, which do not always forbid debuggers as a node does.
+run 'for user in creto creto-signer; do systemd-run --service-type=exec --uid $user --gid creto sleep 900; done'
+check 'no node gets further through another process' \
+    equal "$(reaches $unit '/proc/[0-9]*/root/var/lib/creto/third/keys/transport.key')" ''
+check 'nor does a signer' equal "$(reaches creto-signer@second "/proc/[0-9]*/root$signers/main/*.key")" ''
+run 'systemctl stop creto@second'
+unit=creto edit apart "$(block install InaccessiblePaths | sed 's/NAME/second/g')"
+check 'the service creto runs with the lines of the guide' run 'systemctl start creto'
+check 'and then does not reach that instance' \
+    equal "$(reaches creto /var/lib/creto/creto.conf $own $signers/second/socket)" /var/lib/creto/creto.conf
+
 check 'all have confined themselves' run "! journalctl -u 'creto*' | grep not-confined"
 check 'removing the package stops nodes and signers' run 'dpkg --remove creto; ! pgrep -a creto'

@@ -78,8 +78,8 @@ for value in 'task={repair,--apply}' shell=true; do
     render "${member[@]}" --set "$value"
     check "$value stops the node" has StatefulSet creto .spec.replicas 0
     check 'and the backups' has CronJob backup-creto .spec.suspend true
-    check 'it waits until the node has left' \
-        equal "$(jq -r ".. | .podAntiAffinity? // empty | $machine" <<<"$chart")" creto-0
+    check 'it waits until the node has left' equal "$(jq -r 'select(.kind == "Job" or .kind == "Pod") |
+        .. | .podAntiAffinity? // empty | '"$machine" <<<"$chart")" creto-0
     check 'Services lead only to the node' equal "$(jq -r 'select(.kind != "Service" and
         any(.. | .labels?.creto?; . == "creto")).kind' <<<"$chart")" StatefulSet
 done

@@ -48,12 +48,12 @@ def load(urls: list[str], transport: str, options: str) -> Any:
 
 @experiment("Followers at a gateway", "1,000 followers of", on_request=True, runs=(3, 5))
 def gateway_followers() -> Rows:
-    """A client sends 20 transactions/s through a gateway to four validators for 15 s, first alone and then beside
-    1,000 followers that wait there. These stand for other machines, so they run at the lowest priority. Each of them
-    must get an event."""
+    """A client sends 20 transactions/s through a gateway to four validators for 35 s, first alone and then beside
+    1,000 followers that wait there, and renew their requests within that time. These stand for other machines, so they
+    run at the lowest priority. Each of them must get an event."""
     _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
-    writes = f"../bin/creto bench --json --api http://{GATEWAY} --rate 20 --seconds 15"
+    writes = f"../bin/creto bench --json --api http://{GATEWAY} --rate 20 --seconds 35"
     for row, query in ("their own prefixes", "prefix=own/{}/"), ("all transactions", "result=ok"):
         with tls_network(), Servers() as servers:
             servers.start("gateway", f"../bin/creto gateway --home . {CREDENTIALS} --listen {GATEWAY}")

@@ -91,6 +91,11 @@ void cr_gateway_send(struct cr_forward *forward, unsigned status, json_t *json)
     json_decref(json);
 }
 
+void cr_gateway_send_text(struct cr_forward *forward, const char *json, size_t count)
+{
+    send_answer(forward, 200, NULL, "application/json", json, count);
+}
+
 json_t *cr_gateway_problem(unsigned status, const char *label, const char *detail)
 {
     return json_pack("{s:s+,s:s,s:i,s:o*,s:s}", "type", "urn:creto:problem:", label, "title",

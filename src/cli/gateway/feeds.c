@@ -6,10 +6,21 @@
 
 enum { FEED_BYTES_MAX = 512 << 10 };
 
+char *cr_feed_text_of(json_t *event)
+{
+    json_t *copy = json_copy(event);
+    (void)json_object_del(copy, "id");
+    char *text = copy ? json_dumps(copy, JSON_COMPACT) : NULL;
+    json_decref(copy);
+    return text;
+}
+
 static void clear(struct cr_feed *feed)
 {
+    for (size_t i = 0; i < feed->count; i++)
+        free(feed->events[i].text);
+    free(feed->events);
     free(feed->query);
-    json_decref(feed->events);
     *feed = (struct cr_feed){0};
 }
 
@@ -37,9 +48,30 @@ static struct cr_feed *least_used(struct cr_feeds *feeds)
     return least;
 }
 
-static size_t bytes_of(const json_t *event)
+static size_t bytes_of(const struct cr_feed_event *event)
 {
-    return json_dumpb(event, NULL, 0, JSON_COMPACT);
+    return sizeof *event + strlen(event->text);
+}
+
+static bool insert(struct cr_feed *feed, size_t index, json_t *event)
+{
+    struct cr_feed_event *events = realloc(feed->events, (feed->count + 1) * sizeof *events);
+    if (!events) return false;
+    feed->events = events;
+    const struct cr_feed_event item = {cr_follow_place_of(event), cr_feed_text_of(event)};
+    if (!item.text) return false;
+    memmove(events + index + 1, events + index, (feed->count++ - index) * sizeof *events);
+    events[index] = item;
+    feed->bytes += bytes_of(&item);
+    return true;
+}
+
+static void drop_oldest(struct cr_feed *feed)
+{
+    feed->start = feed->events[0].place;
+    feed->bytes -= bytes_of(&feed->events[0]);
+    free(feed->events[0].text);
+    memmove(feed->events, feed->events + 1, --feed->count * sizeof *feed->events);
 }
 
 /* The page overlaps the feed, or touches it. False: out of memory. */
@@ -51,18 +83,12 @@ static bool extend(struct cr_feed *feed, struct cr_place after, const struct cr_
         const struct cr_place place = cr_follow_place_of(event);
         const bool is_later = cr_place_is_before(feed->end, place);
         if (!is_later && cr_place_is_before(feed->start, place)) continue;
-        const size_t index = is_later ? json_array_size(feed->events) : earlier++;
-        if (json_array_insert(feed->events, index, event) != 0) return false;
-        feed->bytes += bytes_of(event);
+        if (!insert(feed, is_later ? feed->count : earlier++, event)) return false;
     }
     if (cr_place_is_before(after, feed->start)) feed->start = after;
     if (cr_place_is_before(feed->end, page->after.place)) feed->end = page->after.place;
-    while (feed->bytes > FEED_BYTES_MAX && json_array_size(feed->events) > 0) {
-        const json_t *oldest = json_array_get(feed->events, 0);
-        feed->start = cr_follow_place_of(oldest);
-        feed->bytes -= cr_min(bytes_of(oldest), feed->bytes); /* answers change its id */
-        (void)json_array_remove(feed->events, 0);
-    }
+    while (feed->count > 0 && feed->bytes > FEED_BYTES_MAX)
+        drop_oldest(feed);
     return true;
 }
 
@@ -74,38 +100,30 @@ void cr_feeds_add(struct cr_feeds *feeds, const char *query, struct cr_place aft
         if (!feed) feed = least_used(feeds);
         clear(feed);
         *feed = (struct cr_feed){.query = strdup(query),
-                                 .events = json_array(),
                                  .start = after,
                                  .end = after,
                                  .era = page->after.era,
                                  .used = ++feeds->uses};
     }
     const bool is_too_old = cr_place_is_before(page->after.place, feed->start);
-    if (!feed->query || !feed->events || (!is_too_old && !extend(feed, after, page))) clear(feed);
+    if (!feed->query || (!is_too_old && !extend(feed, after, page))) clear(feed);
 }
 
 bool cr_feeds_read(struct cr_feeds *feeds, const char *query, struct cr_event_id after,
-                   uint64_t limit, struct cr_follow_page *out)
+                   uint64_t limit, struct cr_feed_page *out)
 {
     const struct cr_feed *feed = find(feeds, query);
     if (!feed || (after.has_era && after.era != feed->era) ||
         cr_place_is_before(after.place, feed->start) || cr_place_is_before(feed->end, after.place))
         return false;
-    size_t first = json_array_size(feed->events);
-    while (first > 0 && cr_place_is_before(after.place, cr_follow_place_of(json_array_get(
-                                                            feed->events, first - 1))))
+    size_t first = feed->count;
+    while (first > 0 && cr_place_is_before(after.place, feed->events[first - 1].place))
         first--;
-    const size_t left = json_array_size(feed->events) - first, count = cr_min(left, limit);
-    *out = (struct cr_follow_page){.events = count > 0 ? json_array() : NULL,
-                                   .after = {feed->end, true, feed->era},
-                                   .more = count < left};
-    for (size_t i = first; i < first + count; i++) {
-        json_t *event = json_array_get(feed->events, i);
-        if (json_array_append(out->events, event) != 0) {
-            json_decref(out->events);
-            return false;
-        }
-        if (out->more) out->after.place = cr_follow_place_of(event);
-    }
+    const size_t left = feed->count - first, count = cr_min(left, limit);
+    *out = (struct cr_feed_page){.events = count > 0 ? feed->events + first : NULL,
+                                 .count = count,
+                                 .after = {feed->end, true, feed->era},
+                                 .more = count < left};
+    if (out->more) out->after.place = count > 0 ? out->events[count - 1].place : after.place;
     return true;
 }

@@ -28,23 +28,20 @@ static void add(const char *query, uint64_t after, uint64_t last, size_t bytes)
 
 static void expect(uint64_t after, uint64_t limit, uint64_t last, bool more)
 {
-    struct cr_follow_page page;
+    struct cr_feed_page page;
     assert_true(cr_feeds_read(&feeds, "q", at(after), limit, &page));
-    assert_int_equal(json_array_size(page.events), last - after);
-    for (size_t i = 0; i < json_array_size(page.events); i++) {
-        assert_int_equal(cr_follow_place_of(json_array_get(page.events, i)).commit, after + 1 + i);
+    assert_int_equal(page.count, last - after);
+    for (size_t i = 0; i < page.count; i++) {
+        assert_int_equal(page.events[i].place.commit, after + 1 + i);
+        assert_memory_equal(page.events[i].text, "{\"data\":", 8);
     }
     assert_int_equal(page.after.place.commit, last);
     assert_int_equal(page.more, more);
-    json_decref(page.events);
 }
 
 static bool misses(const char *query, struct cr_event_id after)
 {
-    struct cr_follow_page page = {0};
-    const bool is_covered = cr_feeds_read(&feeds, query, after, 1, &page);
-    json_decref(page.events);
-    return !is_covered;
+    return !cr_feeds_read(&feeds, query, after, 1, &(struct cr_feed_page){0});
 }
 
 static void pages_that_overlap_give_each_event_once(void **state)

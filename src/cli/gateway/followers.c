@@ -3,6 +3,7 @@
  * there. One call watches all events, and wakes the followers that an event may concern. These ask
  * a few at a time, so that they leave connections and processors to payments, and share the
  * pages that they get (feeds.h). */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -184,27 +185,59 @@ void cr_followers_take_news(struct cr_followers *all)
 
 /* ---- the rounds of a follower ---- */
 
-static json_t *id_json(const struct cr_follower *f, struct cr_place place, uint64_t era)
+static const char *write_id(const struct cr_follower *f, struct cr_place place, uint64_t era,
+                            char id[CR_EVENT_ID_BYTES])
 {
-    char id[CR_EVENT_ID_BYTES];
-    return json_string(
-        cr_event_id_write((struct cr_event_id){place, f->filter.shows_era, era}, id));
+    return cr_event_id_write((struct cr_event_id){place, f->filter.shows_era, era}, id);
 }
 
-static void answer(struct cr_follower *f, const struct cr_follow_page *page)
+static void print_page(const struct cr_follower *f, const struct cr_feed_page *page, FILE *out)
 {
-    struct cr_forward *forward = f->forward;
-    for (size_t i = 0; i < json_array_size(page->events); i++) {
-        json_t *event = json_array_get(page->events, i);
-        json_object_set_new(event, "id", id_json(f, cr_follow_place_of(event), page->after.era));
+    const uint64_t era = page->after.era;
+    char id[CR_EVENT_ID_BYTES];
+    fputs("{\"events\":[", out);
+    for (size_t i = 0; i < page->count; i++) {
+        const char *members = page->events[i].text + 1;
+        fprintf(out, "%s{\"id\":\"%s\"%s%s", i > 0 ? "," : "",
+                write_id(f, page->events[i].place, era, id), members[0] == '}' ? "" : ",", members);
     }
-    forward->stale = page->stale;
-    forward->warning = forward->call ? cr_call_warning(forward->call) : "";
-    cr_gateway_send(forward, 200,
-                    json_pack("{s:o, s:o, s:b, s:I}", "events",
-                              page->events ? json_incref(page->events) : json_array(), "next",
-                              id_json(f, f->filter.after, page->after.era), "more", page->more,
-                              "era", (json_int_t)page->after.era));
+    fprintf(out, "],\"next\":\"%s\",\"more\":%s,\"era\":%" PRIu64 "}\n",
+            write_id(f, f->filter.after, era, id), page->more ? "true" : "false", era);
+}
+
+static void answer(struct cr_follower *f, const struct cr_feed_page *page)
+{
+    char *text = NULL;
+    size_t count = 0;
+    FILE *out = open_memstream(&text, &count);
+    if (out) print_page(f, page, out);
+    const bool is_whole = out && !ferror(out);
+    if (out && fclose(out) == 0 && is_whole)
+        cr_gateway_send_text(f->forward, text, count);
+    else
+        cr_gateway_refuse(f->forward, 503, "unavailable", "out of memory");
+    free(text);
+}
+
+static void answer_from_nodes(struct cr_follower *f, const struct cr_follow_page *page)
+{
+    const size_t count = json_array_size(page->events);
+    struct cr_feed_event *events = calloc(count + 1, sizeof *events);
+    bool is_whole = events != NULL;
+    for (size_t i = 0; is_whole && i < count; i++) {
+        json_t *event = json_array_get(page->events, i);
+        events[i] = (struct cr_feed_event){cr_follow_place_of(event), cr_feed_text_of(event)};
+        is_whole = events[i].text != NULL;
+    }
+    f->forward->stale = page->stale;
+    f->forward->warning = cr_call_warning(f->forward->call);
+    if (is_whole)
+        answer(f, &(struct cr_feed_page){events, count, page->after, page->more});
+    else
+        cr_gateway_refuse(f->forward, 503, "unavailable", "out of memory");
+    for (size_t i = 0; events && i < count; i++)
+        free(events[i].text);
+    free(events);
 }
 
 static void park(struct cr_follower *f, uint64_t era)
@@ -235,7 +268,7 @@ static void take_round(struct cr_forward *forward)
         return;
     }
     if (call->err == CR_OK)
-        answer(f, &page);
+        answer_from_nodes(f, &page);
     else if (call->err != CR_ERR_UNAVAILABLE && call->err != CR_ERR_PERMISSION &&
              call->reply.status > 0)
         cr_gateway_send(forward, (unsigned)call->reply.status, cr_call_parse(&call->reply));
@@ -248,16 +281,15 @@ static void take_round(struct cr_forward *forward)
 static bool serve_from_feed(struct cr_followers *all, struct cr_follower *f,
                             struct cr_event_id after)
 {
-    struct cr_follow_page page;
+    struct cr_feed_page page;
     if (!all->news || all->is_stale || !f->filter.has_after ||
         !cr_feeds_read(&all->feeds, f->query, after, f->filter.limit, &page))
         return false;
-    if (!page.events)
+    if (page.count == 0)
         return f->timeout.at_us != 0 && !cr_place_is_before(page.after.place, all->known);
     f->filter.after = page.after.place;
     struct cr_forward *forward = f->forward;
     answer(f, &page);
-    json_decref(page.events);
     cr_followers_remove(forward);
     return true;
 }

@@ -59,6 +59,7 @@ void cr_gateway_answer_read(struct cr_forward *forward);
 void cr_gateway_answer_submission(struct cr_forward *forward);
 /* Takes `json`. */
 void cr_gateway_send(struct cr_forward *forward, unsigned status, json_t *json);
+void cr_gateway_send_text(struct cr_forward *forward, const char *json, size_t count);
 json_t *cr_gateway_problem(unsigned status, const char *label, const char *detail);
 void cr_gateway_refuse(struct cr_forward *forward, unsigned status, const char *label,
                        const char *detail);

@@ -11,7 +11,13 @@
 #include "os/clock.h"
 #include "os/report.h"
 
-enum { WAIT_MS = 5000, HURRIED_MS = 1000, RETRY_MS = 20, REFERENCE_BYTES_MAX = 16 * 1024 };
+enum {
+    WAIT_MS = 5000,
+    HURRIED_MS = 1000,
+    ADDING_MS = 60 * 1000,
+    RETRY_MS = 20,
+    REFERENCE_BYTES_MAX = 16 * 1024
+};
 
 /* ---- files ---- */
 
@@ -142,11 +148,13 @@ static enum cr_err ask_signer(struct cr_consensus_key *key, const struct cr_key_
 {
     const int wait_ms = key->is_hurried ? HURRIED_MS : WAIT_MS;
     const uint64_t end_us = cr_now_us() + (uint64_t)wait_ms * 1000;
+    /* A signer with a passphrase derives a key from it twice, which is slow by design. */
+    const int answer_ms = request->use == CR_KEY_ADD ? ADDING_MS : wait_ms;
     errno = ETIMEDOUT;
     while (!key->is_away) {
         const enum cr_err err =
             send_request(key, &key->connection, request)
-                ? receive_answer(key->connection, request->use, wait_ms, out, failure)
+                ? receive_answer(key->connection, request->use, answer_ms, out, failure)
                 : CR_ERR_UNAVAILABLE;
         if (err != CR_ERR_UNAVAILABLE && err != CR_ERR_BUSY) return err;
         const int error = errno;

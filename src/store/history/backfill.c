@@ -405,10 +405,27 @@ static void complete_tiles(struct cr_backfill *b)
     b->rim_failures = 0;
 }
 
+static void set_awaits_peers(struct cr_history *h, bool awaits_peers)
+{
+    pthread_mutex_lock(&h->lock);
+    h->awaits_peers = awaits_peers;
+    pthread_mutex_unlock(&h->lock);
+}
+
+static bool has_limits(struct cr_history *h)
+{
+    pthread_mutex_lock(&h->lock);
+    const bool has = h->has_limits;
+    pthread_mutex_unlock(&h->lock);
+    return has;
+}
+
 enum cr_err cr_backfill_run(struct cr_backfill *b, struct cr_backfill_result *out,
                             struct cr_store_failure *failure)
 {
     struct cr_gap gap = {.range.first = UINT64_MAX};
+    const struct cr_authors peers = b->io.peers(b->io.context);
+    const bool knows_limits = has_limits(b->history);
     enum cr_err err = CR_OK;
     *out = (struct cr_backfill_result){0};
     b->has_economy = has_economy(b);
@@ -421,6 +438,8 @@ enum cr_err cr_backfill_run(struct cr_backfill *b, struct cr_backfill_result *ou
     }
     if (out->missing.last == 0) b->doublings = 0;
     set_settled(b->history, true);
+    if (knows_limits && (out->missing.last == 0 || b->io.has_correct(b->io.context, &peers)))
+        set_awaits_peers(b->history, false);
     complete_tiles(b);
     return err;
 }
@@ -432,6 +451,7 @@ struct cr_backfill *cr_backfill_new(struct cr_history *history, struct cr_state_
     if (!b) return NULL;
     *b = (struct cr_backfill){
         .history = history, .reader = reader, .io = *io, .rim_floor = UINT64_MAX};
+    set_awaits_peers(history, true);
     return b;
 }
 

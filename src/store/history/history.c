@@ -67,8 +67,10 @@ void cr_history_stats(struct cr_history *h, struct cr_history_stats *out)
 {
     const uint64_t floor = cr_log_floor(h->log).commit;
     pthread_mutex_lock(&h->lock);
-    *out = (struct cr_history_stats){
-        .bytes = h->bytes + h->ids_bytes, .damaged = h->damaged, .is_settled = h->is_settled};
+    *out = (struct cr_history_stats){.bytes = h->bytes + h->ids_bytes,
+                                     .damaged = h->damaged,
+                                     .is_settled = h->is_settled,
+                                     .awaits_peers = h->awaits_peers};
     if (h->count > 0) out->newest = h->entries[h->count - 1].range.last;
     for (size_t i = 0; h->damaged > 0 && i < h->count && h->entries[i].range.first <= floor; i++) {
         if (h->entries[i].health != CR_PIECE_INTACT)

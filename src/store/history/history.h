@@ -28,10 +28,11 @@ uint64_t cr_history_floor(struct cr_history *history);
 
 struct cr_history_stats {
     uint64_t bytes;
-    uint64_t newest;  /* the last commit of a piece */
-    uint64_t damaged; /* pieces */
-    uint64_t lost;    /* the last commit of a damaged piece that the log does not have; 0: none */
-    bool is_settled;  /* the last attempt found no peer that has more */
+    uint64_t newest;   /* the last commit of a piece */
+    uint64_t damaged;  /* pieces */
+    uint64_t lost;     /* the last commit of a damaged piece that the log does not have; 0: none */
+    bool is_settled;   /* the last attempt found no peer that has more */
+    bool awaits_peers; /* too few of them were asked yet to say that a gap stays */
 };
 void cr_history_stats(struct cr_history *history, struct cr_history_stats *out);
 
@@ -97,6 +98,13 @@ CR_MUST_CHECK enum cr_err cr_history_check(struct cr_history *history,
 uint64_t cr_history_secured(struct cr_history *history);
 /* Verifies a piece whose turn has come; each has one in a period. False: none is due. */
 bool cr_history_scrub(struct cr_history *history, uint64_t now_ms, uint64_t period_ms);
+
+struct cr_history_growth {
+    uint64_t bytes, pieces;
+    uint64_t ms; /* in which the chain has made them */
+};
+/* Of the newest pieces, back to that time. Zeros: it is not known. */
+struct cr_history_growth cr_history_growth_since(struct cr_history *history, uint64_t since_ms);
 
 struct cr_history_limits {
     uint64_t bytes;

@@ -45,7 +45,7 @@ struct cr_history {
     uint64_t unreadable; /* up to this commit the log is damaged, so only peers can fill gaps */
     uint64_t forgotten;  /* up to this commit pieces were deleted on purpose */
     struct cr_history_limits limits;
-    bool is_settled;
+    bool has_limits, is_settled, awaits_peers;
 };
 
 /* Fills the list from the folder. */

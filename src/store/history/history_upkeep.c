@@ -164,12 +164,50 @@ bool cr_history_is_older(struct cr_history *h, uint64_t commit, uint64_t since_m
     return is_known && cursor.item.timestamp_ms < since_ms;
 }
 
+/* 0: not known. */
+static uint64_t time_of(struct cr_history *h, uint64_t commit)
+{
+    struct cr_history_cursor cursor = {.history = h};
+    const bool is_known = cr_history_seek(&cursor, commit, CR_COMMIT_END) == CR_OK;
+    cr_history_cursor_close(&cursor);
+    return is_known ? cursor.item.timestamp_ms : 0;
+}
+
+struct cr_history_growth cr_history_growth_since(struct cr_history *h, uint64_t since_ms)
+{
+    struct cr_history_growth growth = {0};
+    pthread_mutex_lock(&h->lock);
+    const struct cr_piece_entry newest =
+        h->count > 0 ? h->entries[h->count - 1] : (struct cr_piece_entry){0};
+    pthread_mutex_unlock(&h->lock);
+    uint64_t first = newest.floor + 1;
+    for (uint64_t end = newest.range.last; first < end;) {
+        const uint64_t middle = first + (end - first) / 2;
+        if (cr_history_is_older(h, middle, since_ms))
+            first = middle + 1;
+        else
+            end = middle;
+    }
+    pthread_mutex_lock(&h->lock);
+    for (size_t i = cr_history_place(h, first); i < h->count; i++) {
+        if (h->entries[i].range.last > newest.range.last) break;
+        first = cr_min(first, h->entries[i].range.first);
+        growth.bytes += h->entries[i].bytes;
+        growth.pieces++;
+    }
+    pthread_mutex_unlock(&h->lock);
+    const uint64_t began_ms = time_of(h, first), ended_ms = time_of(h, newest.range.last);
+    growth.ms = ended_ms - began_ms;
+    return began_ms > 0 && began_ms <= ended_ms ? growth : (struct cr_history_growth){0};
+}
+
 bool cr_history_trim(struct cr_history *h, struct cr_history_limits limits)
 {
     struct cr_piece_entry oldest = {.range.last = UINT64_MAX};
     char name[CR_PIECE_NAME_BYTES];
     pthread_mutex_lock(&h->lock);
     h->limits = limits;
+    h->has_limits = true;
     if (h->count > 0) oldest = h->entries[0];
     const bool is_too_large = h->bytes > limits.bytes;
     pthread_mutex_unlock(&h->lock);

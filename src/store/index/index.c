@@ -38,12 +38,25 @@ static enum cr_row_age age_of(const struct cr_batch_record *row,
     return is_replaced || deletes ? CR_ROW_OBSOLETE : CR_ROW_OLD;
 }
 
+/* A version ends with the next one. A deletion is in no list. */
+static uint64_t end_of(const struct cr_batch_record *row, const struct cr_batch_record *previous)
+{
+    const bool is_version = row->key[0] == ROWS_RECORDS || row->key[0] == ROWS_OWNERS;
+    if (!is_version || row->value_bytes < VERSION_BYTES || row->key_bytes < ORDER_BYTES)
+        return UINT64_MAX;
+    if (row->value[VERSION_BYTES - 1] != 0) return 0;
+    const bool is_replaced = previous->key_bytes == row->key_bytes &&
+                             memcmp(previous->key, row->key, row->key_bytes - ORDER_BYTES) == 0;
+    return is_replaced ? read_order(previous) : UINT64_MAX;
+}
+
 /* ---- reading ---- */
 
 struct cr_index_search {
     struct cr_index *index;
     struct cr_rows_cursor *cursor;
     struct cr_rows_cursor *records; /* beside a list by owner; NULL: not opened yet */
+    struct cr_rows_cursor *scout;   /* ahead of a list, once that has met a deleted record */
     uint64_t floor, complete_from;
     struct cr_rows *rows; /* they stay open until the search ends */
 };
@@ -280,8 +293,10 @@ static enum cr_err read_extent(struct cr_index *index, uint64_t *commit)
 static enum cr_err open_rows(struct cr_index *index, uint64_t newest,
                              struct cr_store_failure *failure)
 {
-    const struct cr_rows_options options = {
-        .io = index->options.io, .memory_bytes = index->options.memory_bytes, .age = age_of};
+    const struct cr_rows_options options = {.io = index->options.io,
+                                            .memory_bytes = index->options.memory_bytes,
+                                            .age = age_of,
+                                            .end = end_of};
     enum cr_err err =
         cr_rows_open(index->path, &index->genesis_id, &options, &index->rows, failure);
     if (err != CR_OK) {
@@ -462,6 +477,7 @@ void cr_index_end(struct cr_index_search *search)
     struct cr_index *index = search->index;
     cr_rows_cursor_close(search->cursor);
     cr_rows_cursor_close(search->records);
+    cr_rows_cursor_close(search->scout);
     cr_thread_lock(&index->thread);
     index->searches--;
     cr_thread_wake(&index->thread);
@@ -523,13 +539,32 @@ enum cr_err cr_index_version(struct cr_index_search *search, const uint8_t *key,
     return err == CR_OK ? find_value(search, key, key_bytes, out) : err;
 }
 
+/* Advances `key` over records that were deleted up to commit `newest`. Each record that exists has
+ * a row that has not ended in its own run, so the runs need not be compared for that. */
+static enum cr_err pass_deleted(struct cr_index_search *search, const struct cr_hash *owner,
+                                struct cr_index_key *key, uint64_t newest)
+{
+    const struct row_key from = record_key(owner, key->bytes, key->count, UINT64_MAX);
+    const uint32_t shared = owner != NULL ? 1 + CR_HASH_BYTES : 1;
+    struct cr_batch_record row;
+    const enum cr_err err =
+        cr_rows_cursor_seek_current(search->scout, from.bytes, from.count, newest, &row);
+    if (err == CR_ERR_CORRUPT) cr_index_condemn(search->index);
+    if (err != CR_OK) return err;
+    if (row.key_bytes < shared || memcmp(row.key, from.bytes, shared) != 0) return CR_ERR_NOT_FOUND;
+    read_name(&row, shared, key);
+    return CR_OK;
+}
+
 enum cr_err cr_index_next_record(struct cr_index_search *search, const struct cr_hash *owner,
                                  struct cr_index_key *key, uint64_t newest, struct cr_version *out)
 {
     struct cr_batch_record row;
     const uint32_t shared = owner != NULL ? 1 + CR_HASH_BYTES : 1;
+    enum cr_err err = search->scout != NULL ? pass_deleted(search, owner, key, newest) : CR_OK;
+    if (err != CR_OK) return err;
     struct row_key wanted = record_key(owner, key->bytes, key->count, UINT64_MAX);
-    enum cr_err err = seek(search, &wanted, shared, VERSION_BYTES, &row);
+    err = seek(search, &wanted, shared, VERSION_BYTES, &row);
     if (err != CR_OK) return err;
     read_name(&row, shared, key);
     *out = read_version(&row);
@@ -539,6 +574,8 @@ enum cr_err cr_index_next_record(struct cr_index_search *search, const struct cr
     }
     if (err == CR_ERR_NOT_FOUND) *out = (struct cr_version){.commit = 0};
     if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    if (out->deleted && search->scout == NULL)
+        err = cr_rows_cursor_open(search->rows, &search->scout);
     if (owner != NULL && !out->deleted) err = drop_if_given(search, key, newest, out);
     return err == CR_OK ? find_value(search, key->bytes, key->count, out) : err;
 }

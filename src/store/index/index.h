@@ -22,7 +22,7 @@ struct cr_index_options {
 CR_MUST_CHECK enum cr_err cr_index_open(const char *path, const struct cr_hash *genesis_id,
                                         const struct cr_index_options *options, uint64_t newest,
                                         struct cr_index **out, struct cr_store_failure *failure);
-/* Deletes an index that is not open. Its rows would be wrong once the log is replaced. */
+/* Deletes an index that is not open. */
 CR_MUST_CHECK enum cr_err cr_index_delete(const struct cr_files *io, const char *path,
                                           struct cr_store_failure *failure);
 /* NULL is allowed. All searches and the builder must have ended. */
@@ -83,8 +83,8 @@ CR_MUST_CHECK enum cr_err cr_index_version(struct cr_index_search *search, const
                                            uint32_t key_bytes, uint64_t newest,
                                            struct cr_version *out);
 /* Finds the first key from `key` on that was ever written (by `owner`, if that is not NULL), and
- * its newest version up to commit `newest`, or none if `owner` has given it away. Call it again
- * with the successor of that key. */
+ * its newest version up to commit `newest`, or none if `owner` has given it away. It may pass over keys without a record.
+ * Call it again with the successor of that key, and the same `owner` and `newest`. */
 CR_MUST_CHECK enum cr_err cr_index_next_record(struct cr_index_search *search,
                                                const struct cr_hash *owner,
                                                struct cr_index_key *key, uint64_t newest,

@@ -139,6 +139,14 @@ static uint64_t find_floor(const struct cr_index *index, uint64_t newest)
     return cr_max(cr_history_floor(index->history), lost);
 }
 
+/* After a state sync, peers fill the gap that follows the index. */
+static bool awaits_backfill(const struct cr_index *index, uint64_t floor)
+{
+    struct cr_history_stats stats;
+    cr_history_stats(index->history, &stats);
+    return index->newest > 0 && index->newest < floor && stats.awaits_peers;
+}
+
 /* Lets old rows go. If commits are missing, all rows go: their records may have been deleted. They
  * also go if the history has gained older commits, because commits are added in their order. */
 static enum cr_err follow_floor(struct cr_index_builder *b)
@@ -146,6 +154,7 @@ static enum cr_err follow_floor(struct cr_index_builder *b)
     struct cr_index *index = b->index;
     struct cr_store_failure failure;
     const uint64_t newest = cr_max(index->newest, b->scan.floor), floor = find_floor(index, newest);
+    if (awaits_backfill(index, floor)) return CR_ERR_BUSY;
     if (newest >= floor && !cr_index_is_outgrown(index)) {
         raise_floor(index, floor);
         if (b->scan.floor == 0) cr_rows_prune(index->rows, index->floor);
@@ -278,7 +287,7 @@ static void *work(void *context)
         report_progress(b);
         cr_thread_lock(&index->thread);
         if (err == CR_ERR_BUSY)
-            pause_for(index, PART_US, false); /* files are being written */
+            pause_for(index, PART_US, false); /* files are being written or fetched */
         else if (err != CR_OK || index->damaged)
             recover(b, err);
         else
@@ -297,8 +306,9 @@ static void settle_floor(struct cr_index_builder *b)
     struct cr_index *index = b->index;
     struct cr_store_failure failure;
     const uint64_t stored = index->floor;
+    const uint64_t floor = cr_history_floor(index->history);
     if (stored == CR_INDEX_NO_FLOOR) index->floor = cr_log_floor(b->log).commit;
-    raise_floor(index, cr_history_floor(index->history));
+    if (!awaits_backfill(index, floor)) raise_floor(index, floor);
     if (index->floor == stored || index->newest == 0) return;
     if (!cr_index_put_commit(index, index->newest) || cr_rows_flush(index->rows, &failure) != CR_OK)
         cr_index_condemn(index);

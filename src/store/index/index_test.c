@@ -165,25 +165,25 @@ static void compare_list(struct cr_index *index, uint32_t owner, uint32_t from, 
     qsort(sorted, KEYS, sizeof sorted[0], compare_keys);
     struct cr_index_key key = key_of(sorted[from]);
     assert_int_equal(cr_index_begin(index, last, &search), CR_OK);
+    const struct cr_hash *by = owner < OWNERS ? &account : NULL;
+    enum cr_err err = cr_index_next_record(search, by, &key, last, &version);
     for (uint32_t i = from; i < KEYS; i++) {
         const struct found expected = newest_write(sorted[i], owner, last);
-        if (newest_write(sorted[i], owner, newest).commit == 0) continue;
-        assert_int_equal(
-            cr_index_next_record(search, owner < OWNERS ? &account : NULL, &key, last, &version),
-            CR_OK);
         const struct cr_index_key name = key_of(sorted[i]);
-        assert_int_equal(key.count, name.count);
-        assert_memory_equal(key.bytes, name.bytes, name.count);
+        if (err != CR_OK || key.count != name.count ||
+            memcmp(key.bytes, name.bytes, name.count) != 0) {
+            assert_true(expected.commit == 0 || expected.deleted); /* it may be passed over */
+            continue;
+        }
         const bool is_lost = newest_write(sorted[i], OWNERS, last).commit != expected.commit;
         if (expected.commit > 0 && (expected.deleted || !is_lost))
             assert_version(&version, &expected);
         else
             assert_int_equal(version.commit, 0);
         cr_index_key_succeed(&key);
+        err = cr_index_next_record(search, by, &key, last, &version);
     }
-    assert_int_equal(
-        cr_index_next_record(search, owner < OWNERS ? &account : NULL, &key, last, &version),
-        CR_ERR_NOT_FOUND);
+    assert_int_equal(err, CR_ERR_NOT_FOUND);
     cr_index_end(search);
 }
 
@@ -494,6 +494,60 @@ static void a_deletion_stays_while_it_hides_a_row(void **state)
     cr_index_close(index);
 }
 
+static void write_number(struct cr_index *index, uint64_t commit, uint32_t number,
+                         enum cr_op_type type)
+{
+    static const uint8_t results[1];
+    static uint8_t bytes[512];
+    const uint8_t key[] = {(uint8_t)(number >> 8), (uint8_t)number};
+    struct cr_tx_builder builder;
+    struct cr_tx tx = {.ops = bytes + SIGNED_HEAD_BYTES, .ops_count = 1};
+    cr_tx_begin(&builder, bytes, sizeof bytes, &tx);
+    cr_tx_add(&builder, &(struct cr_op){.type = type, .key = key, .key_bytes = sizeof key});
+    assert_int_equal(cr_tx_end(&builder, &tx.id), CR_OK);
+    tx.ops_bytes = (uint32_t)builder.bytes_count - SIGNED_HEAD_BYTES;
+    const struct cr_ledger_tx_result result = {
+        .tx = &tx, .commit_index = commit, .ops_count = 1, .ops = results};
+    assert_true(cr_index_put_tx(index, &result, &(struct cr_tx_place){0}));
+    assert_true(cr_index_put_commit(index, commit));
+}
+
+/* Returns the number of steps. */
+static uint32_t count_records(struct cr_index *index, const struct cr_hash *owner, uint64_t commit,
+                              uint32_t expected)
+{
+    struct cr_index_search *search;
+    struct cr_index_key key = {.count = 0};
+    struct cr_version version;
+    uint32_t steps = 0, live = 0;
+    assert_int_equal(cr_index_begin(index, commit, &search), CR_OK);
+    for (; cr_index_next_record(search, owner, &key, commit, &version) == CR_OK; steps++) {
+        live += version.commit > 0 && !version.deleted;
+        cr_index_key_succeed(&key);
+    }
+    cr_index_end(search);
+    assert_int_equal(live, expected);
+    return steps;
+}
+
+/* A queue: record N is put in commit 2N and deleted in the next one, but every 5,000th stays. */
+static void a_list_passes_over_deleted_records(void **state)
+{
+    const struct cr_index_options options = {.io = test_files, .memory_bytes = 1 << 20};
+    struct cr_index *index;
+    (void)state;
+    assert_int_equal(cr_index_open("index", &genesis, &options, 0, &index, &failure), CR_OK);
+    for (uint32_t i = 1; i <= 20000; i++) {
+        write_number(index, UINT64_C(2) * i, i, CR_OP_PUT);
+        write_number(index, UINT64_C(2) * i + 1, i, i % 5000 == 0 ? CR_OP_PUT : CR_OP_DELETE);
+    }
+    assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
+    assert_in_range(count_records(index, NULL, 40001, 4), 4, 60);
+    assert_in_range(count_records(index, &(struct cr_hash){{0}}, 40001, 4), 4, 60);
+    (void)count_records(index, NULL, UINT64_C(2) * 12345, 3);
+    cr_index_close(index);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -507,6 +561,7 @@ int main(void)
         STORE_TEST(a_failing_disk_stops_only_the_index),
         DISK_TEST(pruning_keeps_live_records),
         DISK_TEST(a_deletion_stays_while_it_hides_a_row),
+        DISK_TEST(a_list_passes_over_deleted_records),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

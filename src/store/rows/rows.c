@@ -286,8 +286,9 @@ static bool is_before(const struct cr_batch_record *row, const struct cr_batch_r
            cr_row_compare(row->key, row->key_bytes, other->key, other->key_bytes) < 0;
 }
 
-enum cr_err cr_rows_cursor_seek(struct cr_rows_cursor *cursor, const uint8_t *key,
-                                uint32_t key_bytes, struct cr_batch_record *out)
+/* `commit`: of cr_rows_cursor_seek_current; NULL: all rows count. */
+static enum cr_err seek(struct cr_rows_cursor *cursor, const uint8_t *key, uint32_t key_bytes,
+                        const uint64_t *commit, struct cr_batch_record *out)
 {
     CR_ASSERT(cr_row_compare(cursor->key, cursor->key_bytes, key, key_bytes) < 0);
     memcpy(cursor->key, key, key_bytes);
@@ -304,15 +305,41 @@ enum cr_err cr_rows_cursor_seek(struct cr_rows_cursor *cursor, const uint8_t *ke
     }
     /* Newest run first: among rows with the same key, the first one found wins. */
     for (uint32_t i = cursor->count; i > 0; i--) {
-        const enum cr_err err = cr_run_seek(&cursor->runs[i - 1], key, key_bytes);
+        struct cr_run_cursor *run = &cursor->runs[i - 1];
+        const enum cr_err err =
+            commit != NULL
+                ? cr_run_seek_current(run, key, key_bytes, cursor->rows->options.end, *commit)
+                : cr_run_seek(run, key, key_bytes);
         if (err == CR_ERR_NOT_FOUND) continue;
         if (err != CR_OK) return err;
-        if (is_before(&cursor->runs[i - 1].row, out)) *out = cursor->runs[i - 1].row;
+        if (is_before(&run->row, out)) *out = run->row;
     }
     return out->kind != 0 ? CR_OK : CR_ERR_NOT_FOUND;
 }
 
+enum cr_err cr_rows_cursor_seek(struct cr_rows_cursor *cursor, const uint8_t *key,
+                                uint32_t key_bytes, struct cr_batch_record *out)
+{
+    return seek(cursor, key, key_bytes, NULL, out);
+}
+
+enum cr_err cr_rows_cursor_seek_current(struct cr_rows_cursor *cursor, const uint8_t *key,
+                                        uint32_t key_bytes, uint64_t commit,
+                                        struct cr_batch_record *out)
+{
+    return seek(cursor, key, key_bytes, &commit, out);
+}
+
 /* ---- the thread ---- */
+
+static enum cr_err create_run(struct cr_rows *rows, const struct cr_run_counts *most,
+                              struct cr_run_writer **out, struct cr_store_failure *failure)
+{
+    const enum cr_err err =
+        cr_run_create(rows->options.io, rows->folder, "new", &rows->genesis_id, most, out, failure);
+    if (err == CR_OK && rows->options.end != NULL) cr_run_keep_ends(*out, rows->options.end);
+    return err;
+}
 
 /* Renames a run that was written, and opens it. */
 static enum cr_err name_run(struct cr_rows *rows, uint32_t from, uint32_t to, struct piece **out,
@@ -349,8 +376,7 @@ static enum cr_err write_frozen(struct cr_rows *rows, struct piece **out,
     const uint32_t count = cr_memtable_sort(memory, sorted);
     const bool ordered = rows->options.weigh == NULL;
     const struct cr_run_counts counts = {.rows = count, .filtered = ordered ? 0 : count};
-    enum cr_err err = cr_run_create(rows->options.io, rows->folder, "new", &rows->genesis_id,
-                                    &counts, &writer, failure);
+    enum cr_err err = create_run(rows, &counts, &writer, failure);
     if (err == CR_OK) {
         bool good = true;
         for (uint32_t i = 0; good && i < count; i++) {
@@ -438,8 +464,7 @@ static enum cr_err merge(struct cr_rows *rows, const struct merge *plan, struct 
         most.rows += counts.rows;
         most.filtered += counts.filtered;
     }
-    enum cr_err err = cr_run_create(rows->options.io, rows->folder, "new", &rows->genesis_id, &most,
-                                    &writer, failure);
+    enum cr_err err = create_run(rows, &most, &writer, failure);
     if (err == CR_OK) {
         err = merge_into(rows, plan, cursors, writer);
         if (err == CR_OK) {

@@ -26,6 +26,7 @@ struct cr_rows_options {
     uint32_t memory_bytes; /* of new rows, before they become a run */
     cr_weigh_row *weigh;   /* NULL: rows are ordered, all plain, and found with cursors */
     cr_age_of_row *age;    /* for cr_rows_prune */
+    cr_end_of_row *end;    /* for cr_rows_cursor_seek_current */
     bool no_thread;        /* a simulation calls cr_rows_work instead */
 };
 
@@ -54,6 +55,11 @@ void cr_rows_cursor_close(struct cr_rows_cursor *cursor); /* NULL is allowed */
  * before. `out` is valid until the next call. CR_ERR_NOT_FOUND; CR_ERR_CORRUPT: a damaged block. */
 CR_MUST_CHECK enum cr_err cr_rows_cursor_seek(struct cr_rows_cursor *cursor, const uint8_t *key,
                                               uint32_t key_bytes, struct cr_batch_record *out);
+/* The same, but it may pass over rows that have ended by `commit`. A row that has not is never
+ * passed. Use one of the two with a cursor, and one commit. */
+CR_MUST_CHECK enum cr_err cr_rows_cursor_seek_current(struct cr_rows_cursor *cursor,
+                                                      const uint8_t *key, uint32_t key_bytes,
+                                                      uint64_t commit, struct cr_batch_record *out);
 
 /* Waits until all rows that were put before are durable; from any thread. */
 CR_MUST_CHECK enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_failure *failure);

@@ -17,9 +17,11 @@ enum {
     FILTER_BITS_PER_ROW = 10,                  /* about 1 % false positives */
     FILTER_PROBES = 6,
     BUFFER_BYTES = 1024 * 1024,
+    PASSED_ROWS_MAX = 1024, /* in one search for a current row */
 };
 
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'R', 'U', 'N'};
+static const uint8_t ends_magic[8] = {'C', 'R', 'E', 'N', 'D', 'S', '0', '1'};
 
 int cr_row_compare(const uint8_t *a, uint32_t a_bytes, const uint8_t *b, uint32_t b_bytes)
 {
@@ -102,6 +104,10 @@ struct cr_run_writer {
     uint8_t *filter;
     uint64_t filter_bytes, rows;
     struct cr_run_counts most;
+    cr_end_of_row *end_of; /* not NULL: `filter` has the ends */
+    uint64_t block_end;
+    uint8_t previous[CR_ROW_KEY_BYTES_MAX];
+    uint32_t previous_bytes;
     int error; /* errno of the first failure */
 };
 
@@ -174,18 +180,50 @@ enum cr_err cr_run_create(const struct cr_files *io, int folder, const char *nam
     return CR_OK;
 }
 
+void cr_run_keep_ends(struct cr_run_writer *writer, cr_end_of_row *end_of)
+{
+    CR_ASSERT(writer->rows == 0 && writer->filter_bytes >= sizeof ends_magic);
+    writer->end_of = end_of;
+    writer->most.filtered = 0;
+    writer->filter_bytes = sizeof ends_magic;
+    memcpy(writer->filter, ends_magic, sizeof ends_magic);
+}
+
+static void note_end(struct cr_run_writer *writer, const struct cr_batch_record *row)
+{
+    const struct cr_batch_record previous = {.key = writer->previous,
+                                             .key_bytes = writer->previous_bytes};
+    writer->block_end = cr_max(writer->block_end, writer->end_of(row, &previous));
+    memcpy(writer->previous, row->key, row->key_bytes);
+    writer->previous_bytes = row->key_bytes;
+}
+
+static bool grow_index(struct cr_run_writer *writer)
+{
+    const uint32_t max = writer->blocks_max == 0 ? 64 : 2 * writer->blocks_max;
+    uint8_t *index = realloc(writer->index, (size_t)max * ENTRY_BYTES);
+    if (index == NULL) return false;
+    writer->index = index;
+    if (writer->end_of != NULL) {
+        uint8_t *ends = realloc(writer->filter, sizeof ends_magic + (size_t)max * 8);
+        if (ends == NULL) return false;
+        writer->filter = ends;
+    }
+    writer->blocks_max = max;
+    return true;
+}
+
 static void end_block(struct cr_run_writer *writer)
 {
     if (writer->block_bytes == 0) return;
-    if (writer->blocks == writer->blocks_max) {
-        const uint32_t max = writer->blocks_max == 0 ? 64 : 2 * writer->blocks_max;
-        uint8_t *index = realloc(writer->index, (size_t)max * ENTRY_BYTES);
-        if (index == NULL) {
-            writer->error = ENOMEM;
-            return;
-        }
-        writer->index = index;
-        writer->blocks_max = max;
+    if (writer->blocks == writer->blocks_max && !grow_index(writer)) {
+        writer->error = ENOMEM;
+        return;
+    }
+    if (writer->end_of != NULL) {
+        cr_store_le(writer->filter + writer->filter_bytes, writer->block_end, 8);
+        writer->filter_bytes += 8;
+        writer->block_end = 0;
     }
     struct cr_batch_record first;
     const uint64_t offset = writer->at + writer->buffered;
@@ -210,6 +248,7 @@ bool cr_run_add(struct cr_run_writer *writer, const struct cr_batch_record *row)
     CR_ASSERT(row->key_bytes <= CR_ROW_KEY_BYTES_MAX && writer->rows < writer->most.rows);
     cr_batch_record_write(row, writer->block + writer->block_bytes);
     writer->block_bytes += bytes;
+    if (writer->end_of != NULL) note_end(writer, row);
     if (writer->rows++ < writer->most.filtered)
         filter_add(writer->filter, writer->filter_bytes, spread(row->key, row->key_bytes));
     if (writer->block_bytes >= CR_RUN_BLOCK_BYTES) end_block(writer);
@@ -355,8 +394,15 @@ uint32_t cr_run_blocks(const struct cr_run *run)
     return run->blocks;
 }
 
+static bool has_ends(const struct cr_run *run)
+{
+    return run->filter_bytes == sizeof ends_magic + (uint64_t)run->blocks * 8 &&
+           memcmp(run->filter, ends_magic, sizeof ends_magic) == 0;
+}
+
 struct cr_run_counts cr_run_counts(const struct cr_run *run)
 {
+    if (has_ends(run)) return (struct cr_run_counts){.rows = run->rows};
     /* The file does not record how many rows are in the filter, but its size bounds that. */
     return (struct cr_run_counts){
         .rows = run->rows,
@@ -467,6 +513,21 @@ enum cr_err cr_run_next(struct cr_run_cursor *cursor)
     return CR_OK;
 }
 
+enum cr_err cr_run_verify(const struct cr_files *io, int folder, const char *name,
+                          const struct cr_hash *genesis_id, struct cr_store_failure *failure)
+{
+    struct cr_run *run = NULL;
+    enum cr_err err = cr_run_open(io, folder, name, genesis_id, &run, failure);
+    if (err != CR_OK) return err;
+    struct cr_run_cursor rows = {.run = run, .buffer = malloc(CR_RUN_BLOCK_BYTES_MAX)};
+    if (rows.buffer == NULL) err = cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    while (err == CR_OK)
+        err = cr_run_next(&rows);
+    free(rows.buffer);
+    cr_run_close(run);
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+}
+
 static bool is_before(const struct cr_run_cursor *cursor, const uint8_t *key, uint32_t key_bytes)
 {
     return cr_row_compare(cursor->row.key, cursor->row.key_bytes, key, key_bytes) < 0;
@@ -490,5 +551,36 @@ enum cr_err cr_run_seek(struct cr_run_cursor *cursor, const uint8_t *key, uint32
     do
         err = cr_run_next(cursor);
     while (err == CR_OK && is_before(cursor, key, key_bytes));
+    return err;
+}
+
+/* Between two blocks. Returns whether it has moved. */
+static bool skip_ended_blocks(struct cr_run_cursor *cursor, uint64_t commit)
+{
+    const struct cr_run *run = cursor->run;
+    const uint32_t from = cursor->block;
+    if (!has_ends(run)) return false;
+    const uint8_t *ends = run->filter + sizeof ends_magic;
+    while (cursor->block < run->blocks && cr_load_le(ends + (size_t)cursor->block * 8, 8) <= commit)
+        cursor->block++;
+    return cursor->block > from;
+}
+
+enum cr_err cr_run_seek_current(struct cr_run_cursor *cursor, const uint8_t *key,
+                                uint32_t key_bytes, cr_end_of_row *end_of, uint64_t commit)
+{
+    uint8_t previous_key[CR_ROW_KEY_BYTES_MAX];
+    struct cr_batch_record previous = {.key = previous_key};
+    if (cursor->row.kind != 0 && !is_before(cursor, key, key_bytes)) return CR_OK;
+    enum cr_err err = cr_run_seek(cursor, key, key_bytes);
+    for (uint32_t i = 0; err == CR_OK && i < PASSED_ROWS_MAX; i++) {
+        if (end_of(&cursor->row, &previous) > commit) break;
+        previous.key_bytes = (uint32_t)cr_min(cursor->row.key_bytes, sizeof previous_key);
+        memcpy(previous_key, cursor->row.key, previous.key_bytes);
+        if (cursor->at == cursor->bytes && skip_ended_blocks(cursor, commit))
+            previous.key_bytes = 0;
+        err = cr_run_next(cursor);
+    }
+    if (err == CR_ERR_NOT_FOUND) cursor->row.kind = (enum cr_batch_kind)0;
     return err;
 }

@@ -13,6 +13,11 @@ enum {
     CR_ROW_KEY_BYTES_MAX = 560,
 };
 
+/* From which commit on the row is of no interest to lists; UINT64_MAX: never. `previous` has only
+ * the key of the row before it in the run, or an empty key if that is not known. */
+typedef uint64_t cr_end_of_row(const struct cr_batch_record *row,
+                               const struct cr_batch_record *previous);
+
 /* ---- writing: rows ascending by key, each key once ---- */
 
 struct cr_run_writer;
@@ -28,6 +33,8 @@ CR_MUST_CHECK enum cr_err cr_run_create(const struct cr_files *io, int folder, c
                                         const struct cr_run_counts *most,
                                         struct cr_run_writer **out,
                                         struct cr_store_failure *failure);
+/* Before the first row. In place of a filter, the run gets the latest end of each block. */
+void cr_run_keep_ends(struct cr_run_writer *writer, cr_end_of_row *end_of);
 CR_MUST_CHECK bool cr_run_add(struct cr_run_writer *writer, const struct cr_batch_record *row);
 /* Writes the rest and syncs the file, but not its folder. Frees the writer in any case. */
 CR_MUST_CHECK enum cr_err cr_run_finish(struct cr_run_writer *writer,
@@ -45,6 +52,10 @@ CR_MUST_CHECK enum cr_err cr_run_open(const struct cr_files *io, int folder, con
                                       const struct cr_hash *genesis_id, struct cr_run **out,
                                       struct cr_store_failure *failure);
 void cr_run_close(struct cr_run *run);
+/* Opens a run, and reads all of it. The same errors. */
+CR_MUST_CHECK enum cr_err cr_run_verify(const struct cr_files *io, int folder, const char *name,
+                                        const struct cr_hash *genesis_id,
+                                        struct cr_store_failure *failure);
 uint64_t cr_run_bytes(const struct cr_run *run);
 uint32_t cr_run_blocks(const struct cr_run *run);
 struct cr_run_counts cr_run_counts(const struct cr_run *run);
@@ -66,6 +77,12 @@ CR_MUST_CHECK enum cr_err cr_run_next(struct cr_run_cursor *cursor); /* CR_ERR_N
 /* Moves forward to the first row whose key is >= `key`. Do not mix with cr_run_next. */
 CR_MUST_CHECK enum cr_err cr_run_seek(struct cr_run_cursor *cursor, const uint8_t *key,
                                       uint32_t key_bytes);
+
+/* The same, but it passes over rows that have ended by `commit`. It may stop at such a row, to
+ * bound its time. */
+CR_MUST_CHECK enum cr_err cr_run_seek_current(struct cr_run_cursor *cursor, const uint8_t *key,
+                                              uint32_t key_bytes, cr_end_of_row *end_of,
+                                              uint64_t commit);
 
 int cr_row_compare(const uint8_t *a, uint32_t a_bytes, const uint8_t *b, uint32_t b_bytes);
 

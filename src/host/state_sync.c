@@ -152,6 +152,21 @@ static const struct cr_proven_epoch *proven_by(const struct cr_state_sync *s,
     return p->stepped ? p->proven : s->config.own;
 }
 
+/* `step` begins with the certificate that the trusted epoch does not vouch for. */
+static void note_dissent(struct cr_state_sync *s, uint32_t peer, struct cr_reader step)
+{
+    const struct cr_snapshot_checker *checker = &s->config.checker;
+    struct cr_epoch_cert cert;
+    CR_ASSERT(cr_epoch_cert_read(&step, &cert) == CR_OK); /* it was checked */
+    if (cert.epoch.number != checker->trusted.number) {
+        s->view.needs_trusted = true;
+        return;
+    }
+    const struct cr_hash origin = cr_epoch_origin(&checker->genesis_id, &cert.epoch);
+    if (cr_authors_is_empty(&s->view.dissenters)) s->view.other_origin = origin;
+    if (cr_hash_equal(&origin, &s->view.other_origin)) cr_authors_add(&s->view.dissenters, peer);
+}
+
 static void on_proof(struct cr_state_sync *s, uint32_t peer, struct cr_reader body, uint64_t now_us)
 {
     struct provider *p = &s->providers[peer];
@@ -159,11 +174,13 @@ static void on_proof(struct cr_state_sync *s, uint32_t peer, struct cr_reader bo
         drop_provider(s, peer, now_us + OFFER_US);
         return;
     }
+    const struct cr_reader whole = body;
     const enum cr_proof_step step =
         cr_snapshot_proof_check(&s->config.checker, proven_by(s, p), &body, p->proven, &p->offer);
     p->proof_id = 0;
     p->stepped = step == CR_PROOF_GOES_ON;
     p->proof_us = p->stepped ? now_us : now_us + OFFER_US;
+    if (step == CR_PROOF_UNTRUSTED) note_dissent(s, peer, whole);
     if (step >= CR_PROOF_FORGED) {
         refuse_provider(s, peer, step == CR_PROOF_UNTRUSTED);
         return;

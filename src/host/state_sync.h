@@ -41,6 +41,10 @@ struct cr_state_sync_view {
     uint64_t entries, bytes;      /* received and verified */
     uint64_t progress_us;         /* when the last of them came, or a new step of a proof */
     uint32_t unknown_protocol;    /* that the chain is proven to have reached; 0: none */
+    /* Peers that have another origin for the trusted epoch, and the first one that was named. */
+    struct cr_authors dissenters;
+    struct cr_hash other_origin;
+    bool needs_trusted; /* a peer has shown a recovery that the trusted epoch is not after */
 };
 
 struct cr_state_sync;

@@ -120,8 +120,8 @@ static void replace(void *context, const struct cr_subtree_path *path,
 static void refuse(void *context, uint32_t peer, bool untrusted)
 {
     const struct cr_node *node = context;
-    cr_report(CR_LOG_LEVEL_WARN, "store", "forged-snapshot", "validator=%s text=\"%s\"",
-              node->net_peers[peer].name,
+    cr_report(CR_LOG_LEVEL_WARN, "store", untrusted ? "untrusted-snapshot" : "forged-snapshot",
+              "validator=%s text=\"%s\"", node->net_peers[peer].name,
               untrusted ? "its history is not that of node.trusted_epoch; if none is, correct "
                           "that key, or see docs/guides/recovery.md"
                         : "what it sent as its snapshot is proven wrong");
@@ -246,6 +246,11 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "needs a snapshot, but no handshake succeeds: if keys have changed, see "
                        "'creto init --epochs' in docs/guides/keys.md");
+    } else if (view->target.index == 0 &&
+               (view->needs_trusted || !cr_authors_is_empty(&view->dissenters))) {
+        (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
+                       "needs a snapshot, but node.trusted_epoch differs from the history of its "
+                       "peers, or is before a recovery: correct it");
     } else if (view->target.index == 0) {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "waits for a validator with a snapshot; if none has one, restore a "
@@ -276,6 +281,34 @@ static enum cr_err check_protocol(const struct cr_state_sync_view *view,
     return failure->err;
 }
 
+/* Only if more than F stake says so and no connected peer differs: a few could be lying. */
+static bool is_trusted_epoch_refuted(const struct cr_node *node,
+                                     const struct cr_state_sync_view *view)
+{
+    const struct cr_proven_epoch *own = node->state_sync.own;
+    const struct cr_authors others = cr_authors_without(node->view->up, &view->dissenters);
+    uint64_t all = 0, dissenting = 0;
+    for (uint32_t seat = 0; seat < own->count; seat++) {
+        all += own->validators[seat].stake;
+        if (cr_authors_has(&view->dissenters, seat)) dissenting += own->validators[seat].stake;
+    }
+    return view->offered_us == 0 && cr_authors_is_empty(&others) && dissenting > all / 3;
+}
+
+static void refuse_trusted_epoch(struct cr_node *node, const struct cr_hash *origin)
+{
+    const struct cr_trusted_epoch trusted = cr_node_checkpoint(node);
+    char theirs[2 * CR_HASH_BYTES + 1], ours[2 * CR_HASH_BYTES + 1], text[400];
+    cr_hex_encode(origin->bytes, CR_HASH_BYTES, theirs);
+    cr_hex_encode(trusted.origin.bytes, CR_HASH_BYTES, ours);
+    (void)snprintf(text, sizeof text,
+                   "epoch %" PRIu64 " began at all peers from %s, and node.trusted_epoch says %s: "
+                   "correct it, or join the right validators",
+                   trusted.number, theirs, ours);
+    node->exit_code = cr_node_refuse(CR_EXIT_HALT, "trusted-epoch", text);
+    node->stopping = true;
+}
+
 void cr_node_run_state_sync(struct cr_node *node)
 {
     const struct cr_node_state_sync *s = &node->state_sync;
@@ -290,6 +323,8 @@ void cr_node_run_state_sync(struct cr_node *node)
         node->exit_code = cr_node_refuse_store(&failure);
         node->stopping = true;
     }
+    if (err == CR_OK && has_waited && is_trusted_epoch_refuted(node, view))
+        refuse_trusted_epoch(node, &view->other_origin);
     show_progress(node, view);
     const uint64_t end_us = cr_max(s->began_us, view->progress_us) +
                             (view->target.index == 0 ? NO_OFFER_US : NO_PROGRESS_US);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Alerts for the nodes of one chain, scraped as the job "creto". Each has a section in docs/guides/runbooks.md.
+# Alerts for the nodes of one chain, scraped as the job "creto". Each names its runbook in docs/guides.
 #
 # A series with labels appears when it first differs from 0, and increase() does not see that first step. So a
 # rule about such a counter also asks whether the series is new. It looks back over a day, because a failed
@@ -115,6 +115,16 @@ groups:
           summary: 'the disk of {{ $labels.instance }} will be full within a day'
           runbook: docs/guides/runbooks.md#cretodiskfillsup
 
+      - alert: CretoCapacityLow
+        expr: >-
+          label_replace(creto_disk_full_seconds / 86400 < 30, "what", "disk", "", "")
+          or label_replace(creto_memory_full_seconds / 86400 < 30, "what", "memory", "", "")
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: 'the {{ $labels.what }} of {{ $labels.instance }} will be full in {{ $value }} days'
+          runbook: docs/guides/runbooks.md#cretocapacitylow
+
       # These causes come and go within seconds, so a scrape without one does not end the alert.
       - alert: CretoOverloaded
         expr: max without (cause) (max_over_time(creto_degraded_cause{cause=~"mempool|signatures|overloaded"}[2m]))
@@ -148,7 +158,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'an epoch has ended with invariant {{ $labels.invariant }} broken'
-          runbook: docs/guides/runbooks.md#cretoinvariantbroken
+          runbook: docs/guides/runbooks-chain.md#cretoinvariantbroken
 
       - alert: CretoOffenceRecorded
         expr: >-
@@ -157,7 +167,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} has signed two things that contradict each other'
-          runbook: docs/guides/runbooks.md#cretooffencerecorded
+          runbook: docs/guides/runbooks-chain.md#cretooffencerecorded
 
       - alert: CretoValidatorSlashed
         expr: >-
@@ -167,7 +177,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} has lost stake for an offence: {{ $labels.kind }}'
-          runbook: docs/guides/runbooks.md#cretovalidatorslashed
+          runbook: docs/guides/runbooks-chain.md#cretovalidatorslashed
 
       - alert: CretoValidatorTombstoned
         expr: >-
@@ -178,14 +188,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} is tombstoned: {{ $labels.kind }}'
-          runbook: docs/guides/runbooks.md#cretovalidatortombstoned
+          runbook: docs/guides/runbooks-chain.md#cretovalidatortombstoned
 
       - alert: CretoValidatorJailed
         expr: max without (instance, state) (creto_stake_validators{state="jailed"}) > 0
         labels: {severity: warning}
         annotations:
           summary: 'validators in jail: {{ $value }}'
-          runbook: docs/guides/runbooks.md#cretovalidatorjailed
+          runbook: docs/guides/runbooks-chain.md#cretovalidatorjailed
 
       # A new validator begins at 0.25, and one without votes stays there.
       - alert: CretoReputationLow
@@ -194,7 +204,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.validator }} has a reputation of {{ $value }}'
-          runbook: docs/guides/runbooks.md#cretoreputationlow
+          runbook: docs/guides/runbooks-chain.md#cretoreputationlow
 
       - alert: CretoValidatorUnreachable
         expr: count without (instance) (creto_peer_up == 0 and creto_stake_power_ratio > 0)
@@ -202,7 +212,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'nodes without a connection to {{ $labels.validator }}: {{ $value }}'
-          runbook: docs/guides/runbooks.md#cretovalidatorunreachable
+          runbook: docs/guides/runbooks-chain.md#cretovalidatorunreachable
+
+      - alert: CretoStandbyUnreachable
+        expr: count without (instance) (creto_peer_up == 0 and creto_standby == 1)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'nodes without a connection to the standby {{ $labels.validator }}: {{ $value }}'
+          runbook: docs/guides/runbooks-chain.md#cretostandbyunreachable
 
       - alert: CretoValidatorLate
         expr: >-
@@ -213,7 +231,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.validator }} is connected, but its vertices are late or missing'
-          runbook: docs/guides/runbooks.md#cretovalidatorlate
+          runbook: docs/guides/runbooks-chain.md#cretovalidatorlate
 
       # The median of the nodes: one with a slow connection sees other clocks as behind, one that catches up reports 0.
       - alert: CretoClockWrong
@@ -222,7 +240,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'the clock of {{ $labels.validator }} is wrong by {{ $value | humanizeDuration }}'
-          runbook: docs/guides/runbooks.md#cretoclockwrong
+          runbook: docs/guides/runbooks-chain.md#cretoclockwrong
 
       # The other reasons occur between correct nodes, too.
       - alert: CretoPeerMisbehaves
@@ -234,7 +252,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.validator }} sends messages that no correct node sends'
-          runbook: docs/guides/runbooks.md#cretopeermisbehaves
+          runbook: docs/guides/runbooks-chain.md#cretopeermisbehaves
 
   - name: creto-access
     rules:

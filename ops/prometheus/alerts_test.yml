@@ -249,6 +249,26 @@ tests:
               summary: 'the disk of a will be full within a day'
               runbook: docs/guides/runbooks.md#cretodiskfillsup
 
+  - name: disk and memory will be full within a month
+    interval: 1m
+    input_series:
+      - {series: 'creto_disk_full_seconds{instance="a"}', values: 2505600x400}
+      - {series: 'creto_memory_full_seconds{instance="a"}', values: 604800x400}
+      - {series: 'creto_disk_full_seconds{instance="b"}', values: 2592000x400}
+    alert_rule_test:
+      - {eval_time: 5h, alertname: CretoCapacityLow, exp_alerts: []}
+      - eval_time: 6h10m
+        alertname: CretoCapacityLow
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, what: disk}
+            exp_annotations:
+              summary: 'the disk of a will be full in 29 days'
+              runbook: docs/guides/runbooks.md#cretocapacitylow
+          - exp_labels: {severity: warning, instance: a, what: memory}
+            exp_annotations:
+              summary: 'the memory of a will be full in 7 days'
+              runbook: docs/guides/runbooks.md#cretocapacitylow
+
   - name: an overload changes its cause; a burst ends
     interval: 1m
     input_series:
@@ -309,7 +329,7 @@ tests:
           - exp_labels: {severity: critical, invariant: I1}
             exp_annotations:
               summary: 'an epoch has ended with invariant I1 broken'
-              runbook: docs/guides/runbooks.md#cretoinvariantbroken
+              runbook: docs/guides/runbooks-chain.md#cretoinvariantbroken
 
   - name: an offence is new only once, although a scrape fails
     interval: 1m
@@ -325,7 +345,7 @@ tests:
           - exp_labels: {severity: critical, validator: c}
             exp_annotations:
               summary: 'c has signed two things that contradict each other'
-              runbook: docs/guides/runbooks.md#cretooffencerecorded
+              runbook: docs/guides/runbooks-chain.md#cretooffencerecorded
     promql_expr_test:
       - {eval_time: 70m, expr: ALERTS, exp_samples: []}
 
@@ -342,7 +362,7 @@ tests:
           - exp_labels: {severity: critical, validator: c, kind: statement}
             exp_annotations:
               summary: 'c has lost stake for an offence: statement'
-              runbook: docs/guides/runbooks.md#cretovalidatorslashed
+              runbook: docs/guides/runbooks-chain.md#cretovalidatorslashed
       - {eval_time: 90m, alertname: CretoValidatorSlashed, exp_alerts: []}
       - eval_time: 115m
         alertname: CretoValidatorSlashed
@@ -350,7 +370,7 @@ tests:
           - exp_labels: {severity: critical, validator: c, kind: statement}
             exp_annotations:
               summary: 'c has lost stake for an offence: statement'
-              runbook: docs/guides/runbooks.md#cretovalidatorslashed
+              runbook: docs/guides/runbooks-chain.md#cretovalidatorslashed
 
   - name: an equivocation tombstones, a statement does not
     interval: 1m
@@ -366,7 +386,7 @@ tests:
           - exp_labels: {severity: critical, validator: c, kind: equivocation}
             exp_annotations:
               summary: 'c is tombstoned: equivocation'
-              runbook: docs/guides/runbooks.md#cretovalidatortombstoned
+              runbook: docs/guides/runbooks-chain.md#cretovalidatortombstoned
       - {eval_time: 90m, alertname: CretoValidatorTombstoned, exp_alerts: []}
 
   - name: a validator is jailed and returns
@@ -381,7 +401,7 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: 'validators in jail: 1'
-              runbook: docs/guides/runbooks.md#cretovalidatorjailed
+              runbook: docs/guides/runbooks-chain.md#cretovalidatorjailed
       - {eval_time: 2m, alertname: CretoValidatorJailed, exp_alerts: []}
 
   - name: a low reputation; not that of a new validator, or of one without votes
@@ -400,7 +420,7 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'c has a reputation of 0'
-              runbook: docs/guides/runbooks.md#cretoreputationlow
+              runbook: docs/guides/runbooks-chain.md#cretoreputationlow
 
   - name: one link is broken; a validator without votes is not missed
     interval: 1m
@@ -419,7 +439,23 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'nodes without a connection to c: 1'
-              runbook: docs/guides/runbooks.md#cretovalidatorunreachable
+              runbook: docs/guides/runbooks-chain.md#cretovalidatorunreachable
+
+  - name: a standby is down; not a validator that has left
+    interval: 1m
+    input_series:
+      - {series: 'creto_peer_up{instance="a", validator="spare"}', values: 0x20}
+      - {series: 'creto_standby{instance="a", validator="spare"}', values: 1x20}
+      - {series: 'creto_peer_up{instance="a", validator="gone"}', values: 0x20}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CretoStandbyUnreachable, exp_alerts: []}
+      - eval_time: 11m
+        alertname: CretoStandbyUnreachable
+        exp_alerts:
+          - exp_labels: {severity: warning, validator: spare}
+            exp_annotations:
+              summary: 'nodes without a connection to the standby spare: 1'
+              runbook: docs/guides/runbooks-chain.md#cretostandbyunreachable
 
   - name: a validator is late; not one that is down, or has no votes
     interval: 1m
@@ -438,7 +474,7 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'c is connected, but its vertices are late or missing'
-              runbook: docs/guides/runbooks.md#cretovalidatorlate
+              runbook: docs/guides/runbooks-chain.md#cretovalidatorlate
 
   - name: a clock is behind; another seems so to one node
     interval: 1m
@@ -457,7 +493,7 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'the clock of c is wrong by 3s'
-              runbook: docs/guides/runbooks.md#cretoclockwrong
+              runbook: docs/guides/runbooks-chain.md#cretoclockwrong
 
   - name: a single fault of a peer counts for an hour, a late vertex not at all
     interval: 1m
@@ -473,7 +509,7 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'c sends messages that no correct node sends'
-              runbook: docs/guides/runbooks.md#cretopeermisbehaves
+              runbook: docs/guides/runbooks-chain.md#cretopeermisbehaves
 
   - name: a certificate expires, and is renewed
     interval: 1m

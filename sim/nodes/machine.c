@@ -188,11 +188,11 @@ static void count_disk_call(void)
 static void follow_advice(struct cr_machine *machine, int code)
 {
     char folder[64];
-    const char *advice = strstr(machine->failure, "move the folder '");
+    const char *advice = strstr(machine->failure, "If that sets '");
     const bool was_refused = machine->may_refuse || cr_memory_disk_faults(machine->disk)->hit;
     if (!machine->may_be_damaged && (advice || !was_refused))
         cr_world_fail("EXIT: node%u ends with %d: %s", machine->number, code, machine->failure);
-    if (!advice || sscanf(advice, "move the folder '%63[^']", folder) != 1) return;
+    if (!advice || sscanf(advice, "If that sets '%63[^']", folder) != 1) return;
     cr_world_note(machine->number, "--- %s is moved away", folder);
     cr_memory_disk_remove_folder(machine->disk, folder);
 }
@@ -234,6 +234,11 @@ void cr_machine_set(struct cr_machine *machine, const char *key, const char *val
     cr_world_note(machine->number, "--- %s = %s", key, value);
     if (cr_config_set(&machine->config, key, value, &failure) != CR_OK)
         cr_world_fail("%s", failure.text);
+}
+
+uint64_t cr_machine_memory_room(void)
+{
+    return UINT64_C(1) << 30;
 }
 
 uint32_t cr_machine_cores(void)

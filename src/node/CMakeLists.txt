@@ -13,7 +13,7 @@ cr_layer(node
         pipeline/body.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c pipeline/mempool.c
         pipeline/vertex_signer.c
         signer/consensus_key.c signer/keyring.c signer/process.c signer/request.c signer/signed_headers.c
-        upkeep/degraded_mode.c upkeep/degraded_text.c
+        upkeep/degraded_mode.c upkeep/degraded_text.c upkeep/forecast.c
         upkeep/historian.c upkeep/pruner.c upkeep/recorder.c upkeep/scrubber.c upkeep/space.c upkeep/watch_space.c
     TESTS epoch_state_test.c evidence_reporter_test.c files_test.c host_io_test.c limits_doc_test.c
         open_state_test.c pruned_test.c sandbox_test.c signaller_test.c state_sync_test.c trusted_epoch_test.c
@@ -22,7 +22,7 @@ cr_layer(node
         pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/vertex_signer_test.c
         receipts/collector_test.c receipts/key_exchange_test.c signer/keyring_test.c
-        upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
+        upkeep/forecast_test.c upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
     USES base crypto crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
     LIBS cr_dep_jansson cr_dep_seccomp)
 target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -36,13 +36,47 @@ uint32_t cr_machine_cores_of_group(char *folder)
     return (uint32_t)cores;
 }
 
+/* Empty: there is none. */
+static void find_group(char folder[LINE_BYTES + 16])
+{
+    char line[LINE_BYTES];
+    folder[0] = 0;
+    if (find_line("/proc/self/cgroup", "0::", line))
+        (void)snprintf(folder, LINE_BYTES + 16, "/sys/fs/cgroup%s", line + strlen("0::"));
+}
+
+/* The number after `beginning` in its line; 0: there is none. */
+static uint64_t read_number(const char *folder, const char *name, const char *beginning)
+{
+    char path[2 * LINE_BYTES], line[LINE_BYTES];
+    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    return find_line(path, beginning, line) ? strtoull(line + strlen(beginning), NULL, 10) : 0;
+}
+
+uint64_t cr_machine_memory_room(void)
+{
+    char folder[LINE_BYTES + 16];
+    uint64_t room = read_number("/proc", "meminfo", "MemAvailable:") * 1024;
+    /* The service hides that file. */
+    if (room == 0) {
+        const uint64_t all = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+        room = all - cr_min(all, read_number("/proc/self", "status", "RssAnon:") * 1024);
+    }
+    find_group(folder);
+    for (char *slash; (slash = strrchr(folder, '/')) != NULL; *slash = 0) {
+        const uint64_t limit = read_number(folder, "memory.max", "");
+        if (limit > 0)
+            room = cr_min(room, limit - cr_min(limit, read_number(folder, "memory.stat", "anon ")));
+    }
+    return room;
+}
+
 uint32_t cr_machine_cores(void)
 {
-    char line[LINE_BYTES], folder[LINE_BYTES + 16] = "";
+    char folder[LINE_BYTES + 16];
     cpu_set_t set;
     const int allowed = sched_getaffinity(0, sizeof set, &set) == 0 ? CPU_COUNT(&set) : CPU_SETSIZE;
-    if (find_line("/proc/self/cgroup", "0::", line))
-        (void)snprintf(folder, sizeof folder, "/sys/fs/cgroup%s", line + strlen("0::"));
+    find_group(folder);
     return (uint32_t)cr_min((uint64_t)allowed, cr_machine_cores_of_group(folder));
 }
 

@@ -11,6 +11,9 @@ uint32_t cr_machine_cores(void);
  * shortens `folder`. UINT32_MAX: there is none. */
 uint32_t cr_machine_cores_of_group(char *folder);
 
+/* How much more this process can use, by the machine and by its control groups. */
+uint64_t cr_machine_memory_room(void);
+
 enum { CR_UDP_BUFFER_BYTES = 8 * 1024 * 1024 };
 /* Asks for buffers of that size, and returns that of the smaller one. */
 uint32_t cr_machine_grow_buffers(int fd);

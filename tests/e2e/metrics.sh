@@ -30,13 +30,15 @@ alerts=$(sed -n 's/^ *- alert: //p' "$rules/alerts.yml")
 check 'the rules are valid' eval 'promtool check rules "$rules/alerts.yml" >/dev/null'
 check 'and pass their tests' promtool test rules "$rules/alerts_test.yml"
 check 'each alert is tested' equal "$(grep -oP '^ *alertname: \K\w+' "$rules/alerts_test.yml" | uniq)" "$alerts"
-check 'each has a runbook' equal "$(sed -n 's/^## //p' "$root/docs/guides/runbooks.md")" "$alerts"
-check 'and names it' equal "$(sed -n 's|^ *runbook: docs/guides/runbooks.md#||p' "$rules/alerts.yml")" "${alerts,,}"
+runbooks=$(cd "$root" && grep -H '^## ' docs/guides/runbooks*.md | sed 's/:## /#/; s/.*/\L&/' | sort)
+named=$(sed -n 's/^ *runbook: //p' "$rules/alerts.yml")
+check 'each has a runbook' equal "$(sort <<<"$named")" "$runbooks"
+check 'which has its name' equal "$(cut -d '#' -f 2 <<<"$named")" "${alerts,,}"
 check 'a transaction is final' eval 'put 0 a b --wait final >/dev/null'
 get 0 /v1/state/none
 check 'promtool accepts the metrics' is_clean 0
 check 'alerts, runbooks and dashboards use only metrics that exist' equal \
-    "$(comm -23 <(names_in "$rules/alerts.yml" "$root/docs/guides/runbooks.md" "$root"/ops/grafana/*.json) \
+    "$(comm -23 <(names_in "$rules/alerts.yml" "$root"/docs/guides/runbooks*.md "$root"/ops/grafana/*.json) \
         <(served))" ''
 check 'the dashboards are what `make golden` writes' eval 'mkdir "$home/grafana" &&
     "$root/ops/grafana/dashboards.py" "$home/grafana" && cmp <(cat "$home"/grafana/*) <(cat "$root"/ops/grafana/*.json)'

@@ -16,6 +16,11 @@ must 'four members and a standby come up' up 4 --standbys 1
 check 'the standby is ready' wait_until 30 shows 4 .ready
 check 'the list says so' contains "$(ask validator list)" 'node4: ready to replace'
 check 'and the metric' wait_until 30 eval '[ "$(metric 0 creto_standby_ready)" = 1 ]'
+check 'which names it' equal "$(get 0 /metrics | grep '^creto_standby{')" 'creto_standby{validator="node4"} 1'
+localnet kill 4
+check 'a dead one is not listed as ready' wait_until 30 eval 'ask validator list | grep -q "node4: down"'
+localnet restart 4
+must 'it comes back' wait_until 30 eval 'ask validator list | grep -q "node4: ready"'
 
 "$creto" bench --api "$(urls 0 1 2)" --clients 3 --rate 60 --seconds 4 --json >"$home/bench.json" &
 bench=$!

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/timex.h>
@@ -12,11 +13,12 @@
 
 #include "cli/requests.h"
 #include "node/signer/consensus_key.h"
+#include "node/upkeep/forecast.h"
 #include "os/clock.h"
 #include "os/machine.h"
 #include "os/protocol.h"
 
-enum { SYNCS = 20, SYNC_US_MAX = 10 * 1000, FILES_MIN = 8192 };
+enum { SYNCS = 20, SYNC_US_MAX = 10 * 1000, FILES_MIN = 8192, DAYS_MIN = 30 };
 
 static json_t *findings;
 static bool has_faults;
@@ -129,6 +131,56 @@ static void check_version(struct cr_urls *urls, uint32_t node)
     cr_call_free(call);
 }
 
+/* False: the node has no such metric. */
+static bool read_metric(const struct cr_pool_reply *reply, const char *name, uint64_t *out)
+{
+    char start[64], digits[24] = "";
+    const size_t count = (size_t)snprintf(start, sizeof start, "\n%s ", name);
+    const char *at = memmem(reply->body, reply->body_bytes, start, count);
+    if (at == NULL) return false;
+    const size_t left = reply->body_bytes - (size_t)(at - reply->body) - count;
+    memcpy(digits, at + count, cr_min(left, sizeof digits - 1));
+    *out = strtoull(digits, NULL, 10);
+    return true;
+}
+
+static void check_room(const struct cr_pool_reply *reply, const char *url, const char *what)
+{
+    char time_name[32], growth_name[40];
+    uint64_t seconds, growth;
+    (void)snprintf(time_name, sizeof time_name, "creto_%s_full_seconds", what);
+    (void)snprintf(growth_name, sizeof growth_name, "creto_%s_growth_bytes", what);
+    if (!read_metric(reply, time_name, &seconds) || !read_metric(reply, growth_name, &growth))
+        return;
+    const uint64_t days = seconds / CR_FORECAST_DAY_S;
+    add("capacity", days >= DAYS_MIN,
+        json_sprintf("the %s of %s is full in %s%" PRIu64 " days, at %.1f MB a day", what, url,
+                     days >= CR_FORECAST_DAYS_MAX ? "more than " : "", days, (double)growth / 1e6),
+        "see docs/guides/capacity.md");
+}
+
+/* Only a running node knows how fast it grows. */
+static void check_capacity(struct cr_urls *urls, uint32_t node)
+{
+    char why[CR_WHY_BYTES];
+    struct cr_call *call;
+    if (cr_cli_get_from(urls, node, "/metrics", &call, why) == CR_EXIT_OK) {
+        check_room(&call->reply, urls->list[node], "disk");
+        check_room(&call->reply, urls->list[node], "memory");
+    }
+    cr_call_free(call);
+}
+
+/* By the lock of its data folder. */
+static bool is_running(const struct cr_config *config)
+{
+    char path[CR_PATH_BYTES_MAX];
+    const int fd = cr_path_join(path, config->data, "lock") ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    const bool is_locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
+    if (fd >= 0) (void)close(fd);
+    return is_locked;
+}
+
 static int run_doctor(const struct cr_command *command, int words, char **word)
 {
     static struct cr_config config;
@@ -139,7 +191,9 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     code = cr_cli_config_load(nodes.home, &config);
-    if (code == CR_EXIT_OK && nodes.api != NULL) code = cr_cli_urls(&nodes, &urls);
+    if (code == CR_EXIT_OK && nodes.api == NULL) nodes.home = config.home;
+    if (code == CR_EXIT_OK && (nodes.api != NULL || is_running(&config)))
+        code = cr_cli_urls(&nodes, &urls);
     if (code != CR_EXIT_OK) return code;
     findings = json_array();
     check_disk(access(config.data, F_OK) == 0 ? config.data : dirname(config.data));
@@ -147,8 +201,10 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     check_key(&config, "consensus.key");
     check_key(&config, "transport.key");
     check_signer(&config);
-    for (uint32_t node = 0; node < urls.count; node++)
-        check_version(&urls, node);
+    for (uint32_t node = 0; node < urls.count; node++) {
+        if (nodes.api != NULL) check_version(&urls, node);
+        check_capacity(&urls, node);
+    }
     cr_progress_end();
     if (json) cr_cli_print_json(json_pack("{s:b, s:O}", "ok", !has_faults, "checks", findings));
     for (size_t i = 0; !json && i < json_array_size(findings); i++) {

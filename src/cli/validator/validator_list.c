@@ -11,10 +11,27 @@ static double reputation_of(const json_t *item)
     return json_number_value(json_object_get(item, "reputation"));
 }
 
+/* A standby says once in an epoch that it is ready, and may die afterwards. */
+static bool is_down(const json_t *item)
+{
+    json_t *status = cr_network_ask("/v1/node/status");
+    const json_t *peers = json_object_get(status, "peers");
+    bool is_down = false;
+    for (size_t i = 0; i < json_array_size(peers); i++) {
+        const json_t *peer = json_array_get(peers, i);
+        if (json_equal(json_object_get(peer, "validator"), json_object_get(item, "name")))
+            is_down = strcmp(cr_client_text(peer, "state"), "down") == 0;
+    }
+    json_decref(status);
+    return is_down;
+}
+
 /* What the state does not say about a replacement; NULL: nothing. */
 static const char *remark_of(const json_t *item)
 {
-    if (json_is_true(json_object_get(item, "ready"))) return "ready to replace a silent member";
+    if (json_is_true(json_object_get(item, "ready")))
+        return is_down(item) ? "down: this node cannot reach it, so it would not help as a member"
+                             : "ready to replace a silent member";
     if (json_is_true(json_object_get(item, "replaced"))) return "replaced because it was silent";
     if (strcmp(cr_client_text(item, "state"), "standby") != 0 ||
         cr_client_number(item, "next_stake") > 0)

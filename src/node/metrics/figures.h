@@ -9,6 +9,7 @@
 #include "node/metrics/monitor.h"
 #include "node/pipeline/executor.h"
 #include "node/signaller.h"
+#include "node/upkeep/forecast.h"
 #include "peer/inflow.h"
 
 struct cr_node_counters {
@@ -18,6 +19,8 @@ struct cr_node_counters {
     uint64_t disk_level, disk_bytes, disk_free_bytes; /* of the fullest disk */
     const char *disk_folder; /* on that disk, below storage.path: "", "/log" */
     uint64_t saves_failed, damage_found, scrubs;
+    struct cr_forecast forecast;
+    uint64_t forecast_us;
 };
 
 struct cr_node_figures {

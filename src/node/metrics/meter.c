@@ -75,6 +75,16 @@ static void follow_seat(struct cr_seat_meter *meter, const struct cr_stake_total
     follow(&meter->commission, totals->commission, counts);
 }
 
+/* A validator that has left stays in jail for ever, but no longer needs anybody's attention. */
+static enum cr_seat_state state_of(const struct cr_seat_sample *seat)
+{
+    const struct cr_stake *stake = &seat->stake;
+    const enum cr_seat_state state = cr_seat_state_of(stake, seat->votes);
+    const bool has_left =
+        stake->is_expelled || (stake->granted == 0 && stake->bonded == stake->leaving);
+    return state == CR_SEAT_JAILED && has_left ? CR_SEAT_EXITING : state;
+}
+
 static void sample_seat(struct cr_seat_meter *meter, const struct cr_economy_sample *sample,
                         uint32_t i, bool counts)
 {
@@ -89,6 +99,7 @@ static void sample_seat(struct cr_seat_meter *meter, const struct cr_economy_sam
     set(&meter->bonded, sample->economy.since > 0 ? stake->bonded : seat->votes);
     set(&meter->unbonding, cr_stake_unbonding(stake, 0));
     set(&meter->power, ratio(seat->votes, sample->total));
+    set(&meter->standby, state_of(seat) == CR_SEAT_STANDBY && !stake->is_expelled);
     set(&meter->pending, stake->pending + stake->pending_commission);
     set(&meter->share, i < paid->count ? ratio(cr_service_reward(&paid->seats[i]), paid->pool) : 0);
 }
@@ -100,7 +111,7 @@ static void count_validators(struct cr_meter *meter, const struct cr_economy_sam
         ready += sample->seats[i].is_ready;
     set(&meter->standbys_ready, ready);
     for (uint32_t i = 0; i < sample->seats_count; i++)
-        states[cr_seat_state_of(&sample->seats[i].stake, sample->seats[i].votes)]++;
+        states[state_of(&sample->seats[i])]++;
     for (uint32_t state = 0; state < CR_SEAT_STATES; state++)
         set(&meter->validators[state], states[state]);
     for (uint32_t i = 0; i < sample->paid.count; i++) {

@@ -53,7 +53,7 @@ struct cr_seat_meter {
     char label[CR_SEAT_LABEL_BYTES];
     struct cr_series reputation, performance, penalty, penalties[CR_VIOLATIONS];
     struct cr_series score, timely, voted, uptime, bad, slots[CR_SLOT_OUTCOMES];
-    struct cr_series bonded, unbonding, power, slashed[CR_VIOLATIONS];
+    struct cr_series bonded, unbonding, power, standby, slashed[CR_VIOLATIONS];
     struct cr_series distributed, pending, claimed, share, commission;
 };
 

@@ -95,6 +95,21 @@ static void an_empty_meter_names_all_metrics(void **state)
     EXPECT_SERIES("rewards_pool_tokens", "0");
 }
 
+static void a_validator_that_has_left_does_not_count_as_jailed(void **state)
+{
+    (void)state;
+    memset(&meter, 0, sizeof meter);
+    memset(&sample, 0, sizeof sample);
+    sample.seats_count = 3;
+    sample.seats[0].stake = (struct cr_stake){.jailed_until = 9, .granted = 1};
+    sample.seats[1].stake = (struct cr_stake){.jailed_until = 9, .bonded = 5, .is_expelled = true};
+    sample.seats[2].stake = (struct cr_stake){.jailed_until = 9, .bonded = 5, .leaving = 5};
+    cr_meter_add_sample(&meter, &sample);
+    print_page();
+    EXPECT_SERIES("stake_validators{state='jailed'}", "1");
+    EXPECT_SERIES("stake_validators{state='exiting'}", "2");
+}
+
 static void protocol_1_shows_votes_and_evidence_but_no_slow_reputation(void **state)
 {
     (void)state;
@@ -441,6 +456,7 @@ int main(void)
         cmocka_unit_test(protocol_1_shows_votes_and_evidence_but_no_slow_reputation),
         cmocka_unit_test(without_the_economy_there_is_reputation_and_no_money),
         cmocka_unit_test(rewards_are_counted_by_validator_and_component),
+        cmocka_unit_test(a_validator_that_has_left_does_not_count_as_jailed),
         cmocka_unit_test(counters_begin_at_0_with_the_process),
         cmocka_unit_test(stake_is_followed_from_the_bond_to_the_withdrawal),
         cmocka_unit_test(evidence_is_counted_by_kind_and_result),

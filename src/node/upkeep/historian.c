@@ -11,6 +11,7 @@
 #define SECOND_US (UINT64_C(1000) * 1000)
 #define RETRY_US  (5 * SECOND_US)
 #define REPORT_US (600 * SECOND_US)
+#define WEEK_MS   (UINT64_C(7) * 24 * 60 * 60 * 1000)
 
 struct orders {
     bool is_new, is_space_short;
@@ -23,7 +24,9 @@ struct cr_historian {
     uint64_t scrub_ms;
     uint64_t write_us, check_us; /* after a failure: when to try again */
     uint64_t report_us;          /* when the next failure may be reported */
-    struct cr_thread thread;     /* its lock protects the next two members */
+    uint64_t measure_us, measure_pause_us;
+    struct cr_thread thread; /* its lock protects the next three members */
+    struct cr_history_growth growth;
     struct orders orders;
     bool is_stalled;
     struct cr_pruner pruner;
@@ -61,10 +64,24 @@ static bool check_some(struct cr_historian *h)
     return has_worked(h, err, &failure, &h->check_us);
 }
 
+/* Soon after a start, and then ever more rarely. */
+static void measure_growth(struct cr_historian *h)
+{
+    if (cr_now_us() < h->measure_us) return;
+    h->measure_pause_us = cr_min(2 * h->measure_pause_us + SECOND_US, REPORT_US);
+    h->measure_us = cr_now_us() + h->measure_pause_us;
+    const struct cr_history_growth growth =
+        cr_history_growth_since(h->history, cr_wall_ms() - WEEK_MS);
+    cr_thread_lock(&h->thread);
+    h->growth = growth;
+    cr_thread_unlock(&h->thread);
+}
+
 /* False: there is nothing to do until the next tick. */
 static bool work_once(struct cr_historian *h, const struct orders *orders)
 {
     if (orders->is_new) cr_pruner_run(&h->pruner, &orders->retention, cr_now_us());
+    measure_growth(h);
     bool worked = cr_history_trim(h->history, h->pruner.limits) || check_some(h);
     worked = write_some(h, orders) || worked;
     return cr_history_scrub(h->history, cr_wall_ms(), h->scrub_ms) || worked;
@@ -137,4 +154,12 @@ bool cr_historian_is_stalled(struct cr_historian *h)
     const bool is_stalled = h->is_stalled;
     cr_thread_unlock(&h->thread);
     return is_stalled;
+}
+
+struct cr_history_growth cr_historian_growth(struct cr_historian *h)
+{
+    cr_thread_lock(&h->thread);
+    const struct cr_history_growth growth = h->growth;
+    cr_thread_unlock(&h->thread);
+    return growth;
 }

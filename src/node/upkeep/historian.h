@@ -19,5 +19,7 @@ void cr_historian_tick(struct cr_historian *historian, const struct cr_retention
                        bool is_space_short);
 /* Whether pruning is stalled, or the history cannot be written. Any thread. */
 bool cr_historian_is_stalled(struct cr_historian *historian);
+/* Of the last week. Any thread. */
+struct cr_history_growth cr_historian_growth(struct cr_historian *historian);
 
 #endif

@@ -8,6 +8,8 @@
 #include <sys/statvfs.h>
 
 #include "node/node_internal.h"
+#include "os/clock.h"
+#include "os/machine.h"
 #include "wire/features.h"
 
 #define MIB    (UINT64_C(1) << 20)
@@ -128,6 +130,32 @@ static bool measure_disks(struct cr_node *node, uint64_t save_bytes)
     return least != UINT64_MAX;
 }
 
+/* A log that may be pruned gives way to the rest, so its growth does not count. */
+static void forecast(struct cr_node *node, uint64_t state_bytes, uint64_t tree_bytes)
+{
+    struct cr_node_counters *c = &node->counters;
+    struct cr_log_stats log;
+    struct cr_history_stats history;
+    if (c->forecast_us != 0 && node->now_us - c->forecast_us < 5 * SECOND) return;
+    c->forecast_us = node->now_us;
+    cr_log_stats(node->log, &log);
+    cr_history_stats(node->history, &history);
+    const bool prunes = may_prune(node);
+    const uint64_t reserve = cr_space_limit(CR_SPACE_REFUSES, c->disk_bytes);
+    c->forecast = cr_forecast_of(&(struct cr_node_usage){
+        .age_ms = cr_wall_ms() - cr_min(cr_wall_ms(), node->genesis->timestamp_ms),
+        .recent = cr_historian_growth(node->historian),
+        .members = cr_authors_count(&node->view->committee.members),
+        .history_bytes = history.bytes,
+        .state_bytes = state_bytes,
+        .tree_bytes = tree_bytes,
+        .unpruned_bytes = prunes ? 0 : log.bytes,
+        .keep_bytes = prunes ? node->config->keep_bytes : UINT64_MAX,
+        .keep_ms = prunes ? node->config->keep_days * DAY_MS : UINT64_MAX,
+        .disk_room = c->disk_free_bytes - cr_min(c->disk_free_bytes, reserve),
+        .memory_room = cr_machine_memory_room()});
+}
+
 void cr_node_watch_space(struct cr_node *node)
 {
     struct cr_node_counters *c = &node->counters;
@@ -137,7 +165,7 @@ void cr_node_watch_space(struct cr_node *node)
     node->space_us = node->now_us;
     watch_state(node);
     keep_history(node);
-    c->state_bytes = cr_state_db_bytes(node->db, &save_bytes);
+    const uint64_t state_bytes = c->state_bytes = cr_state_db_bytes(node->db, &save_bytes);
     if (node->index) {
         struct cr_index_stats index;
         cr_index_stats(node->index, &index);
@@ -145,4 +173,5 @@ void cr_node_watch_space(struct cr_node *node)
         c->state_bytes += index.bytes;
     }
     if (measure_disks(node, save_bytes)) act(node);
+    forecast(node, state_bytes, cr_state_db_tree_bytes(node->db));
 }

@@ -45,6 +45,11 @@ uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes)
     return bytes_of_files(db, true) + cr_rows_bytes(db->rows) + saves * index + written;
 }
 
+uint64_t cr_state_db_tree_bytes(const struct cr_state_db *db)
+{
+    return cr_tree_bytes_used(db->tree);
+}
+
 /* Slots are reused, so the oldest file must go in time, even if all its entries are live. */
 static bool is_oldest_due(const struct cr_state_db *db)
 {

@@ -15,7 +15,8 @@ extern const struct cr_command cr_record_commands[], cr_query_commands[], cr_his
     cr_forensics_commands[], cr_replay_commands[], cr_debug_commands[], cr_watch_commands[],
     cr_offline_commands[], cr_file_commands[], cr_trust_commands[], cr_policy_commands[],
     cr_tlog_commands[], cr_receipt_commands[], cr_reconcile_commands[], cr_gateway_commands[],
-    cr_token_commands[], cr_bench_commands[], cr_version_commands[];
+    cr_token_commands[], cr_bench_commands[], cr_repair_commands[], cr_key_copies_commands[],
+    cr_version_commands[];
 
 /* In the order of the help. Each ends with a row of zeros. */
 static const struct cr_command *const tables[] = {cr_record_commands,
@@ -37,9 +38,11 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_signer_commands,
                                                   cr_token_commands,
                                                   cr_keys_commands,
+                                                  cr_key_copies_commands,
                                                   cr_genesis_commands,
                                                   cr_guard_commands,
                                                   cr_backup_commands,
+                                                  cr_repair_commands,
                                                   cr_recover_commands,
                                                   cr_account_keys_commands,
                                                   cr_organisation_commands,
@@ -91,6 +94,7 @@ const struct cr_subject cr_subjects[] = {
     {NULL, "token", "Who may read and submit at a node"},
     {NULL, "signer", "A process that keeps the consensus key from the node"},
     {NULL, "backup", "Backups of a node's data"},
+    {NULL, "repair", NULL},
     {NULL, "recover", "Going on after a fork, or after most nodes have lost data"},
     {NULL, "guard", "The file that keeps a validator from signing a round twice"},
     {"Govern", "validator", "Who validates: seats, keys, stake and rewards"},

@@ -107,10 +107,11 @@ static int explain_missing_key(const struct cr_config *config, const char *path)
 {
     char made[CR_PATH_BYTES_MAX], word[CR_SHELL_WORD_BYTES];
     if (cr_path_join(made, config->home, "validator.json") && access(made, F_OK) == 0) {
-        return cr_cli_fail(CR_EXIT_NOT_FOUND,
-                           "there is no %s; put it back from its backup, for no new key can stand "
-                           "for it",
-                           path);
+        return cr_cli_fail(
+            CR_EXIT_NOT_FOUND,
+            "there is no %s; run 'creto key restore' with its backup, for no new key can stand "
+            "for it",
+            path);
     }
     return cr_cli_fail(CR_EXIT_NOT_FOUND,
                        "there is no %s; this makes a validator: %s init --home %s", path,

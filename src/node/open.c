@@ -21,6 +21,7 @@
 #include "os/machine.h"
 #include "os/protocol.h"
 #include "store/backup/backup.h"
+#include "store/repair/parts.h"
 
 #define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
 
@@ -68,8 +69,7 @@ static int open_genesis(struct cr_node *node)
     return CR_EXIT_OK;
 }
 
-/* The cause of a halt may still exist. So the node starts only after an operator has moved
- * halted.json away. */
+/* The cause of a halt may still exist. So the node starts only after an operator has cleared it. */
 static int refuse_halted(const struct cr_node *node)
 {
     char path[CR_HALT_PATH_BYTES], text[CR_HALT_PATH_BYTES + 200];
@@ -79,17 +79,17 @@ static int refuse_halted(const struct cr_node *node)
     if (protocol != 0) {
         (void)snprintf(text, sizeof text,
                        "this node has halted because its program did not know protocol %u: %s "
-                       "move '%s'%s away and start it again; nothing is lost",
+                       "run 'creto repair --clear-halt%s' and start it again; nothing is lost",
                        protocol,
                        cr_protocol_is_known(protocol, cr_newest_protocol())
                            ? "this one does,"
                            : "install a newer one,",
-                       path, is_state_wrong ? " and the folder 'state' beside it" : "");
+                       is_state_wrong ? " --set-aside state" : "");
         return cr_node_refuse(CR_EXIT_HALT, "halted", text);
     }
     (void)snprintf(text, sizeof text,
                    "this node has halted, and '%s' says why; read it and \"Safety halt\" in "
-                   "docs/guides/incidents.md, then move it away",
+                   "docs/guides/incidents.md, then run 'creto repair --clear-halt'",
                    path);
     return cr_node_refuse(CR_EXIT_HALT, "halted", text);
 }
@@ -108,12 +108,18 @@ static enum cr_err open_log(struct cr_node *node, uint64_t durable,
 {
     char path[CR_PATH_BYTES_MAX + 32];
     struct stat stat;
+    if (has_in_data(node, CR_REPAIRING)) {
+        return cr_store_fail(failure, CR_ERR_CONFIG,
+                             "a repair in '%s' was interrupted: run 'creto repair --apply'",
+                             node->config->data);
+    }
     if (has_in_data(node, CR_BACKUP_RESTORED) ||
-        (has_in_data(node, CR_BACKUP_RESTORING) && !has_in_data(node, "log"))) {
+        (has_in_data(node, CR_BACKUP_RESTORING) &&
+         !cr_part_exists(node->config->data, CR_PART_LOG))) {
         return cr_store_fail(
             failure, CR_ERR_CONFIG,
-            "a restore into '%s' was interrupted: run 'creto backup restore' again, or move that "
-            "folder away",
+            "a restore into '%s' was interrupted: run 'creto backup restore' again, or 'creto "
+            "repair --set-aside data'",
             node->config->data);
     }
     snprintf(path, sizeof path, "%s/log", node->config->data);
@@ -174,8 +180,10 @@ static enum cr_err open_index(struct cr_node *node, struct cr_store_failure *fai
                                              .memory_bytes = 64 * 1024 * 1024};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/index", node->config->data);
-    if (!node->config->storage_index || node->phase == CR_PHASE_STATE_SYNC)
+    const bool syncs = node->phase == CR_PHASE_STATE_SYNC;
+    if (!node->config->storage_index || (syncs && node->recovered_head.index == 0))
         return cr_index_delete(options.io, path, failure);
+    if (syncs) return CR_OK; /* it goes on when the history has the commits that are skipped */
     return cr_index_open(path, &node->genesis->id, &options, node->recovered_head.index,
                          &node->index, failure);
 }

@@ -22,6 +22,7 @@
 #include "store/keys/guard.h"
 #include "store/log/log.h"
 #include "store/log/survey.h"
+#include "store/repair/parts.h"
 
 enum { PATH_BYTES = CR_PATH_BYTES_MAX + 32 };
 
@@ -199,6 +200,9 @@ static enum cr_exit check_data(const struct cr_config *config, const struct cr_g
                     "docs/guides/incidents.md",
                     path);
     }
+    (void)snprintf(path, sizeof path, "%s/" CR_REPAIRING, config->data);
+    if (access(path, F_OK) == 0)
+        return fail(failure, CR_EXIT_IO, "a repair was interrupted: run 'creto repair --apply'");
     (void)snprintf(path, sizeof path, "%s/log", config->data);
     const enum cr_err err = cr_log_survey(path, &genesis->id, stop_here, NULL, &survey, &why);
     if (err != CR_ERR_MISMATCH && err != CR_ERR_VERSION) return CR_EXIT_OK;

@@ -55,7 +55,7 @@ static void describe_untrusted(const struct cr_node *node, const struct cr_host_
     cr_hex_encode(trusted->origin.bytes, CR_HASH_BYTES, theirs);
     (void)snprintf(out->text, sizeof out->text,
                    "epoch %" PRIu64 " began here from %s, and node.trusted_epoch says %s: correct "
-                   "it, or move the data away and join the right validators",
+                   "it, or run 'creto repair --set-aside data' and join the right validators",
                    trusted->number, ours, theirs);
 }
 

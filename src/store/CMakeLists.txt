@@ -3,14 +3,15 @@ find_package(Threads REQUIRED)
 cr_layer(store
     SOURCES batch.c cosigned.c endorsements.c epochs.c files.c testing/memory_disk.c
         backup/backup.c backup/backup_create.c backup/backup_restore.c backup/backup_verify.c backup/chunks.c
-        backup/copy_epochs.c backup/copy_file.c backup/copy_history.c backup/copy_log.c backup/pieces.c
-        backup/segments.c backup/view.c
+        backup/copy_epochs.c backup/copy_file.c backup/copy_floor.c backup/copy_history.c backup/copy_log.c
+        backup/pieces.c backup/segments.c backup/view.c
         history/backfill.c history/event_id.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
         history/history_open.c history/history_read.c history/history_upkeep.c history/piece.c
         history/leaves.c history/replay.c history/tiles.c history/transcriber.c
         index/index.c index/index_builder.c
         keys/guard.c keys/key_folder.c
         log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
+        repair/inspect.c repair/parts.c repair/supply.c
         rows/memtable.c rows/rows.c rows/run.c
         state/aside.c state/state_memory.c state/state_scrub.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/snapshot.c

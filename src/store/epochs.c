@@ -360,7 +360,7 @@ static enum cr_err read_vote(struct cr_epochs *e, struct cr_store_failure *failu
         check_of(bytes, VOTE_BYTES - 8, bytes, 0) != cr_load_le(bytes + VOTE_BYTES - 8, 8)) {
         return cr_store_fail(failure, CR_ERR_CORRUPT,
                              "'%s' is damaged: what this key signed last about the end of an "
-                             "epoch is not known; move it away, the next vote makes it again",
+                             "epoch is not known; run 'creto repair', the next vote makes it again",
                              e->vote_path);
     }
     e->voted_epoch = cr_load_le(bytes + 8, 8);
@@ -484,19 +484,38 @@ enum cr_err cr_epochs_survey_with(const struct cr_files *io, const char *path,
 enum cr_err cr_epochs_each_record(const struct cr_files *io, int fd, cr_epochs_each *each,
                                   void *context)
 {
+    return cr_epochs_each_record_from(io, fd, &(uint64_t){0}, each, context);
+}
+
+enum cr_err cr_epochs_each_record_from(const struct cr_files *io, int fd, uint64_t *at,
+                                       cr_epochs_each *each, void *context)
+{
     struct walk walk;
     struct record record;
     if (!begin_walk(&walk, io, fd)) return CR_ERR_IO;
+    walk.at = cr_min(*at, walk.size);
     uint8_t *bytes = malloc(HEAD_BYTES + CR_EPOCH_CERT_BYTES_MAX);
     if (!bytes) return CR_ERR_FULL;
     while (!walk.failed && find_record(&walk, &record)) {
         enum cr_err err = read_body(io, fd, &record.place, bytes + HEAD_BYTES);
         if (err == CR_OK) err = cr_files_read_all(io, fd, bytes, HEAD_BYTES, record.place.offset);
         walk.failed = err == CR_ERR_UNAVAILABLE;
+        *at = record.place.offset;
         if (err == CR_OK && !each(context, bytes, HEAD_BYTES + record.place.bytes)) break;
     }
     free(bytes);
     return walk.failed ? CR_ERR_IO : CR_OK;
+}
+
+bool cr_epochs_record_epoch(const uint8_t *record, size_t count, struct cr_epoch *out)
+{
+    struct cr_reader reader = cr_reader_of(record + HEAD_BYTES, count - HEAD_BYTES);
+    struct cr_epoch_cert cert;
+    if (memcmp(record, cert_magic, sizeof cert_magic) != 0 ||
+        cr_epoch_cert_read(&reader, &cert) != CR_OK)
+        return false;
+    *out = cert.epoch;
+    return true;
 }
 
 /* ---- opening ---- */

@@ -18,5 +18,11 @@ CR_MUST_CHECK enum cr_err cr_epochs_survey_with(const struct cr_files *io, const
 typedef bool cr_epochs_each(void *context, const uint8_t *record, size_t count);
 CR_MUST_CHECK enum cr_err cr_epochs_each_record(const struct cr_files *io, int fd,
                                                 cr_epochs_each *each, void *context);
+/* The same from this offset on. *at is the offset of the record during each call. */
+CR_MUST_CHECK enum cr_err cr_epochs_each_record_from(const struct cr_files *io, int fd,
+                                                     uint64_t *at, cr_epochs_each *each,
+                                                     void *context);
+/* Of such a record. False: it has no certificate, but a key or a vote that was kept. */
+bool cr_epochs_record_epoch(const uint8_t *record, size_t count, struct cr_epoch *out);
 
 #endif

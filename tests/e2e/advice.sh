@@ -79,8 +79,8 @@ check 'and the message says what to do' contains "$out" 'stop it first'
 
 printf 'damaged!' | dd of="$home/node3/data/log/00000000.seg" bs=1 seek=20000 conv=notrunc 2>/dev/null
 check 'a damaged log is refused' eval '! localnet restart 3 2>/dev/null'
-check 'the message says what to do' contains "$(message)" "move the folder '$home/node3/data/log' away"
-mv "$home/node3/data/log" "$top/damaged"
+check 'the message says what to do' contains "$(message)" "run 'creto repair'"
+works "$creto" repair --apply --home "$home/node3"
 check 'the advice works' localnet restart 3
 check 'its guard was not lost' eval '! grep -q event=signing-state-lost "$home/node3/node.log"'
 check 'it signs' eval 'put 3 after-damage yes --wait final >/dev/null'
@@ -88,8 +88,8 @@ check 'it signs' eval 'put 3 after-damage yes --wait final >/dev/null'
 localnet kill 3
 rm -r "$home/node3/data"
 check 'a folder without its data is refused' eval '! localnet restart 3 2>/dev/null'
-check 'the message says what to do' contains "$(message)" "delete the file 'guard' beside consensus.key"
-rm "$home/node3/keys/guard"
+check 'the message says what to do' contains "$(message)" "run 'creto guard forget'"
+works "$creto" guard forget --home "$home/node3"
 check 'the advice works' localnet restart 3
 
 localnet kill 3
@@ -103,7 +103,7 @@ out=$("$creto" config check --home "$home/node3" 2>&1)
 check 'the check finds that the guard is of another key' equal $? 2
 check 'restored keys are refused' eval '! localnet restart 3 2>/dev/null'
 check 'the message says what to do' contains "$(message)" "'$home/node3/keys/guard' guards key"
-rm "$home/node3/keys/guard"
+works "$creto" guard forget --home "$home/node3"
 check 'the advice works' localnet restart 3
 check 'it signs' eval 'put 3 after-loss yes --wait final >/dev/null'
 check 'nobody signed twice' equal "$("$creto" offences --api "$(url 0)" --json | jq '.offences | length')" 0
@@ -134,8 +134,8 @@ for part in bars epochs log log/00000000.seg state state/history index; do
     chmod u+rw "$home/node3/data/$part"
 done
 echo damaged >"$home/node3/keys/epoch"
-check 'it finds a damaged vote' finds 74 'move it away'
-rm "$home/node3/keys/epoch"
+check 'it finds a damaged vote' finds 74 'creto repair'
+check 'which forgets it' eval 'works "$creto" repair --apply --home "$home/node3" && [ ! -e "$home/node3/keys/epoch" ]'
 check 'status asks the address in creto.conf' contains "$("$creto" status --home "$home/node0")" node0
 
 # ---- a network whose folder is gone ----

@@ -44,13 +44,15 @@ start_alone() { # localnet would wait until it is ready
     "$creto" start --home "$home/node3" 2>>"$home/node3/node.log" &
     started+=($!)
 }
-env -C "$home/node3/data/history" sh -ec 'for p in "$0"/history/*.piece; do
-    [ -e ${p##*/} ] || { cp "$p" copying; mv copying ${p##*/}; }; done' "$folder"
+must 'a repair takes the pieces of the backup' works "$creto" repair --from "$folder" --apply --home "$home/node3"
 start_alone
-check 'a node serves the pieces that are copied to it' wait_until 20 has_it
+check 'a node serves them' wait_until 20 has_it
 kill $! && wait $!
 rm -r "$home/node3/data"
 must 'the former backup is restored' backup restore --until "$until"
 start_alone
 check 'with all its commits' wait_until 20 reached 3 "$until"
 check 'from the first one on' equal "$(field 3 .first_commit)" 1
+check 'it can be forgotten' works "$creto" backup forget "$folder" --until "$until"
+check 'then it is gone' fails_with 3 'no backup' "$creto" backup verify "$folder" --until "$until"
+check 'and the newest one is whole' works "$creto" backup verify "$folder"

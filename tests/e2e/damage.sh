@@ -68,10 +68,10 @@ follow() { # follow FILE
     text=$(grep event=failed "$home/log" | tail -n 1)
     case $text in
         '') return 1 ;;
-        *"move the folder '"*) mv "$(sed "s/.*move the folder '\([^']*\)'.*/\1/" <<<"$text")" "$home/away.$RANDOM" ;;
-        *"move it away"*) mv "$(sed "s/.*text=\"[^']*'\([^']*\)'.*/\1/" <<<"$text")" "$home/away.$RANDOM" ;;
-        *"delete the file 'guard'"*) rm "$node/keys/guard" ;;
-        *"put your backup"*) cp -p "$home/kept/${1##*/}" "$node/$1" ;;
+        *"'creto repair'"*) works "$creto" repair --apply --home "$node" ;;
+        *"'creto key restore'"*)
+            works "$creto" key restore "$home/kept" --replace --home "$node" ;;
+        *"'creto guard forget'"*) works "$creto" guard forget --home "$node" ;;
         *"start again"* | *"restart: "*) ;;
         *) cp -p "$home/kept/${1##*/}" "$node/$1" ;;
     esac
@@ -94,7 +94,8 @@ check 'node 3 has voted on the end of an epoch' wait_until 30 test -e "$node/key
 check 'node 3 stops' localnet kill 3
 mkdir "$home/kept"
 cp "$home/genesis.json" "$node"
-cp -p "$node"/keys/*.key "$home/genesis.json" "$home/kept"
+cp "$home/genesis.json" "$home/kept"
+must 'its keys are backed up' works "$creto" key backup "$home/kept" --home "$node"
 must 'node 3 starts by itself' start
 for ((round = 0; round < rounds; round++)); do
     for file in $(cd "$node" && find . -type f ! -name 'node.*' ! -name creto.conf -printf '%P\n' | sort); do

@@ -65,9 +65,9 @@ check 'a node that is killed there starts again' eval 'localnet restart 1; wait_
 must 'the next epoch has protocol 2' under_load shows /v1/protocol .protocol 2
 must 'the old program halts' wait_until 30 eval '[ "$(field 3 .halted)" = true ]'
 kill "${started[3]}" && wait "${started[3]}"
-check 'the new one names the way out' fails_with 8 "halted.json' and the folder 'state' beside it away" \
+check 'the new one names the way out' fails_with 8 'creto repair --clear-halt --set-aside state' \
     timeout 60 "$creto" start --home node3
-rm -r node3/data/{halted.json,state}
+works "$creto" repair --clear-halt --set-aside state --apply --home node3
 must 'which works' come_back 3
 
 check 'periods have become times' equal \

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: a node that has halted does not start again before somebody has moved its mark away, and the
+# Goal: a node that has halted does not start again before somebody has cleared the halt, and the
 # offences of an honest network are an empty list.
 # Method: the mark put by hand where a halt would leave it.
 . "$(dirname "$0")/lib.sh"
@@ -20,6 +20,6 @@ check 'it names the file' contains "$text" 'data/halted.json'
 backup() { "$creto" backup new "$home/backup" --home "$home/node3"; }
 check 'it can be backed up' works backup
 check 'but replaces no backup' fails_with 7 'has halted' backup
-rm "$home/node3/data/halted.json"
+works "$creto" repair --clear-halt --apply --home "$home/node3"
 must 'without the mark it starts' localnet restart 3
 check 'and is ready' wait_until 20 is_ready 3

@@ -74,8 +74,8 @@ check 'before the same epoch' contains "$text" \
 check 'the upgraded node 6 goes on' localnet restart 6
 text=$(timeout 60 "$creto" start --home "$home/node5" 2>&1)
 check 'the upgraded node 5 waits for its operator' equal $? 8
-check 'and names the way out' contains "$text" "did not know protocol 2: this one does, move"
-rm "$home/node5/data/halted.json"
+check 'and names the way out' contains "$text" "did not know protocol 2: this one does, run 'creto repair --clear-halt'"
+works "$creto" repair --clear-halt --apply --home "$home/node5"
 check 'then it goes on' localnet restart 5
 for n in 0 1 2 3 4 5 6; do check "node $n is ready" wait_until 60 is_ready $n; done
 check 'its own configuration does not matter' says 6 .protocol 2

@@ -21,6 +21,9 @@ follow() { # follow NODE MANIFEST: protocol 1 has no snapshots, so it takes the 
     [ "${E2E_PROTOCOL:-}" != 1 ] || on "$1" backup restore "$2.backup"
     on "$1" recover apply "$2" && [[ ${E2E_PROTOCOL:-} == 1 || ! -e node$1/data/log ]]
 }
+leave_branch() { # with the data of a fork
+    if [ "${E2E_PROTOCOL:-}" = 1 ]; then follow "$1" second.json; else on "$1" recover apply second.json; fi
+}
 name_of() { at "$2" recover show "$1" --json | jq -r '"\(.epoch):\(.origin)"'; }
 newest_piece() { ls node0/data/history | grep -v other | sed -n 's/^[0-9]*-0*\([0-9]*\).*/\1/p' | sort -n | tail -1; }
 has_piece_of() { [ "${E2E_PROTOCOL:-}" = 1 ] || [ "$(($(newest_piece)))" -ge "$1" ]; }
@@ -83,7 +86,14 @@ check 'a copied signature' refuses first.json '.votes[0].signature = .votes[1].s
 check 'other stakes' refuses first.json '.validators[0].stake += 1' 'whose table was signed'
 check 'another commit' refuses first.json '.previous_digest = .genesis_id' 'were changed'
 check 'another state' refuses first.json '.effects_digest = .genesis_id | .votes = []' 'do not follow'
-check 'other data must be moved aside' fails_with 7 aside at 2 recover apply first.json
+if [ "${E2E_PROTOCOL:-}" = 1 ]; then
+    check 'other data needs a backup' fails_with 7 'restore a backup' at 2 recover apply first.json
+else
+    cp -a node2 node9
+    check 'other data is set aside' contains "$(at 9 recover apply first.json)" 'as repair 1'
+    check 'and kept' eval 'cmp node2/data/log/00000000.seg node9/data/log/set-aside-1/00000000.seg'
+    check 'but for the certificates that count' eval 'cmp -n "$(stat -c %s node2/data/epochs)" node{2,9}/data/epochs'
+fi
 limited() (ulimit -f "$1" && "${@:2}")
 check 'applying fails where the log cannot grow' \
     fails_with 74 'too large' limited $(($(stat -c %s node0/data/epochs) / 1024 + 16)) at 0 recover apply first.json
@@ -158,7 +168,7 @@ check 'the other branch sees its loss' equal \
     "$(at 1 recover show second.json --json | jq '.lost_transactions > 0 and .losses_exact')" true
 on 0 backup new second.json.backup
 must 'the honest nodes sign and apply it' \
-    eval 'on "0 1" recover sign second.json && on 0 recover apply second.json && follow 1 second.json'
+    eval 'on "0 1" recover sign second.json && on 0 recover apply second.json && leave_branch 1'
 check 'the reason of the halt is kept' test -e node0/data/halted-before-2000000000.json
 start 0 1
 must 'they go on, while the culprits run the other branch' writes 1 after fork

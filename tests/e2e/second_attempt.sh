@@ -17,7 +17,7 @@ cp node0/keys/consensus.key used/keys
 check 'a key that may have signed gets no guard' eval 'works init used && [ ! -e used/keys/guard ]'
 cp node0/keys/guard lost/keys
 for attempt in first second; do
-    check "the $attempt attempt puts no key beside the guard of another" fails_with 7 'put that key back' init lost
+    check "the $attempt attempt puts no key beside the guard of another" fails_with 7 'creto key restore' init lost
 done
 touch configured/creto.conf
 check 'ports that were not written are named' fails_with 0 'keeps its creto.conf' init configured

@@ -97,18 +97,9 @@ def outage(network, auditor, random):
     auditor.keep_receipts()
 
 
-def back_up_with_certificate(node):
-    """False: an epoch has just begun. Its certificate would be lost with the commits after the backup."""
-    epoch = node.status().get("epoch")
-    if not node.get(f"/v1/epochs/{epoch}"):
-        return False
-    back_up(node)
-    return node.status().get("epoch") == epoch
-
-
 def recover(network, auditor, random):
     chosen = random.choice([node for node in network.members() if not node.prunes])
-    wait_until("a backup has all certificates", lambda: back_up_with_certificate(chosen))
+    back_up(chosen)
     lost = auditor.pay_in_vain()
     network.stop()
     for node in network.nodes:

@@ -20,7 +20,7 @@ void cr_help_overview(FILE *out)
     fprintf(out,
             "  help COMMAND  Explain a command, or list the verbs of a noun such as tx\n"
             "  help options  Shared options, CRETO_API, CRETO_KEY, times, amounts, exit codes\n"
-            "  completion    Print the completion for bash, zsh or fish\n\n"
+            "  completion    Print the completion for bash, zsh or fish\n"
             "To begin: %s localnet up\n",
             cr_shell_program());
 }

@@ -6,11 +6,12 @@
 
 #include "cli/cli.h"
 #include "cli/passphrase.h"
-#include "cli/recover/losses.h"
+#include "cli/recover/abandon.h"
 #include "config/config_text.h"
 #include "ledger/epochs/validators.h"
 #include "os/clock.h"
 #include "os/report.h"
+#include "store/keys/key_folder.h"
 #include "wire/features.h"
 
 enum {
@@ -31,6 +32,7 @@ struct recovery {
     bool continues;           /* the head of this node is the commit that counts */
     bool is_applied;          /* it is the recovery commit */
     bool has_unknown_members; /* so its signatures prove nothing */
+    uint64_t repair_number;   /* that has set its data aside; 0: none */
     const char *next;         /* what the operator does now */
 };
 
@@ -220,6 +222,8 @@ static void print_report(const struct recovery *r)
         print_members(r);
     }
     printf("signed      stake %" PRIu64 ", and %" PRIu64 " is needed\n", stake, committee->quorum);
+    if (r->repair_number > 0)
+        printf("set aside   log and state of this node, as repair %" PRIu64 "\n", r->repair_number);
     if (r->next) printf("next        %s\n", r->next);
 }
 
@@ -268,6 +272,28 @@ static int show(struct recovery *r)
     return r->json ? examine(r) : code;
 }
 
+/* The keys may have been replaced after the commit that counts. */
+static int refuse_key(const struct recovery *r)
+{
+    const struct cr_epoch_chain *chain = &r->manifest.chain;
+    const struct cr_key_folder keys = {&cr_files_system, r->config.keys};
+    char path[CR_KEY_PATH_BYTES];
+    for (uint32_t seat = 0; seat < chain->committee.validators_count; seat++) {
+        const struct cr_hash account =
+            cr_public_key_account(&chain->validators[seat].consensus_key);
+        if (!cr_key_folder_find_old(&keys, &account, path)) continue;
+        *strrchr(path, '/') = 0;
+        return cr_cli_fail(CR_EXIT_AUTH,
+                           "no member in %s has this node's key, but one has a former key: run "
+                           "'creto key restore --replace' with %s or its backup, and sign again",
+                           r->path, path);
+    }
+    return cr_cli_fail(CR_EXIT_AUTH,
+                       "no member in %s has this node's key; if the keys were replaced after"
+                       " its commit, see docs/guides/recovery.md",
+                       r->path);
+}
+
 static int add_vote(struct recovery *r)
 {
     struct cr_recovery_manifest *m = &r->manifest;
@@ -278,12 +304,7 @@ static int add_vote(struct recovery *r)
            !cr_public_key_equal(&m->chain.validators[seat].consensus_key, r->node.key);
          seat = cr_authors_next(members, seat + 1))
         before += cr_authors_has(&m->signers, seat);
-    if (seat == CR_VALIDATORS_MAX) {
-        return cr_cli_fail(CR_EXIT_AUTH,
-                           "no member in %s has this node's key; if the keys were replaced after"
-                           " its commit, see docs/guides/recovery.md",
-                           r->path);
-    }
+    if (seat == CR_VALIDATORS_MAX) return refuse_key(r);
     /* The epoch of such a manifest may have begun, so a lost guard has to stay lost. */
     if (cr_recovery_manifest_has_quorum(m) || cr_authors_has(&m->signers, seat)) return CR_EXIT_OK;
     const int code = cr_stopped_node_sign(&r->node, m, signature);
@@ -320,6 +341,16 @@ static int install_peers(struct recovery *r)
     return save(r->json, path, cr_cli_replace_file);
 }
 
+/* Afterwards the node is open again, and has no commit. */
+static int abandon_branch(struct recovery *r)
+{
+    const struct cr_public_key key = *r->node.key;
+    cr_stopped_node_close(&r->node);
+    r->node = (struct cr_stopped_node){0};
+    const int code = cr_abandon_branch(&r->config, &key, &r->losses, &r->repair_number);
+    return code == CR_EXIT_OK ? cr_stopped_node_open(&r->config, &r->node) : code;
+}
+
 static int apply(struct recovery *r)
 {
     const struct cr_recovery_manifest *m = &r->manifest;
@@ -336,13 +367,14 @@ static int apply(struct recovery *r)
     const bool has_state = r->continues || r->is_applied;
     const bool may_fetch =
         cr_protocol_has(m->proof.protocol, CR_FEATURE_SUMMARIES) && !r->config.archive;
-    if (!has_state && (r->node.head.index > 0 || !may_fetch)) {
-        return cr_cli_fail(
-            CR_EXIT_CONFLICT,
-            "this node is not at the commit that counts: move %s aside%s, and run this again",
-            r->config.data,
-            may_fetch ? "" : ", restore a backup of the node that made the manifest");
+    if (!has_state && !may_fetch) {
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "this node is not at the commit that counts: run 'creto repair "
+                           "--set-aside data --clear-halt', restore a backup of the node that made "
+                           "the manifest, and run this again");
     }
+    if (!has_state && r->node.head.index > 0) code = abandon_branch(r);
+    if (code != CR_EXIT_OK) return code;
     r->next = has_state ? "start the node" : "start the node; it fetches the state from the others";
     if (!has_state) code = install_peers(r);
     return code == CR_EXIT_OK ? cr_stopped_node_apply(&r->node, m) : code;
@@ -425,7 +457,7 @@ const struct cr_command cr_recover_commands[] = {
     {"recover apply", "MANIFEST", run_apply,
      "Put this node on the chain that a signed manifest continues",
      "  $ creto recover apply manifest.json --home /var/lib/creto\n"
-     "\nIt deletes nothing. If it is interrupted, run it again.\n",
+     "\nWhat does not count is set aside, and nothing is deleted. If it is interrupted, run it again.\n",
      NULL},
     {0},
 };

@@ -6,13 +6,15 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/setup/backup_home.h"
 #include "cli/setup/backup_manifest.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
+#include "wire/features.h"
 
 struct wishes {
     const char *home;
-    bool json;
+    bool json, keeps_log;
     uint64_t until;
     bool is_manifest_damaged;
     struct cr_backup_job job;
@@ -56,7 +58,7 @@ static int refuse_damage(const struct wishes *wishes)
             : "'creto backup new --repair' replaces what a node still has; without a node, ");
 }
 
-static int load_node(const struct wishes *wishes, struct cr_config *config, struct cr_hash *id)
+static int load_node(struct wishes *wishes, struct cr_config *config, struct cr_hash *id)
 {
     struct cr_config_failure failure;
     const int code = cr_cli_config_load(wishes->home, config);
@@ -65,6 +67,9 @@ static int load_node(const struct wishes *wishes, struct cr_config *config, stru
     if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     const enum cr_err err = cr_genesis_load(config->genesis, genesis, &failure);
     *id = genesis->id;
+    /* As for pruning: other nodes have nothing but the log to make their state again from. */
+    wishes->job.trims_log = !wishes->keeps_log && genesis->validators_count > 1 &&
+                            cr_protocol_has(genesis->protocol, CR_FEATURE_SUMMARIES);
     free(genesis);
     return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
 }
@@ -154,7 +159,6 @@ static int create(struct wishes *wishes, struct cr_backup *older, struct cr_back
     /* Chunks of a failed backup would fill the disk, but they help the next try with a busy
      * node. */
     if (err != CR_ERR_BUSY) cr_cli_manifest_clean(folder);
-    if (code == CR_EXIT_OK) print_backup(wishes, backup, "saved", "new_bytes", &job->new_bytes);
     return code;
 }
 
@@ -166,6 +170,8 @@ static int run_backup_create(const struct cr_command *command, int words, char *
     const struct cr_option list[] = {
         CR_OPT_SWITCH("repair", &wishes.job.repairs,
                       "read the whole backup, and replace what is damaged"),
+        CR_OPT_SWITCH("whole-log", &wishes.keeps_log,
+                      "also the log before the snapshots, which only forensics needs"),
         CR_OPT_JSON(&wishes.json), CR_OPT_HOME(&wishes.home)};
     int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
     if (code >= 0) return code;
@@ -180,10 +186,14 @@ static int run_backup_create(const struct cr_command *command, int words, char *
     err = cr_files_lock_file(&cr_files_system, folder, &file_lock, &wishes.job.failure);
     wishes.job.data = config.data;
     wishes.job.is_archive = config.archive;
+    wishes.job.trusted = config.trusted_epoch;
     wishes.job.allows_gaps = !config.archive && (cr_config_is_set(&config, "storage.keep_days") ||
                                                  cr_config_is_set(&config, "storage.keep_bytes"));
     /* Other errors: the file system has no locks, or the first write will fail, too. */
     code = err == CR_ERR_BUSY ? fail_job(&wishes.job, err) : create(&wishes, &older, &backup);
+    if (code == CR_EXIT_OK) code = cr_cli_home_save(&config, folder);
+    if (code == CR_EXIT_OK)
+        print_backup(&wishes, &backup, "saved", "new_bytes", &wishes.job.new_bytes);
     if (file_lock >= 0) close(file_lock);
     cr_backup_free(&older);
     close_backup(&backup, lock);
@@ -213,6 +223,32 @@ static int run_backup_verify(const struct cr_command *command, int words, char *
     code = open_backup(&wishes, &backup, &lock);
     if (code == CR_EXIT_OK) code = verify(&wishes, &backup);
     close_backup(&backup, lock);
+    return code;
+}
+
+/* ---- forget ---- */
+
+static int run_backup_forget(const struct cr_command *command, int words, char **word)
+{
+    struct wishes wishes = {0};
+    struct cr_backup newest = {0};
+    uint64_t until = 0;
+    int lock;
+    const struct cr_option list[] = {
+        CR_OPT_NUMBER("until", "COMMIT", &until, 1, INT64_MAX, "the last commit of that backup")};
+    int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
+    if (code >= 0) return code;
+    if (until == 0) return cr_cli_fail(CR_EXIT_USAGE, "name the former backup with --until COMMIT");
+    const char *folder = wishes.job.folder;
+    code = open_backup(&wishes, &newest, &lock); /* without it, the former one is the last copy */
+    if (code == CR_EXIT_OK) {
+        code = cr_cli_manifest_remove(folder, until);
+        cr_cli_manifest_clean(folder);
+        if (code == CR_EXIT_NOT_FOUND)
+            (void)cr_cli_fail(code, "%s has no former backup that ends with this commit", folder);
+    }
+    if (code == CR_EXIT_OK) printf("deleted the former backup up to commit %" PRIu64 "\n", until);
+    close_backup(&newest, lock);
     return code;
 }
 
@@ -269,9 +305,10 @@ static int run_backup_restore(const struct cr_command *command, int words, char 
         OPT_UNTIL(&wishes.until), CR_OPT_JSON(&wishes.json), CR_OPT_HOME(&wishes.home)};
     int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
     if (code >= 0) return code;
-    code = load_node(&wishes, &config, &genesis_id);
-    if (code != CR_EXIT_OK) return code;
     code = open_backup(&wishes, &backup, &lock);
+    if (code == CR_EXIT_OK)
+        code = cr_cli_home_restore(wishes.home, wishes.job.folder, &backup.genesis_id);
+    if (code == CR_EXIT_OK) code = load_node(&wishes, &config, &genesis_id);
     if (code == CR_EXIT_OK && !cr_hash_equal(&backup.genesis_id, &genesis_id))
         code = refuse_chain(wishes.words.list[0]);
     if (code == CR_EXIT_OK) code = restore(&wishes, &config, &backup);
@@ -287,6 +324,11 @@ const struct cr_command cr_backup_commands[] = {
      "backup create"},
     {"backup verify", "FOLDER", run_backup_verify, "Check that a backup is complete and undamaged",
      "  $ creto backup verify /backup/creto\n", NULL},
+    {"backup forget", "FOLDER", run_backup_forget,
+     "Delete a former backup that was kept beside the newest one",
+     "  $ creto backup forget /backup/creto --until 81234\n"
+     "\nCommits that only its log has are lost to this folder.\n",
+     NULL},
     {"backup restore", "FOLDER", run_backup_restore,
      "Restore a backup into the folder of a node without data",
      "  $ creto backup restore /backup/creto --home /var/lib/creto\n", NULL},

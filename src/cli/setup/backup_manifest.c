@@ -283,3 +283,17 @@ int cr_cli_manifest_save(const char *folder, uint64_t until, const struct cr_bac
     if (err == CR_OK) return CR_EXIT_OK;
     return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));
 }
+
+int cr_cli_manifest_remove(const char *folder, uint64_t until)
+{
+    char path[CR_PATH_BYTES_MAX];
+    bool has_found = false;
+    CR_ASSERT(until > 0);
+    for (uint32_t i = 0; i < 2 && cr_path_join(path, folder, name_of(until, i == 0).text); i++) {
+        if (unlink(path) == 0)
+            has_found = true;
+        else if (errno != ENOENT)
+            return cr_cli_fail(CR_EXIT_IO, "cannot delete %s: %s", path, strerror(errno));
+    }
+    return has_found ? CR_EXIT_OK : CR_EXIT_NOT_FOUND;
+}

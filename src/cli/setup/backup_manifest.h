@@ -15,6 +15,8 @@ int cr_cli_manifest_load(const char *folder, uint64_t until, struct cr_backup *o
                          bool *is_damaged);
 int cr_cli_manifest_save(const char *folder, uint64_t until, const struct cr_backup *backup);
 
+/* Deletes both copies of a former manifest. The same. */
+int cr_cli_manifest_remove(const char *folder, uint64_t until);
 /* Deletes the chunks that no manifest names, unless there is none or one cannot be read. */
 void cr_cli_manifest_clean(const char *folder);
 

@@ -4,8 +4,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-#include "cli/cli.h"
-#include "store/keys/guard.h"
+#include "cli/repair/stopped.h"
 
 /* Opens the guard of a home folder. No node may be running there. */
 static int open_guard(const char *flag, char path[CR_PATH_BYTES_MAX], struct cr_guard **out,
@@ -41,16 +40,46 @@ static void print_record(const char *path, const struct cr_guard_record *record,
                         : "the file that the validator wrote");
 }
 
+static int adopt_from(const char *flag, const char *file, bool json)
+{
+    static struct cr_config config;
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_public_key public;
+    struct cr_guard *own = NULL, *other = NULL;
+    struct cr_guard_record record, present;
+    struct cr_store_failure failure;
+    bool found;
+    int code = cr_cli_config_load(flag, &config);
+    if (code == CR_EXIT_OK) code = cr_cli_validator_key(&config, "consensus.key", path, &public);
+    if (code != CR_EXIT_OK) return code;
+    if (access(file, F_OK) != 0) return cr_cli_fail(CR_EXIT_NOT_FOUND, "there is no %s", file);
+    CR_ASSERT(cr_path_join(path, config.keys, "guard")); /* a shorter name */
+    const struct cr_hash owner = cr_public_key_account(&public);
+    enum cr_err err = cr_guard_open(file, &owner, &other, &record, &found, &failure);
+    if (err == CR_OK) err = cr_guard_open(path, &owner, &own, &present, &found, &failure);
+    if (err == CR_OK) err = cr_guard_adopt_from(own, other, &failure);
+    /* The original must not look like the newest guard any more. */
+    if (err == CR_OK) err = cr_guard_mark_lost(other, &failure);
+    cr_guard_close(own);
+    cr_guard_close(other);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    record.lost = false;
+    print_record(path, &record, json);
+    return CR_EXIT_OK;
+}
+
 static int run(const struct cr_command *command, int words, char **word, bool adopt)
 {
-    const char *flag = NULL;
+    const char *flag = NULL, *from = NULL;
     bool json = false;
     const struct cr_option list[] = {
         CR_OPT_HOME(&flag),
         CR_OPT_JSON(&json),
+        CR_OPT_TEXT("from", "FILE", &from, "the guard on a former disk of this validator"),
     };
-    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list) - !adopt, NULL);
     if (code >= 0) return code;
+    if (from != NULL) return adopt_from(flag, from, json);
     char path[CR_PATH_BYTES_MAX];
     struct cr_guard *guard = NULL;
     struct cr_guard_record record = {0};
@@ -77,6 +106,28 @@ static int run_guard_adopt(const struct cr_command *command, int words, char **w
     return run(command, words, word, true);
 }
 
+static int run_guard_forget(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_config config;
+    char path[CR_PATH_BYTES_MAX], kept[CR_PATH_BYTES_MAX] = "";
+    struct cr_stopped stopped = CR_STOPPED_NONE;
+    struct cr_public_key public;
+    const char *flag = NULL;
+    const struct cr_option list[] = {CR_OPT_HOME(&flag)};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
+    if (code >= 0) return code;
+    code = cr_cli_config_load(flag, &config);
+    if (code == CR_EXIT_OK) code = cr_cli_validator_key(&config, "consensus.key", path, &public);
+    if (code == CR_EXIT_OK) code = cr_stopped_lock(&config, &stopped);
+    if (code == CR_EXIT_OK && stopped.guard_lock >= 0)
+        code = cr_stopped_forget(&config, "guard", kept);
+    cr_stopped_unlock(&stopped);
+    if (code != CR_EXIT_OK) return code;
+    puts("the next start asks the other validators what this key has signed");
+    if (kept[0] != 0) printf("a copy of the guard is in %s\n", kept);
+    return CR_EXIT_OK;
+}
+
 const struct cr_command cr_guard_commands[] = {
     {"guard show", "", run_guard_show, "Show what a validator's key has signed last",
      "  $ creto guard show --home /var/lib/creto\n", NULL},
@@ -84,6 +135,10 @@ const struct cr_command cr_guard_commands[] = {
      "  $ creto guard adopt --home /var/lib/creto\n"
      "\nOnly for the newest copy, whose original will never be started again: from then on it is\n"
      "the guard. A mistake lets the key sign a round twice.\n",
+     NULL},
+    {"guard forget", "", run_guard_forget, "Stop trusting a guard that may be old, or has no data",
+     "  $ creto guard forget --home /var/lib/creto\n"
+     "\nOne validator at a time: the others must be a quorum until this one signs again.\n",
      NULL},
     {0},
 };

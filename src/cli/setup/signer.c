@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto signer: the process that keeps consensus keys from the node, and how they get there. */
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -94,6 +95,32 @@ static int run_signer_add(const struct cr_command *command, int words, char **wo
     return code;
 }
 
+static int run_signer_allow(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words given;
+    char name[32], path[CR_PATH_BYTES_MAX], *end;
+    const int code = cr_options_read(command, words, word, NULL, 0, &given);
+    if (code >= 0) return code;
+    const char *folder = given.list[0];
+    uint64_t number = strtoull(given.list[1], &end, 10);
+    if (number % CR_ERA_EPOCHS == 0) number /= CR_ERA_EPOCHS; /* as 'recover show' prints it */
+    if (*end != 0 || number == 0 || number > CR_ERAS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "name the number of the recovery, such as 1");
+    if (!cr_path_join(path, folder, CR_SIGNER_SOCKET) || access(path, F_OK) != 0)
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s is not the folder of a running signer", folder);
+    (void)snprintf(name, sizeof name, "recovery-%" PRIu64, number);
+    const enum cr_err err =
+        cr_path_join(path, folder, name) ? cr_cli_write_new(path, "") : CR_ERR_TOO_BIG;
+    if (err != CR_OK && err != CR_ERR_EXISTS) {
+        return cr_cli_fail(cr_cli_exit_of(err),
+                           "cannot write %s: %s; run this as the signer's user", path,
+                           cr_cli_reason(err));
+    }
+    printf("the signer in %s may sign recovery %" PRIu64 ", and the epochs after it\n", folder,
+           number);
+    return CR_EXIT_OK;
+}
+
 const struct cr_command cr_signer_commands[] = {
     {"signer start", "FOLDER", run_signer_start, "Run a signer until SIGTERM",
      "  $ creto signer start /var/lib/creto-signer/main\n", NULL},
@@ -102,5 +129,8 @@ const struct cr_command cr_signer_commands[] = {
      "\nThe key file then only refers to the signer. A running node keeps the key in its memory\n"
      "until it is restarted.\n",
      NULL},
+    {"signer allow", "FOLDER NUMBER", run_signer_allow,
+     "Let a signer take part in a recovery that the members have agreed on",
+     "  $ sudo -u creto-signer creto signer allow /var/lib/creto-signer/main 1\n", NULL},
     {0},
 };

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "api/tokens.h"
 #include "cli/cli.h"
@@ -172,6 +173,21 @@ static int run_token_remove(const struct cr_command *command, int words, char **
     return say_written();
 }
 
+static int run_token_reset(const struct cr_command *command, int words, char **word)
+{
+    char path[CR_PATH_BYTES_MAX];
+    const struct cr_option list[] = {CR_OPT_HOME(&run.home)};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
+    if (code >= 0) return code;
+    code = cr_cli_config_load(run.home, &run.config);
+    if (code == CR_EXIT_OK) code = cr_cli_find_home(run.config.home, CR_EXIT_NOT_FOUND);
+    if (code != CR_EXIT_OK) return code;
+    if (!cr_path_join(path, run.config.home, "api.token") || (unlink(path) != 0 && errno != ENOENT))
+        return cr_cli_fail(CR_EXIT_IO, "cannot delete %s: %s", path, strerror(errno));
+    puts("restart the node: it then makes a new token for commands, and refuses the old one");
+    return CR_EXIT_OK;
+}
+
 const struct cr_command cr_token_commands[] = {
     {"token new", "NAME", run_token_new,
      "Make a token for a client of this node, and print it once",
@@ -183,5 +199,7 @@ const struct cr_command cr_token_commands[] = {
     {"token remove", "NAME", run_token_remove,
      "Remove a token; it stops working within three seconds", "  $ creto token remove billing\n",
      NULL},
+    {"token reset", "", run_token_reset, "Replace the token with which commands with --home read",
+     "  $ creto token reset --home /var/lib/creto\n", NULL},
     {0},
 };

@@ -13,13 +13,14 @@
 #include "cli/validator/validator_name.h"
 #include "config/genesis/genesis_file.h"
 #include "node/signer/consensus_key.h"
+#include "os/clock.h"
 #include "store/files.h"
 #include "wire/features.h"
 #include "json/members.h"
 
 static struct {
     const char *home, *owner;
-    bool resumes;
+    bool resumes, renews;
     struct cr_config config;
     char signer[CR_PATH_BYTES_MAX]; /* rotate: the consensus key, if its account is the owner */
     struct cr_hash held;            /* rotate: its account; zeros if only a signer has the key */
@@ -120,7 +121,7 @@ static int make_next_keys(const json_t *item, struct cr_public_key *consensus,
     if (has_file("next/guard") && !has_file("next/consensus.key")) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
                            "%s has a guard but no consensus.key: start the node, which completes "
-                           "the last rotation; if that folder is still there then, remove it",
+                           "the last rotation; if that folder is still there then, add --fresh",
                            folder);
     }
     const enum cr_err err = cr_cli_make_folder(folder);
@@ -198,6 +199,22 @@ static int refuse_planted_keys(void)
                        wishes.config.keys);
 }
 
+/* Keys that a proposal still names may be needed after all, so they are only renamed. */
+static int give_up_next_keys(const json_t *item)
+{
+    char next[CR_PATH_BYTES_MAX], unused[CR_PATH_BYTES_MAX + 32];
+    if (!wishes.renews || !has_file("next")) return CR_EXIT_OK;
+    if (!json_equal(json_object_get(item, "signer"), json_object_get(item, "next_signer"))) {
+        return cr_cli_fail(CR_EXIT_CONFLICT, "the chain has accepted new keys for this validator: "
+                                             "wait for their epoch, then rotate again");
+    }
+    CR_ASSERT(cr_path_join(next, wishes.config.keys, "next")); /* it exists */
+    (void)snprintf(unused, sizeof unused, "%s.unused-%" PRIu64, next, cr_wall_ms());
+    if (rename(next, unused) == 0 && cr_files_sync_parent(&cr_files_system, next))
+        return cr_cli_fail(CR_EXIT_OK, "the keys of the last attempt are now in %s", unused);
+    return cr_cli_check_written(unused, CR_ERR_IO);
+}
+
 /* The ledger compares the name with the id, so the node cannot get the seat of another. */
 static int check_name(const json_t *item)
 {
@@ -231,6 +248,7 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
     }
     if (names_key(item, "owner", &own)) memcpy(wishes.signer, path, sizeof wishes.signer);
     code = check_name(item);
+    if (code == CR_EXIT_OK) code = give_up_next_keys(item);
     if (code == CR_EXIT_OK) code = refuse_planted_keys();
     if (code == CR_EXIT_OK) code = make_next_keys(item, &consensus, &transport);
     if (code != CR_EXIT_OK) return code;
@@ -275,11 +293,12 @@ static int complete_rotation(json_t *op, struct cr_urls *urls, const struct cr_h
             "the node says that its consensus key owns this validator, so that key signs");
         return CR_TX_NEEDS_OWN_KEY;
     }
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "the node says that its consensus key owns this validator. If that is "
-                       "wrong, look for an intruder; else remove keys/next, and run with a backup "
-                       "of that key or as the decider: %s validator profile NAME --owner ACCOUNT",
-                       cr_shell_program());
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "the node says that its consensus key owns this validator. If that is "
+        "wrong, look for an intruder; else run with a backup "
+        "of that key or as the decider: %s validator profile NAME --owner ACCOUNT; then rotate with --fresh",
+        cr_shell_program());
 }
 
 /* The keys are on their way to the chain, so a failure here is only reported. */
@@ -299,7 +318,8 @@ static int run_validator_rotate(const struct cr_command *command, int words, cha
     const struct cr_option list[] = {
         CR_OPT_HOME(&wishes.home),
         CR_OPT_SWITCH("resume", &wishes.resumes,
-                      "with a signer: you have made the keys in keys/next")};
+                      "with a signer: you have made the keys in keys/next"),
+        CR_OPT_SWITCH("fresh", &wishes.renews, "make other keys than those of the last attempt")};
     const int code = cr_tx_submit_with(command, words, word,
                                        &(struct cr_tx_command){.options = list,
                                                                .options_count = CR_COUNT_OF(list),
@@ -309,20 +329,21 @@ static int run_validator_rotate(const struct cr_command *command, int words, cha
                                                                .complete = complete_rotation});
     if (code == CR_EXIT_OK && wishes.profile != NULL) {
         update_validator_json();
-        fprintf(stderr,
-                "back up the keys in %s/next; the node changes to them by itself when an epoch "
-                "begins with them\n",
-                wishes.config.keys);
+        fprintf(
+            stderr,
+            "back up the keys in %s/next by 'creto key backup --next'; the node changes to them "
+            "by itself when an epoch begins with them\n",
+            wishes.config.keys);
         if (wishes.balance > 0) {
             fprintf(stderr,
                     "the account of the old consensus key keeps its balance of %s; "
-                    "transfer it before you delete that key from %s/old\n",
+                    "transfer it before you destroy that key in %s/old\n",
                     cr_network_amount(wishes.balance).text, wishes.config.keys);
         }
     } else if (wishes.profile != NULL) {
         fprintf(stderr,
                 "the next attempt uses the keys in %s/next again; only after the result known-key, "
-                "remove that folder first\n",
+                "add --fresh\n",
                 wishes.config.keys);
     }
     json_decref(wishes.profile);

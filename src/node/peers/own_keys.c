@@ -45,10 +45,10 @@ static int check_loaded(const char *path, enum cr_err err)
     const char *advice = "";
     if (err == CR_ERR_PERMISSION) advice = "; it must be a regular file with mode 0600";
     if (err == CR_ERR_NOT_FOUND)
-        advice = "; mount its disk, put it back from its backup, or make "
+        advice = "; mount its disk, run 'creto key restore', or make "
                  "another validator by 'creto init'";
     if (err == CR_ERR_MALFORMED)
-        advice = "; it is damaged, or larger than 16 KiB: put your backup of it in its place";
+        advice = "; it is damaged, or larger than 16 KiB: run 'creto key restore' with its backup";
     if (user != NULL) {
         snprintf(text, sizeof text,
                  "'%s' belongs to user '%s', who alone may use this key: start the node as that "

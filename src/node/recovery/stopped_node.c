@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/recovery/stopped_node.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include "node/node_internal.h"
 #include "os/clock.h"
 #include "store/backup/backup.h"
+#include "store/repair/parts.h"
 
 struct path {
     char text[CR_PATH_BYTES_MAX + 64];
@@ -31,28 +31,15 @@ static int exit_code_of(const struct cr_node *node, enum cr_err err)
 
 /* ---- opening ---- */
 
-/* An empty folder may be a new disk. One that cannot be read may have anything. */
-static bool has_history(const char *path)
-{
-    struct cr_commit_range range;
-    const struct dirent *entry;
-    DIR *folder = opendir(path);
-    if (folder == NULL) return lstat(path, &(struct stat){0}) == 0 || errno != ENOENT;
-    bool found = false;
-    while (!found && (entry = readdir(folder)) != NULL)
-        found = cr_piece_parse_name(entry->d_name, &range);
-    closedir(folder);
-    return found;
-}
-
 static bool has_data(const struct cr_config *config)
 {
-    static const char *const parts[] = {"log", "state", CR_BACKUP_RESTORING, CR_BACKUP_RESTORED};
-    struct stat status;
-    for (size_t i = 0; i < CR_COUNT_OF(parts); i++)
-        if (lstat(path_of(config->data, parts[i]).text, &status) == 0 || errno != ENOENT)
+    static const char *const unfinished[] = {CR_BACKUP_RESTORING, CR_BACKUP_RESTORED, CR_REPAIRING};
+    for (size_t i = 0; i < CR_COUNT_OF(unfinished); i++)
+        if (cr_files_has(&cr_files_system, CR_NO_FOLDER, path_of(config->data, unfinished[i]).text))
             return true;
-    return has_history(path_of(config->data, "history").text);
+    return cr_part_exists(config->data, CR_PART_LOG) ||
+           cr_part_exists(config->data, CR_PART_STATE) ||
+           cr_part_exists(config->data, CR_PART_HISTORY);
 }
 
 static int open_guard(struct cr_node *node)
@@ -69,9 +56,10 @@ static int execute_log(struct cr_node *node)
     struct cr_host_failure failure;
     struct cr_arena arena;
     if (cr_node_is_below_floor(node)) {
-        return cr_node_refuse(CR_EXIT_IO, "recovery",
-                              "the state is lost and the log is pruned: move the data folder aside,"
-                              " and go on with a backup or without data");
+        return cr_node_refuse(
+            CR_EXIT_IO, "recovery",
+            "the state is lost and the log is pruned: run 'creto repair --set-aside log "
+            "--set-aside state', and go on without them");
     }
     void *memory = aligned_alloc(64, cr_host_recovery_bytes());
     if (!memory) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");

@@ -136,9 +136,9 @@ static enum cr_err check_era(const struct cr_keyring *ring, const struct cr_key_
     (void)snprintf(path.text, sizeof path.text, "%s/recovery-%" PRIu64, ring->folder, era);
     if (access(path.text, F_OK) == 0) return CR_OK;
     return cr_store_fail(failure, CR_ERR_PERMISSION,
-                         "if the members have agreed on this recovery, create the empty file '%s' "
-                         "and try again",
-                         path.text);
+                         "if the members have agreed on this recovery, run as the signer's user: "
+                         "creto signer allow %s %" PRIu64,
+                         ring->folder, era);
 }
 
 enum cr_err cr_keyring_answer(struct cr_keyring *ring, const uint8_t *bytes, size_t count,

@@ -142,19 +142,16 @@ static const struct kind {
     {"/state", "*.snapshot", is_save_damaged, cr_state_db_renew_saves, "the node writes a new one"},
     {"/state/history", "*.run", is_run_damaged, cr_state_db_condemn,
      "the node ends, and its next start repairs the state"},
-    {"/index", "*.run", is_run_damaged, NULL,
-     "stop the node, move the folder of this file away, and start it"},
+    {"/index", "*.run", is_run_damaged, NULL, "stop the node, run 'creto repair', and start it"},
     {"/log", "*.seg", is_segment_damaged, NULL,
      "the node cannot serve all of its old commits; keep the log, "
      "which may be the last copy of the others"},
     {"/log", CR_LOG_FLOOR_NAME, is_floor_damaged, NULL,
      "restart the node now: a clean stop writes it again"},
-    {"", "epochs", are_epochs_damaged, NULL,
-     "stop the node, move the file away, and put that of another node in its place"},
+    {"", "epochs", are_epochs_damaged, NULL, "stop the node, run 'creto repair', and start it"},
     {NULL, "epoch", is_vote_damaged, NULL, "the next vote writes it again"},
     {NULL, "guard", is_guard_damaged, NULL, "the next two vertices write it again"},
-    {NULL, "*.key", is_key_damaged, NULL,
-     "put your backup of it in its place before the next start"},
+    {NULL, "*.key", is_key_damaged, NULL, "run 'creto key restore' before the next start"},
 };
 
 /* ---- one part ---- */

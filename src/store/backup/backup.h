@@ -40,6 +40,12 @@ struct cr_commit_ranges {
 /* False: out of memory. */
 CR_MUST_CHECK bool cr_commit_ranges_add(struct cr_commit_ranges *ranges,
                                         struct cr_commit_range range);
+void cr_commit_ranges_sort(struct cr_commit_ranges *ranges);
+/* Sorts them, and joins those that touch. */
+void cr_commit_ranges_join(struct cr_commit_ranges *ranges);
+/* Narrows `wanted` to its first commits that the sorted ranges do not have. False: they have
+ * all. */
+bool cr_commit_ranges_miss(const struct cr_commit_ranges *ranges, struct cr_commit_range *wanted);
 
 struct cr_backup {
     struct cr_hash genesis_id;
@@ -63,7 +69,9 @@ struct cr_backup_job {
     bool repairs;     /* create: reads what the backup has already, and replaces what is damaged */
     bool allows_gaps; /* create: the node is configured to delete history */
     bool is_archive;  /* create: the node is configured to keep its log */
-    bool salvages;    /* restore: goes on after damage */
+    bool trims_log;   /* create: commits before the snapshots are kept only as pieces */
+    struct cr_trusted_epoch trusted;  /* create: of the node's configuration */
+    bool salvages;                    /* restore: goes on after damage */
     void (*report)(const char *text); /* a finding that does not end the command */
 
     /* Results. */

@@ -93,8 +93,9 @@ static enum cr_err omit_state(struct cr_copy *copy, enum cr_err why)
 static enum cr_err try_files(struct cr_copy *copy, bool is_last)
 {
     enum cr_err err = try_state(copy);
+    copy->trimmed = (struct cr_commit_range){1, 0};
+    if (err == CR_OK) err = cr_copy_raise_floor(copy);
     if (err == CR_ERR_NOT_FOUND || (err == CR_ERR_BUSY && is_last)) err = omit_state(copy, err);
-    if (err == CR_OK) err = cr_copy_epochs(copy);
     return err == CR_OK ? cr_copy_log(copy) : err;
 }
 
@@ -127,11 +128,10 @@ static enum cr_err check_state(struct cr_copy *copy)
     const char *bad = "";
     const enum cr_err err = cr_backup_check_state(copy->job, copy->out, &copy->head, &bad);
     if (err != CR_ERR_CORRUPT) return err;
-    return cr_store_fail(
-        &copy->job->failure, err,
-        "'%s/%s', or something that it refers to, is damaged: back up another "
-        "node, or repair this one (docs/guides/backup.md, \"Damage\")" CR_BACKUP_UNCHANGED,
-        copy->job->data, bad);
+    return cr_store_fail(&copy->job->failure, err,
+                         "'%s/%s', or something that it refers to, is damaged: back up another "
+                         "node, or run 'creto repair' at this one" CR_BACKUP_UNCHANGED,
+                         copy->job->data, bad);
 }
 
 static enum cr_err copy_and_check(struct cr_copy *copy)
@@ -163,12 +163,21 @@ static enum cr_err protect_older(const struct cr_copy *copy)
 
 static enum cr_err copy_all(struct cr_copy *copy)
 {
+    struct stat status;
+    if (fstatat(copy->data, "epochs", &status, 0) == 0)
+        copy->certificates_bytes = (uint64_t)status.st_size;
     enum cr_err err = cr_copy_find_log(copy);
     if (err == CR_OK) err = copy_and_check(copy);
+    if (err == CR_OK) err = cr_copy_epochs(copy);
+    cr_backup_sort(copy->out);
     copy->out->is_archive = copy->older->is_archive || copy->job->is_archive;
     if (err == CR_OK) err = protect_older(copy);
     if (err == CR_OK) err = cr_copy_check_log(copy);
     if (err == CR_OK) err = cr_copy_history(copy);
+    if (err == CR_OK && copy->trims && copy->needs_whole_log) {
+        copy->trims = false;
+        return copy_all(copy);
+    }
     if (err != CR_OK || cr_files_sync_folder(copy->job->io, copy->job->chunks)) return err;
     return cr_backup_cannot_write(copy->job);
 }
@@ -177,6 +186,7 @@ enum cr_err cr_backup_create(struct cr_backup_job *job, const struct cr_backup *
                              struct cr_backup *out)
 {
     struct cr_copy copy = {.job = job, .older = older, .out = out};
+    copy.trims = job->trims_log && !job->is_archive && !older->is_archive;
     copy.data = open(job->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (copy.data < 0) return cr_store_fail_errno(&job->failure, "open folder", job->data);
     enum cr_err err = cr_backup_begin(job, true);

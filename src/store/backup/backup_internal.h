@@ -18,13 +18,6 @@ static inline size_t cr_backup_chunk_bytes(const struct cr_backup_file *file, ui
     return (size_t)cr_min(file->bytes - chunk * CR_BACKUP_CHUNK_BYTES, CR_BACKUP_CHUNK_BYTES);
 }
 
-void cr_commit_ranges_sort(struct cr_commit_ranges *ranges);
-/* Sorts them, and joins those that touch. */
-void cr_commit_ranges_join(struct cr_commit_ranges *ranges);
-/* Narrows `wanted` to its first commits that the sorted ranges do not have. False: they have
- * all. */
-bool cr_commit_ranges_miss(const struct cr_commit_ranges *ranges, struct cr_commit_range *wanted);
-
 /* `is_damage`: of the backup, not of the node. */
 __attribute__((format(printf, 3, 4))) void
 cr_backup_report(struct cr_backup_job *job, bool is_damage, const char *format, ...);
@@ -76,7 +69,7 @@ struct cr_backup_commit {
     uint64_t index; /* 0: none */
     uint64_t epoch;
     struct cr_hash digest, previous;
-    uint32_t scan_segment; /* a start after this commit reads the log from here on */
+    struct cr_log_position scan; /* a start after this commit reads the log from here on */
 };
 
 /* The intact records of a segment, also those behind damage. */

@@ -8,12 +8,14 @@
 #include <unistd.h>
 
 #include "store/backup/backup_internal.h"
+#include "store/repair/parts.h"
 #include "store/rows/rows.h"
 
 #define RESTORING     CR_BACKUP_RESTORING
 #define STAGED_PIECES CR_BACKUP_HISTORY "/" RESTORING /* the history may have a disk of its own */
 
 static const char *const parts[] = {"log", "state", "epochs"};
+static const enum cr_part kinds[] = {CR_PART_LOG, CR_PART_STATE, CR_PART_CERTIFICATES};
 
 struct restore {
     struct cr_backup_job *job;
@@ -190,10 +192,10 @@ static enum cr_err check_places(const struct restore *restore)
 {
     for (uint32_t i = 0; i < CR_COUNT_OF(parts); i++) {
         const bool is_moved = restore->target >= 0 && !has_part(restore->target, parts[i]);
-        if (is_moved || !has_part(restore->data, parts[i])) continue;
+        if (is_moved || !cr_part_exists(restore->job->data, kinds[i])) continue;
         return cr_store_fail(&restore->job->failure, CR_ERR_EXISTS,
                              "'%s/%s' exists already: a backup is restored only where there is no "
-                             "data; move it away first",
+                             "data; first run 'creto repair --set-aside data'",
                              restore->job->data, parts[i]);
     }
     return CR_OK;
@@ -229,9 +231,9 @@ static enum cr_err merge_history(const struct restore *restore)
     if (!has_part(restore->data, STAGED_PIECES)) {
         return cr_store_fail(&job->failure, CR_ERR_NOT_FOUND,
                              "'%s/" STAGED_PIECES
-                             "' is missing: mount its disk, or delete '%s/" CR_BACKUP_RESTORED
-                             "' to begin again",
-                             job->data, job->data);
+                             "' is missing: mount its disk, or begin again after 'creto repair "
+                             "--set-aside data'",
+                             job->data);
     }
     enum cr_err err = cr_pieces_open(job, id, job->data, CR_BACKUP_HISTORY, false, &own);
     if (err == CR_OK) err = cr_pieces_open(job, id, job->data, STAGED_PIECES, false, &staged);
@@ -244,6 +246,80 @@ static enum cr_err merge_history(const struct restore *restore)
     return err;
 }
 
+/* The copy gets its name when it is whole. */
+static bool copy_across(const struct restore *restore, int from, int to, const char *name)
+{
+    const struct cr_files *io = restore->job->io;
+    const int source = cr_files_open(io, from, name, O_RDONLY);
+    const int target = cr_files_open(io, to, RESTORING, O_WRONLY | O_CREAT | O_TRUNC);
+    bool done = source >= 0 && target >= 0;
+    ssize_t got = CR_BACKUP_CHUNK_BYTES;
+    for (uint64_t at = 0; done && got == CR_BACKUP_CHUNK_BYTES; at += CR_BACKUP_CHUNK_BYTES) {
+        got = cr_files_read(io, source, restore->job->chunk, CR_BACKUP_CHUNK_BYTES, at);
+        done = got >= 0 && cr_files_write(io, target, restore->job->chunk, (size_t)got, at);
+    }
+    done = done && cr_files_sync(io, target);
+    if (source >= 0) cr_files_close(io, source);
+    if (target >= 0) cr_files_close(io, target);
+    return done && renameat(to, RESTORING, to, name) == 0;
+}
+
+struct merger {
+    const struct restore *restore;
+    int from, to;
+    bool done;
+};
+
+static bool merge_folder(const struct restore *restore, int from, const char *from_name, int to,
+                         const char *to_name);
+
+static bool merge_entry(void *argument, const char *name)
+{
+    struct merger *m = argument;
+    struct stat status;
+    if (name[0] == '.' || fstatat(m->from, name, &status, 0) != 0) return true; /* moved already */
+    if (S_ISDIR(status.st_mode))
+        m->done = merge_folder(m->restore, m->from, name, m->to, name);
+    else
+        m->done = renameat(m->from, name, m->to, name) == 0 ||
+                  (errno == EXDEV && copy_across(m->restore, m->from, m->to, name));
+    return m->done;
+}
+
+/* Moves or copies the files of one folder into another, which may be on another disk. */
+static bool merge_folder(const struct restore *restore, int from, const char *from_name, int to,
+                         const char *to_name)
+{
+    const struct cr_files *io = restore->job->io;
+    if (mkdirat(to, to_name, 0700) != 0 && errno != EEXIST) return false;
+    struct merger m = {.restore = restore,
+                       .from = cr_files_open(io, from, from_name, O_RDONLY | O_DIRECTORY),
+                       .to = cr_files_open(io, to, to_name, O_RDONLY | O_DIRECTORY),
+                       .done = true};
+    const bool done = m.from >= 0 && m.to >= 0 && cr_files_list(io, m.from, merge_entry, &m) &&
+                      m.done && cr_files_sync_folder(io, m.to);
+    if (m.from >= 0) cr_files_close(io, m.from);
+    if (m.to >= 0) cr_files_close(io, m.to);
+    return done;
+}
+
+/* A folder that exists may be a disk of its own, or keep files that a repair has set aside. Then
+ * the staged one is renamed first, which tells the next attempt whose files are in there. */
+static bool move_part(const struct restore *restore, const char *name)
+{
+    char moving[32];
+    (void)snprintf(moving, sizeof moving, "%s.moving", name);
+    if (has_part(restore->target, name)) {
+        if (!has_part(restore->data, name))
+            return renameat(restore->target, name, restore->data, name) == 0;
+        if (renameat(restore->target, name, restore->target, moving) != 0 ||
+            !cr_files_sync_folder(restore->job->io, restore->target))
+            return false;
+    }
+    return !has_part(restore->target, moving) ||
+           merge_folder(restore, restore->target, moving, restore->data, name);
+}
+
 /* Can be repeated until the staging folder is gone. */
 static enum cr_err move_parts(const struct restore *restore, struct cr_guard *guard)
 {
@@ -252,11 +328,11 @@ static enum cr_err move_parts(const struct restore *restore, struct cr_guard *gu
     enum cr_err err = done ? merge_history(restore) : cannot_write(restore);
     if (err != CR_OK) return err;
     for (uint32_t i = 0; done && i < CR_COUNT_OF(parts); i++)
-        done = renameat(restore->target, parts[i], restore->data, parts[i]) == 0 || errno == ENOENT;
+        done = move_part(restore, parts[i]);
     if (!done || !cr_files_sync_folder(io, restore->data)) return cannot_write(restore);
     if (guard != NULL) err = cr_guard_forget_log(guard, &restore->job->failure);
     if (err != CR_OK) return err;
-    if (!remove_staged(restore) || !remove_folder(restore->data, CR_BACKUP_RESTORED, 0))
+    if (!remove_staged(restore) || !remove_folder(restore->data, CR_BACKUP_RESTORED, 2))
         return cannot_write(restore);
     (void)!cr_files_sync_folder(io,
                                 restore->data); /* if it comes back, the node names the way out */
@@ -282,7 +358,7 @@ static enum cr_err restore_all(struct restore *restore, struct cr_guard *guard)
     if (err != CR_OK || is_this_backup) return err;
     return cr_store_fail(&restore->job->failure, CR_ERR_EXISTS,
                          "the restore into '%s' is complete, but may be of another backup: start "
-                         "the node with it, or move log, state and epochs away and restore again",
+                         "the node with it, or restore again after 'creto repair --set-aside data'",
                          restore->job->data);
 }
 

@@ -14,15 +14,9 @@ static enum cr_err check_run(struct cr_backup_job *job, const struct cr_backup *
                              const char *name)
 {
     struct cr_backup_view view;
-    struct cr_run *run = NULL;
     cr_backup_view_open(&view, job, backup, "");
-    enum cr_err err =
-        cr_run_open(&view.io, CR_NO_FOLDER, name, &backup->genesis_id, &run, &job->failure);
-    struct cr_run_cursor rows = {.run = run, .buffer = job->chunk};
-    while (err == CR_OK)
-        err = cr_run_next(&rows);
-    cr_run_close(run);
-    return cr_backup_view_close(&view, err == CR_ERR_NOT_FOUND ? CR_OK : err);
+    return cr_backup_view_close(
+        &view, cr_run_verify(&view.io, CR_NO_FOLDER, name, &backup->genesis_id, &job->failure));
 }
 
 static enum cr_err check_save(struct cr_backup_job *job, const struct cr_backup *backup,

@@ -13,8 +13,12 @@ struct cr_copy {
     const struct cr_backup *older;
     const struct cr_backup *repeated; /* files from the attempt before this one */
     struct cr_backup *out;
-    bool rereads_state;        /* none of its files is taken over from `older` */
-    struct cr_log_floor floor; /* of the copy */
+    bool rereads_state;             /* none of its files is taken over from `older` */
+    struct cr_log_floor floor;      /* of the copy */
+    bool trims;                     /* it may be above that of the node */
+    struct cr_commit_range trimmed; /* the commits between the two */
+    bool needs_whole_log;           /* no intact pieces have these */
+    uint64_t certificates_bytes;    /* of the node's `epochs`, before its log was read */
     uint64_t
         damaged_until; /* up to this commit the log of `older` may have what the copy has lost */
     struct cr_ledger_head head; /* of the saved state, once it is checked */
@@ -28,6 +32,8 @@ static inline uint64_t cr_modified_ns(const struct stat *status)
 /* ---- copy_file.c ---- */
 
 enum cr_err cr_copy_cannot_read(const struct cr_copy *copy); /* the node; errno says why */
+/* `reads`: they must be intact, too. */
+bool cr_copy_has_chunks(struct cr_backup_job *job, const struct cr_backup_file *file, bool reads);
 /* Reuses a file that was copied before and has not changed since. False: copy it. */
 bool cr_copy_take_over(struct cr_copy *copy, const char *name, const struct stat *status);
 /* Copies as many bytes as the file has when it is opened. `is_final`: it never changes again.
@@ -43,11 +49,17 @@ CR_MUST_CHECK enum cr_err cr_copy_list(const struct cr_copy *copy, const char *f
 CR_MUST_CHECK enum cr_err cr_copy_find_log(struct cr_copy *copy);
 CR_MUST_CHECK enum cr_err cr_copy_floor(struct cr_copy *copy);
 CR_MUST_CHECK enum cr_err cr_copy_log(struct cr_copy *copy);
+/* In the log of the node. out->index stays 0 if it is not there. */
+CR_MUST_CHECK enum cr_err cr_copy_find_commit(const struct cr_copy *copy, uint64_t index,
+                                              struct cr_backup_commit *out);
 /* Refuses damage in the part of the log that a start reads, and reports the rest. */
 CR_MUST_CHECK enum cr_err cr_copy_check_log(struct cr_copy *copy);
 
-/* ---- copy_epochs.c, copy_history.c ---- */
+/* ---- copy_floor.c, copy_epochs.c, copy_history.c ---- */
 
+/* Between the state and the log. */
+CR_MUST_CHECK enum cr_err cr_copy_raise_floor(struct cr_copy *copy);
+/* After the log. */
 CR_MUST_CHECK enum cr_err cr_copy_epochs(struct cr_copy *copy);
 /* The last step. CR_ERR_EXISTS: the copy must not replace `older`. */
 CR_MUST_CHECK enum cr_err cr_copy_history(struct cr_copy *copy);

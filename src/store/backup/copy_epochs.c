@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* copy_epochs.c: joins the intact records of `epochs` in the former backup and at the node. A node
- * with a new disk may be missing certificates that prove the older history. */
+ * with a new disk may be missing certificates that prove the older history.
+ *
+ * They are copied after the log, so that its last epoch has had time to get its certificate. */
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -10,6 +12,8 @@
 
 struct merge {
     struct cr_backup_job *job;
+    const struct cr_copy *copy;
+    uint64_t at;                 /* in the file of the node */
     struct cr_backup_file *file; /* `bytes` is an upper bound until the end */
     uint64_t bytes;              /* so far; the last chunk is in job->image */
     struct cr_hash *known;       /* digests of the records of the former backup */
@@ -59,24 +63,57 @@ static bool add_new_record(void *context, const uint8_t *record, size_t count)
 {
     struct merge *merge = context;
     const struct cr_hash digest = cr_hash_of(record, count);
+    struct cr_epoch epoch;
+    /* A recovery from this backup would abandon an epoch that begins after its log. */
+    if (merge->at >= merge->copy->certificates_bytes &&
+        cr_epochs_record_epoch(record, count, &epoch) &&
+        epoch.index > cr_backup_commit(merge->copy->out))
+        return false;
     if (merge->known_count > 0 &&
         bsearch(&digest, merge->known, merge->known_count, sizeof digest, compare_digests) != NULL)
         return true;
     return append_record(merge, record, count);
 }
 
+/* Usually the node has only appended to the file that the former backup has. If that ends with the
+ * same chunk, its chunks are taken over unread. */
+static bool take_over(struct merge *merge, int fd, const struct cr_backup_file *old)
+{
+    if (fd < 0 || old == NULL || old->bytes == 0 || merge->job->repairs ||
+        !cr_copy_has_chunks(merge->job, old, false))
+        return false;
+    const uint64_t last = cr_backup_chunks(old) - 1;
+    const size_t count = cr_backup_chunk_bytes(old, last);
+    if (cr_files_read_all(merge->job->io, fd, merge->job->image, count,
+                          last * CR_BACKUP_CHUNK_BYTES) != CR_OK)
+        return false;
+    const struct cr_hash digest = cr_hash_of(merge->job->image, count);
+    if (!cr_hash_equal(&digest, &old->chunks[last])) return false;
+    memcpy(merge->file->chunks, old->chunks, cr_backup_chunks(old) * sizeof *old->chunks);
+    merge->at = merge->bytes = old->bytes;
+    return true;
+}
+
+static enum cr_err add_old_records(struct merge *merge)
+{
+    struct cr_backup_view view;
+    cr_backup_view_open(&view, merge->job, merge->copy->older, "");
+    const int old = cr_files_open(&view.io, CR_NO_FOLDER, "epochs", O_RDONLY);
+    const enum cr_err err =
+        old < 0 ? CR_OK : cr_epochs_each_record(&view.io, old, add_old_record, merge);
+    if (merge->known_count > 0)
+        qsort(merge->known, merge->known_count, sizeof *merge->known, compare_digests);
+    return cr_backup_view_close(&view, err);
+}
+
 /* The old records come first, so that their chunks stay the same. */
 static enum cr_err merge_records(const struct cr_copy *copy, int fd, struct merge *merge)
 {
-    struct cr_backup_view view;
-    cr_backup_view_open(&view, copy->job, copy->older, "");
-    const int old = cr_files_open(&view.io, CR_NO_FOLDER, "epochs", O_RDONLY);
-    enum cr_err err = old < 0 ? CR_OK : cr_epochs_each_record(&view.io, old, add_old_record, merge);
-    err = cr_backup_view_close(&view, err);
+    const bool has_old = take_over(merge, fd, cr_backup_find(copy->older, "epochs"));
+    const enum cr_err err = has_old ? CR_OK : add_old_records(merge);
     if (err != CR_OK) return err;
-    if (merge->known_count > 0)
-        qsort(merge->known, merge->known_count, sizeof *merge->known, compare_digests);
-    if (fd >= 0 && cr_epochs_each_record(copy->job->io, fd, add_new_record, merge) != CR_OK)
+    if (fd >= 0 &&
+        cr_epochs_each_record_from(copy->job->io, fd, &merge->at, add_new_record, merge) != CR_OK)
         return cr_copy_cannot_read(copy);
     merge->file->bytes = merge->bytes;
     if (merge->err != CR_OK || merge->bytes % CR_BACKUP_CHUNK_BYTES == 0) return merge->err;
@@ -87,7 +124,7 @@ static enum cr_err merge_records(const struct cr_copy *copy, int fd, struct merg
 enum cr_err cr_copy_epochs(struct cr_copy *copy)
 {
     const struct cr_backup_file *old = cr_backup_find(copy->older, "epochs");
-    struct merge merge = {.job = copy->job};
+    struct merge merge = {.job = copy->job, .copy = copy};
     const int fd = cr_files_open(copy->job->io, copy->data, "epochs", O_RDONLY);
     if (fd < 0 && errno != ENOENT) return cr_copy_cannot_read(copy);
     const int64_t size = fd < 0 ? 0 : cr_files_size(copy->job->io, fd);

@@ -11,7 +11,7 @@ enum cr_err cr_copy_cannot_read(const struct cr_copy *copy)
     return cr_store_fail_errno(&copy->job->failure, "read files in", copy->job->data);
 }
 
-static bool has_chunks(struct cr_backup_job *job, const struct cr_backup_file *file, bool reads)
+bool cr_copy_has_chunks(struct cr_backup_job *job, const struct cr_backup_file *file, bool reads)
 {
     for (uint64_t i = 0; i < cr_backup_chunks(file); i++) {
         struct stat status;
@@ -37,7 +37,7 @@ bool cr_copy_take_over(struct cr_copy *copy, const char *name, const struct stat
     const bool has_state =
         copy->out->files_count > 0 && cr_backup_file_is(&copy->out->files[0], ".tree");
     const bool reads = repeated == NULL && (copy->job->repairs || is_state || !has_state);
-    if (!has_chunks(copy->job, old, reads)) return false;
+    if (!cr_copy_has_chunks(copy->job, old, reads)) return false;
     struct cr_backup_file *file = cr_backup_add(copy->out, name, old->bytes);
     if (file == NULL) return false;
     memcpy(file->chunks, old->chunks, cr_backup_chunks(old) * sizeof *old->chunks);

@@ -203,6 +203,7 @@ static enum cr_err list_history(struct history *h)
     struct cr_commit_ranges *history = &h->copy->out->history;
     enum cr_err err = open_pieces(h, CR_BACKUP_HISTORY, &h->kept);
     if (err != CR_OK) return err;
+    h->job->history_bytes = 0;
     for (size_t i = 0; i < h->kept.ranges.count; i++)
         h->job->history_bytes += cr_pieces_bytes(&h->kept, h->kept.ranges.list[i]);
     cr_pieces_report_missing(&h->kept, &h->copy->older->history);
@@ -260,8 +261,11 @@ enum cr_err cr_copy_history(struct cr_copy *copy)
                                      &ignored);
     }
     if (err == CR_OK) err = list_history(&h);
-    if (err == CR_OK) err = check_dropped(&h);
-    if (err == CR_OK) report_gap(&h);
+    struct cr_commit_range trimmed = copy->trimmed;
+    copy->needs_whole_log =
+        trimmed.first <= trimmed.last && cr_commit_ranges_miss(&h.kept.ranges, &trimmed);
+    if (err == CR_OK && !copy->needs_whole_log) err = check_dropped(&h);
+    if (err == CR_OK && !copy->needs_whole_log) report_gap(&h);
     cr_pieces_close(&h.node);
     cr_pieces_close(&h.kept);
     cr_pieces_close(&h.unchecked);

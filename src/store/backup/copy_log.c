@@ -158,7 +158,7 @@ static enum cr_err load_segment(struct cr_copy *copy, struct segment *segment, b
         read_segment(copy, segment->index, CR_LOG_SEGMENT_BYTES, &got, &segment->status);
     if (err != CR_OK) return err;
     if (got < CR_SEGMENT_HEADER_BYTES)
-        return refuse_log(copy, segment->index, "missing: put it back");
+        return refuse_log(copy, segment->index, "missing: run 'creto repair'");
     walk_segment(copy, segment, got);
     return is_intact(segment) ? CR_OK : mend_segment(copy, segment, mended);
 }
@@ -275,6 +275,26 @@ enum cr_err cr_copy_find_log(struct cr_copy *copy)
         copy->job->data);
 }
 
+enum cr_err cr_copy_find_commit(const struct cr_copy *copy, uint64_t index,
+                                struct cr_backup_commit *out)
+{
+    uint32_t end;
+    enum cr_err err = find_end(copy, &end);
+    for (uint32_t i = end; err == CR_OK && i-- > copy->floor.position.segment;) {
+        struct stat status;
+        size_t got = 0;
+        err = read_segment(copy, i, CR_LOG_SEGMENT_BYTES, &got, &status);
+        struct cr_segment_walk walk =
+            cr_segment_walk_begin(&copy->out->genesis_id, copy->job->image, got);
+        bool has_older = false;
+        while (err == CR_OK && walk.commit.index < index && cr_segment_walk_next(&walk))
+            has_older = has_older || (walk.is_commit && walk.commit.index < index);
+        if (walk.commit.index == index) *out = walk.commit;
+        if (walk.commit.index == index || has_older) break;
+    }
+    return err;
+}
+
 enum cr_err cr_copy_log(struct cr_copy *copy)
 {
     struct cr_log_floor after;
@@ -306,7 +326,7 @@ enum cr_err cr_copy_check_log(struct cr_copy *copy)
         const struct cr_backup_file *file = &copy->out->files[i];
         uint32_t index;
         if (!file->is_damaged || !is_segment(file, &index)) continue;
-        if (index >= saved.scan_segment) return refuse_log(copy, index, NEEDED_BY_START);
+        if (index >= saved.scan.segment) return refuse_log(copy, index, NEEDED_BY_START);
         cr_backup_report(copy->job, false, "%s/%s has damaged records; all others are copied",
                          copy->job->data, file->name);
     }

@@ -112,9 +112,8 @@ static enum cr_err refuse_owner(const struct cr_guard *guard, const struct cr_ha
     return cr_store_fail(
         failure, CR_ERR_MISMATCH,
         "'%s' guards key %s..., not this key %s...; if the key file is damaged or "
-        "the wrong one, put your backup of it in its place. If it is the right "
-        "one, remove that guard and start again: then the other validators are asked what it has "
-        "signed",
+        "the wrong one, run 'creto key restore'. If it is the right one, run 'creto guard forget' "
+        "and start again: then the other validators are asked what it has signed",
         guard->path, found, wanted);
 }
 
@@ -148,7 +147,7 @@ static enum cr_err load(struct cr_guard *guard, struct cr_store_failure *failure
     if (valid_count > 0) return CR_OK;
     return cr_store_fail(
         failure, CR_ERR_CORRUPT,
-        "'%s' is damaged: what this key signed last is not known; move it away and start again: "
+        "'%s' is damaged: what this key signed last is not known; run 'creto repair' and start again: "
         "then the other validators are asked",
         guard->path);
 }
@@ -208,7 +207,8 @@ static enum cr_err open_existing(struct cr_guard *guard, struct cr_store_failure
     if (bytes < 0) return cr_store_fail_errno(failure, "stat", guard->path);
     if (bytes != FILE_BYTES) {
         return cr_store_fail(failure, CR_ERR_CORRUPT,
-                             "'%s' is no guard file: %" PRId64 " bytes instead of %d; move it away "
+                             "'%s' is no guard file: %" PRId64
+                             " bytes instead of %d; run 'creto repair' "
                              "and start again: then the other validators are asked",
                              guard->path, bytes, FILE_BYTES);
     }
@@ -374,6 +374,23 @@ enum cr_err cr_guard_forget_log(struct cr_guard *guard, struct cr_store_failure 
 {
     struct cr_guard_record record = guard->record;
     record.log_sequence = 0;
+    return overwrite(guard, &record, failure);
+}
+
+enum cr_err cr_guard_adopt_from(struct cr_guard *guard, const struct cr_guard *other,
+                                struct cr_store_failure *failure)
+{
+    const struct cr_guard_record *own = &guard->record;
+    struct cr_guard_record record = other->record;
+    if (other->blind)
+        return cr_store_fail(failure, CR_ERR_NOT_FOUND,
+                             "'%s' does not know what the key has signed", other->path);
+    if (own->epoch > record.epoch || (own->epoch == record.epoch && own->round > record.round))
+        return cr_store_fail(failure, CR_ERR_EXISTS,
+                             "'%s' is out of date: by '%s' the key has signed since", other->path,
+                             guard->path);
+    record.lost = false;
+    record.log_sequence = 0; /* it may be of another log */
     return overwrite(guard, &record, failure);
 }
 

@@ -79,14 +79,20 @@ static enum cr_err move_all_up(const struct cr_key_folder *keys, struct cr_store
     return err == CR_OK ? move_up(keys, "guard", failure) : err;
 }
 
-enum cr_err cr_key_folder_rotate(const struct cr_key_folder *keys, const struct cr_hash *account,
-                                 struct cr_store_failure *failure)
+enum cr_err cr_key_folder_keep(const struct cr_key_folder *keys, const struct cr_hash *account,
+                               struct cr_store_failure *failure)
 {
     const struct path all = path_of(keys, "", "old"), own = old_path(keys, account, "");
     enum cr_err err = make_folder(keys->io, all.text, failure);
     if (err == CR_OK) err = make_folder(keys->io, own.text, failure);
     if (err == CR_OK) err = keep_key(keys, account, "/consensus.key", failure);
-    if (err == CR_OK) err = keep_key(keys, account, "/transport.key", failure);
+    return err == CR_OK ? keep_key(keys, account, "/transport.key", failure) : err;
+}
+
+enum cr_err cr_key_folder_rotate(const struct cr_key_folder *keys, const struct cr_hash *account,
+                                 struct cr_store_failure *failure)
+{
+    const enum cr_err err = cr_key_folder_keep(keys, account, failure);
     return err == CR_OK ? move_all_up(keys, failure) : err;
 }
 

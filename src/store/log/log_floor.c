@@ -8,7 +8,7 @@
 #include "wire/cursor.h"
 
 /* Both versions have the same fields. */
-enum { VERSION = 1, VERSION_FENCED = 2, FLOOR_BYTES = 8 + 4 + 8 + 16 + 8 + 3 * CR_HASH_BYTES };
+enum { VERSION = 1, VERSION_FENCED = 2, FLOOR_BYTES = CR_LOG_FLOOR_BYTES };
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'L', 'F', 'L'};
 
 static void encode(const struct cr_log_floor *floor, uint32_t version,

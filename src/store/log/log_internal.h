@@ -69,6 +69,7 @@ struct cr_log {
 
 /* log_floor.c */
 #define CR_LOG_FLOOR_NAME "floor"
+enum { CR_LOG_FLOOR_BYTES = 8 + 4 + 8 + 16 + 8 + 3 * CR_HASH_BYTES };
 /* Writes the 140 bytes of that file. */
 void cr_log_floor_encode(const struct cr_log_floor *floor, const struct cr_hash *genesis_id,
                          uint8_t *out);

@@ -20,8 +20,8 @@ _Static_assert(CR_LOG_RECORD_BYTES_MAX + CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEA
                    8 * 1024 * 1024,
                "the greatest record fits the buffer, behind a segment header");
 
-#define DELETE_GUARD                                                                          \
-    "If the log is lost, delete the file 'guard' beside consensus.key and start again: then " \
+#define DELETE_GUARD                                                      \
+    "If the log is lost, run 'creto guard forget' and start again: then " \
     "the other validators are asked"
 
 struct recovery {
@@ -44,15 +44,13 @@ static enum cr_err fail_file(const struct recovery *recovery, const char *what, 
     return cr_store_fail_errno(recovery->failure, what, path);
 }
 
-/* The advice works because cr_node_open starts a new log when the folder is missing. */
 enum cr_err cr_log_refuse(const struct cr_log *log, const char *what,
                           struct cr_store_failure *failure)
 {
     return cr_store_fail(
         failure, CR_ERR_CORRUPT,
-        "%s; move the folder '%s' away and start again: then the log is fetched "
-        "from the other validators, as far as they have it. Keep the folder: that of an "
-        "archive or a lone validator may be the last copy, and can be put back",
+        "%s; run 'creto repair'. If that sets '%s' aside, the log is fetched from the other "
+        "validators, as far as they have it",
         what, log->path);
 }
 
@@ -79,7 +77,7 @@ static enum cr_err read_floor(struct recovery *recovery)
             err == CR_ERR_VERSION
                 ? "has a newer format; run a newer program"
                 : "belongs to another genesis: put the genesis.json back that it began with; or, "
-                  "if that one was a mistake, move the data folder away");
+                  "if that one was a mistake, run 'creto repair --set-aside data'");
     }
     recovery->durable = cr_max(recovery->durable, log->floor.position.sequence - 1);
     return CR_OK;
@@ -112,9 +110,8 @@ static enum cr_err count_files(struct recovery *recovery)
     if (count.found != count.end - floor) {
         char what[100];
         (void)snprintf(what, sizeof what,
-                       "the log has %" PRIu32 " of its %" PRIu32
-                       " segment files: put the others back, or else",
-                       count.found, count.end - floor);
+                       "the log has %" PRIu32 " of its %" PRIu32 " segment files", count.found,
+                       count.end - floor);
         return cr_log_refuse(log, what, recovery->failure);
     }
     recovery->files_count = count.end;

@@ -100,9 +100,10 @@ static enum cr_err open_file(struct cr_batch_files *files, uint32_t number,
                              "the state in '%s' was written by a newer program; run that one",
                              files->path);
     case CR_BATCH_FILE_OTHER:
-        return cr_store_fail(failure, CR_ERR_MISMATCH,
-                             "the state in '%s' belongs to another genesis; move the folder away",
-                             files->path);
+        return cr_store_fail(
+            failure, CR_ERR_MISMATCH,
+            "the state in '%s' belongs to another genesis; run 'creto repair --set-aside state'",
+            files->path);
     }
     CR_UNREACHABLE();
 }

@@ -434,7 +434,7 @@ static enum cr_err explain(const struct cr_state_db *db, enum cr_err err,
         return cr_store_fail(
             failure, CR_ERR_VERSION,
             "the snapshots in '%s' have an older format; if other validators keep running, "
-            "move the folder away, else run the program that wrote it",
+            "run 'creto repair --set-aside state', else run the program that wrote it",
             db->path);
     }
     return cr_store_fail(failure, err, "an index in '%s' is damaged", db->path);

@@ -379,7 +379,7 @@ static void older_snapshots(void **state)
     assert_int_equal(
         cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure),
         CR_ERR_VERSION);
-    assert_non_null(strstr(failure.text, "move the folder away"));
+    assert_non_null(strstr(failure.text, "--set-aside state"));
     assert_int_equal(names_with("state", ".").count, files);
 }
 

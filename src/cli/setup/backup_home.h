@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* backup_home.h: the files of a node that are neither data nor secrets, in the folder "home" of a
+ * backup. Both functions print a failure and return the exit code. */
+#ifndef CR_CLI_SETUP_BACKUP_HOME_H
+#define CR_CLI_SETUP_BACKUP_HOME_H
+
+#include "cli/cli.h"
+
+int cr_cli_home_save(const struct cr_config *config, const char *folder);
+/* Only for a node without a genesis, and only files that it lacks. `flag` is --home or NULL. */
+int cr_cli_home_restore(const char *flag, const char *folder, const struct cr_hash *genesis_id);
+
+#endif

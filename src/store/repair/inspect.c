@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/repair/inspect.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "store/backup/backup_internal.h"
+#include "store/epochs.h"
+#include "store/rows/run.h"
+#include "store/state/state_check.h"
+
+static const struct cr_files *const io = &cr_files_system;
+
+struct inspector {
+    const struct cr_inspection *of;
+    struct cr_store_failure *failure;
+    enum cr_err err;
+    uint8_t *image;                       /* of a segment */
+    char newest_save[CR_PART_NAME_BYTES]; /* a start needs no older one */
+    uint64_t saved_commit;                /* 0: a start needs the whole log */
+    uint32_t segments_end;
+};
+
+struct path {
+    char text[PATH_MAX];
+};
+
+static struct path path_of(const struct inspector *in, const char *name)
+{
+    struct path path;
+    (void)snprintf(path.text, sizeof path.text, "%s/%s", in->of->data, name);
+    return path;
+}
+
+static int open_folder(const struct inspector *in, const char *name)
+{
+    return cr_files_open(io, CR_NO_FOLDER, path_of(in, name).text, O_RDONLY | O_DIRECTORY);
+}
+
+static bool has_suffix(const char *name, const char *suffix)
+{
+    const char *dot = strrchr(name, '.');
+    return dot != NULL && strcmp(dot, suffix) == 0;
+}
+
+/* `err` is the result of reading the file. False: it says nothing about the file's bytes. */
+static bool judge(struct inspector *in, enum cr_err err, enum cr_damage damage, const char *name)
+{
+    const struct path path = path_of(in, name);
+    if (err == CR_ERR_CORRUPT || err == CR_ERR_MISMATCH) {
+        in->of->found(in->of->context, damage, name);
+    } else if (err == CR_ERR_VERSION) {
+        in->err = cr_store_fail(in->failure, err,
+                                "'%s' was written by a newer program: use that one", path.text);
+    } else if (err == CR_ERR_FULL) {
+        in->err = cr_store_fail(in->failure, err, "out of memory");
+    } else if (err != CR_OK) {
+        in->err = cr_store_fail_errno(in->failure, "read", path.text);
+    }
+    return in->err == CR_OK;
+}
+
+/* Missing rights must not look like damage later. */
+static bool survey_file(void *argument, const char *name)
+{
+    struct inspector *in = argument;
+    const char *last = strrchr(name, '/');
+    uint32_t segment;
+    const int fd = cr_files_open(io, CR_NO_FOLDER, path_of(in, name).text, O_RDONLY);
+    if (fd < 0 && cr_files_is_obstacle(errno)) return judge(in, CR_ERR_IO, CR_DAMAGE_LOG, name);
+    if (fd >= 0) cr_files_close(io, fd);
+    if (last != NULL && cr_segment_parse_name(last + 1, &segment) && segment >= in->segments_end)
+        in->segments_end = segment + 1;
+    if (has_suffix(name, ".tree") && last == strchr(name, '/') && strcmp(name, in->newest_save) > 0)
+        (void)snprintf(in->newest_save, sizeof in->newest_save, "%s", name);
+    return true;
+}
+
+static void visit(struct inspector *in, enum cr_part part, cr_files_each *each)
+{
+    if (in->err != CR_OK || cr_part_list(in->of->data, part, each, in)) return;
+    in->err = cr_store_fail_errno(in->failure, "list the folders in", in->of->data);
+}
+
+/* ---- state, index and history ---- */
+
+static enum cr_err check_run(struct inspector *in, const char *name)
+{
+    struct cr_store_failure ignored;
+    return cr_run_verify(io, CR_NO_FOLDER, path_of(in, name).text, &in->of->genesis_id, &ignored);
+}
+
+static enum cr_err check_save(struct inspector *in, const char *name, struct cr_checked_save *out)
+{
+    const int folder = open_folder(in, "state");
+    if (folder < 0) return CR_ERR_IO;
+    const enum cr_err err =
+        cr_state_check_save(io, folder, strchr(name, '/') + 1, &in->of->genesis_id, out);
+    cr_files_close(io, folder);
+    return err;
+}
+
+static bool check_state_file(void *argument, const char *name)
+{
+    struct inspector *in = argument;
+    struct cr_checked_save save;
+    if (strstr(name, "/aside/") != NULL) return true;
+    if (has_suffix(name, ".snapshot"))
+        return judge(in, check_save(in, name, &save), CR_DAMAGE_SNAPSHOT, name);
+    const enum cr_err err = has_suffix(name, ".run") ? check_run(in, name) : CR_OK;
+    if (err != CR_OK || strcmp(name, "state/condemned") == 0) in->saved_commit = 0;
+    return judge(in, err, CR_DAMAGE_STATE, name);
+}
+
+static void check_state(struct inspector *in)
+{
+    struct cr_checked_save save;
+    if (in->err == CR_OK && in->newest_save[0] != 0) {
+        const enum cr_err err = check_save(in, in->newest_save, &save);
+        if (err == CR_OK) in->saved_commit = save.head.index;
+        (void)judge(in, err, CR_DAMAGE_STATE, in->newest_save);
+    }
+    visit(in, CR_PART_STATE, check_state_file);
+}
+
+static bool check_index_file(void *argument, const char *name)
+{
+    struct inspector *in = argument;
+    return !has_suffix(name, ".run") || judge(in, check_run(in, name), CR_DAMAGE_INDEX, name);
+}
+
+static bool check_history_file(void *argument, const char *name)
+{
+    struct inspector *in = argument;
+    struct cr_commit_range range;
+    if (has_suffix(name, ".run")) return judge(in, check_run(in, name), CR_DAMAGE_IDS, name);
+    if (!cr_piece_parse_name(strchr(name, '/') + 1, &range)) return true;
+    const struct cr_piece_folder folder = {io, open_folder(in, "history"), "", in->of->genesis_id};
+    const enum cr_err err =
+        folder.fd < 0 ? CR_ERR_IO : cr_piece_verify(&folder, range, &(struct cr_piece_check){0});
+    if (folder.fd >= 0) cr_files_close(io, folder.fd);
+    return judge(in, err, CR_DAMAGE_PIECE, name);
+}
+
+static bool pass_certificate(void *context, const struct cr_epoch_cert *cert)
+{
+    (void)context, (void)cert;
+    return true;
+}
+
+static bool check_certificates(void *argument, const char *name)
+{
+    struct inspector *in = argument;
+    struct cr_epochs_survey survey;
+    struct cr_store_failure ignored;
+    enum cr_err err =
+        cr_epochs_survey(path_of(in, name).text, pass_certificate, NULL, &survey, &ignored);
+    if (err == CR_OK && survey.damaged_bytes > 0) err = CR_ERR_CORRUPT;
+    return judge(in, err, CR_DAMAGE_CERTIFICATES, name);
+}
+
+/* ---- the log ---- */
+
+struct segment {
+    char name[CR_PART_NAME_BYTES];
+    bool exists;
+    uint64_t first, next; /* numbers of its records before any damage; 0: it has no header */
+    bool has_saved_commit;
+    uint32_t scan_segment; /* of that commit */
+};
+
+static void read_segment(struct inspector *in, uint32_t index, struct segment *out)
+{
+    char name[CR_SEGMENT_NAME_BYTES];
+    struct cr_segment_header header;
+    *out = (struct segment){0};
+    cr_segment_name(index, name);
+    (void)snprintf(out->name, sizeof out->name, "log/%s", name);
+    const int fd = cr_files_open(io, CR_NO_FOLDER, path_of(in, out->name).text, O_RDONLY);
+    if (fd < 0) return;
+    out->exists = true;
+    const ssize_t count = cr_backup_read(io, fd, in->image, CR_LOG_SEGMENT_BYTES, 0);
+    cr_files_close(io, fd);
+    if (count < 0) (void)judge(in, CR_ERR_IO, CR_DAMAGE_LOG, out->name);
+    if (count < CR_SEGMENT_HEADER_BYTES) return;
+    const enum cr_segment_form form = cr_segment_header_decode(in->image, &header);
+    if (form == CR_SEGMENT_NEWER) (void)judge(in, CR_ERR_VERSION, CR_DAMAGE_LOG, out->name);
+    if (form != CR_SEGMENT_VALID) return;
+    if (!cr_hash_equal(&header.genesis_id, &in->of->genesis_id)) {
+        in->err = cr_store_fail(in->failure, CR_ERR_MISMATCH,
+                                "the log in '%s' belongs to another chain than genesis.json",
+                                in->of->data);
+        return;
+    }
+    struct cr_segment_walk walk =
+        cr_segment_walk_begin(&header.genesis_id, in->image, (size_t)count);
+    out->first = out->next = header.first_sequence;
+    while (cr_segment_walk_next(&walk) && walk.hole == 0) {
+        out->next = walk.sequence;
+        if (!walk.is_commit || walk.commit.index != in->saved_commit) continue;
+        out->has_saved_commit = true;
+        out->scan_segment = walk.commit.scan.segment;
+    }
+}
+
+/* From the newest segment down, so that it is known where a start begins to read. */
+static void check_segments(struct inspector *in, const struct cr_log_floor *floor)
+{
+    const uint64_t durable = cr_max(in->of->durable + 1, floor->position.sequence) - 1;
+    uint32_t needed_from = 0;
+    uint64_t following = 0; /* the first record of the next segment; 0: not known */
+    bool is_in_use = false;
+    struct segment segment = {.name = "log"};
+    for (uint32_t i = in->segments_end; in->err == CR_OK && i-- > floor->position.segment;) {
+        read_segment(in, i, &segment);
+        if (segment.exists && segment.first == 0 && !is_in_use) continue; /* only prepared */
+        const bool is_intact =
+            is_in_use ? following == 0 || segment.next == following : segment.next > durable;
+        if (in->err == CR_OK && (!is_intact || segment.first == 0)) {
+            const bool is_needed = i >= needed_from || !segment.exists;
+            in->of->found(in->of->context, is_needed ? CR_DAMAGE_LOG : CR_DAMAGE_OLD_LOG,
+                          segment.name);
+        }
+        if (segment.has_saved_commit) needed_from = segment.scan_segment;
+        following = segment.first;
+        is_in_use = true;
+    }
+    if (in->err == CR_OK && !is_in_use && durable > 0)
+        in->of->found(in->of->context, CR_DAMAGE_LOG, segment.name);
+}
+
+static void check_log(struct inspector *in)
+{
+    struct cr_log_floor floor = {0};
+    if (in->err != CR_OK || !cr_part_exists(in->of->data, CR_PART_LOG)) return;
+    const int folder = open_folder(in, "log");
+    const enum cr_err err =
+        folder < 0 ? CR_ERR_IO : cr_log_floor_read(io, folder, &in->of->genesis_id, &floor);
+    if (folder >= 0) cr_files_close(io, folder);
+    if (err == CR_OK)
+        check_segments(in, &floor);
+    else
+        (void)judge(in, err, CR_DAMAGE_LOG, "log/" CR_LOG_FLOOR_NAME);
+}
+
+/* With another genesis all files would look damaged. */
+static void check_chain(struct inspector *in)
+{
+    struct segment segment = {0};
+    for (uint32_t i = in->segments_end; in->err == CR_OK && segment.first == 0 && i-- > 0;)
+        read_segment(in, i, &segment);
+}
+
+enum cr_err cr_inspect(const struct cr_inspection *inspection, struct cr_store_failure *failure)
+{
+    struct inspector in = {
+        .of = inspection, .failure = failure, .image = malloc(CR_LOG_SEGMENT_BYTES)};
+    if (in.image == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    for (enum cr_part part = 0; part < CR_PARTS; part++)
+        visit(&in, part, survey_file);
+    check_chain(&in);
+    check_state(&in);
+    check_log(&in);
+    visit(&in, CR_PART_INDEX, check_index_file);
+    visit(&in, CR_PART_HISTORY, check_history_file);
+    visit(&in, CR_PART_CERTIFICATES, check_certificates);
+    free(in.image);
+    return in.err;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* inspect.h: reads all files of a node that does not run, and names those that are damaged. It
+ * changes nothing. What a start mends without loss, such as a torn end of the log, is no damage. */
+#ifndef CR_STORE_REPAIR_INSPECT_H
+#define CR_STORE_REPAIR_INSPECT_H
+
+#include "crypto/hash.h"
+#include "store/repair/parts.h"
+
+enum cr_damage {
+    CR_DAMAGE_LOG,     /* the node cannot start with this log */
+    CR_DAMAGE_OLD_LOG, /* it can, but cannot serve all of its old commits */
+    CR_DAMAGE_STATE,
+    CR_DAMAGE_SNAPSHOT,
+    CR_DAMAGE_INDEX,
+    CR_DAMAGE_PIECE,
+    CR_DAMAGE_IDS,
+    CR_DAMAGE_CERTIFICATES,
+};
+
+struct cr_inspection {
+    const char *data;
+    struct cr_hash genesis_id;
+    uint64_t durable; /* by the guard, the log had this many records */
+    void *context;
+    /* `name` is below `data`. The file may be missing. */
+    void (*found)(void *context, enum cr_damage damage, const char *name);
+};
+
+/* CR_ERR_MISMATCH: the log is of another chain. No error is about damage. */
+CR_MUST_CHECK enum cr_err cr_inspect(const struct cr_inspection *inspection,
+                                     struct cr_store_failure *failure);
+
+#endif

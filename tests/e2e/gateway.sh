@@ -27,6 +27,21 @@ jq '.chain = "0000000000000000"' tx.json >foreign.json
 for file in tx forged foreign; do
     check "$file.json" same /v1/transactions -H 'Content-Type: application/json' -d @$file.json
 done
+
+# One follower keeps the gateway watching, so that it answers the others by what it has seen.
+page() { curl --silent --max-time 40 -H "Prefer: wait=$1" "$gateway/v1/events?limit=9&$2"; }
+keys() { page 2 "prefix=mine/&after=$1" | tee page.json | jq -c '[.events[].data.operations[].key]'; }
+began=$(page 0 prefix=mine/ | jq -r .next)
+page 30 "prefix=never/&after=$began" >/dev/null &
+started+=($!)
+other=$(put 9 other v --pending pending | jq .commit_index)
+check 'a follower that nothing concerns moves on' wait_until 20 eval \
+    '[ "$(keys "$began")" = "[]" ] && [ "$(jq -r .next page.json | cut -d . -f 1)" -ge "$other" ]'
+moved=$(jq -r .next page.json)
+works put 9 mine/1 v --pending pending && works put 9 other w --pending pending
+for after in "$began" "$moved"; do
+    check "and misses nothing after $after" equal "$(keys "$after")" '["mine/1"]'
+done
 printf '\1\0\0\0x' >batch
 check 'a batch' same /v1/transactions -H 'Content-Type: application/octet-stream' --data-binary @batch
 refuses() { contains "$(ask "${@:2}")" "$1 application/problem+json"; }

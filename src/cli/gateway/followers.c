@@ -26,7 +26,9 @@ enum {
 
 struct cr_follower {
     struct cr_forward *forward;
-    enum { QUEUED, ASKING, PARKED } state;
+    enum { QUEUED, ASKING, WAITING, PARKED } state; /* WAITING: for the same request of another */
+    bool may_wait;   /* else it wants to know what the nodes have now */
+    bool has_waited; /* since its last request */
     TAILQ_ENTRY(cr_follower) in_all, in_queue;
     struct cr_event_filter filter; /* `after` moves on */
     struct cr_place news;          /* it may have an event up to here */
@@ -36,13 +38,14 @@ struct cr_follower {
 
 struct cr_followers {
     struct cr_client *client;
-    TAILQ_HEAD(, cr_follower) all, queue;
-    uint32_t asking;
+    TAILQ_HEAD(, cr_follower) all, queue, asking, waiting;
+    uint32_t asking_count;
     struct cr_timer turn, news_turn;
-    uint64_t paced_us;     /* up to which the rounds so far have used their time */
-    struct cr_call *news;  /* NULL: nobody waits */
-    struct cr_place known; /* the last event that it has seen, or where it has begun */
-    struct cr_feeds feeds; /* they count while `news` would tell of a recovery or stale nodes */
+    uint64_t paced_us;        /* up to which the rounds so far have used their time */
+    struct cr_call *news;     /* NULL: nobody waits */
+    struct cr_place known;    /* the last event that it has seen, or where it has begun */
+    struct cr_event_id began; /* from here to `known`, its events are confirmed and complete */
+    struct cr_feeds feeds;    /* they count while `news` would tell of a recovery or stale nodes */
     bool is_stale, is_stopped;
 };
 
@@ -59,11 +62,25 @@ static void enqueue(struct cr_follower *f)
     if (all->turn.at_us == 0) cr_timer_set(&all->client->pool.loop, &all->turn, CR_TIMER_SOON);
 }
 
+static bool asks_the_same(const struct cr_follower *a, const struct cr_follower *b)
+{
+    return a->filter.has_after && b->filter.has_after &&
+           !cr_place_is_before(a->filter.after, b->filter.after) &&
+           !cr_place_is_before(b->filter.after, a->filter.after) && strcmp(a->query, b->query) == 0;
+}
+
 static void end_round(struct cr_follower *f)
 {
     struct cr_followers *all = followers_of(f);
     f->state = PARKED;
-    all->asking--;
+    TAILQ_REMOVE(&all->asking, f, in_queue);
+    all->asking_count--;
+    for (struct cr_follower *other = TAILQ_FIRST(&all->waiting), *next; other; other = next) {
+        next = TAILQ_NEXT(other, in_queue);
+        if (!asks_the_same(f, other)) continue;
+        TAILQ_REMOVE(&all->waiting, other, in_queue);
+        enqueue(other);
+    }
     cr_timer_set(&all->client->pool.loop, &all->turn, CR_TIMER_SOON);
 }
 
@@ -73,6 +90,7 @@ void cr_followers_remove(struct cr_forward *forward)
     if (!f) return;
     struct cr_followers *all = followers_of(f);
     if (f->state == QUEUED) TAILQ_REMOVE(&all->queue, f, in_queue);
+    if (f->state == WAITING) TAILQ_REMOVE(&all->waiting, f, in_queue);
     if (f->state == ASKING) end_round(f);
     TAILQ_REMOVE(&all->all, f, in_all);
     cr_timer_stop(&all->client->pool.loop, &f->timeout);
@@ -122,8 +140,8 @@ static bool names_account(const struct cr_event_filter *filter, const char *text
     return filter->accounts_count == 0 || !text;
 }
 
-/* It errs towards true. An error the other way would delay an event, and lose none: every page
- * comes from the nodes. `text` is the event as JSON. */
+/* It errs towards true. Only for accounts could it err the other way, and that would delay an event
+ * but lose none (is_up_to_date). `text` is the event as JSON. */
 static bool may_concern(const struct cr_event_filter *filter, const json_t *event, const char *text)
 {
     const char *type = cr_client_text(event, "event");
@@ -152,6 +170,7 @@ static void watch_from(struct cr_followers *all, struct cr_event_id after)
     const struct cr_follow_order order = {NEWS_QUERY, true, after, NEWS_WAIT_S};
     all->news = cr_follow_start(all->client, &order);
     all->known = after.place;
+    all->began = after;
 }
 
 static void on_news_turn(void *context)
@@ -180,6 +199,7 @@ void cr_followers_take_news(struct cr_followers *all)
         const json_t *event = json_array_get(page.events, i);
         wake(all, event, cr_follow_place_of(event));
     }
+    if (cr_call_warning(all->news)[0]) all->began.place = all->known;
     cr_timer_set(loop, &all->news_turn, loop->now_us + NEWS_US);
 }
 
@@ -294,6 +314,44 @@ static bool serve_from_feed(struct cr_followers *all, struct cr_follower *f,
     return true;
 }
 
+/* Whether the news show that it has no event up to all->known. */
+static bool is_up_to_date(const struct cr_followers *all, const struct cr_follower *f)
+{
+    const struct cr_event_filter *filter = &f->filter;
+    return all->news && !all->is_stale && filter->has_after && filter->accounts_count == 0 &&
+           (!filter->has_era || filter->era == all->began.era) &&
+           cr_place_is_before(all->began.place, all->known) &&
+           !cr_place_is_before(filter->after, all->began.place) &&
+           !cr_place_is_before(filter->after, f->news) &&
+           !cr_place_is_before(all->known, filter->after);
+}
+
+/* A follower that nothing has concerned renews its request without a search at the nodes. False:
+ * they must be asked. */
+static bool serve_from_news(struct cr_followers *all, struct cr_follower *f)
+{
+    struct cr_forward *forward = f->forward;
+    if (!f->may_wait || !is_up_to_date(all, f)) return false;
+    if (f->timeout.at_us != 0) return true;
+    f->filter.after = all->known;
+    answer(f, &(struct cr_feed_page){.after = all->began});
+    cr_followers_remove(forward);
+    return true;
+}
+
+/* The page of the other one will be in the feed. It may not, so a follower waits only once. */
+static bool wait_for_other(struct cr_followers *all, struct cr_follower *f)
+{
+    const struct cr_follower *other = TAILQ_FIRST(&all->asking);
+    while (other && !asks_the_same(f, other))
+        other = TAILQ_NEXT(other, in_queue);
+    f->has_waited = other && !f->has_waited;
+    if (!f->has_waited) return false;
+    f->state = WAITING;
+    TAILQ_INSERT_TAIL(&all->waiting, f, in_queue);
+    return true;
+}
+
 static void begin_round(struct cr_followers *all, struct cr_follower *f)
 {
     const struct cr_follow_order order = {
@@ -302,9 +360,11 @@ static void begin_round(struct cr_followers *all, struct cr_follower *f)
         .after = {f->filter.after, f->filter.has_era, f->filter.era}};
     TAILQ_REMOVE(&all->queue, f, in_queue);
     f->state = PARKED;
-    if (serve_from_feed(all, f, order.after)) return;
+    if (serve_from_feed(all, f, order.after) || serve_from_news(all, f) || wait_for_other(all, f))
+        return;
     f->state = ASKING;
-    all->asking++;
+    TAILQ_INSERT_TAIL(&all->asking, f, in_queue);
+    all->asking_count++;
     cr_gateway_await(f->forward, cr_follow_start(all->client, &order), take_round);
     if (!f->forward->call) cr_followers_remove(f->forward);
 }
@@ -314,7 +374,7 @@ static void on_turn(void *context)
     struct cr_followers *all = context;
     struct cr_loop *loop = &all->client->pool.loop;
     all->paced_us = cr_max(all->paced_us, loop->now_us - BURST_US);
-    while (!TAILQ_EMPTY(&all->queue) && all->asking < ASKING_MAX) {
+    while (!TAILQ_EMPTY(&all->queue) && all->asking_count < ASKING_MAX) {
         if (all->paced_us > loop->now_us) {
             cr_timer_set(loop, &all->turn, all->paced_us);
             return;
@@ -380,6 +440,7 @@ void cr_followers_add(struct cr_forward *forward, const struct cr_http_target *t
         return;
     }
     *f = (struct cr_follower){.forward = forward,
+                              .may_wait = wait_us > 0,
                               .filter = filter,
                               .news = all->news ? all->known : (struct cr_place){0},
                               .timeout = {.fire = on_timeout, .context = f}};
@@ -401,6 +462,8 @@ struct cr_followers *cr_followers_new(struct cr_client *client)
                                  .news_turn = {.fire = on_news_turn, .context = all}};
     TAILQ_INIT(&all->all);
     TAILQ_INIT(&all->queue);
+    TAILQ_INIT(&all->asking);
+    TAILQ_INIT(&all->waiting);
     return all;
 }
 

@@ -40,11 +40,13 @@ left=$(commit_of 0)
 kill "$(cut -d ' ' -f 1 "$node/node.pid")"
 must 'it stops, and saves its index' wait_until 30 eval 'on_3 guard show &>/dev/null && run=$(first_run)'
 must 'the others prune what it needs next' wait_until 90 have_pruned $((left + 60))
-must 'it comes back by a snapshot' eval 'localnet restart 3; wait_until 60 is_ready 3 && grep -q state-synced "$node/node.log"'
+must 'it comes back by a snapshot' \
+    eval 'localnet restart 3; wait_until 60 is_ready 3 && grep -q state-synced "$node/node.log"'
 check 'its lists are complete' wait_until 60 has_invoice
 check 'by the index that it had' equal "$(first_run)" "$run"
 
 localnet kill 3
 works on_3 repair --set-aside data --apply
-check 'a wrong trusted epoch ends a new node' fails_with 8 "began at all peers from $(get 0 /v1/epochs/2 | jq -r .origin)" \
+check 'a wrong trusted epoch ends a new node' \
+    fails_with 8 "began at all peers from $(get 0 /v1/epochs/2 | jq -r .origin)" \
     timeout 60 "$creto" start --home "$node" --set "node.trusted_epoch=2:$(get 0 /v1/epochs/3 | jq -r .origin)"

@@ -16,7 +16,9 @@ fresh_copy() { rm -rf "$copy" && cp -a --sparse=always "$node" "$copy"; }
 files() { (cd "$copy/data" && find . -type f ! -path '*set-aside*' ! -name lock -exec cksum {} + | sort); }
 flip() { printf '\xa5\x5a' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 first() { (cd "$node/data" && compgen -G "$1" | sort | head -n 1); }
-has_pieces() { [ "$(find "$node/data/history" -name '*.piece' | wc -l)" -ge 3 ] && first 'state/*.snapshot' | grep -q .; }
+has_pieces() {
+    [ "$(find "$node/data/history" -name '*.piece' | wc -l)" -ge 3 ] && first 'state/*.snapshot' | grep -q .
+}
 
 must 'four nodes come up' up 4 --epoch-rounds 20
 must 'a transaction is final' works put 3 invoice open
@@ -48,7 +50,8 @@ check 'the index' mends "$(first 'index/*.run')" 100 'set the index aside'
 check 'a certificate' mends epochs 100 'write the intact certificates'
 check 'which leaves an intact file' eval 'works repair --apply && fails_with 0 "nothing to repair" repair'
 fresh_copy && flip "$copy/data/log/00000000.seg" 100
-check 'the log of an archive stays' fails_with 4 'last copy' env CRETO_STORAGE_ARCHIVE=true "$creto" repair --apply --home copy
+check 'the log of an archive stays' \
+    fails_with 4 'last copy' env CRETO_STORAGE_ARCHIVE=true "$creto" repair --apply --home copy
 check 'where it is' test -e copy/data/log/00000000.seg
 fresh_copy && echo '{}' >copy/data/halted.json
 check 'a halt is not cleared by itself' eval 'fails_with 4 "Safety halt" repair --apply && [ -e copy/data/halted.json ]'
@@ -105,7 +108,8 @@ done
 # ---- a log on a disk of its own ----
 mv copy/data/log "$other_disk" && ln -s "$other_disk/log" copy/data/log
 check 'a restore replaces no data' fails_with 7 'set-aside data' in_copy backup restore daily
-check 'it is set aside on its own disk' eval 'works repair --set-aside data --apply && [ -d "$other_disk/log/set-aside-1" ]'
+check 'it is set aside on its own disk' \
+    eval 'works repair --set-aside data --apply && [ -d "$other_disk/log/set-aside-1" ]'
 check 'and restored there' eval 'works in_copy backup restore daily && [ -e "$other_disk/log/00000000.seg" ]'
 check 'without damage' fails_with 0 'nothing to repair' repair
 
@@ -113,7 +117,8 @@ check 'without damage' fails_with 0 'nothing to repair' repair
 guard() { in_copy guard show --json | jq -c '[.epoch, .round, .lost]'; }
 fresh_copy && works in_copy guard adopt && signed=$(guard)
 check 'a guard is forgotten' eval 'works in_copy guard forget && fails_with 3 "there is no" in_copy guard show'
-check 'and adopted again' eval 'works in_copy guard adopt --from copy/keys/guard.forgotten-1 && equal "$(guard)" "$signed"'
+check 'and adopted again' \
+    eval 'works in_copy guard adopt --from copy/keys/guard.forgotten-1 && equal "$(guard)" "$signed"'
 cp node0/keys/guard foreign-guard
 check 'but not that of another key' fails_with 4 'guards key' in_copy guard adopt --from foreign-guard
 flip copy/keys/guard 20 && flip copy/keys/guard 4116
@@ -122,7 +127,8 @@ works "$creto" key backup of-node0 --home node0
 check 'a backup replaces no other key' fails_with 7 'another key' "$creto" key backup safe --home node0
 fresh_copy
 check 'nor does a restore' fails_with 7 --replace in_copy key restore of-node0
-check 'unless it keeps it' eval 'works in_copy key restore of-node0 --replace && cmp copy/keys/old/*/consensus.key safe/consensus.key'
+check 'unless it keeps it' \
+    eval 'works in_copy key restore of-node0 --replace && cmp copy/keys/old/*/consensus.key safe/consensus.key'
 check 'the guard does not serve the new key' test ! -e copy/keys/guard
 check 'old keys are only listed' eval 'works in_copy key destroy && [ -s copy/keys/old/*/consensus.key ]'
 check 'until it is meant' eval 'works in_copy key destroy --apply && [ ! -s copy/keys/old/*/consensus.key ]'
@@ -137,4 +143,5 @@ check 'keys and a backup make a whole folder' \
 check 'with which the node comes back' eval 'localnet restart 3 && wait_until 30 is_ready 3'
 check 'and writes' works put 3 invoice paid
 localnet kill 3
-check 'its former guard is out of date now' fails_with 7 'out of date' "$creto" guard adopt --from old-guard --home "$node"
+check 'its former guard is out of date now' \
+    fails_with 7 'out of date' "$creto" guard adopt --from old-guard --home "$node"

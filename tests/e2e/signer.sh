@@ -125,7 +125,8 @@ check 'and can be stopped meanwhile' stop $node
 
 start_signer
 recover() { CRETO_PASSPHRASE_FILE=phrase "$creto" recover "$1" recovery.json --home node0; }
-check 'the signer takes no part in a recovery unasked' eval 'works recover new && fails_with 1 "signer allow" recover sign'
+check 'the signer takes no part in a recovery unasked' \
+    eval 'works recover new && fails_with 1 "signer allow" recover sign'
 works "$creto" signer allow signer 1
 check 'but when its operator allows it' eval 'works recover sign && works recover apply'
 check 'then the chain goes on' eval 'start_node && works put 0 a 6 --pending recovered'

@@ -457,7 +457,7 @@ const struct cr_command cr_recover_commands[] = {
     {"recover apply", "MANIFEST", run_apply,
      "Put this node on the chain that a signed manifest continues",
      "  $ creto recover apply manifest.json --home /var/lib/creto\n"
-     "\nWhat does not count is set aside, and nothing is deleted. If it is interrupted, run it again.\n",
+     "\nIt sets aside what does not count. If it is interrupted, run it again.\n",
      NULL},
     {0},
 };

@@ -110,7 +110,8 @@ static int make_consensus_key(const char *keys, struct cr_public_key *out)
     if (access(guard, F_OK) == 0 && access(unused, F_OK) != 0) {
         return cr_cli_fail(
             CR_EXIT_CONFLICT,
-            "%s has a guard but no consensus.key: run 'creto key restore', or choose another --home",
+            "%s has a guard but no consensus.key: run 'creto key restore', or choose another "
+            "--home",
             keys);
     }
     int code = cr_cli_make_key(keys, "creto-init.key", CR_ALG_MLDSA65, out);

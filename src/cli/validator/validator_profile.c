@@ -297,7 +297,8 @@ static int complete_rotation(json_t *op, struct cr_urls *urls, const struct cr_h
         CR_EXIT_CONFLICT,
         "the node says that its consensus key owns this validator. If that is "
         "wrong, look for an intruder; else run with a backup "
-        "of that key or as the decider: %s validator profile NAME --owner ACCOUNT; then rotate with --fresh",
+        "of that key or as the decider: %s validator profile NAME --owner ACCOUNT; then rotate "
+        "with --fresh",
         cr_shell_program());
 }
 

@@ -69,7 +69,8 @@ static bool is_left_behind(const struct cr_node *node)
 static const char *explain_left_behind(const struct cr_node *node)
 {
     if (cr_state_db_aside(node->db)->head.index > 0)
-        return "all peers have pruned the next commit: 'creto repair --undo' puts the former log back";
+        return "all peers have pruned the next commit: 'creto repair --undo' puts the former log "
+               "back";
     if (node->config->archive)
         return "all peers have pruned the next commit: restore a backup or unset storage.archive";
     return "all peers have pruned the next commit: set storage.log_days to drop the log";

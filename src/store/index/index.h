@@ -83,8 +83,9 @@ CR_MUST_CHECK enum cr_err cr_index_version(struct cr_index_search *search, const
                                            uint32_t key_bytes, uint64_t newest,
                                            struct cr_version *out);
 /* Finds the first key from `key` on that was ever written (by `owner`, if that is not NULL), and
- * its newest version up to commit `newest`, or none if `owner` has given it away. It may pass over keys without a record.
- * Call it again with the successor of that key, and the same `owner` and `newest`. */
+ * its newest version up to commit `newest`, or none if `owner` has given it away. It may pass over
+ * keys without a record. Call it again with the successor of that key, and the same `owner` and
+ * `newest`. */
 CR_MUST_CHECK enum cr_err cr_index_next_record(struct cr_index_search *search,
                                                const struct cr_hash *owner,
                                                struct cr_index_key *key, uint64_t newest,

@@ -147,7 +147,8 @@ static enum cr_err load(struct cr_guard *guard, struct cr_store_failure *failure
     if (valid_count > 0) return CR_OK;
     return cr_store_fail(
         failure, CR_ERR_CORRUPT,
-        "'%s' is damaged: what this key signed last is not known; run 'creto repair' and start again: "
+        "'%s' is damaged: what this key signed last is not known; run 'creto repair' and start "
+        "again: "
         "then the other validators are asked",
         guard->path);
 }

@@ -35,12 +35,12 @@ cr_e2e(SCRIPTS access accounts advice alone amnesia backup backup_history bad_in
     conditions connections consortium crash damage debug_mldsa disk_full economy epoch_counts epochs everyday gateway
     gateway_recovery gateway_signing greedy groups halt help history http key_twice kill_all kill_one localnet
     lying_api maintenance metrics mistakes names operations owners partition pay_once preview proofs protocol_1
-    protocol_3 pruned receipts recover repair replace resources retry rotation rows saved_files second_attempt
+    protocol_3 pruned receipts recover replace resources retry rotation rows saved_files second_attempt
     second_validator service settings staking state_sync stored trusted_epoch validators)
 
 # Each of these takes about 30 s or more.
 cr_e2e(LONG SCRIPTS byzantine draft flood kept_history last_copy lying_server manual old_age operator protocol
-    rotation_away signer signers years)
+    repair rotation_away signer signers years)
 
 # The same scripts on networks that begin with another protocol.
 cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up commit_under_load kill_one validators)

@@ -53,6 +53,13 @@ must 'the former backup is restored' backup restore --until "$until"
 start_alone
 check 'with all its commits' wait_until 20 reached 3 "$until"
 check 'from the first one on' equal "$(field 3 .first_commit)" 1
+kill $! && wait $!
+rm -r "$home/node3/data" && works backup restore
+rm "$folder"/history/000000000001-* "$home"/node3/data/history/000000000001-*
+check 'a lost piece is missed in the former backup' \
+    fails_with 4 'has lost' "$creto" backup verify "$folder" --until "$until"
+check 'until a repair has given it up' eval 'CRETO_STORAGE_KEEP_BYTES=0 works backup new --repair &&
+    works "$creto" backup verify "$folder" --until "$until"'
 check 'it can be forgotten' works "$creto" backup forget "$folder" --until "$until"
 check 'then it is gone' fails_with 3 'no backup' "$creto" backup verify "$folder" --until "$until"
 check 'and the newest one is whole' works "$creto" backup verify "$folder"

@@ -94,6 +94,8 @@ else
     check 'and kept' eval 'cmp node2/data/log/00000000.seg node9/data/log/set-aside-1/00000000.seg'
     check 'but for the certificates that count' eval 'cmp -n "$(stat -c %s node2/data/epochs)" node{2,9}/data/epochs'
 fi
+cp -a node2 node7 && cp node0/data/proposed-recovery node7/data
+check 'but not that of an author that has left the commit' fails_with 7 'has made' at 7 recover apply first.json
 limited() (ulimit -f "$1" && "${@:2}")
 check 'applying fails where the log cannot grow' \
     fails_with 74 'too large' limited $(($(stat -c %s node0/data/epochs) / 1024 + 16)) at 0 recover apply first.json

@@ -83,7 +83,14 @@ fi
 # ---- deleting ----
 fresh_copy && touch copy/data/log/notes && works repair --set-aside data --apply
 check 'files of others stay' test -e copy/data/log/notes
-check 'the last log is not discarded' fails_with 7 'only log' repair --discard 1 --apply
+check 'the last log is not discarded' fails_with 7 'has commits' repair --discard 1 --apply
+"$creto" start --home copy 2>/dev/null &
+started+=($!)
+wait_until 20 alive 3; kill $! && wait $!
+check 'nor after a start that has fetched nothing' \
+    eval '[ -e copy/data/log/00000000.seg ] && fails_with 7 "has commits" repair --discard 1 --apply'
+fresh_copy && works repair --set-aside state --apply
+check 'nor the last state' fails_with 7 'has a state' repair --discard 1 --apply
 fresh_copy && works repair --set-aside history --apply
 check 'nor the last history' fails_with 7 'only history of commits' repair --discard 1 --apply
 check 'a backup and a node give it back' eval 'works repair --from daily --apply && works repair --from "$node" --apply'
@@ -133,6 +140,12 @@ check 'the guard does not serve the new key' test ! -e copy/keys/guard
 check 'old keys are only listed' eval 'works in_copy key destroy && [ -s copy/keys/old/*/consensus.key ]'
 check 'until it is meant' eval 'works in_copy key destroy --apply && [ ! -s copy/keys/old/*/consensus.key ]'
 check 'those in use stay' cmp copy/keys/consensus.key of-node0/consensus.key
+works in_copy key restore safe --replace && rm copy/keys/transport.key
+check 'a key that was destroyed once is kept again, also without its companion' \
+    eval 'works in_copy key restore of-node0 --replace &&
+    cksum copy/keys/old/*/* | grep -q "$(cksum <safe/consensus.key)"'
+check 'keys can come back as the next ones' \
+    eval 'works in_copy key restore safe --next && cmp copy/keys/next/consensus.key safe/consensus.key'
 
 # ---- a new machine ----
 for n in 0 1 2; do localnet resume $n; done
@@ -143,5 +156,6 @@ check 'keys and a backup make a whole folder' \
 check 'with which the node comes back' eval 'localnet restart 3 && wait_until 30 is_ready 3'
 check 'and writes' works put 3 invoice paid
 localnet kill 3
+works "$creto" guard forget --home "$node"
 check 'its former guard is out of date now' \
     fails_with 7 'out of date' "$creto" guard adopt --from old-guard --home "$node"

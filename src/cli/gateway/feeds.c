@@ -68,10 +68,15 @@ static bool insert(struct cr_feed *feed, size_t index, json_t *event)
 
 static void drop_oldest(struct cr_feed *feed)
 {
-    feed->start = feed->events[0].place;
-    feed->bytes -= bytes_of(&feed->events[0]);
-    free(feed->events[0].text);
-    memmove(feed->events, feed->events + 1, --feed->count * sizeof *feed->events);
+    size_t dropped = 0;
+    for (; dropped < feed->count && feed->bytes > FEED_BYTES_MAX; dropped++) {
+        feed->start = feed->events[dropped].place;
+        feed->bytes -= bytes_of(&feed->events[dropped]);
+        free(feed->events[dropped].text);
+    }
+    if (dropped == 0) return;
+    feed->count -= dropped;
+    memmove(feed->events, feed->events + dropped, feed->count * sizeof *feed->events);
 }
 
 /* The page overlaps the feed, or touches it. False: out of memory. */
@@ -87,8 +92,7 @@ static bool extend(struct cr_feed *feed, struct cr_place after, const struct cr_
     }
     if (cr_place_is_before(after, feed->start)) feed->start = after;
     if (cr_place_is_before(feed->end, page->after.place)) feed->end = page->after.place;
-    while (feed->count > 0 && feed->bytes > FEED_BYTES_MAX)
-        drop_oldest(feed);
+    drop_oldest(feed);
     return true;
 }
 

@@ -3,19 +3,23 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "cli/cli.h"
 #include "cli/passphrase.h"
 #include "cli/recover/abandon.h"
 #include "config/config_text.h"
+#include "config/text_file.h"
 #include "ledger/epochs/validators.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include "store/keys/key_folder.h"
+#include "store/repair/parts.h"
 #include "wire/features.h"
 
 enum {
     HOUR_MS = 60 * 60 * 1000,
+    PROPOSED_BYTES_MAX = 1024 * 1024,
     NUMBERS_AHEAD_MAX = 16, /* a signature uses up all numbers up to its own */
 };
 
@@ -113,6 +117,42 @@ static int check_number(const struct recovery *r)
                        r->path, number, r->number ? r->number : own_era(r) + 1);
 }
 
+static void write_origin(const struct recovery *r, char out[2 * CR_HASH_BYTES + 1])
+{
+    cr_hex_encode(r->manifest.chain.committee.origin.bytes, CR_HASH_BYTES, out);
+}
+
+/* All other nodes take their state from the one that has made the manifest. */
+static int check_author(const struct recovery *r)
+{
+    char path[CR_PATH_BYTES_MAX], origin[2 * CR_HASH_BYTES + 1];
+    struct cr_text_file file;
+    if (r->continues || r->is_applied || !cr_path_join(path, r->config.data, CR_PROPOSED) ||
+        !cr_text_file_open(path, PROPOSED_BYTES_MAX, &file))
+        return CR_EXIT_OK;
+    write_origin(r, origin);
+    const bool is_author = strstr(file.text, origin) != NULL;
+    cr_text_file_free(&file);
+    if (!is_author) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "this node has made %s, but is no longer at its commit, so perhaps no node "
+                       "has that state: keep it stopped, and make a new manifest; if members have "
+                       "signed this one, with a higher --number",
+                       r->path);
+}
+
+static int note_author(const struct recovery *r)
+{
+    char path[CR_PATH_BYTES_MAX], origin[2 * CR_HASH_BYTES + 1];
+    write_origin(r, origin);
+    if (!cr_path_join(path, r->config.data, CR_PROPOSED))
+        return cr_cli_check_written(r->config.data, CR_ERR_TOO_BIG);
+    const int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    const bool is_noted = fd >= 0 && dprintf(fd, "%s\n", origin) > 0 && fsync(fd) == 0;
+    if (fd >= 0) cr_files_close(&cr_files_system, fd);
+    return cr_cli_check_written(path, is_noted ? CR_OK : CR_ERR_IO);
+}
+
 /* A chain of protocol 1 cannot bring back a time that was set far ahead. */
 static uint64_t choose_time(const struct cr_ledger_head *head)
 {
@@ -198,7 +238,7 @@ static void print_report(const struct recovery *r)
     const uint64_t stake = cr_committee_stake_of(committee, &m->signers);
     const bool is_checked = r->continues || r->is_applied;
     char origin[2 * CR_HASH_BYTES + 1], time[CR_UTC_TIME_BYTES];
-    cr_hex_encode(committee->origin.bytes, CR_HASH_BYTES, origin);
+    write_origin(r, origin);
     if (r->as_json) {
         cr_cli_print_json(
             json_pack("{s:I,s:s,s:I,s:b,s:I,s:I,s:I,s:b,s:I,s:I,s:b,s:b,s:I}", "epoch",
@@ -240,8 +280,10 @@ static int make_manifest(struct recovery *r, const json_t *proof)
                                .closing = true,
                                .recovery = true,
                                .timestamp_ms = choose_time(head)};
-    if (head->index == 0)
-        return cr_cli_fail(CR_EXIT_NOT_FOUND, "this node has no commit: restore a backup first");
+    if (head->index == 0) {
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "this node has no commit: restore a backup first, or "
+                                              "undo the repair that has set its data aside");
+    }
     if (least > CR_ERAS_MAX) return cr_cli_fail(CR_EXIT_CONFLICT, "no higher number is left");
     if (!cr_recovery_manifest_excluded(proof, &commit.excluded))
         return cr_cli_fail(CR_EXIT_VERIFICATION, "--proof: not a file of 'creto forensics --out'");
@@ -262,7 +304,8 @@ static int plan(struct recovery *r)
     if (!proof) return code;
     code = make_manifest(r, proof);
     json_decref(proof);
-    return code == CR_EXIT_OK ? save(r->json, r->path, cr_cli_write_new) : code;
+    if (code == CR_EXIT_OK) code = save(r->json, r->path, cr_cli_write_new);
+    return code == CR_EXIT_OK ? note_author(r) : code;
 }
 
 static int show(struct recovery *r)
@@ -285,7 +328,8 @@ static int refuse_key(const struct recovery *r)
         *strrchr(path, '/') = 0;
         return cr_cli_fail(CR_EXIT_AUTH,
                            "no member in %s has this node's key, but one has a former key: run "
-                           "'creto key restore --replace' with %s or its backup, and sign again",
+                           "'creto key restore --replace' with %s or its backup, and sign again; "
+                           "see docs/guides/recovery.md",
                            r->path, path);
     }
     return cr_cli_fail(CR_EXIT_AUTH,
@@ -321,6 +365,7 @@ static int sign(struct recovery *r)
 {
     int code = show(r);
     if (code == CR_EXIT_OK) code = check_trust(r);
+    if (code == CR_EXIT_OK) code = check_author(r);
     if (code == CR_EXIT_OK) code = check_number(r);
     if (code == CR_EXIT_OK) code = add_vote(r);
     if (code != CR_EXIT_OK) return code;
@@ -356,6 +401,7 @@ static int apply(struct recovery *r)
     const struct cr_recovery_manifest *m = &r->manifest;
     int code = show(r);
     if (code == CR_EXIT_OK) code = check_trust(r);
+    if (code == CR_EXIT_OK) code = check_author(r);
     if (code != CR_EXIT_OK) return code;
     if (!cr_recovery_manifest_has_quorum(m)) {
         return cr_cli_fail(CR_EXIT_VERIFICATION,

@@ -149,6 +149,11 @@ static uint64_t count_kept(const char *data, const json_t *record, uint64_t *byt
     return count;
 }
 
+struct cr_plan_path cr_plan_kept_path(const char *data, const json_t *record, const char *name)
+{
+    return path_of(data, aside_name(number_of(record), "", name).text);
+}
+
 bool cr_plan_keeps_files(const char *data, const json_t *record)
 {
     return count_kept(data, record, &(uint64_t){0}) > 0;

@@ -52,6 +52,8 @@ bool cr_plan_is_interrupted(const char *data);
 int cr_plan_complete(const char *data, struct cr_guard *guard);
 /* The records of repairs, ascending. Each gets the member `bytes`: how much it keeps. */
 int cr_plan_list(const char *data, json_t **out);
+/* Where the repair has put this file or folder. */
+struct cr_plan_path cr_plan_kept_path(const char *data, const json_t *record, const char *name);
 bool cr_plan_keeps_files(const char *data, const json_t *record);
 /* Whether it has set files aside, and all of them have left. */
 bool cr_plan_is_undone(const char *data, const json_t *record);

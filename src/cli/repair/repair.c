@@ -296,7 +296,7 @@ static int plan_and_apply(const json_t *records)
     const uint64_t number = cr_max(wishes.undo, wishes.discard);
     const json_t *earlier = number > 0 ? find_record(records, number) : NULL;
     if (number > 0 && earlier == NULL) return CR_EXIT_NOT_FOUND;
-    int code = wishes.discard > 0 ? cr_repair_check_replaced(&repair.config, earlier) : CR_EXIT_OK;
+    int code = wishes.discard > 0 ? cr_repair_check_replaced(&repair, earlier) : CR_EXIT_OK;
     if (code == CR_EXIT_OK) code = make_plan(earlier);
     return code == CR_EXIT_OK && wishes.applies ? apply(earlier) : code;
 }

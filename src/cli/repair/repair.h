@@ -28,6 +28,6 @@ struct cr_repair {
 /* Reads all files. Prints a failure and returns the exit code. */
 int cr_repair_find(struct cr_repair *repair);
 /* Refuses to discard a repair that may have the last copy of something. Likewise. */
-int cr_repair_check_replaced(const struct cr_config *config, const json_t *record);
+int cr_repair_check_replaced(const struct cr_repair *repair, const json_t *record);
 
 #endif

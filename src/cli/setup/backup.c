@@ -82,12 +82,33 @@ static int refuse_chain(const char *folder)
                        folder);
 }
 
+/* `backup new --repair` gives up lost history for the whole folder, but rewrites only the newest
+ * manifest. So a former backup expects no pieces that the newest one does not. */
+static void narrow_history(const char *folder, struct cr_backup *former)
+{
+    struct cr_backup newest = {0};
+    struct cr_commit_ranges both = {0};
+    bool is_known = cr_cli_manifest_load(folder, 0, &newest, &(bool){false}) == CR_EXIT_OK;
+    for (size_t i = 0; is_known && i < former->history.count; i++) {
+        for (size_t k = 0; is_known && k < newest.history.count; k++) {
+            const struct cr_commit_range a = former->history.list[i], b = newest.history.list[k];
+            const struct cr_commit_range common = {cr_max(a.first, b.first),
+                                                   cr_min(a.last, b.last)};
+            is_known = common.first > common.last || cr_commit_ranges_add(&both, common);
+        }
+    }
+    free(is_known ? former->history.list : both.list);
+    if (is_known) former->history = both;
+    cr_backup_free(&newest);
+}
+
 /* Loads the backup in a folder, and locks it: meanwhile nobody deletes its chunks. */
 static int open_backup(struct wishes *wishes, struct cr_backup *out, int *lock)
 {
     const char *folder = wishes->job.folder;
     *lock = cr_cli_lock(folder);
     const int code = cr_cli_manifest_load(folder, wishes->until, out, &wishes->is_manifest_damaged);
+    if (code == CR_EXIT_OK && wishes->until != 0) narrow_history(folder, out);
     if (code != CR_EXIT_NOT_FOUND) return code;
     return cr_cli_fail(CR_EXIT_NOT_FOUND, "there is no backup%s in %s",
                        wishes->until != 0 ? " that ends with this commit" : "", folder);

@@ -40,6 +40,25 @@ static void print_record(const char *path, const struct cr_guard_record *record,
                         : "the file that the validator wrote");
 }
 
+/* Each guard that was forgotten here shows something that the key has signed. */
+static enum cr_err check_forgotten(const char *keys, const struct cr_hash *owner,
+                                   const struct cr_guard *adopted, struct cr_store_failure *failure)
+{
+    enum cr_err err = CR_OK;
+    for (unsigned number = 1; err == CR_OK; number++) {
+        char name[32], path[CR_PATH_BYTES_MAX];
+        struct cr_guard *guard = NULL;
+        struct cr_guard_record record;
+        bool found;
+        (void)snprintf(name, sizeof name, "guard.forgotten-%u", number);
+        if (!cr_path_join(path, keys, name) || access(path, F_OK) != 0) break;
+        if (cr_guard_open(path, owner, &guard, &record, &found, failure) == CR_OK)
+            err = cr_guard_check_newest(adopted, guard, failure);
+        cr_guard_close(guard);
+    }
+    return err;
+}
+
 static int adopt_from(const char *flag, const char *file, bool json)
 {
     static struct cr_config config;
@@ -56,6 +75,7 @@ static int adopt_from(const char *flag, const char *file, bool json)
     CR_ASSERT(cr_path_join(path, config.keys, "guard")); /* a shorter name */
     const struct cr_hash owner = cr_public_key_account(&public);
     enum cr_err err = cr_guard_open(file, &owner, &other, &record, &found, &failure);
+    if (err == CR_OK) err = check_forgotten(config.keys, &owner, other, &failure);
     if (err == CR_OK) err = cr_guard_open(path, &owner, &own, &present, &found, &failure);
     if (err == CR_OK) err = cr_guard_adopt_from(own, other, &failure);
     /* The original must not look like the newest guard any more. */

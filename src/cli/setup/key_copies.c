@@ -67,20 +67,40 @@ static int make_folder(const char *path)
 
 /* ---- backup ---- */
 
-/* A key that is there already stays: it may be a secret that a signer has taken over since. */
-static int back_up_key(const char *from, const char *to)
+static bool have_same_bytes(const char *a, const char *b)
+{
+    struct cr_text_file one, other;
+    if (!cr_text_file_open(a, KEY_FILE_BYTES_MAX, &one)) return false;
+    const bool has_other = cr_text_file_open(b, KEY_FILE_BYTES_MAX, &other);
+    const bool are_same = has_other && strcmp(one.text, other.text) == 0;
+    if (has_other) cr_text_file_free(&other);
+    cr_text_file_free(&one);
+    return are_same;
+}
+
+/* A secret that is there already stays: a signer may have taken over the original since. */
+static int add_key(const char *from, const char *to)
 {
     struct cr_public_key own, kept;
     int code = cr_cli_public_key_of(from, &own);
+    if (code == CR_EXIT_OK && exists(to)) code = cr_cli_public_key_of(to, &kept);
     if (code != CR_EXIT_OK) return code;
-    if (!exists(to)) {
-        if (is_reference(from))
-            (void)cr_cli_fail(CR_EXIT_OK, "warning: a signer has the secret of %s", from);
-        return copy_key(from, to);
-    }
-    code = cr_cli_public_key_of(to, &kept);
-    if (code != CR_EXIT_OK || cr_public_key_equal(&own, &kept)) return code;
-    return cr_cli_fail(CR_EXIT_CONFLICT, "%s is another key: keep it, and name a new folder", to);
+    if (exists(to) && !cr_public_key_equal(&own, &kept))
+        return cr_cli_fail(CR_EXIT_CONFLICT, "%s is another key, and stays as it is", to);
+    if (!exists(to) || is_reference(to)) code = copy_key(from, to);
+    if (code != CR_EXIT_OK) return code;
+    if (is_reference(to))
+        return cr_cli_fail(code, "warning: %s has no secret, because a signer has it", to);
+    if (is_reference(from) || have_same_bytes(from, to)) return code;
+    return cr_cli_fail(code, "warning: %s stays, with another passphrase or without one", to);
+}
+
+static int add_keys(const char *from, const char *to)
+{
+    int code = make_folder(to);
+    for (size_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++)
+        code = add_key(path_of(from, names[i]).text, path_of(to, names[i]).text);
+    return code;
 }
 
 static int run_key_backup(const struct cr_command *command, int words, char **word)
@@ -102,10 +122,7 @@ static int run_key_backup(const struct cr_command *command, int words, char **wo
                            takes_next ? "next keys; if their epoch has begun, leave out --next"
                                       : "keys");
     }
-    code = make_folder(folder.list[0]);
-    for (size_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++)
-        code =
-            back_up_key(path_of(keys.text, names[i]).text, path_of(folder.list[0], names[i]).text);
+    code = add_keys(keys.text, folder.list[0]);
     if (code == CR_EXIT_OK)
         printf("both keys are in %s; keep that folder offline\n", folder.list[0]);
     return code;
@@ -161,20 +178,20 @@ static int restore_key(const struct cr_config *config, const char *folder, const
 
 static int restore_keys(const struct cr_config *config, const char *folder, bool replaces)
 {
-    enum standing standings[CR_COUNT_OF(names)];
+    enum standing standings[CR_COUNT_OF(names)] = {0};
     struct cr_public_key own[CR_COUNT_OF(names)];
     int code = CR_EXIT_OK;
     for (size_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++) {
         const struct path path = path_of(config->keys, names[i]);
         code = compare_key(path.text, path_of(folder, names[i]).text, &standings[i], &own[i]);
         if (code != CR_EXIT_OK || standings[i] < KEY_AT_SIGNER || replaces) continue;
-        if (standings[i] == KEY_AT_SIGNER)
-            standings[i] = KEY_SAME;
-        else
-            code = cr_cli_fail(CR_EXIT_CONFLICT,
-                               "%s is another key; --replace keeps it as an old "
-                               "one, and restores these",
-                               path.text);
+        if (standings[i] == KEY_OTHER) {
+            return cr_cli_fail(
+                CR_EXIT_CONFLICT,
+                "%s is another key; --replace keeps it as an old one, and restores these",
+                path.text);
+        }
+        standings[i] = KEY_SAME;
     }
     if (code != CR_EXIT_OK) return code;
     if (standings[1] == KEY_OTHER && standings[0] != KEY_OTHER)
@@ -192,8 +209,9 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
     static struct cr_config config;
     struct cr_stopped stopped = CR_STOPPED_NONE;
     const char *home = NULL;
-    bool replaces = false;
+    bool replaces = false, are_next = false;
     const struct cr_option list[] = {
+        CR_OPT_SWITCH("next", &are_next, "as the keys of a rotation that the chain has accepted"),
         CR_OPT_SWITCH("replace", &replaces,
                       "also where there are other keys, or a signer has them"),
         CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
@@ -204,7 +222,10 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
         code = cr_cli_fail(CR_EXIT_NOT_FOUND, "%s has no %s", folder.list[0], names[0]);
     if (code == CR_EXIT_OK) code = make_folder(config.keys);
     if (code == CR_EXIT_OK) code = cr_stopped_lock(&config, &stopped);
-    if (code == CR_EXIT_OK) code = restore_keys(&config, folder.list[0], replaces);
+    if (code == CR_EXIT_OK) {
+        code = are_next ? add_keys(folder.list[0], path_of(config.keys, "next").text)
+                        : restore_keys(&config, folder.list[0], replaces);
+    }
     cr_stopped_unlock(&stopped);
     return code;
 }
@@ -235,6 +256,10 @@ static int destroy_key(struct destruction *d, const char *folder, const char *na
         return CR_EXIT_OK;
     /* An interrupted rotation leaves the keys in use under both names. */
     if (is_same_file(&status, path_of(d->keys, name).text)) return CR_EXIT_OK;
+    if (is_reference(path.text)) {
+        return cr_cli_fail(CR_EXIT_OK, "a signer has the secret of %s: see docs/guides/signer.md",
+                           path.text);
+    }
     d->count++;
     printf("%s %s\n", d->applies ? "destroyed" : "would destroy", path.text);
     if (!d->applies) return CR_EXIT_OK;

@@ -378,18 +378,25 @@ enum cr_err cr_guard_forget_log(struct cr_guard *guard, struct cr_store_failure 
     return overwrite(guard, &record, failure);
 }
 
+enum cr_err cr_guard_check_newest(const struct cr_guard *guard, const struct cr_guard *other,
+                                  struct cr_store_failure *failure)
+{
+    const struct cr_guard_record *a = &guard->record, *b = &other->record;
+    if (a->epoch > b->epoch || (a->epoch == b->epoch && a->round >= b->round)) return CR_OK;
+    return cr_store_fail(failure, CR_ERR_EXISTS,
+                         "'%s' is out of date: by '%s' the key has signed since", guard->path,
+                         other->path);
+}
+
 enum cr_err cr_guard_adopt_from(struct cr_guard *guard, const struct cr_guard *other,
                                 struct cr_store_failure *failure)
 {
-    const struct cr_guard_record *own = &guard->record;
     struct cr_guard_record record = other->record;
     if (other->blind)
         return cr_store_fail(failure, CR_ERR_NOT_FOUND,
                              "'%s' does not know what the key has signed", other->path);
-    if (own->epoch > record.epoch || (own->epoch == record.epoch && own->round > record.round))
-        return cr_store_fail(failure, CR_ERR_EXISTS,
-                             "'%s' is out of date: by '%s' the key has signed since", other->path,
-                             guard->path);
+    const enum cr_err err = cr_guard_check_newest(other, guard, failure);
+    if (err != CR_OK) return err;
     record.lost = false;
     record.log_sequence = 0; /* it may be of another log */
     return overwrite(guard, &record, failure);

@@ -47,6 +47,10 @@ CR_MUST_CHECK enum cr_err cr_guard_adopt(struct cr_guard *guard, struct cr_store
 /* The same for the record of another guard of this key. CR_ERR_EXISTS: `guard` has a later one. */
 CR_MUST_CHECK enum cr_err cr_guard_adopt_from(struct cr_guard *guard, const struct cr_guard *other,
                                               struct cr_store_failure *failure);
+/* CR_ERR_EXISTS: `other` has a later record than `guard`. */
+CR_MUST_CHECK enum cr_err cr_guard_check_newest(const struct cr_guard *guard,
+                                                const struct cr_guard *other,
+                                                struct cr_store_failure *failure);
 /* Durable when it returns CR_OK. Clears the lost mark, so the caller must know that nothing above
  * this record was signed. (epoch, round) never decreases; the same round with another digest is a
  * bug in the caller. */

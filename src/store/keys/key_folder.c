@@ -49,11 +49,23 @@ static enum cr_err make_folder(const struct cr_files *io, const char *path,
     return sync_new_name(io, io->make_folder(io->context, path), path, failure);
 }
 
+static bool is_empty(const struct cr_files *io, const char *path)
+{
+    const int fd = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY);
+    const bool is_empty = fd >= 0 && cr_files_size(io, fd) == 0;
+    if (fd >= 0) cr_files_close(io, fd);
+    return is_empty;
+}
+
+/* The key may have been an old one before, and was destroyed then. */
 static enum cr_err keep_key(const struct cr_key_folder *keys, const struct cr_hash *account,
                             const char *name, struct cr_store_failure *failure)
 {
     const struct cr_files *io = keys->io;
     const struct path from = path_of(keys, "", name + 1), to = old_path(keys, account, name);
+    if (!cr_files_has(io, CR_NO_FOLDER, from.text)) return CR_OK;
+    if (is_empty(io, to.text) && !cr_files_remove(io, CR_NO_FOLDER, to.text))
+        return cr_store_fail_errno(failure, "replace", to.text);
     return sync_new_name(io, io->link(io->context, from.text, to.text), to.text, failure);
 }
 

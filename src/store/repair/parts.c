@@ -44,7 +44,8 @@ static const struct place {
     {CR_PART_HISTORY, "history/ids/", "", is_run},
     {CR_PART_CERTIFICATES, "", "epochs", NULL},
     {CR_PART_HALT, "", "halted.json", NULL},
-    {CR_PART_REST, "", "@(bars|cosigned|" CR_BACKUP_RESTORING "|" CR_BACKUP_RESTORED ")", NULL},
+    {CR_PART_REST, "",
+     "@(bars|cosigned|" CR_PROPOSED "|" CR_BACKUP_RESTORING "|" CR_BACKUP_RESTORED ")", NULL},
 };
 
 const char *cr_part_name(enum cr_part part)

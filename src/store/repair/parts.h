@@ -22,6 +22,9 @@ enum { CR_PART_NAME_BYTES = 128 }; /* of a file below the data folder: "log/0000
 /* In a data folder: a repair has not moved all of its files yet. No node starts then. */
 #define CR_REPAIRING "repairing"
 
+/* In a data folder: the origins of the recovery manifests that were made from this data. */
+#define CR_PROPOSED "proposed-recovery"
+
 const char *cr_part_name(enum cr_part part);
 /* Calls `each` with the name of each file below `data`. False: errno says why. */
 CR_MUST_CHECK bool cr_part_list(const char *data, enum cr_part part, cr_files_each *each,

@@ -518,7 +518,7 @@ enum cr_err cr_run_verify(const struct cr_files *io, int folder, const char *nam
 {
     struct cr_run *run = NULL;
     enum cr_err err = cr_run_open(io, folder, name, genesis_id, &run, failure);
-    if (err != CR_OK) return err;
+    if (run == NULL) return err;
     struct cr_run_cursor rows = {.run = run, .buffer = malloc(CR_RUN_BLOCK_BYTES_MAX)};
     if (rows.buffer == NULL) err = cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     while (err == CR_OK)

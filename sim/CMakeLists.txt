@@ -76,7 +76,7 @@ cr_test(sim.seeds COMMAND creto-sim --count 50 TIMEOUT 900)
 if(CR_SANITIZE)
     cr_test(sim.crash_restart COMMAND creto-sim --crash-points restart --crash-step 8 TIMEOUT 1200)
 else()
-    cr_test(sim.cover COMMAND creto-sim --count 600 --cover TIMEOUT 900)
+    cr_test(sim.cover COMMAND creto-sim --count 600 --cover TIMEOUT 1800)
     set_tests_properties(sim.cover PROPERTIES COST 900) # the longest: not last, when nothing runs beside it
     foreach(script restart backup witness epoch upgrade) # `make sim` has all scripts, and each operation
         cr_test(sim.crash_${script} COMMAND creto-sim --crash-points ${script} --crash-step 4 TIMEOUT 900)

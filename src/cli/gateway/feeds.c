@@ -21,7 +21,7 @@ static void clear(struct cr_feed *feed)
         free(feed->events[i].text);
     free(feed->events);
     free(feed->query);
-    *feed = (struct cr_feed){0};
+    memset(feed, 0, sizeof *feed);
 }
 
 void cr_feeds_clear(struct cr_feeds *feeds)

@@ -1,17 +1,20 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a backup and an absence cost what is new, and a wrong trusted epoch is named also where logs are pruned.
-# Method: nodes 0 to 2 keep as little log as they can. Node 3 keeps all of it.
+# Method: first all nodes keep their whole log. Then nodes 0 to 2 keep as little as they can.
 . "$(dirname "$0")/lib.sh"
 idle_ms=20
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1
 node=$home/node3
 cd "$home" || exit 1
 on_3() { "$creto" "$@" --home "$node"; }
-have_pruned() { # have_pruned COMMIT: under load, because only whole segments go
-    local n first
+load() {
     "$creto" bench --api "$(urls 0 1)" --clients 2 --ops-per-tx 16 --op-bytes 4000 --keys 20 --rate 100 --seconds 1 \
         &>/dev/null
+}
+have_pruned() { # have_pruned COMMIT: under load, because only whole segments go
+    local n first
+    load
     for n in 0 1 2; do
         first=$(sed -n 's/.*event=pruned first_commit=//p' "node$n/node.log" | tail -n 1)
         [ "${first:-0}" -gt "$1" ] || return
@@ -21,12 +24,10 @@ has_segment_0() { jq -e 'any(.files[]; .name == "log/00000000.seg")' "$1/manifes
 has_invoice() { get 3 '/v1/history/invoice' | grep -q '"open"' && get 3 '/v1/state?prefix=inv' | grep -q '"paid"'; }
 first_run() { cksum "$node"/data/index/00000001-*.run; }
 
-make_network 4 --epoch-rounds 30
-for n in 0 1 2; do printf '[storage]\nlog_bytes = 0\n' >>"node$n/creto.conf"; done
-must 'four nodes come up' start_network 4
+# As archives, so that none that starts a little late begins with a snapshot.
+must 'four nodes come up' eval 'CRETO_STORAGE_ARCHIVE=true up 4 --epoch-rounds 30'
 must 'a record is written twice' eval 'works put 3 invoice open && works put 3 invoice paid'
-must 'the others prune it' wait_until 90 have_pruned "$(commit_of 0)"
-must 'a backup leaves out the old log' wait_until 30 eval 'works on_3 backup new short && ! has_segment_0 short'
+must 'a backup leaves out the old log' wait_until 90 eval 'load; works on_3 backup new short && ! has_segment_0 short'
 check 'it is complete' works "$creto" backup verify short
 check 'unless it is wanted' eval 'works on_3 backup new whole --whole-log && has_segment_0 whole'
 localnet kill 3
@@ -36,6 +37,10 @@ must 'the short one is restored' eval 'works on_3 repair --set-aside data --appl
 must 'and the node comes back' eval 'localnet restart 3; wait_until 60 is_ready 3'
 check 'with the whole history' eval 'wait_until 30 has_invoice && equal "$(field 3 .first_commit)" 1'
 
+localnet down
+for n in 0 1 2; do printf '[storage]\nlog_bytes = 0\n' >>"node$n/creto.conf"; done
+must 'the others begin to prune' start_network 4
+must 'its index is complete' wait_until 60 has_invoice
 left=$(commit_of 0)
 kill "$(cut -d ' ' -f 1 "$node/node.pid")"
 must 'it stops, and saves its index' wait_until 30 eval 'on_3 guard show &>/dev/null && run=$(first_run)'

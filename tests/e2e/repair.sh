@@ -20,7 +20,8 @@ has_pieces() {
     [ "$(find "$node/data/history" -name '*.piece' | wc -l)" -ge 3 ] && first 'state/*.snapshot' | grep -q .
 }
 
-must 'four nodes come up' up 4 --epoch-rounds 20
+# As archives, so that none that starts a little late begins with a snapshot.
+must 'four nodes come up' eval 'CRETO_STORAGE_ARCHIVE=true up 4 --epoch-rounds 20'
 must 'a transaction is final' works put 3 invoice open
 must 'node 3 has history and a snapshot' wait_until 30 has_pieces
 must 'its keys are backed up' works "$creto" key backup safe --home "$node"

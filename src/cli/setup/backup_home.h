@@ -7,7 +7,7 @@
 #include "cli/cli.h"
 
 int cr_cli_home_save(const struct cr_config *config, const char *folder);
-/* Only for a node without a genesis, and only files that it lacks. `flag` is --home or NULL. */
+/* Only if the node has no genesis. It replaces no file. `flag` is --home or NULL. */
 int cr_cli_home_restore(const char *flag, const char *folder, const struct cr_hash *genesis_id);
 
 #endif

@@ -23,7 +23,7 @@ struct cr_supply_certificates {
     const char *path;               /* of the new file; NULL: only count */
     uint64_t added;                 /* result: records that only the backup has */
 };
-/* Writes the intact records of the node's `epochs`, and those that it lacks of the backup's. */
+/* Writes the intact records of the node's `epochs`, then those that only the backup has. */
 CR_MUST_CHECK enum cr_err cr_supply_certificates(struct cr_backup_job *job,
                                                  struct cr_supply_certificates *order);
 

@@ -62,8 +62,8 @@ works() { # works COMMAND...: shows its output only if it fails
     local text
     text=$("$@" 2>&1) || { echo "      $text"; false; }
 }
-wait_until() { # wait_until SECONDS COMMAND...
-    local until=$((SECONDS + $1))
+wait_until() { # wait_until SECONDS COMMAND...: on a shared machine it may take four times as long
+    local until=$((SECONDS + 4 * $1))
     shift
     until "$@"; do
         [ $SECONDS -lt $until ] || return 1

@@ -7,12 +7,13 @@
 cd "$home" || exit 1
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1
 all=(0 1 2 3) nodes=() signers=()
+# Linux shares the processors among sessions, and each node of the other tests has one.
 start_signer() {
-    "$creto" signer start "signer$1" 2>>"signer$1.log" &
+    setsid "$creto" signer start "signer$1" 2>>"signer$1.log" &
     started+=($!) signers[$1]=$!
 }
 start_node() {
-    "$creto" start --home "node$1" 2>>"node$1/node.log" &
+    setsid "$creto" start --home "node$1" 2>>"node$1/node.log" &
     started+=($!) nodes[$1]=$!
 }
 end() { kill -KILL "$@" && wait "$@"; } 2>/dev/null

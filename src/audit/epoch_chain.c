@@ -12,18 +12,8 @@
 bool cr_epoch_vote_valid(const struct cr_hash *origin, const struct cr_public_key *key,
                          const uint8_t *signature)
 {
-    struct cr_prepared_key *prepared = cr_verifier()->prepare(key);
-    struct cr_verify_item item = {.key = prepared,
-                                  .context = (const uint8_t *)CR_EPOCH_CONTEXT,
-                                  .context_bytes = CR_EPOCH_CONTEXT_BYTES,
-                                  .message = origin->bytes,
-                                  .message_bytes = CR_HASH_BYTES,
-                                  .signature = signature,
-                                  .signature_bytes = CR_MLDSA65_SIG_BYTES};
-    if (!prepared) return false;
-    cr_verifier()->verify(&item, 1);
-    cr_verifier()->forget(prepared);
-    return item.valid;
+    return key->alg == CR_ALG_MLDSA65 &&
+           cr_signature_is_valid(key, CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES, origin, signature);
 }
 
 /* ---- the chain ---- */

@@ -103,3 +103,21 @@ const struct cr_verifier *cr_verifier(void)
     CR_ASSERT(in_use != NULL);
     return in_use;
 }
+
+bool cr_signature_is_valid(const struct cr_public_key *key, const void *context,
+                           size_t context_bytes, const struct cr_hash *digest,
+                           const uint8_t *signature)
+{
+    struct cr_prepared_key *prepared = cr_verifier()->prepare(key);
+    struct cr_verify_item item = {.key = prepared,
+                                  .context = context,
+                                  .context_bytes = context_bytes,
+                                  .message = digest->bytes,
+                                  .message_bytes = CR_HASH_BYTES,
+                                  .signature = signature,
+                                  .signature_bytes = cr_alg_sig_bytes(key->alg)};
+    if (!prepared) return false;
+    cr_verifier()->verify(&item, 1);
+    cr_verifier()->forget(prepared);
+    return item.valid;
+}

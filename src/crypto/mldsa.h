@@ -64,4 +64,9 @@ void cr_verifier_use(const struct cr_verifier *verifier);
 const struct cr_verifier *cr_verifier(void);
 bool cr_verifier_is_set(void);
 
+/* One signature of a digest, with the length that the key's algorithm has. */
+bool cr_signature_is_valid(const struct cr_public_key *key, const void *context,
+                           size_t context_bytes, const struct cr_hash *digest,
+                           const uint8_t *signature);
+
 #endif
